@@ -27,6 +27,13 @@ export interface Proposed<A> {
   readonly vouched: boolean;
 }
 
+/** What opens a view: which one, and what proves that the view before is over. */
+export interface Opening {
+  readonly view: number;
+  /** Null exactly in view 0. */
+  readonly justification: TimeoutCertificate | null;
+}
+
 /** What a bank says when it gives up on a view. */
 export interface Timeout {
   /** The epoch of the view. */

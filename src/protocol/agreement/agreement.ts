@@ -3,7 +3,7 @@ import type { Manifest } from '../consortium/manifest.js';
 import { invariant } from '../statements/invariant.js';
 import type { Slot } from '../statements/slot.js';
 import type { Suite } from '../statements/suite.js';
-import type { Application, Ledger, Proposed, Speaker, Timeout, Timers } from './agreement-host.js';
+import type { Application, Ledger, Opening, Proposed, Speaker, Timeout, Timers } from './agreement-host.js';
 import {
   type Ballot,
   type Certificate,
@@ -14,31 +14,22 @@ import {
   verifyTimeoutCertificate,
 } from './certificate.js';
 import {
+  AGREEMENT_TIMERS,
+  LIFE_TIMER,
+  LIMIT_TIMER,
+  lifeTimeout,
   openingTimeout,
   paceOf,
+  REPEAT_TIMER,
   repeatAfter,
   slotTimeout,
   TimeoutCollector,
+  VIEW_TIMER,
+  VIEW_TIMERS,
   viewLimit,
 } from './pacemaker.js';
 import type { Safety } from './safety.js';
 import { type Tally, VoteCollector } from './votes.js';
-
-/** Runs out when nothing new was proposed in the current view for too long. */
-const VIEW_TIMER = 'view';
-/** Runs out when the current view has taken too long, whatever was proposed in it. */
-const LIMIT_TIMER = 'view-limit';
-/** Runs out when this bank says again which view it gave up on, and what let it into the one it is in. */
-const REPEAT_TIMER = 'repeat';
-/** What opens a view: which one, and what proves that the view before is over. */
-interface Opening {
-  readonly view: number;
-  /** Null exactly in view 0. */
-  readonly justification: TimeoutCertificate | null;
-}
-
-/** All timers of agreement. */
-export const AGREEMENT_TIMERS: readonly string[] = [VIEW_TIMER, LIMIT_TIMER, REPEAT_TIMER];
 
 /**
  * Leader-based agreement in two phases over slots, with aggregate certificates and certified timeouts, on opaque
@@ -125,6 +116,11 @@ export class Agreement<V extends SignedBallot = SignedBallot, A = unknown> {
     this.propose(slot, new VoteCollector(manifest, suite, { phase: 'prepare', epoch, slot, value }));
   }
 
+  /** The application has the Open of the current view, and found it to be its leader's. */
+  opened(): void {
+    this.deps.timers.timer(LIFE_TIMER, null);
+  }
+
   /**
    * Something new was proposed in the current view: it gets the time that a slot takes, but no more than a view may take
    * in all: a leader cannot keep it by proposing anew before each slot ends.
@@ -187,7 +183,7 @@ export class Agreement<V extends SignedBallot = SignedBallot, A = unknown> {
 
   /** A timer of agreement ran out; false when it is somebody else's. */
   onTimer(id: string): boolean {
-    if (id === VIEW_TIMER || id === LIMIT_TIMER) this.abandon();
+    if (VIEW_TIMERS.includes(id)) this.abandon();
     else if (id === REPEAT_TIMER) this.#repeatTimeout();
     else return false;
     return true;
@@ -197,7 +193,7 @@ export class Agreement<V extends SignedBallot = SignedBallot, A = unknown> {
   abandon(): boolean {
     const view = Math.max(this.#view, 0);
     if (this.#decision || this.deps.safety.abandoned >= view) return false;
-    for (const timer of [VIEW_TIMER, LIMIT_TIMER]) this.deps.timers.timer(timer, null);
+    for (const timer of VIEW_TIMERS) this.deps.timers.timer(timer, null);
     this.#giveUp(view);
     return true;
   }
@@ -273,6 +269,7 @@ export class Agreement<V extends SignedBallot = SignedBallot, A = unknown> {
     for (const [name, ballot] of this.#ballots) if (!this.counts(ballot)) this.#ballots.delete(name);
     this.#waiting = null;
     const pace = paceOf(this.deps.manifest);
+    this.deps.timers.timer(LIFE_TIMER, lifeTimeout(pace, view));
     this.deps.timers.timer(LIMIT_TIMER, viewLimit(pace, view));
     this.deps.timers.timer(VIEW_TIMER, openingTimeout(pace, view));
     if (justification) this.deps.safety.enter(justification);

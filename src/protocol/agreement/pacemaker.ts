@@ -9,6 +9,19 @@ import {
   verifyTimeoutCertificate,
 } from './certificate.js';
 
+/** Runs out when the leader of the current view has given no sign of life. */
+export const LIFE_TIMER = 'view-life';
+/** Runs out when nothing new was proposed in the current view for too long. */
+export const VIEW_TIMER = 'view';
+/** Runs out when the current view has taken too long, whatever was proposed in it. */
+export const LIMIT_TIMER = 'view-limit';
+/** Runs out when this bank says again which view it gave up on, and what let it into the one it is in. */
+export const REPEAT_TIMER = 'repeat';
+/** The timers that end a view. */
+export const VIEW_TIMERS: readonly string[] = [LIFE_TIMER, VIEW_TIMER, LIMIT_TIMER];
+/** All timers of agreement. */
+export const AGREEMENT_TIMERS: readonly string[] = [...VIEW_TIMERS, REPEAT_TIMER];
+
 /** Doublings of the view timers, at most: 2^10 views' worth of waiting heals any partition we can wait for. */
 const MAX_DOUBLINGS = 10;
 
@@ -33,6 +46,12 @@ export function paceOf({ faults, parameters }: Manifest): Pace {
 export function deltaIn({ faults, delta }: Pace, view: number): number {
   return delta * 2 ** Math.min(Math.max(view - faults, 0), MAX_DOUBLINGS);
 }
+
+/**
+ * Milliseconds that a bank waits for the Open of a view, its leader's sign of life: for the leader to have entered the view (Δ),
+ * to have gone through its records (Δ), and for the Open (Δ).
+ */
+export const lifeTimeout = (pace: Pace, view: number): number => 3 * deltaIn(pace, view);
 
 /**
  * Milliseconds that a bank waits for the first proposal of a view: for all to have entered it (Δ), the leader's waits for

@@ -143,6 +143,7 @@ export class View {
     if (!opened) return 'open-invalid';
     const { drafts, slices, agreement, lock, commitment } = this.parts;
     this.#opened = opened;
+    agreement.opened();
     const host = {
       vote: agreement.vote.bind(agreement),
       lock,

@@ -215,7 +215,9 @@ export class EngineCore implements Application {
 
   #onOpen(from: number, message: MessageOf<'open'>): void {
     if (this.#agreement.onOpen(from, message)) return;
-    if (message.view === this.#agreement.view) this.#opened = true;
+    if (message.view !== this.#agreement.view) return;
+    this.#opened = true;
+    this.#agreement.opened();
   }
 
   #onProposal(from: number, notice: MessageOf<'notice'>): void {
