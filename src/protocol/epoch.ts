@@ -164,7 +164,7 @@ export class Epoch implements Application {
       case 'vote':
         return this.#onVote(from, message);
       case 'certificate':
-        return this.#agreement.onCertificate(message.certificate) ? null : 'certificate-invalid';
+        return this.#agreement.onCertificate(message.certificate, from) ? null : 'certificate-invalid';
       case 'timeout':
         return this.#onTimeout(from, message);
       case 'want':

@@ -62,6 +62,8 @@ export {
   type Parameters,
   STATISTICS_MODES,
   type StatisticsMode,
+  VOTE_ROUTES,
+  type VoteRoute,
 } from './consortium/parameters.js';
 export {
   executorCount,

@@ -25,6 +25,11 @@ export interface Proposed<A> {
    * electorate needs none: all of that have to check the value.
    */
   readonly vouched: boolean;
+  /**
+   * Whether an honest leader, while Δ holds, proposes no other value in the view once this one can be certified. Only then may the
+   * vote go to all: a bank that is locked behind the leader's back would refuse whatever else it proposes. False when left out.
+   */
+  readonly final?: boolean;
 }
 
 /** What opens a view: which one, and what proves that the view before is over. */
@@ -56,7 +61,7 @@ export interface Timeout {
  * and may say more beside them.
  */
 export interface Speaker<A> {
-  /** To the bank that counts the votes of a slot. */
+  /** To a bank that counts the votes of a slot. */
   vote(to: number, vote: SignedBallot, attachment: A | null): void;
   /** To all, or to one bank. */
   certificate(certificate: Certificate, to?: number): void;

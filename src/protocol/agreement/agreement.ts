@@ -5,9 +5,8 @@ import type { Slot } from '../statements/slot.js';
 import type { Suite } from '../statements/suite.js';
 import type { Application, Ledger, Opening, Proposed, Speaker, Timeout, Timers } from './agreement-host.js';
 import {
-  type Ballot,
   type Certificate,
-  type Phase,
+  type Round,
   type SignedBallot,
   type TimeoutCertificate,
   verifyCertificate,
@@ -30,10 +29,12 @@ import {
 } from './pacemaker.js';
 import type { Safety } from './safety.js';
 import { type Tally, VoteCollector } from './votes.js';
+import { Voting } from './voting.js';
 
 /**
  * Leader-based agreement in two phases over slots, with aggregate certificates and certified timeouts, on opaque
- * values of 32 bytes. Every vote is made by {@link Safety}; this class moves votes, certificates and views.
+ * values of 32 bytes. Every vote is made by {@link Safety}; {@link Voting} moves and counts them; this class
+ * acts on certificates, and changes views.
  */
 export class Agreement<V extends SignedBallot = SignedBallot, A = unknown> {
   #view = -1;
@@ -41,11 +42,7 @@ export class Agreement<V extends SignedBallot = SignedBallot, A = unknown> {
   #decision: Certificate | null = null;
   /** A prepare certificate of this view whose value the application does not hold yet. */
   #waiting: Certificate | null = null;
-  /** This bank's open ballots as a leader, by phase and slot, as long as votes on them {@link counts | count}. */
-  readonly #ballots = new Map<
-    string,
-    { readonly phase: Phase; readonly slot: Slot; readonly tally: Tally<V> }
-  >();
+  readonly #voting: Voting<V, A>;
   readonly #timeouts: TimeoutCollector;
 
   constructor(
@@ -61,6 +58,7 @@ export class Agreement<V extends SignedBallot = SignedBallot, A = unknown> {
       readonly application: Application;
     },
   ) {
+    this.#voting = new Voting(deps);
     this.#timeouts = new TimeoutCollector(deps.manifest, deps.suite, deps.epoch);
   }
 
@@ -97,8 +95,7 @@ export class Agreement<V extends SignedBallot = SignedBallot, A = unknown> {
    * that before the certificate comes cannot vote in the second phase any more.
    */
   get certified(): boolean {
-    const { view } = this;
-    return [...this.#ballots.values()].some(({ phase, slot }) => phase === 'commit' && slot.view === view);
+    return this.#voting.hasCertified(this.#view);
   }
 
   /**
@@ -106,8 +103,7 @@ export class Agreement<V extends SignedBallot = SignedBallot, A = unknown> {
    * a liar could else keep its vote until some have voted for the new proposal, and have the rest locked on the old one.
    */
   propose(slot: Slot, tally: Tally<V>): void {
-    for (const [name, { phase }] of this.#ballots) if (phase === 'prepare') this.#ballots.delete(name);
-    this.#open('prepare', slot, tally);
+    this.#voting.propose(slot, tally);
   }
 
   /** Leader: opens a first-phase ballot that any quorum decides, on a value attested or prepared before. */
@@ -132,12 +128,11 @@ export class Agreement<V extends SignedBallot = SignedBallot, A = unknown> {
   }
 
   /** Votes for a proposal that the application has checked, if the safety rules allow it. */
-  vote({ ballot, attachment, vouched }: Proposed<A>): boolean {
+  vote({ ballot, attachment, vouched, final = false }: Proposed<A>): boolean {
     if (this.#decision || ballot.slot.view !== this.#view) return false;
     const signature = this.deps.safety.prepare(ballot, this.#justification, vouched);
     if (typeof signature === 'string') return false;
-    const leader = this.deps.application.leader(ballot.slot.view);
-    this.deps.speaker.vote(leader, { ...ballot, signature }, attachment);
+    this.#voting.cast({ ...ballot, signature }, attachment, final);
     return true;
   }
 
@@ -145,34 +140,22 @@ export class Agreement<V extends SignedBallot = SignedBallot, A = unknown> {
    * Whether a vote in this phase and slot may still matter: one of the current view, or a second one of the view before. All
    * may have cast that just before they gave up, and the leader may be in the next view when it comes.
    */
-  counts({ phase, slot }: Pick<Ballot, 'phase' | 'slot'>): boolean {
+  counts({ phase, slot }: Round): boolean {
     return slot.view === this.#view || (phase === 'commit' && slot.view === this.#view - 1);
   }
 
   /** A vote reached this bank. */
   onVote(from: number, vote: V): void {
     if (this.#decision) return;
-    const tally = this.#ballots.get(ballotKey(vote.phase, vote.slot))?.tally;
-    if (!tally) return;
-    tally.add(from, vote);
-    const certificate = tally.certify();
-    if (!certificate) return;
-    const { manifest, suite } = this.deps;
-    const { phase, slot } = certificate;
-    this.#ballots.delete(ballotKey(phase, slot));
-    if (phase === 'prepare') {
-      const commit = new VoteCollector(manifest, suite, { ...certificate, phase: 'commit' });
-      this.#open('commit', slot, commit);
-    }
-    this.deps.speaker.certificate(certificate);
+    const certificate = this.#voting.count(from, vote);
+    if (certificate) this.#take(certificate);
   }
 
   /** A certificate reached this bank; it is verified here. Returns false when it does not verify. */
-  onCertificate(certificate: Certificate): boolean {
+  onCertificate(certificate: Certificate, from?: number): boolean {
     if (this.#decision || certificate.epoch !== this.deps.epoch) return true;
     if (!verifyCertificate(this.deps.manifest, this.deps.suite, certificate)) return false;
-    if (certificate.phase === 'commit') this.#decide(certificate);
-    else this.#onPrepared(certificate);
+    this.#take(certificate, from);
     return true;
   }
 
@@ -266,7 +249,7 @@ export class Agreement<V extends SignedBallot = SignedBallot, A = unknown> {
     );
     this.#view = view;
     this.#justification = justification;
-    for (const [name, ballot] of this.#ballots) if (!this.counts(ballot)) this.#ballots.delete(name);
+    this.#voting.keep((round) => this.counts(round));
     this.#waiting = null;
     const pace = paceOf(this.deps.manifest);
     this.deps.timers.timer(LIFE_TIMER, lifeTimeout(pace, view));
@@ -282,8 +265,10 @@ export class Agreement<V extends SignedBallot = SignedBallot, A = unknown> {
     this.deps.application.enteredView(view, justification);
   }
 
-  #open(phase: Phase, slot: Slot, tally: Tally): void {
-    this.#ballots.set(ballotKey(phase, slot), { phase, slot, tally });
+  #take(certificate: Certificate, from?: number): void {
+    if (this.counts(certificate)) this.#voting.passOn(certificate, from);
+    if (certificate.phase === 'commit') this.#decide(certificate);
+    else this.#onPrepared(certificate);
   }
 
   #onPrepared(certificate: Certificate): void {
@@ -302,7 +287,7 @@ export class Agreement<V extends SignedBallot = SignedBallot, A = unknown> {
     if (typeof signature === 'string') return;
     const { epoch, slot, value } = certificate;
     const ballot = { phase: 'commit', epoch, slot, value, electorate: null } as const;
-    this.deps.speaker.vote(application.leader(slot.view), { ...ballot, signature }, null);
+    this.#voting.cast({ ...ballot, signature }, null, true);
   }
 
   #learn(certificate: Certificate): void {
@@ -314,7 +299,7 @@ export class Agreement<V extends SignedBallot = SignedBallot, A = unknown> {
     invariant(this.#decision === null, 'an epoch is decided once');
     invariant(certificate.phase === 'commit', 'votes of the second phase decide');
     this.#decision = certificate;
-    this.#ballots.clear();
+    this.#voting.keep(() => false);
     for (const timer of AGREEMENT_TIMERS) this.deps.timers.timer(timer, null);
     this.deps.ledger.write({ type: 'committed', certificate });
     this.deps.application.decided(certificate);
@@ -352,8 +337,4 @@ export class Agreement<V extends SignedBallot = SignedBallot, A = unknown> {
   #armRepeat(): void {
     this.deps.timers.timer(REPEAT_TIMER, repeatAfter(this.deps.manifest.parameters.delta));
   }
-}
-
-function ballotKey(phase: Phase, slot: Slot): string {
-  return `${phase}/${slot.view}.${slot.index}`;
 }

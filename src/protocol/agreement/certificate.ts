@@ -13,7 +13,7 @@ import {
   u53,
 } from '../../crypto/encoding/encoding.js';
 import type { Manifest } from '../consortium/manifest.js';
-import { compareSlots, type Slot, slotCodec } from '../statements/slot.js';
+import { compareSlots, type Slot, slotCodec, slotName } from '../statements/slot.js';
 import { type Statement, statementDigest } from '../statements/statement.js';
 import type { Suite } from '../statements/suite.js';
 
@@ -38,6 +38,12 @@ export interface Ballot {
   /** Ascending indices of the banks that all have to vote; null for a vote that any quorum carries. */
   readonly electorate: readonly number[] | null;
 }
+
+/** One phase of one slot: a bank has one vote in it. */
+export type Round = Pick<Ballot, 'phase' | 'slot'>;
+
+/** Names a round in a map. */
+export const roundName = ({ phase, slot }: Round): string => `${phase}/${slotName(slot)}`;
 
 /** One bank's vote. */
 export interface SignedBallot extends Ballot {

@@ -19,7 +19,14 @@ import { statisticsFields } from '../../data/records/statistics.js';
 import { type Schema, schemaCodec } from '../../data/schema/schema.js';
 import { PROTOCOL_VERSION } from '../statements/statement.js';
 import type { IdentityScheme } from '../statements/suite.js';
-import { type Parameters, parameterFault, parametersCodec, type StatisticsMode } from './parameters.js';
+import {
+  MOST_VOTING_TO_ALL,
+  type Parameters,
+  parameterFault,
+  parametersCodec,
+  type StatisticsMode,
+  type VoteRoute,
+} from './parameters.js';
 import { executorCount, expectTolerance, quorum, sealQuorum } from './quorum.js';
 import { type Role, trailingRolesCodec } from './roles.js';
 
@@ -264,6 +271,11 @@ export class Manifest {
   /** What becomes of column statistics in effect: `none` are made of a schema without numeric columns. */
   get statistics(): StatisticsMode {
     return statisticsFields(this.schema).length > 0 ? this.parameters.statistics : 'none';
+  }
+
+  /** Who gets a bank's votes in effect. */
+  get votes(): VoteRoute {
+    return this.parameters.votes ?? (this.size <= MOST_VOTING_TO_ALL ? 'all' : 'leader');
   }
 
   /** The index of the bank with this name, or −1. */

@@ -6,6 +6,13 @@ export const STATISTICS_MODES = ['none', 'aggregate', 'open'] as const;
 /** What becomes of column statistics. */
 export type StatisticsMode = (typeof STATISTICS_MODES)[number];
 
+/** The values of {@link Parameters.votes}. */
+export const VOTE_ROUTES = ['all', 'leader'] as const;
+/** Who gets a bank's votes. */
+export type VoteRoute = (typeof VOTE_ROUTES)[number];
+/** Banks among which votes go to all, at most, where the manifest does not say: from here on they are most of an epoch's bytes. */
+export const MOST_VOTING_TO_ALL = 32;
+
 /** Protocol parameters, equal for all banks because they are signed by all. */
 export interface Parameters {
   /** Δ, the bound on a message's delay that termination relies on, in milliseconds. */
@@ -27,6 +34,11 @@ export interface Parameters {
    * hundredth of the bank's records in that epoch, and 16 at least.
    */
   readonly disclosureQuota: number | null;
+  /**
+   * Who gets a bank's votes: `all`, which saves two message delays for 270 bytes from every bank to every other; or the `leader`
+   * alone, so that agreement takes messages linear in n. Null, the default, for `all` up to 32 banks.
+   */
+  readonly votes: VoteRoute | null;
 }
 
 /** Above this, four symbols a difference, the most a leader takes, would exceed what a sketch can give. */
@@ -39,6 +51,7 @@ export const DEFAULT_PARAMETERS: Parameters = {
   sketchSymbols: FIRST_SYMBOLS,
   maxDifferences: 1 << 16,
   disclosureQuota: null,
+  votes: null,
 };
 
 /** Encoding of {@link Parameters}. */
@@ -48,6 +61,7 @@ export const parametersCodec: Codec<Parameters> = struct<Parameters>({
   sketchSymbols: u32,
   maxDifferences: u32,
   disclosureQuota: nullable(u32),
+  votes: nullable(oneOf(VOTE_ROUTES)),
 });
 
 /** Which parameter cannot be, in words; null when all can. */

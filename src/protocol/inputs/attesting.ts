@@ -8,7 +8,7 @@ import type { ReadDraft } from '../context/reading.js';
 import type { SliceStore } from '../dispersal/slice-store.js';
 import { attestationBallot, verifyAttestations } from '../drafts/attestations.js';
 import type { SignedCommitment } from '../drafts/commitment.js';
-import { type DraftHeader, draftDigest, isThin } from '../drafts/draft.js';
+import { type DraftHeader, draftDigest, electorateOf, isThin } from '../drafts/draft.js';
 import { type Agreed, agreedAlike, type Holding } from '../drafts/value.js';
 import { fitsColumn } from '../inclusion/column.js';
 import { Inclusion } from '../inclusion/inclusion.js';
@@ -261,7 +261,9 @@ export class Attesting {
     const ballot = attestationBallot(manifest, header, holdings);
     const agreed = agreedAlike(manifest, holdings);
     this.drafts.note(read.digest, agreed);
-    if (this.host.vote({ ballot, attachment: holdings, vouched: false })) {
+    // With q honest banks in the electorate no draft follows, and where these list the same, any W of the draft is that list.
+    const final = !isThin(manifest, electorateOf(header));
+    if (this.host.vote({ ballot, attachment: holdings, vouched: false, final })) {
       this.drafts.vouch(this.context, { draft: read.draft, agreed });
       this.slices.vouch(read.digest);
     } else {
@@ -279,7 +281,8 @@ export class Attesting {
       return;
     }
     const ballot = { phase: 'prepare', epoch: header.epoch, slot, value, electorate: null } as const;
-    if (this.host.vote({ ballot, attachment: null, vouched: true })) voted();
+    // W is proposed again only for a list that it lacks.
+    if (this.host.vote({ ballot, attachment: null, vouched: true, final: lacking.length === 0 })) voted();
   }
 
   #refuse(slot: Slot, reason: Partial<Omit<RefusalMessage, 'epoch' | 'slot'>>): void {

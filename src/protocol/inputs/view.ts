@@ -200,7 +200,7 @@ export class View {
     return null;
   }
 
-  /** A vote: counted, if this bank leads. */
+  /** A vote: counted, if this bank leads or votes go to all. */
   onVote(from: number, message: MessageOf<'vote'>): void {
     this.parts.agreement.onVote(from, message);
     if (message.phase === 'prepare') this.#leading?.onVote();
@@ -323,7 +323,8 @@ export class View {
     agreement.extend();
     const { epoch } = this.context.chain;
     const ballot = { phase: 'prepare', epoch, slot, value, electorate: null } as const;
-    if (agreement.vote({ ballot, attachment: null, vouched: false })) drafts.vouch(this.context, contents);
+    if (agreement.vote({ ballot, attachment: null, vouched: false, final: true }))
+      drafts.vouch(this.context, contents);
     this.parts.gotDraft();
     return null;
   }

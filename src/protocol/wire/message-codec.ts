@@ -149,8 +149,9 @@ export function messageCodec(banks: number): Codec<Message> {
   });
   const vote = struct<VoteMessage>({
     phase: oneOf(PHASES),
-    epoch: u53,
-    slot: slotCodec,
+    // Votes may go from every bank to every other.
+    epoch: varint,
+    slot: struct<VoteMessage['slot']>({ view: varint, index: varint }),
     value: fixed(32, 'value'),
     electorate: nullable(bitmapCodec(banks)) as Codec<readonly number[] | null>,
     holdings: nullable(holdingsCodec),

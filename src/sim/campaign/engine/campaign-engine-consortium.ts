@@ -7,7 +7,7 @@ import {
   type ManifestBody,
   manifestDigest,
 } from '../../../protocol/consortium/manifest.js';
-import { DEFAULT_PARAMETERS } from '../../../protocol/consortium/parameters.js';
+import { DEFAULT_PARAMETERS, type VoteRoute } from '../../../protocol/consortium/parameters.js';
 import { PAYMENTS } from '../../books/generate.js';
 import { Random } from '../../network/random.js';
 import type { simulatedSuite } from './campaign-signatures.js';
@@ -25,6 +25,7 @@ export function engineConsortium(
   banks: number,
   faults: number,
   delta: number,
+  votes: VoteRoute | null = null,
 ): EngineConsortium {
   const random = new Random(`engine/${banks}`);
   const secrets = Array.from({ length: banks }, () => {
@@ -36,7 +37,7 @@ export function engineConsortium(
     name: 'engine',
     faults,
     schema: PAYMENTS,
-    parameters: { ...DEFAULT_PARAMETERS, delta },
+    parameters: { ...DEFAULT_PARAMETERS, delta, votes },
     rehearsal: true,
     banks: secrets.map((secret, i) => {
       const share = hash('simulation', uint64(i));

@@ -201,7 +201,7 @@ export class EngineCore implements Application {
         this.#agreement.onVote(from, message);
         break;
       case 'certificate':
-        this.#agreement.onCertificate(message.certificate);
+        this.#agreement.onCertificate(message.certificate, from);
         break;
       case 'timeout': {
         if (message.proposal && !this.#proposals.check(message.proposal, this.#agreement.view)) return;
@@ -231,7 +231,8 @@ export class EngineCore implements Application {
     this.#held.add(toHex(subject));
     this.#agreement.extend();
     const ballot = { phase: 'prepare', epoch: 0, slot, value: subject, electorate: null } as const;
-    this.#agreement.vote({ ballot, attachment: null, vouched: true });
+    const final = Boolean(this.#agreement.justification?.certificate);
+    this.#agreement.vote({ ballot, attachment: null, vouched: true, final });
     this.#agreement.recheck();
   }
 

@@ -1,3 +1,4 @@
+import type { VoteRoute } from '../../../protocol/consortium/parameters.js';
 import { maxFaults } from '../../../protocol/consortium/quorum.js';
 import { farNetwork } from '../../network/far-links.js';
 import type { Instability, NetworkModel, Partition } from '../../network/network.js';
@@ -23,6 +24,8 @@ export interface EngineScenario {
   readonly latencyMs: number;
   /** Whether each link has a delay of its own, up to just below Δ. */
   readonly farLinks?: boolean;
+  /** Who gets a bank's votes; the default of a manifest when left out. */
+  readonly votes?: VoteRoute;
   readonly loss: number;
   readonly duplicate: number;
   readonly reorder: number;
@@ -63,6 +66,7 @@ export function drawEngineScenario(seed: number): EngineScenario {
     byzantine,
     crashes: calm ? [] : drawCrashes(places.slice(liars), delta, random.fork('crashes')),
     healsAtMs,
+    ...(random.fork('votes').chance(0.3) && { votes: 'leader' as const }),
     ...(random.fork('links').chance(0.6) && { farLinks: true }),
   };
 }

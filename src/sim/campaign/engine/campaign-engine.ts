@@ -65,8 +65,8 @@ export class EngineCampaign {
 
   #consortiumOf({ banks, faults, ...rest }: EngineScenario): EngineConsortium {
     const { deltaMs } = engineNetworkOf({ banks, faults, ...rest });
-    const name = `${banks}/${faults}/${deltaMs}`;
-    const known = this.#known.get(name) ?? engineConsortium(this.#suite, banks, faults, deltaMs);
+    const name = `${banks}/${faults}/${deltaMs}/${rest.votes}`;
+    const known = this.#known.get(name) ?? engineConsortium(this.#suite, banks, faults, deltaMs, rest.votes);
     this.#known.set(name, known);
     return known;
   }

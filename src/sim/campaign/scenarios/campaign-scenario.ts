@@ -65,6 +65,7 @@ export function drawScenario(seed: number): Scenario {
     crashes: timely ? [] : drawCrashes(honest, delta, random.fork('crashes')),
     healsAtMs,
     absence: random.fork('absence').pick(['vote', 'vote', 'abstain'] as const),
+    ...(random.fork('votes').chance(0.3) && { votes: 'leader' as const }),
     ...(random.fork('links').chance(0.6) && { farLinks: true }),
     ...(timely && byzantine.length > 0 && random.fork('compared').chance(0.25) && { compared: true }),
   };
