@@ -182,7 +182,8 @@ export class Epoch implements Application {
       case 'common':
         return this.#closing.handle(from, message);
       case 'result':
-        return this.#onResult(from, message);
+        this.#closing.onResult(from, message);
+        return null;
       case 'seal':
         return this.#onSeal(message.seal);
       case 'evidence':
@@ -334,12 +335,6 @@ export class Epoch implements Application {
       this.context.observe(from, statement, message.signature, false);
     }
     return this.#agreement.onTimeout(from, message) ? null : 'timeout-invalid';
-  }
-
-  #onResult(from: number, message: MessageOf<'result'>): string | null {
-    if (this.seal) this.#closing.sendSeal(from);
-    else this.#closing.onResult(from, message);
-    return null;
   }
 
   #onSeal(seal: Seal): string | null {

@@ -58,6 +58,8 @@ export class Closing {
   #unopened: readonly number[] = [];
   #seal: Seal | null = null;
   #finished = false;
+  /** Executors that this bank sent its seal to before their vote came: that vote is no request for it. */
+  #overtaken = new Set<number>();
   /** Made once: it is asked for at every step. */
   #next: ChainState | null = null;
 
@@ -189,6 +191,10 @@ export class Closing {
 
   /** An executor voted for a result. */
   onResult(from: number, message: MessageOf<'result'>): void {
+    if (this.#seal) {
+      if (!this.#overtaken.delete(from)) this.sendSeal(from);
+      return;
+    }
     const statement = resultStatement(this.context.chain.epoch, message);
     this.context.observe(from, statement, message.signature, false);
     this.#sealing.onResult(from, message);
@@ -238,6 +244,7 @@ export class Closing {
     const seal = this.#seal ? null : this.#sealing.assemble();
     if (seal) {
       courier.broadcast({ type: 'seal', seal });
+      this.#overtaken = new Set(this.#sealing.unheard);
       this.take(seal);
     } else this.#finish();
   }

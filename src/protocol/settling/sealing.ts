@@ -95,6 +95,11 @@ export class Sealing {
     if (this.#decided) this.#count(from, message);
   }
 
+  /** Executors whose vote has not come. */
+  get unheard(): number[] {
+    return this.#executors.filter((bank) => !this.#heard.has(bank));
+  }
+
   /** The seal, if 2f + 1 executors agree on a result of the decided value. */
   assemble(): Seal | null {
     const { manifest } = this.context;
