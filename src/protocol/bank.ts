@@ -232,6 +232,7 @@ export class Bank {
         self: index,
         secrets,
         own,
+        lastAgreed: this.#previous?.agreed,
         courier: this.#courier,
         outbox: this.#outbox,
         journal: this.#journal,

@@ -113,6 +113,11 @@ export class Epoch implements Application {
     return this.#closing.computing;
   }
 
+  /** The draft that was agreed, once it is here. */
+  get agreed(): EpochContext['lastAgreed'] {
+    return this.#closing.read;
+  }
+
   /** The view of the agreement; −1 before the start. */
   get view(): number {
     return this.#agreement.view;

@@ -25,6 +25,7 @@ export function pageDetails(
     parameters: {
       ...chosen,
       ...parameters,
+      votes: manifest.votes,
       disclosureQuota: parameters.disclosureQuota ?? 'a hundredth of each book, 16 at least',
       schema: `${schema.name} ${schema.version}`,
       schemaDigest: toHex(schema.digest),

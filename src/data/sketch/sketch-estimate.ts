@@ -58,6 +58,15 @@ export function symbolsFor(estimate: number, received: number = FIRST_SYMBOLS): 
 }
 
 /**
+ * Symbols worth sending unasked where there were so many differences the last time, and they come by chance: room for three
+ * standard deviations of such a count more, and never fewer than small differences take.
+ */
+export function symbolsAgain(differences: number): number {
+  const wanted = SYMBOLS_PER_DIFFERENCE * (differences + CAUTION * Math.sqrt(differences));
+  return Math.max(SMALL_DIFFERENCE_SYMBOLS, Math.ceil(wanted) + SMALL_DIFFERENCE_SYMBOLS / 2);
+}
+
+/**
  * How many differences there are at least: that fewer give such an estimate is next to impossible.
  *
  * @param estimate from the decoder

@@ -22,7 +22,7 @@ export interface Parameters {
    * committed to, to be opened in sum (`aggregate`) or one by one (`open`).
    */
   readonly statistics: StatisticsMode;
-  /** Symbols of the sketch that travel with a Commitment, before the leader asks for more. */
+  /** Symbols that travel with a thin draft, and with a Commitment where the epoch before does not tell how many it takes. */
   readonly sketchSymbols: number;
   /**
    * Keys on which a bank may differ from the leader of a view and still be an input, at most 2^18. A conflict table has

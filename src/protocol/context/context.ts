@@ -1,6 +1,8 @@
 import type { BankSecrets } from '../../crypto/keys/keys.js';
+import type { ConflictTable } from '../../data/conflict/conflict.js';
 import type { ChainState } from '../consortium/chain.js';
 import type { Manifest } from '../consortium/manifest.js';
+import type { Draft } from '../drafts/draft.js';
 import type { Evidence } from '../evidence/evidence.js';
 import type { OwnData } from '../slices/own-data.js';
 import type { Statement } from '../statements/statement.js';
@@ -29,6 +31,8 @@ export interface EpochContext extends BankContext {
   readonly chain: ChainState;
   readonly secrets: BankSecrets;
   readonly own: OwnData;
+  /** What was agreed in the epoch before; not known after a restart or an absence. */
+  readonly lastAgreed?: { readonly draft: Draft; readonly table: ConflictTable } | undefined;
   /**
    * Notes what a bank signed, so that a second, different statement in the same place becomes evidence.
    * @param verified whether the signature was checked already

@@ -57,8 +57,8 @@ export class Collection {
       readonly self: number;
       readonly own: KeyedRecords;
       readonly maxDifferences: number;
-      /** Symbols that travel with a Commitment. */
-      readonly sketchSymbols: number;
+      /** Symbols that a bank has reason to send with its Commitment, at most, as far as the leader knows. */
+      readonly mostFirst: (bank: number) => number;
     },
   ) {}
 
@@ -136,9 +136,7 @@ export class Collection {
     }
     // Symbol 0 counts all records: a sketch of another number of records than was committed to is not the commitment's.
     if (decoder.remoteCount !== answer.commitment.records) return this.#giveUp(bank);
-    // The leader shows as many of its own: who sent more than is due would choose how many.
-    const due = answer.parts === 0 ? this.options.sketchSymbols : answer.due;
-    if (decoder.received !== before + due) return this.#giveUp(bank);
+    if (answer.parts > 0 && decoder.received !== before + answer.due) return this.#giveUp(bank);
     if (decoder.complete) {
       const differences = differencesOf(decoder);
       if (!differences) return this.#giveUp(bank);
@@ -150,6 +148,8 @@ export class Collection {
       answer.differences = differences;
       return { state: 'decoded' };
     }
+    // The leader shows as many of its own: who sent more than it had reason to would choose how many.
+    if (answer.parts === 0 && decoder.received > this.options.mostFirst(bank)) return this.#giveUp(bank);
     const seen = differenceSeen(decoder);
     const count = furtherSymbols(seen, this.options.maxDifferences);
     if (count === null) return this.#tooDifferent(bank, leastKeys(seen));

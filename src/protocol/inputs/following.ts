@@ -29,18 +29,23 @@ export function makeCommitment(context: EpochContext): SignedCommitment {
   return { ...commitment, signature: journal.sign(commitmentStatement(commitment)) };
 }
 
-/** A signed part of this bank's sketch under a view's key. */
-export function makeSketchPart(
+/** A part of this bank's sketch under a view's key. */
+export function sketchPart(
   context: EpochContext,
   opened: Opened,
   part: number,
   from: number,
   count: number,
-): SketchPart {
+): Omit<SketchPart, 'signature'> {
   const { sketch, digest } = context.own.keyed(opened.key);
   const symbols = sketch.symbols(from, count);
   const records = part === 0 ? digest.of().digest : null;
-  const unsigned = { epoch: context.chain.epoch, view: opened.view, part, symbols, records };
+  return { epoch: context.chain.epoch, view: opened.view, part, symbols, records };
+}
+
+/** The same, signed. */
+export function makeSketchPart(...[context, ...which]: Parameters<typeof sketchPart>): SketchPart {
+  const unsigned = sketchPart(context, ...which);
   return { ...unsigned, signature: context.journal.sign(sketchStatement(unsigned)) };
 }
 

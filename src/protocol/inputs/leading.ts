@@ -39,6 +39,7 @@ import type { MessageOf } from '../wire/messages.js';
 import { openStatement, sketchStatement, symbolsStatement } from '../wire/requests.js';
 import type { Amendment } from '../wire/view-messages.js';
 import { Collection, type SketchProgress } from './collection.js';
+import { firstSymbols } from './first-symbols.js';
 import { makeSketchPart } from './following.js';
 import { MAX_PARTS } from './further-symbols.js';
 import { bookDigest } from './opened-book.js';
@@ -122,7 +123,7 @@ export class Leading {
       self,
       own: keyed,
       maxDifferences: differenceLimit(manifest),
-      sketchSymbols: manifest.parameters.sketchSymbols,
+      mostFirst: (bank) => Math.max(manifest.parameters.sketchSymbols, firstSymbols(context, bank)),
     });
     this.#collection.addOwn(commitment);
     const book = bookDigest(draftSalt(saltProof), keyed.ids);

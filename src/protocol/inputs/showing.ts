@@ -1,12 +1,15 @@
 import { isConcordatError } from '../../crypto/encoding/error.js';
 import { SketchDecoder } from '../../data/sketch/sketch-decoder.js';
 import { symbolsWithin } from '../../data/sketch/sketch-estimate.js';
+import { leaderOf } from '../consortium/chain.js';
 import type { EpochContext } from '../context/context.js';
 import { differenceLimit } from '../drafts/draft.js';
 import type { Opened } from '../drafts/opening.js';
 import type { MessageOf } from '../wire/messages.js';
+import { sketchStatement } from '../wire/requests.js';
 import type { SketchPart } from '../wire/view-messages.js';
-import { makeSketchPart } from './following.js';
+import { firstSymbols } from './first-symbols.js';
+import { makeSketchPart, sketchPart } from './following.js';
 import { differenceSeen, furtherSymbols, MAX_PARTS, surelyKeys } from './further-symbols.js';
 
 /** What this bank does about a request for symbols: answers, says nothing, or refuses for a reason in a word. */
@@ -32,12 +35,18 @@ export class Showing {
   ) {
     const { manifest, own } = context;
     this.#decoder = new SketchDecoder(own.keyed(opened.key).sketch, symbolsWithin(differenceLimit(manifest)));
-    this.#shown = manifest.parameters.sketchSymbols;
+    this.#shown = firstSymbols(context, leaderOf(context.chain, opened.view));
   }
 
-  /** The first symbols, which travel with the Commitment. */
-  first(): SketchPart {
-    return makeSketchPart(this.context, this.opened, 0, 0, this.#shown);
+  /**
+   * The first symbols, which travel with the Commitment. Null where this bank may not sign them: before a restart it knew the
+   * epoch before, and gave another number.
+   */
+  first(): SketchPart | null {
+    const { journal } = this.context;
+    const part = sketchPart(this.context, this.opened, 0, 0, this.#shown);
+    const statement = sketchStatement(part);
+    return journal.permits(statement) ? { ...part, signature: journal.sign(statement) } : null;
   }
 
   /** The leader's request for the next part, whose signature holds. Each part is given once. */

@@ -151,8 +151,10 @@ export class View {
     };
     this.#attesting = new Attesting(this.context, host, drafts, slices, message);
     if (message.justification?.certificate || this.leads) return null;
-    this.#showing = new Showing(this.context, opened);
-    const sketch = this.#showing.first();
+    const showing = new Showing(this.context, opened);
+    const sketch = showing.first();
+    if (!sketch) return null;
+    this.#showing = showing;
     this.context.courier.send(this.#leader, { type: 'commitment', commitment: commitment(), sketch });
     return null;
   }

@@ -85,6 +85,11 @@ export class Closing {
     return this.#reconciling && this.#outcome === null;
   }
 
+  /** The draft that was agreed, once it is here. */
+  get read(): ReadDraft | undefined {
+    return this.#decided?.read;
+  }
+
   /** Whether everything that is agreed is known by name: the draft, W, and the headers of W. */
   get headersKnown(): boolean {
     return this.#decided?.releasing.headersKnown ?? false;
