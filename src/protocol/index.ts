@@ -57,11 +57,14 @@ export {
   type ManifestError,
   manifestDigest,
 } from './consortium/manifest.js';
+export type { Masking, TotalsCame } from './consortium/masking.js';
 export {
   DEFAULT_PARAMETERS,
   type Parameters,
   STATISTICS_MODES,
   type StatisticsMode,
+  TOTALS_MODES,
+  type TotalsMode,
   VOTE_ROUTES,
   type VoteRoute,
 } from './consortium/parameters.js';
@@ -75,7 +78,7 @@ export {
 } from './consortium/quorum.js';
 export type { Acknowledged, Attestations, Vote } from './drafts/attestations.js';
 export { type Commitment, commitmentStatement, type SignedCommitment } from './drafts/commitment.js';
-export type { Contents, Draft, DraftHeader } from './drafts/draft.js';
+export type { Contents, Draft, DraftHeader, MaskedTotals } from './drafts/draft.js';
 export type { SilentInput } from './drafts/silent-input.js';
 export type { Agreed, Holding } from './drafts/value.js';
 export {

@@ -35,7 +35,7 @@ export function outcomePage({ manifest, bank, sealed, details }: NamedResult): s
   const told = judged(manifest, sealed);
   const figure = keysFigure(told.keys);
   const statistics = statisticsReport(manifest, outcome.statistics);
-  const withheld = statisticsWithheld(manifest, outcome);
+  const withheld = statisticsWithheld(manifest, outcome, sealed.seal);
   const first = firstScreen({
     title: details.schema.name,
     report: told,

@@ -1,4 +1,5 @@
 import { toHex } from '../../crypto/encoding/bytes.js';
+import { MOST_VOTING_TO_ALL } from '../../protocol/consortium/parameters.js';
 import type { OutcomeDetails } from '../../sim/run/outcome-details.js';
 import { contested } from '../files/artifacts.js';
 import { shownKey, sortedBreaks } from '../files/breaks-csv.js';
@@ -25,7 +26,7 @@ export function pageDetails(
     parameters: {
       ...chosen,
       ...parameters,
-      votes: manifest.votes,
+      votes: parameters.votes ?? `to all up to ${MOST_VOTING_TO_ALL} banks`,
       disclosureQuota: parameters.disclosureQuota ?? 'a hundredth of each book, 16 at least',
       schema: `${schema.name} ${schema.version}`,
       schemaDigest: toHex(schema.digest),

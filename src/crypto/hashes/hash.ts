@@ -34,7 +34,7 @@ export const HASH_DOMAINS = [
   'statement',
   /**
    * One part, by its first byte: 0 a draft's header, 1 its signed Commitments. Two, the first a draft's salt, by the first
-   * byte of the second: 2 its conflict table, 3 its symbols, 4 the plain root of its common records.
+   * byte of the second: 2 its conflict table, 3 its symbols, 4 the plain root of its common records, 5 its totals.
    */
   'draft',
   /** One part: the second proof of an Open, the salt of drafts. Two, with a purpose: a salt of its own for that. */
@@ -71,6 +71,8 @@ export const HASH_DOMAINS = [
   'ticket',
   /** Keyed with a bank's secret of an epoch: mode and half, the blinding of its statistics commitment. */
   'blinding',
+  /** Consortium, epoch, parent, two banks and their X25519 secret: the key of their masks. Keyed with it: place and half, a mask. */
+  'totals-mask',
   /** Label and counter: a generator of Pedersen commitments. */
   'generator',
   /** Context, shape and length of a dealing: what its fragments are bound to. */

@@ -2,6 +2,7 @@ import { compareBytes, uint64 } from '../../crypto/encoding/bytes.js';
 import { type Codec, fixed, list, struct, u16, u53 } from '../../crypto/encoding/encoding.js';
 import { hash } from '../../crypto/hashes/hash.js';
 import { MAX_BANKS, type Manifest } from './manifest.js';
+import { type Masking, maskingCodec, NO_MASKING, nextMasking, type TotalsCame } from './masking.js';
 
 /**
  * What one epoch hands to the next: its place in the chain, its seed, and the order of leaders. Every honest bank
@@ -21,6 +22,8 @@ export interface ChainState {
    * ones that never opened.
    */
   readonly owed: readonly number[];
+  /** Whether column statistics are added up under masks, where the manifest allows it. */
+  readonly masking: Masking;
 }
 
 /** Strict encoding of a chain's state, for hosts that keep it. Says nothing of whether it is true. */
@@ -30,6 +33,7 @@ export const chainCodec: Codec<ChainState> = struct<ChainState>({
   seed: fixed(32, 'seed'),
   schedule: list(u16, MAX_BANKS, 'schedule') as Codec<readonly number[]>,
   owed: list(u53, MAX_BANKS, 'owed') as Codec<readonly number[]>,
+  masking: maskingCodec,
 });
 
 /**
@@ -44,6 +48,7 @@ export function genesisChain(manifest: Manifest): ChainState {
     seed: genesisSeed,
     schedule: ordered(manifest.banks.map((bank) => hash('ticket', genesisSeed, bank.vrf))),
     owed: manifest.banks.map(() => 0),
+    masking: NO_MASKING,
   };
 }
 
@@ -64,6 +69,8 @@ export interface ChainLink {
   readonly inputs: readonly number[];
   /** For each of them, how many versions it claimed that were to be opened and never were. */
   readonly unopened: readonly number[];
+  /** What became of the totals of column statistics; `fewer` when left out. */
+  readonly totals?: TotalsCame;
 }
 
 /** What is left of a debt in the next epoch: seven eighths, rounded down. */
@@ -89,6 +96,7 @@ export function nextChain(chain: ChainState, link: ChainLink): ChainState {
     seed,
     schedule: [...drawn.filter((bank) => !failed.has(bank)), ...drawn.filter((bank) => failed.has(bank))],
     owed: chain.owed.map((owed, bank) => left(owed) + (unopened.get(bank) ?? 0)),
+    masking: nextMasking(chain.masking, link.inputs, link.totals ?? 'fewer'),
   };
 }
 

@@ -6,6 +6,11 @@ export const STATISTICS_MODES = ['none', 'aggregate', 'open'] as const;
 /** What becomes of column statistics. */
 export type StatisticsMode = (typeof STATISTICS_MODES)[number];
 
+/** The values of {@link Parameters.totals}. */
+export const TOTALS_MODES = ['masked', 'shared'] as const;
+/** How column statistics are added up. */
+export type TotalsMode = (typeof TOTALS_MODES)[number];
+
 /** The values of {@link Parameters.votes}. */
 export const VOTE_ROUTES = ['all', 'leader'] as const;
 /** Who gets a bank's votes. */
@@ -39,6 +44,13 @@ export interface Parameters {
    * alone, so that agreement takes messages linear in n. Null, the default, for `all` up to 32 banks.
    */
   readonly votes: VoteRoute | null;
+  /**
+   * How statistics are added up in mode `aggregate`. `shared`: by verifiable sharing in every epoch, which f liars cannot keep
+   * from totals, for a message from every bank to every other. `masked`, the default: under pairwise masks wherever the epoch
+   * before went well, for no message at all; then a bank that is missing or lies costs that epoch its totals, and the leader
+   * knows them before they are agreed.
+   */
+  readonly totals: TotalsMode;
 }
 
 /** Above this, four symbols a difference, the most a leader takes, would exceed what a sketch can give. */
@@ -52,6 +64,7 @@ export const DEFAULT_PARAMETERS: Parameters = {
   maxDifferences: 1 << 16,
   disclosureQuota: null,
   votes: null,
+  totals: 'masked',
 };
 
 /** Encoding of {@link Parameters}. */
@@ -62,6 +75,7 @@ export const parametersCodec: Codec<Parameters> = struct<Parameters>({
   maxDifferences: u32,
   disclosureQuota: nullable(u32),
   votes: nullable(oneOf(VOTE_ROUTES)),
+  totals: oneOf(TOTALS_MODES),
 });
 
 /** Which parameter cannot be, in words; null when all can. */

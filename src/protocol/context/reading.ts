@@ -10,7 +10,7 @@ import {
 import { type DisclosurePlan, dealtBy, planDisclosures } from '../../data/conflict/disclosure.js';
 import type { Manifest } from '../consortium/manifest.js';
 import type { SignedCommitment } from '../drafts/commitment.js';
-import { type Draft, draftDigest, maxTableRows, tableRule } from '../drafts/draft.js';
+import { type Draft, dealingTerms, draftDigest, maxTableRows, tableRule } from '../drafts/draft.js';
 import type { Opened } from '../drafts/opening.js';
 import type { Claims } from '../slices/slice-header.js';
 import type { EpochContext } from './context.js';
@@ -42,7 +42,8 @@ export function readDraft(context: EpochContext, draft: Draft, opened: Opened): 
   if (!table) return null;
   const plan = planDisclosures(table, { faults: manifest.faults, ...rule.disclosure });
   const dealing = new Set<number>();
-  if (manifest.statistics !== 'none') for (const bank of inputs) dealing.add(bank);
+  if (dealingTerms(manifest, draft.header).statistics !== 'none')
+    for (const bank of inputs) dealing.add(bank);
   for (const versions of plan.dealers.values())
     for (const places of versions) for (const place of places) dealing.add(inputs[place]!);
   return {

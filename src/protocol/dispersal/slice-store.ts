@@ -1,5 +1,6 @@
 import { toHex } from '../../crypto/encoding/bytes.js';
 import type { Slice } from '../../crypto/slices/dealing.js';
+import { maskersOf } from '../consortium/masking.js';
 import { authentic, type EpochContext } from '../context/context.js';
 import { claimsOf, commitmentIn, type ReadDraft } from '../context/reading.js';
 import type { SignedCommitment } from '../drafts/commitment.js';
@@ -70,6 +71,7 @@ export class SliceStore {
       draft: read.digest,
       slot,
       key: read.opened.key,
+      masked: read.draft.header.masked !== null,
       ids: claimsOf(read, self).items.map((item) => item.subarray(0, 8)),
     });
     const statement = slicesStatement(header);
@@ -179,6 +181,8 @@ export class SliceStore {
       this.context.accuse(badShares({ header, signature: part.signature }, commitment));
       return accepted;
     }
+    const shares = manifest.statistics === 'aggregate' && maskersOf(manifest, chain).length === 0;
+    if (shares !== (statistics !== null)) return shares ? 'statistics-missing' : 'statistics-needless';
     const { slice, share, signature } = envelope;
     const parcel = digestParcel(envelope);
     const statement = envelopeStatement({ epoch: header.epoch, slot, root }, self, parcel);

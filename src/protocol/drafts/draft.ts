@@ -1,7 +1,19 @@
 import { bitmapCodec } from '../../crypto/encoding/bitmap.js';
 import { concatBytes, equalBytes, utf8 } from '../../crypto/encoding/bytes.js';
-import { bytes, type Codec, encode, fixed, list, struct, u16, u53 } from '../../crypto/encoding/encoding.js';
+import {
+  bytes,
+  type Codec,
+  encode,
+  fixed,
+  list,
+  nullable,
+  struct,
+  u16,
+  u53,
+} from '../../crypto/encoding/encoding.js';
+import { scalar } from '../../crypto/groups/group-codec.js';
 import { hash } from '../../crypto/hashes/hash.js';
+import { MAX_VALUES } from '../../crypto/sharing/pedersen.js';
 import type { TableRule } from '../../data/conflict/conflict.js';
 import type { ClassRule } from '../../data/conflict/key-class.js';
 import { mayAbstain } from '../../data/schema/field.js';
@@ -10,7 +22,7 @@ import { MAX_BANKS, type Manifest } from '../consortium/manifest.js';
 import { type Slot, slotCodec } from '../statements/slot.js';
 import type { Statement } from '../statements/statement.js';
 import { type SignedCommitment, signedCommitmentCodec } from './commitment.js';
-import { type Agreed, agreedCodec } from './value.js';
+import { type Agreed, agreedCodec, type DealingTerms } from './value.js';
 
 /**
  * The part of a draft that is hashed into the agreed value; the commitments and the conflict table stand in it by
@@ -44,6 +56,16 @@ export interface DraftHeader {
   readonly commitments: Uint8Array;
   /** Salted digest of the common records' first symbols, of none unless the draft is thin. */
   readonly symbols: Uint8Array;
+  /** In an epoch of masks, what came of them; null in any other. */
+  readonly masked: MaskedTotals | null;
+}
+
+/** What a header says of statistics that were added up under masks. */
+export interface MaskedTotals {
+  /** Whose they are, ascending; none where the masks did not add up, and the epoch has no totals. */
+  readonly banks: readonly number[];
+  /** Salted digest of {@link Draft.totals}, 32 bytes. */
+  readonly digest: Uint8Array;
 }
 
 /** A leader's draft of the inputs. */
@@ -64,7 +86,12 @@ export interface Draft {
    * how much it differs; else empty.
    */
   readonly symbols: Uint8Array;
+  /** What opens the sum of the statistics commitments of `header.masked`: scalars, the blinding last; else empty. */
+  readonly totals: readonly bigint[];
 }
+
+/** Statistics as scalars with their blinding last, masked or added up; or none. */
+export const scalarsCodec = list(scalar, MAX_VALUES + 1, 'statistics') as Codec<readonly bigint[]>;
 
 /** Bytes of the symbols of one sketch in one message, at most. */
 export const MAX_SKETCH_BYTES = 1 << 26;
@@ -104,6 +131,12 @@ export function draftHeaderCodec(banks: number): Codec<DraftHeader> {
     table: fixed(32, 'table digest'),
     commitments: fixed(32, 'commitments digest'),
     symbols: fixed(32, 'symbols digest'),
+    masked: nullable(
+      struct<MaskedTotals>({
+        banks: bitmapCodec(banks) as Codec<readonly number[]>,
+        digest: fixed(32, 'totals digest'),
+      }),
+    ),
   });
 }
 
@@ -114,6 +147,7 @@ export function draftCodec(banks: number): Codec<Draft> {
     commitments: commitmentsCodec as Codec<readonly SignedCommitment[]>,
     table: bytes(MAX_TABLE_BYTES, 'conflict table'),
     symbols: bytes(MAX_SKETCH_BYTES, 'symbols'),
+    totals: scalarsCodec,
   });
 }
 
@@ -156,6 +190,11 @@ export function symbolsDigest(salt: Uint8Array, symbols: Uint8Array): Uint8Array
   return hash('draft', salt, concatBytes(Uint8Array.of(3), symbols));
 }
 
+/** Digest of the totals that stands in a header. */
+export function totalsDigest(salt: Uint8Array, totals: readonly bigint[]): Uint8Array {
+  return hash('draft', salt, concatBytes(Uint8Array.of(5), encode(scalarsCodec, totals)));
+}
+
 /**
  * U as it stands in a header, from the Merkle root over the records' digests. These are guessable, and the root with them
  * to whoever knows all records but a few.
@@ -189,6 +228,17 @@ export function electorateOf({
   return inputs.filter((bank) => !amended.includes(bank));
 }
 
+/**
+ * The terms on which slices are dealt under a draft. In an epoch of masks no statistics are, also where the masks did not add up:
+ * a second total, over other banks, would give the figures of one away as the difference.
+ */
+export function dealingTerms(
+  { quorum, faults, statistics }: Manifest,
+  { masked }: Pick<DraftHeader, 'masked'>,
+): DealingTerms {
+  return { quorum, faults, statistics: masked ? 'none' : statistics };
+}
+
 /** Whether a draft's parts are those its header names. */
 export function isWhole(draft: Draft): boolean {
   const { header, commitments, table } = draft;
@@ -198,7 +248,10 @@ export function isWhole(draft: Draft): boolean {
     commitments.every((commitment, i) => commitment.bank === header.inputs[i]) &&
     equalBytes(tableDigest(salt, table), header.table) &&
     equalBytes(commitmentsDigest(commitments), header.commitments) &&
-    equalBytes(symbolsDigest(salt, draft.symbols), header.symbols)
+    equalBytes(symbolsDigest(salt, draft.symbols), header.symbols) &&
+    (header.masked
+      ? equalBytes(totalsDigest(salt, draft.totals), header.masked.digest)
+      : draft.totals.length === 0)
   );
 }
 

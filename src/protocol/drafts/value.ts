@@ -30,6 +30,9 @@ export interface Agreed {
 
 export const agreedCodec: Codec<Agreed> = struct<Agreed>({ holdings: holdingsCodec, summed: dealersCodec });
 
+/** What of a manifest bears on the slices under one draft: see `dealingTerms`. */
+export type DealingTerms = Pick<Manifest, 'quorum' | 'faults' | 'statistics'>;
+
 /** What is agreed when nothing was dealt. */
 export const NOTHING_DEALT: Agreed = { holdings: [], summed: [] };
 
@@ -73,7 +76,7 @@ export const leastSummed = ({ quorum, faults }: Pick<Manifest, 'quorum' | 'fault
  *
  * @param lists by attester, each sorted by dealer
  */
-export function agreedFrom(manifest: Manifest, lists: ReadonlyMap<number, readonly Holding[]>): Agreed {
+export function agreedFrom(manifest: DealingTerms, lists: ReadonlyMap<number, readonly Holding[]>): Agreed {
   const counts = new Map<string, { holding: Holding; count: number }>();
   for (const list of lists.values())
     for (const holding of list) {
@@ -89,7 +92,7 @@ export function agreedFrom(manifest: Manifest, lists: ReadonlyMap<number, readon
 }
 
 /** What is agreed when every attester lists the same. */
-export function agreedAlike(manifest: Manifest, holdings: readonly Holding[]): Agreed {
+export function agreedAlike(manifest: DealingTerms, holdings: readonly Holding[]): Agreed {
   const dealers = holdings.map(({ dealer }) => dealer);
   const sums = manifest.statistics === 'aggregate' && dealers.length >= leastSummed(manifest);
   return { holdings, summed: sums ? dealers : [] };
@@ -104,7 +107,7 @@ export function sameHoldings(a: readonly Holding[], b: readonly Holding[]): bool
 }
 
 function summedOf(
-  manifest: Manifest,
+  manifest: DealingTerms,
   lists: ReadonlyMap<number, readonly Holding[]>,
   holdings: readonly Holding[],
 ): number[] {

@@ -11,6 +11,7 @@ import { badProof } from '../evidence/proof-evidence.js';
 import { areAmendmentsBounded } from '../inclusion/amendment-size.js';
 import type { Inclusion } from '../inclusion/inclusion.js';
 import { LAST_DRAFT_INDEX } from '../statements/slot.js';
+import { areTotalsRight } from '../totals/totals.js';
 import type { MessageOf } from '../wire/messages.js';
 import { openStatement, sketchStatement } from '../wire/requests.js';
 import type { DraftMessage, SketchPart } from '../wire/view-messages.js';
@@ -74,6 +75,7 @@ export type DraftRefusal =
   | 'common-root-wrong'
   | 'leader-book-wrong'
   | 'symbols-wrong'
+  | 'totals-wrong'
   | 'amendment-wrong';
 
 /**
@@ -111,6 +113,7 @@ export function checkDraft(
     context.observe(input.bank, commitmentStatement(input), input.signature, true);
   }
   if (!read) return 'table-malformed';
+  if (!areTotalsRight(context, draft)) return 'totals-wrong';
   const thin = isThin(manifest, header.inputs);
   const { sketchSymbols } = manifest.parameters;
   if (draft.symbols.length > (thin ? MAX_SYMBOL_LENGTH * sketchSymbols : 0)) return 'symbols-wrong';

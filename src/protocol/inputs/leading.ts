@@ -1,5 +1,4 @@
-import { toHex } from '../../crypto/encoding/bytes.js';
-import { type ConflictRow, encodeConflictTable } from '../../data/conflict/conflict.js';
+import type { ConflictRow } from '../../data/conflict/conflict.js';
 import type { TimeoutCertificate } from '../agreement/certificate.js';
 import { attestPatience, deltaIn, OBJECTIONS, paceOf, REFUSALS } from '../agreement/pacemaker.js';
 import { authentic, type EpochContext } from '../context/context.js';
@@ -14,31 +13,21 @@ import {
 } from '../drafts/commitment.js';
 import {
   type Contents,
-  classRule,
-  commitmentsDigest,
   type DraftHeader,
   differenceLimit,
   draftDigest,
   draftSalt,
   electorateOf,
-  isThin,
-  MAX_TABLE_BYTES,
-  maxTableRows,
   proposalStatement,
-  saltedRoot,
-  symbolsDigest,
-  tableDigest,
-  tableRule,
 } from '../drafts/draft.js';
 import { type Opened, openedBy } from '../drafts/opening.js';
 import { agreedValue } from '../drafts/value.js';
-import { commonSketch } from '../inclusion/amendment.js';
 import type { Claimed } from '../inclusion/inclusion.js';
 import { compareSlots, LAST_DRAFT_INDEX, lastSlotIndex, type Slot } from '../statements/slot.js';
 import type { MessageOf } from '../wire/messages.js';
 import { openStatement, sketchStatement, symbolsStatement } from '../wire/requests.js';
-import type { Amendment } from '../wire/view-messages.js';
 import { Collection, type SketchProgress } from './collection.js';
+import { Drafting } from './drafting.js';
 import { firstSymbols } from './first-symbols.js';
 import { makeSketchPart } from './following.js';
 import { MAX_PARTS } from './further-symbols.js';
@@ -93,14 +82,13 @@ interface Drafted {
 export class Leading {
   readonly #opened: Opened;
   readonly #collection: Collection;
+  readonly #drafting: Drafting;
   #slot: Slot;
   /** Waits for commitments and symbols that are over. */
   #waits = 0;
   /** Whether no more symbols are waited for. */
   #waited = false;
   #drafted: Drafted | null = null;
-  /** The amendments of the banks that drafts of this view take in. */
-  readonly #amended = new Map<number, Amendment>();
   /** Δ in this view. */
   readonly #delta: number;
 
@@ -126,6 +114,7 @@ export class Leading {
       mostFirst: (bank) => Math.max(manifest.parameters.sketchSymbols, firstSymbols(context, bank)),
     });
     this.#collection.addOwn(commitment);
+    this.#drafting = new Drafting(context, this.#opened, this.#collection);
     const book = bookDigest(draftSalt(saltProof), keyed.ids);
     const open = { epoch: chain.epoch, view, seed: chain.seed, proof, saltProof, book };
     courier.broadcast({ type: 'open', ...open, justification, signature: journal.sign(openStatement(open)) });
@@ -140,6 +129,7 @@ export class Leading {
     if (!verifyCommitment(manifest, suite, commitment)) return false;
     this.context.observe(from, commitmentStatement(commitment), commitment.signature, true);
     if (!authentic(this.context, from, sketchStatement(sketch), sketch.signature)) return false;
+    this.#drafting.noteMasked(from, message.masked);
     if (this.#drafted || this.#collection.commitment(from)) return true;
     this.#progress(from, this.#collection.add(from, commitment, sketch));
     return true;
@@ -244,7 +234,7 @@ export class Leading {
     // It could not attest its own draft. The next view has another key.
     if (own.keyed(this.#opened.key).aside.length > 0) return;
     outbox.timer(COLLECT_TIMER, null);
-    this.#draft(this.#withoutStrangers(decoded));
+    this.#draft(this.#drafting.withoutStrangers(decoded));
   }
 
   /**
@@ -288,10 +278,7 @@ export class Leading {
     const leftOut = this.host.wronglyLeftOut();
     if (refusing.size === 0 || leftOut.length === 0) return false;
     if (this.#slot.index === LAST_DRAFT_INDEX || !this.#nextSlot()) return false;
-    for (const { amendment, differences } of leftOut) {
-      this.#collection.amend(amendment.commitment, differences);
-      this.#amended.set(amendment.commitment.bank, amendment);
-    }
+    for (const claimed of leftOut) this.#drafting.takeIn(claimed);
     const taken = leftOut.map(({ amendment }) => amendment.commitment.bank);
     this.#draft([...header.inputs, ...taken].sort((a, b) => a - b));
     return true;
@@ -304,75 +291,14 @@ export class Leading {
     return true;
   }
 
-  /**
-   * These inputs without those that differ from the leader in more than half of its records, which doubles with every
-   * view; as long as the draft does not become thin by it. A book of strangers would make everybody's table long.
-   */
-  #withoutStrangers(decoded: readonly number[]): readonly number[] {
-    const { manifest, own } = this.context;
-    const { sketchSymbols } = manifest.parameters;
-    const cap = Math.max(sketchSymbols, own.dataset.size / 2) * 2 ** Math.min(this.#slot.view, 30);
-    let inputs = decoded;
-    while (inputs.length > 1) {
-      const { others, most } = this.#collection.withoutMostDifferent(inputs);
-      if (most <= cap || isThin(manifest, others)) break;
-      inputs = others;
-    }
-    return inputs;
-  }
-
-  /**
-   * The table of as many candidates as fit into one that others accept: who differs most is left out first, and nobody
-   * once no more than a quorum would attest. Liars that claim to differ everywhere would otherwise keep every honest leader from drafting.
-   */
-  #tableOf(candidates: readonly number[]) {
-    const { manifest, chain } = this.context;
-    for (let inputs = candidates; ; ) {
-      const amended = inputs.filter((bank) => this.#amended.has(bank));
-      const table = this.#collection.table(inputs, (commonRecords) =>
-        tableRule(manifest, chain, { inputs, amended, commonRecords }),
-      );
-      const encodedTable = encodeConflictTable(table, classRule(manifest));
-      const fits = table.rows.length <= maxTableRows(manifest) && encodedTable.length <= MAX_TABLE_BYTES;
-      if (fits || inputs.length <= manifest.quorum) return { inputs, table, encodedTable };
-      const { others } = this.#collection.withoutMostDifferent(inputs);
-      const electorate = electorateOf({ inputs: others, amended: [...this.#amended.keys()] });
-      if (electorate.length < manifest.quorum) return { inputs, table, encodedTable };
-      inputs = others;
-    }
-  }
-
   #draft(candidates: readonly number[]): void {
-    const { chain, own, journal, courier, outbox, manifest, suite } = this.context;
-    const { inputs, table, encodedTable } = this.#tableOf(candidates);
-    const amended = inputs.filter((bank) => this.#amended.has(bank));
-    const rows = new Map(table.rows.map((row) => [toHex(row.id), row]));
-    const common = own.common(this.#opened.key, new Set(rows.keys()));
-    const commitments = inputs.map((bank) => this.#collection.commitment(bank)!);
-    const { sketchSymbols } = manifest.parameters;
-    const symbols = isThin(manifest, inputs)
-      ? commonSketch(this.context, { opened: this.#opened, rows }).symbols(0, sketchSymbols)
-      : new Uint8Array(0);
-    const { saltProof } = this.#opened;
-    const salt = draftSalt(saltProof);
-    const header: DraftHeader = {
-      epoch: chain.epoch,
-      slot: this.#slot,
-      parent: chain.parent,
-      schedule: chain.schedule,
-      opening: this.#opened.proof,
-      inputs,
-      amended,
-      commonRoot: saltedRoot(salt, common.root),
-      commonRecords: common.size,
-      table: tableDigest(salt, encodedTable),
-      commitments: commitmentsDigest(commitments),
-      symbols: symbolsDigest(salt, symbols),
-    };
+    const { chain, journal, courier, outbox, manifest, suite } = this.context;
+    const { draft, amendments, rows } = this.#drafting.draft(this.#slot, candidates);
+    const { header } = draft;
     const tally = new AttestationTally(manifest, suite, header);
     this.#drafted = {
       header,
-      rows: table.rows,
+      rows,
       tally,
       refusing: new Set(),
       waiting: 'objections',
@@ -381,12 +307,7 @@ export class Leading {
     };
     this.host.propose(this.#slot, tally);
     const signature = journal.sign(proposalStatement(chain.epoch, this.#slot, draftDigest(header)));
-    courier.broadcast({
-      type: 'draft',
-      draft: { header, saltProof, commitments, table: encodedTable, symbols },
-      amendments: amended.map((bank) => this.#amended.get(bank)!),
-      signature,
-    });
+    courier.broadcast({ type: 'draft', draft, amendments, signature });
     outbox.timer(ATTEST_TIMER, OBJECTIONS * this.#delta);
   }
 }

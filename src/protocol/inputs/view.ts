@@ -6,10 +6,11 @@ import { readDraft } from '../context/reading.js';
 import type { SliceStore } from '../dispersal/slice-store.js';
 import type { EpochAgreement } from '../drafts/attestations.js';
 import type { SignedCommitment } from '../drafts/commitment.js';
-import { type Contents, type DraftHeader, draftDigest, isWhole } from '../drafts/draft.js';
+import { type Contents, type DraftHeader, dealingTerms, draftDigest, isWhole } from '../drafts/draft.js';
 import type { OpenedView } from '../drafts/opening.js';
 import { agreedAlike, agreedValue } from '../drafts/value.js';
 import { compareSlots, lastSlotIndex, type Slot } from '../statements/slot.js';
+import { maskedStatistics } from '../totals/masks.js';
 import type { MessageOf } from '../wire/messages.js';
 import { symbolsStatement } from '../wire/requests.js';
 import { Attesting, SLICES_TIMER, THIN_TIMER } from './attesting.js';
@@ -155,7 +156,8 @@ export class View {
     const sketch = showing.first();
     if (!sketch) return null;
     this.#showing = showing;
-    this.context.courier.send(this.#leader, { type: 'commitment', commitment: commitment(), sketch });
+    const answer = { commitment: commitment(), sketch, masked: maskedStatistics(this.context) };
+    this.context.courier.send(this.#leader, { type: 'commitment', ...answer });
     return null;
   }
 
@@ -213,7 +215,8 @@ export class View {
     const read = this.#attesting?.read;
     if (!read || slot.view !== this.number || read.draft.header.slot.index !== slot.index) return;
     const { drafts, slices } = this.parts;
-    const agreed = agreedAlike(this.context.manifest, slices.holdings(read.digest));
+    const terms = dealingTerms(this.context.manifest, read.draft.header);
+    const agreed = agreedAlike(terms, slices.holdings(read.digest));
     if (equalBytes(agreedValue(read.digest, agreed), value)) drafts.note(read.digest, agreed);
   }
 

@@ -18,6 +18,7 @@ import type { Evidence } from '../evidence/evidence.js';
 import { resultStatement, type Seal } from '../seal/seal.js';
 import { chainAfter } from '../seal/sealed-epoch.js';
 import { invariant } from '../statements/invariant.js';
+import { unmaskedStatistics } from '../totals/totals.js';
 import type { MessageOf } from '../wire/messages.js';
 import type { SignedDealing } from '../wire/settling-messages.js';
 import { CATCH_UP_TIMER, CatchingUp, HOLDER_TIMER } from './catching-up.js';
@@ -285,7 +286,7 @@ export class Closing {
       closed: read.plan.beyondQuota,
       versions,
       unopened: unopenedBy(read, versions),
-      statistics: releasing.statistics(),
+      statistics: unmaskedStatistics(manifest, read.draft) ?? releasing.statistics(),
       local,
       self: place < 0 ? null : place,
       salt: resultSalt(read.draft.saltProof),

@@ -45,6 +45,8 @@ export interface Deal {
   readonly key: Uint8Array;
   /** Key ids, 8 bytes each, of the versions that it has to open, in row order. */
   readonly ids: readonly Uint8Array[];
+  /** Whether the epoch is one of masks, in which no statistics are shared; false when left out. */
+  readonly masked?: boolean;
 }
 
 /** What was dealt. */
@@ -70,7 +72,7 @@ export interface Dealt {
  * @throws {@link DealerError}; `OWN_DATA_NO_RECORD` for an id that the bank does not hold; `DealingError`
  * `DEALING_BAD_SHAPE` among more than 256 banks.
  */
-export function dealSlices({ manifest, own, commitment, draft, slot, key, ids }: Deal): Dealt {
+export function dealSlices({ manifest, own, commitment, draft, slot, key, ids, masked }: Deal): Dealt {
   const mode = manifest.statistics;
   const statistics = own.statisticsCommitment(mode);
   if (!equalBytes(own.dataRoot(), commitment.dataRoot) || !equalBytes(statistics, commitment.statistics))
@@ -86,7 +88,7 @@ export function dealSlices({ manifest, own, commitment, draft, slot, key, ids }:
 
   const opens = mode === 'open' || ids.length > 0;
   const dealt = opens ? dealPayload(manifest, own, openings, context) : null;
-  const shared = mode === 'aggregate' ? shareStatistics(manifest, own, statistics, context) : null;
+  const shared = mode === 'aggregate' && !masked ? shareStatistics(manifest, own, statistics, context) : null;
   const header: SlicesHeader = {
     ...place,
     dealing: dealt?.header ?? null,

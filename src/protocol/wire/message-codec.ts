@@ -14,8 +14,6 @@ import {
   union,
   varint,
 } from '../../crypto/encoding/encoding.js';
-import { scalar } from '../../crypto/groups/group-codec.js';
-import { MAX_VALUES } from '../../crypto/sharing/pedersen.js';
 import type { Slice } from '../../crypto/slices/slices.js';
 import { totalsCodec } from '../../data/outcome/outcome.js';
 import { MAX_RECORD_BYTES } from '../../data/records/record.js';
@@ -29,6 +27,7 @@ import {
   draftHeaderCodec,
   MAX_SKETCH_BYTES,
   MAX_TABLE_ROWS,
+  scalarsCodec,
 } from '../drafts/draft.js';
 import { holdingsCodec } from '../drafts/value.js';
 import { evidenceCodec } from '../evidence/evidence.js';
@@ -189,7 +188,11 @@ export function messageCodec(banks: number): Codec<Message> {
   });
   return union<MessageTypes>({
     open,
-    commitment: struct<CommitMessage>({ commitment: signedCommitmentCodec, sketch: sketchPart }),
+    commitment: struct<CommitMessage>({
+      commitment: signedCommitmentCodec,
+      sketch: sketchPart,
+      masked: scalarsCodec,
+    }),
     symbols: struct<SymbolsMessage>({
       epoch: u53,
       view: u32,
@@ -258,7 +261,7 @@ export function messageCodec(banks: number): Codec<Message> {
     release: struct<ReleaseMessage>({
       certificate,
       slices: list(released, banks, 'slices') as Codec<ReleaseMessage['slices']>,
-      share: nullable(list(scalar, MAX_VALUES + 1, 'share') as Codec<readonly bigint[]>),
+      share: nullable(scalarsCodec),
     }),
     missing: struct<MissingMessage>({ epoch: u53, value: fixed(32, 'value'), signature: signature64 }),
     compare: struct<CompareMessage>({

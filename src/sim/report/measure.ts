@@ -54,7 +54,7 @@ export function measureEpoch(record: EpochRecord, context: MeasureContext): Epoc
       ofRecords: record.datasets.reduce((sum, dataset) => sum + dataset.size, 0),
     },
     statistics: statisticsReport(manifest, outcome?.statistics ?? null),
-    statisticsWithheld: statisticsWithheld(manifest, outcome ?? null),
+    statisticsWithheld: statisticsWithheld(manifest, outcome ?? null, record.sealed.find(Boolean)?.seal),
     suspicions: suspicionsOf(record, honest, manifest),
     tooDifferent: tooDifferentOf(record, manifest),
     ...accuracyOf(outcome?.rows ?? [], truth),

@@ -5,16 +5,20 @@ import { divideHalfEven } from '../../data/resolve/order.js';
 import { formatValue } from '../../data/schema/value.js';
 import type { Manifest } from '../../protocol/consortium/manifest.js';
 import { leastSummed } from '../../protocol/drafts/value.js';
+import type { Seal } from '../../protocol/seal/seal.js';
 import type { StatisticsReport } from './report.js';
 
 /** Why a sealed epoch has no totals where they were to be opened, as a sentence; null where it has, or was to have none. */
 export function statisticsWithheld(
   manifest: Pick<Manifest, 'parameters' | 'schema' | 'banks' | 'quorum' | 'faults'>,
   outcome: Pick<Outcome, 'statistics'> | null,
+  seal?: Pick<Seal, 'header'>,
 ): string | null {
   const { parameters, schema, banks } = manifest;
   const mode = statisticsFields(schema).length > 0 ? parameters.statistics : 'none';
   if (mode !== 'aggregate' || !outcome || outcome.statistics) return null;
+  if (seal?.header.masked)
+    return 'no totals: a bank of the epoch before was missing or its masked figures did not add up; the next epoch does without masks';
   const least = leastSummed(manifest);
   return banks.length < least
     ? `no totals: of ${banks.length} banks they would tell what one of them has; they are opened over ${least} or more`

@@ -83,6 +83,7 @@ export function dealFrom(own: OwnData, read: ReadDraft, { manifest, index }: Att
     draft: read.digest,
     slot: read.draft.header.slot,
     key: read.opened.key,
+    masked: read.draft.header.masked !== null,
     ids: claimsOf(read, index).items.map((item) => item.subarray(0, 8)),
   });
 }
