@@ -45,6 +45,8 @@ export interface AttestingHost {
   /** The prepare certificate of this view that stands in the way of another value, if any. */
   lock(): Certificate | null;
   leader(): number;
+  /** What justifies the view as this bank has it now: a leader may show one proof after the other. */
+  justification(): OpenMessage['justification'];
 }
 
 /** The draft that waits for this bank's attestation. */
@@ -101,7 +103,7 @@ export class Attesting {
   onDraft(read: ReadDraft, message: DraftMessage, commitment: SignedCommitment): void {
     const { self, manifest, outbox } = this.context;
     const { header } = read.draft;
-    const forward = { open: this.open, draft: message };
+    const forward = this.#withOpen(message);
     if (header.inputs.includes(self)) {
       this.slices.expect(read);
       this.#deal(read, commitment);
@@ -138,7 +140,7 @@ export class Attesting {
   onAsked(from: number, read: ReadDraft, draft: DraftMessage): void {
     // Of a draft that has it wrong this bank holds nothing: its word would be one for the draft.
     if (read.draft.header.inputs.includes(this.context.self) && this.drafts.draft(read.digest))
-      this.#acknowledging.answer(from, read, { open: this.open, draft });
+      this.#acknowledging.answer(from, read, this.#withOpen(draft));
   }
 
   /** What a proposal of W says is agreed; null when no quorum of its draft's electorate attested so. */
@@ -231,6 +233,11 @@ export class Attesting {
     if (pending.waiting !== 'nothing' && this.slices.missing(read).length > 0) return;
     pending.done = true;
     this.#attest(read);
+  }
+
+  /** A draft as others are shown it: with the proof under which this bank may attest it, or they would not answer. */
+  #withOpen(draft: DraftMessage): OpenedDraft {
+    return { open: { ...this.open, justification: this.host.justification() }, draft };
   }
 
   /** Δ in this view. */

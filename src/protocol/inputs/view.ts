@@ -62,6 +62,8 @@ export class View {
   #leading: Leading | null = null;
   /** What the leader is shown of this bank's records; null for the leader, and where nothing is collected. */
   #showing: Showing | null = null;
+  /** The leader's last repetition of a value that the justification at hand does not name: it may have overtaken its Open. */
+  #unjustified: MessageOf<'repeat'> | null = null;
 
   /** @param justification what ended the view before; null in view 0 */
   constructor(
@@ -137,28 +139,40 @@ export class View {
         equalBytes(message.proof, proof) &&
         equalBytes(message.saltProof, saltProof) &&
         equalBytes(message.book, book);
-      if (!isSame) checkOpen(this.context, this.#leader, message);
+      if (isSame) this.#onJustified(this.#opened);
+      else checkOpen(this.context, this.#leader, message);
       return null;
     }
     const opened = checkOpen(this.context, this.#leader, message);
     if (!opened) return 'open-invalid';
-    const { drafts, slices, agreement, lock, commitment } = this.parts;
+    const { drafts, slices, agreement, lock } = this.parts;
     this.#opened = opened;
     agreement.opened();
     const host = {
       vote: agreement.vote.bind(agreement),
       lock,
       leader: () => this.#leader,
+      justification: () => agreement.justification,
     };
     this.#attesting = new Attesting(this.context, host, drafts, slices, message);
-    if (message.justification?.certificate || this.leads) return null;
+    this.#onJustified(opened);
+    return null;
+  }
+
+  /**
+   * Does what the view's justification asks for. That is under no signature of the Open: a liar may have brought this bank here
+   * with another one, before the leader's own came.
+   */
+  #onJustified(opened: OpenedView): void {
+    const { agreement, commitment } = this.parts;
+    if (this.#unjustified) this.#onRepeat(this.#leader, this.#unjustified);
+    if (agreement.justification?.certificate || this.leads || this.#showing) return;
     const showing = new Showing(this.context, opened);
     const sketch = showing.first();
-    if (!sketch) return null;
+    if (!sketch) return;
     this.#showing = showing;
     const answer = { commitment: commitment(), sketch, masked: maskedStatistics(this.context) };
     this.context.courier.send(this.#leader, { type: 'commitment', ...answer });
-    return null;
   }
 
   /** A message of this view. Returns a word for why it was refused, or null. */
@@ -320,10 +334,11 @@ export class View {
     const value = agreedValue(digest, contents.agreed);
     const refusal = this.#checkProposal(from, slot, value, signature);
     if (refusal) return refusal;
-    if (!proposals.examine(slot)) return null;
     // Nobody checks a repeated draft's contents again, so only what its inputs once prepared may be repeated.
     const prepared = agreement.justification?.certificate;
-    if (!prepared || !equalBytes(prepared.value, value)) return 'not-prepared';
+    this.#unjustified = prepared && equalBytes(prepared.value, value) ? null : message;
+    if (this.#unjustified) return 'not-prepared';
+    if (!proposals.examine(slot)) return null;
     if (!drafts.take(contents)) return 'not-whole';
     agreement.extend();
     const { epoch } = this.context.chain;
