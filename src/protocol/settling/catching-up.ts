@@ -25,6 +25,8 @@ export const HOLDER_TIMER = 'catch-up-holder';
  * there may be. An honest one needs 2 Δ each time, and 2 Δ for the records: less than {@link HOLDER_PATIENCE}.
  */
 const MAX_ROUNDS = 4;
+/** Further turns through all inputs where too few answered, after pauses of 4 Δ, 8 Δ and so on: 1,020 Δ in all. */
+const MOST_PAUSES = 8;
 /** Δ that one bank is asked for, at most. It must have answered anything at all after a third of it. */
 export const HOLDER_PATIENCE = 12;
 
@@ -51,6 +53,9 @@ export class CatchingUp {
   #extra: ReadonlySet<string> = new Set();
   readonly #fetched: Entry[] = [];
   #attempt = 0;
+  /** Inputs whose answers were of no use, and how often this bank paused because they were f or fewer. */
+  readonly #inVain = new Set<number>();
+  #pauses = 0;
   #gaveUp = false;
 
   constructor(
@@ -81,8 +86,8 @@ export class CatchingUp {
   begin(): void {
     if (this.#entries || this.#gaveUp) return;
     const { inputs } = this.read.draft.header;
-    if (this.#attempt >= 2 * inputs.length) {
-      this.#gaveUp = true;
+    if (this.#attempt >= (2 + this.#pauses) * inputs.length) {
+      this.#pause();
       return;
     }
     const { self, manifest } = this.context;
@@ -114,20 +119,20 @@ export class CatchingUp {
       decoder.add(message.symbols);
     } catch (error) {
       if (!isConcordatError(error)) throw error;
-      this.begin();
+      this.#next();
       return false;
     }
-    if (decoder.received !== message.from + this.#asked) this.begin();
+    if (decoder.received !== message.from + this.#asked) this.#next();
     else if (decoder.complete) return this.#list(decoder.localOnly, decoder.remoteOnly);
     else if (this.#more() > 0 && this.#rounds < MAX_ROUNDS) this.#compare(this.#more());
-    else this.begin();
+    else this.#next();
     return false;
   }
 
   /** All records under U by their items. */
   #onList(bytes: Uint8Array): boolean {
     if (bytes.length !== SKETCH_ITEM_LENGTH * this.read.draft.header.commonRecords) {
-      this.begin();
+      this.#next();
       return false;
     }
     const items = Array.from({ length: bytes.length / SKETCH_ITEM_LENGTH }, (_, i) =>
@@ -193,6 +198,21 @@ export class CatchingUp {
     return true;
   }
 
+  /** The bank that was asked has answered, and that did not help. */
+  #next(): void {
+    this.#inVain.add(this.#holder);
+    this.begin();
+  }
+
+  /** All were asked. If an honest one has answered, nobody can help; else the network may have lost what they said. */
+  #pause(): void {
+    const { manifest, outbox } = this.context;
+    this.#gaveUp = this.#inVain.size > manifest.faults || this.#pauses === MOST_PAUSES;
+    if (this.#gaveUp) return;
+    outbox.timer(HOLDER_TIMER, null);
+    outbox.timer(CATCH_UP_TIMER, 4 * 2 ** this.#pauses++ * manifest.parameters.delta);
+  }
+
   /** How many symbols to ask for after those that are here. */
   #more(): number {
     const { received } = this.#decoder!;
@@ -245,7 +265,7 @@ export class CatchingUp {
     const root = merkle.root(entries.map(({ digest }) => merkle.leafHash(digest)));
     const { header, saltProof } = this.read.draft;
     if (!equalBytes(saltedRoot(draftSalt(saltProof), root), header.commonRoot)) {
-      this.begin();
+      this.#next();
       return false;
     }
     this.#entries = entries;
