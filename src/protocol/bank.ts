@@ -111,7 +111,7 @@ export class Bank {
     this.#log = (options.log ?? []).map((entry) => decode(codec, entry) as LogEntry);
     for (const entry of this.#log) {
       this.#journal.restore(entry);
-      if (entry.type === 'proven') this.#accusations.restore(entry.evidence);
+      this.#accusations.restore(entry);
     }
     this.#absence = new Absence(
       { ...common, incarnation: options.incarnation },
@@ -192,6 +192,7 @@ export class Bank {
       }
     }
     this.#settle();
+    if (this.#epoch?.finished) this.#accusations.onSealed(this.#epoch.seal!.evidence);
     const effects = this.#outbox.take();
     const prefix = `${this.#chain.epoch}/`;
     const named = (id: string): string => (BANK_TIMERS.has(id) ? id : prefix + id);
@@ -214,7 +215,6 @@ export class Bank {
       const next = this.#epoch.next();
       if (!next) return;
       this.#previous = this.#epoch;
-      this.#accusations.onSealed(this.#epoch.seal?.evidence ?? []);
       this.#chain = next;
       this.#renew();
     }

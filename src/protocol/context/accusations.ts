@@ -1,5 +1,6 @@
 import { type Evidence, verifyEvidence, Witness } from '../evidence/evidence.js';
 import type { Statement } from '../statements/statement.js';
+import type { LogEntry } from '../wire/journal.js';
 import type { BankContext } from './context.js';
 
 /** Proofs of fault: found by this bank, shown by others, kept in its log over all epochs, told to everybody. */
@@ -30,7 +31,10 @@ export class Accusations {
 
   /** A seal with these proofs is part of the chain: later ones need not repeat them. */
   onSealed(evidence: readonly Evidence[]): void {
-    for (const { accused } of evidence) this.#sealed.add(accused);
+    for (const { accused } of evidence) {
+      if (!this.#sealed.has(accused)) this.context.journal.write({ type: 'published', accused });
+      this.#sealed.add(accused);
+    }
   }
 
   /** Whether this bank was proven faulty. */
@@ -45,9 +49,10 @@ export class Accusations {
     return news;
   }
 
-  /** Evidence from the log of an earlier run. */
-  restore(evidence: Evidence): void {
-    if (this.#witness.adopt(evidence)) this.#evidence.push(evidence);
+  /** Takes over one entry of an earlier run's log. */
+  restore(entry: LogEntry): void {
+    if (entry.type === 'proven' && this.#witness.adopt(entry.evidence)) this.#evidence.push(entry.evidence);
+    if (entry.type === 'published') this.#sealed.add(entry.accused);
   }
 
   /** Forgets what banks signed in an epoch; proofs stay. */
@@ -97,7 +102,7 @@ export class Accusations {
   show(accused: number, to: number): void {
     const name = `${accused}/${to}`;
     const evidence = this.#evidence.find((each) => each.accused === accused);
-    if (!evidence || this.#shown.has(name)) return;
+    if (!evidence || isFoundByAll(evidence) || this.#shown.has(name)) return;
     this.#shown.add(name);
     this.context.courier.send(to, { type: 'evidence', evidence });
   }

@@ -86,6 +86,8 @@ export function logEntryCodec(banks: number) {
     abstained: { readonly through: number };
     /** What let this bank into a view above 0: after a restart it still takes those there who are behind. */
     entered: { readonly proof: TimeoutCertificate };
+    /** A seal of the chain has a proof against this bank: later ones need none. */
+    published: { readonly accused: number };
   }>({
     signed: struct({ statement: statementCodec }),
     locked: struct({ certificate: certificateCodec(banks) }),
@@ -108,6 +110,7 @@ export function logEntryCodec(banks: number) {
     forgotten: struct({}),
     abstained: struct({ through: u53 }),
     entered: struct({ proof: timeoutCertificateCodec(banks) }),
+    published: struct({ accused: u16 }),
   });
 }
 
@@ -122,7 +125,7 @@ export function logOfLost(banks: number): Uint8Array[] {
 /** Whether an entry still counts when a later epoch has begun: of the others nothing is signed or asked for any more. */
 export function outlivesItsEpoch(entry: LogEntry): boolean {
   if (entry.type === 'signed') return entry.statement.type === 'succession';
-  return entry.type === 'proven' || entry.type === 'forgotten' || entry.type === 'abstained';
+  return ['proven', 'published', 'forgotten', 'abstained'].includes(entry.type);
 }
 
 /**
