@@ -1,4 +1,4 @@
-import { expectBytes } from '../../crypto/encoding/bytes.js';
+import { compareBytes, expectBytes, joinBytes } from '../../crypto/encoding/bytes.js';
 import { littleEndian32 } from '../../crypto/hashes/siphash.js';
 import { DIGEST, type RecordStore } from '../records/record-store.js';
 import {
@@ -139,6 +139,21 @@ export class SketchItems {
       const item = expectBytes(items[i]!, SKETCH_ITEM_LENGTH, 'sketch item');
       for (let lane = 0; lane < ITEM_LANES; lane++) lanes[lane] = littleEndian32(item, 4 * lane);
     });
+  }
+
+  /** The set in a {@link SketchItems.list}; null unless these bytes are so many items, ascending. */
+  static fromList(key: SketchKey, list: Uint8Array, size: number): SketchItems | null {
+    if (list.length !== SKETCH_ITEM_LENGTH * size) return null;
+    const items = Array.from({ length: size }, (_, i) =>
+      list.subarray(i * SKETCH_ITEM_LENGTH, (i + 1) * SKETCH_ITEM_LENGTH),
+    );
+    const ascend = items.every((item, i) => i === 0 || compareBytes(items[i - 1]!, item) < 0);
+    return ascend ? SketchItems.fromItems(key, items) : null;
+  }
+
+  /** All items, 24 bytes each, ascending: the order of the records would tell of their keys' digests. */
+  list(): Uint8Array {
+    return joinBytes(Array.from({ length: this.size }, (_, i) => this.table.bytes(i)).sort(compareBytes));
   }
 
   /** The items of this set that another one under the same key lacks, 24 bytes each. */

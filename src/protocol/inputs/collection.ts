@@ -10,6 +10,7 @@ import {
 } from '../../data/conflict/conflict.js';
 import { SketchDecoder } from '../../data/sketch/sketch-decoder.js';
 import { symbolsWithin } from '../../data/sketch/sketch-estimate.js';
+import { SketchItems } from '../../data/sketch/sketch-items.js';
 import type { SignedCommitment } from '../drafts/commitment.js';
 import type { SilentInput } from '../drafts/silent-input.js';
 import { rowsHiding } from '../inclusion/column.js';
@@ -17,7 +18,7 @@ import type { KeyedRecords } from '../slices/own-data.js';
 import type { Differences } from '../slices/records-digest.js';
 import { symbolsOf } from '../wire/requests.js';
 import type { SketchPart } from '../wire/view-messages.js';
-import { differenceSeen, furtherSymbols, leastKeys, MAX_PARTS } from './further-symbols.js';
+import { differenceSeen, furtherSymbols, isListed, leastKeys, MAX_PARTS } from './further-symbols.js';
 
 /** One bank's answer to an Open, as far as the leader has decoded it. */
 interface Answer {
@@ -29,11 +30,16 @@ interface Answer {
   parts: number;
   /** Symbols that the last of them must have. */
   due: number;
+  /** Symbols of all of them together. */
+  further: number;
   /** Whether that one was due already when the leader's time ran out before. */
   overdue: boolean;
   /** Differences from the leader's own records by key id (hex): the bank's version, or null where it lacks the key. */
   differences: Differences | null;
 }
+
+/** The items that only the leader has, and those that only a bank has. */
+type Apart = Pick<SketchDecoder, 'localOnly' | 'remoteOnly'>;
 
 /** What became of the symbols a bank sent. */
 export type SketchProgress =
@@ -102,6 +108,7 @@ export class Collection {
   addMore(bank: number, part: number, symbols: Uint8Array): SketchProgress | null {
     const answer = this.#answers.get(bank);
     if (answer?.parts !== part || answer.differences || this.#undecodable.has(bank)) return null;
+    if (isListed(answer.further, answer.commitment.records)) return this.#compare(bank, answer, symbols);
     return this.#decode(bank, answer, symbols);
   }
 
@@ -122,7 +129,7 @@ export class Collection {
   #answer(commitment: SignedCommitment, sketch: SketchPart | null, differences: Differences | null): Answer {
     const { own, maxDifferences } = this.options;
     const decoder = new SketchDecoder(own.sketch, symbolsWithin(maxDifferences));
-    return { commitment, sketch, decoder, parts: 0, due: 0, overdue: false, differences };
+    return { commitment, sketch, decoder, parts: 0, due: 0, further: 0, overdue: false, differences };
   }
 
   #decode(bank: number, answer: Answer, symbols: Uint8Array): SketchProgress {
@@ -137,17 +144,7 @@ export class Collection {
     // Symbol 0 counts all records: a sketch of another number of records than was committed to is not the commitment's.
     if (decoder.remoteCount !== answer.commitment.records) return this.#giveUp(bank);
     if (answer.parts > 0 && decoder.received !== before + answer.due) return this.#giveUp(bank);
-    if (decoder.complete) {
-      const differences = differencesOf(decoder);
-      if (!differences) return this.#giveUp(bank);
-      if (differences.size > this.options.maxDifferences) return this.#tooDifferent(bank, differences.size);
-      // Should it fall silent, its column is checked against this digest: of another one, nobody could vouch for it.
-      const { records } = answer.sketch!;
-      if (!records || !equalBytes(this.options.own.digest.of(differences).digest, records))
-        return this.#giveUp(bank);
-      answer.differences = differences;
-      return { state: 'decoded' };
-    }
+    if (decoder.complete) return this.#found(bank, answer, decoder);
     // The leader shows as many of its own: who sent more than it had reason to would choose how many.
     if (answer.parts === 0 && decoder.received > this.options.mostFirst(bank)) return this.#giveUp(bank);
     const seen = differenceSeen(decoder);
@@ -156,9 +153,30 @@ export class Collection {
     if (answer.parts === MAX_PARTS) return this.#giveUp(bank);
     answer.parts++;
     answer.due = count;
+    answer.further += count;
     answer.overdue = false;
     const from = answer.parts === 1 ? 0 : before;
     return { state: 'need-symbols', part: answer.parts, from, count: decoder.received - from };
+  }
+
+  /** All items of a bank, in place of symbols that would be longer. */
+  #compare(bank: number, answer: Answer, list: Uint8Array): SketchProgress {
+    const own = this.options.own.sketch.items;
+    const theirs = SketchItems.fromList(own.key, list, answer.commitment.records);
+    if (!theirs) return this.#giveUp(bank);
+    return this.#found(bank, answer, { localOnly: own.without(theirs), remoteOnly: theirs.without(own) });
+  }
+
+  #found(bank: number, answer: Answer, apart: Apart): SketchProgress {
+    const differences = differencesOf(apart);
+    if (!differences) return this.#giveUp(bank);
+    if (differences.size > this.options.maxDifferences) return this.#tooDifferent(bank, differences.size);
+    // Should it fall silent, its column is checked against this digest: of another one, nobody could vouch for it.
+    const { records } = answer.sketch!;
+    if (!records || !equalBytes(this.options.own.digest.of(differences).digest, records))
+      return this.#giveUp(bank);
+    answer.differences = differences;
+    return { state: 'decoded' };
   }
 
   #tooDifferent(bank: number, keys: number): SketchProgress {
@@ -234,11 +252,11 @@ export class Collection {
 }
 
 /** Differences by key id; null when one bank shows two versions of a key, which no honest one does. */
-function differencesOf(decoder: SketchDecoder): Map<string, Uint8Array | null> | null {
+function differencesOf({ localOnly, remoteOnly }: Apart): Map<string, Uint8Array | null> | null {
   const differences = new Map<string, Uint8Array | null>();
-  for (const item of decoder.localOnly) differences.set(toHex(item.subarray(0, 8)), null);
+  for (const item of localOnly) differences.set(toHex(item.subarray(0, 8)), null);
   const seen = new Set<string>();
-  for (const item of decoder.remoteOnly) {
+  for (const item of remoteOnly) {
     const id = toHex(item.subarray(0, 8));
     if (seen.has(id)) return null;
     seen.add(id);

@@ -30,16 +30,16 @@ export function makeCommitment(context: EpochContext): SignedCommitment {
   return { ...commitment, signature: journal.sign(commitmentStatement(commitment)) };
 }
 
-/** A part of this bank's sketch under a view's key. */
+/** A part of this bank's sketch under a view's key: so many symbols, or the list of all its items. */
 export function sketchPart(
   context: EpochContext,
   opened: Opened,
   part: number,
   from: number,
-  count: number,
+  count: number | 'list',
 ): Omit<SketchPart, 'signature'> {
   const { sketch, digest } = context.own.keyed(opened.key);
-  const symbols = sketch.symbols(from, count);
+  const symbols = count === 'list' ? sketch.items.list() : sketch.symbols(from, count);
   const records = part === 0 ? digest.of().digest : null;
   return { epoch: context.chain.epoch, view: opened.view, part, symbols, records };
 }

@@ -34,6 +34,17 @@ export function furtherSymbols(
   return Math.min(Math.max(wanted, least), limit, received + Math.max(FLOOR, FACTOR * received)) - received;
 }
 
+/** Further symbols beyond one a record, before a list takes their place: small differences have a long tail. */
+const BEYOND_THE_BOOK = 128;
+
+/**
+ * Whether a bank gives the list of its items in place of the next part of its sketch, and nothing after it. An estimate is the
+ * leader's to drive up, by showing records that nobody has; how many records the bank has, both know from its Commitment.
+ *
+ * @param further symbols after the first part, the next part included
+ */
+export const isListed = (further: number, records: number): boolean => further > records + BEYOND_THE_BOOK;
+
 /** What a decoder says of the difference so far. */
 export function differenceSeen(decoder: SketchDecoder): {
   readonly estimate: number;

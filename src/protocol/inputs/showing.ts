@@ -10,7 +10,7 @@ import { sketchStatement } from '../wire/requests.js';
 import type { SketchPart } from '../wire/view-messages.js';
 import { firstSymbols } from './first-symbols.js';
 import { makeSketchPart, sketchPart } from './following.js';
-import { differenceSeen, furtherSymbols, MAX_PARTS, surelyKeys } from './further-symbols.js';
+import { differenceSeen, furtherSymbols, isListed, MAX_PARTS, surelyKeys } from './further-symbols.js';
 
 /** What this bank does about a request for symbols: answers, says nothing, or refuses for a reason in a word. */
 export type Answer =
@@ -27,6 +27,8 @@ export class Showing {
   readonly #decoder: SketchDecoder;
   /** Symbols that this bank has shown. */
   #shown: number;
+  /** Those of them that the leader asked for. */
+  #further = 0;
   #parts = 0;
 
   constructor(
@@ -80,7 +82,10 @@ export class Showing {
         refused: 'symbols-too-many',
         suspected: 'asked for symbols of a difference that is larger than any that is drafted',
       };
-    const given = makeSketchPart(this.context, this.opened, part, this.#shown, count);
+    this.#further += count;
+    const lists = isListed(this.#further, this.context.own.dataset.size);
+    if (lists) this.#parts = MAX_PARTS;
+    const given = makeSketchPart(this.context, this.opened, part, this.#shown, lists ? 'list' : count);
     this.#shown += count;
     return { part: given, differences: surelyKeys(seen) };
   }

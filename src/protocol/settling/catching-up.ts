@@ -1,4 +1,4 @@
-import { compareBytes, equalBytes, fromHex, joinBytes, toHex } from '../../crypto/encoding/bytes.js';
+import { compareBytes, equalBytes, fromHex, toHex } from '../../crypto/encoding/bytes.js';
 import { isConcordatError } from '../../crypto/encoding/error.js';
 import * as merkle from '../../crypto/merkle/merkle.js';
 import { type Entry, entryOf } from '../../data/records/dataset.js';
@@ -131,16 +131,11 @@ export class CatchingUp {
 
   /** All records under U by their items. */
   #onList(bytes: Uint8Array): boolean {
-    if (bytes.length !== SKETCH_ITEM_LENGTH * this.read.draft.header.commonRecords) {
-      this.#next();
-      return false;
-    }
-    const items = Array.from({ length: bytes.length / SKETCH_ITEM_LENGTH }, (_, i) =>
-      bytes.subarray(i * SKETCH_ITEM_LENGTH, (i + 1) * SKETCH_ITEM_LENGTH),
-    );
     const own = this.#sketch!.items;
-    const theirs = SketchItems.fromItems(own.key, items);
-    return this.#list(own.without(theirs), theirs.without(own));
+    const theirs = SketchItems.fromList(own.key, bytes, this.read.draft.header.commonRecords);
+    if (theirs) return this.#list(own.without(theirs), theirs.without(own));
+    this.#next();
+    return false;
   }
 
   /** It is known what this bank has beyond the records under U, and what it lacks. Returns whether it has caught up. */
@@ -184,16 +179,14 @@ export class CatchingUp {
     const { from, count } = message;
     if (from + count > this.#limit()) return true;
     this.#sketch ??= commonSketch(this.context, this.read);
-    const { table, size } = this.#sketch.items;
+    const { size } = this.#sketch.items;
     const whole = SKETCH_ITEM_LENGTH * size;
     const listed = whole < MIN_SYMBOL_LENGTH * count;
     const amount = listed ? whole : MIN_SYMBOL_LENGTH * count;
     // An estimate is hardly ever wrong twice: what comes before the list has as many bytes at most.
     const ration = { to: bank, what: `common/${chain.epoch}`, amount, most: 2 * whole, back: whole };
     if (!this.context.rations.take(ration)) return true;
-    const symbols = listed
-      ? joinBytes(Array.from({ length: size }, (_, i) => table.bytes(i)))
-      : this.#sketch.symbols(from, count);
+    const symbols = listed ? this.#sketch.items.list() : this.#sketch.symbols(from, count);
     courier.send(bank, { type: 'common', epoch: chain.epoch, value: this.value, from, listed, symbols });
     return true;
   }

@@ -37,7 +37,7 @@ export interface SketchPart {
   readonly view: number;
   /** 0 for the symbols sent with the commitment, above it the part that was asked for. */
   readonly part: number;
-  /** The symbols' bytes, one after the other. */
+  /** The symbols' bytes, one after the other; or all its items, where further symbols would be more than its records. */
   readonly symbols: Uint8Array;
   /**
    * With part 0 the digest of all the sender's records under the view's key, 32 bytes, else null: what a draft says of a bank

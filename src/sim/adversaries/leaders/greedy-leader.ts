@@ -9,8 +9,10 @@ import { symbolCounts } from '../../oracle/facts/symbol-counts.js';
 import { type AdversarialSend, type AttackContext, defineAdversary } from '../strategy/adversary.js';
 import { ownData } from '../strategy/redealing.js';
 
-/** Whose symbols are shown as one's own: one's own, those of no records, or of as many that nobody has. */
-const PRETENCES = ['own', 'none', 'foreign'] as const;
+/** Whose symbols are shown as one's own: one's own, those of no records, of as many that nobody has, or of far more. */
+const PRETENCES = ['own', 'none', 'foreign', 'inflated'] as const;
+/** Records of an inflated book besides four for each true one. */
+const INVENTED = 4000;
 
 /** Times that each bank is asked in a view: once more than it answers. */
 const REQUESTS = 4;
@@ -32,7 +34,7 @@ function pretended(view: number, context: AttackContext): Sketch | null {
   const pretence = random.pick(PRETENCES);
   const opened = openedBy({ manifest, suite, chain: bank.chain }, view, open.proof, open.saltProof);
   if (!opened) return null;
-  const count = pretence === 'none' ? 0 : dataset.size;
+  const count = { own: 0, none: 0, foreign: dataset.size, inflated: 4 * dataset.size + INVENTED }[pretence];
   const items = Array.from({ length: count }, () => random.bytes(24));
   const distinct = [...new Map(items.map((item) => [toHex(item), item])).values()];
   const sketch =

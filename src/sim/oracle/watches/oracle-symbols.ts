@@ -9,6 +9,9 @@ const BESIDES = 100;
 /** Further symbols for each that the leader has shown; or so many, if it has shown few. */
 const FOR_EACH = 16;
 const AT_ONCE = 1 << 12;
+/** Further symbols beyond one for each record, and the bytes of an item in the list that is given in place of more. */
+const BEYOND = 128;
+const ITEM = 24;
 /** Ways to read what a leader said of itself, if it contradicts itself. */
 const MAX_READINGS = 64;
 
@@ -62,7 +65,9 @@ export class SymbolWatch {
 
   #onPart(from: number, to: number, { view, part, symbols }: Extract<Message, { type: 'sketch' }>): void {
     const passed = this.#between(to, from, view);
-    const given = symbolCounts(symbols, false) ?? [];
+    const records = passed.counts[0] ?? 0;
+    const isList = symbols.length === ITEM * records;
+    const given = isList ? [] : (symbolCounts(symbols, false) ?? []);
     const readings = passed.readings.filter(({ parts }) => parts <= part);
     const differences = readings.map(({ counts }) =>
       estimateDifferences(counts.map((count, i) => count - (passed.counts[i] ?? 0))),
@@ -70,7 +75,7 @@ export class SymbolWatch {
     const most = Math.max(0, ...differences);
     const shown = Math.max(0, ...readings.map(({ counts }) => counts.length));
     passed.counts.push(...given);
-    const further = passed.counts.length - passed.first;
+    const further = isList ? records : passed.counts.length - passed.first;
     const who = `${this.facts.ids[from]} shows ${this.facts.ids[to]}`;
     if (further > PER_DIFFERENCE * most + BESIDES)
       this.alarm(
@@ -79,6 +84,8 @@ export class SymbolWatch {
       );
     if (given.length > Math.max(AT_ONCE, FOR_EACH * shown))
       this.alarm('confidentiality', `${who} ${given.length} symbols at once, for ${shown} that it was shown`);
+    if (further > records + BEYOND)
+      this.alarm('bytes', `${who} ${further} further symbols of ${records} records`);
   }
 
   #between(leader: number, bank: number, view: number): Passed {
