@@ -3,19 +3,22 @@ import type { EpochContext } from '../context/context.js';
 import { differenceLimit } from '../drafts/draft.js';
 
 /**
- * How many symbols travel with a Commitment between this bank and another, whichever of them leads: what lists about as many
- * differences as the two had in the epoch before; the manifest's `sketchSymbols` where this bank does not know these. A guess:
- * too few cost a request for more, and nothing else rests on it.
+ * How many symbols travel with a bank's Commitment: what lists about as many differences as it had from this leader in the
+ * epoch before, or as most banks had, since few may have been luck. The manifest's `sketchSymbols` where these are not known. A
+ * guess: too few cost a request for more, and nothing else rests on it.
  */
 export function firstSymbols(
-  { manifest, self, lastAgreed }: Pick<EpochContext, 'manifest' | 'self' | 'lastAgreed'>,
-  other: number,
+  { manifest, lastAgreed }: Pick<EpochContext, 'manifest' | 'lastAgreed'>,
+  bank: number,
+  leader: number,
 ): number {
   const inputs = lastAgreed?.draft.header.inputs ?? [];
-  const [mine, theirs] = [inputs.indexOf(self), inputs.indexOf(other)];
-  if (!lastAgreed || mine < 0 || theirs < 0) return manifest.parameters.sketchSymbols;
-  let items = 0;
+  const [own, led] = [inputs.indexOf(bank), inputs.indexOf(leader)];
+  if (!lastAgreed || own < 0 || led < 0) return manifest.parameters.sketchSymbols;
+  const items = inputs.map(() => 0);
   for (const { column } of lastAgreed.table.rows)
-    if (column[mine] !== column[theirs]) items += column[mine] && column[theirs] ? 2 : 1;
-  return Math.min(symbolsAgain(items), symbolsWithin(differenceLimit(manifest)));
+    for (const [place, version] of column.entries())
+      if (version !== column[led]) items[place]! += version && column[led] ? 2 : 1;
+  const median = items.toSorted((a, b) => a - b)[inputs.length >> 1]!;
+  return Math.min(symbolsAgain(Math.max(items[own]!, median)), symbolsWithin(differenceLimit(manifest)));
 }

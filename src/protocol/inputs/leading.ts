@@ -111,7 +111,7 @@ export class Leading {
       self,
       own: keyed,
       maxDifferences: differenceLimit(manifest),
-      mostFirst: (bank) => Math.max(manifest.parameters.sketchSymbols, firstSymbols(context, bank)),
+      mostFirst: (bank) => Math.max(manifest.parameters.sketchSymbols, firstSymbols(context, bank, self)),
     });
     this.#collection.addOwn(commitment);
     this.#drafting = new Drafting(context, this.#opened, this.#collection);
