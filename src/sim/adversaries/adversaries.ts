@@ -6,12 +6,13 @@ import { disputeStorm } from './data/dispute-storm.js';
 import { censor, lateThin, reticent } from './data/inclusion.js';
 import { collude, falseAttestation, falsify, garbageSketch, lyingLeader } from './data/lies.js';
 import { badShares, corruptSlices, evidenceBomb, splitSlices } from './data/slices.js';
-import { forgeStats } from './data/statistics.js';
+import { falseMask, forgeStats } from './data/statistics.js';
 import { forkSchedule } from './leaders/fork-schedule.js';
 import { greedyLeader } from './leaders/greedy-leader.js';
 import { grindSchedule } from './leaders/schedule.js';
 import { slowLeader } from './leaders/slow-leader.js';
 import { staleCertificate } from './leaders/stale-certificate.js';
+import { swapJustification } from './leaders/swap-justification.js';
 import { forgeVrf } from './leaders/vrf.js';
 import { amnesia } from './memory/amnesia.js';
 import { falseHistory } from './memory/false-history.js';
@@ -23,6 +24,7 @@ import { beggar, earlySlicesFlood } from './messages/exhaustion.js';
 import { flood } from './messages/flood.js';
 import { crash, delay, drip, silent, withholdSlices } from './messages/omission.js';
 import { selectiveSend } from './messages/selective-send.js';
+import { certificateEcho, privateVote } from './messages/votes.js';
 import { heavyProof, heavySlices, longSketch, paddedAmendment, straggler } from './messages/weight.js';
 import type { Adversary, AdversaryError } from './strategy/adversary.js';
 
@@ -78,6 +80,10 @@ export const adversaries: Readonly<Record<string, Adversary>> = Object.freeze(
       paddedAmendment,
       longSketch,
       straggler,
+      swapJustification,
+      privateVote,
+      certificateEcho,
+      falseMask,
     ].map((adversary) => [adversary.name, adversary]),
   ),
 );

@@ -3,6 +3,7 @@ import { equalBytes, toHex } from '../../crypto/encoding/bytes.js';
 import { genesisChain } from '../../protocol/consortium/chain.js';
 import { type Evidence, verifyEvidence } from '../../protocol/evidence/evidence.js';
 import type { Suite } from '../../protocol/statements/suite.js';
+import { messageTypeOf } from '../../protocol/wire/message-codec.js';
 import { adversaryNamed } from '../adversaries/adversaries.js';
 import type { AdversarialSend, Adversary } from '../adversaries/strategy/adversary.js';
 import { combined } from '../adversaries/strategy/combined.js';
@@ -91,9 +92,15 @@ export class Campaign {
   #judge(scenario: Scenario, records: EpochRecord[], acted: Set<string>): string[] {
     const { banks, epochs, succession } = scenario;
     const first: Term = { scenario, ids: idsOf(banks), keys: this.#foundingKeys(scenario) };
-    const simulation = new Simulation(this.#optionsOf(first, acted));
+    const honest = honestOf(banks, scenario.byzantine);
+    let forwarded = 0;
+    const onSend = (from: number, _: number, bytes: Uint8Array): void => {
+      if (honest.includes(from) && messageTypeOf(bytes) === 'forward') forwarded += bytes.length;
+    };
+    const simulation = new Simulation({ ...this.#optionsOf(first, acted), onSend });
     const violations = this.#runEpochs(simulation, scenario, 0, epochs, records);
-    if (scenario.compared && violations.length === 0) violations.push(...this.#compare(first, records));
+    if (scenario.compared && violations.length === 0)
+      violations.push(...this.#compare(first, records, forwarded));
     if (!succession || !records.at(-1)!.complete || violations.length > 0) return violations;
     const spare = (count: number): BankKeys[] => this.#keysFor(banks + count).slice(banks);
     const change = new Change(simulation, scenario, this.#suite, first.keys, spare);
@@ -112,8 +119,9 @@ export class Campaign {
   /**
    * What the liars of these epochs cost beyond what they may. The longest time that honest banks need by themselves is that on links
    * which take all of Δ.
+   * @param forwarded bytes of drafts that honest banks showed one another: the exception of docs/costs.md, which `AnswerWatch` bounds
    */
-  #compare(term: Term, records: readonly EpochRecord[]): string[] {
+  #compare(term: Term, records: readonly EpochRecord[], forwarded: number): string[] {
     const { banks, byzantine, crashes, outages } = term.scenario;
     if (byzantine.length === 0 || crashes.length > 0 || outages) return [];
     const options = this.#optionsOf(term, new Set());
@@ -126,7 +134,8 @@ export class Campaign {
     });
     const alone = [twin.runEpoch(), ...later.map((datasets) => twin.runEpoch(datasets))];
     const honest = honestOf(banks, byzantine);
-    return overspent(costOf(records, honest), costOf(alone, honest), byzantine.length);
+    const cost = costOf(records, honest);
+    return overspent({ ...cost, bytes: cost.bytes - forwarded }, costOf(alone, honest), byzantine.length);
   }
 
   #optionsOf({ scenario, ids, keys, consortium, chain }: Term, acted: Set<string>): SimulationOptions {

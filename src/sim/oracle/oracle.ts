@@ -10,6 +10,7 @@ import { type EpochFacts, Keys } from './facts/oracle-keys.js';
 import { DistinctRows } from './facts/oracle-rows.js';
 import { AccountabilityWatch } from './oracle-accountability.js';
 import { faultsOfBreaks } from './oracle-breaks.js';
+import { checkDebts, owedIn } from './oracle-debts.js';
 import { EvidenceWatch } from './oracle-evidence.js';
 import { checkInputs, checkVersions, SlotWatch } from './oracle-inclusion.js';
 import { faultsOfRows, openedFalsely } from './oracle-result.js';
@@ -21,6 +22,7 @@ import { RecoveryWatch } from './watches/oracle-recovery.js';
 import { StatementWatch } from './watches/oracle-statements.js';
 import { SymbolWatch } from './watches/oracle-symbols.js';
 import { TimeWatch } from './watches/oracle-time.js';
+import { TotalsWatch } from './watches/oracle-totals.js';
 import { WeightWatch } from './watches/oracle-weights.js';
 
 export type { OracleFacts } from './facts/oracle-facts.js';
@@ -81,6 +83,7 @@ export class Oracle {
   readonly #accountability: AccountabilityWatch;
   readonly #evidence: EvidenceWatch;
   readonly #answers: AnswerWatch;
+  readonly #totals: TotalsWatch;
 
   /** An oracle that knows what no bank does: who is honest, and what the network does. */
   constructor(private readonly facts: OracleFacts) {
@@ -95,6 +98,7 @@ export class Oracle {
     this.#schedule = new ScheduleWatch(facts, this.#alarm);
     this.#accountability = new AccountabilityWatch(facts, this.#alarm);
     this.#evidence = new EvidenceWatch(facts, this.#alarm);
+    this.#totals = new TotalsWatch(facts, this.#alarm);
     this.#answers = new AnswerWatch(facts, this.#alarm);
   }
 
@@ -114,6 +118,7 @@ export class Oracle {
     this.#requests = new Map();
     this.#inputs = null;
     this.#views = 0;
+    this.#totals.beginEpoch(datasets);
     this.#disclosures = new DisclosureWatch(this.facts, datasets, this.#alarm);
     this.#slots = new SlotWatch(this.facts, this.#alarm);
     this.#symbols = new SymbolWatch(this.facts, this.#alarm);
@@ -149,7 +154,10 @@ export class Oracle {
       this.#onEarlier(bank, output);
       return;
     }
-    if (output.type === 'view') this.#views = Math.max(this.#views, output.view + 1);
+    if (output.type === 'view') {
+      this.#views = Math.max(this.#views, output.view + 1);
+      this.#time.onView(bank, output.view);
+    }
     if (output.type === 'agreed') this.#onAgreed(bank, output);
     if (output.type === 'reconcile') this.#requests.set(bank, output.request);
     if (output.type === 'sealed') this.#onSealed(bank, output);
@@ -159,7 +167,11 @@ export class Oracle {
 
   /** A message as a bank sends it, not as it arrives. Only what honest banks send counts. */
   onMessage(from: number, to: number, message: Message): void {
-    if (isOfAnEpoch(message) && epochOf(message) === this.#epoch) this.#symbols.onMessage(from, to, message);
+    if (isOfAnEpoch(message) && epochOf(message) === this.#epoch) {
+      this.#symbols.onMessage(from, to, message);
+      this.#totals.onMessage(from, message);
+      this.#time.onMessage(from, to, message);
+    }
     if (!this.#honest.has(from)) return;
     this.#answers.onMessage(from, to, message);
     this.#weights.onMessage(from, to, message);
@@ -189,14 +201,18 @@ export class Oracle {
     this.#accountability.judge();
     this.#evidence.judge();
     const disclosures = this.#disclosures;
+    const seal = this.#seals.get(this.#epoch);
     const epoch = this.#inputs && {
       datasets: this.#datasets,
       inputs: this.#inputs,
       requests: this.#requests,
-      amended: this.#seals.get(this.#epoch)?.header.amended ?? [],
-      owed: this.#owed(),
+      amended: seal?.header.amended ?? [],
+      owed: owedIn(this.facts, this.#seals, this.#epoch),
     };
-    this.#checkDebts();
+    if (seal) {
+      checkDebts(this.facts, seal, (bank) => this.excuses(bank), this.#alarm);
+      this.#totals.judge(seal);
+    }
     const truth = epoch && new Keys(this.facts, epoch);
     if (epoch && truth) {
       if (this.facts.timely) checkInputs(this.facts, epoch.inputs, this.#beyond, this.#alarm);
@@ -210,27 +226,6 @@ export class Oracle {
       disclosures,
       judgeRecords: () => disclosures.judgeRecords(epoch, truth),
     };
-  }
-
-  /** By index, what banks owe in this epoch for versions that they claimed in others and that never opened. */
-  #owed(): number[] {
-    let owed = this.facts.ids.map(() => 0);
-    for (let epoch = 0; epoch < this.#epoch; epoch++) {
-      const seal = this.#seals.get(epoch);
-      owed = owed.map((debt, bank) => {
-        const place = seal?.header.inputs.indexOf(bank) ?? -1;
-        return Math.floor((7 * debt) / 8) + (seal?.unopened[place] ?? 0);
-      });
-    }
-    return owed;
-  }
-
-  /** Whoever follows the protocol opens what it claims, where the network is in time: it owes nothing. */
-  #checkDebts(): void {
-    const seal = this.#seals.get(this.#epoch);
-    for (const [place, bank] of seal?.header.inputs.entries() ?? [])
-      if (this.facts.timely && this.#honest.has(bank) && !this.excuses(bank) && seal!.unopened[place])
-        this.#violated('inclusion', `honest ${this.#name(bank)} is to pay for versions that it opened`);
   }
 
   #onAccusation(bank: number, output: Output): void {

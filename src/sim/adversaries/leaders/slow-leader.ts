@@ -43,10 +43,14 @@ export const slowLeader = defineAdversary({
     let victim = bank.index;
     /** Whether it proposed W: then it looks at no vote any more, or it would have to decide. */
     let hasProposed = false;
+    let leads = false;
     const stretched = (effects: Effects): Effects => {
+      if (effects.output.some(({ type }) => type === 'view')) leads = sends(effects, new Set(['open']));
       const delay = SLOT * manifest.parameters.delta;
       return {
         ...effects,
+        // With its own vote the others would make the certificate themselves.
+        send: effects.send.filter(({ bytes }) => !leads || messageTypeOf(bytes) !== 'vote'),
         timers: effects.timers.map(({ id, after }) => {
           // Its core waits for nothing once it has proposed W. It wants to go on when others refuse that.
           const isSet = after !== null || (nameOf(id) === 'attest' && sends(effects, new Set(['proposal'])));

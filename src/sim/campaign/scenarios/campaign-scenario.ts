@@ -19,6 +19,7 @@ const NOISY: ReadonlySet<string> = new Set(['flood', 'bad-encoding']);
 /** Strategies of leaders: they do nothing before a liar leads, which in a short run it may never do. */
 const LEADING: ReadonlySet<string> = new Set([
   'censor',
+  'certificate-echo',
   'claimant',
   'copycat',
   'fork-schedule',
@@ -27,8 +28,11 @@ const LEADING: ReadonlySet<string> = new Set([
   'lying-leader',
   'slow-leader',
   'stale-certificate',
+  'swap-justification',
   'two-faced',
 ]);
+/** Strategies that need an epoch of masks, which is never the first. */
+const MASKING: ReadonlySet<string> = new Set(['false-mask']);
 /** Losses in a row that Δ allows for where links lose. */
 const LOSSES_IN_DELTA = 3;
 
@@ -67,12 +71,18 @@ export function drawScenario(seed: number): Scenario {
     absence: random.fork('absence').pick(['vote', 'vote', 'abstain'] as const),
     ...(random.fork('votes').chance(0.3) && { votes: 'leader' as const }),
     ...(random.fork('links').chance(0.6) && { farLinks: true }),
-    ...(timely && byzantine.length > 0 && random.fork('compared').chance(0.25) && { compared: true }),
+    ...(timely && byzantine.length > 0 && random.fork('compared').chance(0.5) && { compared: true }),
   };
   const leaders = byzantine.filter(({ strategies }) => strategies.some((name) => LEADING.has(name)));
   const first = leaders.length > 0 && random.fork('leader').chance(0.7) ? leaders[0] : undefined;
   const bounds = drawBounds(random.fork('bounds'));
-  const led = { ...drawn, ...bounds, ...(first && { firstLeader: first.bank }) };
+  const masks = byzantine.some(({ strategies }) => strategies.some((name) => MASKING.has(name)));
+  const led = {
+    ...drawn,
+    ...bounds,
+    ...(masks && { epochs: 3, statistics: 'aggregate' as const }),
+    ...(first && { firstLeader: first.bank }),
+  };
   return drawRecovery(led, delta, random.fork('recovery'));
 }
 

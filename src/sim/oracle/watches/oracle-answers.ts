@@ -1,4 +1,5 @@
-import { epochOf, type Message, type MessageType } from '../../../protocol/wire/messages.js';
+import { slotName } from '../../../protocol/statements/slot.js';
+import { epochOf, type Message, type MessageOf, type MessageType } from '../../../protocol/wire/messages.js';
 import type { Alarm, OracleFacts } from '../facts/oracle-facts.js';
 
 /** What banks give when they are asked, and how often they send it unasked, to one bank in an epoch. */
@@ -8,6 +9,8 @@ const AT_ONCE = 2;
 const SPACING = 4;
 /** An epoch is served while it is under way, and counted anew when the next one has begun. */
 const COUNTS = 2;
+/** Times that one bank shows another a draft: for its slices before it attests, and before it acknowledges; and for its list. */
+const FORWARDS = 3;
 
 /**
  * Watches that nobody is given the same thing without end: a seal, slices or a draft goes to one bank twice at once, and then
@@ -15,6 +18,7 @@ const COUNTS = 2;
  */
 export class AnswerWatch {
   readonly #given = new Map<string, { readonly since: number; count: number; told: boolean }>();
+  readonly #shown = new Map<string, number>();
 
   constructor(
     private readonly facts: OracleFacts,
@@ -24,6 +28,7 @@ export class AnswerWatch {
   /** A message of an honest bank. */
   onMessage(from: number, to: number, message: Message): void {
     const { ids, timely, clock } = this.facts;
+    if (message.type === 'forward' && timely) this.#onForward(from, to, message);
     const unasked = ANSWERS[message.type];
     if (unasked === undefined || !timely || !clock) return;
     if (message.type !== 'seal' && message.type !== 'release' && message.type !== 'draft-copy') return;
@@ -41,6 +46,13 @@ export class AnswerWatch {
       'bytes',
       `${ids[from]} gave ${ids[to]} ${given.count} times the ${what}, where ${most} suffice`,
     );
+  }
+
+  #onForward(from: number, to: number, { draft: { draft } }: MessageOf<'forward'>): void {
+    const { ids } = this.facts;
+    const what = `${ids[from]} shows ${ids[to]} the draft ${draft.header.epoch}/${slotName(draft.header.slot)}`;
+    this.#shown.set(what, (this.#shown.get(what) ?? 0) + 1);
+    if (this.#shown.get(what) === FORWARDS + 1) this.alarm('bytes', `${what} more than ${FORWARDS} times`);
   }
 }
 

@@ -1,3 +1,4 @@
+import type { Message } from '../../../protocol/wire/messages.js';
 import type { Alarm, OracleFacts } from '../facts/oracle-facts.js';
 
 /**
@@ -9,6 +10,9 @@ import type { Alarm, OracleFacts } from '../facts/oracle-facts.js';
  */
 export class TimeWatch {
   readonly #began: number;
+  /** By bank and view: when an honest bank entered it, until it gives up on it; and whether anybody sent it an Open. */
+  readonly #entered = new Map<string, number>();
+  readonly #opened = new Set<string>();
 
   /**
    * The epoch begins now.
@@ -20,6 +24,24 @@ export class TimeWatch {
     private readonly beyond = 0,
   ) {
     this.#began = facts.clock?.now() ?? 0;
+  }
+
+  /** An honest bank entered a view. */
+  onView(bank: number, view: number): void {
+    this.#entered.set(`${bank}/${view}`, this.facts.clock?.now() ?? 0);
+  }
+
+  /** A message of any bank, as it is sent. An honest one gives up on a view after 28Δ, and after 3Δ where there is no Open. */
+  onMessage(from: number, to: number, message: Message): void {
+    const open = message.type === 'open' ? message : message.type === 'forward' ? message.open : null;
+    if (open) for (const bank of [from, to]) this.#opened.add(`${bank}/${open.view}`);
+    if (message.type !== 'timeout') return;
+    const { view } = message;
+    const since = this.#entered.get(`${from}/${view}`);
+    if (since === undefined) return;
+    this.#entered.delete(`${from}/${view}`);
+    const bound = (this.#opened.has(`${from}/${view}`) ? 28 : 3) * 2 ** Math.max(0, view - this.facts.faults);
+    this.#expect(from, `gave up on view ${view}`, bound, since);
   }
 
   /** An honest bank saw the inputs agreed. */
@@ -47,11 +69,11 @@ export class TimeWatch {
     return 11 + (12 + 3 + 4) * (this.facts.faults + 1) + 20;
   }
 
-  #expect(bank: number, what: string, bound: number): void {
+  #expect(bank: number, what: string, bound: number, since = this.#began): void {
     const { clock, timely, ids } = this.facts;
     // A congested uplink breaks Δ on a network that would keep it.
     if (!clock || !timely || clock.slowestMs() >= clock.deltaMs) return;
-    const took = (clock.now() - this.#began) / clock.deltaMs;
+    const took = Math.floor(clock.now() - since) / clock.deltaMs;
     if (took > bound)
       this.alarm('termination', `${ids[bank]} ${what} after ${took.toFixed(1)} Δ, where ${bound} suffice`);
   }

@@ -1,0 +1,31 @@
+import { leaderOf } from '../../../protocol/consortium/chain.js';
+import { messageTypeOf } from '../../../protocol/wire/message-codec.js';
+import { defineAdversary } from '../strategy/adversary.js';
+
+/** Has one honest bank hold certificates that the leader cannot make. */
+export const privateVote = defineAdversary({
+  name: 'private-vote',
+  description: 'votes to one bank alone, which does not lead, and passes no certificate on',
+  attack: (outgoing, { decode, bank, manifest, accomplices }) =>
+    outgoing.flatMap((send) => {
+      const message = decode(send.bytes);
+      if (message.type === 'certificate') return [];
+      if (message.type !== 'vote') return [send];
+      const leader = leaderOf(bank.chain, message.slot.view);
+      const to = manifest.banks.findIndex((_, other) => other !== leader && !accomplices.includes(other));
+      return to >= 0 && [leader, to].includes(send.to) ? [{ ...send, to }] : [];
+    }),
+});
+
+/** Times that it shows a certificate to each bank. */
+const COPIES = 100;
+
+/** Who answered each copy with its vote to all would send n times what the liar does. */
+export const certificateEcho = defineAdversary({
+  name: 'certificate-echo',
+  description: 'sends every certificate a hundred times, so that it be answered as often',
+  attack: (outgoing) =>
+    outgoing.flatMap((send) =>
+      messageTypeOf(send.bytes) === 'certificate' ? Array.from({ length: COPIES }, () => send) : [send],
+    ),
+});
