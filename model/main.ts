@@ -14,7 +14,7 @@ import { World } from './engine/world.js';
 import { PairWorld } from './inclusion/pair.js';
 import { CHANGES, RULES } from './inclusion/rules.js';
 import { search } from './inclusion/search.js';
-import { checkLists } from './slices/lists.js';
+import { checkFinal, checkLists } from './slices/lists.js';
 import { withChange, withoutRule } from './traces.js';
 
 const BOUNDS: readonly (readonly [banks: number, faults: number, views: number, slots: number])[] = [
@@ -113,6 +113,16 @@ const parts: Record<string, () => void> = {
   },
 
   slices() {
+    for (const [banks, attesters] of [
+      [4, 4],
+      [5, 5],
+      [6, 5],
+      [6, 6],
+    ] as const)
+      report(`attestations to all: n = ${banks}, ${attesters} attesters`, () => {
+        const { cases, found } = checkFinal(banks, 1, attesters);
+        return { counts: `${cases} cases`, wrong: found };
+      });
     for (const attesters of [3, 4])
       for (const liarsFirst of [true, false])
         report(`W: n = 4, ${attesters} attesters, liar ${liarsFirst ? 'first' : 'last'}`, () => {

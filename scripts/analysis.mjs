@@ -61,6 +61,31 @@ for (const n of upTo(SIZES)) {
 }
 writeFileSync(join(ROOT, 'docs/messages.svg'), plot(points));
 
+table('votes to all', [
+  'n',
+  'delays',
+  'formula',
+  'messages',
+  'formula',
+  'bytes of votes',
+  'with votes to the leader',
+]);
+for (const n of upTo([4, 10, 31])) {
+  const subject = { banks: n, dealt: false, votes: 'all' };
+  const { agreedMs, messages, bytes } = await measure(subject);
+  const [delays, count] = [expectedAgreementMs(subject) / LATENCY, sum(expectedMessages(subject))];
+  const led = await measure({ banks: n, dealt: false });
+  row([
+    n,
+    against(agreedMs / LATENCY, delays),
+    delays,
+    against(sum(messages), count),
+    count,
+    bytes.get('vote').total,
+    led.bytes.get('vote').total,
+  ]);
+}
+
 table('silent leaders', [
   'n',
   'f',
@@ -164,7 +189,7 @@ ${ticks([4, 10, 22, 31, 40, 52, 64, 82, 100], (n) => `<text x="${x(n)}" y="${hei
 <polyline points="${line(naive)}" fill="none" stroke="#a33" stroke-dasharray="5 4"/>
 <text x="${x(23)}" y="${y(960)}" fill="#a33">naive broadcast, 2n(n − 1)</text>
 <polyline points="${line(range(100).map((n) => [n, linearMessages(n)]))}" fill="none" stroke="#247"/>
-<text x="${x(66)}" y="${y(430)}" fill="#247">8(n − 1) + 4f; dots: measured</text>
+<text x="${x(66)}" y="${y(430)}" fill="#247">8(n − 1) + 3f; dots: measured</text>
 ${measured.map(({ n, count }) => `<circle cx="${x(n).toFixed(1)}" cy="${y(count).toFixed(1)}" r="4" fill="#247"/>`).join('\n')}
 </svg>
 `;

@@ -1,6 +1,11 @@
-import type { Manifest } from '../../src/protocol/consortium/manifest.js';
 import { quorum } from '../../src/protocol/consortium/quorum.js';
-import { agreedFrom, type Holding } from '../../src/protocol/drafts/value.js';
+import {
+  agreedAlike,
+  agreedFrom,
+  type DealingTerms,
+  type Holding,
+  sameHoldings,
+} from '../../src/protocol/drafts/value.js';
 
 /** What one attester lists: by dealer, the root of the header, or null. */
 type List = readonly (number | null)[];
@@ -26,7 +31,7 @@ export function checkLists(
   liarsFirst: boolean,
   quorumOf = quorum,
 ): Checked {
-  const manifest = { quorum: quorumOf(banks, faults), statistics: 'aggregate' } as unknown as Manifest;
+  const manifest = { quorum: quorumOf(banks, faults), faults, statistics: 'aggregate' } as const;
   const indices = Array.from({ length: attesters }, (_, i) => i);
   const isLiar = (bank: number): boolean => (liarsFirst ? bank < faults : bank >= attesters - faults);
   const honest = indices.filter((bank) => !isLiar(bank));
@@ -48,9 +53,39 @@ export function checkLists(
   }
 }
 
+/**
+ * Whether attestations may go to all. A liar can complete their certificate at one bank, which is then locked; all honest
+ * attesters have one list in that case. Looks for such a list, and for what liars may show the leader instead, or nothing, from
+ * which the leader would propose another value.
+ *
+ * @param attesters how many are in the electorate, all of them dealers, the liars with the lowest indices
+ */
+export function checkFinal(banks: number, faults: number, attesters: number): Checked {
+  const terms = { quorum: quorum(banks, faults), faults, statistics: 'aggregate' } as const;
+  const indices = Array.from({ length: attesters }, (_, i) => i);
+  const liarLists = [null, ...listsOf(indices.map(() => [null, 0, 1]))];
+  let cases = 0;
+  for (const held of listsOf(indices.map(() => [null, 0])))
+    for (const said of choices(liarLists, faults)) {
+      const shown = indices
+        .map((bank) => (bank < faults ? said[bank] : held))
+        .flatMap((list) => (list ? [list] : []));
+      if (shown.length < terms.quorum) continue; // nothing is proposed
+      cases++;
+      const locked = agreedAlike(terms, holdingsOf(held));
+      const proposed = agreedFrom(terms, new Map(shown.map(holdingsOf).entries()));
+      if (
+        !sameHoldings(locked.holdings, proposed.holdings) ||
+        locked.summed.join() !== proposed.summed.join()
+      )
+        return { cases, found: `locked on ${nameOf(held)}, W of ${shown.map(nameOf).join('; ')}` };
+    }
+  return { cases, found: null };
+}
+
 /** Why what is agreed of these lists is not held by f + 1 honest banks; null when it is. */
 function wrongIn(
-  manifest: Manifest,
+  manifest: DealingTerms,
   faults: number,
   honest: readonly number[],
   lists: ReadonlyMap<number, List>,

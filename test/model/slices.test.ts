@@ -1,10 +1,15 @@
 import { describe, expect, it } from 'vitest';
-import { checkLists } from '../../model/slices/lists.js';
+import { checkFinal, checkLists } from '../../model/slices/lists.js';
 import { quorum } from '../../src/protocol/consortium/quorum.js';
 
 describe('whatever lists a liar shows', () => {
   it.each([true, false])('W and the sum are held by f + 1 honest banks (liar first: %s)', (liarsFirst) => {
     expect(checkLists(4, 1, 3, liarsFirst)).toEqual({ cases: 2106, found: null });
+  });
+
+  it('W is what a bank may be locked on by attestations to all, unless the draft is thin', () => {
+    expect(checkFinal(4, 1, 4)).toEqual({ cases: 1312, found: null });
+    expect(checkFinal(4, 1, 3).found).toBe('locked on - - 0, W of - - -; - - 0; - - 0');
   });
 
   it('fewer listings than a quorum would not be enough', () => {

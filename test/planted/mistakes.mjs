@@ -10,6 +10,9 @@ import { inclusion } from './mistakes/inclusion.mjs';
 import { replication } from './mistakes/replication.mjs';
 import { schedule } from './mistakes/schedule.mjs';
 import { slices } from './mistakes/slices.mjs';
+import { totals } from './mistakes/totals.mjs';
+import { views } from './mistakes/views.mjs';
+import { votes } from './mistakes/votes.mjs';
 
 /**
  * The deliberate mistakes. Each has a name; what it `does`; what it `breaks`; `edits`, each of which replaces one place of a
@@ -28,5 +31,8 @@ export const mistakes = [
   ...absence,
   ...schedule,
   ...bounds,
+  ...views,
+  ...votes,
+  ...totals,
   ...replication,
 ];

@@ -6,6 +6,7 @@ import { leading } from './strategies/leading.mjs';
 import { serving } from './strategies/serving.mjs';
 import { slandering } from './strategies/slandering.mjs';
 import { timingOut } from './strategies/timing-out.mjs';
+import { voting } from './strategies/voting.mjs';
 
 /** Byzantine strategies that only a mistake makes worth while, by name; `library` is what they are made with. */
 export const strategies = (library) => ({
@@ -17,4 +18,5 @@ export const strategies = (library) => ({
   ...slandering(library),
   ...acknowledging(library),
   ...timingOut(library),
+  ...voting(library),
 });

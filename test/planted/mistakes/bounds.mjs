@@ -127,8 +127,8 @@ export const bounds = [
     edits: [
       {
         file: 'protocol/inputs/collection.ts',
-        find: 'answer.parts === 0 ? this.options.sketchSymbols : answer.due;',
-        replace: 'answer.parts === 0 ? decoder.received - before : answer.due;',
+        find: 'decoder.received > this.options.mostFirst(bank)',
+        replace: 'false',
       },
     ],
     rings: /^bytes: .*first request/,

@@ -25,6 +25,8 @@ describe('the formulas of the analysis', () => {
     { banks: 7, dealt: false },
     { banks: 4, dealt: true },
     { banks: 7, dealt: true },
+    { banks: 4, dealt: true, votes: 'all' },
+    { banks: 7, dealt: false, votes: 'all' },
     { banks: 4, dealt: false, silent: 1 },
     { banks: 7, dealt: false, silent: 1 },
     { banks: 7, dealt: false, silent: 2 },
@@ -49,7 +51,7 @@ describe('the formulas of the analysis', () => {
       expect(total(measured.messages)).toBe(linearMessages(banks));
       expect(lengths(measured, 'open')).toEqual([302]);
       expect(lengths(measured, 'result')).toEqual([210 + banks]);
-      expect(lengths(measured, 'vote')).toEqual([146, 147 + bitmap]);
+      expect(lengths(measured, 'vote')).toEqual([135, 136 + bitmap]);
       expect(lengths(measured, 'certificate')).toEqual([145 + bitmap]);
     }
   });

@@ -43,6 +43,7 @@ describe('a value that was prepared', () => {
     const leader = new Net(fixture).leader(0);
     const net: Net = new Net(fixture, {
       delay: ({ from, to, message }) => {
+        if (message.type === 'vote' && to !== leader && message.slot.view === 0) return null;
         if (from !== leader) return 100;
         if (message.type === 'certificate') return reached(to) ? 100 : null;
         return message.type === 'timeout' ? null : 100;

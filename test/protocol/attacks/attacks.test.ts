@@ -248,6 +248,7 @@ describe('a Byzantine leader', () => {
         },
       },
       delay: ({ from, to, message }, now) => {
+        if (from === liar && message.type === 'vote' && message.slot.view === 0) return null;
         if (from === liar && message.type === 'certificate')
           return to === shown && message.certificate.phase === 'prepare' ? viewMs(0) - now - 1 : null;
         // The next leader's quorum of timeouts reports nothing, the others' reports the certificate.

@@ -1,11 +1,11 @@
 import { expect, it } from 'vitest';
-import { timeoutStatement } from '../../../src/protocol/agreement/certificate.js';
+import { type Certificate, timeoutStatement } from '../../../src/protocol/agreement/certificate.js';
 import { TimeoutCollector } from '../../../src/protocol/agreement/pacemaker.js';
 import type { MessageOf } from '../../../src/protocol/wire/messages.js';
 import { consortium, Net, others } from '../fixtures/network.js';
 
 it('nobody but the leader of a view says what justifies it', async () => {
-  const fixture = await consortium(4, 1, { parameters: { statistics: 'none' } });
+  const fixture = await consortium(4, 1, { parameters: { statistics: 'none', votes: 'leader' } });
   const { manifest, suite } = fixture;
   const liar = new Net(fixture).leader(0);
   const leader = new Net(fixture).leader(1);
@@ -56,4 +56,66 @@ it('nobody but the leader of a view says what justifies it', async () => {
   net.run(200_000, () => net.sealed(honest));
   expect(net.sealed(honest)).toBe(true);
   expect(honest.map((bank) => net.output(bank, 'agreed')[0]!.slot.view)).toEqual([1, 1, 1]);
+});
+
+/**
+ * A liar leads view 0 up to its prepare certificate, and then brings a bank on slow links into view 1 with the next leader's Open
+ * and other timeouts than that leader has.
+ * @param known whether the next leader knows of the certificate; the liar's timeouts say the opposite
+ */
+async function overtaken(known: boolean) {
+  const fixture = await consortium(4, 1, { parameters: { statistics: 'none', votes: 'leader' } });
+  const [liar, leader, victim] = [0, 1, 2].map((view) => new Net(fixture).leader(view)) as [
+    number,
+    number,
+    number,
+  ];
+  let prepared: Certificate | undefined;
+  const net = new Net(fixture, {
+    delay: ({ from, to, message }) => {
+      if (from === liar) return 1;
+      return to === victim && ['timeout', 'open'].includes(message.type) ? 900 : 100;
+    },
+    byzantine: {
+      [liar]: (letter) => {
+        if (letter.message.type !== 'certificate') return prepared ? [] : [letter];
+        prepared ??= letter.message.certificate;
+        return known && letter.to === leader ? [letter] : [];
+      },
+    },
+  }).start();
+  const open = () => net.letters('open').find(({ message }) => message.view === 1)?.message;
+  net.run(60_000, () => open() !== undefined);
+  const timeouts = new TimeoutCollector(fixture.manifest, fixture.suite, 0);
+  for (const { from, message } of net.letters('timeout')) if (from !== leader) timeouts.add(from, message);
+  const certificate = known ? null : prepared!;
+  const signature = fixture.sign(liar, timeoutStatement(0, 0, certificate?.slot ?? null));
+  timeouts.add(liar, { epoch: 0, view: 0, certificate, justification: null, signature });
+  const justification = timeouts.certify(0)!;
+  expect([open()!.justification!.certificate !== null, justification.certificate !== null]).toEqual([
+    known,
+    !known,
+  ]);
+  const { message } = net.letters('draft')[0]!;
+  const header = { ...message.draft.header, slot: { view: 1, index: 0 } };
+  const draft = { ...message, draft: { ...message.draft, header } };
+  net.post({
+    from: liar,
+    to: victim,
+    message: { type: 'forward', open: { ...open()!, justification }, draft, asks: false },
+  });
+  net.run(200_000, () => net.sealed(others(fixture, liar)));
+  return { net, victim, seal: net.output(victim, 'sealed')[0]!.seal };
+}
+
+it('a bank that was told first that a value must be repeated commits all the same, and shows the true proof', async () => {
+  const { net, victim, seal } = await overtaken(false);
+  expect([seal.header.slot.view, seal.commit.slot.view]).toEqual([1, 1]);
+  const shown = net.letters('forward').filter(({ from }) => from === victim);
+  expect(shown.map(({ message }) => message.open.justification!.certificate)).toEqual([null]);
+});
+
+it('a bank that was told first that none must be votes for a repetition that overtook the true Open', async () => {
+  const { seal } = await overtaken(true);
+  expect([seal.header.slot.view, seal.commit.slot.view]).toEqual([0, 1]);
 });

@@ -1,9 +1,12 @@
 import { beforeAll, expect, it } from 'vitest';
+import { decode } from '../../../src/crypto/encoding/encoding.js';
+import { Bank } from '../../../src/protocol/bank.js';
 import { Accusations } from '../../../src/protocol/context/accusations.js';
 import type { BankContext } from '../../../src/protocol/context/context.js';
 import { type Evidence, verifyEvidence } from '../../../src/protocol/evidence/evidence.js';
+import { logEntryCodec, outlivesItsEpoch } from '../../../src/protocol/wire/journal.js';
 import { deskOf } from '../fixtures/drafting.js';
-import { consortium, type Fixture } from '../fixtures/network.js';
+import { consortium, type Fixture, Net } from '../fixtures/network.js';
 import { proofOf } from '../fixtures/slice-evidence-fixture.js';
 import { dealers, lying } from '../fixtures/slice-fixture.js';
 
@@ -42,6 +45,7 @@ it('a proof that every bank finds by itself is sent to nobody, any other to all,
   const accusations = new Accusations(context);
   const opened = await junkDealt(1);
   accusations.accuse(opened);
+  accusations.show(1, 2);
   expect(context.outbox.take().send).toEqual([]);
   expect(accusations.isProven(1)).toBe(true);
   accusations.accuse(equivocation(2));
@@ -100,6 +104,30 @@ it('a proof that a liar shows to one bank goes round to every honest bank, whoev
       for (const [, times] of told) expect(times).toBeLessThanOrEqual(f + 2);
     }
   }
+});
+
+it('a proof stands in one seal, also where every epoch has processes of its own', () => {
+  const { manifest, secrets, suite } = fixture;
+  const net = new Net(fixture);
+  net.post({
+    from: net.leader(3),
+    to: net.leader(0),
+    message: { type: 'evidence', evidence: equivocation(net.leader(3)) },
+  });
+  const outlives = (entry: Uint8Array) => outlivesItsEpoch(decode(logEntryCodec(4), entry));
+  for (let epoch = 0; epoch < 3; epoch++) {
+    net.start().run();
+    for (const [index, { next: chain }] of net.banks.entries())
+      net.banks[index] = new Bank({
+        manifest,
+        index,
+        secrets: secrets[index]!,
+        suite,
+        chain,
+        log: net.logs[index]!.filter(outlives),
+      });
+  }
+  expect(net.output(0, 'sealed').map(({ seal }) => seal.evidence.length)).toEqual([1, 0, 0]);
 });
 
 it('a proof that is known or false is not passed on', () => {

@@ -38,6 +38,7 @@ function scene(fixture: Fixture, bank: number) {
     },
     lock: () => lock,
     leader: () => LEADER,
+    justification: () => null,
   };
   const slices = new SliceStore(context);
   const { message } = openView(fixture);

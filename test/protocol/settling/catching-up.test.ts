@@ -223,11 +223,17 @@ describe('a bank that was left out', () => {
   });
 
   it('stays behind, and its epoch ends, when nobody helps it', () => {
-    const net = run({ delay: ({ message }) => (message.type === 'common' ? null : 100) });
+    const net = run({ delay: ({ message }) => (message.type === 'common' ? null : 100) }, 1200 * DELTA);
     const [sealed] = net.output(behind, 'sealed');
     expect(sealed!.outcome).toBeNull();
     const asked = net.letters('compare').map(({ to }) => to);
-    for (const bank of inputs) expect(asked.filter((to) => to === bank)).toHaveLength(2);
+    for (const bank of inputs) expect(asked.filter((to) => to === bank)).toHaveLength(10);
+  });
+
+  it.each([30, 60, 500])('has its result after %i Δ in which all answers were lost', (lost) => {
+    const isLost = ({ message }: Letter, now: number) =>
+      now < lost * DELTA && ['common', 'records'].includes(message.type);
+    expectCaughtUp(run({ delay: (letter, now) => (isLost(letter, now) ? null : 100) }, 3 * lost * DELTA));
   });
 });
 

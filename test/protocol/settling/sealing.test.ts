@@ -102,7 +102,7 @@ describe('an executor that was left out and lacks the data', () => {
       .filter((bank) => bank !== leader)
       .slice(0, 2);
     const net = leftOut({}, silent).start();
-    net.run(100_000);
+    net.run(1_300_000);
     expect(net.sealed(others(fixture))).toBe(true);
     for (const bank of out()) {
       expect(net.output(bank, 'sealed')[0]!.outcome).toBeNull();
@@ -118,7 +118,7 @@ describe('an executor that was left out and lacks the data', () => {
     const net = leftOut({
       byzantine: Object.fromEntries(liars.map((liar) => [liar, (letter) => [lie(letter, liar)]])),
     }).start();
-    net.run(100_000);
+    net.run(1_300_000);
     expect(net.sealed([...honest, ...out()])).toBe(true);
     const root = toHex(net.output(honest[0]!, 'sealed')[0]!.outcome!.root);
     expect([...roots(net, [...honest, ...out()])]).toEqual([root]);

@@ -58,7 +58,7 @@ describe('what is signed for a statement', () => {
     );
   });
 
-  it('is these bytes in protocol version 2', () => {
+  it('is these bytes in protocol version 3', () => {
     expect(digest(base)).toMatchInlineSnapshot(
       `"dce81e78a8949b5f3a4af18c67169d95d90c1f5fda8b55ec525b44e2f581d0c1"`,
     );

@@ -43,6 +43,7 @@ function misclaims({ context, bank, sent, heard }: Liar, seen: Seen): boolean {
     header: seal.header,
     saltProof,
     commitments: [],
+    totals: [],
     table: encoded,
     symbols: new Uint8Array(0),
   };

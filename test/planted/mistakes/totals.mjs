@@ -1,0 +1,72 @@
+/** Mistakes in adding up column statistics. */
+const epochs = (mistake) => ({ campaign: 'epochs', ...mistake });
+
+export const totals = [
+  epochs({
+    name: 'totals-over-a-quorum',
+    does: 'adds up the statistics of a quorum, however few that is',
+    breaks: 'confidentiality: a bank and a liar subtract their own figures and have those of a third',
+    settings: { statistics: 'aggregate', records: 8, disputed: 0, liars: ['silent'] },
+    edits: [{ file: 'protocol/drafts/value.ts', find: 'Math.max(quorum, faults + 3)', replace: 'quorum' }],
+    rings: /^confidentiality: .*totals over/,
+  }),
+  epochs({
+    name: 'masks-of-every-epoch',
+    does: 'binds masks to the pair of banks alone',
+    breaks: 'confidentiality: two epochs give the change of a bank’s figures',
+    settings: { statistics: 'aggregate', records: 8, disputed: 0, epochs: 3 },
+    edits: [{ file: 'protocol/totals/masks.ts', find: 'uint64(chain.epoch), chain.parent, ', replace: '' }],
+    rings: /^confidentiality: .*mask/,
+  }),
+  epochs({
+    name: 'one-mask-for-all-figures',
+    does: 'hides count, sum and squares under one mask',
+    breaks: 'confidentiality: the count is known, and so are the others',
+    settings: { statistics: 'aggregate', records: 8, disputed: 0, epochs: 2 },
+    edits: [{ file: 'protocol/totals/masks.ts', find: 'key, uint64(i), ', replace: 'key, ' }],
+    rings: /^confidentiality: .*mask/,
+  }),
+  epochs({
+    name: 'masks-added-by-both',
+    does: 'has both partners add their mask',
+    breaks: 'totals: there are none, though nobody lies',
+    settings: { statistics: 'aggregate', records: 8, disputed: 0, epochs: 2 },
+    edits: [{ file: 'protocol/totals/masks.ts', find: 'ORDER - mask', replace: 'mask' }],
+    rings: /^totals:/,
+  }),
+  epochs({
+    name: 'shared-beside-masks',
+    does: 'shares statistics with disputed records in an epoch of masks',
+    breaks: 'confidentiality: totals over two sets give the figures of a bank',
+    settings: { statistics: 'aggregate', epochs: 2 },
+    edits: [{ file: 'protocol/slices/dealer.ts', find: ' && !masked ?', replace: ' ?' }],
+    rings: /^confidentiality: .*two totals/,
+  }),
+  epochs({
+    name: 'totals-unchecked',
+    does: 'takes a leader’s word for the totals',
+    breaks: 'the result: it has totals that nobody committed to',
+    settings: { statistics: 'aggregate', records: 8, disputed: 0, epochs: 2, liars: ['false-mask'] },
+    edits: [
+      {
+        file: 'protocol/totals/totals.ts',
+        find: ' && opens(context, banks, commitments, totals)',
+        replace: '',
+      },
+      {
+        file: 'protocol/totals/totals.ts',
+        find: 'opens(context, banks, commitments, sum) ? sum : []',
+        replace: 'sum',
+      },
+    ],
+    rings: /^result: .*totals/,
+  }),
+  epochs({
+    name: 'masks-after-a-loss',
+    does: 'goes on with masks when they did not add up',
+    breaks: 'totals: one liar keeps every epoch from them',
+    settings: { statistics: 'aggregate', records: 8, disputed: 0, epochs: 3, liars: ['false-mask'] },
+    edits: [{ file: 'protocol/seal/sealed-epoch.ts', find: "return 'lost';", replace: "return 'all';" }],
+    rings: /^totals: .*again/,
+  }),
+];

@@ -1,0 +1,65 @@
+/** Mistakes in votes that go to all. */
+const epochs = (mistake) => ({ campaign: 'epochs', ...mistake });
+
+export const votes = [
+  epochs({
+    name: 'pool-of-2f',
+    does: 'makes a certificate for itself of one vote fewer than a quorum',
+    breaks: 'agreement: two such sets need share no honest bank',
+    settings: { votes: 'all' },
+    edits: [
+      {
+        file: 'protocol/agreement/vote-pool.ts',
+        find: 'electorate?.length ?? quorum',
+        replace: 'electorate?.length ?? quorum - 1',
+      },
+    ],
+    rings: /^(integrity|termination):/,
+  }),
+  epochs({
+    name: 'electorate-of-liars',
+    does: 'makes a certificate of attestations whose electorate is no quorum',
+    breaks: 'termination: a liar alone locks banks on what nobody proposed',
+    settings: { votes: 'all', liars: ['lone-elector'], farLinks: true },
+    edits: [{ file: 'protocol/agreement/vote-pool.ts', find: ' || electorate.length < quorum', replace: '' }],
+    rings: /^termination:/,
+  }),
+  epochs({
+    name: 'decision-kept-from-the-leader',
+    does: 'does not tell the leader of a certificate that it made itself',
+    breaks: 'termination: a liar helps one bank to decide, whose vote the others lack',
+    settings: { votes: 'all', records: 8, disputed: 0, liars: ['late-confidant'], farLinks: true },
+    edits: [
+      {
+        file: 'protocol/agreement/voting.ts',
+        find: '    else if (from !== leader) this.#tell(certificate, leader);\n',
+        replace: '',
+      },
+    ],
+    rings: /^termination:/,
+  }),
+  epochs({
+    name: 'vote-for-each-certificate',
+    does: 'sends its second vote to all whenever it is shown the certificate',
+    breaks: 'bytes: a liar has each copy answered n times',
+    settings: {
+      banks: 7,
+      records: 8,
+      disputed: 0,
+      sketchSymbols: 8,
+      votes: 'all',
+      liars: ['certificate-echo'],
+      leads: true,
+      compared: true,
+      farLinks: true,
+    },
+    edits: [
+      {
+        file: 'protocol/agreement/voting.ts',
+        find: '    if (this.#cast.has(roundName(vote))) return;\n',
+        replace: '',
+      },
+    ],
+    rings: /^cost:/,
+  }),
+];
