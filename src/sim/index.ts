@@ -18,7 +18,14 @@ export { combined } from './adversaries/strategy/combined.js';
 export { type Trigger, triggered } from './adversaries/strategy/triggers.js';
 export { type BankKeys, type Consortium, createConsortium } from './books/consortium.js';
 export { falsifyRecord, misstateField } from './books/falsify.js';
-export { type Generated, type GenerateError, type GenerateOptions, generate } from './books/generate.js';
+export {
+  type Generated,
+  type GenerateEpochsOptions,
+  type GenerateError,
+  type GenerateOptions,
+  generate,
+  generateEpochs,
+} from './books/generate.js';
 export {
   type Instability,
   type NetworkError,

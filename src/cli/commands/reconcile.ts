@@ -30,6 +30,7 @@ import {
   assignments,
   bankName,
   choice,
+  compressOption,
   type ShareLimit,
   shareLimit,
   someOf,
@@ -46,6 +47,7 @@ interface ReconcileFlags {
   readonly faults?: number;
   readonly statistics?: StatisticsMode;
   readonly quota?: number;
+  readonly compress?: boolean;
   readonly adversary?: readonly Assignment[];
   readonly skipBadRows?: boolean;
   readonly maxBadRows?: ShareLimit;
@@ -81,6 +83,7 @@ export function addReconcile(program: Command): void {
       'disputed records that one bank can be made to open (default: 16384)',
       wholeNumber(0, MAX_QUOTA),
     )
+    .addOption(compressOption())
     .option('--adversary <bank=name>', 'make a bank lie; may be repeated', assignments)
     .option(
       '--skip-bad-rows',
@@ -144,6 +147,7 @@ async function run(bankFiles: readonly string[], flags: ReconcileFlags): Promise
       ...(flags.faults === undefined ? {} : { faults: flags.faults }),
       ...(flags.statistics === undefined ? {} : { statistics: flags.statistics }),
       ...(flags.quota === undefined ? {} : { quota: flags.quota }),
+      ...(flags.compress && { compress: true }),
       ...(flags.seed === undefined ? {} : { seed: flags.seed }),
       ...(flags.for === undefined ? {} : { reportOf: flags.for }),
     });

@@ -18,6 +18,7 @@ import { usageError } from '../terminal/cli-error.js';
 import { commandLine } from '../terminal/command-line.js';
 import {
   choice,
+  compressOption,
   decimalNumber,
   names,
   PROTOCOLS,
@@ -38,11 +39,13 @@ interface SimulateFlags {
   readonly adversary?: readonly string[];
   readonly seed: number;
   readonly epochs: number;
+  readonly change?: number;
   readonly network: NetworkPreset;
   readonly latency?: number;
   readonly statistics?: StatisticsMode;
   readonly quota?: number;
   readonly protocol: (typeof PROTOCOLS)[number];
+  readonly compress?: boolean;
   readonly report?: string;
   readonly breaks?: string;
   readonly json?: boolean;
@@ -79,6 +82,11 @@ export function addSimulate(program: Command): void {
     .option('--adversary <name,…>', 'what the lying banks do, in turn', names)
     .option('--seed <n>', 'decides everything', wholeNumber(0), 1)
     .option('--epochs <n>', 'epochs, one after the other', wholeNumber(1), 1)
+    .option(
+      '--change <share>',
+      'share of records that change from one epoch to the next (default: each has its own)',
+      decimalNumber(0, 1),
+    )
     .addOption(choice('--network <name>', 'model of the network', NETWORK_PRESETS).default('synchronous'))
     .option('--latency <ms>', 'delay of a message (default: the network’s)', wholeNumber(0, MAX_LATENCY_MS))
     .addOption(statisticsOption())
@@ -88,6 +96,7 @@ export function addSimulate(program: Command): void {
       wholeNumber(0, MAX_QUOTA),
     )
     .addOption(choice('--protocol <name>', 'protocol to run', PROTOCOLS).default('concordat'))
+    .addOption(compressOption())
     .option('--report <file.html>', 'write a page with plots')
     .option('--breaks <file.csv>', 'write all breaks, as `reconcile` does')
     .option('--json', 'print the report as JSON')

@@ -143,8 +143,10 @@ export function costTiles(report: Report): Html {
   const { bytes, naive, rounds, views, messages, disclosed, agreement, certificateBytes } = report;
   const isNaive = report.protocol === 'naive';
   const saving = isNaive || !agreement ? null : against(bytes.total, naive.bytes, 'naive broadcast');
+  const compressed = saving && against(bytes.total, naive.compressedBytes ?? 0, 'that compressed');
+  const toSeal = report.roundsToSeal === null ? '' : `; ${grouped(report.roundsToSeal)} to the seal`;
   const shown: [string, string][] = [
-    [byteSize(bytes.total), saving ?? 'on the wire'],
+    [byteSize(bytes.total), compressed ? `${saving}, ${compressed}` : (saving ?? 'on the wire')],
     [
       grouped(messages.total),
       isNaive ? 'messages' : `messages, ${grouped(naive.messages)} by naive broadcast`,
@@ -152,7 +154,7 @@ export function costTiles(report: Report): Html {
     agreement
       ? [
           grouped(rounds),
-          isNaive ? 'message delays' : `message delays to agree, in ${counted(views, 'view')}`,
+          isNaive ? 'message delays' : `message delays to agree, in ${counted(views, 'view')}${toSeal}`,
         ]
       : [grouped(views), `${views === 1 ? 'view' : 'views'}, in none of which all agreed`],
     [grouped(disclosed.rawRecords), `of ${counted(disclosed.ofRecords, 'raw record')} left their bank`],

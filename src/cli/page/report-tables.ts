@@ -70,10 +70,21 @@ export function statisticsTable({ mode, banks, fields, outliers }: NonNullable<R
 export function epochsTable(epochs: Report['byEpoch']): Html {
   const rows = epochs.map(
     (epoch) =>
-      html`<tr>${number(epoch.epoch)}<td>${epoch.agreement ? 'yes' : 'no'}</td>${number(epoch.rounds)}${number(epoch.views)}${number(epoch.slots)}${number(epoch.messages.total)}${size(epoch.bytes.total)}${number(epoch.keys.total)}<td><code>${epoch.resultRoot.slice(0, 16)}</code></td></tr>`,
+      html`<tr>${number(epoch.epoch)}<td>${epoch.agreement ? 'yes' : 'no'}</td>${number(epoch.rounds)}${epoch.roundsToSeal === null ? html`<td class="number">none</td>` : number(epoch.roundsToSeal)}${number(epoch.views)}${number(epoch.slots)}${number(epoch.messages.total)}${size(epoch.bytes.total)}${number(epoch.keys.total)}<td><code>${epoch.resultRoot.slice(0, 16)}</code></td></tr>`,
   );
   return dataTable(
-    [['Epoch'], 'Agreed', ['Delays'], ['Views'], ['Slots'], ['Messages'], ['Bytes'], ['Keys'], 'Result root'],
+    [
+      ['Epoch'],
+      'Agreed',
+      ['Delays'],
+      ['To the seal'],
+      ['Views'],
+      ['Slots'],
+      ['Messages'],
+      ['Bytes'],
+      ['Keys'],
+      'Result root',
+    ],
     rows,
     'Figures of every epoch',
     { isLong: epochs.length > 20 },

@@ -219,6 +219,11 @@ export function label(name: string, text: string, paint: Paint): string[] {
   return lines.map((line, i) => `  ${paint.bold((i === 0 ? name : '').padEnd(LABEL_WIDTH - 2))}${line}`);
 }
 
+function compressedLine({ bytes, naive: { compressedBytes } }: Report): string {
+  if (compressedBytes === null) return 'not measured against it compressed: --compress does that';
+  return `${against(bytes.total, compressedBytes, 'naive broadcast compressed')} (${byteSize(compressedBytes)})`;
+}
+
 /** The figures; a run without a result has no accuracy, and saved nothing on what it did not achieve. */
 function factLines(report: Report, paint: Paint): string[] {
   const { bytes, naive, lowerBoundBytes, disclosed, protocol, agreement } = report;
@@ -232,12 +237,16 @@ function factLines(report: Report, paint: Paint): string[] {
       'Agreement',
       isNaive ? delays : `${delays}, ${counted(report.views, 'view')}, ${counted(report.slots, 'slot')}`,
     ],
-    [
-      'Traffic',
-      `${byteSize(bytes.total)} in ${counted(report.messages.total, 'message')}, at most ${byteSize(bytes.maxPerBank)} for one bank`,
-    ],
   ];
-  if (saving !== null) facts.push(['', `${saving} (${byteSize(naive.bytes)})`]);
+  if (agreement && !isNaive && report.roundsToSeal !== null)
+    facts.push(['', `${counted(report.roundsToSeal, 'message delay')} until every honest bank has the seal`]);
+  facts.push([
+    'Traffic',
+    `${byteSize(bytes.total)} in ${counted(report.messages.total, 'message')}, at most ${byteSize(bytes.maxPerBank)} for one bank`,
+  ]);
+  if (saving !== null) facts.push(['', `${saving} (${byteSize(naive.bytes)})`], ['', compressedLine(report)]);
+  if (isNaive && naive.compressedBytes !== null)
+    facts.push(['', `${byteSize(naive.compressedBytes)} when compressed`]);
   if (bound !== null) facts.push(['', `${bound} the least possible (${byteSize(lowerBoundBytes)})`]);
   if (report.certificateBytes > 0)
     facts.push([

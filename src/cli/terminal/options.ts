@@ -119,3 +119,11 @@ export function shellQuoted(word: string): string {
   }
   return /^[A-Za-z0-9_@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", `'\\''`)}'`;
 }
+
+/** `--compress`, of the commands that measure naive broadcast. */
+export function compressOption(): Option {
+  return new Option(
+    '--compress',
+    'measure naive broadcast compressed however large the books are (default: up to 2 MiB of them)',
+  );
+}

@@ -9,6 +9,15 @@ export interface NodeCrypto {
   verify(algorithm: null, message: Uint8Array, key: NodeKey, signature: Uint8Array): boolean;
 }
 
+/** As much of Node's `node:zlib` as is used. */
+export interface NodeZlib {
+  readonly constants: { readonly BROTLI_PARAM_QUALITY: number; readonly BROTLI_PARAM_LGWIN: number };
+  brotliCompressSync(
+    bytes: Uint8Array,
+    options: { readonly params: Readonly<Record<number, number>> },
+  ): Uint8Array;
+}
+
 /** The global of a host that is Node, or does as it does. */
 interface Host {
   readonly process?: { readonly getBuiltinModule?: (name: string) => unknown };
@@ -20,3 +29,7 @@ interface Host {
  */
 export const nodeCrypto = (): NodeCrypto | null =>
   ((globalThis as Host).process?.getBuiltinModule?.('node:crypto') as NodeCrypto | undefined) ?? null;
+
+/** The compression of the host, null where there is none. The simulator measures its baseline with it; no bank uses it. */
+export const nodeZlib = (): NodeZlib | null =>
+  ((globalThis as Host).process?.getBuiltinModule?.('node:zlib') as NodeZlib | undefined) ?? null;

@@ -7,6 +7,7 @@ import { defineSchema } from '../../data/schema/schema-json.js';
 import type { Value } from '../../data/schema/value.js';
 import { maxFaults } from '../../protocol/consortium/quorum.js';
 import type { Random } from '../network/random.js';
+import { misstateField } from './falsify.js';
 import {
   addDisputes,
   addNoise,
@@ -101,10 +102,61 @@ function paymentsWith(absence: Schema['absence']): Schema {
  */
 export function generate(options: GenerateOptions): Generated {
   checkOptions(options);
-  const { banks, records, random, honest } = options;
-  const rows = payments(records, random.fork('payments'));
+  return booksOf(drawTruth(options), options);
+}
+
+/** What {@link generateEpochs} is told. */
+export interface GenerateEpochsOptions extends GenerateOptions {
+  /** The number of epochs, 1 or more. */
+  readonly epochs: number;
+  /** The share of records, 0 to 1, that change from one epoch to the next. Left out, every epoch has records of its own. */
+  readonly change?: number;
+}
+
+/**
+ * The books of epochs in sequence, each as {@link generate} makes them.
+ *
+ * With `change`, the truth of a later epoch is the one before with that share of its records altered in one field that is
+ * not of the key. Banks have mended their errors by then and make as many new ones, so that an epoch tells how many
+ * differences the next has, but not whose or where. The first epoch is the same with and without `change`.
+ *
+ * @throws {@link GenerateError}
+ */
+export function generateEpochs(options: GenerateEpochsOptions): Generated[] {
+  const { epochs, change } = options;
+  checkOptions(options);
+  checkCount('epochs', epochs);
+  checkShare('change', change ?? 0);
+  let last: Truth | undefined;
+  return Array.from({ length: epochs }, (_, epoch) => {
+    const own = { ...options, random: options.random.fork(`data/${epoch}`) };
+    last = last && change !== undefined ? changed(last, change, own.random.fork('changes')) : drawTruth(own);
+    return booksOf(last, own);
+  });
+}
+
+/** The true records, in the order in which they were drawn and as a data set. */
+interface Truth {
+  readonly rows: readonly Value[][];
+  readonly truth: Dataset;
+}
+
+function drawTruth(options: GenerateOptions): Truth {
+  const rows = payments(options.records, options.random.fork('payments'));
   const schema = options.absence === 'abstain' ? ABSTAINING : PAYMENTS;
-  const truth = Dataset.fromRecords(schema, rows);
+  return { rows, truth: Dataset.fromRecords(schema, rows) };
+}
+
+function changed({ rows: earlier, truth }: Truth, share: number, random: Random): Truth {
+  const rows = [...earlier];
+  const places = random.shuffle([...rows.keys()]).slice(0, Math.round(rows.length * share));
+  for (const place of places) rows[place] = misstateField(truth.schema, rows[place]!, random);
+  return { rows, truth: truth.update({ records: places.map((place) => rows[place]!) }) };
+}
+
+function booksOf({ rows, truth }: Truth, options: GenerateOptions): Generated {
+  const { banks, honest } = options;
+  const { schema } = truth;
   const slips = slipsIn({ schema, rows, honest }, options);
   const datasets = Array.from({ length: banks }, (_, bank) => {
     const own = slips.get(bank);
@@ -211,17 +263,24 @@ function amount(random: Random): bigint {
 
 function checkOptions(options: GenerateOptions): void {
   const { banks, records, divergence, disputed = 0, noise = 0, honest } = options;
-  const isCount = (value: number): boolean => Number.isSafeInteger(value) && value >= 1;
-  if (!isCount(banks)) generateError('banks', `is ${banks}, not a whole number of 1 or more`);
-  if (!isCount(records)) generateError('records', `is ${records}, not a whole number of 1 or more`);
-  for (const [option, share] of Object.entries({ divergence, disputed, noise }))
-    if (!(share >= 0 && share <= 1)) generateError(option, `is ${share}, not from 0 to 1`);
+  checkCount('banks', banks);
+  checkCount('records', records);
+  for (const [option, share] of Object.entries({ divergence, disputed, noise })) checkShare(option, share);
   if (divergence + disputed > 1) generateError('disputed', 'and divergence are above 1 together');
   if (disputed > 0 && banks === 1) generateError('disputed', 'needs two banks that can differ');
   if (honest.some((bank) => !Number.isInteger(bank) || bank < 0 || bank >= banks))
     generateError('honest', `names a bank that is not among ${banks}`);
   if (honest.length === 0 && divergence + disputed + noise > 0)
     generateError('honest', 'is empty, so that nobody can err');
+}
+
+function checkCount(option: string, count: number): void {
+  if (!Number.isSafeInteger(count) || count < 1)
+    generateError(option, `is ${count}, not a whole number of 1 or more`);
+}
+
+function checkShare(option: string, share: number): void {
+  if (!(share >= 0 && share <= 1)) generateError(option, `is ${share}, not from 0 to 1`);
 }
 
 function generateError(option: string, reason: string): never {

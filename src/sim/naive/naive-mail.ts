@@ -47,6 +47,9 @@ export class NaiveMail {
   readonly #messages = new WeakMap<Uint8Array, NaiveMessage>();
   readonly #chunks = new Map<Dataset, readonly Uint8Array[]>();
 
+  /** @param pack what a message of records is on the wire */
+  constructor(private readonly pack = (message: Uint8Array): Uint8Array => message) {}
+
   /** A data set's records in their order, in messages of about 1 MiB at most; one message when there is none. */
   recordMessages(dataset: Dataset): readonly Uint8Array[] {
     const known = this.#chunks.get(dataset);
@@ -70,7 +73,8 @@ export class NaiveMail {
   }
 
   #encode(message: NaiveMessage): Uint8Array {
-    const encoded = encode(naiveCodec, message);
+    const plain = encode(naiveCodec, message);
+    const encoded = message.type === 'records' ? this.pack(plain) : plain;
     this.#messages.set(encoded, message);
     return encoded;
   }

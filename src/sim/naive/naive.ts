@@ -19,6 +19,8 @@ export interface NaiveOptions {
   readonly random: Random;
   /** Byzantine banks, by index: they say nothing, which is the cheapest a fault can be for the others. */
   readonly silent?: readonly number[];
+  /** What a message of records is on the wire; itself when left out. */
+  readonly pack?: (message: Uint8Array) => Uint8Array;
 }
 
 /** What naive broadcast came to. */
@@ -59,7 +61,7 @@ export function runNaive(options: NaiveOptions): NaiveResult {
   const { datasets, faults, network, random } = options;
   expectTolerance(datasets.length, faults);
   const silent = new Set(options.silent ?? []);
-  const mail = new NaiveMail();
+  const mail = new NaiveMail(options.pack);
   const union = new NaiveUnion(datasets);
   const nodes = datasets.map(
     (_, self) =>

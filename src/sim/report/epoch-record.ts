@@ -24,6 +24,8 @@ export interface EpochRecord {
   readonly requests: readonly (ReconcileRequest | undefined)[];
   /** Message delays of the longest chain that led each bank to its commit certificate. */
   readonly delays: readonly (number | undefined)[];
+  /** The same to where each bank first reported the epoch sealed. */
+  readonly sealDelays: readonly (number | undefined)[];
   /** Simulated milliseconds until all honest banks had sealed. */
   readonly tookMs: number;
   /** Views that an honest bank entered. */
@@ -88,6 +90,7 @@ export interface RunningEpoch {
   readonly agreed: (Extract<Output, { type: 'agreed' }> | undefined)[];
   readonly requests: (ReconcileRequest | undefined)[];
   readonly delays: (number | undefined)[];
+  readonly sealDelays: (number | undefined)[];
   views: number;
   readonly proposals: Set<string>;
   readonly disclosed: Set<string>[];
@@ -120,6 +123,7 @@ export function beginRecord(
     agreed: datasets.map(() => undefined),
     requests: datasets.map(() => undefined),
     delays: datasets.map(() => undefined),
+    sealDelays: datasets.map(() => undefined),
     views: 0,
     proposals: new Set(),
     disclosed: datasets.map(() => new Set<string>()),
@@ -155,6 +159,7 @@ export function noteOutput(
   if (output.type === 'reconcile') running.requests[bank] = output.request;
   if (output.type === 'sealed') {
     running.sealed[bank] = output;
+    running.sealDelays[bank] ??= delays;
     running.finished.add(bank);
   }
   if (output.type === 'suspected')

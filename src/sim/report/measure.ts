@@ -31,6 +31,7 @@ export function measureEpoch(record: EpochRecord, context: MeasureContext): Epoc
   const totals = seal?.totals ?? { unanimous: 0, settled: 0, disputed: 0, unvouched: 0, unresolved: 0 };
   const total = totals.unanimous + totals.settled + totals.disputed + totals.unvouched;
   const delays = honest.flatMap((bank) => record.delays[bank] ?? []);
+  const sealDelays = honest.flatMap((bank) => record.sealDelays[bank] ?? []);
   const { traffic } = record;
   return {
     epoch: record.epoch,
@@ -38,6 +39,7 @@ export function measureEpoch(record: EpochRecord, context: MeasureContext): Epoc
     agreement: record.complete && roots.size === 1,
     resultRoot: seal ? toHex(seal.root) : '',
     rounds: Math.max(0, ...delays),
+    roundsToSeal: seal && sealed.length === honest.length ? Math.max(...sealDelays) : null,
     views: record.views,
     slots: record.slots,
     messages: { total: traffic.total.messages, byStep: stepCounts(traffic.byLabel, 'messages') },

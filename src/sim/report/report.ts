@@ -115,6 +115,8 @@ export interface EpochReport {
   readonly resultRoot: string;
   /** Message delays from the first Open to the last honest bank's commit certificate, over all views. */
   readonly rounds: number;
+  /** Message delays, counted as `rounds` are, until every honest bank has sealed; null if one has not, and in naive broadcast. */
+  readonly roundsToSeal: number | null;
   /** Views that an honest bank entered. */
   readonly views: number;
   /** Slots in which something was proposed. */
@@ -180,7 +182,17 @@ export interface Report extends Omit<EpochReport, 'epoch'> {
   /** What the oracle found broken; empty when all guarantees held. */
   readonly violations: readonly string[];
   /** What naive broadcast of the same records took in the same simulator. */
-  readonly naive: { readonly messages: number; readonly bytes: number };
+  readonly naive: {
+    /** Messages on the wire. */
+    readonly messages: number;
+    /** Their bytes. */
+    readonly bytes: number;
+    /**
+     * Their bytes when records are sent compressed, by the host's brotli at quality 9. Null where that was not measured: as
+     * the option `compress` says, and in a browser.
+     */
+    readonly compressedBytes: number | null;
+  };
   /** Every bank, in the order of the manifest. */
   readonly perBank: readonly BankReport[];
   /** Every epoch, in the order in which they ran. */

@@ -1,7 +1,8 @@
 import { toHex } from '../../crypto/encoding/bytes.js';
 import { quorum } from '../../protocol/consortium/quorum.js';
 import { freshBytes } from '../books/consortium.js';
-import { runNaive } from '../naive/naive.js';
+import { type NaiveOptions, runNaive } from '../naive/naive.js';
+import { compressedNaiveBytes } from '../naive/naive-compressed.js';
 import { describeNetwork } from '../network/presets.js';
 import { Random } from '../network/random.js';
 import { maxBytesPerBank, type Traffic } from '../network/traffic.js';
@@ -21,6 +22,7 @@ export function naiveReport(options: RunOptions): Report {
   const random = new Random(seed ?? freshBytes()).fork('naive');
   const silent = [...adversaries].filter(([, { records }]) => !records).map(([bank]) => bank);
   let traffic: Traffic | null = null;
+  let compressedBytes: number | null = null;
   let disclosedBy: readonly number[] = [];
   const byEpoch = epochs.map((data, epoch): EpochReport => {
     const common = random.fork(`accomplices/${epoch}`);
@@ -33,7 +35,15 @@ export function naiveReport(options: RunOptions): Report {
       };
       return adversaries.get(index)?.records?.(dataset, context) ?? dataset;
     });
-    const result = runNaive({ datasets, faults, network, random: random.fork(`network/${epoch}`), silent });
+    const broadcast = (): NaiveOptions => ({
+      datasets,
+      faults,
+      network,
+      random: random.fork(`network/${epoch}`),
+      silent,
+    });
+    const result = runNaive(broadcast());
+    if (epoch === epochs.length - 1) compressedBytes = compressedNaiveBytes(broadcast(), options.compress);
     traffic = result.traffic;
     const byStep = (figure: 'messages' | 'bytes'): Record<string, number> =>
       Object.fromEntries(
@@ -49,6 +59,7 @@ export function naiveReport(options: RunOptions): Report {
       agreement: result.agreed,
       resultRoot: result.digest ? toHex(result.digest) : '',
       rounds: result.rounds,
+      roundsToSeal: null,
       views: 0,
       slots: 0,
       messages: { total: result.messages, byStep: byStep('messages') },
@@ -79,7 +90,7 @@ export function naiveReport(options: RunOptions): Report {
     quota: null,
     ...last,
     violations: [],
-    naive: { messages: last.messages.total, bytes: last.bytes.total },
+    naive: { messages: last.messages.total, bytes: last.bytes.total, compressedBytes },
     perBank: banks.map(({ id }, bank) => ({
       id,
       honest: !adversaries.has(bank),

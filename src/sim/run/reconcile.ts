@@ -18,7 +18,7 @@ import { expectNames, optionError } from '../nodes/option-error.js';
 import { describeRules, expectFunctions, type ResultRules, resultRules } from '../nodes/result-rules.js';
 import type { Report } from '../report/report.js';
 import { type OutcomeDetails, outcomeDetails } from './outcome-details.js';
-import { quotaParameter, type RunOptions, runConsortium } from './run.js';
+import { compressOption, quotaParameter, type RunOptions, runConsortium } from './run.js';
 
 /** Records that one bank can be made to open where all books are in one process, which could read them anyway. */
 const REHEARSED_QUOTA = 1 << 14;
@@ -53,6 +53,11 @@ export interface ReconcileOptions extends ResultRules {
    * rehearsal has.
    */
   readonly reportOf?: string;
+  /**
+   * Whether naive broadcast is measured compressed too, for `naive.compressedBytes` of the report. That takes about a second
+   * for 3 MB, so by default it is done where the books that differ have 2 MiB together at most.
+   */
+  readonly compress?: boolean;
   /** Told what is going on. */
   readonly onProgress?: (text: string) => void;
 }
@@ -69,6 +74,7 @@ const OPTIONS: Readonly<Record<keyof ReconcileOptions, true>> = {
   functions: true,
   decide: true,
   reconcile: true,
+  compress: true,
   onProgress: true,
 };
 
@@ -169,6 +175,7 @@ export async function reconcile(options: ReconcileOptions): Promise<ReconcileOut
       ...describeRules(options),
       seed: seed ?? 'random',
     },
+    compress: compressOption(options.compress),
     onProgress: options.onProgress,
   };
   const run = runConsortium(asked);

@@ -7,7 +7,8 @@ import { type Evidence, evidenceName, verifyEvidence } from '../../protocol/evid
 import type { Suite } from '../../protocol/statements/suite.js';
 import type { Adversary } from '../adversaries/strategy/adversary.js';
 import { freshBytes, freshKeys } from '../books/consortium.js';
-import { type NaiveResult, runNaive } from '../naive/naive.js';
+import { type NaiveOptions, type NaiveResult, runNaive } from '../naive/naive.js';
+import { compressedNaiveBytes } from '../naive/naive-compressed.js';
 import type { NetworkModel } from '../network/network.js';
 import { describeNetwork } from '../network/presets.js';
 import { Random } from '../network/random.js';
@@ -41,6 +42,8 @@ export interface RunOptions {
   readonly parameters: Readonly<Record<string, number | string | boolean>>;
   /** Name of the bank to which the result is told; null or left out where the books of all are shown. */
   readonly reportOf?: string | null;
+  /** Whether naive broadcast is measured compressed too; left out, where the books are small. */
+  readonly compress?: boolean | undefined;
   readonly onProgress?: ((text: string) => void) | undefined;
 }
 
@@ -64,6 +67,16 @@ export function quotaParameter(quota: number | undefined): Partial<Parameters> {
   if (!Number.isSafeInteger(quota) || quota < 0 || quota > MAX_QUOTA)
     optionError('quota', `is ${quota}, not a whole number from 0 to ${MAX_QUOTA}`);
   return { disclosureQuota: quota };
+}
+
+/**
+ * The option `compress`, checked.
+ * @throws `OPTION_INVALID`
+ */
+export function compressOption(compress: boolean | undefined): boolean | undefined {
+  if (compress !== undefined && typeof compress !== 'boolean')
+    optionError('compress', 'is neither true nor false');
+  return compress;
 }
 
 /** What any of these books lets be disclosed, at most, where the quota follows the book. */
@@ -126,7 +139,7 @@ export function runConsortium(options: RunOptions): Run {
     if (!last.complete) break;
   }
   onProgress?.('measuring naive broadcast on the same data');
-  const naive = runNaive({
+  const broadcast = (): NaiveOptions => ({
     datasets: last!.datasets,
     faults,
     network,
@@ -134,6 +147,8 @@ export function runConsortium(options: RunOptions): Run {
     // Who sends nothing to us would send nothing there.
     silent: banks.map((_, i) => i).filter((i) => last!.traffic.sent[i]!.messages === 0),
   });
+  const naive = runNaive(broadcast());
+  const compressedBytes = compressedNaiveBytes(broadcast(), options.compress);
   const { epoch: _, ...figures } = byEpoch[byEpoch.length - 1]!;
   const report: Report = {
     version: 1,
@@ -146,7 +161,7 @@ export function runConsortium(options: RunOptions): Run {
     quota: simulation.consortium.manifest.parameters.disclosureQuota ?? largestQuota(last!.datasets),
     ...figures,
     violations: [...simulation.oracle.violations],
-    naive: { messages: naive.messages, bytes: naive.bytes },
+    naive: { messages: naive.messages, bytes: naive.bytes, compressedBytes },
     perBank: bankReports(options, simulation, last!, honest, naive),
     byEpoch,
     cryptography: cryptographyOf(suite),

@@ -5,7 +5,7 @@ import { expectTolerance, maxFaults } from '../../protocol/consortium/quorum.js'
 import { defaultSuite } from '../../protocol/statements/default-suite.js';
 import { adversaryNamed } from '../adversaries/adversaries.js';
 import type { Adversary } from '../adversaries/strategy/adversary.js';
-import { generate } from '../books/generate.js';
+import { generateEpochs } from '../books/generate.js';
 import { NETWORK_PRESETS, type NetworkPreset, networkPreset } from '../network/presets.js';
 import { Random } from '../network/random.js';
 import { expectNames, optionError } from '../nodes/option-error.js';
@@ -13,7 +13,7 @@ import { describeRules, type ResultRules, resultRules } from '../nodes/result-ru
 import type { Report } from '../report/report.js';
 import { naiveReport } from './naive-report.js';
 import { type OutcomeDetails, outcomeDetails } from './outcome-details.js';
-import { quotaParameter, type RunOptions, runConsortium } from './run.js';
+import { compressOption, quotaParameter, type RunOptions, runConsortium } from './run.js';
 
 /**
  * Options of {@link simulate}; every one has a default. `decide` and `reconcile` are as in {@link ResultRules}; the
@@ -46,8 +46,13 @@ export interface SimulateOptions extends Omit<ResultRules, 'functions'> {
   readonly adversaries?: readonly (string | Adversary)[];
   /** Decides everything; 1 by default. */
   readonly seed?: number;
-  /** Epochs in sequence, each on data of its own; 1 by default. */
+  /** Epochs in sequence; 1 by default. */
   readonly epochs?: number;
+  /**
+   * Share of the records that change from one epoch to the next; banks err anew in each, on as many keys. Left out, every
+   * epoch has records of its own.
+   */
+  readonly change?: number;
   /** The name of a built-in network; `synchronous` by default. */
   readonly network?: NetworkPreset;
   /** Longest one-way latency of the network, in milliseconds. */
@@ -56,6 +61,11 @@ export interface SimulateOptions extends Omit<ResultRules, 'functions'> {
   readonly statistics?: StatisticsMode;
   /** What to run; `naive` is the baseline alone. */
   readonly protocol?: 'concordat' | 'naive';
+  /**
+   * Whether naive broadcast is measured compressed too, for `naive.compressedBytes` of the report. That takes about a second
+   * for 3 MB, so by default it is done where the books that differ have 2 MiB together at most.
+   */
+  readonly compress?: boolean;
   /** Told what is going on. */
   readonly onProgress?: (text: string) => void;
   /** Told at the end what became of the last epoch, record by record; naive broadcast has nothing to tell. */
@@ -74,12 +84,14 @@ const OPTIONS: Readonly<Record<keyof SimulateOptions, true>> = {
   adversaries: true,
   seed: true,
   epochs: true,
+  change: true,
   network: true,
   latencyMs: true,
   statistics: true,
   protocol: true,
   decide: true,
   reconcile: true,
+  compress: true,
   onProgress: true,
   onDetails: true,
 };
@@ -120,6 +132,7 @@ export async function simulate(options: SimulateOptions = {}): Promise<Report> {
   const divergence = share('divergence', options.divergence ?? 0.01);
   const disputed = share('disputed', options.disputed ?? 0);
   const noise = share('noise', options.noise ?? 0);
+  const changing = options.change === undefined ? {} : { change: share('change', options.change) };
   if (divergence + disputed > 1) optionError('disputed', 'and divergence are above 1 together');
   if (disputed > 0 && banks === 1) optionError('disputed', 'needs two banks that can differ');
   const manifestParameters = {
@@ -146,18 +159,18 @@ export async function simulate(options: SimulateOptions = {}): Promise<Report> {
   const chosen = places.slice(0, byzantine).sort((a, b) => a - b);
   const adversaries = new Map(chosen.map((bank, i) => [bank, named[i % named.length]!]));
   const honest = places.filter((bank) => !adversaries.has(bank)).sort((a, b) => a - b);
-  const data = Array.from({ length: epochs }, (_, epoch) =>
-    generate({
-      banks,
-      faults,
-      records,
-      divergence,
-      disputed,
-      noise,
-      random: random.fork(`data/${epoch}`),
-      honest,
-    }),
-  );
+  const data = generateEpochs({
+    banks,
+    faults,
+    records,
+    divergence,
+    disputed,
+    noise,
+    random,
+    honest,
+    epochs,
+    ...changing,
+  });
   const network = networkPreset(preset, { banks, ...(latency === undefined ? {} : { latencyMs: latency }) });
   const suite = defaultSuite(await loadBls());
   const run: RunOptions = {
@@ -186,7 +199,9 @@ export async function simulate(options: SimulateOptions = {}): Promise<Report> {
       ...describeRules(options),
       seed,
       epochs,
+      ...changing,
     },
+    compress: compressOption(options.compress),
     onProgress: options.onProgress,
   };
   if (protocol === 'naive') return naiveReport(run);

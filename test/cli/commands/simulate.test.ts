@@ -22,6 +22,28 @@ describe('simulate', () => {
     expect(readdirSync(cwd)).toEqual([]);
   });
 
+  it('changes books between epochs, and tells the delays to the seal and the compressed baseline', async () => {
+    const { stdout } = await concordat(
+      cwd,
+      ...SMALL,
+      '--epochs',
+      '2',
+      '--change',
+      '0.1',
+      '--compress',
+      '--json',
+    );
+    const report = JSON.parse(stdout);
+    expect(report).toMatchObject({
+      agreement: true,
+      accuracy: 1,
+      violations: [],
+      parameters: { change: 0.1 },
+    });
+    for (const { rounds, roundsToSeal } of report.byEpoch) expect(roundsToSeal).toBeGreaterThan(rounds);
+    expect(report.naive.compressedBytes).toBeLessThan(report.naive.bytes);
+  });
+
   it('prints the report as one JSON document with --json, equal for equal seeds but for the duration', async () => {
     const figures = async (seed: string): Promise<unknown> => {
       const { code, stdout, stderr } = await concordat(

@@ -82,7 +82,8 @@ describe('the page', () => {
       'latencyMinMs',
       'divergence',
       'npx concordat simulate',
-      '43× less than naive broadcast',
+      '43× less than naive broadcast, 16× less than that compressed',
+      '11 to the seal',
     ])
       expect(markup).toContain(text);
   });
@@ -229,7 +230,7 @@ describe('the figures', () => {
     const nothing = sampleReport({
       bytes: { total: 0, maxPerBank: 0, byStep: {} },
       messages: { total: 0, byStep: {} },
-      naive: { messages: 0, bytes: 0 },
+      naive: { messages: 0, bytes: 0, compressedBytes: 0 },
       lowerBoundBytes: 0,
       keys: { total: 0, unanimous: 0, settled: 0, disputed: 0, unvouched: 0, unresolved: 0 },
       perBank: [],
@@ -238,7 +239,10 @@ describe('the figures', () => {
     });
     const bare = page(nothing, { timeline: sampleTimeline({ flows: [], endMs: 0, deltaMs: 0 }) });
     expect(figures(bare)).toEqual({});
-    for (const markup of [bare, page(sampleReport({ lowerBoundBytes: 1, naive: { messages: 0, bytes: 1 } }))])
+    for (const markup of [
+      bare,
+      page(sampleReport({ lowerBoundBytes: 1, naive: { messages: 0, bytes: 1, compressedBytes: null } })),
+    ])
       expect(outside(markup)).not.toMatch(/NaN|Infinity|undefined/);
   });
 

@@ -45,6 +45,7 @@ export function sampleReport(changes: Partial<Report> = {}): Report {
     agreement: true,
     resultRoot: 'ab'.repeat(32),
     rounds: 7,
+    roundsToSeal: 11,
     views: 1,
     slots: 1,
     messages: { total: 1234, byStep: { open: 100, draft: 200, 'commit-vote': 934 } },
@@ -76,7 +77,7 @@ export function sampleReport(changes: Partial<Report> = {}): Report {
     quota: 16_384,
     ...epoch,
     violations: [],
-    naive: { messages: 24, bytes: 24_400_000 },
+    naive: { messages: 24, bytes: 24_400_000, compressedBytes: 9_100_000 },
     perBank: [
       sampleBank('bank-01'),
       sampleBank('bank-02'),

@@ -268,6 +268,8 @@ describe('the summary', () => {
       '✘ faulty',
       'plays equivocate',
       '43× less than naive broadcast',
+      '16× less than naive broadcast compressed',
+      '11 message delays until every honest bank has the seal',
       '1,234 messages',
       '567 kB',
       'unanimous 960',
@@ -367,6 +369,11 @@ describe('the summary', () => {
     const lines = summarise(report, 't', plain);
     expect(lines.join('\n')).toContain('3 banks, none of which may lie: all are trusted');
     for (const line of lines) expect(lengthOf(line)).toBeLessThanOrEqual(80);
+  });
+
+  it('says how to get the compressed baseline where it was not measured', () => {
+    const naive = { messages: 24, bytes: 24_400_000, compressedBytes: null };
+    expect(summarise(sampleReport({ naive }), 't', plain).join('\n')).toMatch(/not measured.*--compress/);
   });
 
   it('of naive broadcast has no certificate, no views and no comparison with itself', () => {

@@ -267,7 +267,11 @@ describe('naive broadcast', () => {
       certificateBytes: 0,
     });
     expect(Object.keys(naive)).toEqual(Object.keys(beside));
-    expect(naive.naive).toEqual({ messages: naive.messages.total, bytes: naive.bytes.total });
+    expect(naive.naive).toEqual({
+      messages: naive.messages.total,
+      bytes: naive.bytes.total,
+      compressedBytes: beside.naive.compressedBytes,
+    });
     expect(beside.naive.messages).toBe(naive.messages.total);
   });
 });
