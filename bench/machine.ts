@@ -28,13 +28,15 @@ function versions(): string[] {
 }
 
 /** What the numbers were measured on, as Markdown; nothing that says whose machine it is. */
-export function describeMachine(): string {
+export function describeHost(): string {
   const processors = cpus();
   const memory = Math.round(totalmem() / 2 ** 30);
   return [
     `- Processor: ${processors[0]?.model.trim() ?? 'unknown'}, ${processors.length} cores; ${memory} GiB of memory`,
     `- System: ${platform()}, ${arch()}`,
     `- Node ${process.versions.node}, V8 ${process.versions.v8}, OpenSSL ${process.versions.openssl}`,
-    `- Packages: ${versions().join(', ')}`,
   ].join('\n');
 }
+
+/** The same with the versions of the peers. */
+export const describeMachine = (): string => `${describeHost()}\n- Packages: ${versions().join(', ')}`;

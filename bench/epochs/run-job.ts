@@ -1,0 +1,7 @@
+// The process of one job: is told what to do with which build, and answers with the result.
+import { loadBuild } from './build.js';
+import { JOBS, type Job } from './jobs.js';
+
+process.once('message', async ({ folder, job, options }: { folder: string; job: Job; options: never }) => {
+  process.send!(await JOBS[job](await loadBuild(folder), options), () => process.exit(0));
+});
