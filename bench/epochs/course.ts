@@ -1,4 +1,4 @@
-import type { StatisticsMode } from '../../src/protocol/index.js';
+import type { Parameters } from '../../src/protocol/index.js';
 import type { Adversary, Generated, TraceEvent } from '../../src/sim/index.js';
 import type { Build } from './build.js';
 
@@ -13,7 +13,7 @@ export interface CourseOptions {
   readonly banks: number;
   readonly records: number;
   /** Of the manifest. */
-  readonly parameters: { readonly statistics: StatisticsMode };
+  readonly parameters: Partial<Parameters>;
   /** Who says nothing in the second epoch, or deals its slices to every other bank only. */
   readonly fault?: { readonly kind: 'silent' | 'partial'; readonly banks: readonly number[] };
 }

@@ -16,6 +16,8 @@ import {
   DEFAULT_PARAMETERS,
   type Parameters,
   type StatisticsMode,
+  type TotalsMode,
+  type VoteRoute,
 } from '../../protocol/consortium/parameters.js';
 import { maxFaults } from '../../protocol/consortium/quorum.js';
 import { manifestDocument } from '../../protocol/seal/documents.js';
@@ -29,7 +31,7 @@ import { consortiumLines } from '../summary/consortium-lines.js';
 import { expectKnownBanks } from '../summary/known-banks.js';
 import { label } from '../summary/summary.js';
 import { usageError } from '../terminal/cli-error.js';
-import { statisticsOption, wholeNumber } from '../terminal/options.js';
+import { statisticsOption, totalsOption, votesOption, wholeNumber } from '../terminal/options.js';
 import { paintFor } from '../terminal/paint.js';
 import { progressOn } from '../terminal/progress.js';
 
@@ -39,6 +41,8 @@ interface ManifestFlags {
   readonly name?: string;
   readonly delta?: number;
   readonly statistics?: StatisticsMode;
+  readonly totals?: TotalsMode;
+  readonly votes?: VoteRoute;
   readonly sketchSymbols?: number;
   readonly maxDifferences?: number;
   readonly quota?: number;
@@ -64,6 +68,8 @@ export function addManifest(program: Command): void {
     .option('--name <name>', 'name of the consortium (default: the schema’s)')
     .option('--delta <ms>', 'bound on a message’s delay', wholeNumber(1, 2 ** 32 - 1))
     .addOption(statisticsOption())
+    .addOption(totalsOption())
+    .addOption(votesOption())
     .option('--sketch-symbols <n>', 'symbols that travel with a commitment', wholeNumber(8, 2 ** 32 - 1))
     .option(
       '--max-differences <n>',
@@ -115,6 +121,8 @@ const FIXED = [
   ['name', 'name'],
   ['delta', 'delta'],
   ['statistics', 'statistics'],
+  ['totals', 'totals'],
+  ['votes', 'votes'],
   ['sketchSymbols', 'sketch-symbols'],
   ['maxDifferences', 'max-differences'],
   ['quota', 'quota'],
@@ -125,6 +133,8 @@ const FIXED = [
 function chosen({
   delta,
   statistics,
+  totals,
+  votes,
   sketchSymbols,
   maxDifferences,
   quota,
@@ -132,6 +142,8 @@ function chosen({
   return {
     ...(delta === undefined ? {} : { delta }),
     ...(statistics === undefined ? {} : { statistics }),
+    ...(totals === undefined ? {} : { totals }),
+    ...(votes === undefined ? {} : { votes }),
     ...(sketchSymbols === undefined ? {} : { sketchSymbols }),
     ...(maxDifferences === undefined ? {} : { maxDifferences }),
     ...(quota === undefined ? {} : { disclosureQuota: quota }),

@@ -2,7 +2,7 @@ import { resolve } from 'node:path';
 import type { Command } from 'commander';
 import { type OutcomeDetails, type SimulateOptions, simulate } from '../../index.js';
 import { MAX_BANKS } from '../../protocol/consortium/manifest.js';
-import type { StatisticsMode } from '../../protocol/consortium/parameters.js';
+import type { StatisticsMode, TotalsMode, VoteRoute } from '../../protocol/consortium/parameters.js';
 import { MAX_LATENCY_MS, NETWORK_PRESETS, type NetworkPreset } from '../../sim/network/presets.js';
 import { MAX_QUOTA } from '../../sim/run/run.js';
 import { jsonText } from '../files/artifacts.js';
@@ -23,6 +23,8 @@ import {
   names,
   PROTOCOLS,
   statisticsOption,
+  totalsOption,
+  votesOption,
   wholeNumber,
 } from '../terminal/options.js';
 import { paintFor } from '../terminal/paint.js';
@@ -43,6 +45,8 @@ interface SimulateFlags {
   readonly network: NetworkPreset;
   readonly latency?: number;
   readonly statistics?: StatisticsMode;
+  readonly totals?: TotalsMode;
+  readonly votes?: VoteRoute;
   readonly quota?: number;
   readonly protocol: (typeof PROTOCOLS)[number];
   readonly compress?: boolean;
@@ -90,6 +94,8 @@ export function addSimulate(program: Command): void {
     .addOption(choice('--network <name>', 'model of the network', NETWORK_PRESETS).default('synchronous'))
     .option('--latency <ms>', 'delay of a message (default: the network’s)', wholeNumber(0, MAX_LATENCY_MS))
     .addOption(statisticsOption())
+    .addOption(totalsOption())
+    .addOption(votesOption())
     .option(
       '--quota <n>',
       'disputed records that one bank can be made to open (default: a hundredth of its own, 16 at least)',

@@ -1,5 +1,10 @@
 import { InvalidArgumentError, Option } from 'commander';
-import { STATISTICS_MODES } from '../../protocol/consortium/parameters.js';
+import {
+  MOST_VOTING_TO_ALL,
+  STATISTICS_MODES,
+  TOTALS_MODES,
+  VOTE_ROUTES,
+} from '../../protocol/consortium/parameters.js';
 
 /** The choices of `--protocol`. */
 export const PROTOCOLS = ['concordat', 'naive'] as const;
@@ -51,6 +56,20 @@ export const statisticsOption = (): Option =>
     '--statistics <mode>',
     'column statistics (count, sum, sum of squares): none; aggregate, opened in sum only; open, bank by bank (default: aggregate)',
   ).argParser(oneOf(STATISTICS_MODES));
+
+/** `--totals`, of the commands that lay down more than one epoch. */
+export const totalsOption = (): Option =>
+  new Option(
+    '--totals <mode>',
+    'how statistics are added up after the first epoch: masked, cheap, but one faulty bank costs an epoch its totals; shared, in spite of any f (default: masked)',
+  ).argParser(oneOf(TOTALS_MODES));
+
+/** `--votes`. */
+export const votesOption = (): Option =>
+  new Option(
+    '--votes <to>',
+    `who gets the votes: all, two delays fewer; leader, fewer messages (default: all up to ${MOST_VOTING_TO_ALL} banks)`,
+  ).argParser(oneOf(VOTE_ROUTES));
 
 /** Whether `count` of `total` is more than a limit; `text` is the limit as it was given. */
 export type ShareLimit = ((count: number, total: number) => boolean) & { readonly text: string };

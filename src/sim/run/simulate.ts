@@ -1,6 +1,13 @@
 import { loadBls } from '../../crypto/bls/bls-load.js';
 import { MAX_BANKS } from '../../protocol/consortium/manifest.js';
-import { STATISTICS_MODES, type StatisticsMode } from '../../protocol/consortium/parameters.js';
+import {
+  STATISTICS_MODES,
+  type StatisticsMode,
+  TOTALS_MODES,
+  type TotalsMode,
+  VOTE_ROUTES,
+  type VoteRoute,
+} from '../../protocol/consortium/parameters.js';
 import { expectTolerance, maxFaults } from '../../protocol/consortium/quorum.js';
 import { defaultSuite } from '../../protocol/statements/default-suite.js';
 import { adversaryNamed } from '../adversaries/adversaries.js';
@@ -59,6 +66,10 @@ export interface SimulateOptions extends Omit<ResultRules, 'functions'> {
   readonly latencyMs?: number;
   /** What becomes of the column statistics; `aggregate` by default. */
   readonly statistics?: StatisticsMode;
+  /** How they are added up after the first epoch; `masked` by default. */
+  readonly totals?: TotalsMode;
+  /** Who gets a bank's votes; by default `all` up to 32 banks, else the `leader`. */
+  readonly votes?: VoteRoute;
   /** What to run; `naive` is the baseline alone. */
   readonly protocol?: 'concordat' | 'naive';
   /**
@@ -88,6 +99,8 @@ const OPTIONS: Readonly<Record<keyof SimulateOptions, true>> = {
   network: true,
   latencyMs: true,
   statistics: true,
+  totals: true,
+  votes: true,
   protocol: true,
   decide: true,
   reconcile: true,
@@ -135,19 +148,17 @@ export async function simulate(options: SimulateOptions = {}): Promise<Report> {
   const changing = options.change === undefined ? {} : { change: share('change', options.change) };
   if (divergence + disputed > 1) optionError('disputed', 'and divergence are above 1 together');
   if (disputed > 0 && banks === 1) optionError('disputed', 'needs two banks that can differ');
+  const routes = {
+    ...(options.totals === undefined ? {} : { totals: oneOf('totals', options.totals, TOTALS_MODES) }),
+    ...(options.votes === undefined ? {} : { votes: oneOf('votes', options.votes, VOTE_ROUTES) }),
+  };
+  const statistics = oneOf('statistics', options.statistics ?? 'aggregate', STATISTICS_MODES);
   const manifestParameters = {
-    statistics: options.statistics ?? 'aggregate',
+    statistics,
+    ...routes,
     ...quotaParameter(options.quota),
   };
-  const preset = options.network ?? 'synchronous';
-  if (!NETWORK_PRESETS.includes(preset))
-    optionError('network', `is ${JSON.stringify(options.network)}, not one of ${NETWORK_PRESETS.join(', ')}`);
-  const { statistics } = manifestParameters;
-  if (!STATISTICS_MODES.includes(statistics))
-    optionError(
-      'statistics',
-      `is ${JSON.stringify(options.statistics)}, not one of ${STATISTICS_MODES.join(', ')}`,
-    );
+  const preset = oneOf('network', options.network ?? 'synchronous', NETWORK_PRESETS);
   const protocol = options.protocol ?? 'concordat';
   if (protocol !== 'concordat' && protocol !== 'naive')
     optionError('protocol', 'is neither concordat nor naive');
@@ -195,6 +206,7 @@ export async function simulate(options: SimulateOptions = {}): Promise<Report> {
       ...(options.noise === undefined ? {} : { noise }),
       adversaries: named.map(({ name }) => name).join(',') || 'none',
       statistics,
+      ...routes,
       ...(options.quota === undefined ? {} : { quota: options.quota }),
       ...describeRules(options),
       seed,
@@ -222,5 +234,11 @@ function share(option: string, value: number): number {
 function integer(option: string, value: number, least: number, most: number): number {
   if (!Number.isSafeInteger(value) || value < least || value > most)
     optionError(option, `is ${value}, not a whole number from ${least} to ${most}`);
+  return value;
+}
+
+function oneOf<T extends string>(option: string, value: T, known: readonly T[]): T {
+  if (!known.includes(value))
+    optionError(option, `is ${JSON.stringify(value)}, not one of ${known.join(', ')}`);
   return value;
 }
