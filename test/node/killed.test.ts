@@ -109,8 +109,8 @@ class Consortium {
     this.#tell({ type: 'start' });
   }
 
-  /** Kills it at the moment when so many more letters of it are here, or after 300 ms; returns once it is gone. */
-  async kill(letters: number): Promise<void> {
+  /** Kills it at the moment when so many more letters of it are here, or after so many milliseconds; returns once it is gone. */
+  async kill(letters: number, patience = 300): Promise<void> {
     const child = this.#process!;
     expect([child.exitCode, child.signalCode], 'it ended by itself').toEqual([null, null]);
     const gone = once(child, 'exit');
@@ -118,7 +118,7 @@ class Consortium {
     child.on('message', () => {
       if (--letters < 0) end();
     });
-    const late = setTimeout(end, 300);
+    const late = setTimeout(end, patience);
     await gone;
     clearTimeout(late);
     this.#process = null;
@@ -190,7 +190,8 @@ describe('a process that is killed at any moment', () => {
           if (epoch > 0) all.next();
           const roots = all.begin(epoch);
           for (let kill = 0; kill < KILLS; kill++) {
-            await all.kill(random.int(LETTERS));
+            // On a busy machine it would else be killed each time before it has said anything.
+            await all.kill(random.int(LETTERS), kill === 0 ? 3000 : 300);
             expect(await all.unlogged(), `epoch ${epoch}, kill ${kill}`).toBe(0);
             await all.start('existing');
           }

@@ -1,6 +1,7 @@
 import { toHex } from '../../crypto/encoding/bytes.js';
 import { listedNames } from '../../data/resolve/names.js';
 import type { Proposal } from '../../protocol/consortium/joining.js';
+import { voteRoute } from '../../protocol/consortium/parameters.js';
 import type { Paint } from '../terminal/paint.js';
 import { label } from './summary.js';
 import { toleranceInWords } from './verdict.js';
@@ -25,7 +26,7 @@ export function consortiumLines(
     ...label('Schema', `${schema.name} ${schema.version}, ${toHex(schema.digest)}`, paint),
     ...label(
       'Parameters',
-      Object.entries(parameters)
+      Object.entries({ ...parameters, votes: voteRoute(parameters, banks.length) })
         .map(([key, value]) => `${key} ${value ?? BOOK_QUOTA}`)
         .join(', '),
       paint,

@@ -20,12 +20,12 @@ import { type Schema, schemaCodec } from '../../data/schema/schema.js';
 import { PROTOCOL_VERSION } from '../statements/statement.js';
 import type { IdentityScheme } from '../statements/suite.js';
 import {
-  MOST_VOTING_TO_ALL,
   type Parameters,
   parameterFault,
   parametersCodec,
   type StatisticsMode,
   type VoteRoute,
+  voteRoute,
 } from './parameters.js';
 import { executorCount, expectTolerance, quorum, sealQuorum } from './quorum.js';
 import { type Role, trailingRolesCodec } from './roles.js';
@@ -275,7 +275,7 @@ export class Manifest {
 
   /** Who gets a bank's votes in effect. */
   get votes(): VoteRoute {
-    return this.parameters.votes ?? (this.size <= MOST_VOTING_TO_ALL ? 'all' : 'leader');
+    return voteRoute(this.parameters, this.size);
   }
 
   /** The index of the bank with this name, or −1. */

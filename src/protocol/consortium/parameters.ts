@@ -78,6 +78,10 @@ export const parametersCodec: Codec<Parameters> = struct<Parameters>({
   totals: oneOf(TOTALS_MODES),
 });
 
+/** Who gets a bank's votes in effect, among so many banks. */
+export const voteRoute = ({ votes }: Parameters, banks: number): VoteRoute =>
+  votes ?? (banks <= MOST_VOTING_TO_ALL ? 'all' : 'leader');
+
 /** Which parameter cannot be, in words; null when all can. */
 export function parameterFault({ delta, sketchSymbols, maxDifferences }: Parameters): string | null {
   if (delta < 1) return `delta is ${delta}, not 1 or more`;

@@ -75,10 +75,16 @@ export const views = [
   }),
   epochs({
     name: 'altered-key-one-item',
-    does: 'has room for two symbols a key, as if a key in two versions were one difference',
+    does: 'holds an estimate of items against the limit of keys, though a key in two versions is two items',
     breaks: 'termination: honest banks that differ within the bound never agree',
     settings: { records: 400, divergence: 0, disputed: 1, quota: 0, room: 0 },
-    edits: [{ file: 'data/sketch/sketch-estimate.ts', find: '2 * ROOM * keys', replace: 'ROOM * keys' }],
+    edits: [
+      {
+        file: 'protocol/inputs/further-symbols.ts',
+        find: 'surelyKeys({ estimate, surplus, received }) > keys',
+        replace: 'estimate > keys',
+      },
+    ],
     rings: /^(termination|inclusion):/,
   }),
   epochs({

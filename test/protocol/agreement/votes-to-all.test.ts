@@ -122,7 +122,7 @@ describe('a leader’s sign of life', () => {
   };
 
   it('is waited for 3Δ, and its draft 12Δ after one', () => {
-    expect([gaveUpAt('open'), gaveUpAt('draft')]).toEqual([3 * DELTA, 12 * DELTA]);
+    expect([gaveUpAt('open'), gaveUpAt('commitment')]).toEqual([3 * DELTA, 12 * DELTA]);
   });
 
   it('is no Open that it has not signed', () => {

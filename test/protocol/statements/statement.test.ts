@@ -60,11 +60,11 @@ describe('what is signed for a statement', () => {
 
   it('is these bytes in protocol version 3', () => {
     expect(digest(base)).toMatchInlineSnapshot(
-      `"dce81e78a8949b5f3a4af18c67169d95d90c1f5fda8b55ec525b44e2f581d0c1"`,
+      `"67b25a12642157541424611c9cc7d6aef25555623183a38728e9ebeeffe515f2"`,
     );
     expect(
       digest({ type: 'commitment', epoch: 0, slot: null, body: new Uint8Array(0) }),
-    ).toMatchInlineSnapshot(`"960e108b52c4718af9bcf56edb71b5917d3414c2229a8c1053eb6210f3276e64"`);
+    ).toMatchInlineSnapshot(`"635e1a7b4d5f4a9425243c8f03fe9132f2f92b8b87bb623e00935d8fcffce190"`);
   });
 
   it('does not slip from one field into the next', () => {

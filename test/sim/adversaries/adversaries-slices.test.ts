@@ -152,7 +152,7 @@ describe('late-thin', () => {
   it('never commits in time, and speaks to one bank only', () => {
     const { seen, liar } = run('late-thin');
     expect(sentOf(liar, 'commitment')).toEqual([]);
-    const told = [...sentOf(liar, 'amendment'), ...sentOf(liar, 'vote')].map(({ to }) => to);
+    const told = [...sentOf(liar, 'amendment'), ...sentOf(liar, 'acknowledgement')].map(({ to }) => to);
     expect(new Set(told).size).toBeLessThanOrEqual(1);
     expect(sentOf(liar, 'amendment')).toHaveLength(1);
     expect(seen.record.slots).toBeGreaterThan(1);

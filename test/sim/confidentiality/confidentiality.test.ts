@@ -213,9 +213,9 @@ describe('the search rings', () => {
   });
 
   it('when slices are released before commit', () => {
-    const early = when('certificate', ({ encode, memory }, message) => {
-      const { certificate } = message as Extract<Message, { type: 'certificate' }>;
-      const commit: Certificate = { ...certificate, phase: 'commit' };
+    const early = when('vote', ({ encode, memory }, message) => {
+      const vote = message as Extract<Message, { type: 'vote' }>;
+      const commit: Certificate = { ...vote, phase: 'commit', attested: false, signers: [] };
       const slices = memory.get('slices') as { dealer: number; slice: Slice }[];
       const release = { type: 'release', certificate: commit, slices, share: null } as const;
       return [{ to: ACCOMPLICE, bytes: encode(release) }];

@@ -72,6 +72,7 @@ export function sealed({
     seal: {
       header: { ...HEADER, epoch },
       unopened: [0, 0, 0, 0],
+      agreed: { summed: [] },
       root: bytes(root),
       executors,
       commit: { signers, value: bytes(value) },

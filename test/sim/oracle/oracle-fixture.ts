@@ -116,6 +116,7 @@ export const SEAL = {
   header: HEADER,
   root: bytes(1),
   unopened: [0, 0, 0, 0],
+  agreed: { summed: [] },
   executors: [0, 1, 2],
   commit: { signers: [0, 1, 2] },
 };

@@ -39,9 +39,16 @@ describe('the size of messages', () => {
     expect(ratio(report)).toBeGreaterThan(10);
   });
 
-  it('messages grow with the banks where nothing is sliced, and by two for each pair where something is', async () => {
+  it('an epoch that follows another takes 75 kB among ten banks, and less than naive broadcast of 24 records among four', async () => {
+    expect((await simulate({ banks: 10, records: 1000, epochs: 2, change: 0.01 })).bytes.total).toBeLessThan(
+      75_000,
+    );
+    expect(ratio(await simulate({ banks: 4, records: 24, divergence: 0, epochs: 2 }))).toBeGreaterThan(1);
+  });
+
+  it('with votes to the leader messages grow with the banks where nothing is sliced, and by two for each pair where something is', async () => {
     const messages = async (banks: number, statistics: 'none' | 'aggregate'): Promise<number> =>
-      (await simulate({ banks, records: 20, divergence: 0, statistics })).messages.total;
+      (await simulate({ banks, records: 20, divergence: 0, statistics, votes: 'leader' })).messages.total;
     for (const banks of [10, 31]) expect(await messages(banks, 'none')).toBeLessThanOrEqual(12 * banks);
     for (const banks of [5, 10])
       expect(await messages(banks, 'aggregate')).toBeLessThanOrEqual(12 * banks + 2 * banks * (banks - 1));

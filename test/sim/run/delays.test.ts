@@ -16,6 +16,7 @@ interface Setting {
   readonly banks: number;
   readonly statistics: StatisticsMode;
   readonly disputed?: number;
+  readonly votes?: 'all' | 'leader';
   /** What one bank does that does not lead. */
   readonly adversary?: Adversary;
 }
@@ -28,7 +29,10 @@ interface Course {
   readonly leader: number;
 }
 
-function epoch({ banks, statistics, disputed = 0, adversary }: Setting, liar?: number): Course {
+function epoch(
+  { banks, statistics, disputed = 0, votes = 'leader', adversary }: Setting,
+  liar?: number,
+): Course {
   const honest = Array.from({ length: banks }, (_, i) => i).filter((i) => i !== liar);
   const faults = maxFaults(banks);
   const random = new Random(1);
@@ -49,7 +53,7 @@ function epoch({ banks, statistics, disputed = 0, adversary }: Setting, liar?: n
     network: networkPreset('synchronous', { banks }),
     suite,
     seed: 1,
-    parameters: { statistics },
+    parameters: { statistics, votes },
   });
   const { delays, views, slots, complete, sealed } = simulation.runEpoch();
   expect([complete, simulation.oracle.violations]).toEqual([true, []]);
@@ -74,7 +78,16 @@ const withholding = (name: string, keeps: (message: Message, to: number) => bool
 
 const inOneSlot = (delays: number) => ({ delays, views: 1, slots: 1 });
 
-describe('message delays from the Open to agreement', () => {
+describe('message delays from the Open to agreement, with votes to all', () => {
+  it('are five where nothing is sliced, six with slices, and one more where the draft is thin', () => {
+    const setting = { banks: 7, statistics: 'none', votes: 'all' } as const;
+    expect(course(setting)).toEqual(inOneSlot(5));
+    expect(course({ ...setting, statistics: 'aggregate' })).toEqual(inOneSlot(6));
+    expect(course({ ...setting, adversary: adversaries.silent! })).toEqual(inOneSlot(6));
+  });
+});
+
+describe('message delays from the Open to agreement, with votes to the leader', () => {
   it('are seven where nothing is sliced', () => {
     for (const banks of [4, 6, 7]) expect(course({ banks, statistics: 'none' })).toEqual(inOneSlot(7));
   });

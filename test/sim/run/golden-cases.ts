@@ -54,8 +54,15 @@ const SCRIPTS: readonly Script[] = [
     name: 'fault-free',
     happens: 'All banks are honest, their books are the same, statistics are off.',
     interesting: `Agreement takes seven delays, and every message goes to or from the leader A: eight for each other
-bank, and the seal once more to D, whose result comes when three others have made the seal.`,
+bank, and the results.`,
     parameters: NONE,
+  },
+  {
+    name: 'votes-to-all',
+    happens: 'All banks are honest, their books are the same, statistics are off. Votes go to all.',
+    interesting: `Every bank makes both certificates itself: five delays. A's certificates come too late to matter, and are for
+whoever missed a vote; each tells A of its decision, since a liar might have voted to it alone.`,
+    parameters: { ...NONE, votes: 'all' },
   },
   {
     name: 'fault-free-with-slices',
@@ -83,7 +90,7 @@ which is two delays. Records that one bank alone has never leave it.`,
   {
     name: 'silent-leader',
     happens: 'A, which leads view 0, never says anything.',
-    interesting: `The others give up on it after 12 Δ and B leads. Its draft leaves A out, so it is thin: each shows it to
+    interesting: `The others give up on it after 3 Δ and B leads. Its draft leaves A out, so it is thin: each shows it to
 A, and waits 2 Δ for an amendment that does not come.`,
     parameters: NONE,
     options: ({ bank }) => ({ absent: [bank(0)] }),
@@ -241,7 +248,9 @@ const fixtures = new Map<string, Promise<Fixture>>();
 /** Making keys takes longer than an epoch: consortia are made once. */
 function fixtureOf(banks: number, parameters: Partial<Parameters>): Promise<Fixture> {
   const name = JSON.stringify([banks, parameters]);
-  const made = fixtures.get(name) ?? consortium(banks, Math.floor((banks - 1) / 3), { parameters });
+  const made =
+    fixtures.get(name) ??
+    consortium(banks, Math.floor((banks - 1) / 3), { parameters: { votes: 'leader', ...parameters } });
   fixtures.set(name, made);
   return made;
 }

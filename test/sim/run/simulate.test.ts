@@ -177,7 +177,7 @@ describe('several epochs', () => {
     expectSound(report);
     expect(report.epochs).toBe(3);
     // Each epoch counts its own delays.
-    expect(report.byEpoch.map(({ rounds }) => rounds)).toEqual([8, 8, 8]);
+    expect(report.byEpoch.map(({ rounds }) => rounds)).toEqual([6, 5, 5]);
     expect(report.byEpoch.map(({ epoch, agreement }) => [epoch, agreement])).toEqual([
       [0, true],
       [1, true],
@@ -212,7 +212,7 @@ describe('several epochs', () => {
       suite,
       seed: 3,
     });
-    const schedules = Array.from({ length: 8 }, (_, epoch) => {
+    const schedules = Array.from({ length: 16 }, (_, epoch) => {
       const { complete, sealed } = run.runEpoch(epoch === 0 ? undefined : datasets);
       expect(complete).toBe(true);
       const headers = sealed.map((output) => output!.seal.header);

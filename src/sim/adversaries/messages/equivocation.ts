@@ -3,6 +3,7 @@ import {
   type Certificate,
   certifiedBallot,
 } from '../../../protocol/agreement/certificate.js';
+import { leaderOf } from '../../../protocol/consortium/chain.js';
 import { commitmentStatement } from '../../../protocol/drafts/commitment.js';
 import { draftDigest, proposalStatement } from '../../../protocol/drafts/draft.js';
 import { resultStatement } from '../../../protocol/seal/seal.js';
@@ -78,7 +79,10 @@ export const doubleVote = defineAdversary({
       const unsigned = { ...message, signature: altered(message.signature) };
       return [unsigned, message, other].map((each) => ({ ...send, bytes: context.encode(each) }));
     });
-    return led?.type === 'certificate' ? [...shownVotes(led.certificate, context), ...votes] : votes;
+    const leads =
+      led?.type === 'certificate' &&
+      leaderOf(context.bank.chain, led.certificate.slot.view) === context.index;
+    return leads ? [...shownVotes(led.certificate, context), ...votes] : votes;
   },
 });
 
