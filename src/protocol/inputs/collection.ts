@@ -18,6 +18,7 @@ import type { KeyedRecords } from '../slices/own-data.js';
 import type { Differences } from '../slices/records-digest.js';
 import { symbolsOf } from '../wire/requests.js';
 import type { SketchPart } from '../wire/view-messages.js';
+import { mostFirstSymbols } from './first-symbols.js';
 import { differenceSeen, furtherSymbols, isListed, leastKeys, MAX_PARTS } from './further-symbols.js';
 
 /** One bank's answer to an Open, as far as the leader has decoded it. */
@@ -63,8 +64,8 @@ export class Collection {
       readonly self: number;
       readonly own: KeyedRecords;
       readonly maxDifferences: number;
-      /** Symbols that a bank has reason to send with its Commitment, at most, as far as the leader knows. */
-      readonly mostFirst: (bank: number) => number;
+      /** The manifest's. */
+      readonly sketchSymbols: number;
     },
   ) {}
 
@@ -145,8 +146,9 @@ export class Collection {
     if (decoder.remoteCount !== answer.commitment.records) return this.#giveUp(bank);
     if (answer.parts > 0 && decoder.received !== before + answer.due) return this.#giveUp(bank);
     if (decoder.complete) return this.#found(bank, answer, decoder);
-    // The leader shows as many of its own: who sent more than it had reason to would choose how many.
-    if (answer.parts === 0 && decoder.received > this.options.mostFirst(bank)) return this.#giveUp(bank);
+    // The leader shows as many of its own: who sent more than it may would choose how many.
+    const most = mostFirstSymbols(this.options.sketchSymbols, answer.commitment.records);
+    if (answer.parts === 0 && decoder.received > most) return this.#giveUp(bank);
     const seen = differenceSeen(decoder);
     const count = furtherSymbols(seen, this.options.maxDifferences);
     if (count === null) return this.#tooDifferent(bank, leastKeys(seen));

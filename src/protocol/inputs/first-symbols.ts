@@ -3,22 +3,30 @@ import type { EpochContext } from '../context/context.js';
 import { differenceLimit } from '../drafts/draft.js';
 
 /**
- * How many symbols travel with a bank's Commitment: what lists about as many differences as it had from this leader in the
+ * Symbols that travel with the Commitment to so many records, at most. They go to a leader that has shown nothing, and that may
+ * have differed on purpose in the epoch before: they are to list a small part of the book.
+ */
+export const mostFirstSymbols = (sketchSymbols: number, records: number): number =>
+  Math.max(sketchSymbols, Math.floor(records / 4));
+
+/**
+ * How many symbols travel with this bank's Commitment: what lists about as many differences as it had from this leader in the
  * epoch before, or as most banks had, since few may have been luck. The manifest's `sketchSymbols` where these are not known. A
  * guess: too few cost a request for more, and nothing else rests on it.
  */
-export function firstSymbols(
-  { manifest, lastAgreed }: Pick<EpochContext, 'manifest' | 'lastAgreed'>,
-  bank: number,
-  leader: number,
-): number {
+export function firstSymbols({ manifest, lastAgreed, self, own }: EpochContext, leader: number): number {
   const inputs = lastAgreed?.draft.header.inputs ?? [];
-  const [own, led] = [inputs.indexOf(bank), inputs.indexOf(leader)];
-  if (!lastAgreed || own < 0 || led < 0) return manifest.parameters.sketchSymbols;
+  const [mine, led] = [inputs.indexOf(self), inputs.indexOf(leader)];
+  if (!lastAgreed || mine < 0 || led < 0) return manifest.parameters.sketchSymbols;
   const items = inputs.map(() => 0);
   for (const { column } of lastAgreed.table.rows)
     for (const [place, version] of column.entries())
       if (version !== column[led]) items[place]! += version && column[led] ? 2 : 1;
   const median = items.toSorted((a, b) => a - b)[inputs.length >> 1]!;
-  return Math.min(symbolsAgain(Math.max(items[own]!, median)), symbolsWithin(differenceLimit(manifest)));
+  const most = mostFirstSymbols(manifest.parameters.sketchSymbols, own.dataset.size);
+  return Math.min(
+    symbolsAgain(Math.max(items[mine]!, median)),
+    most,
+    symbolsWithin(differenceLimit(manifest)),
+  );
 }

@@ -28,7 +28,6 @@ import type { MessageOf } from '../wire/messages.js';
 import { openStatement, sketchStatement, symbolsStatement } from '../wire/requests.js';
 import { Collection, type SketchProgress } from './collection.js';
 import { Drafting } from './drafting.js';
-import { firstSymbols } from './first-symbols.js';
 import { makeSketchPart } from './following.js';
 import { MAX_PARTS } from './further-symbols.js';
 import { bookDigest } from './opened-book.js';
@@ -111,7 +110,7 @@ export class Leading {
       self,
       own: keyed,
       maxDifferences: differenceLimit(manifest),
-      mostFirst: (bank) => Math.max(manifest.parameters.sketchSymbols, firstSymbols(context, bank, self)),
+      sketchSymbols: manifest.parameters.sketchSymbols,
     });
     this.#collection.addOwn(commitment);
     this.#drafting = new Drafting(context, this.#opened, this.#collection);

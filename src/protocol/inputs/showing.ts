@@ -37,7 +37,7 @@ export class Showing {
   ) {
     const { manifest, own } = context;
     this.#decoder = new SketchDecoder(own.keyed(opened.key).sketch, symbolsWithin(differenceLimit(manifest)));
-    this.#shown = firstSymbols(context, context.self, leaderOf(context.chain, opened.view));
+    this.#shown = firstSymbols(context, leaderOf(context.chain, opened.view));
   }
 
   /**

@@ -124,7 +124,7 @@ export class Oracle {
     this.#symbols = new SymbolWatch(this.facts, this.#alarm);
     this.#beyond = beyondBounds(this.facts, datasets);
     this.#time = new TimeWatch(this.facts, this.#alarm, this.#beyond.size);
-    this.#weights = new WeightWatch(this.facts, datasets, this.#alarm, this.#weights);
+    this.#weights = new WeightWatch(this.facts, datasets, this.#alarm);
   }
 
   /** An honest bank loses all that it had stored. */

@@ -127,7 +127,7 @@ export const bounds = [
     edits: [
       {
         file: 'protocol/inputs/collection.ts',
-        find: 'decoder.received > this.options.mostFirst(bank)',
+        find: 'decoder.received > most',
         replace: 'false',
       },
     ],

@@ -10,10 +10,10 @@ beforeAll(async () => {
   four = await consortium(4, 1, { parameters: { statistics: 'none' } });
 });
 
-/** Books of 600 records, in each of which so many others are wrong. */
+/** Books of 2,400 records, in each of which so many others are wrong. */
 const books = (wrong: number): Dataset[] =>
   others(four).map((bank) =>
-    ledger(Object.fromEntries(Array.from({ length: wrong }, (_, i) => [4 * i + bank, 1])), 600),
+    ledger(Object.fromEntries(Array.from({ length: wrong }, (_, i) => [4 * i + bank, 1])), 2400),
   );
 
 function epoch(net: Net, datasets: readonly Dataset[]) {
@@ -42,7 +42,13 @@ describe('the first sketch', () => {
     const chain = net.banks[0]!.next;
     const index = chain.schedule[0]!;
     net.banks[index] = new Bank({ ...four, index, secrets: four.secrets[index]!, chain });
-    expect(epoch(net, books(80))).toEqual({ first: [540], asked: 0 });
+    expect(epoch(net, books(160))).toEqual({ first: [540], asked: 3 });
+  });
+
+  it('has a symbol for four records at most, however much the leader differed before', () => {
+    const net = new Net(four);
+    epoch(net, books(300));
+    expect(epoch(net, books(1)).first).toEqual([600]);
   });
 
   it('is not signed again in another length after a restart', () => {

@@ -46,7 +46,7 @@ beforeAll(async () => {
 function standing(leader: number): SilentInput {
   const { opened } = openView(fixture);
   const own = desks[leader]!.context.own.keyed(opened.key);
-  const collection = new Collection({ self: leader, own, maxDifferences: 100, mostFirst: () => 64 });
+  const collection = new Collection({ self: leader, own, maxDifferences: 100, sketchSymbols: 64 });
   collection.addOwn(desks[leader]!.commitment);
   const { context, commitment } = desks[SILENT]!;
   const sketch = makeSketchPart(context, opened, 0, 0, 64);

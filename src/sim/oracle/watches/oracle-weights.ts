@@ -22,8 +22,6 @@ const FRAME = 1000;
 export class WeightWatch {
   /** Most records of any bank, as committed to. */
   readonly #records: number;
-  /** The same of the epoch before; 0 in the first. */
-  readonly #recordsBefore: number;
   /** By giver and receiver, bytes of raw records. */
   readonly #given = new Map<string, number>();
 
@@ -31,9 +29,7 @@ export class WeightWatch {
     private readonly facts: OracleFacts,
     datasets: readonly Dataset[],
     private readonly alarm: Alarm,
-    before?: WeightWatch,
   ) {
-    this.#recordsBefore = before ? before.#records : 0;
     this.#records = Math.max(0, ...datasets.map(({ size }) => size));
   }
 
@@ -79,9 +75,8 @@ export class WeightWatch {
   #onSymbols(from: number, { part, symbols }: MessageOf<'symbols'>): void {
     const { sketchSymbols } = this.facts;
     const count = symbolCounts(symbols, part === 1)?.length ?? 0;
-    const again = this.#recordsBefore && PER_KEY * this.#recordsBefore + BESIDES;
     if (part === 1 && sketchSymbols)
-      this.#expect(from, 'its first request', count, Math.max(sketchSymbols, again), 'symbols');
+      this.#expect(from, 'its first request', count, Math.max(sketchSymbols, this.#records / 4), 'symbols');
   }
 
   /** All that there is goes to a bank once; what the network loses, once more from time to time. */
