@@ -95,7 +95,7 @@ export class Leading {
     private readonly context: EpochContext,
     private readonly host: LeadingHost,
     view: number,
-    justification: TimeoutCertificate | null,
+    private readonly justification: TimeoutCertificate | null,
     commitment: SignedCommitment,
   ) {
     const { manifest, suite, chain, secrets, self, journal, courier, own } = context;
@@ -128,6 +128,8 @@ export class Leading {
     if (!verifyCommitment(manifest, suite, commitment)) return false;
     this.context.observe(from, commitmentStatement(commitment), commitment.signature, true);
     if (!authentic(this.context, from, sketchStatement(sketch), sketch.signature)) return false;
+    // Banks that a liar showed another justification commit in a view that repeats: a draft would take the repetition's slot.
+    if (this.justification?.certificate) return true;
     this.#drafting.noteMasked(from, message.masked);
     if (this.#drafted || this.#collection.commitment(from)) return true;
     this.#progress(from, this.#collection.add(from, commitment, sketch));

@@ -59,7 +59,7 @@ it('nobody but the leader of a view says what justifies it', async () => {
 });
 
 /**
- * A liar leads view 0 up to its prepare certificate, and then brings a bank on slow links into view 1 with the next leader's Open
+ * A liar leads view 0 up to its prepare certificate, and then brings the banks on slow links into view 1 with the next leader's Open
  * and other timeouts than that leader has.
  * @param known whether the next leader knows of the certificate; the liar's timeouts say the opposite
  */
@@ -74,7 +74,7 @@ async function overtaken(known: boolean) {
   const net = new Net(fixture, {
     delay: ({ from, to, message }) => {
       if (from === liar) return 1;
-      return to === victim && ['timeout', 'open'].includes(message.type) ? 900 : 100;
+      return to !== leader && ['timeout', 'open'].includes(message.type) ? 900 : 100;
     },
     byzantine: {
       [liar]: (letter) => {
@@ -99,11 +99,12 @@ async function overtaken(known: boolean) {
   const { message } = net.letters('draft')[0]!;
   const header = { ...message.draft.header, slot: { view: 1, index: 0 } };
   const draft = { ...message, draft: { ...message.draft, header } };
-  net.post({
-    from: liar,
-    to: victim,
-    message: { type: 'forward', open: { ...open()!, justification }, draft, asks: false },
-  });
+  for (const to of others(fixture, liar, leader))
+    net.post({
+      from: liar,
+      to,
+      message: { type: 'forward', open: { ...open()!, justification }, draft, asks: false },
+    });
   net.run(200_000, () => net.sealed(others(fixture, liar)));
   return { net, victim, seal: net.output(victim, 'sealed')[0]!.seal };
 }
