@@ -222,6 +222,9 @@ export class Bank {
     const place = { consortiumId: manifest.consortiumId, bank: index, epoch: this.#chain.epoch };
     const own = secrets.use('vault', (vault) => new OwnData(dataset, vault, place));
     secrets.alsoErase(own);
+    // The leader does this before its Open. So do all, before they begin to count the 3Δ that they wait for it.
+    own.dataRoot();
+    own.statistics(manifest.statistics);
     const safety = new Safety(this.#chain.epoch, manifest.size, this.#journal);
     for (const entry of this.#log) safety.restore(entry);
     this.#epoch = new Epoch(
