@@ -62,7 +62,7 @@ the same epoch without them.`,
       run('course', { ...CALM, parameters: { statistics: 'none', votes: 'leader' } }),
     ),
     ...delayRows('masked', 'totals under masks', [4, 8], (run) =>
-      run('course', { ...CALM, parameters: { statistics: 'aggregate' } }),
+      run('course', { ...CALM, parameters: { statistics: 'aggregate', totals: 'masked' } }),
     ),
     ...delayRows('slices', 'with slices', [5, 8], (run) => run('course', CALM)),
     ...delayRows('lists-differ', 'lists differ', [6, 9], async (run) => {
@@ -92,6 +92,14 @@ const bytesRow = (shape: Shape, limit: number, more: SimulateOptions = {}): Row 
   },
 });
 
+/** With shared totals, the default; and with masked ones, against the same run of the build before. */
+function bytesRows(shape: Shape, limit: number): Row[] {
+  const [shared, masked] = [bytesRow(shape, limit), bytesRow(shape, limit, { totals: 'masked' })];
+  const measure: Row['measure'] = (run, context) =>
+    (run === context.now ? masked : shared).measure(run, context);
+  return [shared, { ...masked, what: `${nameOf(shape)}, now with \`totals: masked\``, measure }];
+}
+
 const ofNaive = (ratio: number): string => `${ratio.toFixed(2)} × naive`;
 
 function overNaive({ epochs, naiveBytes }: Figures): Figure {
@@ -114,15 +122,15 @@ A disputed key costs what the run takes beyond the one without disputes, over th
       goal: atMost(1),
       measure: async (run) => overNaive(await twoEpochs(run, [4, 24], { divergence: 0 })),
     },
-    bytesRow([10, 1000], 75e3),
-    bytesRow([10, 10_000], 100e3),
+    ...bytesRows([10, 1000], 75e3),
+    ...bytesRows([10, 10_000], 100e3),
     {
       ...bytesRow([10, 10_000], 550e3, { adversaries: ['falsify'] }),
       id: 'falsify',
       what: '10 × 10,000, three `falsify`',
     },
-    bytesRow([31, 1000], 600e3),
-    bytesRow([100, 1000], 2.5e6),
+    ...bytesRows([31, 1000], 600e3),
+    ...bytesRows([100, 1000], 2.5e6),
     {
       id: 'disputed',
       what: 'a disputed key, 10 banks, 50 of 1,000',

@@ -61,7 +61,7 @@ export const statisticsOption = (): Option =>
 export const totalsOption = (): Option =>
   new Option(
     '--totals <mode>',
-    'how statistics are added up after the first epoch: masked, cheap, but one faulty bank costs an epoch its totals; shared, in spite of any f (default: masked)',
+    'how statistics are added up after the first epoch: shared, in spite of any f faulty banks; masked, far cheaper, but one faulty bank can spoil them, and a lying leader choose them (default: shared)',
   ).argParser(oneOf(TOTALS_MODES));
 
 /** `--votes`. */

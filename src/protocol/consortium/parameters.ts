@@ -7,7 +7,7 @@ export const STATISTICS_MODES = ['none', 'aggregate', 'open'] as const;
 export type StatisticsMode = (typeof STATISTICS_MODES)[number];
 
 /** The values of {@link Parameters.totals}. */
-export const TOTALS_MODES = ['masked', 'shared'] as const;
+export const TOTALS_MODES = ['shared', 'masked'] as const;
 /** How column statistics are added up. */
 export type TotalsMode = (typeof TOTALS_MODES)[number];
 
@@ -45,10 +45,10 @@ export interface Parameters {
    */
   readonly votes: VoteRoute | null;
   /**
-   * How statistics are added up in mode `aggregate`. `shared`: by verifiable sharing in every epoch, which f liars cannot keep
-   * from totals, for a message from every bank to every other. `masked`, the default: under pairwise masks wherever the epoch
-   * before went well, for no message at all; then a bank that is missing or lies costs that epoch its totals, and the leader
-   * knows them before they are agreed.
+   * How statistics are added up in mode `aggregate`. `shared`, the default: by verifiable sharing, which f liars cannot keep from
+   * totals, for messages from every bank to every other. `masked`: under pairwise masks wherever the epoch before went well, for no
+   * message at all. Then a bank that is missing or lies costs that epoch its totals; and a lying leader, which sees the others' sum
+   * before it commits, can make them exactly what it likes, where with shares it can only shift them blindly.
    */
   readonly totals: TotalsMode;
 }
@@ -64,7 +64,7 @@ export const DEFAULT_PARAMETERS: Parameters = {
   maxDifferences: 1 << 16,
   disclosureQuota: null,
   votes: null,
-  totals: 'masked',
+  totals: 'shared',
 };
 
 /** Encoding of {@link Parameters}. */

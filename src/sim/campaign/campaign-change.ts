@@ -43,6 +43,7 @@ export const idsOf = (banks: number): string[] => Array.from({ length: banks }, 
 /** What the manifests of a scenario have beside the defaults. */
 export const parametersOf = (scenario: Scenario): Pick<Parameters, 'statistics'> & Partial<Parameters> => ({
   statistics: scenario.statistics,
+  ...(scenario.totals && { totals: scenario.totals }),
   ...(scenario.votes && { votes: scenario.votes }),
   ...(scenario.quota === null ? {} : { disclosureQuota: scenario.quota }),
   ...(scenario.sketchSymbols === undefined ? {} : { sketchSymbols: scenario.sketchSymbols }),

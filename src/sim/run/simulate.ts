@@ -66,7 +66,7 @@ export interface SimulateOptions extends Omit<ResultRules, 'functions'> {
   readonly latencyMs?: number;
   /** What becomes of the column statistics; `aggregate` by default. */
   readonly statistics?: StatisticsMode;
-  /** How they are added up after the first epoch; `masked` by default. */
+  /** How they are added up after the first epoch; `shared` by default. */
   readonly totals?: TotalsMode;
   /** Who gets a bank's votes; by default `all` up to 32 banks, else the `leader`. */
   readonly votes?: VoteRoute;

@@ -20,7 +20,7 @@ let five: Fixture;
 let calm: Net;
 let draft: Draft;
 beforeAll(async () => {
-  five = await consortium(5, 1);
+  five = await consortium(5, 1, { parameters: { totals: 'masked' } });
   calm = epochs(five, 2);
   draft = calm.letters('draft').at(-1)!.message.draft;
 });
@@ -55,8 +55,8 @@ describe('totals under masks', () => {
     expect(net.output(0, 'sealed')[1]!.seal.agreed).toMatchObject({ holdings: { length: 5 }, summed: [] });
   });
 
-  it('are never used where the manifest says so', async () => {
-    const net = epochs(await consortium(4, 1, { parameters: { totals: 'shared' } }), 2);
+  it('are never used unless the manifest says so', async () => {
+    const net = epochs(await consortium(4, 1), 2);
     expect(sharedIn(net)).toEqual([0, 1]);
     expect(net.letters('commitment').flatMap(({ message }) => message.masked)).toEqual([]);
   });
@@ -134,7 +134,7 @@ describe('masks', () => {
       statistics: () => ({ values: [0n, 0n, 0n], blinding: 0n }),
     } as unknown as MaskContext['own'];
     const context = { manifest: five.manifest, chain, self: 0, secrets: five.secrets[0]!, own };
-    const { manifest } = await consortium(5, 1, { rehearsal: true });
+    const { manifest } = await consortium(5, 1, { rehearsal: true, parameters: { totals: 'masked' } });
     const changes = [
       {},
       {},

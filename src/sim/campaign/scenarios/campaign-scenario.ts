@@ -81,6 +81,7 @@ export function drawScenario(seed: number): Scenario {
     ...drawn,
     ...bounds,
     ...(masks && { epochs: 3, statistics: 'aggregate' as const }),
+    ...((masks || random.fork('totals').chance(0.7)) && { totals: 'masked' as const }),
     ...(first && { firstLeader: first.bank }),
   };
   return drawRecovery(led, delta, random.fork('recovery'));

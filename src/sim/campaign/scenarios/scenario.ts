@@ -1,5 +1,5 @@
 import type { Schema } from '../../../data/schema/schema.js';
-import type { StatisticsMode, VoteRoute } from '../../../protocol/consortium/parameters.js';
+import type { StatisticsMode, TotalsMode, VoteRoute } from '../../../protocol/consortium/parameters.js';
 import type { Trigger } from '../../adversaries/strategy/triggers.js';
 import type { Instability, Partition } from '../../network/network.js';
 import type { CrashPoint, Outage } from '../../nodes/crash-point.js';
@@ -50,6 +50,8 @@ export interface Scenario {
   readonly room?: number;
   /** Symbols that travel with a Commitment; the default of a manifest when left out. */
   readonly sketchSymbols?: number;
+  /** How statistics are added up; the default of a manifest when left out. */
+  readonly totals?: TotalsMode;
   /** Who gets a bank's votes; the default of a manifest when left out. */
   readonly votes?: VoteRoute;
   /** What it means that a bank lacks a record; a vote when left out. */
