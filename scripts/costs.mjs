@@ -1,6 +1,6 @@
 // What one liar among four banks costs the others, strategy by strategy: the table in docs/costs.md.
 //
-//   npm run build && node scripts/costs.mjs [--before DIR] [--only NAME[,NAME…]] [--records N]
+//   npm run build && node scripts/costs.mjs [--before DIR] [--only NAME[,NAME…]] [--records N] [--seeds N]
 //
 // Each strategy runs beside the same banks with the same records, all honest, so that a liar's records cost what an honest
 // bank's would that differ as much; with the liar as the last leader and as the first, and two seeds each, of which the dearer
@@ -13,11 +13,12 @@ import { join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 import { strategiesBefore } from './costs-before.mjs';
 
-const { before, only, records } = parseArgs({
+const { before, only, records, seeds } = parseArgs({
   options: {
     before: { type: 'string' },
     only: { type: 'string' },
     records: { type: 'string', default: '200' },
+    seeds: { type: 'string', default: '2' },
   },
 }).values;
 
@@ -29,7 +30,7 @@ const MOST_KEPT = 2 ** 25;
 const EXCEPTIONS = new Set([]);
 const BANKS = [0, 1, 2, 3];
 /** They decide what a strategy draws. */
-const SEEDS = [1, 2];
+const SEEDS = Array.from({ length: Number(seeds) }, (_, i) => i + 1);
 
 const now = await load(resolve(import.meta.dirname, '..'));
 const then = before && (await load(resolve(before)));
@@ -37,14 +38,16 @@ if (then) Object.assign(then.strategies, await strategiesBefore(resolve(before))
 
 const names = only ? only.split(',') : Object.keys(now.strategies);
 const columns = then ? ['follows, before', 'after', 'leads, before', 'after'] : ['follows', 'leads'];
-console.log(`| strategy | ${columns.join(' | ')} | kept of the liar, bytes |`);
-console.log(`|---|${columns.map(() => '---|').join('')}---|`);
+console.log(`| strategy | ${columns.join(' | ')} | views | time | kept of the liar, bytes |`);
+console.log(`|---|${columns.map(() => '---|').join('')}---|---|---|`);
 for (const name of names) {
   const after = costs(now, name);
   const earlier = then && costs(then, name);
   const times = (cost) => (cost ? cost.times.toFixed(cost.times < 100 ? 1 : 0) : '–');
   const cells = after.flatMap((cost, i) => (then ? [times(earlier?.[i]), times(cost)] : [times(cost)]));
   const kept = Math.max(...after.map((cost) => cost.kept));
+  const most = (figure) => Math.max(...after.map((cost) => cost[figure]));
+  cells.push(most('views'), most('slower').toFixed(1));
   console.log(`| \`${name}\` | ${cells.join(' | ')} | ${kept.toLocaleString('en')} |`);
   const isTooMuch = after.some((cost) => cost.times > MOST * cost.views);
   if ((isTooMuch && !EXCEPTIONS.has(name)) || kept > MOST_KEPT) process.exitCode = 1;
@@ -84,7 +87,7 @@ function costs(library, name) {
       const lied = run(library, strategy, liar, booksOf(library), seed);
       // Its records may be others than it was given: then it is measured beside an honest bank that has them.
       const honest = strategy.records ? run(library, null, liar, lied.datasets) : library.honest;
-      return { ...lied, times: lied.bytesBut(liar) / honest.bytesBut(liar) };
+      return { ...lied, times: lied.bytesBut(liar) / honest.bytesBut(liar), slower: lied.ms / honest.ms };
     });
     return runs.reduce((a, b) => (b.times > a.times ? b : a));
   });
@@ -112,6 +115,7 @@ function run({ sim, suite, network, consortium }, strategy, liar, books, seed = 
   return {
     bytesBut: (bank) => sent.reduce((sum, bytes, i) => sum + (i === bank ? 0 : bytes), 0),
     kept,
+    ms: epochs.reduce((sum, { tookMs, views }) => sum + tookMs / views, 0),
     views: Math.max(...epochs.map(({ views }) => views)),
     datasets: epochs.map(({ datasets }) => datasets),
     schedule: epochs[0].sealed.find(Boolean).seal.header.schedule,

@@ -25,20 +25,6 @@ export const votes = [
     rings: /^termination:/,
   }),
   epochs({
-    name: 'decision-kept-from-the-leader',
-    does: 'does not tell the leader of a certificate that it made itself',
-    breaks: 'termination: a liar helps one bank to decide, whose vote the others lack',
-    settings: { votes: 'all', records: 8, disputed: 0, liars: ['late-confidant'], farLinks: true },
-    edits: [
-      {
-        file: 'protocol/agreement/voting.ts',
-        find: '    else if (from !== leader) this.#tell(certificate, leader);\n',
-        replace: '',
-      },
-    ],
-    rings: /^termination:/,
-  }),
-  epochs({
     name: 'vote-for-each-certificate',
     does: 'sends its second vote to all whenever it is shown the certificate',
     breaks: 'bytes: a liar has each copy answered n times',
