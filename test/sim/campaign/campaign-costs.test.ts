@@ -7,6 +7,7 @@ import { drawScenario } from '../../../src/sim/campaign/scenarios/campaign-scena
 import type { Scenario } from '../../../src/sim/campaign/scenarios/scenario.js';
 import { slowestNetwork } from '../../../src/sim/network/far-links.js';
 import { networkPreset } from '../../../src/sim/network/presets.js';
+import { calm as quiet } from './calm-scenario.js';
 
 const HONEST: Cost = { bytes: 1000, ms: 100, views: 1 };
 
@@ -56,5 +57,20 @@ describe('what liars cost the others', () => {
     expect(new Campaign(defaultSuite(await loadBls())).run(calm).violations).toEqual([]);
     const { regionsMs, deltaMs } = slowestNetwork(networkPreset('synchronous', { banks: 4 }), 4);
     expect(new Set(regionsMs!.flat())).toEqual(new Set([deltaMs - 1]));
+  });
+});
+
+describe('a liar that leads first', () => {
+  it.each<[string, Partial<Scenario>]>([
+    ['evidence-bomb', { disputed: 0.2, epochs: 2 }],
+    ['certificate-echo', {}],
+    ['private-vote', { epochs: 2 }],
+    ['swap-justification', {}],
+    ['false-mask', { statistics: 'aggregate', totals: 'masked', epochs: 3 }],
+  ])('breaks nothing and stays within these bounds as %s', async (name, more) => {
+    const byzantine = [{ bank: 1, strategies: [name], trigger: { kind: 'always' } as const }];
+    const scenario = { ...quiet, byzantine, firstLeader: 1, compared: true, ...more };
+    const { violations, acted } = new Campaign(defaultSuite(await loadBls())).run(scenario);
+    expect([violations, [...acted]]).toEqual([[], [name]]);
   });
 });
