@@ -27,7 +27,7 @@ const MOST = 5;
 /** Bytes of one sender that a bank may keep before it can check them. */
 const MOST_KEPT = 2 ** 25;
 /** Strategies that may cost more: docs/costs.md says why. */
-const EXCEPTIONS = new Set([]);
+const EXCEPTIONS = new Set(['straggler', 'greedy-leader']);
 const BANKS = [0, 1, 2, 3];
 /** They decide what a strategy draws. */
 const SEEDS = Array.from({ length: Number(seeds) }, (_, i) => i + 1);

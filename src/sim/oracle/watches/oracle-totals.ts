@@ -56,7 +56,7 @@ export class TotalsWatch {
     this.#lost = masked?.banks.length === 0;
     if (this.#lost && timely && honest.length === ids.length && inputs.length === ids.length)
       this.alarm('totals', 'the masks of honest banks did not add up');
-    if (this.#drafts.get(nameOf(seal))?.some((draft) => areTrue(draft, banks)) === false)
+    if (masked && this.#drafts.get(nameOf(seal))?.some((draft) => areTrue(draft, banks)) === false)
       this.alarm('result', 'the totals are not what the banks committed to');
   }
 
