@@ -48,7 +48,8 @@ describe('what a proposal lays down', () => {
   });
 
   it('is every parameter that an option sets', async () => {
-    const options = '--delta 250 --statistics open --sketch-symbols 64 --max-differences 1000 --quota 0';
+    const options =
+      '--delta 250 --statistics open --sketch-symbols 64 --max-differences 1000 --quota 0 --votes leader --totals masked';
     const { parameters, stdout } = await parametersWith(...options.split(' '));
     expect(parameters).toEqual({
       delta: 250,
@@ -56,6 +57,8 @@ describe('what a proposal lays down', () => {
       sketchSymbols: 64,
       maxDifferences: 1000,
       disclosureQuota: 0,
+      votes: 'leader',
+      totals: 'masked',
     });
     expect(stdout).toContain('disclosureQuota 0');
   });
