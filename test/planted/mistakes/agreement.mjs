@@ -173,6 +173,7 @@ export const agreement = [
   }),
   engine({
     name: 'timeout-reports-nothing',
+    settings: { isolated: true },
     does: 'gives up on a view without reporting its lock',
     breaks: 'agreement: the next leader is free to propose another value than the decided one',
     edits: [

@@ -76,6 +76,14 @@ describe('where votes go to all', () => {
     expect(viewsOf(net.start().run(600))).toEqual([0, 0, 0]);
   });
 
+  it('banks whose lists differ decide three delays after the last attestation has come: eight in all', () => {
+    const delay = ({ from, to, message }: Letter) =>
+      message.type === 'slices' && from === liar && to === third ? null : 100;
+    const net = new Net(four, { delay }).start();
+    net.run(10 * DELTA, () => net.letters('proposal').length > 0);
+    expect(viewsOf(net.run(300))).toEqual([0, 0, 0]);
+  });
+
   it('a liar that attests to one bank locks it on the value that the leader goes on to propose', () => {
     const net = new Net(four, { byzantine: { [liar]: toConfidant } }).start().run();
     const second = net
