@@ -3,7 +3,6 @@ import { equalBytes, toHex } from '../../crypto/encoding/bytes.js';
 import { genesisChain } from '../../protocol/consortium/chain.js';
 import { type Evidence, verifyEvidence } from '../../protocol/evidence/evidence.js';
 import type { Suite } from '../../protocol/statements/suite.js';
-import { messageTypeOf } from '../../protocol/wire/message-codec.js';
 import { adversaryNamed } from '../adversaries/adversaries.js';
 import type { AdversarialSend, Adversary } from '../adversaries/strategy/adversary.js';
 import { combined } from '../adversaries/strategy/combined.js';
@@ -92,15 +91,9 @@ export class Campaign {
   #judge(scenario: Scenario, records: EpochRecord[], acted: Set<string>): string[] {
     const { banks, epochs, succession } = scenario;
     const first: Term = { scenario, ids: idsOf(banks), keys: this.#foundingKeys(scenario) };
-    const honest = honestOf(banks, scenario.byzantine);
-    let forwarded = 0;
-    const onSend = (from: number, _: number, bytes: Uint8Array): void => {
-      if (honest.includes(from) && messageTypeOf(bytes) === 'forward') forwarded += bytes.length;
-    };
-    const simulation = new Simulation({ ...this.#optionsOf(first, acted), onSend });
+    const simulation = new Simulation(this.#optionsOf(first, acted));
     const violations = this.#runEpochs(simulation, scenario, 0, epochs, records);
-    if (scenario.compared && violations.length === 0)
-      violations.push(...this.#compare(first, records, forwarded));
+    if (scenario.compared && violations.length === 0) violations.push(...this.#compare(first, records));
     if (!succession || !records.at(-1)!.complete || violations.length > 0) return violations;
     const spare = (count: number): BankKeys[] => this.#keysFor(banks + count).slice(banks);
     const change = new Change(simulation, scenario, this.#suite, first.keys, spare);
@@ -119,9 +112,8 @@ export class Campaign {
   /**
    * What the liars of these epochs cost beyond what they may. The longest time that honest banks need by themselves is that on links
    * which take all of Δ.
-   * @param forwarded bytes of drafts that honest banks showed one another: the exception of docs/costs.md, which `AnswerWatch` bounds
    */
-  #compare(term: Term, records: readonly EpochRecord[], forwarded: number): string[] {
+  #compare(term: Term, records: readonly EpochRecord[]): string[] {
     const { banks, byzantine, crashes, outages } = term.scenario;
     if (byzantine.length === 0 || crashes.length > 0 || outages) return [];
     const options = this.#optionsOf(term, new Set());
@@ -134,8 +126,8 @@ export class Campaign {
     });
     const alone = [twin.runEpoch(), ...later.map((datasets) => twin.runEpoch(datasets))];
     const honest = honestOf(banks, byzantine);
-    const cost = costOf(records, honest);
-    return overspent({ ...cost, bytes: cost.bytes - forwarded }, costOf(alone, honest), byzantine.length);
+    // Against the whole run: where the liar leads, what a leader sends falls to an honest bank in the next view.
+    return overspent(costOf(records, honest), costOf(alone, honestOf(banks, [])), byzantine.length);
   }
 
   #optionsOf({ scenario, ids, keys, consortium, chain }: Term, acted: Set<string>): SimulationOptions {

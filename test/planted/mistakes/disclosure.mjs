@@ -23,7 +23,8 @@ export const disclosure = [
     does: 'shows a leader as many symbols of its sketch as any difference may take, however little the two differ',
     breaks: 'confidentiality: a leader reads the id and the digest of every record',
     settings: {
-      records: 60,
+      records: 300,
+      divergence: 0.01,
       disputed: 0,
       sketchSymbols: 8,
       byzantine: [{ bank: 0, strategies: ['greedy-leader'], trigger: { kind: 'always' } }],

@@ -34,7 +34,7 @@ export const slices = [
     name: 'sum-unchecked',
     does: 'recovers a sum from f + 1 shares without checking it against the commitments',
     breaks: 'agreement: a false share gives false totals',
-    settings: { liars: ['forge-stats'], statistics: 'aggregate', disputed: 0 },
+    settings: { banks: 5, liars: ['forge-stats'], statistics: 'aggregate', disputed: 0 },
     edits: [
       {
         file: 'crypto/sharing/verifiable-sharing.ts',

@@ -95,8 +95,8 @@ export const views = [
     edits: [
       {
         file: 'protocol/inputs/first-symbols.ts',
-        find: 'return Math.min(symbolsAgain',
-        replace: 'return 1 + Math.max(symbolsAgain',
+        find: 'return Math.min(',
+        replace: 'return 1 + Math.max(',
       },
     ],
     rings: /^(termination|inclusion):/,

@@ -74,10 +74,12 @@ async function overtaken(known: boolean) {
   const net = new Net(fixture, {
     delay: ({ from, to, message }) => {
       if (from === liar) return 1;
+      if (message.type === 'vote' && message.slot.view === 1) return 900;
       return to !== leader && ['timeout', 'open'].includes(message.type) ? 900 : 100;
     },
     byzantine: {
       [liar]: (letter) => {
+        if (known && letter.message.type === 'commitment') return [letter];
         if (letter.message.type !== 'certificate') return prepared ? [] : [letter];
         prepared ??= letter.message.certificate;
         return known && letter.to === leader ? [letter] : [];
@@ -99,13 +101,15 @@ async function overtaken(known: boolean) {
   const { message } = net.letters('draft')[0]!;
   const header = { ...message.draft.header, slot: { view: 1, index: 0 } };
   const draft = { ...message, draft: { ...message.draft, header } };
-  for (const to of others(fixture, liar, leader))
+  // Its own core is told the same, so that the leader hears from all.
+  for (const to of others(fixture, leader))
     net.post({
-      from: liar,
+      from: to === liar ? leader : liar,
       to,
       message: { type: 'forward', open: { ...open()!, justification }, draft, asks: false },
     });
   net.run(200_000, () => net.sealed(others(fixture, liar)));
+  expect(net.output(leader, 'refused').map(({ code }) => code)).not.toContain('JOURNAL_CONFLICT');
   return { net, victim, seal: net.output(victim, 'sealed')[0]!.seal };
 }
 
