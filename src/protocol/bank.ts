@@ -243,6 +243,7 @@ export class Bank {
         roomFor: (bank) => this.#early.roomFor(bank),
         observe: (bank, statement, signature, verified) =>
           this.#observe(bank, statement, signature, verified),
+        observeCertificate: (certificate) => this.#accusations.observeCertificate(certificate),
         accuse: (evidence) => this.#accusations.accuse(evidence),
         isProven: (bank) => this.#accusations.isProven(bank),
         prove: (accused, to) => this.#accusations.show(accused, to),

@@ -11,6 +11,7 @@ import {
 import type { Safety } from './agreement/safety.js';
 import { type ChainState, leaderOf } from './consortium/chain.js';
 import { authentic, type EpochContext } from './context/context.js';
+import { SERVED_AFTERWARDS } from './context/early-messages.js';
 import { SliceStore } from './dispersal/slice-store.js';
 import type { EpochAgreement } from './drafts/attestations.js';
 import type { SignedCommitment } from './drafts/commitment.js';
@@ -28,24 +29,8 @@ import { WANT_TIMER } from './settling/wanting.js';
 import { lastSlotIndex } from './statements/slot.js';
 import { speakerOf } from './wire/agreement-speaker.js';
 import type { LogEntry } from './wire/journal.js';
-import { type Message, type MessageOf, type MessageType, viewOf } from './wire/messages.js';
+import { type Message, type MessageOf, viewOf } from './wire/messages.js';
 import type { OpenMessage } from './wire/view-messages.js';
-
-/**
- * What an epoch still answers when it is over: those who are behind, and votes that prove somebody faulty. Anything else
- * could only set or cancel timers of the epoch after it.
- */
-const SERVED_AFTERWARDS: ReadonlySet<MessageType> = new Set([
-  'notice',
-  'testimony',
-  'vote',
-  'timeout',
-  'want',
-  'fetch',
-  'missing',
-  'compare',
-  'result',
-]);
 
 /**
  * One epoch of one bank: reconciliation as an application of agreement. It connects the parts (the current view,
@@ -59,6 +44,8 @@ export class Epoch implements Application {
   readonly #proposals: Proposals;
   readonly #copies: Copies;
   readonly #shownBooks: ShownBooks;
+  /** Banks of which any message of this epoch has come. */
+  readonly #heard = new Set<number>();
   #commitment: SignedCommitment | null = null;
   #current: View | null = null;
   #toRepeat: Certificate | null = null;
@@ -145,6 +132,7 @@ export class Epoch implements Application {
    */
   handle(from: number, message: Message): string | null {
     if (this.finished && !SERVED_AFTERWARDS.has(message.type)) return null;
+    this.#heard.add(from);
     switch (message.type) {
       case 'open':
         return this.#onOpen(from, message);
@@ -260,6 +248,7 @@ export class Epoch implements Application {
   }
 
   prepared(certificate: Certificate): void {
+    this.context.observeCertificate(certificate);
     if (!this.holds(certificate.value)) this.#current?.recognise(certificate);
     if (!this.holds(certificate.value) && !this.seal && !this.#toRepeat) this.#copies.want(certificate);
     const digest = this.#drafts.digestOf(certificate.value);
@@ -270,6 +259,7 @@ export class Epoch implements Application {
   decided(certificate: Certificate): void {
     const { outbox, chain } = this.context;
     const { slot, value } = certificate;
+    this.context.observeCertificate(certificate);
     this.#current?.recognise(certificate);
     this.#current?.end();
     this.#current = null;
@@ -365,6 +355,7 @@ export class Epoch implements Application {
       slices: this.#slices,
       proposals: this.#proposals,
       shownBooks: this.#shownBooks,
+      heard: this.#heard,
       commitment: () => this.#ownCommitment(),
       lock: () => (this.safety.lock?.slot.view === this.view ? this.safety.lock : null),
       gotDraft: () => this.#gotDraft(),

@@ -23,6 +23,7 @@ export {
 export { Bank } from './bank.js';
 export type { BankOptions } from './bank-options.js';
 export { type ChainLink, type ChainState, chainCodec, genesisChain, nextChain } from './consortium/chain.js';
+export type { HeadStart } from './consortium/head-start.js';
 export {
   type JoiningError,
   type JoiningKeys,
@@ -81,6 +82,7 @@ export { type Commitment, commitmentStatement, type SignedCommitment } from './d
 export type { Contents, Draft, DraftHeader, MaskedTotals } from './drafts/draft.js';
 export type { SilentInput } from './drafts/silent-input.js';
 export type { Agreed, Holding } from './drafts/value.js';
+export type { ContraryVote } from './evidence/contrary-vote.js';
 export {
   type Equivocation,
   type Evidence,

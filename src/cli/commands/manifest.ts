@@ -43,6 +43,7 @@ interface ManifestFlags {
   readonly statistics?: StatisticsMode;
   readonly totals?: TotalsMode;
   readonly votes?: VoteRoute;
+  readonly headStart?: boolean;
   readonly sketchSymbols?: number;
   readonly maxDifferences?: number;
   readonly quota?: number;
@@ -70,6 +71,11 @@ export function addManifest(program: Command): void {
     .addOption(statisticsOption())
     .addOption(totalsOption())
     .addOption(votesOption())
+    .option(
+      '--head-start',
+      'send sketches before the leader opens: a delay fewer (default where absence is a vote)',
+    )
+    .option('--no-head-start', 'always wait for a fresh key from the leader')
     .option('--sketch-symbols <n>', 'symbols that travel with a commitment', wholeNumber(8, 2 ** 32 - 1))
     .option(
       '--max-differences <n>',
@@ -123,6 +129,7 @@ const FIXED = [
   ['statistics', 'statistics'],
   ['totals', 'totals'],
   ['votes', 'votes'],
+  ['headStart', 'head-start'],
   ['sketchSymbols', 'sketch-symbols'],
   ['maxDifferences', 'max-differences'],
   ['quota', 'quota'],
@@ -135,6 +142,7 @@ function chosen({
   statistics,
   totals,
   votes,
+  headStart,
   sketchSymbols,
   maxDifferences,
   quota,
@@ -144,6 +152,7 @@ function chosen({
     ...(statistics === undefined ? {} : { statistics }),
     ...(totals === undefined ? {} : { totals }),
     ...(votes === undefined ? {} : { votes }),
+    ...(headStart === undefined ? {} : { headStart }),
     ...(sketchSymbols === undefined ? {} : { sketchSymbols }),
     ...(maxDifferences === undefined ? {} : { maxDifferences }),
     ...(quota === undefined ? {} : { disclosureQuota: quota }),

@@ -1,5 +1,6 @@
 import { toHex } from '../../crypto/encoding/bytes.js';
 import { listedNames } from '../../data/resolve/names.js';
+import { takesHeadStart } from '../../protocol/consortium/head-start.js';
 import type { Proposal } from '../../protocol/consortium/joining.js';
 import { voteRoute } from '../../protocol/consortium/parameters.js';
 import type { Paint } from '../terminal/paint.js';
@@ -26,7 +27,11 @@ export function consortiumLines(
     ...label('Schema', `${schema.name} ${schema.version}, ${toHex(schema.digest)}`, paint),
     ...label(
       'Parameters',
-      Object.entries({ ...parameters, votes: voteRoute(parameters, banks.length) })
+      Object.entries({
+        ...parameters,
+        headStart: takesHeadStart({ parameters, schema }),
+        votes: voteRoute(parameters, banks.length),
+      })
         .map(([key, value]) => `${key} ${value ?? BOOK_QUOTA}`)
         .join(', '),
       paint,

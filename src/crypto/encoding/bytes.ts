@@ -121,3 +121,7 @@ export function uint64(value: number): Uint8Array {
 const encoder = new TextEncoder();
 /** UTF-8 of a string. */
 export const utf8 = (text: string): Uint8Array => encoder.encode(text);
+
+/** Whether both are equal bytes, or both null. */
+export const equalOrAbsent = (a: Uint8Array | null, b: Uint8Array | null): boolean =>
+  a && b ? equalBytes(a, b) : a === b;

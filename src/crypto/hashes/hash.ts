@@ -41,6 +41,8 @@ export const HASH_DOMAINS = [
   'draft-salt',
   /** A draft's salt and the sorted key ids of a leader's records: what an Open binds it to. */
   'opened-book',
+  'inherited-key',
+  'next-key',
   /** Draft digest, W and the summed dealers: what is agreed. */
   'value',
   /** Epoch, value and result root: the link of the next epoch to it. */

@@ -1,6 +1,7 @@
 import { compareBytes, uint64 } from '../../crypto/encoding/bytes.js';
 import { type Codec, fixed, list, struct, u16, u53 } from '../../crypto/encoding/encoding.js';
 import { hash } from '../../crypto/hashes/hash.js';
+import { type HeadStart, headStartCodec, NO_HEAD_START, nextHeadStart } from './head-start.js';
 import { MAX_BANKS, type Manifest } from './manifest.js';
 import { type Masking, maskingCodec, NO_MASKING, nextMasking, type TotalsCame } from './masking.js';
 
@@ -22,6 +23,8 @@ export interface ChainState {
    * ones that never opened.
    */
   readonly owed: readonly number[];
+  /** Whether sketches may leave before the first Open, and under which key. */
+  readonly headStart: HeadStart;
   /** Whether column statistics are added up under masks, where the manifest allows it. */
   readonly masking: Masking;
 }
@@ -31,6 +34,7 @@ export const chainCodec: Codec<ChainState> = struct<ChainState>({
   epoch: u53,
   parent: fixed(32, 'parent'),
   seed: fixed(32, 'seed'),
+  headStart: headStartCodec,
   schedule: list(u16, MAX_BANKS, 'schedule') as Codec<readonly number[]>,
   owed: list(u53, MAX_BANKS, 'owed') as Codec<readonly number[]>,
   masking: maskingCodec,
@@ -46,6 +50,7 @@ export function genesisChain(manifest: Manifest): ChainState {
     epoch: 0,
     parent: manifest.consortiumId,
     seed: genesisSeed,
+    headStart: NO_HEAD_START,
     schedule: ordered(manifest.banks.map((bank) => hash('ticket', genesisSeed, bank.vrf))),
     owed: manifest.banks.map(() => 0),
     masking: NO_MASKING,
@@ -65,6 +70,8 @@ export interface ChainLink {
   readonly leaderOutput: Uint8Array;
   /** The view that the agreed draft was made in, which is not always the one that decided. */
   readonly view: number;
+  /** Digest of the key that the agreed draft leaves to the next epoch, if it is the first view's first and has all banks. */
+  readonly nextKey?: Uint8Array | null;
   /** The banks whose data is in the result, ascending. */
   readonly inputs: readonly number[];
   /** For each of them, how many versions it claimed that were to be opened and never were. */
@@ -94,6 +101,7 @@ export function nextChain(chain: ChainState, link: ChainLink): ChainState {
     epoch,
     parent: parentOf(chain.epoch, link.value, link.resultRoot),
     seed,
+    headStart: nextHeadStart(chain.headStart, link.nextKey ?? null),
     schedule: [...drawn.filter((bank) => !failed.has(bank)), ...drawn.filter((bank) => failed.has(bank))],
     owed: chain.owed.map((owed, bank) => left(owed) + (unopened.get(bank) ?? 0)),
     masking: nextMasking(chain.masking, link.inputs, link.totals ?? 'fewer'),

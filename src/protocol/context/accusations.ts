@@ -1,3 +1,4 @@
+import type { Certificate } from '../agreement/certificate.js';
 import { type Evidence, verifyEvidence, Witness } from '../evidence/evidence.js';
 import type { Statement } from '../statements/statement.js';
 import type { LogEntry } from '../wire/journal.js';
@@ -67,6 +68,12 @@ export class Accusations {
   observe(bank: number, statement: Statement, signature: Uint8Array, verified: boolean): void {
     const evidence = this.#witness.observe(bank, { statement, signature }, verified);
     if (evidence && bank !== this.context.self) this.#publish(evidence);
+  }
+
+  /** Notes a verified certificate, and accuses those of its signers that were heard to vote otherwise in its place. */
+  observeCertificate(certificate: Certificate): void {
+    for (const evidence of this.#witness.observeCertificate(certificate))
+      if (evidence.accused !== this.context.self) this.#publish(evidence);
   }
 
   /** Takes a proof of fault that this bank found, and tells everybody, unless every bank finds it by itself. */

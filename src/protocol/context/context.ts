@@ -1,8 +1,10 @@
 import type { BankSecrets } from '../../crypto/keys/keys.js';
 import type { ConflictTable } from '../../data/conflict/conflict.js';
+import type { Certificate } from '../agreement/certificate.js';
 import type { ChainState } from '../consortium/chain.js';
 import type { Manifest } from '../consortium/manifest.js';
 import type { Draft } from '../drafts/draft.js';
+import type { Opened } from '../drafts/opening.js';
 import type { Evidence } from '../evidence/evidence.js';
 import type { OwnData } from '../slices/own-data.js';
 import type { Statement } from '../statements/statement.js';
@@ -32,12 +34,16 @@ export interface EpochContext extends BankContext {
   readonly secrets: BankSecrets;
   readonly own: OwnData;
   /** What was agreed in the epoch before; not known after a restart or an absence. */
-  readonly lastAgreed?: { readonly draft: Draft; readonly table: ConflictTable } | undefined;
+  readonly lastAgreed?:
+    | { readonly draft: Draft; readonly table: ConflictTable; readonly opened: Opened }
+    | undefined;
   /**
    * Notes what a bank signed, so that a second, different statement in the same place becomes evidence.
    * @param verified whether the signature was checked already
    */
   readonly observe: (bank: number, statement: Statement, signature: Uint8Array, verified: boolean) => void;
+  /** Notes a verified certificate, so that another vote of one of its signers in the same place becomes evidence. */
+  readonly observeCertificate: (certificate: Certificate) => void;
   /** How many bytes more may be kept of what a bank sent before it can be checked. */
   readonly roomFor: (bank: number) => number;
   /** Takes a proof of fault that this bank found, and tells everybody, unless every bank finds it by itself. */

@@ -6,6 +6,8 @@ import { type EpochMessage, epochOf, type MessageType, viewOf } from '../wire/me
 /** Messages that are kept when they come before their time. All others are answers to something, or sent again. */
 const KEPT_EARLY: ReadonlySet<MessageType> = new Set([
   'open',
+  'commitment',
+  'symbols',
   'draft',
   'slices',
   'forward',
@@ -20,10 +22,33 @@ const KEPT_EARLY: ReadonlySet<MessageType> = new Set([
 ]);
 
 /** Messages that a leader's Open must come before. */
-const NEEDS_OPEN: ReadonlySet<MessageType> = new Set(['draft', 'slices', 'amendment', 'proposal', 'repeat']);
+const NEEDS_OPEN: ReadonlySet<MessageType> = new Set([
+  'symbols',
+  'draft',
+  'slices',
+  'amendment',
+  'proposal',
+  'repeat',
+]);
 
 /** Proposals may have megabytes, and are made by leaders only. */
 const LEADERS_ONLY: ReadonlySet<MessageType> = new Set(['draft', 'proposal', 'repeat']);
+
+/**
+ * What an epoch still answers when it is over: those who are behind, and votes that prove somebody faulty. Anything else
+ * could only set or cancel timers of the epoch after it.
+ */
+export const SERVED_AFTERWARDS: ReadonlySet<MessageType> = new Set([
+  'notice',
+  'testimony',
+  'vote',
+  'timeout',
+  'want',
+  'fetch',
+  'missing',
+  'compare',
+  'result',
+]);
 
 /** How far a bank has come in the epoch under way. */
 export interface Progress {
@@ -57,8 +82,8 @@ export const MAX_EARLY_BYTES = 1 << 25;
 const MAX_PROPOSAL_BYTES = 1 << 27;
 
 /**
- * One message of each sender and type that came before its time, of slices one for each slot of a view: a bounded store,
- * whoever floods it, and of a bounded size. A bank deals for every draft that has it, and does not deal twice.
+ * One message of each sender and type that came before its time, of slices one for each slot of a view, of votes one for each
+ * phase: a bounded store, whoever floods it, and of a bounded size. A bank deals for every draft that has it, and does not deal twice.
  *
  * Kept are the bytes: what is read from them may take ten times as many in memory, where it is a list of many small things.
  */
@@ -76,7 +101,7 @@ export class EarlyMessages {
     const place = placeOf(message);
     const slot = message.type === 'slices' ? message.slot.index : 0;
     if (slot > LAST_DRAFT_INDEX) return;
-    const name = `${from}/${message.type}/${slot}`;
+    const name = `${from}/${message.type}/${message.type === 'vote' ? message.phase : slot}`;
     const replaced = this.#kept.get(name);
     if (!isKept(from, place, chain, epoch) || isOutdone(place, replaced?.place)) return;
     const room = LEADERS_ONLY.has(message.type)
@@ -140,6 +165,8 @@ function isKept(
   current: Progress | null,
 ): boolean {
   if (epoch > chain.epoch + 1 || !KEPT_EARLY.has(type)) return false;
+  // Only in view 0 does a Commitment leave before its leader has spoken.
+  if (type === 'commitment') return view === 0;
   if (!LEADERS_ONLY.has(type)) return true;
   return epoch === chain.epoch && view! <= (current?.view ?? -1) + 1 && from === leaderOf(chain, view!);
 }

@@ -1,5 +1,5 @@
 import { bitmapCodec } from '../../crypto/encoding/bitmap.js';
-import { concatBytes, equalBytes, utf8 } from '../../crypto/encoding/bytes.js';
+import { concatBytes, equalBytes, equalOrAbsent, utf8 } from '../../crypto/encoding/bytes.js';
 import {
   bytes,
   type Codec,
@@ -18,6 +18,7 @@ import type { TableRule } from '../../data/conflict/conflict.js';
 import type { ClassRule } from '../../data/conflict/key-class.js';
 import { mayAbstain } from '../../data/schema/field.js';
 import type { ChainState } from '../consortium/chain.js';
+import { inheritedKeyDigest } from '../consortium/head-start.js';
 import { MAX_BANKS, type Manifest } from '../consortium/manifest.js';
 import { type Slot, slotCodec } from '../statements/slot.js';
 import type { Statement } from '../statements/statement.js';
@@ -39,6 +40,10 @@ export interface DraftHeader {
   readonly schedule: readonly number[];
   /** VRF proof of the leader's Open: the seed of a later epoch comes of it. Tells nothing of the key of the table's ids. */
   readonly opening: Uint8Array;
+  /** Digest of {@link Draft.inheritedKey}, 32 bytes; null where the view has a key of its own. */
+  readonly inherited: Uint8Array | null;
+  /** Digest of the key that the first view of the next epoch may inherit, 32 bytes. */
+  readonly nextKey: Uint8Array;
   /** C, the banks whose data is an input, ascending. */
   readonly inputs: readonly number[];
   /**
@@ -77,6 +82,8 @@ export interface Draft {
    * header and of the result root. Banks know it, whoever is shown a seal does not: it would let him test guesses of records.
    */
   readonly saltProof: Uint8Array;
+  /** The key of the table's ids, 32 bytes, where it is the one that the epoch before left; else null. */
+  readonly inheritedKey: Uint8Array | null;
   /** Signed commitments of the inputs, in the order of `header.inputs`. */
   readonly commitments: readonly SignedCommitment[];
   /** The conflict table's bytes. */
@@ -124,6 +131,8 @@ export function draftHeaderCodec(banks: number): Codec<DraftHeader> {
     parent: fixed(32, 'parent'),
     schedule: list(u16, MAX_BANKS, 'schedule') as Codec<readonly number[]>,
     opening: fixed(80, 'opening'),
+    inherited: nullable(fixed(32, 'inherited key digest')),
+    nextKey: fixed(32, 'next key digest'),
     inputs: bitmapCodec(banks) as Codec<readonly number[]>,
     amended: bitmapCodec(banks) as Codec<readonly number[]>,
     commonRoot: fixed(32, 'common root'),
@@ -144,6 +153,7 @@ export function draftCodec(banks: number): Codec<Draft> {
   return struct<Draft>({
     header: draftHeaderCodec(banks),
     saltProof: fixed(80, 'salt proof'),
+    inheritedKey: nullable(fixed(32, 'inherited key')),
     commitments: commitmentsCodec as Codec<readonly SignedCommitment[]>,
     table: bytes(MAX_TABLE_BYTES, 'conflict table'),
     symbols: bytes(MAX_SKETCH_BYTES, 'symbols'),
@@ -244,6 +254,7 @@ export function isWhole(draft: Draft): boolean {
   const { header, commitments, table } = draft;
   const salt = draftSalt(draft.saltProof);
   return (
+    equalOrAbsent(draft.inheritedKey && inheritedKeyDigest(draft.inheritedKey), header.inherited) &&
     commitments.length === header.inputs.length &&
     commitments.every((commitment, i) => commitment.bank === header.inputs[i]) &&
     equalBytes(tableDigest(salt, table), header.table) &&
@@ -265,18 +276,24 @@ export function proposalStatement(epoch: number, slot: Slot, subject: Uint8Array
 
 /**
  * The rule by which a draft's table shows what it shows: who has which quota left follows from the epochs before, who spoke
- * late from the draft.
+ * late from the draft. Under an inherited key the leader did: its Open may have waited for the sketches.
  */
 export function tableRule(
   manifest: Manifest,
-  { owed }: Pick<ChainState, 'owed'>,
-  { inputs, amended, commonRecords }: Pick<DraftHeader, 'inputs' | 'amended' | 'commonRecords'>,
+  { owed, schedule }: Pick<ChainState, 'owed' | 'schedule'>,
+  {
+    inputs,
+    amended,
+    commonRecords,
+    inherited,
+  }: Pick<DraftHeader, 'inputs' | 'amended' | 'commonRecords' | 'inherited'>,
 ): TableRule & Required<Pick<TableRule, 'disclosure'>> {
+  const unbound = inherited && manifest.faults > 0 ? schedule[0] : null;
   const disclosure = {
     quota: manifest.parameters.disclosureQuota,
     common: commonRecords,
     owed: inputs.map((bank) => owed[bank]!),
-    late: amended.map((bank) => inputs.indexOf(bank)),
+    late: inputs.flatMap((bank, place) => (bank === unbound || amended.includes(bank) ? [place] : [])),
   };
   return { ...classRule(manifest), disclosure };
 }

@@ -1,10 +1,12 @@
 import { equalBytes } from '../../crypto/encoding/bytes.js';
 import { type Codec, oneOf, struct, u16 } from '../../crypto/encoding/encoding.js';
 import { ConcordatError } from '../../crypto/encoding/error.js';
+import { type Certificate, verifyCertificate } from '../agreement/certificate.js';
 import type { Manifest } from '../consortium/manifest.js';
 import { compareSlots } from '../statements/slot.js';
 import { REPEATABLE, STATEMENT_TYPES, type Statement, type StatementType } from '../statements/statement.js';
 import type { Suite } from '../statements/suite.js';
+import { type ContraryVote, certifiedStatement, contraryVoteCodec } from './contrary-vote.js';
 import { type BadProof, badProofCodec, badProofRefusal } from './proof-evidence.js';
 import {
   badSharesCodec,
@@ -41,7 +43,7 @@ export interface Equivocation {
 }
 
 /** A proof of fault that anyone who has the manifest can check. */
-export type Evidence = Equivocation | SliceEvidence | BadProof;
+export type Evidence = Equivocation | SliceEvidence | BadProof | ContraryVote;
 
 /** What a bank was proven to have done. */
 export type EvidenceKind = Evidence['kind'];
@@ -59,6 +61,7 @@ const kindCodec = oneOf(
     'bad-slices',
     'false-attestation',
     'bad-proof',
+    'contrary-vote',
   ] as const satisfies EvidenceKind[],
   'kind',
 );
@@ -68,6 +71,7 @@ const codecs: { readonly [K in EvidenceKind]: Codec<Omit<Extract<Evidence, { kin
   'bad-slices': openedProofCodec,
   'false-attestation': openedProofCodec,
   'bad-proof': badProofCodec,
+  'contrary-vote': contraryVoteCodec,
 };
 
 /**
@@ -110,6 +114,15 @@ export function evidenceName(evidence: Evidence): string {
  */
 export function verifyEvidence(manifest: Manifest, evidence: Evidence, suite: Suite): void {
   if (!manifest.banks[evidence.accused]) refuse('unknown-bank');
+  if (evidence.kind === 'contrary-vote') {
+    const { accused, certificate, testimony } = evidence;
+    if (!certificate.signers.includes(accused)) refuse('no-fault');
+    if (!verifyCertificate(manifest, suite, certificate)) refuse('signature');
+    if (!inConflict(certifiedStatement(manifest, certificate), testimony.statement))
+      refuse('not-in-conflict');
+    if (!verifyTestimony(manifest, suite, accused, testimony)) refuse('signature');
+    return;
+  }
   if (evidence.kind === 'bad-proof') {
     const reason = badProofRefusal(manifest, suite, evidence);
     if (reason) refuse(reason);
@@ -133,6 +146,10 @@ function refuse(reason: EvidenceError['reason']): never {
   );
 }
 
+/** Names the place of a bank's statement in a map. */
+const placeOf = (bank: number, { type, epoch, slot }: Statement): string =>
+  `${bank}/${type}/${epoch}/${slot ? `${slot.view}.${slot.index}` : ''}`;
+
 /** A statement that was seen, and whether its signature was checked. */
 interface Noted {
   testimony: Testimony;
@@ -145,6 +162,8 @@ interface Noted {
  */
 export class Witness {
   readonly #seen = new Map<string, Noted>();
+  /** For each bank and place, a certificate that has its vote, and what that says. */
+  readonly #certified = new Map<string, { certificate: Certificate; statement: Statement }>();
   readonly #proven = new Set<number>();
 
   constructor(
@@ -159,12 +178,11 @@ export class Witness {
   observe(bank: number, testimony: Testimony, verified: boolean): Evidence | null {
     const { statement } = testimony;
     if (REPEATABLE.has(statement.type)) return null;
-    const slot = statement.slot ? `${statement.slot.view}.${statement.slot.index}` : '';
-    const key = `${bank}/${statement.type}/${statement.epoch}/${slot}`;
+    const key = placeOf(bank, statement);
     const earlier = this.#seen.get(key);
     if (!earlier) {
       this.#seen.set(key, { testimony, verified });
-      return null;
+      return this.#againstCertificate(bank, key);
     }
     if (!inConflict(earlier.testimony.statement, statement)) {
       // The same words again under another signature: a first one that does not hold would hide the fault of this bank.
@@ -176,11 +194,34 @@ export class Witness {
     if (!verified && !verifyTestimony(this.manifest, this.suite, bank, testimony)) return null;
     if (!earlier.verified && !verifyTestimony(this.manifest, this.suite, bank, earlier.testimony)) {
       this.#seen.set(key, { testimony, verified: true });
-      return null;
+      return this.#againstCertificate(bank, key);
     }
     earlier.verified = true;
     this.#proven.add(bank);
     return { kind: 'equivocation', accused: bank, first: earlier.testimony, second: testimony };
+  }
+
+  /** Notes a verified certificate. Returns evidence against those that it proves faulty for the first time. */
+  observeCertificate(certificate: Certificate): Evidence[] {
+    const statement = certifiedStatement(this.manifest, certificate);
+    return certificate.signers.flatMap((bank) => {
+      const key = placeOf(bank, statement);
+      this.#certified.set(key, { certificate, statement });
+      return this.#againstCertificate(bank, key) ?? [];
+    });
+  }
+
+  #againstCertificate(bank: number, key: string): ContraryVote | null {
+    const certified = this.#certified.get(key);
+    const testimony = this.#seen.get(key)?.testimony;
+    if (!certified || !testimony || this.#proven.has(bank)) return null;
+    if (!inConflict(certified.statement, testimony.statement)) return null;
+    if (!verifyTestimony(this.manifest, this.suite, bank, testimony)) {
+      this.#seen.delete(key);
+      return null;
+    }
+    this.#proven.add(bank);
+    return { kind: 'contrary-vote', accused: bank, certificate: certified.certificate, testimony };
   }
 
   /** Of two signatures under one statement keeps one that holds. */
@@ -206,5 +247,6 @@ export class Witness {
   /** Forgets the places of an epoch; proofs stay. */
   forgetEpoch(): void {
     this.#seen.clear();
+    this.#certified.clear();
   }
 }

@@ -45,7 +45,7 @@ export function badProofRefusal(
 
 function isBad(manifest: Manifest, suite: Suite, accused: number, { statement }: Testimony): boolean {
   const { type, slot, body } = statement;
-  if (type !== 'open' || !slot || body.length !== 224) return false;
+  if (type !== 'open' || !slot || body.length < 224) return false;
   const seed = body.subarray(0, 32);
   const { vrf } = manifest.banks[accused]!;
   return (

@@ -16,6 +16,7 @@ import {
   tableRule,
 } from '../drafts/draft.js';
 import type { Opened } from '../drafts/opening.js';
+import { keysInHeader } from '../drafts/opening.js';
 import { commonSketch } from '../inclusion/amendment.js';
 import type { Claimed } from '../inclusion/inclusion.js';
 import type { Slot } from '../statements/slot.js';
@@ -83,6 +84,7 @@ export class Drafting {
       ? commonSketch(this.context, { opened: this.opened, rows }).symbols(0, sketchSymbols)
       : new Uint8Array(0);
     const { saltProof } = this.opened;
+    const inheritedKey = this.opened.inherited ? this.opened.key : null;
     const salt = draftSalt(saltProof);
     const { masked, totals } = addUp(this.context, commitments, this.#masked, salt);
     const header: DraftHeader = {
@@ -91,6 +93,7 @@ export class Drafting {
       parent: chain.parent,
       schedule: chain.schedule,
       opening: this.opened.proof,
+      ...keysInHeader(this.opened),
       inputs,
       amended,
       commonRoot: saltedRoot(salt, common.root),
@@ -101,7 +104,7 @@ export class Drafting {
       masked,
     };
     return {
-      draft: { header, saltProof, commitments, table: encodedTable, symbols, totals },
+      draft: { header, saltProof, inheritedKey, commitments, table: encodedTable, symbols, totals },
       amendments: amended.map((bank) => this.#amended.get(bank)!),
       rows: table.rows,
     };
@@ -116,7 +119,7 @@ export class Drafting {
     for (let inputs = candidates; ; ) {
       const amended = inputs.filter((bank) => this.#amended.has(bank));
       const table = this.collection.table(inputs, (commonRecords) =>
-        tableRule(manifest, chain, { inputs, amended, commonRecords }),
+        tableRule(manifest, chain, { inputs, amended, commonRecords, ...keysInHeader(this.opened) }),
       );
       const encodedTable = encodeConflictTable(table, classRule(manifest));
       const fits = table.rows.length <= maxTableRows(manifest) && encodedTable.length <= MAX_TABLE_BYTES;

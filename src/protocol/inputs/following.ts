@@ -6,7 +6,7 @@ import { authentic, type EpochContext } from '../context/context.js';
 import type { ReadDraft } from '../context/reading.js';
 import { commitmentStatement, type SignedCommitment, verifyCommitment } from '../drafts/commitment.js';
 import { draftSalt, electorateOf, isThin, isWhole, saltedRoot } from '../drafts/draft.js';
-import { type Opened, type OpenedView, openedBy } from '../drafts/opening.js';
+import { isMadeUnder, mayInherit, type OpenedView, openedBy, type ViewKey } from '../drafts/opening.js';
 import { badProof } from '../evidence/proof-evidence.js';
 import { areAmendmentsBounded } from '../inclusion/amendment-size.js';
 import type { Inclusion } from '../inclusion/inclusion.js';
@@ -30,10 +30,16 @@ export function makeCommitment(context: EpochContext): SignedCommitment {
   return { ...commitment, signature: journal.sign(commitmentStatement(commitment)) };
 }
 
+/** The key that a view may inherit, if this bank knows it and no two of its records have one id under it. */
+export function inheritableKey(context: EpochContext, view: number): Uint8Array | null {
+  const key = context.lastAgreed?.opened.nextKey;
+  return key && mayInherit(context, view, key) && context.own.keyed(key).aside.length === 0 ? key : null;
+}
+
 /** A part of this bank's sketch under a view's key: so many symbols, or the list of all its items. */
 export function sketchPart(
   context: EpochContext,
-  opened: Opened,
+  opened: ViewKey,
   part: number,
   from: number,
   count: number | 'list',
@@ -41,7 +47,14 @@ export function sketchPart(
   const { sketch, digest } = context.own.keyed(opened.key);
   const symbols = count === 'list' ? sketch.items.list() : sketch.symbols(from, count);
   const records = part === 0 ? digest.of().digest : null;
-  return { epoch: context.chain.epoch, view: opened.view, part, symbols, records };
+  return {
+    epoch: context.chain.epoch,
+    view: opened.view,
+    part,
+    inherited: opened.inherited,
+    symbols,
+    records,
+  };
 }
 
 /** The same, signed. */
@@ -55,7 +68,8 @@ export function checkOpen(context: EpochContext, from: number, open: MessageOf<'
   const statement = openStatement(open);
   if (!equalBytes(open.seed, context.chain.seed)) return null;
   if (!authentic(context, from, statement, open.signature)) return null;
-  const opened = openedBy(context, open.view, open.proof, open.saltProof);
+  if (open.inheritedKey && !mayInherit(context, open.view, open.inheritedKey)) return null;
+  const opened = openedBy(context, open.view, open.proof, open.saltProof, open.inheritedKey);
   if (!opened) context.accuse(badProof(from, { statement, signature: open.signature }));
   return opened && { ...opened, book: open.book };
 }
@@ -102,8 +116,7 @@ export function checkDraft(
     header.schedule.some((bank, i) => bank !== chain.schedule[i])
   )
     return 'wrong-chain';
-  if (header.slot.view !== opened.view || !equalBytes(header.opening, opened.proof)) return 'wrong-opening';
-  if (!equalBytes(draft.saltProof, opened.saltProof)) return 'wrong-opening';
+  if (!isMadeUnder(opened, draft)) return 'wrong-opening';
   if (header.slot.index > LAST_DRAFT_INDEX) return 'wrong-slot';
   if (header.amended.some((bank) => !header.inputs.includes(bank))) return 'amendment-wrong';
   if (electorateOf(header).length < manifest.quorum) return 'too-few-inputs';

@@ -25,10 +25,10 @@ import { agreedValue } from '../drafts/value.js';
 import type { Claimed } from '../inclusion/inclusion.js';
 import { compareSlots, LAST_DRAFT_INDEX, lastSlotIndex, type Slot } from '../statements/slot.js';
 import type { MessageOf } from '../wire/messages.js';
-import { openStatement, sketchStatement, symbolsStatement } from '../wire/requests.js';
+import { inheritedKeyIn, openStatement, sketchStatement, symbolsStatement } from '../wire/requests.js';
 import { Collection, type SketchProgress } from './collection.js';
 import { Drafting } from './drafting.js';
-import { makeSketchPart } from './following.js';
+import { inheritableKey, makeSketchPart } from './following.js';
 import { MAX_PARTS } from './further-symbols.js';
 import { bookDigest } from './opened-book.js';
 
@@ -48,6 +48,8 @@ export interface LeadingHost {
   proposeValue(slot: Slot, value: Uint8Array): void;
   /** Whether something that this bank proposed in the view is certified: then it proposes nothing more. */
   isCertified(): boolean;
+  /** Banks of which any message of this epoch has come. */
+  readonly heard: ReadonlySet<number>;
   /** Banks that the last draft wrongly leaves out, as this bank sees it. */
   wronglyLeftOut(): readonly Claimed[];
   /** Acknowledgements of a draft that are here. */
@@ -102,8 +104,11 @@ export class Leading {
     const prove = (input: Uint8Array) => secrets.use('vrf', (key) => suite.vrf.prove(key, input));
     const proof = prove(openInput(manifest, chain, view));
     const saltProof = prove(saltInput(manifest, chain, view));
-    this.#opened = openedBy(context, view, proof, saltProof)!;
     this.#slot = { view, index: 0 };
+    // After a restart the epoch before is forgotten, and the Open has to be the same.
+    const said = journal.signed({ type: 'open', epoch: chain.epoch, slot: this.#slot });
+    const inheritedKey = said ? inheritedKeyIn(said) : inheritableKey(context, view);
+    this.#opened = openedBy(context, view, proof, saltProof, inheritedKey)!;
     const keyed = own.keyed(this.#opened.key);
     this.#delta = deltaIn(paceOf(manifest), view);
     this.#collection = new Collection({
@@ -115,7 +120,7 @@ export class Leading {
     this.#collection.addOwn(commitment);
     this.#drafting = new Drafting(context, this.#opened, this.#collection);
     const book = bookDigest(draftSalt(saltProof), keyed.ids);
-    const open = { epoch: chain.epoch, view, seed: chain.seed, proof, saltProof, book };
+    const open = { epoch: chain.epoch, view, seed: chain.seed, proof, saltProof, book, inheritedKey };
     courier.broadcast({ type: 'open', ...open, justification, signature: journal.sign(openStatement(open)) });
     if (!justification?.certificate) context.outbox.timer(COLLECT_TIMER, 2 * this.#delta);
   }
@@ -128,6 +133,8 @@ export class Leading {
     if (!verifyCommitment(manifest, suite, commitment)) return false;
     this.context.observe(from, commitmentStatement(commitment), commitment.signature, true);
     if (!authentic(this.context, from, sketchStatement(sketch), sketch.signature)) return false;
+    // Sent ahead, under a key that this bank did not take: another follows on the Open.
+    if (sketch.inherited !== this.#opened.inherited) return true;
     // Banks that a liar showed another justification commit in a view that repeats: a draft would take the repetition's slot.
     if (this.justification?.certificate) return true;
     this.#drafting.noteMasked(from, message.masked);
@@ -229,7 +236,12 @@ export class Leading {
   #draftIfReady(): void {
     const { manifest, outbox, own } = this.context;
     const decoded = this.#collection.decoded;
-    const everyone = this.#waits > 0 || this.#collection.answered === manifest.size;
+    // Who has let its own view pass without a word, not even a timeout, was waited for then.
+    const { chain, self } = this.context;
+    const gone = chain.schedule
+      .slice(0, this.#slot.view)
+      .filter((bank) => bank !== self && !this.host.heard.has(bank));
+    const everyone = this.#waits > 0 || this.#collection.answered + gone.length === manifest.size;
     const ready = this.#waited || (everyone && this.#collection.settled);
     if (this.#drafted || !ready || decoded.length < manifest.quorum) return;
     // It could not attest its own draft. The next view has another key.

@@ -39,7 +39,7 @@ export interface ManifestDocument {
   /** Name, version and digest (64 hexadecimal digits) of the schema. */
   readonly schema: { readonly name: string; readonly version: number; readonly digest: string };
   /** What all banks run with, by the names of `Parameters`. */
-  readonly parameters: Readonly<Record<string, number | string | null>>;
+  readonly parameters: Readonly<Record<string, number | string | boolean | null>>;
   /** Whether one process made all keys: a seal under it proves nothing to others. */
   readonly rehearsal: boolean;
   /** Names of the roles for replicated operations, and of the banks that have each; left out where there are none. */

@@ -57,9 +57,11 @@ export function misplaced(chain: ChainState, { header }: Seal): 'epoch' | 'paren
  */
 export function chainAfter(chain: ChainState, { seal }: SealedEpoch, leaderOutput: Uint8Array): ChainState {
   const { view } = seal.header.slot;
-  const { inputs } = seal.header;
+  const { inputs, amended, schedule } = seal.header;
+  const wentWell = view === 0 && inputs.length === schedule.length && amended.length === 0;
+  const nextKey = wentWell ? seal.header.nextKey : null;
   const sealed = { value: seal.commit.value, resultRoot: seal.root, unopened: seal.unopened };
-  return nextChain(chain, { ...sealed, leaderOutput, view, inputs, totals: totalsCame(seal) });
+  return nextChain(chain, { ...sealed, leaderOutput, view, nextKey, inputs, totals: totalsCame(seal) });
 }
 
 function totalsCame({ header: { inputs, masked }, agreed }: Seal): TotalsCame {

@@ -9,6 +9,7 @@ import { badShares, corruptSlices, evidenceBomb, splitSlices } from './data/slic
 import { falseMask, forgeStats } from './data/statistics.js';
 import { forkSchedule } from './leaders/fork-schedule.js';
 import { greedyLeader } from './leaders/greedy-leader.js';
+import { rushingLeader } from './leaders/rushing-leader.js';
 import { grindSchedule } from './leaders/schedule.js';
 import { slowLeader } from './leaders/slow-leader.js';
 import { staleCertificate } from './leaders/stale-certificate.js';
@@ -24,7 +25,7 @@ import { beggar, earlySlicesFlood } from './messages/exhaustion.js';
 import { flood } from './messages/flood.js';
 import { crash, delay, drip, silent, withholdSlices } from './messages/omission.js';
 import { selectiveSend } from './messages/selective-send.js';
-import { certificateEcho, privateVote } from './messages/votes.js';
+import { certificateEcho, privateVote, splitVote } from './messages/votes.js';
 import { heavyProof, heavySlices, longSketch, paddedAmendment, straggler } from './messages/weight.js';
 import type { Adversary, AdversaryError } from './strategy/adversary.js';
 
@@ -81,6 +82,8 @@ export const adversaries: Readonly<Record<string, Adversary>> = Object.freeze(
       longSketch,
       straggler,
       swapJustification,
+      rushingLeader,
+      splitVote,
       privateVote,
       certificateEcho,
       falseMask,

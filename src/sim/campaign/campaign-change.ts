@@ -45,6 +45,7 @@ export const parametersOf = (scenario: Scenario): Pick<Parameters, 'statistics'>
   statistics: scenario.statistics,
   ...(scenario.totals && { totals: scenario.totals }),
   ...(scenario.votes && { votes: scenario.votes }),
+  ...(scenario.headStart !== undefined && { headStart: scenario.headStart }),
   ...(scenario.quota === null ? {} : { disclosureQuota: scenario.quota }),
   ...(scenario.sketchSymbols === undefined ? {} : { sketchSymbols: scenario.sketchSymbols }),
   ...(scenario.room === undefined ? {} : { maxDifferences: boundOf(scenario, scenario.room) }),

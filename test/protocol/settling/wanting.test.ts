@@ -44,6 +44,7 @@ function subject(held: Uint8Array[] = []) {
     rations: new Rations(outbox, manifest.parameters.delta),
     roomFor: () => MAX_EARLY_BYTES,
     observe: () => {},
+    observeCertificate: () => {},
     accuse: () => {},
     isProven: () => false,
     prove: () => {},

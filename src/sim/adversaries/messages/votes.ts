@@ -1,3 +1,4 @@
+import { ballotStatement } from '../../../protocol/agreement/certificate.js';
 import { leaderOf } from '../../../protocol/consortium/chain.js';
 import { messageTypeOf } from '../../../protocol/wire/message-codec.js';
 import { defineAdversary } from '../strategy/adversary.js';
@@ -28,4 +29,17 @@ export const certificateEcho = defineAdversary({
     outgoing.flatMap((send) =>
       messageTypeOf(send.bytes) === 'certificate' ? Array.from({ length: COPIES }, () => send) : [send],
     ),
+});
+
+/** No bank hears both of its votes: the one to the leader is known to the others only inside a certificate. */
+export const splitVote = defineAdversary({
+  name: 'split-vote',
+  description: 'votes as it should to the leader, and for another value to everybody else',
+  attack: (outgoing, { decode, encode, sign, bank, manifest }) =>
+    outgoing.map((send) => {
+      const message = decode(send.bytes);
+      if (message.type !== 'vote' || send.to === leaderOf(bank.chain, message.slot.view)) return send;
+      const other = { ...message, value: message.value.map((byte) => ~byte) };
+      return { ...send, bytes: encode({ ...other, signature: sign(ballotStatement(other, manifest.size)) }) };
+    }),
 });

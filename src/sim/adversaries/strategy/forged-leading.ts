@@ -74,6 +74,7 @@ function lead(
   const messages = outgoing.map((send) => ({ send, message: decode(send.bytes) }));
   const drafted = messages.flatMap(({ message }) => (message.type === 'draft' ? [message.draft] : []))[0];
   let forged = memory.get('forged') as Forged | undefined;
+  if (forged?.header.epoch !== context.bank.chain.epoch) forged = undefined;
   const forgery: AdversarialSend[] = [];
   const isNew = drafted && forged?.view !== drafted.header.slot.view;
   const draft = isNew ? forge(drafted, seenBooks(drafted, sketches, context), context) : null;

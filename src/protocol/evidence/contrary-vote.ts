@@ -1,0 +1,37 @@
+import { type Codec, struct, u16 } from '../../crypto/encoding/encoding.js';
+import {
+  ballotStatement,
+  type Certificate,
+  certificateCodec,
+  certifiedBallot,
+} from '../agreement/certificate.js';
+import { MAX_BANKS, type Manifest } from '../consortium/manifest.js';
+import type { Statement } from '../statements/statement.js';
+import { type Testimony, testimonyCodec } from './testimony.js';
+
+/**
+ * Two votes in one phase and slot, of which one is known only inside a certificate: where votes go to all, the halves of an
+ * equivocation lie at different banks. Sound because every key has a proof of possession: an aggregate that holds has the
+ * signature of each honest bank that it names.
+ */
+export interface ContraryVote {
+  /** Tells it from other `Evidence`. */
+  readonly kind: 'contrary-vote';
+  /** Index of the faulty bank. */
+  readonly accused: number;
+  /** Names the accused among its signers. */
+  readonly certificate: Certificate;
+  /** The accused's vote for something else in the certificate's epoch, phase and slot. */
+  readonly testimony: Testimony;
+}
+
+/** The canonical form of {@link ContraryVote}, without its kind. Evidence is read without a manifest, hence the widest bitmap. */
+export const contraryVoteCodec: Codec<Omit<ContraryVote, 'kind'>> = struct<Omit<ContraryVote, 'kind'>>({
+  accused: u16,
+  certificate: certificateCodec(MAX_BANKS),
+  testimony: testimonyCodec,
+});
+
+/** What each signer of a verified certificate signed. */
+export const certifiedStatement = ({ size }: Manifest, certificate: Certificate): Statement =>
+  ballotStatement(certifiedBallot(certificate), size);
