@@ -92,6 +92,7 @@ interface Parcel {
 type Event =
   | { readonly type: 'start' | 'restart'; readonly node: number }
   | { readonly type: 'timer'; readonly node: number; readonly id: string }
+  | { readonly type: 'call'; readonly action: () => void }
   | { readonly type: 'transmit'; readonly parcel: Parcel }
   | { readonly type: 'deliver'; readonly parcel: Parcel };
 
@@ -183,6 +184,12 @@ export class World {
     return this.#depths[node] ?? this.#noSuchNode(node);
   }
 
+  /** Does something so many milliseconds from now; at once for none. */
+  after(ms: number | undefined, action: () => void): void {
+    if (ms) this.#queue.add(this.#now + ms, { type: 'call', action });
+    else action();
+  }
+
   /** Begins to count message delays anew, from 0; what is under way raises nobody's figure any more. */
   restartDepths(): void {
     this.#depths.fill(0);
@@ -238,6 +245,9 @@ export class World {
         this.#timers[event.node]!.delete(event.id);
         this.#options.onTrace?.({ at, kind: 'timer', to: event.node, id: event.id });
         this.inject(event.node, this.#options.nodes[event.node]!.timer(event.id));
+        break;
+      case 'call':
+        event.action();
         break;
       case 'transmit':
         this.#transmit(event.parcel);

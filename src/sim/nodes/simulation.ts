@@ -60,7 +60,7 @@ export interface SimulationOptions extends ResultRules {
   /** Where the first epoch is in the chain; the founding of the consortium when left out. */
   readonly chain?: ChainState;
   /**
-   * When each bank begins the first epoch, in milliseconds; all at once when left out. Inclusion and termination in time are
+   * When each bank begins every epoch, in milliseconds from its start; all at once when left out. Inclusion and termination in time are
    * promised if they do so less than Δ apart.
    */
   readonly startsMs?: readonly number[];
@@ -221,7 +221,8 @@ export class Simulation {
     if (datasets) {
       this.#beginEpoch(datasets);
       this.#world.restartDepths();
-      for (const bank of this.#nodes.keys()) this.#startBank(bank);
+      for (const i of this.#nodes.keys())
+        this.#world.after(this.options.startsMs?.[i], () => this.#startBank(i));
     }
     const { banks, network, crashesUntilMs = Infinity, patience = PATIENCE } = this.options;
     const began = this.#world.now;

@@ -93,5 +93,6 @@ export const votes = [
     edits: [
       { file: 'protocol/context/early-messages.ts', find: 'return view === 0;', replace: 'return false;' },
     ],
+    rings: /^(termination|inclusion):/,
   }),
 ];
