@@ -40,7 +40,10 @@ async function simulate(build: Build, options: SimulateOptions): Promise<Figures
 const CLAIMS = ['departs', 'departed', 'departureGate', 'arrives', 'arrived', 'arrivalGate'];
 
 /** Every source is a bank, and its claims are the text that it gave; of two rows on a flight the first counts. */
-async function flights({ data, sim }: Build, { folder }: { readonly folder: string }): Promise<Figures> {
+async function flights(
+  { data, sim }: Build,
+  { folder, ...more }: { readonly folder: string } & Pick<SimulateOptions, 'openings'>,
+): Promise<Figures> {
   const claims = Object.fromEntries(CLAIMS.map((name) => [name, { type: 'string', optional: true }]));
   const schema = data.defineSchema({
     name: 'flights',
@@ -64,7 +67,7 @@ async function flights({ data, sim }: Build, { folder }: { readonly folder: stri
     dataset: data.Dataset.fromObjects(schema, rows.values()),
   }));
   const cost = meter();
-  const { report } = await sim.reconcile({ schema, datasets, seed: 1, quota: 1 << 14 });
+  const { report } = await sim.reconcile({ schema, datasets, seed: 1, quota: 1 << 14, ...more });
   return figuresOf(report, cost());
 }
 

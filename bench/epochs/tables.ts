@@ -108,6 +108,40 @@ function overNaive({ epochs, naiveBytes }: Figures): Figure {
   return { value: bytes / naiveBytes, note: `${size(bytes)}${first}` };
 }
 
+type Openings = Pick<SimulateOptions, 'openings'>;
+
+const disputedRow = (more: Openings): Row => ({
+  id: 'disputed',
+  what: 'a disputed key, 10 banks, 50 of 1,000',
+  format: size,
+  goal: atMost(8e3),
+  measure: async (run) => {
+    const calm = (await twoEpochs(run, [10, 1000])).epochs;
+    const { epochs } = await twoEpochs(run, [10, 1000], { disputed: 0.05, quota: 1000, ...more });
+    const [first, second] = epochs.map(
+      ({ bytes, disputed }, i) => (bytes - calm[i]!.bytes) / (disputed - calm[i]!.disputed),
+    );
+    return { value: second!, note: `first ${size(first!)}` };
+  },
+});
+
+const flightsRow = (more: Openings): Row => ({
+  id: 'flights',
+  what: 'the flights of 2011-12-01, quota raised',
+  format: ofNaive,
+  goal: atMost(1.5),
+  measure: async (run, { flights }) =>
+    flights ? overNaive(await run('flights', { folder: flights, ...more })) : null,
+});
+
+/** With proven openings, the default; and with lean ones, against the same run of the build before. */
+function withLeanOpenings(rowOf: (more: Openings) => Row): Row[] {
+  const [proven, lean] = [rowOf({}), rowOf({ openings: 'lean' })];
+  const measure: Row['measure'] = (run, context) =>
+    (run === context.now ? lean : proven).measure(run, context);
+  return [proven, { ...lean, what: `${lean.what}, now with \`openings: lean\``, measure }];
+}
+
 const bytes: Section = {
   title: 'Epochs: bytes',
   about: `Banks × records: bytes on the wire in the second epoch of two, with the first beside it. Seed 1, divergence 1%, statistics in
@@ -131,28 +165,8 @@ A disputed key costs what the run takes beyond the one without disputes, over th
     },
     ...bytesRows([31, 1000], 600e3),
     ...bytesRows([100, 1000], 2.5e6),
-    {
-      id: 'disputed',
-      what: 'a disputed key, 10 banks, 50 of 1,000',
-      format: size,
-      goal: atMost(8e3),
-      measure: async (run) => {
-        const calm = (await twoEpochs(run, [10, 1000])).epochs;
-        const { epochs } = await twoEpochs(run, [10, 1000], { disputed: 0.05, quota: 1000 });
-        const [first, second] = epochs.map(
-          ({ bytes, disputed }, i) => (bytes - calm[i]!.bytes) / (disputed - calm[i]!.disputed),
-        );
-        return { value: second!, note: `first ${size(first!)}` };
-      },
-    },
-    {
-      id: 'flights',
-      what: 'the flights of 2011-12-01, quota raised',
-      format: ofNaive,
-      goal: atMost(1.5),
-      measure: async (run, { flights }) =>
-        flights ? overNaive(await run('flights', { folder: flights })) : null,
-    },
+    ...withLeanOpenings(disputedRow),
+    ...withLeanOpenings(flightsRow),
   ],
 };
 

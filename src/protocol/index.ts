@@ -61,6 +61,8 @@ export {
 export type { Masking, TotalsCame } from './consortium/masking.js';
 export {
   DEFAULT_PARAMETERS,
+  OPENINGS_MODES,
+  type OpeningsMode,
   type Parameters,
   STATISTICS_MODES,
   type StatisticsMode,

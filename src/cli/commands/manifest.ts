@@ -14,6 +14,7 @@ import { type JoiningDocument, proposalDocument } from '../../protocol/consortiu
 import type { Manifest } from '../../protocol/consortium/manifest.js';
 import {
   DEFAULT_PARAMETERS,
+  type OpeningsMode,
   type Parameters,
   type StatisticsMode,
   type TotalsMode,
@@ -31,7 +32,13 @@ import { consortiumLines } from '../summary/consortium-lines.js';
 import { expectKnownBanks } from '../summary/known-banks.js';
 import { label } from '../summary/summary.js';
 import { usageError } from '../terminal/cli-error.js';
-import { statisticsOption, totalsOption, votesOption, wholeNumber } from '../terminal/options.js';
+import {
+  openingsOption,
+  statisticsOption,
+  totalsOption,
+  votesOption,
+  wholeNumber,
+} from '../terminal/options.js';
 import { paintFor } from '../terminal/paint.js';
 import { progressOn } from '../terminal/progress.js';
 
@@ -42,6 +49,7 @@ interface ManifestFlags {
   readonly delta?: number;
   readonly statistics?: StatisticsMode;
   readonly totals?: TotalsMode;
+  readonly openings?: OpeningsMode;
   readonly votes?: VoteRoute;
   readonly headStart?: boolean;
   readonly sketchSymbols?: number;
@@ -70,6 +78,7 @@ export function addManifest(program: Command): void {
     .option('--delta <ms>', 'bound on a message’s delay', wholeNumber(1, 2 ** 32 - 1))
     .addOption(statisticsOption())
     .addOption(totalsOption())
+    .addOption(openingsOption())
     .addOption(votesOption())
     .option(
       '--head-start',
@@ -128,6 +137,7 @@ const FIXED = [
   ['delta', 'delta'],
   ['statistics', 'statistics'],
   ['totals', 'totals'],
+  ['openings', 'openings'],
   ['votes', 'votes'],
   ['headStart', 'head-start'],
   ['sketchSymbols', 'sketch-symbols'],
@@ -141,6 +151,7 @@ function chosen({
   delta,
   statistics,
   totals,
+  openings,
   votes,
   headStart,
   sketchSymbols,
@@ -151,6 +162,7 @@ function chosen({
     ...(delta === undefined ? {} : { delta }),
     ...(statistics === undefined ? {} : { statistics }),
     ...(totals === undefined ? {} : { totals }),
+    ...(openings === undefined ? {} : { openings }),
     ...(votes === undefined ? {} : { votes }),
     ...(headStart === undefined ? {} : { headStart }),
     ...(sketchSymbols === undefined ? {} : { sketchSymbols }),

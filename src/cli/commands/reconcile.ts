@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import type { Command } from 'commander';
 import { listedNames } from '../../data/resolve/names.js';
 import { type ReconcileOutcome, reconcile } from '../../index.js';
-import type { StatisticsMode } from '../../protocol/consortium/parameters.js';
+import type { OpeningsMode, StatisticsMode } from '../../protocol/consortium/parameters.js';
 import { MAX_QUOTA } from '../../sim/run/run.js';
 import { explainJsonl, jsonText, reconciledCsv, rejectsCsv } from '../files/artifacts.js';
 import { breaksCsv } from '../files/breaks-csv.js';
@@ -31,6 +31,7 @@ import {
   bankName,
   choice,
   compressOption,
+  openingsOption,
   type ShareLimit,
   shareLimit,
   someOf,
@@ -47,6 +48,7 @@ interface ReconcileFlags {
   readonly faults?: number;
   readonly statistics?: StatisticsMode;
   readonly quota?: number;
+  readonly openings?: OpeningsMode;
   readonly compress?: boolean;
   readonly adversary?: readonly Assignment[];
   readonly skipBadRows?: boolean;
@@ -78,6 +80,7 @@ export function addReconcile(program: Command): void {
       wholeNumber(0),
     )
     .addOption(statisticsOption())
+    .addOption(openingsOption())
     .option(
       '--quota <n>',
       'disputed records that one bank can be made to open (default: 16384)',
@@ -147,6 +150,7 @@ async function run(bankFiles: readonly string[], flags: ReconcileFlags): Promise
       ...(flags.faults === undefined ? {} : { faults: flags.faults }),
       ...(flags.statistics === undefined ? {} : { statistics: flags.statistics }),
       ...(flags.quota === undefined ? {} : { quota: flags.quota }),
+      ...(flags.openings && { openings: flags.openings }),
       ...(flags.compress && { compress: true }),
       ...(flags.seed === undefined ? {} : { seed: flags.seed }),
       ...(flags.for === undefined ? {} : { reportOf: flags.for }),

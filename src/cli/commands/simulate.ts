@@ -2,7 +2,12 @@ import { resolve } from 'node:path';
 import type { Command } from 'commander';
 import { type OutcomeDetails, type SimulateOptions, simulate } from '../../index.js';
 import { MAX_BANKS } from '../../protocol/consortium/manifest.js';
-import type { StatisticsMode, TotalsMode, VoteRoute } from '../../protocol/consortium/parameters.js';
+import type {
+  OpeningsMode,
+  StatisticsMode,
+  TotalsMode,
+  VoteRoute,
+} from '../../protocol/consortium/parameters.js';
 import { MAX_LATENCY_MS, NETWORK_PRESETS, type NetworkPreset } from '../../sim/network/presets.js';
 import { MAX_QUOTA } from '../../sim/run/run.js';
 import { jsonText } from '../files/artifacts.js';
@@ -21,6 +26,7 @@ import {
   compressOption,
   decimalNumber,
   names,
+  openingsOption,
   PROTOCOLS,
   statisticsOption,
   totalsOption,
@@ -46,6 +52,7 @@ interface SimulateFlags {
   readonly latency?: number;
   readonly statistics?: StatisticsMode;
   readonly totals?: TotalsMode;
+  readonly openings?: OpeningsMode;
   readonly votes?: VoteRoute;
   readonly quota?: number;
   readonly protocol: (typeof PROTOCOLS)[number];
@@ -95,6 +102,7 @@ export function addSimulate(program: Command): void {
     .option('--latency <ms>', 'delay of a message (default: the network’s)', wholeNumber(0, MAX_LATENCY_MS))
     .addOption(statisticsOption())
     .addOption(totalsOption())
+    .addOption(openingsOption())
     .addOption(votesOption())
     .option(
       '--quota <n>',

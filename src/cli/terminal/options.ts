@@ -1,6 +1,7 @@
 import { InvalidArgumentError, Option } from 'commander';
 import {
   MOST_VOTING_TO_ALL,
+  OPENINGS_MODES,
   STATISTICS_MODES,
   TOTALS_MODES,
   VOTE_ROUTES,
@@ -56,6 +57,13 @@ export const statisticsOption = (): Option =>
     '--statistics <mode>',
     'column statistics (count, sum, sum of squares): none; aggregate, opened in sum only; open, bank by bank (default: aggregate)',
   ).argParser(oneOf(STATISTICS_MODES));
+
+/** `--openings`. */
+export const openingsOption = (): Option =>
+  new Option(
+    '--openings <mode>',
+    'how disputed records are opened: proven to be under their bank’s commitment; lean, far cheaper, checked against the agreed table alone (default: proven)',
+  ).argParser(oneOf(OPENINGS_MODES));
 
 /** `--totals`, of the commands that lay down more than one epoch. */
 export const totalsOption = (): Option =>

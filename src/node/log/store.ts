@@ -174,7 +174,9 @@ export class BankStore {
    */
   async advance(chain: ChainState, entries: readonly Uint8Array[]): Promise<void> {
     const decoded = this.#entries.map((bytes) => ({ bytes, entry: decode(this.#entryCodec, bytes) }));
-    const disclosed = decoded.filter(({ entry }) => entry.type === 'disclosed').map(({ bytes }) => bytes);
+    const disclosed = decoded
+      .filter(({ entry }) => entry.type === 'disclosed' || entry.type === 'handed')
+      .map(({ bytes }) => bytes);
     for (const part of inRecords(disclosed))
       await this.history.file.append(encode(historyRecordCodec, { type: 'disclosed', entries: part }));
     const floor = encode(this.#entryCodec, { type: 'sealed', epoch: Math.max(0, chain.epoch - 1) });

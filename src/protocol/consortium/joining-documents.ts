@@ -8,7 +8,13 @@ import { schemaCodec } from '../../data/schema/schema.js';
 import type { JoiningKeys, ManifestSignature, Proposal, Reveal } from './joining.js';
 import { proposalDigest } from './joining.js';
 import { MAX_BANKS } from './manifest.js';
-import { DEFAULT_PARAMETERS, STATISTICS_MODES, TOTALS_MODES, VOTE_ROUTES } from './parameters.js';
+import {
+  DEFAULT_PARAMETERS,
+  OPENINGS_MODES,
+  STATISTICS_MODES,
+  TOTALS_MODES,
+  VOTE_ROUTES,
+} from './parameters.js';
 import { readRoles, rolesDocument, rolesShape } from './role-documents.js';
 
 /** The `format` of each document that banks exchange to make a manifest. */
@@ -85,6 +91,7 @@ const shapes = {
       headStart: v.optional(v.nullable(v.boolean()), DEFAULT_PARAMETERS.headStart),
       votes: v.optional(v.nullable(v.picklist(VOTE_ROUTES)), DEFAULT_PARAMETERS.votes),
       totals: v.optional(v.picklist(TOTALS_MODES), DEFAULT_PARAMETERS.totals),
+      openings: v.optional(v.picklist(OPENINGS_MODES), DEFAULT_PARAMETERS.openings),
     }),
     banks: v.pipe(v.array(v.strictObject(bank)), v.maxLength(MAX_BANKS)),
     roles: v.optional(rolesShape),

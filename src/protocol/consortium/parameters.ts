@@ -11,6 +11,11 @@ export const TOTALS_MODES = ['shared', 'masked'] as const;
 /** How column statistics are added up. */
 export type TotalsMode = (typeof TOTALS_MODES)[number];
 
+/** The values of {@link Parameters.openings}. */
+export const OPENINGS_MODES = ['proven', 'lean'] as const;
+/** How versions of disputed keys are opened. */
+export type OpeningsMode = (typeof OPENINGS_MODES)[number];
+
 /** The values of {@link Parameters.votes}. */
 export const VOTE_ROUTES = ['all', 'leader'] as const;
 /** Who gets a bank's votes. */
@@ -58,6 +63,13 @@ export interface Parameters {
    * before it commits, can make them exactly what it likes, where with shares it can only shift them blindly.
    */
   readonly totals: TotalsMode;
+  /**
+   * How versions of disputed keys are opened. `proven`, the default: up to f + 1 holders deal each, with proof that it is under their
+   * data root. `lean`, for about a third of the bytes: records are checked against the agreed table alone, and a version that
+   * f + 1 holders would deal is handed out by one, as a settled winner is. Then nothing shows that a liar had the record when it
+   * signed its Commitment, and one that falsely claims such a version is not proven faulty.
+   */
+  readonly openings: OpeningsMode;
 }
 
 /** Above this, four symbols a difference, the most a leader takes, would exceed what a sketch can give. */
@@ -73,6 +85,7 @@ export const DEFAULT_PARAMETERS: Parameters = {
   headStart: null,
   votes: null,
   totals: 'shared',
+  openings: 'proven',
 };
 
 /** Encoding of {@link Parameters}. */
@@ -85,6 +98,7 @@ export const parametersCodec: Codec<Parameters> = struct<Parameters>({
   headStart: nullable(bool),
   votes: nullable(oneOf(VOTE_ROUTES)),
   totals: oneOf(TOTALS_MODES),
+  openings: oneOf(OPENINGS_MODES),
 });
 
 /** Who gets a bank's votes in effect, among so many banks. */

@@ -7,7 +7,7 @@ import {
   conflictTableCodec,
   type TableRule,
 } from '../../data/conflict/conflict.js';
-import { type DisclosurePlan, dealtBy, planDisclosures } from '../../data/conflict/disclosure.js';
+import { type DisclosurePlan, dealtBy, leanPlan, planDisclosures } from '../../data/conflict/disclosure.js';
 import type { Manifest } from '../consortium/manifest.js';
 import type { SignedCommitment } from '../drafts/commitment.js';
 import { type Draft, dealingTerms, draftDigest, maxTableRows, tableRule } from '../drafts/draft.js';
@@ -40,7 +40,8 @@ export function readDraft(context: EpochContext, draft: Draft, opened: Opened): 
   const rule = tableRule(manifest, chain, draft.header);
   const table = decodeTable(manifest, draft, rule);
   if (!table) return null;
-  const plan = planDisclosures(table, { faults: manifest.faults, ...rule.disclosure });
+  const planned = planDisclosures(table, { faults: manifest.faults, ...rule.disclosure });
+  const plan = manifest.parameters.openings === 'lean' ? leanPlan(planned, manifest.faults) : planned;
   const dealing = new Set<number>();
   if (dealingTerms(manifest, draft.header).statistics !== 'none')
     for (const bank of inputs) dealing.add(bank);

@@ -219,11 +219,15 @@ export class Releasing {
   #entryOf(dealer: number, row: ConflictRow): Entry | null {
     const opening = this.#dealings.get(dealer)?.opening;
     if (opening?.verdict !== 'opened') return null;
-    const items = this.#claimsOf(dealer).items;
-    const at = items.findIndex((item) => equalBytes(item.subarray(0, 8), row.id));
-    return opening.entries[at] ?? null;
+    if (!this.#places.has(dealer)) {
+      const { items } = this.#claimsOf(dealer);
+      this.#places.set(dealer, new Map(items.map((item, at) => [toHex(item.subarray(0, 8)), at])));
+    }
+    return opening.entries[this.#places.get(dealer)!.get(toHex(row.id))!] ?? null;
   }
 
+  /** By dealer, then by key id (hex): where a record stands in its payload. */
+  readonly #places = new Map<number, ReadonlyMap<string, number>>();
   readonly #claims = new Map<number, ReturnType<typeof claimsOf>>();
   #claimsOf(dealer: number) {
     const known = this.#claims.get(dealer) ?? claimsOf(this.options.read, dealer);

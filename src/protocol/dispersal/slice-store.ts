@@ -1,9 +1,10 @@
 import { toHex } from '../../crypto/encoding/bytes.js';
 import type { Slice } from '../../crypto/slices/dealing.js';
-import { maskersOf } from '../consortium/masking.js';
+import type { Manifest } from '../consortium/manifest.js';
 import { authentic, type EpochContext } from '../context/context.js';
 import { claimsOf, commitmentIn, type ReadDraft } from '../context/reading.js';
 import type { SignedCommitment } from '../drafts/commitment.js';
+import { dealingTerms } from '../drafts/draft.js';
 import type { Holding } from '../drafts/value.js';
 import { badShares } from '../evidence/slice-evidence.js';
 import { dealSlices } from '../slices/dealer.js';
@@ -50,7 +51,7 @@ export class SliceStore {
   expect(read: ReadDraft): void {
     if (read.dealers.length === 0) return;
     const { slot } = read.draft.header;
-    this.#expected.set(slotName(slot), expectedUnder(read));
+    this.#expected.set(slotName(slot), expectedUnder(this.context.manifest, read));
     if (!this.#held.has(toHex(read.digest))) this.#held.set(toHex(read.digest), new Map());
     for (const [dealer, message] of this.#early.get(slotName(slot)) ?? []) this.#take(dealer, message);
     this.#early.delete(slotName(slot));
@@ -163,7 +164,7 @@ export class SliceStore {
   }
 
   #take(from: number, { slot, dealing: part, envelope }: SlicesMessage): string | null {
-    const { draft, dealers } = this.#expected.get(slotName(slot))!;
+    const { draft, dealers, shares } = this.#expected.get(slotName(slot))!;
     const held = this.#held.get(toHex(draft))!;
     const dealer = dealers.get(from);
     if (!dealer) return 'slices-unasked';
@@ -181,7 +182,6 @@ export class SliceStore {
       this.context.accuse(badShares({ header, signature: part.signature }, commitment));
       return accepted;
     }
-    const shares = manifest.statistics === 'aggregate' && maskersOf(manifest, chain).length === 0;
     if (shares !== (statistics !== null)) return shares ? 'statistics-missing' : 'statistics-needless';
     const { slice, share, signature } = envelope;
     const parcel = digestParcel(envelope);
@@ -217,18 +217,21 @@ export const sliceWeight = (slice: Slice | null): number =>
 interface Expected {
   /** The draft's digest. */
   readonly draft: Uint8Array;
+  /** Whether statistics are shared under it. */
+  readonly shares: boolean;
   readonly dealers: ReadonlyMap<
     number,
     { readonly claims: Uint8Array; readonly commitment: SignedCommitment }
   >;
 }
 
-function expectedUnder(read: ReadDraft): Expected {
+function expectedUnder(manifest: Manifest, read: ReadDraft): Expected {
   const dealers = read.dealers.map((dealer) => {
     const { key, items } = claimsOf(read, dealer);
     return [dealer, { claims: claimsDigest(key, items), commitment: commitmentIn(read, dealer) }] as const;
   });
-  return { draft: read.digest, dealers: new Map(dealers) };
+  const shares = dealingTerms(manifest, read.draft.header).statistics === 'aggregate';
+  return { draft: read.digest, shares, dealers: new Map(dealers) };
 }
 
 /** A dealer's whole header: what it sends of it, and what follows from the draft. */

@@ -1,6 +1,5 @@
 import { toHex } from '../../crypto/encoding/bytes.js';
 import type { ConflictRow } from '../../data/conflict/conflict.js';
-import { isOpened } from '../../data/conflict/key-class.js';
 import type { ReconcileRequest } from '../../data/conflict/reconcile-request.js';
 import type { Outcome } from '../../data/outcome/outcome.js';
 import type { Entry } from '../../data/records/dataset.js';
@@ -22,6 +21,7 @@ import { unmaskedStatistics } from '../totals/totals.js';
 import type { MessageOf } from '../wire/messages.js';
 import type { SignedDealing } from '../wire/settling-messages.js';
 import { CATCH_UP_TIMER, CatchingUp, HOLDER_TIMER } from './catching-up.js';
+import { EarlyRecords } from './early-records.js';
 import { askForSeal, COLLECTOR_TIMER, Sealing } from './sealing.js';
 import { FETCH_TIMER, Settlement } from './settlement.js';
 import { WANT_TIMER } from './wanting.js';
@@ -52,6 +52,7 @@ const TIMERS = [
 /** From agreed inputs to the end of the epoch: common records, missing records, open versions, the result, the seal. */
 export class Closing {
   readonly #sealing: Sealing;
+  readonly #early = new EarlyRecords();
   #decided: Decided | null = null;
   #reconciling = false;
   #outcome: Outcome | null = null;
@@ -121,7 +122,8 @@ export class Closing {
     };
     const { settlement, releasing, catchingUp } = this.#decided;
     releasing.begin();
-    settlement.request();
+    for (const message of this.#early.take()) settlement.onRecords(message);
+    settlement.begin();
     catchingUp.begin();
     if (!this.#seal) this.#sealing.begin(decision, { header: draft.header, agreed });
     this.#advance();
@@ -148,15 +150,18 @@ export class Closing {
 
   /** Bytes that are kept of what a bank sent before they can be checked. */
   unchecked(bank: number): number {
-    return this.#decided?.releasing.unchecked(bank) ?? 0;
+    return this.#decided?.releasing.unchecked(bank) ?? this.#early.bytesOf(bank);
   }
 
   /**
    * A message about the data of the agreed inputs. Returns a word for why it was refused, or null. One that is not for
-   * this bank, or comes before it knows what is agreed, is not refused: it will be sent again.
+   * this bank, or comes before it knows what is agreed, is not refused: records are kept, and the rest will be sent again.
    */
   handle(from: number, message: ClosingMessage): string | null {
-    if (!this.#decided) return null;
+    if (!this.#decided) {
+      if (message.type === 'records') this.#early.keep(from, message, this.context.roomFor(from));
+      return null;
+    }
     const { settlement, releasing, catchingUp } = this.#decided;
     switch (message.type) {
       case 'fetch':
@@ -270,9 +275,10 @@ export class Closing {
     const versions = new Map<ConflictRow, (Entry | null)[]>();
     const local = new Map<ConflictRow, Entry>();
     for (const row of read.table.rows) {
-      const winner = settlement.winner(row);
-      const settled = row.digests.map((_, v) => (v + 1 === row.standing.winner ? winner : null));
-      versions.set(row, isOpened(row.standing) ? releasing.versions(row) : settled);
+      versions.set(
+        row,
+        releasing.versions(row).map((dealt, v) => dealt ?? settlement.record(row, v + 1)),
+      );
       invariant(versions.get(row)!.length === row.digests.length, 'every version of a row is told of');
       const mine = keyed.find(toHex(row.id));
       if (mine) local.set(row, mine.entry);

@@ -1,4 +1,4 @@
-import { equalBytes, fromHex, toHex } from '../../crypto/encoding/bytes.js';
+import { equalBytes, toHex } from '../../crypto/encoding/bytes.js';
 import { isConcordatError } from '../../crypto/encoding/error.js';
 import type { ConflictRow } from '../../data/conflict/conflict.js';
 import { type Entry, entryOf } from '../../data/records/dataset.js';
@@ -8,22 +8,32 @@ import type { MessageOf } from '../wire/messages.js';
 import { fetchStatement, MAX_FETCH } from '../wire/requests.js';
 import { askForRecords } from './fetching.js';
 
-/** Runs out when records that were asked for are overdue. */
+/** Runs out when records are overdue. */
 export const FETCH_TIMER = 'fetch';
 /** Raw record bytes in one answer, at most. */
 const ANSWER_BYTES = 1 << 20;
 
+/** A version that goes as a raw record to those who lack it. */
+interface Handed {
+  readonly row: ConflictRow;
+  /** Its number in the row, from 1. */
+  readonly version: number;
+  /** The banks that hand it out, ascending: more than f. */
+  readonly servers: readonly number[];
+}
+
 /**
- * From agreed inputs to data: a bank that lacks the winning version of a settled key fetches it from a bank that has
- * it, and hands out its own winning records to those who lack them, and to nobody else.
+ * From agreed inputs to data. An input that lacks the winning version of a settled key is sent it unasked by one holder, and
+ * fetches it from the others when it does not come; a bank that was left out fetches at once. A bank hands out its own such
+ * records to those who lack them, and to nobody else. With lean openings the same goes for disputed versions that f + 1 hand out.
  */
 export class Settlement {
-  readonly #wanted = new Map<string, ConflictRow>();
-  readonly #winners = new Map<ConflictRow, Entry>();
-  /** By key id (hex), the holders that were asked since all had been. */
-  readonly #asked = new Map<string, Set<number>>();
-  /** This bank's records under U by key id (hex), for banks that were left out; made when the first one asks. */
-  #common: ReadonlyMap<string, Entry> | null = null;
+  /** By key id and version digest (hex), with the holders that have had their turn since all had. */
+  readonly #wanted = new Map<string, Handed & { readonly asked: Set<number> }>();
+  /** By key id and version digest (hex). */
+  readonly #known = new Map<string, Entry>();
+  /** What this bank hands out, by key id (hex). */
+  readonly #served = new Map<string, Handed & { readonly entry: Entry }>();
   #attempt = 0;
   /** By bank, all records that it may ask of this one. */
   readonly #due = new Map<number, readonly Entry[]>();
@@ -34,57 +44,76 @@ export class Settlement {
     private readonly read: ReadDraft,
   ) {
     const keyed = context.own.keyed(read.opened.key);
-    for (const row of read.table.rows) {
-      const id = toHex(row.id);
-      const digest = winningDigest(row);
-      if (!digest) continue; // nor has a row that the quota closed: nobody asks for it, and nobody hands it out
+    for (const handed of handedUnder(read)) {
+      const id = toHex(handed.row.id);
+      const digest = handed.row.digests[handed.version - 1]!;
       const held = keyed.find(id);
-      if (held && equalBytes(held.version, digest)) this.#winners.set(row, held.entry);
-      else this.#wanted.set(id, row);
+      if (held && equalBytes(held.version, digest)) {
+        this.#known.set(id + toHex(digest), held.entry);
+        if (handed.servers.includes(context.self)) this.#served.set(id, { ...handed, entry: held.entry });
+      } else this.#wanted.set(id + toHex(digest), { ...handed, asked: new Set() });
     }
   }
 
-  /** Whether every winning record is here. */
+  /** Whether every record that is handed out is here. */
   get complete(): boolean {
     return this.#wanted.size === 0;
   }
 
-  /** The record of the version that won a settled row, where one did and it is here. */
-  winner(row: ConflictRow): Entry | null {
-    return this.#winners.get(row) ?? null;
+  /** The record of a row's version (from 1), where it is handed out and is here. */
+  record(row: ConflictRow, version: number): Entry | null {
+    const digest = row.digests[version - 1];
+    return (digest && this.#known.get(toHex(row.id) + toHex(digest))) ?? null;
+  }
+
+  /** Sends every input the records that it lacks and that this bank is the first to turn to for, and waits for its own. */
+  begin(): void {
+    const { self, journal, chain } = this.context;
+    const served = [...this.#served.values()];
+    for (const [place, to] of this.read.draft.header.inputs.entries()) {
+      const lacked = served.filter(({ row, version }) => row.column[place] !== version);
+      const mine = lacked.filter(({ servers }) => nextAfter(to, servers) === self);
+      for (let i = 0; i < mine.length; i += MAX_FETCH) {
+        const part = mine.slice(i, i + MAX_FETCH);
+        const entries = part.map(({ entry }) => entry);
+        if (!this.#isWithinBounds(to, part.length, entries)) break;
+        const ids = part.map(({ row }) => row.id);
+        journal.write({ type: 'handed', to, epoch: chain.epoch, value: this.value, ids });
+        this.#send(to, entries);
+      }
+    }
+    this.request();
   }
 
   /**
-   * Asks holders for what is missing, for each record one that was not asked for it yet: f holders that say nothing cost f
-   * waits, wherever they stand among the inputs.
+   * Turns, for each record that is missing, to a holder that has not had its turn: f holders that say nothing cost f waits,
+   * wherever they stand among the inputs. An input does not ask the first one, which sends unasked.
    */
   request(): void {
     if (this.complete) return;
     const { outbox, manifest, self } = this.context;
-    const { inputs } = this.read.draft.header;
     const byHolder = new Map<number, Uint8Array[]>();
-    const left = new Map([...this.#wanted].map(([id, row]) => [id, this.#unasked(id, row)]));
-    // Each asks another bank first, and that one for all it has: few requests, and no holder serves everybody.
-    for (let i = 0; i < inputs.length && left.size > 0; i++) {
-      const holder = inputs[(self + this.#attempt + i) % inputs.length]!;
-      const ids = [...left].filter(([, holders]) => holders.includes(holder)).map(([id]) => id);
-      for (const id of ids) {
-        left.delete(id);
-        this.#asked.get(id)!.add(holder);
-      }
-      if (ids.length > 0)
-        byHolder.set(
-          holder,
-          ids.map((id) => fromHex(id)),
-        );
+    for (const { row, servers, asked } of this.#wanted.values()) {
+      const others = servers.filter((bank) => bank !== self);
+      if (asked.size === others.length) asked.clear();
+      const holder = nextAfter(
+        self,
+        others.filter((bank) => !asked.has(bank)),
+      );
+      if (holder === undefined) continue;
+      asked.add(holder);
+      if (!byHolder.has(holder)) byHolder.set(holder, []);
+      byHolder.get(holder)!.push(row.id);
     }
-    for (const [holder, ids] of byHolder) askForRecords(this.context, holder, this.value, ids);
+    const isSentUnasked = this.#attempt === 0 && this.read.draft.header.inputs.includes(self);
+    if (!isSentUnasked)
+      for (const [holder, ids] of byHolder) askForRecords(this.context, holder, this.value, ids);
     this.#attempt++;
     // One of f + 1 holders answers when Δ holds; the waits grow when all of these were asked in vain.
     outbox.timer(FETCH_TIMER, manifest.parameters.delta * Math.max(3, 2 + this.#attempt - manifest.faults));
   }
 
-  /** Answers a bank that lacks settled records. Returns false when the request is not signed by it. */
+  /** Answers a bank that lacks records. Returns false when the request is not signed by it. */
   onFetch(from: number, message: MessageOf<'fetch'>): boolean {
     if (!authentic(this.context, from, fetchStatement(message), message.signature)) return false;
     if (!equalBytes(message.value, this.value)) return true;
@@ -94,79 +123,56 @@ export class Settlement {
     // The signed request is why these records leave the bank: in the log before they do.
     const { value, ids, signature } = message;
     this.context.journal.write({ type: 'disclosed', to: from, epoch: message.epoch, value, ids, signature });
-    let records: { id: Uint8Array; record: Uint8Array }[] = [];
-    let size = 0;
-    const flush = (): void => {
-      if (records.length > 0)
-        this.context.courier.send(from, { type: 'records', epoch: this.context.chain.epoch, records });
-      records = [];
-      size = 0;
-    };
-    for (const entry of entitled) {
-      records.push({ id: this.#idOf(entry), record: entry.bytes });
-      size += entry.bytes.length;
-      this.context.outbox.output({
-        type: 'disclosed',
-        epoch: this.context.chain.epoch,
-        to: from,
-        keyDigest: entry.keyDigest,
-      });
-      if (size > ANSWER_BYTES) flush();
-    }
-    flush();
+    this.#send(from, entitled);
     return true;
   }
 
-  /** Takes records that were asked for; each must be the winner of a row. Returns whether it was news. */
+  /** Takes records, asked for or not; each must be a version that is wanted. Returns whether it was news. */
   onRecords(message: MessageOf<'records'>): boolean {
     let news = false;
     for (const { id, record } of message.records) {
-      const row = this.#wanted.get(toHex(id));
-      const entry = row && this.#winnerFrom(row, record);
-      if (!row || !entry) continue;
-      this.#winners.set(row, entry);
-      this.#wanted.delete(toHex(id));
+      const entry = !this.complete && this.read.rows.has(toHex(id)) && this.#entryOf(record);
+      if (!entry) continue;
+      const item = toHex(this.#keyed.key.item(entry.keyDigest, entry.digest));
+      if (!this.#wanted.delete(item)) continue;
+      this.#known.set(item, entry);
       news = true;
     }
     if (news && this.complete) this.context.outbox.timer(FETCH_TIMER, null);
     return news;
   }
 
-  /** The holders of a row's winner that were not asked for it, or all when each of them was. */
-  #unasked(id: string, row: ConflictRow): number[] {
-    const holders = this.#servers(row).filter((bank) => bank !== this.context.self);
-    const asked = this.#asked.get(id) ?? new Set();
-    const unasked = holders.filter((bank) => !asked.has(bank));
-    if (unasked.length === 0) asked.clear();
-    this.#asked.set(id, asked);
-    return unasked.length > 0 ? unasked : holders;
+  get #keyed() {
+    return this.context.own.keyed(this.read.opened.key);
   }
 
-  /** Who hands out the winner of a row: all that hold it, or of few those that have quota left. */
-  #servers(row: ConflictRow): number[] {
-    const { inputs } = this.read.draft.header;
-    const serving = this.read.plan.servers.get(row);
-    return serving ? serving.map((place) => inputs[place]!) : this.#holders(row);
-  }
-
-  #holders(row: ConflictRow): number[] {
-    const { inputs } = this.read.draft.header;
-    return inputs.filter((_, i) => row.column[i] === row.standing.winner);
+  /** @param entries {@link MAX_FETCH} at most */
+  #send(to: number, entries: readonly Entry[]): void {
+    const { courier, outbox, chain } = this.context;
+    let records: { id: Uint8Array; record: Uint8Array }[] = [];
+    let size = 0;
+    for (const [i, { keyDigest, bytes }] of entries.entries()) {
+      records.push({ id: this.#keyed.key.keyId(keyDigest), record: bytes });
+      size += bytes.length;
+      outbox.output({ type: 'disclosed', epoch: chain.epoch, to, keyDigest });
+      if (size <= ANSWER_BYTES && i < entries.length - 1) continue;
+      courier.send(to, { type: 'records', epoch: chain.epoch, records });
+      records = [];
+      size = 0;
+    }
   }
 
   /**
-   * This bank's record under a key id, if `from` may have it: the winner of a settled row that it lacks; of a bank that was
+   * This bank's record under a key id, if `from` may have it: one that this bank hands out and that it lacks; of a bank that was
    * left out also any record under U, which all inputs hold.
    */
-  #entitled(from: number, id: string): Entry | null {
+  #entitled(from: number, id: string): Entry | undefined {
     const { inputs } = this.read.draft.header;
-    const { self } = this.context;
-    if (!inputs.includes(self)) return null;
-    const row = this.read.rows.get(id);
-    const entry = row ? this.#winners.get(row) : this.#commonRecord(from, id);
-    if (!entry || (row && (this.#holders(row).includes(from) || !this.#servers(row).includes(self))))
-      return null;
-    return entry;
+    if (!inputs.includes(this.context.self)) return undefined;
+    const place = inputs.indexOf(from);
+    if (!this.read.rows.has(id)) return place < 0 ? this.#keyed.find(id)?.entry : undefined;
+    const served = this.#served.get(id);
+    return served && served.row.column[place] !== served.version ? served.entry : undefined;
   }
 
   /**
@@ -186,33 +192,19 @@ export class Settlement {
   }
 
   #dueTo(bank: number): readonly Entry[] {
-    const { ids } = this.context.own.keyed(this.read.opened.key);
-    const due = this.#due.get(bank) ?? ids.flatMap((id) => this.#entitled(bank, id) ?? []);
-    this.#due.set(bank, due);
-    return due;
-  }
-
-  #idOf(entry: Entry): Uint8Array {
-    return this.context.own.keyed(this.read.opened.key).key.keyId(entry.keyDigest);
-  }
-
-  #commonRecord(from: number, id: string): Entry | undefined {
-    if (this.read.draft.header.inputs.includes(from)) return undefined;
-    if (!this.#common) {
-      const { own } = this.context;
-      const { ids, held } = own.keyed(this.read.opened.key);
-      this.#common = new Map(held.map((entry, i) => [ids[i]!, entry]));
+    if (!this.#due.has(bank)) {
+      const ids = this.read.draft.header.inputs.includes(bank) ? [...this.#served.keys()] : this.#keyed.ids;
+      this.#due.set(
+        bank,
+        ids.flatMap((id) => this.#entitled(bank, id) ?? []),
+      );
     }
-    return this.#common.get(id);
+    return this.#due.get(bank)!;
   }
 
-  #winnerFrom(row: ConflictRow, record: Uint8Array): Entry | null {
+  #entryOf(record: Uint8Array): Entry | null {
     try {
-      const entry = entryOf(this.context.manifest.schema, record);
-      const item = this.context.own.keyed(this.read.opened.key).key.item(entry.keyDigest, entry.digest);
-      const right =
-        equalBytes(item.subarray(0, 8), row.id) && equalBytes(item.subarray(8), winningDigest(row)!);
-      return right ? entry : null;
+      return entryOf(this.context.manifest.schema, record);
     } catch (error) {
       if (isConcordatError(error)) return null;
       throw error;
@@ -223,7 +215,28 @@ export class Settlement {
 const weightOf = (entries: readonly Entry[]): number =>
   entries.reduce((sum, { bytes }) => sum + bytes.length, 0);
 
-function winningDigest(row: ConflictRow): Uint8Array | null {
-  const { winner } = row.standing;
-  return winner ? (row.digests[winner - 1] ?? null) : null;
+/** Of holders, ascending, the next after a bank in the ring of indices: few messages, and no holder serves everybody. */
+const nextAfter = (bank: number, holders: readonly number[]): number | undefined =>
+  holders.find((holder) => holder > bank) ?? holders[0];
+
+/**
+ * The winners of settled rows, handed out by all that hold them, or of few by those that have quota left; and disputed versions
+ * that are not dealt.
+ */
+function handedUnder({ table, plan, draft }: ReadDraft): Handed[] {
+  const { inputs } = draft.header;
+  const banksAt = (places: readonly number[]): number[] => places.map((place) => inputs[place]!);
+  return table.rows.flatMap((row) => {
+    const disputed = plan.handed?.get(row);
+    if (disputed)
+      return disputed.flatMap((places, v) =>
+        places.length > 0 ? [{ row, version: v + 1, servers: banksAt(places) }] : [],
+      );
+    const version = row.standing.winner;
+    // A row that the quota closed has no digest: nobody asks for it, and nobody hands it out.
+    if (!version || !row.digests[version - 1]) return [];
+    const serving = plan.servers.get(row);
+    const servers = serving ? banksAt(serving) : inputs.filter((_, i) => row.column[i] === version);
+    return [{ row, version, servers }];
+  });
 }

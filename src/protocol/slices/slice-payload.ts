@@ -72,6 +72,21 @@ export function payloadCodec(records: number): Codec<Payload> {
   });
 }
 
+/** What is dealt with lean openings: records without their places, salts and proof. */
+export interface LeanPayload extends Pick<Payload, 'statistics'> {
+  /** One for each claim, in the same order. */
+  readonly records: readonly Pick<OpenedRecord, 'record'>[];
+}
+
+/** The canonical form of a lean payload of at most so many records. */
+export function leanPayloadCodec(records: number): Codec<LeanPayload> {
+  const bare = struct<Pick<OpenedRecord, 'record'>>({ record: bytes(MAX_RECORD_BYTES, 'record') });
+  return struct<LeanPayload>({
+    records: list(bare, records, 'records') as Codec<LeanPayload['records']>,
+    statistics: nullable(statisticsCodec),
+  });
+}
+
 /** Bytes of a record's place and salt, and of the lengths beside it. */
 const RECORD_PARTS = 9 + 32 + 9;
 
@@ -80,10 +95,11 @@ const RECORD_PARTS = 9 + 32 + 9;
  * its receivers hold and show one another is so much and no more.
  */
 export function payloadLimit(
-  { schema, statistics }: Pick<Manifest, 'schema' | 'statistics'>,
+  { schema, statistics, parameters }: Pick<Manifest, 'schema' | 'statistics' | 'parameters'>,
   records: number,
 ): number {
-  const each = RECORD_PARTS + longestRecord(schema) + HASH_LENGTH * MAX_DEPTH;
+  const proof = parameters.openings === 'lean' ? 0 : HASH_LENGTH * MAX_DEPTH;
+  const each = RECORD_PARTS + longestRecord(schema) + proof;
   const opened = statistics === 'open' ? 32 * (statisticsWidth(schema) + 1) : 0;
   return Math.min(MAX_PAYLOAD, 32 + records * each + opened);
 }
@@ -112,10 +128,10 @@ export interface OpenedPayload {
  * - `malformed`: the bytes are no payload, or do not hold one record for each claim, or statistics where the mode calls
  *   for none, or not as many as the schema's columns have;
  * - `not-under-root`: the records are not at distinct places under the data root, in a tree of the size that the
- *   Commitment states;
+ *   Commitment states; never with lean openings, which show no such thing;
  * - `malformed` again: a record under the root is none of this schema;
  * - `false-statistics`: they do not open the Commitment's;
- * - `contradicts-claims`: records that the bank committed to, but not those that it claimed to hold.
+ * - `contradicts-claims`: other records than those that it claimed to hold.
  *
  * Never throws, whatever the bytes are. Not guaranteed: that a record is true, or the only one that its bank committed to
  * under its key; nor the size of the tree, since a proof holds for every size that joins the same subtrees.
@@ -128,9 +144,12 @@ export function checkPayload(
   claims: Claims,
   payload: Uint8Array,
 ): OpenedPayload | { readonly verdict: PayloadFault } {
-  const parts = refusedAs(null, () => decode(payloadCodec(claims.items.length), payload));
+  const count = claims.items.length;
+  const isLean = manifest.parameters.openings === 'lean';
+  const proven = isLean ? null : refusedAs(null, () => decode(payloadCodec(count), payload));
+  const parts = isLean ? refusedAs(null, () => decode(leanPayloadCodec(count), payload)) : proven;
   if (!parts || !isComplete(manifest, claims, parts)) return { verdict: 'malformed' };
-  if (!isUnderRoot(commitment, parts)) return { verdict: 'not-under-root' };
+  if (proven && !isUnderRoot(commitment, proven)) return { verdict: 'not-under-root' };
   const entries = refusedAs(null, () => parts.records.map(({ record }) => entryOf(manifest.schema, record)));
   if (!entries) return { verdict: 'malformed' };
   const { statistics } = parts;
@@ -144,7 +163,11 @@ export function checkPayload(
 }
 
 /** Whether the payload has the parts that its claims and the consortium's mode call for. */
-function isComplete({ schema, statistics: mode }: Manifest, { items }: Claims, payload: Payload): boolean {
+function isComplete(
+  { schema, statistics: mode }: Manifest,
+  { items }: Claims,
+  payload: LeanPayload,
+): boolean {
   const { records, statistics } = payload;
   const width = mode === 'open' ? statisticsWidth(schema) : undefined;
   return records.length === items.length && statistics?.values.length === width;

@@ -78,6 +78,13 @@ export function logEntryCodec(banks: number) {
       readonly ids: readonly Uint8Array[];
       readonly signature: Uint8Array;
     };
+    /** Raw records with these key ids are about to go, unasked, to an input that the table of this decided value lists without them. */
+    handed: {
+      readonly to: number;
+      readonly epoch: number;
+      readonly value: Uint8Array;
+      readonly ids: readonly Uint8Array[];
+    };
     /** A bank was proven faulty. */
     proven: { readonly evidence: Evidence };
     /** What an earlier log said is lost: nothing is signed before other banks were asked. */
@@ -111,6 +118,12 @@ export function logEntryCodec(banks: number) {
     abstained: struct({ through: u53 }),
     entered: struct({ proof: timeoutCertificateCodec(banks) }),
     published: struct({ accused: u16 }),
+    handed: struct({
+      to: u16,
+      epoch: u53,
+      value: fixed(32, 'value'),
+      ids: list(fixed(KEY_ID_LENGTH, 'key id'), MAX_FETCH, 'ids') as Codec<readonly Uint8Array[]>,
+    }),
   });
 }
 

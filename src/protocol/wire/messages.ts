@@ -77,7 +77,7 @@ export type MessageTypes = {
   'draft-copy': DraftCopyMessage;
   /** A bank to one that holds the records, after agreement. */
   fetch: FetchMessage;
-  /** The answer to a `fetch`. */
+  /** Records that the receiver lacks: unasked, or the answer to a `fetch`. */
   records: RecordsMessage;
   /** A bank to all others, after agreement. */
   release: ReleaseMessage;

@@ -44,9 +44,9 @@ export interface FetchMessage {
   readonly signature: Uint8Array;
 }
 
-/** Answers {@link FetchMessage}; each record is checked against the table, so unsigned. */
+/** Sent unasked on the decision, or answers {@link FetchMessage}; each record is checked against the table, so unsigned. */
 export interface RecordsMessage {
-  /** As in the request. */
+  /** The epoch that was agreed on. */
   readonly epoch: number;
   /** Key id (8 bytes) and canonical bytes of each record that the sender gives. */
   readonly records: readonly { readonly id: Uint8Array; readonly record: Uint8Array }[];

@@ -44,6 +44,7 @@ export const idsOf = (banks: number): string[] => Array.from({ length: banks }, 
 export const parametersOf = (scenario: Scenario): Pick<Parameters, 'statistics'> & Partial<Parameters> => ({
   statistics: scenario.statistics,
   ...(scenario.totals && { totals: scenario.totals }),
+  ...(scenario.openings && { openings: scenario.openings }),
   ...(scenario.votes && { votes: scenario.votes }),
   ...(scenario.headStart !== undefined && { headStart: scenario.headStart }),
   ...(scenario.quota === null ? {} : { disclosureQuota: scenario.quota }),

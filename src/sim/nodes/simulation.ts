@@ -138,6 +138,7 @@ export class Simulation {
       faults,
       schema,
       quota: manifest.parameters.disclosureQuota,
+      lean: manifest.parameters.openings === 'lean',
       maxDifferences: differenceLimit(manifest),
       sketchSymbols: manifest.parameters.sketchSymbols,
       decides: options.reconcile ? 'host' : options.decide || options.functions ? 'functions' : 'schema',

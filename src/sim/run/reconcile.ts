@@ -2,7 +2,12 @@ import { loadBls } from '../../crypto/bls/bls-load.js';
 import { toHex } from '../../crypto/encoding/bytes.js';
 import { Dataset } from '../../data/records/dataset.js';
 import type { Schema } from '../../data/schema/schema.js';
-import { STATISTICS_MODES, type StatisticsMode } from '../../protocol/consortium/parameters.js';
+import {
+  OPENINGS_MODES,
+  type OpeningsMode,
+  STATISTICS_MODES,
+  type StatisticsMode,
+} from '../../protocol/consortium/parameters.js';
 import { expectTolerance, maxFaults } from '../../protocol/consortium/quorum.js';
 import {
   type ManifestDocument,
@@ -42,6 +47,8 @@ export interface ReconcileOptions extends ResultRules {
    * disclose in an epoch, at most; 16 384 by default. Keys beyond it stay open.
    */
   readonly quota?: number;
+  /** How versions of disputed keys are opened; `proven` by default. */
+  readonly openings?: OpeningsMode;
   /**
    * Decides keys, schedule and network, so that the run can be repeated, and its seal forged by whoever knows the seed. Left
    * out, they are drawn from the platform's cryptographic randomness, and no other run has them.
@@ -69,6 +76,7 @@ const OPTIONS: Readonly<Record<keyof ReconcileOptions, true>> = {
   adversaries: true,
   statistics: true,
   quota: true,
+  openings: true,
   seed: true,
   reportOf: true,
   functions: true,
@@ -117,7 +125,7 @@ export interface ReconcileOutcome extends OutcomeDetails {
  */
 export async function reconcile(options: ReconcileOptions): Promise<ReconcileOutcome> {
   expectNames(options, OPTIONS);
-  const { schema, datasets = {}, statistics = 'aggregate', seed = null } = options;
+  const { schema, datasets = {}, statistics = 'aggregate', openings = 'proven', seed = null } = options;
   const banks = Array.isArray(datasets)
     ? [...(datasets as readonly { id: string; dataset: Dataset }[])]
     : Object.entries(datasets as Readonly<Record<string, Dataset>>).map(([id, dataset]) => ({ id, dataset }));
@@ -128,6 +136,8 @@ export async function reconcile(options: ReconcileOptions): Promise<ReconcileOut
       'statistics',
       `is ${JSON.stringify(options.statistics)}, not one of ${STATISTICS_MODES.join(', ')}`,
     );
+  if (!OPENINGS_MODES.includes(openings))
+    optionError('openings', `is ${JSON.stringify(openings)}, not one of ${OPENINGS_MODES.join(', ')}`);
   if (seed !== null && (!Number.isSafeInteger(seed) || seed < 0))
     optionError('seed', `is ${seed}, not a whole number from 0`);
   for (const { id, dataset } of banks) {
@@ -159,7 +169,11 @@ export async function reconcile(options: ReconcileOptions): Promise<ReconcileOut
     faults,
     adversaries,
     network: networkPreset('synchronous', { banks: banks.length }),
-    manifestParameters: { statistics, ...quotaParameter(options.quota ?? REHEARSED_QUOTA) },
+    manifestParameters: {
+      statistics,
+      openings,
+      ...quotaParameter(options.quota ?? REHEARSED_QUOTA),
+    },
     rules: resultRules(options),
     suite: defaultSuite(await loadBls()),
     seed,
@@ -172,6 +186,7 @@ export async function reconcile(options: ReconcileOptions): Promise<ReconcileOut
         [...adversaries].map(([bank, { name }]) => `${banks[bank]!.id}=${name}`).join(',') || 'none',
       statistics,
       ...(options.quota === undefined ? {} : { quota: options.quota }),
+      ...(options.openings && { openings }),
       ...describeRules(options),
       seed: seed ?? 'random',
     },

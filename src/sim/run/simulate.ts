@@ -1,6 +1,8 @@
 import { loadBls } from '../../crypto/bls/bls-load.js';
 import { MAX_BANKS } from '../../protocol/consortium/manifest.js';
 import {
+  OPENINGS_MODES,
+  type OpeningsMode,
   STATISTICS_MODES,
   type StatisticsMode,
   TOTALS_MODES,
@@ -68,6 +70,8 @@ export interface SimulateOptions extends Omit<ResultRules, 'functions'> {
   readonly statistics?: StatisticsMode;
   /** How they are added up after the first epoch; `shared` by default. */
   readonly totals?: TotalsMode;
+  /** How versions of disputed keys are opened; `proven` by default. */
+  readonly openings?: OpeningsMode;
   /** Who gets a bank's votes; by default `all` up to 32 banks, else the `leader`. */
   readonly votes?: VoteRoute;
   /** What to run; `naive` is the baseline alone. */
@@ -100,6 +104,7 @@ const OPTIONS: Readonly<Record<keyof SimulateOptions, true>> = {
   latencyMs: true,
   statistics: true,
   totals: true,
+  openings: true,
   votes: true,
   protocol: true,
   decide: true,
@@ -150,6 +155,9 @@ export async function simulate(options: SimulateOptions = {}): Promise<Report> {
   if (disputed > 0 && banks === 1) optionError('disputed', 'needs two banks that can differ');
   const routes = {
     ...(options.totals === undefined ? {} : { totals: oneOf('totals', options.totals, TOTALS_MODES) }),
+    ...(options.openings === undefined
+      ? {}
+      : { openings: oneOf('openings', options.openings, OPENINGS_MODES) }),
     ...(options.votes === undefined ? {} : { votes: oneOf('votes', options.votes, VOTE_ROUTES) }),
   };
   const statistics = oneOf('statistics', options.statistics ?? 'aggregate', STATISTICS_MODES);

@@ -37,8 +37,8 @@ export const closing = [
     edits: [
       {
         file: 'protocol/settling/settlement.ts',
-        find: '      return right ? entry : null;\n',
-        replace: '      void right;\n      return entry;\n',
+        find: 'toHex(this.#keyed.key.item(entry.keyDigest, entry.digest));',
+        replace: "[...this.#wanted.keys()].find((wanted) => wanted.startsWith(toHex(id))) ?? '';",
       },
     ],
     rings: /^(result|agreement):/,
@@ -76,5 +76,88 @@ export const closing = [
       },
     ],
     rings: /^termination: .*did not seal/,
+  }),
+  epochs({
+    name: 'unasked-to-holders',
+    does: 'sends its settled winners unasked also to inputs that are listed with them',
+    breaks: 'confidentiality: a liar that copied a digest is given the record',
+    settings: { divergence: 0.3 },
+    edits: [
+      {
+        file: 'protocol/settling/settlement.ts',
+        find: 'served.filter(({ row, version }) => row.column[place] !== version)',
+        replace: 'served.filter(() => place >= 0)',
+      },
+      {
+        file: 'protocol/settling/settlement.ts',
+        find: 'if (!this.#isWithinBounds(to, part.length, entries)) break;',
+        replace: '',
+      },
+    ],
+    rings: /^confidentiality: .*that it holds/,
+  }),
+  epochs({
+    name: 'first-holder-trusted',
+    does: 'waits for records to come unasked, and never fetches them',
+    breaks: 'termination: one holder that sends nothing keeps a bank from its result',
+    settings: { liars: ['drip'], divergence: 0.3 },
+    edits: [{ file: 'protocol/settling/settlement.ts', find: 'this.#attempt === 0 &&', replace: '' }],
+    rings: /^termination:/,
+  }),
+  epochs({
+    name: 'early-records-unbounded',
+    does: 'keeps all records that come before the decision',
+    breaks: 'memory: a liar fills it',
+    settings: { liars: ['early-records'] },
+    edits: [
+      {
+        file: 'protocol/settling/early-records.ts',
+        find: 'if (weight > room) return;',
+        replace: 'void room;',
+      },
+    ],
+    rings: /^(memory|bytes):/,
+  }),
+  epochs({
+    name: 'handed-by-f',
+    does: 'has a disputed version handed out that only f banks are to open',
+    breaks: 'termination: all wait for a record that liars alone hold',
+    settings: { openings: 'lean', liars: ['false-attestation'], disputed: 0.5 },
+    edits: [
+      {
+        file: 'data/conflict/disclosure.ts',
+        find: 'places.length > faults;',
+        replace: 'places.length >= faults;',
+      },
+    ],
+    rings: /^termination:/,
+  }),
+  epochs({
+    name: 'lean-unasked-for',
+    does: 'hands disputed versions out whatever the manifest says',
+    breaks: 'confidentiality: disputed records travel raw, and unproven',
+    settings: { disputed: 0.5 },
+    edits: [
+      {
+        file: 'protocol/context/reading.ts',
+        find: "manifest.parameters.openings === 'lean'",
+        replace: 'manifest.size > 0',
+      },
+    ],
+    rings: /^confidentiality: .*not settled/,
+  }),
+  epochs({
+    name: 'lean-claims-unchecked',
+    does: 'holds only proven records against the table',
+    breaks: 'result: a liar shows another version than it is listed with',
+    settings: { openings: 'lean', liars: ['false-attestation'], disputed: 0.5 },
+    edits: [
+      {
+        file: 'protocol/slices/slice-payload.ts',
+        find: 'if (!entries.every(asClaimed))',
+        replace: 'if (proven && !entries.every(asClaimed))',
+      },
+    ],
+    rings: /^result:/,
   }),
 ];

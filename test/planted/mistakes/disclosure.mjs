@@ -130,8 +130,8 @@ export const disclosure = [
     edits: [
       {
         file: 'protocol/settling/settlement.ts',
-        find: '    if (!entry || (row && (this.#holders(row).includes(from) || !this.#servers(row).includes(self))))\n      return null;\n',
-        replace: '    void self;\n    if (!entry) return null;\n',
+        find: 'served && served.row.column[place] !== served.version ?',
+        replace: 'served ?',
       },
     ],
   }),
@@ -143,8 +143,13 @@ export const disclosure = [
     edits: [
       {
         file: 'protocol/settling/settlement.ts',
-        find: '    if (this.read.draft.header.inputs.includes(from)) return undefined;\n',
-        replace: '    void from;\n',
+        find: 'return place < 0 ? this.#keyed.find(id)?.entry : undefined;',
+        replace: 'return this.#keyed.find(id)?.entry;',
+      },
+      {
+        file: 'protocol/settling/settlement.ts',
+        find: '[...this.#served.keys()]',
+        replace: 'this.#keyed.ids',
       },
     ],
   }),

@@ -23,6 +23,18 @@ export function serving(library) {
       }),
   });
 
+  /** Sends one bank more records than it has room for, before anything is decided. */
+  const earlyRecords = defineAdversary({
+    name: 'early-records',
+    attack: (outgoing, { encode, bank, memory }) => {
+      if (outgoing.length === 0 || memory.has('flooded')) return outgoing;
+      memory.set('flooded', true);
+      const records = Array(4096).fill({ id: new Uint8Array(8), record: new Uint8Array(1) });
+      const bytes = encode({ type: 'records', epoch: bank.chain.epoch, records });
+      return [...Array(20).fill({ to: outgoing[0].to, bytes }), ...outgoing];
+    },
+  });
+
   /** Serves symbols of a sketch of other records than those under U: one is missing. */
   const falseCommon = defineAdversary({
     name: 'false-common',
@@ -83,6 +95,7 @@ export function serving(library) {
 
   return {
     'false-records': falseRecords,
+    'early-records': earlyRecords,
     'false-common': falseCommon,
     greedy,
     'forging-collector': forgingCollector,

@@ -27,7 +27,7 @@ it('the winner of a settled row that the quota closed is neither asked for nor h
     const { rows } = net.output(0, 'sealed')[0]!.table!;
     expect(rows.map(({ standing }) => [standing.class, standing.support])).toEqual([['settled', 2]]);
     const shut = disclosureQuota === 0;
-    expect(net.letters('fetch').length > 0).toBe(!shut);
+    expect(net.letters('fetch')).toEqual([]);
     expect(net.letters('records').length > 0).toBe(!shut);
     expect(net.sealed(others(fixture))).toBe(true);
     const { value } = net.output(0, 'agreed')[0]!;

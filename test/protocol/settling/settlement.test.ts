@@ -105,6 +105,14 @@ describe('a holder of settled records', () => {
     expect(ask(net, 0, 5, idsOf(done), value).records).toHaveLength(1);
   });
 
+  it('counts what it sent unasked against what it may be asked for', () => {
+    const ids = idsOf(agreed());
+    const net = new Net(fixture, { datasets }).start();
+    while (net.output(1, 'agreed').length === 0) net.run(100);
+    expect(net.output(1, 'disclosed').filter(({ to }) => to === 0)).toHaveLength(1);
+    expect(ask(net, 0, 1, ids).records).toEqual([]);
+  });
+
   it('answers the same bank about the same key a bounded number of times', () => {
     const net = agreed();
     let records = 0;
@@ -115,18 +123,21 @@ describe('a holder of settled records', () => {
 });
 
 describe('a record that leaves its bank', () => {
-  it('is in the log, with the signed request for it, in the step that sends it or before', () => {
+  it('is in the log, unasked or with the signed request for it, in the step that sends it or before', () => {
+    const kinds = new Set<string>();
     const logged = others(fixture).map(() => new Set<string>());
     let records = 0;
     const net = new Net(fixture, {
       datasets,
+      delay: ({ from, message }) => (from === 1 && message.type === 'records' ? null : 100),
       onStep: (bank, _, { persist, send }) => {
         for (const bytes of persist) {
           const entry = decode(logEntryCodec(N), bytes) as LogEntry;
-          if (entry.type !== 'disclosed') continue;
-          const { to, epoch, value, ids, signature } = entry;
+          if (entry.type !== 'disclosed' && entry.type !== 'handed') continue;
+          kinds.add(entry.type);
+          const { to, epoch, value, ids } = entry;
           const statement = fetchStatement({ epoch, value, ids });
-          expect(fixture.sign(to, statement)).toEqual(signature);
+          if (entry.type === 'disclosed') expect(fixture.sign(to, statement)).toEqual(entry.signature);
           for (const id of ids) logged[bank]!.add(`${to}/${toHex(id)}`);
         }
         for (const { to, bytes } of send) {
@@ -141,6 +152,7 @@ describe('a record that leaves its bank', () => {
     });
     net.start().run();
     expect(records).toBeGreaterThanOrEqual(N);
+    expect(kinds.size).toBe(2);
     expect(net.outputs.flat().filter((o) => o.type === 'disclosed' && o.to !== null)).toHaveLength(records);
   });
 });
@@ -199,6 +211,31 @@ describe('the quota of what a bank can be made to disclose', () => {
 });
 
 describe('a bank that lacks settled records', () => {
+  it('is sent each once, by one holder, and asks nobody', () => {
+    const net = agreed();
+    expect(net.letters('fetch')).toEqual([]);
+    expect(
+      net
+        .letters('records')
+        .map(({ from, to }) => [to, from])
+        .sort(),
+    ).toEqual(others(fixture).map((bank) => [bank, (bank + 1) % N]));
+  });
+
+  it('keeps those that come before it has decided', () => {
+    const sent = agreed()
+      .letters('records')
+      .find(({ to }) => to === 0)!;
+    const net = new Net(fixture, {
+      datasets,
+      delay: ({ to, message }) => (to === 0 && message.type === 'records' ? null : 100),
+    }).start();
+    net.input(0, { type: 'message', from: sent.from, bytes: fixture.encode(sent.message) });
+    net.run();
+    expect(net.sealed(others(fixture))).toBe(true);
+    expect(net.letters('fetch')).toEqual([]);
+  });
+
   it('takes none but the winner, and asks the next holder', () => {
     const lacking = 0;
     const other = recordOf(ledger({ 0: 123 }), 0);

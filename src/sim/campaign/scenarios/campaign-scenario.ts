@@ -88,6 +88,7 @@ export function drawScenario(seed: number): Scenario {
     ...bounds,
     ...(masks && { epochs: 3, statistics: 'aggregate' as const }),
     ...((masks || random.fork('totals').chance(0.7)) && { totals: 'masked' as const }),
+    ...(random.fork('openings').chance(0.3) && { openings: 'lean' as const }),
     ...(first && { firstLeader: first.bank }),
   };
   return drawRecovery(led, delta, random.fork('recovery'));

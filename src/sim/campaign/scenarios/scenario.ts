@@ -1,5 +1,10 @@
 import type { Schema } from '../../../data/schema/schema.js';
-import type { StatisticsMode, TotalsMode, VoteRoute } from '../../../protocol/consortium/parameters.js';
+import type {
+  OpeningsMode,
+  StatisticsMode,
+  TotalsMode,
+  VoteRoute,
+} from '../../../protocol/consortium/parameters.js';
 import type { Trigger } from '../../adversaries/strategy/triggers.js';
 import type { Instability, Partition } from '../../network/network.js';
 import type { CrashPoint, Outage } from '../../nodes/crash-point.js';
@@ -52,6 +57,8 @@ export interface Scenario {
   readonly sketchSymbols?: number;
   /** How statistics are added up; the default of a manifest when left out. */
   readonly totals?: TotalsMode;
+  /** How versions of disputed keys are opened; `proven` by default. */
+  readonly openings?: OpeningsMode;
   /** Who gets a bank's votes; the default of a manifest when left out. */
   readonly votes?: VoteRoute;
   /** Whether sketches leave before the Open; as the schema suggests when left out. */

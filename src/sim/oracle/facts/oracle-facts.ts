@@ -10,6 +10,8 @@ export interface OracleFacts {
   readonly schema: Schema;
   /** Records that one bank may be made to disclose in an epoch, at most; null for a hundredth of its own, and 16 at least. */
   readonly quota: number | null;
+  /** Whether disputed versions that f + 1 banks are to open may travel as raw records; false when left out. */
+  readonly lean?: boolean;
   /** Keys on which a bank may differ from others and still be promised anything; without bound when left out. */
   readonly maxDifferences?: number;
   /** Symbols that travel with a Commitment, where it is to be watched that no more are heeded. */
