@@ -133,12 +133,19 @@ export function coreVerify(
 }
 
 /**
+ * SkToPk (§2.4), 48 bytes.
+ * @throws {@link BlsError} `BLS_SECRET_KEY_INVALID`.
+ */
+export const publicKeyOf = (secretKey: Uint8Array): Uint8Array =>
+  scheme.getPublicKey(expectSecretKey(secretKey)).toBytes();
+
+/**
  * PopProve (§3.3.2): a signature on the public key itself, in its own domain.
  * @returns 96 bytes
  * @throws {@link BlsError} `BLS_SECRET_KEY_INVALID`.
  */
 export function provePossession(secretKey: Uint8Array): Uint8Array {
-  return coreSign(secretKey, scheme.getPublicKey(expectSecretKey(secretKey)).toBytes(), POSSESSION_DST);
+  return coreSign(secretKey, publicKeyOf(secretKey), POSSESSION_DST);
 }
 
 /** A message and the places of a list at which it stands. */

@@ -1,5 +1,5 @@
 import { ConcordatError } from '../encoding/error.js';
-import { type BlsError, coreVerify, decodePublicKey, POSSESSION_DST } from './bls-core.js';
+import { type BlsError, coreVerify, decodePublicKey, POSSESSION_DST, publicKeyOf } from './bls-core.js';
 
 export type { BlsError } from './bls-core.js';
 
@@ -38,6 +38,16 @@ export class ProvenKey {
         { code: 'BLS_POSSESSION_NOT_PROVEN' },
         'the proof of possession is not a signature of this key on itself',
       );
+    return new ProvenKey(proven, bytes);
+  }
+
+  /**
+   * The key of a secret: who passes it possesses it.
+   * @throws {@link BlsError} `BLS_SECRET_KEY_INVALID`.
+   * @internal
+   */
+  static ofSecret(secretKey: Uint8Array): ProvenKey {
+    const bytes = publicKeyOf(secretKey);
     return new ProvenKey(proven, bytes);
   }
 

@@ -5,6 +5,7 @@ import { wrongType } from '../encoding/argument.js';
 import { concatBytes, expectAnyBytes, uint64, utf8 } from '../encoding/bytes.js';
 import { ConcordatError } from '../encoding/error.js';
 import { hash } from '../hashes/hash.js';
+import { curvePoint } from './arithmetic.js';
 import { isInPrimeSubgroup } from './prime-subgroup.js';
 
 /** Why bytes are not a group element, or too few to make a scalar. */
@@ -67,7 +68,7 @@ export function decodePoint(bytes: Uint8Array): GroupPoint {
   if (!(bytes instanceof Uint8Array) || bytes.length !== POINT_LENGTH) return refuse('not 32 bytes');
   let point: GroupPoint;
   try {
-    point = Point.fromBytes(bytes, false);
+    point = curvePoint(bytes);
   } catch {
     return refuse('not canonical, or not on the curve');
   }
@@ -104,7 +105,7 @@ export function hashToGroup(label: string): GroupPoint {
     const y = Fp.create(bytesToNumberBE(concatBytes(half(0), half(1))));
     let point: GroupPoint;
     try {
-      point = Point.fromBytes(Fp.toBytes(y), false).clearCofactor();
+      point = curvePoint(Fp.toBytes(y)).clearCofactor();
     } catch {
       continue;
     }

@@ -4,6 +4,7 @@ import { bytesToNumberLE, numberToBytesLE } from '@noble/curves/utils.js';
 import { sha512 } from '@noble/hashes/sha2.js';
 import { concatBytes, equalBytes, eraseBytes, expectAnyBytes, expectBytes, utf8 } from '../encoding/bytes.js';
 import { ConcordatError } from '../encoding/error.js';
+import { edwards25519 } from './edwards.js';
 
 /** Bytes of a proof `pi`: Gamma (32), c (16), s (32). RFC 9381 §5.5, ptLen + cLen + qLen. */
 export const PROOF_LENGTH = 80;
@@ -29,7 +30,7 @@ export type VrfError =
  *
  * Not guaranteed: that there is only one proof (its holder can make many, of one output: compare outputs, never
  * proofs); unpredictability of the outputs of a key that was chosen after the input became known. And not constant
- * time: secrets are JavaScript bigints, and the multiplications by x and k of a point that is not the base point are
+ * time: secrets are JavaScript bigints, and the multiplications by x and k are
  * not blinded. Whoever can time a prover closely may learn about its key. Nor that secrets leave the memory: what is
  * hashed from the key is overwritten when the proof is made, the bigints x and k cannot be.
  *
@@ -131,10 +132,11 @@ function ecvrf(suite: string, suiteString: number, encodeToCurve: EncodeToCurve)
         'no curve point for this input',
       );
     const hString = h.toBytes();
-    const gamma = h.multiply(x);
+    const curve = edwards25519();
+    const gamma = curve.sum([h], [x]);
     const k = nonce(prefix, hString);
-    const u = Point.BASE.multiply(k).toBytes();
-    const v = h.multiply(k).toBytes();
+    const u = curve.sum([Point.BASE], [k]).toBytes();
+    const v = curve.sum([h], [k]).toBytes();
     const cString = challenge(publicKey, hString, gamma.toBytes(), u, v);
     const s = Fn.create(k + bytesToNumberLE(cString) * x);
     return concatBytes(gamma.toBytes(), cString, numberToBytesLE(s, 32));
@@ -168,8 +170,8 @@ function ecvrf(suite: string, suiteString: number, encodeToCurve: EncodeToCurve)
       const { gamma, c, s } = proof;
       const h = encodeToCurve(publicKey, alpha);
       if (!h) return null;
-      const u = Point.BASE.multiplyUnsafe(s).subtract(y.multiplyUnsafe(c));
-      const v = h.multiplyUnsafe(s).subtract(gamma.multiplyUnsafe(c));
+      const u = edwards25519().sum([Point.BASE, y.negate()], [s, c]);
+      const v = edwards25519().sum([h, gamma.negate()], [s, c]);
       const expected = challenge(publicKey, h.toBytes(), gamma.toBytes(), u.toBytes(), v.toBytes());
       return equalBytes(expected, pi.subarray(32, 48)) ? output(gamma) : null;
     },

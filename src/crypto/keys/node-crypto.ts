@@ -3,6 +3,8 @@ export type NodeKey = object;
 
 /** As much of Node's `node:crypto` as is used. */
 export interface NodeCrypto {
+  pbkdf2Sync(password: string, salt: string, rounds: number, length: number, hash: 'sha512'): Uint8Array;
+  hkdfSync(hash: 'sha256', key: Uint8Array, salt: Uint8Array, info: '', length: number): ArrayBuffer;
   createPublicKey(key: { readonly key: Uint8Array; readonly format: 'der'; readonly type: 'spki' }): NodeKey;
   createPrivateKey(key: { readonly key: Readonly<Record<string, string>>; readonly format: 'jwk' }): NodeKey;
   sign(algorithm: null, message: Uint8Array, key: NodeKey): Uint8Array;

@@ -1,6 +1,7 @@
 import { expectList } from '../encoding/argument.js';
 import { equalBytes } from '../encoding/bytes.js';
 import { ConcordatError } from '../encoding/error.js';
+import { arithmetic } from '../groups/arithmetic.js';
 import {
   decodePoint,
   encodePoint,
@@ -8,7 +9,6 @@ import {
   hashToGroup,
   ORDER,
   scalarFromBytes,
-  ZERO,
 } from '../groups/babyjubjub.js';
 import { isScalar } from '../groups/polynomial.js';
 
@@ -67,8 +67,8 @@ export function generators(count: number): Generators {
  * hard; the commitments of two vectors add up to that of their sum modulo {@link ORDER}.
  *
  * Not guaranteed: the number of values is not bound, a trailing zero changes nothing, so both sides must know it; the
- * sum of two values may wrap modulo the order, so callers bound them; multiplication by a secret is in JavaScript
- * bigints and zero values are skipped, so this does not take constant time.
+ * sum of two values may wrap modulo the order, so callers bound them; secrets are JavaScript
+ * bigints, and without WebAssembly zero values are skipped, so this does not take constant time.
  *
  * @param values integers from 0 below {@link ORDER}
  * @param blinding likewise, as the function `blinding` gives
@@ -88,9 +88,7 @@ export function commit(values: readonly bigint[], blinding: bigint): Uint8Array 
       { code: 'PEDERSEN_BLINDING_OUT_OF_RANGE' },
       'the blinding is not from 0 below the group order',
     );
-  const term = (point: GroupPoint, scalar: bigint): GroupPoint =>
-    scalar === 0n ? ZERO : point.multiply(scalar);
-  return encodePoint(values.reduce((sum, value, i) => sum.add(term(g[i]!, value)), term(h, blinding)));
+  return encodePoint(arithmetic().sum([h, ...g], [blinding, ...values]));
 }
 
 /**

@@ -1,10 +1,11 @@
-import { type GroupPoint, ZERO } from '../groups/babyjubjub.js';
+import { arithmetic } from '../groups/arithmetic.js';
+import type { GroupPoint } from '../groups/babyjubjub.js';
 import { generators } from './pedersen.js';
 
 /** The generators that a vector of scalars is committed with, one for each. From {@link feldman} or {@link pedersen}. */
 export type Basis = readonly GroupPoint[];
 
-/** Generators that keep a table of multiples, 500 kB each; multiplying the others takes about eight times as long. */
+/** Without WebAssembly: generators that keep a table of multiples, 500 kB each; multiplying the others takes about eight times as long. */
 const TABLES = 64;
 /** Bits of a scalar that one addition takes care of. Each more would double the tables and save a tenth of the time. */
 const WINDOW = 7;
@@ -12,6 +13,7 @@ let prepared = -1;
 
 function prepare(count: number): { blinding: GroupPoint; values: readonly GroupPoint[] } {
   const { blinding, values } = generators(count);
+  if (arithmetic().name === 'wasm') return { blinding, values };
   // Once for each: asking again would throw the table away.
   if (prepared < 0) {
     blinding.precompute(WINDOW);
@@ -42,8 +44,7 @@ export function pedersen(count: number): Basis {
 /**
  * Σ scalars[i]·basis[i], the scalars in range and as many as there are generators.
  *
- * Not constant-time: zeros are skipped, and a generator without a table is multiplied in a time that depends on the
- * scalar. With a table `multiplyUnsafe` takes the very steps of `multiply`, but for a division after each product.
+ * Not constant-time: scalars are bigints, and without WebAssembly zeros are skipped.
  */
 export const combination = (basis: Basis, scalars: readonly bigint[]): GroupPoint =>
-  basis.reduce((sum, g, i) => sum.add(g.multiplyUnsafe(scalars[i]!)), ZERO);
+  arithmetic().sum(basis, scalars);

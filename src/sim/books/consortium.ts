@@ -1,4 +1,5 @@
-import type { Bls } from '../../crypto/bls/bls.js';
+import { type Bls, ProvenKey } from '../../crypto/bls/bls.js';
+import { equalBytes } from '../../crypto/encoding/bytes.js';
 import { type BankSecrets, deriveSecrets, generateMnemonic, publicKeys } from '../../crypto/keys/keys.js';
 import type { Schema } from '../../data/schema/schema.js';
 import {
@@ -10,6 +11,7 @@ import {
 import { DEFAULT_PARAMETERS, type Parameters } from '../../protocol/consortium/parameters.js';
 import type { Suite } from '../../protocol/statements/suite.js';
 import type { Random } from '../network/random.js';
+import { rehearsalSecrets } from './rehearsal-secrets.js';
 
 /** A consortium with everybody's secrets: only a simulator has such a thing. */
 export interface Consortium {
@@ -29,12 +31,12 @@ export interface BankKeys {
 
 /** Keys from a mnemonic that `random` decides: whoever knows its seed has them. */
 export function drawKeys(bls: Bls, random: Random): BankKeys {
-  return keysFrom(bls, random.bytes(32));
+  return keysFrom(bls, rehearsalSecrets(random.bytes(32)));
 }
 
 /** Keys from a mnemonic that nobody can guess, made of the platform's cryptographic randomness. */
 export function freshKeys(bls: Bls): BankKeys {
-  return keysFrom(bls, freshBytes());
+  return keysFrom(bls, deriveSecrets(generateMnemonic(freshBytes())));
 }
 
 /** 32 bytes of the platform's cryptographic randomness. Nothing below the host of a run may call it. */
@@ -42,15 +44,27 @@ export function freshBytes(): Uint8Array {
   return globalThis.crypto.getRandomValues(new Uint8Array(32));
 }
 
-function keysFrom(bls: Bls, entropy: Uint8Array): BankKeys {
-  const secrets = deriveSecrets(generateMnemonic(entropy));
-  return { secrets, publicKeys: publicKeys(bls, secrets) };
+/** The BLS keys of those that were made here, of their secrets. */
+const possessed = new WeakMap<BankKeys, ProvenKey>();
+
+function keysFrom(bls: Bls, secrets: BankSecrets): BankKeys {
+  const keys = { secrets, publicKeys: publicKeys(bls, secrets) };
+  possessed.set(keys, secrets.use('bls', ProvenKey.ofSecret));
+  return keys;
+}
+
+/** A suite that spends no pairing on whether somebody has a secret that this process has. */
+function knowing(suite: Suite, keys: readonly BankKeys[]): Suite {
+  const own = keys.flatMap((each) => possessed.get(each) ?? []);
+  const proveKey: Bls['proveKey'] = (key, possession) =>
+    own.find(({ bytes }) => equalBytes(bytes, key)) ?? suite.bls.proveKey(key, possession);
+  return { ...suite, bls: Object.create(suite.bls, { proveKey: { value: proveKey } }) };
 }
 
 /**
  * Sets up a consortium the way real banks do it: a mnemonic for each, keys and proofs of possession from it, shares of
  * the genesis seed committed and then opened, and a manifest signed by all and verified. It is marked as a rehearsal,
- * whatever the keys: all of them were in one process.
+ * whatever the keys: all of them were in one process. Proofs of possession that were made here are not checked again.
  *
  * @throws `TOO_MANY_FAULTS` when the banks cannot bear the faults
  * @example
@@ -103,5 +117,5 @@ export function createConsortium(options: {
   const digest = manifestDigest(body);
   const secrets = keys.map((each) => each.secrets);
   const signatures = secrets.map((secret) => suite.identity.sign(secret.identity, digest));
-  return { manifest: Manifest.assemble(body, signatures, suite), secrets };
+  return { manifest: Manifest.assemble(body, signatures, knowing(suite, keys)), secrets };
 }

@@ -1,8 +1,8 @@
-import { sha256 } from '@noble/hashes/sha2.js';
 import type { Bls, ProvenKey } from '../../crypto/bls/bls.js';
 import { toHex, uint64 } from '../../crypto/encoding/bytes.js';
 import { encode } from '../../crypto/encoding/encoding.js';
 import { isConcordatError } from '../../crypto/encoding/error.js';
+import { hash } from '../../crypto/hashes/hash.js';
 import { SharingCommitments } from '../../crypto/sharing/verifiable-sharing.js';
 import { headerCodec } from '../../crypto/slices/dealing.js';
 import type { DispersalScheme, Suite } from '../../protocol/statements/suite.js';
@@ -23,9 +23,7 @@ export interface Work {
 export function memoisedSuite(suite: Suite): Suite {
   const known = new Map<string, unknown>();
   const once = <T>(operation: string, parts: readonly Uint8Array[], compute: () => T): T => {
-    const state = sha256.create();
-    for (const part of parts) state.update(uint64(part.length)).update(part);
-    const key = operation + toHex(state.digest());
+    const key = operation + toHex(hash('simulation', ...parts));
     if (!known.has(key)) known.set(key, compute());
     return known.get(key) as T;
   };
@@ -41,6 +39,7 @@ export function memoisedSuite(suite: Suite): Suite {
       ...methodsOf(bls),
       verify: (key, message, signature) =>
         once('bls', [bytesOf(key), message, signature], () => bls.verify(key, message, signature)),
+      aggregate: (signatures) => once('sum', signatures, () => bls.aggregate(signatures)).slice(),
       fastAggregateVerify: (keys, message, signature) =>
         once('fast', [...keys.map(bytesOf), message, signature], () =>
           bls.fastAggregateVerify(keys, message, signature),

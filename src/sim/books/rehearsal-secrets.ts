@@ -1,0 +1,50 @@
+import { hmac } from '@noble/hashes/hmac.js';
+import { sha512 } from '@noble/hashes/sha2.js';
+import { hkdfModR } from 'micro-key-producer/bls.js';
+import { concatBytes, uint64, utf8 } from '../../crypto/encoding/bytes.js';
+import { sha256 } from '../../crypto/hashes/sha256.js';
+import { BankSecrets, deriveSecrets, generateMnemonic, KEY_PATHS } from '../../crypto/keys/keys.js';
+import { type NodeCrypto, nodeCrypto } from '../../crypto/keys/node-crypto.js';
+
+/** The indices of a path, 4 bytes each. */
+const stepsOf = (path: string): Uint8Array[] =>
+  path
+    .split('/')
+    .slice(1)
+    .map((step) => uint64(Number.parseInt(step, 10) + (step.endsWith("'") ? 2 ** 31 : 0)).subarray(4));
+
+/** EIP-2333, derive_child_SK. */
+function blsChild(host: NodeCrypto, parent: Uint8Array, index: Uint8Array): Uint8Array {
+  const half = (key: Uint8Array) => new Uint8Array(host.hkdfSync('sha256', key, index, '', 32 * 255));
+  const lamport = concatBytes(half(parent), half(parent.map((byte) => ~byte)));
+  for (let at = 0; at < lamport.length; at += 32) lamport.set(sha256(lamport.subarray(at, at + 32)), at);
+  return hkdfModR(sha256(lamport));
+}
+
+/** SLIP-0010 on ed25519. */
+const edwardsKey = (seed: Uint8Array, path: string): Uint8Array =>
+  stepsOf(path)
+    .reduce(
+      (node, index) =>
+        hmac(sha512, node.subarray(32), concatBytes(Uint8Array.of(0), node.subarray(0, 32), index)),
+      hmac(sha512, utf8('ed25519 seed'), seed),
+    )
+    .subarray(0, 32);
+
+/**
+ * What `deriveSecrets` gives for the mnemonic of these 32 bytes, by the host's PBKDF2 and HKDF where it has them: a simulation
+ * makes the keys of all banks. Not for keys that are to be secret, since nothing is overwritten on the way.
+ */
+export function rehearsalSecrets(entropy: Uint8Array): BankSecrets {
+  const mnemonic = generateMnemonic(entropy);
+  const host = nodeCrypto();
+  if (!host) return deriveSecrets(mnemonic);
+  const seed = Uint8Array.from(host.pbkdf2Sync(mnemonic, 'mnemonic', 2048, 64, 'sha512'));
+  return new BankSecrets({
+    bls: stepsOf(KEY_PATHS.bls).reduce((key, index) => blsChild(host, key, index), hkdfModR(seed)),
+    identity: edwardsKey(seed, KEY_PATHS.identity),
+    vrf: edwardsKey(seed, KEY_PATHS.vrf),
+    x25519: edwardsKey(seed, KEY_PATHS.x25519),
+    vault: edwardsKey(seed, KEY_PATHS.vault),
+  });
+}
