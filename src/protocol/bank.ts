@@ -219,8 +219,9 @@ export class Bank {
       this.#renew();
     }
     const { manifest, suite, secrets, index } = this.options;
+    const { openings } = manifest.parameters;
     const place = { consortiumId: manifest.consortiumId, bank: index, epoch: this.#chain.epoch };
-    const own = secrets.use('vault', (vault) => new OwnData(dataset, vault, place));
+    const own = secrets.use('vault', (vault) => new OwnData(dataset, vault, { ...place, openings }));
     secrets.alsoErase(own);
     // The leader does this before its Open. So do all, before they begin to count the 3Δ that they wait for it.
     own.dataRoot();

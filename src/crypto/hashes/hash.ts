@@ -18,6 +18,7 @@ export const HASH_DOMAINS = [
   'epoch-secret',
   /** Keyed with such a secret: a key digest, the salt of a leaf under the data root. */
   'leaf-salt',
+  'data-root',
   /** Consortium and VRF output of an Open's second proof: the key of a view. */
   'sketch-key',
   /** The key of a view: the SipHash key of its key ids, of its version digests, of its checksums. */
@@ -154,7 +155,11 @@ function writeFrame(
 }
 
 function writeLength(length: number, memory: Uint8Array, at: number): void {
-  for (let i = 7, rest = length; i >= 0; i--, rest = Math.floor(rest / 256)) memory[at + i] = rest % 256;
+  const high = (length / 2 ** 32) | 0;
+  for (let i = 0; i < 4; i++) {
+    memory[at + 3 - i] = high >>> (8 * i);
+    memory[at + 7 - i] = length >>> (8 * i);
+  }
 }
 
 /**
@@ -198,7 +203,7 @@ export function hashEach(
 /** Messages of these bytes, whose last 8 are the length of what `write` puts after them. */
 function lastPart(shared: Uint8Array, write: WriteMessage): WriteMessage {
   return (index, memory, at) => {
-    for (let i = 0; i < shared.length; i++) memory[at + i] = shared[i]!;
+    memory.set(shared, at);
     const start = at + shared.length;
     const end = write(index, memory, start);
     writeLength(end - start, memory, start - 8);
@@ -234,31 +239,6 @@ export function keyedHash(domain: HashDomain, key: Uint8Array, ...parts: Uint8Ar
   });
   eraseBytes(inner, outer, digest);
   return tag;
-}
-
-/**
- * {@link keyedHash} of many lists of parts that differ in the last one only, as {@link hashEach} has them.
- * @param out takes the digests, 32 bytes each
- */
-export function keyedHashEach(
-  domain: HashDomain,
-  key: Uint8Array,
-  parts: readonly Uint8Array[],
-  count: number,
-  write: WriteMessage,
-  out: Uint8Array,
-): void {
-  const [inner, outer] = paddedKeys(key);
-  const shared = joinBytes([inner, framed(domain, parts), new Uint8Array(8)]);
-  sha256Each(count, lastPart(shared, write), out);
-  const finish: WriteMessage = (index, memory, at) => {
-    memory.set(outer, at);
-    const [from, to] = [DIGEST_LENGTH * index, at + BLOCK_LENGTH];
-    for (let i = 0; i < DIGEST_LENGTH; i++) memory[to + i] = out[from + i]!;
-    return to + DIGEST_LENGTH;
-  };
-  sha256Each(count, finish, out);
-  eraseBytes(inner, outer, shared);
 }
 
 /** Bytes of a block of SHA-256. */

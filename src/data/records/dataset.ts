@@ -143,7 +143,8 @@ export class Dataset {
       index.add(store.add(bytes, key));
     };
     fill(add, drop, find);
-    const rows = Uint32Array.from({ length: store.size }, (_, row) => row).filter((row) => !dropped.has(row));
+    const all = new Uint32Array(store.size).map((_, row) => row);
+    const rows = dropped.size === 0 ? all : all.filter((row) => !dropped.has(row));
     return new Dataset(schema, store, inKeyOrder(store, rows));
   }
 

@@ -20,13 +20,15 @@ export function inKeyOrder(store: RecordStore, rows: Uint32Array): Uint32Array {
   const places = 2 ** Math.ceil(Math.log2(rows.length + 1));
   const beginnings = 2 ** 53 / places;
   const { keyDigests } = store;
-  const keys = Float64Array.from(rows, (row, place) => {
-    let beginning = 0;
-    for (let i = 0; i < 6; i++) beginning = beginning * 256 + keyDigests[DIGEST * row + i]!;
-    return Math.floor(beginning / (2 ** 48 / Math.min(beginnings, 2 ** 48))) * places + place;
-  }).sort();
+  const keys = new Float64Array(rows)
+    .map((row, place) => {
+      let beginning = 0;
+      for (let i = 0; i < 6; i++) beginning = beginning * 256 + keyDigests[DIGEST * row + i]!;
+      return Math.floor(beginning / (2 ** 48 / Math.min(beginnings, 2 ** 48))) * places + place;
+    })
+    .sort();
   const beginningAt = (i: number): number => Math.floor(keys[i]! / places);
-  const sorted = Uint32Array.from(keys, (key) => rows[key % places]!);
+  const sorted = rows.map((_, i) => rows[keys[i]! - places * beginningAt(i)]!);
   for (let from = 0; from < sorted.length; ) {
     let to = from + 1;
     while (to < sorted.length && beginningAt(to) === beginningAt(from)) to++;

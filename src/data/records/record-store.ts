@@ -50,7 +50,7 @@ export class RecordStore {
     this.#starts[row] = this.#place(bytes.length);
     this.#lengths[row] = bytes.length;
     const piece = this.#pieces.at(-1)!;
-    for (let i = 0, at = this.#used - bytes.length; i < bytes.length; i++) piece[at + i] = bytes[i]!;
+    piece.set(bytes, this.#used - bytes.length);
     for (let i = 0, at = DIGEST * row; i < DIGEST; i++) this.keyDigests[at + i] = keyDigest[i]!;
     return row;
   }
@@ -108,7 +108,7 @@ export class RecordStore {
   write(row: number, memory: Uint8Array, to: number): number {
     const { piece, at } = this.#find(row);
     const length = this.#lengths[row]!;
-    for (let i = 0; i < length; i++) memory[to + i] = piece[at + i]!;
+    memory.set(piece.subarray(at, at + length), to);
     return to + length;
   }
 

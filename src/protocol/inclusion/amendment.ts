@@ -59,7 +59,7 @@ export function makeAmendment(
   let wanted = manifest.parameters.sketchSymbols;
   try {
     decoder.add(read.draft.symbols);
-    const most = symbolsWithin(keyed.held.length + read.draft.header.commonRecords);
+    const most = symbolsWithin(keyed.size + read.draft.header.commonRecords);
     wanted = Math.min(symbolsToList(keyed.key, decoder), most);
   } catch (error) {
     if (!isConcordatError(error)) throw error;

@@ -238,7 +238,7 @@ export class Collection {
     const ids = new Set<string>();
     for (const bank of inputs) for (const id of this.#answers.get(bank)!.differences!.keys()) ids.add(id);
     const holdings: [Uint8Array, Holdings][] = [];
-    let common = this.options.own.ids.length;
+    let common = this.options.own.size;
     for (const id of ids) {
       const own = this.options.own.find(id)?.version ?? null;
       const held = inputs.map((bank) => {

@@ -119,7 +119,7 @@ export class Leading {
     });
     this.#collection.addOwn(commitment);
     this.#drafting = new Drafting(context, this.#opened, this.#collection);
-    const book = bookDigest(draftSalt(saltProof), keyed.ids);
+    const book = bookDigest(draftSalt(saltProof), [], keyed.idsWithout([]));
     const open = { epoch: chain.epoch, view, seed: chain.seed, proof, saltProof, book, inheritedKey };
     courier.broadcast({ type: 'open', ...open, justification, signature: journal.sign(openStatement(open)) });
     if (!justification?.certificate) context.outbox.timer(COLLECT_TIMER, 2 * this.#delta);

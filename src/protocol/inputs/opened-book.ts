@@ -12,11 +12,22 @@ import type { KeyedRecords } from '../slices/own-data.js';
  *
  * @param salt `draftSalt` of the view: who is shown the Open alone as evidence could else test guesses of the whole book
  * @param ids 8 bytes each in hex, distinct
+ * @param more further ids, as numbers
  */
-export function bookDigest(salt: Uint8Array, ids: readonly string[]): Uint8Array {
-  const sorted = BigUint64Array.from(ids, (id) => BigInt(`0x${id}`)).sort();
+export function bookDigest(
+  salt: Uint8Array,
+  ids: readonly string[],
+  more: BigUint64Array = new BigUint64Array(),
+): Uint8Array {
+  const sorted = new BigUint64Array(more.length + ids.length);
+  sorted.set(more);
+  sorted.set(
+    ids.map((id) => BigInt(`0x${id}`)),
+    more.length,
+  );
+  sorted.sort();
   const bytes = new DataView(new ArrayBuffer(8 * sorted.length));
-  for (const [i, id] of sorted.entries()) bytes.setBigUint64(8 * i, id);
+  for (let i = 0; i < sorted.length; i++) bytes.setBigUint64(8 * i, sorted[i]!);
   return hash('opened-book', salt, new Uint8Array(bytes.buffer));
 }
 
@@ -32,7 +43,7 @@ export function isOpenedBook(
 ): boolean {
   const place = inputs.indexOf(leader);
   if (place < 0) return true; // it claims nothing
-  const common = own.ids.filter((id) => !rows.has(id));
+  const common = own.idsWithout(rows.keys());
   const claimed = [...rows].flatMap(([id, row]) => (row.column[place]! > 0 ? [id] : []));
-  return equalBytes(bookDigest(salt, common.concat(claimed)), book);
+  return equalBytes(bookDigest(salt, claimed, common), book);
 }

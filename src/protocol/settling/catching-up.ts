@@ -1,7 +1,7 @@
 import { compareBytes, equalBytes, fromHex, toHex } from '../../crypto/encoding/bytes.js';
 import { isConcordatError } from '../../crypto/encoding/error.js';
-import * as merkle from '../../crypto/merkle/merkle.js';
 import { type Entry, entryOf } from '../../data/records/dataset.js';
+import { entriesRoot } from '../../data/records/records-root.js';
 import type { Sketch } from '../../data/sketch/sketch.js';
 import { SketchDecoder } from '../../data/sketch/sketch-decoder.js';
 import { symbolsFor, symbolsWithin } from '../../data/sketch/sketch-estimate.js';
@@ -255,7 +255,7 @@ export class CatchingUp {
       return !this.read.rows.has(id) && !this.#extra.has(id);
     });
     const entries = [...mine, ...this.#fetched].sort((a, b) => compareBytes(a.keyDigest, b.keyDigest));
-    const root = merkle.root(entries.map(({ digest }) => merkle.leafHash(digest)));
+    const root = entriesRoot(entries);
     const { header, saltProof } = this.read.draft;
     if (!equalBytes(saltedRoot(draftSalt(saltProof), root), header.commonRoot)) {
       this.#next();

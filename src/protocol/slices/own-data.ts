@@ -1,18 +1,20 @@
+import { chacha20 } from '@noble/ciphers/chacha.js';
 import { concatBytes, eraseBytes, toHex, uint64, utf8 } from '../../crypto/encoding/bytes.js';
 import { type Erasable, erasedError } from '../../crypto/encoding/erasable.js';
 import { ConcordatError } from '../../crypto/encoding/error.js';
-import { type HashDomain, keyedHash, keyedHashEach } from '../../crypto/hashes/hash.js';
+import { type HashDomain, hash, keyedHash } from '../../crypto/hashes/hash.js';
 import * as merkle from '../../crypto/merkle/merkle.js';
-import { leafHashes, rootOfLeaves } from '../../crypto/merkle/merkle-layers.js';
+import { leafHashes } from '../../crypto/merkle/merkle-layers.js';
 import * as pedersen from '../../crypto/sharing/pedersen.js';
 import type { Dataset, Entry } from '../../data/records/dataset.js';
 import { DIGEST, type RecordStore } from '../../data/records/record-store.js';
+import { copyDigest, recordsRoot } from '../../data/records/records-root.js';
 import { columnStatistics, statisticsToScalars } from '../../data/records/statistics.js';
 import { KeyIds } from '../../data/sketch/key-ids.js';
 import { Sketch } from '../../data/sketch/sketch.js';
 import { SketchKey } from '../../data/sketch/sketch-item.js';
 import { SketchItems } from '../../data/sketch/sketch-items.js';
-import type { StatisticsMode } from '../consortium/parameters.js';
+import type { OpeningsMode, StatisticsMode } from '../consortium/parameters.js';
 import { RecordsDigest } from './records-digest.js';
 import type { OpenedRecord, StatisticsOpening } from './slice-payload.js';
 
@@ -31,7 +33,7 @@ export interface Openings {
   readonly records: readonly OpenedRecord[];
   /** Their items under the view's key, 24 bytes each, in the same order. */
   readonly items: readonly Uint8Array[];
-  /** Multiproof of their leaves, by ascending index. */
+  /** Multiproof of their leaves, by ascending index; empty with lean openings. */
   readonly proof: readonly Uint8Array[];
 }
 
@@ -42,6 +44,8 @@ export interface OwnDataPlace {
   /** The bank's index in that manifest. */
   readonly bank: number;
   readonly epoch: number;
+  /** That manifest's; `proven` if left out. */
+  readonly openings?: OpeningsMode;
 }
 
 /**
@@ -53,6 +57,8 @@ export interface OwnDataPlace {
  */
 export class OwnData implements Erasable {
   readonly #secret: Uint8Array;
+  /** The data root where nothing is ever proven under it. */
+  readonly #leanRoot: Uint8Array | null;
   #isErased = false;
   #keyed: KeyedRecords | null = null;
   /** Made when first asked for, and kept at 32 bytes a record: hashing a million records again takes seconds. */
@@ -66,16 +72,11 @@ export class OwnData implements Erasable {
   constructor(
     readonly dataset: Dataset,
     vault: Uint8Array,
-    { consortiumId, bank, epoch }: OwnDataPlace,
+    { consortiumId, bank, epoch, openings }: OwnDataPlace,
   ) {
-    this.#secret = keyedHash(
-      'epoch-secret',
-      vault,
-      consortiumId,
-      uint64(bank),
-      uint64(epoch),
-      recordsRoot(dataset.store, dataset.rows),
-    );
+    const root = recordsRoot(dataset.store, dataset.rows);
+    this.#secret = keyedHash('epoch-secret', vault, consortiumId, uint64(bank), uint64(epoch), root);
+    this.#leanRoot = openings === 'lean' ? hash('data-root', this.#derive('data-root'), root) : null;
   }
 
   /** Overwrites the secret. What needs it throws `KEYS_ERASED` from then on: of zeros anybody could compute the same. */
@@ -87,9 +88,10 @@ export class OwnData implements Erasable {
   /**
    * Merkle root over the records in key-digest order, each leaf under its own 256-bit salt: account numbers and
    * amounts are guessable, and unsalted leaves in an inclusion proof would confirm a guess.
+   * With lean openings no leaf is shown, and it is a hash of `recordsRoot` under one secret salt.
    */
   dataRoot(): Uint8Array {
-    return this.#dataTree().root;
+    return this.#leanRoot ?? this.#dataTree().root;
   }
 
   /**
@@ -104,9 +106,9 @@ export class OwnData implements Erasable {
     const found = ids.map((id) => keyed.find(toHex(id)) ?? noRecord(toHex(id)));
     const indices = found.map(({ index }) => index).sort((a, b) => a - b);
     return {
-      records: found.map(({ index, entry }) => ({ index, salt: this.#salt(entry), record: entry.bytes })),
+      records: found.map(({ index, entry }) => ({ index, salt: this.#salts(index, 1), record: entry.bytes })),
       items: found.map(({ entry }) => keyed.key.item(entry.keyDigest, entry.digest)),
-      proof: indices.length === 0 ? [] : this.#dataTree().multiproof(indices),
+      proof: indices.length === 0 || this.#leanRoot ? [] : this.#dataTree().multiproof(indices),
     };
   }
 
@@ -158,8 +160,14 @@ export class OwnData implements Erasable {
     return keyedHash(domain, this.#secret, ...parts);
   }
 
-  #salt(entry: Entry): Uint8Array {
-    return this.#derive('leaf-salt', entry.keyDigest);
+  /** The salts of so many leaves from a place on: 32 bytes each of one key stream of ChaCha20 (RFC 8439), two to a block. */
+  #salts(from: number, count: number): Uint8Array {
+    const key = this.#derive('leaf-salt');
+    const skipped = DIGEST * (from % 2);
+    const stream = new Uint8Array(skipped + DIGEST * count);
+    chacha20(key, new Uint8Array(12), stream, stream, from >>> 1);
+    eraseBytes(key, stream.subarray(0, skipped));
+    return stream.subarray(skipped);
   }
 
   #dataTree(): merkle.MerkleTree {
@@ -171,37 +179,22 @@ export class OwnData implements Erasable {
   #saltedLeaves(): Uint8Array {
     if (this.#isErased) throw erasedError();
     const { store, rows } = this.dataset;
-    const { keyDigests } = store;
     const leaves = new Uint8Array(DIGEST * rows.length);
-    const salts = new Uint8Array(DIGEST * SALTS_AT_ONCE);
     for (let from = 0; from < rows.length; from += SALTS_AT_ONCE) {
       const count = Math.min(SALTS_AT_ONCE, rows.length - from);
-      const writeKey = (i: number, memory: Uint8Array, at: number) =>
-        copyDigest(keyDigests, rows[from + i]!, memory, at);
-      keyedHashEach('leaf-salt', this.#secret, [], count, writeKey, salts);
+      const salts = this.#salts(from, count);
       const hashes = leafHashes(count, (i, memory, at) =>
         store.write(rows[from + i]!, memory, copyDigest(salts, i, memory, at)),
       );
       leaves.set(hashes, DIGEST * from);
+      eraseBytes(salts);
     }
-    eraseBytes(salts);
     return leaves;
   }
 }
 
 /** Records whose salts are in memory together. */
 const SALTS_AT_ONCE = 4096;
-
-/** Copies digest `i` of `digests` into `memory`, and returns where it ends. */
-function copyDigest(digests: Uint8Array, i: number, memory: Uint8Array, to: number): number {
-  for (let k = 0, from = DIGEST * i; k < DIGEST; k++) memory[to + k] = digests[from + k]!;
-  return to + DIGEST;
-}
-
-/** The plain root over records, each leaf the digest of one. */
-function recordsRoot({ digests }: RecordStore, rows: Uint32Array): Uint8Array {
-  return rootOfLeaves(leafHashes(rows.length, (i, memory, at) => copyDigest(digests, rows[i]!, memory, at)));
-}
 
 /** What one bank holds outside the conflict table. */
 export class CommonRecords {
@@ -283,6 +276,11 @@ export class KeyedRecords {
     this.digest = new RecordsDigest(items, keyIds);
   }
 
+  /** How many records are held. */
+  get size(): number {
+    return this.#rows.length;
+  }
+
   /** The records held, in key-digest order. */
   get held(): readonly Entry[] {
     return Array.from(this.#rows, (row) => this.#store.entry(row));
@@ -296,12 +294,24 @@ export class KeyedRecords {
 
   /** The rows of the records held whose ids (hex) are not among these. */
   rowsWithout(excluded: ReadonlySet<string>): Uint32Array {
+    return this.#positionsWithout(excluded).map((position) => this.#rows[position]!);
+  }
+
+  /** The key ids of the same records, as big-endian numbers: a million of them in hex take seconds. */
+  idsWithout(excluded: Iterable<string>): BigUint64Array {
+    return this.#keyIds.numbers(this.#positionsWithout(excluded));
+  }
+
+  #positionsWithout(excluded: Iterable<string>): Uint32Array {
     const without = new Uint8Array(this.#rows.length);
     for (const id of excluded) {
       const position = this.#keyIds.find(id);
       if (position >= 0) without[position] = 1;
     }
-    return this.#rows.filter((_, i) => without[i] === 0);
+    const positions = new Uint32Array(without.length);
+    let count = 0;
+    for (let i = 0; i < without.length; i++) if (without[i] === 0) positions[count++] = i;
+    return positions.subarray(0, count);
   }
 
   /** The record held with this key id (hex), its place and its keyed version digest, or undefined. */

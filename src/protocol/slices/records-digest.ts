@@ -42,7 +42,7 @@ export class RecordsDigest {
     const bits = Math.max(0, Math.ceil(Math.log2(records / BUCKET_SIZE)));
     const changed = new Map<number, string[]>();
     for (const id of differences.keys()) {
-      const bucket = bucketOf(id, bits);
+      const bucket = bucketOf(Number.parseInt(id.slice(0, 8), 16), bits);
       const ids = changed.get(bucket);
       if (ids) ids.push(id);
       else changed.set(bucket, [id]);
@@ -54,7 +54,8 @@ export class RecordsDigest {
         digests[bucket] ??= digestOf(held.map((place) => this.items.table.bytes(place)));
         return digests[bucket];
       }
-      const kept = held.filter((place) => !differences.has(this.ids.at(place)));
+      const gone = new Set(ids.map((id) => this.ids.find(id)));
+      const kept = held.filter((place) => !gone.has(place));
       const others = ids.flatMap((id) => {
         const version = differences.get(id);
         return version ? [concatBytes(fromHex(id), version)] : [];
@@ -69,7 +70,7 @@ export class RecordsDigest {
     if (known) return known;
     const places: number[][] = Array.from({ length: 2 ** bits }, () => []);
     for (let place = 0; place < this.items.size; place++)
-      places[bucketOf(this.ids.at(place), bits)]!.push(place);
+      places[bucketOf(this.ids.beginning(place), bits)]!.push(place);
     const buckets = { places, digests: new Array<Uint8Array | undefined>(places.length) };
     this.#known.set(bits, buckets);
     return buckets;
@@ -77,8 +78,7 @@ export class RecordsDigest {
 }
 
 /** By the first bits of the id: ids are as good as random, but to a leader, who gains nothing by a full bucket. */
-const bucketOf = (id: string, bits: number): number =>
-  bits === 0 ? 0 : Number.parseInt(id.slice(0, 8), 16) >>> (32 - bits);
+const bucketOf = (beginning: number, bits: number): number => (bits === 0 ? 0 : beginning >>> (32 - bits));
 
 const digestOf = (items: readonly Uint8Array[]): Uint8Array =>
   hash('sketched-records', joinBytes([...items].sort(compareBytes)));

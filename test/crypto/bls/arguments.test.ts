@@ -140,6 +140,7 @@ const ROWS: Readonly<Record<string, Row>> = {
   }),
 
   'bls.ProvenKey.prove': row(bls.ProvenKey.prove, key, possession),
+  'bls.ProvenKey.ofSecret': row(bls.ProvenKey.ofSecret, new Uint8Array(32).fill(7)),
   'bls.ProvenKey.is': row(bls.ProvenKey.is, proven),
   'bls.loadBls': slow(bls.loadBls, 'noble'),
   ...Object.assign(

@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
-import { hash, hashEach, keyedHash, keyedHashEach } from '../../../src/crypto/hashes/hash.js';
+import { hash, hashEach } from '../../../src/crypto/hashes/hash.js';
 import {
   MAX_WRITTEN,
   sha256,
@@ -137,13 +137,5 @@ describe('hashes of many lists of parts', () => {
     const out = new Uint8Array(32 * last.length);
     hashEach('record', [shared], last.length, writing(last), out);
     expect(digests(out)).toEqual(last.map((part) => toHex(hash('record', shared, part))));
-  });
-
-  it('are those of each list by itself under a key, too', () => {
-    for (const key of [pattern(32, 9), pattern(64, 9), pattern(100, 9), new Uint8Array(0)]) {
-      const out = new Uint8Array(32 * last.length);
-      keyedHashEach('leaf-salt', key, [shared], last.length, writing(last), out);
-      expect(digests(out)).toEqual(last.map((part) => toHex(keyedHash('leaf-salt', key, shared, part))));
-    }
   });
 });

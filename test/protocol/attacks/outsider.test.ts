@@ -5,6 +5,7 @@ import { hash } from '../../../src/crypto/hashes/hash.js';
 import * as merkle from '../../../src/crypto/merkle/merkle.js';
 import { type Outcome, totalsCodec } from '../../../src/data/outcome/outcome.js';
 import type { Dataset } from '../../../src/data/records/dataset.js';
+import { entriesRoot } from '../../../src/data/records/records-root.js';
 import { encodeStatistics } from '../../../src/data/records/statistics.js';
 import { genesisChain } from '../../../src/protocol/consortium/chain.js';
 import { openInput, sketchKeyOf } from '../../../src/protocol/drafts/commitment.js';
@@ -41,7 +42,7 @@ beforeAll(async () => {
 
 const plainRoot = (book: Dataset): Uint8Array => {
   const kept = book.entries.filter(({ values }) => values[0] !== 3n);
-  return merkle.root(kept.map(({ digest }) => merkle.leafHash(digest)));
+  return entriesRoot(kept);
 };
 describe('whoever has a seal and the manifest, and all records but one', () => {
   it('finds the one among guesses by no root or digest in the seal, which a bank does that has the salt', () => {

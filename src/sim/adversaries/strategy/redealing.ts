@@ -39,6 +39,7 @@ export const placeOf = ({ manifest, index, bank }: AttackContext): OwnDataPlace 
   consortiumId: manifest.consortiumId,
   bank: index,
   epoch: bank.chain.epoch,
+  openings: manifest.parameters.openings,
 });
 
 /** Every draft that the bank has seen or made, by digest (hex). Notes those of this step. */

@@ -1,0 +1,76 @@
+import fc from 'fast-check';
+import { expect, it } from 'vitest';
+import { joinBytes, uint64 } from '../../../src/crypto/encoding/bytes.js';
+import * as merkle from '../../../src/crypto/merkle/merkle.js';
+import { Dataset, defineSchema } from '../../../src/data/index.js';
+import { entriesRoot, recordsRoot } from '../../../src/data/records/records-root.js';
+
+const schema = defineSchema({
+  name: 'a',
+  version: 1,
+  absence: 'vote',
+  key: ['key'],
+  fields: { key: { type: 'integer' }, value: { type: 'integer' } },
+});
+const bookOf = (length: number) =>
+  Dataset.fromRecords(
+    schema,
+    Array.from({ length }, (_, i) => [BigInt(i), 0n]),
+  );
+
+/** As docs/protocol.md words it. */
+function specified(entries: Parameters<typeof entriesRoot>[0]): Uint8Array {
+  let count = 1;
+  while (entries.length > 8 * count) count *= 2;
+  const buckets = Array.from({ length: count }, (): Uint8Array[] => []);
+  for (const { keyDigest, digest } of entries)
+    buckets[Math.floor(((256 * keyDigest[0]! + keyDigest[1]!) * count) / 65536)]!.push(digest);
+  return merkle.root(buckets.map((digests) => merkle.leafHash(joinBytes(digests))));
+}
+
+it('the root is that of the set, whatever was changed, added, removed and asked before', () => {
+  const keys = fc.uniqueArray(fc.nat(90), { maxLength: 20 });
+  fc.assert(
+    fc.property(fc.nat(80), fc.array(fc.tuple(keys, keys), { maxLength: 5 }), (size, steps) => {
+      const books = [bookOf(size)];
+      for (const [step, [set, gone]] of steps.entries()) {
+        const book = books.at(-1)!;
+        recordsRoot(book.store, book.rows);
+        books.push(
+          book.update({
+            records: set.map((key) => [BigInt(key), BigInt(step)]),
+            removed: gone.flatMap((place) => book.entries[place]?.keyDigest ?? []),
+          }),
+        );
+      }
+      for (const { store, rows, entries } of [...books.toReversed(), ...books])
+        expect(recordsRoot(store, rows)).toEqual(specified(entries));
+    }),
+  );
+});
+
+it('a record that goes or comes has its bucket read and no other', () => {
+  const { store, rows } = bookOf(1000);
+  let read = 0;
+  const digests = new Proxy(store.digests, {
+    get: (all, at) => {
+      read++;
+      return Reflect.get(all, at);
+    },
+  });
+  const watched = { keyDigests: store.keyDigests, digests };
+  recordsRoot(watched, rows);
+  expect(read).toBe(32 * 1000);
+  recordsRoot(watched, rows.subarray(1));
+  recordsRoot(watched, rows);
+  expect(read).toBeLessThan(32 * 1040);
+});
+
+it.each([4095, 4096, 20_000])(
+  '%i keys that were chosen to share a bucket are all under the root',
+  (length) => {
+    const digests = Array.from({ length }, (_, i) => joinBytes([new Uint8Array(24), uint64(i)]));
+    const entries = digests.map((digest) => ({ keyDigest: digest, digest }));
+    expect(entriesRoot(entries)).toEqual(specified(entries));
+  },
+);
