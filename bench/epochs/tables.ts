@@ -217,6 +217,20 @@ one SHA-256 a record. A simulation is one epoch, with its oracle and naive broad
         return { value: next.ms / first.ms, note: duration(next.ms) };
       },
     },
+    {
+      id: 'million-lean',
+      what: 'the same with lean openings, which need no tree',
+      format: (share) => `${(100 * share).toFixed(1)}%`,
+      measure: async (run, context) => {
+        const book = million(context);
+        // An earlier build has no such openings, and its run above stands for it.
+        const { first, next } = await run(
+          'oneBank',
+          run === context.now ? { ...book, openings: 'lean' } : book,
+        );
+        return { value: next.ms / first.ms, note: duration(next.ms) };
+      },
+    },
     simulateRow([100, 1000], 'ms', ratioAtMost(35 / 110)),
     simulateRow([100, 1000], 'peakBytes'),
     simulateRow([4, 100_000], 'ms', ratioAtMost(25 / 90)),

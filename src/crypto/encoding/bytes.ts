@@ -29,7 +29,19 @@ export type BytesError =
   | { readonly code: 'BYTES_NOT_HEX'; readonly argument: string };
 
 /** Lower-case hexadecimal of `bytes`. */
-export const toHex = (bytes: Uint8Array): string => bytesToHex(bytes);
+export function toHex(bytes: Uint8Array): string {
+  if (!(bytes instanceof Uint8Array) || bytes.length > SHORT) return bytesToHex(bytes);
+  const codes = new Array<number>(2 * bytes.length);
+  for (let i = 0; i < bytes.length; i++) {
+    codes[2 * i] = HEX_DIGITS.charCodeAt(bytes[i]! >> 4);
+    codes[2 * i + 1] = HEX_DIGITS.charCodeAt(bytes[i]! & 15);
+  }
+  return String.fromCharCode(...codes);
+}
+
+const HEX_DIGITS = '0123456789abcdef';
+/** Bytes whose text is made in one piece: digests name things in maps, and text that was appended to is a chain of objects. */
+const SHORT = 128;
 
 /**
  * Bytes from hexadecimal of even length, either case, without a `0x`.

@@ -11,6 +11,8 @@ export interface EdwardsArithmetic {
    * constant time. In WebAssembly steps and addresses are the same for all scalars, but they come as bigints.
    */
   sum(points: readonly EdwardsPoint[], scalars: readonly bigint[]): EdwardsPoint;
+  /** Σ x^j·points[j] by Horner's rule, for a public x from 1 below 2^31. */
+  evaluate(points: readonly EdwardsPoint[], x: number): EdwardsPoint;
   /** A power of an element of the curve's field. The exponent is public and not negative. */
   pow(base: bigint, exponent: bigint): bigint;
 }
@@ -51,6 +53,20 @@ class WasmArithmetic implements EdwardsArithmetic {
     return total;
   }
 
+  evaluate(points: readonly EdwardsPoint[], x: number): EdwardsPoint {
+    this.#clear(TOTAL);
+    for (const point of points.toReversed()) {
+      this.#words.copyWithin(CHOSEN / 4, TOTAL / 4, (TOTAL + POINT) / 4);
+      for (let bit = 30 - Math.clz32(x); bit >= 0; bit--) {
+        this.#add(TOTAL, TOTAL, TOTAL);
+        if ((x >>> bit) & 1) this.#add(TOTAL, TOTAL, CHOSEN);
+      }
+      this.#writePoint(CHOSEN, point);
+      this.#add(TOTAL, TOTAL, CHOSEN);
+    }
+    return this.#takeTotal();
+  }
+
   pow(base: bigint, exponent: bigint): bigint {
     const { mul } = this.#field;
     this.#write(A, base);
@@ -78,28 +94,21 @@ class WasmArithmetic implements EdwardsArithmetic {
     for (let place = 0; place < 64; place++) {
       for (let bit = 0; bit < 4; bit++) this.#add(TOTAL, TOTAL, TOTAL);
       for (let i = 0; i < digits.length; i++) {
-        this.#choose(TABLES + TABLE * i, (digits[i]![place >> 1]! >> (place & 1 ? 0 : 4)) & 15);
+        this.#field.choose(CHOSEN, TABLES + TABLE * i, (digits[i]![place >> 1]! >> (place & 1 ? 0 : 4)) & 15);
         this.#add(TOTAL, TOTAL, CHOSEN);
       }
     }
+    for (const bytes of digits) bytes.fill(0);
+    return this.#takeTotal();
+  }
+
+  #takeTotal(): EdwardsPoint {
     const [x, y, z] = [this.#read(TOTAL), this.#read(TOTAL + Y), this.#read(TOTAL + Z)];
     this.#words.fill(0, A / 4, TABLES / 4);
-    for (const bytes of digits) bytes.fill(0);
     // Affine, since Z tells of the scalars; and by Fermat, since the steps of Euclid would tell of Z.
     const { Fp } = this.Point;
     const inverse = this.pow(z, Fp.ORDER - 2n);
     return this.Point.fromAffine({ x: Fp.mul(x, inverse), y: Fp.mul(y, inverse) });
-  }
-
-  /** Reads every multiple of a table, and keeps one. */
-  #choose(table: number, digit: number): void {
-    const words = this.#words;
-    const [to, length] = [CHOSEN >> 2, POINT >> 2];
-    words.fill(0, to, to + length);
-    for (let multiple = 0, from = table >> 2; multiple < 16; multiple++, from += length) {
-      const mask = ((multiple ^ digit) - 1) >> 31;
-      for (let i = 0; i < length; i++) words[to + i]! |= words[from + i]! & mask;
-    }
   }
 
   /**
@@ -160,6 +169,8 @@ export const nobleArithmetic = (Point: EdwardsPointCons): EdwardsArithmetic => (
       (sum, point, i) => (scalars[i] === 0n ? sum : sum.add(point.multiply(scalars[i]!))),
       Point.ZERO,
     ),
+  evaluate: (points, x) =>
+    points.reduceRight((sum, point) => sum.multiplyUnsafe(BigInt(x)).add(point), Point.ZERO),
   pow: (base, exponent) => Point.Fp.pow(base, exponent),
 });
 

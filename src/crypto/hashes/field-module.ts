@@ -1,4 +1,4 @@
-import { at, type Code, get, I64, i64, instantiate, plain, set } from './wasm-code.js';
+import { at, type Code, get, I64, i32, i64, instantiate, plain, set } from './wasm-code.js';
 
 /** Limbs of a number, the lowest first, each in a word of 32 bits. */
 export const LIMBS = 9;
@@ -18,6 +18,8 @@ export interface FieldModule {
   readonly add: Operation;
   /** a − b + 2p, for b below 2p. */
   readonly sub: Operation;
+  /** Copies one of 16 entries of four numbers each, and reads them all. */
+  readonly choose: (result: number, table: number, entry: number) => void;
 }
 
 const [plus, minus, times, and, shift] = [plain(0x7c), plain(0x7d), plain(0x7e), plain(0x83), plain(0x87)];
@@ -53,6 +55,18 @@ function product(p: readonly number[]): Code {
   return code.flat();
 }
 
+/** Eight bytes at a time, under masks of which one is all ones. */
+function choice(): Code {
+  const [equal, widen] = [plain(0x46), plain(0xad)];
+  const entries = Array.from({ length: 16 }, (_, i) => i);
+  const code = entries.map((i) => set(A + i, minus(i64(0), widen(equal(get(SECOND), i32(i))))));
+  for (let offset = 0; offset < 16 * LIMBS; offset += 8) {
+    const masked = entries.map((i) => and([...get(FIRST), 0x29, ...at(16 * LIMBS * i + offset)], get(A + i)));
+    code.push([...get(RESULT), ...masked.reduce((sum, each) => plus(sum, each)), 0x37, ...at(offset)]);
+  }
+  return code.flat();
+}
+
 const byLimb = (term: (limb: number) => Code): Code =>
   PLACES.flatMap((i) => [...gather(term(i)), ...store(i), ...carry()]);
 
@@ -63,6 +77,7 @@ const byLimb = (term: (limb: number) => Code): Code =>
 export function fieldModule(p: bigint): FieldModule {
   const twice = limbsOf(2n * p);
   const bodies = {
+    choose: choice(),
     mul: product(limbsOf(p)),
     add: byLimb((i) => plus(load(FIRST, i), load(SECOND, i))),
     sub: byLimb((i) => plus(minus(load(FIRST, i), load(SECOND, i)), i64(twice[i]!))),

@@ -1,3 +1,5 @@
+import { LANE, sipHashModule } from './siphash-module.js';
+
 /**
  * SipHash-2-4 with 128 bits of output (Aumasson, Bernstein, "SipHash: a fast short-input PRF", INDOCRYPT 2012; the
  * 128-bit output is that of the authors' reference code).
@@ -43,7 +45,41 @@ export function sipHashLanes(
   length: number,
   out: Uint32Array,
 ): void {
+  fast ??= inWebAssembly() ?? inJavaScript;
+  if (length === 6 || length === 8) fast(key, message, from, length, out);
+  else inJavaScript(key, message, from, length, out);
+}
+
+/** For six and eight lanes; chosen once. */
+let fast: typeof sipHashLanes | undefined;
+
+const inJavaScript: typeof sipHashLanes = (key, message, from, length, out) =>
   sipHash(key, message, from, length, 0, (length << 26) | 0, out);
+
+/** {@link sipHashLanes} for six or eight lanes; null where WebAssembly does not run, or answers otherwise than JavaScript. */
+export function inWebAssembly(): typeof sipHashLanes | null {
+  try {
+    const { memory, item, digest } = sipHashModule();
+    const lanes = new Uint32Array(memory.buffer);
+    const hash: typeof sipHashLanes = (key, message, from, length, out) => {
+      for (let i = 0; i < 4; i++) lanes[LANE.key + i] = key[i]!;
+      for (let i = 0; i < length; i++) lanes[LANE.message + i] = message[from + i]!;
+      if (length === 6) item();
+      else digest();
+      for (let i = 0; i < 4; i++) out[i] = lanes[LANE.out + i]!;
+    };
+    return answers(hash) === answers(inJavaScript) ? hash : null;
+  } catch {
+    return null;
+  }
+}
+
+function answers(hash: typeof sipHashLanes): string {
+  const input = new Uint32Array(12).map((_, i) => Math.imul(i + 1, 0x9e3779b1));
+  const out = new Uint32Array(8);
+  hash(input, input, 4, 6, out);
+  hash(input, input, 4, 8, out.subarray(4));
+  return out.join();
 }
 
 /**

@@ -1,14 +1,8 @@
 import { expectList, expectObject, wrongType } from '../encoding/argument.js';
 import { expectBytes } from '../encoding/bytes.js';
 import { ConcordatError, messageOf } from '../encoding/error.js';
-import {
-  decodePoint,
-  encodePoint,
-  type GroupPoint,
-  isPoint,
-  WIDE_LENGTH,
-  ZERO,
-} from '../groups/babyjubjub.js';
+import { arithmetic } from '../groups/arithmetic.js';
+import { decodePoint, encodePoint, type GroupPoint, isPoint, WIDE_LENGTH } from '../groups/babyjubjub.js';
 import { addScalars, evaluate, Interpolation, isScalar, weightedSum } from '../groups/polynomial.js';
 import { MAX_VALUES } from './pedersen.js';
 import {
@@ -117,16 +111,6 @@ function combine(shares: readonly VectorShare[]): bigint[] {
       shares.map((share) => share.ys[i]!),
     ),
   );
-}
-
-/** x·point by doubling and adding: for a place's few bits the table that a multiplication makes first costs more. */
-function timesPlace(point: GroupPoint, x: number): GroupPoint {
-  let product = point;
-  for (let bit = 30 - Math.clz32(x); bit >= 0; bit--) {
-    product = product.double();
-    if ((x >>> bit) & 1) product = product.add(point);
-  }
-  return product;
 }
 
 /**
@@ -247,7 +231,7 @@ export class SharingCommitments {
   }
 
   #fits(share: VectorShare): boolean {
-    const value = this.#points.reduceRight((sum, point) => timesPlace(sum, share.x).add(point), ZERO);
+    const value = arithmetic().evaluate(this.#points, share.x);
     return combination(this.basis, share.ys).equals(value);
   }
 

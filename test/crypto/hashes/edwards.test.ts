@@ -77,6 +77,10 @@ describe.each([
       }
   });
 
+  it.each([1, 2, 255, 256, 65_535])('evaluates a polynomial of points at %i as noble does', (x) => {
+    expect(fast.evaluate(points, x).toHex()).toBe(plain.evaluate(points, x).toHex());
+  });
+
   it('sums no points, and more than its memory holds', () => {
     const scalars = points.map((_, i) => drawn[i]! % Fn.ORDER);
     expect(points.length).toBeGreaterThan(24);
