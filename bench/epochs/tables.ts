@@ -92,14 +92,6 @@ const bytesRow = (shape: Shape, limit: number, more: SimulateOptions = {}): Row 
   },
 });
 
-/** With shared totals, the default; and with masked ones, against the same run of the build before. */
-function bytesRows(shape: Shape, limit: number): Row[] {
-  const [shared, masked] = [bytesRow(shape, limit), bytesRow(shape, limit, { totals: 'masked' })];
-  const measure: Row['measure'] = (run, context) =>
-    (run === context.now ? masked : shared).measure(run, context);
-  return [shared, { ...masked, what: `${nameOf(shape)}, now with \`totals: masked\``, measure }];
-}
-
 const ofNaive = (ratio: number): string => `${ratio.toFixed(2)} × naive`;
 
 function overNaive({ epochs, naiveBytes }: Figures): Figure {
@@ -156,15 +148,15 @@ A disputed key costs what the run takes beyond the one without disputes, over th
       goal: atMost(1),
       measure: async (run) => overNaive(await twoEpochs(run, [4, 24], { divergence: 0 })),
     },
-    ...bytesRows([10, 1000], 75e3),
-    ...bytesRows([10, 10_000], 100e3),
+    bytesRow([10, 1000], 75e3),
+    bytesRow([10, 10_000], 100e3),
     {
       ...bytesRow([10, 10_000], 550e3, { adversaries: ['falsify'] }),
       id: 'falsify',
       what: '10 × 10,000, three `falsify`',
     },
-    ...bytesRows([31, 1000], 600e3),
-    ...bytesRows([100, 1000], 2.5e6),
+    bytesRow([31, 1000], 600e3),
+    bytesRow([100, 1000], 2.5e6),
     ...withLeanOpenings(disputedRow),
     ...withLeanOpenings(flightsRow),
   ],

@@ -7,6 +7,7 @@ import { type ChainState, genesisChain } from './consortium/chain.js';
 import { Accusations } from './context/accusations.js';
 import { EarlyMessages, isEarly, type Letter } from './context/early-messages.js';
 import { RATION_TIMER, Rations } from './context/rations.js';
+import type { Draft } from './drafts/draft.js';
 import { Epoch } from './epoch.js';
 import type { Evidence } from './evidence/evidence.js';
 import { ABSENCE_TIMERS, Absence } from './recovery/absence.js';
@@ -48,17 +49,13 @@ interface Delivered {
  * import { createConsortium, Random } from 'concordat/sim';
  *
  * const schema = defineSchema({
- *   name: 'accounts',
- *   version: 1,
- *   absence: 'abstain',
- *   key: ['account'],
+ *   name: 'accounts', version: 1, absence: 'abstain', key: ['account'],
  *   fields: { account: { type: 'integer' }, balance: { type: 'decimal', scale: 2 } },
  * });
  * const suite = defaultSuite(await bls.loadBls());
  * const ids = ['north', 'south', 'east', 'west'];
  * const consortium = { name: 'example', ids, faults: 1, schema, suite, random: new Random(1) };
  * const { manifest, secrets } = createConsortium(consortium); // a rehearsal: real banks keep their secrets apart
- *
  * const bank = new Bank({ manifest, index: 0, secrets: secrets[0]!, suite });
  * const dataset = Dataset.fromObjects(schema, [{ account: 1, balance: '12.50' }]);
  * const { persist, send, timers, output } = bank.step({ type: 'start', dataset });
@@ -133,6 +130,11 @@ export class Bank {
   /** The epoch under way, or the next one to start. */
   get chain(): ChainState {
     return this.#chain;
+  }
+
+  /** The whole draft of this digest, if this bank keeps it in the epoch under way. */
+  draft(digest: Uint8Array): Draft | undefined {
+    return this.#epoch?.draft(digest);
   }
 
   /** The first epoch that this bank does not know to be sealed: where it goes on when it has no use for the one before. */

@@ -15,6 +15,7 @@ import { SERVED_AFTERWARDS } from './context/early-messages.js';
 import { SliceStore } from './dispersal/slice-store.js';
 import type { EpochAgreement } from './drafts/attestations.js';
 import type { SignedCommitment } from './drafts/commitment.js';
+import type { Draft } from './drafts/draft.js';
 import type { Evidence } from './evidence/evidence.js';
 import { DraftStore } from './inputs/drafts.js';
 import { makeCommitment } from './inputs/following.js';
@@ -102,7 +103,13 @@ export class Epoch implements Application {
 
   /** The draft that was agreed, once it is here. */
   get agreed(): EpochContext['lastAgreed'] {
-    return this.#closing.read;
+    const { read, totalsLost } = this.#closing;
+    return read && { ...read, totalsLost };
+  }
+
+  /** The draft of this digest, if this bank keeps it. */
+  draft(digest: Uint8Array): Draft | undefined {
+    return this.#drafts.draft(digest);
   }
 
   /** The view of the agreement; −1 before the start. */
@@ -174,6 +181,10 @@ export class Epoch implements Application {
       case 'compare':
       case 'common':
         return this.#closing.handle(from, message);
+      case 'summand':
+      case 'totals':
+        this.#closing.onTotals(from, message);
+        return null;
       case 'result':
         this.#closing.onResult(from, message);
         return null;

@@ -58,7 +58,7 @@ export {
   type ManifestError,
   manifestDigest,
 } from './consortium/manifest.js';
-export type { Masking, TotalsCame } from './consortium/masking.js';
+export type { Masking, Summing } from './consortium/masking.js';
 export {
   DEFAULT_PARAMETERS,
   OPENINGS_MODES,
@@ -81,7 +81,7 @@ export {
 } from './consortium/quorum.js';
 export type { Acknowledged, Attestations, Vote } from './drafts/attestations.js';
 export { type Commitment, commitmentStatement, type SignedCommitment } from './drafts/commitment.js';
-export type { Contents, Draft, DraftHeader, MaskedTotals } from './drafts/draft.js';
+export type { Contents, Draft, DraftHeader } from './drafts/draft.js';
 export type { SilentInput } from './drafts/silent-input.js';
 export type { Agreed, Holding } from './drafts/value.js';
 export type { ContraryVote } from './evidence/contrary-vote.js';
@@ -188,6 +188,8 @@ export type {
   ResultMessage,
   SealMessage,
   SignedDealing,
+  SummandMessage,
+  TotalsMessage,
   WantMessage,
 } from './wire/settling-messages.js';
 export type {

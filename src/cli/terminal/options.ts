@@ -69,7 +69,7 @@ export const openingsOption = (): Option =>
 export const totalsOption = (): Option =>
   new Option(
     '--totals <mode>',
-    'how statistics are added up after the first epoch: shared, in spite of any f faulty banks; masked, far cheaper, but one faulty bank can spoil them, and a lying leader choose them (default: shared)',
+    'how statistics are added up after the first epoch: shared, in spite of any f faulty banks; masked, far cheaper, but not under the seal, and one faulty bank can spoil them (default: masked)',
   ).argParser(oneOf(TOTALS_MODES));
 
 /** `--votes`. */

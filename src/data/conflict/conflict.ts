@@ -196,7 +196,7 @@ function readDigests(reader: Reader, row: BareRow, shown: readonly boolean[], ru
 const prefixCodec = (bits: number): Codec<Uint8Array> => fixed(Math.ceil(bits / 8), 'first bits of a digest');
 
 /** The version (or absence, 0) that most inputs have; the smallest number among equals. */
-function largestGroup(column: readonly number[], versions: number): number {
+export function largestGroup(column: readonly number[], versions: number): number {
   const support = supports(column, versions);
   return support.indexOf(Math.max(...support));
 }

@@ -3,7 +3,7 @@ import { type Codec, fixed, list, struct, u16, u53 } from '../../crypto/encoding
 import { hash } from '../../crypto/hashes/hash.js';
 import { type HeadStart, headStartCodec, NO_HEAD_START, nextHeadStart } from './head-start.js';
 import { MAX_BANKS, type Manifest } from './manifest.js';
-import { type Masking, maskingCodec, NO_MASKING, nextMasking, type TotalsCame } from './masking.js';
+import { type Masking, maskingCodec, NO_MASKING, nextMasking, type Summing } from './masking.js';
 
 /**
  * What one epoch hands to the next: its place in the chain, its seed, and the order of leaders. Every honest bank
@@ -76,8 +76,8 @@ export interface ChainLink {
   readonly inputs: readonly number[];
   /** For each of them, how many versions it claimed that were to be opened and never were. */
   readonly unopened: readonly number[];
-  /** What became of the totals of column statistics; `fewer` when left out. */
-  readonly totals?: TotalsCame;
+  /** What the agreed draft said of column statistics; `dealt` when left out. */
+  readonly summing?: Summing;
 }
 
 /** What is left of a debt in the next epoch: seven eighths, rounded down. */
@@ -104,7 +104,7 @@ export function nextChain(chain: ChainState, link: ChainLink): ChainState {
     headStart: nextHeadStart(chain.headStart, link.nextKey ?? null),
     schedule: [...drawn.filter((bank) => !failed.has(bank)), ...drawn.filter((bank) => failed.has(bank))],
     owed: chain.owed.map((owed, bank) => left(owed) + (unopened.get(bank) ?? 0)),
-    masking: nextMasking(chain.masking, link.inputs, link.totals ?? 'fewer'),
+    masking: nextMasking(chain.masking, link.summing ?? 'dealt'),
   };
 }
 

@@ -57,10 +57,10 @@ export interface Parameters {
    */
   readonly votes: VoteRoute | null;
   /**
-   * How statistics are added up in mode `aggregate`. `shared`, the default: by verifiable sharing, which f liars cannot keep from
-   * totals, for messages from every bank to every other. `masked`: under pairwise masks wherever the epoch before went well, for no
-   * message at all. Then a bank that is missing or lies costs that epoch its totals; and a lying leader, which sees the others' sum
-   * before it commits, can make them exactly what it likes, where with shares it can only shift them blindly.
+   * How statistics are added up in mode `aggregate`. `shared`: by verifiable sharing, which f liars cannot keep from
+   * totals, for messages from every bank to every other. `masked`, the default: from the second epoch on under pairwise masks, after
+   * agreement, for two short messages a bank. Such totals come beside the result, not under its root nor to a host's `decide`; an
+   * input that falls silent or lies costs that epoch its totals, and later ones share.
    */
   readonly totals: TotalsMode;
   /**
@@ -84,8 +84,8 @@ export const DEFAULT_PARAMETERS: Parameters = {
   disclosureQuota: null,
   headStart: null,
   votes: null,
-  totals: 'shared',
   openings: 'proven',
+  totals: 'masked',
 };
 
 /** Encoding of {@link Parameters}. */

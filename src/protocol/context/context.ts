@@ -35,7 +35,12 @@ export interface EpochContext extends BankContext {
   readonly own: OwnData;
   /** What was agreed in the epoch before; not known after a restart or an absence. */
   readonly lastAgreed?:
-    | { readonly draft: Draft; readonly table: ConflictTable; readonly opened: Opened }
+    | {
+        readonly draft: Draft;
+        readonly table: ConflictTable;
+        readonly totalsLost?: boolean;
+        readonly opened: Opened;
+      }
     | undefined;
   /**
    * Notes what a bank signed, so that a second, different statement in the same place becomes evidence.

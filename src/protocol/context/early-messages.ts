@@ -17,6 +17,8 @@ const KEPT_EARLY: ReadonlySet<MessageType> = new Set([
   'vote',
   'certificate',
   'timeout',
+  'summand',
+  'totals',
   'result',
   'seal',
 ]);

@@ -72,7 +72,7 @@ export class SliceStore {
       draft: read.digest,
       slot,
       key: read.opened.key,
-      masked: read.draft.header.masked !== null,
+      masked: read.draft.header.summing !== 'dealt',
       ids: claimsOf(read, self).items.map((item) => item.subarray(0, 8)),
     });
     const statement = slicesStatement(header);

@@ -16,7 +16,7 @@ export interface Commitment {
   readonly dataRoot: Uint8Array;
   /** How many records it has. */
   readonly records: number;
-  /** Pedersen vector commitment to its column statistics, a compressed Baby Jubjub point, 32 bytes. */
+  /** Pedersen vector commitment to its column statistics, a compressed Baby Jubjub point, 32 bytes; in an epoch of masks its hash. */
   readonly statistics: Uint8Array;
 }
 

@@ -7,6 +7,7 @@ import {
   fixed,
   list,
   nullable,
+  oneOf,
   struct,
   u16,
   u53,
@@ -20,6 +21,7 @@ import { mayAbstain } from '../../data/schema/field.js';
 import type { ChainState } from '../consortium/chain.js';
 import { inheritedKeyDigest } from '../consortium/head-start.js';
 import { MAX_BANKS, type Manifest } from '../consortium/manifest.js';
+import { SUMMINGS, type Summing } from '../consortium/masking.js';
 import { type Slot, slotCodec } from '../statements/slot.js';
 import type { Statement } from '../statements/statement.js';
 import { type SignedCommitment, signedCommitmentCodec } from './commitment.js';
@@ -61,16 +63,8 @@ export interface DraftHeader {
   readonly commitments: Uint8Array;
   /** Salted digest of the common records' first symbols, of none unless the draft is thin. */
   readonly symbols: Uint8Array;
-  /** In an epoch of masks, what came of them; null in any other. */
-  readonly masked: MaskedTotals | null;
-}
-
-/** What a header says of statistics that were added up under masks. */
-export interface MaskedTotals {
-  /** Whose they are, ascending; none where the masks did not add up, and the epoch has no totals. */
-  readonly banks: readonly number[];
-  /** Salted digest of {@link Draft.totals}, 32 bytes. */
-  readonly digest: Uint8Array;
+  /** How the inputs' column statistics are added up. */
+  readonly summing: Summing;
 }
 
 /** A leader's draft of the inputs. */
@@ -86,15 +80,13 @@ export interface Draft {
   readonly inheritedKey: Uint8Array | null;
   /** Signed commitments of the inputs, in the order of `header.inputs`. */
   readonly commitments: readonly SignedCommitment[];
-  /** The conflict table's bytes. */
+  /** The conflict table's bytes; in a `draft` message perhaps abridged for its receiver, and then not whole. */
   readonly table: Uint8Array;
   /**
    * Of a thin draft the first symbols of the sketch of the records under U, so that a bank that was left out can tell
    * how much it differs; else empty.
    */
   readonly symbols: Uint8Array;
-  /** What opens the sum of the statistics commitments of `header.masked`: scalars, the blinding last; else empty. */
-  readonly totals: readonly bigint[];
 }
 
 /** Statistics as scalars with their blinding last, masked or added up; or none. */
@@ -140,12 +132,7 @@ export function draftHeaderCodec(banks: number): Codec<DraftHeader> {
     table: fixed(32, 'table digest'),
     commitments: fixed(32, 'commitments digest'),
     symbols: fixed(32, 'symbols digest'),
-    masked: nullable(
-      struct<MaskedTotals>({
-        banks: bitmapCodec(banks) as Codec<readonly number[]>,
-        digest: fixed(32, 'totals digest'),
-      }),
-    ),
+    summing: oneOf(SUMMINGS),
   });
 }
 
@@ -157,7 +144,6 @@ export function draftCodec(banks: number): Codec<Draft> {
     commitments: commitmentsCodec as Codec<readonly SignedCommitment[]>,
     table: bytes(MAX_TABLE_BYTES, 'conflict table'),
     symbols: bytes(MAX_SKETCH_BYTES, 'symbols'),
-    totals: scalarsCodec,
   });
 }
 
@@ -200,11 +186,6 @@ export function symbolsDigest(salt: Uint8Array, symbols: Uint8Array): Uint8Array
   return hash('draft', salt, concatBytes(Uint8Array.of(3), symbols));
 }
 
-/** Digest of the totals that stands in a header. */
-export function totalsDigest(salt: Uint8Array, totals: readonly bigint[]): Uint8Array {
-  return hash('draft', salt, concatBytes(Uint8Array.of(5), encode(scalarsCodec, totals)));
-}
-
 /**
  * U as it stands in a header, from the Merkle root over the records' digests. These are guessable, and the root with them
  * to whoever knows all records but a few.
@@ -244,9 +225,9 @@ export function electorateOf({
  */
 export function dealingTerms(
   { quorum, faults, statistics }: Manifest,
-  { masked }: Pick<DraftHeader, 'masked'>,
+  { summing }: Pick<DraftHeader, 'summing'>,
 ): DealingTerms {
-  return { quorum, faults, statistics: masked ? 'none' : statistics };
+  return { quorum, faults, statistics: summing !== 'dealt' ? 'none' : statistics };
 }
 
 /** Whether a draft's parts are those its header names. */
@@ -259,10 +240,7 @@ export function isWhole(draft: Draft): boolean {
     commitments.every((commitment, i) => commitment.bank === header.inputs[i]) &&
     equalBytes(tableDigest(salt, table), header.table) &&
     equalBytes(commitmentsDigest(commitments), header.commitments) &&
-    equalBytes(symbolsDigest(salt, draft.symbols), header.symbols) &&
-    (header.masked
-      ? equalBytes(totalsDigest(salt, draft.totals), header.masked.digest)
-      : draft.totals.length === 0)
+    equalBytes(symbolsDigest(salt, draft.symbols), header.symbols)
   );
 }
 

@@ -20,8 +20,7 @@ import { keysInHeader } from '../drafts/opening.js';
 import { commonSketch } from '../inclusion/amendment.js';
 import type { Claimed } from '../inclusion/inclusion.js';
 import type { Slot } from '../statements/slot.js';
-import { maskedStatistics } from '../totals/masks.js';
-import { addUp } from '../totals/totals.js';
+import { summingOf } from '../totals/totals.js';
 import type { Amendment, DraftMessage } from '../wire/view-messages.js';
 import type { Collection } from './collection.js';
 
@@ -29,21 +28,12 @@ import type { Collection } from './collection.js';
 export class Drafting {
   /** The amendments of the banks that drafts of this view take in. */
   readonly #amended = new Map<number, Amendment>();
-  /** Masked statistics by bank. */
-  readonly #masked: Map<number, readonly bigint[]>;
 
   constructor(
     private readonly context: EpochContext,
     private readonly opened: Opened,
     private readonly collection: Collection,
-  ) {
-    this.#masked = new Map([[context.self, maskedStatistics(context)]]);
-  }
-
-  /** What a bank sent beside its Commitment; also after a first draft, since the next may take it in. */
-  noteMasked(bank: number, masked: readonly bigint[]): void {
-    this.#masked.set(bank, masked);
-  }
+  ) {}
 
   /** Later drafts may have this bank, as its amendment says. */
   takeIn({ amendment, differences }: Claimed): void {
@@ -86,7 +76,6 @@ export class Drafting {
     const { saltProof } = this.opened;
     const inheritedKey = this.opened.inherited ? this.opened.key : null;
     const salt = draftSalt(saltProof);
-    const { masked, totals } = addUp(this.context, commitments, this.#masked, salt);
     const header: DraftHeader = {
       epoch: chain.epoch,
       slot,
@@ -101,10 +90,10 @@ export class Drafting {
       table: tableDigest(salt, encodedTable),
       commitments: commitmentsDigest(commitments),
       symbols: symbolsDigest(salt, symbols),
-      masked,
+      summing: summingOf(this.context),
     };
     return {
-      draft: { header, saltProof, inheritedKey, commitments, table: encodedTable, symbols, totals },
+      draft: { header, saltProof, inheritedKey, commitments, table: encodedTable, symbols },
       amendments: amended.map((bank) => this.#amended.get(bank)!),
       rows: table.rows,
     };

@@ -2,6 +2,7 @@ import { equalBytes, toHex } from '../../crypto/encoding/bytes.js';
 import { checkColumn } from '../../data/conflict/conflict.js';
 import { MAX_SYMBOL_LENGTH } from '../../data/sketch/sketch-symbols.js';
 import { leaderOf } from '../consortium/chain.js';
+import { areMasksDue, statisticsTag } from '../consortium/masking.js';
 import { authentic, type EpochContext } from '../context/context.js';
 import type { ReadDraft } from '../context/reading.js';
 import { commitmentStatement, type SignedCommitment, verifyCommitment } from '../drafts/commitment.js';
@@ -11,7 +12,6 @@ import { badProof } from '../evidence/proof-evidence.js';
 import { areAmendmentsBounded } from '../inclusion/amendment-size.js';
 import type { Inclusion } from '../inclusion/inclusion.js';
 import { LAST_DRAFT_INDEX } from '../statements/slot.js';
-import { areTotalsRight } from '../totals/totals.js';
 import type { MessageOf } from '../wire/messages.js';
 import { openStatement, sketchStatement } from '../wire/requests.js';
 import type { DraftMessage, SketchPart } from '../wire/view-messages.js';
@@ -20,12 +20,13 @@ import { isOpenedBook } from './opened-book.js';
 /** This bank's commitment of the epoch: one, the same in every view. */
 export function makeCommitment(context: EpochContext): SignedCommitment {
   const { manifest, chain, self, own, journal } = context;
+  const point = own.statisticsCommitment(manifest.statistics);
   const commitment = {
     bank: self,
     epoch: chain.epoch,
     dataRoot: own.dataRoot(),
     records: own.dataset.size,
-    statistics: own.statisticsCommitment(manifest.statistics),
+    statistics: areMasksDue(manifest, chain) ? statisticsTag(self, point) : point,
   };
   return { ...commitment, signature: journal.sign(commitmentStatement(commitment)) };
 }
@@ -126,7 +127,7 @@ export function checkDraft(
     context.observe(input.bank, commitmentStatement(input), input.signature, true);
   }
   if (!read) return 'table-malformed';
-  if (!areTotalsRight(context, draft)) return 'totals-wrong';
+  if (areMasksDue(manifest, chain) === (header.summing === 'dealt')) return 'totals-wrong';
   const thin = isThin(manifest, header.inputs);
   const { sketchSymbols } = manifest.parameters;
   if (draft.symbols.length > (thin ? MAX_SYMBOL_LENGTH * sketchSymbols : 0)) return 'symbols-wrong';

@@ -1,6 +1,7 @@
 import type { ConflictRow } from '../../data/conflict/conflict.js';
 import type { TimeoutCertificate } from '../agreement/certificate.js';
 import { attestPatience, deltaIn, OBJECTIONS, paceOf, REFUSALS } from '../agreement/pacemaker.js';
+import { sendDraft } from '../context/abridging.js';
 import { authentic, type EpochContext } from '../context/context.js';
 import type { Acknowledgement } from '../drafts/acknowledgements.js';
 import { AttestationTally, verifyAttestations } from '../drafts/attestations.js';
@@ -137,7 +138,6 @@ export class Leading {
     if (sketch.inherited !== this.#opened.inherited) return true;
     // Banks that a liar showed another justification commit in a view that repeats: a draft would take the repetition's slot.
     if (this.justification?.certificate) return true;
-    this.#drafting.noteMasked(from, message.masked);
     if (this.#drafted || this.#collection.commitment(from)) return true;
     this.#progress(from, this.#collection.add(from, commitment, sketch));
     return true;
@@ -305,7 +305,7 @@ export class Leading {
   }
 
   #draft(candidates: readonly number[]): void {
-    const { chain, journal, courier, outbox, manifest, suite } = this.context;
+    const { chain, journal, outbox, manifest, suite } = this.context;
     const { draft, amendments, rows } = this.#drafting.draft(this.#slot, candidates);
     const { header } = draft;
     const tally = new AttestationTally(manifest, suite, header);
@@ -320,7 +320,7 @@ export class Leading {
     };
     this.host.propose(this.#slot, tally);
     const signature = journal.sign(proposalStatement(chain.epoch, this.#slot, draftDigest(header)));
-    courier.broadcast({ type: 'draft', draft, amendments, signature });
+    sendDraft(this.context, { type: 'draft', draft, amendments, signature }, rows);
     outbox.timer(ATTEST_TIMER, OBJECTIONS * this.#delta);
   }
 }

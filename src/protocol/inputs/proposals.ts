@@ -13,7 +13,12 @@ import type { ProposalNotice } from '../wire/agreement-messages.js';
 export class Proposals {
   readonly #first = new Map<
     string,
-    { readonly notice: ProposalNotice; told: boolean; examined: boolean; readonly tried: Set<number> }
+    {
+      readonly notice: ProposalNotice;
+      told: boolean;
+      examined: boolean;
+      readonly tried: Set<number | 'abridged'>;
+    }
   >();
 
   constructor(private readonly context: Pick<EpochContext, 'manifest' | 'suite' | 'chain' | 'observe'>) {}
@@ -54,9 +59,9 @@ export class Proposals {
 
   /**
    * The same of what a bank shows, which may not be all that the leader signed for: until something {@link examine}d holds,
-   * each bank has one try a slot.
+   * each bank has one try a slot, and the leader one more with an abridged table.
    */
-  try(slot: Slot, from: number): boolean {
+  try(slot: Slot, from: number | 'abridged'): boolean {
     const first = this.#first.get(slotName(slot));
     if (!first || first.examined || first.tried.has(from)) return false;
     first.tried.add(from);

@@ -1,6 +1,8 @@
 import { equalBytes, equalOrAbsent } from '../../crypto/encoding/bytes.js';
+import { isAbridged } from '../../data/conflict/abridged.js';
 import type { Certificate, TimeoutCertificate } from '../agreement/certificate.js';
 import { leaderOf } from '../consortium/chain.js';
+import { restoreDraft } from '../context/abridging.js';
 import { authentic, type EpochContext } from '../context/context.js';
 import { readDraft } from '../context/reading.js';
 import type { SliceStore } from '../dispersal/slice-store.js';
@@ -10,7 +12,6 @@ import { type Contents, type DraftHeader, dealingTerms, draftDigest, isWhole } f
 import type { OpenedView, ViewKey } from '../drafts/opening.js';
 import { agreedAlike, agreedValue } from '../drafts/value.js';
 import { compareSlots, lastSlotIndex, type Slot } from '../statements/slot.js';
-import { maskedStatistics } from '../totals/masks.js';
 import type { MessageOf } from '../wire/messages.js';
 import { symbolsStatement } from '../wire/requests.js';
 import { Attesting, SLICES_TIMER, THIN_TIMER } from './attesting.js';
@@ -187,7 +188,7 @@ export class View {
     const sketch = showing.first();
     this.#showing = sketch && showing;
     if (!sketch) return;
-    const answer = { commitment: commitment(), sketch, masked: maskedStatistics(this.context) };
+    const answer = { commitment: commitment(), sketch };
     this.context.courier.send(this.#leader, { type: 'commitment', ...answer });
   }
 
@@ -201,7 +202,9 @@ export class View {
       case 'sketch':
         return this.#leading && !this.#leading.onSketch(from, message) ? 'sketch-invalid' : null;
       case 'draft':
-        return this.#onDraft(from, message, from);
+        return isAbridged(message.draft.table)
+          ? this.#onAbridged(from, message)
+          : this.#onDraft(from, message, from);
       case 'slices':
         return this.#attesting?.onSlices(from, message) ?? null;
       case 'amendment':
@@ -264,6 +267,16 @@ export class View {
     if (answer.suspected)
       outbox.output({ type: 'suspected', epoch: chain.epoch, bank: from, reason: answer.suspected });
     return answer.refused;
+  }
+
+  /** What is left out for one reader is under no signature: a wrong part spends the leader's one try at that, and not the slot. */
+  #onAbridged(from: number, message: MessageOf<'draft'>): string | null {
+    const { header } = message.draft;
+    if (!this.#opened || !this.#attesting) return null;
+    const unsigned = this.#checkProposal(from, header.slot, draftDigest(header), message.signature);
+    if (unsigned || !this.parts.proposals.try(header.slot, 'abridged')) return unsigned;
+    const draft = restoreDraft(this.context, message.draft, this.#opened);
+    return draft ? this.#onDraft(from, { ...message, draft }, from) : 'not-whole';
   }
 
   #onDraft(from: number, message: MessageOf<'draft'>, shownBy: number, fresh = false): string | null {

@@ -3,7 +3,6 @@ import { type Codec, struct } from '../../crypto/encoding/encoding.js';
 import { ConcordatError } from '../../crypto/encoding/error.js';
 import { type ChainState, nextChain } from '../consortium/chain.js';
 import type { Manifest } from '../consortium/manifest.js';
-import type { TotalsCame } from '../consortium/masking.js';
 import { openingOutput } from '../drafts/opening.js';
 import type { Suite } from '../statements/suite.js';
 import { checkSeal, type Seal, sealCodec } from './seal.js';
@@ -61,12 +60,7 @@ export function chainAfter(chain: ChainState, { seal }: SealedEpoch, leaderOutpu
   const wentWell = view === 0 && inputs.length === schedule.length && amended.length === 0;
   const nextKey = wentWell ? seal.header.nextKey : null;
   const sealed = { value: seal.commit.value, resultRoot: seal.root, unopened: seal.unopened };
-  return nextChain(chain, { ...sealed, leaderOutput, view, nextKey, inputs, totals: totalsCame(seal) });
-}
-
-function totalsCame({ header: { inputs, masked }, agreed }: Seal): TotalsCame {
-  if (masked?.banks.length === 0) return 'lost';
-  return (masked?.banks ?? agreed.summed).length === inputs.length ? 'all' : 'fewer';
+  return nextChain(chain, { ...sealed, leaderOutput, view, nextKey, inputs, summing: seal.header.summing });
 }
 
 /**

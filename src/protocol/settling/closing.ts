@@ -17,7 +17,7 @@ import type { Evidence } from '../evidence/evidence.js';
 import { resultStatement, type Seal } from '../seal/seal.js';
 import { chainAfter } from '../seal/sealed-epoch.js';
 import { invariant } from '../statements/invariant.js';
-import { unmaskedStatistics } from '../totals/totals.js';
+import { MaskedTotals, TOTALS_TIMER } from '../totals/totals.js';
 import type { MessageOf } from '../wire/messages.js';
 import type { SignedDealing } from '../wire/settling-messages.js';
 import { CATCH_UP_TIMER, CatchingUp, HOLDER_TIMER } from './catching-up.js';
@@ -46,6 +46,7 @@ const TIMERS = [
   HOLDER_TIMER,
   COLLECTOR_TIMER,
   WANT_TIMER,
+  TOTALS_TIMER,
   ...AGREEMENT_TIMERS,
 ];
 
@@ -53,6 +54,7 @@ const TIMERS = [
 export class Closing {
   readonly #sealing: Sealing;
   readonly #early = new EarlyRecords();
+  readonly #totals: MaskedTotals;
   #decided: Decided | null = null;
   #reconciling = false;
   #outcome: Outcome | null = null;
@@ -70,6 +72,7 @@ export class Closing {
     evidence: () => readonly Evidence[],
   ) {
     this.#sealing = new Sealing(context, evidence);
+    this.#totals = new MaskedTotals(context);
   }
 
   /** The seal, once this bank has verified it. */
@@ -121,6 +124,7 @@ export class Closing {
       catchingUp: new CatchingUp(this.context, decision.value, read),
     };
     const { settlement, releasing, catchingUp } = this.#decided;
+    this.#totals.begin(draft);
     releasing.begin();
     for (const message of this.#early.take()) settlement.onRecords(message);
     settlement.begin();
@@ -133,7 +137,10 @@ export class Closing {
   /** A timer of this part ran out. */
   onTimer(id: string): void {
     if (id === COLLECTOR_TIMER) this.#sealing.onTimer();
-    else if (id === FETCH_TIMER) this.#decided?.settlement.request();
+    else if (id === TOTALS_TIMER) {
+      this.#totals.onTimer();
+      this.#finish();
+    } else if (id === FETCH_TIMER) this.#decided?.settlement.request();
     else if (id === MISSING_TIMER) this.#decided?.releasing.onTimer();
     else if (id === CATCH_UP_TIMER || id === HOLDER_TIMER) {
       this.#decided?.catchingUp.onTimer();
@@ -183,6 +190,17 @@ export class Closing {
     }
     this.#advance();
     return null;
+  }
+
+  /** A summand or the totals of an epoch of masks. */
+  onTotals(from: number, message: MessageOf<'summand' | 'totals'>): void {
+    this.#totals.handle(from, message);
+    this.#finish();
+  }
+
+  /** Whether totals under masks were due, and are not here. */
+  get totalsLost(): boolean {
+    return this.#totals.lost;
   }
 
   /** Headers of W came with a copy of the draft. */
@@ -292,7 +310,7 @@ export class Closing {
       closed: read.plan.beyondQuota,
       versions,
       unopened: unopenedBy(read, versions),
-      statistics: unmaskedStatistics(manifest, read.draft) ?? releasing.statistics(),
+      statistics: releasing.statistics(),
       local,
       self: place < 0 ? null : place,
       salt: resultSalt(read.draft.saltProof),
@@ -303,6 +321,7 @@ export class Closing {
   #finish(): void {
     if (this.#finished || !this.#seal || !this.#decided) return;
     if (!this.#outcome && !this.#decided.catchingUp.gaveUp) return;
+    if (this.#totals.waiting) return;
     this.#finished = true;
     const { outbox, journal, chain } = this.context;
     for (const timer of TIMERS) outbox.timer(timer, null);
@@ -312,6 +331,7 @@ export class Closing {
       epoch: chain.epoch,
       seal: this.#seal,
       outcome: this.#outcome,
+      statistics: this.#totals.statistics ?? this.#outcome?.statistics ?? null,
       table: this.#decided.read.table,
       inputs: this.#decided.read.draft.header.inputs,
     });

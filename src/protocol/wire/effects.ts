@@ -2,6 +2,7 @@ import type { ConflictTable } from '../../data/conflict/conflict.js';
 import type { ReconcileRequest } from '../../data/conflict/reconcile-request.js';
 import type { Outcome } from '../../data/outcome/outcome.js';
 import type { Dataset } from '../../data/records/dataset.js';
+import type { OpenedStatistics } from '../../data/records/statistics.js';
 import type { Manifest } from '../consortium/manifest.js';
 import type { Evidence } from '../evidence/evidence.js';
 import type { Seal } from '../seal/seal.js';
@@ -72,6 +73,8 @@ export type Output =
       readonly epoch: number;
       readonly seal: Seal;
       readonly outcome: Outcome | null;
+      /** What was opened of column statistics: those of `outcome`, or totals under masks, which stand beside it and which another bank may lack. */
+      readonly statistics?: OpenedStatistics | null;
       readonly table: ConflictTable | null;
       readonly inputs: readonly number[];
     }

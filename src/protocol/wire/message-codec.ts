@@ -58,6 +58,8 @@ import type {
   ResultMessage,
   SealMessage,
   SignedDealing,
+  SummandMessage,
+  TotalsMessage,
   WantMessage,
 } from './settling-messages.js';
 import type {
@@ -110,6 +112,8 @@ const TYPES = [
   'evidence',
   'recall',
   'history',
+  'summand',
+  'totals',
 ] as const satisfies readonly MessageType[];
 
 /** The type that the first byte of an encoded message names, `unknown` when it names none. */
@@ -193,7 +197,6 @@ export function messageCodec(banks: number): Codec<Message> {
     commitment: struct<CommitMessage>({
       commitment: signedCommitmentCodec,
       sketch: sketchPart,
-      masked: scalarsCodec,
     }),
     symbols: struct<SymbolsMessage>({
       epoch: u53,
@@ -295,6 +298,12 @@ export function messageCodec(banks: number): Codec<Message> {
       epoch: u53,
       incarnation,
       epochs: list(bytes(MAX_SEALED_EPOCH_BYTES, 'sealed epoch'), PAGE_EPOCHS, 'sealed epochs'),
+    }),
+    summand: struct<SummandMessage>({ epoch: varint, point: fixed(32, 'point'), scalars: scalarsCodec }),
+    totals: struct<TotalsMessage>({
+      epoch: varint,
+      points: list(fixed(32, 'point'), banks, 'points') as Codec<readonly Uint8Array[]>,
+      scalars: scalarsCodec,
     }),
   });
 }

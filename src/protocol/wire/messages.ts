@@ -18,6 +18,8 @@ import type {
   ReleaseMessage,
   ResultMessage,
   SealMessage,
+  SummandMessage,
+  TotalsMessage,
   WantMessage,
 } from './settling-messages.js';
 import type {
@@ -97,6 +99,10 @@ export type MessageTypes = {
   recall: RecallMessage;
   /** The answer to a `recall`. */
   history: HistoryMessage;
+  /** An input to the leader of the agreed draft, after agreement in an epoch of masks. */
+  summand: SummandMessage;
+  /** That leader to all. */
+  totals: TotalsMessage;
 };
 
 /** Names of all message types, in the order of their tags. */

@@ -58,8 +58,6 @@ export interface CommitMessage {
   readonly commitment: SignedCommitment;
   /** Of the committed records, under the view's key. */
   readonly sketch: SketchPart;
-  /** In an epoch of masks, the opening of its statistics commitment under them; else empty. Checked in sum, so unsigned. */
-  readonly masked: readonly bigint[];
 }
 
 /** The leader's request for more symbols, by which it shows as many of its own as it was shown. */

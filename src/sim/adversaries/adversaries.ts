@@ -7,6 +7,7 @@ import { censor, lateThin, reticent } from './data/inclusion.js';
 import { collude, falseAttestation, falsify, garbageSketch, lyingLeader } from './data/lies.js';
 import { badShares, corruptSlices, evidenceBomb, splitSlices } from './data/slices.js';
 import { falseMask, forgeStats } from './data/statistics.js';
+import { falseAbridgement } from './leaders/false-abridgement.js';
 import { forkSchedule } from './leaders/fork-schedule.js';
 import { greedyLeader } from './leaders/greedy-leader.js';
 import { rushingLeader } from './leaders/rushing-leader.js';
@@ -87,6 +88,7 @@ export const adversaries: Readonly<Record<string, Adversary>> = Object.freeze(
       privateVote,
       certificateEcho,
       falseMask,
+      falseAbridgement,
     ].map((adversary) => [adversary.name, adversary]),
   ),
 );

@@ -4,8 +4,10 @@ import type { BankOptions } from '../../protocol/bank-options.js';
 import type { ChainState } from '../../protocol/consortium/chain.js';
 import type { Manifest } from '../../protocol/consortium/manifest.js';
 import type { Effects, Input, Output } from '../../protocol/wire/effects.js';
+import { messageTypeOf } from '../../protocol/wire/message-codec.js';
 import type { Message } from '../../protocol/wire/messages.js';
 import type { AdversarialSend, Adversary, AttackContext, Core } from '../adversaries/strategy/adversary.js';
+import { wholeDraft } from '../adversaries/strategy/lying-draft.js';
 import { messageReader } from '../network/message-reader.js';
 import type { NodeEffects, SimNode } from '../network/world.js';
 import type { CrashPoint } from './crash-point.js';
@@ -209,7 +211,8 @@ export class BankNode implements SimNode {
       dataset: this.#dataset,
       input,
       get heard() {
-        return input.type === 'message' ? read(input.bytes) : null;
+        const message = input.type === 'message' ? read(input.bytes) : null;
+        return message?.type === 'draft' ? { ...message, draft: wholeDraft(message.draft, this) } : message;
       },
       step: this.#steps,
       now: now(),
@@ -224,6 +227,16 @@ export class BankNode implements SimNode {
     const { adversary } = this.options;
     if (!adversary?.attack || !context) return effects.send;
     if (adversary.trigger && !adversary.trigger(context)) return effects.send;
-    return adversary.attack(effects.send, context);
+    return adversary.attack(
+      effects.send.map((send) => unabridged(send, context)),
+      context,
+    );
   }
+}
+
+/** Strategies work on whole drafts, which every bank takes as well. */
+function unabridged(send: AdversarialSend, context: AttackContext): AdversarialSend {
+  const message = messageTypeOf(send.bytes) === 'draft' ? context.decode(send.bytes) : null;
+  if (message?.type !== 'draft') return send;
+  return { ...send, bytes: context.encode({ ...message, draft: wholeDraft(message.draft, context) }) };
 }

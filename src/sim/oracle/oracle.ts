@@ -161,6 +161,7 @@ export class Oracle {
     if (output.type === 'agreed') this.#onAgreed(bank, output);
     if (output.type === 'reconcile') this.#requests.set(bank, output.request);
     if (output.type === 'sealed') this.#onSealed(bank, output);
+    if (output.type === 'sealed') this.#totals.onSealed(bank, output);
     if (output.type === 'disclosed' && output.to === null)
       this.#disclosures.onOpened(bank, output.keyDigest, this.#values.has(bank));
   }
@@ -169,7 +170,7 @@ export class Oracle {
   onMessage(from: number, to: number, message: Message): void {
     if (isOfAnEpoch(message) && epochOf(message) === this.#epoch) {
       this.#symbols.onMessage(from, to, message);
-      this.#totals.onMessage(from, message);
+      this.#totals.onMessage(from, message, this.#values.has(from));
       this.#time.onMessage(from, to, message);
     }
     if (!this.#honest.has(from)) return;

@@ -28,6 +28,8 @@ export function measureEpoch(record: EpochRecord, context: MeasureContext): Epoc
   const outcome = outcomeOf(record, honest);
   const roots = new Set(sealed.map(({ seal }) => toHex(seal.root)));
   const seal = sealed[0]?.seal;
+  const statistics =
+    outcome?.statistics ?? record.sealed.find((each) => each?.outcome === outcome)?.statistics ?? null;
   const totals = seal?.totals ?? { unanimous: 0, settled: 0, disputed: 0, unvouched: 0, unresolved: 0 };
   const total = totals.unanimous + totals.settled + totals.disputed + totals.unvouched;
   const delays = honest.flatMap((bank) => record.delays[bank] ?? []);
@@ -55,8 +57,12 @@ export function measureEpoch(record: EpochRecord, context: MeasureContext): Epoc
       rawRecords: record.disclosed.reduce((sum, keys) => sum + keys.size, 0),
       ofRecords: record.datasets.reduce((sum, dataset) => sum + dataset.size, 0),
     },
-    statistics: statisticsReport(manifest, outcome?.statistics ?? null),
-    statisticsWithheld: statisticsWithheld(manifest, outcome ?? null, record.sealed.find(Boolean)?.seal),
+    statistics: statisticsReport(manifest, statistics),
+    statisticsWithheld: statisticsWithheld(
+      manifest,
+      outcome ? { statistics } : null,
+      record.sealed.find(Boolean)?.seal,
+    ),
     suspicions: suspicionsOf(record, honest, manifest),
     tooDifferent: tooDifferentOf(record, manifest),
     ...accuracyOf(outcome?.rows ?? [], truth),

@@ -17,9 +17,9 @@ export function statisticsWithheld(
   const { parameters, schema, banks } = manifest;
   const mode = statisticsFields(schema).length > 0 ? parameters.statistics : 'none';
   if (mode !== 'aggregate' || !outcome || outcome.statistics) return null;
-  if (seal?.header.masked)
-    return 'no totals: a bank of the epoch before was missing or its masked figures did not add up; the next epoch does without masks';
   const least = leastSummed(manifest);
+  if (seal?.header.summing !== 'dealt' && seal.header.inputs.length >= least)
+    return 'no totals: masked figures did not come in time or did not add up; when the next leader says so, epochs without masks follow';
   return banks.length < least
     ? `no totals: of ${banks.length} banks they would tell what one of them has; they are opened over ${least} or more`
     : `no totals: the statistics of fewer than ${least} banks were there to add up, and would tell what one of them has`;

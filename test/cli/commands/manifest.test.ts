@@ -49,7 +49,7 @@ describe('what a proposal lays down', () => {
 
   it('is every parameter that an option sets', async () => {
     const options =
-      '--delta 250 --statistics open --sketch-symbols 64 --max-differences 1000 --quota 0 --votes leader --totals masked';
+      '--delta 250 --statistics open --sketch-symbols 64 --max-differences 1000 --quota 0 --votes leader --totals shared';
     const { parameters, stdout } = await parametersWith(...options.split(' '));
     expect(parameters).toEqual({
       delta: 250,
@@ -58,7 +58,7 @@ describe('what a proposal lays down', () => {
       maxDifferences: 1000,
       disclosureQuota: 0,
       votes: 'leader',
-      totals: 'masked',
+      totals: 'shared',
     });
     expect(stdout).toContain('disclosureQuota 0');
   });

@@ -77,4 +77,33 @@ export const drafts = [
     ],
     rings: /^termination:/,
   }),
+  epochs({
+    name: 'false-part-burns-slot',
+    does: 'examines no draft of a slot after a false abridged one',
+    breaks: 'inclusion: a leader keeps an input from dealing',
+    settings: { statistics: 'aggregate', liars: ['false-abridgement'], leads: true },
+    edits: [
+      {
+        file: 'protocol/inputs/view.ts',
+        find: 'const draft = restoreDraft(this.context, message.draft, this.#opened);',
+        replace:
+          'const draft = restoreDraft(this.context, message.draft, this.#opened); if (!draft || !isWhole(draft)) this.parts.proposals.examine(header.slot);',
+      },
+    ],
+    rings: /^inclusion/,
+  }),
+  epochs({
+    name: 'restored-table-unchecked',
+    does: 'does not hold a restored table against its digest',
+    breaks: 'termination: a bank waits for a record that nobody has',
+    settings: { statistics: 'aggregate', liars: ['false-abridgement'], leads: true },
+    edits: [
+      {
+        file: 'protocol/drafts/draft.ts',
+        find: 'equalBytes(tableDigest(salt, table), header.table)',
+        replace: 'true',
+      },
+    ],
+    rings: /^termination/,
+  }),
 ];

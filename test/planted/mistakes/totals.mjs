@@ -15,7 +15,7 @@ export const totals = [
     does: 'binds masks to the pair of banks alone',
     breaks: 'confidentiality: two epochs give the change of a bank’s figures',
     settings: { statistics: 'aggregate', totals: 'masked', records: 8, disputed: 0, epochs: 3 },
-    edits: [{ file: 'protocol/totals/masks.ts', find: 'uint64(chain.epoch), chain.parent, ', replace: '' }],
+    edits: [{ file: 'protocol/totals/masks.ts', find: 'draft, ...pair', replace: '...pair' }],
     rings: /^confidentiality: .*mask/,
   }),
   epochs({
@@ -57,13 +57,8 @@ export const totals = [
     edits: [
       {
         file: 'protocol/totals/totals.ts',
-        find: ' && opens(context, banks, commitments, totals)',
-        replace: '',
-      },
-      {
-        file: 'protocol/totals/totals.ts',
-        find: 'opens(context, banks, commitments, sum) ? sum : []',
-        replace: 'sum',
+        find: '!opens(this.context, draft, told)',
+        replace: 'false',
       },
     ],
     rings: /^result: .*totals/,
@@ -80,7 +75,63 @@ export const totals = [
       epochs: 3,
       liars: ['false-mask'],
     },
-    edits: [{ file: 'protocol/seal/sealed-epoch.ts', find: "return 'lost';", replace: "return 'all';" }],
+    edits: [{ file: 'protocol/totals/totals.ts', find: "? 'masked-last'", replace: "? 'masked'" }],
     rings: /^totals: .*again/,
+  }),
+  epochs({
+    name: 'masks-over-two-sets',
+    does: 'tries again without one input when the sum is wrong',
+    breaks: 'confidentiality: the difference of two sums is that bank’s figures',
+    settings: {
+      statistics: 'aggregate',
+      totals: 'masked',
+      records: 8,
+      disputed: 0,
+      epochs: 2,
+      liars: ['false-mask'],
+    },
+    edits: [
+      {
+        file: 'protocol/totals/totals.ts',
+        find: '!opens(this.context, draft, told)',
+        replace:
+          "!opens(this.context, draft, told) && !this.context.courier.broadcast({ type: 'summand', epoch: chain.epoch, point: told.points[0], scalars: maskedStatistics(this.context, { ...draft, header: { ...draft.header, inputs: draft.header.inputs.slice(0, -1) } }) })",
+      },
+    ],
+    rings: /^confidentiality: .*two totals/,
+  }),
+  epochs({
+    name: 'summand-when-prepared',
+    does: 'gives its summand for a draft that is only prepared',
+    breaks: 'confidentiality: liars see the sum, let the view fail and commit anew, for a second summand',
+    settings: { statistics: 'aggregate', totals: 'masked', records: 8, disputed: 0, epochs: 2 },
+    edits: [
+      {
+        file: 'protocol/settling/closing.ts',
+        find: 'get totalsLost()',
+        replace: 'early(draft) { this.#totals.begin(draft); } get totalsLost()',
+      },
+      {
+        file: 'protocol/epoch.ts',
+        find: 'const digest = this.#drafts.digestOf(certificate.value);',
+        replace:
+          'const digest = this.#drafts.digestOf(certificate.value); if (this.holds(certificate.value)) this.#closing.early(this.#drafts.draft(digest));',
+      },
+    ],
+    rings: /^confidentiality: .*before agreement/,
+  }),
+  epochs({
+    name: 'points-in-the-open',
+    does: 'shows statistics commitments before agreement in an epoch of masks',
+    breaks: 'totals: a leader takes the others’ points from its own, and chooses them',
+    settings: { statistics: 'aggregate', totals: 'masked', records: 8, disputed: 0, epochs: 2 },
+    edits: [
+      {
+        file: 'protocol/consortium/masking.ts',
+        find: "hash('totals-mask', uint64(bank), point)",
+        replace: 'point',
+      },
+    ],
+    rings: /^totals: liars saw/,
   }),
 ];

@@ -108,6 +108,8 @@ const EXPECTED: readonly MessageType[] = [
   'evidence',
   'recall',
   'history',
+  'summand',
+  'totals',
 ];
 
 const leaderOf = (fixture: Fixture): number => new Net(fixture).leader(0);
@@ -184,6 +186,12 @@ function history(fixture: Fixture, net: Net): Letter[] {
   const asked = { epoch: 0, incarnation: INCARNATION };
   return [
     { from: 0, to: 1, message: { type: 'recall', ...asked } },
+    { from: 1, to: 0, message: { type: 'summand', point: new Uint8Array(32), epoch: 0, scalars: [1n, 2n] } },
+    {
+      from: 1,
+      to: 0,
+      message: { type: 'totals', points: [new Uint8Array(32)], epoch: 0, scalars: [1n, 2n] },
+    },
     { from: 1, to: 0, message: { type: 'history', ...asked, epochs } },
   ];
 }

@@ -1,10 +1,9 @@
 import fc from 'fast-check';
 import { beforeAll, describe, expect, it } from 'vitest';
-import { genesisChain } from '../../../src/protocol/consortium/chain.js';
-import { maskersOf, NO_MASKING, nextMasking } from '../../../src/protocol/consortium/masking.js';
-import { type Draft, isWhole } from '../../../src/protocol/drafts/draft.js';
+import { add, commit } from '../../../src/crypto/sharing/pedersen.js';
+import { areMasksDue, NO_MASKING, nextMasking } from '../../../src/protocol/consortium/masking.js';
+import type { Draft } from '../../../src/protocol/drafts/draft.js';
 import { type MaskContext, maskedStatistics, partnersOf } from '../../../src/protocol/totals/masks.js';
-import { areTotalsRight } from '../../../src/protocol/totals/totals.js';
 import {
   consortium,
   type Fixture,
@@ -20,7 +19,7 @@ let five: Fixture;
 let calm: Net;
 let draft: Draft;
 beforeAll(async () => {
-  five = await consortium(5, 1, { parameters: { totals: 'masked' } });
+  five = await consortium(5, 1);
   calm = epochs(five, 2);
   draft = calm.letters('draft').at(-1)!.message.draft;
 });
@@ -30,7 +29,7 @@ function epochs(fixture: Fixture, count: number, options: NetOptions = {}): Net 
   for (let epoch = 0; epoch < count; epoch++) net.start().run();
   return net;
 }
-const statisticsOf = (net: Net) => net.output(0, 'sealed').map(({ outcome }) => outcome!.statistics);
+const statisticsOf = (net: Net, bank = 0) => net.output(bank, 'sealed').map(({ statistics }) => statistics);
 const sharedIn = (net: Net) => [
   ...new Set(
     net
@@ -55,96 +54,104 @@ describe('totals under masks', () => {
     expect(net.output(0, 'sealed')[1]!.seal.agreed).toMatchObject({ holdings: { length: 5 }, summed: [] });
   });
 
-  it('are never used unless the manifest says so', async () => {
-    const net = epochs(await consortium(4, 1), 2);
-    expect(sharedIn(net)).toEqual([0, 1]);
-    expect(net.letters('commitment').flatMap(({ message }) => message.masked)).toEqual([]);
+  it('are not used where the manifest says `shared`, nor among fewer than f + 3', async () => {
+    const net = epochs(await consortium(4, 1, { parameters: { totals: 'shared' } }), 2);
+    expect([sharedIn(net), net.letters('summand')]).toEqual([[0, 1], []]);
+    expect(epochs(await consortium(2, 0), 2).letters('summand')).toEqual([]);
   });
 
-  it.each<[string, (masked: readonly bigint[]) => readonly bigint[]]>([
-    ['none', () => []],
-    ['another sum', (masked) => masked.with(1, 1n)],
-    ['another blinding', (masked) => masked.with(-1, 1n)],
-  ])('are lost when a bank sends %s; nothing is shared instead, but in the next epoch', (_, alter) => {
+  it.each<[string, (scalars: readonly bigint[]) => (readonly bigint[])[]]>([
+    ['nothing', () => []],
+    ['no figures', () => [[]]],
+    ['another sum', (scalars) => [scalars.with(1, 1n)]],
+    ['another blinding, and then the right one', (scalars) => [scalars.with(-1, 1n), scalars]],
+  ])('are lost when a bank sends %s; nothing is shared instead, but two epochs on', (_, alter) => {
+    const lie = ({ message, ...letter }: Letter): Letter[] =>
+      (message.type === 'summand'
+        ? alter(message.scalars).map((scalars) => ({ ...message, scalars }))
+        : [message]
+      ).map((each) => ({ ...letter, message: each }));
+    const net = epochs(five, 4, { byzantine: { [calm.leader(1)]: lie } });
+    expect(statisticsOf(net).map(Boolean)).toEqual([true, false, expect.any(Boolean), true]);
+    expect(sharedIn(net)).toEqual([0, 3]);
+  });
+
+  it('are true or none whatever the leader tells, and the chain is the same with and without', () => {
+    const [deceived, padded, ignored, served] = others(five, calm.leader(0));
+    const lie = (letter: Letter): Letter[] => {
+      const { message, to } = letter;
+      if (message.type !== 'totals' || to === served) return [letter];
+      const scalars = to === padded ? message.scalars.toSpliced(-1, 0, 0n) : message.scalars.with(1, 1n);
+      return to === ignored ? [] : [{ ...letter, message: { ...message, scalars } }];
+    };
+    const net = epochs(five, 2, { byzantine: { [calm.leader(0)]: lie } });
+    expect([deceived, padded, ignored, served].map((bank) => statisticsOf(net, bank)[1])).toEqual([
+      null,
+      null,
+      null,
+      statisticsOf(calm)[1],
+    ]);
+    for (const bank of net.banks) expect(bank!.next).toEqual(calm.banks[0]!.next);
+  });
+
+  it('cannot be chosen by a leader that takes the points of the others from its own', () => {
+    const leader = calm.leader(0);
     const lie = (letter: Letter): Letter[] => {
       const { message } = letter;
-      if (message.type !== 'commitment' || message.masked.length === 0) return [letter];
-      return [{ ...letter, message: { ...message, masked: alter(message.masked) } }];
+      if (message.type !== 'totals') return [letter];
+      const shift = message.scalars.slice(1).map(() => 1n);
+      const points = message.points.with(leader, add(message.points[leader]!, commit(shift, 1n)));
+      return [
+        { ...letter, message: { ...message, points, scalars: message.scalars.map((each) => each + 1n) } },
+      ];
     };
-    const net = epochs(five, 3, { byzantine: { [calm.leader(1)]: lie } });
-    expect(statisticsOf(net).map(Boolean)).toEqual([true, false, true]);
-    expect(sharedIn(net)).toEqual([0, 2]);
+    // It learns them when its own is agreed, and is held to that one.
+    for (const point of calm.letters('totals')[0]!.message.points)
+      expect(draft.commitments.map(({ statistics }) => statistics)).not.toContainEqual(point);
+    expect(statisticsOf(epochs(five, 2, { byzantine: { [leader]: lie } }), calm.leader(1))[1]).toBeNull();
   });
 
-  it('do without a bank that was no input before, and take it in again by sharing', () => {
-    const away = others(five, new Net(five).leader(0)).at(-1)!;
-    const delay = ({ from, message }: Letter) =>
-      from === away &&
-      (message.type === 'commitment' || message.type === 'amendment') &&
-      message.commitment.epoch === 0
+  it('are over the inputs, when a bank of the epoch before is gone', () => {
+    const away = calm.leader(4);
+    let isGone = false;
+    const net = epochs(five, 1, { delay: ({ from }) => (isGone && from === away ? null : 100) });
+    isGone = true;
+    net.start().run();
+    expect(statisticsOf(net, calm.leader(0)).map((each) => each!.banks.length)).toEqual([5, 4]);
+    expect(sharedIn(net)).toEqual([0]);
+  });
+
+  it('leave no bank while the inputs are only prepared', () => {
+    const delay = ({ message }: Letter) =>
+      message.type === 'vote' && message.phase === 'commit' && message.epoch === 1 && message.slot.view === 0
         ? null
         : 100;
-    const net = epochs(five, 4, { delay });
-    expect(statisticsOf(net).map((each) => each!.banks.length)).toEqual([4, 4, 5, 5]);
-    expect(sharedIn(net)).toEqual([0, 2]);
-  });
-});
-
-describe('a draft of an epoch of masks', () => {
-  const isRight = (each: Draft, chain = calm.banks[0]!.chain) => areTotalsRight({ ...five, chain }, each);
-  const over = (banks: readonly number[] | null, totals = draft.totals): Draft => ({
-    ...draft,
-    totals,
-    header: { ...draft.header, masked: banks && { ...draft.header.masked!, banks } },
-  });
-
-  it('has the true totals or none, and is of no other epoch', () => {
-    expect([draft, over([], [])].map((each) => isRight(each))).toEqual([true, true]);
-    expect([draft, over([], [])].map((each) => isRight(each, genesisChain(five.manifest)))).toEqual([
-      false,
-      false,
-    ]);
-    expect(isWhole({ ...draft, totals: draft.totals.with(0, 1n) })).toBe(false);
-  });
-
-  it.each<[string, () => Draft]>([
-    ['asks for shares', () => over(null, [])],
-    ['has another figure', () => ({ ...draft, totals: draft.totals.with(1, 1n) })],
-    ['has a figure more', () => ({ ...draft, totals: draft.totals.toSpliced(-1, 0, 0n) })],
-    ['names banks and has no totals', () => ({ ...draft, totals: [] })],
-    ['has totals and names nobody', () => over([])],
-    ['names fewer banks', () => over([0, 1, 2, 3])],
-    ['lacks a Commitment', () => ({ ...draft, commitments: draft.commitments.slice(1) })],
-    [
-      'has a commitment that is no point',
-      () => ({
-        ...draft,
-        commitments: draft.commitments.map((each) => ({ ...each, statistics: new Uint8Array(32).fill(255) })),
-      }),
-    ],
-  ])('is refused when it %s', (_, made) => {
-    expect(isRight(made())).toBe(false);
+    const net = epochs(five, 2, { delay });
+    const types = net.sent.map(({ message }) => message.type);
+    expect(types).toContain('repeat');
+    expect(types.indexOf('summand')).toBeGreaterThan(types.indexOf('repeat'));
+    expect(statisticsOf(net)).toEqual(statisticsOf(calm));
   });
 });
 
 describe('masks', () => {
-  it('repeat after a restart, and in no other place, epoch, chain or consortium', async () => {
-    const { chain } = calm.banks[0]!;
+  const holding = (committed: number): MaskContext => {
     const own = {
       statistics: () => ({ values: [0n, 0n, 0n], blinding: 0n }),
+      statisticsCommitment: () => calm.letters('totals')[0]!.message.points[committed],
     } as unknown as MaskContext['own'];
-    const context = { manifest: five.manifest, chain, self: 0, secrets: five.secrets[0]!, own };
-    const { manifest } = await consortium(5, 1, { rehearsal: true, parameters: { totals: 'masked' } });
-    const changes = [
-      {},
-      {},
-      { manifest },
-      { chain: { ...chain, epoch: 2 } },
-      { chain: { ...chain, parent: chain.seed } },
-    ];
-    expect(new Set(changes.flatMap((change) => maskedStatistics({ ...context, ...change }))).size).toBe(
-      4 * 4,
+    return { manifest: five.manifest, self: 0, secrets: five.secrets[0]!, own };
+  };
+
+  it('repeat after a restart, and in no other place, epoch or draft', () => {
+    const masks = [{}, {}, { epoch: 2 }, { inputs: [0, 1, 2, 3] }].flatMap((change) =>
+      maskedStatistics(holding(0), { ...draft, header: { ...draft.header, ...change } }),
     );
+    expect(new Set(masks).size).toBe(3 * 4);
+  });
+
+  it('never cover other figures than those of the agreed Commitment', () => {
+    expect(maskedStatistics(holding(1), draft)).toEqual([]);
   });
 
   it('join all banks that are left without any f + 1, for every f and set of up to 12 banks', () => {
@@ -163,16 +170,15 @@ describe('masks', () => {
       }
   });
 
-  it('cost one epoch in 17 its totals, and ten besides, whenever a liar chooses to spoil them', () => {
+  it('are given up once in 17 epochs at most, and ten times besides, whenever a liar spoils them and the next leader says so', () => {
     fc.assert(
       fc.property(fc.array(fc.nat(40), { minLength: 1, maxLength: 5 }), (waits) => {
-        let [masking, lost, waited] = [NO_MASKING, 0, 0];
+        let [masking, lost, waited, spoilt] = [NO_MASKING, 0, 0, false];
         for (let epoch = 0; epoch < 3400; epoch++) {
-          const spoils =
-            maskersOf(five.manifest, { epoch, masking }).length > 0 &&
-            waited++ === waits[lost % waits.length];
-          if (spoils) [lost, waited] = [lost + 1, 0];
-          masking = nextMasking(masking, others(five), spoils ? 'lost' : 'all');
+          const due = areMasksDue(five.manifest, { epoch, masking });
+          masking = nextMasking(masking, due ? (spoilt ? 'masked-last' : 'masked') : 'dealt');
+          spoilt = due && !spoilt && waited++ === waits[lost % waits.length];
+          if (spoilt) [lost, waited] = [lost + 1, 0];
         }
         return lost > 0 && lost <= 3400 / 17 + 10;
       }),

@@ -45,6 +45,8 @@ const TYPES: readonly MessageType[] = [
   'evidence',
   'recall',
   'history',
+  'summand',
+  'totals',
 ];
 
 beforeAll(async () => {
@@ -104,6 +106,10 @@ beforeAll(async () => {
   samples.push({ type: 'testimony', bank: 1, testimony: first64 });
   const recall = { epoch: 3, incarnation: new Uint8Array(16).fill(4) };
   samples.push({ type: 'recall', ...recall });
+  samples.push(
+    { type: 'summand', point: new Uint8Array(32), epoch: 1, scalars: [1n, 2n] },
+    { type: 'totals', points: [new Uint8Array(32)], epoch: 1, scalars: [] },
+  );
   samples.push({ type: 'history', ...recall, epochs: [new Uint8Array(0), new Uint8Array(300)] });
   if (vote.type === 'vote') samples.push({ ...vote, electorate: null });
 });

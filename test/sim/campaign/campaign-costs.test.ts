@@ -66,6 +66,7 @@ describe('a liar that leads first', () => {
     ['certificate-echo', {}],
     ['private-vote', { epochs: 2 }],
     ['swap-justification', {}],
+    ['false-abridgement', {}],
     ['false-mask', { statistics: 'aggregate', totals: 'masked', epochs: 3 }],
   ])('breaks nothing and stays within these bounds as %s', async (name, more) => {
     const byzantine = [{ bank: 1, strategies: [name], trigger: { kind: 'always' } as const }];

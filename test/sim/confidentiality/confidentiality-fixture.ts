@@ -1,15 +1,18 @@
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { encode } from '../../../src/crypto/encoding/encoding.js';
 import { headerCodec, open, type Slice } from '../../../src/crypto/slices/slices.js';
+import { isAbridged } from '../../../src/data/conflict/abridged.js';
 import type { ReconcileRequest } from '../../../src/data/conflict/reconcile-request.js';
 import type { Dataset } from '../../../src/data/records/dataset.js';
 import { genesisChain } from '../../../src/protocol/consortium/chain.js';
 import type { Manifest } from '../../../src/protocol/consortium/manifest.js';
+import { restoreDraft } from '../../../src/protocol/context/abridging.js';
 import type { EpochContext } from '../../../src/protocol/context/context.js';
 import { commitmentIn, type ReadDraft, readDraft } from '../../../src/protocol/context/reading.js';
 import { headerOf } from '../../../src/protocol/dispersal/slice-store.js';
-import { draftDigest } from '../../../src/protocol/drafts/draft.js';
+import { draftDigest, isWhole } from '../../../src/protocol/drafts/draft.js';
 import { openedFor } from '../../../src/protocol/drafts/opening.js';
+import { OwnData } from '../../../src/protocol/slices/own-data.js';
 import { type AcceptedSlices, acceptSlices } from '../../../src/protocol/slices/slice-check.js';
 import type { Message } from '../../../src/protocol/wire/messages.js';
 import type { SlicesMessage } from '../../../src/protocol/wire/view-messages.js';
@@ -195,16 +198,25 @@ function slicesOf({ dealer, dealt }: Dealing, coalition: readonly number[], know
 }
 
 /** Every dealing of the epoch, under every draft that was sent. */
-function dealingsOf({ manifest, sent }: Transcript): Dealing[] {
+function dealingsOf({ manifest, sent, books }: Transcript): Dealing[] {
   // Reading a draft takes no more of the context than this.
   const context = { manifest, suite, chain: genesisChain(manifest) } as unknown as EpochContext;
   const drafts = new Map<string, ReadDraft>();
   const dealings = new Map<string, Dealing & { dealt: Map<number, SlicesMessage> }>();
-  for (const { message } of sent) {
+  for (const { message, to } of sent) {
     const draft =
       message?.type === 'draft' ? message.draft : message?.type === 'forward' ? message.draft.draft : null;
     const opened = draft && openedFor(context, draft);
-    const read = opened && !drafts.has(toHex(draftDigest(draft.header))) && readDraft(context, draft, opened);
+    if (!opened || drafts.has(toHex(draftDigest(draft.header)))) continue;
+    const own = new OwnData(books[to]!, new Uint8Array(32), {
+      consortiumId: manifest.consortiumId,
+      bank: to,
+      epoch: 0,
+    });
+    const whole = isAbridged(draft.table)
+      ? restoreDraft({ ...context, self: to, own }, draft, opened)
+      : draft;
+    const read = whole && isWhole(whole) && readDraft(context, whole, opened);
     if (read) drafts.set(toHex(read.digest), read);
   }
   for (const { from, to, message } of sent) {

@@ -44,7 +44,6 @@ function misclaims({ context, bank, sent, heard }: Liar, seen: Seen): boolean {
     saltProof,
     inheritedKey,
     commitments: [],
-    totals: [],
     table: encoded,
     symbols: new Uint8Array(0),
   };

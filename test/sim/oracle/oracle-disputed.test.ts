@@ -283,7 +283,7 @@ describe('slots', () => {
     for (let index = 0; index < count; index++) {
       const message = {
         type: 'draft',
-        draft: { totals: [], header: { epoch: 0, slot: { view: 0, index } }, commitments: [] },
+        draft: { header: { epoch: 0, slot: { view: 0, index } }, commitments: [] },
         amendments: [],
       };
       oracle.onMessage(from, 1, message as unknown as Message);
@@ -302,7 +302,7 @@ describe('slots', () => {
   it('follow one another under an honest leader', () => {
     const apart = (from: number) => (oracle: Oracle) => {
       for (const index of [0, 2]) {
-        const draft = { totals: [], header: { epoch: 0, slot: { view: 0, index } }, commitments: [] };
+        const draft = { header: { epoch: 0, slot: { view: 0, index } }, commitments: [] };
         oracle.onMessage(from, 1, { type: 'draft', draft, amendments: [] } as unknown as Message);
       }
     };
@@ -320,7 +320,7 @@ describe('slots', () => {
       const slot = { view: 0, index: 1 };
       for (const what of [
         { type: 'proposal', header },
-        { type: 'repeat', contents: { draft: { totals: [], header } } },
+        { type: 'repeat', contents: { draft: { header } } },
       ])
         oracle.onMessage(0, 1, { ...what, slot } as unknown as Message);
     };

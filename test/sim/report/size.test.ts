@@ -40,9 +40,9 @@ describe('the size of messages', () => {
   });
 
   it('an epoch that follows another takes 75 kB among ten banks with masks, and less than naive broadcast of 24 records among four', async () => {
-    expect(
-      (await simulate({ banks: 10, records: 1000, epochs: 2, change: 0.01, totals: 'masked' })).bytes.total,
-    ).toBeLessThan(75_000);
+    expect((await simulate({ banks: 10, records: 1000, epochs: 2, change: 0.01 })).bytes.total).toBeLessThan(
+      75_000,
+    );
     expect(ratio(await simulate({ banks: 4, records: 24, divergence: 0, epochs: 2 }))).toBeGreaterThan(1);
   });
 

@@ -1,11 +1,9 @@
 import * as pedersen from '../../../crypto/sharing/pedersen.js';
 import type { StatisticsMode } from '../../../protocol/consortium/parameters.js';
-import { draftSalt, totalsDigest } from '../../../protocol/drafts/draft.js';
 import { OwnData } from '../../../protocol/slices/own-data.js';
 import type { StatisticsOpening } from '../../../protocol/slices/slice-payload.js';
 import { type AttackContext, defineAdversary } from '../strategy/adversary.js';
 import { alteredScalar } from '../strategy/forgery.js';
-import { signedDraft } from '../strategy/lying-draft.js';
 import { dealFrom, placeOf, redealing } from '../strategy/redealing.js';
 
 /** Says other figures than it committed to. */
@@ -58,17 +56,11 @@ export const forgeStats = defineAdversary({
 export const falseMask = defineAdversary({
   name: 'false-mask',
   description:
-    'in an epoch of masks sends other figures than it committed to, and as leader drafts other totals',
+    'in an epoch of masks sends other figures than it committed to, and as leader tells other totals',
   attack: (outgoing, context) =>
     outgoing.map((send) => {
       const message = context.decode(send.bytes);
-      if (message.type === 'commitment' && message.masked.length > 0)
-        return { ...send, bytes: context.encode({ ...message, masked: message.masked.map(alteredScalar) }) };
-      if (message.type !== 'draft' || message.draft.totals.length === 0) return send;
-      const { draft, amendments } = message;
-      const totals = draft.totals.map(alteredScalar);
-      const masked = { ...draft.header.masked!, digest: totalsDigest(draftSalt(draft.saltProof), totals) };
-      const lie = signedDraft({ ...draft, totals, header: { ...draft.header, masked } }, context);
-      return { ...send, bytes: context.encode({ ...lie, amendments }) };
+      if (message.type !== 'summand' && message.type !== 'totals') return send;
+      return { ...send, bytes: context.encode({ ...message, scalars: message.scalars.map(alteredScalar) }) };
     }),
 });

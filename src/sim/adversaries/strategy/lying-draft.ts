@@ -1,4 +1,5 @@
 import { decode } from '../../../crypto/encoding/encoding.js';
+import { isAbridged } from '../../../data/conflict/abridged.js';
 import {
   buildConflictTable,
   type ConflictRow,
@@ -89,3 +90,7 @@ function falseHoldings(row: ConflictRow, random: Random): Holdings {
   holdings[at] = holdings[at] === null ? held : null;
   return holdings;
 }
+
+/** A draft whose table may be abridged, whole as soon as the liar's core keeps it. */
+export const wholeDraft = (draft: Draft, { bank }: Pick<AttackContext, 'bank'>): Draft =>
+  (isAbridged(draft.table) && bank.draft(draftDigest(draft.header))) || draft;

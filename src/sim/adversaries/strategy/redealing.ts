@@ -17,6 +17,7 @@ import {
 import { messageTypeOf } from '../../../protocol/wire/message-codec.js';
 import type { MessageOf } from '../../../protocol/wire/messages.js';
 import type { AdversarialSend, Adversary, AttackContext } from './adversary.js';
+import { wholeDraft } from './lying-draft.js';
 
 /** What one receiver is dealt, with the header that it is told. */
 export type Deal = Pick<Dealt, 'header'> & { readonly parcel: Parcel };
@@ -26,7 +27,7 @@ export function readAs({ manifest, suite, bank }: AttackContext, draft: Draft): 
   // All of an epoch's context that reading takes: the rest is inside the bank's core.
   const context = { manifest, suite, chain: bank.chain } as EpochContext;
   const opened = openedFor(context, draft);
-  return opened && readDraft(context, draft, opened);
+  return opened && readDraft(context, wholeDraft(draft, { bank }), opened);
 }
 
 /** The bank's records as its core uses them in the epoch. */
@@ -84,7 +85,7 @@ export function dealFrom(own: OwnData, read: ReadDraft, { manifest, index }: Att
     draft: read.digest,
     slot: read.draft.header.slot,
     key: read.opened.key,
-    masked: read.draft.header.masked !== null,
+    masked: read.draft.header.summing !== 'dealt',
     ids: claimsOf(read, index).items.map((item) => item.subarray(0, 8)),
   });
 }

@@ -29,6 +29,7 @@ const LEADING: ReadonlySet<string> = new Set([
   'slow-leader',
   'stale-certificate',
   'swap-justification',
+  'false-abridgement',
   'two-faced',
 ]);
 /** Strategies that need an epoch of masks, which is never the first. */
@@ -87,8 +88,8 @@ export function drawScenario(seed: number): Scenario {
     ...drawn,
     ...bounds,
     ...(masks && { epochs: 3, statistics: 'aggregate' as const }),
-    ...((masks || random.fork('totals').chance(0.7)) && { totals: 'masked' as const }),
     ...(random.fork('openings').chance(0.3) && { openings: 'lean' as const }),
+    ...(!masks && !random.fork('totals').chance(0.7) && { totals: 'shared' as const }),
     ...(first && { firstLeader: first.bank }),
   };
   return drawRecovery(led, delta, random.fork('recovery'));

@@ -1,0 +1,79 @@
+import { encodingError, type Reader, type Writer } from '../../crypto/encoding/encoding-io.js';
+
+/** Bits that tell so many values apart; at least one value. */
+export const bitsFor = (values: number): number => 32 - Math.clz32(values - 1);
+
+/** Writes bits, the highest of each byte first. */
+export class BitWriter {
+  /** The bits of the byte under way, behind a leading 1. */
+  #pending = 1;
+
+  constructor(private readonly writer: Writer) {}
+
+  /** The lowest `width` bits of a value, 32 at most. */
+  bits(value: number, width: number): void {
+    for (let i = width - 1; i >= 0; i--) {
+      this.#pending = (this.#pending << 1) | ((value >>> i) & 1);
+      if (this.#pending < 256) continue;
+      this.writer.uint(this.#pending - 256, 1, 'bits');
+      this.#pending = 1;
+    }
+  }
+
+  /** So many zeros, then a one. */
+  unary(value: number): void {
+    for (let i = 0; i < value; i++) this.bits(0, 1);
+    this.bits(1, 1);
+  }
+
+  /** A number from 1 on, in Elias's gamma code. */
+  gamma(value: number): void {
+    const width = bitsFor(value + 1) - 1;
+    this.unary(width);
+    this.bits(value, width);
+  }
+
+  /** Fills the last byte with zeros. */
+  finish(): void {
+    while (this.#pending !== 1) this.bits(0, 1);
+  }
+}
+
+/** Reads what {@link BitWriter} wrote. Throws `EncodingError` at the end of the bytes, and above a limit. */
+export class BitReader {
+  #byte = 0;
+  #left = 0;
+
+  constructor(private readonly reader: Reader) {}
+
+  /** A number of `width` bits, 32 at most. */
+  bits(width: number): number {
+    let value = 0;
+    for (let i = 0; i < width; i++) {
+      if (this.#left === 0) [this.#byte, this.#left] = [this.reader.uint(1, 'bits'), 8];
+      value = 2 * value + ((this.#byte >> --this.#left) & 1);
+    }
+    return value;
+  }
+
+  /** One of so many values, from 0. */
+  below(values: number): number {
+    return atMost(this.bits(bitsFor(values)), values - 1);
+  }
+
+  /** How many zeros stand before the next one. */
+  unary(limit: number): number {
+    let value = 0;
+    while (this.bits(1) === 0) atMost(++value, limit);
+    return value;
+  }
+
+  /** A number from 1 to `limit`, in Elias's gamma code. */
+  gamma(limit: number): number {
+    const width = this.unary(31);
+    return atMost(2 ** width + this.bits(width), limit);
+  }
+}
+
+const atMost = (got: number, limit: number): number =>
+  got > limit ? encodingError({ code: 'ENCODING_TOO_LARGE', what: 'number in bits', limit, got }) : got;
