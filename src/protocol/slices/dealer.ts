@@ -10,6 +10,7 @@ import {
 } from '../../crypto/sharing/verifiable-sharing.js';
 import { deal } from '../../crypto/slices/slices.js';
 import type { Manifest } from '../consortium/manifest.js';
+import { statisticsTag } from '../consortium/masking.js';
 import type { Commitment } from '../drafts/commitment.js';
 import type { Slot } from '../statements/slot.js';
 import { MAX_PAYLOAD } from './fragment-limit.js';
@@ -75,7 +76,8 @@ export interface Dealt {
 export function dealSlices({ manifest, own, commitment, draft, slot, key, ids, masked }: Deal): Dealt {
   const mode = manifest.statistics;
   const statistics = own.statisticsCommitment(mode);
-  if (!equalBytes(own.dataRoot(), commitment.dataRoot) || !equalBytes(statistics, commitment.statistics))
+  const committed = masked ? statisticsTag(commitment.bank, statistics) : statistics;
+  if (!equalBytes(own.dataRoot(), commitment.dataRoot) || !equalBytes(committed, commitment.statistics))
     throw new ConcordatError<DealerError>(
       { code: 'DEALER_OTHER_COMMITMENT' },
       'the Commitment is not to these records',

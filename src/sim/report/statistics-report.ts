@@ -18,7 +18,7 @@ export function statisticsWithheld(
   const mode = statisticsFields(schema).length > 0 ? parameters.statistics : 'none';
   if (mode !== 'aggregate' || !outcome || outcome.statistics) return null;
   const least = leastSummed(manifest);
-  if (seal?.header.summing !== 'dealt' && seal.header.inputs.length >= least)
+  if (seal && seal.header.summing !== 'dealt' && seal.header.inputs.length >= least)
     return 'no totals: masked figures did not come in time or did not add up; when the next leader says so, epochs without masks follow';
   return banks.length < least
     ? `no totals: of ${banks.length} banks they would tell what one of them has; they are opened over ${least} or more`
