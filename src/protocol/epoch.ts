@@ -188,6 +188,8 @@ export class Epoch implements Application {
       case 'result':
         this.#closing.onResult(from, message);
         return null;
+      case 'cosigned':
+        return this.#onSeal(this.#closing.completed(message));
       case 'seal':
         return this.#onSeal(message.seal);
       case 'evidence':
@@ -343,8 +345,8 @@ export class Epoch implements Application {
     return this.#agreement.onTimeout(from, message) ? null : 'timeout-invalid';
   }
 
-  #onSeal(seal: Seal): string | null {
-    if (this.seal) return null;
+  #onSeal(seal: Seal | null): string | null {
+    if (!seal || this.seal) return null;
     if (!this.#closing.accepts(seal)) return 'seal-invalid';
     if (!this.#agreement.decision) this.#agreement.onCertificate(seal.commit);
     this.#closing.take(seal);

@@ -177,6 +177,7 @@ export type { Message, MessageOf, MessageType, MessageTypes } from './wire/messa
 export type {
   CommonMessage,
   CompareMessage,
+  CosignedMessage,
   DraftCopyMessage,
   EvidenceMessage,
   FetchMessage,

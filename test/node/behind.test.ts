@@ -21,7 +21,10 @@ async function sealedWithoutIt(): Promise<Cluster> {
   await cluster.openAll();
   cluster.tamper = (letter) => {
     const { message } = letter;
-    const ends = message.type === 'seal' || message.type === 'release' || message.type === 'certificate';
+    const ends =
+      ['seal', 'cosigned'].includes(message.type) ||
+      message.type === 'release' ||
+      message.type === 'certificate';
     return letter.to === BEHIND && ends ? null : letter;
   };
   const done = new Set<number>();

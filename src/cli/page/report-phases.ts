@@ -48,6 +48,7 @@ const STEPS: Readonly<Record<string, Step>> = {
   result: { phase: 'result', meaning: 'an executor’s vote for the root of the result' },
   seal: { phase: 'result', meaning: 'the end of the epoch, signed' },
   recall: { phase: 'result', meaning: 'a bank asks for the sealed epochs that it does not know' },
+  cosigned: { phase: 'result', meaning: 'the seal, without what its receiver has signed itself' },
   history: { phase: 'result', meaning: 'sealed epochs for a bank that asked for them' },
   timeout: { phase: 'view', meaning: 'a bank gives up on a leader' },
   notice: { phase: 'proof', meaning: 'a proposal shown to others, to find a leader that made two' },

@@ -1,5 +1,5 @@
 import { bytesToNumberBE, numberToBytesBE } from '@noble/curves/utils.js';
-import { type Codec, encodingError } from '../encoding/encoding.js';
+import { bytes, type Codec, decode, encode, encodingError } from '../encoding/encoding.js';
 import { isScalar } from './polynomial.js';
 
 /** Bytes of an encoded scalar. */
@@ -16,5 +16,23 @@ export const scalar: Codec<bigint> = {
     const value = bytesToNumberBE(reader.bytes(SCALAR_LENGTH, 'scalar'));
     if (!isScalar(value)) encodingError({ code: 'ENCODING_NOT_CANONICAL', what: 'scalar', offset });
     return value;
+  },
+};
+
+const trimmed = bytes(32, 'scalar');
+
+/** A scalar without its high bytes of zero, for those that are mostly small. Strict. */
+export const shortScalar: Codec<bigint> = {
+  write: (writer, value) => {
+    const whole = encode(scalar, value);
+    trimmed.write(writer, whole.subarray(0, whole.findLastIndex((byte) => byte !== 0) + 1));
+  },
+  read: (reader) => {
+    const { offset } = reader;
+    const low = trimmed.read(reader);
+    if (low.at(-1) === 0) encodingError({ code: 'ENCODING_NOT_CANONICAL', what: 'scalar', offset });
+    const whole = new Uint8Array(32);
+    whole.set(low);
+    return decode(scalar, whole);
   },
 };

@@ -10,10 +10,10 @@ import {
   oneOf,
   struct,
   u32,
-  u53,
+  varint,
 } from '../../crypto/encoding/encoding.js';
 import type { Manifest } from '../consortium/manifest.js';
-import { compareSlots, type Slot, slotCodec, slotName } from '../statements/slot.js';
+import { compareSlots, type Slot, shortSlotCodec, slotCodec, slotName } from '../statements/slot.js';
 import { type Statement, statementDigest } from '../statements/statement.js';
 import type { Suite } from '../statements/suite.js';
 
@@ -90,8 +90,8 @@ export interface Certificate {
 export function certificateCodec(banks: number): Codec<Certificate> {
   return struct<Certificate>({
     phase: oneOf(PHASES),
-    epoch: u53,
-    slot: slotCodec,
+    epoch: varint,
+    slot: shortSlotCodec,
     value: fixed(32),
     attested: bool,
     signers: bitmapCodec(banks) as Codec<readonly number[]>,
@@ -143,7 +143,7 @@ export interface TimeoutCertificate {
 
 export function timeoutCertificateCodec(banks: number): Codec<TimeoutCertificate> {
   return struct<TimeoutCertificate>({
-    epoch: u53,
+    epoch: varint,
     view: u32,
     signers: bitmapCodec(banks) as Codec<readonly number[]>,
     highs: list(nullable(slotCodec), banks) as Codec<readonly (Slot | null)[]>,

@@ -1,5 +1,5 @@
 import { concatBytes, uint64, utf8 } from '../../crypto/encoding/bytes.js';
-import { type Codec, encode, fixed, struct, u16, u53, varint } from '../../crypto/encoding/encoding.js';
+import { type Codec, encode, fixed, struct, u16, varint } from '../../crypto/encoding/encoding.js';
 import { hash } from '../../crypto/hashes/hash.js';
 import type { ChainState } from '../consortium/chain.js';
 import type { Manifest } from '../consortium/manifest.js';
@@ -28,7 +28,7 @@ export interface SignedCommitment extends Commitment {
 
 const fields = {
   bank: u16,
-  epoch: u53,
+  epoch: varint,
   dataRoot: fixed(32, 'data root'),
   records: varint,
   statistics: fixed(32, 'statistics'),

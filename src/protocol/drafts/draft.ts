@@ -10,7 +10,7 @@ import {
   oneOf,
   struct,
   u16,
-  u53,
+  varint,
 } from '../../crypto/encoding/encoding.js';
 import { scalar } from '../../crypto/groups/group-codec.js';
 import { hash } from '../../crypto/hashes/hash.js';
@@ -22,7 +22,7 @@ import type { ChainState } from '../consortium/chain.js';
 import { inheritedKeyDigest } from '../consortium/head-start.js';
 import { MAX_BANKS, type Manifest } from '../consortium/manifest.js';
 import { SUMMINGS, type Summing } from '../consortium/masking.js';
-import { type Slot, slotCodec } from '../statements/slot.js';
+import { type Slot, shortSlotCodec } from '../statements/slot.js';
 import type { Statement } from '../statements/statement.js';
 import { type SignedCommitment, signedCommitmentCodec } from './commitment.js';
 import { type Agreed, agreedCodec, type DealingTerms } from './value.js';
@@ -118,8 +118,8 @@ export function maxTableRows(manifest: Pick<Manifest, 'faults' | 'parameters'>):
 
 export function draftHeaderCodec(banks: number): Codec<DraftHeader> {
   return struct<DraftHeader>({
-    epoch: u53,
-    slot: slotCodec,
+    epoch: varint,
+    slot: shortSlotCodec,
     parent: fixed(32, 'parent'),
     schedule: list(u16, MAX_BANKS, 'schedule') as Codec<readonly number[]>,
     opening: fixed(80, 'opening'),
@@ -128,7 +128,7 @@ export function draftHeaderCodec(banks: number): Codec<DraftHeader> {
     inputs: bitmapCodec(banks) as Codec<readonly number[]>,
     amended: bitmapCodec(banks) as Codec<readonly number[]>,
     commonRoot: fixed(32, 'common root'),
-    commonRecords: u53,
+    commonRecords: varint,
     table: fixed(32, 'table digest'),
     commitments: fixed(32, 'commitments digest'),
     symbols: fixed(32, 'symbols digest'),

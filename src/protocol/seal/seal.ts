@@ -26,6 +26,15 @@ export type SealError =
   /** The accusation at `index` does not hold. */
   | { readonly code: 'SEAL_EVIDENCE_INVALID'; readonly index: number };
 
+/** How many keys fell into which class, as it travels. */
+export const keyCountsCodec: Codec<Totals> = struct<Totals>({
+  unanimous: varint,
+  settled: varint,
+  disputed: varint,
+  unvouched: varint,
+  unresolved: varint,
+});
+
 /** What executors sign: the root of the result computed from the agreed value, its totals, and what did not open. */
 export interface ResultClaim {
   readonly value: Uint8Array;
@@ -73,7 +82,7 @@ export function sealCodec(banks: number): Codec<Seal> {
     agreed: agreedCodec,
     commit: certificateCodec(banks),
     root: fixed(32, 'result root'),
-    totals: totalsCodec,
+    totals: keyCountsCodec,
     unopened: unopenedCodec,
     executors: bitmapCodec(banks) as Codec<readonly number[]>,
     signature: fixed(96, 'signature'),

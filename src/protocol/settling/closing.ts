@@ -230,6 +230,11 @@ export class Closing {
     this.#advance();
   }
 
+  /** The seal that such a message stands for, unchecked; null if this bank has not voted. */
+  completed(message: MessageOf<'cosigned'>): Seal | null {
+    return this.#sealing.completed(message);
+  }
+
   /** Whether a seal that came in is this epoch's, in this chain. */
   accepts(seal: Seal): boolean {
     return this.#sealing.accepts(seal);
@@ -260,7 +265,7 @@ export class Closing {
 
   /** Moves on with whatever is complete by now. */
   #advance(): void {
-    const { outbox, courier, chain } = this.context;
+    const { outbox, chain } = this.context;
     if (!this.#decided || this.#finished) return;
     const request = this.#reconciling ? null : this.#reconcileRequest(this.#decided);
     if (request) {
@@ -272,7 +277,7 @@ export class Closing {
     if (!this.#decided.catchingUp.entries) this.#sealing.endorse();
     const seal = this.#seal ? null : this.#sealing.assemble();
     if (seal) {
-      courier.broadcast({ type: 'seal', seal });
+      this.#sealing.announce(seal);
       this.#overtaken = new Set(this.#sealing.unheard);
       this.take(seal);
     } else this.#finish();

@@ -123,6 +123,40 @@ export class Sealing {
     return null;
   }
 
+  /** Tells all of a seal that this bank made; its signers only what they do not know. */
+  announce(seal: Seal): void {
+    const { manifest, courier, self } = this.context;
+    const { commit: certificate, executors, signature, evidence } = seal;
+    for (let bank = 0; bank < manifest.size; bank++) {
+      const knows = evidence.length === 0 && executors.includes(bank);
+      if (bank !== self)
+        courier.send(
+          bank,
+          knows ? { type: 'cosigned', certificate, executors, signature } : { type: 'seal', seal },
+        );
+    }
+  }
+
+  /** The seal of the result that this bank voted for, unchecked. Null without a vote, as after a restart: then it asks in its time. */
+  completed({ certificate: commit, executors, signature }: MessageOf<'cosigned'>): Seal | null {
+    if (!this.#decided || !this.#vote) return null;
+    const { consortiumId } = this.context.manifest;
+    const { header, agreed } = this.#decided;
+    const { root, totals, unopened } = this.#vote;
+    return {
+      consortiumId,
+      header,
+      agreed,
+      commit,
+      root,
+      totals,
+      unopened,
+      executors,
+      signature,
+      evidence: [],
+    };
+  }
+
   /** Whether a seal that came in is this epoch's, in this chain. */
   accepts(seal: Seal): boolean {
     const { manifest, suite, chain } = this.context;

@@ -1,4 +1,5 @@
-import { type Codec, struct, u16, u32 } from '../../crypto/encoding/encoding.js';
+import { type Codec, struct, u16, u32, varint } from '../../crypto/encoding/encoding.js';
+import { encodingError } from '../../crypto/encoding/encoding-io.js';
 
 /** A round of agreement: the `index`-th of a view. Slots of an epoch are totally ordered, by view, then by index. */
 export interface Slot {
@@ -9,6 +10,21 @@ export interface Slot {
 }
 
 export const slotCodec: Codec<Slot> = struct<Slot>({ view: u32, index: u16 });
+
+const varintUpTo = (limit: number, what: string): Codec<number> => {
+  const checked = (got: number): number =>
+    got > limit ? encodingError({ code: 'ENCODING_OUT_OF_RANGE', what }) : got;
+  return {
+    write: (writer, value) => varint.write(writer, checked(value)),
+    read: (reader) => checked(varint.read(reader)),
+  };
+};
+
+/** The same slots in two bytes as a rule, for what every bank is sent in every epoch. */
+export const shortSlotCodec: Codec<Slot> = struct<Slot>({
+  view: varintUpTo(2 ** 32 - 1, 'view'),
+  index: varintUpTo(2 ** 16 - 1, 'index'),
+});
 
 /** Names a slot in a map: no two slots of an epoch have one name. */
 export const slotName = ({ view, index }: Slot): string => `${view}.${index}`;

@@ -10,12 +10,12 @@ import {
   struct,
   u16,
   u32,
-  u53,
   union,
   varint,
 } from '../../crypto/encoding/encoding.js';
+import { shortScalar } from '../../crypto/groups/group-codec.js';
+import { MAX_VALUES } from '../../crypto/sharing/pedersen.js';
 import type { Slice } from '../../crypto/slices/slices.js';
-import { totalsCodec } from '../../data/outcome/outcome.js';
 import { MAX_RECORD_BYTES } from '../../data/records/record.js';
 import { SKETCH_ITEM_LENGTH } from '../../data/sketch/sketch-item.js';
 import { certificateCodec, PHASES, timeoutCertificateCodec } from '../agreement/certificate.js';
@@ -32,7 +32,7 @@ import {
 import { holdingsCodec } from '../drafts/value.js';
 import { evidenceCodec } from '../evidence/evidence.js';
 import { testimonyCodec } from '../evidence/testimony.js';
-import { sealCodec, unopenedCodec } from '../seal/seal.js';
+import { keyCountsCodec, sealCodec, unopenedCodec } from '../seal/seal.js';
 import { dealingPartCodec, sliceCodecs } from '../slices/slice-header.js';
 import { slotCodec } from '../statements/slot.js';
 import type {
@@ -47,6 +47,7 @@ import { INCARNATION_LENGTH, MAX_FETCH, MAX_SEALED_EPOCH_BYTES, PAGE_EPOCHS } fr
 import type {
   CommonMessage,
   CompareMessage,
+  CosignedMessage,
   DraftCopyMessage,
   EvidenceMessage,
   FetchMessage,
@@ -112,6 +113,7 @@ const TYPES = [
   'evidence',
   'recall',
   'history',
+  'cosigned',
   'summand',
   'totals',
 ] as const satisfies readonly MessageType[];
@@ -127,7 +129,7 @@ export function messageCodec(banks: number): Codec<Message> {
   const draft = draftCodec(banks);
   const { slice, envelope } = sliceCodecs(banks);
   const sketchPart = struct<SketchPart>({
-    epoch: u53,
+    epoch: varint,
     view: u32,
     part: u16,
     symbols: bytes(MAX_SKETCH_BYTES, 'symbols'),
@@ -136,13 +138,13 @@ export function messageCodec(banks: number): Codec<Message> {
     signature: signature64,
   });
   const notice = struct<ProposalNotice>({
-    epoch: u53,
+    epoch: varint,
     slot: slotCodec,
     subject: fixed(32, 'subject'),
     signature: signature64,
   });
   const open = struct<OpenMessage>({
-    epoch: u53,
+    epoch: varint,
     view: u32,
     seed: fixed(32, 'seed'),
     proof: fixed(80, 'proof'),
@@ -163,7 +165,7 @@ export function messageCodec(banks: number): Codec<Message> {
     signature: signature96,
   });
   const amendment = struct<Amendment>({
-    epoch: u53,
+    epoch: varint,
     slot: slotCodec,
     commitment: signedCommitmentCodec,
     records: fixed(32, 'records'),
@@ -173,7 +175,7 @@ export function messageCodec(banks: number): Codec<Message> {
   });
   const acknowledgement = struct<AcknowledgementMessage>({
     bank: u16,
-    epoch: u53,
+    epoch: varint,
     slot: slotCodec,
     draft: fixed(32, 'draft'),
     holdings: holdingsCodec,
@@ -199,7 +201,7 @@ export function messageCodec(banks: number): Codec<Message> {
       sketch: sketchPart,
     }),
     symbols: struct<SymbolsMessage>({
-      epoch: u53,
+      epoch: varint,
       view: u32,
       part: u16,
       symbols: bytes(MAX_SKETCH_BYTES, 'symbols'),
@@ -208,7 +210,7 @@ export function messageCodec(banks: number): Codec<Message> {
     sketch: sketchPart,
     draft: signedDraft,
     slices: struct<SlicesMessage>({
-      epoch: u53,
+      epoch: varint,
       slot: slotCodec,
       dealing: dealingPartCodec,
       envelope,
@@ -216,7 +218,7 @@ export function messageCodec(banks: number): Codec<Message> {
     forward: struct<ForwardMessage>({ open, draft: signedDraft, asks: bool }),
     amendment,
     refusal: struct<RefusalMessage>({
-      epoch: u53,
+      epoch: varint,
       slot: slotCodec,
       certificate: nullable(certificate),
       amendments: list(amendment, banks, 'amendments') as Codec<readonly Amendment[]>,
@@ -237,7 +239,7 @@ export function messageCodec(banks: number): Codec<Message> {
     vote,
     certificate: struct<CertificateMessage>({ certificate }),
     timeout: struct<TimeoutMessage>({
-      epoch: u53,
+      epoch: varint,
       view: u32,
       certificate: nullable(certificate),
       proposal: nullable(notice),
@@ -245,7 +247,7 @@ export function messageCodec(banks: number): Codec<Message> {
       signature: signature96,
     }),
     want: struct<WantMessage>({
-      epoch: u53,
+      epoch: varint,
       value: nullable(fixed(32, 'value')),
       signature: signature64,
     }),
@@ -254,13 +256,13 @@ export function messageCodec(banks: number): Codec<Message> {
       dealings: list(signedDealing, banks, 'dealings') as Codec<readonly SignedDealing[]>,
     }),
     fetch: struct<FetchMessage>({
-      epoch: u53,
+      epoch: varint,
       value: fixed(32, 'value'),
       ids: list(fixed(8, 'key id'), MAX_FETCH, 'ids') as Codec<readonly Uint8Array[]>,
       signature: signature64,
     }),
     records: struct<RecordsMessage>({
-      epoch: u53,
+      epoch: varint,
       records: list(record, MAX_FETCH, 'records') as Codec<RecordsMessage['records']>,
     }),
     release: struct<ReleaseMessage>({
@@ -268,42 +270,47 @@ export function messageCodec(banks: number): Codec<Message> {
       slices: list(released, banks, 'slices') as Codec<ReleaseMessage['slices']>,
       share: nullable(scalarsCodec),
     }),
-    missing: struct<MissingMessage>({ epoch: u53, value: fixed(32, 'value'), signature: signature64 }),
+    missing: struct<MissingMessage>({ epoch: varint, value: fixed(32, 'value'), signature: signature64 }),
     compare: struct<CompareMessage>({
-      epoch: u53,
+      epoch: varint,
       value: fixed(32, 'value'),
       from: varint,
       count: varint,
       signature: signature64,
     }),
     common: struct<CommonMessage>({
-      epoch: u53,
+      epoch: varint,
       value: fixed(32, 'value'),
       from: varint,
       listed: bool,
       symbols: bytes(MAX_SKETCH_BYTES, 'symbols'),
     }),
     result: struct<ResultMessage>({
-      epoch: u53,
+      epoch: varint,
       value: fixed(32, 'value'),
       root: fixed(32, 'root'),
-      totals: totalsCodec,
+      totals: keyCountsCodec,
       unopened: unopenedCodec,
       signature: signature96,
     }),
     seal: struct<SealMessage>({ seal: sealCodec(banks) }),
     evidence: struct<EvidenceMessage>({ evidence: evidenceCodec }),
-    recall: struct<RecallMessage>({ epoch: u53, incarnation }),
+    recall: struct<RecallMessage>({ epoch: varint, incarnation }),
     history: struct<HistoryMessage>({
-      epoch: u53,
+      epoch: varint,
       incarnation,
       epochs: list(bytes(MAX_SEALED_EPOCH_BYTES, 'sealed epoch'), PAGE_EPOCHS, 'sealed epochs'),
+    }),
+    cosigned: struct<CosignedMessage>({
+      certificate,
+      executors: bitmapCodec(banks) as Codec<readonly number[]>,
+      signature: signature96,
     }),
     summand: struct<SummandMessage>({ epoch: varint, point: fixed(32, 'point'), scalars: scalarsCodec }),
     totals: struct<TotalsMessage>({
       epoch: varint,
       points: list(fixed(32, 'point'), banks, 'points') as Codec<readonly Uint8Array[]>,
-      scalars: scalarsCodec,
+      scalars: list(shortScalar, MAX_VALUES + 1, 'totals') as Codec<readonly bigint[]>,
     }),
   });
 }

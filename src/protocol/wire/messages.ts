@@ -8,6 +8,7 @@ import type {
 import type {
   CommonMessage,
   CompareMessage,
+  CosignedMessage,
   DraftCopyMessage,
   EvidenceMessage,
   FetchMessage,
@@ -99,6 +100,8 @@ export type MessageTypes = {
   recall: RecallMessage;
   /** The answer to a `recall`. */
   history: HistoryMessage;
+  /** The collector to those whose votes are in its seal, in place of it. */
+  cosigned: CosignedMessage;
   /** An input to the leader of the agreed draft, after agreement in an epoch of masks. */
   summand: SummandMessage;
   /** That leader to all. */
@@ -133,6 +136,7 @@ export function epochOf(message: EpochMessage): number {
       return message.testimony.statement.epoch;
     case 'certificate':
     case 'release':
+    case 'cosigned':
       return message.certificate.epoch;
     case 'seal':
       return message.seal.header.epoch;

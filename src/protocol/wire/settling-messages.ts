@@ -165,3 +165,13 @@ export interface TotalsMessage {
   /** What opens the sum of their statistics commitments, the blinding last, unless one of them lied. */
   readonly scalars: readonly bigint[];
 }
+
+/** A seal without evidence, for a bank whose result vote is in it: all the rest that bank has signed itself. */
+export interface CosignedMessage {
+  /** The seal's commit certificate. */
+  readonly certificate: Certificate;
+  /** Who signed the result, ascending. */
+  readonly executors: readonly number[];
+  /** Their aggregate BLS signature, 96 bytes. */
+  readonly signature: Uint8Array;
+}

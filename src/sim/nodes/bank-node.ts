@@ -228,14 +228,16 @@ export class BankNode implements SimNode {
     if (!adversary?.attack || !context) return effects.send;
     if (adversary.trigger && !adversary.trigger(context)) return effects.send;
     return adversary.attack(
-      effects.send.map((send) => unabridged(send, context)),
+      effects.send.map((send) => unabridged(send, context, effects)),
       context,
     );
   }
 }
 
-/** Strategies work on whole drafts, which every bank takes as well. */
-function unabridged(send: AdversarialSend, context: AttackContext): AdversarialSend {
+/** Strategies work on whole drafts and seals, which every bank takes as well. */
+function unabridged(send: AdversarialSend, context: AttackContext, effects: Effects): AdversarialSend {
+  if (messageTypeOf(send.bytes) === 'cosigned')
+    return { ...(effects.send.find(({ bytes }) => messageTypeOf(bytes) === 'seal') ?? send), to: send.to };
   const message = messageTypeOf(send.bytes) === 'draft' ? context.decode(send.bytes) : null;
   if (message?.type !== 'draft') return send;
   return { ...send, bytes: context.encode({ ...message, draft: wholeDraft(message.draft, context) }) };

@@ -73,7 +73,7 @@ export function leading(library) {
       outgoing.filter(({ bytes }) => {
         const message = decode(bytes);
         if (message.type === 'certificate') return message.certificate.phase !== 'commit';
-        return !['release', 'seal', 'result'].includes(message.type); // which show or follow the decision
+        return !['release', 'seal', 'cosigned', 'result'].includes(message.type); // which show or follow the decision
       }),
   });
 

@@ -90,7 +90,8 @@ export function serving(library) {
   /** As collector seals for itself, and tells nobody. */
   const keepingCollector = defineAdversary({
     name: 'keeping-collector',
-    attack: (outgoing, { decode }) => outgoing.filter(({ bytes }) => decode(bytes).type !== 'seal'),
+    attack: (outgoing, { decode }) =>
+      outgoing.filter(({ bytes }) => !['seal', 'cosigned'].includes(decode(bytes).type)),
   });
 
   return {

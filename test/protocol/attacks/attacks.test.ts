@@ -141,7 +141,7 @@ describe('a Byzantine leader', () => {
       delay: ({ from, to, message }) =>
         (from === victim && to === liar && message.type === 'commitment') ||
         (from === victim && message.type === 'amendment') ||
-        (from === liar && (message.type === 'result' || message.type === 'seal'))
+        (from === liar && (message.type === 'result' || ['seal', 'cosigned'].includes(message.type)))
           ? null
           : 100,
     });
@@ -160,7 +160,7 @@ describe('a Byzantine leader', () => {
     const net = new Net(six, {
       // The leader collects the votes and gives the seal to executors only.
       delay: ({ from, to, message }) =>
-        message.type === 'seal' && from === leader && outsiders.includes(to) ? null : 100,
+        ['seal', 'cosigned'].includes(message.type) && from === leader && outsiders.includes(to) ? null : 100,
     });
     net.start().run(40 * DELTA);
     expect(net.sealed([0, 1, 2, 3, 4, 5])).toBe(true);
@@ -272,7 +272,9 @@ describe('a Byzantine leader', () => {
     const net = new Net(fixture, {
       // Whoever would have sent the victim the seal of the first epoch, it does not arrive: it has to ask.
       delay: ({ to, message }, now) =>
-        to === victim && now < 12 * DELTA && (message.type === 'certificate' || message.type === 'seal')
+        to === victim &&
+        now < 12 * DELTA &&
+        (message.type === 'certificate' || ['seal', 'cosigned'].includes(message.type))
           ? null
           : 100,
     });
@@ -349,7 +351,8 @@ describe('a slow network', () => {
       // With one bank's result missing, the slow one's is needed.
       delay: (letter) => {
         const { from, message } = letter;
-        if (from === silent && (message.type === 'result' || message.type === 'seal')) return null;
+        if (from === silent && (message.type === 'result' || ['seal', 'cosigned'].includes(message.type)))
+          return null;
         if (from === slow && message.type === 'commitment') return null; // left out: the others decide without it
         return late(letter) ? 900 : 100;
       },

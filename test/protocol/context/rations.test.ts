@@ -65,7 +65,9 @@ describe('answers that a network loses', () => {
       delay: ({ to, message: { type } }, now) => {
         if (to !== slow) return 100;
         if (type === 'draft' || type === 'forward') return null;
-        return now < 60 * DELTA && (type === 'draft-copy' || type === 'seal') ? null : 100;
+        return now < 60 * DELTA && (type === 'draft-copy' || ['seal', 'cosigned'].includes(type))
+          ? null
+          : 100;
       },
     }).start();
     net.run(60 * DELTA);

@@ -25,3 +25,17 @@ it('a bank that is sent a false part of a table takes the draft from another ban
   ).toEqual([true, true, true]);
   expect(net.output(victim, 'sealed')[0]!.seal.commit.slot).toEqual({ view: 0, index: 0 });
 });
+
+it('signers of a result complete the very seal that others are sent, and none from a false aggregate', async () => {
+  const fixture = await consortium(4, 1);
+  const calm = new Net(fixture).start().run();
+  const { seal } = calm.letters('seal')[0]!.message;
+  expect(calm.letters('cosigned').map(({ to }) => calm.output(to, 'sealed')[0]!.seal)).toEqual([seal, seal]);
+  const { signature } = seal.commit;
+  const lie = (letter: Letter): Letter[] => [
+    letter.message.type === 'cosigned' ? { ...letter, message: { ...letter.message, signature } } : letter,
+  ];
+  const net = new Net(fixture, { byzantine: { [calm.leader(0)]: lie } }).start().run();
+  for (const bank of others(fixture))
+    expect(net.output(bank, 'sealed')[0]!.seal.signature).not.toEqual(signature);
+});

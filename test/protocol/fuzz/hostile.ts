@@ -108,6 +108,7 @@ const EXPECTED: readonly MessageType[] = [
   'evidence',
   'recall',
   'history',
+  'cosigned',
   'summand',
   'totals',
 ];

@@ -45,7 +45,8 @@ describe('a seal', () => {
 
   it('is made by the next collector when one withholds it', () => {
     const net = new Net(fixture, {
-      delay: ({ from, message }) => (from === leader && message.type === 'seal' ? null : 100),
+      delay: ({ from, message }) =>
+        from === leader && ['seal', 'cosigned'].includes(message.type) ? null : 100,
     });
     net.start().run(12 * DELTA);
     expect(net.sealed(others(fixture))).toBe(true);
@@ -55,7 +56,9 @@ describe('a seal', () => {
     const silent = others(fixture, leader).slice(0, 3);
     const net = new Net(fixture, {
       delay: ({ from, message }) =>
-        silent.includes(from) && (message.type === 'result' || message.type === 'seal') ? null : 100,
+        silent.includes(from) && (message.type === 'result' || ['seal', 'cosigned'].includes(message.type))
+          ? null
+          : 100,
     });
     net.start().run(3 * DELTA);
     expect(net.outputs.flat().some(({ type }) => type === 'sealed')).toBe(false);
@@ -88,7 +91,7 @@ describe('an executor that was left out and lacks the data', () => {
       delay: ({ from, message }) =>
         (out.includes(from) && ['commitment', 'amendment'].includes(message.type)) ||
         message.type === 'records' ||
-        (silent.includes(from) && (message.type === 'result' || message.type === 'seal'))
+        (silent.includes(from) && (message.type === 'result' || ['seal', 'cosigned'].includes(message.type)))
           ? null
           : 100,
       ...options,

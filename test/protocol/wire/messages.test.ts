@@ -45,6 +45,7 @@ const TYPES: readonly MessageType[] = [
   'evidence',
   'recall',
   'history',
+  'cosigned',
   'summand',
   'totals',
 ];
@@ -148,9 +149,17 @@ describe('messages', () => {
     const larger = messageCodec(40);
     for (const message of each())
       if (
-        ['draft', 'forward', 'proposal', 'release', 'certificate', 'seal', 'repeat', 'draft-copy'].includes(
-          message.type,
-        )
+        [
+          'draft',
+          'forward',
+          'proposal',
+          'release',
+          'certificate',
+          'cosigned',
+          'seal',
+          'repeat',
+          'draft-copy',
+        ].includes(message.type)
       )
         expect(() => decode(larger, bytesOf(message)), message.type).toThrow();
   });

@@ -53,7 +53,7 @@ export const beggar = defineAdversary({
     const { bank, heard, memory } = context;
     const { epoch } = bank.chain;
     const decided = heard?.type === 'certificate' || heard?.type === 'release' ? heard.certificate : null;
-    const sealed = heard?.type === 'seal';
+    const sealed = heard?.type === 'seal' || heard?.type === 'cosigned';
     const value = decided?.phase === 'commit' ? decided.value : sealed ? heard.seal.commit.value : null;
     const name = `begged/${epoch}/${sealed}`;
     if (!value || memory.has(name)) return outgoing;
