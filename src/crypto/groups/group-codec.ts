@@ -25,14 +25,15 @@ const trimmed = bytes(32, 'scalar');
 export const shortScalar: Codec<bigint> = {
   write: (writer, value) => {
     const whole = encode(scalar, value);
-    trimmed.write(writer, whole.subarray(0, whole.findLastIndex((byte) => byte !== 0) + 1));
+    const first = whole.findIndex((byte) => byte !== 0);
+    trimmed.write(writer, whole.subarray(first < 0 ? 32 : first));
   },
   read: (reader) => {
     const { offset } = reader;
     const low = trimmed.read(reader);
-    if (low.at(-1) === 0) encodingError({ code: 'ENCODING_NOT_CANONICAL', what: 'scalar', offset });
+    if (low[0] === 0) encodingError({ code: 'ENCODING_NOT_CANONICAL', what: 'scalar', offset });
     const whole = new Uint8Array(32);
-    whole.set(low);
+    whole.set(low, 32 - low.length);
     return decode(scalar, whole);
   },
 };
