@@ -60,8 +60,9 @@ export class Writer {
     if (!Number.isSafeInteger(value) || value < 0 || value >= RANGES[width]!)
       encodingError({ code: 'ENCODING_OUT_OF_RANGE', what });
     const at = this.#grow(width);
-    for (let i = width - 1, rest = value; i >= 0; i--, rest = Math.floor(rest / 256))
-      this.#buffer[at + i] = rest % 256;
+    const high = (value / 2 ** 32) | 0;
+    const low = value | 0;
+    for (let i = 0; i < width; i++) this.#buffer[at + width - 1 - i] = (i < 4 ? low : high) >> (8 * (i & 3));
   }
 
   /**
@@ -108,6 +109,7 @@ export class Writer {
   }
 }
 
+const BEYOND_ASCII = /[\u0080-\uffff]/;
 const isSurrogate = (unit: number): boolean => unit >= 0xd800 && unit <= 0xdfff;
 
 /** Writes a well-formed text: for the short ones of records the platform's encoder takes ten times as long. */
@@ -136,6 +138,7 @@ function writeUtf8(text: string, out: Uint8Array, from: number): void {
 /** Bytes of a well-formed text in UTF-8. */
 export function utf8Length(text: string): number {
   let length = text.length;
+  if (!BEYOND_ASCII.test(text)) return length;
   for (let i = 0; i < text.length; i++) {
     const unit = text.charCodeAt(i);
     // Two units of a pair are four bytes.

@@ -13,6 +13,8 @@ export interface EdwardsArithmetic {
   sum(points: readonly EdwardsPoint[], scalars: readonly bigint[]): EdwardsPoint;
   /** Σ x^j·points[j] by Horner's rule, for a public x from 1 below 2^31. */
   evaluate(points: readonly EdwardsPoint[], x: number): EdwardsPoint;
+  /** Returns a point that is going to be multiplied often, having made room for its multiples if there is any. */
+  keep(point: EdwardsPoint): EdwardsPoint;
   /** A power of an element of the curve's field. The exponent is public and not negative. */
   pow(base: bigint, exponent: bigint): bigint;
 }
@@ -24,6 +26,11 @@ const [Y, Z, T, POINT] = [ELEMENT, 2 * ELEMENT, 3 * ELEMENT, 4 * ELEMENT];
 const TABLE = 16 * POINT;
 /** Points whose tables are in memory together. */
 const AT_ONCE = 24;
+/** Digits of four bits in a scalar. */
+const DIGITS = 64;
+/** Points that keep a table for each digit, 147 kB a point, from the second page on. */
+const MOST_KEPT = 32;
+const PAGE = 2 ** 16;
 
 // The memory: constants, and from A on what is overwritten after each use.
 const [CURVE_A, CURVE_D, R_SQUARED, PLAIN_ONE, NEUTRAL] = [0, Y, Z, T, POINT];
@@ -34,10 +41,12 @@ class WasmArithmetic implements EdwardsArithmetic {
   readonly name = 'wasm';
   readonly #field: FieldModule;
   readonly #words: Int32Array;
+  /** Where the tables of kept points begin. */
+  readonly #kept = new Map<EdwardsPoint, number>();
 
   constructor(private readonly Point: EdwardsPointCons) {
     const { p, a, d } = Point.CURVE();
-    this.#field = fieldModule(p);
+    this.#field = fieldModule(p, 1 + Math.ceil((MOST_KEPT * DIGITS * TABLE) / PAGE));
     this.#words = new Int32Array(this.#field.memory.buffer);
     this.#words.set(limbsOf((1n << BigInt(2 * LIMBS * LIMB_BITS)) % p), R_SQUARED / 4);
     this.#words[PLAIN_ONE / 4] = 1;
@@ -80,21 +89,46 @@ class WasmArithmetic implements EdwardsArithmetic {
     return power;
   }
 
-  /** Straus 1964: four bits of every scalar at a time, under doublings that all share. */
+  keep(point: EdwardsPoint): EdwardsPoint {
+    if (this.#kept.has(point) || this.#kept.size === MOST_KEPT) return point;
+    const first = PAGE + DIGITS * TABLE * this.#kept.size;
+    this.#writePoint(first + POINT, point);
+    for (let table = first; table < first + DIGITS * TABLE; table += TABLE) {
+      // 16 times the point of the table before: its last multiple and its first.
+      if (table > first) this.#add(table + POINT, table - POINT, table - TABLE + POINT);
+      this.#fillTable(table);
+    }
+    this.#kept.set(point, first);
+    return point;
+  }
+
+  /** All multiples in a table that has the first. */
+  #fillTable(table: number): void {
+    this.#clear(table);
+    for (let at = table + 2 * POINT; at < table + TABLE; at += POINT)
+      this.#add(at, at - POINT, table + POINT);
+  }
+
+  /** Straus 1964: four bits of every scalar at a time, under doublings that all share and kept points do without. */
   #straus(points: readonly EdwardsPoint[], scalars: readonly bigint[]): EdwardsPoint {
     const digits = points.map((_, i) => numberToBytesBE(scalars[i]!, 32));
-    for (const [i, point] of points.entries()) {
-      const table = TABLES + TABLE * i;
-      this.#clear(table);
-      this.#writePoint(table + POINT, point);
-      for (let at = table + 2 * POINT; at < table + TABLE; at += POINT)
-        this.#add(at, at - POINT, table + POINT);
-    }
+    const isKept = points.every((point) => this.#kept.has(point));
+    const tables = points.map((point, i) => (isKept ? this.#kept.get(point)! : TABLES + TABLE * i));
+    if (!isKept)
+      for (const [i, table] of tables.entries()) {
+        this.#writePoint(table + POINT, points[i]!);
+        this.#fillTable(table);
+      }
     this.#clear(TOTAL);
-    for (let place = 0; place < 64; place++) {
-      for (let bit = 0; bit < 4; bit++) this.#add(TOTAL, TOTAL, TOTAL);
+    for (let place = 0; place < DIGITS; place++) {
+      if (!isKept) for (let bit = 0; bit < 4; bit++) this.#add(TOTAL, TOTAL, TOTAL);
+      const offset = isKept ? TABLE * (DIGITS - 1 - place) : 0;
       for (let i = 0; i < digits.length; i++) {
-        this.#field.choose(CHOSEN, TABLES + TABLE * i, (digits[i]![place >> 1]! >> (place & 1 ? 0 : 4)) & 15);
+        this.#field.choose(
+          CHOSEN,
+          tables[i]! + offset,
+          (digits[i]![place >> 1]! >> (place & 1 ? 0 : 4)) & 15,
+        );
         this.#add(TOTAL, TOTAL, CHOSEN);
       }
     }
@@ -164,6 +198,7 @@ class WasmArithmetic implements EdwardsArithmetic {
 /** The same results by noble alone. */
 export const nobleArithmetic = (Point: EdwardsPointCons): EdwardsArithmetic => ({
   name: 'noble',
+  keep: (point) => point,
   sum: (points, scalars) =>
     points.reduce(
       (sum, point, i) => (scalars[i] === 0n ? sum : sum.add(point.multiply(scalars[i]!))),

@@ -71,10 +71,10 @@ const byLimb = (term: (limb: number) => Code): Code =>
   PLACES.flatMap((i) => [...gather(term(i)), ...store(i), ...carry()]);
 
 /**
- * The module for a modulus, with 64 KiB of memory.
+ * The module for a modulus, with so many pages of 64 KiB.
  * @throws as `instantiate` does
  */
-export function fieldModule(p: bigint): FieldModule {
+export function fieldModule(p: bigint, pages = 1): FieldModule {
   const twice = limbsOf(2n * p);
   const bodies = {
     choose: choice(),
@@ -84,5 +84,5 @@ export function fieldModule(p: bigint): FieldModule {
   };
   const locals = [[1 + 3 * LIMBS, I64]] as const;
   const functions = Object.entries(bodies).map(([name, body]) => ({ name, parameters: 3, locals, body }));
-  return instantiate(functions, 1, []) as FieldModule;
+  return instantiate(functions, pages, []) as FieldModule;
 }

@@ -129,7 +129,8 @@ class Engine {
   #finish(end: number, length: number): Uint8Array {
     const padded = this.#pad(INPUT, end, length);
     this.module.one(INPUT, (padded - INPUT) / 64, STATE);
-    const digest = this.memory.slice(STATE + DIGEST_LENGTH, DIGESTS);
+    const digest = new Uint8Array(DIGEST_LENGTH);
+    for (let i = 0; i < DIGEST_LENGTH; i++) digest[i] = this.memory[STATE + DIGEST_LENGTH + i]!;
     this.memory.fill(0, STATE, padded);
     return digest;
   }

@@ -54,9 +54,9 @@ export function generators(count: number): Generators {
       { code: 'PEDERSEN_TOO_MANY_VALUES', limit: MAX_VALUES, got: count },
       `a commitment takes 0 to ${MAX_VALUES} values`,
     );
+  blindingGenerator ??= arithmetic().keep(hashToGroup(BLINDING_LABEL));
   while (valueGenerators.length < count)
-    valueGenerators.push(hashToGroup(valueLabel(valueGenerators.length)));
-  blindingGenerator ??= hashToGroup(BLINDING_LABEL);
+    valueGenerators.push(arithmetic().keep(hashToGroup(valueLabel(valueGenerators.length))));
   return { blinding: blindingGenerator, values: valueGenerators.slice(0, count) };
 }
 

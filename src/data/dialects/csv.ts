@@ -114,10 +114,7 @@ export function* parseCsv(
 
   const plainCell = (): string => {
     const from = at;
-    for (; at < text.length; at++) {
-      const unit = text.charCodeAt(at);
-      if (unit === delimiter || unit === LF || unit === CR) break;
-    }
+    at = endOfCell(text, from, delimiter);
     if (at - from > MAX_CELL_LENGTH) tooLarge(line, 'cell', MAX_CELL_LENGTH);
     return text.slice(from, at);
   };
@@ -140,6 +137,15 @@ export function* parseCsv(
     if (at < text.length) endLine();
     if (!blank) yield row;
   }
+}
+
+function endOfCell(text: string, from: number, delimiter: number): number {
+  let at = from;
+  for (const { length } = text; at < length; at++) {
+    const unit = text.charCodeAt(at);
+    if (unit === delimiter || unit === LF || unit === CR) break;
+  }
+  return at;
 }
 
 function malformed(line: number, reason: string): never {

@@ -35,13 +35,10 @@ export function readCell(field: Field, text: string, dialect: Dialect): Value {
  * file read in the wrong encoding has some, too. Looked for unit by unit, since every cell is.
  */
 function controlIn(text: string): number | null {
-  for (let i = 0; i < text.length; i++) {
-    const unit = text.charCodeAt(i);
-    const isLayout = unit === 0x09 || unit === 0x0a || unit === 0x0d;
-    if ((unit < 0x20 && !isLayout) || (unit >= 0x7f && unit <= 0x9f)) return unit;
-  }
-  return null;
+  return CONTROL.exec(text)?.[0].charCodeAt(0) ?? null;
 }
+
+const CONTROL = /[^\t\n\r -~\u00a0-\uffff]/;
 
 const codePoint = (unit: number): string => `U+${unit.toString(16).toUpperCase().padStart(4, '0')}`;
 

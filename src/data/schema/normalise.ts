@@ -1,4 +1,3 @@
-import { utf8Length } from '../../crypto/encoding/encoding-io.js';
 import type { NormaliseStep } from './field.js';
 
 /**
@@ -18,8 +17,11 @@ export function normaliseText(steps: readonly NormaliseStep[], text: string): st
   return steps.length === 0 ? out : composed(out);
 }
 
-/** Form C, in which ASCII is: most cells have nothing else, and to ask the engine takes longer than to look. */
-const composed = (text: string): string => (utf8Length(text) === text.length ? text : text.normalize('NFC'));
+/** Below the combining marks nothing decomposes for good or composes (UAX #15, NFC_Quick_Check). */
+const MAY_CHANGE = /[\u0300-\uffff]/;
+
+/** A text in Unicode form C. */
+export const composed = (text: string): string => (MAY_CHANGE.test(text) ? text.normalize('NFC') : text);
 
 function applyStep(step: NormaliseStep, text: string): string {
   switch (step) {

@@ -3,7 +3,7 @@ import { ConcordatError } from '../../crypto/encoding/error.js';
 import { DAY_MS, formatDay, formatTimestamp, MAX_DAY, MIN_DAY, parseDay, parseTimestamp } from './date.js';
 import { compileDateFormat, type DateReader } from './date-format.js';
 import { type Field, MAX_INTEGER } from './field.js';
-import { normaliseText } from './normalise.js';
+import { composed, normaliseText } from './normalise.js';
 import { plainDecimal } from './plain-forms.js';
 
 /**
@@ -24,6 +24,10 @@ export function valueError(field: string, reason: string): never {
 /** Longer than the longest number any field takes. */
 const MAX_NUMBER_LENGTH = 256;
 
+const MIN_INTEGER = -MAX_INTEGER - 1n;
+const MIN_TIME = MIN_DAY * DAY_MS;
+const MAX_TIME = (MAX_DAY + 1n) * DAY_MS - 1n;
+
 /** Text as an error shows it: quoted, at most 40 characters. */
 export const shown = (text: string): string =>
   JSON.stringify(text.length > 40 ? `${text.slice(0, 40)}…` : text);
@@ -40,13 +44,13 @@ export function checkValue(field: Field, value: Value): void {
   switch (field.type) {
     case 'integer':
     case 'decimal':
-      checkRange(field.name, value, -MAX_INTEGER - 1n, MAX_INTEGER);
+      checkRange(field.name, value, MIN_INTEGER, MAX_INTEGER);
       break;
     case 'date':
       checkRange(field.name, value, MIN_DAY, MAX_DAY);
       break;
     case 'timestamp':
-      checkRange(field.name, value, MIN_DAY * DAY_MS, (MAX_DAY + 1n) * DAY_MS - 1n);
+      checkRange(field.name, value, MIN_TIME, MAX_TIME);
       break;
     case 'boolean':
       if (typeof value !== 'boolean') valueError(field.name, 'is not a boolean');
@@ -73,10 +77,9 @@ function checkText(name: string, value: Value, maxLength: number): void {
 function textProblem(text: string, maxLength: number): string | null {
   if (text === '') return 'is empty';
   if (!text.isWellFormed()) return 'has a lone surrogate';
-  const bytes = utf8Length(text);
-  if (bytes > maxLength) return `is longer than ${maxLength} bytes`;
-  // With a byte for each unit it is ASCII, which is in form C.
-  return bytes === text.length || text.normalize('NFC') === text ? null : 'is not in Unicode form C';
+  // No unit takes more than three bytes.
+  if (3 * text.length > maxLength && utf8Length(text) > maxLength) return `is longer than ${maxLength} bytes`;
+  return composed(text) === text ? null : 'is not in Unicode form C';
 }
 
 /**

@@ -58,6 +58,7 @@ export class SketchKey {
   readonly #version: Uint32Array;
   readonly #check: Uint32Array;
   readonly #digest = new Uint32Array(8);
+  readonly #pair = new Uint32Array(16);
   readonly #out = new Uint32Array(4);
 
   /**
@@ -101,6 +102,19 @@ export class SketchKey {
     out[to + 1] = this.#out[1]!;
     this.#versionOf(recordDigest);
     for (let i = 0; i < 4; i++) out[to + 2 + i] = this.#out[i]!;
+  }
+
+  /** @internal {@link itemLanes} of the digests that stand at one place of two arrays, without a view of each. */
+  storedLanes(keyDigests: DataView, recordDigests: DataView, at: number, out: Uint32Array): void {
+    const pair = this.#pair;
+    for (let i = 0; i < 8; i++) {
+      pair[i] = keyDigests.getInt32(at + 4 * i, true);
+      pair[8 + i] = recordDigests.getInt32(at + 4 * i, true);
+    }
+    sipHashLanes(this.#id, pair, 0, 8, out);
+    sipHashLanes(this.#version, pair, 8, 8, this.#out);
+    for (let i = 0; i < 4; i++) out[2 + i] = this.#out[i]!;
+    out[2] = (out[2]! & ~KEYLESS_BITS) | (pair[8]! & KEYLESS_BITS);
   }
 
   /** The tag of the item at lanes `from`, into `out[0..4)`. Depends on all 24 bytes, so that no tag is XOR-linear. */

@@ -124,9 +124,10 @@ export class SketchItems {
    * @internal
    */
   static fromStore(key: SketchKey, { keyDigests, digests }: RecordStore, rows: Uint32Array): SketchItems {
-    const digest = (of: Uint8Array, i: number) => of.subarray(DIGEST * rows[i]!, DIGEST * (rows[i]! + 1));
+    const keys = new DataView(keyDigests.buffer, keyDigests.byteOffset);
+    const records = new DataView(digests.buffer, digests.byteOffset);
     return SketchItems.#build(key, rows.length, (i, lanes) =>
-      key.itemLanes(digest(keyDigests, i), digest(digests, i), lanes, 0),
+      key.storedLanes(keys, records, DIGEST * rows[i]!, lanes),
     );
   }
 

@@ -81,6 +81,14 @@ describe.each([
     expect(fast.evaluate(points, x).toHex()).toBe(plain.evaluate(points, x).toHex());
   });
 
+  it('gives the same for points that it keeps, for those it has no room for, and for both together', () => {
+    const keeping = arithmeticOf(Point)();
+    const many = [...points, ...points].slice(0, 34).map((point) => keeping.keep(point.negate()));
+    const scalars = drawn.map((scalar) => scalar % Fn.ORDER);
+    for (const some of [many.slice(0, 32), many.slice(32), many])
+      expect(keeping.sum(some, scalars).toHex()).toBe(fast.sum(some, scalars).toHex());
+  });
+
   it('sums no points, and more than its memory holds', () => {
     const scalars = points.map((_, i) => drawn[i]! % Fn.ORDER);
     expect(points.length).toBeGreaterThan(24);
