@@ -54,6 +54,16 @@ function collide(): void {
   ) {
     itemLanes.call(this, named(this, keyDigest), ...rest);
   });
+  vi.spyOn(SketchKey.prototype, 'storedLanes').mockImplementation(function (
+    this: SketchKey,
+    keys,
+    records,
+    at,
+    out,
+  ) {
+    const digestIn = (all: DataView) => new Uint8Array(all.buffer, all.byteOffset + at, 32);
+    this.itemLanes(digestIn(keys), digestIn(records), out, 0);
+  });
 }
 
 const BANKS = [0, 1, 2, 3];
