@@ -132,7 +132,6 @@ export class Simulation {
     const chain = options.chain ?? genesisChain(manifest);
     this.#first = chain.epoch;
     this.#epoch = chain.epoch;
-    const honest = banks.map((_, i) => i).filter((i) => !adversaries.has(i));
     this.oracle = new Oracle({
       ids: banks.map(({ id }) => id),
       faults,
@@ -142,7 +141,7 @@ export class Simulation {
       maxDifferences: differenceLimit(manifest),
       sketchSymbols: manifest.parameters.sketchSymbols,
       decides: options.reconcile ? 'host' : options.decide || options.functions ? 'functions' : 'schema',
-      honest,
+      honest: banks.map((_, i) => i).filter((i) => !adversaries.has(i)),
       clock: {
         deltaMs: network.deltaMs,
         now: () => this.#world?.now ?? 0,

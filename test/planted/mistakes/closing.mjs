@@ -150,7 +150,14 @@ export const closing = [
     name: 'lean-claims-unchecked',
     does: 'holds only proven records against the table',
     breaks: 'result: a liar shows another version than it is listed with',
-    settings: { openings: 'lean', liars: ['false-attestation'], disputed: 0.5 },
+    settings: {
+      banks: 7,
+      records: 200,
+      quota: 200,
+      openings: 'lean',
+      disputed: 0.9,
+      byzantine: [{ bank: 0, strategies: ['false-attestation'], trigger: { kind: 'always' } }],
+    },
     edits: [
       {
         file: 'protocol/slices/slice-payload.ts',
