@@ -52,9 +52,13 @@ export const beggar = defineAdversary({
   attack: (outgoing, context) => {
     const { bank, heard, memory } = context;
     const { epoch } = bank.chain;
-    const decided = heard?.type === 'certificate' || heard?.type === 'release' ? heard.certificate : null;
+    const decided =
+      heard?.type === 'certificate' || heard?.type === 'release' || heard?.type === 'cosigned'
+        ? heard.certificate
+        : null;
     const sealed = heard?.type === 'seal' || heard?.type === 'cosigned';
-    const value = decided?.phase === 'commit' ? decided.value : sealed ? heard.seal.commit.value : null;
+    const value =
+      decided?.phase === 'commit' ? decided.value : heard?.type === 'seal' ? heard.seal.commit.value : null;
     const name = `begged/${epoch}/${sealed}`;
     if (!value || memory.has(name)) return outgoing;
     memory.set(name, true);
