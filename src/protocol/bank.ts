@@ -13,7 +13,7 @@ import type { Evidence } from './evidence/evidence.js';
 import { ABSENCE_TIMERS, Absence } from './recovery/absence.js';
 import type { Recalled } from './recovery/recall.js';
 import { expectSameKind, successionStatement } from './seal/succession.js';
-import { OwnData } from './slices/own-data.js';
+import { OwnData, placeIn } from './slices/own-data.js';
 import type { Statement } from './statements/statement.js';
 import { Courier } from './wire/courier.js';
 import type { Effects, Input } from './wire/effects.js';
@@ -221,9 +221,8 @@ export class Bank {
       this.#renew();
     }
     const { manifest, suite, secrets, index } = this.options;
-    const { openings } = manifest.parameters;
-    const place = { consortiumId: manifest.consortiumId, bank: index, epoch: this.#chain.epoch };
-    const own = secrets.use('vault', (vault) => new OwnData(dataset, vault, { ...place, openings }));
+    const place = placeIn(manifest, index, this.#chain.epoch);
+    const own = secrets.use('vault', (vault) => new OwnData(dataset, vault, place));
     secrets.alsoErase(own);
     // The leader does this before its Open. So do all, before they begin to count the 3Δ that they wait for it.
     own.dataRoot();

@@ -14,6 +14,7 @@ import { KeyIds } from '../../data/sketch/key-ids.js';
 import { Sketch } from '../../data/sketch/sketch.js';
 import { SketchKey } from '../../data/sketch/sketch-item.js';
 import { SketchItems } from '../../data/sketch/sketch-items.js';
+import type { Manifest } from '../consortium/manifest.js';
 import type { OpeningsMode, StatisticsMode } from '../consortium/parameters.js';
 import { RecordsDigest } from './records-digest.js';
 import type { OpenedRecord, StatisticsOpening } from './slice-payload.js';
@@ -46,6 +47,11 @@ export interface OwnDataPlace {
   readonly epoch: number;
   /** That manifest's; `proven` if left out. */
   readonly openings?: OpeningsMode;
+}
+
+/** The place of a bank under a manifest, in an epoch. */
+export function placeIn({ consortiumId, parameters }: Manifest, bank: number, epoch: number): OwnDataPlace {
+  return { consortiumId, bank, epoch, openings: parameters.openings };
 }
 
 /**
