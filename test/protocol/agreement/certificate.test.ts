@@ -149,7 +149,7 @@ describe('a certificate', () => {
     for (let n = 1; n <= 100; n++) {
       const signers = Array.from({ length: n }, (_, i) => i);
       const { length } = encode(certificateCodec(n), { ...open, signers });
-      expect(length).toBe(96 + Math.ceil(n / 8) + 48);
+      expect(length).toBe(96 + Math.ceil(n / 8) + 37);
       expect(length).toBeLessThanOrEqual(96 + Math.ceil(n / 8) + 64);
     }
   });

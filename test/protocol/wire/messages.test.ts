@@ -165,7 +165,7 @@ describe('messages', () => {
   });
 
   it('that claim more than there is allocate nothing', () => {
-    const record = Uint8Array.of(TYPES.indexOf('records'), 0, 0, 0, 0, 0, 0, 0, 0);
+    const record = Uint8Array.of(TYPES.indexOf('records'), 0);
     for (const count of [
       [0xff, 0x1f],
       [0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0x0f],

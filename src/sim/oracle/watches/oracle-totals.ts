@@ -56,7 +56,7 @@ export class TotalsWatch {
         this.alarm('totals', 'masks again and again: a leader does not say that they failed');
     }
     if (!this.facts.honest.includes(from)) return;
-    if (message.type === 'release' && message.share) this.#note(from, 'shared');
+    if (message.type === 'slices' && message.envelope.share) this.#note(from, 'shared');
     if (message.type !== 'summand') return;
     if (
       [...this.#commitments.values()].some((all) =>
