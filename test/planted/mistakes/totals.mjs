@@ -37,10 +37,10 @@ export const totals = [
   epochs({
     name: 'shared-beside-masks',
     does: 'shares statistics with disputed records in an epoch of masks',
-    breaks: 'confidentiality: totals over two sets give the figures of a bank',
+    breaks: 'integrity: its shares fit no hidden point, and are evidence against it',
     settings: { statistics: 'aggregate', totals: 'masked', epochs: 2 },
     edits: [{ file: 'protocol/slices/dealer.ts', find: ' && !masked ?', replace: ' ?' }],
-    rings: /^confidentiality: .*two totals/,
+    rings: /^integrity: .*accuses honest/,
   }),
   epochs({
     name: 'totals-unchecked',
@@ -132,6 +132,6 @@ export const totals = [
         replace: 'point',
       },
     ],
-    rings: /^totals: liars saw/,
+    rings: /^totals: .*liars saw/,
   }),
 ];
