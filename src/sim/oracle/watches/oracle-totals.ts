@@ -28,8 +28,8 @@ export class TotalsWatch {
   /** Honest banks that ended an epoch of masks without totals: this one, and the one before. */
   #lacking = new Set<number>();
   #lacked = new Set<number>();
-  /** Totals that were found true in this epoch. */
-  #checked: string | null = null;
+  /** Totals that honest banks ended with. Judged last: a leader may end in the step in which it tells them. */
+  readonly #taken = new Map<string, readonly bigint[]>();
 
   constructor(
     private readonly facts: OracleFacts,
@@ -38,8 +38,8 @@ export class TotalsWatch {
 
   beginEpoch(datasets: readonly Dataset[]): void {
     this.#datasets = datasets;
-    for (const kept of [this.#given, this.#commitments, this.#told]) kept.clear();
-    [this.#lacked, this.#lacking, this.#checked] = [this.#lacking, new Set(), null];
+    for (const kept of [this.#given, this.#commitments, this.#told, this.#taken]) kept.clear();
+    [this.#lacked, this.#lacking] = [this.#lacking, new Set()];
   }
 
   /**
@@ -80,16 +80,16 @@ export class TotalsWatch {
         this.alarm('totals', 'the masks of honest banks did not add up');
       return;
     }
-    const commitments = this.#commitments.get(toHex(header.commitments));
     const totals = statistics.totals.map((total) => (total + ORDER) % ORDER);
-    if (!commitments || this.#checked === totals.join()) return;
-    if ([...this.#told.values()].some((told) => areTrue(commitments, totals, told)))
-      this.#checked = totals.join();
-    else this.alarm('result', 'the totals are not what the banks committed to');
+    this.#taken.set(totals.join(), totals);
   }
 
   /** The epoch has ended, with this seal. */
   judge({ header, agreed }: Seal): void {
+    const commitments = this.#commitments.get(toHex(header.commitments));
+    for (const totals of this.#taken.values())
+      if (commitments && ![...this.#told.values()].some((told) => areTrue(commitments, totals, told)))
+        this.alarm('result', 'the totals are not what the banks committed to');
     const banks = header.summing !== 'dealt' && this.#given.size > 0 ? header.inputs : agreed.summed;
     if (banks.length > 0 && banks.length < this.facts.faults + 3)
       this.alarm('confidentiality', `totals over ${banks.length} banks tell what one of them has`);
