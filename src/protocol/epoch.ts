@@ -103,8 +103,7 @@ export class Epoch implements Application {
 
   /** The draft that was agreed, once it is here. */
   get agreed(): EpochContext['lastAgreed'] {
-    const { read, totalsLost } = this.#closing;
-    return read && { ...read, totalsLost };
+    return this.#closing.read;
   }
 
   /** The draft of this digest, if this bank keeps it. */

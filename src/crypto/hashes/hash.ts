@@ -16,8 +16,9 @@ export const HASH_DOMAINS = [
   'key',
   /** Keyed with a bank's vault: consortium, bank, epoch and records, the secret of one bank in one epoch. */
   'epoch-secret',
-  /** Keyed with such a secret: a key digest, the salt of a leaf under the data root. */
+  /** Keyed with such a secret: nothing more, the key of the stream that salts the leaves under the data root. */
   'leaf-salt',
+  /** A secret salt, which is keyed in this domain too, and the root of records: the data root with lean openings. */
   'data-root',
   /** Consortium and VRF output of an Open's second proof: the key of a view. */
   'sketch-key',
@@ -42,7 +43,9 @@ export const HASH_DOMAINS = [
   'draft-salt',
   /** A draft's salt and the sorted key ids of a leader's records: what an Open binds it to. */
   'opened-book',
+  /** A key that an epoch leaves to the next: what stands for it in headers. */
   'inherited-key',
+  /** Consortium and VRF output of an Open's second proof: that key. */
   'next-key',
   /** Draft digest, W and the summed dealers: what is agreed. */
   'value',

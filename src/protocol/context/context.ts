@@ -38,7 +38,6 @@ export interface EpochContext extends BankContext {
     | {
         readonly draft: Draft;
         readonly table: ConflictTable;
-        readonly totalsLost?: boolean;
         readonly opened: Opened;
       }
     | undefined;

@@ -198,11 +198,6 @@ export class Closing {
     this.#finish();
   }
 
-  /** Whether totals under masks were due, and are not here. */
-  get totalsLost(): boolean {
-    return this.#totals.lost;
-  }
-
   /** Headers of W came with a copy of the draft. */
   onDealings(dealings: readonly SignedDealing[]): void {
     this.#decided?.releasing.onDealings(dealings);
@@ -330,6 +325,7 @@ export class Closing {
     this.#finished = true;
     const { outbox, journal, chain } = this.context;
     for (const timer of TIMERS) outbox.timer(timer, null);
+    if (this.#totals.lost) journal.write({ type: 'unsummed', epoch: chain.epoch });
     journal.write({ type: 'sealed', epoch: chain.epoch });
     outbox.output({
       type: 'sealed',

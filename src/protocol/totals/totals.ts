@@ -19,9 +19,9 @@ export const TOTALS_TIMER = 'totals';
 const PATIENCE = 4;
 
 /** Leader: what its draft says of statistics. That it had no totals in the epoch before, others take its word for. */
-export function summingOf({ manifest, chain, lastAgreed }: EpochContext): Summing {
+export function summingOf({ manifest, chain, journal }: EpochContext): Summing {
   if (!areMasksDue(manifest, chain)) return 'dealt';
-  return lastAgreed?.totalsLost ? 'masked-last' : 'masked';
+  return journal.isUnsummed(chain.epoch - 1) ? 'masked-last' : 'masked';
 }
 
 /**
@@ -39,11 +39,12 @@ export class MaskedTotals {
   #draft: Draft | null = null;
   #waiting = false;
   #added = false;
+  #checked = false;
   #statistics: OpenedStatistics | null = null;
 
   constructor(private readonly context: EpochContext) {}
 
-  /** Whether totals are due, and may still come. */
+  /** Whether totals are due, and the epoch waits for them. */
   get waiting(): boolean {
     return this.#waiting;
   }
@@ -84,7 +85,7 @@ export class MaskedTotals {
     else this.#take(this.#draft);
   }
 
-  /** The totals are overdue. Nothing else is tried in this epoch. */
+  /** The totals are overdue. Nothing else is tried, but they are taken while the epoch lasts: no Δ bounds a leader's work on its result. */
   onTimer(): void {
     this.#waiting = false;
   }
@@ -105,7 +106,8 @@ export class MaskedTotals {
   #take(draft: Draft): void {
     const { manifest, chain } = this.context;
     const told = this.#heard.totals.get(leaderOf(chain, draft.header.slot.view));
-    if (!told || !this.#waiting) return;
+    if (!told || this.#checked) return;
+    this.#checked = true;
     this.#waiting = false;
     if (!opens(this.context, draft, told)) return;
     const banks = draft.header.inputs.map((bank) => manifest.banks[bank]!.id);

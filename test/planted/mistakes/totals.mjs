@@ -108,8 +108,8 @@ export const totals = [
     edits: [
       {
         file: 'protocol/settling/closing.ts',
-        find: 'get totalsLost()',
-        replace: 'early(draft) { this.#totals.begin(draft); } get totalsLost()',
+        find: 'get seal()',
+        replace: 'early(draft) { this.#totals.begin(draft); } get seal()',
       },
       {
         file: 'protocol/epoch.ts',

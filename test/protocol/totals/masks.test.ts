@@ -121,6 +121,13 @@ describe('totals under masks', () => {
     expect(sharedIn(net)).toEqual([0]);
   });
 
+  it('are taken for as long as the epoch lasts: a leader may be busy with its result for longer than they are waited for', () => {
+    const { delta } = five.manifest.parameters;
+    const delays: Record<string, number> = { summand: 5 * delta, result: 6 * delta };
+    const net = epochs(five, 2, { delay: ({ message }) => delays[message.type] ?? 100 });
+    expect(statisticsOf(net)).toEqual(statisticsOf(calm));
+  });
+
   it('leave no bank while the inputs are only prepared', () => {
     const delay = ({ message }: Letter) =>
       message.type === 'vote' && message.phase === 'commit' && message.epoch === 1 && message.slot.view === 0
