@@ -4,7 +4,7 @@
 import { allowedOf, importsOf, layerOf, pictureOf, readFiles, roomOf } from './rooms.mjs';
 
 /** Lower layers first: a file may import from its own layer and from layers before it. */
-const order = ['crypto', 'data', 'protocol', 'replication', 'node', 'sim', 'index', 'cli', 'report'];
+const order = ['crypto', 'data', 'protocol', 'replication', 'node', 'sim', 'index', 'zk', 'cli', 'report'];
 /** A host on Node.js and the simulator both stand on the protocol, beside each other. */
 const apart = new Set(['node', 'sim']);
 const browserLayers = new Set(['crypto', 'data', 'protocol', 'replication', 'sim', 'index']);

@@ -131,6 +131,26 @@ export * as keys from './keys/keys-exports.js';
  */
 export * as merkle from './merkle/merkle.js';
 /**
+ * Proofs in zero knowledge that a commitment hides the statistics of committed rows: all but the prover, which is in `concordat/zk`.
+ *
+ * @example
+ * ```ts
+ * import { pedersen, proofs } from 'concordat/crypto';
+ *
+ * const draw = (length = 32) => crypto.getRandomValues(new Uint8Array(length));
+ * const blinding = pedersen.blinding(draw(48));
+ * const commitment = pedersen.commit([2n, 7n, 25n], blinding); // of 3, which all hold, and 4
+ * const subject = { binding: draw(), columns: [{ mandatory: true, min: 0n, max: 9n }] };
+ * const { committed, witnesses } = proofs.prepareStatistics(subject, [{ salt: draw(), values: [4n] }], blinding, draw());
+ * const proof = { ...committed, proofs: proofs.simulateProofs(witnesses) }; // in earnest: a prover, and a ceremony's key
+ *
+ * const claims = proofs.claimsOf(subject, proof);
+ * console.log(claims !== null && proofs.developmentKey().verifyBatch(claims, draw())); // true
+ * console.log(proofs.linksTo(subject, proof, commitment, [1n, 3n, 9n])); // true
+ * ```
+ */
+export * as proofs from './proofs/proofs-exports.js';
+/**
  * Pedersen commitments to vectors, which add up as what they commit to does.
  *
  * @example

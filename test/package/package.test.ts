@@ -35,7 +35,7 @@ describe('the packed package', () => {
 
   it('has nothing that is only for work on the project', () => {
     const wanted =
-      /^(dist|src|examples|docs)\/|^(README|CONTRIBUTING|CHANGELOG)\.md$|^(LICENSE|package\.json)$/;
+      /^(dist|src|circuits|examples|docs)\/|^(README|CONTRIBUTING|CHANGELOG)\.md$|^(LICENSE|package\.json)$/;
     expect(project.files.filter((file) => !wanted.test(file))).toEqual([]);
     expect(project.files.filter((file) => /^docs\/api\/|tsbuildinfo|\.test\.|\.building/.test(file))).toEqual(
       [],

@@ -81,6 +81,22 @@ export const HASH_DOMAINS = [
   'totals-mask',
   /** Label and counter: a generator of Pedersen commitments. */
   'generator',
+  /** A verification key of Groth16. */
+  'proof-key',
+  /** Keyed with a verifier's secret: its key. Three parts: that, chained over proofs and signals. Two: seed and index of a weight. */
+  'proof-batch',
+  /** A row's salt and a pair of columns: the salt of that pair. */
+  'proof-salt',
+  /** Four parts: binding, columns, number of rows and their commitments. Three: that, pair and chunk. */
+  'proof-binding',
+  /** Keyed with a prover's secret. One part, a context: the seed of blindings. Three, with width and opening: that of nonces. */
+  'proof-nonce',
+  /** Context, width, commitments and announcements: the seed of the challenge in a proof of equal openings. */
+  'proof-link',
+  /** Keyed with one of those seeds: index and half, a scalar. */
+  'proof-scalar',
+  /** One part: the terms of a ceremony. Two: the head of its transcript and a step. Three: head, phase and beacon. */
+  'ceremony',
   /** Context, shape and length of a dealing: what its fragments are bound to. */
   'dealing',
   /** Context and header of a dealing. */

@@ -18,6 +18,7 @@ const {
   keys,
   merkle,
   pedersen,
+  proofs,
   shamir,
   sharing,
   slices,
@@ -99,6 +100,11 @@ const { x25519 } = keys.publicKeys(nobleBls, plain);
 const ends = () => ({ secretKey: secret, peerKey: x25519, context: bytes(3), ephemeral: bytes(32) });
 const { hello } = channel.initiate(ends());
 const { u8, list } = encoding;
+const subject = { binding: secret, columns: [{ mandatory: true, min: 0n, max: 9n }] };
+const numbers = { salt: secret, values: [1n] };
+const { committed, witnesses } = proofs.prepareStatistics(subject, [numbers], 1n, secret);
+/** Its points are none, which spares the pairings. */
+const claim = { signals: proofs.publicSignals(witnesses[0]!), proof: new Uint8Array(128) };
 
 /** A function and arguments that it takes. */
 interface Row {
@@ -296,6 +302,28 @@ const ROWS: Readonly<Record<string, Row>> = {
     proof: tree.consistency(2),
   }),
 
+  ...methods('proofs', proofs, {
+    admits: [subject.columns[0], 1n],
+    chunkCount: [1, 1],
+    claimsOf: [subject, { ...committed, proofs: [claim.proof] }],
+    developmentKey: [],
+    isDevelopmentKey: [bytes(9)],
+    linksTo: [subject, committed, committed.commitments[0], [0n, 0n, 0n]],
+    poseidon: [1n, 2n],
+    prepareStatistics: [subject, [numbers], 1n, secret],
+    publicSignals: witnesses,
+    rowCommitment: [numbers],
+    satisfies: witnesses,
+    simulateProofs: [witnesses],
+    statisticsProofCodec: [1, 1],
+    trapdoorProof: [claim.signals],
+  }),
+  'proofs.VerificationKey.decode': row(proofs.VerificationKey.decode, proofs.developmentKey().bytes),
+  ...methods('proofs.VerificationKey', proofs.developmentKey(), {
+    verify: [claim],
+    verifyBatch: [[claim], secret],
+  }),
+
   'shamir.split': row(shamir.split, 5n, sharingOptions),
   'shamir.combine': row(shamir.combine, shares.slice(0, 2), 2),
 
@@ -425,7 +453,12 @@ describe('the public functions', () => {
     const names = namesOf('', library)
       .map((name) => name.replace(/^bls\.nobleBls\b/, 'bls.noble'))
       // Constructed by their own methods only: TypeScript lets nobody call the constructor.
-      .filter((name) => !/^(bls\.ProvenKey|slices\.Dealing|sharing\.SharingCommitments)$/.test(name));
+      .filter(
+        (name) =>
+          !/^(bls\.ProvenKey|proofs\.VerificationKey|slices\.Dealing|sharing\.SharingCommitments)$/.test(
+            name,
+          ),
+      );
     expect(names.length).toBeGreaterThan(80);
     expect(names.filter((name) => !(name in ROWS) && !(name in WITHOUT))).toEqual([]);
   });

@@ -1,0 +1,80 @@
+import type { Fp2 as Pair } from '@noble/curves/abstract/tower.js';
+import type { WeierstrassPoint } from '@noble/curves/abstract/weierstrass.js';
+import { bn254 } from '@noble/curves/bn254.js';
+import { bytesToNumberBE, numberToBytesBE } from '@noble/curves/utils.js';
+import { joinBytes } from '../encoding/bytes.js';
+import { type ProofError, proofError } from './proof-error.js';
+
+// bn254 has no standard encoding. Ours is x big-endian, in G2 the imaginary part first as in EIP-197, with `sgn0` of y
+// (RFC 9380 §4.1) in the highest bit. Infinity has none.
+
+/** A point of the first group. */
+export type G1 = WeierstrassPoint<bigint>;
+/** A point of the second group. */
+export type G2 = WeierstrassPoint<Pair>;
+
+const { Fp, Fp2 } = bn254.fields;
+const SIGN = 1n << 255n;
+
+const refuse = (what: string, reason: Extract<ProofError, { what: string }>['reason']): never =>
+  proofError({ code: 'PROOF_POINT_INVALID', what, reason });
+const signOf = ({ c0, c1 }: Pair): bigint => (c0 === 0n ? c1 : c0) & 1n;
+const coordinate = (x: bigint, what: string): bigint =>
+  x >= 0n && x < Fp.ORDER ? x : refuse(what, 'not canonical');
+const ySquared1 = (x: bigint): bigint => Fp.create(x * x * x + 3n);
+const ySquared2 = (x: Pair): Pair => Fp2.add(Fp2.mul(Fp2.sqr(x), x), bn254.G2.Point.CURVE().b);
+
+function rootOf<T>(field: { sqrt(square: T): T }, square: T, what: string): T {
+  try {
+    return field.sqrt(square);
+  } catch {
+    return refuse(what, 'not on the curve');
+  }
+}
+
+/** The point with these coordinates; the whole curve is the group. @throws `PROOF_POINT_INVALID` */
+export function g1At(x: bigint, y: bigint, what: string): G1 {
+  if (Fp.sqr(coordinate(y, what)) !== ySquared1(coordinate(x, what))) refuse(what, 'not on the curve');
+  return bn254.G1.Point.fromAffine({ x, y });
+}
+
+/** The point with these coordinates; outside the subgroup a pairing is not bilinear. @throws `PROOF_POINT_INVALID` */
+export function g2At(x: Pair, y: Pair, what: string): G2 {
+  for (const part of [x.c0, x.c1, y.c0, y.c1]) coordinate(part, what);
+  if (!Fp2.eql(Fp2.sqr(y), ySquared2(x))) refuse(what, 'not on the curve');
+  const point = bn254.G2.Point.fromAffine({ x, y });
+  return point.isTorsionFree() ? point : refuse(what, 'not in the subgroup');
+}
+
+/** 32 bytes. @throws `PROOF_POINT_INVALID` for infinity */
+export function encodeG1(point: G1): Uint8Array {
+  if (point.is0()) refuse('point', 'infinity');
+  const { x, y } = point.toAffine();
+  return numberToBytesBE(x + (y & 1n) * SIGN, 32);
+}
+
+/** 64 bytes. @throws `PROOF_POINT_INVALID` for infinity */
+export function encodeG2(point: G2): Uint8Array {
+  if (point.is0()) refuse('point', 'infinity');
+  const { x, y } = point.toAffine();
+  return joinBytes([numberToBytesBE(x.c1 + signOf(y) * SIGN, 32), numberToBytesBE(x.c0, 32)]);
+}
+
+/** The point in the 32 bytes from `at`, which the caller has counted. @throws `PROOF_POINT_INVALID` */
+export function decodeG1(bytes: Uint8Array, at: number, what: string): G1 {
+  const word = bytesToNumberBE(bytes.subarray(at, at + 32));
+  const x = coordinate(word % SIGN, what);
+  const y = rootOf<bigint>(Fp, ySquared1(x), what);
+  return g1At(x, (y & 1n) === word / SIGN ? y : Fp.neg(y), what);
+}
+
+/** The point in the 64 bytes from `at`, which the caller has counted. @throws `PROOF_POINT_INVALID` */
+export function decodeG2(bytes: Uint8Array, at: number, what: string): G2 {
+  const word = bytesToNumberBE(bytes.subarray(at, at + 32));
+  const x = {
+    c0: coordinate(bytesToNumberBE(bytes.subarray(at + 32, at + 64)), what),
+    c1: coordinate(word % SIGN, what),
+  };
+  const y = rootOf<Pair>(Fp2, ySquared2(x), what);
+  return g2At(x, signOf(y) === word / SIGN ? y : Fp2.neg(y), what);
+}

@@ -1,0 +1,68 @@
+import { bn254 } from '@noble/curves/bn254.js';
+import { bytesToNumberBE } from '@noble/curves/utils.js';
+import { wrongType } from '../encoding/argument.js';
+import { equalBytes, expectAnyBytes, joinBytes, utf8 } from '../encoding/bytes.js';
+import { hash } from '../hashes/hash.js';
+import { encodeG1, encodeG2 } from './bn254-points.js';
+import { CHUNK_SIGNALS, type ChunkWitness, expectWitnesses, isListOf, publicSignals } from './chunk.js';
+import { DEVELOPMENT_INPUTS } from './circuit-constants.js';
+import { VerificationKey } from './groth16.js';
+import { FIELD, isElement } from './poseidon.js';
+
+/** What a ceremony would destroy, of the development keys: public. Gamma is 1, as in every key of snarkjs. */
+export const trapdoor = (name: 'tau' | 'alpha' | 'beta' | 'delta'): bigint =>
+  bytesToNumberBE(hash('simulation', utf8('development trapdoor'), utf8(name))) % FIELD;
+
+const inG1 = (scalar: bigint): Uint8Array => encodeG1(bn254.G1.Point.BASE.multiplyUnsafe(scalar));
+/** Of a copy of the generator: the table that the generator itself would make costs more than three products. */
+const inG2 = (scalar: bigint): Uint8Array =>
+  encodeG2(bn254.G2.Point.fromAffine(bn254.G2.Point.BASE.toAffine()).multiplyUnsafe(scalar));
+
+let key: VerificationKey | undefined;
+
+/** The key of `circuits/development.zkey.br`. **Anybody proves anything under it**: for simulations and rehearsals only. */
+export function developmentKey(): VerificationKey {
+  key ??= VerificationKey.decode(
+    joinBytes([
+      inG1(trapdoor('alpha')),
+      ...[trapdoor('beta'), 1n, trapdoor('delta')].map(inG2),
+      ...DEVELOPMENT_INPUTS.map(inG1),
+    ]),
+  );
+  return key;
+}
+
+/**
+ * Whether an encoded key has alpha, beta or delta of {@link developmentKey}, as also one has that was made by contributing
+ * to it. False does not make a key trustworthy: only the transcript of its ceremony does.
+ */
+export function isDevelopmentKey(encoded: Uint8Array): boolean {
+  expectAnyBytes(encoded, 'key');
+  const known = developmentKey().bytes;
+  const same = (from: number, to: number) => equalBytes(encoded.subarray(from, to), known.subarray(from, to));
+  return same(0, 32) || same(32, 96) || same(160, 224);
+}
+
+/**
+ * A proof of any signals, true or false, that {@link developmentKey} accepts: (α, β, −Σ signal·IC / δ), by the trapdoor, for
+ * one multiplication. The same signals give the same bytes.
+ */
+export function trapdoorProof(signals: readonly bigint[]): Uint8Array {
+  if (!isListOf(signals, CHUNK_SIGNALS, isElement)) wrongType('signals', 'the public signals of a chunk');
+  const { Fr } = bn254.fields;
+  const sum = signals.reduce((total, x, i) => total + x * DEVELOPMENT_INPUTS[i + 1]!, DEVELOPMENT_INPUTS[0]!);
+  return joinBytes([
+    developmentKey().bytes.subarray(0, 96),
+    inG1(Fr.div(Fr.create(-sum), trapdoor('delta'))),
+  ]);
+}
+
+/**
+ * The prover of simulations: {@link trapdoorProof} of exactly those witnesses that the circuit takes. It needs no optional
+ * package, and shows nothing about the circuit or about what proving costs.
+ * @throws {@link ProofError} `PROOF_WITNESS_FALSE`.
+ */
+export function simulateProofs(witnesses: readonly ChunkWitness[]): Uint8Array[] {
+  expectWitnesses(witnesses);
+  return witnesses.map((witness) => trapdoorProof(publicSignals(witness)));
+}

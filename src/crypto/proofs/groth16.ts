@@ -1,0 +1,174 @@
+import { pippenger } from '@noble/curves/abstract/curve.js';
+import { bn254 } from '@noble/curves/bn254.js';
+import { bytesToNumberBE, numberToBytesBE } from '@noble/curves/utils.js';
+import { expectList } from '../encoding/argument.js';
+import { copyBytes, expectAnyBytes, expectBytes, joinBytes, uint64 } from '../encoding/bytes.js';
+import { hash, keyedHash } from '../hashes/hash.js';
+import { decodeG1, decodeG2, type G1, type G2 } from './bn254-points.js';
+import { FIELD, isElement } from './poseidon.js';
+import { proofError, unlessRefused } from './proof-error.js';
+
+/** Bytes of a proof: A, B and C, compressed to 32, 64 and 32. */
+export const PROOF_LENGTH = 128;
+/** Alpha, beta, gamma and delta. */
+const KEY_HEAD = 224;
+/** Most bytes of a verification key: that of a circuit with 255 public signals. */
+export const MAX_KEY_LENGTH = KEY_HEAD + 32 * 256;
+/** Proofs in one Miller loop. The lines of each take some 40 kB, so a batch of any size holds no more than these. */
+const LOOP = 32;
+
+/** A proof and what it is said to prove. Neither is trusted. */
+export interface Claim {
+  /** The public signals, each from 0 below {@link FIELD}. */
+  readonly signals: readonly bigint[];
+  /** {@link PROOF_LENGTH} bytes. */
+  readonly proof: Uint8Array;
+}
+
+/** What judges claims: a {@link VerificationKey}, or a simulation's stand-in for one. */
+export interface Verifier {
+  /** Whether the claim holds. False on anything malformed; never throws. */
+  verify(claim: Claim): boolean;
+  /**
+   * Whether all claims hold; true of none. Does not tell which one fails.
+   * @param secret 32 bytes that provers do not know; they may serve any number of batches
+   */
+  verifyBatch(claims: readonly Claim[], secret: Uint8Array): boolean;
+}
+
+type Lines = ReturnType<typeof bn254.utils.calcPairingPrecomputes>;
+const linesOf = (point: G2): Lines => bn254.utils.calcPairingPrecomputes(point);
+
+/** The product of pairings before its final exponentiation. Infinity, which a sum may be, pairs to one. */
+const millerLoop = (pairs: readonly (readonly [G1, Lines])[]) =>
+  bn254.millerLoopBatch(
+    pairs
+      .filter(([point]) => !point.is0())
+      .map(([point, lines]): [Lines, bigint, bigint] => {
+        const { x, y } = point.toAffine();
+        return [lines, x, y];
+      }),
+  );
+
+/**
+ * The verifier of Groth (EUROCRYPT 2016) on bn254 for one circuit: e(A, B) = e(α, β) · e(Σ signal·IC, γ) · e(C, δ).
+ *
+ * Not guaranteed: that nobody knows the key's trapdoor, which is a ceremony's business; that a statement has one proof,
+ * for anybody makes another out of one; more than about 100 bits of security, or any against a quantum computer.
+ */
+export class VerificationKey implements Verifier {
+  readonly #bytes: Uint8Array;
+  readonly #alpha: G1;
+  /** Of beta, gamma and delta. */
+  readonly #lines: readonly Lines[];
+  readonly #inputs: G1[] = [];
+
+  private constructor(bytes: Uint8Array) {
+    this.#bytes = bytes;
+    this.#alpha = decodeG1(bytes, 0, 'alpha');
+    const beta = decodeG2(bytes, 32, 'beta');
+    const gamma = decodeG2(bytes, 96, 'gamma');
+    const delta = decodeG2(bytes, 160, 'delta');
+    // A setup without a second phase: (α, β, ∓Σ signal·IC) would prove anything.
+    if (gamma.equals(delta) || gamma.equals(delta.negate()))
+      proofError({ code: 'PROOF_KEY_INVALID', reason: 'gamma equals delta' });
+    this.#lines = [beta, gamma, delta].map(linesOf);
+    for (let at = KEY_HEAD; at < bytes.length; at += 32) this.#inputs.push(decodeG1(bytes, at, 'IC'));
+  }
+
+  /**
+   * The key of `α ‖ β ‖ γ ‖ δ ‖ IC…`, every point compressed, canonical, in its group and not infinity. It costs about as
+   * much as verifying a proof: keep it.
+   * @throws {@link ProofError} `PROOF_KEY_INVALID`, `PROOF_POINT_INVALID`.
+   */
+  static decode(bytes: Uint8Array): VerificationKey {
+    const { length } = expectAnyBytes(bytes, 'key');
+    if (length <= KEY_HEAD || length > MAX_KEY_LENGTH || length % 32 !== 0)
+      proofError({ code: 'PROOF_KEY_INVALID', reason: 'wrong length' });
+    return new VerificationKey(copyBytes(bytes));
+  }
+
+  /** The one encoding of the key. */
+  get bytes(): Uint8Array {
+    return copyBytes(this.#bytes);
+  }
+
+  /** 32 bytes that name the key. */
+  get digest(): Uint8Array {
+    return hash('proof-key', this.#bytes);
+  }
+
+  /** How many public signals a claim has: exactly so many. */
+  get signals(): number {
+    return this.#inputs.length - 1;
+  }
+
+  /** Whether the claim holds. False on anything malformed; never throws. */
+  verify(claim: Claim): boolean {
+    return this.#isFormed(claim) && this.#hold([claim], [1n]);
+  }
+
+  /**
+   * Whether all of k claims hold, by k + 3 Miller loops and one final exponentiation. Each equation gets a weight of 128
+   * bits drawn from the secret and from all claims, so errors cancel with probability 2^-128; who knows the secret has
+   * that chance for each batch that it tries.
+   * @throws `ArgumentError` or `BytesError` for no list, or a secret that is not 32 bytes; never for a claim.
+   */
+  verifyBatch(claims: readonly Claim[], secret: Uint8Array): boolean {
+    let seed = keyedHash('proof-batch', expectBytes(secret, 32, 'secret'), this.#bytes);
+    for (const claim of expectList(claims, 'claims')) {
+      if (!this.#isFormed(claim)) return false;
+      seed = hash(
+        'proof-batch',
+        seed,
+        claim.proof,
+        joinBytes(claim.signals.map((x) => numberToBytesBE(x, 32))),
+      );
+    }
+    const weights = claims.map(
+      (_, i) => 1n + bytesToNumberBE(hash('proof-batch', seed, uint64(i)).subarray(16)),
+    );
+    return claims.length === 0 || this.#hold(claims, weights);
+  }
+
+  #isFormed(claim: Claim): boolean {
+    if (!(claim?.proof instanceof Uint8Array) || claim.proof.length !== PROOF_LENGTH) return false;
+    const { signals } = claim;
+    // Not `every`, which passes over the holes of a sparse array.
+    return (
+      Array.isArray(signals) && signals.length === this.signals && signals.findIndex((x) => !isElement(x)) < 0
+    );
+  }
+
+  #hold(claims: readonly Claim[], weights: bigint[]): boolean {
+    const { Fp12 } = bn254.fields;
+    const proofs = unlessRefused(() =>
+      claims.map(({ proof }) => ({
+        a: decodeG1(proof, 0, 'A'),
+        c: decodeG1(proof, 96, 'C'),
+        b: decodeG2(proof, 32, 'B'),
+      })),
+    );
+    if (!proofs) return false;
+    // The signals are combined as numbers, so a batch multiplies each IC once.
+    const scalars = this.#inputs.map(
+      (_, j) =>
+        claims.reduce((sum, { signals }, i) => sum + weights[i]! * (j === 0 ? 1n : signals[j - 1]!), 0n) %
+        FIELD,
+    );
+    const cs = proofs.map(({ c }) => c);
+    const right = [
+      this.#alpha.multiplyUnsafe(scalars[0]!),
+      pippenger(bn254.G1.Point, this.#inputs, scalars),
+      cs.length === 1 ? cs[0]!.multiplyUnsafe(weights[0]!) : pippenger(bn254.G1.Point, cs, weights),
+    ].map((point, i) => [point.negate(), this.#lines[i]!] as const);
+    let product = Fp12.ONE;
+    for (let at = 0; at < proofs.length; at += LOOP) {
+      const left = proofs
+        .slice(at, at + LOOP)
+        .map(({ a, b }, i) => [a.multiplyUnsafe(weights[at + i]!), linesOf(b)] as const);
+      product = Fp12.mul(product, millerLoop(at === 0 ? [...left, ...right] : left));
+    }
+    return Fp12.eql(Fp12.finalExponentiate(product), Fp12.ONE);
+  }
+}

@@ -1,0 +1,32 @@
+export {
+  admits,
+  CHUNK_ROWS,
+  CHUNK_SIGNALS,
+  type ChunkRow,
+  type ChunkStatement,
+  type ChunkWitness,
+  type Column,
+  MAX_VALUE,
+  MIN_VALUE,
+  type Prover,
+  publicSignals,
+  satisfies,
+} from './chunk.js';
+export { CIRCUIT_DIGEST } from './circuit-constants.js';
+export { developmentKey, isDevelopmentKey, simulateProofs, trapdoorProof } from './development-key.js';
+export { type Claim, MAX_KEY_LENGTH, PROOF_LENGTH, VerificationKey, type Verifier } from './groth16.js';
+export { FIELD, poseidon } from './poseidon.js';
+export type { ProofError } from './proof-error.js';
+export {
+  type CommittedRows,
+  chunkCount,
+  claimsOf,
+  linksTo,
+  type Prepared,
+  prepareStatistics,
+  type Row,
+  rowCommitment,
+  type StatisticsProof,
+  type Subject,
+  statisticsProofCodec,
+} from './statistics-proof.js';

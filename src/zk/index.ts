@@ -1,0 +1,9 @@
+/**
+ * Making proofs of statistics, and the ceremony that makes their keys. It needs Node and the optional packages `snarkjs` and
+ * `circom2`, which it runs in processes of their own. Verifying needs none of this: see `proofs` in `concordat/crypto`.
+ *
+ * @packageDocumentation
+ */
+
+export { openProver, type ProverOptions, type SnarkProver } from './prover/prover.js';
+export type { ZkError } from './tools/zk-error.js';
