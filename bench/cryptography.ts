@@ -1,6 +1,6 @@
 // Measures the cryptography beside its peers and writes its section of bench/results.md.
 //
-//   npm run bench                    everything, four minutes
+//   npm run bench                    everything, seven minutes
 //   npm run bench -- sketch merkle   these subjects only, to the terminal
 import { fork } from 'node:child_process';
 import { describeMachine } from './machine.js';

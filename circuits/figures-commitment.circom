@@ -5,7 +5,7 @@ include "add-multiple.circom";
 include "constants.circom";
 
 // The Pedersen commitment to count, sum and sum of squares of two columns, each of at most 32 values of 64 bits.
-// 2,659 constraints: 4 for each of 666 bits, less 5 where a point is constant.
+// 2,661 constraints: 4 for each of 666 bits, less 3 where a point is constant.
 template FiguresCommitment() {
     signal input figures[2][3], blinding;
     signal output out[2];

@@ -5,5 +5,18 @@
  * @packageDocumentation
  */
 
+export {
+  type CeremonyBank,
+  type CeremonyPhase,
+  type CeremonyStatus,
+  type CeremonyTerms,
+  type Contributor,
+  contribute,
+  finishPhase,
+  startCeremony,
+  verifyCeremony,
+} from './ceremony/ceremony.js';
+export type { CeremonyOptions } from './ceremony/ceremony-folder.js';
+export type { CeremonyError } from './ceremony/transcript.js';
 export { openProver, type ProverOptions, type SnarkProver } from './prover/prover.js';
 export type { ZkError } from './tools/zk-error.js';

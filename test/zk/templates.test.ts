@@ -9,7 +9,7 @@ import { systemOf } from './constraint-system.js';
 import { drawn, mod, upTo } from './fixture.js';
 
 /** `npm run zk:compare` takes thousands. */
-const INPUTS = process.env.MODE === 'thorough' ? 2000 : 12;
+const INPUTS = process.env.npm_lifecycle_event === 'zk:compare' ? 2000 : 12;
 
 const template = (body: string, replaced: Record<string, string> = {}) =>
   systemOf({

@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { Command, CommanderError } from 'commander';
 import { exitCodeOf, failureLine } from '../terminal/cli-error.js';
+import { addCeremony } from './ceremony.js';
 import { addCheck } from './check.js';
 import { addKeygen } from './keygen.js';
 import { addManifest } from './manifest.js';
@@ -20,6 +21,7 @@ const COMMANDS: Readonly<Record<string, AddCommand>> = {
   simulate: addSimulate,
   verify: addVerify,
   keygen: addKeygen,
+  ceremony: addCeremony,
   manifest: addManifest,
   reveal: addReveal,
   sign: addSign,
@@ -66,6 +68,8 @@ function version(): string {
 
 /** What commander found wrong, and where it is told how it is right, on one line. */
 function usageLine(error: CommanderError, args: readonly string[]): string {
+  if (error.code === 'commander.help' && args[0] === 'ceremony')
+    return 'start, contribute, verify or finish must follow; see `concordat ceremony --help`';
   if (error.code === 'commander.help')
     return `${args.length === 0 ? 'no command is given' : `there is no help on ${JSON.stringify(args.at(-1))}`}; \`concordat --help\` lists them`;
   const wrong = error.message

@@ -64,7 +64,9 @@ export async function runJobs(
     for await (const line of createInterface(child.stdout)) done(answers.push(JSON.parse(line)));
     const end = await ended;
     if (signal?.aborted) zkError({ code: 'ZK_ABORTED' }, 'the work was stopped');
-    return end === 0 ? answers : failed(said, end);
+    return end === 0 && (answers.length === jobs.length || answers.at(-1) === false)
+      ? answers
+      : failed(said, end);
   } finally {
     child.kill('SIGKILL');
     await ended;

@@ -19,6 +19,8 @@ describe('help', () => {
     [['verify']],
     [['keygen']],
     [['manifest']],
+    [['ceremony']],
+    [['ceremony', 'contribute']],
     [['reveal']],
     [['sign']],
   ])('of %j is on stdout and tells exit codes', async (command) => {

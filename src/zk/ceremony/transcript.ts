@@ -1,0 +1,161 @@
+import * as v from 'valibot';
+import { fromHex, toHex, utf8 } from '../../crypto/encoding/bytes.js';
+import { ConcordatError } from '../../crypto/encoding/error.js';
+import { hash } from '../../crypto/hashes/hash.js';
+import { identity } from '../../crypto/keys/identity.js';
+import { unusable } from '../tools/zk-error.js';
+
+/** Why a ceremony does not go on. */
+export type CeremonyError =
+  /** What is there does not verify. `step` counts from 1; 0 stands for the terms. */
+  | { readonly code: 'CEREMONY_INVALID'; readonly step: number; readonly reason: string }
+  /** What was asked cannot be done, or not now. */
+  | { readonly code: 'CEREMONY_REFUSED'; readonly reason: string };
+
+/** Throws `CEREMONY_INVALID`. */
+export function invalid(step: number, reason: string): never {
+  throw new ConcordatError<CeremonyError>(
+    { code: 'CEREMONY_INVALID', step, reason },
+    `${step === 0 ? 'the terms' : `step ${step}`} of the ceremony: ${reason}`,
+  );
+}
+
+/** Throws `CEREMONY_REFUSED`. */
+export function refused(reason: string): never {
+  throw new ConcordatError<CeremonyError>({ code: 'CEREMONY_REFUSED', reason }, reason);
+}
+
+const MOST_BANKS = 256;
+/** The value of a beacon: 16 to 128 bytes. */
+export const BEACON = /^([0-9a-f]{2}){16,128}$/;
+const hex = (bytes: number) => v.pipe(v.string(), v.regex(new RegExp(`^[0-9a-f]{${2 * bytes}}$`)));
+const text = v.pipe(v.string(), v.minLength(1), v.maxLength(500));
+/** SHA-256 of the file that a step made, and of the record of its contribution, which all later files of the phase keep. */
+const made = { file: hex(32), record: hex(32) };
+
+const SHAPE = v.strictObject({
+  format: v.literal('concordat-ceremony'),
+  version: v.literal(1),
+  practice: v.boolean(),
+  circuit: hex(32),
+  nonce: hex(32),
+  beaconSource: text,
+  banks: v.pipe(
+    v.array(v.strictObject({ id: text, identity: hex(32) })),
+    v.minLength(1),
+    v.maxLength(MOST_BANKS),
+  ),
+  steps: v.pipe(
+    v.array(
+      v.union([
+        v.strictObject({ bank: text, ...made, signature: hex(64) }),
+        v.strictObject({ beacon: v.pipe(v.string(), v.regex(BEACON)), ...made }),
+      ]),
+    ),
+    v.maxLength(2 * MOST_BANKS + 2),
+  ),
+});
+
+/** `transcript.json`: the terms, and the steps so far. */
+export type Transcript = v.InferOutput<typeof SHAPE>;
+/** A bank's contribution, or the beacon that closes a phase. */
+export type Step = Transcript['steps'][number];
+
+/** @throws `ZK_FILE_UNUSABLE` */
+export function parseTranscript(json: string, file: string): Transcript {
+  const result = v.safeParse(v.pipe(v.string(), v.parseJson(), SHAPE), json, { abortEarly: true });
+  if (result.success) return result.output;
+  const path = v.getDotPath(result.issues[0]);
+  return unusable(
+    file,
+    path ? `"${path.slice(0, 80)}" is not as a transcript has it` : 'it is no transcript',
+  );
+}
+
+/** The head after a step, which a contributor signs: it depends on the terms and on every step up to this one. */
+export const headAfter = (head: Uint8Array, step: Step): Uint8Array =>
+  hash(
+    'ceremony',
+    head,
+    utf8(
+      JSON.stringify([
+        ...('bank' in step ? ['bank', step.bank] : ['beacon', step.beacon]),
+        step.file,
+        step.record,
+      ]),
+    ),
+  );
+
+/** What the public contribution that closes a phase is drawn from, in hex. */
+export const beaconSeed = (head: Uint8Array, phase: 1 | 2, beacon: string): string =>
+  toHex(hash('ceremony', head, Uint8Array.of(phase), fromHex(beacon)));
+
+/** A step in its place. */
+export interface Placed {
+  readonly step: Step;
+  /** From 1. */
+  readonly number: number;
+  /** {@link beaconSeed}; null for a bank's contribution. */
+  readonly seed: string | null;
+}
+
+/** What a transcript that keeps the rules comes to. */
+export interface Standing {
+  readonly transcript: Transcript;
+  readonly id: Uint8Array;
+  readonly head: Uint8Array;
+  /** f + 1, for the greatest f that so many banks tolerate. */
+  readonly needed: number;
+  readonly open: 1 | 2 | null;
+  readonly phases: Readonly<Record<1 | 2, readonly Placed[]>>;
+}
+
+/** The banks among these steps. */
+export const contributorsOf = (steps: readonly Placed[]): string[] =>
+  steps.flatMap(({ step }) => ('bank' in step ? step.bank : []));
+
+/** Checks signatures, order and numbers of contributors; no file. @throws `CEREMONY_INVALID` */
+export function standingOf(transcript: Transcript): Standing {
+  const { version, practice, circuit, nonce, beaconSource, banks, steps } = transcript;
+  for (const what of ['id', 'identity'] as const)
+    if (new Set(banks.map((bank) => bank[what])).size < banks.length)
+      invalid(0, `two banks have one ${what}`);
+  const id = hash(
+    'ceremony',
+    utf8(
+      JSON.stringify([
+        version,
+        practice,
+        circuit,
+        nonce,
+        beaconSource,
+        banks.map((bank) => [bank.id, bank.identity]),
+      ]),
+    ),
+  );
+  const needed = Math.floor((banks.length - 1) / 3) + 1;
+  const phases: Record<1 | 2, Placed[]> = { 1: [], 2: [] };
+  let open: Standing['open'] = 1;
+  let head = id;
+  for (const [i, step] of steps.entries()) {
+    const number = i + 1;
+    if (open === null) invalid(number, 'it follows the end');
+    const contributors = contributorsOf(phases[open]);
+    phases[open].push({ step, number, seed: 'beacon' in step ? beaconSeed(head, open, step.beacon) : null });
+    head = headAfter(head, step);
+    if ('bank' in step) {
+      const bank =
+        banks.find((each) => each.id === step.bank) ?? invalid(number, `${step.bank} is none of its banks`);
+      if (contributors.includes(bank.id)) invalid(number, `${bank.id} contributes twice to a phase`);
+      if (!identity.verify(fromHex(bank.identity), head, fromHex(step.signature)))
+        invalid(number, `${bank.id} has not signed it`);
+    } else {
+      if (contributors.length < needed)
+        invalid(number, `it closes a phase with fewer than ${needed} contributions`);
+      if (steps.slice(0, i).some((earlier) => 'beacon' in earlier && earlier.beacon === step.beacon))
+        invalid(number, 'its beacon was known before');
+      open = open === 1 ? 2 : null;
+    }
+  }
+  return { transcript, id, head, needed, open, phases };
+}
