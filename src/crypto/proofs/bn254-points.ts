@@ -1,4 +1,4 @@
-import type { Fp2 as Pair } from '@noble/curves/abstract/tower.js';
+import { type Fp2 as Pair, psiFrobenius } from '@noble/curves/abstract/tower.js';
 import type { WeierstrassPoint } from '@noble/curves/abstract/weierstrass.js';
 import { bn254 } from '@noble/curves/bn254.js';
 import { bytesToNumberBE, numberToBytesBE } from '@noble/curves/utils.js';
@@ -32,6 +32,24 @@ function rootOf<T>(field: { sqrt(square: T): T }, square: T, what: string): T {
   }
 }
 
+/** u, from which the curve is made. */
+const SEED = 4965661367192848881n;
+let frobenius: ReturnType<typeof psiFrobenius> | undefined;
+
+/**
+ * (u + 1)·P + ψ(u·P) + ψ²(u·P) = ψ³(2u·P), by Dai, Lin, Zhao and Zhou (ePrint 2022/348): half the doublings of noble's test. It is
+ * exact, since the degree of this map is a multiple of the subgroup's order and prime to the cofactor.
+ */
+function isInSubgroup(point: G2): boolean {
+  frobenius ??= psiFrobenius(Fp, Fp2, Fp2.NONRESIDUE);
+  const { G2psi } = frobenius;
+  const psi = (of: G2): G2 => G2psi(bn254.G2.Point, of);
+  const multiple = point.multiplyUnsafe(SEED);
+  const once = psi(multiple);
+  const twice = psi(once);
+  return point.add(multiple).add(once).add(twice).equals(psi(twice).double());
+}
+
 /** The point with these coordinates; the whole curve is the group. @throws `PROOF_POINT_INVALID` */
 export function g1At(x: bigint, y: bigint, what: string): G1 {
   if (Fp.sqr(coordinate(y, what)) !== ySquared1(coordinate(x, what))) refuse(what, 'not on the curve');
@@ -43,7 +61,7 @@ export function g2At(x: Pair, y: Pair, what: string): G2 {
   for (const part of [x.c0, x.c1, y.c0, y.c1]) coordinate(part, what);
   if (!Fp2.eql(Fp2.sqr(y), ySquared2(x))) refuse(what, 'not on the curve');
   const point = bn254.G2.Point.fromAffine({ x, y });
-  return point.isTorsionFree() ? point : refuse(what, 'not in the subgroup');
+  return isInSubgroup(point) ? point : refuse(what, 'not in the subgroup');
 }
 
 /** 32 bytes. @throws `PROOF_POINT_INVALID` for infinity */

@@ -96,6 +96,20 @@ describe('the verifier of Groth16', () => {
     expect(() => encodeG2(H.subtract(H))).toThrow('infinity');
   });
 
+  it('refuses a point with a part of any order that the cofactor has', () => {
+    const { h } = bn254.G2.Point.CURVE();
+    const small = [10069n, 5864401n, 1875725156269n];
+    const outside = outsideSubgroup()
+      .multiplyUnsafe(FIELD - 1n)
+      .add(outsideSubgroup());
+    for (const order of [...small, small.reduce((rest, factor) => rest / factor, h)]) {
+      const part = outside.multiplyUnsafe(h / order);
+      expect([part.is0(), part.multiplyUnsafe(order).is0()]).toEqual([false, true]);
+      for (const point of [part, H.add(part)])
+        expect(() => decodeG2(encodeG2(point), 0, 'B')).toThrow('not in the subgroup');
+    }
+  });
+
   it('refuses keys whose delta is gamma or its negative, of a wrong length, or with a false point', () => {
     const refusal = (bytes: Uint8Array) => codeOf(() => VerificationKey.decode(bytes));
     for (const delta of [H, H.negate()])
