@@ -84,8 +84,8 @@ export const DEFAULT_PARAMETERS: Parameters = {
   disclosureQuota: null,
   headStart: null,
   votes: null,
-  openings: 'proven',
   totals: 'masked',
+  openings: 'proven',
 };
 
 /** Encoding of {@link Parameters}. */

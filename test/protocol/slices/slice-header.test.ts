@@ -192,13 +192,13 @@ describe('the wire form', () => {
     },
   );
 
-  /** Bytes of a message: 147 and what is in it, to the byte. Counts of lists of points and scalars take one each. */
+  /** Bytes of a message: 140 and what is in it, to the byte. Counts of lists of points and scalars take one each. */
   const exactLength = (
     { dealing: { dealing }, envelope }: MessageOf<'slices'>,
     f: number,
     c: number,
   ): number => {
-    let bytes = 147;
+    let bytes = 140;
     if (envelope.share) bytes += 2 + 32 * (f + 1) + 32 * (3 * c + 1);
     if (!dealing) return bytes;
     const { fragment, proof } = envelope.slice!;

@@ -77,7 +77,7 @@ describe('a bank that crashes while it gives back slices', () => {
 });
 
 describe('a bank that lost its disk', () => {
-  const crash = { bank: 1, step: 14, during: 'send', share: 1, downMs: 30 } as const;
+  const crash = { bank: 1, step: 10, during: 'send', share: 1, downMs: 30 } as const;
   const lost = { epochs: 4, crashes: [{ ...crash, disk: 'lost' as const }] };
 
   it('asks the others, signs nothing meanwhile, and takes part again', () => {

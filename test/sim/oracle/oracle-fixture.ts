@@ -104,6 +104,8 @@ export interface Fabricated {
 /** As much of a seal as the oracle reads. */
 /** What the order of the next leaders follows from. */
 export const HEADER = {
+  commitments: new Uint8Array(32),
+  summing: 'dealt',
   epoch: 0,
   schedule: [0, 1, 2, 3],
   slot: { view: 0, index: 0 },

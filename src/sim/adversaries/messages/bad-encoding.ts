@@ -1,7 +1,8 @@
+import { messageTypeOf } from '../../../protocol/wire/message-codec.js';
 import { type AdversarialSend, type AttackContext, defineAdversary } from '../strategy/adversary.js';
 
 /** Types of messages there are, and one more that is none. */
-const TYPES = 30;
+const TYPES = 1 + [...Array(256).keys()].findIndex((tag) => messageTypeOf(Uint8Array.of(tag)) === 'unknown');
 /** Malformed messages, at most: a simulation has to end. */
 const MOST = 400;
 
