@@ -10,7 +10,8 @@ import { RATION_TIMER, Rations } from './context/rations.js';
 import type { Draft } from './drafts/draft.js';
 import { Epoch } from './epoch.js';
 import type { Evidence } from './evidence/evidence.js';
-import { ABSENCE_TIMERS, Absence } from './recovery/absence.js';
+import { expectProvable } from './proving/rows.js';
+import { ABSENCE_TIMERS, Absence, sealedInAbsence } from './recovery/absence.js';
 import type { Recalled } from './recovery/recall.js';
 import { expectSameKind, successionStatement } from './seal/succession.js';
 import { OwnData, placeIn } from './slices/own-data.js';
@@ -157,7 +158,8 @@ export class Bank {
    * @throws `JOURNAL_CONFLICT` on a `start` that would contradict the log: after a restart in the middle of an epoch,
    * the epoch starts again with the records it had; and on a `succeed` that would contradict it;
    * `JOURNAL_TOO_FAR_AHEAD` on a `succeed` for an epoch after the one that follows the next to be sealed;
-   * `SUCCESSION_REHEARSAL` on a `succeed` of a rehearsal by what is none, or the other way round.
+   * `SUCCESSION_REHEARSAL` on a `succeed` of a rehearsal by what is none, or the other way round;
+   * `VALUE_INVALID` on a `start` with a number that cannot be proven, where proofs are required.
    */
   step(input: Input): Effects {
     switch (input.type) {
@@ -172,6 +174,10 @@ export class Bank {
         break;
       case 'reconciled':
         if (this.#epoch?.chain.epoch === input.epoch) this.#epoch.onReconciled(input.outcome);
+        break;
+      case 'proved':
+      case 'verified':
+        this.#guard(this.index, () => this.#epoch?.onAnswer(input));
         break;
       case 'catch-up':
         this.#absence.ask();
@@ -213,6 +219,7 @@ export class Bank {
 
   #start(dataset: Dataset): void {
     if (this.#journal.forgotten) return;
+    expectProvable(this.options.manifest, dataset);
     if (this.#epoch) {
       const next = this.#epoch.next();
       if (!next) return;
@@ -351,15 +358,7 @@ export class Bank {
 
   /** Goes on after epochs that were sealed without this bank. */
   #adopt({ epochs, chain }: Recalled): void {
-    for (const { seal } of epochs)
-      this.#outbox.output({
-        type: 'sealed',
-        epoch: seal.header.epoch,
-        seal,
-        outcome: null,
-        table: null,
-        inputs: seal.header.inputs,
-      });
+    for (const { seal } of epochs) this.#outbox.output(sealedInAbsence(seal));
     for (const { seal } of epochs) this.#accusations.onSealed(seal.evidence);
     this.#epoch = null;
     this.#previous = null;

@@ -10,9 +10,9 @@ import {
 } from './agreement/certificate.js';
 import type { Safety } from './agreement/safety.js';
 import { type ChainState, leaderOf } from './consortium/chain.js';
-import { authentic, type EpochContext } from './context/context.js';
+import type { EpochContext } from './context/context.js';
 import { SERVED_AFTERWARDS } from './context/early-messages.js';
-import { SliceStore } from './dispersal/slice-store.js';
+import { hearTestimony, SliceStore } from './dispersal/slice-store.js';
 import type { EpochAgreement } from './drafts/attestations.js';
 import type { SignedCommitment } from './drafts/commitment.js';
 import type { Draft } from './drafts/draft.js';
@@ -31,6 +31,7 @@ import { lastSlotIndex } from './statements/slot.js';
 import { speakerOf } from './wire/agreement-speaker.js';
 import type { LogEntry } from './wire/journal.js';
 import { type Message, type MessageOf, viewOf } from './wire/messages.js';
+import type { ProofAnswer } from './wire/proof-messages.js';
 import type { OpenMessage } from './wire/view-messages.js';
 
 /**
@@ -149,6 +150,7 @@ export class Epoch implements Application {
       case 'sketch':
       case 'draft':
       case 'slices':
+      case 'proof':
       case 'amendment':
       case 'refusal':
       case 'acknowledgement':
@@ -159,7 +161,7 @@ export class Epoch implements Application {
       case 'notice':
         return this.#proposals.check(message, this.view) ? null : 'notice-invalid';
       case 'testimony':
-        return this.#onTestimony(message);
+        return hearTestimony(this.context, this.view, message);
       case 'vote':
         return this.#onVote(from, message);
       case 'certificate':
@@ -218,6 +220,11 @@ export class Epoch implements Application {
     if (this.#agreement.onTimer(id)) return;
     if (id === WANT_TIMER) this.#copies.onTimer();
     else if (!this.#current?.onTimer(id)) this.#closing.onTimer(id);
+  }
+
+  /** The host has proven or verified. */
+  onAnswer(answer: ProofAnswer): void {
+    this.#current?.onAnswer(answer);
   }
 
   /** The host computed the result. */
@@ -311,14 +318,6 @@ export class Epoch implements Application {
     if (view !== this.view || !this.#agreement.justification?.certificate || !justification) return false;
     if (justification.certificate || justification.view !== view - 1) return false;
     return justification.epoch === chain.epoch && verifyTimeoutCertificate(manifest, suite, justification);
-  }
-
-  #onTestimony({ bank, testimony }: MessageOf<'testimony'>): string | null {
-    const { statement, signature } = testimony;
-    if (bank >= this.context.manifest.size || statement.epoch !== this.chain.epoch) return null;
-    if (statement.type !== 'slices' || statement.slot?.view !== this.view) return null;
-    if (statement.slot.index > lastSlotIndex(this.context.manifest.faults)) return null;
-    return authentic(this.context, bank, statement, signature) ? null : 'testimony-unsigned';
   }
 
   #onVote(from: number, message: MessageOf<'vote'>): string | null {

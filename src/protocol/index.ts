@@ -72,6 +72,16 @@ export {
   type VoteRoute,
 } from './consortium/parameters.js';
 export {
+  DEFAULT_PROOF_LIMITS,
+  developmentTerms,
+  PROOF_PARAMETERS,
+  PROOFS_MODES,
+  type ProofsMode,
+  type ProofTerms,
+  type ProofTermsSummary,
+  verificationKeyOf,
+} from './consortium/proof-terms.js';
+export {
   executorCount,
   expectTolerance,
   maxFaults,
@@ -93,6 +103,7 @@ export {
   evidenceName,
   verifyEvidence,
 } from './evidence/evidence.js';
+export type { FalseProof } from './evidence/false-proof.js';
 export type { BadProof, BadProofRefusal } from './evidence/proof-evidence.js';
 export type {
   BadShares,
@@ -104,6 +115,7 @@ export type {
   SliceRefusal,
 } from './evidence/slice-evidence.js';
 export type { Testimony } from './evidence/testimony.js';
+export { findFalseClaim } from './proving/proof-check.js';
 export type { BankError } from './recovery/absence.js';
 export { encodeSealedEpoch, pageOf, type RecallError, witnessesNeeded } from './recovery/recall.js';
 export {
@@ -174,6 +186,7 @@ export type {
 export { logOfLost } from './wire/journal.js';
 export { messageCodec, messageTypeOf } from './wire/message-codec.js';
 export type { Message, MessageOf, MessageType, MessageTypes } from './wire/messages.js';
+export type { ProofAnswer, ProofMessage, ProofRequest, ProofStanding } from './wire/proof-messages.js';
 export type {
   CommonMessage,
   CompareMessage,

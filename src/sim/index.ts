@@ -54,10 +54,12 @@ export {
 } from './network/world.js';
 export type { CrashPoint, Outage } from './nodes/crash-point.js';
 export type { OptionError } from './nodes/option-error.js';
+export type { SimulatedProofs, SimulatedProver } from './nodes/proof-host.js';
 export type { Reconcile, ResultRules } from './nodes/result-rules.js';
 export { Simulation, type SimulationOptions } from './nodes/simulation.js';
 export { Oracle, type OracleFacts } from './oracle/oracle.js';
 export type { EpochRecord, Suspicion, TooDifferent } from './report/epoch-record.js';
+export type { ProofCost, ProofReport } from './report/proofs-report.js';
 export type {
   BankReport,
   BankState,
@@ -77,5 +79,6 @@ export type {
   NamedSide,
   OutcomeDetails,
 } from './run/outcome-details.js';
+export type { ProofOptions } from './run/proof-options.js';
 export { type ReconcileOptions, type ReconcileOutcome, reconcile } from './run/reconcile.js';
 export { type SimulateOptions, simulate } from './run/simulate.js';

@@ -20,6 +20,13 @@ import {
   type TotalsMode,
   type VoteRoute,
 } from '../../protocol/consortium/parameters.js';
+import {
+  DEFAULT_PROOF_LIMITS,
+  MAX_PROVEN_ROWS,
+  PROOF_PARAMETERS,
+  type ProofsMode,
+  proofsConflict,
+} from '../../protocol/consortium/proof-terms.js';
 import { maxFaults } from '../../protocol/consortium/quorum.js';
 import { manifestDocument } from '../../protocol/seal/documents.js';
 import { defaultSuite } from '../../protocol/statements/default-suite.js';
@@ -28,12 +35,14 @@ import { readDocuments, toldAsJson } from '../files/bank-files.js';
 import { expectNoOther } from '../files/founding.js';
 import { readRolesFile, readSchema } from '../files/input.js';
 import { expectFile, writeFile } from '../files/output.js';
+import { ceremonyKeys } from '../files/proof-keys.js';
 import { consortiumLines } from '../summary/consortium-lines.js';
 import { expectKnownBanks } from '../summary/known-banks.js';
 import { label } from '../summary/summary.js';
 import { usageError } from '../terminal/cli-error.js';
 import {
   openingsOption,
+  proofsOption,
   statisticsOption,
   totalsOption,
   votesOption,
@@ -50,6 +59,10 @@ interface ManifestFlags {
   readonly statistics?: StatisticsMode;
   readonly totals?: TotalsMode;
   readonly openings?: OpeningsMode;
+  readonly proofs?: ProofsMode;
+  readonly ceremony?: string;
+  readonly provingTime?: number;
+  readonly provenRows?: number;
   readonly votes?: VoteRoute;
   readonly headStart?: boolean;
   readonly sketchSymbols?: number;
@@ -79,6 +92,18 @@ export function addManifest(program: Command): void {
     .addOption(statisticsOption())
     .addOption(totalsOption())
     .addOption(openingsOption())
+    .addOption(proofsOption())
+    .option('--ceremony <folder>', 'with proofs: the finished ceremony that made their keys')
+    .option(
+      '--proving-time <ms>',
+      `with proofs: time to make and verify them (default: ${DEFAULT_PROOF_LIMITS.provingTime})`,
+      wholeNumber(1, 2 ** 32 - 1),
+    )
+    .option(
+      '--proven-rows <n>',
+      `with proofs: differing keys beyond which an epoch has no totals (default: ${DEFAULT_PROOF_LIMITS.maxRows})`,
+      wholeNumber(1, MAX_PROVEN_ROWS),
+    )
     .addOption(votesOption())
     .option(
       '--head-start',
@@ -119,7 +144,7 @@ async function run(files: readonly string[], flags: ManifestFlags): Promise<void
 async function make(files: readonly string[], flags: ManifestFlags): Promise<void> {
   const documents = readDocuments(files);
   const suite = defaultSuite(await loadBls());
-  const proposal = proposalOf(documents, flags, suite.bls);
+  const proposal = await proposalOf(documents, flags, suite.bls);
   const reveals = documents.flatMap((each) => (each.kind === 'reveal' ? [each.reveal] : []));
   const signatures = documents.flatMap((each) => (each.kind === 'signature' ? [each.signature] : []));
   if (reveals.length === 0 && signatures.length === 0) {
@@ -144,6 +169,10 @@ const FIXED = [
   ['maxDifferences', 'max-differences'],
   ['quota', 'quota'],
   ['roles', 'roles'],
+  ['proofs', 'proofs'],
+  ['ceremony', 'ceremony'],
+  ['provingTime', 'proving-time'],
+  ['provenRows', 'proven-rows'],
 ] as const satisfies readonly (readonly [keyof ManifestFlags, string])[];
 
 /** The parameters that are not left at their defaults. */
@@ -171,7 +200,11 @@ function chosen({
   };
 }
 
-function proposalOf(documents: readonly JoiningDocument[], flags: ManifestFlags, bls: Bls): Proposal {
+async function proposalOf(
+  documents: readonly JoiningDocument[],
+  flags: ManifestFlags,
+  bls: Bls,
+): Promise<Proposal> {
   const proposals = documents.flatMap((each) => (each.kind === 'proposal' ? [each.proposal] : []));
   const keys = documents.flatMap((each) => (each.kind === 'keys' ? [each.keys] : []));
   const [given, other] = proposals;
@@ -189,6 +222,7 @@ function proposalOf(documents: readonly JoiningDocument[], flags: ManifestFlags,
     if (problem) usageError(`--name ${problem}`);
     const parameters = {
       ...DEFAULT_PARAMETERS,
+      ...(flags.proofs === 'required' && PROOF_PARAMETERS),
       ...chosen(flags),
     };
     const { sketchSymbols, maxDifferences } = parameters;
@@ -197,7 +231,8 @@ function proposalOf(documents: readonly JoiningDocument[], flags: ManifestFlags,
         `--max-differences ${maxDifferences} is fewer than the ${sketchSymbols} of --sketch-symbols`,
       );
     const roles = flags.roles === undefined ? {} : { roles: readRolesFile(flags.roles, keys) };
-    return propose({ name, faults, schema, parameters, banks: keys, ...roles }, bls);
+    const proposal = { name, faults, schema, parameters, banks: keys, ...roles };
+    return propose({ ...proposal, ...(await proofsOf(proposal, flags)) }, bls);
   }
   if (other !== undefined) usageError('more than one proposal is given');
   if (keys.length > 0)
@@ -248,4 +283,23 @@ function writeManifest(manifest: Manifest, { out, json }: ManifestFlags): void {
       ? jsonText({ stage: 'manifest', file: out, consortiumId, name, faults: manifest.faults, banks })
       : `${lines.join('\n')}\n\n`,
   );
+}
+
+async function proofsOf(
+  { schema, parameters, banks }: Proposal,
+  flags: ManifestFlags,
+): Promise<Pick<Proposal, 'proofs'>> {
+  if (flags.proofs !== 'required') {
+    if ((flags.ceremony ?? flags.provingTime ?? flags.provenRows) === undefined) return {};
+    usageError('--ceremony, --proving-time and --proven-rows go with --proofs required');
+  }
+  const conflict = proofsConflict(schema, parameters);
+  if (conflict) usageError(`--proofs ${conflict}`);
+  if (flags.ceremony === undefined)
+    usageError('--proofs required needs --ceremony: see `concordat ceremony --help`');
+  const {
+    provingTime = DEFAULT_PROOF_LIMITS.provingTime,
+    provenRows: maxRows = DEFAULT_PROOF_LIMITS.maxRows,
+  } = flags;
+  return { proofs: { provingTime, maxRows, ...(await ceremonyKeys(flags.ceremony, banks)) } };
 }

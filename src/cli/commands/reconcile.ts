@@ -4,12 +4,14 @@ import type { Command } from 'commander';
 import { listedNames } from '../../data/resolve/names.js';
 import { type ReconcileOutcome, reconcile } from '../../index.js';
 import type { OpeningsMode, StatisticsMode } from '../../protocol/consortium/parameters.js';
+import type { ProofsMode } from '../../protocol/consortium/proof-terms.js';
 import { MAX_QUOTA } from '../../sim/run/run.js';
 import { explainJsonl, jsonText, reconciledCsv, rejectsCsv } from '../files/artifacts.js';
 import { breaksCsv } from '../files/breaks-csv.js';
 import { expectNoFounding } from '../files/founding.js';
 import { bankNames, readSchemaFile, type SchemaFile } from '../files/input.js';
 import { expectDirectory, expectNoInput, type OutputFiles, writeDirectory } from '../files/output.js';
+import { rehearsedProofs } from '../files/proof-keys.js';
 import { readFiles, type Tables, tableFiles, tablesOf } from '../files/tables.js';
 import { pageDetails } from '../page/report-details.js';
 import { reportPage } from '../page/report-html.js';
@@ -32,6 +34,7 @@ import {
   choice,
   compressOption,
   openingsOption,
+  proofsOption,
   type ShareLimit,
   shareLimit,
   someOf,
@@ -49,6 +52,7 @@ interface ReconcileFlags {
   readonly statistics?: StatisticsMode;
   readonly quota?: number;
   readonly openings?: OpeningsMode;
+  readonly proofs?: ProofsMode;
   readonly compress?: boolean;
   readonly adversary?: readonly Assignment[];
   readonly skipBadRows?: boolean;
@@ -81,6 +85,7 @@ export function addReconcile(program: Command): void {
     )
     .addOption(statisticsOption())
     .addOption(openingsOption())
+    .addOption(proofsOption())
     .option(
       '--quota <n>',
       'disputed records that one bank can be made to open (default: 16384)',
@@ -150,6 +155,7 @@ async function run(bankFiles: readonly string[], flags: ReconcileFlags): Promise
       ...(flags.faults === undefined ? {} : { faults: flags.faults }),
       ...(flags.statistics === undefined ? {} : { statistics: flags.statistics }),
       ...(flags.quota === undefined ? {} : { quota: flags.quota }),
+      ...(await rehearsedProofs(flags.proofs, progress.show)),
       ...(flags.openings && { openings: flags.openings }),
       ...(flags.compress && { compress: true }),
       ...(flags.seed === undefined ? {} : { seed: flags.seed }),

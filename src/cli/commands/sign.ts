@@ -16,6 +16,7 @@ import {
   toldAsJson,
   writeOnce,
 } from '../files/bank-files.js';
+import { expectCeremony } from '../files/proof-keys.js';
 import { PASSWORD_HELP } from '../files/secret-input.js';
 import { consortiumLines } from '../summary/consortium-lines.js';
 import { label } from '../summary/summary.js';
@@ -24,6 +25,7 @@ import { paintFor } from '../terminal/paint.js';
 
 interface SignFlags extends OpeningFlags {
   readonly keystore: string;
+  readonly ceremony?: string;
   readonly json?: boolean;
 }
 
@@ -35,6 +37,7 @@ export function addSign(program: Command): void {
     .argument('<file...>', 'the proposal that all banks have, and what each of them revealed')
     .requiredOption('--keystore <file>', 'the bank’s keystore; what it revealed is beside it')
     .option('--password-file <file>', 'the password is in this file')
+    .option('--ceremony <folder>', 'where the proposal requires proofs: the ceremony that made their keys')
     .addOption(maxKdfCostOption())
     .option('--json', 'print what was done as JSON')
     .addHelpText('after', PASSWORD_HELP)
@@ -55,6 +58,7 @@ async function run(given: readonly string[], flags: SignFlags): Promise<void> {
   const suite = defaultSuite(await loadBls());
   const proposal = propose(proposed, suite.bls);
   const body = openProposal(proposal, [own, ...reveals]);
+  await expectCeremony(proposal, flags.ceremony);
   const secrets = await openKeystore(flags.keystore, flags, suite.bls);
   const signature = signManifest(body, own, secrets, suite);
   writeOnce(files.signature, signatureDocument(signature), 'it is for another manifest; move it away');

@@ -8,11 +8,13 @@ import type {
   TotalsMode,
   VoteRoute,
 } from '../../protocol/consortium/parameters.js';
+import type { ProofsMode } from '../../protocol/consortium/proof-terms.js';
 import { MAX_LATENCY_MS, NETWORK_PRESETS, type NetworkPreset } from '../../sim/network/presets.js';
 import { MAX_QUOTA } from '../../sim/run/run.js';
 import { jsonText } from '../files/artifacts.js';
 import { breaksCsv } from '../files/breaks-csv.js';
 import { expectFile, writeFile } from '../files/output.js';
+import { rehearsedProofs } from '../files/proof-keys.js';
 import { pageDetails } from '../page/report-details.js';
 import { reportPage } from '../page/report-html.js';
 import { conclude } from '../summary/conclude.js';
@@ -28,6 +30,7 @@ import {
   names,
   openingsOption,
   PROTOCOLS,
+  proofsOption,
   statisticsOption,
   totalsOption,
   votesOption,
@@ -53,6 +56,7 @@ interface SimulateFlags {
   readonly statistics?: StatisticsMode;
   readonly totals?: TotalsMode;
   readonly openings?: OpeningsMode;
+  readonly proofs?: ProofsMode;
   readonly votes?: VoteRoute;
   readonly quota?: number;
   readonly protocol: (typeof PROTOCOLS)[number];
@@ -103,6 +107,7 @@ export function addSimulate(program: Command): void {
     .addOption(statisticsOption())
     .addOption(totalsOption())
     .addOption(openingsOption())
+    .addOption(proofsOption())
     .addOption(votesOption())
     .option(
       '--quota <n>',
@@ -132,6 +137,7 @@ async function run(flags: SimulateFlags): Promise<void> {
   let details: OutcomeDetails | null = null;
   const report = await simulate({
     ...libraryOptions(flags),
+    ...(await rehearsedProofs(flags.proofs, progress.show)),
     onProgress: progress.show,
     onDetails: (found) => {
       details = found;

@@ -4,6 +4,7 @@ import { toHex } from '../../crypto/encoding/bytes.js';
 import { ConcordatError, isConcordatError } from '../../crypto/encoding/error.js';
 import { listedNames } from '../../data/resolve/names.js';
 import type { Manifest } from '../../protocol/consortium/manifest.js';
+import { proofTermsSummary } from '../../protocol/consortium/proof-terms.js';
 import { evidenceName } from '../../protocol/evidence/evidence.js';
 import { readManifest, readSeal } from '../../protocol/seal/documents.js';
 import { checkSeal, type VerifiedSeal } from '../../protocol/seal/seal.js';
@@ -11,6 +12,7 @@ import { defaultSuite } from '../../protocol/statements/default-suite.js';
 import { jsonText } from '../files/artifacts.js';
 import { encodingInWords } from '../files/encoding-fault.js';
 import { readJson } from '../files/input.js';
+import { proofKeyFacts, TRUSTED } from '../summary/proof-words.js';
 import { label } from '../summary/summary.js';
 import { evidenceInWords, toleranceInWords } from '../summary/verdict.js';
 import { counted, grouped } from '../terminal/amount.js';
@@ -98,6 +100,7 @@ function asJson(manifest: Manifest, seal: VerifiedSeal): unknown {
     signers: seal.signers,
     executors: seal.executors,
     evidence: accusations(manifest, seal),
+    ...(manifest.proofs && { proofs: { ...proofTermsSummary(manifest.proofs), trusts: TRUSTED } }),
   };
 }
 
@@ -117,6 +120,8 @@ function lines(manifest: Manifest, seal: VerifiedSeal, paint: Paint): string[] {
     ['Decided by', listedNames(seal.signers)],
     ['Computed by', listedNames(seal.executors)],
     ['Evidence', evidence.join('; ') || 'none'],
+    ...proofKeyFacts(manifest.body.proofs),
+    ...(manifest.proofs ? TRUSTED : []).map((text): [string, string] => ['Trusts', text]),
     ['Value', toHex(seal.value)],
     ['Parent', toHex(seal.parent)],
     ['Next', toHex(seal.next)],

@@ -41,6 +41,7 @@ const STEPS: Readonly<Record<string, Step>> = {
   repeat: { phase: 'votes', meaning: 'a prepared value proposed again in a later view' },
   fetch: { phase: 'records', meaning: 'asks for settled records that a bank lacks' },
   records: { phase: 'records', meaning: 'raw records for a bank that lacks them' },
+  proof: { phase: 'records', meaning: 'a bank proves that its statistics are those of its records' },
   summand: { phase: 'records', meaning: 'a bank gives its column statistics under masks' },
   totals: { phase: 'records', meaning: 'the sum of the statistics, in which the masks cancel' },
   compare: { phase: 'records', meaning: 'a bank that was left out asks what the others hold in common' },

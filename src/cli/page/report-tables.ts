@@ -1,5 +1,6 @@
 import type { BankReport, Report } from '../../sim/report/report.js';
 import { differingInWords, skippedInWords } from '../summary/findings.js';
+import { PROOF_STATES, proverInWords, uncheckedInWords } from '../summary/proof-words.js';
 import {
   evidenceOf,
   outlierInWords,
@@ -100,4 +101,23 @@ export function parametersTable(
     ([name, value]) => html`<tr><td>${name}</td><td><code>${String(value)}</code></td></tr>`,
   );
   return dataTable(['Parameter', 'Value'], rows, caption);
+}
+
+/** Who proved what, at what cost, and how much of it nobody else can check. */
+export function proofsTable(report: Report): Html {
+  const rows = (report.proofs ?? []).map(
+    (each) =>
+      html`<tr><td><b>${each.bank}</b></td><td>${PROOF_STATES[each.state]}${each.summed ? '' : ', not summed'}</td>${number(each.rows)}${number(each.provingMs)}${number(each.verifyingMs)}${size(each.bytes)}${number(each.unchecked)}<td class="wide">${uncheckedInWords(each)}</td></tr>`,
+  );
+  const heads = [
+    'Bank',
+    'Statistics',
+    ['Rows'],
+    ['Proving, ms'],
+    ['Verifying, ms'],
+    ['Proof'],
+    ['Unchecked rows'],
+    'Their part of its sums',
+  ] as const;
+  return html`<p>Proofs: ${proverInWords(report)}. Of an unchecked row nobody else can tell more than that it keeps the schema’s bounds.</p>${dataTable(heads, rows, 'What each bank proved', { isLong: rows.length > 12, stacks: true })}`;
 }

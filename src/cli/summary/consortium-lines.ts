@@ -4,6 +4,7 @@ import { takesHeadStart } from '../../protocol/consortium/head-start.js';
 import type { Proposal } from '../../protocol/consortium/joining.js';
 import { voteRoute } from '../../protocol/consortium/parameters.js';
 import type { Paint } from '../terminal/paint.js';
+import { proofKeyFacts } from './proof-words.js';
 import { label } from './summary.js';
 import { toleranceInWords } from './verdict.js';
 
@@ -18,6 +19,7 @@ export function consortiumLines(
     faults,
     schema,
     parameters,
+    proofs,
   }: Omit<Proposal, 'banks'> & { readonly banks: readonly { readonly id: string }[] },
   paint: Paint,
 ): string[] {
@@ -36,5 +38,6 @@ export function consortiumLines(
         .join(', '),
       paint,
     ),
+    ...proofKeyFacts(proofs).flatMap(([name, text]) => label(name, text, paint)),
   ];
 }

@@ -25,6 +25,7 @@ import {
   verdictOf,
 } from './findings.js';
 import { nextSteps } from './next-steps.js';
+import { proofFacts } from './proof-words.js';
 import {
   differenceInWords,
   evidenceOf,
@@ -259,6 +260,7 @@ function factLines(report: Report, paint: Paint): string[] {
   ]);
   facts.push(...statisticsFacts(report.statistics));
   if (report.statisticsWithheld !== null) facts.push(['Statistics', report.statisticsWithheld]);
+  facts.push(...proofFacts(report));
   if (report.resultRoot !== '') {
     if (report.accuracy !== null) facts.push(['Accuracy', accuracyOf(report)]);
     facts.push(['Result', report.resultRoot]);

@@ -56,6 +56,7 @@ const SIGNED: Readonly<Record<string, string>> = {
 /** Faults of a dealer, by the evidence's kind. */
 const FAULTS: Readonly<Record<string, string>> = {
   'contrary-vote': 'voted against a certificate that has its own vote',
+  'false-proof': 'signed a proof of its statistics that does not verify',
   'bad-proof': 'signed a VRF proof that does not hold',
   'bad-shares': 'dealt shares that do not fit what it committed to',
   'bad-slices': 'dealt slices that do not open to what it committed to',

@@ -6,6 +6,7 @@ import {
   TOTALS_MODES,
   VOTE_ROUTES,
 } from '../../protocol/consortium/parameters.js';
+import { PROOFS_MODES } from '../../protocol/consortium/proof-terms.js';
 
 /** The choices of `--protocol`. */
 export const PROTOCOLS = ['concordat', 'naive'] as const;
@@ -57,6 +58,13 @@ export const statisticsOption = (): Option =>
     '--statistics <mode>',
     'column statistics (count, sum, sum of squares): none; aggregate, opened in sum only; open, bank by bank (default: aggregate)',
   ).argParser(oneOf(STATISTICS_MODES));
+
+/** `--proofs`. */
+export const proofsOption = (): Option =>
+  new Option(
+    '--proofs <mode>',
+    'none; or required: statistics are summed only with a zero-knowledge proof, which needs snarkjs and circom2 (default: none)',
+  ).argParser(oneOf(PROOFS_MODES));
 
 /** `--openings`. */
 export const openingsOption = (): Option =>

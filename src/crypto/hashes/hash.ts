@@ -79,6 +79,8 @@ export const HASH_DOMAINS = [
   'blinding',
   /** Consortium, epoch, parent, two banks and their X25519 secret: the key of their masks. Keyed with it: place and half, a mask. */
   'totals-mask',
+  /** A label first: what a dealer's proof is bound to, the salt of a row, the digest of named rows, a signed claim, a host's job. */
+  'proving',
   /** Label and counter: a generator of Pedersen commitments. */
   'generator',
   /** A verification key of Groth16. */

@@ -114,7 +114,7 @@ function expectSubject(subject: Subject): void {
 }
 
 /** A digest of all that is public before the chunks are committed to. */
-function contextOf({ binding, columns }: Subject, rows: readonly Uint8Array[]): Uint8Array {
+export function contextOf({ binding, columns }: Subject, rows: readonly Uint8Array[]): Uint8Array {
   const rules = columns.flatMap(({ mandatory, min, max }) => [BigInt(mandatory), min, max]);
   const encoded = joinBytes(rules.map((x) => numberToBytesBE(BigInt.asUintN(64, x), 8)));
   return hash('proof-binding', binding, encoded, uint64(rows.length), joinBytes(rows));

@@ -34,6 +34,7 @@ export interface FieldIssue {
 export function fieldIssue(field: Field, byName: ReadonlyMap<string, Field>): FieldIssue | null {
   return (
     kindIssue(field) ??
+    boundsIssue(field) ??
     columnsIssue(field) ??
     within('normalise', stepsIssue(field.normalise)) ??
     resolveIssue(field, byName)
@@ -90,6 +91,15 @@ function kindIssue(field: Field): FieldIssue | null {
     default:
       return null;
   }
+}
+
+function boundsIssue({ type, min, max }: Field): FieldIssue | null {
+  for (const [path, bound] of Object.entries({ min, max })) {
+    if (bound === undefined) continue;
+    if (type !== 'integer' && type !== 'decimal') return issue(path, `has no meaning for a ${type}`);
+    if (bound > MAX_INTEGER || bound < -MAX_INTEGER - 1n) return issue(path, 'is out of range');
+  }
+  return min !== undefined && max !== undefined && min > max ? issue('max', 'is below min') : null;
 }
 
 function formatsIssue(formats: readonly string[]): FieldIssue | null {

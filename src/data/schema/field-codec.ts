@@ -10,6 +10,7 @@ import {
   u16,
   union,
 } from '../../crypto/encoding/encoding.js';
+import type { Reader } from '../../crypto/encoding/encoding-io.js';
 import {
   type Field,
   type FieldCommon,
@@ -121,7 +122,7 @@ const labels = (limit: number, what: string): Codec<readonly string[]> =>
 /** Whether a record may lack the field, and whether it then makes no claim: one byte, as it was before the latter could be said. */
 const lackCodec = oneOf(['required', 'optional', 'abstains'], 'optional');
 
-type EncodedField = Omit<FieldCommon, 'optional' | 'empty'> & {
+type EncodedField = Omit<FieldCommon, 'optional' | 'empty' | 'min' | 'max'> & {
   readonly lack: 'required' | 'optional' | 'abstains';
 };
 
@@ -134,7 +135,10 @@ const commonCodec = struct<EncodedField>({
   tolerance: nullable(integerCodec),
 });
 
-const kindCodec = union<{ [K in FieldKind as K['type']]: Omit<K, 'type'> }>({
+/** An integer (no scale) or a decimal with at least one bound: a kind of its own, so that other fields spend no byte on bounds. */
+type Bounded = { scale: number | null; min: bigint | null; max: bigint | null };
+
+const kindCodec = union<{ [K in FieldKind as K['type']]: Omit<K, 'type'> } & { bounded: Bounded }>({
   integer: struct({}),
   decimal: struct({ scale: u8 }),
   string: struct({ maxLength: u16 }),
@@ -142,6 +146,7 @@ const kindCodec = union<{ [K in FieldKind as K['type']]: Omit<K, 'type'> }>({
   timestamp: struct({}),
   boolean: struct({}),
   enum: struct({ values: labels(MAX_ENUM_VALUES, 'values') }),
+  bounded: struct({ scale: nullable(u8), min: nullable(integerCodec), max: nullable(integerCodec) }),
 });
 
 /** The canonical form of a field. It bounds sizes; whether the field makes sense is for `buildSchema` to say. */
@@ -149,12 +154,24 @@ export const fieldCodec: Codec<Field> = {
   write: (writer, field) => {
     const lack = !field.optional ? 'required' : field.empty === 'abstain' ? 'abstains' : 'optional';
     commonCodec.write(writer, { ...field, lack });
-    kindCodec.write(writer, field);
+    const { min = null, max = null } = field;
+    const scale = field.type === 'decimal' ? field.scale : null;
+    kindCodec.write(writer, min === null && max === null ? field : { type: 'bounded', scale, min, max });
   },
   read: (reader) => {
     const { lack, ...common } = commonCodec.read(reader);
     const optional = lack !== 'required';
     const empty = lack === 'abstains' ? ({ empty: 'abstain' } as const) : {};
-    return { ...common, optional, ...empty, ...kindCodec.read(reader) };
+    return { ...common, optional, ...empty, ...readKind(reader) };
   },
 };
+
+function readKind(reader: Reader): FieldKind & Pick<Field, 'min' | 'max'> {
+  const { offset } = reader;
+  const kind = kindCodec.read(reader);
+  if (kind.type !== 'bounded') return kind;
+  const { scale, min, max } = kind;
+  if (min === null && max === null) encodingError({ code: 'ENCODING_NOT_CANONICAL', what: 'bounds', offset });
+  const bounds = { ...(min !== null && { min }), ...(max !== null && { max }) };
+  return scale === null ? { type: 'integer', ...bounds } : { type: 'decimal', scale, ...bounds };
+}

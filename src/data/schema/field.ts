@@ -83,6 +83,10 @@ export interface FieldCommon {
    * field's `Value` (a decimal's last digit, days, milliseconds); null for none. Equality of records ignores it.
    */
   readonly tolerance: bigint | null;
+  /** The least value of an integer or a decimal, in units of its last digit: a record with a lesser one is refused. */
+  readonly min?: bigint;
+  /** The greatest, likewise. */
+  readonly max?: bigint;
 }
 
 /** One column of the reconciled table. */

@@ -39,6 +39,8 @@ const common = {
     'majority',
   ),
   tolerance: v.optional(v.string()),
+  min: v.optional(v.string()),
+  max: v.optional(v.string()),
 };
 
 const fieldShape = v.variant('type', [
@@ -70,7 +72,8 @@ type FieldJson = v.InferOutput<typeof fieldShape>;
  * - `columns`: header names, the field's own name when left out; `optional`: false; `empty`: `value`, or `abstain`, where a
  *   record that lacks the field makes no claim for it; `normalise`: no step;
  * - `resolve`: `majority`; `tolerance`: none, else a number as text, in the field's unit at its scale, in days for a date
- *   and milliseconds for a timestamp.
+ *   and milliseconds for a timestamp;
+ * - `min`, `max` of an integer or a decimal: none, else a number as text; a record beyond them is refused.
  *
  * A member it does not know is refused, so that a misspelt one is not quietly without effect.
  *
@@ -140,6 +143,7 @@ function pathOf(root: string, items: readonly v.IssuePathItem[]): string {
 function defineField(name: string, json: FieldJson): Field {
   if (json.empty !== undefined && !json.optional)
     schemaError(`fields.${name}.empty`, 'is said of a field that is not optional, so never empty');
+  const [min, max] = [defineNumber(name, json, 'min'), defineNumber(name, json, 'max')];
   const common: FieldCommon = {
     name,
     columns: json.columns?.map((column) => column.normalize('NFC')) ?? [name],
@@ -147,7 +151,9 @@ function defineField(name: string, json: FieldJson): Field {
     ...(json.empty === 'abstain' && { empty: json.empty }),
     normalise: json.normalise.map(defineStep),
     resolve: json.resolve,
-    tolerance: defineTolerance(name, json),
+    tolerance: defineNumber(name, json, 'tolerance'),
+    ...(min !== null && { min }),
+    ...(max !== null && { max }),
   };
   return { ...common, ...defineKind(json) };
 }
@@ -167,12 +173,13 @@ function defineKind(json: FieldJson): FieldKind {
   }
 }
 
-function defineTolerance(name: string, json: FieldJson): bigint | null {
-  if (json.tolerance === undefined) return null;
+function defineNumber(name: string, json: FieldJson, member: 'tolerance' | 'min' | 'max'): bigint | null {
+  const written = json[member];
+  if (written === undefined) return null;
   const scale = json.type === 'decimal' ? json.scale : 0;
   if (scale > MAX_SCALE) return null; // the field is refused for it; a number of so many digits is not to be made first
   return (
-    parseDecimal(json.tolerance, scale) ??
-    schemaError(`fields.${name}.tolerance`, `is not a number of at most ${scale} digits after the point`)
+    parseDecimal(written, scale) ??
+    schemaError(`fields.${name}.${member}`, `is not a number of at most ${scale} digits after the point`)
   );
 }

@@ -45,6 +45,10 @@ export function checkValue(field: Field, value: Value): void {
     case 'integer':
     case 'decimal':
       checkRange(field.name, value, MIN_INTEGER, MAX_INTEGER);
+      if (field.min !== undefined && (value as bigint) < field.min)
+        valueError(field.name, `is below its min, ${formatValue(field, field.min)}`);
+      if (field.max !== undefined && (value as bigint) > field.max)
+        valueError(field.name, `is above its max, ${formatValue(field, field.max)}`);
       break;
     case 'date':
       checkRange(field.name, value, MIN_DAY, MAX_DAY);

@@ -3,6 +3,8 @@ import type { Output } from '../../protocol/wire/effects.js';
 
 /** Why a node does not run. What its store throws is a `LogError`. */
 export type NodeError =
+  /** The manifest requires proofs, and there is no prover, or one with other keys. */
+  | { readonly code: 'NODE_PROVER_UNFIT' }
   /** The manifest has no bank of this name. */
   | { readonly code: 'NODE_BANK_UNKNOWN'; readonly bank: string }
   /** The secrets are not those of the bank's public keys in the manifest. */

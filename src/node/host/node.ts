@@ -3,9 +3,9 @@ import { setImmediate } from 'node:timers/promises';
 import { loadBls } from '../../crypto/bls/bls-load.js';
 import { equalBytes } from '../../crypto/encoding/bytes.js';
 import { isConcordatError } from '../../crypto/encoding/error.js';
-import { type BankSecrets, publicKeys } from '../../crypto/keys/keys.js';
+import { publicKeys } from '../../crypto/keys/keys.js';
 import type { ReconcileRequest } from '../../data/conflict/reconcile-request.js';
-import { type Outcome, reconcileOutcome } from '../../data/outcome/outcome.js';
+import { reconcileOutcome } from '../../data/outcome/outcome.js';
 import type { Dataset } from '../../data/records/dataset.js';
 import { Bank } from '../../protocol/bank.js';
 import type { ChainState } from '../../protocol/consortium/chain.js';
@@ -13,34 +13,19 @@ import type { Manifest } from '../../protocol/consortium/manifest.js';
 import type { Evidence } from '../../protocol/evidence/evidence.js';
 import type { SuccessionSignature } from '../../protocol/seal/succession.js';
 import { defaultSuite } from '../../protocol/statements/default-suite.js';
-import type { Suite } from '../../protocol/statements/suite.js';
 import type { Effects, Output, RecallRequest } from '../../protocol/wire/effects.js';
 import { INCARNATION_LENGTH } from '../../protocol/wire/requests.js';
 import { Durable } from '../log/durable.js';
-import { BankStore, type SealedOutput, type StoreOptions } from '../log/store.js';
+import { BankStore, type SealedOutput } from '../log/store.js';
 import { Inbox, type Waiting } from './inbox.js';
 import { nodeError } from './node-error.js';
+import type { NodeOptions } from './node-options.js';
+import { expectProver, ProofWork } from './proof-work.js';
 import { Recalls } from './recalls.js';
-import { type Clock, nodeClock, type Transport } from './transport.js';
+import { type Clock, nodeClock } from './transport.js';
 import { expectWait, type WaitEnd, type WaitOptions, waitFor } from './waiting.js';
 
-/** What a {@link Node} runs on. */
-export interface NodeOptions extends StoreOptions {
-  /** The bank's secret keys; their public halves must stand in the manifest. Never erased by the node. */
-  readonly secrets: BankSecrets;
-  /** Authenticated links to the other banks. */
-  readonly transport: Transport;
-  /** What sets timers; that of Node by default. */
-  readonly clock?: Clock;
-  /** The cryptography it runs on; `defaultSuite` of the fastest BLS backend by default. */
-  readonly suite?: Suite;
-  /** Computes a result; deterministic, the same at every bank. The built-in rules by default. */
-  readonly reconcile?: (request: ReconcileRequest) => Outcome | Promise<Outcome>;
-  /** Hears of everything that happened, once it is durable. */
-  readonly onOutput?: (output: Output) => void;
-  /** Hears, once, that the node has stopped by itself, and why. */
-  readonly onFailure?: (failure: unknown) => void;
-}
+export type { NodeOptions };
 
 interface Run {
   readonly resolve: (sealed: SealedOutput) => void;
@@ -70,6 +55,7 @@ export class Node {
     readonly reject: (error: unknown) => void;
   }>();
   readonly #clock: Clock;
+  readonly #proofs: ProofWork;
   #run: Run | null = null;
   #working: Promise<void> | null = null;
   #failure: unknown = null;
@@ -84,6 +70,9 @@ export class Node {
   ) {
     this.#inbox = new Inbox(options.manifest.size);
     this.#clock = options.clock ?? nodeClock;
+    this.#proofs = new ProofWork(options, (news) =>
+      news.type === 'refused' ? this.#tell(news) : this.#put({ input: news }),
+    );
   }
 
   /**
@@ -99,6 +88,7 @@ export class Node {
     const entry = manifest.banks[index]!;
     if (!equalBytes(keys.identity, entry.identity) || !equalBytes(keys.bls, entry.bls))
       throw nodeError({ code: 'NODE_KEYS_MISMATCH', bank }, `the secrets are not those of ${bank}`);
+    expectProver(options);
     const store = await BankStore.open(options);
     try {
       const { chain, entries: log } = store;
@@ -205,6 +195,7 @@ export class Node {
   }
 
   async #close(): Promise<void> {
+    this.#proofs.close();
     if (!this.#failure) await this.options.transport.stop();
     await this.settled();
     const clean = this.#failure === null;
@@ -315,6 +306,9 @@ export class Node {
   }
 
   #onOutput(event: Output): void {
+    const work = this.#proofs.hear(event);
+    if (work) this.#beside(work.catch((error) => this.#stop(error)));
+    if (event.type === 'prove') return; // its witnesses are not for a listener, which may log them
     if (event.type === 'reconcile') this.#beside(this.#reconcile(event.epoch, event.request));
     if (event.type === 'recall') this.#recalls.add(event.request);
     // What was under way was dropped: it begins again, without signatures, once other banks have been heard.
@@ -386,6 +380,7 @@ export class Node {
     if (this.#failure) return;
     this.#failure = failure;
     this.#inbox.clear();
+    this.#proofs.close();
     for (const cancel of this.#timers.values()) cancel();
     this.#timers.clear();
     for (const { reject } of this.#successions) reject(failure);

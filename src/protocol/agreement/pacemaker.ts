@@ -33,9 +33,9 @@ export interface Pace {
   readonly delta: number;
 }
 
-/** Of a manifest. */
-export function paceOf({ faults, parameters }: Manifest): Pace {
-  return { faults, delta: parameters.delta };
+/** Of a manifest. Δ bounds a message and the work on it, so the time for proofs is part of it. */
+export function paceOf({ faults, parameters, proofs }: Manifest): Pace {
+  return { faults, delta: parameters.delta + (proofs?.provingTime ?? 0) };
 }
 
 /**

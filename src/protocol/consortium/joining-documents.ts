@@ -15,6 +15,7 @@ import {
   TOTALS_MODES,
   VOTE_ROUTES,
 } from './parameters.js';
+import { MAX_PROVEN_ROWS } from './proof-terms.js';
 import { readRoles, rolesDocument, rolesShape } from './role-documents.js';
 
 /** The `format` of each document that banks exchange to make a manifest. */
@@ -95,6 +96,16 @@ const shapes = {
     }),
     banks: v.pipe(v.array(v.strictObject(bank)), v.maxLength(MAX_BANKS)),
     roles: v.optional(rolesShape),
+    proofs: v.optional(
+      v.strictObject({
+        provingTime: whole(1, 2 ** 32 - 1),
+        maxRows: whole(1, MAX_PROVEN_ROWS),
+        circuit: hex(32),
+        key: hex(1600),
+        transcript: hex(32),
+        contributors: v.pipe(v.array(v.pipe(v.array(id), v.maxLength(MAX_BANKS))), v.length(2)),
+      }),
+    ),
     schema: v.pipe(v.string(), v.maxLength(1 << 23)),
   }),
   reveal: v.strictObject({
@@ -127,6 +138,7 @@ export function proposalDocument(proposal: Proposal): object {
     parameters: { ...proposal.parameters },
     banks: proposal.banks.map(inHex),
     ...(proposal.roles && { roles: rolesDocument(proposal.roles, proposal.banks) }),
+    ...(proposal.proofs && { proofs: inHex(proposal.proofs) }),
     schema: toHex(encode(schemaCodec, proposal.schema)),
   };
 }

@@ -14,10 +14,13 @@ import {
   type ManifestBody,
   manifestDigest,
 } from './manifest.js';
+import { proofTermsFault } from './proof-terms.js';
 import { expectTolerance } from './quorum.js';
 
 /** Why banks could not be joined to a consortium. Each names the bank at fault. */
 export type JoiningError =
+  /** The terms of proofs are such as no manifest takes. */
+  | { readonly code: 'JOINING_PROOFS_INVALID'; readonly reason: string }
   /** `what` names the key; `cause` is what was found wrong with it: for `bls` an error's code, else a `KeyFault`. */
   | {
       readonly code: 'JOINING_KEY_INVALID';
@@ -165,6 +168,8 @@ export function propose({ banks, ...rest }: Proposal, bls: Bls): Proposal {
       `the BLS keys of ${cancelling.bank} and ${cancelling.other} cancel out: one was made of the other`,
     );
   expectTolerance(banks.length, rest.faults);
+  const reason = proofTermsFault({ ...rest, banks, rehearsal: false });
+  if (reason) refuse({ code: 'JOINING_PROOFS_INVALID', reason }, `proposal refused: ${reason}`);
   for (const bank of banks) expectProven(bank, bls);
   const sorted = [...banks].sort((a, b) => (a.id < b.id ? -1 : 1));
   return {

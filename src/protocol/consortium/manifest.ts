@@ -27,8 +27,9 @@ import {
   type VoteRoute,
   voteRoute,
 } from './parameters.js';
+import { extensionsCodec, type ProofTerms, proofTermsFault } from './proof-terms.js';
 import { executorCount, expectTolerance, quorum, sealQuorum } from './quorum.js';
-import { type Role, trailingRolesCodec } from './roles.js';
+import type { Role } from './roles.js';
 
 /** Why a manifest was refused. */
 export type ManifestError =
@@ -92,6 +93,8 @@ export interface ManifestBody {
   readonly banks: readonly BankEntry[];
   /** Who may submit which replicated operations, ascending by name; left out where every bank may submit all. */
   readonly roles?: readonly Role[] | undefined;
+  /** Present where statistics count only with a proof (`proofs: required`); left out for `proofs: none`. */
+  readonly proofs?: ProofTerms | undefined;
 }
 
 /** A body as it is signed: with its protocol version, and nothing left out. */
@@ -111,7 +114,7 @@ const bankCodec: Codec<BankEntry> = struct<BankEntry>({
   genesisShare: fixed(32, 'genesis share'),
 });
 
-const bodyCodec: Codec<SignedBody> = struct<SignedBody>({
+const baseCodec = struct<Omit<SignedBody, 'roles' | 'proofs'>>({
   protocol: u16,
   name: text(256, 'name'),
   faults: u16,
@@ -119,8 +122,15 @@ const bodyCodec: Codec<SignedBody> = struct<SignedBody>({
   parameters: parametersCodec,
   rehearsal: bool,
   banks: list(bankCodec, MAX_BANKS, 'banks') as Codec<readonly BankEntry[]>,
-  roles: trailingRolesCodec,
 });
+
+const bodyCodec: Codec<SignedBody> = {
+  write: (writer, body) => {
+    baseCodec.write(writer, body);
+    extensionsCodec.write(writer, body);
+  },
+  read: (reader) => ({ ...baseCodec.read(reader), ...extensionsCodec.read(reader) }),
+};
 
 const signedCodec = struct<{ body: Uint8Array; signatures: Uint8Array[] }>({
   body: bytes(1 << 22, 'manifest body'),
@@ -212,7 +222,7 @@ export class Manifest {
     suite: { readonly bls: Bls; readonly identity: IdentityScheme },
   ): Manifest {
     expectTolerance(body.banks.length, body.faults);
-    const misfit = parameterFault(body.parameters);
+    const misfit = parameterFault(body.parameters) ?? proofTermsFault(body);
     if (misfit !== null) refuse({ code: 'MANIFEST_MALFORMED', reason: misfit });
     for (const what of ['id', 'bls', 'identity', 'vrf', 'x25519', 'genesisShare'] as const)
       expectDistinct(body.banks, what);
@@ -271,6 +281,11 @@ export class Manifest {
   /** What becomes of column statistics in effect: `none` are made of a schema without numeric columns. */
   get statistics(): StatisticsMode {
     return statisticsFields(this.schema).length > 0 ? this.parameters.statistics : 'none';
+  }
+
+  /** The terms under which statistics are proven; null for `proofs: none`. */
+  get proofs(): ProofTerms | null {
+    return this.body.proofs ?? null;
   }
 
   /** Who gets a bank's votes in effect. */

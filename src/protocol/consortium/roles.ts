@@ -96,18 +96,8 @@ export const rolesCodec: Codec<readonly Role[]> = ascending(
   ({ name }) => name,
 );
 
-/**
- * The last part of a manifest: nothing at all for one without roles, whose bytes are what they were before there were any.
- * An empty list would be a second form of the same, and is refused.
- */
-export const trailingRolesCodec: Codec<readonly Role[] | undefined> = {
-  write: (writer, roles) => {
-    if (roles) rolesCodec.write(writer, someRoles(roles));
-  },
-  read: (reader) => (reader.left === 0 ? undefined : someRoles(rolesCodec.read(reader))),
-};
-
-const someRoles = (roles: readonly Role[]): readonly Role[] =>
+/** These roles. @throws `EncodingError` where there is none: that is said by leaving them out. */
+export const someRoles = (roles: readonly Role[]): readonly Role[] =>
   roles.length > 0 ? roles : encodingError({ code: 'ENCODING_OUT_OF_RANGE', what: 'roles' });
 
 /**

@@ -10,6 +10,7 @@ const KEPT_EARLY: ReadonlySet<MessageType> = new Set([
   'symbols',
   'draft',
   'slices',
+  'proof',
   'forward',
   'amendment',
   'proposal',
@@ -28,6 +29,7 @@ const NEEDS_OPEN: ReadonlySet<MessageType> = new Set([
   'symbols',
   'draft',
   'slices',
+  'proof',
   'amendment',
   'proposal',
   'repeat',
@@ -101,7 +103,7 @@ export class EarlyMessages {
    */
   keep({ from, encoded }: Letter, message: EpochMessage, chain: ChainState, epoch: Progress | null): void {
     const place = placeOf(message);
-    const slot = message.type === 'slices' ? message.slot.index : 0;
+    const slot = message.type === 'slices' || message.type === 'proof' ? message.slot.index : 0;
     if (slot > LAST_DRAFT_INDEX) return;
     const name = `${from}/${message.type}/${message.type === 'vote' ? message.phase : slot}`;
     const replaced = this.#kept.get(name);

@@ -9,6 +9,7 @@ import { authentic, type EpochContext } from '../context/context.js';
 import { claimsOf, commitmentIn, type ReadDraft } from '../context/reading.js';
 import type { Agreed } from '../drafts/value.js';
 import { badSlices } from '../evidence/slice-evidence.js';
+import { areProofsDue } from '../proving/rows.js';
 import { type AcceptedSlices, acceptSlices, openSlices, type SlicesOpening } from '../slices/slice-check.js';
 import { type DealingPart, slicesRoot, slicesStatement } from '../slices/slice-header.js';
 import type { MessageOf } from '../wire/messages.js';
@@ -52,12 +53,15 @@ export class Releasing {
   readonly #checked = new Set<number>();
   #commitments: SharingCommitments | null = null;
   #attempt = 0;
+  /** Dealers whose statistics are added up: none where proofs are required and the table was too long for them. */
+  readonly #summed: readonly number[];
 
   constructor(
     private readonly context: EpochContext,
     private readonly options: ReleasingOptions,
   ) {
-    const { agreed, held } = options;
+    const { agreed, held, read } = options;
+    this.#summed = context.manifest.proofs && !areProofsDue(context.manifest, read) ? [] : agreed.summed;
     this.#dealings = new Map(
       agreed.holdings.map(({ dealer, root }) => {
         const mine = held.get(dealer);
@@ -74,7 +78,7 @@ export class Releasing {
   /** Whether everything that is agreed to be opened is open, or proven unopenable. */
   get complete(): boolean {
     const opened = [...this.#dealings.values()].every(({ opening }) => opening !== null);
-    return opened && (this.options.agreed.summed.length === 0 || this.#totals !== null);
+    return opened && (this.#summed.length === 0 || this.#totals !== null);
   }
 
   /** Whether the header of every dealing in W is known. */
@@ -199,10 +203,15 @@ export class Releasing {
     });
   }
 
+  /** What a dealer of W signed of its commitments to named rows, where proofs are required. */
+  namedRows(dealer: number): Uint8Array | undefined {
+    return this.#dealings.get(dealer)?.accepted?.namedRows;
+  }
+
   /** What was opened of the banks' statistics; null when nothing was. */
   statistics(): OpenedStatistics | null {
     const { manifest } = this.context;
-    const { summed } = this.options.agreed;
+    const summed = this.#summed;
     const names = (banks: readonly number[]): string[] => banks.map((bank) => manifest.banks[bank]!.id);
     if (this.#totals) return { banks: names(summed), totals: this.#totals, each: null };
     const each = [...this.#dealings.values()].flatMap(({ dealer, opening }) =>
@@ -236,17 +245,17 @@ export class Releasing {
   }
 
   #release(): MessageOf<'release'> {
-    const { decision, held, agreed } = this.options;
+    const { decision, held } = this.options;
     // What a dealer gave this bank under another header than W's is of no use to anybody, and would look like a lie.
     const given = [...this.#dealings.values()].flatMap(({ dealer, root }) => {
       const mine = held.get(dealer);
       return mine && equalBytes(mine.accepted.root, root) ? [{ dealer, parcel: mine.parcel }] : [];
     });
-    const parts = agreed.summed.flatMap((dealer) => {
+    const parts = this.#summed.flatMap((dealer) => {
       const share = given.find((each) => each.dealer === dealer)?.parcel.share;
       return share ? [{ x: this.context.self + 1, ys: share }] : [];
     });
-    const whole = parts.length > 0 && parts.length === agreed.summed.length;
+    const whole = parts.length > 0 && parts.length === this.#summed.length;
     return {
       type: 'release',
       certificate: decision,
@@ -295,7 +304,7 @@ export class Releasing {
    */
   #sum(): boolean {
     const { manifest, outbox, chain, suite } = this.context;
-    const { summed } = this.options.agreed;
+    const summed = this.#summed;
     const parts = summed.flatMap((dealer) => this.#dealings.get(dealer)?.accepted?.statistics ?? []);
     if (summed.length === 0 || parts.length < summed.length || this.#shares.size <= manifest.faults)
       return false;

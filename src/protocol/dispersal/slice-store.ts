@@ -7,6 +7,8 @@ import type { SignedCommitment } from '../drafts/commitment.js';
 import { dealingTerms } from '../drafts/draft.js';
 import type { Holding } from '../drafts/value.js';
 import { badShares } from '../evidence/slice-evidence.js';
+import { Proving } from '../proving/proving.js';
+import { ownNamedRows } from '../proving/rows.js';
 import { dealSlices } from '../slices/dealer.js';
 import { type AcceptedSlices, acceptSlices, checkEnvelope, isOverlong } from '../slices/slice-check.js';
 import {
@@ -19,7 +21,7 @@ import {
   slicesRoot,
   slicesStatement,
 } from '../slices/slice-header.js';
-import { LAST_DRAFT_INDEX, slotName } from '../statements/slot.js';
+import { LAST_DRAFT_INDEX, lastSlotIndex, slotName } from '../statements/slot.js';
 import { statementDigest } from '../statements/statement.js';
 import type { HeldParcel } from '../wire/journal.js';
 import type { MessageOf } from '../wire/messages.js';
@@ -45,12 +47,18 @@ export class SliceStore {
   /** Slices that came before their draft, by slot: one message of each dealer, of as many bytes as there is room for. */
   readonly #early = new Map<string, Map<number, SlicesMessage>>();
 
-  constructor(private readonly context: EpochContext) {}
+  /** Where proofs are required, slices are held only with one. */
+  readonly proving: Proving;
+
+  constructor(private readonly context: EpochContext) {
+    this.proving = new Proving(context);
+  }
 
   /** Takes slices under this draft from now on, those first that came before it. */
   expect(read: ReadDraft): void {
     if (read.dealers.length === 0) return;
     const { slot } = read.draft.header;
+    this.proving.begin(read);
     this.#expected.set(slotName(slot), expectedUnder(this.context.manifest, read));
     if (!this.#held.has(toHex(read.digest))) this.#held.set(toHex(read.digest), new Map());
     for (const [dealer, message] of this.#early.get(slotName(slot)) ?? []) this.#take(dealer, message);
@@ -72,6 +80,7 @@ export class SliceStore {
       draft: read.digest,
       slot,
       key: read.opened.key,
+      namedRows: ownNamedRows(manifest, own, read, self),
       masked: read.draft.header.summing !== 'dealt',
       ids: claimsOf(read, self).items.map((item) => item.subarray(0, 8)),
     });
@@ -101,7 +110,7 @@ export class SliceStore {
 
   /** Bytes that are kept of what a bank sent before they can be checked. */
   unchecked(bank: number): number {
-    let total = 0;
+    let total = this.proving.unchecked(bank);
     for (const early of this.#early.values()) {
       const message = early.get(bank);
       if (message) total += weightOf(message);
@@ -155,6 +164,7 @@ export class SliceStore {
   close(): void {
     this.#expected.clear();
     this.#early.clear();
+    this.proving.close();
   }
 
   /** A new view: takes no slices of earlier ones any more, and keeps those of the drafts for which `kept` says so. */
@@ -194,7 +204,7 @@ export class SliceStore {
       this.context.accuse(badShares({ header, signature: part.signature }, commitment, delivery));
       return verdict;
     }
-    held.set(from, { accepted, part, parcel: { slice, share } });
+    this.proving.whenProven(accepted, () => held.set(from, { accepted, part, parcel: { slice, share } }));
     return null;
   }
 }
@@ -240,4 +250,17 @@ export function headerOf(read: ReadDraft, dealer: number, part: DealingPart): Sl
   const { key, items } = claimsOf(read, dealer);
   const { dealing, statistics } = part;
   return { epoch, slot, dealer, draft: read.digest, claims: claimsDigest(key, items), dealing, statistics };
+}
+
+/** Notes the header that another bank shows of a dealer in this view. Returns a word for why it was refused, or null. */
+export function hearTestimony(
+  context: EpochContext,
+  view: number,
+  { bank, testimony }: MessageOf<'testimony'>,
+): string | null {
+  const { statement, signature } = testimony;
+  if (bank >= context.manifest.size || statement.epoch !== context.chain.epoch) return null;
+  if (statement.type !== 'slices' || statement.slot?.view !== view) return null;
+  if (statement.slot.index > lastSlotIndex(context.manifest.faults)) return null;
+  return authentic(context, bank, statement, signature) ? null : 'testimony-unsigned';
 }

@@ -7,6 +7,7 @@ import { compareSlots } from '../statements/slot.js';
 import { REPEATABLE, STATEMENT_TYPES, type Statement, type StatementType } from '../statements/statement.js';
 import type { Suite } from '../statements/suite.js';
 import { type ContraryVote, certifiedStatement, contraryVoteCodec } from './contrary-vote.js';
+import { type FalseProof, falseProofCodec, falseProofRefusal } from './false-proof.js';
 import { type BadProof, badProofCodec, badProofRefusal } from './proof-evidence.js';
 import {
   badSharesCodec,
@@ -43,7 +44,7 @@ export interface Equivocation {
 }
 
 /** A proof of fault that anyone who has the manifest can check. */
-export type Evidence = Equivocation | SliceEvidence | BadProof | ContraryVote;
+export type Evidence = Equivocation | SliceEvidence | BadProof | ContraryVote | FalseProof;
 
 /** What a bank was proven to have done. */
 export type EvidenceKind = Evidence['kind'];
@@ -62,6 +63,7 @@ const kindCodec = oneOf(
     'false-attestation',
     'bad-proof',
     'contrary-vote',
+    'false-proof',
   ] as const satisfies EvidenceKind[],
   'kind',
 );
@@ -72,6 +74,7 @@ const codecs: { readonly [K in EvidenceKind]: Codec<Omit<Extract<Evidence, { kin
   'false-attestation': openedProofCodec,
   'bad-proof': badProofCodec,
   'contrary-vote': contraryVoteCodec,
+  'false-proof': falseProofCodec,
 };
 
 /**
@@ -121,6 +124,11 @@ export function verifyEvidence(manifest: Manifest, evidence: Evidence, suite: Su
     if (!inConflict(certifiedStatement(manifest, certificate), testimony.statement))
       refuse('not-in-conflict');
     if (!verifyTestimony(manifest, suite, accused, testimony)) refuse('signature');
+    return;
+  }
+  if (evidence.kind === 'false-proof') {
+    const reason = falseProofRefusal(manifest, suite, evidence);
+    if (reason) refuse(reason);
     return;
   }
   if (evidence.kind === 'bad-proof') {

@@ -15,6 +15,7 @@ import { Inclusion } from '../inclusion/inclusion.js';
 import { slicesStatement } from '../slices/slice-header.js';
 import { compareSlots, type Slot } from '../statements/slot.js';
 import type { MessageOf } from '../wire/messages.js';
+import type { ProofAnswer } from '../wire/proof-messages.js';
 import type {
   AcknowledgementMessage,
   Amendment,
@@ -187,12 +188,24 @@ export class Attesting {
     this.retry();
   }
 
-  /** A dealer's slices. */
-  onSlices(from: number, message: MessageOf<'slices'>): string | null {
-    const refusal = this.slices.onSlices(from, message);
+  /** A dealer's slices, or the proof that goes with them. */
+  onSlices(from: number, message: MessageOf<'slices' | 'proof'>): string | null {
+    const { slices } = this;
+    const refusal =
+      message.type === 'proof' ? slices.proving.onMessage(from, message) : slices.onSlices(from, message);
+    this.#onHeld();
+    return refusal;
+  }
+
+  /** The host has proven or verified. */
+  onAnswer(answer: ProofAnswer): void {
+    this.slices.proving.onAnswer(answer);
+    this.#onHeld();
+  }
+
+  #onHeld(): void {
     this.#acknowledging.retry();
     this.retry();
-    return refusal;
   }
 
   /** An amendment, from its sender or shown by another bank. */

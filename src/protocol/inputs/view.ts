@@ -13,6 +13,7 @@ import type { OpenedView, ViewKey } from '../drafts/opening.js';
 import { agreedAlike, agreedValue } from '../drafts/value.js';
 import { compareSlots, lastSlotIndex, type Slot } from '../statements/slot.js';
 import type { MessageOf } from '../wire/messages.js';
+import type { ProofAnswer } from '../wire/proof-messages.js';
 import { symbolsStatement } from '../wire/requests.js';
 import { Attesting, SLICES_TIMER, THIN_TIMER } from './attesting.js';
 import type { DraftStore } from './drafts.js';
@@ -29,6 +30,7 @@ export type ViewMessage = MessageOf<
   | 'sketch'
   | 'draft'
   | 'slices'
+  | 'proof'
   | 'amendment'
   | 'refusal'
   | 'acknowledgement'
@@ -135,6 +137,11 @@ export class View {
     return true;
   }
 
+  /** The host has proven or verified. */
+  onAnswer(answer: ProofAnswer): void {
+    this.#attesting?.onAnswer(answer);
+  }
+
   /** Somebody was proven faulty. */
   onProof(): void {
     this.#attesting?.retry();
@@ -206,6 +213,7 @@ export class View {
           ? this.#onAbridged(from, message)
           : this.#onDraft(from, message, from);
       case 'slices':
+      case 'proof':
         return this.#attesting?.onSlices(from, message) ?? null;
       case 'amendment':
         if (!this.#isSlot(message.slot)) return 'amendment-invalid';

@@ -4,6 +4,7 @@ import type { Manifest } from '../consortium/manifest.js';
 import type { BankContext } from '../context/context.js';
 import type { Seal } from '../seal/seal.js';
 import { HOLDER_PATIENCE } from '../settling/catching-up.js';
+import type { Output } from '../wire/effects.js';
 import { SUCCESSION_AHEAD } from '../wire/journal.js';
 import type { MessageOf } from '../wire/messages.js';
 import { INCARNATION_LENGTH } from '../wire/requests.js';
@@ -213,4 +214,10 @@ function expectIncarnation(incarnation: Uint8Array | undefined): void {
     { code: 'BANK_WITHOUT_INCARNATION' },
     'a bank that lost its log needs an incarnation of 16 bytes, to know answers to itself from older ones',
   );
+}
+
+/** What a host is told of an epoch that was sealed without its bank. */
+export function sealedInAbsence(seal: Seal): Output {
+  const { epoch, inputs } = seal.header;
+  return { type: 'sealed', epoch, seal, outcome: null, table: null, inputs };
 }

@@ -2,6 +2,7 @@ import { equalBytes, fromHex, toHex } from '../../crypto/encoding/bytes.js';
 import { decode, encode } from '../../crypto/encoding/encoding.js';
 import { ConcordatError } from '../../crypto/encoding/error.js';
 import { Manifest } from '../consortium/manifest.js';
+import { type ProofTermsSummary, proofTermsSummary } from '../consortium/proof-terms.js';
 import { draftDigest } from '../drafts/draft.js';
 import { agreedValue } from '../drafts/value.js';
 import { evidenceName } from '../evidence/evidence.js';
@@ -42,6 +43,8 @@ export interface ManifestDocument {
   readonly parameters: Readonly<Record<string, number | string | boolean | null>>;
   /** Whether one process made all keys: a seal under it proves nothing to others. */
   readonly rehearsal: boolean;
+  /** On what keys proofs of statistics rest; left out where none are required. */
+  readonly proofs?: ProofTermsSummary;
   /** Names of the roles for replicated operations, and of the banks that have each; left out where there are none. */
   readonly roles?: Readonly<Record<string, readonly string[]>>;
   /** In the order of the manifest: names and public keys, hexadecimal; the proofs of possession are in `canonical`. */
@@ -94,6 +97,7 @@ export function manifestDocument(manifest: Manifest): ManifestDocument {
     },
     parameters: { ...manifest.parameters },
     rehearsal: manifest.rehearsal,
+    ...(manifest.proofs && { proofs: proofTermsSummary(manifest.proofs) }),
     ...(manifest.body.roles && {
       roles: Object.fromEntries(
         manifest.body.roles.map(({ name, banks }) => [name, banks.map((bank) => manifest.banks[bank]!.id)]),

@@ -14,11 +14,13 @@ import { type Contents, resultSalt } from '../drafts/draft.js';
 import { openedFor } from '../drafts/opening.js';
 import type { Agreed } from '../drafts/value.js';
 import type { Evidence } from '../evidence/evidence.js';
+import { proofStandings } from '../proving/proof-check.js';
 import { resultStatement, type Seal } from '../seal/seal.js';
 import { chainAfter } from '../seal/sealed-epoch.js';
 import { invariant } from '../statements/invariant.js';
 import { MaskedTotals, TOTALS_TIMER } from '../totals/totals.js';
 import type { MessageOf } from '../wire/messages.js';
+import type { ProofStanding } from '../wire/proof-messages.js';
 import type { SignedDealing } from '../wire/settling-messages.js';
 import { CATCH_UP_TIMER, CatchingUp, HOLDER_TIMER } from './catching-up.js';
 import { EarlyRecords } from './early-records.js';
@@ -62,6 +64,7 @@ export class Closing {
   #unopened: readonly number[] = [];
   #seal: Seal | null = null;
   #finished = false;
+  #proofs: readonly ProofStanding[] | null = null;
   /** Executors that this bank sent its seal to before their vote came: that vote is no request for it. */
   #overtaken = new Set<number>();
   /** Made once: it is asked for at every step. */
@@ -280,6 +283,7 @@ export class Closing {
 
   /** What the result is computed from; null while some of it is missing. */
   #reconcileRequest({
+    agreed,
     read,
     settlement,
     releasing,
@@ -301,6 +305,12 @@ export class Closing {
       const mine = keyed.find(toHex(row.id));
       if (mine) local.set(row, mine.entry);
     }
+    this.#proofs =
+      manifest.proofs && proofStandings(manifest, read, versions, (bank) => releasing.namedRows(bank));
+    // Nobody is taken out of a sum that is open: the difference of two sums would be its figures.
+    const isSpoilt = this.#proofs?.some(
+      ({ bank, state }) => state !== 'proven' && agreed.summed.includes(bank),
+    );
     return {
       schema: manifest.schema,
       faults: manifest.faults,
@@ -310,7 +320,7 @@ export class Closing {
       closed: read.plan.beyondQuota,
       versions,
       unopened: unopenedBy(read, versions),
-      statistics: releasing.statistics(),
+      statistics: isSpoilt ? null : releasing.statistics(),
       local,
       self: place < 0 ? null : place,
       salt: resultSalt(read.draft.saltProof),
@@ -333,6 +343,7 @@ export class Closing {
       seal: this.#seal,
       outcome: this.#outcome,
       statistics: this.#totals.statistics ?? this.#outcome?.statistics ?? null,
+      ...(this.#proofs && { proofs: this.#proofs }),
       table: this.#decided.read.table,
       inputs: this.#decided.read.draft.header.inputs,
     });

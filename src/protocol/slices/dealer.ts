@@ -48,6 +48,8 @@ export interface Deal {
   readonly ids: readonly Uint8Array[];
   /** Whether the epoch is one of masks, in which no statistics are shared; false when left out. */
   readonly masked?: boolean;
+  /** Where proofs are required, the digest of its commitments to the rows that the table names, 32 bytes. */
+  readonly namedRows?: Uint8Array | null;
 }
 
 /** What was dealt. */
@@ -73,7 +75,17 @@ export interface Dealt {
  * @throws {@link DealerError}; `OWN_DATA_NO_RECORD` for an id that the bank does not hold; `DealingError`
  * `DEALING_BAD_SHAPE` among more than 256 banks.
  */
-export function dealSlices({ manifest, own, commitment, draft, slot, key, ids, masked }: Deal): Dealt {
+export function dealSlices({
+  manifest,
+  own,
+  commitment,
+  draft,
+  slot,
+  key,
+  ids,
+  masked,
+  namedRows,
+}: Deal): Dealt {
   const mode = manifest.statistics;
   const statistics = own.statisticsCommitment(mode);
   const committed = masked ? statisticsTag(commitment.bank, statistics) : statistics;
@@ -94,7 +106,7 @@ export function dealSlices({ manifest, own, commitment, draft, slot, key, ids, m
   const header: SlicesHeader = {
     ...place,
     dealing: dealt?.header ?? null,
-    statistics: shared?.commitments ?? null,
+    statistics: shared && [...shared.commitments, ...(namedRows ? [namedRows] : [])],
   };
   const parcels = manifest.banks.map((_, receiver) => ({
     slice: dealt?.slices[receiver] ?? null,

@@ -137,7 +137,7 @@ export class OwnData implements Erasable {
    * 32 secret bytes for what this bank deals, which nobody tells from uniform ones: the same after a restart, others for
    * other records, another place, purpose or context.
    */
-  entropy(purpose: 'payload' | 'statistics', context: Uint8Array): Uint8Array {
+  entropy(purpose: 'payload' | 'statistics' | 'proof', context: Uint8Array): Uint8Array {
     return this.#derive('slices', utf8(purpose), context);
   }
 

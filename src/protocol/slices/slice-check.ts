@@ -34,6 +34,8 @@ export interface AcceptedSlices extends SlicesName {
   readonly dealing: Dealing | null;
   /** In mode `aggregate`, what statistics shares are checked and added up with. */
   readonly statistics: SharingCommitments | null;
+  /** Where proofs are required, the digest of the dealer's commitments to the rows that the table names. */
+  readonly namedRows?: Uint8Array;
 }
 
 /**
@@ -83,7 +85,9 @@ export function acceptSlices(
   if (!header.statistics && mode === 'aggregate' && !mayMask(manifest, header.epoch))
     return 'statistics-missing';
 
-  const { epoch, slot, dealing, statistics } = header;
+  const { epoch, slot, dealing } = header;
+  const namedRows = manifest.proofs && header.statistics?.at(-1);
+  const statistics = namedRows ? header.statistics!.slice(0, -1) : header.statistics;
   const context = dealingContext(manifest, header, commitment.dataRoot);
   const limit = payloadLimit(manifest, claimsCount(header.claims));
   const acceptedDealing =
@@ -104,6 +108,7 @@ export function acceptSlices(
     commitment,
     dealing: acceptedDealing,
     statistics: acceptedStatistics,
+    ...(namedRows && { namedRows }),
   };
 }
 
@@ -122,11 +127,11 @@ function typed<T>(decode: () => T): T | undefined {
  * nothing: a proof that shows them would weigh what its maker likes, and go from bank to bank.
  */
 export function isOverlong(
-  { faults, schema }: Pick<Manifest, 'faults' | 'schema'>,
+  { faults, schema, proofs }: Pick<Manifest, 'faults' | 'schema' | 'proofs'>,
   { dealing, statistics }: Pick<SlicesHeader, 'dealing' | 'statistics'>,
   { share }: Pick<ParcelDigest, 'share'>,
 ): boolean {
-  const points = Math.max(dealing?.keyCommitments.length ?? 0, statistics?.length ?? 0);
+  const points = Math.max(dealing?.keyCommitments.length ?? 0, (statistics?.length ?? 0) - (proofs ? 1 : 0));
   return points > faults + 1 || (share?.length ?? 0) > statisticsWidth(schema) + 1;
 }
 

@@ -52,7 +52,10 @@ export interface SlicesHeader {
   readonly claims: Uint8Array;
   /** The dealing of the payload; null when nothing is opened: no version, and no statistics in mode `open`. */
   readonly dealing: DealingHeader | null;
-  /** Commitments of the sharing of the dealer's statistics, f + 1 points; null unless the mode is `aggregate`. */
+  /**
+   * Commitments of the sharing of the dealer's statistics, f + 1 points, and after them, where proofs are required, the digest of
+   * its commitments to the rows that the table names; null unless the mode is `aggregate`.
+   */
   readonly statistics: readonly Uint8Array[] | null;
 }
 

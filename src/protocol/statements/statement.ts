@@ -26,13 +26,14 @@ export const STATEMENT_TYPES = [
   'compare',
   'result',
   'succession',
+  'claim',
 ] as const;
 
 /** What a statement is about; part of what is signed, so that no signature serves two purposes. */
 export type StatementType = (typeof STATEMENT_TYPES)[number];
 
 /**
- * Requests, and envelopes, one for each receiver: a bank may sign as many as it likes. Of every other statement it signs
+ * Requests, envelopes, one for each receiver, and claims, whose proofs are random: a bank may sign as many as it likes. Of every other statement it signs
  * one for each type, epoch and slot.
  */
 export const REPEATABLE: ReadonlySet<StatementType> = new Set([
@@ -42,6 +43,7 @@ export const REPEATABLE: ReadonlySet<StatementType> = new Set([
   'fetch',
   'missing',
   'compare',
+  'claim',
 ]);
 
 /** What a signature is made over: its domain (type, epoch, slot) and a body whose encoding the type fixes. */

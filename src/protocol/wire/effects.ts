@@ -7,10 +7,13 @@ import type { Manifest } from '../consortium/manifest.js';
 import type { Evidence } from '../evidence/evidence.js';
 import type { Seal } from '../seal/seal.js';
 import type { Slot } from '../statements/slot.js';
+import type { ProofAnswer, ProofRequest, ProofStanding } from './proof-messages.js';
 import type { RecallMessage } from './settling-messages.js';
 
 /** What the host feeds a {@link Bank}. The host owns clock, network, disk and randomness; the bank owns none. */
 export type Input =
+  /** The answer to a `prove` or `verify` output. */
+  | ProofAnswer
   /** Begin the next epoch with these records. Ignored while an epoch is under way. */
   | { readonly type: 'start'; readonly dataset: Dataset }
   /** Bytes that the authenticated link with bank `from` delivered. Anything at all may be in them. */
@@ -51,8 +54,10 @@ export interface TimerRequest {
   readonly after: number | null;
 }
 
-/** What happened, for the application above. None of it needs to be done for the protocol except `reconcile`. */
+/** What happened, for the application above. None of it needs to be done for the protocol except `reconcile`, `prove` and `verify`. */
 export type Output =
+  /** Only where the manifest requires proofs. */
+  | ProofRequest
   /** This bank entered a view. */
   | { readonly type: 'view'; readonly epoch: number; readonly view: number }
   /** The inputs of the epoch are agreed: a commit certificate exists. */
@@ -75,6 +80,8 @@ export type Output =
       readonly outcome: Outcome | null;
       /** What was opened of column statistics: those of `outcome`, or totals under masks, which stand beside it and which another bank may lack. */
       readonly statistics?: OpenedStatistics | null;
+      /** Of each input, where the manifest requires proofs and this bank has the result. */
+      readonly proofs?: readonly ProofStanding[];
       readonly table: ConflictTable | null;
       readonly inputs: readonly number[];
     }

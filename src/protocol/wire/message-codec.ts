@@ -43,6 +43,7 @@ import type {
   VoteMessage,
 } from './agreement-messages.js';
 import type { Message, MessageType, MessageTypes } from './messages.js';
+import { proofMessageCodec } from './proof-messages.js';
 import { INCARNATION_LENGTH, MAX_FETCH, MAX_SEALED_EPOCH_BYTES, PAGE_EPOCHS } from './requests.js';
 import type {
   CommonMessage,
@@ -116,6 +117,7 @@ const TYPES = [
   'cosigned',
   'summand',
   'totals',
+  'proof',
 ] as const satisfies readonly MessageType[];
 
 /** The type that the first byte of an encoded message names, `unknown` when it names none. */
@@ -312,5 +314,6 @@ export function messageCodec(banks: number): Codec<Message> {
       points: list(fixed(32, 'point'), banks, 'points') as Codec<readonly Uint8Array[]>,
       scalars: list(shortScalar, MAX_VALUES + 1, 'totals') as Codec<readonly bigint[]>,
     }),
+    proof: proofMessageCodec,
   });
 }

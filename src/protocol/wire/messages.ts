@@ -5,6 +5,7 @@ import type {
   TimeoutMessage,
   VoteMessage,
 } from './agreement-messages.js';
+import type { ProofMessage } from './proof-messages.js';
 import type {
   CommonMessage,
   CompareMessage,
@@ -106,6 +107,8 @@ export type MessageTypes = {
   summand: SummandMessage;
   /** That leader to all. */
   totals: TotalsMessage;
+  /** Every input to every input, under one draft, where proofs are required. */
+  proof: ProofMessage;
 };
 
 /** Names of all message types, in the order of their tags. */
@@ -156,6 +159,7 @@ export function viewOf(message: EpochMessage): number | null {
     case 'draft':
       return message.draft.header.slot.view;
     case 'slices':
+    case 'proof':
     case 'amendment':
     case 'refusal':
     case 'acknowledgement':

@@ -5,6 +5,7 @@ import { feignedLack } from './data/disclosure.js';
 import { disputeStorm } from './data/dispute-storm.js';
 import { censor, lateThin, reticent } from './data/inclusion.js';
 import { collude, falseAttestation, falsify, garbageSketch, lyingLeader } from './data/lies.js';
+import { falseRowCommitment, forgeProof, withholdProof } from './data/proofs.js';
 import { badShares, corruptSlices, evidenceBomb, splitSlices } from './data/slices.js';
 import { falseMask, forgeStats } from './data/statistics.js';
 import { falseAbridgement } from './leaders/false-abridgement.js';
@@ -89,6 +90,9 @@ export const adversaries: Readonly<Record<string, Adversary>> = Object.freeze(
       certificateEcho,
       falseMask,
       falseAbridgement,
+      forgeProof,
+      falseRowCommitment,
+      withholdProof,
     ].map((adversary) => [adversary.name, adversary]),
   ),
 );

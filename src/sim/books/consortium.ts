@@ -9,6 +9,7 @@ import {
   manifestDigest,
 } from '../../protocol/consortium/manifest.js';
 import { DEFAULT_PARAMETERS, type Parameters } from '../../protocol/consortium/parameters.js';
+import { PROOF_PARAMETERS, type ProofTerms } from '../../protocol/consortium/proof-terms.js';
 import type { Suite } from '../../protocol/statements/suite.js';
 import type { Random } from '../network/random.js';
 import { rehearsalSecrets } from './rehearsal-secrets.js';
@@ -95,6 +96,8 @@ export function createConsortium(options: {
   readonly suite: Suite;
   readonly random: Random;
   readonly parameters?: Partial<Parameters>;
+  /** Where statistics are to be proven; the parameters that go with that are then the defaults. */
+  readonly proofs?: ProofTerms | undefined;
   /** Of each bank, when they were made before: making them takes longer than an epoch. */
   readonly keys?: readonly BankKeys[] | undefined;
 }): Consortium {
@@ -105,7 +108,8 @@ export function createConsortium(options: {
     name: options.name,
     faults,
     schema,
-    parameters: { ...DEFAULT_PARAMETERS, ...options.parameters },
+    parameters: { ...DEFAULT_PARAMETERS, ...(options.proofs && PROOF_PARAMETERS), ...options.parameters },
+    ...(options.proofs && { proofs: options.proofs }),
     rehearsal: true,
     banks: ids.map((id, i) => ({
       id,

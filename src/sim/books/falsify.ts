@@ -48,6 +48,7 @@ function alter(schema: Schema, values: readonly Value[], random: Random, another
 }
 
 function hasOtherValue(field: Field): boolean {
+  if (field.min !== undefined && field.min === field.max) return false;
   return field.type !== 'enum' || field.values.length > 1 || field.optional;
 }
 
@@ -55,7 +56,7 @@ function otherValue(field: Field, value: Value, random: Random): Value {
   switch (field.type) {
     case 'integer':
     case 'decimal':
-      return shifted(value ?? 0n, 1_000_000n, MAX_INTEGER, random);
+      return bounded(field, shifted(value ?? 0n, 1_000_000n, MAX_INTEGER, random), value);
     case 'date':
       return shifted(value ?? SOME_DAY, 30n, MAX_DAY, random);
     case 'timestamp':
@@ -69,6 +70,13 @@ function otherValue(field: Field, value: Value, random: Random): Value {
     case 'string':
       return otherText(typeof value === 'string' ? value : '', random);
   }
+}
+
+/** The nearest number to `other` that is within the field's bounds and is not `value`. */
+function bounded({ min, max }: Field, other: bigint, value: Value): bigint {
+  if (min !== undefined && other < min) return value === min ? min + 1n : min;
+  if (max !== undefined && other > max) return value === max ? max - 1n : max;
+  return other;
 }
 
 /** A number that differs by 1 to `most`, or for a large one by up to its eighth; downwards where `limit` is near. */

@@ -145,6 +145,7 @@ export class Campaign {
       ...(consortium && { consortium }),
       ...(chain && { chain }),
       parameters: parametersOf(scenario),
+      proofs: scenario.provenRows ? { prover: 'stand-in', maxRows: scenario.provenRows } : undefined,
       crashes: scenario.crashes,
       crashesUntilMs: scenario.healsAtMs,
       ...(scenario.outages && { outages: scenario.outages }),

@@ -3,9 +3,10 @@ import type { Bank } from '../../protocol/bank.js';
 import type { BankOptions } from '../../protocol/bank-options.js';
 import type { ChainState } from '../../protocol/consortium/chain.js';
 import type { Manifest } from '../../protocol/consortium/manifest.js';
-import type { Effects, Input, Output } from '../../protocol/wire/effects.js';
+import type { Effects, Input, Output, TimerRequest } from '../../protocol/wire/effects.js';
 import { messageTypeOf } from '../../protocol/wire/message-codec.js';
 import type { Message } from '../../protocol/wire/messages.js';
+import type { ProofAnswer, ProofRequest } from '../../protocol/wire/proof-messages.js';
 import type { AdversarialSend, Adversary, AttackContext, Core } from '../adversaries/strategy/adversary.js';
 import { wholeDraft } from '../adversaries/strategy/lying-draft.js';
 import { messageReader } from '../network/message-reader.js';
@@ -28,6 +29,8 @@ export interface BankNodeOptions {
   readonly adversary: Adversary | null;
   /** Computes the result when the core asks for it. */
   readonly reconcile: Reconcile;
+  /** Proves or verifies, and says after how many simulated milliseconds the bank hears of it. */
+  readonly prove: (request: ProofRequest) => { readonly answer: ProofAnswer; readonly after: number };
   /** Everything of an {@link AttackContext} that this node does not know by itself; null for an honest bank. */
   readonly tools: Omit<
     AttackContext,
@@ -47,6 +50,8 @@ export class BankNode implements SimNode {
   readonly #books = new Map<number, Dataset>();
   readonly #memory = new Map<string, unknown>();
   readonly #late = new Map<string, AdversarialSend>();
+  /** Work on proofs that is under way, by the timer at which it is done. */
+  readonly #answers = new Map<string, ProofAnswer>();
   readonly #read: (bytes: Uint8Array) => Message | null;
   /** What an adversary has put in the place of the bank's core. */
   readonly #replaced: Core | undefined;
@@ -104,6 +109,7 @@ export class BankNode implements SimNode {
    */
   restart(): NodeEffects {
     const stored = this.#store.recover();
+    this.#answers.clear();
     this.#bank = this.options.create(stored);
     this.#started = stored.chain.epoch - 1;
     return this.#carryOut([{ type: 'catch-up' }]);
@@ -124,6 +130,9 @@ export class BankNode implements SimNode {
   }
 
   timer(id: string): NodeEffects {
+    const answer = this.#answers.get(id);
+    this.#answers.delete(id);
+    if (answer) return this.#carryOut([answer]);
     const late = this.#late.get(id);
     if (!late) return this.#carryOut([{ type: 'timer', id }]);
     this.#late.delete(id);
@@ -142,7 +151,7 @@ export class BankNode implements SimNode {
       if (crash && !this.#calm) return this.#crash(crash, effects, send);
       this.#store.keep(effects, this.#bank.chain);
       send.push(...this.#tamper(context, effects));
-      timers.push(...effects.timers);
+      timers.push(...effects.timers, ...effects.output.flatMap((output) => this.#beginProof(output)));
       for (const output of effects.output) inputs.push(...this.#onOutput(output));
     }
     const prompt: AdversarialSend[] = [];
@@ -155,6 +164,13 @@ export class BankNode implements SimNode {
       }
     }
     return { send: prompt, timers };
+  }
+
+  #beginProof(output: Output): TimerRequest[] {
+    if (output.type !== 'prove' && output.type !== 'verify') return [];
+    const { answer, after } = this.options.prove(output);
+    this.#answers.set(output.job, answer);
+    return [{ id: output.job, after }];
   }
 
   /** The next epoch, if this bank may begin it and its records are there. What replaces a core is told by others. */

@@ -1,25 +1,22 @@
 import { toHex } from '../../crypto/encoding/bytes.js';
 import type { Dataset } from '../../data/records/dataset.js';
-import type { Schema } from '../../data/schema/schema.js';
 import { Bank } from '../../protocol/bank.js';
 import type { BankOptions } from '../../protocol/bank-options.js';
 import { type ChainState, genesisChain } from '../../protocol/consortium/chain.js';
 import type { Manifest } from '../../protocol/consortium/manifest.js';
-import type { Parameters } from '../../protocol/consortium/parameters.js';
 import { differenceLimit } from '../../protocol/drafts/draft.js';
 import type { SuccessionSignature } from '../../protocol/seal/succession.js';
 import { slotName } from '../../protocol/statements/slot.js';
-import type { Suite } from '../../protocol/statements/suite.js';
 import type { Output } from '../../protocol/wire/effects.js';
 import { messageTypeOf } from '../../protocol/wire/message-codec.js';
 import type { Message, MessageType } from '../../protocol/wire/messages.js';
 import { INCARNATION_LENGTH } from '../../protocol/wire/requests.js';
-import { type Adversary, attackTools } from '../adversaries/strategy/adversary.js';
-import { type BankKeys, type Consortium, createConsortium } from '../books/consortium.js';
+import { attackTools } from '../adversaries/strategy/adversary.js';
+import { type Consortium, createConsortium } from '../books/consortium.js';
 import { messageReader } from '../network/message-reader.js';
-import { healedAtMs, isTimely, type NetworkModel } from '../network/network.js';
+import { healedAtMs, isTimely } from '../network/network.js';
 import { Random } from '../network/random.js';
-import { TraceDigest, type TraceEvent } from '../network/trace.js';
+import { TraceDigest } from '../network/trace.js';
 import { watchedNode } from '../network/watched-node.js';
 import { type NodeEffects, World } from '../network/world.js';
 import { Oracle } from '../oracle/oracle.js';
@@ -32,53 +29,12 @@ import {
 } from '../report/epoch-record.js';
 import { countingSuite, memoisedSuite, type Work } from '../report/suite.js';
 import { BankNode } from './bank-node.js';
-import type { CrashPoint, Outage } from './crash-point.js';
-import { type ResultRules, reconcileBy } from './result-rules.js';
+import type { CrashPoint } from './crash-point.js';
+import { ProofHost, simulatedTerms } from './proof-host.js';
+import { reconcileBy } from './result-rules.js';
+import type { SimulationOptions } from './simulation-options.js';
 
-/** What a {@link Simulation} is made of. */
-export interface SimulationOptions extends ResultRules {
-  /** The schema of all records. */
-  readonly schema: Schema;
-  /** Every bank's name and records, before any adversary touches them. */
-  readonly banks: readonly { readonly id: string; readonly dataset: Dataset }[];
-  /** f, the faults to bear. */
-  readonly faults: number;
-  /** Which banks are Byzantine, and how. */
-  readonly adversaries: ReadonlyMap<number, Adversary>;
-  /** How links between the banks behave. */
-  readonly network: NetworkModel;
-  /** The cryptography that all banks run on; the simulation counts what it does. */
-  readonly suite: Suite;
-  /** Decides keys, network and every choice of an adversary: a whole number from 0, or bytes. */
-  readonly seed: number | Uint8Array;
-  /** Of the manifest; left out, they are `DEFAULT_PARAMETERS` with the Δ of the network. */
-  readonly parameters?: Partial<Parameters>;
-  /** Of each bank; drawn by the seed when left out. */
-  readonly keys?: readonly BankKeys[];
-  /** The banks' manifest and secrets; drawn by the seed when left out. */
-  readonly consortium?: Consortium;
-  /** Where the first epoch is in the chain; the founding of the consortium when left out. */
-  readonly chain?: ChainState;
-  /**
-   * When each bank begins every epoch, in milliseconds from its start; all at once when left out. Inclusion and termination in time are
-   * promised if they do so less than Δ apart.
-   */
-  readonly startsMs?: readonly number[];
-  /** Where honest banks crash and restart; with any, termination in time and inclusion are not asked for. */
-  readonly crashes?: readonly CrashPoint[];
-  /** Honest banks that are down through epochs; with any, the same. */
-  readonly outages?: readonly Outage[];
-  /** Simulated milliseconds from which on nothing crashes any more; without end when left out. */
-  readonly crashesUntilMs?: number;
-  /** How long an epoch may take after the network has healed, in Δ; 2000 when left out. */
-  readonly patience?: number;
-  /** Is told of everything that happens: the message trace. */
-  readonly onTrace?: (event: TraceEvent) => void;
-  /** Is told of every message when it is sent; when and whether it arrives the trace tells. */
-  readonly onSend?: (from: number, to: number, bytes: Uint8Array) => void;
-  /** Is told of everything that a bank's core reports, when it does. */
-  readonly onOutput?: (bank: number, output: Output) => void;
-}
+export type { SimulationOptions };
 
 /** Messages that do not lengthen the chain that leads to agreement: gossip about faults. */
 const SIDE_MESSAGES: ReadonlySet<string> = new Set<MessageType>(['evidence', 'notice']);
@@ -127,6 +83,7 @@ export class Simulation {
         random: this.#random.fork('consortium'),
         parameters: { delta: network.deltaMs, ...options.parameters },
         keys: options.keys,
+        proofs: options.proofs && simulatedTerms(options.proofs, network.deltaMs),
       });
     const { manifest, secrets } = this.consortium;
     const chain = options.chain ?? genesisChain(manifest);
@@ -137,6 +94,7 @@ export class Simulation {
       faults,
       schema,
       quota: manifest.parameters.disclosureQuota,
+      provenRows: manifest.proofs?.maxRows,
       lean: manifest.parameters.openings === 'lean',
       maxDifferences: differenceLimit(manifest),
       sketchSymbols: manifest.parameters.sketchSymbols,
@@ -144,6 +102,7 @@ export class Simulation {
       honest: banks.map((_, i) => i).filter((i) => !adversaries.has(i)),
       clock: {
         deltaMs: network.deltaMs,
+        provingMs: manifest.proofs?.provingTime ?? 0,
         now: () => this.#world?.now ?? 0,
         slowestMs: () => this.#world?.slowestMs ?? 0,
       },
@@ -166,6 +125,7 @@ export class Simulation {
     this.#beginEpoch(banks.map(({ dataset }) => dataset));
     this.#read = messageReader(manifest.size);
     const reconcile = reconcileBy(options);
+    const proofs = new ProofHost(manifest, options.proofs, this.#random.fork('proofs'));
     this.#nodes = secrets.map((secret, index) => {
       const adversary = adversaries.get(index) ?? null;
       return new BankNode({
@@ -176,6 +136,7 @@ export class Simulation {
         dataset: this.#current.datasets[index]!,
         adversary,
         reconcile,
+        prove: (request) => proofs.answer(index, request, this.#current.proofCosts[index]!),
         tools: adversary && {
           index,
           manifest,
@@ -226,7 +187,8 @@ export class Simulation {
     }
     const { banks, network, crashesUntilMs = Infinity, patience = PATIENCE } = this.options;
     const began = this.#world.now;
-    const limit = began + patience * network.deltaMs + healedAtMs(network);
+    const provingMs = this.consortium.manifest.proofs?.provingTime ?? 0;
+    const limit = began + patience * (network.deltaMs + provingMs) + healedAtMs(network);
     const maxEvents = MAX_EVENTS_PER_PAIR * banks.length ** 2;
     const until = (): boolean => {
       this.#setCalm(this.#world.now >= crashesUntilMs);
@@ -323,7 +285,13 @@ export class Simulation {
       const adversary = adversaries.get(index);
       if (!adversary?.records) return dataset;
       const random = this.#random.fork(`records/${this.#epoch}/${index}`);
-      return adversary.records(dataset, { index, accomplices: [...adversaries.keys()], random, common });
+      return adversary.records(dataset, {
+        index,
+        accomplices: [...adversaries.keys()],
+        random,
+        common,
+        ...(this.consortium.manifest.proofs && { books: datasets }),
+      });
     });
     this.oracle.beginEpoch(this.#epoch, committed, this.#absent());
     this.#current = beginRecord({
@@ -380,6 +348,7 @@ export class Simulation {
       this.options.onSend?.(index, to, bytes);
       const message = this.#read(bytes);
       if (message) this.oracle.onMessage(index, to, message);
+      if (message?.type === 'proof') this.#current.proofCosts[index]!.bytes = bytes.length;
     }
     if (!this.options.adversaries.has(index))
       for (const liar of this.options.adversaries.keys())

@@ -18,6 +18,7 @@ import { ScheduleWatch } from './oracle-schedule.js';
 import { AnswerWatch } from './watches/oracle-answers.js';
 import { beyondBounds } from './watches/oracle-bounds.js';
 import { DisclosureWatch } from './watches/oracle-disclosure.js';
+import { checkProven } from './watches/oracle-proofs.js';
 import { RecoveryWatch } from './watches/oracle-recovery.js';
 import { StatementWatch } from './watches/oracle-statements.js';
 import { SymbolWatch } from './watches/oracle-symbols.js';
@@ -162,6 +163,8 @@ export class Oracle {
     if (output.type === 'reconcile') this.#requests.set(bank, output.request);
     if (output.type === 'sealed') this.#onSealed(bank, output);
     if (output.type === 'sealed') this.#totals.onSealed(bank, output);
+    if (output.type === 'sealed')
+      checkProven(this.facts, this.#datasets, this.#requests.get(bank), output, this.#alarm);
     if (output.type === 'disclosed' && output.to === null)
       this.#disclosures.onOpened(bank, output.keyDigest, this.#values.has(bank));
   }

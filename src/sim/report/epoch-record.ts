@@ -4,6 +4,7 @@ import type { Dataset } from '../../data/records/dataset.js';
 import type { Evidence } from '../../protocol/evidence/evidence.js';
 import type { Output } from '../../protocol/wire/effects.js';
 import { type Traffic, trafficBetween } from '../network/traffic.js';
+import type { ProofCost } from './proofs-report.js';
 import type { Work } from './suite.js';
 
 /** What an epoch of a simulation left behind. */
@@ -56,6 +57,8 @@ export interface EpochRecord {
   readonly lost: number;
   /** Banks that learnt from others of epochs that were sealed while they were away; of those whose disk is there. */
   readonly caughtUp: ReadonlySet<number>;
+  /** By bank; zeros where no proofs are required. */
+  readonly proofCosts?: readonly ProofCost[];
 }
 
 /** A bank's suspicion of another. It proves nothing. */
@@ -103,6 +106,7 @@ export interface RunningEpoch {
   torn: number;
   lost: number;
   readonly caughtUp: Set<number>;
+  readonly proofCosts: readonly ProofCost[];
   /** Banks whose outage has begun in this epoch. */
   readonly stopped: Set<number>;
   /** What had been sent, and done by each bank, before it began. */
@@ -136,6 +140,7 @@ export function beginRecord(
     torn: 0,
     lost: 0,
     caughtUp: new Set(),
+    proofCosts: datasets.map(() => ({ proofs: 0, bytes: 0, provingMs: 0, verifyingMs: 0 })),
     stopped: new Set(),
     workBefore: work.map((each) => ({ ...each })),
   };

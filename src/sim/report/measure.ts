@@ -10,6 +10,7 @@ import { certificateCodec } from '../../protocol/agreement/certificate.js';
 import type { Manifest } from '../../protocol/consortium/manifest.js';
 import { maxBytesPerBank, type Volume } from '../network/traffic.js';
 import type { EpochRecord } from './epoch-record.js';
+import { proofReports, spoiltTotals } from './proofs-report.js';
 import type { DifferenceReport, EpochReport, SuspicionReport } from './report.js';
 import { statisticsReport, statisticsWithheld } from './statistics-report.js';
 
@@ -35,6 +36,7 @@ export function measureEpoch(record: EpochRecord, context: MeasureContext): Epoc
   const delays = honest.flatMap((bank) => record.delays[bank] ?? []);
   const sealDelays = honest.flatMap((bank) => record.sealDelays[bank] ?? []);
   const { traffic } = record;
+  const proven = record.sealed.find((sealed, bank) => sealed?.proofs && honest.includes(bank));
   return {
     epoch: record.epoch,
     records: total,
@@ -58,11 +60,10 @@ export function measureEpoch(record: EpochRecord, context: MeasureContext): Epoc
       ofRecords: record.datasets.reduce((sum, dataset) => sum + dataset.size, 0),
     },
     statistics: statisticsReport(manifest, statistics),
-    statisticsWithheld: statisticsWithheld(
-      manifest,
-      outcome ? { statistics } : null,
-      record.sealed.find(Boolean)?.seal,
-    ),
+    ...(proven && { proofs: proofReports(manifest, proven, record.proofCosts!) }),
+    statisticsWithheld:
+      (proven && spoiltTotals(manifest, proven)) ??
+      statisticsWithheld(manifest, outcome ? { statistics } : null, record.sealed.find(Boolean)?.seal),
     suspicions: suspicionsOf(record, honest, manifest),
     tooDifferent: tooDifferentOf(record, manifest),
     ...accuracyOf(outcome?.rows ?? [], truth),

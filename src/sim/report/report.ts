@@ -1,5 +1,6 @@
 import type { OutlierFigure } from '../../data/records/outliers.js';
 import type { StatisticsMode } from '../../protocol/consortium/parameters.js';
+import type { ProofReport } from './proofs-report.js';
 
 /** What a bank turned out to be, as the honest banks see it. */
 export type BankState = 'agreed' | 'silent' | 'divergent' | 'faulty' | 'behind';
@@ -141,6 +142,8 @@ export interface EpochReport {
   readonly statistics: StatisticsReport | null;
   /** Why no totals were opened although the mode is `aggregate`, as a sentence; null where they were, or in another mode. */
   readonly statisticsWithheld: string | null;
+  /** What each input proved; left out unless proofs are required and an honest bank has the result. */
+  readonly proofs?: readonly ProofReport[];
   /** By bank, then reason. */
   readonly suspicions: readonly SuspicionReport[];
   /** By bank. Such a bank is no input under these leaders, and nothing is promised to it. */

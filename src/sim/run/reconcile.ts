@@ -23,13 +23,14 @@ import { expectNames, optionError } from '../nodes/option-error.js';
 import { describeRules, expectFunctions, type ResultRules, resultRules } from '../nodes/result-rules.js';
 import type { Report } from '../report/report.js';
 import { type OutcomeDetails, outcomeDetails } from './outcome-details.js';
+import { type ProofOptions, proverOf } from './proof-options.js';
 import { compressOption, quotaParameter, type RunOptions, runConsortium } from './run.js';
 
 /** Records that one bank can be made to open where all books are in one process, which could read them anyway. */
 const REHEARSED_QUOTA = 1 << 14;
 
 /** Options of {@link reconcile}. */
-export interface ReconcileOptions extends ResultRules {
+export interface ReconcileOptions extends ResultRules, ProofOptions {
   /** The schema of every data set: another digest is refused. */
   readonly schema: Schema;
   /** Each bank's records by its name. Insertion order is the order of the banks. */
@@ -77,6 +78,8 @@ const OPTIONS: Readonly<Record<keyof ReconcileOptions, true>> = {
   statistics: true,
   quota: true,
   openings: true,
+  proofs: true,
+  prover: true,
   seed: true,
   reportOf: true,
   functions: true,
@@ -174,6 +177,7 @@ export async function reconcile(options: ReconcileOptions): Promise<ReconcileOut
       openings,
       ...quotaParameter(options.quota ?? REHEARSED_QUOTA),
     },
+    prover: proverOf(options, schema, { statistics, openings }),
     rules: resultRules(options),
     suite: defaultSuite(await loadBls()),
     seed,

@@ -13,6 +13,7 @@ import type { NetworkModel } from '../network/network.js';
 import { describeNetwork } from '../network/presets.js';
 import { Random } from '../network/random.js';
 import { optionError } from '../nodes/option-error.js';
+import type { SimulatedProver } from '../nodes/proof-host.js';
 import type { ResultRules } from '../nodes/result-rules.js';
 import { Simulation } from '../nodes/simulation.js';
 import { bankStates } from '../report/bank-state.js';
@@ -21,6 +22,7 @@ import { lowerBounds, measureEpoch } from '../report/measure.js';
 import type { BankReport, EpochReport, Report } from '../report/report.js';
 import { cryptographyOf } from '../report/suite.js';
 import { type Timeline, TimelineRecorder } from '../report/timeline.js';
+import { describeProofs } from './proof-options.js';
 
 /** What a run needs, from whichever side it was asked for. */
 export interface RunOptions {
@@ -35,6 +37,8 @@ export interface RunOptions {
   /** Of the manifest; what is left out has its default. */
   readonly manifestParameters: Pick<Parameters, 'statistics'> & Partial<Parameters>;
   readonly suite: Suite;
+  /** Where proofs are required. */
+  readonly prover?: SimulatedProver | undefined;
   /** Decides keys, schedule and network; null for keys, and all else, that nobody can guess and no run repeats. */
   readonly seed: number | null;
   /** Whether a bank without an adversary is known to be honest: in a simulation it is, among real banks nobody knows. */
@@ -115,6 +119,7 @@ export function runConsortium(options: RunOptions): Run {
     ...(options.seed === null && { keys: banks.map(() => freshKeys(suite.bls)) }),
     parameters: options.manifestParameters,
     ...options.rules,
+    proofs: options.prover && { prover: options.prover, clock: wallClock, onProgress },
     onTrace: (event) => {
       recorder.note(event);
       if (event.kind === 'deliver' && ++delivered % PROGRESS_EVERY === 0)
@@ -166,7 +171,7 @@ export function runConsortium(options: RunOptions): Run {
     byEpoch,
     cryptography: cryptographyOf(suite),
     network: describeNetwork(network),
-    parameters: options.parameters,
+    parameters: { ...options.parameters, ...describeProofs(options.prover) },
     durationMs: Math.round(wallClock() - started),
   };
   return { report, simulation, last: last!, timeline: recorder.timeline };

@@ -22,13 +22,14 @@ import { describeRules, type ResultRules, resultRules } from '../nodes/result-ru
 import type { Report } from '../report/report.js';
 import { naiveReport } from './naive-report.js';
 import { type OutcomeDetails, outcomeDetails } from './outcome-details.js';
+import { type ProofOptions, proverOf } from './proof-options.js';
 import { compressOption, quotaParameter, type RunOptions, runConsortium } from './run.js';
 
 /**
  * Options of {@link simulate}; every one has a default. `decide` and `reconcile` are as in {@link ResultRules}; the
  * generated schema names no function, so there are none to give.
  */
-export interface SimulateOptions extends Omit<ResultRules, 'functions'> {
+export interface SimulateOptions extends Omit<ResultRules, 'functions'>, ProofOptions {
   /** n, 1 to 256; 7 by default. */
   readonly banks?: number;
   /** f, the faults to bear; ⌊(n − 1)/3⌋ by default. */
@@ -105,6 +106,8 @@ const OPTIONS: Readonly<Record<keyof SimulateOptions, true>> = {
   statistics: true,
   totals: true,
   openings: true,
+  proofs: true,
+  prover: true,
   votes: true,
   protocol: true,
   decide: true,
@@ -200,6 +203,7 @@ export async function simulate(options: SimulateOptions = {}): Promise<Report> {
     adversaries,
     network,
     manifestParameters,
+    prover: proverOf(options, data[0]!.schema, manifestParameters),
     rules: resultRules(options),
     suite,
     seed,
@@ -224,6 +228,7 @@ export async function simulate(options: SimulateOptions = {}): Promise<Report> {
     compress: compressOption(options.compress),
     onProgress: options.onProgress,
   };
+  if (protocol === 'naive' && run.prover) optionError('proofs', 'cannot go with naive broadcast');
   if (protocol === 'naive') return naiveReport(run);
   const finished = runConsortium(run);
   options.onDetails?.(outcomeDetails(finished, run));

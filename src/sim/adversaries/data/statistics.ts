@@ -5,6 +5,7 @@ import type { StatisticsOpening } from '../../../protocol/slices/slice-payload.j
 import { type AttackContext, defineAdversary } from '../strategy/adversary.js';
 import { alteredScalar } from '../strategy/forgery.js';
 import { dealFrom, placeOf, redealing } from '../strategy/redealing.js';
+import { miscounting } from './proofs.js';
 
 /** Says other figures than it committed to. */
 class OtherFigures extends OwnData {
@@ -41,7 +42,8 @@ function dealsFalsely({ memory, random }: AttackContext): boolean {
 export const forgeStats = defineAdversary({
   name: 'forge-stats',
   description:
-    'gives back a wrong share of the summed statistics; as its stream has it, also deals figures it did not commit to',
+    'gives back a wrong share of the summed statistics; as its stream has it, also deals figures it did not commit to; with proofs, commits to false ones',
+  records: miscounting('common'),
   attack: (outgoing, context) => {
     const dealt = dealsFalsely(context) ? dealingOthers(outgoing, context) : outgoing;
     return dealt.map((send) => {

@@ -78,6 +78,8 @@ export interface RecordsContext {
   readonly random: Random;
   /** A stream that all accomplices share, so that they can tell one lie. */
   readonly common: Random;
+  /** The true books of all banks, where proofs are required: these must hold against a liar that foresees the table. */
+  readonly books?: readonly Dataset[];
 }
 
 /** What takes the place of a Byzantine bank's core. */

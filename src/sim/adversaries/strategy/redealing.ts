@@ -5,6 +5,7 @@ import { headerOf } from '../../../protocol/dispersal/slice-store.js';
 import { type Draft, draftDigest } from '../../../protocol/drafts/draft.js';
 import { openedFor } from '../../../protocol/drafts/opening.js';
 import { verifyTestimony } from '../../../protocol/evidence/testimony.js';
+import { ownNamedRows } from '../../../protocol/proving/rows.js';
 import { type Dealt, dealSlices } from '../../../protocol/slices/dealer.js';
 import { OwnData, type OwnDataPlace } from '../../../protocol/slices/own-data.js';
 import {
@@ -85,6 +86,7 @@ export function dealFrom(own: OwnData, read: ReadDraft, { manifest, index }: Att
     draft: read.digest,
     slot: read.draft.header.slot,
     key: read.opened.key,
+    namedRows: ownNamedRows(manifest, own, read, index),
     masked: read.draft.header.summing !== 'dealt',
     ids: claimsOf(read, index).items.map((item) => item.subarray(0, 8)),
   });

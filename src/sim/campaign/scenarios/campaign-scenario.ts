@@ -1,4 +1,5 @@
 import { STATISTICS_MODES } from '../../../protocol/consortium/parameters.js';
+import { PROOF_PARAMETERS } from '../../../protocol/consortium/proof-terms.js';
 import { maxFaults } from '../../../protocol/consortium/quorum.js';
 import { adversaries } from '../../adversaries/adversaries.js';
 import type { Trigger } from '../../adversaries/strategy/triggers.js';
@@ -34,6 +35,9 @@ const LEADING: ReadonlySet<string> = new Set([
 ]);
 /** Strategies that need an epoch of masks, which is never the first. */
 const MASKING: ReadonlySet<string> = new Set(['false-mask']);
+
+/** Strategies that act only where proofs are required, and are drawn only there. */
+const PROVING = ['forge-proof', 'false-row-commitment', 'withhold-proof'];
 /** Losses in a row that Δ allows for where links lose. */
 const LOSSES_IN_DELTA = 3;
 
@@ -92,7 +96,17 @@ export function drawScenario(seed: number): Scenario {
     ...(!masks && !random.fork('totals').chance(0.7) && { totals: 'shared' as const }),
     ...(first && { firstLeader: first.bank }),
   };
-  return drawRecovery(led, delta, random.fork('recovery'));
+  const scenario = drawRecovery(led, delta, random.fork('recovery'));
+  return !masks && random.fork('proofs').chance(0.08) ? withProofs(scenario) : scenario;
+}
+
+/** The scenario with proofs required, which half of its liars attack as well. */
+export function withProofs(scenario: Scenario): Scenario {
+  const random = new Random(scenario.seed).fork('proving');
+  const byzantine = scenario.byzantine.map((liar) =>
+    random.chance(0.5) ? { ...liar, strategies: [random.pick(PROVING), ...liar.strategies] } : liar,
+  );
+  return { ...scenario, ...PROOF_PARAMETERS, byzantine, provenRows: random.pick([4, 1024, 1024, 1024]) };
 }
 
 /** How much honest banks may differ, and how little of a sketch travels unasked: mostly less than a manifest's defaults. */
@@ -109,7 +123,9 @@ function drawByzantine(banks: number, faults: number, delta: number, random: Ran
     .sort((a, b) => a - b)
     .map((bank) => {
       const several = random.chance(0.3) ? 2 + random.int(2) : 1;
-      const strategies = random.shuffle(Object.keys(adversaries)).slice(0, several);
+      const strategies = random
+        .shuffle(Object.keys(adversaries).filter((name) => !PROVING.includes(name)))
+        .slice(0, several);
       const ordered = [
         ...strategies.filter((name) => !NOISY.has(name)),
         ...strategies.filter((name) => NOISY.has(name)),

@@ -59,6 +59,8 @@ export interface Scenario {
   readonly totals?: TotalsMode;
   /** How versions of disputed keys are opened; `proven` by default. */
   readonly openings?: OpeningsMode;
+  /** Requires proofs, by the stand-in prover, of at most so many rows. */
+  readonly provenRows?: number;
   /** Who gets a bank's votes; the default of a manifest when left out. */
   readonly votes?: VoteRoute;
   /** Whether sketches leave before the Open; as the schema suggests when left out. */

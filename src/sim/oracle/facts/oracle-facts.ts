@@ -12,6 +12,8 @@ export interface OracleFacts {
   readonly quota: number | null;
   /** Whether disputed versions that f + 1 banks are to open may travel as raw records; false when left out. */
   readonly lean?: boolean;
+  /** Where proofs are required, the most rows that a bank proves. */
+  readonly provenRows?: number | undefined;
   /** Keys on which a bank may differ from others and still be promised anything; without bound when left out. */
   readonly maxDifferences?: number;
   /** Symbols that travel with a Commitment, where it is to be watched that no more are heeded. */
@@ -24,6 +26,8 @@ export interface OracleFacts {
   readonly clock?: {
     /** Δ in milliseconds. */
     readonly deltaMs: number;
+    /** What the manifest allows for proofs: a part of Δ in views. */
+    readonly provingMs?: number;
     /** Milliseconds since the run began. */
     readonly now: () => number;
     /** The longest time that any message has taken so far, in milliseconds. */

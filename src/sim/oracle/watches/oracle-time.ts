@@ -73,7 +73,7 @@ export class TimeWatch {
     const { clock, timely, ids } = this.facts;
     // A congested uplink breaks Δ on a network that would keep it.
     if (!clock || !timely || clock.slowestMs() >= clock.deltaMs) return;
-    const took = Math.floor(clock.now() - since) / clock.deltaMs;
+    const took = Math.floor(clock.now() - since) / (clock.deltaMs + (clock.provingMs ?? 0));
     if (took > bound)
       this.alarm('termination', `${ids[bank]} ${what} after ${took.toFixed(1)} Δ, where ${bound} suffice`);
   }

@@ -14,6 +14,8 @@ const PER_KEY = 4;
 const BESIDES = 128;
 /** Bytes of signatures, names and numbers in a message. */
 const FRAME = 1000;
+/** Bytes of one signed Groth16 proof with its 42 signals. */
+const CLAIM = 1600;
 
 /**
  * Watches in one epoch that no message of an honest bank weighs more than what it is about: what a liar signed or asked for may
@@ -37,7 +39,12 @@ export class WeightWatch {
   onMessage(from: number, to: number, message: Message): void {
     switch (message.type) {
       case 'evidence':
-        this.#expect(from, 'a proof of fault', encode(evidenceCodec, message.evidence).length, this.#proof());
+        this.#expect(
+          from,
+          'a proof of fault',
+          encode(evidenceCodec, message.evidence).length,
+          message.evidence.kind === 'false-proof' ? CLAIM : this.#proof(),
+        );
         break;
       case 'refusal':
         for (const amendment of message.amendments) this.#onAmendment(from, amendment);

@@ -1,0 +1,63 @@
+// Whole epochs with proofs required, the oracle on. Exits 1 on a violation, or on a lie that was not caught. After `npm run build`:
+//
+//   node scripts/zk/adversaries.mjs              every adversary among 4 and 7 banks, with the STAND-IN prover
+//   node scripts/zk/adversaries.mjs --real       those that lie about statistics, with Groth16 proofs by snarkjs
+//   node scripts/zk/adversaries.mjs --drawn 50   so many scenarios of the campaign (crashes, partitions), with the stand-in
+//
+// The stand-in refuses what the circuit's relation refuses, and proves the rest by the trapdoor of the development keys.
+import { parseArgs } from 'node:util';
+import { loadBls } from '../../dist/crypto/bls/bls-load.js';
+import { defaultSuite } from '../../dist/protocol/index.js';
+import { Campaign } from '../../dist/sim/campaign/campaign-run.js';
+import { drawScenario, withProofs } from '../../dist/sim/campaign/scenarios/campaign-scenario.js';
+import { adversaries, simulate } from '../../dist/sim/index.js';
+import { openProver } from '../../dist/zk/index.js';
+
+const LIARS = ['forge-proof', 'false-row-commitment', 'withhold-proof', 'forge-stats'];
+const { values } = parseArgs({
+  options: { real: { type: 'boolean' }, drawn: { type: 'string' }, only: { type: 'string' } },
+});
+let [runs, failures] = [0, 0];
+
+function tell(what, faults) {
+  runs++;
+  if (faults.length > 0) failures++;
+  console.log(`${faults.length > 0 ? 'FAILED' : 'ok'}  ${[what, ...faults.slice(0, 3)].join('\n    ')}`);
+}
+
+async function run(banks, name, prover, seed) {
+  const books = { records: 24, divergence: 0.1, disputed: 0.1 };
+  const report = await simulate({ banks, ...books, seed, adversaries: [name], proofs: 'required', prover });
+  const liars = (report.proofs ?? []).filter(({ bank }) =>
+    report.perBank.some(({ id, honest }) => id === bank && !honest),
+  );
+  const missed =
+    LIARS.includes(name) &&
+    (liars.length === 0 || liars.some(({ state, summed }) => summed || state === 'proven'));
+  const states = liars.map(({ state }) => state).join(', ') || 'no input';
+  tell(`n = ${banks}  ${name.padEnd(22)} ${report.statistics?.banks.length ?? 0} summed; liars: ${states}`, [
+    ...report.violations,
+    ...(report.agreement ? [] : ['no agreement']),
+    ...(missed ? ['a lie was not caught'] : []),
+    ...(report.perBank.some(({ evidence }) => evidence.some(({ verified }) => !verified))
+      ? ['evidence does not verify']
+      : []),
+  ]);
+}
+
+if (values.drawn) {
+  const campaign = new Campaign(defaultSuite(await loadBls()));
+  for (let seed = 1; seed <= Number(values.drawn); seed++) {
+    const drawn = drawScenario(seed);
+    tell(`seed ${seed}`, campaign.run(drawn.provenRows ? drawn : withProofs(drawn)).violations);
+  }
+} else {
+  const prover = values.real ? await openProver({ keys: 'development' }) : 'stand-in';
+  const all = Object.keys(adversaries);
+  for (const name of values.only?.split(',') ?? (values.real ? LIARS : all))
+    for (const banks of [4, 7]) await run(banks, name, prover, 1 + all.indexOf(name));
+}
+console.log(
+  `${runs} runs with ${values.real && !values.drawn ? 'Groth16 proofs' : 'the stand-in prover'}, ${failures} failed`,
+);
+process.exitCode = failures > 0 ? 1 : 0;

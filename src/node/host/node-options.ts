@@ -1,0 +1,35 @@
+import type { BankSecrets } from '../../crypto/keys/keys.js';
+import type { Prover } from '../../crypto/proofs/chunk.js';
+import type { VerificationKey } from '../../crypto/proofs/groth16.js';
+import type { ReconcileRequest } from '../../data/conflict/reconcile-request.js';
+import type { Outcome } from '../../data/outcome/outcome.js';
+import type { Suite } from '../../protocol/statements/suite.js';
+import type { Output } from '../../protocol/wire/effects.js';
+import type { StoreOptions } from '../log/store.js';
+import type { Clock, Transport } from './transport.js';
+
+/** What a {@link Node} runs on. */
+export interface NodeOptions extends StoreOptions {
+  /** The bank's secret keys; their public halves must stand in the manifest. Never erased by the node. */
+  readonly secrets: BankSecrets;
+  /** Authenticated links to the other banks. */
+  readonly transport: Transport;
+  /** What sets timers; that of Node by default. */
+  readonly clock?: Clock;
+  /** The cryptography it runs on; `defaultSuite` of the fastest BLS backend by default. */
+  readonly suite?: Suite;
+  /**
+   * Needed where the manifest requires proofs: what `openProver` of `concordat/zk` gives for the manifest's keys. When it fails,
+   * `onOutput` is told (`refused`, with its code or `NODE_PROVING_FAILED`), and the epoch goes on without this bank's slices.
+   */
+  readonly prover?: Prover & {
+    /** What its proofs verify under. */
+    readonly key: VerificationKey;
+  };
+  /** Computes a result; deterministic, the same at every bank. The built-in rules by default. */
+  readonly reconcile?: (request: ReconcileRequest) => Outcome | Promise<Outcome>;
+  /** Hears of everything that happened, once it is durable. */
+  readonly onOutput?: (output: Output) => void;
+  /** Hears, once, that the node has stopped by itself, and why. */
+  readonly onFailure?: (failure: unknown) => void;
+}

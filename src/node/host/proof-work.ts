@@ -1,0 +1,88 @@
+import { randomBytes } from 'node:crypto';
+import { setImmediate } from 'node:timers/promises';
+import { equalBytes } from '../../crypto/encoding/bytes.js';
+import { isConcordatError } from '../../crypto/encoding/error.js';
+import { publicSignals } from '../../crypto/proofs/chunk.js';
+import type { Claim } from '../../crypto/proofs/groth16.js';
+import { verificationKeyOf } from '../../protocol/consortium/proof-terms.js';
+import { findFalseClaim } from '../../protocol/proving/proof-check.js';
+import type { Output } from '../../protocol/wire/effects.js';
+import type { ProofAnswer, ProofRequest } from '../../protocol/wire/proof-messages.js';
+import { nodeError } from './node-error.js';
+import type { NodeOptions } from './node-options.js';
+
+/** Claims that are verified before messages and timers get their turn again. */
+const CLAIMS_AT_ONCE = 16;
+/** Chunks that are proven before it is asked again whether anybody still waits for them. */
+const CHUNKS_AT_ONCE = 16;
+
+/** @throws `NODE_PROVER_UNFIT` */
+export function expectProver({ manifest: { proofs }, prover }: NodeOptions): void {
+  if (!proofs || (prover && equalBytes(prover.key.bytes, proofs.key))) return;
+  const text = prover
+    ? 'the prover has other keys than the manifest'
+    : 'the manifest requires proofs: pass a prover of concordat/zk';
+  throw nodeError({ code: 'NODE_PROVER_UNFIT' }, text);
+}
+
+/** A bank's work on proofs, beside its steps. What is asked in a view is given up when that is over. */
+export class ProofWork {
+  /** Counts the ends of views. */
+  #turn = 0;
+  #closed = false;
+
+  /** @param tell takes an answer, or the output that says why there is none */
+  constructor(
+    private readonly options: NodeOptions,
+    private readonly tell: (news: ProofAnswer | Extract<Output, { type: 'refused' }>) => void,
+  ) {}
+
+  /** Hears every output. Returns the work that it begins, if any; that rejects only if `tell` throws. */
+  hear(output: Output): Promise<void> | null {
+    if (output.type === 'view' || output.type === 'agreed') this.#turn++;
+    if (output.type !== 'prove' && output.type !== 'verify') return null;
+    const { manifest, bank } = this.options;
+    return this.#answer(output).then(
+      (answer) => void (answer && this.tell(answer)),
+      (error) => {
+        const code = isConcordatError(error) ? error.code : 'NODE_PROVING_FAILED';
+        this.tell({ type: 'refused', from: manifest.indexOf(bank), code });
+      },
+    );
+  }
+
+  /** Begins no further batch. */
+  close(): void {
+    this.#closed = true;
+  }
+
+  async #answer(request: ProofRequest): Promise<ProofAnswer | null> {
+    const { job } = request;
+    const turn = this.#turn;
+    const isWanted = () => setImmediate().then(() => !this.#closed && turn === this.#turn);
+    if (request.type === 'verify') {
+      for (let at = 0; at < request.claims.length; at += CLAIMS_AT_ONCE) {
+        if (!(await isWanted())) return null;
+        const found = this.#findFalse(request.claims.slice(at, at + CLAIMS_AT_ONCE));
+        if (found !== null) return { type: 'verified', job, falseClaim: at + found };
+      }
+      return { type: 'verified', job, falseClaim: null };
+    }
+    const proofs: Uint8Array[] = [];
+    for (let at = 0; at < request.witnesses.length; at += CHUNKS_AT_ONCE) {
+      if (!(await isWanted())) return null;
+      const some = request.witnesses.slice(at, at + CHUNKS_AT_ONCE);
+      const made = await this.options.prover!.prove(some);
+      // Whatever the prover is: a false proof, once signed, is evidence against this bank.
+      const claims = some.map((witness, i) => ({ signals: publicSignals(witness), proof: made[i]! }));
+      if (this.#findFalse(claims) !== null)
+        throw nodeError({ code: 'NODE_PROVER_UNFIT' }, 'its proofs do not verify');
+      proofs.push(...claims.map(({ proof }) => proof));
+    }
+    return { type: 'proved', job, proofs };
+  }
+
+  #findFalse(claims: readonly Claim[]): number | null {
+    return findFalseClaim(verificationKeyOf(this.options.manifest.proofs!), claims, randomBytes(32));
+  }
+}

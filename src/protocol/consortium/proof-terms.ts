@@ -1,0 +1,172 @@
+import { equalBytes, fromHex, toHex } from '../../crypto/encoding/bytes.js';
+import { bytes, type Codec, fixed, list, nullable, struct, u32 } from '../../crypto/encoding/encoding.js';
+import { CHUNK_SIGNALS, type Column, isValue, MAX_VALUE, MIN_VALUE } from '../../crypto/proofs/chunk.js';
+import { CIRCUIT_DIGEST } from '../../crypto/proofs/circuit-constants.js';
+import { developmentKey, isDevelopmentKey } from '../../crypto/proofs/development-key.js';
+import { MAX_KEY_LENGTH, VerificationKey } from '../../crypto/proofs/groth16.js';
+import { unlessRefused } from '../../crypto/proofs/proof-error.js';
+import { chunkCount } from '../../crypto/proofs/statistics-proof.js';
+import { statisticsFields } from '../../data/records/statistics.js';
+import type { Schema } from '../../data/schema/schema.js';
+import type { Parameters } from './parameters.js';
+import { ascending, labelCodec, type Role, rolesCodec, someRoles } from './roles.js';
+
+/** Whether statistics count only with a proof. */
+export const PROOFS_MODES = ['none', 'required'] as const;
+
+/** One of {@link PROOFS_MODES}. */
+export type ProofsMode = (typeof PROOFS_MODES)[number];
+
+/** What a consortium that requires proofs of statistics has agreed on. */
+export interface ProofTerms {
+  /**
+   * Milliseconds in which every honest bank proves `maxRows` rows for two drafts and verifies the proofs of all others. It is
+   * added to Δ in the waits of a view, and relied on as Δ is.
+   */
+  readonly provingTime: number;
+  /** Most rows of the table that a bank proves, up to 2^14. Under a draft in which an input has more there are no totals. */
+  readonly maxRows: number;
+  /** Digest of the circuit, 32 bytes. */
+  readonly circuit: Uint8Array;
+  /** The verification key, encoded. */
+  readonly key: Uint8Array;
+  /** Digest of the transcript of the ceremony that made the key, 32 bytes; null for development keys. */
+  readonly transcript: Uint8Array | null;
+  /** For each of its two phases the banks that contributed, ascending. The manifest's signers vouch for it; the transcript shows it. */
+  readonly contributors: readonly (readonly string[])[];
+}
+
+/** The greatest {@link ProofTerms.maxRows}. */
+export const MAX_PROVEN_ROWS = 1 << 14;
+
+/** Most Groth16 proofs of one dealer: so many fit into a message. */
+const MAX_CHUNKS = 1 << 12;
+
+/** Limits that suit one pair of numeric columns. */
+export const DEFAULT_PROOF_LIMITS = { provingTime: 180_000, maxRows: 1024 } as const;
+
+/** The parameters that proofs go with: a dealer is left out of a sum only where statistics are shared before agreement. */
+export const PROOF_PARAMETERS = { statistics: 'aggregate', totals: 'shared', openings: 'proven' } as const;
+
+/** Terms with the keys under which anybody proves anything. Only the manifest of a rehearsal takes them. */
+export const developmentTerms = (): ProofTerms => ({
+  ...DEFAULT_PROOF_LIMITS,
+  circuit: fromHex(CIRCUIT_DIGEST),
+  key: developmentKey().bytes,
+  transcript: null,
+  contributors: [],
+});
+
+const termsCodec = struct<ProofTerms>({
+  provingTime: u32,
+  maxRows: u32,
+  circuit: fixed(32, 'circuit'),
+  key: bytes(MAX_KEY_LENGTH, 'verification key'),
+  transcript: nullable(fixed(32, 'transcript')),
+  contributors: list(ascending(labelCodec, 256, 'contributors'), 2, 'phases'),
+});
+
+/** What may follow the banks of a manifest. */
+interface Extensions {
+  readonly roles?: readonly Role[] | undefined;
+  readonly proofs?: ProofTerms | undefined;
+}
+
+/** Roles, then terms of proofs; no byte where there are neither. An empty list of roles stands only before terms. */
+export const extensionsCodec: Codec<Extensions> = {
+  write: (writer, { roles, proofs }) => {
+    if (roles || proofs) rolesCodec.write(writer, roles ? someRoles(roles) : []);
+    if (proofs) termsCodec.write(writer, proofs);
+  },
+  read: (reader) => {
+    if (reader.left === 0) return { roles: undefined };
+    const roles = rolesCodec.read(reader);
+    if (reader.left === 0) return { roles: someRoles(roles) };
+    return { roles: roles.length > 0 ? roles : undefined, proofs: termsCodec.read(reader) };
+  },
+};
+
+/** What the circuit holds each numeric column to: the schema's bounds, within those of 64 bits. */
+export const provenColumns = (schema: Schema): Column[] =>
+  statisticsFields(schema).map(({ optional, min = MIN_VALUE, max = MAX_VALUE }) => ({
+    mandatory: !optional,
+    min,
+    max,
+  }));
+
+/** Why proofs cannot go with this schema or these parameters, in words that follow "proofs"; null when they can. */
+export function proofsConflict(schema: Schema, parameters: Partial<Parameters>): string | null {
+  for (const [name, needed] of Object.entries(PROOF_PARAMETERS)) {
+    const given = parameters[name as keyof Parameters] ?? needed;
+    if (given !== needed) return `cannot go with ${name} ${given}, only with ${needed}`;
+  }
+  const fields = statisticsFields(schema);
+  if (fields.length === 0) return 'would have nothing to prove: no field outside the key is a number';
+  const wide = fields.find(({ min = 0n, max = 0n }) => !isValue(min) || !isValue(max));
+  return wide ? `cannot hold "${wide.name}" to bounds beyond 64 bits` : null;
+}
+
+const decoded = new WeakMap<ProofTerms, VerificationKey>();
+
+/** The key of these terms, decoded once. @throws `ProofError`, never for the terms of a verified manifest */
+export function verificationKeyOf(terms: ProofTerms): VerificationKey {
+  if (equalBytes(terms.key, developmentKey().bytes)) return developmentKey();
+  if (!decoded.has(terms)) decoded.set(terms, VerificationKey.decode(terms.key));
+  return decoded.get(terms)!;
+}
+
+/** What is wrong with the terms of a manifest or a proposal, in words; null when nothing is, or there are none. */
+export function proofTermsFault(
+  body: Extensions & {
+    readonly schema: Schema;
+    readonly parameters: Parameters;
+    readonly faults: number;
+    readonly rehearsal?: boolean;
+    readonly banks: readonly { readonly id: string }[];
+  },
+): string | null {
+  const { proofs, faults, banks } = body;
+  if (!proofs) return null;
+  const { provingTime, maxRows, contributors } = proofs;
+  const conflict = proofsConflict(body.schema, body.parameters);
+  if (conflict) return `proofs ${conflict}`;
+  if (provingTime < 1) return `provingTime is ${provingTime}, not 1 or more`;
+  if (maxRows < 1 || maxRows > MAX_PROVEN_ROWS)
+    return `maxRows is ${maxRows}, not from 1 to ${MAX_PROVEN_ROWS}`;
+  if (chunkCount(maxRows, provenColumns(body.schema).length) > MAX_CHUNKS)
+    return `${maxRows} rows of these columns take more than ${MAX_CHUNKS} proofs`;
+  if (toHex(proofs.circuit) !== CIRCUIT_DIGEST)
+    return 'its proofs are of another circuit than this software has';
+  if (unlessRefused(() => verificationKeyOf(proofs))?.signals !== CHUNK_SIGNALS)
+    return 'its verification key is none for the circuit of statistics';
+  if (!contributors.flat().every((name) => banks.some(({ id }) => id === name)))
+    return 'a contributor to its proof keys is none of its banks';
+  if (body.rehearsal) return null;
+  if (isDevelopmentKey(proofs.key) || !proofs.transcript)
+    return 'development keys are for simulations and rehearsals: anybody proves anything under them';
+  const fewest = Math.min(...[0, 1].map((phase) => contributors[phase]?.length ?? 0));
+  return fewest > faults
+    ? null
+    : `${fewest} of its banks contributed to a phase of the ceremony, and ${faults + 1} must`;
+}
+
+/** {@link ProofTerms} for people and for JSON; digests in hex. */
+export interface ProofTermsSummary extends Pick<ProofTerms, 'provingTime' | 'maxRows' | 'contributors'> {
+  /** Where the keys come from. Under `development` keys anybody proves anything. */
+  readonly keys: 'development' | 'ceremony';
+  /** Digest of the verification key. */
+  readonly key: string;
+  /** Digest of the circuit. */
+  readonly circuit: string;
+  /** Digest of the ceremony's transcript. */
+  readonly transcript: string | null;
+}
+
+/** Of terms that were checked. */
+export const proofTermsSummary = (terms: ProofTerms): ProofTermsSummary => ({
+  ...terms,
+  keys: isDevelopmentKey(terms.key) || !terms.transcript ? 'development' : 'ceremony',
+  key: toHex(verificationKeyOf(terms).digest),
+  circuit: toHex(terms.circuit),
+  transcript: terms.transcript && toHex(terms.transcript),
+});

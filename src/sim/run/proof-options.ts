@@ -1,0 +1,36 @@
+import type { Schema } from '../../data/schema/schema.js';
+import type { Parameters } from '../../protocol/consortium/parameters.js';
+import { PROOFS_MODES, type ProofsMode, proofsConflict } from '../../protocol/consortium/proof-terms.js';
+import { optionError } from '../nodes/option-error.js';
+import type { SimulatedProver } from '../nodes/proof-host.js';
+
+/** Whether the banks of a run prove their statistics, and with what. */
+export interface ProofOptions {
+  /** `none` by default. `required` takes development keys, aggregate statistics, shared totals and proven openings. */
+  readonly proofs?: ProofsMode;
+  /** Needed with `proofs: 'required'`. Real proofs are random, so their bytes do not follow from the seed. */
+  readonly prover?: SimulatedProver;
+}
+
+/** The prover of a run; undefined where it has no proofs. @throws `OPTION_INVALID` */
+export function proverOf(
+  { proofs = 'none', prover }: ProofOptions,
+  schema: Schema,
+  parameters: Partial<Parameters>,
+): SimulatedProver | undefined {
+  if (!PROOFS_MODES.includes(proofs)) optionError('proofs', 'is neither none nor required');
+  if (proofs === 'none') return prover && optionError('prover', 'is given, and no proofs are required');
+  const conflict = proofsConflict(schema, parameters);
+  if (conflict) optionError('proofs', conflict);
+  if (prover === 'stand-in' || typeof prover?.proveSync === 'function') return prover;
+  return optionError(
+    'prover',
+    "is needed for proofs: openProver({ keys: 'development' }) of concordat/zk, or 'stand-in'",
+  );
+}
+
+/** What a report's parameters say of proofs. */
+export const describeProofs = (prover: SimulatedProver | undefined): Record<string, string> =>
+  prover
+    ? { proofs: 'required', prover: prover === 'stand-in' ? prover : 'groth16', proofKeys: 'development' }
+    : {};
