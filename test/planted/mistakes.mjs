@@ -7,6 +7,7 @@ import { disclosure } from './mistakes/disclosure.mjs';
 import { drafts } from './mistakes/drafts.mjs';
 import { evidence } from './mistakes/evidence.mjs';
 import { inclusion } from './mistakes/inclusion.mjs';
+import { proofs } from './mistakes/proofs.mjs';
 import { replication } from './mistakes/replication.mjs';
 import { schedule } from './mistakes/schedule.mjs';
 import { slices } from './mistakes/slices.mjs';
@@ -34,5 +35,6 @@ export const mistakes = [
   ...views,
   ...votes,
   ...totals,
+  ...proofs,
   ...replication,
 ];

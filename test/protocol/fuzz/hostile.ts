@@ -111,6 +111,7 @@ const EXPECTED: readonly MessageType[] = [
   'cosigned',
   'summand',
   'totals',
+  'proof',
 ];
 
 const leaderOf = (fixture: Fixture): number => new Net(fixture).leader(0);
@@ -194,6 +195,18 @@ function history(fixture: Fixture, net: Net): Letter[] {
       message: { type: 'totals', points: [new Uint8Array(32)], epoch: 0, scalars: [1n, 2n] },
     },
     { from: 1, to: 0, message: { type: 'history', ...asked, epochs } },
+    {
+      from: 1,
+      to: 0,
+      message: {
+        type: 'proof',
+        epoch: 0,
+        slot: { view: 0, index: 0 },
+        draft: new Uint8Array(32),
+        proof: new Uint8Array(4),
+        signatures: new Uint8Array(64),
+      },
+    },
   ];
 }
 

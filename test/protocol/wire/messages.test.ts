@@ -48,6 +48,7 @@ const TYPES: readonly MessageType[] = [
   'cosigned',
   'summand',
   'totals',
+  'proof',
 ];
 
 beforeAll(async () => {
@@ -110,6 +111,14 @@ beforeAll(async () => {
   samples.push(
     { type: 'summand', point: new Uint8Array(32), epoch: 1, scalars: [1n, 2n] },
     { type: 'totals', points: [new Uint8Array(32)], epoch: 1, scalars: [] },
+    {
+      type: 'proof',
+      epoch: 0,
+      slot: { view: 0, index: 0 },
+      draft: new Uint8Array(32),
+      proof: new Uint8Array(4),
+      signatures: new Uint8Array(64),
+    },
   );
   samples.push({ type: 'history', ...recall, epochs: [new Uint8Array(0), new Uint8Array(300)] });
   if (vote.type === 'vote') samples.push({ ...vote, electorate: null });

@@ -1,0 +1,84 @@
+/** Mistakes in proofs of statistics. The prover is the stand-in. */
+const PROVEN = {
+  banks: 5,
+  statistics: 'aggregate',
+  provenRows: 64,
+  records: 10,
+  divergence: 0.2,
+  disputed: 0,
+};
+
+export const proofs = [
+  {
+    name: 'slices-held-unproven',
+    campaign: 'epochs',
+    does: 'holds a dealer’s slices without waiting for its proof',
+    breaks: 'proofs: false statistics are summed',
+    settings: { ...PROVEN, liars: ['withhold-proof'] },
+    edits: [
+      {
+        file: 'protocol/proving/proving.ts',
+        find: 'if (!round) hold();',
+        replace: 'if (round !== undefined) hold();',
+      },
+    ],
+    rings: /^proofs: .*not those of the books/,
+  },
+  {
+    name: 'pairings-ignored',
+    campaign: 'epochs',
+    does: 'takes a proof whatever the host says of its pairings',
+    breaks: 'proofs: false statistics are summed',
+    settings: { ...PROVEN, liars: ['forge-proof'] },
+    edits: [{ file: 'protocol/proving/proving.ts', find: 'if (at === null)', replace: 'if (at !== -1)' }],
+    rings: /^proofs: .*not those of the books/,
+  },
+  {
+    name: 'proof-not-linked',
+    campaign: 'epochs',
+    does: 'does not hold a proof against the dealer’s statistics commitment',
+    breaks: 'proofs: false statistics are summed',
+    settings: { ...PROVEN, liars: ['forge-stats'] },
+    edits: [
+      {
+        file: 'protocol/proving/proof-check.ts',
+        find: 'if (!linksTo(',
+        replace: 'if (dealer < 0 && !linksTo(',
+      },
+    ],
+    rings: /^proofs: .*not those of the books/,
+  },
+  {
+    name: 'rows-not-held-against-records',
+    campaign: 'epochs',
+    does: 'takes row commitments for true when the records are open',
+    breaks: 'proofs: false statistics are summed',
+    settings: { ...PROVEN, liars: ['false-row-commitment'], disputed: 0.6 },
+    edits: [
+      {
+        file: 'protocol/proving/proof-check.ts',
+        find: 'digest && equalBytes(digest, said)',
+        replace: 'digest',
+      },
+    ],
+    rings: /^proofs: .*not those of the books/,
+  },
+  {
+    name: 'spoilt-totals-kept',
+    campaign: 'epochs',
+    does: 'keeps totals in which there is a false row',
+    breaks: 'proofs: false statistics are summed',
+    settings: { ...PROVEN, liars: ['false-row-commitment'], disputed: 0.6 },
+    edits: [{ file: 'protocol/settling/closing.ts', find: 'isSpoilt ? null : ', replace: '' }],
+    rings: /^proofs: .*not those of the books/,
+  },
+  {
+    name: 'no-time-for-proofs',
+    campaign: 'epochs',
+    does: 'waits for dealers as long as without proofs',
+    breaks: 'inclusion: honest dealers are late',
+    settings: { ...PROVEN },
+    edits: [{ file: 'protocol/agreement/pacemaker.ts', find: ' + (proofs?.provingTime ?? 0)', replace: '' }],
+    rings: /^proofs: .*honest .* is unproven/,
+  },
+];

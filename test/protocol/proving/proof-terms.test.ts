@@ -1,0 +1,90 @@
+import { expect, it } from 'vitest';
+import { decode, encode } from '../../../src/crypto/encoding/encoding.js';
+import { developmentKey } from '../../../src/crypto/proofs/development-key.js';
+import { Manifest } from '../../../src/protocol/consortium/manifest.js';
+import {
+  developmentTerms,
+  extensionsCodec,
+  PROOF_PARAMETERS,
+  type ProofTerms,
+} from '../../../src/protocol/consortium/proof-terms.js';
+import { rolesCodec } from '../../../src/protocol/consortium/roles.js';
+import { manifestDocument, readManifest } from '../../../src/protocol/seal/documents.js';
+import { simulate } from '../../../src/sim/run/simulate.js';
+import { otherKey, proving } from './proving-fixture.js';
+
+const founded = {
+  key: otherKey(),
+  transcript: new Uint8Array(32),
+  contributors: [
+    ['bank-0', 'bank-1'],
+    ['bank-2', 'bank-3'],
+  ],
+};
+
+it('terms of proofs are signed with the manifest, and read back', async () => {
+  const { manifest, suite } = await proving(founded, { rehearsal: false });
+  expect(readManifest(manifestDocument(manifest), suite).proofs).toEqual(manifest.proofs);
+  for (const proofs of [undefined, { ...manifest.proofs!, maxRows: 7 }])
+    expect(() => Manifest.assemble({ ...manifest.body, proofs }, manifest.signatures, suite)).toThrow(
+      /signature/,
+    );
+});
+
+it('roles and terms have one encoding, and none where there are neither', () => {
+  const roles = [{ name: 'a', banks: [0], kinds: null, clearance: 'public' as const, compliance: [] }];
+  const proofs = developmentTerms();
+  for (const each of [{}, { roles }, { proofs }, { roles, proofs }])
+    expect(decode(extensionsCodec, encode(extensionsCodec, each))).toEqual(each);
+  expect(encode(extensionsCodec, {})).toHaveLength(0);
+  expect(() => decode(extensionsCodec, encode(rolesCodec, []))).toThrow(/roles/);
+});
+
+it.each<[RegExp, Partial<ProofTerms>]>([
+  [/development keys/, { key: developmentKey().bytes }],
+  [/development keys/, { transcript: null }],
+  [/and 2 must/, { contributors: [['bank-0', 'bank-1'], ['bank-2']] }],
+  [/and 2 must/, { contributors: [['bank-0', 'bank-1']] }],
+  [
+    /order of contributors/,
+    {
+      contributors: [
+        ['bank-0', 'bank-0'],
+        ['bank-0', 'bank-1'],
+      ],
+    },
+  ],
+  [
+    /none of its banks/,
+    {
+      contributors: [
+        ['bank-0', 'x'],
+        ['bank-0', 'x'],
+      ],
+    },
+  ],
+  [/another circuit/, { circuit: new Uint8Array(32) }],
+  [/verification key/, { key: founded.key.subarray(0, 256) }],
+  [/verification key/, { key: new Uint8Array(1600) }],
+  [/maxRows/, { maxRows: 0 }],
+  [/provingTime/, { provingTime: 0 }],
+])('a manifest in earnest is refused: %s (%#)', (reason, terms) =>
+  expect(proving({ ...founded, ...terms }, { rehearsal: false })).rejects.toThrow(reason),
+);
+
+it.each([
+  { totals: 'masked' },
+  { openings: 'lean' },
+  { statistics: 'open' },
+  { statistics: 'none' },
+] as const)('proofs do not go with %j', async (other) => {
+  await expect(proving({}, { parameters: { ...PROOF_PARAMETERS, ...other } })).rejects.toThrow(
+    /cannot go with/,
+  );
+  await expect(
+    simulate({ records: 1, proofs: 'required', prover: 'stand-in', ...other }),
+  ).rejects.toMatchObject({ code: 'OPTION_INVALID' });
+});
+
+it('a simulation never takes the stand-in unasked', () =>
+  expect(simulate({ records: 1, proofs: 'required' })).rejects.toThrow(/prover is needed/));
