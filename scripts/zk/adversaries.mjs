@@ -2,6 +2,7 @@
 //
 //   node scripts/zk/adversaries.mjs              every adversary among 4 and 7 banks, with the STAND-IN prover
 //   node scripts/zk/adversaries.mjs --real       those that lie about statistics, with Groth16 proofs by snarkjs
+//   node scripts/zk/adversaries.mjs --leading    every adversary again, as the first leader and with more disputes; tells if it acted
 //   node scripts/zk/adversaries.mjs --drawn 50   so many scenarios of the campaign (crashes, partitions), with the stand-in
 //
 // The stand-in refuses what the circuit's relation refuses, and proves the rest by the trapdoor of the development keys.
@@ -15,7 +16,12 @@ import { openProver } from '../../dist/zk/index.js';
 
 const LIARS = ['forge-proof', 'false-row-commitment', 'withhold-proof', 'forge-stats'];
 const { values } = parseArgs({
-  options: { real: { type: 'boolean' }, drawn: { type: 'string' }, only: { type: 'string' } },
+  options: {
+    leading: { type: 'boolean' },
+    real: { type: 'boolean' },
+    drawn: { type: 'string' },
+    only: { type: 'string' },
+  },
 });
 let [runs, failures] = [0, 0];
 
@@ -51,6 +57,45 @@ if (values.drawn) {
     const drawn = drawScenario(seed);
     tell(`seed ${seed}`, campaign.run(drawn.provenRows ? drawn : withProofs(drawn)).violations);
   }
+} else if (values.leading) {
+  const campaign = new Campaign(defaultSuite(await loadBls()));
+  const calm = {
+    latencyMs: 20,
+    loss: 0,
+    duplicate: 0,
+    reorder: 0,
+    partitions: [],
+    unstable: null,
+    crashes: [],
+    healsAtMs: 0,
+  };
+  const books = {
+    epochs: 1,
+    records: 12,
+    divergence: 0.2,
+    disputed: 0.3,
+    noise: 0,
+    quota: null,
+    statistics: 'aggregate',
+  };
+  for (const name of values.only?.split(',') ?? Object.keys(adversaries))
+    for (const faults of [1, 2]) {
+      const banks = 3 * faults + 1;
+      const byzantine = [0, 1]
+        .slice(0, faults)
+        .map((bank) => ({ bank, strategies: [name], trigger: { kind: 'always' } }));
+      const { violations, acted } = campaign.run({
+        ...calm,
+        ...books,
+        seed: 1,
+        banks,
+        faults,
+        byzantine,
+        firstLeader: 0,
+        provenRows: 1024,
+      });
+      tell(`n = ${banks}  ${name.padEnd(22)} ${acted.has(name) ? 'acted' : 'had no occasion'}`, violations);
+    }
 } else {
   const prover = values.real ? await openProver({ keys: 'development' }) : 'stand-in';
   const all = Object.keys(adversaries);
@@ -58,6 +103,6 @@ if (values.drawn) {
     for (const banks of [4, 7]) await run(banks, name, prover, 1 + all.indexOf(name));
 }
 console.log(
-  `${runs} runs with ${values.real && !values.drawn ? 'Groth16 proofs' : 'the stand-in prover'}, ${failures} failed`,
+  `${runs} runs with ${values.real && !values.drawn && !values.leading ? 'Groth16 proofs' : 'the stand-in prover'}, ${failures} failed`,
 );
 process.exitCode = failures > 0 ? 1 : 0;

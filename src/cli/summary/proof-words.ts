@@ -51,7 +51,10 @@ export function proofKeyFacts(terms: ProofTerms | undefined): [string, string][]
   const { keys, key, circuit, transcript, contributors, maxRows, provingTime } = proofTermsSummary(terms);
   const phases = contributors.map((banks, i) => `phase ${i + 1} by ${listedNames(banks)}`).join('; ');
   const facts: [string, string][] = [
-    ['Proofs', `required, of up to ${counted(maxRows, 'row')} in ${duration(provingTime)}`],
+    [
+      'Proofs',
+      `required, of up to ${counted(maxRows, 'row')}; Δ in views is longer by ${duration(provingTime)}`,
+    ],
     ['', keys === 'development' ? DEVELOPMENT : `keys of a ceremony: ${phases}`],
     ['Proof key', key],
     ['Circuit', circuit],

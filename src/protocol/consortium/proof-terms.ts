@@ -1,6 +1,13 @@
 import { equalBytes, fromHex, toHex } from '../../crypto/encoding/bytes.js';
 import { bytes, type Codec, fixed, list, nullable, struct, u32 } from '../../crypto/encoding/encoding.js';
-import { CHUNK_SIGNALS, type Column, isValue, MAX_VALUE, MIN_VALUE } from '../../crypto/proofs/chunk.js';
+import {
+  CHUNK_ROWS,
+  CHUNK_SIGNALS,
+  type Column,
+  isValue,
+  MAX_VALUE,
+  MIN_VALUE,
+} from '../../crypto/proofs/chunk.js';
 import { CIRCUIT_DIGEST } from '../../crypto/proofs/circuit-constants.js';
 import { developmentKey, isDevelopmentKey } from '../../crypto/proofs/development-key.js';
 import { MAX_KEY_LENGTH, VerificationKey } from '../../crypto/proofs/groth16.js';
@@ -41,6 +48,13 @@ export const MAX_PROVEN_ROWS = 1 << 14;
 
 /** Most Groth16 proofs of one dealer: so many fit into a message. */
 const MAX_CHUNKS = 1 << 12;
+
+/** The greatest {@link ProofTerms.maxRows} under a schema: fewer with more than 16 numeric columns. */
+export const mostProvenRows = (schema: Schema): number =>
+  Math.min(
+    MAX_PROVEN_ROWS,
+    CHUNK_ROWS * Math.floor(MAX_CHUNKS / chunkCount(1, statisticsFields(schema).length)),
+  );
 
 /** Limits that suit one pair of numeric columns. */
 export const DEFAULT_PROOF_LIMITS = { provingTime: 180_000, maxRows: 1024 } as const;
@@ -131,10 +145,8 @@ export function proofTermsFault(
   const conflict = proofsConflict(body.schema, body.parameters);
   if (conflict) return `proofs ${conflict}`;
   if (provingTime < 1) return `provingTime is ${provingTime}, not 1 or more`;
-  if (maxRows < 1 || maxRows > MAX_PROVEN_ROWS)
-    return `maxRows is ${maxRows}, not from 1 to ${MAX_PROVEN_ROWS}`;
-  if (chunkCount(maxRows, provenColumns(body.schema).length) > MAX_CHUNKS)
-    return `${maxRows} rows of these columns take more than ${MAX_CHUNKS} proofs`;
+  const most = mostProvenRows(body.schema);
+  if (maxRows < 1 || maxRows > most) return `maxRows is ${maxRows}, not from 1 to ${most}`;
   if (toHex(proofs.circuit) !== CIRCUIT_DIGEST)
     return 'its proofs are of another circuit than this software has';
   if (unlessRefused(() => verificationKeyOf(proofs))?.signals !== CHUNK_SIGNALS)

@@ -2,10 +2,11 @@ import { equalBytes } from '../../crypto/encoding/bytes.js';
 import type { ChunkWitness } from '../../crypto/proofs/chunk.js';
 import { simulateProofs, trapdoorProof } from '../../crypto/proofs/development-key.js';
 import type { Claim, Verifier } from '../../crypto/proofs/groth16.js';
+import type { Schema } from '../../data/schema/schema.js';
 import type { Manifest } from '../../protocol/consortium/manifest.js';
 import {
   developmentTerms,
-  MAX_PROVEN_ROWS,
+  mostProvenRows,
   type ProofTerms,
   verificationKeyOf,
 } from '../../protocol/consortium/proof-terms.js';
@@ -31,7 +32,7 @@ export type SimulatedProver =
 export interface SimulatedProofs {
   /** What proves. */
   readonly prover: SimulatedProver;
-  /** As in the manifest's terms; 2^14 by default. */
+  /** As in the manifest's terms; by default as many as can be. */
   readonly maxRows?: number;
   /** Milliseconds by which the work is measured; nothing is without it. */
   readonly clock?: () => number;
@@ -41,11 +42,12 @@ export interface SimulatedProofs {
 
 /** Development keys, and ten Δ for proofs: long enough that a wait which forgot them would show. */
 export const simulatedTerms = (
-  { maxRows = MAX_PROVEN_ROWS }: SimulatedProofs,
+  { maxRows }: SimulatedProofs,
+  schema: Schema,
   deltaMs: number,
 ): ProofTerms => ({
   ...developmentTerms(),
-  maxRows,
+  maxRows: maxRows ?? mostProvenRows(schema),
   provingTime: Math.ceil(10 * deltaMs),
 });
 

@@ -83,7 +83,7 @@ export class Simulation {
         random: this.#random.fork('consortium'),
         parameters: { delta: network.deltaMs, ...options.parameters },
         keys: options.keys,
-        proofs: options.proofs && simulatedTerms(options.proofs, network.deltaMs),
+        proofs: options.proofs && simulatedTerms(options.proofs, schema, network.deltaMs),
       });
     const { manifest, secrets } = this.consortium;
     const chain = options.chain ?? genesisChain(manifest);

@@ -40,6 +40,7 @@ it('a false row that too few could tell before agreement leaves no totals', asyn
     c: ledger({ 1: 7 }),
     d: ledger({ 1: 8 }),
     e: ledger({ 1: 9 }),
+    f: ledger({ 1: 6 }),
   };
   const adversaries = { b: 'false-row-commitment' };
   const { report } = await reconcile({
