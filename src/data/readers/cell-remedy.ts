@@ -60,6 +60,7 @@ function otherNumbers(field: NumberField, text: string, dialect: Dialect): strin
         const declared = (['decimal', 'thousands', 'negative'] as const)
           .filter((member) => other[member] !== dialect[member])
           .map((member) => `"${member}": ${JSON.stringify(other[member])}`);
+        if (declared.length === 0) return []; // it is read as it stands, and refused for its size
         found.set(formatValue(field, value), declared.join(' with '));
       }
   return [...found].slice(0, 2).map(([value, declared]) => `${declared} makes it ${value}`);

@@ -53,7 +53,7 @@ export const proofs = [
     campaign: 'epochs',
     does: 'takes row commitments for true when the records are open',
     breaks: 'proofs: false statistics are summed',
-    settings: { ...PROVEN, liars: ['false-row-commitment'], banks: 6, noise: 0.6 },
+    settings: { ...PROVEN, liars: ['false-row-commitment'], banks: 6, records: 1, divergence: 0, noise: 1 },
     edits: [
       {
         file: 'protocol/proving/proof-check.ts',
@@ -68,7 +68,7 @@ export const proofs = [
     campaign: 'epochs',
     does: 'keeps totals in which there is a false row',
     breaks: 'proofs: false statistics are summed',
-    settings: { ...PROVEN, liars: ['false-row-commitment'], banks: 6, noise: 0.6 },
+    settings: { ...PROVEN, liars: ['false-row-commitment'], banks: 6, records: 1, divergence: 0, noise: 1 },
     edits: [{ file: 'protocol/settling/closing.ts', find: 'isSpoilt ? null : ', replace: '' }],
     rings: /^proofs: .*not those of the books/,
   },
