@@ -3,6 +3,7 @@
 //   npm run model                 everything
 //   npm run model -- engine       these parts only: engine, orders, removals, inclusion, slices
 //   npm run model -- golden       writes the runs that each removed rule allows to test/golden
+
 import { writeFileSync } from 'node:fs';
 import { type Bounds, Space } from './engine/bounds.js';
 import { explore } from './engine/explore.js';
@@ -14,6 +15,7 @@ import { World } from './engine/world.js';
 import { PairWorld } from './inclusion/pair.js';
 import { CHANGES, RULES } from './inclusion/rules.js';
 import { search } from './inclusion/search.js';
+import { checkClaims } from './slices/claims.js';
 import { checkFinal, checkLists } from './slices/lists.js';
 import { withChange, withoutRule } from './traces.js';
 
@@ -109,6 +111,14 @@ const parts: Record<string, () => void> = {
       report(`inclusion without: ${change.name}`, () => {
         const { states, text } = withChange(change);
         return { counts: `${states} states`, wrong: text ? null : 'nothing found' };
+      });
+  },
+
+  claims() {
+    for (const faults of [1, 2, 3, 4])
+      report(`claims under an inherited key: n = ${3 * faults + 1}`, () => {
+        const { cases, found } = checkClaims(3 * faults + 1, faults);
+        return { counts: `${cases} cases`, wrong: found };
       });
   },
 

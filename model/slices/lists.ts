@@ -115,7 +115,8 @@ function listsOf(options: readonly (readonly (number | null)[])[]): List[] {
   );
 }
 
-function* choices<T>(from: readonly T[], count: number): Iterable<readonly T[]> {
+/** Every sequence of so many of these. */
+export function* choices<T>(from: readonly T[], count: number): Iterable<readonly T[]> {
   if (count === 0) yield [];
   else for (const rest of choices(from, count - 1)) for (const each of from) yield [...rest, each];
 }

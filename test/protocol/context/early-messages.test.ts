@@ -87,3 +87,14 @@ it('a message that waits takes as many bytes as it came in, though what is in it
   const { encoded } = kept.take(chain, { view: 0, opened: true, seal: null })!;
   expect(fixture.decode(encoded)).toEqual(amendment);
 });
+
+it('a second vote that comes before its time does not displace the first, and a sender has one of each phase', async () => {
+  const chain = genesisChain((await consortium(4, 1)).manifest);
+  const kept = new EarlyMessages();
+  for (const [index, phase] of (['prepare', 'commit', 'commit'] as const).entries()) {
+    const vote = { type: 'vote', phase, epoch: 0, slot: { view: 1, index } } as MessageOf<'vote'>;
+    kept.keep({ from: 1, encoded: Uint8Array.of(index) }, vote, chain, null);
+  }
+  const take = () => kept.take(chain, { view: 1, opened: true, seal: null })?.encoded[0];
+  expect([take(), take(), take()]).toEqual([0, 2, undefined]);
+});
