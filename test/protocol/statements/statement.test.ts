@@ -98,7 +98,15 @@ describe('a statement', () => {
     expect(() => encode(statementCodec, { ...base, type: 'order' as 'open' })).toThrow(/out of range/);
   });
 
-  it('may be signed in several versions only when it is a request', () => {
-    expect([...REPEATABLE].sort()).toEqual(['compare', 'envelope', 'fetch', 'missing', 'symbols', 'want']);
+  it('may be signed in several versions only when it is a request, an envelope or a claim', () => {
+    expect([...REPEATABLE].sort()).toEqual([
+      'claim',
+      'compare',
+      'envelope',
+      'fetch',
+      'missing',
+      'symbols',
+      'want',
+    ]);
   });
 });
