@@ -50,7 +50,7 @@ describe('the formulas of the analysis', () => {
       const bitmap = Math.ceil(banks / 8);
       expect(total(measured.messages)).toBe(linearMessages(banks));
       expect(lengths(measured, 'open')).toEqual([296]);
-      expect(lengths(measured, 'result')).toEqual([169 + banks]);
+      expect(lengths(measured, 'result')).toEqual([168 + banks]);
       expect(lengths(measured, 'vote')).toEqual([135, 136 + bitmap]);
       expect(lengths(measured, 'certificate')).toEqual([134 + bitmap]);
     }
