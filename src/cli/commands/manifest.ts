@@ -22,6 +22,7 @@ import {
 } from '../../protocol/consortium/parameters.js';
 import {
   DEFAULT_PROOF_LIMITS,
+  defaultProvingTime,
   MAX_PROVEN_ROWS,
   PROOF_PARAMETERS,
   type ProofsMode,
@@ -96,7 +97,7 @@ export function addManifest(program: Command): void {
     .option('--ceremony <folder>', 'with proofs: the finished ceremony that made their keys')
     .option(
       '--proving-time <ms>',
-      `with proofs: time to make and verify them (default: ${DEFAULT_PROOF_LIMITS.provingTime})`,
+      `with proofs: time to make and verify them (default: ${DEFAULT_PROOF_LIMITS.provingTime}, more with more rows or columns)`,
       wholeNumber(1, 2 ** 32 - 1),
     )
     .option(
@@ -298,8 +299,8 @@ async function proofsOf(
   if (flags.ceremony === undefined)
     usageError('--proofs required needs --ceremony: see `concordat ceremony --help`');
   const {
-    provingTime = DEFAULT_PROOF_LIMITS.provingTime,
     provenRows: maxRows = DEFAULT_PROOF_LIMITS.maxRows,
+    provingTime = defaultProvingTime(schema, maxRows),
   } = flags;
   return { proofs: { provingTime, maxRows, ...(await ceremonyKeys(flags.ceremony, banks)) } };
 }

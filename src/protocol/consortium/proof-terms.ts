@@ -59,6 +59,14 @@ export const mostProvenRows = (schema: Schema): number =>
 /** Limits that suit one pair of numeric columns. */
 export const DEFAULT_PROOF_LIMITS = { provingTime: 180_000, maxRows: 1024 } as const;
 
+/** Milliseconds: the default time, longer in proportion where these rows and columns take more proofs than it is meant for. */
+export const defaultProvingTime = (schema: Schema, maxRows: number): number =>
+  DEFAULT_PROOF_LIMITS.provingTime *
+  Math.max(
+    1,
+    chunkCount(maxRows, statisticsFields(schema).length) / chunkCount(DEFAULT_PROOF_LIMITS.maxRows, 2),
+  );
+
 /** The parameters that proofs go with: a dealer is left out of a sum only where statistics are shared before agreement. */
 export const PROOF_PARAMETERS = { statistics: 'aggregate', totals: 'shared', openings: 'proven' } as const;
 

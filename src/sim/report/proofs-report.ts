@@ -70,8 +70,14 @@ export function spoiltTotals(
   { banks }: Pick<Manifest, 'banks'>,
   { proofs = [], seal }: Extract<Output, { type: 'sealed' }>,
 ): string | null {
-  const spoiler = proofs.find(({ bank, state }) => state !== 'proven' && seal.agreed.summed.includes(bank));
+  const spoilers = proofs.filter(
+    ({ bank, state }) => state !== 'proven' && seal.agreed.summed.includes(bank),
+  );
+  const spoiler = spoilers.find(({ state }) => state === 'false-rows') ?? spoilers[0];
   if (!spoiler) return null;
+  // Who holds a version need not be who was to open it.
+  if (spoiler.state === 'unopened-rows')
+    return 'no totals: a version that is in the sum was not opened, so that it could not be checked';
   return spoiler.state === 'not-asked'
     ? 'no totals: a bank has more rows in the table than the manifest has proven'
     : `no totals: the opened records did not bear out the rows of ${banks[spoiler.bank]!.id}, whose figures were in the sum`;

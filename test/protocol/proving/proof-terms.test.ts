@@ -3,6 +3,7 @@ import { decode, encode } from '../../../src/crypto/encoding/encoding.js';
 import { developmentKey } from '../../../src/crypto/proofs/development-key.js';
 import { Manifest } from '../../../src/protocol/consortium/manifest.js';
 import {
+  defaultProvingTime,
   developmentTerms,
   extensionsCodec,
   PROOF_PARAMETERS,
@@ -10,7 +11,9 @@ import {
 } from '../../../src/protocol/consortium/proof-terms.js';
 import { rolesCodec } from '../../../src/protocol/consortium/roles.js';
 import { manifestDocument, readManifest } from '../../../src/protocol/seal/documents.js';
+import { spoiltTotals } from '../../../src/sim/report/proofs-report.js';
 import { simulate } from '../../../src/sim/run/simulate.js';
+import { LEDGER } from '../fixtures/network.js';
 import { otherKey, proving } from './proving-fixture.js';
 
 const founded = {
@@ -88,3 +91,22 @@ it.each([
 
 it('a simulation never takes the stand-in unasked', () =>
   expect(simulate({ records: 1, proofs: 'required' })).rejects.toThrow(/prover is needed/));
+
+it('the default time grows with the proofs that a liar can make an honest bank owe', () => {
+  expect([1, 1024, 1025, 4096].map((rows) => defaultProvingTime(LEDGER, rows))).toEqual([
+    180_000, 180_000, 185_625, 720_000,
+  ]);
+});
+
+it('lost totals are laid to who lied, and not to the holder of a version that stayed shut', () => {
+  const told = (...states: string[]) =>
+    spoiltTotals(
+      { banks: [{ id: 'honest' }, { id: 'liar' }] } as never,
+      {
+        proofs: states.map((state, bank) => ({ bank, state })),
+        seal: { agreed: { summed: [0, 1] } },
+      } as never,
+    );
+  expect(told('unopened-rows', 'false-rows')).toMatch(/rows of liar/);
+  expect(told('unopened-rows', 'proven')).not.toMatch(/honest/);
+});
