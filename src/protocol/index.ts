@@ -59,6 +59,7 @@ export {
   manifestDigest,
 } from './consortium/manifest.js';
 export type { Masking, Summing } from './consortium/masking.js';
+export { SUMMINGS } from './consortium/masking.js';
 export {
   DEFAULT_PARAMETERS,
   OPENINGS_MODES,
