@@ -26,6 +26,8 @@ export interface NodeOptions extends StoreOptions {
     /** What its proofs verify under. */
     readonly key: VerificationKey;
   };
+  /** Hears, while this bank proves, how many of the proofs for a draft are done. */
+  readonly onProving?: (done: number, total: number) => void;
   /** Computes a result; deterministic, the same at every bank. The built-in rules by default. */
   readonly reconcile?: (request: ReconcileRequest) => Outcome | Promise<Outcome>;
   /** Hears of everything that happened, once it is durable. */

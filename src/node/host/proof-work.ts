@@ -72,7 +72,9 @@ export class ProofWork {
     for (let at = 0; at < request.witnesses.length; at += CHUNKS_AT_ONCE) {
       if (!(await isWanted())) return null;
       const some = request.witnesses.slice(at, at + CHUNKS_AT_ONCE);
-      const made = await this.options.prover!.prove(some);
+      const made = await this.options.prover!.prove(some, (done) =>
+        this.options.onProving?.(at + done, request.witnesses.length),
+      );
       // Whatever the prover is: a false proof, once signed, is evidence against this bank.
       const claims = some.map((witness, i) => ({ signals: publicSignals(witness), proof: made[i]! }));
       if (this.#findFalse(claims) !== null)

@@ -223,16 +223,21 @@ it('a bank that restarts while it proves is asked for the same proof again, once
 describe('a node', () => {
   const prover: NonNullable<NodeOptions['prover']> = {
     key: developmentKey(),
-    prove: async (witnesses) => simulateProofs(witnesses),
+    prove: async (witnesses, progress) => {
+      progress?.(witnesses.length, witnesses.length);
+      return simulateProofs(witnesses);
+    },
   };
   const clusterOf = () => new Cluster(fixture, () => ({ fileSystem: new Disk(), directory: '/bank' }));
   async function epoch(first = prover) {
     const cluster = clusterOf();
+    const progress: string[] = [];
+    const onProving = (done: number, total: number) => progress.push(`${done}/${total}`);
     for (const bank of [0, 1, 2, 3])
-      await cluster.open(bank, { log: 'new', prover: bank === 0 ? first : prover });
+      await cluster.open(bank, { log: 'new', onProving, prover: bank === 0 ? first : prover });
     const [sealed] = await cluster.epoch((bank) => fixture.datasets[bank]!);
     await cluster.close();
-    return { cluster, sealed: sealed! };
+    return { cluster, progress, sealed: sealed! };
   }
 
   it('does not open without a prover for the manifest’s keys', async () => {
@@ -241,7 +246,8 @@ describe('a node', () => {
   });
 
   it('proves and verifies, and tells its listener no witness', async () => {
-    const { cluster, sealed } = await epoch();
+    const { cluster, progress, sealed } = await epoch();
+    expect(progress).toEqual(Array(4).fill('1/1'));
     expect(sealed.proofs).toEqual(
       [0, 1, 2, 3].map((bank) => ({ bank, state: 'proven', rows: 4, unchecked: 1 })),
     );
