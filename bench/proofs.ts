@@ -13,7 +13,8 @@ import {
 } from '../src/crypto/proofs/proofs-exports.js';
 import { blinding, commit } from '../src/crypto/sharing/pedersen.js';
 import { circuitInput } from '../src/zk/prover/circuit-input.js';
-import { developmentZkey, openProver } from '../src/zk/prover/prover.js';
+import { developmentZkey } from '../src/zk/prover/development-zkey.js';
+import { openProver } from '../src/zk/prover/prover.js';
 import { statisticsCircuit } from '../src/zk/tools/compile.js';
 import type { SnarkjsProof } from '../src/zk/tools/formats.js';
 import { loadSnarkjs, type Snarkjs } from '../src/zk/tools/snarkjs.js';

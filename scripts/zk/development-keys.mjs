@@ -6,7 +6,7 @@ import { brotliCompressSync, constants } from 'node:zlib';
 import { normalizeZ } from '@noble/curves/abstract/curve.js';
 import { bn254 } from '@noble/curves/bn254.js';
 import { trapdoor } from '../../dist/crypto/proofs/development-key.js';
-import { developmentZkey } from '../../dist/zk/prover/prover.js';
+import { developmentZkey } from '../../dist/zk/prover/development-zkey.js';
 import { compile } from '../../dist/zk/tools/compile.js';
 import { constraintsOf } from '../../dist/zk/tools/constraints.js';
 import { digestOf, headerOf } from '../../dist/zk/tools/formats.js';

@@ -8,7 +8,8 @@ import {
   publicSignals,
   trapdoorProof,
 } from '../../src/crypto/proofs/proofs-exports.js';
-import { developmentZkey, openProver } from '../../src/zk/prover/prover.js';
+import { developmentZkey } from '../../src/zk/prover/development-zkey.js';
+import { openProver } from '../../src/zk/prover/prover.js';
 import { proofOf, type SnarkjsProof } from '../../src/zk/tools/formats.js';
 import { loadSnarkjs } from '../../src/zk/tools/snarkjs.js';
 import { drawn, outsideSubgroup, seeded, upTo, witnessesOf } from './fixture.js';

@@ -4,7 +4,7 @@ import { cpSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { developmentKey, publicSignals } from '../../src/crypto/proofs/proofs-exports.js';
 import { openProver, type SnarkProver } from '../../src/zk/index.js';
-import { developmentZkey } from '../../src/zk/prover/prover.js';
+import { developmentZkey } from '../../src/zk/prover/development-zkey.js';
 import { zkeySections } from '../../src/zk/tools/formats.js';
 import { inPackage } from '../../src/zk/tools/peers.js';
 import { Folder } from '../cli/folder.js';

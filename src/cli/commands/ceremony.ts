@@ -10,7 +10,7 @@ import {
   startCeremony,
   verifyCeremony,
 } from '../../zk/ceremony/ceremony.js';
-import type { CeremonyOptions } from '../../zk/ceremony/ceremony-folder.js';
+import type { CeremonyOptions } from '../../zk/ceremony/ceremony-options.js';
 import { jsonText } from '../files/artifacts.js';
 import {
   expectKeystore,

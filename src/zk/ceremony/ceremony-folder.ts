@@ -2,22 +2,14 @@ import { randomUUID } from 'node:crypto';
 import { mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { readBounded } from '../tools/bounded-file.js';
 import { type Circuit, practiceCircuit, statisticsCircuit } from '../tools/compile.js';
 import { digestOf } from '../tools/formats.js';
 import { type Job, runJobs } from '../tools/jobs.js';
-import { readBounded, withFile } from '../tools/zk-error.js';
+import { withFile } from '../tools/zk-error.js';
+import type { CeremonyOptions } from './ceremony-options.js';
 import { recordsOf } from './records.js';
 import { invalid, type Placed, parseTranscript, type Standing, standingOf } from './transcript.js';
-
-/** What every part of a ceremony takes. */
-export interface CeremonyOptions {
-  /** The folder that goes from bank to bank. Nothing in it is secret, and nothing in it is trusted. */
-  readonly folder: string;
-  /** Told, in words, what is being done. */
-  readonly progress?: (doing: string) => void;
-  /** Stops the work, which rejects with `ZK_ABORTED`; the folder stays as it was. */
-  readonly signal?: AbortSignal;
-}
 
 /** Where the transcript is. */
 export const transcriptIn = (folder: string): string => join(folder, 'transcript.json');

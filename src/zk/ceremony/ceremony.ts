@@ -3,11 +3,11 @@ import { existsSync, mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { equalBytes, toHex } from '../../crypto/encoding/bytes.js';
 import type { VerificationKey } from '../../crypto/proofs/groth16.js';
+import { readBounded } from '../tools/bounded-file.js';
 import { digestOf, keyOf } from '../tools/formats.js';
 import type { Job } from '../tools/jobs.js';
-import { readBounded, withFile, zkError } from '../tools/zk-error.js';
+import { withFile, zkError } from '../tools/zk-error.js';
 import {
-  type CeremonyOptions,
   circuitFor,
   fileName,
   readStanding,
@@ -15,6 +15,7 @@ import {
   transcriptIn,
   verifyThen,
 } from './ceremony-folder.js';
+import type { CeremonyOptions } from './ceremony-options.js';
 import { BEACON_DELAY, recordsOf } from './records.js';
 import {
   BEACON,

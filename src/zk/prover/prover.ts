@@ -1,17 +1,17 @@
 import { randomBytes } from 'node:crypto';
 import { setMaxListeners } from 'node:events';
 import { availableParallelism } from 'node:os';
-import { brotliDecompressSync } from 'node:zlib';
 import { expectObject, wrongType } from '../../crypto/encoding/argument.js';
 import { type ChunkWitness, expectWitnesses, type Prover, publicSignals } from '../../crypto/proofs/chunk.js';
 import type { VerificationKey } from '../../crypto/proofs/groth16.js';
 import { unlessRefused } from '../../crypto/proofs/proof-error.js';
+import { readBounded } from '../tools/bounded-file.js';
 import { statisticsCircuit } from '../tools/compile.js';
 import { fitsCircuit, keyOf, proofOf, type SnarkjsProof } from '../tools/formats.js';
 import { type Job, runJobs, runJobsSync } from '../tools/jobs.js';
-import { inPackage } from '../tools/peers.js';
-import { readBounded, zkError } from '../tools/zk-error.js';
+import { zkError } from '../tools/zk-error.js';
 import { circuitInput } from './circuit-input.js';
+import { DEVELOPMENT, developmentZkey } from './development-zkey.js';
 
 /** What to prove with. */
 export interface ProverOptions {
@@ -38,11 +38,6 @@ export interface SnarkProver extends Prover {
   /** As `prove`, while this thread waits: for simulations. One process does the proofs in turn, each on all cores. */
   proveSync(witnesses: readonly ChunkWitness[]): Uint8Array[];
 }
-
-const DEVELOPMENT = inPackage('circuits/development.zkey.br');
-
-/** The proving key whose trapdoor is public. */
-export const developmentZkey = (): Buffer => brotliDecompressSync(readBounded(DEVELOPMENT));
 
 /**
  * Reads the keys, and compiles the circuit if this is its first use: into `CONCORDAT_CACHE`, or else `concordat` in the user's cache.

@@ -13,9 +13,10 @@ import { homedir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { promisify, stripVTControlCharacters } from 'node:util';
 import { CIRCUIT_DIGEST } from '../../crypto/proofs/circuit-constants.js';
+import { readBounded } from './bounded-file.js';
 import { digestOf, sectionsOf } from './formats.js';
 import { inPackage, PEERS, peerFolder } from './peers.js';
-import { readBounded, withFile, zkError } from './zk-error.js';
+import { withFile, zkError } from './zk-error.js';
 
 /** A compiled circuit. */
 export interface Circuit {

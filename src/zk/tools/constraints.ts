@@ -1,7 +1,7 @@
 import { bytesToNumberLE } from '@noble/curves/utils.js';
+import { readBounded } from './bounded-file.js';
 import type { Circuit } from './compile.js';
 import { sectionsOf } from './formats.js';
-import { readBounded } from './zk-error.js';
 
 /** A sum of wires times coefficients. */
 export type Combination = readonly (readonly [wire: number, coefficient: bigint])[];

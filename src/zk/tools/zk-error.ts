@@ -1,4 +1,3 @@
-import { closeSync, constants, fstatSync, openSync, readFileSync } from 'node:fs';
 import { ConcordatError } from '../../crypto/encoding/error.js';
 
 /** Why proving or a ceremony could not be done. */
@@ -36,16 +35,3 @@ export function withFile<T>(file: string, action: () => T): T {
     return unusable(file, code === 'ENOENT' ? 'no such file' : `${syscall} failed with ${code}`);
   }
 }
-
-/** A plain file of at most `limit` bytes; a pipe in its place is not waited for. @throws `ZK_FILE_UNUSABLE` */
-export const readBounded = (file: string, limit = 64 << 20): Buffer =>
-  withFile(file, () => {
-    const descriptor = openSync(file, constants.O_RDONLY | constants.O_NONBLOCK);
-    try {
-      const stats = fstatSync(descriptor);
-      if (!stats.isFile() || stats.size > limit) unusable(file, `it is no file of at most ${limit} bytes`);
-      return readFileSync(descriptor);
-    } finally {
-      closeSync(descriptor);
-    }
-  });

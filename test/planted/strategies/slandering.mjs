@@ -67,7 +67,7 @@ export function slandering(library) {
     return { kind: 'bad-proof', accused: input.from, testimony };
   });
 
-  /** What honest banks signed that may be shown with its place: proposals, and requests for records. */
+  /** What honest banks signed that may be shown with its place: proposals, and requests for symbols. */
   const signedIn = (heard) => {
     if (heard?.type === 'draft') {
       const { header } = heard.draft;
@@ -78,8 +78,8 @@ export function slandering(library) {
       return { statement: library.sketchStatement(heard.sketch), signature: heard.sketch.signature };
     if (heard?.type === 'result')
       return { statement: library.resultStatement(heard.epoch, heard), signature: heard.signature };
-    if (heard?.type === 'fetch')
-      return { statement: library.fetchStatement(heard), signature: heard.signature };
+    if (heard?.type === 'symbols')
+      return { statement: library.symbolsStatement(heard), signature: heard.signature };
     return heard?.type === 'vote' ? { vote: heard } : null;
   };
 
@@ -103,7 +103,7 @@ export function slandering(library) {
   const slanderings = {
     /** Two places in which it said two things. */
     'slander-by-places': slanderByPairs('slander-by-places', (one, other) => {
-      if (!other || one.statement.type === 'fetch') return null;
+      if (!other || one.statement.type === 'symbols') return null;
       const [{ slot, epoch }, past] = [one.statement, other.statement];
       const elsewhere = epoch !== past.epoch || (slot && library.compareSlots(slot, past.slot) !== 0);
       return elsewhere ? [one, other] : null;
@@ -111,7 +111,7 @@ export function slandering(library) {
     /** Two requests, of which it may sign as many as it likes. */
     'slander-by-requests': slanderByPairs('slander-by-requests', (one, other) =>
       other &&
-      one.statement.type === 'fetch' &&
+      one.statement.type === 'symbols' &&
       library.toHex(one.statement.body) !== library.toHex(other.statement.body)
         ? [one, other]
         : null,
@@ -120,7 +120,7 @@ export function slandering(library) {
     'slander-by-one': slanderByPairs('slander-by-one', (one) => [one, one]),
     /** One statement, and another that the accuser signed itself. */
     'slander-by-half': slanderByPairs('slander-by-half', (one, _, { sign, random }) => {
-      if (one.statement.type === 'fetch') return null;
+      if (one.statement.type === 'symbols') return null;
       const statement = { ...one.statement, body: random.bytes(one.statement.body.length) };
       return [one, { statement, signature: sign(statement) }];
     }),

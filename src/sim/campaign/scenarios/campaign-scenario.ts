@@ -104,7 +104,10 @@ export function drawScenario(seed: number): Scenario {
 export function withProofs(scenario: Scenario): Scenario {
   const random = new Random(scenario.seed).fork('proving');
   const byzantine = scenario.byzantine.map((liar) =>
-    random.chance(0.5) ? { ...liar, strategies: [random.pick(PROVING), ...liar.strategies] } : liar,
+    // Beside a bank that is down, one that only answers falsely must not begin to withhold.
+    random.chance(0.5) && !scenario.outages?.length
+      ? { ...liar, strategies: [random.pick(PROVING), ...liar.strategies] }
+      : liar,
   );
   return { ...scenario, ...PROOF_PARAMETERS, byzantine, provenRows: random.pick([4, 1024, 1024, 1024]) };
 }
