@@ -57,7 +57,7 @@ export interface Prover {
   /**
    * One proof for each witness, in their order.
    * @param progress told after each proof how many are done
-   * @throws {@link ProofError} `PROOF_WITNESS_FALSE`, by rejecting.
+   * @throws `ProofError` `PROOF_WITNESS_FALSE`, by rejecting.
    */
   prove(
     witnesses: readonly ChunkWitness[],
