@@ -59,7 +59,7 @@ export function statisticsTable({ mode, banks, fields, outliers }: NonNullable<R
       html`<tr><td>${field}</td>${decimal(count)}${decimal(sum)}${decimal(mean)}</tr>`,
   );
   const odd = outliers.map((outlier) => html`<li>${outlierInWords(outlier)}</li>`);
-  const intro = html`<p class="soft">Over the records of ${counted(banks.length, 'bank')}, ${STATISTICS_IN_WORDS[mode]}, as each committed to them. That a commitment is true to its bank's records is not proven, and an outlier is no accusation.</p>`;
+  const intro = html`<p class="soft">Over the records of ${counted(banks.length, 'bank')}, ${STATISTICS_IN_WORDS[mode]}, as each committed to them. That a commitment is true to its bank's records is proven only where proofs are required, and an outlier is no accusation.</p>`;
   const shown =
     fields.length === 0
       ? html`<p>No field outside the key is a number.</p>`
