@@ -1,7 +1,7 @@
 import { bn254 } from '@noble/curves/bn254.js';
 import { expect, it } from 'vitest';
+import { unlessRefused } from '../../src/crypto/encoding/error.js';
 import { decodeG1, decodeG2, type G1, type G2 } from '../../src/crypto/proofs/bn254-points.js';
-import { unlessRefused } from '../../src/crypto/proofs/proof-error.js';
 import {
   developmentKey,
   FIELD,

@@ -62,3 +62,13 @@ export function messageOf({ code, ...facts }: { readonly code: string }): string
 export function isConcordatError(error: unknown, code?: string): error is ConcordatError {
   return error instanceof ConcordatError && (code === undefined || error.code === code);
 }
+
+/** What `read` returns; null where it refuses its input. A fault of the program is thrown on. */
+export function unlessRefused<T>(read: () => T): T | null {
+  try {
+    return read();
+  } catch (error) {
+    if (error instanceof ConcordatError) return null;
+    throw error;
+  }
+}

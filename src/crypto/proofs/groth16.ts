@@ -3,10 +3,12 @@ import { bn254 } from '@noble/curves/bn254.js';
 import { bytesToNumberBE, numberToBytesBE } from '@noble/curves/utils.js';
 import { expectList } from '../encoding/argument.js';
 import { copyBytes, expectAnyBytes, expectBytes, joinBytes, uint64 } from '../encoding/bytes.js';
+import { unlessRefused } from '../encoding/error.js';
 import { hash, keyedHash } from '../hashes/hash.js';
 import { decodeG1, decodeG2, type G1, type G2 } from './bn254-points.js';
+import { isListOf } from './chunk.js';
 import { FIELD, isElement } from './poseidon.js';
-import { proofError, unlessRefused } from './proof-error.js';
+import { proofError } from './proof-error.js';
 
 /** Bytes of a proof: A, B and C, compressed to 32, 64 and 32. */
 export const PROOF_LENGTH = 128;
@@ -133,11 +135,7 @@ export class VerificationKey implements Verifier {
 
   #isFormed(claim: Claim): boolean {
     if (!(claim?.proof instanceof Uint8Array) || claim.proof.length !== PROOF_LENGTH) return false;
-    const { signals } = claim;
-    // Not `every`, which passes over the holes of a sparse array.
-    return (
-      Array.isArray(signals) && signals.length === this.signals && signals.findIndex((x) => !isElement(x)) < 0
-    );
+    return isListOf(claim.signals, this.signals, isElement);
   }
 
   #hold(claims: readonly Claim[], weights: bigint[]): boolean {

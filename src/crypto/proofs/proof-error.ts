@@ -23,13 +23,3 @@ export type ProofError =
 export function proofError(detail: ProofError): never {
   throw new ConcordatError<ProofError>(detail, messageOf(detail));
 }
-
-/** What `read` returns; null where it refuses its input. A fault of the program is thrown on. */
-export function unlessRefused<T>(read: () => T): T | null {
-  try {
-    return read();
-  } catch (error) {
-    if (error instanceof ConcordatError) return null;
-    throw error;
-  }
-}

@@ -2,6 +2,7 @@ import { bytesToNumberBE, numberToBytesBE } from '@noble/curves/utils.js';
 import { expectList, expectObject, wrongType } from '../encoding/argument.js';
 import { expectBytes, joinBytes, uint64 } from '../encoding/bytes.js';
 import { bytes, type Codec, fixed, list, struct } from '../encoding/encoding.js';
+import { unlessRefused } from '../encoding/error.js';
 import { decodePoint, encodePoint, ORDER, POINT_LENGTH, ZERO } from '../groups/babyjubjub.js';
 import { scalar } from '../groups/group-codec.js';
 import { isScalar } from '../groups/polynomial.js';
@@ -24,7 +25,7 @@ import {
 import { areEqual, proveEqual, scalarAt } from './equal-openings.js';
 import { type Claim, PROOF_LENGTH } from './groth16.js';
 import { isElement } from './poseidon.js';
-import { proofError, unlessRefused } from './proof-error.js';
+import { proofError } from './proof-error.js';
 
 /** Most columns: a Pedersen commitment takes three figures of each. */
 const MAX_COLUMNS = 1365;

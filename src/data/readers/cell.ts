@@ -32,7 +32,7 @@ export function readCell(field: Field, text: string, dialect: Dialect): Value {
 
 /**
  * The first control character (category Cc) but tab and line ends, which are layout: such drive terminals and cut texts short. A
- * file read in the wrong encoding has some, too. Looked for unit by unit, since every cell is.
+ * file read in the wrong encoding has some, too.
  */
 function controlIn(text: string): number | null {
   return CONTROL.exec(text)?.[0].charCodeAt(0) ?? null;

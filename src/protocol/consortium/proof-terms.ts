@@ -1,5 +1,6 @@
 import { equalBytes, fromHex, toHex } from '../../crypto/encoding/bytes.js';
 import { bytes, type Codec, fixed, list, nullable, struct, u32 } from '../../crypto/encoding/encoding.js';
+import { unlessRefused } from '../../crypto/encoding/error.js';
 import {
   CHUNK_ROWS,
   CHUNK_SIGNALS,
@@ -11,7 +12,6 @@ import {
 import { CIRCUIT_DIGEST } from '../../crypto/proofs/circuit-constants.js';
 import { developmentKey, isDevelopmentKey } from '../../crypto/proofs/development-key.js';
 import { MAX_KEY_LENGTH, VerificationKey } from '../../crypto/proofs/groth16.js';
-import { unlessRefused } from '../../crypto/proofs/proof-error.js';
 import { chunkCount } from '../../crypto/proofs/statistics-proof.js';
 import { statisticsFields } from '../../data/records/statistics.js';
 import type { Schema } from '../../data/schema/schema.js';

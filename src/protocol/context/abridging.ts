@@ -1,5 +1,5 @@
 import { toHex } from '../../crypto/encoding/bytes.js';
-import { isConcordatError } from '../../crypto/encoding/error.js';
+import { unlessRefused } from '../../crypto/encoding/error.js';
 import { abridgeTable, restoreTable } from '../../data/conflict/abridged.js';
 import { type ConflictRow, encodeConflictTable } from '../../data/conflict/conflict.js';
 import { classRule, type Draft, electorateOf, MAX_TABLE_BYTES, maxTableRows } from '../drafts/draft.js';
@@ -44,11 +44,8 @@ export function restoreDraft(
   const held = (id: Uint8Array) => keyed.find(toHex(id))?.version ?? null;
   const reader = { inputs: inputs.length, place: inputs.indexOf(self), held };
   const rule = classRule(manifest);
-  try {
-    const table = encodeConflictTable(restoreTable(draft.table, reader, rule, maxTableRows(manifest)), rule);
-    return table.length <= MAX_TABLE_BYTES ? { ...draft, table } : null;
-  } catch (error) {
-    if (isConcordatError(error)) return null;
-    throw error;
-  }
+  const table = unlessRefused(() =>
+    encodeConflictTable(restoreTable(draft.table, reader, rule, maxTableRows(manifest)), rule),
+  );
+  return table && table.length <= MAX_TABLE_BYTES ? { ...draft, table } : null;
 }

@@ -1,6 +1,6 @@
 import { concatBytes, toHex } from '../../crypto/encoding/bytes.js';
 import { decode } from '../../crypto/encoding/encoding.js';
-import { isConcordatError } from '../../crypto/encoding/error.js';
+import { unlessRefused } from '../../crypto/encoding/error.js';
 import {
   type ConflictRow,
   type ConflictTable,
@@ -60,12 +60,7 @@ export function readDraft(context: EpochContext, draft: Draft, opened: Opened): 
 
 function decodeTable(manifest: Manifest, draft: Draft, rule: TableRule): ConflictTable | null {
   const codec = conflictTableCodec(draft.header.inputs.length, rule, maxTableRows(manifest));
-  try {
-    return decode(codec, draft.table);
-  } catch (error) {
-    if (isConcordatError(error)) return null;
-    throw error;
-  }
+  return unlessRefused(() => decode(codec, draft.table));
 }
 
 /** The versions that a bank has to open under a draft, by what its column says. */

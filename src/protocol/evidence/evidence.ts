@@ -3,7 +3,7 @@ import { type Codec, oneOf, struct, u16 } from '../../crypto/encoding/encoding.j
 import { ConcordatError } from '../../crypto/encoding/error.js';
 import { type Certificate, verifyCertificate } from '../agreement/certificate.js';
 import type { Manifest } from '../consortium/manifest.js';
-import { compareSlots } from '../statements/slot.js';
+import { compareSlots, slotName } from '../statements/slot.js';
 import { REPEATABLE, STATEMENT_TYPES, type Statement, type StatementType } from '../statements/statement.js';
 import type { Suite } from '../statements/suite.js';
 import { type ContraryVote, certifiedStatement, contraryVoteCodec } from './contrary-vote.js';
@@ -156,7 +156,7 @@ function refuse(reason: EvidenceError['reason']): never {
 
 /** Names the place of a bank's statement in a map. */
 const placeOf = (bank: number, { type, epoch, slot }: Statement): string =>
-  `${bank}/${type}/${epoch}/${slot ? `${slot.view}.${slot.index}` : ''}`;
+  `${bank}/${type}/${epoch}/${slot ? slotName(slot) : ''}`;
 
 /** A statement that was seen, and whether its signature was checked. */
 interface Noted {

@@ -1,9 +1,9 @@
 import { equalBytes } from '../../crypto/encoding/bytes.js';
 import { decode } from '../../crypto/encoding/encoding.js';
+import { unlessRefused } from '../../crypto/encoding/error.js';
 import { ORDER } from '../../crypto/groups/babyjubjub.js';
 import { figuresOf } from '../../crypto/proofs/chunk.js';
 import type { Claim, Verifier } from '../../crypto/proofs/groth16.js';
-import { unlessRefused } from '../../crypto/proofs/proof-error.js';
 import {
   claimsOf,
   linksTo,

@@ -1,5 +1,5 @@
 import { equalBytes, toHex } from '../../crypto/encoding/bytes.js';
-import { isConcordatError } from '../../crypto/encoding/error.js';
+import { unlessRefused } from '../../crypto/encoding/error.js';
 import type { ConflictRow } from '../../data/conflict/conflict.js';
 import { type Entry, entryOf } from '../../data/records/dataset.js';
 import { authentic, type EpochContext } from '../context/context.js';
@@ -203,12 +203,7 @@ export class Settlement {
   }
 
   #entryOf(record: Uint8Array): Entry | null {
-    try {
-      return entryOf(this.context.manifest.schema, record);
-    } catch (error) {
-      if (isConcordatError(error)) return null;
-      throw error;
-    }
+    return unlessRefused(() => entryOf(this.context.manifest.schema, record));
   }
 }
 

@@ -9,7 +9,7 @@ import {
   struct,
   varint,
 } from '../../crypto/encoding/encoding.js';
-import { isConcordatError } from '../../crypto/encoding/error.js';
+import { unlessRefused } from '../../crypto/encoding/error.js';
 import { scalar } from '../../crypto/groups/group-codec.js';
 import { HASH_LENGTH, leafHash, verifyMultiproof } from '../../crypto/merkle/merkle.js';
 import * as pedersen from '../../crypto/sharing/pedersen.js';
@@ -146,11 +146,11 @@ export function checkPayload(
 ): OpenedPayload | { readonly verdict: PayloadFault } {
   const count = claims.items.length;
   const isLean = manifest.parameters.openings === 'lean';
-  const proven = isLean ? null : refusedAs(null, () => decode(payloadCodec(count), payload));
-  const parts = isLean ? refusedAs(null, () => decode(leanPayloadCodec(count), payload)) : proven;
+  const proven = isLean ? null : unlessRefused(() => decode(payloadCodec(count), payload));
+  const parts = isLean ? unlessRefused(() => decode(leanPayloadCodec(count), payload)) : proven;
   if (!parts || !isComplete(manifest, claims, parts)) return { verdict: 'malformed' };
   if (proven && !isUnderRoot(commitment, proven)) return { verdict: 'not-under-root' };
-  const entries = refusedAs(null, () => parts.records.map(({ record }) => entryOf(manifest.schema, record)));
+  const entries = unlessRefused(() => parts.records.map(({ record }) => entryOf(manifest.schema, record)));
   if (!entries) return { verdict: 'malformed' };
   const { statistics } = parts;
   if (statistics && !pedersen.verify(commitment.statistics, statistics.values, statistics.blinding))
@@ -177,7 +177,7 @@ function isUnderRoot({ records: size, dataRoot }: Commitment, { records, proof }
   // A proof of no records is empty: the codec reads no other.
   if (records.length === 0) return true;
   const ascending = [...records].sort((a, b) => a.index - b.index);
-  return refusedAs(false, () => {
+  const holds = unlessRefused(() => {
     verifyMultiproof({
       indices: ascending.map(({ index }) => index),
       size,
@@ -187,14 +187,5 @@ function isUnderRoot({ records: size, dataRoot }: Commitment, { records, proof }
     });
     return true;
   });
-}
-
-/** What `read` returns, or `refused` when it throws a typed error. */
-function refusedAs<T, R>(refused: R, read: () => T): T | R {
-  try {
-    return read();
-  } catch (error) {
-    if (isConcordatError(error)) return refused;
-    throw error;
-  }
+  return holds ?? false;
 }

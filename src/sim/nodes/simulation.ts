@@ -99,7 +99,7 @@ export class Simulation {
       maxDifferences: differenceLimit(manifest),
       sketchSymbols: manifest.parameters.sketchSymbols,
       decides: options.reconcile ? 'host' : options.decide || options.functions ? 'functions' : 'schema',
-      honest: banks.map((_, i) => i).filter((i) => !adversaries.has(i)),
+      honest: this.#honest(),
       clock: {
         deltaMs: network.deltaMs,
         provingMs: manifest.proofs?.provingTime ?? 0,

@@ -7,7 +7,7 @@ import { openedFor } from '../../../protocol/drafts/opening.js';
 import { verifyTestimony } from '../../../protocol/evidence/testimony.js';
 import { ownNamedRows } from '../../../protocol/proving/rows.js';
 import { type Dealt, dealSlices } from '../../../protocol/slices/dealer.js';
-import { OwnData, type OwnDataPlace } from '../../../protocol/slices/own-data.js';
+import { OwnData, type OwnDataPlace, placeIn } from '../../../protocol/slices/own-data.js';
 import {
   digestParcel,
   envelopeStatement,
@@ -37,12 +37,8 @@ export function ownData(context: AttackContext): OwnData {
 }
 
 /** Where the bank's core uses its records now. */
-export const placeOf = ({ manifest, index, bank }: AttackContext): OwnDataPlace => ({
-  consortiumId: manifest.consortiumId,
-  bank: index,
-  epoch: bank.chain.epoch,
-  openings: manifest.parameters.openings,
-});
+export const placeOf = ({ manifest, index, bank }: AttackContext): OwnDataPlace =>
+  placeIn(manifest, index, bank.chain.epoch);
 
 /** Every draft that the bank has seen or made, by digest (hex). Notes those of this step. */
 export function draftsSeen(
