@@ -1,8 +1,8 @@
-// Runs the protocol, with --engine agreement alone, or with --replication operations in order on Raft, under faults that each seed draws: liars and mixes of them, crashes
+// Runs the protocol, with --engine agreement alone, or with --replication operations in order on that engine, under faults that each seed draws: liars and mixes of them, crashes
 // and restarts, torn logs, loss, delays, partitions, data and parameters. Every guarantee is checked by an oracle.
 //
-//   npm run campaign -- --seeds 1..200 [--minutes 10] [--engine | --replication]
-//   npm run campaign -- --scenario '{…}' [--engine | --replication]
+//   npm run campaign -- --seeds 1..200 [--minutes 10] [--engine | --replication raft|pbft|linear]
+//   npm run campaign -- --scenario '{…}' [--engine | --replication raft|pbft|linear]
 //
 // Prints for each failure one command that repeats it, and one that repeats the smallest like it that was found.
 // Exits 1 if there was any, or if a hundred runs or more had too few view changes, crashes or disputed keys to count.
@@ -13,8 +13,9 @@ import { Campaign } from '../dist/sim/campaign/campaign-run.js';
 import { shrink, smallerEngineScenarios, smallerScenarios } from '../dist/sim/campaign/campaign-shrink.js';
 import { drawEngineScenario, EngineCampaign } from '../dist/sim/campaign/engine/campaign-engine.js';
 import { drawScenario } from '../dist/sim/campaign/scenarios/campaign-scenario.js';
-import { RAFT, runReplication } from '../dist/sim/replication/campaign.js';
-import { drawReplicationScenario, smallerReplicationScenarios } from '../dist/sim/replication/scenario.js';
+import { drawScenarioFor, runReplication } from '../dist/sim/replication/campaign.js';
+import { ENGINES } from '../dist/sim/replication/engines.js';
+import { smallerReplicationScenarios } from '../dist/sim/replication/scenario.js';
 
 /** Shares of the runs that must have had this, or the campaign shows too little. */
 const LEAST = {
@@ -43,14 +44,15 @@ const engine = () => {
   };
 };
 
-const replication = () => ({
-  draw: (seed) => drawReplicationScenario(seed),
-  run: (scenario) => runReplication(scenario, RAFT),
+const replication = (name) => ({
+  draw: (seed) => drawScenarioFor(ENGINES[name], seed),
+  run: (scenario) => runReplication(scenario, ENGINES[name]),
   smaller: smallerReplicationScenarios,
   least: LEAST.replication,
   mostRuns: SHRINKING.replication,
-  facts: ({ views, crashes, torn, restored }) => ({
-    'a view change': views > 1,
+  facts: ({ views, crashes, torn, restored, proven }) => ({
+    'a view change': views > (ENGINES[name].firstView ?? 0),
+    'a proof of fault': proven.length > 0,
     'a crash and restart': crashes > 0,
     'a torn log': torn > 0,
     'a state from others': restored > 0,
@@ -80,7 +82,7 @@ const epochs = async () => {
 function usage(reason) {
   console.error(`campaign: ${reason}`);
   console.error(
-    'usage: npm run campaign -- [--seeds A..B] [--minutes M] [--engine | --replication] [--scenario JSON]',
+    'usage: npm run campaign -- [--seeds A..B] [--minutes M] [--engine | --replication raft|pbft|linear] [--scenario JSON]',
   );
   process.exit(2);
 }
@@ -90,7 +92,7 @@ function readOptions() {
     seeds: { type: 'string', default: '1..20' },
     minutes: { type: 'string', default: 'Infinity' },
     engine: { type: 'boolean', default: false },
-    replication: { type: 'boolean', default: false },
+    replication: { type: 'string' },
     scenario: { type: 'string' },
   };
   let values;
@@ -108,13 +110,15 @@ function readOptions() {
   const minutes = Number(values.minutes);
   if (!(minutes > 0)) usage(`"${values.minutes}" is not a number of minutes`);
   if (values.engine && values.replication) usage('--engine and --replication are two campaigns');
+  const name = values.replication;
+  if (name !== undefined && !Object.hasOwn(ENGINES, name)) usage(`there is no engine "${name}"`);
   const campaign = values.engine ? 'engine' : values.replication ? 'replication' : 'epochs';
-  return { first, last, minutes, scenario, campaign };
+  return { first, last, minutes, scenario, campaign, name };
 }
 
-const { first, last, minutes, scenario, campaign } = readOptions();
-const kind = await { engine, replication, epochs }[campaign]();
-const flag = campaign === 'epochs' ? '' : ` --${campaign}`;
+const { first, last, minutes, scenario, campaign, name: engineName } = readOptions();
+const kind = await { engine, replication, epochs }[campaign](engineName);
+const flag = campaign === 'epochs' ? '' : ` --${campaign}${engineName ? ` ${engineName}` : ''}`;
 const started = performance.now();
 const counts = {};
 /** For each strategy the runs in which it was there, and in which it did something. */

@@ -60,7 +60,7 @@ export async function load(folder) {
       'sim/network/random',
       'sim/adversaries/strategy/redealing',
       'sim/replication/campaign',
-      'sim/replication/scenario',
+      'sim/replication/engines',
     ].map(from),
   );
   return Object.assign({}, ...modules);
@@ -72,9 +72,12 @@ export async function runnerOf({ campaign, settings, rehearsal }, library) {
     const engine = new library.EngineCampaign();
     return (seed) => engine.run(engineScenario(seed, settings, library)).violations;
   }
-  if (campaign === 'replication')
+  if (campaign === 'replication') {
+    const { engine: name = 'raft', ...rest } = settings;
+    const engine = library.ENGINES[name];
     return (seed) =>
-      library.runReplication(replicationScenario(seed, settings, library), library.RAFT).violations;
+      library.runReplication(replicationScenario(engine, seed, rest, library), engine).violations;
+  }
   const epochs = new library.Campaign(library.defaultSuite(await library.loadBls()), PATIENCE);
   // Strategies may remember what they learned in the rehearsal: each is made once.
   const own = strategies(library);
@@ -117,8 +120,8 @@ function engineScenario(seed, { harsh = false, isolated = false, crashes = 0 }, 
 }
 
 /** The campaign's own scenario of the seed, with so many short `crashes` within the first so many `steps` where there are any. */
-function replicationScenario(seed, { crashes, steps, ...fixed }, library) {
-  const drawn = library.drawReplicationScenario(seed, fixed);
+function replicationScenario(engine, seed, { crashes, steps, ...fixed }, library) {
+  const drawn = library.drawScenarioFor(engine, seed, fixed);
   if (crashes === undefined) return drawn;
   const random = new library.Random(seed).fork('planted');
   return { ...drawn, crashes: crashPoints(crashes, [...Array(drawn.replicas).keys()], steps, random) };

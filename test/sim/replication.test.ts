@@ -4,9 +4,9 @@ import { encodeEntry } from '../../src/replication/operations/entry.js';
 import { messageCodec } from '../../src/replication/raft/messages.js';
 import { Network } from '../../src/sim/network/network.js';
 import { Random } from '../../src/sim/network/random.js';
-import { RAFT, runReplication } from '../../src/sim/replication/campaign.js';
+import { drawScenarioFor, runReplication } from '../../src/sim/replication/campaign.js';
+import { RAFT } from '../../src/sim/replication/engines.js';
 import { payment, tally } from '../../src/sim/replication/ledger.js';
-import { falseAnswers } from '../../src/sim/replication/lies.js';
 import { ReplicationOracle } from '../../src/sim/replication/oracle.js';
 import { drawReplicationScenario, replicationNetworkOf } from '../../src/sim/replication/scenario.js';
 import { entry, executorOn, signed } from '../replication/operations-fixture.js';
@@ -48,12 +48,22 @@ describe('Raft under crashes, partitions and bad links', () => {
   });
 
   it('lets a replica that lies in its answers mislead neither clients nor those that are behind', () => {
-    const engine = { ...RAFT, liars: () => 1, lie: falseAnswers };
+    const engine = { ...RAFT, liars: () => 1 };
     const verdicts = seeds(15).map((seed) =>
-      runReplication(drawReplicationScenario(seed, { replicas: 4 }), engine),
+      runReplication(
+        drawScenarioFor(engine, seed, { replicas: 4, adversaries: ['false-replies', 'false-state'] }),
+        engine,
+      ),
     );
     for (const [i, { violations }] of verdicts.entries()) expect(violations, `seed ${i + 1}`).toEqual([]);
     expect(verdicts.some(({ restored }) => restored > 0)).toBe(true);
+  });
+
+  it('commits two orders when one replica runs twice', () => {
+    const engine = { ...RAFT, liars: () => 1 };
+    const run = (seed: number) =>
+      runReplication(drawScenarioFor(engine, seed, { replicas: 3, adversaries: ['twins'] }), engine);
+    expect(seeds(60).some((seed) => run(seed).violations[0]?.startsWith('order:'))).toBe(true);
   });
 
   it('is the same run for the same seed', () => {

@@ -1,22 +1,33 @@
 import { equalBytes } from '../../crypto/encoding/bytes.js';
 import { type Authenticator, SIGNATURE_LENGTH } from '../../replication/engine/authenticator.js';
-import { xoshiro128 } from '../network/random.js';
 
 /**
- * Signatures for campaigns, a thousand times as fast as real ones: a checksum of statement and signer. Nobody in a simulation makes one
- * for another, having only his own authenticator; outside of one they prove nothing.
+ * Signatures for campaigns, as long as real ones and far cheaper: a checksum of 128 bits over statement and signer. Nobody in a simulation
+ * makes one for another, having only his own authenticator, and one that is moved to another statement or signer does not verify. Outside
+ * of a simulation they prove nothing.
  */
 export function simulatedAuthenticators(replicas: number): readonly Authenticator[] {
-  const sign = (replica: number, statement: Uint8Array): Uint8Array => {
-    const state = Uint32Array.of(0x9e3779b9, replica + 1, statement.length, 0x85ebca6b);
-    for (let i = 0; i < statement.length; i++)
-      state[i & 3] = Math.imul(state[i & 3]! ^ statement[i]!, 0x01000193) ^ (state[(i + 1) & 3]! >>> 15);
-    const next = xoshiro128(state);
-    return new Uint8Array(Uint32Array.from({ length: SIGNATURE_LENGTH / 4 }, next).buffer);
-  };
+  const expected = new Uint8Array(SIGNATURE_LENGTH);
   return Array.from({ length: replicas }, (_, own) => ({
-    sign: (statement) => sign(own, statement),
+    sign: (statement) => checksum(own, statement, new Uint8Array(SIGNATURE_LENGTH)),
     verify: (replica, statement, signature) =>
-      replica >= 0 && replica < replicas && equalBytes(sign(replica, statement), signature),
+      replica >= 0 && replica < replicas && equalBytes(checksum(replica, statement, expected), signature),
   }));
+}
+
+function checksum(replica: number, statement: Uint8Array, out: Uint8Array): Uint8Array {
+  const { length } = statement;
+  let a = 0x1e3779b9;
+  let b = Math.imul(replica + 1, 0x2c1b3c6d);
+  let c = length;
+  let d = 0x05ebca6b;
+  for (let i = 0; i < length + out.length; i++) {
+    const mixed = Math.imul((a ^ (i < length ? statement[i]! : 0)) + d, 0x297a2d39);
+    a = b;
+    b = c;
+    c = d;
+    d = mixed ^ (mixed >>> 15);
+    if (i >= length) out[i - length] = d;
+  }
+  return out;
 }

@@ -1,34 +1,19 @@
+import { ConcordatError } from '../../crypto/encoding/error.js';
 import type { ClientOptions } from '../../replication/client/client.js';
-import type { Authenticator } from '../../replication/engine/authenticator.js';
-import type { EngineFactory } from '../../replication/engine/engine.js';
+import type { EngineError, EngineFactory } from '../../replication/engine/engine.js';
 import type { Operation } from '../../replication/operations/operation.js';
-import { raft } from '../../replication/raft/index.js';
 import { Random } from '../network/random.js';
 import { World } from '../network/world.js';
+import type { CampaignEngine, Conduct, Plot } from './adversary.js';
 import { simulatedAuthenticators } from './authenticators.js';
 import { ClientNode, type Errand } from './client-node.js';
+import { ConductWatch } from './conduct-watch.js';
+import { FaultyNode } from './faulty-node.js';
 import { payment, tally } from './ledger.js';
-import type { Lie } from './lies.js';
+import { NEUTRAL_ADVERSARIES } from './neutral-adversaries.js';
 import { ReplicationOracle } from './oracle.js';
 import { ReplicaNode } from './replica-node.js';
-import { type ReplicationScenario, replicationNetworkOf } from './scenario.js';
-
-/** An engine in a campaign. */
-export interface CampaignEngine {
-  /** The engine of one replica; its authenticator signs for that replica alone. */
-  create(scenario: ReplicationScenario, replica: number, authenticator: Authenticator): EngineFactory;
-  /** How many of so many replicas may lie: see `Engine.liars`. */
-  liars(replicas: number): number;
-  /** What so many replicas do, which the oracle then does not watch; none lies when it is left out. */
-  readonly lie?: Lie;
-}
-
-/** Raft in a campaign. */
-export const RAFT: CampaignEngine = {
-  create: ({ kept, pace, window, message }) =>
-    raft({ kept, message, inflight: window, election: 5000 * pace, heartbeat: 2000 * pace }),
-  liars: () => 0,
-};
+import { drawReplicationScenario, type ReplicationScenario, replicationNetworkOf } from './scenario.js';
 
 /** What came of a run. */
 export interface ReplicationVerdict {
@@ -41,6 +26,12 @@ export interface ReplicationVerdict {
   readonly restored: number;
   /** Entries in the order. */
   readonly entries: number;
+  /** Replicas against which an honest one has a proof. */
+  readonly proven: readonly number[];
+  /** The adversaries that were there. */
+  readonly strategies: readonly string[];
+  /** Those that did something which an honest replica would not have. */
+  readonly acted: ReadonlySet<string>;
 }
 
 /** Milliseconds that may pass after everything has healed, until all is done everywhere: several rounds of elections and retries. */
@@ -48,31 +39,43 @@ const PATIENCE = 300_000;
 const MAX_EVENTS = 200_000;
 const ACCOUNTS = ['a', 'b', 'c', 'd'];
 
-/** Runs a scenario on an engine. Never throws: what is thrown inside is a violation, too. */
+/**
+ * Runs a scenario on an engine. What is thrown during the run is a violation, too.
+ * @throws `EngineError` `ENGINE_OPTION` for an adversary that the engine does not have
+ */
 export function runReplication(scenario: ReplicationScenario, engine: CampaignEngine): ReplicationVerdict {
   const random = new Random(scenario.seed);
   const oracle = new ReplicationOracle();
   const { replicas, healsAtMs, taskMs, interval } = scenario;
   const authenticators = simulatedAuthenticators(replicas);
-  const { lie } = engine;
-  const places = random.fork('liars').shuffle([...authenticators.keys()]);
-  const liars = new Set(lie ? places.slice(0, engine.liars(replicas)) : []);
+  const watch = new ConductWatch(scenario, engine, authenticators[0]!, oracle.violations);
+  const liars = new Set(scenario.faulty.map(({ replica }) => replica));
+  const keys = new Map([...liars].map((index) => [index, authenticators[index]!]));
+  const [twins, acted] = [new Set<number>(), new Set<string>()];
+  const honest = new Map<number, ReplicaNode>();
   const nodes = authenticators.map((authenticator, index) => {
     const chance = random.fork(`replica/${index}`);
-    const lies = random.fork(`lies/${index}`);
-    return new ReplicaNode({
-      ...(lie && liars.has(index) && { lie: (letter) => lie(letter, replicas, lies) }),
-      engine: engine.create(scenario, index, authenticator),
+    const factory = engine.create(scenario, index, authenticator);
+    const mayCrash = (): boolean => world.now < healsAtMs;
+    const common = {
       index,
       replicas,
       random: () => chance.next(),
       authenticator,
-      oracle: liars.has(index) ? new ReplicationOracle() : oracle,
       interval,
       taskMs,
-      crashes: scenario.crashes.filter(({ bank }) => bank === index),
-      mayCrash: () => world.now < healsAtMs,
-    });
+      mayCrash,
+    };
+    if (!liars.has(index)) {
+      const crashes = scenario.crashes.filter(({ bank }) => bank === index);
+      honest.set(index, new ReplicaNode({ ...common, engine: factory, oracle, watch, crashes }));
+      return honest.get(index)!;
+    }
+    const conducts = conductsOf(engine, { scenario, index, keys, random: chance, now: () => world.now });
+    if ([...conducts.values()].some(({ twin }) => twin)) twins.add(index);
+    const core = (misled: EngineFactory) =>
+      new ReplicaNode({ ...common, engine: misled, oracle: null, crashes: [] });
+    return new FaultyNode({ index, conducts, engine: factory, core, twins, acted });
   });
   const clients = Array.from({ length: scenario.clients }, (_, i) => {
     const options = { bank: i, replicas, liars: engine.liars(replicas), authenticator: authenticators[i]! };
@@ -88,30 +91,70 @@ export function runReplication(scenario: ReplicationScenario, engine: CampaignEn
     oracle.violations.length > 0 ||
     (world.now >= healsAtMs &&
       clients.every((client) => client.isDone) &&
-      nodes.every(
-        (node, i) => liars.has(i) || (!world.isDown(i) && node.replica.status.applied === oracle.last),
-      ));
+      [...honest].every(([i, node]) => !world.isDown(i) && node.executor.applied === oracle.last));
   try {
     const end = world.run({ until: done, maxTimeMs: healsAtMs + PATIENCE, maxEvents: MAX_EVENTS });
     if (end !== 'done') oracle.violations.push(`termination: ${end} after ${oracle.last} entries`);
     // What is under way may still make somebody go back on something.
-    world.run({ maxTimeMs: world.now + 20_000, maxEvents: MAX_EVENTS });
-    for (const [i, node] of nodes.entries())
-      if (!liars.has(i) && node.replica.status.applied === oracle.last) oracle.state(i, node.executor);
+    world.run({ maxTimeMs: world.now + 20_000 * scenario.pace, maxEvents: MAX_EVENTS });
+    for (const [i, node] of honest)
+      if (node.replica.status.applied === oracle.last) oracle.state(i, node.executor);
   } catch (error) {
     const text = error instanceof Error ? (error.stack ?? error.message) : String(error);
     oracle.violations.push(`error: ${text.split('\n').slice(0, 5).join(' | ')}`);
   }
   const sum = (count: (node: ReplicaNode) => number): number =>
-    nodes.reduce((all, node) => all + count(node), 0);
+    [...honest.values()].reduce((all, node) => all + count(node), 0);
   return {
     violations: oracle.violations,
-    views: Math.max(...nodes.map((node) => node.replica?.status.view ?? 0)),
+    views: Math.max(...[...honest.values()].map((node) => node.replica?.status.view ?? 0)),
     crashes: sum((node) => node.crashed),
     torn: sum((node) => node.torn),
     restored: sum((node) => node.restored),
     entries: oracle.last,
+    proven: [...watch.proven],
+    strategies: [...new Set(scenario.faulty.flatMap(({ adversaries }) => adversaries))],
+    acted,
   };
+}
+
+function conductsOf(engine: CampaignEngine, plot: Plot): Map<string, Conduct> {
+  const known = { ...engine.adversaries, ...NEUTRAL_ADVERSARIES };
+  const { adversaries } = plot.scenario.faulty.find(({ replica }) => replica === plot.index)!;
+  for (const option of adversaries)
+    if (!Object.hasOwn(known, option))
+      throw new ConcordatError<EngineError>(
+        { code: 'ENGINE_OPTION', option },
+        `there is no adversary "${option}"`,
+      );
+  const names = Object.keys(known).filter((name) => adversaries.includes(name));
+  return new Map(names.map((name) => [name, known[name]!({ ...plot, random: plot.random.fork(name) })]));
+}
+
+/**
+ * The scenario of a seed for an engine: with faulty replicas where it bears any, mostly as many as it does.
+ * @param fixed what is not drawn; with `adversaries`, as many replicas as may be are faulty, each in all of these ways
+ */
+export function drawScenarioFor(
+  engine: CampaignEngine,
+  seed: number,
+  { adversaries, ...fixed }: Partial<ReplicationScenario> & { readonly adversaries?: readonly string[] } = {},
+): ReplicationScenario {
+  if (engine.liars(4) === 0) return drawReplicationScenario(seed, fixed);
+  const random = new Random(seed).fork('faulty');
+  const size = random.chance(0.7) ? 4 : random.pick([1, 2, 3, 5, 5, 6, 6, 7, 7, 7]);
+  const replicas = fixed.replicas ?? (adversaries ? Math.max(4, size) : size);
+  const most = engine.liars(replicas);
+  const count = adversaries || random.chance(0.85) ? most : random.int(most + 1);
+  // The first leaders can do the most harm.
+  const places = [...Array(replicas).keys()];
+  const chosen = new Set([...random.pick([[0], [0], [1], []]), ...random.shuffle(places)]);
+  const names = ['twins', ...Object.keys({ ...engine.adversaries, ...NEUTRAL_ADVERSARIES })];
+  const mix = (): string[] => [...new Set(random.shuffle(names).slice(0, 1 + random.int(3)))];
+  const shared = adversaries ?? (random.chance(0.5) ? mix() : null);
+  const faulty = [...chosen].slice(0, count).map((replica) => ({ replica, adversaries: shared ?? mix() }));
+  const submissions = random.pick([3, 5, 5, 8, 15]);
+  return drawReplicationScenario(seed, { replicas, faulty, submissions, ...fixed });
 }
 
 /** A client of a bank with errands over the whole time: payments of which some fail, alone, together or all or none. */

@@ -11,8 +11,8 @@ import { MemoryStore } from '../../replication/state/store.js';
 import type { NodeEffects, SimNode } from '../network/world.js';
 import { type CrashPoint, crashDuring } from '../nodes/crash-point.js';
 import { DurableLog } from '../nodes/durable-log.js';
+import type { ConductWatch } from './conduct-watch.js';
 import { LEDGER } from './ledger.js';
-import type { Letter } from './lies.js';
 import type { ReplicationOracle } from './oracle.js';
 
 /** What a simulated replica is made of. */
@@ -21,7 +21,8 @@ export interface ReplicaNodeOptions
     ReplicaOptions,
     'engine' | 'index' | 'replicas' | 'random' | 'authenticator' | 'delay' | 'patience'
   > {
-  readonly oracle: ReplicationOracle;
+  /** Null inside a faulty replica. */
+  readonly oracle: ReplicationOracle | null;
   /** Operations between checkpoints. */
   readonly interval: number;
   /** Milliseconds that a task takes; 0 for none, within the step that asks for it. */
@@ -30,8 +31,8 @@ export interface ReplicaNodeOptions
   readonly crashes: readonly CrashPoint[];
   /** Whether it still may crash. */
   readonly mayCrash: () => boolean;
-  /** What it makes of each message before it is sent: a liar's replica. */
-  readonly lie?: (letter: Letter) => readonly Letter[];
+  /** Is told what it sends and says. */
+  readonly watch?: ConductWatch;
 }
 
 const TASK = 'host/task';
@@ -73,7 +74,7 @@ export class ReplicaNode implements SimNode {
       crashes: __,
       mayCrash: ___,
       taskMs: ____,
-      lie: _____,
+      watch: _____,
       interval,
       ...rest
     } = this.options;
@@ -106,10 +107,10 @@ export class ReplicaNode implements SimNode {
     const task = this.#tasks.shift()!;
     const answer = this.#executor.perform(task);
     const { oracle, index } = this.options;
-    if (answer.type === 'executed') oracle.executed(index, answer.index, answer.fates, answer.root);
+    if (answer.type === 'executed') oracle?.executed(index, answer.index, answer.fates, answer.root);
     if (answer.type === 'restored') {
       this.restored++;
-      oracle.checkpoint(index, answer.checkpoint.index, answer.checkpoint.root);
+      oracle?.checkpoint(index, answer.checkpoint.index, answer.checkpoint.root);
     }
     return { type: 'answer', answer };
   }
@@ -124,6 +125,7 @@ export class ReplicaNode implements SimNode {
         return { send: [...send, ...this.#crash(crash, effects)], timers: [], downMs: crash.downMs };
       this.#log.append(effects.persist);
       send.push(...effects.send);
+      this.options.watch?.sent(this.options.index, effects.send);
       timers.push(...effects.timers);
       for (const output of effects.output) this.#hear(output, send);
       next = this.options.taskMs === 0 && this.#tasks.length > 0 ? this.#perform() : null;
@@ -132,24 +134,28 @@ export class ReplicaNode implements SimNode {
       this.#isWorking = true;
       timers.push({ id: TASK, after: this.options.taskMs });
     }
-    const { lie } = this.options;
-    return { send: lie ? send.flatMap(lie) : send, timers };
+    return { send, timers };
   }
 
   #crash(crash: CrashPoint, effects: StepEffects<ReplicaOutput>): NodeEffects['send'] {
     const { sent, torn } = crashDuring(crash, effects, this.#log);
     this.crashed++;
+    this.options.watch?.sent(this.options.index, sent);
     if (torn) this.torn++;
     if (crash.disk === 'lost') this.#store = new MemoryStore();
     return sent;
   }
 
   #hear(output: ReplicaOutput, send: NodeEffects['send'][number][]): void {
+    this.options.watch?.heard(this.options.index, output);
     if (output.type === 'reply') send.push({ to: Number(output.client), bytes: output.bytes });
-    if (output.type === 'stable') this.#log.replace(this.#replica.compact());
+    if (output.type === 'stable') {
+      this.options.oracle?.checkpoint(this.options.index, output.checkpoint.index, output.checkpoint.root);
+      this.#log.replace(this.#replica.compact());
+    }
     if (output.type !== 'task') return;
     const { task } = output;
-    if (task.type === 'execute') this.options.oracle.committed(this.options.index, task.index, task.payload);
+    if (task.type === 'execute') this.options.oracle?.committed(this.options.index, task.index, task.payload);
     this.#tasks.push(task);
   }
 }

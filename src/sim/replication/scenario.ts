@@ -20,6 +20,8 @@ export interface ReplicationScenario {
   readonly partitions: readonly Partition[];
   readonly unstable: Instability | null;
   readonly crashes: readonly CrashPoint[];
+  /** Replicas that lie, each in the ways of these names, to the end. They do not crash. */
+  readonly faulty: readonly { readonly replica: number; readonly adversaries: readonly string[] }[];
   /** From then on nobody crashes, and the network keeps its promises. */
   readonly healsAtMs: number;
   /** Milliseconds that a store takes for a task. */
@@ -66,6 +68,7 @@ export function drawReplicationScenario(
     partitions: calm ? [] : drawChanges(replicas, healsAtMs, pace, random.fork('partitions')),
     unstable: calm ? null : drawInstability(healsAtMs, 100, random.fork('unstable')),
     crashes: calm ? [] : drawReplicaCrashes(replicas, random.fork('crashes')),
+    faulty: [],
     healsAtMs,
     taskMs: random.pick([0, 0, 1, 50]),
     interval: random.pick([3, 10, 10, 100]),
@@ -123,9 +126,14 @@ export function replicationNetworkOf(scenario: ReplicationScenario): NetworkMode
   return { ...calm, loss, duplicate, reorder, reorderMs, partitions, ...(unstable && { unstable }) };
 }
 
-/** Fewer crashes, partitions, faults of the network, submissions, clients: scenarios that are a little simpler. */
+/** Fewer liars, crashes, partitions, faults of the network, submissions, clients: scenarios that are a little simpler. */
 export function* smallerReplicationScenarios(scenario: ReplicationScenario): Generator<ReplicationScenario> {
-  const { crashes, partitions, submissions, clients } = scenario;
+  const { crashes, partitions, submissions, clients, faulty } = scenario;
+  for (const [i, { replica, adversaries }] of faulty.entries()) {
+    yield { ...scenario, faulty: faulty.toSpliced(i, 1) };
+    for (const j of adversaries.keys())
+      yield { ...scenario, faulty: faulty.with(i, { replica, adversaries: adversaries.toSpliced(j, 1) }) };
+  }
   if (crashes.length > 1) yield { ...scenario, crashes: [] };
   if (partitions.length > 1) yield { ...scenario, partitions: [] };
   for (const i of crashes.keys()) yield { ...scenario, crashes: crashes.toSpliced(i, 1) };

@@ -1,0 +1,71 @@
+import { equalBytes } from '../../crypto/encoding/bytes.js';
+import type { Authenticator } from '../../replication/engine/authenticator.js';
+import { MAX_MESSAGE } from '../../replication/engine/engine.js';
+import type { ReplicaOutput } from '../../replication/log/replica.js';
+import { decodeEntry } from '../../replication/operations/entry.js';
+import { type CampaignEngine, engineBytes, type Letter } from './adversary.js';
+import type { ReplicationScenario } from './scenario.js';
+
+/**
+ * The part of the oracle that watches what honest replicas say, and remembers it through their crashes: none votes twice, goes back
+ * to an earlier view, commits what no bank signed, or is proven faulty; and every proof holds before a stranger.
+ */
+export class ConductWatch {
+  /** Replicas against which there is a proof. */
+  readonly proven = new Set<number>();
+  readonly #votes = new Map<string, string>();
+  readonly #views = new Map<number, number>();
+  #checked = 0;
+
+  constructor(
+    private readonly scenario: ReplicationScenario,
+    private readonly engine: CampaignEngine,
+    private readonly keys: Pick<Authenticator, 'verify'>,
+    private readonly violations: string[],
+  ) {}
+
+  /** These messages have left an honest replica for other replicas. */
+  sent(replica: number, letters: readonly Letter[]): void {
+    for (const [i, { bytes }] of letters.entries()) {
+      if (i > 0 && equalBytes(letters[i - 1]!.bytes, bytes)) continue;
+      if (bytes.length > MAX_MESSAGE + 1)
+        this.violations.push(`size: ${replica} sends ${bytes.length} bytes`);
+      const message = this.engine.votes && engineBytes(bytes);
+      for (const { slot, value } of message ? this.engine.votes!(message, replica) : []) {
+        const key = `${replica}/${slot}`;
+        if ((this.#votes.get(key) ?? value) !== value)
+          this.violations.push(`double-vote: ${replica} says two things for ${slot}`);
+        this.#votes.set(key, value);
+      }
+    }
+  }
+
+  /** An honest replica has told its host this. */
+  heard(replica: number, output: ReplicaOutput): void {
+    if (output.type === 'leader') {
+      if (output.view < (this.#views.get(replica) ?? 0))
+        this.violations.push(`view: ${replica} goes back to view ${output.view}`);
+      this.#views.set(replica, output.view);
+    } else if (output.type === 'proven') {
+      this.proven.add(output.replica);
+      if (this.scenario.faulty.every((each) => each.replica !== output.replica))
+        this.violations.push(
+          `accusation: ${replica} has a proof of ${output.fault} against honest ${output.replica}`,
+        );
+      if (
+        this.engine.convicts &&
+        this.engine.convicts(output.proof, this.scenario, this.keys) !== output.replica
+      )
+        this.violations.push(`evidence: the proof of ${replica} against ${output.replica} does not hold`);
+    } else if (
+      output.type === 'task' &&
+      output.task.type === 'execute' &&
+      output.task.index > this.#checked
+    ) {
+      this.#checked = output.task.index;
+      for (const { batch, body, signature } of decodeEntry(output.task.payload))
+        if (!this.keys.verify(batch.bank, body, signature))
+          this.violations.push(`validity: ${replica} commits a batch that ${batch.bank} has not signed`);
+    }
+  }
+}

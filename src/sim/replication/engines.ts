@@ -1,0 +1,15 @@
+import { raft } from '../../replication/raft/index.js';
+import type { CampaignEngine } from './adversary.js';
+
+/** Raft in a campaign. */
+export const RAFT: CampaignEngine = {
+  create: ({ kept, pace, window, message }) =>
+    raft({ kept, message, inflight: window, election: 5000 * pace, heartbeat: 2000 * pace }),
+  liars: () => 0,
+  firstView: 1,
+};
+
+/** The engines that campaigns and planted mistakes run, by name. */
+export const ENGINES: Readonly<Record<string, CampaignEngine>> = {
+  raft: RAFT,
+};
