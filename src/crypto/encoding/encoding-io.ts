@@ -37,7 +37,8 @@ const RANGES: readonly number[] = Array.from({ length: 9 }, (_, width) => 2 ** (
 
 /** Collects encoded bytes. */
 export class Writer {
-  #buffer = new Uint8Array(128);
+  // V8 keeps up to 64 bytes in its heap: more cost an allocation outside of it, which takes longer than most encodings.
+  #buffer = new Uint8Array(64);
   #length = 0;
 
   /**
@@ -101,8 +102,8 @@ export class Writer {
     const at = this.#length;
     this.#length += count;
     if (this.#length > this.#buffer.length) {
-      const grown = new Uint8Array(Math.max(this.#length, 2 * this.#buffer.length));
-      grown.set(this.#buffer.subarray(0, at));
+      const grown = new Uint8Array(Math.max(this.#length, 2 * this.#buffer.length, 512));
+      grown.set(this.#buffer);
       this.#buffer = grown;
     }
     return at;
@@ -160,7 +161,9 @@ export class Reader {
   /** @throws {@link EncodingError} `ENCODING_NOT_BYTES` on anything but a Uint8Array. */
   constructor(bytes: Uint8Array) {
     if (!(bytes instanceof Uint8Array)) encodingError({ code: 'ENCODING_NOT_BYTES' });
-    this.#bytes = new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.length);
+    // To ask a small array for its buffer moves it out of the heap.
+    const isPlain = Object.getPrototypeOf(bytes) === Uint8Array.prototype;
+    this.#bytes = isPlain ? bytes : new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.length);
   }
 
   /** Bytes read so far. */

@@ -135,6 +135,13 @@ export function bytes(limit: number, what = 'bytes'): Codec<Uint8Array> {
 
 const strictDecoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 
+/** The text of a few bytes of ASCII, null for others: a call of the platform's decoder costs more than they do. */
+function shortAscii(encoded: Uint8Array): string | null {
+  if (encoded.length > 32) return null;
+  for (let i = 0; i < encoded.length; i++) if (encoded[i]! >= 0x80) return null;
+  return Reflect.apply(String.fromCharCode, null, encoded);
+}
+
 /**
  * Well-formed UTF-8 of at most `limit` bytes, after its length. A lone surrogate is refused on both sides.
  * @throws {@link EncodingError} `ENCODING_OUT_OF_RANGE` when that is no length.
@@ -146,7 +153,8 @@ export function text(limit: number, what = 'text'): Codec<string> {
     read: (reader) => {
       const start = reader.offset;
       try {
-        return strictDecoder.decode(raw.read(reader));
+        const encoded = raw.read(reader);
+        return shortAscii(encoded) ?? strictDecoder.decode(encoded);
       } catch (error) {
         if (error instanceof ConcordatError) throw error;
         return encodingError({ code: 'ENCODING_NOT_CANONICAL', what, offset: start });

@@ -325,9 +325,10 @@ function auditOf(
       const { bank, number, fate, outcomes } = fates[i]!;
       const digest = fate === 'executed' ? fates[i]!.digest! : batchDigest(signed);
       const executed = fate === 'executed' ? signed.batch.operations : [];
-      const operations = executed.map(({ payload: _, ...operation }, j) => {
+      const operations = executed.map(({ kind, schema, classification, compliance, access }, j) => {
         const outcome = outcomes![j]!;
-        return { ...operation, outcome: outcome.type, code: outcome.type === 'done' ? null : outcome.code };
+        const code = outcome.type === 'done' ? null : outcome.code;
+        return { kind, schema, classification, compliance, access, outcome: outcome.type, code };
       });
       return { bank, number, digest, fate, operations };
     }),

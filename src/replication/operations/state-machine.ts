@@ -1,4 +1,4 @@
-import { utf8 } from '../../crypto/encoding/bytes.js';
+import { utf8Length } from '../../crypto/encoding/encoding-io.js';
 import { ConcordatError } from '../../crypto/encoding/error.js';
 import { MAX_KEY, MAX_VALUE } from '../state/node.js';
 import type { Operation } from './operation.js';
@@ -89,7 +89,7 @@ export class Workspace implements StateAccess {
   }
 
   set(key: string, value: Uint8Array): void {
-    if (typeof key !== 'string' || key === '' || !key.isWellFormed() || utf8(key).length > MAX_KEY)
+    if (typeof key !== 'string' || key === '' || !key.isWellFormed() || utf8Length(key) > MAX_KEY)
       failOperation('key-out-of-bounds');
     if (!(value instanceof Uint8Array) || value.length > MAX_VALUE) failOperation('value-out-of-bounds');
     this.#changes.set(key, new Uint8Array(value));
