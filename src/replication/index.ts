@@ -56,6 +56,14 @@ export {
   verifyAudit,
 } from './operations/audit.js';
 export {
+  type AuditChecks,
+  type AuditDocument,
+  type AuditExportError,
+  checkAudit,
+  exportAudit,
+  type VerifiedAudit,
+} from './operations/audit-export.js';
+export {
   CHECKPOINT_INTERVAL,
   type ExecutionError,
   Executor,

@@ -1,6 +1,7 @@
-import { ConcordatError, messageOf } from '../../crypto/encoding/error.js';
+import { ConcordatError, isConcordatError, messageOf } from '../../crypto/encoding/error.js';
 import { Client, type ClientInput, type ClientOutput } from '../../replication/client/client.js';
-import type { Authenticator } from '../../replication/engine/authenticator.js';
+import { type Authenticator, countedAuthenticator } from '../../replication/engine/authenticator.js';
+import { relayOf } from '../../replication/log/messages.js';
 import {
   Replica,
   type ReplicaInput,
@@ -8,6 +9,9 @@ import {
   type ReplicaOutput,
   type ReplicaStatus,
 } from '../../replication/log/replica.js';
+import { type Health, healthOf } from '../../replication/monitor/health.js';
+import { ReplicationMetrics } from '../../replication/monitor/metrics.js';
+import { type AuditDocument, exportAudit } from '../../replication/operations/audit-export.js';
 import { Executor } from '../../replication/operations/executor.js';
 import type { Operation } from '../../replication/operations/operation.js';
 import type { Outcome } from '../../replication/operations/outcome.js';
@@ -26,6 +30,8 @@ export interface ReplicaHostOptions extends Omit<ReplicaOptions, 'log' | 'execut
   readonly interval?: number;
   /** Authenticated links to the other replicas. */
   readonly transport: Transport;
+  /** Signatures that the engine has made and checked, kept up to date by its maker: the metrics add them to those of batches. */
+  readonly engineWork?: { readonly signatures: number; readonly verifications: number };
   /** What sets timers; that of Node by default. */
   readonly clock?: Clock;
   /** Hears of everything that happened, once it is durable. */
@@ -50,6 +56,8 @@ interface Waiter {
 
 /** The client of this replica, by the name under which it is one. */
 const OWN = 'own';
+/** Entries after which the log of a client that is never idle is compacted all the same. */
+const CLIENT_LOG = 256;
 
 /**
  * One replica as a process: its core, its store, its links, its timers, and a client for the bank's own operations.
@@ -64,6 +72,11 @@ export class ReplicaHost {
   readonly #clock: Clock;
   readonly #timers = new Map<string, () => void>();
   readonly #waiters = new Map<number, Waiter>();
+  readonly #metrics = new ReplicationMetrics();
+  readonly #counted: ReturnType<typeof countedAuthenticator>;
+  #intact = true;
+  /** Entries of the client's log since it was compacted. */
+  #logged = 0;
   #inbox: ReplicaInput[] = [];
   #scheduled = false;
   #stopped = false;
@@ -71,7 +84,9 @@ export class ReplicaHost {
   #ticket: number;
 
   private constructor(private readonly options: ReplicaHostOptions) {
-    const { store, index, replicas, authenticator, machine, roles, consortium, interval } = options;
+    const { store, index, replicas, machine, roles, consortium, interval } = options;
+    const authenticator = countedAuthenticator(options.authenticator);
+    this.#counted = authenticator;
     this.#clock = options.clock ?? nodeClock;
     this.#logs = { replica: store.log('replica'), client: store.log('client') };
     const rules = { machine, roles, ...(interval !== undefined && { interval }) };
@@ -79,6 +94,7 @@ export class ReplicaHost {
     const random = (): number => globalThis.crypto.getRandomValues(new Uint32Array(1))[0]! / 2 ** 32;
     this.#replica = new Replica({
       ...options,
+      authenticator,
       random,
       executor: this.#executor,
       log: this.#logs.replica.entries,
@@ -110,6 +126,33 @@ export class ReplicaHost {
   /** Where the replica stands. */
   get status(): ReplicaStatus {
     return this.#replica.status;
+  }
+
+  /** How well it is, and what is least so. */
+  get health(): Health {
+    return healthOf(this.status, this.#metrics, this.#stopped);
+  }
+
+  /** All that was counted since it was opened, in the text format of Prometheus. Rates are the scraper's to take. */
+  metrics(): string {
+    const { store, engineWork } = this.options;
+    const storageBytes = this.#stopped ? undefined : store.bytes;
+    return this.#metrics.text(this.status, {
+      ...(storageBytes !== undefined && { storageBytes }),
+      signatures: this.#counted.signatures + (engineWork?.signatures ?? 0),
+      verifications: this.#counted.verifications + (engineWork?.verifications ?? 0),
+      intact: this.#intact,
+      health: this.health.score,
+    });
+  }
+
+  /**
+   * The audit log from entry `from` up to the last stable checkpoint, signed: what `concordat verify` checks.
+   * @throws `AuditExportError`, `AuditError`
+   */
+  exportAudit(from = 0): AuditDocument {
+    const { store, engine, index } = this.options;
+    return exportAudit({ store, engine: engine.name, bank: index, authenticator: this.#counted, from });
   }
 
   /** The state after the last entry that was executed here, and the audit log. */
@@ -166,6 +209,7 @@ export class ReplicaHost {
     const steps = inputs.map((input) => this.#replica.step(input));
     this.#logs.replica.append(steps.flatMap(({ persist }) => persist));
     const output = steps.flatMap((step) => step.output);
+    this.#metrics.observe(performance.now(), output);
     for (const { to, bytes } of steps.flatMap(({ send }) => send)) this.options.transport.send(to, bytes);
     for (const { id, after } of steps.flatMap(({ timers }) => timers))
       this.#setTimer(id, after, () => this.#put({ type: 'timer', id }));
@@ -185,12 +229,24 @@ export class ReplicaHost {
     const { persist, send, timers, output } = this.#client.step(input);
     this.#guard(() => {
       this.#logs.client.append(persist);
-      if (persist.length > 0 && this.#client.waiting === 0) this.#logs.client.replace(this.#client.compact());
-      for (const { to, bytes } of send)
-        if (to === this.options.index) this.#put({ type: 'request', client: OWN, bytes });
+      this.#logged += persist.length;
+      if (this.#logged > (this.#client.waiting === 0 ? 0 : CLIENT_LOG)) {
+        this.#logs.client.replace(this.#client.compact());
+        this.#logged = 0;
+      }
+      for (const { to, bytes } of send) this.#request(to, bytes);
       for (const { id, after } of timers) this.#setTimer(id, after, () => this.#ask({ type: 'timer', id }));
       for (const event of output) this.#settle(event);
     });
+  }
+
+  /** What has waited too long goes to the others too: one replica alone cannot replace a leader that passes it over. */
+  #request(to: number, bytes: Uint8Array): void {
+    if (to === this.options.index) this.#put({ type: 'request', client: OWN, bytes });
+    else {
+      const relay = relayOf(bytes);
+      if (relay) this.options.transport.send(to, relay);
+    }
   }
 
   #settle(event: ClientOutput): void {
@@ -219,6 +275,7 @@ export class ReplicaHost {
     try {
       action();
     } catch (failure) {
+      if (isConcordatError(failure, 'STORE_CORRUPT')) this.#intact = false;
       this.#stop(failure);
       this.options.onFailure?.(failure);
     }

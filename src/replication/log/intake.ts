@@ -85,6 +85,15 @@ export class Intake {
     }
   }
 
+  /** The client of another replica asks all: as its request would be, but that nobody is answered. */
+  relayed(from: number, signed: SignedBatch): void {
+    const pending = this.#pool.get(batchId(signed.batch));
+    const refusal = pending ? null : refusalOf(signed, this.options);
+    if (refusal) this.effects.refused(from, refusal);
+    else if (pending) this.#forward([pending]);
+    else this.#keep(signed);
+  }
+
   #submit(signed: SignedBatch, client: string): void {
     const id = batchId(signed.batch);
     const pending = this.#pool.get(id);

@@ -30,6 +30,8 @@ const peerCodec = union<{
   ask: { readonly question: number; readonly index: number; readonly places: readonly string[] };
   /** The parts of the first places that were asked for; null when the checkpoint is not kept. */
   parts: { readonly question: number; readonly parts: readonly Uint8Array[] | null };
+  /** A batch that has waited too long at the sender: the receiver waits for it too, and so watches the leader. */
+  relay: { readonly batch: SignedBatch };
 }>({
   forward: struct({
     batches: list(signedBatchCodec, BATCH_SIZE, 'batches') as Codec<readonly SignedBatch[]>,
@@ -43,6 +45,7 @@ const peerCodec = union<{
     question: u53,
     parts: nullable(list(bytes(MAX_MESSAGE, 'part'), MAX_PLACES, 'parts') as Codec<readonly Uint8Array[]>),
   }),
+  relay: struct({ batch: signedBatchCodec }),
 });
 
 /** First byte of a message of an engine, and of one of a log. */
@@ -119,6 +122,11 @@ const replyCodec: Codec<Reply> = struct<Reply>({
 export const encodeRequest = (request: Request): Uint8Array => encode(requestCodec, request);
 /** @throws an encoding error */
 export const decodeRequest = (request: Uint8Array): Request => decode(requestCodec, request);
+/** A request of a replica's own client as a message to another replica; null for one that only asks for an answer. */
+export function relayOf(bytes: Uint8Array): Uint8Array | null {
+  const request = decodeRequest(bytes);
+  return request.type === 'submit' ? fromLog({ type: 'relay', batch: request.batch }) : null;
+}
 /** The bytes of a reply. */
 export const encodeReply = (reply: Reply): Uint8Array => encode(replyCodec, reply);
 /** @throws an encoding error */

@@ -76,7 +76,7 @@ export class Pool {
   /** A batch was not executed before. */
   makeReady(pending: Pending): void {
     pending.state = 'ready';
-    this.#ready += pending.signed.batch.operations.length;
+    this.#ready += weightOf(pending.signed);
     const { bank } = pending.signed.batch;
     const queue = this.#queues.get(bank);
     if (queue) queue.push(pending);
@@ -95,7 +95,7 @@ export class Pool {
     if (!pending) return;
     const { batch } = pending.signed;
     this.#held.set(batch.bank, this.#held.get(batch.bank)! - 1);
-    if (pending.state === 'ready') this.#ready -= batch.operations.length;
+    if (pending.state === 'ready') this.#ready -= weightOf(pending.signed);
     pending.state = 'gone';
     this.#all.delete(id);
   }
@@ -108,12 +108,12 @@ export class Pool {
       const next = this.#next();
       if (!next) return taken;
       const { signed } = next;
-      operations += signed.batch.operations.length;
+      operations += weightOf(signed);
       bytes += signed.body.length + signed.signature.length;
       if (operations > BATCH_SIZE || bytes > MAX_PAYLOAD) return taken;
       const { bank } = signed.batch;
       this.#queues.get(bank)!.shift();
-      this.#ready -= signed.batch.operations.length;
+      this.#ready -= weightOf(signed);
       next.state = 'proposed';
       this.#last = bank;
       taken.push(signed);
@@ -134,3 +134,6 @@ export class Pool {
 
 /** Sorts banks by whose turn is next after `last`. */
 const turn = (bank: number, last: number): number => (bank > last ? bank : bank + 2 ** 16);
+
+/** An empty batch counts as one operation: else it would never be proposed alone, and an entry could get more batches than fit. */
+const weightOf = ({ batch }: SignedBatch): number => Math.max(1, batch.operations.length);

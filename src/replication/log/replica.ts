@@ -205,6 +205,7 @@ export class Replica {
     }
     if (message instanceof Uint8Array) this.#feed({ type: 'message', from, bytes: message });
     else if (message.type === 'forward') this.#intake.forwarded(from, message.batches);
+    else if (message.type === 'relay') this.#intake.relayed(from, message.batch);
     else if (message.type === 'parts') this.#transfer.take(from, message.question, message.parts);
     else {
       const { question, index, places } = message;
@@ -295,7 +296,7 @@ export class Replica {
     if (event.type === 'leader') this.#intake.leaderChanged();
     if (event.type === 'stable') {
       const index = this.#lending.oldestNeeded(event.checkpoint.index);
-      this.#outbox.output({ type: 'task', task: { type: 'release', index } });
+      this.#outbox.output({ type: 'task', task: { type: 'release', index, stable: event.checkpoint } });
       this.#outbox.output({ type: 'task', task: { type: 'inspect' } });
     }
   }

@@ -23,7 +23,7 @@ const WORST_CHECKPOINTS = 10;
  * Judges a replica by where it stands.
  *
  * - `leader`: 0 while it knows none: nothing is ordered through it;
- * - `state`: 0 while it gets its state from others;
+ * - `state`: 0 while it gets its state from others, and when it has stopped;
  * - `execution`: falls with the entries that wait for its store;
  * - `checkpoints`: falls with those that do not become stable, as when replicas have different states;
  * - `faults`: 50 once another replica was proven faulty: one more may be too many.
@@ -31,12 +31,13 @@ const WORST_CHECKPOINTS = 10;
 export function healthOf(
   status: ReplicaStatus,
   metrics: Pick<ReplicationMetrics, 'pendingCheckpoints' | 'proven'>,
+  isStopped = false,
 ): Health {
   const share = (value: number, worst: number): number =>
     Math.round(100 * Math.max(0, 1 - Math.max(0, value) / worst));
   const factors: Record<HealthFactor, number> = {
     leader: status.leader === null ? 0 : 100,
-    state: status.fetching === null ? 100 : 0,
+    state: status.fetching === null && !isStopped ? 100 : 0,
     execution: share(status.pending.entries, MAX_UNEXECUTED),
     checkpoints: share(metrics.pendingCheckpoints - USUAL_CHECKPOINTS, WORST_CHECKPOINTS),
     faults: metrics.proven > 0 ? 50 : 100,

@@ -11,12 +11,17 @@ export interface HostFigures {
   readonly signatures?: number;
   /** Signatures that were checked since the start. */
   readonly verifications?: number;
+  /** False once state or audit log were found altered. */
+  readonly intact?: boolean;
+  /** The score of its health, 0 to 100. */
+  readonly health?: number;
 }
 
 /** Entries whose times are kept, at most: an engine may never finish what it has begun. */
 const MAX_ENTRIES = 10_000;
 /** Phases of the log, after those of the engine. */
 const [ORDERED, EXECUTED] = ['ordered', 'executed'];
+const DENIED = 'denied-';
 const PREFIX = 'concordat_replication';
 
 /** A number for each value of a label. */
@@ -97,6 +102,9 @@ export class ReplicationMetrics {
       case 'refused':
       case 'refused-request':
         this.#refused.add(event.code);
+        // Most of what a bank has no role for never comes as far as the order.
+        if (event.type === 'refused-request' && event.code.startsWith(DENIED))
+          this.#denied.add(event.code.slice(DENIED.length));
         return;
       case 'reply':
       case 'restored':
@@ -160,7 +168,7 @@ export class ReplicationMetrics {
       ),
       counter(
         'denied_total',
-        'Operations that their bank has no role for: access and kind, or classification and compliance.',
+        'Requests and ordered operations that their bank has no role for: access and kind, or classification and compliance.',
         'demand',
         this.#denied,
       ),
@@ -198,6 +206,19 @@ export class ReplicationMetrics {
         'Records of the audit log found in their places.',
         status.inspected.records,
       ),
+      ...one(
+        'gauge',
+        'uncommitted_entries',
+        'Entries that are held and not committed.',
+        Math.max(0, status.last - status.committed),
+      ),
+      ...one(
+        'gauge',
+        'store_intact',
+        '0 once state or audit log were found altered.',
+        host.intact === undefined ? undefined : Number(host.intact),
+      ),
+      ...one('gauge', 'health_percent', 'The lowest factor of its health.', host.health),
       ...one('gauge', 'storage_bytes', 'What store and log take.', host.storageBytes),
       ...one('counter', 'signatures_total', 'Signatures made.', host.signatures),
       ...one('counter', 'verifications_total', 'Signatures checked.', host.verifications),

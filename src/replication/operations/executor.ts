@@ -2,6 +2,7 @@ import { equalBytes } from '../../crypto/encoding/bytes.js';
 import { bytes, decode, encode, fixed, struct, u53 } from '../../crypto/encoding/encoding.js';
 import { ConcordatError, isConcordatError, messageOf } from '../../crypto/encoding/error.js';
 import type { Checkpoint } from '../engine/engine.js';
+import { anchorOf, checkpointOf, keepAnchor } from '../state/anchor.js';
 import { headerRoot, type StoredHeader, storedHeaderCodec } from '../state/header.js';
 import { Inspection } from '../state/inspection.js';
 import { Installation } from '../state/installation.js';
@@ -111,6 +112,12 @@ export class Executor implements StateReader {
     });
   }
 
+  /** The last stable checkpoint that was executed here, with its proof; null before the first. */
+  get stable(): Checkpoint | null {
+    const anchor = anchorOf(this.#store);
+    return anchor && checkpointOf(anchor);
+  }
+
   /** The value of a key of the state machine after the last entry, null for none. */
   get(key: string): Uint8Array | null {
     return this.#tree.get(`app/${key}`);
@@ -170,7 +177,7 @@ export class Executor implements StateReader {
           last: this.lastNumber(task.bank),
         };
       case 'release':
-        return this.#release(task.index);
+        return this.#release(task.index, task.stable);
       case 'read': {
         const stored = this.#store.get(checkpointName(task.index));
         const parts = stored && partsOf(this.#store, decode(storedHeaderCodec, stored), task.places);
@@ -266,11 +273,15 @@ export class Executor implements StateReader {
     return { bank, number, digest: slot.digest, fate: 'repeated', outcomes: decodeOutcomes(slot.outcomes) };
   }
 
-  #release(index: number): Answer {
+  #release(index: number, stable: Checkpoint | undefined): Answer {
     const garbage = this.#store.names('garbage/', garbageName(index + 1), MAX_RELEASED);
     const old = this.#store.names('checkpoint/', checkpointName(index), MAX_RELEASED);
     const nodes = garbage.flatMap((name) => decode(garbageCodec, this.#store.get(name)!));
-    this.#store.transact(new Map([...garbage, ...old, ...nodes].map((name) => [name, null])));
+    const changes = new Map<string, Uint8Array | null>(
+      [...garbage, ...old, ...nodes].map((name) => [name, null]),
+    );
+    if (stable) keepAnchor(this.#store, stable, changes);
+    this.#store.transact(changes);
     return { type: 'released', index };
   }
 

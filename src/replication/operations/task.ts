@@ -11,8 +11,8 @@ export type Task =
   | { readonly type: 'execute'; readonly index: number; readonly payload: Uint8Array }
   /** Say what became of a batch. */
   | { readonly type: 'find'; readonly bank: number; readonly number: number }
-  /** Forget what only states before this checkpoint need. */
-  | { readonly type: 'release'; readonly index: number }
+  /** Forget what only states before this checkpoint need; keep the proof of the `stable` one, for exports of the audit log. */
+  | { readonly type: 'release'; readonly index: number; readonly stable?: Checkpoint }
   /** Read parts of a checkpoint for another replica. */
   | {
       readonly type: 'read';

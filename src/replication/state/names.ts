@@ -8,6 +8,8 @@ export const END = '~';
 
 /** Where the state stands after the last entry. */
 export const APPLIED = 'meta/applied';
+/** The last stable checkpoint: its header and its proof. */
+export const ANCHOR = 'meta/anchor';
 /** To whom the store belongs. */
 export const CONSORTIUM = 'meta/consortium';
 /** A node of the state's tree: the entry that wrote it, and the path to it as hexadecimal digits. */

@@ -30,6 +30,8 @@ export interface DurableEntries {
 
 /** A store that also keeps the logs of a replica and of its client: all that a host needs. */
 export interface ReplicaStore extends OperationStore {
+  /** What it takes on its disk, in bytes, if it knows. */
+  readonly bytes?: number;
   /** The log of this name. */
   log(name: string): DurableEntries;
 }

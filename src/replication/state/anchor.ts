@@ -1,0 +1,42 @@
+import { equalBytes } from '../../crypto/encoding/bytes.js';
+import { bytes, type Codec, decode, encode, struct } from '../../crypto/encoding/encoding.js';
+import { type Checkpoint, MAX_MESSAGE } from '../engine/engine.js';
+import { type Header, headerCodec, headerRoot, storedHeaderCodec } from './header.js';
+import { ANCHOR, checkpointName } from './names.js';
+import type { OperationStore } from './store.js';
+
+/** A stable checkpoint, opened: what its root binds, and why it may be believed. */
+export interface Anchor {
+  readonly header: Header;
+  readonly proof: Uint8Array;
+}
+
+export const anchorCodec: Codec<Anchor> = struct<Anchor>({
+  header: headerCodec,
+  proof: bytes(MAX_MESSAGE, 'proof'),
+});
+
+/** As the engine knows it. */
+export const checkpointOf = ({ header, proof }: Anchor): Checkpoint => ({
+  index: header.index,
+  root: headerRoot(header),
+  proof,
+});
+
+/** The last one that a store has kept, null for none. */
+export function anchorOf(store: OperationStore): Anchor | null {
+  const stored = store.get(ANCHOR);
+  return stored && decode(anchorCodec, stored);
+}
+
+/** Adds a stable checkpoint to a transaction. Where the store does not have that state, the earlier anchor stays. */
+export function keepAnchor(
+  store: OperationStore,
+  { index, root, proof }: Checkpoint,
+  changes: Map<string, Uint8Array | null>,
+): void {
+  const stored = store.get(checkpointName(index));
+  const header = stored && decode(storedHeaderCodec, stored).header;
+  if (header && equalBytes(headerRoot(header), root))
+    changes.set(ANCHOR, encode(anchorCodec, { header, proof }));
+}
