@@ -17,6 +17,7 @@ export type {
 export {
   ballotStatement,
   PHASES,
+  type Voters,
   verifyCertificate,
   verifyTimeoutCertificate,
 } from './agreement/certificate.js';

@@ -35,6 +35,9 @@ export {
   MAX_MESSAGE,
   MAX_PAYLOAD,
 } from './engine/engine.js';
+export type { LinearKeys, LinearSettings } from './linear/context.js';
+export { verifyLinearProof } from './linear/evidence.js';
+export { type LinearOptions, linear } from './linear/index.js';
 export {
   Replica,
   type ReplicaInput,

@@ -17,6 +17,9 @@ import { compareSlots, type Slot, shortSlotCodec, slotCodec, slotName } from '..
 import { type Statement, statementDigest } from '../statements/statement.js';
 import type { Suite } from '../statements/suite.js';
 
+/** Who votes, and under which name: all that certificates need of a manifest. */
+export type Voters = Pick<Manifest, 'consortiumId' | 'keys' | 'size' | 'faults' | 'quorum'>;
+
 /** The two phases of agreement. A vote's phase is part of what is signed. */
 export const PHASES = ['prepare', 'commit'] as const;
 /** `prepare` votes lock a value, `commit` votes decide it. */
@@ -109,7 +112,11 @@ export function certifiedBallot(certificate: Certificate): Ballot {
  * Whether a quorum of the manifest's banks signed this certificate's ballot. For an attested one the signers are its
  * whole electorate, because the electorate stands in what they signed.
  */
-export function verifyCertificate(manifest: Manifest, suite: Suite, certificate: Certificate): boolean {
+export function verifyCertificate(
+  manifest: Voters,
+  suite: Pick<Suite, 'bls'>,
+  certificate: Certificate,
+): boolean {
   if (!areAscending(certificate.signers, manifest.size)) return false;
   if (certificate.attested && certificate.phase !== 'prepare') return false;
   const statement = ballotStatement(certifiedBallot(certificate), manifest.size);
@@ -162,8 +169,8 @@ export function highestSlot(highs: readonly (Slot | null)[]): Slot | null {
 
 /** Whether a quorum signed these timeouts and the certificate shown is that of the highest slot they name. */
 export function verifyTimeoutCertificate(
-  manifest: Manifest,
-  suite: Suite,
+  manifest: Voters,
+  suite: Pick<Suite, 'bls'>,
   proof: TimeoutCertificate,
 ): boolean {
   if (!areAscending(proof.signers, manifest.size)) return false;

@@ -6,6 +6,7 @@ import {
   highestSlot,
   type TimeoutCertificate,
   timeoutStatement,
+  type Voters,
   verifyTimeoutCertificate,
 } from './certificate.js';
 
@@ -111,8 +112,8 @@ export class TimeoutCollector {
   readonly #latest = new Map<number, Timeout>();
 
   constructor(
-    private readonly manifest: Manifest,
-    private readonly suite: Suite,
+    private readonly manifest: Voters,
+    private readonly suite: Pick<Suite, 'bls'>,
     private readonly epoch: number,
   ) {}
 

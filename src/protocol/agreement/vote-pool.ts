@@ -1,6 +1,5 @@
 import { SignatureCollector } from '../../crypto/bls/bls-certificate.js';
 import { toHex } from '../../crypto/encoding/bytes.js';
-import type { Manifest } from '../consortium/manifest.js';
 import { statementDigest } from '../statements/statement.js';
 import type { Suite } from '../statements/suite.js';
 import {
@@ -9,6 +8,7 @@ import {
   type Round,
   roundName,
   type SignedBallot,
+  type Voters,
 } from './certificate.js';
 
 /** The votes of one phase of one slot. */
@@ -28,8 +28,8 @@ export class VotePool {
   readonly #rounds = new Map<string, Pooled>();
 
   constructor(
-    private readonly manifest: Manifest,
-    private readonly suite: Suite,
+    private readonly manifest: Voters,
+    private readonly suite: Pick<Suite, 'bls'>,
   ) {}
 
   /** Takes a vote, unverified. Returns the certificate that it completes, verified; once in a phase and slot. */

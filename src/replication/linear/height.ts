@@ -1,0 +1,287 @@
+import {
+  type Ballot,
+  type Certificate,
+  type Phase,
+  type TimeoutCertificate,
+  verifyTimeoutCertificate,
+} from '../../protocol/agreement/certificate.js';
+import { TimeoutCollector } from '../../protocol/agreement/pacemaker.js';
+import { type Refusal, Safety } from '../../protocol/agreement/safety.js';
+import { VotePool } from '../../protocol/agreement/vote-pool.js';
+import { invariant } from '../../protocol/statements/invariant.js';
+import type { EngineOptions } from '../engine/engine.js';
+import { type Block, type Certified, digestOf, isAbout, lastOf, MAX_BLOCK, sizeOf } from './block.js';
+import type { Context } from './context.js';
+import { isSigned, type Witness } from './evidence.js';
+import type { HeightMessage, LinearMessage, LinearRecord, Proposal } from './messages.js';
+import { Promises } from './promises.js';
+
+/** What is known of the current round; none of it is needed after a restart. */
+interface Round {
+  readonly number: number;
+  readonly leader: number;
+  readonly votes: VotePool;
+  readonly timeouts: TimeoutCollector;
+  /** Leader: who has sent a timeout, and the lock in it. */
+  readonly locks: Map<number, Certified | null>;
+  /** Who has voted, and so has the proposal. */
+  readonly voters: Set<number>;
+  /** What this replica has said, and to whom. */
+  readonly said: Map<
+    Phase | 'timeout' | 'certificate',
+    { readonly to: readonly number[]; readonly message: HeightMessage }
+  >;
+  justification: TimeoutCertificate | null;
+  prepared: Certificate | null;
+  /** Whether the rules have refused the proposal. */
+  refused: boolean;
+}
+
+/**
+ * Agreement on one block. Every signature is made by the `Safety` of an epoch, with the height for the epoch, the round for the view, and
+ * one slot in each; this class checks what that is shown, and moves the votes. It has no timer: it is told when a round begins.
+ */
+export class Height {
+  readonly number: number;
+  /** The view of round 0. */
+  readonly base: number;
+  /** Index of the first payload. */
+  readonly first: number;
+  readonly promises: Promises;
+  readonly #safety: Safety;
+  #round!: Round;
+  #decision: Certificate | null = null;
+
+  /** @param before the block of the height before; none for height 1 */
+  constructor(
+    private readonly context: Context,
+    private readonly witness: Witness,
+    private readonly accept: EngineOptions['accept'],
+    before: Certified | undefined,
+  ) {
+    this.number = (before?.certificate.epoch ?? 0) + 1;
+    this.base = before?.block.view ?? 0;
+    this.first = before ? lastOf(before.block) + 1 : 1;
+    this.promises = new Promises(context);
+    this.#safety = new Safety(this.number, context.voters.size, this.promises);
+  }
+
+  /** The current round; −1 before {@link enter}. */
+  get round(): number {
+    return this.#round?.number ?? -1;
+  }
+
+  /** The commit certificate, once there is one; its block may be missing. */
+  get decision(): Certificate | null {
+    return this.#decision;
+  }
+
+  /** The proposal that was taken in the current round. */
+  get proposal(): Proposal | undefined {
+    return this.promises.proposal(this.round);
+  }
+
+  /** Takes over a record of this height from the log. */
+  restore(record: LinearRecord<'proposal' | 'signed' | 'locked'>): void {
+    this.promises.restore(record);
+    this.#safety.restore(record);
+  }
+
+  /** Gives up all rounds before that of this view, and tells its leader of the lock. */
+  enter(view: number): void {
+    const { context } = this;
+    const [round, leader, { lock }] = [view - this.base, context.leaderOf(view), this.#safety];
+    this.witness.clear();
+    this.#round = {
+      number: round,
+      leader,
+      votes: new VotePool(context.voters, context),
+      timeouts: new TimeoutCollector(context.voters, context, this.number),
+      locks: new Map(),
+      voters: new Set(),
+      said: new Map(),
+      justification: null,
+      prepared: null,
+      refused: false,
+    };
+    if (lock?.slot.view === round) this.#certified(lock);
+    if (round === 0) return;
+    const signature =
+      this.promises.again('timeout', this.number, round - 1) ?? this.#safety.abandon(round - 1);
+    invariant(typeof signature !== 'string', 'rounds are entered in their order');
+    const { reported } = this.#safety;
+    const shown = reported && { certificate: reported, block: this.promises.block(reported)! };
+    const message = { type: 'timeout', height: this.number, round, lock: shown, signature } as const;
+    this.#say('timeout', [leader], message);
+    if (leader === context.self) this.#onTimeout(leader, message);
+  }
+
+  /** Takes a message of the current round, or a commit certificate of any. Returns why it is refused, or null. */
+  take(from: number, message: HeightMessage): string | null {
+    if (message.type === 'proposal') return this.#onProposal(from, message);
+    if (message.type === 'timeout') return this.#onTimeout(from, message);
+    if (message.type === 'vote') this.#count(from, message.phase, message.value, message.signature);
+    else if (!(message.certificate.phase === 'commit' ? this.#decision : this.#round.prepared)) {
+      if (!this.context.holds(message.certificate)) return 'bad-certificate';
+      this.#certified(message.certificate);
+    }
+    return null;
+  }
+
+  /**
+   * Proposes and votes as far as it can.
+   * @param queue payloads that wait at a leader; those that are proposed are taken out
+   */
+  advance(queue: Uint8Array[]): void {
+    const round = this.#round;
+    if (this.#decision) return;
+    if (round.leader === this.context.self && !this.proposal) this.#propose(queue);
+    const { proposal } = this;
+    if (!proposal) return;
+    if (!round.said.has('prepare')) {
+      const ballot = this.#ballot('prepare', digestOf(proposal.block));
+      const before = this.promises.again('prepare', this.number, round.number);
+      this.#cast('prepare', proposal, before ?? this.#safety.prepare(ballot, proposal.justification, true));
+    }
+    // Nobody locks without the block: so whoever reports a lock can give it to the next leader.
+    if (round.prepared && !round.said.has('commit') && isAbout(round.prepared, proposal.block)) {
+      this.#phase('prepared', proposal.block);
+      this.#cast('commit', proposal, this.#safety.commit(round.prepared));
+    }
+  }
+
+  /** Says again what may have been lost, or forgotten in a restart. */
+  repeat(): void {
+    const { said, voters } = this.#round;
+    for (const { to, message } of said.values()) {
+      if (message.type === 'timeout' && this.proposal) continue;
+      this.context.send(message.type === 'proposal' ? to.filter((each) => !voters.has(each)) : to, message);
+    }
+  }
+
+  #propose(queue: Uint8Array[]): void {
+    const { number: round, justification, locks } = this.#round;
+    if (round === 0 ? queue.length === 0 : !justification) return;
+    const required = justification?.certificate;
+    const block = required
+      ? [...locks.values()].find((lock) => lock && isAbout(required, lock.block))!.block
+      : this.#fill(queue);
+    this.#keep({ height: this.number, round, block, justification });
+  }
+
+  /** A new leader with nothing to propose has an empty payload decided: from then on its view is that of round 0. */
+  #fill(queue: Uint8Array[]): Block {
+    const payloads = [queue.shift() ?? new Uint8Array()];
+    while (queue[0] && sizeOf(payloads) + queue[0].length <= MAX_BLOCK) payloads.push(queue.shift()!);
+    return { view: this.base + this.round, first: this.first, payloads };
+  }
+
+  #onProposal(from: number, message: LinearMessage<'proposal'>): string | null {
+    const { context, proposal } = this;
+    if (from !== this.#round.leader) return 'not-the-leader';
+    const value = digestOf(message.block);
+    if (!proposal) {
+      // Links say who sent it. But without its signature a leader could propose two blocks, and leave no proof.
+      const vote = {
+        ...this.#ballot('prepare', value),
+        attested: false,
+        signers: [from],
+        signature: message.signature,
+      };
+      if (!isSigned(context.voters, context.bls, vote)) return 'bad-signature';
+      const fault = this.#faultOf(message);
+      if (fault) return fault;
+      this.#keep(message);
+    }
+    this.#count(from, 'prepare', value, message.signature);
+    return null;
+  }
+
+  /** Whether a justification allows the block is for `Safety` to say; here, whether it holds, and whether a new block is in order. */
+  #faultOf({ round, block, justification }: Proposal): string | null {
+    const { context } = this;
+    const { payloads } = block;
+    if (payloads.length === 0 || sizeOf(payloads) > MAX_BLOCK) return 'bad-block';
+    if ((round === 0) !== (justification === null)) return 'unjustified';
+    if (justification && !verifyTimeoutCertificate(context.voters, context, justification))
+      return 'unjustified';
+    if (justification?.certificate) return null;
+    if (block.view !== this.base + round) return 'bad-block';
+    if (block.first !== this.first) return 'bad-block';
+    if (round > 0 && payloads.length === 1 && payloads[0]!.length === 0) return null;
+    return payloads.every((payload) => payload.length > 0 && this.accept(payload)) ? null : 'bad-payload';
+  }
+
+  #keep({ height, round, block, justification }: Proposal): void {
+    this.promises.write({ type: 'proposal', height, round, block, justification });
+    this.#phase('proposed', block);
+  }
+
+  #onTimeout(from: number, { lock, signature }: LinearMessage<'timeout'>): string | null {
+    const round = this.#round;
+    if (round.leader !== this.context.self || round.number === 0) return 'not-the-leader';
+    if (round.justification || round.locks.has(from)) return null;
+    if (lock) {
+      const { phase, epoch, slot } = lock.certificate;
+      if (phase !== 'prepare' || epoch !== this.number || slot.view >= round.number) return 'bad-lock';
+      if (!isAbout(lock.certificate, lock.block) || !this.context.holds(lock.certificate)) return 'bad-lock';
+    }
+    round.locks.set(from, lock);
+    const [view, certificate] = [round.number - 1, lock?.certificate ?? null];
+    round.timeouts.add(from, { epoch: this.number, view, certificate, justification: null, signature });
+    round.justification = round.timeouts.certify(view);
+    return null;
+  }
+
+  #cast(phase: Phase, proposal: Proposal, signature: Uint8Array | Refusal): void {
+    const { self, others, settings } = this.context;
+    const { leader, number: round } = this.#round;
+    if (typeof signature === 'string') {
+      if (!this.#round.refused) this.context.refuse(leader, signature);
+      this.#round.refused = true;
+      return;
+    }
+    const value = digestOf(proposal.block);
+    const vote = { type: 'vote', height: this.number, round, phase, value, signature } as const;
+    if (phase === 'prepare' && leader === self)
+      this.#say(phase, others, { ...proposal, type: 'proposal', signature });
+    else this.#say(phase, settings.votes === 'all' ? others : [leader], vote);
+    this.#count(self, phase, value, signature);
+  }
+
+  /** No vote is checked alone unless the sum of a quorum's fails. */
+  #count(from: number, phase: Phase, value: Uint8Array, signature: Uint8Array): void {
+    const round = this.#round;
+    const vote = { ...this.#ballot(phase, value), signature };
+    this.witness.see({ ...vote, attested: false, signers: [from] });
+    round.voters.add(from);
+    if (phase === 'commit' ? this.#decision : round.prepared) return;
+    const certificate = round.votes.add(from, vote);
+    if (!certificate) return;
+    this.#certified(certificate);
+    // Liars may have voted to this replica alone, which goes on to the next height and has no vote left for the leader.
+    if (phase === 'commit') this.context.send([round.leader], { type: 'certificate', certificate });
+  }
+
+  #certified(certificate: Certificate): void {
+    const { self, others } = this.context;
+    if (certificate.phase === 'commit') this.#decision = certificate;
+    else this.#round.prepared = certificate;
+    if (certificate.slot.view === this.round) this.witness.see(certificate);
+    if (this.#round.leader === self) this.#say('certificate', others, { type: 'certificate', certificate });
+  }
+
+  #ballot(phase: Phase, value: Uint8Array): Ballot {
+    return { phase, epoch: this.number, slot: { view: this.round, index: 0 }, value, electorate: null };
+  }
+
+  #say(what: Phase | 'timeout' | 'certificate', to: readonly number[], message: HeightMessage): void {
+    this.#round.said.set(what, { to, message });
+    this.context.send(to, message);
+  }
+
+  #phase(phase: string, { payloads }: Block): void {
+    for (const i of payloads.keys())
+      this.context.outbox.output({ type: 'phase', index: this.first + i, phase });
+  }
+}

@@ -1,0 +1,60 @@
+import { ConcordatError } from '../../crypto/encoding/error.js';
+import { expectTolerance } from '../../protocol/consortium/quorum.js';
+import type { EngineError, EngineFactory } from '../engine/engine.js';
+import { MAX_PAYLOADS } from './block.js';
+import { Context, type LinearKeys, type LinearSettings, votersOf } from './context.js';
+import { Linear } from './linear.js';
+
+/** What the linear engine of one replica is made with. */
+export interface LinearOptions extends LinearKeys, Partial<LinearSettings> {
+  /** This replica's BLS signature (96 bytes) over 32 bytes, such as `(digest) => bls.sign(secretKey, digest)`. */
+  readonly sign: (digest: Uint8Array) => Uint8Array;
+}
+
+/**
+ * The linear engine: for replicas of which f of 3f + 1 may lie. A block of payloads takes 5(n − 1) messages, and its certificate is one
+ * aggregate BLS signature however many voted. Order holds whatever the network does; progress needs it to be timely in the end.
+ * One consortium runs one order with it: votes of two would contradict each other.
+ * @throws `EngineError` `ENGINE_OPTION` for a setting that no replica can run with, `QuorumError` unless n ≥ 3f + 1
+ */
+export function linear(options: LinearOptions): EngineFactory {
+  const {
+    manifest,
+    bls,
+    sign,
+    timeout = 5000,
+    heartbeat = 1000,
+    votes = 'leader',
+    payloads = 32,
+    kept = 1 << 20,
+  } = options;
+  const settings = { timeout, heartbeat, votes, payloads, kept };
+  for (const name of ['timeout', 'heartbeat', 'payloads'] as const)
+    expectOption(name, Number.isSafeInteger(settings[name]) && settings[name] >= 1);
+  expectOption('heartbeat', heartbeat < timeout);
+  expectOption('payloads', payloads <= MAX_PAYLOADS);
+  expectOption('votes', votes === 'leader' || votes === 'all');
+  expectOption('kept', kept >= 0);
+  expectOption('sign', typeof sign === 'function');
+  expectTolerance(manifest.keys.length, manifest.faults);
+  const voters = votersOf(manifest);
+  return {
+    name: 'linear',
+    create: (replica) => {
+      const key = voters.keys[replica.index];
+      expectOption('replicas', replica.replicas === voters.size);
+      expectOption('index', key !== undefined);
+      // With another's key it would run, and none of its votes count.
+      expectOption('sign', bls.verify(key!, voters.consortiumId, sign(voters.consortiumId)));
+      return new Linear(new Context(replica.index, voters, bls, sign, settings), replica);
+    },
+  };
+}
+
+function expectOption(option: string, holds: boolean): void {
+  if (!holds)
+    throw new ConcordatError<EngineError>(
+      { code: 'ENGINE_OPTION', option },
+      `linear cannot run with this "${option}"`,
+    );
+}

@@ -1,0 +1,360 @@
+import { type Codec, decode, encode } from '../../crypto/encoding/encoding.js';
+import { ConcordatError, isConcordatError } from '../../crypto/encoding/error.js';
+import {
+  type Engine,
+  type EngineEffects,
+  type EngineError,
+  type EngineInput,
+  type EngineOptions,
+  type EngineStatus,
+  MAX_MESSAGE,
+  MAX_PAYLOAD,
+} from '../engine/engine.js';
+import { type Certified, isAbout, lastOf, MAX_BLOCK, sizeOf } from './block.js';
+import { CatchUp } from './catch-up.js';
+import { Chain } from './chain.js';
+import { Checkpoints } from './checkpoints.js';
+import type { Context } from './context.js';
+import { Early, type Received } from './early.js';
+import { Witness } from './evidence.js';
+import { Height } from './height.js';
+import { type LinearMessage, type LinearRecord, type Proposal, placeOf } from './messages.js';
+import { LEADER_TIMER, Views } from './views.js';
+
+/** Runs out at every heartbeat. */
+export const BEAT_TIMER = 'linear/beat';
+
+/** The linear engine of one replica: one height after the other, under a leader that stays. See docs/linear.md. */
+export class Linear implements Engine {
+  readonly liars: number;
+  readonly #chain = new Chain();
+  readonly #early = new Early();
+  readonly #views: Views;
+  readonly #witness: Witness;
+  readonly #checkpoints: Checkpoints;
+  readonly #catchUp: CatchUp;
+  readonly #accept: EngineOptions['accept'];
+  #height: Height;
+  #committed: number;
+  #isStarted = false;
+  /** Leader: payloads for the next block. */
+  #queue: Uint8Array[] = [];
+  /** Index of the last checkpoint whose state was asked for, while one is. */
+  #fetching: number | null = null;
+  /** What the log above was told last. */
+  #announced: { readonly view: number; readonly leader: number | null } = { view: -1, leader: null };
+  /** The wish that all were told last. */
+  #wished = 0;
+  #beats = 0;
+  /** Whether a round has begun since the last heartbeat. */
+  #hasMoved = false;
+  /** The proposal that was open at the last heartbeat. */
+  #proposed: Proposal | undefined;
+
+  /** @throws `EngineError` `ENGINE_LOG_CORRUPT` */
+  constructor(
+    private readonly context: Context,
+    { log, applied, accept }: EngineOptions,
+  ) {
+    this.liars = context.voters.faults;
+    this.#accept = accept;
+    this.#committed = applied;
+    this.#views = new Views(context);
+    this.#witness = new Witness(context);
+    this.#checkpoints = new Checkpoints(context, this.#chain);
+    this.#catchUp = new CatchUp(context, this.#chain);
+    this.#height = new Height(context, this.#witness, accept, undefined);
+    for (const [entry, bytes] of log.entries()) {
+      const record = read(context.codecs.record, bytes);
+      const reason = typeof record === 'string' ? record : this.#restore(record);
+      if (reason)
+        throw new ConcordatError<EngineError>(
+          { code: 'ENGINE_LOG_CORRUPT', entry, reason },
+          `entry ${entry} of the log is none that the linear engine wrote there: ${reason}`,
+        );
+    }
+  }
+
+  get status(): EngineStatus {
+    const { self, settings } = this.context;
+    const { leader } = this.#announced;
+    const { first, proposal } = this.#height;
+    const queue = this.#queue;
+    return {
+      role: leader === null ? 'electing' : leader === self ? 'leader' : 'follower',
+      view: this.#views.view,
+      leader,
+      committed: this.#committed,
+      stable: this.#checkpoints.index,
+      last: Math.max(this.#committed, first - 1 + (proposal?.block.payloads.length ?? 0) + queue.length),
+      accepts: leader === self && queue.length < settings.payloads && sizeOf(queue) < MAX_BLOCK,
+    };
+  }
+
+  step(input: EngineInput): EngineEffects {
+    if (this.#isStarted === (input.type === 'start')) misused(input, 'start comes first, and once');
+    this.#isStarted = true;
+    this.#take(input);
+    while (this.#advance());
+    this.#announce();
+    if (input.type === 'start') this.#beat();
+    return this.context.outbox.take();
+  }
+
+  compact(): readonly Uint8Array[] {
+    const { stable, index } = this.#checkpoints;
+    const records: LinearRecord[] = [this.#views.record];
+    if (stable) records.push({ type: 'stable', checkpoint: stable });
+    for (const [replica, proof] of this.#witness.proven) records.push({ type: 'proven', replica, proof });
+    for (const decided of this.#chain.after(index)) records.push({ type: 'decided', ...decided });
+    records.push(...this.#height.promises.records);
+    return records.map((record) => encode(this.context.codecs.record, record));
+  }
+
+  /** Returns why the record cannot stand here, or null. */
+  #restore(record: LinearRecord): string | null {
+    const height = this.#height;
+    if (record.type === 'view') this.#views.restore(record);
+    else if (record.type === 'stable') this.#checkpoints.stable = record.checkpoint;
+    else if (record.type === 'proven') this.#witness.proven.set(record.replica, record.proof);
+    else if (record.type === 'decided') {
+      const block = record.block ?? height.promises.block(record.certificate);
+      if (!block || !isAbout(record.certificate, block)) return 'a decision without its block';
+      if (block.view > this.#views.view) return 'a decision of a later view';
+      this.#append({ block, certificate: record.certificate });
+    } else {
+      const at =
+        record.type === 'proposal'
+          ? record.height
+          : (record.type === 'signed' ? record.statement : record.certificate).epoch;
+      if (at !== height.number) return 'not of the open height';
+      if (record.type === 'locked' && !height.promises.block(record.certificate))
+        return 'a lock without its block';
+      height.restore(record);
+    }
+    return null;
+  }
+
+  #take(input: EngineInput): void {
+    const { context } = this;
+    const { leader } = this.#views;
+    switch (input.type) {
+      case 'message': {
+        const { from, bytes } = input;
+        if (!context.others.includes(from)) misused(input, 'the sender is no other replica');
+        const message = bytes.length > MAX_MESSAGE ? 'too-long' : read(context.codecs.message, bytes);
+        const refusal = typeof message === 'string' ? message : this.#hear(from, message, bytes.length);
+        if (refusal) context.refuse(from, refusal);
+        return;
+      }
+      case 'timer':
+        if (input.id === BEAT_TIMER) this.#beat();
+        if (input.id !== LEADER_TIMER) return;
+        if (leader !== context.self)
+          context.outbox.output({ type: 'suspected', replica: leader, reason: 'timeout' });
+        this.#views.complain();
+        return;
+      case 'propose':
+        if (input.payload.length === 0 || input.payload.length > MAX_PAYLOAD)
+          misused(input, 'a payload has 1 byte to 1 MiB');
+        if (this.status.accepts) this.#queue.push(input.payload);
+        return;
+      case 'waiting':
+        this.#views.waiting(input.operation !== null);
+        return;
+      case 'checkpoint':
+        this.#checkpoints.reach(input.index, input.root, leader);
+        return;
+      case 'restored':
+        if (input.checkpoint.index <= this.#committed) misused(input, 'that state was not asked for');
+        this.#fetching = null;
+        this.#committed = input.checkpoint.index;
+        this.#checkpoints.settle(input.checkpoint);
+        this.#tell(this.#informants, true);
+        return;
+      case 'unavailable':
+        this.#fetching = null;
+        return;
+      // Leaders follow each other in the order of their indexes: none chooses the next.
+      case 'transfer':
+      case 'start':
+    }
+  }
+
+  /** Returns why the message is refused, or null. */
+  #hear(from: number, message: LinearMessage, size: number): string | null {
+    switch (message.type) {
+      case 'standing':
+        this.#views.hear(from, message.wish);
+        if (message.asks && message.view < this.#views.view) this.#tell([from], false);
+        this.#catchUp.serve(from, message, this.#checkpoints.stable);
+        return null;
+      case 'blocks':
+        return this.#onBlocks(from, message.blocks);
+      case 'checkpoint':
+        this.#checkpoints.count(from, message, this.#views.leader);
+        return null;
+      case 'stable':
+        return this.#onStable(from, message);
+      case 'proof':
+        return this.#witness.take(message.proof) ? null : 'bad-proof';
+      default:
+        return this.#route({ from, message, size });
+    }
+  }
+
+  #route(received: Received): string | null {
+    const { from, message } = received;
+    const open = this.#height;
+    const { height, round } = placeOf(message);
+    const decides = message.type === 'certificate' && message.certificate.phase === 'commit';
+    const ahead = height - open.number || (decides ? 0 : round - open.round);
+    if (ahead < 0) return null;
+    if (ahead > 0) return this.#early.add(received) ? null : 'too-early';
+    const { decision } = open;
+    const refusal = open.take(from, message);
+    if (!decision && open.decision && !open.promises.block(open.decision)) this.#tell(this.#informants, true);
+    return refusal;
+  }
+
+  #onBlocks(from: number, blocks: readonly Certified[]): string | null {
+    if (this.#fetching !== null) return null;
+    const before = this.#committed;
+    for (const { block, certificate } of blocks) {
+      if (block.first > this.#committed + 1) break;
+      if (lastOf(block) <= this.#committed && certificate.epoch < this.#height.number) continue;
+      if (certificate.phase !== 'commit' || !isAbout(certificate, block)) return 'bad-block';
+      if (!this.context.holds(certificate)) return 'bad-certificate';
+      this.#decide({ block, certificate });
+    }
+    if (this.#committed > before) this.#tell([from], true);
+    return null;
+  }
+
+  #onStable(from: number, { checkpoint, gone }: LinearMessage<'stable'>): string | null {
+    const isNeeded = gone && checkpoint.index > (this.#fetching ?? this.#committed);
+    if (!isNeeded && checkpoint.index <= this.#checkpoints.index) return null;
+    if (!this.#checkpoints.holds(checkpoint)) return 'bad-checkpoint';
+    if (isNeeded) {
+      this.#fetching = checkpoint.index;
+      this.context.outbox.output({ type: 'behind', checkpoint, sources: [from] });
+    } else this.#checkpoints.learn(checkpoint);
+    return null;
+  }
+
+  /** Does what can be done at the open height. Returns whether that is decided. */
+  #advance(): boolean {
+    const [height, views] = [this.#height, this.#views];
+    if (this.#witness.proven.has(views.leader)) views.complain();
+    if (views.view !== this.#announced.view) this.#queue = [];
+    if (height.base + height.round < views.view) {
+      this.#hasMoved = true;
+      height.enter(views.view);
+      for (const received of this.#early.take()) {
+        const refusal = this.#route(received);
+        if (refusal) this.context.refuse(received.from, refusal);
+      }
+    }
+    if (this.#fetching !== null) return false;
+    this.#deliver();
+    if (!this.#checkpoints.isFull) height.advance(this.#queue);
+    const certificate = height.decision;
+    const block = certificate && height.promises.block(certificate);
+    if (!block) return false;
+    this.#decide({ block, certificate });
+    return true;
+  }
+
+  #decide(decided: Certified): void {
+    const { block, certificate } = decided;
+    this.#views.reach(block.view);
+    this.context.write({
+      type: 'decided',
+      certificate,
+      block: this.#height.promises.block(certificate) ? null : block,
+    });
+    this.#append(decided);
+    this.#deliver();
+  }
+
+  #append(decided: Certified): void {
+    if (!this.#chain.at(decided.block.first)) this.#chain.add(decided);
+    if (decided.certificate.epoch >= this.#height.number)
+      this.#height = new Height(this.context, this.#witness, this.#accept, decided);
+  }
+
+  #deliver(): void {
+    for (;;) {
+      const block = this.#chain.at(this.#committed + 1)?.block;
+      if (!block) return;
+      for (const payload of block.payloads.slice(this.#committed + 1 - block.first))
+        this.context.outbox.output({ type: 'committed', index: ++this.#committed, payload });
+    }
+  }
+
+  /** Tells the others of a new wish, and the log of a new leader: once that is in its view, or it would drop what is passed on to it. */
+  #announce(): void {
+    const { self, others, outbox } = this.context;
+    const { view, wish, leader } = this.#views;
+    const { base, proposal } = this.#height;
+    if (wish > this.#wished) this.#tell(others, false);
+    this.#wished = wish;
+    this.#views.watch(base, this.#fetching !== null);
+    const isKnown = leader === self || base === view || proposal !== undefined;
+    if (view === this.#announced.view && (this.#announced.leader !== null || !isKnown)) return;
+    this.#announced = { view, leader: isKnown ? leader : null };
+    outbox.output({ type: 'leader', ...this.#announced });
+  }
+
+  #beat(): void {
+    const { others, outbox, settings } = this.context;
+    const { view, wish } = this.#views;
+    const { proposal, round } = this.#height;
+    outbox.timer(BEAT_TIMER, settings.heartbeat);
+    this.#beats++;
+    const informants = this.#informants;
+    this.#tell(informants, !this.#hasMoved || this.#beats === 1);
+    if (wish > view || round > 0)
+      this.#tell(
+        others.filter((each) => !informants.includes(each)),
+        false,
+      );
+    if (!this.#hasMoved && proposal === this.#proposed) this.#height.repeat();
+    [this.#hasMoved, this.#proposed] = [false, proposal];
+    this.#checkpoints.beat();
+    this.#catchUp.beat(this.#committed);
+  }
+
+  /** The leader, and each of the others in turn: no leader can keep a replica in the dark. */
+  get #informants(): number[] {
+    const { self, others } = this.context;
+    return [...new Set([this.#views.leader, others[(self + this.#beats) % others.length] ?? self])];
+  }
+
+  #tell(to: readonly number[], asks: boolean): void {
+    const { view, wish } = this.#views;
+    const [height, committed, stable] = [
+      this.#height.number,
+      this.#fetching ?? this.#committed,
+      this.#checkpoints.index,
+    ];
+    this.context.send(to, { type: 'standing', view, wish, height, committed, stable, asks });
+  }
+}
+
+/** The value of these bytes, or the code of why they have none. */
+function read<T extends object>(codec: Codec<T>, encoded: Uint8Array): T | string {
+  try {
+    return decode(codec, encoded);
+  } catch (error) {
+    if (!isConcordatError(error)) throw error;
+    return error.code;
+  }
+}
+
+function misused({ type }: EngineInput, reason: string): never {
+  throw new ConcordatError<EngineError>(
+    { code: 'ENGINE_MISUSED', input: type, reason },
+    `the linear engine cannot take this "${type}": ${reason}`,
+  );
+}

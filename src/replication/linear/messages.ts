@@ -1,0 +1,152 @@
+import {
+  bool,
+  bytes,
+  type Codec,
+  fixed,
+  list,
+  nullable,
+  oneOf,
+  struct,
+  union,
+  varint,
+} from '../../crypto/encoding/encoding.js';
+import {
+  type Certificate,
+  certificateCodec,
+  PHASES,
+  type Phase,
+  type TimeoutCertificate,
+  timeoutCertificateCodec,
+} from '../../protocol/agreement/certificate.js';
+import { type Statement, statementCodec } from '../../protocol/statements/statement.js';
+import type { Checkpoint } from '../engine/engine.js';
+import { type Block, blockCodec, type Certified } from './block.js';
+
+/** Most blocks in one answer to a replica that is behind. */
+export const MAX_BLOCKS = 32;
+
+/** A round of a height. Round r is held in the view of the block before, plus r. */
+export interface Place {
+  readonly height: number;
+  readonly round: number;
+}
+
+/** What a leader wants decided. */
+export interface Proposal extends Place {
+  readonly block: Block;
+  /** What ended the round before; null in round 0. */
+  readonly justification: TimeoutCertificate | null;
+}
+
+/** Where a replica stands. Not signed: it counts only for who hears it. */
+export interface Standing {
+  readonly view: number;
+  /** The highest view that it wants to be in. */
+  readonly wish: number;
+  /** The first height that it does not know to be decided. */
+  readonly height: number;
+  readonly committed: number;
+  readonly stable: number;
+  /** Whether it asks for all that it lacks, also for what may be under way. */
+  readonly asks: boolean;
+}
+
+interface Signed {
+  readonly signature: Uint8Array;
+}
+
+type Messages = {
+  /** The signature is the leader's first vote. */
+  proposal: Proposal & Signed;
+  vote: Place & Signed & { readonly phase: Phase; readonly value: Uint8Array };
+  certificate: { readonly certificate: Certificate };
+  /** To the leader of `round`: the sender has given up all rounds before, with this lock. */
+  timeout: Place & Signed & { readonly lock: Certified | null };
+  standing: Standing;
+  /** Decided blocks, in order. */
+  blocks: { readonly blocks: Certified[] };
+  /** The sender has this state. */
+  checkpoint: Signed & { readonly index: number; readonly root: Uint8Array };
+  /** A quorum has this state. `gone`: the sender no longer has the block that the receiver lacks. */
+  stable: { readonly checkpoint: Checkpoint; readonly gone: boolean };
+  proof: { readonly proof: Uint8Array };
+};
+
+type Records = {
+  /** Written before the first vote for it. */
+  proposal: Proposal;
+  signed: { readonly statement: Statement };
+  locked: { readonly certificate: Certificate };
+  /** Without the block where a `proposal` of the open height has it. */
+  decided: { readonly certificate: Certificate; readonly block: Block | null };
+  view: { readonly view: number; readonly wish: number };
+  stable: { readonly checkpoint: Checkpoint };
+  proven: { readonly replica: number; readonly proof: Uint8Array };
+};
+
+/** What replicas say to each other. */
+export type LinearMessage<T extends keyof Messages = keyof Messages> = {
+  [K in T]: { readonly type: K } & Messages[K];
+}[T];
+/** What is said about one height. */
+export type HeightMessage = LinearMessage<'proposal' | 'vote' | 'certificate' | 'timeout'>;
+/** What a replica writes into its log. */
+export type LinearRecord<T extends keyof Records = keyof Records> = {
+  [K in T]: { readonly type: K } & Records[K];
+}[T];
+
+/** Height and round that a message is about. */
+export function placeOf(message: HeightMessage): Place {
+  if (message.type !== 'certificate') return message;
+  return { height: message.certificate.epoch, round: message.certificate.slot.view };
+}
+
+/** The encodings among so many replicas; every length is bounded. */
+export function linearCodecs(replicas: number): {
+  readonly message: Codec<LinearMessage>;
+  readonly record: Codec<LinearRecord>;
+} {
+  const [digest, signature, proof] = [
+    fixed(32, 'digest'),
+    fixed(96, 'signature'),
+    bytes(512 + replicas, 'proof'),
+  ];
+  const certificate = certificateCodec(replicas);
+  const certified = struct<Certified>({ block: blockCodec, certificate });
+  const checkpoint = struct<Checkpoint>({ index: varint, root: digest, proof });
+  const place = { height: varint, round: varint };
+  const proposal = {
+    ...place,
+    block: blockCodec,
+    justification: nullable(timeoutCertificateCodec(replicas)),
+  };
+  return {
+    message: union<Messages>({
+      proposal: struct({ ...proposal, signature }),
+      vote: struct({ ...place, phase: oneOf(PHASES), value: digest, signature }),
+      certificate: struct({ certificate }),
+      timeout: struct({ ...place, lock: nullable(certified), signature }),
+      standing: struct({
+        view: varint,
+        wish: varint,
+        height: varint,
+        committed: varint,
+        stable: varint,
+        asks: bool,
+      }),
+      blocks: struct({ blocks: list(certified, MAX_BLOCKS, 'blocks') }),
+      checkpoint: struct({ index: varint, root: digest, signature }),
+      stable: struct({ checkpoint, gone: bool }),
+      proof: struct({ proof }),
+    }),
+    record: union<Records>({
+      proposal: struct(proposal),
+      signed: struct({ statement: statementCodec }),
+      locked: struct({ certificate }),
+      decided: struct({ certificate, block: nullable(blockCodec) }),
+      view: struct({ view: varint, wish: varint }),
+      stable: struct({ checkpoint }),
+      proven: struct({ replica: varint, proof }),
+    }),
+  };
+}

@@ -1,0 +1,86 @@
+import { equalBytes } from '../../crypto/encoding/bytes.js';
+import type { AgreementEntry, Ledger } from '../../protocol/agreement/agreement-host.js';
+import type { Certificate } from '../../protocol/agreement/certificate.js';
+import { invariant } from '../../protocol/statements/invariant.js';
+import { type Statement, type StatementType, statementDigest } from '../../protocol/statements/statement.js';
+import { type Block, isAbout } from './block.js';
+import type { Context } from './context.js';
+import type { LinearRecord, Proposal } from './messages.js';
+
+type Promised = LinearRecord<'proposal' | 'signed' | 'locked'>;
+
+/**
+ * The log of the open height, and the `Ledger` of its `Safety`: what was signed, the lock, and the blocks behind both. A timeout makes all
+ * before it needless but the lock, so this holds two blocks at most however many rounds there are.
+ */
+export class Promises implements Ledger {
+  #records: Promised[] = [];
+
+  constructor(private readonly context: Context) {}
+
+  /** What still binds, in the order in which it was written. */
+  get records(): readonly Promised[] {
+    return this.#records;
+  }
+
+  /** The proposal that was taken in a round. */
+  proposal(round: number): Proposal | undefined {
+    return this.#proposals.find((proposal) => proposal.round === round);
+  }
+
+  /** The block that a certificate is about, if it is here. */
+  block(certificate: Certificate): Block | undefined {
+    return this.#proposals.find(({ block }) => isAbout(certificate, block))?.block;
+  }
+
+  get #proposals(): Proposal[] {
+    return this.#records.filter((record) => record.type === 'proposal');
+  }
+
+  permits(statement: Statement): boolean {
+    const earlier = this.signed(statement);
+    return !earlier || equalBytes(earlier, statement.body);
+  }
+
+  mute(): boolean {
+    return false;
+  }
+
+  signed({ type, slot }: Omit<Statement, 'body'>): Uint8Array | undefined {
+    const all = this.#records.filter((record) => record.type === 'signed');
+    return all.find(({ statement }) => statement.type === type && statement.slot?.view === slot?.view)
+      ?.statement.body;
+  }
+
+  signVote(statement: Statement): Uint8Array {
+    invariant(this.permits(statement), 'one statement is signed in a place');
+    if (!this.signed(statement)) this.write({ type: 'signed', statement });
+    return this.context.sign(statementDigest(this.context.voters.consortiumId, statement));
+  }
+
+  /** The signature that was made in this place before a restart, if one was. */
+  again(type: StatementType, height: number, round: number): Uint8Array | undefined {
+    const place = { type, epoch: height, slot: { view: round, index: 0 } };
+    const body = this.signed(place);
+    return body && this.signVote({ ...place, body });
+  }
+
+  write(record: Promised | AgreementEntry): void {
+    invariant(
+      record.type !== 'entered' && record.type !== 'committed',
+      'views and decisions outlive a height',
+    );
+    this.context.write(record);
+    this.restore(record);
+  }
+
+  /** Takes over a record that is in the log. */
+  restore(record: Promised): void {
+    if (record.type === 'signed' && record.statement.type === 'timeout') {
+      const lock = this.#records.findLast((each) => each.type === 'locked');
+      const proposal = lock && this.proposal(lock.certificate.slot.view);
+      this.#records = this.#records.filter((each) => each === lock || each === proposal);
+    }
+    this.#records.push(record);
+  }
+}
