@@ -12,6 +12,8 @@ export class CatchUp {
   readonly #given = new Map<number, number>();
   /** What was committed here at the last two heartbeats: who lacks the older of these does not merely have it under way. */
   #committed: readonly [number, number] = [0, 0];
+  /** Who has said that the block after `committed` is gone, and heartbeats since the first did. */
+  #gone: { readonly committed: number; readonly by: Set<number>; beats: number } | null = null;
 
   constructor(
     private readonly context: Context,
@@ -20,7 +22,22 @@ export class CatchUp {
 
   beat(committed: number): void {
     this.#given.clear();
+    if (this.#gone) this.#gone.beats++;
     this.#committed = [this.#committed[1], committed];
+  }
+
+  /**
+   * A replica says that the block after `committed` is gone. That is believed of f + 1, or when all were asked and none gave it within a
+   * heartbeat: else a liar could send a replica that is a moment behind to fetch a state, and so take it out of the voting.
+   * @returns who should have the state; null while it is not believed
+   */
+  gone(from: number, committed: number, askAll: () => void): number[] | null {
+    if (this.#gone?.committed !== committed) {
+      this.#gone = { committed, by: new Set(), beats: 0 };
+      askAll();
+    }
+    const { by, beats } = this.#gone;
+    return by.add(from).size > this.context.voters.faults || beats >= 2 ? [...by].reverse() : null;
   }
 
   serve(to: number, standing: Standing, stable: Checkpoint | null): void {

@@ -235,9 +235,11 @@ export class Linear implements Engine {
     const isNeeded = gone && checkpoint.index > (this.#fetching ?? this.#committed);
     if (!isNeeded && checkpoint.index <= this.#checkpoints.index) return null;
     if (!this.#checkpoints.holds(checkpoint)) return 'bad-checkpoint';
-    if (isNeeded) {
+    const sources =
+      isNeeded && this.#catchUp.gone(from, this.#committed, () => this.#tell(this.context.others, true));
+    if (sources) {
       this.#fetching = checkpoint.index;
-      this.context.outbox.output({ type: 'behind', checkpoint, sources: [from] });
+      this.context.outbox.output({ type: 'behind', checkpoint, sources });
     } else this.#checkpoints.learn(checkpoint);
     return null;
   }

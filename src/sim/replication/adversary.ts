@@ -15,7 +15,7 @@ export interface CampaignEngine {
   /** Those that speak its protocol, by name. The neutral ones are there for every engine. */
   readonly adversaries?: Readonly<Record<string, Adversary>>;
   /** What an honest replica binds itself to by sending this message of its engine. */
-  votes?(message: Uint8Array, replica: number): readonly CastVote[];
+  votes?(message: Uint8Array, replica: number, scenario: ReplicationScenario): readonly CastVote[];
   /** Whom the proof of a `proven` output convicts before somebody who has nothing but the keys; null for nobody. */
   convicts?(
     proof: Uint8Array,

@@ -31,7 +31,7 @@ export class ConductWatch {
       if (bytes.length > MAX_MESSAGE + 1)
         this.violations.push(`size: ${replica} sends ${bytes.length} bytes`);
       const message = this.engine.votes && engineBytes(bytes);
-      for (const { slot, value } of message ? this.engine.votes!(message, replica) : []) {
+      for (const { slot, value } of message ? this.engine.votes!(message, replica, this.scenario) : []) {
         const key = `${replica}/${slot}`;
         if ((this.#votes.get(key) ?? value) !== value)
           this.violations.push(`double-vote: ${replica} says two things for ${slot}`);

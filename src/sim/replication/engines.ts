@@ -1,5 +1,6 @@
 import { raft } from '../../replication/raft/index.js';
 import type { CampaignEngine } from './adversary.js';
+import { LINEAR } from './linear/engine.js';
 
 /** Raft in a campaign. */
 export const RAFT: CampaignEngine = {
@@ -12,4 +13,5 @@ export const RAFT: CampaignEngine = {
 /** The engines that campaigns and planted mistakes run, by name. */
 export const ENGINES: Readonly<Record<string, CampaignEngine>> = {
   raft: RAFT,
+  linear: LINEAR,
 };
