@@ -83,6 +83,9 @@ export {
   type StateReader,
 } from './operations/state-machine.js';
 export type { Answer, Fate, Task } from './operations/task.js';
+export { type PbftFault, verifyPbftProof } from './pbft/evidence.js';
+export { type PbftOptions, pbft } from './pbft/index.js';
+export type { PbftSettings } from './pbft/settings.js';
 export { raft } from './raft/index.js';
 export type { RaftSettings } from './raft/raft.js';
 export { type DurableEntries, MemoryStore, type OperationStore, type ReplicaStore } from './state/store.js';

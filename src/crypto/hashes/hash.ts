@@ -113,7 +113,7 @@ export const HASH_DOMAINS = [
   'fragment',
   /** What a batch of signatures is checked for, chained; then seed and index of one weight. */
   'batch',
-  /** Consortium, purpose and statement: what a replica signs for an engine of replication. */
+  /** Consortium, purpose and statement: what a replica signs for an engine of replication. Two parts: an engine's tag and a payload or body. */
   'replication',
   /** One part: a signed batch of operations. More: the parts of an entry of the order, whose first bytes are its checksum. */
   'operations',

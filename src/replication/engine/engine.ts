@@ -72,6 +72,8 @@ export interface EngineOptions {
    * memory, what comes next may be gone from the log: the engine then says `behind`, once it hears from who is not.
    */
   readonly applied: number;
+  /** Most payloads from one checkpoint to the next, where the host knows: an engine that could not order so many refuses to be made. */
+  readonly interval?: number | undefined;
   /** Uniform in [0, 1), a new one at every call: for timeouts that should differ among replicas, never for secrets. */
   readonly random: () => number;
   /**

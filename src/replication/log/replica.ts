@@ -24,7 +24,7 @@ export interface ReplicaOptions extends AdmissionOptions, Pick<EngineOptions, 'i
   /** What puts entries into the order. */
   readonly engine: EngineFactory;
   /** Where the store stands: that of the executor which will perform the tasks. */
-  readonly executor: Pick<Executor, 'applied' | 'checkpoints'>;
+  readonly executor: Pick<Executor, 'applied' | 'checkpoints'> & Partial<Pick<Executor, 'interval'>>;
   /** Milliseconds for which a leader waits for more operations before it proposes fewer than a hundred; 10 by default. */
   readonly delay?: number;
   /** Milliseconds that a batch may wait for its place until the leader is suspected to be slow; 2,000 by default. */
@@ -133,7 +133,15 @@ export class Replica {
     this.#committed = executor.applied;
     const accept = (payload: Uint8Array): boolean =>
       isAdmissible(payload, options, (id) => this.#intake.get(id));
-    this.#engine = options.engine.create({ index, replicas, log, applied: executor.applied, random, accept });
+    this.#engine = options.engine.create({
+      index,
+      replicas,
+      log,
+      applied: executor.applied,
+      interval: executor.interval,
+      random,
+      accept,
+    });
   }
 
   /** Where it stands now. */

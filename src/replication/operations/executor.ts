@@ -104,6 +104,11 @@ export class Executor implements StateReader {
     return this.#applied.header.index;
   }
 
+  /** Operations between checkpoints; an entry counts as one at least. */
+  get interval(): number {
+    return this.options.interval ?? CHECKPOINT_INTERVAL;
+  }
+
   /** The checkpoints that are kept, oldest first: the engine is told of them again after a restart. */
   get checkpoints(): readonly Omit<Checkpoint, 'proof'>[] {
     return this.#store.names('checkpoint/', `checkpoint/${END}`, 1 << 20).map((name) => {
@@ -215,7 +220,7 @@ export class Executor implements StateReader {
     if (replaced.length > 0) changes.set(garbageName(index), encode(garbageCodec, replaced));
     const operations = batches.reduce((sum, { batch }) => sum + batch.operations.length, 0);
     const since = header.since + Math.max(1, operations);
-    const due = since >= (this.options.interval ?? CHECKPOINT_INTERVAL);
+    const due = since >= this.interval;
     const next: StoredHeader = {
       header: {
         index,

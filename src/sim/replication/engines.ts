@@ -1,6 +1,7 @@
 import { raft } from '../../replication/raft/index.js';
 import type { CampaignEngine } from './adversary.js';
 import { LINEAR } from './linear/engine.js';
+import { PBFT } from './pbft-adversaries.js';
 
 /** Raft in a campaign. */
 export const RAFT: CampaignEngine = {
@@ -12,6 +13,7 @@ export const RAFT: CampaignEngine = {
 
 /** The engines that campaigns and planted mistakes run, by name. */
 export const ENGINES: Readonly<Record<string, CampaignEngine>> = {
+  pbft: PBFT,
   raft: RAFT,
   linear: LINEAR,
 };

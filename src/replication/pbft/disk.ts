@@ -1,0 +1,157 @@
+import { equalBytes } from '../../crypto/encoding/bytes.js';
+import {
+  type Codec,
+  type Decoded,
+  decode,
+  encode,
+  nullable,
+  struct,
+  union,
+  varint,
+} from '../../crypto/encoding/encoding.js';
+import { ConcordatError, unlessRefused } from '../../crypto/encoding/error.js';
+import type { EngineError } from '../engine/engine.js';
+import { payloadCodec, type SignedNewView, signedNewViewCodec } from './messages.js';
+import {
+  type Certificate,
+  certificateCodec,
+  digestOf,
+  type PbftStatement,
+  type Vote,
+  voteCodec,
+} from './statements.js';
+
+/** A statement, and the payload that its digest is of. */
+export interface Held<S extends PbftStatement> {
+  readonly statement: S;
+  readonly payload: Uint8Array;
+}
+
+/** What is durable of one index: three payloads at most, however many views pass. */
+export interface Slot {
+  /** This replica's last prepare. */
+  accepted?: Held<Vote>;
+  /** The prepares on which it last sent a commit. */
+  prepared?: Held<Certificate>;
+  /** The commits that have settled it. */
+  decided?: Held<Certificate>;
+}
+
+/** `payload` is null where the slot has it already: it is written once. */
+interface Written<S> {
+  readonly statement: S;
+  readonly payload: Uint8Array | null;
+}
+
+const written = <S>(statement: Codec<S>) =>
+  struct<Written<S>>({ statement, payload: nullable(payloadCodec) });
+const recordCodec = union<{
+  /** The replica votes in no view before this one. */
+  left: { readonly view: number };
+  /** Nor before this one, which has begun. */
+  entered: { readonly newView: SignedNewView };
+  stable: { readonly certificate: Certificate };
+  accepted: Written<Vote>;
+  prepared: Written<Certificate>;
+  decided: Written<Certificate>;
+}>({
+  left: struct({ view: varint }),
+  entered: struct({ newView: signedNewViewCodec }),
+  stable: struct({ certificate: certificateCodec }),
+  accepted: written(voteCodec),
+  prepared: written(certificateCodec),
+  decided: written(certificateCodec),
+});
+type PbftRecord = Decoded<typeof recordCodec>;
+
+/** All that must outlast a crash. It changes by records only, so a log that is cut off anywhere is one that the replica could have had. */
+export class Disk {
+  view = 0;
+  /** What began {@link Disk.view}; null in view 0, and while it has not begun. */
+  newView: SignedNewView | null = null;
+  checkpoint: Certificate | null = null;
+  /** By index, above the stable checkpoint. */
+  readonly slots = new Map<number, Slot>();
+
+  /** @throws `EngineError` `ENGINE_LOG_CORRUPT` */
+  constructor(
+    log: readonly Uint8Array[],
+    private readonly persist: (record: Uint8Array) => void,
+  ) {
+    for (const [entry, stored] of log.entries()) {
+      const record = unlessRefused(() => decode(recordCodec, stored));
+      const reason = record ? this.#objection(record) : 'it does not decode';
+      if (reason)
+        throw new ConcordatError<EngineError>(
+          { code: 'ENGINE_LOG_CORRUPT', entry, reason },
+          `entry ${entry} of the log is none that this replica wrote there: ${reason}`,
+        );
+      this.#apply(record!);
+    }
+  }
+
+  /** Whether the view has begun here: a replica votes only then. */
+  get active(): boolean {
+    return this.view === 0 || this.newView !== null;
+  }
+
+  /** The low watermark. */
+  get stable(): number {
+    return this.checkpoint?.index ?? 0;
+  }
+
+  /** The payload of this digest, if the slot holds it. */
+  payload({ index, digest }: Pick<PbftStatement, 'index' | 'digest'>): Uint8Array | undefined {
+    const slot = this.slots.get(index);
+    return [slot?.accepted, slot?.prepared, slot?.decided].find(
+      (held) => held && equalBytes(held.statement.digest, digest),
+    )?.payload;
+  }
+
+  write(record: PbftRecord): void {
+    const known = 'statement' in record && this.payload(record.statement);
+    this.persist(encode(recordCodec, known ? { ...record, payload: null } : record));
+    this.#apply(record);
+  }
+
+  /** See `Engine.compact`. */
+  compact(): Uint8Array[] {
+    const log: Uint8Array[] = [];
+    const copy = new Disk([], (record) => log.push(record));
+    if (this.checkpoint) copy.write({ type: 'stable', certificate: this.checkpoint });
+    copy.write(this.newView ? { type: 'entered', newView: this.newView } : { type: 'left', view: this.view });
+    for (const { accepted, prepared, decided } of this.slots.values()) {
+      if (accepted) copy.write({ type: 'accepted', ...accepted });
+      if (prepared) copy.write({ type: 'prepared', ...prepared });
+      if (decided) copy.write({ type: 'decided', ...decided });
+    }
+    return log;
+  }
+
+  /** Why a record that was read cannot stand where it does. */
+  #objection(record: PbftRecord): string | null {
+    if (record.type === 'stable')
+      return record.certificate.index > this.stable ? null : 'the checkpoint falls';
+    if (record.type === 'left' || record.type === 'entered')
+      return (record.type === 'left' ? record : record.newView).view >= this.view ? null : 'the view falls';
+    const { statement, payload } = record;
+    if (statement.index <= this.stable) return 'it is before the checkpoint';
+    const fits = payload ? equalBytes(digestOf(payload), statement.digest) : this.payload(statement);
+    return fits ? null : 'its payload is missing or another';
+  }
+
+  #apply(record: PbftRecord): void {
+    if (record.type === 'left') [this.view, this.newView] = [record.view, null];
+    else if (record.type === 'entered') [this.view, this.newView] = [record.newView.view, record.newView];
+    else if (record.type === 'stable') {
+      this.checkpoint = record.certificate;
+      for (const index of this.slots.keys()) if (index <= this.stable) this.slots.delete(index);
+    } else {
+      const payload = this.payload(record.statement) ?? record.payload!;
+      const slot = this.slots.get(record.statement.index) ?? {};
+      if (record.type === 'accepted') slot.accepted = { statement: record.statement, payload };
+      else slot[record.type] = { statement: record.statement, payload };
+      this.slots.set(record.statement.index, slot);
+    }
+  }
+}
