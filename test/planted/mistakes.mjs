@@ -7,6 +7,7 @@ import { disclosure } from './mistakes/disclosure.mjs';
 import { drafts } from './mistakes/drafts.mjs';
 import { evidence } from './mistakes/evidence.mjs';
 import { inclusion } from './mistakes/inclusion.mjs';
+import { pbft } from './mistakes/pbft.mjs';
 import { proofs } from './mistakes/proofs.mjs';
 import { replication } from './mistakes/replication.mjs';
 import { schedule } from './mistakes/schedule.mjs';
@@ -36,5 +37,6 @@ export const mistakes = [
   ...votes,
   ...totals,
   ...proofs,
+  ...pbft,
   ...replication,
 ];

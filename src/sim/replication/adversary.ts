@@ -29,6 +29,11 @@ export interface CastVote {
   /** Such as `prepare/3/17`. */
   readonly slot: string;
   readonly value: string;
+  /**
+   * The index that a quorum of such votes settles. Two values that the faulty replicas could complete a quorum for are an alarm, whether
+   * or not anybody has collected the votes.
+   */
+  readonly settles?: number;
 }
 
 /** A message that a replica is about to send; `to` is a client from the number of replicas on. */

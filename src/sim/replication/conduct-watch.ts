@@ -1,4 +1,5 @@
 import { equalBytes } from '../../crypto/encoding/bytes.js';
+import { quorum } from '../../protocol/consortium/quorum.js';
 import type { Authenticator } from '../../replication/engine/authenticator.js';
 import { MAX_MESSAGE } from '../../replication/engine/engine.js';
 import type { ReplicaOutput } from '../../replication/log/replica.js';
@@ -15,6 +16,7 @@ export class ConductWatch {
   readonly proven = new Set<number>();
   readonly #votes = new Map<string, string>();
   readonly #views = new Map<number, number>();
+  readonly #settled = new Map<number, string>();
   #checked = 0;
 
   constructor(
@@ -31,13 +33,27 @@ export class ConductWatch {
       if (bytes.length > MAX_MESSAGE + 1)
         this.violations.push(`size: ${replica} sends ${bytes.length} bytes`);
       const message = this.engine.votes && engineBytes(bytes);
-      for (const { slot, value } of message ? this.engine.votes!(message, replica, this.scenario) : []) {
+      for (const { slot, value, settles } of message
+        ? this.engine.votes!(message, replica, this.scenario)
+        : []) {
         const key = `${replica}/${slot}`;
         if ((this.#votes.get(key) ?? value) !== value)
           this.violations.push(`double-vote: ${replica} says two things for ${slot}`);
         this.#votes.set(key, value);
+        if (settles !== undefined) this.#count(slot, value, settles);
       }
     }
+  }
+
+  #count(slot: string, value: string, index: number): void {
+    if (this.#settled.get(index) === value) return;
+    const { replicas, faulty } = this.scenario;
+    let votes = faulty.length;
+    for (let replica = 0; replica < replicas; replica++)
+      if (this.#votes.get(`${replica}/${slot}`) === value) votes++;
+    if (votes < quorum(replicas, this.engine.liars(replicas))) return;
+    if (this.#settled.has(index)) this.violations.push(`order: two values have the votes for entry ${index}`);
+    this.#settled.set(index, value);
   }
 
   /** An honest replica has told its host this. */

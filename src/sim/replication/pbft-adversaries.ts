@@ -259,7 +259,13 @@ export const PBFT: CampaignEngine = {
     const message = decode(messageCodec, sent);
     if (!('vote' in message) || message.vote.replica !== replica) return [];
     const { kind, view, index, digest } = message.vote;
-    return [{ slot: `${kind}/${view}/${index}`, value: toHex(digest) }];
+    return [
+      {
+        slot: `${kind}/${view}/${index}`,
+        value: toHex(digest),
+        ...(kind === 'commit' && { settles: index }),
+      },
+    ];
   },
   convicts: (proof, _, keys) => verifyPbftProof(proof, keys)?.replica ?? null,
 };
