@@ -1,0 +1,27 @@
+import { describe, expect, it } from 'vitest';
+import { drawScenarioFor, runReplication } from '../../../src/sim/replication/campaign.js';
+import { NEUTRAL_ADVERSARIES } from '../../../src/sim/replication/neutral-adversaries.js';
+import { PBFT } from '../../../src/sim/replication/pbft-adversaries.js';
+
+describe('PBFT with a faulty replica, under crashes, partitions and bad links', () => {
+  it.each(Object.keys({ ...PBFT.adversaries, ...NEUTRAL_ADVERSARIES }))(
+    'keeps every guarantee against %s',
+    (name) => {
+      const fixed = { replicas: 4, submissions: 4, interval: 3, kept: 0, adversaries: [name] };
+      let acted = false;
+      for (let seed = 1; seed <= 40 && !acted; seed++) {
+        const verdict = runReplication(drawScenarioFor(PBFT, seed, fixed), PBFT);
+        expect(verdict.violations, `seed ${seed}`).toEqual([]);
+        acted = verdict.acted.has(name);
+      }
+      expect(acted).toBe(true);
+    },
+  );
+
+  it('loses agreement to f + 1 twins, and the oracle says so', () => {
+    const faulty = [0, 1].map((replica) => ({ replica, adversaries: ['twins'] }));
+    const run = (seed: number) =>
+      runReplication(drawScenarioFor(PBFT, seed, { replicas: 4, clients: 3, faulty }), PBFT);
+    expect([...Array(30).keys()].some((seed) => run(seed).violations[0]?.startsWith('order:'))).toBe(true);
+  });
+});
