@@ -284,7 +284,12 @@ export class Replica {
   #feed(input: EngineInput): void {
     const { persist, send, timers, output } = this.#engine.step(input);
     for (const entry of persist) this.#outbox.persist(entry);
-    for (const { to, bytes } of send) this.#outbox.send(to, fromEngine(bytes));
+    // What goes to all is copied once, not once for each.
+    let framed: Uint8Array | undefined;
+    for (const [i, { to, bytes }] of send.entries()) {
+      if (!framed || bytes !== send[i - 1]!.bytes) framed = fromEngine(bytes);
+      this.#outbox.send(to, framed);
+    }
     for (const { id, after } of timers) this.#outbox.timer(id, after);
     for (const event of output) this.#heard(event);
   }

@@ -75,8 +75,7 @@ export interface Conduct {
 export type Adversary = (plot: Plot) => Conduct;
 
 /** What the engine says in a message between replicas; null when it is one of the log. */
-export const engineBytes = (bytes: Uint8Array): Uint8Array | null =>
-  bytes[0] === 0 ? bytes.subarray(1) : null;
+export const engineBytes = (bytes: Uint8Array): Uint8Array | null => (bytes[0] === 0 ? bytes.slice(1) : null);
 
 /** A {@link Conduct.send} that replaces messages of the engine and leaves all others; `change` returns null to leave one, too. */
 export function rewriting(

@@ -1,4 +1,3 @@
-import { equalBytes } from '../../crypto/encoding/bytes.js';
 import { quorum } from '../../protocol/consortium/quorum.js';
 import type { Authenticator } from '../../replication/engine/authenticator.js';
 import { MAX_MESSAGE } from '../../replication/engine/engine.js';
@@ -29,7 +28,7 @@ export class ConductWatch {
   /** These messages have left an honest replica for other replicas. */
   sent(replica: number, letters: readonly Letter[]): void {
     for (const [i, { bytes }] of letters.entries()) {
-      if (i > 0 && equalBytes(letters[i - 1]!.bytes, bytes)) continue;
+      if (i > 0 && letters[i - 1]!.bytes === bytes) continue;
       if (bytes.length > MAX_MESSAGE + 1)
         this.violations.push(`size: ${replica} sends ${bytes.length} bytes`);
       const message = this.engine.votes && engineBytes(bytes);

@@ -26,7 +26,7 @@ const signedBy = (member: Committee, body: NewView) =>
   ({ type: 'new-view', ...body, signature: member.sign(newViewStatement(body)).signature }) as const;
 
 describe('a view change of PBFT', () => {
-  it('keeps what one replica has committed, fills the gap before it, and survives restarts from compacted logs', () => {
+  it('keeps what has the commits of a quorum at one replica, fills the gap before it, and survives restarts from compacted logs', () => {
     const c = new Cluster();
     c.isolate(0);
     c.propose(0, A);
