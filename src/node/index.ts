@@ -5,8 +5,10 @@
  */
 
 export { nodeKeyDerivation } from './host/key-derivation.js';
+export { KeylessNode, type KeylessNodeOptions } from './host/keyless-node.js';
 export { Node, type NodeOptions } from './host/node.js';
 export type { NodeError } from './host/node-error.js';
+export type { Signer, SignerError, SignerListener } from './host/signer.js';
 export { type Clock, nodeClock, type Transport } from './host/transport.js';
 export { stayUpMs, type WaitEnd, type WaitOptions } from './host/waiting.js';
 export { type FileSystem, nodeFileSystem, type OpenFile } from './log/file-system.js';
@@ -19,3 +21,11 @@ export {
   type ReplicaHostError,
   type ReplicaHostOptions,
 } from './replication/replica-host.js';
+export { connectSigner } from './signer/connect.js';
+export { type EpochServiceOptions, epochService } from './signer/epoch-service.js';
+export { type LinkEndorsement, verifyLinkEndorsement } from './signer/link-endorsement.js';
+export { LocalSigner } from './signer/local-signer.js';
+export type { SignerNotice, SignerOptions } from './signer/options.js';
+export { type ReplicaServiceOptions, replicaService } from './signer/replica-service.js';
+export { serveSigner } from './signer/serve.js';
+export type { RunningService, ServiceContext, SignerService } from './signer/service.js';

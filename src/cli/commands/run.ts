@@ -1,5 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { Command, CommanderError } from 'commander';
+import { addSigner } from '../signer/command.js';
 import { exitCodeOf, failureLine } from '../terminal/cli-error.js';
 import { addCeremony } from './ceremony.js';
 import { addCheck } from './check.js';
@@ -25,6 +26,7 @@ const COMMANDS: Readonly<Record<string, AddCommand>> = {
   manifest: addManifest,
   reveal: addReveal,
   sign: addSign,
+  signer: addSigner,
 };
 
 const EXIT_CODES = `
@@ -70,6 +72,8 @@ function version(): string {
 function usageLine(error: CommanderError, args: readonly string[]): string {
   if (error.code === 'commander.help' && args[0] === 'ceremony')
     return 'start, contribute, verify or finish must follow; see `concordat ceremony --help`';
+  if (error.code === 'commander.help' && args[0] === 'signer')
+    return 'run or enrol must follow; see `concordat signer --help`';
   if (error.code === 'commander.help')
     return `${args.length === 0 ? 'no command is given' : `there is no help on ${JSON.stringify(args.at(-1))}`}; \`concordat --help\` lists them`;
   const wrong = error.message

@@ -81,6 +81,12 @@ export const HASH_DOMAINS = [
   'totals-mask',
   /** A label first: what a dealer's proof is bound to, the salt of a row, the digest of named rows, a signed claim, a host's job. */
   'proving',
+  /** Consortium, bank and what it says of the key of its links. No part: what a token signs to show that it has the key. */
+  'link-key',
+  /** Keyed with two banks' X25519 secret: consortium, sender and receiver, the key of envelopes between their signers. */
+  'signer-envelope',
+  /** Keyed with a bank's vault: consortium, count and life, by which a signer knows a stamp for its own. */
+  'signer-stamp',
   /** Label and counter: a generator of Pedersen commitments. */
   'generator',
   /** A verification key of Groth16. */

@@ -1,9 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { setImmediate } from 'node:timers/promises';
 import { loadBls } from '../../crypto/bls/bls-load.js';
-import { equalBytes } from '../../crypto/encoding/bytes.js';
 import { isConcordatError } from '../../crypto/encoding/error.js';
-import { publicKeys } from '../../crypto/keys/keys.js';
 import type { ReconcileRequest } from '../../data/conflict/reconcile-request.js';
 import { reconcileOutcome } from '../../data/outcome/outcome.js';
 import type { Dataset } from '../../data/records/dataset.js';
@@ -20,6 +18,7 @@ import { BankStore, type SealedOutput } from '../log/store.js';
 import { Inbox, type Waiting } from './inbox.js';
 import { nodeError } from './node-error.js';
 import type { NodeOptions } from './node-options.js';
+import { ownIndex } from './own-keys.js';
 import { expectProver, ProofWork } from './proof-work.js';
 import { Recalls } from './recalls.js';
 import { type Clock, nodeClock } from './transport.js';
@@ -81,13 +80,8 @@ export class Node {
    */
   static async open(options: NodeOptions): Promise<Node> {
     const { manifest, bank, secrets } = options;
-    const index = manifest.indexOf(bank);
-    if (index < 0) throw nodeError({ code: 'NODE_BANK_UNKNOWN', bank }, `the manifest has no bank ${bank}`);
     const suite = options.suite ?? defaultSuite(await loadBls());
-    const keys = publicKeys(suite.bls, secrets);
-    const entry = manifest.banks[index]!;
-    if (!equalBytes(keys.identity, entry.identity) || !equalBytes(keys.bls, entry.bls))
-      throw nodeError({ code: 'NODE_KEYS_MISMATCH', bank }, `the secrets are not those of ${bank}`);
+    const index = ownIndex(manifest, bank, secrets, suite);
     expectProver(options);
     const store = await BankStore.open(options);
     try {
@@ -122,6 +116,11 @@ export class Node {
   /** Every fault this bank has proof of. */
   get evidence(): readonly Evidence[] {
     return this.core.evidence;
+  }
+
+  /** @internal Grows with all that its log makes durable: a signer knows an older copy by it. */
+  get position(): number {
+    return this.store.chain.epoch * 2 ** 24 + this.store.entries.length;
   }
 
   /** Why the node stopped by itself; null while it has not. */

@@ -11,11 +11,12 @@ const FORMAT_VERSION = 1;
 /** `0x89`, so that no text is taken for it, and line ends that a transfer as text would change. */
 const MAGIC = Uint8Array.of(0x89, ...Buffer.from('CONCORDAT\r\n\x1a\n', 'latin1'));
 const MAX_HEADER = 256;
+const KINDS = ['log', 'history', 'record', 'anchor'];
 
 /** Whose a file is, and what for. Stands in its header; a file of anybody else is refused. */
 export interface LogIdentity {
-  /** `log`: what the bank must not contradict; `history`: what was sealed. */
-  readonly kind: 'log' | 'history';
+  /** `log`: what the bank must not contradict; `history`: what was sealed; `record` and `anchor`: how far a signer has come. */
+  readonly kind: 'log' | 'history' | 'record' | 'anchor';
   /** 32 bytes. */
   readonly consortiumId: Uint8Array;
   /** The bank's name in its manifest. */
@@ -38,7 +39,7 @@ const headerCodec = struct<{ version: number; kind: number; consortiumId: Uint8A
 });
 
 function headerOf({ kind, consortiumId, bank }: LogIdentity): Uint8Array {
-  const fields = { version: FORMAT_VERSION, kind: kind === 'log' ? 0 : 1, consortiumId, bank };
+  const fields = { version: FORMAT_VERSION, kind: KINDS.indexOf(kind), consortiumId, bank };
   return encode(headerCodec, fields);
 }
 

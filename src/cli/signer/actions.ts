@@ -1,0 +1,153 @@
+import { pathToFileURL } from 'node:url';
+import { loadBls } from '../../crypto/bls/bls-load.js';
+import { fromHex, toHex } from '../../crypto/encoding/bytes.js';
+import type { BankSecrets } from '../../crypto/keys/keys.js';
+import { Token } from '../../node/pkcs11/token.js';
+import { LocalSigner } from '../../node/signer/local-signer.js';
+import type { SignerNotice } from '../../node/signer/options.js';
+import { serveSigner } from '../../node/signer/serve.js';
+import type { SignerService } from '../../node/signer/service.js';
+import type { Manifest } from '../../protocol/consortium/manifest.js';
+import { readManifest } from '../../protocol/seal/documents.js';
+import { defaultSuite } from '../../protocol/statements/default-suite.js';
+import type { Suite } from '../../protocol/statements/suite.js';
+import { jsonText } from '../files/artifacts.js';
+import { type OpeningFlags, openKeystore } from '../files/bank-files.js';
+import { readJson } from '../files/input.js';
+import { expectNew, SECRET_FILE, writeNewFiles } from '../files/new-files.js';
+import { readPassword } from '../files/secret-input.js';
+import { failureLine, inputError, usageError } from '../terminal/cli-error.js';
+import { printable } from '../terminal/printable.js';
+import { STOP_SIGNALS } from '../terminal/signals.js';
+
+const FORMAT = 'concordat-wrapped-keys';
+
+interface KeyFlags extends OpeningFlags {
+  readonly keystore?: string;
+  readonly pkcs11?: string;
+  readonly token?: string;
+  readonly pinFile?: string;
+  readonly wrapped?: string;
+}
+
+interface RunFlags extends KeyFlags {
+  readonly manifest: string;
+  readonly bank: string;
+  readonly directory: string;
+  readonly socket: string;
+  readonly anchor?: string | false;
+  readonly record: 'existing' | 'new' | 'lost';
+  readonly services?: string;
+}
+
+const say = (line: string): void => void process.stdout.write(`${printable(line)}\n`);
+
+/** `concordat signer enrol`. */
+export async function enrol(flags: KeyFlags): Promise<void> {
+  const { keystore, wrapped: path } = flags;
+  if (!keystore || !path) usageError('--keystore and --wrapped are needed');
+  expectNew(path);
+  await withToken(flags, async (token) => {
+    const secrets = await openKeystore(keystore, flags, await loadBls());
+    try {
+      const text = jsonText({ format: FORMAT, version: 1, wrapped: toHex(token.enrol(secrets)) });
+      writeNewFiles([{ path, text, mode: SECRET_FILE }]);
+    } finally {
+      secrets.erase();
+    }
+  });
+  say(`written: ${path}; keep the keystore, which still has every key, off this machine`);
+}
+
+/** `concordat signer run`: until a signal asks it to stop, or it fails. */
+export async function runSigner(flags: RunFlags): Promise<void> {
+  const { keystore, wrapped } = flags;
+  if (flags.anchor === undefined) usageError('--anchor or --no-anchor is needed');
+  if (keystore ? (wrapped ?? flags.pkcs11 ?? flags.token ?? flags.pinFile) : !wrapped)
+    usageError('the keys come either from --keystore, or from a token with --wrapped');
+  const suite = defaultSuite(await loadBls());
+  const manifest = readManifest(readJson(flags.manifest), suite);
+  if (keystore)
+    return serve(flags, manifest, { suite, secrets: await openKeystore(keystore, flags, suite.bls) });
+  const bytes = readWrapped(wrapped!);
+  return withToken(flags, (token) => serve(flags, manifest, token.unwrap(bytes, suite)));
+}
+
+async function serve(
+  flags: RunFlags,
+  manifest: Manifest,
+  keys: { secrets: BankSecrets; suite: Suite },
+): Promise<void> {
+  const { bank, directory, record, socket } = flags;
+  let end: (failure: unknown) => void = () => {};
+  const ended = new Promise((resolve) => {
+    end = resolve;
+  });
+  const onSignal = (): void => end(null);
+  let signer: LocalSigner | undefined;
+  try {
+    signer = await LocalSigner.open({
+      ...{ manifest, bank, directory, record, ...keys },
+      ...(flags.services && { services: await readServices(flags.services) }),
+      anchor: flags.anchor === false ? null : flags.anchor!,
+      onNotice: (notice) => say(noticeLine(manifest, notice)),
+      onFailure: end,
+    });
+    // A host must not fill the disk with lines.
+    let [quietUntil, untold] = [0, 0];
+    const stop = await serveSigner(signer, socket, (error) => {
+      untold++;
+      if (performance.now() < quietUntil) return;
+      say(`host: ${failureLine(error)}${untold > 1 ? ` (and ${untold - 1} before)` : ''}`);
+      [quietUntil, untold] = [performance.now() + 1000, 0];
+    });
+    for (const [signal] of STOP_SIGNALS) process.once(signal, onSignal);
+    say(
+      `listening: ${socket}, for ${bank}; silent until ${manifest.size - manifest.faults - 1} other banks confirm the record`,
+    );
+    const failure = await ended;
+    await stop();
+    if (failure) throw failure;
+  } finally {
+    for (const [signal] of STOP_SIGNALS) process.off(signal, onSignal);
+    await signer?.close();
+    keys.secrets.erase();
+  }
+}
+
+function noticeLine({ banks }: Manifest, notice: SignerNotice): string {
+  if (notice.type === 'confirmed') return 'confirmed: other banks know of nothing later than the record';
+  if (notice.type === 'overflow') return 'overflow: messages that waited for the host were dropped';
+  const name = banks[notice.from]?.id ?? 'no bank';
+  return notice.type === 'forged'
+    ? `forged: what came in the name of ${name} is not authentic; does it run a signer under this manifest?`
+    : `unserved: ${name} runs a service that this signer does not`;
+}
+
+async function withToken(
+  { pkcs11, token: label, pinFile }: KeyFlags,
+  use: (token: Token) => Promise<void>,
+): Promise<void> {
+  if (!pkcs11 || !label || !pinFile) usageError('a token needs --pkcs11, --token and --pin-file');
+  const token = await Token.open({ module: pkcs11, label, pin: await readPassword(pinFile, false) });
+  await use(token).finally(() => token.close());
+}
+
+function readWrapped(file: string): Uint8Array {
+  const { format, version, wrapped } = (readJson(file) ?? {}) as Record<string, unknown>;
+  if (format !== FORMAT || version !== 1 || typeof wrapped !== 'string')
+    inputError(file, 'it is not what `concordat signer enrol` writes');
+  return fromHex(wrapped, file);
+}
+
+async function readServices(file: string): Promise<SignerService[]> {
+  const { default: services } = await import(pathToFileURL(file).href).catch((cause) =>
+    inputError(file, String(cause), {}, { cause }),
+  );
+  if (
+    !Array.isArray(services) ||
+    !services.every((each) => typeof each?.open === 'function' && typeof each.name === 'string')
+  )
+    inputError(file, 'its default export is not a list of services');
+  return services;
+}

@@ -1,0 +1,110 @@
+import { equalBytes } from '../../crypto/encoding/bytes.js';
+import type { Decoded } from '../../crypto/encoding/encoding.js';
+import { encode } from '../../crypto/slices/erasure.js';
+import type { Dataset } from '../../data/records/dataset.js';
+import type { Manifest } from '../../protocol/consortium/manifest.js';
+import type { SuccessionSignature } from '../../protocol/seal/succession.js';
+import type { Output } from '../../protocol/wire/effects.js';
+import type { ReplicaStatus } from '../../replication/log/replica.js';
+import type { Operation } from '../../replication/operations/operation.js';
+import type { Outcome } from '../../replication/operations/outcome.js';
+import type { SealedOutput } from '../log/store.js';
+import type { Node } from './node.js';
+import { type Signer, signerError } from './signer.js';
+import { epochRequestCodec, replicaRequestCodec } from './signer-requests.js';
+import type { Transport } from './transport.js';
+
+/** What a {@link KeylessNode} runs on. */
+export interface KeylessNodeOptions {
+  /** The manifest of the bank's consortium. */
+  readonly manifest: Manifest;
+  /** Who holds the keys. It is closed with the node. */
+  readonly signer: Signer;
+  /** Links to the other banks, all of which run a signer, in their host's process or apart. */
+  readonly transport: Transport;
+  /** Hears what happened in epochs; not the work that the signer does itself (`reconcile`, `prove`, `verify`, `recall`). */
+  readonly onOutput?: (output: Output) => void;
+  /** Hears what happened in the other services. */
+  readonly onEvent?: (service: string, event: unknown) => void;
+  /** Hears, once, that the signer has stopped or is gone. Close this node then, and open another when it is back. */
+  readonly onFailure?: (failure: unknown) => void;
+}
+
+/**
+ * A bank's host without a secret key or a log: it has the links, brings the records, and takes the results. All else is the
+ * {@link Signer}'s, whose errors every method may reject with. An epoch goes on there while no host is connected.
+ */
+export class KeylessNode {
+  private constructor(private readonly options: KeylessNodeOptions) {}
+
+  /** Joins links and signer. @throws what the transport throws */
+  static async open(options: KeylessNodeOptions): Promise<KeylessNode> {
+    const { signer, transport, onOutput, onEvent, onFailure } = options;
+    await transport.start((from, bytes) => signer.deliver(from, bytes));
+    signer.attach({
+      send: (to, bytes) => transport.send(to, bytes),
+      event: (service, event) =>
+        service === 'epochs' ? onOutput?.(event as Output) : onEvent?.(service, event),
+      failed: (failure) => onFailure?.(failure),
+    });
+    return new KeylessNode(options);
+  }
+
+  /** Where the bank stands in its epochs. */
+  status(): Promise<Pick<Node, 'epoch' | 'next' | 'abstains' | 'evidence'>> {
+    return this.#epochs({ type: 'status' });
+  }
+
+  /** As {@link Node.reconcile}. Over a socket the records may have 256 MiB. */
+  async reconcile(dataset: Dataset): Promise<SealedOutput> {
+    if (!equalBytes(dataset.schema.digest, this.options.manifest.schema.digest))
+      throw signerError(
+        { code: 'SIGNER_OPTION', option: 'dataset' },
+        'the records are of another schema than the manifest',
+      );
+    return this.#epochs({ type: 'reconcile', dataset });
+  }
+
+  /** For a host that comes back: waits for the epoch that was last asked for since the signer started; null if none was. */
+  latest(): Promise<SealedOutput | null> {
+    return this.#epochs({ type: 'latest' });
+  }
+
+  /** As {@link Node.succeed}, for a successor that the signer's operator has named to it. */
+  succeed(successor: Manifest, epoch: number): Promise<SuccessionSignature> {
+    return this.#epochs({ type: 'succeed', successor: successor.consortiumId, epoch });
+  }
+
+  /** As `ReplicaHost.submit`. */
+  submit(operations: readonly Operation[], atomic = true): Promise<readonly Outcome[]> {
+    return this.#replica({ type: 'submit', operations: [...operations], atomic });
+  }
+
+  /** What the replica's state has under a key, after the last entry that it executed. */
+  get(key: string): Promise<Uint8Array | null> {
+    return this.#replica({ type: 'get', key });
+  }
+
+  /** Where the replica stands. */
+  replicaStatus(): Promise<ReplicaStatus> {
+    return this.#replica({ type: 'status' });
+  }
+
+  /** Closes the signer and stops the links. */
+  async close(): Promise<void> {
+    try {
+      await this.options.signer.close();
+    } finally {
+      await this.options.transport.stop();
+    }
+  }
+
+  async #epochs<T>(request: Decoded<ReturnType<typeof epochRequestCodec>>): Promise<T> {
+    const { signer, manifest } = this.options;
+    return (await signer.call('epochs', encode(epochRequestCodec(manifest.schema), request))) as T;
+  }
+
+  async #replica<T>(request: Decoded<typeof replicaRequestCodec>): Promise<T> {
+    return (await this.options.signer.call('replica', encode(replicaRequestCodec, request))) as T;
+  }
+}

@@ -1,0 +1,26 @@
+import { equalBytes } from '../../crypto/encoding/bytes.js';
+import { hash } from '../../crypto/hashes/hash.js';
+import { type BankSecrets, publicKeys } from '../../crypto/keys/keys.js';
+import type { Manifest } from '../../protocol/consortium/manifest.js';
+import type { Suite } from '../../protocol/statements/suite.js';
+import { nodeError } from './node-error.js';
+
+/**
+ * The index of the bank whose secrets these are. An identity key that stays in a token shows itself by a signature.
+ * @throws `NODE_BANK_UNKNOWN` or `NODE_KEYS_MISMATCH`
+ */
+export function ownIndex(manifest: Manifest, bank: string, secrets: BankSecrets, suite: Suite): number {
+  const index = manifest.indexOf(bank);
+  if (index < 0) throw nodeError({ code: 'NODE_BANK_UNKNOWN', bank }, `the manifest has no bank ${bank}`);
+  const keys = publicKeys(suite.bls, secrets);
+  const entry = manifest.banks[index]!;
+  const probe = hash('link-key');
+  const signs = (key: Uint8Array) =>
+    suite.identity.verify(entry.identity, probe, suite.identity.sign(key, probe));
+  if (
+    !equalBytes(keys.bls, entry.bls) ||
+    !(equalBytes(keys.identity, entry.identity) || secrets.use('identity', signs))
+  )
+    throw nodeError({ code: 'NODE_KEYS_MISMATCH', bank }, `the secrets are not those of ${bank}`);
+  return index;
+}

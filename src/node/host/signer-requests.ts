@@ -1,0 +1,56 @@
+import {
+  bool,
+  bytes,
+  type Codec,
+  fixed,
+  list,
+  struct,
+  text,
+  u53,
+  union,
+} from '../../crypto/encoding/encoding.js';
+import type { Reader, Writer } from '../../crypto/encoding/encoding-io.js';
+import { Dataset } from '../../data/records/dataset.js';
+import { decodeRecord } from '../../data/records/record.js';
+import type { Schema } from '../../data/schema/schema.js';
+import { BATCH_SIZE, type Operation, operationCodec } from '../../replication/operations/operation.js';
+
+/** Records as their canonical bytes. Digests do not travel: whoever reads computes them. */
+const datasetCodec = (schema: Schema): Codec<Dataset> => {
+  const record = bytes(1 << 28, 'record');
+  return {
+    write(writer: Writer, { rows, store }) {
+      u53.write(writer, rows.length);
+      for (const row of rows) record.write(writer, store.bytes(row));
+    },
+    read: (reader: Reader) =>
+      Dataset.build(schema, (add) => {
+        for (let left = u53.read(reader); left > 0; left--) add(decodeRecord(schema, record.read(reader)));
+      }),
+  };
+};
+
+/** What a host may ask of the service of epochs. */
+export const epochRequestCodec = (schema: Schema) =>
+  union<{
+    status: object;
+    reconcile: { readonly dataset: Dataset };
+    latest: object;
+    succeed: { readonly successor: Uint8Array; readonly epoch: number };
+  }>({
+    status: struct({}),
+    reconcile: struct({ dataset: datasetCodec(schema) }),
+    latest: struct({}),
+    succeed: struct({ successor: fixed(32, 'successor'), epoch: u53 }),
+  });
+
+/** What a host may ask of a replica. */
+export const replicaRequestCodec = union<{
+  status: object;
+  submit: { readonly operations: Operation[]; readonly atomic: boolean };
+  get: { readonly key: string };
+}>({
+  status: struct({}),
+  submit: struct({ operations: list(operationCodec, BATCH_SIZE, 'operations'), atomic: bool }),
+  get: struct({ key: text(1 << 12, 'key') }),
+});

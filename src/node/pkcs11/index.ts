@@ -1,0 +1,7 @@
+/**
+ * A bank's keys in a PKCS#11 token, by the optional package `pkcs11js`.
+ *
+ * @packageDocumentation
+ */
+
+export { Token, type TokenError, type TokenOptions } from './token.js';

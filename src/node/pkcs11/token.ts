@@ -1,0 +1,282 @@
+import { randomBytes } from 'node:crypto';
+import { eraseBytes, joinBytes } from '../../crypto/encoding/bytes.js';
+import { ConcordatError, isConcordatError } from '../../crypto/encoding/error.js';
+import { identity } from '../../crypto/keys/identity.js';
+import { BankSecrets } from '../../crypto/keys/keys.js';
+import type { Suite } from '../../protocol/statements/suite.js';
+
+/** Why a token is not used. */
+export type TokenError =
+  /** The optional package is not there, or not built for this machine. */
+  | { readonly code: 'TOKEN_PACKAGE_MISSING'; readonly install: string }
+  /** Not as many tokens of that label, or keys of that bank, as there should be. */
+  | { readonly code: 'TOKEN_LOOKUP'; readonly what: 'token' | 'key'; readonly found: number }
+  /** The token would give a key away. */
+  | { readonly code: 'TOKEN_KEY_EXPOSED' }
+  /** It refused; `reason` is its own word, such as `CKR_PIN_INCORRECT`. */
+  | { readonly code: 'TOKEN_FAILED'; readonly operation: string; readonly reason: string };
+
+/** Which token. */
+export interface TokenOptions {
+  /** Path of its maker's PKCS#11 library. */
+  readonly module: string;
+  /** The token's label. */
+  readonly label: string;
+  /** The PIN of its user. It is tried once. */
+  readonly pin: string;
+}
+
+type Handle = Uint8Array;
+type Template = { type: number; value?: number | boolean | string | Uint8Array }[];
+type Begin = (session: Handle, mechanism: object, key: Handle) => void;
+type Finish = (session: Handle, input: Uint8Array, output: Uint8Array) => Uint8Array;
+
+/** As much of `pkcs11js` as is used. */
+interface Library {
+  load(path: string): void;
+  C_Initialize(): void;
+  C_Finalize(): void;
+  C_GetSlotList(present: boolean): Handle[];
+  C_GetTokenInfo(slot: Handle): { label: string };
+  C_OpenSession(slot: Handle, flags: number): Handle;
+  C_Login(session: Handle, user: number, pin: string): void;
+  C_CreateObject(session: Handle, template: Template): Handle;
+  C_GenerateKey(session: Handle, mechanism: object, template: Template): Handle;
+  C_GetAttributeValue(session: Handle, object: Handle, template: Template): { value: Uint8Array }[];
+  C_FindObjectsInit(session: Handle, template: Template): void;
+  C_FindObjects(session: Handle, most: number): Handle[];
+  C_FindObjectsFinal(session: Handle): void;
+  C_SignInit: Begin;
+  C_Sign: Finish;
+  C_EncryptInit: Begin;
+  C_Encrypt: Finish;
+  C_DecryptInit: Begin;
+  C_Decrypt: Finish;
+}
+
+const PACKAGE = 'pkcs11js';
+const INSTALL = 'npm install pkcs11js@2.1.6';
+
+// Numbers of PKCS #11 3.0; the package lacks those of Edwards curves.
+const CKA = {
+  class: 0,
+  token: 1,
+  private: 2,
+  label: 3,
+  value: 0x11,
+  keyType: 0x100,
+  id: 0x102,
+  sensitive: 0x103,
+  encrypt: 0x104,
+  decrypt: 0x105,
+  wrap: 0x106,
+  unwrap: 0x107,
+  sign: 0x108,
+  valueLength: 0x161,
+  extractable: 0x162,
+  curve: 0x180,
+} as const;
+const CKO = { privateKey: 3, secretKey: 4 } as const;
+const CKM = { eddsa: 0x1057, aesKeyGen: 0x1080, aesGcm: 0x1087 } as const;
+const CKK_EC_EDWARDS = 0x40;
+const CKU_USER = 1;
+const SERIAL_READ_WRITE = 6;
+/** 1.3.101.112 in DER (RFC 8410). */
+const ED25519 = Buffer.from('06032b6570', 'hex');
+
+const WRAPPED = ['bls', 'vrf', 'x25519', 'vault'] as const;
+const [KEY, NONCE, TAG] = [32, 12, 16];
+const WRAPPED_LENGTH = KEY + NONCE + WRAPPED.length * KEY + TAG;
+
+const template = (
+  values: Partial<Record<keyof typeof CKA, number | boolean | string | Uint8Array>>,
+): Template =>
+  Object.entries(values).map(([name, value]) => ({ type: CKA[name as keyof typeof CKA], value }));
+/** The same memory, so that overwriting one overwrites both. */
+const view = (bytes: Uint8Array): Uint8Array => Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
+
+function fail(detail: TokenError, message: string, cause?: unknown): never {
+  throw new ConcordatError<TokenError>(detail, message, { cause });
+}
+
+function trying<T>(operation: string, action: () => T): T {
+  try {
+    return action();
+  } catch (error) {
+    if (isConcordatError(error)) throw error;
+    const reason = error instanceof Error ? error.message : String(error);
+    return fail(
+      { code: 'TOKEN_FAILED', operation, reason },
+      `the token did not ${operation}: ${reason}`,
+      error,
+    );
+  }
+}
+
+/**
+ * A session with a token that has `CKM_EDDSA` and `CKM_AES_GCM`; one at a time for a library in a process. Every method throws
+ * {@link TokenError}.
+ *
+ * The identity key signs inside the token. PKCS#11 has no BLS and no VRF, so the other four keys are only kept under a key of the
+ * token, and are in this process's memory while it runs. Not guaranteed: anything against who has the PIN and reaches the token.
+ */
+export class Token {
+  private constructor(
+    private readonly library: Library,
+    private readonly session: Handle,
+    private readonly gcmType: number,
+  ) {}
+
+  /** Loads the library and logs in. */
+  static async open({ module, label, pin }: TokenOptions): Promise<Token> {
+    const { default: binding } = (await import(PACKAGE).catch((cause) =>
+      fail({ code: 'TOKEN_PACKAGE_MISSING', install: INSTALL }, `a token needs a package: ${INSTALL}`, cause),
+    )) as { default: { PKCS11: new () => Library; CK_PARAMS_AES_GCM_v240: number } };
+    const library = new binding.PKCS11();
+    trying('load', () => {
+      library.load(module);
+      library.C_Initialize();
+    });
+    try {
+      return trying('log in', () => {
+        const slots = library
+          .C_GetSlotList(true)
+          .filter((slot) => library.C_GetTokenInfo(slot).label.trimEnd() === label);
+        const found = slots.length;
+        if (found !== 1)
+          fail({ code: 'TOKEN_LOOKUP', what: 'token', found }, `${found} tokens are called "${label}"`);
+        const session = library.C_OpenSession(slots[0]!, SERIAL_READ_WRITE);
+        library.C_Login(session, CKU_USER, pin);
+        return new Token(library, session, binding.CK_PARAMS_AES_GCM_v240);
+      });
+    } catch (error) {
+      library.C_Finalize();
+      throw error;
+    }
+  }
+
+  /**
+   * Puts the identity key into the token, and encrypts the others under an AES-256 key that the token makes. Neither can be read
+   * back. Keys of this bank that the token has already are used again.
+   * @returns 188 bytes for {@link Token.unwrap}: public identity key, nonce, ciphertext
+   */
+  enrol(secrets: BankSecrets): Uint8Array {
+    const { library, session } = this;
+    const id = view(secrets.use('identity', identity.publicKey));
+    const kept = {
+      id,
+      label: 'concordat',
+      token: true,
+      private: true,
+      sensitive: true,
+      extractable: false,
+      unwrap: false,
+    };
+    const plain = new Uint8Array(WRAPPED.length * KEY);
+    try {
+      return trying('take the keys', () => {
+        const signing = {
+          ...kept,
+          class: CKO.privateKey,
+          keyType: CKK_EC_EDWARDS,
+          curve: ED25519,
+          sign: true,
+        };
+        if (this.#find(CKO.privateKey, id).length === 0)
+          secrets.use('identity', (key) =>
+            library.C_CreateObject(session, template({ ...signing, value: view(key) })),
+          );
+        const wrapping = template({ ...kept, valueLength: KEY, encrypt: true, decrypt: true, wrap: false });
+        if (this.#find(CKO.secretKey, id).length === 0)
+          library.C_GenerateKey(session, { mechanism: CKM.aesKeyGen }, wrapping);
+        for (const [i, purpose] of WRAPPED.entries()) secrets.use(purpose, (key) => plain.set(key, i * KEY));
+        const nonce = randomBytes(NONCE);
+        library.C_EncryptInit(session, this.#gcm(nonce, id), this.#key(CKO.secretKey, id));
+        return joinBytes([id, nonce, library.C_Encrypt(session, view(plain), Buffer.alloc(WRAPPED_LENGTH))]);
+      });
+    } finally {
+      eraseBytes(plain);
+    }
+  }
+
+  /** What a signer runs on, until the token is closed. */
+  unwrap(
+    wrapped: Uint8Array,
+    suite: Suite,
+  ): {
+    /** The four keys, and random bytes in place of the identity key. */
+    readonly secrets: BankSecrets;
+    /** As given, but that identity signatures are the token's; each is verified before it is used. */
+    readonly suite: Suite;
+  } {
+    const { library, session } = this;
+    const plain = Buffer.alloc(WRAPPED_LENGTH);
+    try {
+      return trying('unwrap the keys', () => {
+        if (wrapped.length !== WRAPPED_LENGTH) throw new Error(`they are not ${WRAPPED_LENGTH} bytes`);
+        const id = Buffer.from(wrapped.subarray(0, KEY));
+        const key = this.#key(CKO.privateKey, id);
+        library.C_DecryptInit(
+          session,
+          this.#gcm(view(wrapped.subarray(KEY, KEY + NONCE)), id),
+          this.#key(CKO.secretKey, id),
+        );
+        library.C_Decrypt(session, view(wrapped.subarray(KEY + NONCE)), plain);
+        const at = (i: number): Uint8Array => plain.subarray(i * KEY, (i + 1) * KEY);
+        const sign = (_: Uint8Array, message: Uint8Array): Uint8Array =>
+          trying('sign', () => {
+            library.C_SignInit(session, { mechanism: CKM.eddsa }, key);
+            const signature = new Uint8Array(library.C_Sign(session, view(message), Buffer.alloc(64)));
+            // A faulty Ed25519 signature beside the right one can give the key away.
+            if (!identity.verify(id, message, signature)) throw new Error('its signature does not verify');
+            return signature;
+          });
+        return {
+          secrets: new BankSecrets({
+            bls: at(0),
+            vrf: at(1),
+            x25519: at(2),
+            vault: at(3),
+            identity: randomBytes(KEY),
+          }),
+          suite: { ...suite, identity: { sign, verify: (...all) => suite.identity.verify(...all) } },
+        };
+      });
+    } finally {
+      eraseBytes(plain);
+    }
+  }
+
+  /** Ends the session. */
+  close(): void {
+    trying('close', () => this.library.C_Finalize());
+  }
+
+  #gcm(iv: Uint8Array, aad: Uint8Array): object {
+    return {
+      mechanism: CKM.aesGcm,
+      parameter: { type: this.gcmType, iv, aad, ivBits: 8 * NONCE, tagBits: 8 * TAG },
+    };
+  }
+
+  #find(kind: number, id: Uint8Array): Handle[] {
+    this.library.C_FindObjectsInit(this.session, template({ class: kind, id }));
+    try {
+      return this.library.C_FindObjects(this.session, 2);
+    } finally {
+      this.library.C_FindObjectsFinal(this.session);
+    }
+  }
+
+  #key(kind: number, id: Uint8Array): Handle {
+    const keys = this.#find(kind, id);
+    const found = keys.length;
+    if (found !== 1)
+      fail({ code: 'TOKEN_LOOKUP', what: 'key', found }, `the token has ${found} such keys of this bank`);
+    const is = (type: number): boolean =>
+      this.library.C_GetAttributeValue(this.session, keys[0]!, [{ type }])[0]!.value[0] !== 0;
+    if (!is(CKA.sensitive) || is(CKA.extractable))
+      fail({ code: 'TOKEN_KEY_EXPOSED' }, 'the token would give a key of this bank away');
+    return keys[0]!;
+  }
+}

@@ -1,0 +1,93 @@
+import { connect } from 'node:net';
+import { deserialize } from 'node:v8';
+import type { Decoded } from '../../crypto/encoding/encoding.js';
+import { ConcordatError, isConcordatError } from '../../crypto/encoding/error.js';
+import { encode } from '../../crypto/slices/erasure.js';
+import { type Signer, type SignerListener, signerError } from '../host/signer.js';
+import { systemCode } from '../log/log-error.js';
+import {
+  frameWriter,
+  hostFrameCodec,
+  MAX_ANSWER,
+  MAX_REQUEST,
+  readFrames,
+  type SignerFrame,
+  SOCKET_VERSION,
+  type Told,
+} from './socket-frames.js';
+
+type HostFrame = Decoded<typeof hostFrameCodec>;
+
+const errorOf = ({ detail, message }: Told): Error => new ConcordatError(detail, message);
+
+/**
+ * The signer that listens on a Unix socket. When the connection ends, all that waits is rejected and the listener is told; it is not
+ * made again by itself.
+ * @throws `SIGNER_UNREACHABLE` or `SIGNER_BUSY`
+ */
+export async function connectSigner(path: string): Promise<Signer> {
+  const socket = connect({ path });
+  const write = frameWriter(socket);
+  const waiting = new Map<number, { resolve: (value: unknown) => void; reject: (error: unknown) => void }>();
+  let listener: SignerListener | null = null;
+  let failure: unknown = null;
+  let last = 0;
+  const unreachable = (why: string, cause?: unknown) =>
+    signerError({ code: 'SIGNER_UNREACHABLE', path }, `${path}: ${why}`, cause);
+  const end = (error: unknown): void => {
+    if (failure) return;
+    failure = error;
+    socket.end();
+    for (const { reject } of waiting.values()) reject(error);
+    waiting.clear();
+    listener?.failed(error);
+  };
+  const say = (frame: HostFrame): void => write(encode(hostFrameCodec, frame));
+  const answerTo = (id: number) => new Promise((resolve, reject) => waiting.set(id, { resolve, reject }));
+  const ask = async (frame: Extract<HostFrame, { id: number }>): Promise<unknown> => {
+    if (failure) throw failure;
+    say(frame);
+    return answerTo(frame.id).finally(() => waiting.delete(frame.id));
+  };
+  socket.on('error', (error) =>
+    end(
+      isConcordatError(error)
+        ? error
+        : unreachable(`the connection to the signer failed (${systemCode(error)})`, error),
+    ),
+  );
+  socket.on('close', () => end(unreachable('the signer has ended the connection')));
+  const closed = new Promise<void>((resolve) => socket.on('close', () => resolve()));
+  readFrames(socket, MAX_ANSWER, (bytes) => {
+    const frame = deserialize(bytes) as SignerFrame;
+    if (frame.type === 'send') listener?.send(frame.to, frame.bytes);
+    else if (frame.type === 'event') listener?.event(frame.service, frame.event);
+    else if (frame.type === 'answer') waiting.get(frame.id)?.resolve(frame.value);
+    else if (frame.type === 'refusal') waiting.get(frame.id)?.reject(errorOf(frame.error));
+    else if (frame.type === 'failed') end(errorOf(frame.error));
+    else if (frame.version === SOCKET_VERSION) waiting.get(0)?.resolve(null);
+    else end(unreachable('the signer is of another version'));
+  });
+  await answerTo(0);
+  return {
+    attach(next) {
+      listener = next;
+      if (failure) next?.failed(failure);
+      else say({ type: next ? 'attach' : 'detach' });
+    },
+    // What no frame has room for is no envelope: the signer is given an empty one, and says so.
+    deliver: (from, bytes) =>
+      say({
+        type: 'deliver',
+        from: from & 0xffff,
+        bytes: bytes.length < MAX_REQUEST - 8 ? bytes : new Uint8Array(0),
+      }),
+    call: (service, request) => ask({ type: 'call', id: ++last, service, request }),
+    endorse: (transport, key) => ask({ type: 'endorse', id: ++last, transport, key }) as Promise<Uint8Array>,
+    close() {
+      listener = null;
+      end(signerError({ code: 'SIGNER_CLOSED' }, 'the connection to the signer is closed'));
+      return closed;
+    },
+  };
+}

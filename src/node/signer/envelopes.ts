@@ -1,0 +1,112 @@
+import { createHmac } from 'node:crypto';
+import { x25519 } from '@noble/curves/ed25519.js';
+import { equalSecrets, eraseBytes, joinBytes, uint64 } from '../../crypto/encoding/bytes.js';
+import {
+  bytes,
+  type Decoded,
+  fixed,
+  nullable,
+  struct,
+  text,
+  u53,
+  union,
+} from '../../crypto/encoding/encoding.js';
+import { unlessRefused } from '../../crypto/encoding/error.js';
+import { keyedHash } from '../../crypto/hashes/hash.js';
+import type { BankSecrets } from '../../crypto/keys/keys.js';
+import { decode, encode } from '../../crypto/slices/erasure.js';
+import type { Manifest } from '../../protocol/consortium/manifest.js';
+
+/** Bytes that name one run of a signer. */
+export const LIFE_LENGTH = 16;
+const TAG_LENGTH = 16;
+
+/** How far a signer's record was when it said something. Only that signer can make or check the tag. */
+export interface Stamp {
+  readonly count: number;
+  readonly life: Uint8Array;
+  readonly tag: Uint8Array;
+}
+
+const life = fixed(LIFE_LENGTH, 'life');
+export const stampCodec = struct<Stamp>({ count: u53, life, tag: fixed(TAG_LENGTH, 'tag') });
+
+/** What signers say to each other. */
+export const envelopeCodec = union<{
+  /** Of a service. */
+  message: { readonly stamp: Stamp; readonly service: string; readonly bytes: Uint8Array };
+  /** Which stamp of mine is the highest that you have seen? */
+  ask: { readonly life: Uint8Array };
+  /** The answer to that life. */
+  seen: { readonly life: Uint8Array; readonly stamp: Stamp | null };
+}>({
+  message: struct({ stamp: stampCodec, service: text(32, 'service'), bytes: bytes(1 << 27, 'message') }),
+  ask: struct({ life }),
+  seen: struct({ life, stamp: nullable(stampCodec) }),
+});
+
+export type Envelope = Decoded<typeof envelopeCodec>;
+
+/**
+ * Authenticates from signer to signer, past both hosts: HMAC-SHA-256 cut to 128 bits, under a key for each direction that follows
+ * from the X25519 keys of the manifest. Not guaranteed: secrecy, order, or that an envelope comes once.
+ */
+export class Envelopes {
+  readonly #keys = new Map<number, { readonly out: Uint8Array; readonly into: Uint8Array }>();
+
+  constructor(
+    private readonly manifest: Manifest,
+    private readonly self: number,
+    private readonly secrets: BankSecrets,
+  ) {
+    secrets.alsoErase(this);
+  }
+
+  seal(to: number, envelope: Envelope): Uint8Array {
+    const body = encode(envelopeCodec, envelope);
+    return joinBytes([tagOf(this.#keysWith(to).out, body), body]);
+  }
+
+  /** Null for all that the signer of bank `from` did not make for this one. */
+  open(from: number, sealed: Uint8Array): Envelope | null {
+    if (from === this.self || !this.manifest.banks[from]) return null;
+    const body = sealed.subarray(TAG_LENGTH);
+    const tag = tagOf(this.#keysWith(from).into, body);
+    if (!equalSecrets(tag, sealed.subarray(0, TAG_LENGTH))) return null;
+    return unlessRefused(() => decode(envelopeCodec, body));
+  }
+
+  stamp(count: number, life: Uint8Array): Stamp {
+    const tag = this.secrets.use('vault', (key) =>
+      keyedHash('signer-stamp', key, this.manifest.consortiumId, uint64(count), life),
+    );
+    return { count, life, tag: tag.subarray(0, TAG_LENGTH) };
+  }
+
+  /** Whether a signer with this bank's keys made it. */
+  isOwn({ count, life, tag }: Stamp): boolean {
+    return equalSecrets(tag, this.stamp(count, life).tag);
+  }
+
+  erase(): void {
+    for (const { out, into } of this.#keys.values()) eraseBytes(out, into);
+    this.#keys.clear();
+  }
+
+  #keysWith(peer: number) {
+    const { manifest, self, secrets } = this;
+    if (!this.#keys.has(peer)) {
+      const shared = secrets.use('x25519', (key) =>
+        x25519.getSharedSecret(key, manifest.banks[peer]!.x25519),
+      );
+      const key = (from: number, to: number) =>
+        keyedHash('signer-envelope', shared, manifest.consortiumId, uint64(from), uint64(to));
+      this.#keys.set(peer, { out: key(self, peer), into: key(peer, self) });
+      eraseBytes(shared);
+    }
+    return this.#keys.get(peer)!;
+  }
+}
+
+const tagOf = (key: Uint8Array, body: Uint8Array): Uint8Array =>
+  createHmac('sha256', key).update(body).digest().subarray(0, TAG_LENGTH);

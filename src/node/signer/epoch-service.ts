@@ -1,0 +1,76 @@
+import { equalBytes } from '../../crypto/encoding/bytes.js';
+import { decode } from '../../crypto/slices/erasure.js';
+import type { Manifest } from '../../protocol/consortium/manifest.js';
+import { Node } from '../host/node.js';
+import { nodeError } from '../host/node-error.js';
+import type { NodeOptions } from '../host/node-options.js';
+import { signerError } from '../host/signer.js';
+import { epochRequestCodec } from '../host/signer-requests.js';
+import type { SealedOutput } from '../log/store.js';
+import type { SignerService } from './service.js';
+
+/** What the signer's operator says of epochs. The result is computed in the signer, which signs none that it is only told. */
+export interface EpochServiceOptions extends Pick<NodeOptions, 'chain' | 'prover' | 'reconcile'> {
+  /** Manifests that the host may have signed as successors; none by default, since a successor may name any keys. */
+  readonly successors?: readonly Manifest[];
+}
+
+/** Outputs that ask for work, which is done here. */
+const WORK: ReadonlySet<string> = new Set(['reconcile', 'prove', 'verify', 'recall']);
+
+/** Reconciliation as the service `epochs` of a signer: a {@link Node}, with its journal, its lock and its certificates. */
+export function epochService({ successors = [], ...options }: EpochServiceOptions = {}): SignerService {
+  return {
+    name: 'epochs',
+    async open(context) {
+      const node = await Node.open({
+        ...options,
+        ...context,
+        // A log that is missing is made, and then found to be behind the record.
+        log: context.lost ? 'lost' : 'init',
+        onOutput: (output) => {
+          if (!WORK.has(output.type)) context.tell(output);
+        },
+      });
+      try {
+        context.resume(node.position);
+      } catch (error) {
+        await node.close();
+        throw error;
+      }
+      const codec = epochRequestCodec(context.manifest.schema);
+      let latest: Promise<SealedOutput> | null = null;
+      let busy = false;
+      const call = async (bytes: Uint8Array): Promise<unknown> => {
+        const request = decode(codec, bytes);
+        switch (request.type) {
+          case 'status':
+            return { epoch: node.epoch, next: node.next, abstains: node.abstains, evidence: node.evidence };
+          case 'latest':
+            return latest;
+          case 'reconcile':
+            if (busy) throw nodeError({ code: 'NODE_BUSY', epoch: node.epoch }, 'an epoch is under way');
+            busy = true;
+            latest = node.reconcile(request.dataset).finally(() => {
+              busy = false;
+            });
+            return latest;
+          case 'succeed': {
+            const successor = successors.find((each) => equalBytes(each.consortiumId, request.successor));
+            if (successor) return node.succeed(successor, request.epoch);
+            throw signerError(
+              { code: 'SIGNER_REFUSED', what: 'successor' },
+              'the signer was not told of this successor',
+            );
+          }
+        }
+      };
+      return {
+        call,
+        position: () => node.position,
+        settled: () => node.settled(),
+        close: () => node.close(),
+      };
+    },
+  };
+}

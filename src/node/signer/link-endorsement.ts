@@ -1,0 +1,54 @@
+import { bytes, fixed, struct, text, u16, u53 } from '../../crypto/encoding/encoding.js';
+import { unlessRefused } from '../../crypto/encoding/error.js';
+import { hash } from '../../crypto/hashes/hash.js';
+import { identity } from '../../crypto/keys/identity.js';
+import { decode, encode } from '../../crypto/slices/erasure.js';
+import type { Manifest } from '../../protocol/consortium/manifest.js';
+
+/** A bank's word that links under a key are its own. */
+export interface LinkEndorsement {
+  /** The bank's index in the manifest. */
+  readonly bank: number;
+  /** The kind of link that the key is for. */
+  readonly transport: string;
+  /** The public key, as that kind of link encodes it. */
+  readonly key: Uint8Array;
+  /** Milliseconds since 1970, by the signer's clock, from which on it no longer holds. */
+  readonly expires: number;
+}
+
+/** What a host names of an endorsement. */
+export const LINK_KEY = { transport: text(64, 'transport'), key: bytes(1024, 'link key') };
+const bodyCodec = struct<LinkEndorsement>({ bank: u16, ...LINK_KEY, expires: u53 });
+const signedCodec = struct({ body: bodyCodec, signature: fixed(64, 'signature') });
+
+const digestOf = (manifest: Manifest, body: LinkEndorsement): Uint8Array =>
+  hash('link-key', manifest.consortiumId, encode(bodyCodec, body));
+
+/** An endorsement as it travels. @throws an encoding error */
+export function endorseLink(
+  manifest: Manifest,
+  body: LinkEndorsement,
+  sign: (digest: Uint8Array) => Uint8Array,
+): Uint8Array {
+  return encode(signedCodec, { body, signature: sign(digestOf(manifest, body)) });
+}
+
+/**
+ * What an endorsement says, if a bank of this manifest signed it for this kind of link and it has not expired; else null. Never throws.
+ * Not guaranteed: that who shows it has the secret of `key`; compare `key` with what the handshake proved. None can be revoked.
+ * @param now milliseconds since 1970
+ */
+export function verifyLinkEndorsement(
+  manifest: Manifest,
+  transport: string,
+  endorsement: Uint8Array,
+  now: number = Date.now(),
+): LinkEndorsement | null {
+  const signed = unlessRefused(() => decode(signedCodec, endorsement));
+  if (!signed) return null;
+  const { body, signature } = signed;
+  const bank = manifest.banks[body.bank];
+  if (!bank || body.transport !== transport || !(now < body.expires)) return null;
+  return identity.verify(bank.identity, digestOf(manifest, body), signature) ? body : null;
+}

@@ -1,0 +1,346 @@
+import { randomBytes } from 'node:crypto';
+import { join } from 'node:path';
+import { loadBls } from '../../crypto/bls/bls-load.js';
+import { equalBytes } from '../../crypto/encoding/bytes.js';
+import { defaultSuite } from '../../protocol/statements/default-suite.js';
+import type { Suite } from '../../protocol/statements/suite.js';
+import { MAX_WAITING, MESSAGE_COST } from '../host/inbox.js';
+import { ownIndex } from '../host/own-keys.js';
+import { type Signer, type SignerListener, signerError } from '../host/signer.js';
+import { nodeClock } from '../host/transport.js';
+import { nodeFileSystem } from '../log/file-system.js';
+import { attempt } from '../log/log-error.js';
+import { nodeProcesses } from '../log/processes.js';
+import { type Envelope, Envelopes, LIFE_LENGTH, type Stamp } from './envelopes.js';
+import { epochService } from './epoch-service.js';
+import { endorseLink } from './link-endorsement.js';
+import type { SignerNotice, SignerOptions } from './options.js';
+import { rolledBack, SignerRecord } from './record.js';
+import type { RunningService, SignerService } from './service.js';
+
+const DAY = 86_400_000;
+/** What requests that have no answer yet may count for together, and each besides its bytes. */
+const MAX_CALLS = 1 << 29;
+const CALL_COST = 1 << 19;
+
+/** What a service said, until the record has it. */
+interface Held {
+  readonly cost: number;
+  readonly release: (listener: SignerListener, stamp: Stamp) => void;
+}
+
+/**
+ * A {@link Signer} in this process. Given to a `KeylessNode` it is a bank with a local keystore; behind `serveSigner` it is out of
+ * its host's reach.
+ *
+ * Nothing that a service says leaves before n − f − 1 other signers have said, to this run, that they know of nothing later than
+ * the record, nor before log, record and anchor are durable. It stops at the first failure of a file, a service or a token.
+ */
+export class LocalSigner implements Signer {
+  readonly #life = new Uint8Array(randomBytes(LIFE_LENGTH));
+  /** The count that this run found. It stays until the record is confirmed: restarts must not carry an old copy forward. */
+  readonly #found: number;
+  readonly #suite: Suite;
+  readonly #envelopes: Envelopes;
+  readonly #services = new Map<string, RunningService>();
+  readonly #receivers = new Map<string, (from: number, bytes: Uint8Array) => void>();
+  readonly #witnesses = new Set<number>();
+  readonly #noticed = new Set<string>();
+  /** Requests that wait for confirmation. */
+  readonly #waiting: (() => void)[] = [];
+  #listener: SignerListener | null = null;
+  #held: Held[] = [];
+  #heldCost = 0;
+  #callCost = 0;
+  #writing: Promise<void> = Promise.resolve();
+  #isDue = false;
+  #cancelAsking = (): void => {};
+  #failure: unknown = null;
+  #closing: Promise<void> | null = null;
+
+  private constructor(
+    private readonly options: SignerOptions,
+    suite: Suite,
+    private readonly index: number,
+    private readonly record: SignerRecord,
+  ) {
+    this.#found = record.count;
+    this.#envelopes = new Envelopes(options.manifest, index, options.secrets);
+    // A machine would take the failure of a token for a bad message, and go on from the middle of a step.
+    const sign: Suite['identity']['sign'] = (key, message) => {
+      try {
+        return suite.identity.sign(key, message);
+      } catch (error) {
+        this.#stop(error);
+        throw error;
+      }
+    };
+    this.#suite = { ...suite, identity: { sign, verify: (...all) => suite.identity.verify(...all) } };
+  }
+
+  /**
+   * Takes the record, which no other process has, and restores the services.
+   * @throws `SignerError`, `NodeError`, `LogError`, or what a service throws
+   */
+  static async open(options: SignerOptions): Promise<LocalSigner> {
+    const { manifest, bank, secrets, services = [epochService()], endorsementMs = DAY } = options;
+    const names = services.map(({ name }) => name);
+    if (names.some((name, i) => !/^[a-z]{1,32}$/.test(name) || names.indexOf(name) < i))
+      throw signerError(
+        { code: 'SIGNER_OPTION', option: 'services' },
+        'each service has its own name of lower-case letters',
+      );
+    if (!Number.isSafeInteger(endorsementMs) || endorsementMs < 1)
+      throw signerError(
+        { code: 'SIGNER_OPTION', option: 'endorsementMs' },
+        'endorsementMs is a positive whole number',
+      );
+    const suite = options.suite ?? defaultSuite(await loadBls());
+    const index = ownIndex(manifest, bank, secrets, suite);
+    const signer = new LocalSigner(options, suite, index, await SignerRecord.open(options));
+    try {
+      for (const service of services) await signer.#start(service);
+      signer.#notePositions();
+      await signer.record.save();
+      signer.#expectRunning();
+      return signer;
+    } catch (error) {
+      signer.#failure ??= error;
+      await signer.close();
+      throw error;
+    }
+  }
+
+  /** Whether enough other banks have confirmed the record. */
+  get confirmed(): boolean {
+    const { size, faults } = this.options.manifest;
+    return this.#witnesses.size >= size - faults - 1;
+  }
+
+  attach(listener: SignerListener | null): void {
+    this.#listener = listener;
+    if (this.#failure) listener?.failed(this.#failure);
+    this.#guard(() => this.#ask());
+    void this.#flush();
+  }
+
+  deliver(from: number, bytes: Uint8Array): void {
+    this.#guard(() => {
+      const envelope = this.#envelopes.open(from, bytes);
+      if (!envelope) this.#notice({ type: 'forged', from: this.options.manifest.banks[from] ? from : -1 });
+      else if (envelope.type === 'ask') this.#testify(from, envelope.life);
+      else if (envelope.type === 'seen') this.#onSeen(from, envelope.life, envelope.stamp);
+      else {
+        this.#onStamp(from, envelope.stamp);
+        const receive = this.#receivers.get(envelope.service);
+        if (receive) receive(from, envelope.bytes);
+        else this.#notice({ type: 'unserved', from });
+      }
+    });
+  }
+
+  async call(name: string, request: Uint8Array): Promise<unknown> {
+    this.#expectRunning();
+    const service = this.#services.get(name);
+    if (!service)
+      throw signerError({ code: 'SIGNER_REFUSED', what: 'service' }, 'the signer runs no such service');
+    const cost = request.length + CALL_COST;
+    if (this.#callCost + cost > MAX_CALLS)
+      throw signerError({ code: 'SIGNER_BUSY' }, 'too many requests wait');
+    this.#callCost += cost;
+    try {
+      if (!this.confirmed) await new Promise<void>((resolve) => this.#waiting.push(resolve));
+      this.#expectRunning();
+      const answer = await service.call(request);
+      await this.#flush();
+      this.#expectRunning();
+      return answer;
+    } catch (error) {
+      throw this.#failure ?? error;
+    } finally {
+      this.#callCost -= cost;
+    }
+  }
+
+  async endorse(transport: string, key: Uint8Array): Promise<Uint8Array> {
+    this.#expectRunning();
+    const { manifest, secrets, endorsementMs = DAY } = this.options;
+    const body = { bank: this.index, transport, key, expires: Date.now() + endorsementMs };
+    return endorseLink(manifest, body, (digest) =>
+      secrets.use('identity', (secret) => this.#suite.identity.sign(secret, digest)),
+    );
+  }
+
+  /** Waits until what has reached it so far was handled, and what may leave has left. */
+  async settled(): Promise<void> {
+    for (const service of this.#services.values()) await service.settled();
+    await this.#writing;
+  }
+
+  close(): Promise<void> {
+    this.#closing ??= this.#close();
+    return this.#closing;
+  }
+
+  async #close(): Promise<void> {
+    const isClean = !this.#failure;
+    this.#failure ??= signerError({ code: 'SIGNER_CLOSED' }, 'the signer is closed');
+    this.#wake();
+    await this.#writing;
+    const ends = await Promise.allSettled([...this.#services.values()].map((service) => service.close()));
+    try {
+      if (isClean || this.record.superseded) await this.record.save();
+    } finally {
+      await this.record.close();
+    }
+    for (const end of ends) if (end.status === 'rejected') throw end.reason;
+  }
+
+  async #start(definition: SignerService): Promise<void> {
+    const { name: service } = definition;
+    const { manifest, bank, secrets, clock = nodeClock } = this.options;
+    const { fileSystem = nodeFileSystem, processes = nodeProcesses } = this.options;
+    const directory = join(this.options.directory, service);
+    await attempt(directory, 'mkdir', () => fileSystem.makeDirectory(directory));
+    const recorded = this.record.positions.get(service);
+    const running = await definition.open({
+      ...{ manifest, bank, secrets, clock, fileSystem, processes, directory },
+      index: this.index,
+      suite: this.#suite,
+      lost: this.record.lost && recorded === undefined,
+      transport: {
+        start: (receive) => void this.#receivers.set(service, receive),
+        stop: () => void this.#receivers.delete(service),
+        send: (to, bytes) =>
+          this.#hold(bytes.length, (_, stamp) => this.#send(to, { type: 'message', stamp, service, bytes })),
+      },
+      resume: (position) => {
+        if (position < (recorded ?? 0)) throw rolledBack('log');
+      },
+      tell: (event) => this.#hold(0, (listener) => listener.event(service, event)),
+      onFailure: (failure) => this.#stop(failure),
+    });
+    this.#services.set(service, running);
+  }
+
+  #hold(bytes: number, release: Held['release']): void {
+    if (this.#failure) return;
+    this.#held.push({ cost: bytes + MESSAGE_COST, release });
+    this.#heldCost += bytes + MESSAGE_COST;
+    if (this.confirmed && this.#listener) void this.#flush();
+    else
+      while (this.#heldCost > MAX_WAITING) {
+        this.#heldCost -= this.#held.shift()!.cost;
+        this.#notice({ type: 'overflow' });
+      }
+  }
+
+  /** The only way out for what services say. All that comes while one write is under way shares the next. Never rejects. */
+  #flush(): Promise<void> {
+    if (this.#isDue) return this.#writing;
+    this.#isDue = true;
+    this.#writing = this.#writing.then(() => this.#release()).catch((error) => this.#stop(error));
+    return this.#writing;
+  }
+
+  async #release(): Promise<void> {
+    this.#isDue = false;
+    if (this.#failure || !this.confirmed) return;
+    const held = this.#held;
+    [this.#held, this.#heldCost] = [[], 0];
+    if (this.#notePositions() || this.record.count === this.#found) {
+      this.record.count++;
+      await this.record.save();
+    }
+    const stamp = this.#envelopes.stamp(this.record.count, this.#life);
+    for (const { cost, release } of held)
+      if (this.#listener && !this.#failure) release(this.#listener, stamp);
+      else this.#hold(cost - MESSAGE_COST, release);
+  }
+
+  /** @returns whether a log has grown */
+  #notePositions(): boolean {
+    let grown = false;
+    for (const [name, service] of this.#services) {
+      const position = service.position();
+      grown ||= position !== this.record.positions.get(name);
+      this.record.positions.set(name, position);
+    }
+    return grown;
+  }
+
+  #ask(): void {
+    this.#cancelAsking();
+    if (this.confirmed || !this.#listener) return;
+    const { manifest, clock = nodeClock } = this.options;
+    this.#cancelAsking = clock.after(manifest.parameters.delta, () => this.#guard(() => this.#ask()));
+    for (const bank of manifest.banks.keys())
+      if (bank !== this.index && !this.#witnesses.has(bank))
+        this.#send(bank, { type: 'ask', life: this.#life });
+  }
+
+  /** Also before this signer is confirmed itself: all may start at once. */
+  #testify(to: number, life: Uint8Array): void {
+    this.#send(to, { type: 'seen', life, stamp: this.record.seen[to] ?? null });
+  }
+
+  #onStamp(from: number, stamp: Stamp): void {
+    const highest = this.record.seen[from];
+    if (!highest || stamp.count > highest.count)
+      this.record.seen[from] = { count: stamp.count, life: stamp.life.slice(), tag: stamp.tag.slice() };
+    else if (!equalBytes(stamp.life, highest.life)) this.#testify(from, stamp.life);
+  }
+
+  #onSeen(from: number, life: Uint8Array, stamp: Stamp | null): void {
+    if (!equalBytes(life, this.#life)) return;
+    if (stamp && !this.#envelopes.isOwn(stamp)) {
+      this.#notice({ type: 'forged', from });
+      return;
+    }
+    if (stamp && stamp.count > this.#found && !equalBytes(stamp.life, this.#life)) {
+      this.record.superseded = true;
+      throw rolledBack('peer');
+    }
+    this.#witnesses.add(from);
+    if (!this.confirmed) return;
+    this.#notice({ type: 'confirmed' });
+    this.#wake();
+    void this.#flush();
+  }
+
+  #wake(): void {
+    this.#cancelAsking();
+    for (const resolve of this.#waiting.splice(0)) resolve();
+  }
+
+  #send(to: number, envelope: Envelope): void {
+    this.#listener?.send(to, this.#envelopes.seal(to, envelope));
+  }
+
+  #notice(notice: SignerNotice): void {
+    const name = JSON.stringify(notice);
+    if (this.#noticed.has(name)) return;
+    this.#noticed.add(name);
+    this.options.onNotice?.(notice);
+  }
+
+  #expectRunning(): void {
+    if (this.#failure) throw this.#failure;
+  }
+
+  #guard(action: () => void): void {
+    try {
+      if (!this.#failure) action();
+    } catch (error) {
+      this.#stop(error);
+    }
+  }
+
+  #stop(failure: unknown): void {
+    if (this.#failure) return;
+    this.#failure = failure;
+    this.close().catch(() => {}); // whoever closes it is given that failure
+    this.#listener?.failed(failure);
+    this.options.onFailure?.(failure);
+  }
+}

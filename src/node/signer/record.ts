@@ -1,0 +1,155 @@
+import { join, resolve, sep } from 'node:path';
+import { bool, list, nullable, struct, text, u53 } from '../../crypto/encoding/encoding.js';
+import { decode, encode } from '../../crypto/slices/erasure.js';
+import { signerError } from '../host/signer.js';
+import { nodeFileSystem } from '../log/file-system.js';
+import { Lock } from '../log/lock.js';
+import { attempt, refuse } from '../log/log-error.js';
+import { LogFile } from '../log/log-file.js';
+import { type Stamp, stampCodec } from './envelopes.js';
+import type { SignerOptions } from './options.js';
+
+/** Bytes from which on a file of values is replaced by its last one. */
+const COMPACT_AT = 1 << 20;
+
+const stateCodec = struct({
+  count: u53,
+  /** Whether an earlier record of this bank and manifest was declared lost. */
+  lost: bool,
+  /** Whether another bank has shown this one to be old. */
+  superseded: bool,
+  positions: list(struct({ service: text(32, 'service'), position: u53 }), 256),
+  seen: list(nullable(stampCodec), 1 << 16),
+});
+
+const SHOWN_BY = {
+  anchor: 'the record is older than its anchor, or the anchor is missing',
+  log: 'the log of a service is older than the record, or missing',
+  peer: 'another bank has heard more of this one than the record has: it is an old copy, or a second signer runs',
+} as const;
+
+/** The error of a signer whose memory is not all that it has said. */
+export const rolledBack = (by: keyof typeof SHOWN_BY): Error =>
+  signerError(
+    { code: 'SIGNER_ROLLED_BACK', by },
+    `${SHOWN_BY[by]}; bring back the latest files, or declare the record lost`,
+  );
+
+/** One durable value, in a folder that one process has. */
+interface Register {
+  readonly found: Uint8Array | null;
+  write(value: Uint8Array): Promise<void>;
+  close(): Promise<void>;
+}
+
+async function openRegister(
+  options: SignerOptions,
+  directory: string,
+  kind: 'record' | 'anchor',
+): Promise<Register> {
+  const { fileSystem: fs = nodeFileSystem, manifest, bank } = options;
+  const identity = { kind, consortiumId: manifest.consortiumId, bank };
+  const path = join(directory, `signer.${kind}`);
+  await attempt(directory, 'mkdir', () => fs.makeDirectory(directory));
+  const lock = await Lock.take(fs, `${path}.lock`, options.processes);
+  let [file, found]: [LogFile | null, Uint8Array | null] = [null, null];
+  try {
+    if (await attempt(path, 'look', () => fs.exists(path))) {
+      const take = (value: Uint8Array): void => {
+        found = value;
+      };
+      if (options.record === 'lost') await attempt(path, 'rename', () => fs.rename(path, `${path}.lost`));
+      else file = (await LogFile.open(fs, path, identity, take)).log;
+    }
+  } catch (error) {
+    await lock.release();
+    throw error;
+  }
+  return {
+    found,
+    async write(value) {
+      if (!file) file = await LogFile.create(fs, path, identity, [value]);
+      else if (file.size < COMPACT_AT) await file.append(value);
+      else await file.replace([value]);
+    },
+    close: () => Promise.resolve(file?.close()).finally(() => lock.release()),
+  };
+}
+
+/**
+ * How far a signer has come: a count, where the log of each service stood at that count, and the highest stamp seen of each other
+ * bank. Written in the order log, record, anchor, so that after a crash none is behind the one after it.
+ */
+export class SignerRecord {
+  count = 0;
+  lost = false;
+  superseded = false;
+  readonly positions = new Map<string, number>();
+  seen: (Stamp | null)[] = [];
+
+  private constructor(
+    private readonly file: Register,
+    private readonly anchor: Register | null,
+  ) {}
+
+  /** @throws `LogError`, `SIGNER_OPTION` or `SIGNER_ROLLED_BACK` */
+  static async open(options: SignerOptions): Promise<SignerRecord> {
+    const { directory, anchor: place, record: state = 'existing' } = options;
+    if (!['existing', 'new', 'lost'].includes(state))
+      throw signerError({ code: 'SIGNER_OPTION', option: 'record' }, 'the record is existing, new or lost');
+    if (place !== null && (!place || (resolve(place) + sep).startsWith(resolve(directory) + sep)))
+      throw signerError(
+        { code: 'SIGNER_OPTION', option: 'anchor' },
+        'the anchor is a folder outside that of the record',
+      );
+    const file = await openRegister(options, directory, 'record');
+    let anchor: Register | null = null;
+    try {
+      if (place !== null) anchor = await openRegister(options, place, 'anchor');
+      if (state === 'existing' && !file.found)
+        refuse(
+          { code: 'LOG_MISSING', path: directory },
+          'there is no record of a signer: say whether it is new or lost',
+        );
+      if (state === 'new' && file.found)
+        refuse({ code: 'LOG_EXISTS', path: directory }, 'there is a record already');
+      const record = new SignerRecord(file, anchor);
+      record.#restore(options);
+      return record;
+    } catch (error) {
+      await Promise.all([file.close(), anchor?.close()]);
+      throw error;
+    }
+  }
+
+  #restore({ manifest, record }: SignerOptions): void {
+    const { file, anchor } = this;
+    this.seen = manifest.banks.map(() => null);
+    if (file.found) {
+      const { positions, ...rest } = decode(stateCodec, file.found);
+      Object.assign(this, rest);
+      for (const { service, position } of positions) this.positions.set(service, position);
+    }
+    if (record === 'lost') {
+      this.lost = true;
+      // Above every earlier count, as no write takes less than a microsecond. If the clock is behind, other banks refuse it.
+      this.count = Date.now() * 1000;
+      return;
+    }
+    if (this.superseded) throw rolledBack('peer');
+    if (anchor?.found && decode(u53, anchor.found) > this.count) throw rolledBack('anchor');
+    if (anchor && !anchor.found && this.count > 0) throw rolledBack('anchor');
+  }
+
+  /** Makes it durable as it is now; one call at a time. */
+  async save(): Promise<void> {
+    const { count, lost, superseded, seen } = this;
+    const positions = [...this.positions].map(([service, position]) => ({ service, position }));
+    await this.file.write(encode(stateCodec, { count, lost, superseded, positions, seen }));
+    await this.anchor?.write(encode(u53, count));
+  }
+
+  async close(): Promise<void> {
+    await Promise.all([this.file.close(), this.anchor?.close()]);
+  }
+}

@@ -1,0 +1,113 @@
+import { once } from 'node:events';
+import { chmod, lstat, stat, unlink } from 'node:fs/promises';
+import { connect, createServer, type Socket } from 'node:net';
+import { dirname } from 'node:path';
+import { serialize } from 'node:v8';
+import { isConcordatError } from '../../crypto/encoding/error.js';
+import { decode } from '../../crypto/slices/erasure.js';
+import { type Signer, type SignerListener, signerError } from '../host/signer.js';
+import { systemCode } from '../log/log-error.js';
+import {
+  frameWriter,
+  hostFrameCodec,
+  MAX_REQUEST,
+  readFrames,
+  type SignerFrame,
+  SOCKET_VERSION,
+  type Told,
+} from './socket-frames.js';
+
+/** Longer paths are cut by some systems, in silence. */
+const MAX_PATH = 103;
+
+/**
+ * Offers a signer to one host at a time on a Unix socket, for its owner and its group. The socket's folder must be closed to others
+ * and not writable by the group (0750 at most). A host that sends nonsense is disconnected, and the signer goes on.
+ * @param onTrouble hears why a connection was refused or ended, and errors whose text the host is not told
+ * @returns what stops listening; the signer stays open
+ * @throws `SIGNER_OPTION` for an unfit place, `SIGNER_UNREACHABLE` where the socket cannot be made or is in use
+ */
+export async function serveSigner(
+  signer: Signer,
+  path: string,
+  onTrouble: (error: unknown) => void = () => {},
+): Promise<() => Promise<void>> {
+  let host: Socket | null = null;
+  const told = (error: unknown): Told => {
+    if (isConcordatError(error)) return { detail: error.detail, message: error.message };
+    onTrouble(error);
+    return { detail: { code: 'SIGNER_FAILED' }, message: 'the signer failed; see what it told its operator' };
+  };
+  const server = createServer((socket) => {
+    const write = frameWriter(socket);
+    const say = (frame: SignerFrame): void => write(serialize(frame));
+    socket.on('error', onTrouble);
+    if (host) {
+      const busy = signerError({ code: 'SIGNER_BUSY' }, 'another host is connected to the signer');
+      onTrouble(busy);
+      say({ type: 'failed', error: told(busy) });
+      socket.destroySoon();
+      return;
+    }
+    host = socket;
+    const leave = (): void => {
+      if (host !== socket) return;
+      host = null;
+      signer.attach(null);
+    };
+    socket
+      .on('end', () => socket.destroy())
+      .on('end', leave)
+      .on('error', leave)
+      .on('close', leave);
+    const listener: SignerListener = {
+      send: (to, bytes) => say({ type: 'send', to, bytes }),
+      event: (service, event) => say({ type: 'event', service, event }),
+      failed: (failure) => say({ type: 'failed', error: told(failure) }),
+    };
+    const answer = (id: number, result: Promise<unknown>): void =>
+      void result
+        .then((value) => say({ type: 'answer', id, value }))
+        .catch((error) => say({ type: 'refusal', id, error: told(error) }));
+    readFrames(socket, MAX_REQUEST, (bytes) => {
+      const frame = decode(hostFrameCodec, bytes);
+      if (frame.type === 'deliver') signer.deliver(frame.from, frame.bytes);
+      else if (frame.type === 'call') answer(frame.id, signer.call(frame.service, frame.request));
+      else if (frame.type === 'endorse') answer(frame.id, signer.endorse(frame.transport, frame.key));
+      else signer.attach(frame.type === 'attach' ? listener : null);
+    });
+    say({ type: 'hello', version: SOCKET_VERSION });
+  });
+  try {
+    await prepare(path);
+    await once(server.listen({ path }), 'listening');
+    await chmod(path, 0o660);
+  } catch (error) {
+    server.close();
+    if (isConcordatError(error)) throw error;
+    throw signerError(
+      { code: 'SIGNER_UNREACHABLE', path },
+      `${path}: cannot listen (${systemCode(error)})`,
+      error,
+    );
+  }
+  server.on('error', onTrouble);
+  return () =>
+    new Promise((resolve) => {
+      server.close(() => resolve());
+      host?.destroy();
+    });
+}
+
+/** Checks the place, and takes away the socket of a signer that was killed: no other file, and none that somebody listens on. */
+async function prepare(path: string): Promise<void> {
+  const unfit = (why: string) => signerError({ code: 'SIGNER_OPTION', option: 'socket' }, `${path}: ${why}`);
+  if (Buffer.byteLength(path) > MAX_PATH) throw unfit(`the path of a socket has at most ${MAX_PATH} bytes`);
+  if ((await stat(dirname(path))).mode & 0o027)
+    throw unfit('its folder is open to others; give it mode 0750 or 0700');
+  if (!(await lstat(path).catch(() => null))?.isSocket()) return;
+  const probe = connect({ path });
+  const found = await once(probe, 'connect').then(() => 'listening', systemCode);
+  probe.destroy();
+  if (found === 'ECONNREFUSED') await unlink(path);
+}
