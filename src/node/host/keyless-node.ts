@@ -1,6 +1,6 @@
 import { equalBytes } from '../../crypto/encoding/bytes.js';
 import type { Decoded } from '../../crypto/encoding/encoding.js';
-import { encode } from '../../crypto/slices/erasure.js';
+import { encode } from '../../crypto/encoding/encoding.js';
 import type { Dataset } from '../../data/records/dataset.js';
 import type { Manifest } from '../../protocol/consortium/manifest.js';
 import type { SuccessionSignature } from '../../protocol/seal/succession.js';

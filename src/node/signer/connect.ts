@@ -1,8 +1,8 @@
 import { connect } from 'node:net';
 import { deserialize } from 'node:v8';
 import type { Decoded } from '../../crypto/encoding/encoding.js';
+import { encode } from '../../crypto/encoding/encoding.js';
 import { ConcordatError, isConcordatError } from '../../crypto/encoding/error.js';
-import { encode } from '../../crypto/slices/erasure.js';
 import { type Signer, type SignerListener, signerError } from '../host/signer.js';
 import { systemCode } from '../log/log-error.js';
 import {

@@ -4,6 +4,8 @@ import { equalSecrets, eraseBytes, joinBytes, uint64 } from '../../crypto/encodi
 import {
   bytes,
   type Decoded,
+  decode,
+  encode,
   fixed,
   nullable,
   struct,
@@ -14,7 +16,6 @@ import {
 import { unlessRefused } from '../../crypto/encoding/error.js';
 import { keyedHash } from '../../crypto/hashes/hash.js';
 import type { BankSecrets } from '../../crypto/keys/keys.js';
-import { decode, encode } from '../../crypto/slices/erasure.js';
 import type { Manifest } from '../../protocol/consortium/manifest.js';
 
 /** Bytes that name one run of a signer. */

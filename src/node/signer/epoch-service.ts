@@ -1,5 +1,5 @@
 import { equalBytes } from '../../crypto/encoding/bytes.js';
-import { decode } from '../../crypto/slices/erasure.js';
+import { decode } from '../../crypto/encoding/encoding.js';
 import type { Manifest } from '../../protocol/consortium/manifest.js';
 import { Node } from '../host/node.js';
 import { nodeError } from '../host/node-error.js';

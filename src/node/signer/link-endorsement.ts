@@ -1,8 +1,7 @@
-import { bytes, fixed, struct, text, u16, u53 } from '../../crypto/encoding/encoding.js';
+import { bytes, decode, encode, fixed, struct, text, u16, u53 } from '../../crypto/encoding/encoding.js';
 import { unlessRefused } from '../../crypto/encoding/error.js';
 import { hash } from '../../crypto/hashes/hash.js';
 import { identity } from '../../crypto/keys/identity.js';
-import { decode, encode } from '../../crypto/slices/erasure.js';
 import type { Manifest } from '../../protocol/consortium/manifest.js';
 
 /** A bank's word that links under a key are its own. */

@@ -1,6 +1,5 @@
 import { join, resolve, sep } from 'node:path';
-import { bool, list, nullable, struct, text, u53 } from '../../crypto/encoding/encoding.js';
-import { decode, encode } from '../../crypto/slices/erasure.js';
+import { bool, decode, encode, list, nullable, struct, text, u53 } from '../../crypto/encoding/encoding.js';
 import { signerError } from '../host/signer.js';
 import { nodeFileSystem } from '../log/file-system.js';
 import { Lock } from '../log/lock.js';

@@ -1,6 +1,5 @@
 import { setImmediate } from 'node:timers/promises';
-import { u53 } from '../../crypto/encoding/encoding.js';
-import { decode, encode } from '../../crypto/slices/erasure.js';
+import { decode, encode, u53 } from '../../crypto/encoding/encoding.js';
 import type { Operation } from '../../replication/operations/operation.js';
 import type { ReplicaStore } from '../../replication/state/store.js';
 import { signerError } from '../host/signer.js';

@@ -3,8 +3,8 @@ import { chmod, lstat, stat, unlink } from 'node:fs/promises';
 import { connect, createServer, type Socket } from 'node:net';
 import { dirname } from 'node:path';
 import { serialize } from 'node:v8';
+import { decode } from '../../crypto/encoding/encoding.js';
 import { isConcordatError } from '../../crypto/encoding/error.js';
-import { decode } from '../../crypto/slices/erasure.js';
 import { type Signer, type SignerListener, signerError } from '../host/signer.js';
 import { systemCode } from '../log/log-error.js';
 import {

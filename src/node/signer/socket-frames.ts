@@ -1,7 +1,6 @@
 import type { Socket } from 'node:net';
 import { joinBytes } from '../../crypto/encoding/bytes.js';
-import { bytes, struct, text, u16, u32, u53, union } from '../../crypto/encoding/encoding.js';
-import { decode, encode } from '../../crypto/slices/erasure.js';
+import { bytes, decode, encode, struct, text, u16, u32, u53, union } from '../../crypto/encoding/encoding.js';
 import { signerError } from '../host/signer.js';
 import { LINK_KEY } from './link-endorsement.js';
 
