@@ -6,6 +6,8 @@ import type { Manifest } from '../../protocol/consortium/manifest.js';
 import type { SuccessionSignature } from '../../protocol/seal/succession.js';
 import type { Output } from '../../protocol/wire/effects.js';
 import type { ReplicaStatus } from '../../replication/log/replica.js';
+import type { Health } from '../../replication/monitor/health.js';
+import type { AuditDocument } from '../../replication/operations/audit-export.js';
 import type { Operation } from '../../replication/operations/operation.js';
 import type { Outcome } from '../../replication/operations/outcome.js';
 import type { SealedOutput } from '../log/store.js';
@@ -88,6 +90,21 @@ export class KeylessNode {
   /** Where the replica stands. */
   replicaStatus(): Promise<ReplicaStatus> {
     return this.#replica({ type: 'status' });
+  }
+
+  /** As `ReplicaHost.health`. */
+  health(): Promise<Health> {
+    return this.#replica({ type: 'health' });
+  }
+
+  /** As `ReplicaHost.metrics`. */
+  metrics(): Promise<string> {
+    return this.#replica({ type: 'metrics' });
+  }
+
+  /** As `ReplicaHost.exportAudit`. */
+  exportAudit(from = 0): Promise<AuditDocument> {
+    return this.#replica({ type: 'audit', from });
   }
 
   /** Closes the signer and stops the links. */

@@ -49,8 +49,14 @@ export const replicaRequestCodec = union<{
   status: object;
   submit: { readonly operations: Operation[]; readonly atomic: boolean };
   get: { readonly key: string };
+  metrics: object;
+  health: object;
+  audit: { readonly from: number };
 }>({
   status: struct({}),
   submit: struct({ operations: list(operationCodec, BATCH_SIZE, 'operations'), atomic: bool }),
   get: struct({ key: text(1 << 12, 'key') }),
+  metrics: struct({}),
+  health: struct({}),
+  audit: struct({ from: u53 }),
 });

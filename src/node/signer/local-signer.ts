@@ -46,8 +46,8 @@ export class LocalSigner implements Signer {
   readonly #receivers = new Map<string, (from: number, bytes: Uint8Array) => void>();
   readonly #witnesses = new Set<number>();
   readonly #noticed = new Set<string>();
-  /** Requests that wait for confirmation. */
-  readonly #waiting: (() => void)[] = [];
+  /** Requests and timers that wait for confirmation. */
+  readonly #waiting = new Set<() => void>();
   #listener: SignerListener | null = null;
   #held: Held[] = [];
   #heldCost = 0;
@@ -149,7 +149,7 @@ export class LocalSigner implements Signer {
       throw signerError({ code: 'SIGNER_BUSY' }, 'too many requests wait');
     this.#callCost += cost;
     try {
-      if (!this.confirmed) await new Promise<void>((resolve) => this.#waiting.push(resolve));
+      if (!this.confirmed) await new Promise<void>((resolve) => this.#waiting.add(resolve));
       this.#expectRunning();
       const answer = await service.call(request);
       await this.#flush();
@@ -198,13 +198,14 @@ export class LocalSigner implements Signer {
 
   async #start(definition: SignerService): Promise<void> {
     const { name: service } = definition;
-    const { manifest, bank, secrets, clock = nodeClock } = this.options;
+    const { manifest, bank, secrets } = this.options;
     const { fileSystem = nodeFileSystem, processes = nodeProcesses } = this.options;
     const directory = join(this.options.directory, service);
     await attempt(directory, 'mkdir', () => fileSystem.makeDirectory(directory));
     const recorded = this.record.positions.get(service);
     const running = await definition.open({
-      ...{ manifest, bank, secrets, clock, fileSystem, processes, directory },
+      ...{ manifest, bank, secrets, fileSystem, processes, directory },
+      clock: { after: (milliseconds, ring) => this.#after(milliseconds, ring) },
       index: this.index,
       suite: this.#suite,
       lost: this.record.lost && recorded === undefined,
@@ -221,6 +222,18 @@ export class LocalSigner implements Signer {
       onFailure: (failure) => this.#stop(failure),
     });
     this.#services.set(service, running);
+  }
+
+  /** Time stands still for services until they can be heard: they would give up on banks that were never asked. */
+  #after(milliseconds: number, ring: () => void): () => void {
+    const { clock = nodeClock } = this.options;
+    let cancel = (): void => void this.#waiting.delete(begin);
+    const begin = (): void => {
+      if (!this.#failure) cancel = clock.after(milliseconds, ring);
+    };
+    if (this.confirmed) begin();
+    else this.#waiting.add(begin);
+    return () => cancel();
   }
 
   #hold(bytes: number, release: Held['release']): void {
@@ -310,7 +323,8 @@ export class LocalSigner implements Signer {
 
   #wake(): void {
     this.#cancelAsking();
-    for (const resolve of this.#waiting.splice(0)) resolve();
+    for (const go of this.#waiting) go();
+    this.#waiting.clear();
   }
 
   #send(to: number, envelope: Envelope): void {

@@ -59,6 +59,9 @@ export function replicaService(
       const call = async (bytes: Uint8Array): Promise<unknown> => {
         const request = decode(replicaRequestCodec, bytes);
         if (request.type === 'status') return host.status;
+        if (request.type === 'metrics') return host.metrics();
+        if (request.type === 'health') return host.health;
+        if (request.type === 'audit') return host.exportAudit(request.from);
         if (request.type === 'get') return host.state.get(request.key);
         if (!request.operations.every((each) => options.permit(each)))
           throw signerError(
@@ -80,6 +83,9 @@ function counted(inner: ReplicaStore): { store: ReplicaStore; found: number; pos
   let grown = true;
   const store: ReplicaStore = {
     get: (name) => inner.get(name),
+    get bytes() {
+      return inner.bytes;
+    },
     names: (from, to, limit) => inner.names(from, to, limit),
     transact: (changes) => inner.transact(changes),
     log(name) {

@@ -31,7 +31,7 @@ export interface DurableEntries {
 /** A store that also keeps the logs of a replica and of its client: all that a host needs. */
 export interface ReplicaStore extends OperationStore {
   /** What it takes on its disk, in bytes, if it knows. */
-  readonly bytes?: number;
+  readonly bytes?: number | undefined;
   /** The log of this name. */
   log(name: string): DurableEntries;
 }

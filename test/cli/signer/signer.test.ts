@@ -1,0 +1,184 @@
+import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { existsSync, mkdirSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterEach, beforeAll, describe, expect, it, vi } from 'vitest';
+import { fromHex } from '../../../src/crypto/encoding/bytes.js';
+import { createBankKeystore } from '../../../src/crypto/keys/bank-keystore.js';
+import { deriveSecrets, generateMnemonic, publicKeys } from '../../../src/crypto/keys/keys.js';
+import { Token } from '../../../src/node/pkcs11/token.js';
+import { connectSigner } from '../../../src/node/signer/connect.js';
+import { manifestDocument } from '../../../src/protocol/seal/documents.js';
+import { createConsortium } from '../../../src/sim/books/consortium.js';
+import { Random } from '../../../src/sim/network/random.js';
+import { fixture as base, expectOneWord } from '../../node/signer/attacks.js';
+import { endOf, inWorld, type World } from '../../node/signer/world.js';
+import { LEDGER } from '../../protocol/fixtures/network.js';
+import { build, concordat, ROOT, refusal } from '../built.js';
+
+const MODULE = process.env.SOFTHSM2_MODULE ?? '/usr/lib/softhsm/libsofthsm2.so';
+/** Debian's softhsm2, and `npm install --no-save pkcs11js@2.1.6`. Who names the library wants the test to run. */
+const hasToken =
+  process.env.SOFTHSM2_MODULE !== undefined ||
+  (existsSync(MODULE) &&
+    (await endOf(Token.open({ module: '/none', label: '', pin: '' }))) === 'TOKEN_FAILED');
+
+const { suite } = base;
+const random = new Random(1);
+const mnemonic = generateMnemonic(random.bytes(32));
+const keys = base.secrets
+  .with(0, deriveSecrets(mnemonic))
+  .map((secrets) => ({ secrets, publicKeys: publicKeys(suite.bls, secrets) }));
+// The process has a real clock: no timer of it runs out, however loaded the machine is.
+const parameters = { delta: 60_000 };
+const fixture = {
+  ...base,
+  ...createConsortium({
+    name: 'apart',
+    ids: ['a', 'b', 'c', 'd'],
+    faults: 1,
+    schema: LEDGER,
+    suite,
+    random,
+    keys,
+    parameters,
+  }),
+};
+const keystore = createBankKeystore(mnemonic, suite.bls, {
+  password: 'correct horse',
+  random: (length) => random.bytes(length),
+  cost: 10,
+});
+
+const RUN =
+  'signer run --manifest manifest.json --bank a --directory a --anchor anchor --socket socket'.split(' ');
+const KEYSTORE = ['--keystore', 'keystore.json', '--password-file', 'password'];
+const TOKEN = ['--pkcs11', MODULE, '--token', 'bank', '--pin-file', 'pin', '--wrapped', 'wrapped.json'];
+
+let child: ChildProcess | undefined;
+beforeAll(build, 300_000);
+afterEach(() => {
+  child?.kill('SIGKILL');
+  vi.unstubAllEnvs();
+});
+
+async function prepare(world: World): Promise<void> {
+  world.folder.write('manifest.json', manifestDocument(fixture.manifest));
+  world.folder.write('keystore.json', keystore);
+  world.folder.write('password', 'correct horse');
+  await world.openAll({}, [1, 2, 3]);
+}
+
+async function start(world: World, ...flags: string[]): Promise<void> {
+  child = spawn(process.execPath, [join(ROOT, 'dist/cli/main.js'), ...RUN, ...flags], {
+    cwd: world.folder.path,
+  });
+  expect(String(await Promise.race([once(child.stdout!, 'data'), once(child.stderr!, 'data')]))).toMatch(
+    /^listening/,
+  );
+  await world.host(0, await connectSigner(world.folder.at('socket')));
+}
+
+async function stop(signal: NodeJS.Signals): Promise<unknown> {
+  child!.kill(signal);
+  return (await once(child!, 'exit'))[0];
+}
+
+describe('concordat signer', () => {
+  it('seals epochs for a host without keys, also when it is killed between record and answer', () =>
+    inWorld(fixture, async (world) => {
+      await prepare(world);
+      await start(world, ...KEYSTORE, '--record', 'new');
+      expect(refusal(await concordat(world.folder.path, ...RUN, ...KEYSTORE), 1)).toMatch(
+        /has this store open/,
+      );
+      // Its first signature is recorded, and reaches no bank.
+      const isSigned = ({ type }: { type: string }) => type === 'open' || type === 'commitment';
+      world.passes = ({ from, message }) => from !== 0 || !message || !isSigned(message);
+      world.begin();
+      await world.carryUntil(() => world.said(0).some(isSigned));
+      await stop('SIGKILL');
+      await world.carryUntil(() => world.failures[0] === 'SIGNER_UNREACHABLE');
+      world.passes = () => true;
+      await start(world, ...KEYSTORE);
+      for (const { from, to, message } of [...world.carried])
+        if (to === 0 && message) world.accomplice(from, 0, { message });
+      void endOf(world.hosts[0]!.reconcile(fixture.datasets[0]!));
+      await sealedByAll(world, 0);
+      world.begin();
+      await sealedByAll(world, 1);
+      expectOneWord(world, 0);
+      expect(await stop('SIGTERM')).toBe(0);
+      expect(existsSync(world.folder.at('socket'))).toBe(false);
+    }));
+
+  it.skipIf(!hasToken)('seals an epoch with the identity key in SoftHSM, and no keystore', () =>
+    inWorld(fixture, async (world) => {
+      const { folder } = world;
+      await prepare(world);
+      mkdirSync(folder.at('tokens'));
+      vi.stubEnv(
+        'SOFTHSM2_CONF',
+        folder.write('softhsm.conf', `directories.tokendir = ${folder.at('tokens')}\n`),
+      );
+      for (const label of ['bank', 'other'])
+        execFileSync('softhsm2-util', [
+          '--init-token',
+          '--free',
+          '--label',
+          label,
+          '--pin',
+          '123456',
+          '--so-pin',
+          '654321',
+        ]);
+      const enrol = () => concordat(folder.path, 'signer', 'enrol', ...KEYSTORE, ...TOKEN);
+      folder.write('pin', '000000');
+      expect(refusal(await enrol(), 1)).toMatch(/CKR_PIN_INCORRECT/);
+      folder.write('pin', '123456');
+      expect(await enrol()).toMatchObject({ code: 0, stderr: '' });
+      world.wipe('keystore.json');
+
+      const wrapped = fromHex(folder.json('wrapped.json').wrapped!);
+      const unwrap = async (label: string, bytes: Uint8Array) => {
+        const token = await Token.open({ module: MODULE, label, pin: '123456' });
+        try {
+          return token.unwrap(bytes, suite).secrets;
+        } finally {
+          token.close();
+        }
+      };
+      const secrets = await unwrap('bank', wrapped);
+      expect(secrets.vault).toEqual(keys[0]!.secrets.vault);
+      expect(secrets.identity).not.toEqual(keys[0]!.secrets.identity);
+      for (const label of ['other', 'none']) expect(await endOf(unwrap(label, wrapped))).toBe('TOKEN_LOOKUP');
+      for (const bytes of [
+        wrapped.subarray(1),
+        ...[35, 100, 187].map((at) => wrapped.with(at, wrapped[at]! ^ 1)),
+      ])
+        expect(await endOf(unwrap('bank', bytes))).toBe('TOKEN_FAILED');
+
+      await start(world, ...TOKEN, '--record', 'new');
+      world.begin();
+      await sealedByAll(world, 0);
+      expect(await stop('SIGTERM')).toBe(0);
+    }),
+  );
+
+  it.each([
+    [['signer'], /run or enrol/],
+    [RUN, /either from --keystore/],
+    [[...RUN, ...KEYSTORE, ...TOKEN], /either from --keystore/],
+    [RUN.filter((word) => !word.endsWith('anchor')), /--no-anchor/],
+  ])('says what is missing (%#)', async (args, line) => {
+    expect(refusal(await concordat(ROOT, ...args), 2)).toMatch(line);
+  });
+});
+
+async function sealedByAll(world: World, epoch: number): Promise<void> {
+  const seals = () =>
+    world.outputs.flat().flatMap((each) => (each.type === 'sealed' && each.epoch === epoch ? [each] : []));
+  await world.carryUntil(() => seals().length === 4);
+  for (const { inputs, outcome } of seals())
+    expect([inputs, outcome?.root]).toEqual([[0, 1, 2, 3], seals()[0]!.seal.root]);
+}
