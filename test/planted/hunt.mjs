@@ -5,10 +5,14 @@
 // Prints one line of JSON: the seed at which an alarm rang and what it said; nulls when none did.
 import { mistakes } from './mistakes.mjs';
 import { load, runnerOf } from './scenarios.mjs';
+import { takeoverOf } from './takeover.mjs';
 
 const [folder, name, first, last] = process.argv.slice(2);
 const mistake = mistakes.find((each) => each.name === name);
-const run = await runnerOf(mistake, await load(folder));
+const run =
+  mistake.campaign === 'signer'
+    ? await takeoverOf(mistake, folder)
+    : await runnerOf(mistake, await load(folder));
 const found = { seed: null, alarm: null, others: [] };
 for (let seed = Number(first); seed <= Number(last) && found.alarm === null; seed++) {
   const violations = run(seed);

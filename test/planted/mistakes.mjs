@@ -11,6 +11,7 @@ import { pbft } from './mistakes/pbft.mjs';
 import { proofs } from './mistakes/proofs.mjs';
 import { replication } from './mistakes/replication.mjs';
 import { schedule } from './mistakes/schedule.mjs';
+import { signer } from './mistakes/signer.mjs';
 import { slices } from './mistakes/slices.mjs';
 import { totals } from './mistakes/totals.mjs';
 import { views } from './mistakes/views.mjs';
@@ -36,6 +37,7 @@ export const mistakes = [
   ...views,
   ...votes,
   ...totals,
+  ...signer,
   ...proofs,
   ...pbft,
   ...replication,
