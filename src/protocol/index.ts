@@ -91,6 +91,43 @@ export {
   quorum,
   sealQuorum,
 } from './consortium/quorum.js';
+export { type Decision, proposeDecision } from './decisions/decision.js';
+export type {
+  DecisionInput,
+  DecisionOptions,
+  DecisionOutcome,
+  DecisionOutput,
+  DecisionRecord,
+  DecisionResult,
+} from './decisions/decision-host.js';
+export {
+  type DecisionDocument,
+  type DecisionSummary,
+  decisionDocument,
+  type VerifiedDecision,
+  verifyDecision,
+} from './decisions/document.js';
+export { DecisionManager, type FaultyVoter } from './decisions/manager.js';
+export {
+  type ChangedVote,
+  DECISION_CHOICES,
+  type DecisionChoice,
+  type DecisionVote,
+} from './decisions/poll.js';
+export {
+  byzantineRule,
+  type DecisionGuarantee,
+  type DecisionRule,
+  quorumRule,
+  raftRule,
+} from './decisions/rules.js';
+export {
+  type Committee,
+  type DecisionError,
+  type DecisionSeat,
+  type DecisionTerms,
+  decisionSeat,
+} from './decisions/terms.js';
 export type { Acknowledged, Attestations, Vote } from './drafts/attestations.js';
 export { type Commitment, commitmentStatement, type SignedCommitment } from './drafts/commitment.js';
 export type { Contents, Draft, DraftHeader } from './drafts/draft.js';

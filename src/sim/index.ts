@@ -26,6 +26,13 @@ export {
   generate,
   generateEpochs,
 } from './books/generate.js';
+export { DECISION_ADVERSARIES, type DecisionAdversary } from './decisions/liars.js';
+export {
+  type SimulateDecisionOptions,
+  type SimulatedDecision,
+  type SimulatedVoter,
+  simulateDecision,
+} from './decisions/simulate-decision.js';
 export {
   type Instability,
   type NetworkError,

@@ -1,5 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { Command, CommanderError } from 'commander';
+import { addDecide } from '../decide/decide.js';
 import { exitCodeOf, failureLine } from '../terminal/cli-error.js';
 import { addCeremony } from './ceremony.js';
 import { addCheck } from './check.js';
@@ -19,6 +20,7 @@ const COMMANDS: Readonly<Record<string, AddCommand>> = {
   reconcile: addReconcile,
   check: addCheck,
   simulate: addSimulate,
+  decide: addDecide,
   verify: addVerify,
   keygen: addKeygen,
   ceremony: addCeremony,

@@ -5,10 +5,12 @@ import { ConcordatError, isConcordatError } from '../../crypto/encoding/error.js
 import { listedNames } from '../../data/resolve/names.js';
 import type { Manifest } from '../../protocol/consortium/manifest.js';
 import { proofTermsSummary } from '../../protocol/consortium/proof-terms.js';
+import { verifyDecision } from '../../protocol/decisions/document.js';
 import { evidenceName } from '../../protocol/evidence/evidence.js';
 import { readManifest, readSeal } from '../../protocol/seal/documents.js';
 import { checkSeal, type VerifiedSeal } from '../../protocol/seal/seal.js';
 import { defaultSuite } from '../../protocol/statements/default-suite.js';
+import { verifiedDecisionLines } from '../decide/decision-lines.js';
 import { jsonText } from '../files/artifacts.js';
 import { encodingInWords } from '../files/encoding-fault.js';
 import { readJson } from '../files/input.js';
@@ -22,6 +24,7 @@ import { progressOn } from '../terminal/progress.js';
 
 interface VerifyFlags {
   readonly manifest: string;
+  readonly allowWeakRule?: boolean;
   readonly json?: boolean;
 }
 
@@ -29,9 +32,10 @@ interface VerifyFlags {
 export function addVerify(program: Command): void {
   program
     .command('verify')
-    .description('Check a seal and its evidence offline.')
-    .argument('<seal.json>', 'the seal')
+    .description('Check a seal or a decision, and its evidence, offline.')
+    .argument('<seal.json>', 'the seal, or a decision.json: a valid one need not be an approval')
     .requiredOption('--manifest <manifest.json>', 'the manifest of the consortium that made it')
+    .option('--allow-weak-rule', 'accept a decision by fewer votes than the quorum of the manifest')
     .option('--json', 'print what the seal says as JSON')
     .action(run);
 }
@@ -43,6 +47,13 @@ async function run(sealFile: string, flags: VerifyFlags): Promise<void> {
   progress.show('checking the seal');
   try {
     const manifest = attributed(flags.manifest, () => readManifest(manifestJson, suite));
+    if ((sealJson as { format?: unknown } | null)?.format === 'concordat-decision') {
+      const decision = attributed(sealFile, () => verifyDecision(manifest, sealJson, flags));
+      const told = verifiedDecisionLines(manifest, decision, paintFor(process.stdout, process.env));
+      progress.clear();
+      process.stdout.write(flags.json ? jsonText({ valid: true, ...decision }) : `${told.join('\n')}\n\n`);
+      return;
+    }
     const seal = attributed(sealFile, () => checkSeal(manifest, readSeal(sealJson, manifest), suite));
     const paint = paintFor(process.stdout, process.env);
     progress.clear();

@@ -121,6 +121,8 @@ export const HASH_DOMAINS = [
   'state',
   /** One part: a record of the audit log, its head. Two: the consortium and nothing, the head of an empty one. */
   'audit',
+  /** Two parts: consortium and terms of a decision. One: their digest and a vote, which is what is signed. */
+  'decision',
   /** Whatever a simulation draws or names. */
   'simulation',
 ] as const;

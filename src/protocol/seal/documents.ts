@@ -9,14 +9,18 @@ import { evidenceName } from '../evidence/evidence.js';
 import type { Suite } from '../statements/suite.js';
 import { type Seal, type SealError, sealCodec } from './seal.js';
 
-/** Why a manifest or seal document was refused before anything in it was verified. */
+/** Why the document of a manifest, seal or decision was refused before anything in it was verified. */
 export type DocumentError =
   /** It is no such document, for the reason given. */
-  | { readonly code: 'DOCUMENT_MALFORMED'; readonly document: 'manifest' | 'seal'; readonly reason: string }
+  | {
+      readonly code: 'DOCUMENT_MALFORMED';
+      readonly document: 'manifest' | 'seal' | 'decision';
+      readonly reason: string;
+    }
   /** A member says something else than the canonical bytes do. */
   | {
       readonly code: 'DOCUMENT_SUMMARY_MISMATCH';
-      readonly document: 'manifest' | 'seal';
+      readonly document: 'manifest' | 'seal' | 'decision';
       readonly field: string;
     };
 
@@ -173,7 +177,8 @@ function decodeSeal(canonical: Uint8Array, manifest: Manifest): Seal {
 /** 32 MiB of hexadecimal: far above any manifest or seal, far below what hurts. */
 const MAX_CANONICAL = 1 << 25;
 
-function canonicalBytes(document: 'manifest' | 'seal', json: unknown): Uint8Array {
+/** The bytes that a document stands for, after a look at its format and version. */
+export function canonicalBytes(document: 'manifest' | 'seal' | 'decision', json: unknown): Uint8Array {
   const malformed = (reason: string): never => {
     throw new ConcordatError<DocumentError>(
       { code: 'DOCUMENT_MALFORMED', document, reason },
@@ -194,7 +199,11 @@ function canonicalBytes(document: 'manifest' | 'seal', json: unknown): Uint8Arra
 }
 
 /** People read the summary: one that does not fit the verified bytes, or says more than they do, would deceive them. */
-function expectSummary(document: 'manifest' | 'seal', json: unknown, expected: object): void {
+export function expectSummary(
+  document: 'manifest' | 'seal' | 'decision',
+  json: unknown,
+  expected: object,
+): void {
   for (const [field, value] of Object.entries(expected))
     if (!fits((json as Record<string, unknown>)[field], value))
       throw new ConcordatError<DocumentError>(

@@ -1,0 +1,167 @@
+import { type Command, InvalidArgumentError } from 'commander';
+import { DECISION_TIMEOUT_MS } from '../../protocol/decisions/decision.js';
+import { decisionDocument } from '../../protocol/decisions/document.js';
+import { DECISION_CHOICES } from '../../protocol/decisions/poll.js';
+import { byzantineRule, quorumRule, raftRule } from '../../protocol/decisions/rules.js';
+import { MAX_ROUNDS, MIN_ROUNDS } from '../../protocol/decisions/terms.js';
+import { manifestDocument } from '../../protocol/seal/documents.js';
+import { DECISION_ADVERSARIES, type DecisionAdversary } from '../../sim/decisions/liars.js';
+import type { SimulatedVoter } from '../../sim/decisions/simulate-decision.js';
+import { NETWORK_PRESETS, type NetworkPreset } from '../../sim/network/presets.js';
+import { jsonText } from '../files/artifacts.js';
+import { expectDirectory, writeDirectory } from '../files/output.js';
+import { counted } from '../terminal/amount.js';
+import { usageError } from '../terminal/cli-error.js';
+import { type Assignment, choice, names, oneOf, wholeNumber } from '../terminal/options.js';
+import { paintFor } from '../terminal/paint.js';
+import { progressOn } from '../terminal/progress.js';
+import { decisionLines, decisionReport } from './decision-lines.js';
+
+const OPINIONS = [...DECISION_CHOICES, 'absent'] as const;
+type Opinions = readonly (typeof OPINIONS)[number][];
+
+interface DecideFlags {
+  readonly id: string;
+  readonly banks?: number;
+  readonly faults?: number;
+  readonly votes?: readonly Opinions[];
+  readonly reason?: readonly string[];
+  readonly rule: 'byzantine' | 'quorum' | 'raft';
+  readonly percent?: number;
+  readonly rounds: number;
+  readonly timeout: number;
+  readonly adversary?: readonly Assignment[];
+  readonly network?: NetworkPreset;
+  readonly seed: number;
+  readonly out?: string;
+  readonly json?: boolean;
+}
+
+const HELP = `
+Banks are called bank-01, bank-02, and so on.
+
+Outcomes:
+  approved, rejected           certified and final; both end with 0
+  blocked, undecided, timeout  one bank's view of one attempt; end with 1
+
+Rules:
+  byzantine  2f + 1 of 3f + 1 banks: safe while at most f lie
+  quorum     a percentage of all banks: the result says what it bears
+  raft       a simple majority: for banks that may crash and never lie
+
+Examples:
+  concordat decide "Adopt schema 2" --votes approve=5,reject=2 --out decided
+  concordat verify --manifest decided/manifest.json decided/decision.json
+  concordat decide "Try again" --votes approve=4,reject=3 --votes approve=7
+  concordat decide "Catch a liar" --adversary bank-07=change-vote`;
+
+/** `concordat decide`: one decision among simulated banks. */
+export function addDecide(program: Command): void {
+  program
+    .command('decide')
+    .description('Approve or reject a question among simulated banks.')
+    .argument('[subject]', 'the question', 'A rehearsal')
+    .option(
+      '--votes <list>',
+      'approve, reject, abstain or absent for each bank, or with counts: approve=5,reject=2; once for each attempt (default: all approve)',
+      opinions,
+    )
+    .option(
+      '--reason <bank=text>',
+      'what a bank signs beside its vote; repeatable',
+      (reason, earlier: string[] = []) => [...earlier, reason],
+    )
+    .option('--banks <n>', 'banks (default: as many as --votes has, or 7)', wholeNumber(1, 100))
+    .option('--faults <f>', 'liars to bear (default: the most with n ≥ 3f + 1)', wholeNumber(0))
+    .addOption(
+      choice('--rule <name>', 'how many votes decide', ['byzantine', 'quorum', 'raft']).default('byzantine'),
+    )
+    .option('--percent <p>', 'of the rule quorum (default: 67)', wholeNumber(51, 100))
+    .option(
+      '--rounds <r>',
+      'rounds in which a vote must stay the same',
+      wholeNumber(MIN_ROUNDS, MAX_ROUNDS),
+      MIN_ROUNDS,
+    )
+    .option('--timeout <ms>', 'simulated time of an attempt', wholeNumber(4, 86_400_000), DECISION_TIMEOUT_MS)
+    .option(
+      '--adversary <bank=name>',
+      `makes a bank lie, in place of its votes: ${DECISION_ADVERSARIES.join(', ')}; repeatable`,
+      assignments,
+    )
+    .addOption(choice('--network <name>', 'the network, by default the first of', NETWORK_PRESETS))
+    .option('--id <name>', 'names the decision', 'decision-1')
+    .option('--seed <n>', 'decides keys, network and liars', wholeNumber(0), 1)
+    .option('--out <directory>', 'write decision.json and manifest.json there')
+    .option('--json', 'print the result as JSON')
+    .addHelpText('after', HELP)
+    .action(run);
+}
+
+/** The opinions of one more attempt. */
+function opinions(given: string, earlier: readonly Opinions[] = []): readonly Opinions[] {
+  const attempt = names(given).flatMap((part) => {
+    const [word, ...count] = part.split('=');
+    const opinion = oneOf(OPINIONS)(word!);
+    return Array.from({ length: count.length > 0 ? wholeNumber(0, 100)(count.join('=')) : 1 }, () => opinion);
+  });
+  if (attempt.every((opinion) => opinion === 'absent')) throw new InvalidArgumentError('Nobody votes.');
+  return [...earlier, attempt];
+}
+
+function votersOf(flags: DecideFlags): SimulatedVoter[] {
+  const size = flags.banks ?? flags.votes?.[0]?.length ?? 7;
+  const ids = Array.from({ length: size }, (_, i) => `bank-${String(i + 1).padStart(2, '0')}`);
+  const attempts = flags.votes ?? [ids.map(() => 'approve' as const)];
+  for (const { length } of attempts)
+    if (length !== size)
+      usageError(`--votes is for ${counted(length, 'bank')}, not for ${size}; who does not vote is "absent"`);
+  const byBank = (flag: string, pairs: readonly string[][]): Map<string, string> => {
+    const found = new Map<string, string>();
+    for (const [bank = '', ...value] of pairs) {
+      if (!ids.includes(bank) || value.length === 0)
+        usageError(`${flag} must begin with one of ${ids[0]} to ${ids.at(-1)} and "=", not with "${bank}"`);
+      if (found.has(bank)) usageError(`${flag} names ${bank} twice`);
+      found.set(bank, value.join('='));
+    }
+    return found;
+  };
+  const reasons = byBank('--reason', flags.reason?.map((each) => each.split('=')) ?? []);
+  const liars = byBank('--adversary', flags.adversary?.map(({ bank, adversary }) => [bank, adversary]) ?? []);
+  return ids.map((id, i) => ({
+    id,
+    votes: attempts.map((attempt) => attempt[i]!),
+    reasons: attempts.map(() => reasons.get(id) ?? ''),
+    adversary: liars.get(id) as DecisionAdversary | undefined,
+  }));
+}
+
+async function run(subject: string, flags: DecideFlags): Promise<void> {
+  const { id, faults, rounds, network, seed, out } = flags;
+  if (flags.percent !== undefined && flags.rule !== 'quorum') usageError('--percent goes with --rule quorum');
+  const rule = { byzantine: byzantineRule, quorum: quorumRule(flags.percent), raft: raftRule }[flags.rule];
+  const banks = votersOf(flags);
+  if (out !== undefined) expectDirectory(out);
+  const simulator = await import('../../sim/decisions/simulate-decision.js');
+  const progress = progressOn(process.stderr);
+  progress.show('the banks vote');
+  const ran = await simulator
+    .simulateDecision({ id, subject, rule, rounds, timeoutMs: flags.timeout, banks, faults, network, seed })
+    .finally(() => progress.clear());
+  const { manifest, result, violations } = ran;
+  // Also when nothing is certified: an older certificate must not stay there as if it were of this run.
+  if (out !== undefined)
+    writeDirectory(
+      out,
+      new Map([
+        ['manifest.json', jsonText(manifestDocument(manifest))],
+        ['decision.json', jsonText(decisionDocument(manifest, result))],
+      ]),
+    );
+  process.stdout.write(
+    flags.json
+      ? jsonText({ version: 1, seed, ...decisionReport(ran, banks) })
+      : `${decisionLines(ran, banks, out, paintFor(process.stdout, process.env)).join('\n')}\n\n`,
+  );
+  if (!result.certificate || violations.length > 0) process.exitCode = 1;
+}

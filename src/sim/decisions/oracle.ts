@@ -1,0 +1,110 @@
+import type {
+  DecisionOutcome,
+  DecisionOutput,
+  DecisionResult,
+} from '../../protocol/decisions/decision-host.js';
+import type { DecisionChoice, DecisionVote } from '../../protocol/decisions/poll.js';
+import type { DecisionTerms } from '../../protocol/decisions/terms.js';
+
+/**
+ * Judges a decision by what honest banks sent and reported, using none of the protocol's checks or counting. Liars are taken to have
+ * heard everything and to sign anything: a certificate exists as soon as they could assemble it, whether or not anybody does.
+ */
+export class DecisionOracle {
+  readonly violations = new Set<string>();
+  /** Whether a lock made a bank vote against its opinion. */
+  overruled = false;
+  /** Honest signers by attempt, round and choice. */
+  readonly #signers = new Map<string, Set<number>>();
+  /** By bank and attempt. */
+  readonly #opinions = new Map<string, DecisionChoice>();
+  readonly #choices = new Map<string, DecisionChoice>();
+  /** The last attempt in which each choice can be certified. */
+  readonly #certifiable = new Map<DecisionChoice, number>();
+  readonly #final = new Map<number, DecisionOutcome>();
+  #attempts = 0;
+
+  constructor(
+    readonly terms: DecisionTerms,
+    readonly size: number,
+    readonly liars: ReadonlySet<number>,
+  ) {}
+
+  /** Whether liars could assemble a certificate and no honest bank has one. */
+  get isHidden(): boolean {
+    return this.#certifiable.size > 0 && this.#final.size === 0;
+  }
+
+  /** A host gave its bank an opinion. */
+  asked(bank: number, attempt: number, choice: DecisionChoice): void {
+    this.#attempts = Math.max(this.#attempts, attempt);
+    this.#opinions.set(`${bank}/${attempt}`, choice);
+  }
+
+  /** An honest bank's own vote has left its memory, for the disk or the network. */
+  signed({ bank, attempt, round, choice }: DecisionVote): void {
+    const [voter, place] = [`${bank}/${attempt}`, `${attempt}/${round}/${choice}`];
+    if (this.#signers.get(place)?.has(bank)) return;
+    if ((this.#choices.get(voter) ?? choice) !== choice)
+      this.violations.add(`integrity: honest bank ${bank} signed two choices in attempt ${attempt}`);
+    this.#choices.set(voter, choice);
+    if (round > 1 && !this.#canAssemble(attempt, round - 1, choice))
+      this.violations.add(`confirmation: bank ${bank} signed ${place} with no quorum in the round before`);
+    this.#signers.set(place, (this.#signers.get(place) ?? new Set<number>()).add(bank));
+    this.overruled ||= this.#opinions.get(voter) !== choice;
+    if (round !== this.terms.rounds || !this.#canAssemble(attempt, round, choice)) return;
+    this.#certifiable.set(choice, attempt);
+    if (this.#certifiable.size > 1)
+      this.violations.add(
+        `agreement: certificates can be assembled for ${[...this.#certifiable].map((each) => each.join(' in attempt ')).join(' and ')}`,
+      );
+    if (!this.#wasWanted(choice)) this.violations.add(`validity: no quorum ever wanted to ${choice}`);
+  }
+
+  /** What an honest bank tells its host. */
+  told(bank: number, output: DecisionOutput): void {
+    if (output.type === 'invited' && output.attempt > this.#attempts)
+      this.violations.add(`attempts: bank ${bank} is invited to an attempt that no honest bank has reached`);
+    if (output.type === 'refused' && !this.liars.has(output.from))
+      this.violations.add(`integrity: bank ${bank} refused honest bank ${output.from}: ${output.reason}`);
+  }
+
+  /** Where an honest bank stands. */
+  reported(bank: number, { outcome, certificate, proofs, votes }: DecisionResult): void {
+    if ((this.#final.get(bank) ?? outcome) !== outcome)
+      this.violations.add(`finality: bank ${bank} went from ${this.#final.get(bank)} to ${outcome}`);
+    for (const { first } of proofs) {
+      if (!this.liars.has(first.bank))
+        this.violations.add(`accusation: honest bank ${first.bank} is held faulty`);
+      if (votes.some((vote) => vote.bank === first.bank))
+        this.violations.add(`counting: bank ${bank} counts bank ${first.bank}, which is proven faulty`);
+    }
+    if (outcome !== 'approved' && outcome !== 'rejected') return;
+    this.#final.set(bank, outcome);
+    const place = `${certificate?.[0]?.attempt}/${this.terms.rounds}/${outcome === 'approved' ? 'approve' : 'reject'}`;
+    const genuine = (certificate ?? [])
+      .map((vote) => vote.bank)
+      .filter((signer) => this.liars.has(signer) || this.#signers.get(place)?.has(signer));
+    if (new Set(genuine).size < this.terms.threshold)
+      this.violations.add(`certificate: bank ${bank} reports ${outcome}, which no quorum signed`);
+    if (new Set(this.#final.values()).size > 1)
+      this.violations.add('agreement: honest banks report both approved and rejected');
+  }
+
+  #canAssemble(attempt: number, round: number, choice: DecisionChoice): boolean {
+    return (
+      (this.#signers.get(`${attempt}/${round}/${choice}`)?.size ?? 0) + this.liars.size >=
+      this.terms.threshold
+    );
+  }
+
+  #wasWanted(choice: DecisionChoice): boolean {
+    for (let attempt = 1; attempt <= this.#attempts; attempt++) {
+      let wanting = this.liars.size;
+      for (let bank = 0; bank < this.size; bank++)
+        if (this.#opinions.get(`${bank}/${attempt}`) === choice) wanting++;
+      if (wanting >= this.terms.threshold) return true;
+    }
+    return false;
+  }
+}

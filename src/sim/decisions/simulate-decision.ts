@@ -1,0 +1,133 @@
+import { loadBls } from '../../crypto/bls/bls-load.js';
+import type { Manifest } from '../../protocol/consortium/manifest.js';
+import { expectTolerance, maxFaults } from '../../protocol/consortium/quorum.js';
+import { DECISION_TIMEOUT_MS } from '../../protocol/decisions/decision.js';
+import type {
+  DecisionOptions,
+  DecisionOutcome,
+  DecisionResult,
+} from '../../protocol/decisions/decision-host.js';
+import type { DecisionChoice } from '../../protocol/decisions/poll.js';
+import { decisionSeat } from '../../protocol/decisions/terms.js';
+import { defaultSuite } from '../../protocol/statements/default-suite.js';
+import { createConsortium } from '../books/consortium.js';
+import { type NetworkPreset, networkPreset } from '../network/presets.js';
+import { Random } from '../network/random.js';
+import type { Traffic } from '../network/traffic.js';
+import { expectNames, optionError } from '../nodes/option-error.js';
+import { DECISION_ADVERSARIES, type DecisionAdversary } from './liars.js';
+import { Sitting } from './sitting.js';
+
+/** A bank in a simulated decision. */
+export interface SimulatedVoter {
+  /** Its name. */
+  readonly id: string;
+  /** Its opinion in each attempt; `absent`, or none, when its host does not vote. It hears the others all the same. */
+  readonly votes: readonly (DecisionChoice | 'absent')[];
+  /** Its reason in each attempt; none by default. */
+  readonly reasons?: readonly string[] | undefined;
+  /** Makes it a liar, whose `votes` play no part. */
+  readonly adversary?: DecisionAdversary | undefined;
+}
+
+/** What {@link simulateDecision} runs. */
+export interface SimulateDecisionOptions extends Omit<DecisionOptions, 'log'> {
+  /** 1 to 100 banks, at least one of them honest. */
+  readonly banks: readonly SimulatedVoter[];
+  /** f; ⌊(n − 1)/3⌋ by default. */
+  readonly faults?: number | undefined;
+  /** `synchronous` by default. */
+  readonly network?: NetworkPreset | undefined;
+  /** Decides keys, network and liars; 1 by default. */
+  readonly seed?: number | undefined;
+}
+
+/** What came of a simulated decision. */
+export interface SimulatedDecision {
+  /** Marked as a rehearsal: its keys follow from the seed. */
+  readonly manifest: Manifest;
+  /** That of an honest bank: one with a certificate if there is one, and in the latest attempt. */
+  readonly result: DecisionResult;
+  /** Of each bank; null for a liar. */
+  readonly results: readonly (DecisionResult | null)[];
+  /** The outcome after each attempt, as `result` would have had it. */
+  readonly attempts: readonly DecisionOutcome[];
+  /** The oracle's; empty when all guarantees held. */
+  readonly violations: readonly string[];
+  /** All that was sent. */
+  readonly traffic: Traffic;
+}
+
+/**
+ * Runs a decision among banks in this process, with real keys and signatures on a simulated network, attempt after attempt until
+ * all have a certificate or no opinions are left.
+ * @throws `OptionError`, `DecisionError`, `TOO_MANY_FAULTS`
+ */
+export async function simulateDecision(options: SimulateDecisionOptions): Promise<SimulatedDecision> {
+  expectNames(options, {
+    id: true,
+    subject: true,
+    rule: true,
+    rounds: true,
+    timeoutMs: true,
+    banks: true,
+    faults: true,
+    network: true,
+    seed: true,
+  });
+  const { banks, faults = maxFaults(banks.length), network = 'synchronous', seed = 1, ...question } = options;
+  if (banks.length > 100) optionError('banks', 'are more than 100');
+  expectTolerance(banks.length, faults);
+  const liars = new Map(
+    banks.flatMap(({ adversary }, bank) => (adversary ? [[bank, adversary] as const] : [])),
+  );
+  for (const name of liars.values())
+    if (!DECISION_ADVERSARIES.includes(name))
+      optionError('adversary', `"${name}" is none of ${DECISION_ADVERSARIES.join(', ')}`);
+  if (liars.size === banks.length) optionError('adversary', 'leaves no honest bank');
+  const random = new Random(seed);
+  // A manifest has a schema, which a decision does not look at.
+  const schema = defineSchema({
+    name: 'none',
+    version: 1,
+    absence: 'abstain',
+    key: ['id'],
+    fields: { id: { type: 'integer' } },
+  });
+  const { manifest, secrets } = createConsortium({
+    name: 'simulated',
+    ids: banks.map(({ id }) => id),
+    faults,
+    schema,
+    suite: defaultSuite(await loadBls()),
+    random,
+  });
+  const sitting = new Sitting({
+    seats: secrets.map((secret) => decisionSeat(manifest, secret.identity)),
+    question,
+    liars,
+    network: networkPreset(network, { banks: banks.length }),
+    random,
+  });
+  const furthest = (): DecisionResult =>
+    [...sitting.decisions.values()]
+      .map(({ result }) => result)
+      .sort((a, b) => Number(!a.certificate) - Number(!b.certificate) || b.attempt - a.attempt)[0]!;
+  const attempts: DecisionOutcome[] = [];
+  for (let i = 0; banks.some(({ votes }) => i < votes.length) && !sitting.isFinal; i++) {
+    for (const bank of sitting.decisions.keys()) {
+      const choice = banks[bank]!.votes[i] ?? 'absent';
+      if (choice !== 'absent') sitting.vote(bank, i + 1, choice, banks[bank]!.reasons?.[i]);
+    }
+    sitting.wait(question.timeoutMs ?? DECISION_TIMEOUT_MS);
+    attempts.push(furthest().outcome);
+  }
+  return {
+    manifest,
+    result: furthest(),
+    results: banks.map((_, bank) => sitting.decisions.get(bank)?.result ?? null),
+    attempts,
+    violations: [...sitting.oracle.violations],
+    traffic: sitting.world.traffic,
+  };
+}
