@@ -1,8 +1,8 @@
-// Runs the protocol, with --engine agreement alone, or with --replication operations in order on that engine, under faults that each seed draws: liars and mixes of them, crashes
+// Runs the protocol, with --engine agreement alone, with --decisions signed decisions, or with --replication operations in order on that engine, under faults that each seed draws: liars and mixes of them, crashes
 // and restarts, torn logs, loss, delays, partitions, data and parameters. Every guarantee is checked by an oracle.
 //
-//   npm run campaign -- --seeds 1..200 [--minutes 10] [--engine | --replication raft|pbft|linear]
-//   npm run campaign -- --scenario '{…}' [--engine | --replication raft|pbft|linear]
+//   npm run campaign -- --seeds 1..200 [--minutes 10] [--engine | --decisions | --replication raft|pbft|linear]
+//   npm run campaign -- --scenario '{…}' [--engine | --decisions | --replication raft|pbft|linear]
 //
 // Prints for each failure one command that repeats it, and one that repeats the smallest like it that was found.
 // Exits 1 if there was any, or if a hundred runs or more had too few view changes, crashes or disputed keys to count.
@@ -13,12 +13,18 @@ import { Campaign } from '../dist/sim/campaign/campaign-run.js';
 import { shrink, smallerEngineScenarios, smallerScenarios } from '../dist/sim/campaign/campaign-shrink.js';
 import { drawEngineScenario, EngineCampaign } from '../dist/sim/campaign/engine/campaign-engine.js';
 import { drawScenario } from '../dist/sim/campaign/scenarios/campaign-scenario.js';
+import {
+  drawDecisionScenario,
+  runDecision,
+  smallerDecisionScenarios,
+} from '../dist/sim/decisions/campaign.js';
 import { drawScenarioFor, runReplication } from '../dist/sim/replication/campaign.js';
 import { ENGINES } from '../dist/sim/replication/engines.js';
 import { smallerReplicationScenarios } from '../dist/sim/replication/scenario.js';
 
 /** Shares of the runs that must have had this, or the campaign shows too little. */
 const LEAST = {
+  decisions: { 'a second attempt': 0.3, 'a crash and restart': 0.3, 'a vote bound by a lock': 0.05 },
   epochs: { 'a view change': 0.3, 'a crash and restart': 0.2, 'disputed keys': 0.2 },
   engine: { 'a view change': 0.3, 'a crash and restart': 0.2 },
   replication: { 'a view change': 0.3, 'a crash and restart': 0.3, 'a state from others': 0.1 },
@@ -26,7 +32,7 @@ const LEAST = {
 /** Runs from which on shares mean something. */
 const ENOUGH = 100;
 /** Runs that shrinking one failure may take. */
-const SHRINKING = { engine: 2000, epochs: 60, replication: 1000 };
+const SHRINKING = { decisions: 100, engine: 2000, epochs: 60, replication: 1000 };
 
 const engine = () => {
   const campaign = new EngineCampaign();
@@ -59,6 +65,15 @@ const replication = (name) => ({
   }),
 });
 
+const decisions = () => ({
+  draw: (seed) => drawDecisionScenario(seed),
+  run: runDecision,
+  smaller: smallerDecisionScenarios,
+  least: LEAST.decisions,
+  mostRuns: SHRINKING.decisions,
+  facts: ({ facts }) => facts,
+});
+
 const epochs = async () => {
   const campaign = new Campaign(defaultSuite(await loadBls()));
   return {
@@ -82,7 +97,7 @@ const epochs = async () => {
 function usage(reason) {
   console.error(`campaign: ${reason}`);
   console.error(
-    'usage: npm run campaign -- [--seeds A..B] [--minutes M] [--engine | --replication raft|pbft|linear] [--scenario JSON]',
+    'usage: npm run campaign -- [--seeds A..B] [--minutes M] [--engine | --decisions | --replication raft|pbft|linear] [--scenario JSON]',
   );
   process.exit(2);
 }
@@ -93,6 +108,7 @@ function readOptions() {
     minutes: { type: 'string', default: 'Infinity' },
     engine: { type: 'boolean', default: false },
     replication: { type: 'string' },
+    decisions: { type: 'boolean', default: false },
     scenario: { type: 'string' },
   };
   let values;
@@ -109,15 +125,15 @@ function readOptions() {
   if (last < first) usage(`${first}..${last} is empty`);
   const minutes = Number(values.minutes);
   if (!(minutes > 0)) usage(`"${values.minutes}" is not a number of minutes`);
-  if (values.engine && values.replication) usage('--engine and --replication are two campaigns');
   const name = values.replication;
   if (name !== undefined && !Object.hasOwn(ENGINES, name)) usage(`there is no engine "${name}"`);
-  const campaign = values.engine ? 'engine' : values.replication ? 'replication' : 'epochs';
+  const [campaign = 'epochs', other] = ['engine', 'replication', 'decisions'].filter((each) => values[each]);
+  if (other) usage(`--${campaign} and --${other} are two campaigns`);
   return { first, last, minutes, scenario, campaign, name };
 }
 
 const { first, last, minutes, scenario, campaign, name: engineName } = readOptions();
-const kind = await { engine, replication, epochs }[campaign](engineName);
+const kind = await { engine, replication, decisions, epochs }[campaign](engineName);
 const flag = campaign === 'epochs' ? '' : ` --${campaign}${engineName ? ` ${engineName}` : ''}`;
 const started = performance.now();
 const counts = {};

@@ -14,7 +14,7 @@ const ran = async (...args: string[]): Promise<string> => {
 };
 
 /** Those that are one module: one process runs them all, since each of its own would load and warm up the package again. */
-const MODULES = ['reference-data', 'payments', 'custom-rule', 'hostile', 'library'].map(
+const MODULES = ['reference-data', 'payments', 'custom-rule', 'hostile', 'schema-migration', 'library'].map(
   (name) => `${name}.mjs`,
 );
 let printed: ReadonlyMap<string, string>;
@@ -66,6 +66,15 @@ describe('the examples', () => {
     expect(printed).toContain('right cells: 100.00 %');
   });
 
+  it('schema migration: blocked by three, then approved by seven, for that schema alone', () => {
+    const printed = printedBy('schema-migration.mjs');
+    expect(printed).toMatch(/^attempt 1: blocked\nattempt 2: approved\n/);
+    expect(printed.match(/ approve: /g)?.length).toBe(7);
+    expect(printed).toContain(
+      '7 banks hold a certificate\nit allows this migration: true\nit allows another version 2: false',
+    );
+  });
+
   it('own transport: four threads with a link each to the others seal one result that verifies', async () => {
     const printed = await ran('examples/own-transport/main.mjs');
     const sealed = ['east', 'north', 'south', 'west'].map((bank) => `${bank} sealed; 3 executors signed\n`);
@@ -82,7 +91,7 @@ describe('the examples', () => {
     const programs = readdirSync(join(ROOT, 'examples')).filter(
       (name) => !['exports', 'failed-banks'].includes(name), // data, which programs and guides read
     );
-    expect(programs.length).toBe(6);
+    expect(programs.length).toBe(7);
     for (const program of programs) expect(textOf('README.md')).toContain(`(examples/${program}`);
   });
 });

@@ -3,6 +3,7 @@ import { agreement } from './mistakes/agreement.mjs';
 import { bounds } from './mistakes/bounds.mjs';
 import { certificates } from './mistakes/certificates.mjs';
 import { closing } from './mistakes/closing.mjs';
+import { decisions } from './mistakes/decisions.mjs';
 import { disclosure } from './mistakes/disclosure.mjs';
 import { drafts } from './mistakes/drafts.mjs';
 import { evidence } from './mistakes/evidence.mjs';
@@ -18,7 +19,7 @@ import { votes } from './mistakes/votes.mjs';
 
 /**
  * The deliberate mistakes. Each has a name; what it `does`; what it `breaks`; `edits`, each of which replaces one place of a
- * source; the `campaign` that shall find it, `engine`, `epochs` or `replication`, with the `settings` of its scenarios; and the alarm of
+ * source; the `campaign` that shall find it, `engine`, `decisions`, `epochs` or `replication`, with the `settings` of its scenarios; and the alarm of
  * the oracle that `rings`.
  */
 export const mistakes = [
@@ -36,6 +37,7 @@ export const mistakes = [
   ...views,
   ...votes,
   ...totals,
+  ...decisions,
   ...proofs,
   ...pbft,
   ...replication,

@@ -57,6 +57,7 @@ export async function load(folder) {
       'sim/campaign/scenarios/campaign-scenario',
       'sim/books/falsify',
       'sim/adversaries/strategy/lying-draft',
+      'sim/decisions/campaign',
       'sim/network/random',
       'sim/adversaries/strategy/redealing',
       'sim/replication/campaign',
@@ -68,6 +69,8 @@ export async function load(folder) {
 
 /** What runs the scenarios of a mistake: `run(seed)` returns the violations that the oracle reports. */
 export async function runnerOf({ campaign, settings, rehearsal }, library) {
+  if (campaign === 'decisions')
+    return (seed) => library.runDecision(library.drawDecisionScenario(seed, settings)).violations;
   if (campaign === 'engine') {
     const engine = new library.EngineCampaign();
     return (seed) => engine.run(engineScenario(seed, settings, library)).violations;

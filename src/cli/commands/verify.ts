@@ -18,12 +18,13 @@ import { proofKeyFacts, TRUSTED } from '../summary/proof-words.js';
 import { label } from '../summary/summary.js';
 import { evidenceInWords, toleranceInWords } from '../summary/verdict.js';
 import { counted, grouped } from '../terminal/amount.js';
-import { type CliError, placeOf } from '../terminal/cli-error.js';
+import { type CliError, placeOf, usageError } from '../terminal/cli-error.js';
 import { type Paint, paintFor } from '../terminal/paint.js';
 import { progressOn } from '../terminal/progress.js';
 
 interface VerifyFlags {
   readonly manifest: string;
+  readonly decision?: boolean;
   readonly allowWeakRule?: boolean;
   readonly json?: boolean;
 }
@@ -33,8 +34,9 @@ export function addVerify(program: Command): void {
   program
     .command('verify')
     .description('Check a seal or a decision, and its evidence, offline.')
-    .argument('<seal.json>', 'the seal, or a decision.json: a valid one need not be an approval')
+    .argument('<seal.json>', 'the seal, or with --decision a decision.json')
     .requiredOption('--manifest <manifest.json>', 'the manifest of the consortium that made it')
+    .option('--decision', 'the file is a decision; a valid one need not be an approval')
     .option('--allow-weak-rule', 'accept a decision by fewer votes than the quorum of the manifest')
     .option('--json', 'print what the seal says as JSON')
     .action(run);
@@ -42,12 +44,16 @@ export function addVerify(program: Command): void {
 
 async function run(sealFile: string, flags: VerifyFlags): Promise<void> {
   const [manifestJson, sealJson] = [readJson(flags.manifest), readJson(sealFile)];
+  // The file does not choose: one bank can make valid evidence against itself, which must not pass where a seal is expected.
+  if (!flags.decision && (sealJson as { format?: unknown } | null)?.format === 'concordat-decision')
+    usageError(`${sealFile} is a decision, not a seal: --decision checks it`);
+  if (flags.allowWeakRule && !flags.decision) usageError('--allow-weak-rule goes with --decision');
   const suite = defaultSuite(await loadBls());
   const progress = progressOn(process.stderr);
   progress.show('checking the seal');
   try {
     const manifest = attributed(flags.manifest, () => readManifest(manifestJson, suite));
-    if ((sealJson as { format?: unknown } | null)?.format === 'concordat-decision') {
+    if (flags.decision) {
       const decision = attributed(sealFile, () => verifyDecision(manifest, sealJson, flags));
       const told = verifiedDecisionLines(manifest, decision, paintFor(process.stdout, process.env));
       progress.clear();

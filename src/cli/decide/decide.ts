@@ -12,7 +12,7 @@ import { jsonText } from '../files/artifacts.js';
 import { expectDirectory, writeDirectory } from '../files/output.js';
 import { counted } from '../terminal/amount.js';
 import { usageError } from '../terminal/cli-error.js';
-import { type Assignment, choice, names, oneOf, wholeNumber } from '../terminal/options.js';
+import { type Assignment, assignments, choice, names, oneOf, wholeNumber } from '../terminal/options.js';
 import { paintFor } from '../terminal/paint.js';
 import { progressOn } from '../terminal/progress.js';
 import { decisionLines, decisionReport } from './decision-lines.js';
@@ -50,8 +50,8 @@ Rules:
   raft       a simple majority: for banks that may crash and never lie
 
 Examples:
-  concordat decide "Adopt schema 2" --votes approve=5,reject=2 --out decided
-  concordat verify --manifest decided/manifest.json decided/decision.json
+  concordat decide "Adopt schema 2" --votes approve=5,reject=2 --out vote
+  concordat verify --manifest vote/manifest.json --decision vote/decision.json
   concordat decide "Try again" --votes approve=4,reject=3 --votes approve=7
   concordat decide "Catch a liar" --adversary bank-07=change-vote`;
 

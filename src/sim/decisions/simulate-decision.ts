@@ -1,4 +1,5 @@
 import { loadBls } from '../../crypto/bls/bls-load.js';
+import { defineSchema } from '../../data/schema/schema-json.js';
 import type { Manifest } from '../../protocol/consortium/manifest.js';
 import { expectTolerance, maxFaults } from '../../protocol/consortium/quorum.js';
 import { DECISION_TIMEOUT_MS } from '../../protocol/decisions/decision.js';

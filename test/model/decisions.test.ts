@@ -1,0 +1,44 @@
+import { describe, expect, it } from 'vitest';
+import { type LockRules, searchDecisions } from '../../model/decisions/search.js';
+import { entered } from '../../src/protocol/decisions/lock.js';
+
+const FOUR = { honest: 3, liars: 1, threshold: 3, attempts: 2, rounds: 3 };
+/** Two rounds are the fewest that lock; an older lock takes three attempts to do harm. */
+const LONGER = { ...FOUR, attempts: 3, rounds: 2 };
+const LONG = process.env.npm_lifecycle_event === 'model:decisions';
+
+describe('the locking rule of decisions, in every state', () => {
+  it('lets one outcome be certified and never both, in two attempts', () => {
+    expect(searchDecisions(FOUR)).toEqual({ states: 15_385, certified: 1 });
+  });
+
+  it.runIf(LONG)('does so in three attempts, unless an older lock replaces a later one', () => {
+    expect(searchDecisions(LONGER)).toEqual({ states: 342_968, certified: 1 });
+    expect(searchDecisions(LONGER, { locked: (stance, lock) => ({ ...stance, lock }) }).certified).toBe(2);
+  });
+
+  it.each<[string, typeof FOUR, Partial<LockRules>]>([
+    [
+      'a lock does not bind',
+      FOUR,
+      { entered: (stance, attempt, opinion) => entered({ ...stance, lock: null }, attempt, opinion) },
+    ],
+    [
+      'the last round does not lock',
+      FOUR,
+      {
+        confirmed: (stance, rounds) =>
+          stance.round < rounds ? { ...stance, round: stance.round + 1 } : null,
+      },
+    ],
+    [
+      'a bank votes twice in an attempt',
+      { ...FOUR, attempts: 1 },
+      { entered: (stance, attempt, opinion) => entered({ ...stance, attempt: 0 }, attempt, opinion) },
+    ],
+    ['there is one liar too many', { ...FOUR, honest: 2, liars: 2 }, {}],
+    ['a majority of three has a liar among it', { ...FOUR, honest: 2, threshold: 2 }, {}],
+  ])('fails where %s', (_, bounds, spoiled) => {
+    expect(searchDecisions(bounds, spoiled).certified).toBe(2);
+  });
+});
