@@ -19,7 +19,7 @@ import {
   smallerDecisionScenarios,
 } from '../dist/sim/decisions/campaign.js';
 import { drawScenarioFor, runReplication } from '../dist/sim/replication/campaign.js';
-import { ENGINES } from '../dist/sim/replication/engines.js';
+import { ENGINES } from '../dist/sim/replication/engines/engines.js';
 import { smallerReplicationScenarios } from '../dist/sim/replication/scenario.js';
 
 /** Shares of the runs that must have had this, or the campaign shows too little. */

@@ -8,6 +8,7 @@ import { disclosure } from './mistakes/disclosure.mjs';
 import { drafts } from './mistakes/drafts.mjs';
 import { evidence } from './mistakes/evidence.mjs';
 import { inclusion } from './mistakes/inclusion.mjs';
+import { linear } from './mistakes/linear.mjs';
 import { pbft } from './mistakes/pbft.mjs';
 import { proofs } from './mistakes/proofs.mjs';
 import { replication } from './mistakes/replication.mjs';
@@ -39,6 +40,7 @@ export const mistakes = [
   ...totals,
   ...decisions,
   ...proofs,
+  ...linear,
   ...pbft,
   ...replication,
 ];

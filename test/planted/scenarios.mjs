@@ -61,7 +61,7 @@ export async function load(folder) {
       'sim/network/random',
       'sim/adversaries/strategy/redealing',
       'sim/replication/campaign',
-      'sim/replication/engines',
+      'sim/replication/engines/engines',
     ].map(from),
   );
   return Object.assign({}, ...modules);

@@ -301,6 +301,8 @@ export class Linear implements Engine {
     const { base, proposal } = this.#height;
     if (wish > this.#wished) this.#tell(others, false);
     this.#wished = wish;
+    // The last leader may have told only some of its last decision, and timeouts add up only at one height.
+    if (view > this.#announced.view && base < view) this.#tell(leader === self ? others : [leader], true);
     this.#views.watch(base, this.#fetching !== null);
     const isKnown = leader === self || base === view || proposal !== undefined;
     if (view === this.#announced.view && (this.#announced.leader !== null || !isKnown)) return;

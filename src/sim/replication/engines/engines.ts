@@ -1,7 +1,7 @@
-import { raft } from '../../replication/raft/index.js';
-import type { CampaignEngine } from './adversary.js';
-import { LINEAR } from './linear/engine.js';
-import { PBFT } from './pbft-adversaries.js';
+import { raft } from '../../../replication/raft/index.js';
+import type { CampaignEngine } from '../adversary.js';
+import { LINEAR } from '../linear/engine.js';
+import { PBFT } from '../pbft-adversaries.js';
 
 /** Raft in a campaign. */
 export const RAFT: CampaignEngine = {

@@ -1,0 +1,27 @@
+import { describe, expect, it } from 'vitest';
+import { exploreForgetting } from '../../model/linear/forgetting.js';
+import { exploreWishes } from '../../model/linear/wishes.js';
+
+describe('wishes for views', () => {
+  it('bring all honest replicas into one view, and none that only a liar wants', () => {
+    expect(exploreWishes(2)).toEqual({ states: 25_367, broken: null });
+  });
+
+  it.each([
+    ['one wish is joined', { faults: 0, quorum: 3 }, 'unprovoked'],
+    ['only a quorum is joined', { faults: 2, quorum: 3 }, 'apart'],
+    ['f + 1 wishes open a view', { faults: 1, quorum: 2 }, 'apart'],
+  ])('do not when %s', (_, rules, broken) => {
+    expect(exploreWishes(2, rules).broken).toBe(broken);
+  });
+});
+
+describe('what a height forgets at a timeout', () => {
+  it('changes no answer of the rules', () => {
+    expect(exploreForgetting(2)).toEqual({ logs: 1512, same: true });
+  });
+
+  it.each(['locked', 'signed'])('would, with what was %s', (lost) => {
+    expect(exploreForgetting(2, (kept) => kept.filter(({ type }) => type !== lost)).same).toBe(false);
+  });
+});
