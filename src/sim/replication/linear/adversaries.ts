@@ -5,7 +5,7 @@ import { digestOf } from '../../../replication/linear/block.js';
 import { checkpointDigest } from '../../../replication/linear/checkpoints.js';
 import { equivocationCodec } from '../../../replication/linear/evidence.js';
 import type { Adversary } from '../adversary.js';
-import { rivalOf, speaking } from './forger.js';
+import { speaking } from './forger.js';
 
 /** Proposes two blocks in one round: each to some, or one after the other to the same, which may have restarted in between. */
 const equivocate = speaking((forger, { random }) => {
@@ -14,7 +14,7 @@ const equivocate = speaking((forger, { random }) => {
   return {
     send(message, to) {
       if (message.type !== 'proposal' || !(wavers ? random.chance(0.5) : misled[to])) return null;
-      return [forger.propose({ ...message, block: rivalOf(message.block) })];
+      return [forger.propose({ ...message, block: forger.rivalOf(message.block) })];
     },
   };
 });
@@ -69,7 +69,9 @@ const usurper = speaking((forger, { random }) => {
       const justification = strips
         ? { ...shown, certificate: null, highs: shown.highs.map(() => null) }
         : shown;
-      return [forger.propose({ ...message, justification, block: { ...rivalOf(message.block), view } })];
+      return [
+        forger.propose({ ...message, justification, block: { ...forger.rivalOf(message.block), view } }),
+      ];
     },
   };
 });
@@ -78,7 +80,7 @@ const usurper = speaking((forger, { random }) => {
 const falseLock = speaking((forger, { random }) => ({
   send(message) {
     if (message.type !== 'timeout') return null;
-    const block = rivalOf(message.lock?.block ?? { view: 0, first: 1, payloads: [] });
+    const block = forger.rivalOf(message.lock?.block ?? { view: 0, first: 1, payloads: [] });
     const forged = {
       ...forger.certificate('prepare', { ...message, round: message.round - 1 }, digestOf(block)),
       signers: forger.all,
@@ -92,7 +94,7 @@ const falseLock = speaking((forger, { random }) => ({
 const falseCertificate = speaking((forger, { random }) => ({
   send(message) {
     if (message.type !== 'proposal' || random.chance(0.7)) return null;
-    const block = rivalOf(message.block);
+    const block = forger.rivalOf(message.block);
     const claimed = random.chance(0.5) && { signers: forger.all };
     const forged = PHASES.map((phase) => ({
       ...forger.certificate(phase, message, digestOf(block)),
@@ -125,7 +127,7 @@ const misplaced = speaking((forger, { random }) => {
   };
 });
 
-/** Has blocks without any operation decided, one at each heartbeat, for as long as it is left to. */
+/** Has blocks without any operation decided, one after the other, for as long as it is left to. */
 const filibuster = speaking((forger, { index, scenario, now }) => {
   let dueMs = 0;
   return {
@@ -134,7 +136,7 @@ const filibuster = speaking((forger, { index, scenario, now }) => {
       if (message.type !== 'standing' || message.view % scenario.replicas !== index || now() < dueMs)
         return [];
       dueMs = now() + 1000 * scenario.pace;
-      const block = rivalOf({ view: message.view, first: message.committed + 1, payloads: [] });
+      const block = forger.rivalOf({ view: message.view, first: message.committed + 1, payloads: [] });
       return forger.letters(
         forger.all,
         forger.propose({ height: message.height, round: 0, block, justification: null }),
@@ -148,14 +150,14 @@ const falseHistory = speaking((forger, { random }) => ({
   send(message) {
     if (message.type !== 'blocks') return null;
     const blocks = message.blocks.map(({ block, certificate }) => ({
-      block: rivalOf(block),
+      block: forger.rivalOf(block),
       certificate: random.chance(0.5)
         ? certificate
         : {
             ...forger.certificate(
               'commit',
               { height: certificate.epoch, round: 0 },
-              digestOf(rivalOf(block)),
+              digestOf(forger.rivalOf(block)),
             ),
             signers: forger.all,
           },

@@ -20,6 +20,7 @@ import {
 } from '../../../replication/linear/messages.js';
 import { fromEngine } from '../../../replication/log/messages.js';
 import { encodeEntry } from '../../../replication/operations/entry.js';
+import { signBatch, WINDOW } from '../../../replication/operations/operation.js';
 import { type Adversary, engineBytes, type Letter, type Plot } from '../adversary.js';
 import { simulatedKeys, simulatedVote } from './keys.js';
 
@@ -30,15 +31,6 @@ export function wireOf(replicas: number): Codec<LinearMessage> {
   if (!codecs.has(replicas)) codecs.set(replicas, linearCodecs(replicas).message);
   return codecs.get(replicas)!;
 }
-
-/** Another block that is as valid in the same place: the log executes nothing twice. */
-export const rivalOf = (block: Block): Block => ({
-  ...block,
-  payloads: [
-    encodeEntry([]),
-    ...block.payloads.filter(({ length }) => length > 0).slice(0, MAX_PAYLOADS - 1),
-  ],
-});
 
 /** Reads and writes the linear protocol with the keys of all faulty replicas. */
 export class Forger {
@@ -59,6 +51,17 @@ export class Forger {
 
   sign(digest: Uint8Array, replica = this.plot.index): Uint8Array {
     return simulatedVote(this.plot.keys.get(replica)!, digest);
+  }
+
+  /** Another block that is as valid in the same place: with an empty batch of its own bank, under a number that no client comes to. */
+  rivalOf(block: Block): Block {
+    const { index, keys } = this.plot;
+    const batch = signBatch(
+      { bank: index, number: WINDOW - 2, atomic: false, operations: [] },
+      keys.get(index)!,
+    );
+    const payloads = [encodeEntry([batch]), ...block.payloads.filter(({ length }) => length > 0)];
+    return { ...block, payloads: payloads.slice(0, MAX_PAYLOADS) };
   }
 
   /** The sum of what all its keys sign. */
