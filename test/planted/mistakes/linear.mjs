@@ -106,12 +106,12 @@ export const linear = [
     rings: /^(termination)/,
   }),
   inLinear('views.ts', {
-    name: 'linear-wish-not-joined',
-    does: 'does not join the wish of f + 1',
-    breaks: 'progress: replicas stay in different views',
+    name: 'linear-one-wish-joined',
+    does: 'joins the wish of a single replica',
+    breaks: 'progress: a liar ends every view',
     find: 'this.#wishedBy(voters.faults + 1)',
-    replace: '0',
-    settings: { adversaries: ['restless', 'selective'] },
+    replace: 'this.#wishedBy(1)',
+    settings: { adversaries: ['restless'] },
     rings: /^(termination)/,
   }),
   inLinear('views.ts', {
