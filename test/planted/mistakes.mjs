@@ -3,10 +3,12 @@ import { agreement } from './mistakes/agreement.mjs';
 import { bounds } from './mistakes/bounds.mjs';
 import { certificates } from './mistakes/certificates.mjs';
 import { closing } from './mistakes/closing.mjs';
+import { decisions } from './mistakes/decisions.mjs';
 import { disclosure } from './mistakes/disclosure.mjs';
 import { drafts } from './mistakes/drafts.mjs';
 import { evidence } from './mistakes/evidence.mjs';
 import { inclusion } from './mistakes/inclusion.mjs';
+import { linear } from './mistakes/linear.mjs';
 import { pbft } from './mistakes/pbft.mjs';
 import { proofs } from './mistakes/proofs.mjs';
 import { replication } from './mistakes/replication.mjs';
@@ -19,7 +21,7 @@ import { votes } from './mistakes/votes.mjs';
 
 /**
  * The deliberate mistakes. Each has a name; what it `does`; what it `breaks`; `edits`, each of which replaces one place of a
- * source; the `campaign` that shall find it, `engine`, `epochs` or `replication`, with the `settings` of its scenarios; and the alarm of
+ * source; the `campaign` that shall find it, `engine`, `decisions`, `epochs` or `replication`, with the `settings` of its scenarios; and the alarm of
  * the oracle that `rings`.
  */
 export const mistakes = [
@@ -38,7 +40,9 @@ export const mistakes = [
   ...votes,
   ...totals,
   ...signer,
+  ...decisions,
   ...proofs,
+  ...linear,
   ...pbft,
   ...replication,
 ];
