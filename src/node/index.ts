@@ -9,6 +9,7 @@ export { KeylessNode, type KeylessNodeOptions } from './host/keyless-node.js';
 export { Node, type NodeOptions } from './host/node.js';
 export type { NodeError } from './host/node-error.js';
 export type { Signer, SignerError, SignerListener } from './host/signer.js';
+export type { VoteRequest } from './host/signer-requests.js';
 export { type Clock, nodeClock, type Transport } from './host/transport.js';
 export { stayUpMs, type WaitEnd, type WaitOptions } from './host/waiting.js';
 export { type FileSystem, nodeFileSystem, type OpenFile } from './log/file-system.js';
@@ -22,6 +23,7 @@ export {
   type ReplicaHostOptions,
 } from './replication/replica-host.js';
 export { connectSigner } from './signer/connect.js';
+export { type DecisionServiceOptions, decisionService } from './signer/decision-service.js';
 export { type EpochServiceOptions, epochService } from './signer/epoch-service.js';
 export { type LinkEndorsement, verifyLinkEndorsement } from './signer/link-endorsement.js';
 export { LocalSigner } from './signer/local-signer.js';

@@ -3,6 +3,7 @@ import type { Decoded } from '../../crypto/encoding/encoding.js';
 import { encode } from '../../crypto/encoding/encoding.js';
 import type { Dataset } from '../../data/records/dataset.js';
 import type { Manifest } from '../../protocol/consortium/manifest.js';
+import type { DecisionResult } from '../../protocol/decisions/decision-host.js';
 import type { SuccessionSignature } from '../../protocol/seal/succession.js';
 import type { Output } from '../../protocol/wire/effects.js';
 import type { ReplicaStatus } from '../../replication/log/replica.js';
@@ -13,7 +14,12 @@ import type { Outcome } from '../../replication/operations/outcome.js';
 import type { SealedOutput } from '../log/store.js';
 import type { Node } from './node.js';
 import { type Signer, signerError } from './signer.js';
-import { epochRequestCodec, replicaRequestCodec } from './signer-requests.js';
+import {
+  decisionRequestCodec,
+  epochRequestCodec,
+  replicaRequestCodec,
+  type VoteRequest,
+} from './signer-requests.js';
 import type { Transport } from './transport.js';
 
 /** What a {@link KeylessNode} runs on. */
@@ -107,6 +113,16 @@ export class KeylessNode {
     return this.#replica({ type: 'audit', from });
   }
 
+  /** Votes, and tells where the decision stands then. Its outputs come to `onEvent`, each with its `id`. @throws `DecisionError` */
+  vote(vote: VoteRequest): Promise<DecisionResult> {
+    return this.#decisions({ ...vote, type: 'vote' });
+  }
+
+  /** Where a decision stands; null if this bank has not voted in it. After a restart of the signer this also has it go on. */
+  decision(id: string): Promise<DecisionResult | null> {
+    return this.#decisions({ type: 'result', id });
+  }
+
   /** Closes the signer and stops the links. */
   async close(): Promise<void> {
     try {
@@ -119,6 +135,10 @@ export class KeylessNode {
   async #epochs<T>(request: Decoded<ReturnType<typeof epochRequestCodec>>): Promise<T> {
     const { signer, manifest } = this.options;
     return (await signer.call('epochs', encode(epochRequestCodec(manifest.schema), request))) as T;
+  }
+
+  async #decisions<T>(request: Decoded<typeof decisionRequestCodec>): Promise<T> {
+    return (await this.options.signer.call('decisions', encode(decisionRequestCodec, request))) as T;
   }
 
   async #replica<T>(request: Decoded<typeof replicaRequestCodec>): Promise<T> {

@@ -4,8 +4,10 @@ import {
   type Codec,
   fixed,
   list,
+  oneOf,
   struct,
   text,
+  u32,
   u53,
   union,
 } from '../../crypto/encoding/encoding.js';
@@ -13,6 +15,7 @@ import type { Reader, Writer } from '../../crypto/encoding/encoding-io.js';
 import { Dataset } from '../../data/records/dataset.js';
 import { decodeRecord } from '../../data/records/record.js';
 import type { Schema } from '../../data/schema/schema.js';
+import { DECISION_CHOICES, type DecisionChoice, MAX_REASON } from '../../protocol/decisions/poll.js';
 import { BATCH_SIZE, type Operation, operationCodec } from '../../replication/operations/operation.js';
 
 /** Records as their canonical bytes. Digests do not travel: whoever reads computes them. */
@@ -59,4 +62,30 @@ export const replicaRequestCodec = union<{
   metrics: struct({}),
   health: struct({}),
   audit: struct({ from: u53 }),
+});
+
+/** A bank's opinion, as its host gives it to the signer. */
+export interface VoteRequest {
+  /** Names the decision, 1 to 128 bytes. */
+  readonly id: string;
+  /** The question, up to 4,096 bytes; the same in every attempt. */
+  readonly subject: string;
+  /** From 1, and later than the last. */
+  readonly attempt: number;
+  /** A bank that is locked votes for its lock instead. */
+  readonly choice: DecisionChoice;
+  /** Why, for people. */
+  readonly reason: string;
+}
+
+/** What a host may ask of the service of decisions. */
+export const decisionRequestCodec = union<{ vote: VoteRequest; result: { readonly id: string } }>({
+  vote: struct<VoteRequest>({
+    id: text(128, 'id'),
+    subject: text(4096, 'subject'),
+    attempt: u32,
+    choice: oneOf(DECISION_CHOICES),
+    reason: text(MAX_REASON, 'reason'),
+  }),
+  result: struct({ id: text(128, 'id') }),
 });

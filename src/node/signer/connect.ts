@@ -18,6 +18,9 @@ import {
 
 type HostFrame = Decoded<typeof hostFrameCodec>;
 
+/** How long the signer is given to notice that its host leaves, so that the next one finds the place free. */
+const CLOSING_MS = 5000;
+
 const errorOf = ({ detail, message }: Told): Error => new ConcordatError(detail, message);
 
 /**
@@ -87,6 +90,7 @@ export async function connectSigner(path: string): Promise<Signer> {
     close() {
       listener = null;
       end(signerError({ code: 'SIGNER_CLOSED' }, 'the connection to the signer is closed'));
+      socket.setTimeout(CLOSING_MS, () => socket.destroy());
       return closed;
     },
   };

@@ -24,6 +24,8 @@ describe('help', () => {
     [['ceremony', 'contribute']],
     [['reveal']],
     [['sign']],
+    [['signer', 'run']],
+    [['signer', 'enrol']],
   ])('of %j is on stdout and tells exit codes', async (command) => {
     const { code, stdout, stderr } = await concordat(cwd, ...command, '--help');
     expect([code, stderr]).toEqual([0, '']);

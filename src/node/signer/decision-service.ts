@@ -1,0 +1,189 @@
+import { join } from 'node:path';
+import { toHex } from '../../crypto/encoding/bytes.js';
+import { bytes, decode, encode, list, struct } from '../../crypto/encoding/encoding.js';
+import { hash } from '../../crypto/hashes/hash.js';
+import { type Decision, proposeDecision } from '../../protocol/decisions/decision.js';
+import type {
+  DecisionInput,
+  DecisionOptions,
+  DecisionOutput,
+} from '../../protocol/decisions/decision-host.js';
+import {
+  committeeOf,
+  type DecisionSeat,
+  type DecisionTerms,
+  termsCodec,
+  termsDigest,
+} from '../../protocol/decisions/terms.js';
+import type { StepEffects } from '../../protocol/wire/effects.js';
+import { signerError } from '../host/signer.js';
+import { decisionRequestCodec, type VoteRequest } from '../host/signer-requests.js';
+import { LogFile } from '../log/log-file.js';
+import { expectMemory } from './replica-service.js';
+import type { RunningService, ServiceContext, SignerService } from './service.js';
+
+/** What the signer's operator says of decisions. Rule and rounds are those of new ones, and the same at all banks. */
+export interface DecisionServiceOptions extends Pick<DecisionOptions, 'rule' | 'rounds' | 'timeoutMs'> {
+  /** Whether the host may give this as the bank's opinion. */
+  readonly permit: (vote: VoteRequest) => boolean;
+}
+
+/** Messages of each bank that are kept for decisions not yet put here, and bytes of each. Banks repeat what is dropped. */
+const [MAX_EARLY, EARLY_BYTES] = [64, 1 << 14];
+
+const recordCodec = struct({ terms: termsCodec, entries: list(bytes(1 << 24, 'entry'), 1 << 16) });
+
+/** A decision that this bank has voted in. It is restored from its log when somebody first speaks of it. */
+interface Matter {
+  readonly terms: DecisionTerms;
+  readonly log: Uint8Array[];
+  decision?: Decision;
+}
+
+/**
+ * Decisions as the service `decisions` of a signer. An id is bound to its terms for good, so that no second question is signed under it.
+ * Every decision stays in log and memory for as long as the manifest is in force.
+ */
+export function decisionService(options: DecisionServiceOptions): SignerService {
+  return {
+    name: 'decisions',
+    async open(context) {
+      expectMemory(context, 'decisions');
+      const { fileSystem: fs, manifest, bank } = context;
+      const path = join(context.directory, 'log');
+      const identity = { kind: 'log', consortiumId: manifest.consortiumId, bank } as const;
+      const records: Uint8Array[] = [];
+      const file = (await fs.exists(path))
+        ? (await LogFile.open(fs, path, identity, (record) => records.push(record))).log
+        : await LogFile.create(fs, path, identity);
+      try {
+        context.resume(file.size);
+        const service = new Decisions(options, context, file, records);
+        await context.transport.start((from, message) => service.receive(from, message));
+        return service;
+      } catch (error) {
+        await file.close();
+        throw error;
+      }
+    },
+  };
+}
+
+class Decisions implements RunningService {
+  readonly #seat: DecisionSeat;
+  readonly #byId = new Map<string, Matter>();
+  readonly #byDigest = new Map<string, Matter>();
+  readonly #timers = new Map<string, () => void>();
+  readonly #early: Uint8Array[][];
+  #done: Promise<void> = Promise.resolve();
+  #isClosed = false;
+
+  constructor(
+    private readonly options: DecisionServiceOptions,
+    private readonly context: ServiceContext,
+    private readonly file: LogFile,
+    records: readonly Uint8Array[],
+  ) {
+    const { manifest, index, secrets, suite } = context;
+    const sign = (statement: Uint8Array) =>
+      secrets.use('identity', (key) => suite.identity.sign(key, hash('decision', statement)));
+    this.#seat = { ...committeeOf(manifest), bank: index, sign };
+    this.#early = manifest.banks.map(() => []);
+    for (const record of records) {
+      const { terms, entries } = decode(recordCodec, record);
+      (this.#byId.get(terms.id) ?? this.#add({ terms, log: [] })).log.push(...entries);
+    }
+  }
+
+  position(): number {
+    return this.file.size;
+  }
+
+  async call(bytes: Uint8Array): Promise<unknown> {
+    const request = decode(decisionRequestCodec, bytes);
+    if (request.type === 'vote') this.#vote(request);
+    const matter = this.#byId.get(request.id);
+    // Taken first: a later one may have votes that are not durable yet.
+    const result = matter ? this.#restored(matter).result : null;
+    await this.#done;
+    return result;
+  }
+
+  receive(from: number, bytes: Uint8Array): void {
+    const matter = this.#byDigest.get(toHex(bytes.subarray(0, 32)));
+    const early = this.#early[from]!;
+    if (matter) this.#step(matter, { type: 'message', from, bytes });
+    else if (bytes.length <= EARLY_BYTES && early.push(bytes) > MAX_EARLY) early.shift();
+  }
+
+  settled(): Promise<void> {
+    return this.#done;
+  }
+
+  async close(): Promise<void> {
+    this.#isClosed = true;
+    for (const cancel of this.#timers.values()) cancel();
+    await this.#done;
+    await this.file.close();
+  }
+
+  #vote(vote: VoteRequest): void {
+    const { id, subject } = vote;
+    if (!this.options.permit(vote))
+      throw signerError({ code: 'SIGNER_REFUSED', what: 'vote' }, 'the signer does not permit this vote');
+    const known = this.#byId.get(id);
+    if (known && known.terms.subject !== subject)
+      throw signerError({ code: 'SIGNER_REFUSED', what: 'subject' }, 'this id names another question');
+    const decision = known
+      ? this.#restored(known)
+      : proposeDecision(this.#seat, { ...this.options, id, subject });
+    const effects = decision.step({ ...vote, type: 'vote' });
+    this.#carryOut(known ?? this.#add({ terms: decision.result.terms, log: [], decision }), effects);
+    for (const [from, early] of this.#early.entries())
+      for (const bytes of early.splice(0)) this.receive(from, bytes);
+  }
+
+  #add(matter: Matter): Matter {
+    this.#byId.set(matter.terms.id, matter);
+    this.#byDigest.set(toHex(termsDigest(this.#seat, matter.terms)), matter);
+    return matter;
+  }
+
+  #restored(matter: Matter): Decision {
+    if (!matter.decision) {
+      const { terms, log } = matter;
+      const rule = { name: terms.rule, threshold: () => terms.threshold };
+      matter.decision = proposeDecision(this.#seat, { ...this.options, ...terms, rule, log });
+      this.#step(matter, { type: 'resume' });
+    }
+    return matter.decision;
+  }
+
+  #step(matter: Matter, input: DecisionInput): void {
+    try {
+      this.#carryOut(matter, this.#restored(matter).step(input));
+    } catch (error) {
+      this.context.onFailure(error);
+    }
+  }
+
+  #carryOut(matter: Matter, { persist, send, timers, output }: StepEffects<DecisionOutput>): void {
+    const { transport, clock, tell, onFailure } = this.context;
+    const { terms } = matter;
+    const carryOut = async (): Promise<void> => {
+      if (persist.length > 0) await this.file.append(encode(recordCodec, { terms, entries: [...persist] }));
+      if (this.#isClosed) return;
+      for (const { to, bytes } of send) transport.send(to, bytes);
+      for (const { id, after } of timers) {
+        this.#timers.get(id)?.();
+        if (after !== null)
+          this.#timers.set(
+            id,
+            clock.after(after, () => this.#step(matter, { type: 'timer', id })),
+          );
+      }
+      for (const event of output) tell({ ...event, id: terms.id });
+    };
+    this.#done = this.#done.then(carryOut).catch(onFailure);
+  }
+}
