@@ -1,6 +1,7 @@
 import { equalBytes } from '../../crypto/encoding/bytes.js';
 import { hash } from '../../crypto/hashes/hash.js';
-import { type BankSecrets, publicKeys } from '../../crypto/keys/keys.js';
+import { identity } from '../../crypto/keys/identity.js';
+import type { BankSecrets } from '../../crypto/keys/keys.js';
 import type { Manifest } from '../../protocol/consortium/manifest.js';
 import type { Suite } from '../../protocol/statements/suite.js';
 import { nodeError } from './node-error.js';
@@ -12,7 +13,10 @@ import { nodeError } from './node-error.js';
 export function ownIndex(manifest: Manifest, bank: string, secrets: BankSecrets, suite: Suite): number {
   const index = manifest.indexOf(bank);
   if (index < 0) throw nodeError({ code: 'NODE_BANK_UNKNOWN', bank }, `the manifest has no bank ${bank}`);
-  const keys = publicKeys(suite.bls, secrets);
+  const keys = {
+    bls: secrets.use('bls', (key) => suite.bls.publicKey(key)),
+    identity: secrets.use('identity', identity.publicKey),
+  };
   const entry = manifest.banks[index]!;
   const probe = hash('link-key');
   const signs = (key: Uint8Array) =>
