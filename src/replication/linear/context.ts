@@ -19,6 +19,8 @@ export interface LinearSettings {
   readonly votes: 'leader' | 'all';
   /** Most payloads that this replica puts into one block, 1 to 64; 32. All of them share the block's signatures. */
   readonly payloads: number;
+  /** Milliseconds that a leader waits, after a block of several payloads, for as many again; 10, and 0 for never. */
+  readonly gather: number;
   /** Bytes of blocks before the stable checkpoint that stay in memory, for replicas that are a little behind; 1 MiB. */
   readonly kept: number;
 }

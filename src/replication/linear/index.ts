@@ -26,14 +26,16 @@ export function linear(options: LinearOptions): EngineFactory {
     heartbeat = 1000,
     votes = 'leader',
     payloads = 32,
+    gather = 10,
     kept = 1 << 20,
   } = options;
-  const settings = { timeout, heartbeat, votes, payloads, kept };
+  const settings = { timeout, heartbeat, votes, payloads, gather, kept };
   for (const name of ['timeout', 'heartbeat', 'payloads'] as const)
     expectOption(name, Number.isSafeInteger(settings[name]) && settings[name] >= 1);
   expectOption('heartbeat', heartbeat < timeout);
   expectOption('payloads', payloads <= MAX_PAYLOADS);
   expectOption('votes', votes === 'leader' || votes === 'all');
+  expectOption('gather', gather >= 0 && gather < timeout);
   expectOption('kept', kept >= 0);
   expectOption('sign', typeof sign === 'function');
   expectTolerance(manifest.keys.length, manifest.faults);

@@ -17,6 +17,7 @@ import { Checkpoints } from './checkpoints.js';
 import type { Context } from './context.js';
 import { Early, type Received } from './early.js';
 import { Witness } from './evidence.js';
+import { GATHER_TIMER, Gathering } from './gathering.js';
 import { Height } from './height.js';
 import { type LinearMessage, type LinearRecord, type Proposal, placeOf } from './messages.js';
 import { LEADER_TIMER, Views } from './views.js';
@@ -33,6 +34,7 @@ export class Linear implements Engine {
   readonly #witness: Witness;
   readonly #checkpoints: Checkpoints;
   readonly #catchUp: CatchUp;
+  readonly #gathering: Gathering;
   readonly #accept: EngineOptions['accept'];
   #height: Height;
   #committed: number;
@@ -60,6 +62,7 @@ export class Linear implements Engine {
     this.#accept = accept;
     this.#committed = applied;
     this.#views = new Views(context);
+    this.#gathering = new Gathering(context);
     this.#witness = new Witness(context);
     this.#checkpoints = new Checkpoints(context, this.#chain);
     this.#catchUp = new CatchUp(context, this.#chain);
@@ -149,6 +152,7 @@ export class Linear implements Engine {
       }
       case 'timer':
         if (input.id === BEAT_TIMER) this.#beat();
+        if (input.id === GATHER_TIMER) this.#gathering.onTimer();
         if (input.id !== LEADER_TIMER) return;
         if (leader !== context.self)
           context.outbox.output({ type: 'suspected', replica: leader, reason: 'timeout' });
@@ -259,10 +263,16 @@ export class Linear implements Engine {
     }
     if (this.#fetching !== null) return false;
     this.#deliver();
-    if (!this.#checkpoints.isFull) height.advance(this.#queue);
+    const waits =
+      height.round === 0 &&
+      !height.proposal &&
+      this.status.accepts &&
+      this.#gathering.waits(this.#queue.length);
+    if (!waits && !this.#checkpoints.isFull) height.advance(this.#queue);
     const certificate = height.decision;
     const block = certificate && height.promises.block(certificate);
     if (!block) return false;
+    this.#gathering.decided(block.payloads.length, this.#queue.length);
     this.#decide({ block, certificate });
     return true;
   }

@@ -111,7 +111,14 @@ export const linear = [
     breaks: 'progress: a liar ends every view',
     find: 'this.#wishedBy(voters.faults + 1)',
     replace: 'this.#wishedBy(1)',
-    settings: { adversaries: ['restless'] },
+    settings: {
+      adversaries: ['restless'],
+      healsAtMs: 0,
+      latencyMs: 200,
+      duplicate: 0,
+      clients: 1,
+      submissions: 3,
+    },
     rings: /^(termination)/,
   }),
   inLinear('views.ts', {

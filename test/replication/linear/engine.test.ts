@@ -6,6 +6,7 @@ import { ALLOWANCE } from '../../../src/replication/linear/catch-up.js';
 import { MAX_UNSTABLE } from '../../../src/replication/linear/checkpoints.js';
 import { MAX_EARLY } from '../../../src/replication/linear/early.js';
 import { verifyLinearProof } from '../../../src/replication/linear/evidence.js';
+import { GATHER_TIMER } from '../../../src/replication/linear/gathering.js';
 import { LEADER_TIMER } from '../../../src/replication/linear/views.js';
 import { simulatedKeys } from '../../../src/sim/replication/linear/keys.js';
 import { Cluster, type Sent } from './cluster.js';
@@ -52,6 +53,19 @@ describe('what a block costs', () => {
     for (let index = 1; index <= 33; index++) cluster.all({ type: 'checkpoint', index, root });
     expect(cluster.order(3)).toEqual([...Array(33).keys()]);
     expect(checks).toBe(2 * 15);
+  });
+
+  it('is shared by as many payloads as the last one had, if they come soon', () => {
+    const cluster = new Cluster(4, () => ({ gather: 10 }));
+    cluster.propose(0, 1, 2, 3);
+    for (const value of [4, 5, 6]) cluster.propose(0, value);
+    expect(cluster.order(1)).toHaveLength(5);
+    for (let i = 0; i < 5; i++) cluster.all({ type: 'timer', id: GATHER_TIMER }, [0]);
+    cluster.propose(0, 7);
+    const sizes = cluster.sent.flatMap(({ to, message }) =>
+      to === 1 && message.type === 'proposal' ? [message.block.payloads.length] : [],
+    );
+    expect(sizes).toEqual([1, 2, 2, 1, 1]);
   });
 
   it('is no certificate from the leader where votes go to all', () => {
