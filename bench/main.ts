@@ -1,6 +1,8 @@
-// Two benchmarks, each with its own sections of bench/results.md.
+// Three benchmarks, each with its own sections of bench/results.md.
 //
 //   npm run bench [-- SUBJECT…]         the cryptography beside its peers
 //   npm run bench -- --against COMMIT   whole epochs beside those of another build; --help says more
+//   npm run bench -- operations [PART…] the engines of replication: traffic, throughput, heap
 const hasOptions = process.argv.slice(2).some((word) => word.startsWith('-'));
-await (hasOptions ? import('./epochs/main.js') : import('./cryptography.js'));
+if (process.argv[2] === 'operations') await import('./operations/main.js');
+else await (hasOptions ? import('./epochs/main.js') : import('./cryptography.js'));

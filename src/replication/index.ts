@@ -88,5 +88,13 @@ export { type PbftOptions, pbft } from './pbft/index.js';
 export type { PbftSettings } from './pbft/settings.js';
 export { raft } from './raft/index.js';
 export type { RaftSettings } from './raft/raft.js';
+export {
+  ENGINE_NAMES,
+  type EngineName,
+  type ReplicaSetup,
+  replicaSetup,
+  type SetupOptions,
+  verifyAuditDocument,
+} from './setup/setup.js';
 export { type DurableEntries, MemoryStore, type OperationStore, type ReplicaStore } from './state/store.js';
 export type { StoreError } from './state/store-error.js';

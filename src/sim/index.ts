@@ -33,6 +33,8 @@ export {
   type SimulatedVoter,
   simulateDecision,
 } from './decisions/simulate-decision.js';
+export { type CompareOptions, compare } from './comparison/compare.js';
+export type { Comparison, ComparisonRow, Expectation, OperationsRow } from './comparison/rows.js';
 export {
   type Instability,
   type NetworkError,

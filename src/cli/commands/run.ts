@@ -2,6 +2,7 @@ import { readFileSync } from 'node:fs';
 import { Command, CommanderError } from 'commander';
 import { addDecide } from '../decide/decide.js';
 import { addSigner } from '../signer/command.js';
+import { addCompare } from '../compare/command.js';
 import { exitCodeOf, failureLine } from '../terminal/cli-error.js';
 import { addCeremony } from './ceremony.js';
 import { addCheck } from './check.js';
@@ -22,6 +23,7 @@ const COMMANDS: Readonly<Record<string, AddCommand>> = {
   check: addCheck,
   simulate: addSimulate,
   decide: addDecide,
+  compare: addCompare,
   verify: addVerify,
   keygen: addKeygen,
   ceremony: addCeremony,

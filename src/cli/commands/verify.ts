@@ -14,6 +14,7 @@ import { verifiedDecisionLines } from '../decide/decision-lines.js';
 import { jsonText } from '../files/artifacts.js';
 import { encodingInWords } from '../files/encoding-fault.js';
 import { readJson } from '../files/input.js';
+import { auditFacts, auditLines } from '../summary/audit-lines.js';
 import { proofKeyFacts, TRUSTED } from '../summary/proof-words.js';
 import { label } from '../summary/summary.js';
 import { evidenceInWords, toleranceInWords } from '../summary/verdict.js';
@@ -26,6 +27,8 @@ interface VerifyFlags {
   readonly manifest: string;
   readonly decision?: boolean;
   readonly allowWeakRule?: boolean;
+  readonly audit?: boolean;
+  readonly trustExporter?: boolean;
   readonly json?: boolean;
 }
 
@@ -33,11 +36,13 @@ interface VerifyFlags {
 export function addVerify(program: Command): void {
   program
     .command('verify')
-    .description('Check a seal or a decision, and its evidence, offline.')
+    .description('Check a seal, a decision or an audit log offline.')
     .argument('<seal.json>', 'the seal, or with --decision a decision.json')
     .requiredOption('--manifest <manifest.json>', 'the manifest of the consortium that made it')
     .option('--decision', 'the file is a decision; a valid one need not be an approval')
     .option('--allow-weak-rule', 'accept a decision by fewer votes than the quorum of the manifest')
+    .option('--audit', 'the file is an audit log that a replica exported')
+    .option('--trust-exporter', 'accept an audit log that only its exporter signed, as those of Raft are')
     .option('--json', 'print what the seal says as JSON')
     .action(run);
 }
@@ -48,6 +53,10 @@ async function run(sealFile: string, flags: VerifyFlags): Promise<void> {
   if (!flags.decision && (sealJson as { format?: unknown } | null)?.format === 'concordat-decision')
     usageError(`${sealFile} is a decision, not a seal: --decision checks it`);
   if (flags.allowWeakRule && !flags.decision) usageError('--allow-weak-rule goes with --decision');
+  if (!flags.audit && (sealJson as { format?: unknown } | null)?.format === 'concordat-audit')
+    usageError(`${sealFile} is an audit log: --audit checks it`);
+  if (flags.audit && flags.decision) usageError('--audit and --decision exclude each other');
+  if (flags.trustExporter && !flags.audit) usageError('--trust-exporter goes with --audit');
   const suite = defaultSuite(await loadBls());
   const progress = progressOn(process.stderr);
   progress.show('checking the seal');
@@ -60,8 +69,27 @@ async function run(sealFile: string, flags: VerifyFlags): Promise<void> {
       process.stdout.write(flags.json ? jsonText({ valid: true, ...decision }) : `${told.join('\n')}\n\n`);
       return;
     }
-    const seal = attributed(sealFile, () => checkSeal(manifest, readSeal(sealJson, manifest), suite));
     const paint = paintFor(process.stdout, process.env);
+    if (flags.audit) {
+      const { verifyAuditDocument } = await import('../../replication/setup/setup.js');
+      const audit = auditFacts(
+        manifest,
+        attributed(sealFile, () => {
+          const verified = verifyAuditDocument(sealJson, manifest, suite);
+          // Else one bank could have any log pass, by calling it one of Raft.
+          if (!verified.certified && !flags.trustExporter)
+            throw new ConcordatError(
+              { code: 'AUDIT_NOT_PROVEN', index: verified.checkpoint.index },
+              `no quorum signs checkpoints of ${verified.engine}; --trust-exporter takes one bank's word`,
+            );
+          return verified;
+        }),
+      );
+      progress.clear();
+      process.stdout.write(flags.json ? jsonText(audit) : `${auditLines(audit, paint).join('\n')}\n\n`);
+      return;
+    }
+    const seal = attributed(sealFile, () => checkSeal(manifest, readSeal(sealJson, manifest), suite));
     progress.clear();
     process.stdout.write(
       flags.json ? jsonText(asJson(manifest, seal)) : `${lines(manifest, seal, paint).join('\n')}\n\n`,

@@ -19,6 +19,8 @@ export interface PageParts {
   readonly sections: readonly Section[];
   /** Drawings in the sections; null for one that there is not. */
   readonly figures: readonly (Figure | null)[];
+  /** The file of the script that draws them; that of reports by default. */
+  readonly drawing?: URL;
 }
 
 /**
@@ -28,8 +30,8 @@ export interface PageParts {
  *
  * @throws a system error when a file of this package or of Chart.js is not there
  */
-export function pageShell({ title, first, sections, figures }: PageParts): string {
-  const scripts = pageScripts();
+export function pageShell({ title, first, sections, figures, drawing }: PageParts): string {
+  const scripts = pageScripts(drawing);
   const body = html`<!doctype html>
 <html lang="en">
 <head>

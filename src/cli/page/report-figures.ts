@@ -8,7 +8,7 @@ import { dataTable, number, size } from './report-table.js';
 /** A drawing of the page, what it shows in words, and the same figures as a table. */
 export interface Figure {
   /** By which name the page's script draws it. */
-  readonly name: 'timeline' | 'keys' | 'steps' | 'banks';
+  readonly name: 'timeline' | 'keys' | 'steps' | 'banks' | `curves-${string}`;
   /** What it shows, as a sentence for whoever does not see it. */
   readonly finding: string;
   /** What the script draws it from. */

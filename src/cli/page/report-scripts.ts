@@ -13,10 +13,10 @@ export interface PageScript {
 }
 
 /** Chart.js and what draws and sorts with it, in the order in which the page runs them. */
-export function pageScripts(): readonly PageScript[] {
+export function pageScripts(drawing?: URL): readonly PageScript[] {
   return [
     inline('classic', chartLibrary()),
-    inline('module', own('charts.js')),
+    inline('module', drawing ? readFileSync(drawing, 'utf8') : own('charts.js')),
     inline('module', own('tables.js')),
   ];
 }

@@ -47,6 +47,9 @@ h2.next { margin: 1.2rem 0 .3rem; } ol.next { margin: 0; padding-left: 1.3rem; m
 nav ul { display: flex; flex-wrap: wrap; gap: .25rem 1.2rem; list-style: none; margin: 1.2rem 0 0; padding: 0; font-size: .9rem; }
 nav ul { row-gap: 0; } nav a { display: inline-block; padding: .45rem 0; text-decoration: none; } nav a:hover { text-decoration: underline; }
 .chart { position: relative; width: 100%; }
+.plots { display: grid; grid-template-columns: repeat(auto-fill, minmax(min(20rem, 100%), 1fr)); gap: 1.6rem 2rem; }
+.plots > div { min-width: 0; break-inside: avoid; } .plots h3 { font-size: 1rem; margin: 0 0 .3rem; }
+.plots .legend, :root[data-print] .plots { display: block; }
 .legend { display: flex; flex-wrap: wrap; gap: .3rem 1.3rem; margin: 0 0 .7rem; padding: 0; list-style: none; font-size: .88rem; }
 .mark { display: inline-block; width: 1.1em; }
 .legend button { padding: .1rem .55rem .1rem .4rem; border-radius: 1rem; font-size: inherit; }

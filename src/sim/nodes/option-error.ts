@@ -23,3 +23,10 @@ export function expectNames<O extends object>(options: O, known: Readonly<Record
 export function optionError(option: string, reason: string): never {
   throw new ConcordatError<OptionError>({ code: 'OPTION_INVALID', option, reason }, `${option} ${reason}`);
 }
+
+/** The value of an option, which is a whole number within bounds. */
+export function integer(option: string, value: number, least: number, most: number): number {
+  if (!Number.isSafeInteger(value) || value < least || value > most)
+    optionError(option, `is ${value}, not a whole number from ${least} to ${most}`);
+  return value;
+}

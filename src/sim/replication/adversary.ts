@@ -69,6 +69,8 @@ export interface Conduct {
   propose?(payload: Uint8Array): Uint8Array | null;
   /** When given it runs twice under one key: which of the two has to do with this node now. */
   twin?(node: number): 0 | 1;
+  /** Whether the other twin hears this message too. */
+  overhears?(from: number, bytes: Uint8Array): boolean;
 }
 
 /** A way to be faulty. */

@@ -35,7 +35,11 @@ export class FaultyNode implements SimNode {
   }
 
   start(): NodeEffects {
-    const all = this.#cores.map((core, side) => this.#carryOut(side, core.start()));
+    return this.#atAll((core) => core.start());
+  }
+
+  #atAll(step: (core: SimNode) => NodeEffects, own: readonly Letter[] = []): NodeEffects {
+    const all = this.#cores.map((core, side) => this.#carryOut(side, step(core), side === 0 ? own : []));
     return { send: all.flatMap(({ send }) => send), timers: all.flatMap(({ timers }) => timers) };
   }
 
@@ -49,6 +53,8 @@ export class FaultyNode implements SimNode {
       own.push(...letters);
       ignored ||= ignores;
     }
+    if (!ignored && [...this.options.conducts.values()].some((each) => each.overhears?.(from, bytes)))
+      return this.#atAll((core) => core.message(from, bytes), own);
     const side = this.#twin ? (sides.get(bytes) ?? this.#twin(from)) : 0;
     return this.#carryOut(
       side,

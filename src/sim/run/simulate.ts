@@ -17,7 +17,7 @@ import type { Adversary } from '../adversaries/strategy/adversary.js';
 import { generateEpochs } from '../books/generate.js';
 import { NETWORK_PRESETS, type NetworkPreset, networkPreset } from '../network/presets.js';
 import { Random } from '../network/random.js';
-import { expectNames, optionError } from '../nodes/option-error.js';
+import { expectNames, integer, optionError } from '../nodes/option-error.js';
 import { describeRules, type ResultRules, resultRules } from '../nodes/result-rules.js';
 import type { Report } from '../report/report.js';
 import { naiveReport } from './naive-report.js';
@@ -241,12 +241,6 @@ function bankName(index: number, banks: number): string {
 
 function share(option: string, value: number): number {
   if (!(value >= 0 && value <= 1)) optionError(option, `is ${value}, not a share from 0 to 1`);
-  return value;
-}
-
-function integer(option: string, value: number, least: number, most: number): number {
-  if (!Number.isSafeInteger(value) || value < least || value > most)
-    optionError(option, `is ${value}, not a whole number from ${least} to ${most}`);
   return value;
 }
 

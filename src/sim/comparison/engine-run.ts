@@ -1,0 +1,197 @@
+import type { Suite } from '../../protocol/statements/suite.js';
+import { CHECKPOINT_INTERVAL } from '../../replication/operations/executor.js';
+import { type EngineName, type ReplicaSetup, replicaSetup } from '../../replication/setup/setup.js';
+import type { Consortium } from '../books/consortium.js';
+import type { Partition } from '../network/network.js';
+import { networkPreset } from '../network/presets.js';
+import { Random } from '../network/random.js';
+import { trafficBetween, type Volume } from '../network/traffic.js';
+import { type SimNode, World } from '../network/world.js';
+import { ConductWatch } from '../replication/conduct-watch.js';
+import { FaultyNode } from '../replication/faulty-node.js';
+import { ReplicationOracle } from '../replication/oracle.js';
+import { ReplicaNode, type ReplicaNodeOptions } from '../replication/replica-node.js';
+import { drawReplicationScenario } from '../replication/scenario.js';
+import { FAULTS } from './faults.js';
+import type { OperationsRow } from './rows.js';
+import { CLIENTS, LoadNode, type Workload } from './workload.js';
+
+/** Every link takes exactly this long, so that a time is a number of delays. */
+export const LATENCY_MS = 50;
+/** 100 Mbit/s for each bank. */
+export const UPLINK_BYTES_PER_MS = 12_500;
+/** By then a leader is there. What it took is not counted. */
+const BEGIN_MS = 15_000;
+/** A run is given up when nobody was answered for so long. */
+export const PATIENCE_MS = 120_000;
+/** After the last answer: for the last replicas to execute, and for the last checkpoint. */
+const TAIL_MS = 8 * LATENCY_MS;
+const maxEvents = Number.MAX_SAFE_INTEGER;
+
+/** The oracle, which also weighs what is ordered. */
+class Scales extends ReplicationOracle {
+  entries = 0;
+  bytes = 0;
+
+  override committed(replica: number, index: number, payload: Uint8Array): void {
+    if (index > this.last && payload.length > 0) {
+      this.entries++;
+      this.bytes += payload.length;
+    }
+    super.committed(replica, index, payload);
+  }
+}
+
+/** The replicas of a consortium on one engine, with its default settings; every run begins anew. */
+export class EngineRuns {
+  readonly #setups: readonly ReplicaSetup[];
+  /** How things stand when the workload begins, which is the same in every run. */
+  readonly #first: { readonly leader: number; readonly view: number; readonly liars: number };
+
+  constructor(
+    private readonly name: EngineName,
+    { manifest, secrets }: Consortium,
+    suite: Suite,
+    private readonly workload: Workload,
+  ) {
+    this.#setups = secrets.map((own, index) => replicaSetup(name, { manifest, suite, index, secrets: own }));
+    const nodes = this.#setups.map(({ index }) => this.#node(index, {}));
+    begun(nodes, []);
+    const { status, liars } = nodes[0]!.replica;
+    this.#first = { leader: status.leader ?? 0, view: status.view, liars };
+  }
+
+  /** Runs the workload under one of {@link FAULTS}. The first batch goes alone, the others when it is answered. */
+  run(fault: string): Omit<OperationsRow, 'textbook'> {
+    const { down, cutOffMs, lie } = FAULTS[fault]!;
+    const { leader, view, liars } = this.#first;
+    const replicas = this.#setups.length;
+    const followers = [...this.#setups.keys()].filter((index) => index !== leader);
+    const oracle = new Scales();
+    const faulty = lie ? [{ replica: leader, adversaries: [fault] }] : [];
+    const scenario = drawReplicationScenario(1, { replicas, clients: CLIENTS, faulty });
+    const { engine, authenticator } = this.#setups[leader]!;
+    const watch = new ConductWatch(
+      scenario,
+      { create: () => engine, liars: () => liars },
+      authenticator,
+      oracle.violations,
+    );
+    const honest = new Map(
+      (lie ? followers : [leader, ...followers]).map((i) => [i, this.#node(i, { oracle, watch })]),
+    );
+    const plot = {
+      scenario,
+      index: leader,
+      keys: new Map([[leader, authenticator]]),
+      random: new Random(1),
+      now: () => world.now,
+    };
+    const liar =
+      lie &&
+      new FaultyNode({
+        index: leader,
+        conducts: new Map([[fault, lie(plot)]]),
+        engine,
+        core: (misled) => this.#node(leader, { engine: misled }),
+        twins: new Set(),
+        acted: new Set(),
+      });
+    const clients = this.#setups
+      .slice(0, CLIENTS)
+      .map((setup) => new LoadNode({ ...setup, bank: setup.index, liars }, leader, this.workload, oracle));
+    const world: World = begun(
+      [...this.#setups.map(({ index }) => honest.get(index) ?? liar!), ...clients],
+      cutOffMs ? [{ fromMs: BEGIN_MS, untilMs: BEGIN_MS + cutOffMs, groups: [[leader], followers] }] : [],
+    );
+    for (const index of down?.(leader, followers) ?? []) world.stop(index);
+    const before = world.traffic;
+    const { answered, firstMs, durationMs } = this.#drive(world, clients);
+    const { total, sent, received } = trafficBetween(before, world.traffic);
+    const ofClients = (figure: keyof Volume): number =>
+      [...sent.slice(replicas), ...received.slice(replicas)].reduce((sum, volume) => sum + volume[figure], 0);
+
+    if (answered < this.workload.operations)
+      oracle.violations.push(
+        `termination: ${answered} of ${this.workload.operations} operations were answered`,
+      );
+    for (const [index, { executor }] of honest)
+      if (executor.applied === oracle.last) oracle.state(index, executor);
+    const kinds = oracle.violations.map((violation) => violation.split(':')[0]);
+    const most = (figure: (node: ReplicaNode) => number): number =>
+      Math.max(...[...honest.values()].map(figure));
+    return {
+      protocol: this.name,
+      banks: replicas,
+      faults: liars > 0 ? liars : Math.floor((replicas - 1) / 2),
+      fault,
+      messages: total.messages - ofClients('messages'),
+      bytes: total.bytes - ofClients('bytes'),
+      delays: Math.floor(firstMs / LATENCY_MS),
+      certificateBytes: liars > 0 ? most(({ executor }) => executor.stable?.proof.length ?? 0) : 0,
+      agreement: !['order', 'checkpoint', 'state'].some((kind) => kinds.includes(kind)),
+      violations: oracle.violations.filter((_, i) => kinds.indexOf(kinds[i]) === i),
+      promised: !lie || liars > 0,
+      answered,
+      durationMs,
+      throughput: Math.round((1000 * answered) / durationMs),
+      entries: oracle.entries,
+      payloadBytes: oracle.bytes,
+      clientMessages: ofClients('messages'),
+      clientBytes: ofClients('bytes'),
+      viewChanges: most(({ replica }) => replica.status.view) - view,
+      proven: watch.proven.size,
+    };
+  }
+
+  #drive(world: World, clients: readonly LoadNode[]): Record<'answered' | 'firstMs' | 'durationMs', number> {
+    const answered = (): number => clients.reduce((sum, client) => sum + client.answered, 0);
+    const nextAnswer = (): boolean => {
+      const known = answered();
+      return (
+        world.run({ until: () => answered() > known, maxTimeMs: world.now + PATIENCE_MS, maxEvents }) ===
+        'done'
+      );
+    };
+    const first = this.#setups.length;
+    world.inject(first, clients[0]!.open(1));
+    nextAnswer();
+    const firstMs = world.now - BEGIN_MS;
+    for (const [i, client] of clients.entries()) world.inject(first + i, client.open());
+    while (answered() < this.workload.operations) if (!nextAnswer()) break;
+    const figures = { answered: answered(), firstMs, durationMs: world.now - BEGIN_MS };
+    world.run({ maxTimeMs: world.now + TAIL_MS, maxEvents });
+    return figures;
+  }
+
+  #node(index: number, changes: Partial<ReplicaNodeOptions>): ReplicaNode {
+    const chance = new Random(1).fork(`replica/${index}`);
+    return new ReplicaNode({
+      ...this.#setups[index]!,
+      random: () => chance.next(),
+      oracle: null,
+      interval: Math.min(CHECKPOINT_INTERVAL, this.workload.operations),
+      delay: 0,
+      taskMs: 0,
+      crashes: [],
+      mayCrash: () => false,
+      ...changes,
+    });
+  }
+}
+
+/** A world at the moment at which the workload begins. */
+function begun(nodes: readonly SimNode[], partitions: readonly Partition[]): World {
+  const network = {
+    ...networkPreset('synchronous', { banks: nodes.length, latencyMs: LATENCY_MS }),
+    latencyMs: { min: LATENCY_MS, max: LATENCY_MS },
+    jitterMs: 0,
+    bandwidthBytesPerMs: UPLINK_BYTES_PER_MS,
+    partitions,
+  };
+  const world = new World({ nodes, network, random: new Random(1), label: () => 'message' });
+  // The clock of a world in which nothing happens stands still.
+  world.after(BEGIN_MS, () => {});
+  world.run({ maxTimeMs: BEGIN_MS, maxEvents });
+  return world;
+}

@@ -1,0 +1,50 @@
+import { quorum } from '../../protocol/consortium/quorum.js';
+import { UPLINK_BYTES_PER_MS } from './engine-run.js';
+import type { ComparisonRow, Expectation, OperationsRow } from './rows.js';
+
+type Textbook = ComparisonRow['textbook'];
+const is = (formula: string, value: number | null = null): Expectation => ({ formula, value });
+const aggregate = (n: number): Expectation => is('96 + ⌈n/8⌉', 96 + Math.ceil(n / 8));
+
+/**
+ * The normal case as papers count it, without checkpoints, heartbeats or framing: Ongaro and Ousterhout 2014, Castro and Liskov 1999,
+ * Malkhi and Nayak 2023 (two phases through a leader). Delays have the request and the reply in them.
+ */
+export function engineTextbook(row: Omit<OperationsRow, 'textbook'>): Textbook {
+  const { banks: n, entries: e, payloadBytes } = row;
+  const copies = (n - 1) * payloadBytes;
+  const throughput = is(
+    '≤ uplink · operations / (n − 1)P',
+    Math.round((1000 * UPLINK_BYTES_PER_MS * row.answered) / copies),
+  );
+  if (row.protocol === 'raft')
+    return {
+      messages: is('2(n − 1)e', 2 * (n - 1) * e),
+      bytes: is('(n − 1)P', copies),
+      delays: is('2 + 2', 4),
+      certificateBytes: is('none', 0),
+      throughput,
+    };
+  if (row.protocol === 'pbft')
+    return {
+      messages: is('2n(n − 1)e', 2 * n * (n - 1) * e),
+      bytes: is('(n − 1)P + 96 · 2n(n − 1)e', copies + 96 * 2 * n * (n - 1) * e),
+      delays: is('3 + 2', 5),
+      certificateBytes: is('64q', 64 * quorum(n, row.faults)),
+      throughput,
+    };
+  return {
+    messages: is('5(n − 1)e', 5 * (n - 1) * e),
+    bytes: is('(n − 1)P + 128 · 5(n − 1)e', copies + 128 * 5 * (n - 1) * e),
+    delays: is('5 + 2', 7),
+    certificateBytes: aggregate(n),
+    throughput,
+  };
+}
+
+/** The same for reconciliation; docs/complexity.md has the constants. */
+export function reconciliationTextbook(protocol: string, n: number): Textbook {
+  return protocol === 'naive'
+    ? { messages: is('O(n²)'), bytes: is('n(n − 1)D'), delays: is('O(1)'), certificateBytes: is('none', 0) }
+    : { messages: is('O(n²)'), bytes: is('O(n²d + n³)'), delays: is('O(1)'), certificateBytes: aggregate(n) };
+}

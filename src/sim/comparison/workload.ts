@@ -1,0 +1,111 @@
+import { maxFaults } from '../../protocol/consortium/quorum.js';
+import type { Suite } from '../../protocol/statements/suite.js';
+import type { StepEffects } from '../../protocol/wire/effects.js';
+import { Client, type ClientOptions, type ClientOutput } from '../../replication/client/client.js';
+import { encodeReply } from '../../replication/log/messages.js';
+import type { Operation } from '../../replication/operations/operation.js';
+import { type Consortium, createConsortium } from '../books/consortium.js';
+import { PAYMENTS } from '../books/generate.js';
+import { Random, xoshiro128 } from '../network/random.js';
+import type { NodeEffects, SimNode } from '../network/world.js';
+import { payment, tally } from '../replication/ledger.js';
+import type { ReplicationOracle } from '../replication/oracle.js';
+
+const ACCOUNTS = 100;
+
+/** Small payments among a hundred accounts: the same for the same number, whoever runs them. */
+export function paymentsOf(batch: number, size: number): Operation[] {
+  const next = xoshiro128(
+    Uint32Array.of(0x9e3779b9, batch + 1, 0x85ebca6b, Math.imul(batch + 1, 0xc2b2ae35)),
+  );
+  const account = (): string => `account-${next() % ACCOUNTS}`;
+  return Array.from({ length: size }, () => payment({ from: account(), to: account(), amount: 1 }));
+}
+
+/** So many banks with keys that everybody can derive, and the most faults that they bear. */
+export function rehearsedBanks(banks: number, suite: Suite): Consortium {
+  const ids = Array.from({ length: banks }, (_, i) => `bank-${i + 1}`);
+  return createConsortium({
+    name: 'Comparison',
+    ids,
+    faults: maxFaults(banks),
+    schema: PAYMENTS,
+    suite,
+    random: new Random(1),
+  });
+}
+
+/** What is submitted. */
+export interface Workload {
+  readonly operations: number;
+  /** Operations in a batch. */
+  readonly batch: number;
+}
+
+/** Banks that submit, in turn. */
+export const CLIENTS = 2;
+/** Batches that each has under way. */
+const UNDER_WAY = 16;
+
+/** The client of a bank, which submits its share of a workload as fast as it is answered. */
+export class LoadNode implements SimNode {
+  readonly #client: Client;
+  #next: number;
+  #window = 0;
+  /** Operations of which it was told what became. */
+  answered = 0;
+
+  constructor(
+    private readonly options: Pick<ClientOptions, 'bank' | 'replicas' | 'liars' | 'authenticator'>,
+    leader: number,
+    private readonly workload: Workload,
+    private readonly oracle: ReplicationOracle,
+  ) {
+    this.#client = new Client({ ...options, home: null, log: [], delay: 0 });
+    this.#next = options.bank;
+    // It knows who leads, as a client does from its first answer on.
+    this.message(
+      leader,
+      encodeReply({ bank: options.bank, number: 0, leader, answer: { type: 'forwarded' } }),
+    );
+  }
+
+  start(): NodeEffects {
+    return this.#after(this.#client.step({ type: 'start' }));
+  }
+
+  message(from: number, bytes: Uint8Array): NodeEffects {
+    return this.#after(this.#client.step({ type: 'reply', from, bytes }));
+  }
+
+  timer(id: string): NodeEffects {
+    return this.#after(this.#client.step({ type: 'timer', id }));
+  }
+
+  /** From now on it keeps so many batches under way. */
+  open(window = UNDER_WAY): NodeEffects {
+    this.#window = window;
+    return this.#after({ persist: [], send: [], timers: [], output: [] });
+  }
+
+  #size(ticket: number): number {
+    const { operations, batch } = this.workload;
+    return Math.min(batch, operations - ticket * batch);
+  }
+
+  #after(step: StepEffects<ClientOutput>): NodeEffects {
+    for (const event of step.output) {
+      if (event.type !== 'executed') continue;
+      this.answered += this.#size(event.ticket);
+      this.oracle.acknowledged(this.options.bank, `batch-${event.ticket}`, event.outcomes);
+    }
+    const steps = [step];
+    for (; this.#client.waiting < this.#window && this.#size(this.#next) > 0; this.#next += CLIENTS) {
+      const ticket = this.#next;
+      // By the tally the oracle knows how often a batch was done.
+      const operations = [tally(`batch-${ticket}`), ...paymentsOf(ticket, this.#size(ticket) - 1)];
+      steps.push(this.#client.step({ type: 'submit', ticket, operations, atomic: false }));
+    }
+    return { send: steps.flatMap(({ send }) => send), timers: steps.flatMap(({ timers }) => timers) };
+  }
+}
