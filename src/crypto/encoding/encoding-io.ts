@@ -35,6 +35,29 @@ const expectWidth = (width: number, what: string): void => {
 /** How many integers so many bytes hold. */
 const RANGES: readonly number[] = Array.from({ length: 9 }, (_, width) => 2 ** (8 * width));
 
+/** Up to so many bytes a loop takes less than a call of the platform. */
+const FEW = 32;
+
+function copyOf(bytes: Uint8Array, from: number, length: number): Uint8Array {
+  if (length > FEW) return bytes.slice(from, from + length);
+  const out = new Uint8Array(length);
+  for (let i = 0; i < length; i++) out[i] = bytes[from + i]!;
+  return out;
+}
+
+const strictDecoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
+
+/** The text of some bytes of ASCII, null for others. */
+function asciiOf(bytes: Uint8Array, from: number, length: number): string | null {
+  const codes = new Array<number>(length);
+  for (let i = 0; i < length; i++) {
+    const code = bytes[from + i]!;
+    if (code >= 0x80) return null;
+    codes[i] = code;
+  }
+  return String.fromCharCode.apply(null, codes);
+}
+
 /** Collects encoded bytes. */
 export class Writer {
   // V8 keeps up to 64 bytes in its heap: more cost an allocation outside of it, which takes longer than most encodings.
@@ -48,7 +71,7 @@ export class Writer {
   bytes(bytes: Uint8Array): void {
     const at = this.#grow(expectAnyBytes(bytes, 'bytes').length);
     // A view of a few bytes costs more than they do.
-    if (bytes.length > 32) this.#buffer.set(bytes, at);
+    if (bytes.length > FEW) this.#buffer.set(bytes, at);
     else for (let i = 0; i < bytes.length; i++) this.#buffer[at + i] = bytes[i]!;
   }
 
@@ -89,12 +112,19 @@ export class Writer {
 
   /** All that was appended. */
   finish(): Uint8Array {
-    return this.#buffer.slice(0, this.#length);
+    return copyOf(this.#buffer, 0, this.#length);
   }
 
   /** Begins again with nothing appended: a writer that is used again need not grow again. */
   clear(): void {
     this.#length = 0;
+  }
+
+  /** Begins again, and overwrites what was appended. */
+  erase(): void {
+    if (this.#length > FEW) this.#buffer.fill(0, 0, this.#length);
+    else for (let i = 0; i < this.#length; i++) this.#buffer[i] = 0;
+    this.clear();
   }
 
   /** Makes room for so many bytes more, and returns where they begin. */
@@ -181,11 +211,29 @@ export class Reader {
    * @throws {@link EncodingError} `ENCODING_TRUNCATED`, or `ENCODING_OUT_OF_RANGE` for what is no length, naming `what`.
    */
   bytes(length: number, what: string): Uint8Array {
+    return copyOf(this.#bytes, this.#pass(length, what), length);
+  }
+
+  /**
+   * The next `length` bytes as UTF-8; null when they are not well-formed.
+   * @throws {@link EncodingError} as {@link Reader.bytes} does.
+   */
+  text(length: number, what: string): string | null {
+    const from = this.#pass(length, what);
+    const ascii = length <= FEW ? asciiOf(this.#bytes, from, length) : null;
+    try {
+      return ascii ?? strictDecoder.decode(copyOf(this.#bytes, from, length));
+    } catch {
+      return null;
+    }
+  }
+
+  /** Goes on by so many bytes, and returns where they begin. */
+  #pass(length: number, what: string): number {
     if (!Number.isSafeInteger(length) || length < 0) encodingError({ code: 'ENCODING_OUT_OF_RANGE', what });
     if (length > this.left) encodingError({ code: 'ENCODING_TRUNCATED', what, offset: this.#offset });
-    const out = this.#bytes.slice(this.#offset, this.#offset + length);
     this.#offset += length;
-    return out;
+    return this.#offset - length;
   }
 
   /**

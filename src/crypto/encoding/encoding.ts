@@ -1,7 +1,6 @@
 import { expectList, expectObject } from './argument.js';
 import { expectAnyBytes } from './bytes.js';
 import { encodingError, Reader, Writer } from './encoding-io.js';
-import { ConcordatError } from './error.js';
 
 export { type EncodingError, encodingError, Reader, Writer } from './encoding-io.js';
 
@@ -20,7 +19,7 @@ export interface Codec<T> {
 export type Decoded<C> = C extends Codec<infer T> ? T : never;
 
 const expectCodec = <C>(codec: Codec<C>, argument: string): Codec<C> =>
-  expectObject(codec, argument, 'write', 'read');
+  typeof codec === 'object' && typeof codec?.write === 'function' && typeof codec.read === 'function' ? codec : expectObject(codec, argument, 'write', 'read');
 
 /** Whether `limit` is a length or a count that can be told from others: NaN, or what is no number, would bound nothing. */
 const expectLimit = (limit: number, what: string): number =>
@@ -34,10 +33,20 @@ const expectLimit = (limit: number, what: string): number =>
  * is of another type.
  */
 export function encode<T>(codec: Codec<T>, value: T): Uint8Array {
-  const writer = new Writer();
+  const writer = spare ?? new Writer();
+  spare = null;
   expectCodec(codec, 'codec').write(writer, value);
-  return writer.finish();
+  const encoded = writer.finish();
+  if (encoded.length <= MOST_SPARE) {
+    writer.erase();
+    spare = writer;
+  }
+  return encoded;
 }
+
+/** A writer that has grown already, and holds nothing; null while it is in use, as when a codec encodes a part. */
+let spare: Writer | null = null;
+const MOST_SPARE = 1 << 16;
 
 /**
  * The value of these bytes, which must all be used. It shares no memory with them.
@@ -133,32 +142,19 @@ export function bytes(limit: number, what = 'bytes'): Codec<Uint8Array> {
   };
 }
 
-const strictDecoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
-
-/** The text of a few bytes of ASCII, null for others: a call of the platform's decoder costs more than they do. */
-function shortAscii(encoded: Uint8Array): string | null {
-  if (encoded.length > 32) return null;
-  for (let i = 0; i < encoded.length; i++) if (encoded[i]! >= 0x80) return null;
-  return Reflect.apply(String.fromCharCode, null, encoded);
-}
-
 /**
  * Well-formed UTF-8 of at most `limit` bytes, after its length. A lone surrogate is refused on both sides.
  * @throws {@link EncodingError} `ENCODING_OUT_OF_RANGE` when that is no length.
  */
 export function text(limit: number, what = 'text'): Codec<string> {
-  const raw = bytes(limit, what);
+  expectLimit(limit, what);
   return {
     write: (writer, value) => writer.text(value, limit, what),
     read: (reader) => {
-      const start = reader.offset;
-      try {
-        const encoded = raw.read(reader);
-        return shortAscii(encoded) ?? strictDecoder.decode(encoded);
-      } catch (error) {
-        if (error instanceof ConcordatError) throw error;
-        return encodingError({ code: 'ENCODING_NOT_CANONICAL', what, offset: start });
-      }
+      const offset = reader.offset;
+      const got = varint.read(reader);
+      if (got > limit) encodingError({ code: 'ENCODING_TOO_LARGE', what, limit, got });
+      return reader.text(got, what) ?? encodingError({ code: 'ENCODING_NOT_CANONICAL', what, offset });
     },
   };
 }
@@ -209,14 +205,15 @@ export function nullable<T>(item: Codec<T>): Codec<T | null> {
 export function struct<T extends object>(fields: { [K in keyof T]: Codec<T[K]> }): Codec<T> {
   const entries = Object.entries(expectObject(fields, 'fields')) as [keyof T, Codec<T[keyof T]>][];
   for (const [name, codec] of entries) expectCodec(codec, String(name));
+  const members = entries.map(([name, codec]) => ({ name, codec }));
   return {
     write: (writer, value) => {
       expectObject(value, 'struct');
-      for (const [name, codec] of entries) codec.write(writer, value[name]);
+      for (const { name, codec } of members) codec.write(writer, value[name]);
     },
     read: (reader) => {
       const value = {} as T;
-      for (const [name, codec] of entries) value[name] = codec.read(reader);
+      for (const { name, codec } of members) value[name] = codec.read(reader);
       return value;
     },
   };

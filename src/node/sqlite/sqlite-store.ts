@@ -27,7 +27,7 @@ interface Statement {
 const INSTALL = 'npm install better-sqlite3@12';
 /** "CcdR": tells the file from databases of others. */
 const APPLICATION = 0x43636452;
-const VERSION = 1;
+const VERSION = 2;
 
 const plain = (bytes: unknown): Uint8Array => {
   const { buffer, byteOffset, length } = bytes as Uint8Array;

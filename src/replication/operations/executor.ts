@@ -1,3 +1,4 @@
+import { DONE } from '../state/node.js';
 import { equalBytes } from '../../crypto/encoding/bytes.js';
 import { bytes, decode, encode, fixed, struct, u53 } from '../../crypto/encoding/encoding.js';
 import { ConcordatError, isConcordatError, messageOf } from '../../crypto/encoding/error.js';
@@ -66,7 +67,7 @@ const slotCodec = struct<{
   digest: fixed(32, 'digest'),
   outcomes: bytes(1 << 15, 'outcomes'),
 });
-const slotKey = (bank: number, number: number): string => `done/${bank}/${number % WINDOW}`;
+const slotKey = (bank: number, number: number): string => `${DONE}${bank}/${number % WINDOW}`;
 /** The highest number of a bank that was executed. */
 const lastKey = (bank: number): string => `last/${bank}`;
 /** Names of old states that are removed at one go: the rest goes with the next checkpoint. */

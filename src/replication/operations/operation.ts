@@ -62,15 +62,27 @@ const MAX_REGIMES = 8;
  */
 export const WINDOW = 64;
 
-/** Of an operation. */
-export const operationCodec: Codec<Operation> = struct<Operation>({
+const FIELDS = {
   kind: labelCodec,
   schema: u16,
   classification: oneOf(CLASSIFICATIONS),
   compliance: ascending(labelCodec, MAX_REGIMES, 'compliance'),
   access: nullable(labelCodec),
   payload: bytes(MAX_OPERATION, 'payload'),
-});
+};
+
+/** Of an operation. Nothing is read more often, and a literal is made faster than `struct` adds one field after the other. */
+export const operationCodec: Codec<Operation> = {
+  write: struct<Operation>(FIELDS).write,
+  read: (reader) => ({
+    kind: FIELDS.kind.read(reader),
+    schema: FIELDS.schema.read(reader),
+    classification: FIELDS.classification.read(reader),
+    compliance: FIELDS.compliance.read(reader),
+    access: FIELDS.access.read(reader),
+    payload: FIELDS.payload.read(reader),
+  }),
+};
 
 const batchCodec: Codec<Batch> = struct<Batch>({
   bank: u16,

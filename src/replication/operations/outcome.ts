@@ -26,6 +26,7 @@ export type Outcome =
   /** It could have been done, but stands and falls with others, of which one failed for the reason `code`. */
   | { readonly type: 'rolled-back'; readonly code: string };
 
+const NOTHING = new Uint8Array(0);
 const reasonCodec = struct<{ readonly code: string }>({ code: labelCodec });
 
 const outcomesCodec = list(
@@ -70,14 +71,28 @@ export interface Execution {
  * The roles are enforced here for every engine, whatever a leader lets through.
  */
 export function execute(batch: Batch, state: StateReader, rules: Rules): Execution {
-  const whole = new Workspace(state);
-  const units = batch.atomic ? [batch.operations] : batch.operations.map((operation) => [operation]);
-  const outcomes = units.flatMap((unit) => {
-    const part = new Workspace(whole);
-    const outcomes = executeTogether(unit, part, rules, batch.bank);
-    if (outcomes.every(({ type }) => type === 'done')) whole.take(part);
-    return outcomes;
+  // A store that fails here and nowhere else must stop this replica, not fail an operation that the others do.
+  const failures: unknown[] = [];
+  const whole = new Workspace({
+    get(key) {
+      const name = `${key}`;
+      try {
+        return state.get(name);
+      } catch (failure) {
+        failures.push(failure);
+        throw failure;
+      }
+    },
   });
+  const units = batch.atomic ? [batch.operations] : batch.operations.map((operation) => [operation]);
+  const outcomes: Outcome[] = [];
+  for (const unit of units) {
+    const part = new Workspace(whole);
+    const own = executeTogether(unit, part, rules, batch.bank);
+    if (failures.length > 0) throw failures[0];
+    if (own.every(({ type }) => type === 'done')) whole.take(part);
+    outcomes.push(...own);
+  }
   return { outcomes, changes: whole.changes };
 }
 
@@ -99,7 +114,7 @@ function executeTogether(
   }
   const verdict = attempt(() => {
     const reason = machine.verify?.(state.changes, state) ?? null;
-    return reason === null ? new Uint8Array(0) : failOperation(reason);
+    return reason === null ? NOTHING : failOperation(reason);
   });
   if (verdict.type === 'done') return done;
   // Of several nobody can tell which one it was.

@@ -77,35 +77,57 @@ export function failOperation(reason: string): never {
   );
 }
 
+interface Touched extends Change {
+  after: Uint8Array | null;
+  isChanged: boolean;
+}
+
 /** Changes on top of a state that stays as it is until somebody takes them over. */
 export class Workspace implements StateAccess {
-  readonly #changes = new Map<string, Uint8Array | null>();
+  /** Every key that was read or changed: what is below is asked once. */
+  readonly #touched = new Map<string, Touched>();
+  readonly #changed: Touched[] = [];
 
   constructor(private readonly below: StateReader) {}
 
   get(key: string): Uint8Array | null {
-    const changed = this.#changes.get(key);
-    return changed === undefined ? this.below.get(key) : changed;
+    return this.#touch(key).after;
   }
 
   set(key: string, value: Uint8Array): void {
     if (typeof key !== 'string' || key === '' || !key.isWellFormed() || utf8Length(key) > MAX_KEY)
       failOperation('key-out-of-bounds');
     if (!(value instanceof Uint8Array) || value.length > MAX_VALUE) failOperation('value-out-of-bounds');
-    this.#changes.set(key, new Uint8Array(value));
+    this.#change(key, new Uint8Array(value));
   }
 
   delete(key: string): void {
-    this.#changes.set(key, null);
+    this.#change(key, null);
   }
 
   /** Takes over what another workspace on top of this one has changed. */
   take(above: Workspace): void {
-    for (const [key, value] of above.#changes) this.#changes.set(key, value);
+    for (const { key, after } of above.#changed) this.#change(key, after);
   }
 
   /** What has changed, in the order of the first change of each key. */
   get changes(): readonly Change[] {
-    return [...this.#changes].map(([key, after]) => ({ key, before: this.below.get(key), after }));
+    return this.#changed.map(({ key, before, after }) => ({ key, before, after }));
+  }
+
+  #touch(key: string): Touched {
+    const known = this.#touched.get(key);
+    if (known) return known;
+    const before = this.below.get(key);
+    const touched = { key, before, after: before, isChanged: false };
+    this.#touched.set(key, touched);
+    return touched;
+  }
+
+  #change(key: string, value: Uint8Array | null): void {
+    const touched = this.#touch(key);
+    if (!touched.isChanged) this.#changed.push(touched);
+    touched.isChanged = true;
+    touched.after = value;
   }
 }

@@ -79,8 +79,19 @@ const storedCodec = struct<{ readonly node: Uint8Array; readonly indexes: readon
   indexes: list(u53, FANOUT, 'indexes') as Codec<readonly number[]>,
 });
 
-/** Where a key has its place in the tree, whatever the key: nobody can choose keys that lie close without a long search. */
-export const pathOf = (key: string): Uint8Array => hash('state', utf8(key));
+/** How the keys begin under which the log keeps what became of batches. */
+export const DONE = 'done/';
+
+/**
+ * Where a key has its place in the tree: nobody can choose keys that lie close without a long search. Outcomes of batches have the last
+ * child of the top to themselves: they are long, and would be hashed and written again with every key that shares a leaf with one.
+ */
+export function pathOf(key: string): Uint8Array {
+  const path = hash('state', utf8(key));
+  const child = key.startsWith(DONE) ? FANOUT - 1 : path[0]! % (FANOUT - 1);
+  path[0] = (child << 4) | (path[0]! & 15);
+  return path;
+}
 
 /** The four bits of a path that decide at this depth. */
 export const nibble = (path: Uint8Array, depth: number): number =>
@@ -91,7 +102,7 @@ export function encodeNode(node: Leaf | Inner): Uint8Array {
   if (node.type === 'leaf') return encode(nodeCodec, node);
   const { count, children } = node;
   const present = children.reduce((bits, child, i) => (child ? bits | (1 << i) : bits), 0);
-  const digests = children.flatMap((child) => (child ? [child.digest!] : []));
+  const digests = children.filter((child) => child !== null).map(({ digest }) => digest!);
   return encode(nodeCodec, { type: 'inner', count, present, digests });
 }
 
@@ -121,7 +132,7 @@ export function encodeStored(node: Leaf | Inner, encoded: Uint8Array): Uint8Arra
   const children = node.type === 'leaf' ? [] : node.children;
   return encode(storedCodec, {
     node: encoded,
-    indexes: children.flatMap((child) => (child ? [child.index] : [])),
+    indexes: children.filter((child) => child !== null).map(({ index }) => index),
   });
 }
 
