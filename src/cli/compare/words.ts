@@ -46,7 +46,7 @@ export function partsOf({ parameters: p, operations, reconciliation }: Compariso
       id: 'operations',
       title: 'Operations in one order',
       setting: `${counted(p.operations, 'operation')} of two banks in batches of ${p.batch}; links of ${p.latencyMs} ms, uplinks of ${p.uplinkBytesPerMs / 125} Mbit/s.`,
-      note: 'n banks, q a quorum, e entries, P their bytes. Messages and bytes are those between banks, with the checkpoints, heartbeats and notices of commit that textbooks leave out. Delays run from the request of the first batch to its answer. The certificate is that of a checkpoint. Operations a second are in simulated time, in which computing is free; a short workload is bound by delays, not by uplinks.',
+      note: 'n banks, q a quorum, e entries, P their bytes. Messages and bytes are those between banks, with the checkpoints, heartbeats and notices of commit that textbooks leave out. Linear decides entries that wait together in one block, and so can stay below its formula; PBFT does not. Delays run from the request of the first batch to its answer. The certificate is that of a checkpoint. Operations a second are in simulated time, in which computing is free; a short workload is bound by delays, not by uplinks.',
       measures: [...COMMON, { key: 'throughput', title: 'Operations/s', shown: grouped } as const],
       ...sorted(operations),
     },

@@ -1,3 +1,4 @@
+import type { Bls } from '../../crypto/bls/bls.js';
 import {
   SignatureCollector,
   certificateCodec as signersCodec,
@@ -105,13 +106,7 @@ export class Checkpoints {
   /** Whether a quorum signed it. */
   holds(checkpoint: Checkpoint): boolean {
     const { voters, bls } = this.context;
-    try {
-      const sum = decode(signersCodec(voters.size), checkpoint.proof);
-      return verifySigners(bls, voters.keys, voters.quorum, checkpointDigest(voters, checkpoint), sum);
-    } catch (error) {
-      if (!isConcordatError(error)) throw error;
-      return false;
-    }
+    return isCertified(voters, bls, checkpoint);
   }
 
   /** A checkpoint holds. Of those ahead the first is kept: a slow replica would never reach the latest. */
@@ -147,5 +142,16 @@ export class Checkpoints {
     if (this.#oldest && this.#oldest === this.#own[0])
       this.context.send(this.context.others, this.#own.at(-1)!);
     this.#oldest = this.#own[0];
+  }
+}
+
+/** Whether a quorum signed a checkpoint; false for a proof that is malformed. */
+export function isCertified(voters: Voters, bls: Bls, checkpoint: Checkpoint): boolean {
+  try {
+    const sum = decode(signersCodec(voters.size), checkpoint.proof);
+    return verifySigners(bls, voters.keys, voters.quorum, checkpointDigest(voters, checkpoint), sum);
+  } catch (error) {
+    if (!isConcordatError(error)) throw error;
+    return false;
   }
 }

@@ -87,6 +87,8 @@ export interface ReplicaStatus extends EngineStatus {
 
 /** Entries that may be committed and not executed until a leader proposes no more: its clients wait then, not its memory. */
 export const MAX_UNEXECUTED = 64;
+/** Entries between two inspections, at least: under load every entry is a checkpoint, and to read the store again would take half the time. */
+const INSPECTION = 12;
 const DELAY = 'log/delay';
 const PATIENCE = 'log/patience';
 const LENDING = 'log/lending';
@@ -108,6 +110,7 @@ export class Replica {
   readonly #lending = new Lending();
   #applied: number;
   #committed: number;
+  #nextInspection = 0;
   #inspected = { nodes: 0, records: 0 };
   /** Whether the delay for an entry that is not full is over, runs, or neither. */
   #delay: 'over' | 'runs' | null = null;
@@ -310,6 +313,8 @@ export class Replica {
     if (event.type === 'stable') {
       const index = this.#lending.oldestNeeded(event.checkpoint.index);
       this.#outbox.output({ type: 'task', task: { type: 'release', index, stable: event.checkpoint } });
+      if (event.checkpoint.index < this.#nextInspection) return;
+      this.#nextInspection = event.checkpoint.index + INSPECTION;
       this.#outbox.output({ type: 'task', task: { type: 'inspect' } });
     }
   }

@@ -3,7 +3,7 @@ import { isConcordatError } from '../../crypto/encoding/error.js';
 import { auditName, END, gapName } from '../state/names.js';
 import type { OperationStore } from '../state/store.js';
 import { storeCorrupt } from '../state/store-error.js';
-import { auditHead, decodeAudit } from './audit.js';
+import { auditHead, auditPlace } from './audit.js';
 
 /** Records that are read at one go. */
 const AT_ONCE = 16;
@@ -52,9 +52,9 @@ export class AuditInspection {
   }
 }
 
-function readable(name: string, record: Uint8Array): ReturnType<typeof decodeAudit> {
+function readable(name: string, record: Uint8Array): ReturnType<typeof auditPlace> {
   try {
-    return decodeAudit(record);
+    return auditPlace(record);
   } catch (error) {
     if (!isConcordatError(error)) throw error;
     return storeCorrupt(name, error.code);

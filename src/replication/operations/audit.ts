@@ -7,6 +7,7 @@ import {
   list,
   nullable,
   oneOf,
+  Reader,
   struct,
   u16,
   u53,
@@ -51,9 +52,11 @@ export interface AuditRecord {
   }[];
 }
 
+const PLACE = { previous: fixed(32, 'previous'), index: u53 };
+const placeCodec = struct(PLACE);
+
 const recordCodec: Codec<AuditRecord> = struct<AuditRecord>({
-  previous: fixed(32, 'previous'),
-  index: u53,
+  ...PLACE,
   batches: list(
     struct<AuditRecord['batches'][number]>({
       bank: u16,
@@ -92,6 +95,13 @@ export const encodeAudit = (record: AuditRecord): Uint8Array => encode(recordCod
 
 /** @throws an encoding error */
 export const decodeAudit = (encoded: Uint8Array): AuditRecord => decode(recordCodec, encoded);
+
+/**
+ * Where a record stands in its log; the rest, which the next record binds, is not read.
+ * @throws an encoding error
+ */
+export const auditPlace = (encoded: Uint8Array): Pick<AuditRecord, 'previous' | 'index'> =>
+  placeCodec.read(new Reader(encoded));
 
 /** The head of an audit log whose last record is this one: 32 bytes that commit to all before it. */
 export const auditHead = (encoded: Uint8Array): Uint8Array => hash('audit', encoded);

@@ -1,15 +1,23 @@
+import { decode } from '../../crypto/encoding/encoding.js';
 import { ConcordatError } from '../../crypto/encoding/error.js';
 import type { BankSecrets } from '../../crypto/keys/keys.js';
 import type { Manifest } from '../../protocol/consortium/manifest.js';
 import type { Role } from '../../protocol/consortium/roles.js';
+import { countingSuite } from '../../protocol/statements/counting-suite.js';
 import type { Suite } from '../../protocol/statements/suite.js';
-import { type Authenticator, identityAuthenticator } from '../engine/authenticator.js';
+import { type Authenticator, countedAuthenticator, identityAuthenticator } from '../engine/authenticator.js';
 import type { EngineError, EngineFactory } from '../engine/engine.js';
+import { isCertified } from '../linear/checkpoints.js';
+import { votersOf } from '../linear/context.js';
+import { linear } from '../linear/index.js';
 import { type AuditChecks, checkAudit, type VerifiedAudit } from '../operations/audit-export.js';
+import { pbft } from '../pbft/index.js';
+import { DEFAULTS } from '../pbft/settings.js';
+import { Committee, certificateCodec, isSame } from '../pbft/statements.js';
 import { raft } from '../raft/index.js';
 
 /** The engines that there are. */
-export const ENGINE_NAMES = ['raft'] as const;
+export const ENGINE_NAMES = ['linear', 'pbft', 'raft'] as const;
 /** One of {@link ENGINE_NAMES}. */
 export type EngineName = (typeof ENGINE_NAMES)[number];
 
@@ -49,8 +57,8 @@ type Public = Pick<SetupOptions, 'manifest' | 'suite'>;
 
 const signing = ({ manifest, suite }: Public, purpose: string, secretKey: Uint8Array): Authenticator =>
   identityAuthenticator({ manifest, identity: suite.identity, secretKey, purpose });
-const checking = (keys: Public, purpose: string): Pick<Authenticator, 'verify'> =>
-  signing(keys, purpose, new Uint8Array(0));
+/** Without a key: it verifies, and throws when it is asked to sign. */
+const checking = (keys: Public, purpose: string): Authenticator => signing(keys, purpose, new Uint8Array(0));
 const logPurpose = (engine: string): string => `operations/${engine}/1`;
 
 interface Kind {
@@ -58,7 +66,38 @@ interface Kind {
   proof(keys: Public): AuditChecks['isProven'];
 }
 
+const PBFT_TIMES = ['request', 'prePrepare', 'prepare', 'commit', 'viewChange', 'retransmit'] as const;
+
 const KINDS: Readonly<Record<EngineName, Kind>> = {
+  linear: {
+    make({ manifest, suite, secrets }, ms) {
+      const engineWork = { signatures: 0, verifications: 0 };
+      const { bls } = countingSuite(suite, engineWork);
+      const sign = (digest: Uint8Array): Uint8Array => secrets.use('bls', (key) => bls.sign(key, digest));
+      return { engine: linear({ manifest, bls, sign, timeout: ms(5000), heartbeat: ms(1000) }), engineWork };
+    },
+    proof:
+      ({ manifest, suite }) =>
+      (checkpoint) =>
+        isCertified(votersOf(manifest), suite.bls, checkpoint),
+  },
+  pbft: {
+    make(options, ms) {
+      const authenticator = countedAuthenticator(signing(options, 'pbft/1', options.secrets.identity));
+      const times = Object.fromEntries(PBFT_TIMES.map((name) => [name, ms(DEFAULTS[name])]));
+      return { engine: pbft({ authenticator, ...times }), engineWork: authenticator };
+    },
+    proof:
+      (keys) =>
+      ({ index, root, proof }) => {
+        const certificate = decode(certificateCodec, proof);
+        const committee = new Committee(0, keys.manifest.size, checking(keys, 'pbft/1'));
+        return (
+          isSame(certificate, { kind: 'checkpoint', view: 0, index, digest: root }) &&
+          committee.holds(certificate, 'checkpoint')
+        );
+      },
+  },
   raft: {
     make: (_, ms) => ({
       engine: raft({ election: ms(5000), heartbeat: ms(2000) }),

@@ -1,4 +1,5 @@
-import { quorum } from '../../protocol/consortium/quorum.js';
+import { MOST_VOTING_TO_ALL } from '../../protocol/consortium/parameters.js';
+import { maxFaults, quorum } from '../../protocol/consortium/quorum.js';
 import { UPLINK_BYTES_PER_MS } from './engine-run.js';
 import type { ComparisonRow, Expectation, OperationsRow } from './rows.js';
 
@@ -42,9 +43,23 @@ export function engineTextbook(row: Omit<OperationsRow, 'textbook'>): Textbook {
   };
 }
 
-/** The same for reconciliation; docs/complexity.md has the constants. */
+/** The same for reconciliation, by docs/analysis.md and docs/complexity.md: records that banks lack come on top. */
 export function reconciliationTextbook(protocol: string, n: number): Textbook {
-  return protocol === 'naive'
-    ? { messages: is('O(n²)'), bytes: is('n(n − 1)D'), delays: is('O(1)'), certificateBytes: is('none', 0) }
-    : { messages: is('O(n²)'), bytes: is('O(n²d + n³)'), delays: is('O(1)'), certificateBytes: aggregate(n) };
+  if (protocol === 'naive')
+    return {
+      messages: is('2n(n − 1)', 2 * n * (n - 1)),
+      bytes: is('n(n − 1)D'),
+      delays: is('2', 2),
+      certificateBytes: is('none', 0),
+    };
+  const toAll = n <= MOST_VOTING_TO_ALL;
+  return {
+    messages: is(
+      `(n − 1)(2n + 7, or 8 for n > ${MOST_VOTING_TO_ALL}) + 3f`,
+      (toAll ? 2 * n + 7 : 8) * (n - 1) + 3 * maxFaults(n),
+    ),
+    bytes: is('O(nd + n²)'),
+    delays: is(`5, or 7 for n > ${MOST_VOTING_TO_ALL}`, toAll ? 5 : 7),
+    certificateBytes: aggregate(n),
+  };
 }

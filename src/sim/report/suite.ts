@@ -1,20 +1,15 @@
-import type { Bls, ProvenKey } from '../../crypto/bls/bls.js';
+import type { ProvenKey } from '../../crypto/bls/bls.js';
 import { toHex, uint64 } from '../../crypto/encoding/bytes.js';
 import { encode } from '../../crypto/encoding/encoding.js';
 import { isConcordatError } from '../../crypto/encoding/error.js';
 import { hash } from '../../crypto/hashes/hash.js';
 import { SharingCommitments } from '../../crypto/sharing/verifiable-sharing.js';
 import { headerCodec } from '../../crypto/slices/dealing.js';
+import { methodsOf } from '../../protocol/statements/counting-suite.js';
 import type { DispersalScheme, Suite } from '../../protocol/statements/suite.js';
 import type { Report } from './report.js';
 
-/** How often a bank signed and verified. A check of an aggregate counts once. */
-export interface Work {
-  /** Signatures and VRF proofs made. */
-  signatures: number;
-  /** Signatures, aggregates and VRF proofs checked. */
-  verifications: number;
-}
+export { countingSuite, methodsOf, type Work } from '../../protocol/statements/counting-suite.js';
 
 /**
  * A suite whose pure verifications are computed once for all simulated banks: each is a function of its arguments, so
@@ -113,59 +108,7 @@ function settled<T>(compute: () => T): { readonly value: T } | { readonly refusa
   }
 }
 
-/** A suite that counts one bank's work. */
-export function countingSuite(suite: Suite, work: Work): Suite {
-  const signed = <T>(result: T): T => {
-    work.signatures++;
-    return result;
-  };
-  const checked = <T>(result: T): T => {
-    work.verifications++;
-    return result;
-  };
-  const { bls, vrf, identity, dispersal } = suite;
-  return {
-    bls: {
-      ...methodsOf(bls),
-      sign: (secret, message) => signed(bls.sign(secret, message)),
-      verify: (key, message, signature) => checked(bls.verify(key, message, signature)),
-      fastAggregateVerify: (keys, message, signature) =>
-        checked(bls.fastAggregateVerify(keys, message, signature)),
-      aggregateVerify: (keys, messages, signature) => checked(bls.aggregateVerify(keys, messages, signature)),
-    },
-    vrf: {
-      suite: vrf.suite,
-      publicKey: (secret) => vrf.publicKey(secret),
-      prove: (secret, alpha) => signed(vrf.prove(secret, alpha)),
-      proofToHash: (proof) => vrf.proofToHash(proof),
-      verify: (key, alpha, proof) => checked(vrf.verify(key, alpha, proof)),
-    },
-    identity: {
-      sign: (secret, message) => signed(identity.sign(secret, message)),
-      verify: (key, message, signature) => checked(identity.verify(key, message, signature)),
-    },
-    dispersal,
-  };
-}
-
 /** What a report says of the cryptography that ran. */
 export function cryptographyOf({ bls: { name, fallback } }: Suite): Report['cryptography'] {
   return fallback === undefined ? { bls: name } : { bls: name, fallback };
-}
-
-/** A copy of which single methods can be replaced. */
-export function methodsOf(bls: Bls): Bls {
-  return {
-    name: bls.name,
-    ...(bls.fallback === undefined ? {} : { fallback: bls.fallback }),
-    publicKey: (secret) => bls.publicKey(secret),
-    sign: (secret, message) => bls.sign(secret, message),
-    provePossession: (secret) => bls.provePossession(secret),
-    proveKey: (key, possession) => bls.proveKey(key, possession),
-    verify: (key, message, signature) => bls.verify(key, message, signature),
-    aggregate: (signatures) => bls.aggregate(signatures),
-    fastAggregateVerify: (keys, message, signature) => bls.fastAggregateVerify(keys, message, signature),
-    aggregateVerify: (keys, messages, signature) => bls.aggregateVerify(keys, messages, signature),
-    verifyBatch: (keys, messages, signatures) => bls.verifyBatch(keys, messages, signatures),
-  };
 }
