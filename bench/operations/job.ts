@@ -13,7 +13,7 @@ import { LEDGER } from '../../src/sim/replication/ledger.js';
 
 // One measurement in a process of its own, printed as JSON: node --expose-gc job.js memory|sqlite|heap ENGINE
 const [job, engine] = process.argv.slice(2) as [string, EngineName];
-const UNDER_WAY = 4;
+const UNDER_WAY = 16;
 
 const suite = defaultSuite(await loadBls());
 const { manifest, secrets } = rehearsedBanks(job === 'heap' ? 7 : 4, suite);

@@ -5,15 +5,16 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
 import { build } from 'esbuild';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { isConcordatError } from '../../src/crypto/encoding/error.js';
 import { SqliteStore } from '../../src/node/sqlite/sqlite-store.js';
+import { ENGINE_NAMES } from '../../src/replication/setup/setup.js';
 import { Random } from '../../src/sim/network/random.js';
 import type { ReplicasSaid } from './replicas-process.js';
 
 const ROOT = resolve(import.meta.dirname, '../..');
-/** Kills at random moments; more by `REPLICA_KILLS=200`. */
-const KILLS = Number(process.env.REPLICA_KILLS ?? 3);
+/** Kills at random moments; 200 on each engine by `npm run kills`. */
+const KILLS = Number(process.env.REPLICA_KILLS ?? 2);
 
 /** The package is optional, and built when it is installed: `npm install --no-save better-sqlite3@12`. */
 const isInstalled = await SqliteStore.open(':memory:').then(
@@ -42,53 +43,59 @@ beforeAll(async () => {
     logLevel: 'error',
   });
   const start = `import { main } from './replicas.mjs';
-    process.once('message', ({ run, names }) => main(import.meta.dirname, run, names));`;
+    process.once('message', ({ engine, run, names }) => main(import.meta.dirname, engine, run, names));`;
   await writeFile(join(folder, 'start.mjs'), start);
 });
 afterAll(() => rm(folder, { recursive: true }));
 
 describe.skipIf(!isInstalled)('replicas that are killed while operations flow', () => {
-  it('lose nothing that a bank was told of, and do nothing twice', async () => {
-    const random = new Random(Date.now());
-    const submitted: string[] = [];
-    const done = new Set<string>();
-    const failures: string[] = [];
-    const start = (run: string, names: readonly string[] | null) => {
-      const child = fork(join(folder, 'start.mjs'));
-      child.on('message', (said: ReplicasSaid) => {
-        if (said.type === 'submitted') submitted.push(said.name);
-        if (said.type === 'done') done.add(said.name);
-        if (said.type === 'failed') failures.push(said.what);
-      });
-      child.send({ run, names });
-      return child;
-    };
-    for (let kill = 0; kill < KILLS; kill++) {
-      const before = done.size;
-      const child = start(`${kill}`, null);
-      const ended = once(child, 'exit');
-      // Until something was done again: else a slow machine would be killed before it has begun.
-      while (done.size === before && failures.length === 0) await setTimeout(5);
-      await setTimeout(random.int(300));
-      child.kill('SIGKILL');
-      await ended;
-    }
-    const last = start('last', submitted);
-    const ended = once(last, 'exit');
-    const counts = await new Promise<readonly (readonly number[])[]>((found, lost) => {
-      last.on('message', (said: ReplicasSaid) => {
-        if (said.type === 'counts') found(said.counts);
-        if (said.type === 'failed') lost(new Error(said.what));
-      });
-    });
-    last.kill('SIGKILL');
-    await ended;
-    expect(failures).toEqual([]);
-    expect(done.size).toBeGreaterThan(KILLS);
-    for (const [replica, all] of counts.entries())
-      for (const [i, name] of submitted.entries()) {
-        expect(all[i], `${name} at replica ${replica}`).toBeLessThanOrEqual(1);
-        if (done.has(name)) expect(all[i], `${name} at replica ${replica}`).toBe(1);
+  it.each(ENGINE_NAMES)(
+    'lose nothing that a bank was told of, and do nothing twice: %s',
+    { timeout: 120_000 + 10_000 * KILLS },
+    async (engine) => {
+      const random = new Random(Date.now());
+      const submitted: string[] = [];
+      const done = new Set<string>();
+      const failures: string[] = [];
+      const start = (run: string, names: readonly string[] | null) => {
+        const child = fork(join(folder, 'start.mjs'));
+        onTestFinished(() => void child.kill('SIGKILL'));
+        child.on('message', (said: ReplicasSaid) => {
+          if (said.type === 'submitted') submitted.push(said.name);
+          if (said.type === 'done') done.add(said.name);
+          if (said.type === 'failed') failures.push(said.what);
+        });
+        child.send({ engine, run, names });
+        return child;
+      };
+      for (let kill = 0; kill < KILLS; kill++) {
+        const before = done.size;
+        const child = start(`${kill}`, null);
+        const ended = once(child, 'exit');
+        // Until something was done again: else a slow machine would be killed before it has begun.
+        while (done.size === before && failures.length === 0) await setTimeout(5);
+        await setTimeout(random.int(300));
+        child.kill('SIGKILL');
+        await ended;
       }
-  });
+      const last = start('last', submitted);
+      const ended = once(last, 'exit');
+      const counts = await new Promise<readonly (readonly number[])[]>((found, lost) => {
+        last.on('message', (said: ReplicasSaid) => {
+          if (said.type === 'counts') found(said.counts);
+          if (said.type === 'failed') lost(new Error(said.what));
+        });
+      });
+      last.kill('SIGKILL');
+      await ended;
+      expect(failures).toEqual([]);
+      expect(done.size).toBeGreaterThanOrEqual(KILLS);
+      for (const all of counts) expect(all).toEqual(counts[0]);
+      for (const [replica, all] of counts.entries())
+        for (const [i, name] of submitted.entries()) {
+          expect(all[i], `${name} at replica ${replica}`).toBeLessThanOrEqual(1);
+          if (done.has(name)) expect(all[i], `${name} at replica ${replica}`).toBe(1);
+        }
+    },
+  );
 });

@@ -1,10 +1,12 @@
 import { join } from 'node:path';
 import { decode, u53 } from '../../src/crypto/encoding/encoding.js';
+import { localTransports } from '../../src/node/replication/local-transports.js';
 import { ReplicaHost } from '../../src/node/replication/replica-host.js';
 import { SqliteStore } from '../../src/node/sqlite/sqlite-store.js';
-import { raft } from '../../src/replication/raft/index.js';
 import { simulatedAuthenticators } from '../../src/sim/replication/authenticators.js';
+import { ENGINES } from '../../src/sim/replication/engines.js';
 import { LEDGER, tally } from '../../src/sim/replication/ledger.js';
+import { drawReplicationScenario } from '../../src/sim/replication/scenario.js';
 
 /** What the process of the replicas says. */
 export type ReplicasSaid =
@@ -17,38 +19,45 @@ export type ReplicasSaid =
   /** What must not happen. */
   | { readonly type: 'failed'; readonly what: string };
 
-const REPLICAS = 3;
+const REPLICAS = 4;
 
 /**
- * Runs three replicas with files, and submits until it is killed; with names it submits nothing, and counts.
+ * Runs four replicas with files and the signatures of campaigns, and submits until it is killed; with names it submits nothing, and counts.
  * @param run tells the names of this process from those of earlier ones
  */
-export async function main(directory: string, run: string, names: readonly string[] | null): Promise<void> {
+export async function main(
+  directory: string,
+  engine: string,
+  run: string,
+  names: readonly string[] | null,
+): Promise<void> {
   const say = (said: ReplicasSaid): void => {
     process.send?.(said);
   };
   const failed = (error: unknown): void => say({ type: 'failed', what: String(error) });
-  const receivers = new Map<number, (from: number, bytes: Uint8Array) => void>();
+  const transports = localTransports(REPLICAS);
+  const scenario = drawReplicationScenario(1, {
+    replicas: REPLICAS,
+    pace: 0.1,
+    interval: 20,
+    kept: 500,
+    window: 256,
+    message: 1 << 20,
+  });
   const authenticators = simulatedAuthenticators(REPLICAS);
   const hosts = await Promise.all(
     authenticators.map(async (authenticator, index) =>
       ReplicaHost.open({
-        engine: raft({ election: 200, heartbeat: 50 }),
+        engine: ENGINES[engine]!.create(scenario, index, authenticator),
         index,
         replicas: REPLICAS,
         machine: LEDGER,
         roles: null,
         authenticator,
         consortium: new Uint8Array(32),
-        interval: 20,
-        store: await SqliteStore.open(join(directory, `${index}.db`)),
-        transport: {
-          start: (receive) => {
-            receivers.set(index, receive);
-          },
-          send: (to, bytes) => void setImmediate(() => receivers.get(to)?.(index, bytes)),
-          stop: () => {},
-        },
+        interval: scenario.interval,
+        store: await SqliteStore.open(join(directory, `${engine}-${index}.db`)),
+        transport: transports[index]!,
         onFailure: failed,
       }),
     ),

@@ -75,6 +75,23 @@ describe('the examples', () => {
     );
   });
 
+  it('processors: a leader that is taken over steals on Raft, and on no other engine', async () => {
+    expect((await ran('examples/replicated/processors.mjs')).trimEnd().split('\n')).toEqual([
+      'linear: 3 payments confirmed, each by 2 of 4; the thief has 0',
+      'pbft: 3 payments confirmed, each by 2 of 4; the thief has 0',
+      'raft: 3 payments confirmed, each by 1 of 4; the thief has 500',
+    ]);
+  });
+
+  it('ledger: of a batch that fails nothing remains at any bank', async () => {
+    expect((await ran('examples/replicated/ledger.mjs')).trimEnd().split('\n')).toEqual([
+      'done, done',
+      'rolled-back, rolled-back, failed (overdrawn)',
+      ...['east', 'north', 'south', 'west'].map((bank) => `${bank}: platform 700, ada 200, grace 100`),
+      'audit log: 5 operations, signed by a quorum: true',
+    ]);
+  });
+
   it('own transport: four threads with a link each to the others seal one result that verifies', async () => {
     const printed = await ran('examples/own-transport/main.mjs');
     const sealed = ['east', 'north', 'south', 'west'].map((bank) => `${bank} sealed; 3 executors signed\n`);
@@ -91,7 +108,7 @@ describe('the examples', () => {
     const programs = readdirSync(join(ROOT, 'examples')).filter(
       (name) => !['exports', 'failed-banks'].includes(name), // data, which programs and guides read
     );
-    expect(programs.length).toBe(7);
+    expect(programs.length).toBe(8);
     for (const program of programs) expect(textOf('README.md')).toContain(`(examples/${program}`);
   });
 });

@@ -6,6 +6,7 @@ import type { Role } from '../../src/protocol/consortium/roles.js';
 import { decodeAudit, emptyAudit, verifyAudit } from '../../src/replication/operations/audit.js';
 import type { Executor } from '../../src/replication/operations/executor.js';
 import { WINDOW } from '../../src/replication/operations/operation.js';
+import { execute } from '../../src/replication/operations/outcome.js';
 import { failOperation, type StateMachine } from '../../src/replication/operations/state-machine.js';
 import { MemoryStore } from '../../src/replication/state/store.js';
 import { LEDGER, payment, tally } from '../../src/sim/replication/ledger.js';
@@ -258,5 +259,16 @@ describe('the audit log', () => {
     const rest = executor.audit(0, 10);
     expect(rest).toEqual(records.slice(1));
     expect(verifyAudit(rest, decodeAudit(rest[0]!).previous, executor.auditHead)).toHaveLength(2);
+  });
+});
+
+describe('a store that fails under an operation', () => {
+  it('stops its replica, and is not taken for a failure of that operation', () => {
+    const get = (): never => {
+      throw new Error('disk');
+    };
+    expect(() => execute(signed([tally('x')]).batch, { get }, { machine: LEDGER, roles: null })).toThrow(
+      'disk',
+    );
   });
 });

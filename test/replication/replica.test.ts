@@ -98,6 +98,22 @@ describe('a replica that leads', () => {
     expect(harness.replica.status.pending).toEqual({ batches: 1, ready: 60, entries: 0 });
   });
 
+  it('proposes batches without operations too, and no more of them than an entry holds', () => {
+    expect(new Harness().submit(signed([])).timer('log/delay').answers).toEqual(['executed']);
+    const empty = Array.from({ length: 120 }, (_, i) => signed([], { bank: i % 2, number: 1 + (i >> 1) }));
+    const { engine } = new Harness().submit(...empty).timer('log/delay');
+    expect(engine.proposed.map((payload) => decodeEntry(payload).length)).toEqual([100, 20]);
+  });
+
+  it('waits for a batch that another replica relays, unless its bank did not sign it', () => {
+    const harness = new Harness().hear(1, {
+      type: 'relay',
+      batch: { ...one(1), signature: new Uint8Array(64) },
+    });
+    expect(harness.waiting).toBeUndefined();
+    expect(harness.hear(1, { type: 'relay', batch: one(1) }).waiting).toEqual(batchDigest(one(1)));
+  });
+
   it('takes from each bank in turn, so that none waits for another to be done', () => {
     const harness = new Harness();
     harness.engine.status = { ...harness.engine.status, accepts: false };

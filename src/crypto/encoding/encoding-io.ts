@@ -169,7 +169,7 @@ function writeUtf8(text: string, out: Uint8Array, from: number): void {
 /** Bytes of a well-formed text in UTF-8. */
 export function utf8Length(text: string): number {
   let length = text.length;
-  if (!BEYOND_ASCII.test(text)) return length;
+  if (length > FEW && !BEYOND_ASCII.test(text)) return length;
   for (let i = 0; i < text.length; i++) {
     const unit = text.charCodeAt(i);
     // Two units of a pair are four bytes.

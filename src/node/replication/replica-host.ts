@@ -55,7 +55,7 @@ interface Waiter {
 }
 
 /** The client of this replica, by the name under which it is one. */
-const OWN = 'own';
+const OWN = '';
 /** Entries after which the log of a client that is never idle is compacted all the same. */
 const CLIENT_LOG = 256;
 
@@ -180,6 +180,20 @@ export class ReplicaHost {
     });
   }
 
+  /**
+   * Takes the request of a `Client` that runs elsewhere, and believes `liars + 1` replicas. Answers come to `onOutput`, as `reply` with
+   * this name. A bank has one client: whose runs elsewhere does not {@link ReplicaHost.submit}.
+   * @param client any name but the empty one
+   */
+  request(client: string, bytes: Uint8Array): void {
+    this.#put({ type: 'request', client, bytes });
+  }
+
+  /** How many replicas may lie on its engine. */
+  get liars(): number {
+    return this.#replica.liars;
+  }
+
   /** Gives leadership to another replica, before maintenance: if this one leads, and its engine lets it choose. */
   transfer(to: number): void {
     this.#put({ type: 'transfer', to });
@@ -216,7 +230,8 @@ export class ReplicaHost {
     if (output.some(({ type }) => type === 'stable')) this.#logs.replica.replace(this.#replica.compact());
     for (const event of output) {
       if (event.type === 'task') this.#put({ type: 'answer', answer: this.#executor.perform(event.task) });
-      if (event.type === 'reply') this.#ask({ type: 'reply', from: this.options.index, bytes: event.bytes });
+      if (event.type === 'reply' && event.client === OWN)
+        this.#ask({ type: 'reply', from: this.options.index, bytes: event.bytes });
     }
     this.options.onOutput?.(output);
   }

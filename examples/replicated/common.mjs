@@ -1,0 +1,55 @@
+// What the programs of this folder share: four members with real keys, and accounts that cannot be overdrawn.
+import { bls } from 'concordat/crypto';
+import { defaultSuite } from 'concordat/protocol';
+import { failOperation } from 'concordat/replication';
+import { createConsortium, PAYMENTS, Random } from 'concordat/sim';
+
+export const suite = defaultSuite(await bls.loadBls());
+// A rehearsal: in earnest every member makes its own keys, see docs/guides/first-consortium.md.
+export const { manifest, secrets } = createConsortium({
+  name: 'Four',
+  ids: ['east', 'north', 'south', 'west'],
+  faults: 1,
+  schema: PAYMENTS,
+  suite,
+  random: new Random(1),
+});
+
+const write = (value) => new TextEncoder().encode(JSON.stringify(value));
+const read = (bytes) => JSON.parse(new TextDecoder().decode(bytes));
+
+/** Only the account `platform` begins with money. */
+export function balance(state, account) {
+  const stored = state.get(account);
+  return stored ? read(stored) : account === 'platform' ? 1000 : 0;
+}
+
+export const pay = (from, to, amount) => ({
+  kind: 'payment',
+  schema: 1,
+  classification: 'confidential',
+  compliance: [],
+  access: null,
+  payload: write({ from, to, amount }),
+});
+
+/** Any member may draw on any account here; `execute` is told who submitted, as its third argument. */
+export const machine = {
+  kinds: { payment: [1] },
+  validate({ payload }) {
+    const { from, to, amount } = read(payload);
+    return typeof from === 'string' && typeof to === 'string' && Number.isSafeInteger(amount) && amount > 0
+      ? null
+      : 'no payment';
+  },
+  execute({ payload }, state) {
+    const { from, to, amount } = read(payload);
+    if (balance(state, from) < amount) failOperation('overdrawn');
+    state.set(from, write(balance(state, from) - amount));
+    state.set(to, write(balance(state, to) + amount));
+  },
+};
+
+export async function until(isSo) {
+  while (!isSo()) await new Promise((resolve) => setTimeout(resolve, 10));
+}

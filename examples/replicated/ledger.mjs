@@ -1,0 +1,37 @@
+// A ledger at four banks. One batch fails at its last payment: nothing of it remains anywhere but in the audit log.
+// Run after `npm run build`.
+import { localTransports, ReplicaHost } from 'concordat/node';
+import { MemoryStore, replicaSetup, verifyAuditDocument } from 'concordat/replication';
+import { balance, machine, manifest, pay, secrets, suite, until } from './common.mjs';
+
+const banks = await Promise.all(
+  localTransports(4).map((transport, index) =>
+    ReplicaHost.open({
+      ...replicaSetup('linear', { manifest, suite, index, secrets: secrets[index] }),
+      machine,
+      transport,
+      store: new MemoryStore(), // in earnest: `await SqliteStore.open(file)` of concordat/sqlite
+      interval: 1, // a checkpoint after every entry, so that there is one to export at once
+    }),
+  ),
+);
+
+for (const batch of [
+  [pay('platform', 'ada', 300), pay('ada', 'grace', 100)],
+  [pay('platform', 'grace', 50), pay('grace', 'ada', 10), pay('ada', 'platform', 999)],
+]) {
+  const outcomes = await banks[1].submit(batch);
+  console.log(outcomes.map(({ type, code }) => (type === 'failed' ? `failed (${code})` : type)).join(', '));
+}
+
+await until(() => banks.every(({ status }) => status.stable >= banks[1].status.applied));
+for (const [i, { state }] of banks.entries())
+  console.log(
+    `${manifest.banks[i].id}: ${['platform', 'ada', 'grace'].map((name) => `${name} ${balance(state, name)}`).join(', ')}`,
+  );
+
+// Written to a file as JSON, this is what `concordat verify` takes.
+const { records, certified } = verifyAuditDocument(banks[1].exportAudit(), manifest, suite);
+const operations = records.flatMap(({ batches }) => batches).flatMap((batch) => batch.operations);
+console.log(`audit log: ${operations.length} operations, signed by a quorum: ${certified}`);
+for (const bank of banks) await bank.close();

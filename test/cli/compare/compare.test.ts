@@ -1,0 +1,72 @@
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { comparisonLines } from '../../../src/cli/compare/lines.js';
+import { paintFor } from '../../../src/cli/terminal/paint.js';
+import type { Comparison } from '../../../src/sim/comparison/rows.js';
+import { concordat, refusal } from '../built.js';
+import { Folder } from '../folder.js';
+
+const folder = new Folder();
+let comparison: Comparison;
+beforeAll(async () => {
+  const run = await concordat(
+    folder.path,
+    ...'compare --banks 4 --operations 14 --batch 3 --records 20 --json --report page.html'.split(' '),
+  );
+  expect([run.code, run.stderr]).toEqual([0, '']);
+  comparison = JSON.parse(run.stdout);
+});
+afterAll(() => folder.remove());
+const row = (protocol: string, fault = 'none') =>
+  comparison.operations.find((each) => each.protocol === protocol && each.fault === fault)!;
+
+describe('concordat compare', () => {
+  it('measures the delays that the textbooks have, and no fewer bytes than the operations take', () => {
+    expect(['linear', 'pbft', 'raft'].map((engine) => row(engine).delays)).toEqual([7, 5, 4]);
+    for (const engine of ['linear', 'pbft', 'raft'])
+      expect(row(engine).bytes).toBeGreaterThan(3 * row(engine).payloadBytes);
+    expect(row('pbft').messages).toBeGreaterThanOrEqual(row('pbft').textbook.messages!.value!);
+    expect(row('pbft').certificateBytes).toBeGreaterThan(3 * 64);
+    expect(row('linear').certificateBytes).toBe(97);
+    expect(comparison.reconciliation).toHaveLength(6);
+  });
+
+  it('has Raft fail under every lie, and nothing else fail at all', () => {
+    const failed = comparison.operations.filter(({ violations }) => violations.length > 0);
+    expect(
+      failed.map((each) => [each.protocol, each.fault, each.agreement, each.violations[0]!.split(':')[0]]),
+    ).toEqual([
+      ['raft', 'equivocation', false, 'order'],
+      ['raft', 'censorship', true, 'termination'],
+      ['raft', 'forgery', true, 'validity'],
+      ['raft', 'false-replies', true, 'acknowledged'],
+    ]);
+  });
+
+  it('has faults that bite: the leader is replaced', () => {
+    for (const engine of ['linear', 'pbft'])
+      for (const fault of ['leader-down', 'partition', 'censorship', 'forgery'])
+        expect(row(engine, fault).viewChanges, `${engine} ${fault}`).toBeGreaterThan(0);
+  });
+
+  it('fits a terminal, and writes a page that asks for nothing', () => {
+    const lines = comparisonLines(comparison, paintFor({}, {}));
+    expect(lines.filter((line) => [...line].length > 80)).toEqual([]);
+    for (const text of [lines.join(), folder.text('page.html')])
+      expect(text).toMatch(/2n\(n − 1\)e.*✘ disagreement/s);
+    expect(folder.text('page.html').match(/<canvas data-figure/g)).toHaveLength(9);
+    expect(folder.text('page.html')).toContain('default-src &#39;none&#39;');
+  });
+
+  it.each([
+    '--banks 3',
+    '--banks 4,,7',
+    '--banks 101',
+    '--batch 101',
+    '--operations 0',
+    '--report no/such.html',
+  ])('refuses %s', async (words) => {
+    expect(refusal(await concordat(folder.path, 'compare', ...words.split(' ')), 2)).toContain(
+      words.split(' ')[1],
+    );
+  });
+});

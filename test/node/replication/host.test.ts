@@ -1,0 +1,127 @@
+import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
+import { loadBls } from '../../../src/crypto/bls/bls-load.js';
+import { ConcordatError } from '../../../src/crypto/encoding/error.js';
+import { localTransports, ReplicaHost } from '../../../src/node/index.js';
+import { manifestDocument } from '../../../src/protocol/seal/documents.js';
+import { defaultSuite } from '../../../src/protocol/statements/default-suite.js';
+import {
+  type AuditDocument,
+  ENGINE_NAMES,
+  exportAudit,
+  MemoryStore,
+  replicaSetup,
+  verifyAuditDocument,
+} from '../../../src/replication/index.js';
+import { rehearsedBanks } from '../../../src/sim/comparison/workload.js';
+import { LEDGER, tally } from '../../../src/sim/replication/ledger.js';
+import { concordat, refusal } from '../../cli/built.js';
+import { Folder } from '../../cli/folder.js';
+import { entry, executorOn, signed } from '../../replication/operations-fixture.js';
+
+const suite = defaultSuite(await loadBls());
+const { manifest, secrets } = rehearsedBanks(4, suite);
+const folder = new Folder();
+folder.write('manifest.json', manifestDocument(manifest));
+afterAll(() => folder.remove());
+const verify = (document: object, ...flags: string[]) =>
+  concordat(
+    folder.path,
+    'verify',
+    '--manifest',
+    'manifest.json',
+    folder.write('audit.json', document),
+    ...flags,
+  );
+
+describe.each(ENGINE_NAMES)('hosts on %s', (engine) => {
+  const setups = secrets.map((own, index) =>
+    replicaSetup(engine, { manifest, suite, index, secrets: own, pace: 0.1 }),
+  );
+  const stores = setups.map(() => new MemoryStore());
+  const exporter = { engine, bank: 1, authenticator: setups[1]!.authenticator };
+  const check = (json: unknown) => verifyAuditDocument(json, manifest, suite);
+  let hosts: ReplicaHost[];
+  let audit: AuditDocument;
+  beforeAll(async () => {
+    hosts = await Promise.all(
+      localTransports(4).map((transport, i) =>
+        ReplicaHost.open({ ...setups[i]!, machine: LEDGER, store: stores[i]!, transport, interval: 1 }),
+      ),
+    );
+    for (const name of 'abc') await hosts[1]!.submit([tally(name)]);
+    await vi.waitUntil(() => hosts[1]!.status.stable >= hosts[1]!.status.applied, 60_000);
+    audit = hosts[1]!.exportAudit();
+  });
+  afterAll(() => Promise.all(hosts.map((host) => host.close())));
+
+  it('export an audit log that verifies, whole or from an entry on', async () => {
+    const { stdout } = await verify(audit, '--json', ...(engine === 'raft' ? ['--trust-exporter'] : []));
+    expect(JSON.parse(stdout)).toMatchObject({
+      valid: true,
+      whole: true,
+      certified: engine !== 'raft',
+      operations: { done: 3 },
+    });
+    const second = check(audit).records[1]!;
+    expect(check(hosts[1]!.exportAudit(second.index))).toMatchObject({
+      whole: false,
+      previous: second.previous,
+    });
+    expect((await verify(hosts[1]!.exportAudit(second.index), '--trust-exporter')).stdout).toContain(
+      'lacks its beginning',
+    );
+    expect(() => exportAudit({ ...exporter, store: new MemoryStore() })).toThrow('no checkpoint');
+  });
+
+  it('export one that nobody can change', () => {
+    const { records, anchor } = audit;
+    for (const change of [
+      ...records.map((_, i) => ({ records: records.toSpliced(i, 1) })),
+      ...records.map((record, i) => ({
+        records: records.with(i, record.replace('74616c6c79', '74616c6c78')),
+      })),
+      { records: records.toReversed() },
+      { records: [] },
+      { records: [7] },
+      { anchor: anchor.slice(2) },
+      { bank: 2 },
+      { bank: 4 },
+      { signature: '' },
+      { engine: engine === 'raft' ? 'pbft' : 'raft' },
+      { engine: 'constructor' },
+      { note: 'approved' },
+    ])
+      expect(() => check({ ...audit, ...change }), JSON.stringify(change)).toThrow(ConcordatError);
+  });
+
+  it('cannot pass off a history of their own, however well it is chained and signed', async () => {
+    const store = new MemoryStore();
+    const executor = executorOn({ store, consortium: manifest.consortiumId, interval: 1 });
+    const { index, proof } = check(audit).checkpoint;
+    while (executor.applied < index) entry(executor, signed([tally('invented')]));
+    executor.perform({ type: 'release', index, stable: { ...executor.checkpoints.at(-1)!, proof } });
+    expect(refusal(await verify(exportAudit({ ...exporter, store })), 1)).toContain('no quorum');
+  });
+
+  it('refuse what a bank has no role for, and count it', async () => {
+    await expect(hosts[1]!.submit([{ ...tally('x'), access: 'auditor' }])).rejects.toMatchObject({
+      code: 'SUBMISSION_REFUSED',
+    });
+    for (const metric of [
+      /denied_total\{demand="access"\} [1-9]/,
+      /signatures_total [1-9]/,
+      /store_intact 1/,
+      /outcome="done"\} 3/,
+    ])
+      expect(hosts[1]!.metrics()).toMatch(metric);
+  });
+
+  it('replace a leader that is gone although one bank alone has something to submit', async () => {
+    const leader = await vi.waitUntil(() => hosts.find(({ status }) => status.role === 'leader'), 60_000);
+    await leader.close();
+    expect(leader.health).toMatchObject({ score: 0, lowest: 'state' });
+    expect(await hosts.findLast((host) => host !== leader)!.submit([tally('d')])).toMatchObject([
+      { type: 'done' },
+    ]);
+  });
+});
