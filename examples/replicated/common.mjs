@@ -1,8 +1,9 @@
 // What the programs of this folder share: four members with real keys, and accounts that cannot be overdrawn.
+import { defineSchema } from 'concordat';
 import { bls } from 'concordat/crypto';
 import { defaultSuite } from 'concordat/protocol';
 import { failOperation } from 'concordat/replication';
-import { createConsortium, PAYMENTS, Random } from 'concordat/sim';
+import { createConsortium, Random } from 'concordat/sim';
 
 export const suite = defaultSuite(await bls.loadBls());
 // A rehearsal: in earnest every member makes its own keys, see docs/guides/first-consortium.md.
@@ -10,7 +11,7 @@ export const { manifest, secrets } = createConsortium({
   name: 'Four',
   ids: ['east', 'north', 'south', 'west'],
   faults: 1,
-  schema: PAYMENTS,
+  schema: defineSchema({ name: 'ids', version: 1, absence: 'abstain', key: ['id'], fields: { id: { type: 'integer' } } }),
   suite,
   random: new Random(1),
 });

@@ -85,15 +85,15 @@ export function execute(batch: Batch, state: StateReader, rules: Rules): Executi
     },
   });
   const units = batch.atomic ? [batch.operations] : batch.operations.map((operation) => [operation]);
-  const outcomes: Outcome[] = [];
+  const all: Outcome[] = [];
   for (const unit of units) {
     const part = new Workspace(whole);
-    const own = executeTogether(unit, part, rules, batch.bank);
+    const outcomes = executeTogether(unit, part, rules, batch.bank);
     if (failures.length > 0) throw failures[0];
-    if (own.every(({ type }) => type === 'done')) whole.take(part);
-    outcomes.push(...own);
+    if (outcomes.every(({ type }) => type === 'done')) whole.take(part);
+    all.push(...outcomes);
   }
-  return { outcomes, changes: whole.changes };
+  return { outcomes: all, changes: whole.changes };
 }
 
 function executeTogether(
