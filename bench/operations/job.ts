@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
 import { loadBls } from '../../src/crypto/bls/bls-load.js';
+import { type Clock, nodeClock } from '../../src/node/host/transport.js';
 import { localTransports, ReplicaHost } from '../../src/node/index.js';
 import { SqliteStore } from '../../src/node/sqlite/index.js';
 import { defaultSuite } from '../../src/protocol/statements/default-suite.js';
@@ -20,11 +21,15 @@ const { manifest, secrets } = rehearsedBanks(job === 'heap' ? 7 : 4, suite);
 const folder = mkdtempSync(join(tmpdir(), 'concordat-bench-'));
 process.on('exit', () => rmSync(folder, { recursive: true }));
 const transports = localTransports(manifest.size);
+/** Once there is a leader no timeout runs out: on a busy machine one would measure retries and view changes. */
+let slowness = 1;
+const clock: Clock = { after: (ms, ring) => nodeClock.after(ms * slowness, ring) };
 const hosts = await Promise.all(
   secrets.map(async (own, index) =>
     ReplicaHost.open({
       ...replicaSetup(engine, { manifest, suite, index, secrets: own }),
       machine: LEDGER,
+      clock,
       store: job === 'memory' ? new MemoryStore() : await SqliteStore.open(join(folder, `${index}.db`)),
       transport: transports[index]!,
       onFailure: (failure) => {
@@ -89,10 +94,9 @@ async function speed(): Promise<object> {
   };
 }
 
-await flow(BATCH_SIZE);
+while (hosts.some(({ status }) => status.leader === null)) await setTimeout(5);
+slowness = 30;
 console.log(
-  JSON.stringify(
-    job === 'heap' ? [await memoryAfter(20_000 - BATCH_SIZE), await memoryAfter(80_000)] : await speed(),
-  ),
+  JSON.stringify(job === 'heap' ? [await memoryAfter(20_000), await memoryAfter(80_000)] : await speed()),
 );
 for (const host of hosts) await host.close();

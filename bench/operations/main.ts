@@ -64,7 +64,7 @@ function throughput(): string[] {
     (room) => share(room) >= 0.01,
   );
   return [
-    'Operations a second through four banks in one process: 20,000 payments among 100 accounts in batches of 100, of which each bank has 16 under way, after 10,000 to warm up.\nEvery bank executes everything, and makes and checks its own signatures. Processor time is that of all four, and of all threads.',
+    'Operations a second through four banks in one process: 20,000 payments among 100 accounts in batches of 100, of which each bank has 16 under way, after 10,000 to warm up.\nEvery bank executes everything, and makes and checks its own signatures. Processor time is that of all four, and of all threads.\nTimers run 30 times as long as usual, so that other work on the machine causes no retries.',
     table(
       [
         'engine',

@@ -11,7 +11,13 @@ export const { manifest, secrets } = createConsortium({
   name: 'Four',
   ids: ['east', 'north', 'south', 'west'],
   faults: 1,
-  schema: defineSchema({ name: 'ids', version: 1, absence: 'abstain', key: ['id'], fields: { id: { type: 'integer' } } }),
+  schema: defineSchema({
+    name: 'ids',
+    version: 1,
+    absence: 'abstain',
+    key: ['id'],
+    fields: { id: { type: 'integer' } },
+  }),
   suite,
   random: new Random(1),
 });

@@ -30,7 +30,7 @@ for (const [i, { state }] of banks.entries())
     `${manifest.banks[i].id}: ${['platform', 'ada', 'grace'].map((name) => `${name} ${balance(state, name)}`).join(', ')}`,
   );
 
-// Written to a file as JSON, this is what `concordat verify` takes.
+// Written to a file as JSON, this is what `concordat verify --audit` takes.
 const { records, certified } = verifyAuditDocument(banks[1].exportAudit(), manifest, suite);
 const operations = records.flatMap(({ batches }) => batches).flatMap((batch) => batch.operations);
 console.log(`audit log: ${operations.length} operations, signed by a quorum: ${certified}`);

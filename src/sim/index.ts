@@ -26,6 +26,8 @@ export {
   generate,
   generateEpochs,
 } from './books/generate.js';
+export { type CompareOptions, compare } from './comparison/compare.js';
+export type { Comparison, ComparisonRow, Expectation, OperationsRow } from './comparison/rows.js';
 export { DECISION_ADVERSARIES, type DecisionAdversary } from './decisions/liars.js';
 export {
   type SimulateDecisionOptions,
@@ -33,8 +35,6 @@ export {
   type SimulatedVoter,
   simulateDecision,
 } from './decisions/simulate-decision.js';
-export { type CompareOptions, compare } from './comparison/compare.js';
-export type { Comparison, ComparisonRow, Expectation, OperationsRow } from './comparison/rows.js';
 export {
   type Instability,
   type NetworkError,

@@ -1,7 +1,6 @@
 import { fork } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtemp, rm, symlink, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
 import { build } from 'esbuild';
@@ -30,8 +29,9 @@ const isInstalled = await SqliteStore.open(':memory:').then(
 
 let folder: string;
 beforeAll(async () => {
-  folder = await mkdtemp(join(tmpdir(), 'concordat-'));
-  await symlink(join(ROOT, 'node_modules'), join(folder, 'node_modules'));
+  // Within the project, where the process finds the packages that this one does.
+  await mkdir(join(ROOT, 'out'), { recursive: true });
+  folder = await mkdtemp(join(ROOT, 'out/killed-'));
   await build({
     entryPoints: [join(ROOT, 'test/node/replicas-process.ts')],
     outfile: join(folder, 'replicas.mjs'),
@@ -65,6 +65,7 @@ describe.skipIf(!isInstalled)('replicas that are killed while operations flow', 
           if (said.type === 'done') done.add(said.name);
           if (said.type === 'failed') failures.push(said.what);
         });
+        child.on('exit', (code) => code !== null && failures.push(`the process ended with ${code}`));
         child.send({ engine, run, names });
         return child;
       };
@@ -78,6 +79,7 @@ describe.skipIf(!isInstalled)('replicas that are killed while operations flow', 
         child.kill('SIGKILL');
         await ended;
       }
+      expect(failures).toEqual([]);
       const last = start('last', submitted);
       const ended = once(last, 'exit');
       const counts = await new Promise<readonly (readonly number[])[]>((found, lost) => {

@@ -1,8 +1,8 @@
 import { readFileSync } from 'node:fs';
 import { Command, CommanderError } from 'commander';
+import { addCompare } from '../compare/command.js';
 import { addDecide } from '../decide/decide.js';
 import { addSigner } from '../signer/command.js';
-import { addCompare } from '../compare/command.js';
 import { exitCodeOf, failureLine } from '../terminal/cli-error.js';
 import { addCeremony } from './ceremony.js';
 import { addCheck } from './check.js';

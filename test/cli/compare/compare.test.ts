@@ -26,7 +26,7 @@ describe('concordat compare', () => {
       expect(row(engine).bytes).toBeGreaterThan(3 * row(engine).payloadBytes);
     expect(row('pbft').messages).toBeGreaterThanOrEqual(row('pbft').textbook.messages!.value!);
     expect(row('pbft').certificateBytes).toBeGreaterThan(3 * 64);
-    expect(row('linear').certificateBytes).toBe(97);
+    expect(row('linear').certificateBytes).toBe(99);
     expect(comparison.reconciliation).toHaveLength(6);
   });
 

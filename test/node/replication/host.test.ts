@@ -27,6 +27,7 @@ const verify = (document: object, ...flags: string[]) =>
   concordat(
     folder.path,
     'verify',
+    '--audit',
     '--manifest',
     'manifest.json',
     folder.write('audit.json', document),
