@@ -1,5 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { Command, CommanderError } from 'commander';
+import { addCompare } from '../compare/command.js';
 import { addDecide } from '../decide/decide.js';
 import { addSigner } from '../signer/command.js';
 import { exitCodeOf, failureLine } from '../terminal/cli-error.js';
@@ -22,6 +23,7 @@ const COMMANDS: Readonly<Record<string, AddCommand>> = {
   check: addCheck,
   simulate: addSimulate,
   decide: addDecide,
+  compare: addCompare,
   verify: addVerify,
   keygen: addKeygen,
   ceremony: addCeremony,

@@ -1,0 +1,143 @@
+import { decode } from '../../crypto/encoding/encoding.js';
+import { ConcordatError } from '../../crypto/encoding/error.js';
+import type { BankSecrets } from '../../crypto/keys/keys.js';
+import type { Manifest } from '../../protocol/consortium/manifest.js';
+import type { Role } from '../../protocol/consortium/roles.js';
+import { countingSuite } from '../../protocol/statements/counting-suite.js';
+import type { Suite } from '../../protocol/statements/suite.js';
+import { type Authenticator, countedAuthenticator, identityAuthenticator } from '../engine/authenticator.js';
+import type { EngineError, EngineFactory } from '../engine/engine.js';
+import { isCertified } from '../linear/checkpoints.js';
+import { votersOf } from '../linear/context.js';
+import { linear } from '../linear/index.js';
+import { type AuditChecks, checkAudit, type VerifiedAudit } from '../operations/audit-export.js';
+import { pbft } from '../pbft/index.js';
+import { DEFAULTS } from '../pbft/settings.js';
+import { Committee, certificateCodec, isSame } from '../pbft/statements.js';
+import { raft } from '../raft/index.js';
+
+/** The engines that there are. */
+export const ENGINE_NAMES = ['linear', 'pbft', 'raft'] as const;
+/** One of {@link ENGINE_NAMES}. */
+export type EngineName = (typeof ENGINE_NAMES)[number];
+
+/** One bank of a consortium. */
+export interface SetupOptions {
+  /** Verified. */
+  readonly manifest: Manifest;
+  /** The cryptography. */
+  readonly suite: Suite;
+  /** Of the bank in the manifest. */
+  readonly index: number;
+  /** The bank's keys. */
+  readonly secrets: BankSecrets;
+  /** Factor on the engine's timeouts, which suit a wide-area network; 1 by default. */
+  readonly pace?: number;
+}
+
+/** The options of a replica that follow from a manifest: a host adds state machine, store and links. */
+export interface ReplicaSetup {
+  /** With this bank's keys. */
+  readonly engine: EngineFactory;
+  /** Of this bank. */
+  readonly index: number;
+  /** n. */
+  readonly replicas: number;
+  /** For batches and exports. What it signs holds for no engine, nor in the log of another one. */
+  readonly authenticator: Authenticator;
+  /** The manifest's digest. */
+  readonly consortium: Uint8Array;
+  /** The manifest's. */
+  readonly roles: readonly Role[] | null;
+  /** Signatures that the engine has made and checked so far; an aggregate counts once. */
+  readonly engineWork: { readonly signatures: number; readonly verifications: number };
+}
+
+type Public = Pick<SetupOptions, 'manifest' | 'suite'>;
+
+const signing = ({ manifest, suite }: Public, purpose: string, secretKey: Uint8Array): Authenticator =>
+  identityAuthenticator({ manifest, identity: suite.identity, secretKey, purpose });
+/** Without a key: it verifies, and throws when it is asked to sign. */
+const checking = (keys: Public, purpose: string): Authenticator => signing(keys, purpose, new Uint8Array(0));
+const logPurpose = (engine: string): string => `operations/${engine}/1`;
+
+interface Kind {
+  make(options: SetupOptions, ms: (usual: number) => number): Pick<ReplicaSetup, 'engine' | 'engineWork'>;
+  proof(keys: Public): AuditChecks['isProven'];
+}
+
+const PBFT_TIMES = ['request', 'prePrepare', 'prepare', 'commit', 'viewChange', 'retransmit'] as const;
+
+const KINDS: Readonly<Record<EngineName, Kind>> = {
+  linear: {
+    make({ manifest, suite, secrets }, ms) {
+      const engineWork = { signatures: 0, verifications: 0 };
+      const { bls } = countingSuite(suite, engineWork);
+      const sign = (digest: Uint8Array): Uint8Array => secrets.use('bls', (key) => bls.sign(key, digest));
+      return { engine: linear({ manifest, bls, sign, timeout: ms(5000), heartbeat: ms(1000) }), engineWork };
+    },
+    proof:
+      ({ manifest, suite }) =>
+      (checkpoint) =>
+        isCertified(votersOf(manifest), suite.bls, checkpoint),
+  },
+  pbft: {
+    make(options, ms) {
+      const authenticator = countedAuthenticator(signing(options, 'pbft/1', options.secrets.identity));
+      const times = Object.fromEntries(PBFT_TIMES.map((name) => [name, ms(DEFAULTS[name])]));
+      return { engine: pbft({ authenticator, ...times }), engineWork: authenticator };
+    },
+    proof:
+      (keys) =>
+      ({ index, root, proof }) => {
+        const certificate = decode(certificateCodec, proof);
+        const committee = new Committee(0, keys.manifest.size, checking(keys, 'pbft/1'));
+        return (
+          isSame(certificate, { kind: 'checkpoint', view: 0, index, digest: root }) &&
+          committee.holds(certificate, 'checkpoint')
+        );
+      },
+  },
+  raft: {
+    make: (_, ms) => ({
+      engine: raft({ election: ms(5000), heartbeat: ms(2000) }),
+      engineWork: { signatures: 0, verifications: 0 },
+    }),
+    proof: () => null,
+  },
+};
+
+/**
+ * One bank's replica on the engine of this name. A manifest has one log an engine: signatures of two would hold in both.
+ * @throws `EngineError` `ENGINE_OPTION`
+ */
+export function replicaSetup(engine: EngineName, options: SetupOptions): ReplicaSetup {
+  if (!ENGINE_NAMES.includes(engine))
+    throw new ConcordatError<EngineError>(
+      { code: 'ENGINE_OPTION', option: 'engine' },
+      `the engine is none of ${ENGINE_NAMES.join(', ')}`,
+    );
+  const { manifest, index, secrets, pace = 1 } = options;
+  return {
+    ...KINDS[engine].make(options, (usual) => Math.ceil(usual * pace)),
+    index,
+    replicas: manifest.size,
+    authenticator: signing(options, logPurpose(engine), secrets.identity),
+    consortium: manifest.consortiumId,
+    roles: manifest.body.roles ?? null,
+  };
+}
+
+/**
+ * {@link checkAudit} for the log of replicas that {@link replicaSetup} made: it takes nothing but the manifest.
+ * @throws `AuditExportError`, `AuditError`, or an encoding error
+ */
+export function verifyAuditDocument(json: unknown, manifest: Manifest, suite: Suite): VerifiedAudit {
+  const keys = { manifest, suite };
+  return checkAudit(json, manifest.consortiumId, (name) => {
+    const engine = ENGINE_NAMES.find((each) => each === name);
+    return engine
+      ? { authenticator: checking(keys, logPurpose(engine)), isProven: KINDS[engine].proof(keys) }
+      : null;
+  });
+}
