@@ -71,7 +71,7 @@ export class Writer {
   bytes(bytes: Uint8Array): void {
     const at = this.#grow(expectAnyBytes(bytes, 'bytes').length);
     // A view of a few bytes costs more than they do.
-    if (bytes.length > FEW) this.#buffer.set(bytes, at);
+    if (bytes.length >= FEW) this.#buffer.set(bytes, at);
     else for (let i = 0; i < bytes.length; i++) this.#buffer[at + i] = bytes[i]!;
   }
 
@@ -80,6 +80,18 @@ export class Writer {
    * @throws {@link EncodingError} `ENCODING_OUT_OF_RANGE`, naming `what`.
    */
   uint(value: number, width: number, what: string): void {
+    // Most integers are one byte: this much is short enough to be compiled into its callers.
+    if (
+      width === 1 &&
+      typeof value === 'number' &&
+      (value & 255) === value &&
+      this.#length < this.#buffer.length
+    )
+      this.#buffer[this.#length++] = value;
+    else this.#anyUint(value, width, what);
+  }
+
+  #anyUint(value: number, width: number, what: string): void {
     expectWidth(width, what);
     if (!Number.isSafeInteger(value) || value < 0 || value >= RANGES[width]!)
       encodingError({ code: 'ENCODING_OUT_OF_RANGE', what });
@@ -192,7 +204,7 @@ export class Reader {
   constructor(bytes: Uint8Array) {
     if (!(bytes instanceof Uint8Array)) encodingError({ code: 'ENCODING_NOT_BYTES' });
     // To ask a small array for its buffer moves it out of the heap.
-    const isPlain = Object.getPrototypeOf(bytes) === Uint8Array.prototype;
+    const isPlain = bytes.constructor === Uint8Array;
     this.#bytes = isPlain ? bytes : new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.length);
   }
 
@@ -241,6 +253,12 @@ export class Reader {
    * @throws {@link EncodingError} `ENCODING_TRUNCATED`, or `ENCODING_OUT_OF_RANGE` from 2^53 on.
    */
   uint(width: number, what: string): number {
+    return width === 1 && this.#offset < this.#bytes.length
+      ? this.#bytes[this.#offset++]!
+      : this.#anyUint(width, what);
+  }
+
+  #anyUint(width: number, what: string): number {
     expectWidth(width, what);
     if (width > this.left) encodingError({ code: 'ENCODING_TRUNCATED', what, offset: this.#offset });
     let value = 0;

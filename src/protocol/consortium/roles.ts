@@ -75,7 +75,7 @@ export function ascending<T>(
     return values;
   };
   return {
-    write: (writer, values) => codec.write(writer, [...expect(values)]),
+    write: (writer, values) => codec.write(writer, expect(values) as T[]),
     read: (reader) => expect(codec.read(reader)),
   };
 }

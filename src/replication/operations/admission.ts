@@ -2,7 +2,7 @@ import { equalBytes } from '../../crypto/encoding/bytes.js';
 import { isConcordatError } from '../../crypto/encoding/error.js';
 import { denialOf } from '../../protocol/consortium/roles.js';
 import type { Authenticator } from '../engine/authenticator.js';
-import { decodeEntry } from './entry.js';
+import { previewEntry } from './entry.js';
 import { BATCH_SIZE, batchId, type Operation, type SignedBatch } from './operation.js';
 import type { Rules } from './outcome.js';
 import type { StateMachine } from './state-machine.js';
@@ -58,7 +58,7 @@ export function isAdmissible(
 ): boolean {
   let batches: readonly SignedBatch[];
   try {
-    batches = decodeEntry(payload);
+    batches = previewEntry(payload);
   } catch (error) {
     if (isConcordatError(error)) return false;
     throw error;

@@ -52,3 +52,20 @@ function checksumOf(batches: readonly SignedBatch[]): Uint8Array {
   const parts = batches.flatMap(({ body, signature }) => [body, signature]);
   return hash('operations', ...parts).subarray(0, CHECKSUM_LENGTH);
 }
+
+/** By the very array that a replica's engine holds: replicas in one process share nothing through it. */
+const previewed = new WeakMap<Uint8Array, readonly SignedBatch[]>();
+
+/** {@link decodeEntry} of a payload that is likely to be executed soon, and is not changed until then. */
+export function previewEntry(payload: Uint8Array): readonly SignedBatch[] {
+  const batches = decodeEntry(payload);
+  previewed.set(payload, batches);
+  return batches;
+}
+
+/** {@link decodeEntry} for the last time: what {@link previewEntry} has read is not read again, nor kept any longer. */
+export function takeEntry(payload: Uint8Array): readonly SignedBatch[] {
+  const batches = previewed.get(payload) ?? decodeEntry(payload);
+  previewed.delete(payload);
+  return batches;
+}

@@ -1,4 +1,3 @@
-import { DONE } from '../state/node.js';
 import { equalBytes } from '../../crypto/encoding/bytes.js';
 import { bytes, decode, encode, fixed, struct, u53 } from '../../crypto/encoding/encoding.js';
 import { ConcordatError, isConcordatError, messageOf } from '../../crypto/encoding/error.js';
@@ -17,6 +16,7 @@ import {
   garbageName,
   nodeName,
 } from '../state/names.js';
+import { DONE } from '../state/node.js';
 import { partsOf } from '../state/parts.js';
 import type { OperationStore } from '../state/store.js';
 import { storeForeign } from '../state/store-error.js';
@@ -24,7 +24,7 @@ import { type Root, StateTree } from '../state/tree.js';
 import { knows } from './admission.js';
 import { auditHead, emptyAudit, encodeAudit } from './audit.js';
 import { AuditInspection } from './audit-inspection.js';
-import { decodeEntry } from './entry.js';
+import { takeEntry } from './entry.js';
 import { batchDigest, type SignedBatch, WINDOW } from './operation.js';
 import { decodeOutcomes, encodeOutcomes, execute, type Rules } from './outcome.js';
 import type { StateReader } from './state-machine.js';
@@ -243,7 +243,7 @@ export class Executor implements StateReader {
   #readable(index: number, payload: Uint8Array): readonly SignedBatch[] {
     let batches: readonly SignedBatch[];
     try {
-      batches = decodeEntry(payload);
+      batches = takeEntry(payload);
     } catch (error) {
       if (!isConcordatError(error)) throw error;
       return refuse({ code: 'ENTRY_UNREADABLE', index, reason: error.code });

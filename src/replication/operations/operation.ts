@@ -96,13 +96,17 @@ const wireCodec = struct<{ readonly body: Uint8Array; readonly signature: Uint8A
   signature: fixed(SIGNATURE_LENGTH, 'signature'),
 });
 
+function expectNumber({ number }: Batch): void {
+  if (number === 0) encodingError({ code: 'ENCODING_OUT_OF_RANGE', what: 'batch number' });
+}
+
 /** A batch with its signature. One that does not decode is refused as it is decoded. */
 export const signedBatchCodec: Codec<SignedBatch> = {
   write: (writer, { body, signature }) => wireCodec.write(writer, { body, signature }),
   read: (reader) => {
     const { body, signature } = wireCodec.read(reader);
     const batch = decode(batchCodec, body);
-    if (batch.number === 0) encodingError({ code: 'ENCODING_OUT_OF_RANGE', what: 'batch number' });
+    expectNumber(batch);
     return { batch, body, signature };
   },
 };
@@ -115,7 +119,8 @@ export function signBatch(batch: Batch, authenticator: Pick<Authenticator, 'sign
   const body = encode(batchCodec, batch);
   const signed = { batch, body, signature: authenticator.sign(body) };
   // What nobody would take must not leave the bank that made it.
-  decode(signedBatchCodec, encode(signedBatchCodec, signed));
+  expectNumber(batch);
+  encode(signedBatchCodec, signed);
   return signed;
 }
 

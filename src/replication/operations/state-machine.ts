@@ -42,7 +42,7 @@ export interface StateMachine {
    * banks; one that finds another in the order stops there until it is given a program that knows it.
    */
   readonly kinds: Readonly<Record<string, readonly number[]>>;
-  /** Why an operation makes no sense whatever the state is, such as a payload that does not decode; null when it may. */
+  /** Why an operation makes no sense whatever the state is, such as a payload that does not decode; null when it may. Changes nothing. */
   validate?(operation: Operation): string | null;
   /**
    * Does an operation.
@@ -95,7 +95,12 @@ export class Workspace implements StateAccess {
   }
 
   set(key: string, value: Uint8Array): void {
-    if (typeof key !== 'string' || key === '' || !key.isWellFormed() || utf8Length(key) > MAX_KEY)
+    if (
+      typeof key !== 'string' ||
+      key === '' ||
+      !key.isWellFormed() ||
+      (3 * key.length > MAX_KEY && utf8Length(key) > MAX_KEY)
+    )
       failOperation('key-out-of-bounds');
     if (!(value instanceof Uint8Array) || value.length > MAX_VALUE) failOperation('value-out-of-bounds');
     this.#change(key, new Uint8Array(value));
