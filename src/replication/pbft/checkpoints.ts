@@ -8,6 +8,9 @@ import { type Certificate, certificateCodec, isSame, type Vote } from './stateme
 /** Ticks for which a replica behind a checkpoint tries to get payloads in vain, before it asks for the state. */
 const PATIENCE = 3;
 
+/** Where every entry ends in a checkpoint, one of so many is signed at once: they would be a third of all signatures. */
+const STRIDE = 8;
+
 const checkpointOf = (certificate: Certificate): Checkpoint => ({
   index: certificate.index,
   root: certificate.digest,
@@ -23,6 +26,9 @@ export class Checkpoints {
   readonly #certified = new Map<number, Certificate>();
   /** The last decisions before the stable checkpoint, oldest first. */
   readonly #past = new Map<number, Held<Certificate>>();
+  /** Roots by index that are signed at the next tick, unless a later checkpoint is stable by then. */
+  readonly #deferred = new Map<number, Uint8Array>();
+  #lastMade = -1;
   #pastBytes = 0;
   #isFetching = false;
   #fruitless = 0;
@@ -51,6 +57,14 @@ export class Checkpoints {
 
   /** This replica has made a checkpoint. */
   made(index: number, root: Uint8Array): void {
+    const isBusy = index === this.#lastMade + 1 && this.ordering.last > index;
+    const hasRoom = this.context.settings.window >= 4 * STRIDE;
+    this.#lastMade = index;
+    if (isBusy && hasRoom && index % STRIDE !== 0) this.#deferred.set(index, root);
+    else this.#sign(index, root);
+  }
+
+  #sign(index: number, root: Uint8Array): void {
     if (!this.context.inWindow(index)) return;
     const vote = this.context.committee.sign({ kind: 'checkpoint', view: 0, index, digest: root });
     this.#votesFor(index).set(vote.replica, vote);
@@ -93,6 +107,8 @@ export class Checkpoints {
   /** Asks for a state when payloads will not do. The watermarks move at once, so the replica votes while the state is under way. */
   tick(stalled: boolean): void {
     const { disk, outbox, committee } = this.context;
+    for (const [index, root] of this.#deferred) this.#sign(index, root);
+    this.#deferred.clear();
     this.#fruitless = this.isBehind && stalled ? this.#fruitless + 1 : 0;
     if (!this.isBehind || this.#isFetching) return;
     const target = this.highest!;

@@ -37,6 +37,7 @@ import {
   type Plot,
   rewriting,
 } from './adversary.js';
+import type { ReplicationScenario } from './scenario.js';
 
 /** A faulty replica that speaks PBFT, with the keys of all faulty ones. */
 class Forger {
@@ -80,6 +81,10 @@ class Forger {
   }
 }
 
+/** From the shortest that holds a checkpoint to one that holds many. */
+const windowOf = ({ seed, interval }: ReplicationScenario): number =>
+  [interval, 2 * interval, interval + 32][seed % 3]!;
+
 const forging =
   (conduct: (forger: Forger, plot: Plot) => Conduct): Adversary =>
   (plot) =>
@@ -117,7 +122,7 @@ const halfCommit = forging((forger, { scenario, random }) => {
 
 /** As primary leaves gaps, and gives out indexes at the high watermark and far beyond. */
 const exhauster = forging((forger, { scenario, random }) => {
-  const leap = random.pick([1, 3, Math.min(2 * scenario.interval - 1, 20), 2 * scenario.interval, 2 ** 40]);
+  const leap = random.pick([1, 3, Math.min(windowOf(scenario) - 1, 20), windowOf(scenario), 2 ** 40]);
   return forger.rewrite((message) => {
     if (message.type === 'payload') return [];
     if (message.type !== 'pre-prepare') return null;
@@ -229,8 +234,9 @@ const slanderer: Adversary = ({ scenario, random }) => {
 
 /** PBFT in a campaign, with the adversaries that speak it. */
 export const PBFT: CampaignEngine = {
-  create: ({ pace, interval, window, kept }, _, authenticator) =>
-    pbft({
+  create(scenario, _, authenticator) {
+    const { pace, window, kept } = scenario;
+    return pbft({
       authenticator,
       request: Math.ceil(DEFAULTS.request * pace),
       prePrepare: Math.ceil(DEFAULTS.prePrepare * pace),
@@ -239,10 +245,11 @@ export const PBFT: CampaignEngine = {
       viewChange: Math.ceil(DEFAULTS.viewChange * pace),
       // Later than by default: views then change while replicas still differ.
       retransmit: Math.max(700, Math.ceil(1500 * pace)),
-      window: 2 * interval,
+      window: windowOf(scenario),
       inflight: window,
       kept,
-    }),
+    });
+  },
   liars: maxFaults,
   adversaries: {
     equivocator,

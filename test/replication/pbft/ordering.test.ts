@@ -79,6 +79,14 @@ describe('checkpoints of PBFT', () => {
     expect(c.engines[0]!.compact()).toHaveLength(2);
   });
 
+  it('are signed one in eight while every entry makes one, and the rest at the next tick', () => {
+    const c = new Cluster();
+    c.propose(0, ...Array(11).fill(A));
+    for (let index = 1; index <= 10; index++) made(c, index, 0, 1, 2, 3);
+    c.tick(1);
+    expect(c.told(0, 'stable').map(({ checkpoint }) => checkpoint.index)).toEqual([1, 8, 9, 10]);
+  });
+
   it.each([100, 0])(
     'bring a replica back by payloads while they are kept (%i bytes), else by the state',
     (kept) => {
