@@ -26,7 +26,7 @@ export class Checkpoints {
   readonly #certified = new Map<number, Certificate>();
   /** The last decisions before the stable checkpoint, oldest first. */
   readonly #past = new Map<number, Held<Certificate>>();
-  /** Roots by index that are signed at the next tick, unless a later checkpoint is stable by then. */
+  /** Roots by index that are signed when the order pauses, unless a later checkpoint is stable by then. */
   readonly #deferred = new Map<number, Uint8Array>();
   #lastMade = -1;
   #pastBytes = 0;
@@ -107,8 +107,10 @@ export class Checkpoints {
   /** Asks for a state when payloads will not do. The watermarks move at once, so the replica votes while the state is under way. */
   tick(stalled: boolean): void {
     const { disk, outbox, committee } = this.context;
-    for (const [index, root] of this.#deferred) this.#sign(index, root);
-    this.#deferred.clear();
+    if (stalled) {
+      for (const [index, root] of this.#deferred) this.#sign(index, root);
+      this.#deferred.clear();
+    }
     this.#fruitless = this.isBehind && stalled ? this.#fruitless + 1 : 0;
     if (!this.isBehind || this.#isFetching) return;
     const target = this.highest!;
@@ -163,7 +165,7 @@ export class Checkpoints {
       this.#pastBytes -= payload.length;
     }
     disk.write({ type: 'stable', certificate });
-    for (const byIndex of [this.#votes, this.#certified])
+    for (const byIndex of [this.#votes, this.#certified, this.#deferred])
       for (const index of byIndex.keys()) if (index <= certificate.index) byIndex.delete(index);
     this.learn(this.highest!);
     this.ordering.resume();

@@ -79,11 +79,11 @@ describe('checkpoints of PBFT', () => {
     expect(c.engines[0]!.compact()).toHaveLength(2);
   });
 
-  it('are signed one in eight while every entry makes one, and the rest at the next tick', () => {
+  it('are signed one in eight while every entry makes one, and the rest when the order pauses', () => {
     const c = new Cluster();
     c.propose(0, ...Array(11).fill(A));
     for (let index = 1; index <= 10; index++) made(c, index, 0, 1, 2, 3);
-    c.tick(1);
+    c.tick(2);
     expect(c.told(0, 'stable').map(({ checkpoint }) => checkpoint.index)).toEqual([1, 8, 9, 10]);
   });
 
