@@ -312,3 +312,14 @@ describe('a replica that is behind', () => {
     expect(harness.replica.status).toMatchObject({ applied: 0, fetching: null });
   });
 });
+
+describe('a peer that asks for parts without end', () => {
+  it('has four questions wait for the store, and takes no room from others', () => {
+    const { replica } = new Harness();
+    const bytes = fromLog({ type: 'ask', question: 1, index: 1, places: ['0'] });
+    const ask = (from: number) => replica.step({ type: 'message', from, bytes }).output[0]!.type;
+    expect([1, 1, 1, 1, 1, 2].map(ask)).toEqual(['task', 'task', 'task', 'task', 'refused', 'task']);
+    replica.step({ type: 'answer', answer: { type: 'read', to: 1, question: 1, parts: null } });
+    expect([1, 1].map(ask)).toEqual(['task', 'refused']);
+  });
+});

@@ -1,5 +1,7 @@
 /** Entries by which a checkpoint that is being read may lie behind the stable one: what a reader can make others keep. */
 const MAX_BEHIND = 100_000;
+/** Questions of one replica that may wait for the store, where each costs far more than its bytes. An honest one has one open. */
+const MAX_QUESTIONS = 4;
 
 /**
  * Keeps a checkpoint for as long as another replica reads it. At thousands of operations a second the next one is stable before
@@ -8,10 +10,20 @@ const MAX_BEHIND = 100_000;
 export class Lending {
   /** What each replica reads, and whether it has since the last time that somebody looked. */
   readonly #readers = new Map<number, { readonly index: number; active: boolean }>();
+  readonly #questions = new Map<number, number>();
 
-  /** A replica reads the checkpoint at this index. */
-  read(replica: number, index: number): void {
+  /** A replica asks for parts of the checkpoint at this index. Returns whether it may now. */
+  read(replica: number, index: number): boolean {
+    const open = this.#questions.get(replica) ?? 0;
+    if (open >= MAX_QUESTIONS) return false;
+    this.#questions.set(replica, open + 1);
     this.#readers.set(replica, { index, active: true });
+    return true;
+  }
+
+  /** The store has answered a question of this replica. */
+  answered(replica: number): void {
+    this.#questions.set(replica, this.#questions.get(replica)! - 1);
   }
 
   /** Forgets who has not read since the last time. */

@@ -32,8 +32,8 @@ export class Pool {
   /** In order of arrival. */
   readonly #all = new Map<string, Pending>();
   readonly #held = new Map<number, number>();
-  /** What is ready, by bank, in order of arrival; what has gone since is passed over. */
-  readonly #queues = new Map<number, Pending[]>();
+  /** What is ready, by bank, in order of arrival. Only a leader takes from these, so what goes is removed at once. */
+  readonly #queues = new Map<number, Set<Pending>>();
   #ready = 0;
   /** The bank whose batch was taken last. */
   #last = -1;
@@ -78,9 +78,7 @@ export class Pool {
     pending.state = 'ready';
     this.#ready += weightOf(pending.signed);
     const { bank } = pending.signed.batch;
-    const queue = this.#queues.get(bank);
-    if (queue) queue.push(pending);
-    else this.#queues.set(bank, [pending]);
+    this.#queues.set(bank, (this.#queues.get(bank) ?? new Set<Pending>()).add(pending));
   }
 
   /** What was proposed may have been lost: all of it is ready again, in its order. */
@@ -96,6 +94,7 @@ export class Pool {
     const { batch } = pending.signed;
     this.#held.set(batch.bank, this.#held.get(batch.bank)! - 1);
     if (pending.state === 'ready') this.#ready -= weightOf(pending.signed);
+    this.#queues.get(batch.bank)?.delete(pending);
     pending.state = 'gone';
     this.#all.delete(id);
   }
@@ -112,7 +111,7 @@ export class Pool {
       bytes += signed.body.length + signed.signature.length;
       if (operations > BATCH_SIZE || bytes > MAX_PAYLOAD) return taken;
       const { bank } = signed.batch;
-      this.#queues.get(bank)!.shift();
+      this.#queues.get(bank)!.delete(next);
       this.#ready -= weightOf(signed);
       next.state = 'proposed';
       this.#last = bank;
@@ -124,9 +123,8 @@ export class Pool {
   #next(): Pending | undefined {
     let next: Pending | undefined;
     for (const [bank, queue] of this.#queues) {
-      while (queue[0]?.state === 'gone') queue.shift();
-      if (queue.length === 0) this.#queues.delete(bank);
-      else if (!next || turn(bank, this.#last) < turn(next.signed.batch.bank, this.#last)) next = queue[0];
+      if (queue.size === 0) this.#queues.delete(bank);
+      else if (!next || turn(bank, this.#last) < turn(next.signed.batch.bank, this.#last)) [next] = queue;
     }
     return next;
   }

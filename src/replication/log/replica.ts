@@ -221,8 +221,8 @@ export class Replica {
     else {
       const { question, index, places } = message;
       if (!this.#lending.isBusy) this.#outbox.timer(LENDING, LENDING_TIME);
-      this.#lending.read(from, index);
-      this.#outbox.output({ type: 'task', task: { type: 'read', to: from, question, index, places } });
+      if (!this.#lending.read(from, index)) this.#refused(from, 'asks-too-much');
+      else this.#outbox.output({ type: 'task', task: { type: 'read', to: from, question, index, places } });
     }
   }
 
@@ -253,6 +253,7 @@ export class Replica {
         this.#intake.found(answer);
         return;
       case 'read':
+        this.#lending.answered(answer.to);
         this.#outbox.send(
           answer.to,
           fromLog({ type: 'parts', question: answer.question, parts: answer.parts }),

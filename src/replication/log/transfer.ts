@@ -1,5 +1,6 @@
 import type { Checkpoint } from '../engine/engine.js';
 import type { Task } from '../operations/task.js';
+import { isFullAnswer } from '../state/parts.js';
 import type { PeerMessage } from './messages.js';
 
 /** Milliseconds after which another replica is asked for parts of a state. */
@@ -27,7 +28,7 @@ export class Transfer {
   #source = 0;
   /** Number of the last question. */
   #question: number;
-  /** Replicas that were asked since the last part came. */
+  /** Replicas that were asked since the last answer that was true. */
   #fruitless = 0;
   /** Whether one of them said that it does not have the checkpoint any more. */
   #isGone = false;
@@ -65,6 +66,8 @@ export class Transfer {
   /** The store wants these parts. */
   want(index: number, places: readonly string[]): void {
     if (index !== this.#checkpoint?.index) return;
+    // Only parts that fit are progress: else two liars could keep this replica asking for a checkpoint that is gone.
+    [this.#fruitless, this.#isGone] = [0, false];
     this.#places = places;
     this.#ask();
   }
@@ -74,14 +77,14 @@ export class Transfer {
     // An answer that comes twice, or late, would be held against the next question, and an honest replica for a liar.
     if (question !== this.#question || from !== this.#sources[this.#source]) return;
     if (this.#places.length === 0) return;
-    if (!parts || parts.length === 0) {
+    // A liar that gave one part at a time, each just in time, would hold this replica for as long as the state is large.
+    if (!parts || !isFullAnswer(parts, this.#places)) {
       this.#isGone = true;
       this.next();
       return;
     }
     // Until the store has said what is wanted next, nothing is.
     this.#places = [];
-    [this.#fruitless, this.#isGone] = [0, false];
     this.effects.task({ type: 'take', from, parts });
   }
 

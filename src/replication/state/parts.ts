@@ -30,6 +30,10 @@ export function partsOf(
   return parts;
 }
 
+/** Whether these are as many parts, or as many bytes, as {@link partsOf} gives for places that exist. */
+export const isFullAnswer = (parts: readonly Uint8Array[], places: readonly string[]): boolean =>
+  parts.length >= places.length || parts.reduce((sum, { length }) => sum + length, 0) >= ENOUGH;
+
 function nodeAt(tree: StateTree, place: string): Uint8Array | null {
   let link: Link | null = tree.top;
   for (let depth = 0; depth < place.length; depth++) {
