@@ -141,6 +141,20 @@ describe('the oracle of replication', () => {
     ]);
   });
 
+  it('sees a key that only a batch which was rolled back has written', () => {
+    const { oracle } = watched([[tally('x'), pay, pay]]);
+    oracle.state(1, watched([[tally('x')]]).executor);
+    expect(oracle.violations).toEqual(['state: 1 has 1 for tally/x, not null']);
+  });
+
+  it('sees a false outcome of a later operation, and a failure of what was never ordered', () => {
+    const { oracle } = watched([[tally('x'), pay]]);
+    const failed = { type: 'failed', code: 'overdrawn' } as const;
+    oracle.acknowledged(0, 'x', [{ type: 'done', value: new Uint8Array(0) }, failed]);
+    oracle.acknowledged(0, 'y', [failed]);
+    expect(oracle.violations).toHaveLength(2);
+  });
+
   it('sees a batch that is executed again, or not at all', () => {
     const { oracle } = watched([[tally('x')]]);
     const again = signed([tally('x')]);

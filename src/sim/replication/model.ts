@@ -11,6 +11,10 @@ export class LedgerModel {
   #tallies = new Map<string, number>();
   /** What became of each batch, as text. */
   readonly #done = new Map<string, string>();
+  /** By tally: what became of it and of the payments after it in its batch. */
+  readonly #answers = new Map<string, string[]>();
+  /** Accounts that any payment has named, done or not. */
+  readonly #named = new Set<string>();
 
   /** Takes the batches of the next entry. Returns what became of each, as {@link outcomesText} writes it. */
   take(batches: readonly SignedBatch[]): readonly string[] {
@@ -26,6 +30,7 @@ export class LedgerModel {
           return 'done';
         }
         const { from, to, amount } = readPayment(operation);
+        this.#named.add(from).add(to);
         // Money that somebody pays himself has to be there only once it has come.
         if (this.account(from) + (from === to ? amount : 0) < amount) return 'failed';
         this.#accounts.set(from, this.account(from) - amount);
@@ -36,6 +41,14 @@ export class LedgerModel {
       if (batch.atomic && failed >= 0) {
         [this.#accounts, this.#tallies] = before;
         for (const i of results.keys()) results[i] = i === failed ? 'failed' : 'rolled-back';
+      }
+      let answer: string[] = [];
+      for (const [i, operation] of batch.operations.entries()) {
+        if (operation.kind === 'tally') {
+          answer = [];
+          this.#answers.set(readTally(operation), answer);
+        }
+        answer.push(results[i]!);
       }
       this.#done.set(id, results.join());
       return results.join();
@@ -57,10 +70,15 @@ export class LedgerModel {
     return this.#done.get(id);
   }
 
-  /** Every key that the state must have, with its value. */
-  *state(): Generator<readonly [string, number]> {
-    for (const [name, amount] of this.#accounts) yield [`account/${name}`, amount];
-    for (const [name, count] of this.#tallies) yield [`tally/${name}`, count];
+  /** What became of the submission that begins with this tally, undefined when it was not ordered. */
+  answer(tally: string): string | undefined {
+    return this.#answers.get(tally)?.join();
+  }
+
+  /** Every key that an operation has named, with its value; null where all of them failed or were rolled back. */
+  *state(): Generator<readonly [string, number | null]> {
+    for (const name of this.#named) yield [`account/${name}`, this.#accounts.get(name) ?? null];
+    for (const name of this.#answers.keys()) yield [`tally/${name}`, this.#tallies.get(name) ?? null];
   }
 }
 

@@ -76,13 +76,18 @@ export class ReplicationOracle {
         count > 1 ? 'once' : 'acknowledged',
         `${client} was told of ${tally}, which was done ${count} times`,
       );
+    else if (outcomesText(outcomes) !== this.#model.answer(tally))
+      this.#violated(
+        'acknowledged',
+        `${client} was told ${outcomesText(outcomes)} of ${tally}, which is not so`,
+      );
   }
 
   /** The state of a replica that has executed all entries. */
   state(replica: number, state: StateReader): void {
     for (const [key, value] of this.#model.state()) {
       const stored = state.get(key);
-      if (!stored || decode(u53, stored) !== value)
+      if ((stored && decode(u53, stored)) !== value)
         this.#violated('state', `${replica} has ${stored && decode(u53, stored)} for ${key}, not ${value}`);
     }
   }
