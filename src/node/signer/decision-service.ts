@@ -24,7 +24,7 @@ import type { RunningService, ServiceContext, SignerService } from './service.js
 
 /** What the signer's operator says of decisions. Rule and rounds are those of new ones, and the same at all banks. */
 export interface DecisionServiceOptions extends Pick<DecisionOptions, 'rule' | 'rounds' | 'timeoutMs'> {
-  /** Whether the host may give this as the bank's opinion. */
+  /** Whether the host may give this as the bank's opinion. Only `true` permits; a promise does not. */
   readonly permit: (vote: VoteRequest) => boolean;
 }
 
@@ -129,7 +129,7 @@ class Decisions implements RunningService {
 
   #vote(vote: VoteRequest): void {
     const { id, subject } = vote;
-    if (!this.options.permit(vote))
+    if (this.options.permit(vote) !== true)
       throw signerError({ code: 'SIGNER_REFUSED', what: 'vote' }, 'the signer does not permit this vote');
     const known = this.#byId.get(id);
     if (known && known.terms.subject !== subject)

@@ -53,6 +53,9 @@ async function openRegister(
   const lock = await Lock.take(fs, `${path}.lock`, options.processes);
   let [file, found]: [LogFile | null, Uint8Array | null] = [null, null];
   try {
+    // A start as lost may have failed after it put record and anchor aside: that is no clean slate.
+    if (options.record === 'new' && (await attempt(path, 'look', () => fs.exists(`${path}.lost`))))
+      refuse({ code: 'LOG_EXISTS', path: directory }, 'a record was declared lost here, so it is not new');
     if (await attempt(path, 'look', () => fs.exists(path))) {
       const take = (value: Uint8Array): void => {
         found = value;

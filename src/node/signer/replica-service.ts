@@ -13,7 +13,7 @@ export interface ReplicaServiceOptions
     ReplicaHostOptions,
     'index' | 'replicas' | 'consortium' | 'transport' | 'clock' | 'onOutput' | 'onFailure'
   > {
-  /** Whether the host may have this operation signed in the bank's name. */
+  /** Whether the host may have this operation signed in the bank's name. Only `true` permits; a promise does not. */
   readonly permit: (operation: Operation) => boolean;
 }
 
@@ -29,7 +29,7 @@ export function expectMemory({ lost }: ServiceContext, service: string): void {
 /**
  * The operations log on any engine as the service `replica` of a signer. Operations are executed in the signer, so that it signs no
  * checkpoint that it is only told.
- * @param setUp makes engine, authenticator and store, with the keys and in the folder of the context
+ * @param setUp adds machine, `permit` and a store in the context's folder to `replicaSetup(engine, context)`
  */
 export function replicaService(
   setUp: (context: ServiceContext) => ReplicaServiceOptions | Promise<ReplicaServiceOptions>,
@@ -63,7 +63,7 @@ export function replicaService(
         if (request.type === 'health') return host.health;
         if (request.type === 'audit') return host.exportAudit(request.from);
         if (request.type === 'get') return host.state.get(request.key);
-        if (!request.operations.every((each) => options.permit(each)))
+        if (!request.operations.every((each) => options.permit(each) === true))
           throw signerError(
             { code: 'SIGNER_REFUSED', what: 'operation' },
             'the signer does not permit this operation',

@@ -3,59 +3,51 @@ import { connectSigner } from '../../../src/node/signer/connect.js';
 import { decisionService } from '../../../src/node/signer/decision-service.js';
 import { replicaService } from '../../../src/node/signer/replica-service.js';
 import { serveSigner } from '../../../src/node/signer/serve.js';
-import type { ServiceContext } from '../../../src/node/signer/service.js';
-import { identityAuthenticator } from '../../../src/replication/engine/authenticator.js';
-import type { EngineFactory } from '../../../src/replication/engine/engine.js';
-import { linear } from '../../../src/replication/linear/index.js';
-import { pbft } from '../../../src/replication/pbft/index.js';
+import { replicaSetup, verifyAuditDocument } from '../../../src/replication/setup/setup.js';
 import { MemoryStore } from '../../../src/replication/state/store.js';
 import { LEDGER, payment, tally } from '../../../src/sim/replication/ledger.js';
 import { fixture } from './attacks.js';
 import { endOf, inWorld } from './world.js';
 
-const authenticator = ({ manifest, suite, secrets }: ServiceContext, purpose: string) =>
-  identityAuthenticator({ manifest, identity: suite.identity, secretKey: secrets.identity, purpose });
-
-const ENGINES: Record<string, (context: ServiceContext) => EngineFactory> = {
-  linear: ({ manifest, suite: { bls }, secrets }) =>
-    linear({ manifest, bls, sign: (digest) => bls.sign(secrets.bls, digest) }),
-  pbft: (context) => pbft({ authenticator: authenticator(context, 'pbft/1') }),
-};
-
 describe('behind a signer', () => {
-  it.each(Object.keys(ENGINES))('%s orders what is permitted, and never runs without its log', (name) =>
-    inWorld(fixture, async (world) => {
-      const stores = fixture.secrets.map(() => new MemoryStore());
-      const services = [
-        replicaService((context) => ({
-          engine: ENGINES[name]!(context),
-          authenticator: authenticator(context, 'batches/1'),
-          store: stores[context.index]!,
-          machine: LEDGER,
-          roles: null,
-          permit: ({ kind }) => kind === 'tally',
-        })),
-      ];
-      await world.openAll({ services });
-      const stop = await serveSigner(world.signers[1]!, world.folder.at('socket'));
-      await world.host(1, await connectSigner(world.folder.at('socket')));
-      const submit = (bank: number) => world.until(world.hosts[bank]!.submit([tally('x')]));
-      expect(await submit(1)).toMatchObject([{ type: 'done' }]);
-      expect(
-        await endOf(world.hosts[1]!.submit([tally('y'), payment({ from: 'a', to: 'b', amount: 1 })])),
-      ).toBe('SIGNER_REFUSED');
-      await world.open(2, { services });
-      const backup = ['replica', 'position'].map((log) => [log, stores[2]!.log(log).entries] as const);
-      expect(await submit(2)).toMatchObject([{ type: 'done' }]);
-      expect(await world.hosts[1]!.metrics()).toContain('# TYPE');
-      expect(world.failures.filter(Boolean)).toEqual([]);
-      await world.signers[2]!.close();
-      for (const [log, entries] of backup) stores[2]!.log(log).replace(entries);
-      expect(await endOf(world.open(2, { services }))).toBe('SIGNER_ROLLED_BACK log');
-      await world.open(2, { record: 'lost' });
-      expect(await endOf(world.open(2, { services }))).toBe('SIGNER_CANNOT_RESUME');
-      await stop();
-    }),
+  it.each(['linear', 'pbft'] as const)(
+    '%s orders what is permitted, and never runs without its log',
+    (name) =>
+      inWorld(fixture, async (world) => {
+        const stores = fixture.secrets.map(() => new MemoryStore());
+        const services = [
+          replicaService((context) => ({
+            ...replicaSetup(name, context),
+            interval: 1,
+            store: stores[context.index]!,
+            machine: LEDGER,
+            permit: ({ kind }) => kind === 'tally',
+          })),
+        ];
+        await world.openAll({ services });
+        const stop = await serveSigner(world.signers[1]!, world.folder.at('socket'));
+        await world.host(1, await connectSigner(world.folder.at('socket')));
+        const submit = (bank: number) => world.until(world.hosts[bank]!.submit([tally('x')]));
+        expect(await submit(1)).toMatchObject([{ type: 'done' }]);
+        expect(
+          await endOf(world.hosts[1]!.submit([tally('y'), payment({ from: 'a', to: 'b', amount: 1 })])),
+        ).toBe('SIGNER_REFUSED');
+        await world.open(2, { services });
+        const backup = ['replica', 'position'].map((log) => [log, stores[2]!.log(log).entries] as const);
+        expect(await submit(2)).toMatchObject([{ type: 'done' }]);
+        expect(await world.hosts[1]!.metrics()).toContain('# TYPE');
+        await world.run(200);
+        expect(
+          verifyAuditDocument(await world.hosts[1]!.exportAudit(), fixture.manifest, fixture.suite),
+        ).toMatchObject({ certified: true, whole: true });
+        expect(world.failures.filter(Boolean)).toEqual([]);
+        await world.signers[2]!.close();
+        for (const [log, entries] of backup) stores[2]!.log(log).replace(entries);
+        expect(await endOf(world.open(2, { services }))).toBe('SIGNER_ROLLED_BACK log');
+        await world.open(2, { record: 'lost' });
+        expect(await endOf(world.open(2, { services }))).toBe('SIGNER_CANNOT_RESUME');
+        await stop();
+      }),
   );
 
   it('a vote is neither changed nor cast against a lock, also after a restart', () =>
@@ -90,5 +82,27 @@ describe('behind a signer', () => {
       world.wipe('0/decisions');
       expect(await endOf(world.open(0, { services }))).toBe('SIGNER_ROLLED_BACK log');
       expect(await endOf(world.open(0, { services, record: 'lost' }))).toBe('SIGNER_CANNOT_RESUME');
+      // That start has put record and anchor aside.
+      expect(await endOf(world.open(0, { services, record: 'new' }))).toBe('LOG_EXISTS');
+      world.wipe('0');
+      expect(await endOf(world.open(0, { services, record: 'new' }))).toBe('LOG_EXISTS');
+      await world.open(0, { record: 'lost' });
+    }));
+
+  it('the promise of a refusal is no permission', () =>
+    inWorld(fixture, async (world) => {
+      const permit = (async () => false) as never;
+      const replica = replicaService((context) => ({
+        ...replicaSetup('pbft', context),
+        store: new MemoryStore(),
+        machine: LEDGER,
+        permit,
+      }));
+      await world.openAll({ services: [decisionService({ permit }), replica] });
+      const host = world.hosts[0]!;
+      expect(
+        await endOf(host.vote({ id: 'a', subject: '', attempt: 1, choice: 'approve', reason: '' })),
+      ).toBe('SIGNER_REFUSED');
+      expect(await endOf(world.until(host.submit([tally('x')])))).toBe('SIGNER_REFUSED');
     }));
 });
