@@ -157,7 +157,7 @@ export class Token {
 
   /**
    * Puts the identity key into the token, and encrypts the others under an AES-256 key that the token makes. Neither can be read
-   * back. Keys of this bank that the token has already are used again.
+   * back. Keys of this bank that the token has already are used again, unless it would give them away or does not sign as the bank.
    * @returns 188 bytes for {@link Token.unwrap}: public identity key, nonce, ciphertext
    */
   enrol(secrets: BankSecrets): Uint8Array {
@@ -186,6 +186,8 @@ export class Token {
           secrets.use('identity', (key) =>
             library.C_CreateObject(session, template({ ...signing, value: view(key) })),
           );
+        // Now, while the operator still has the keystore at hand. The signature is thrown away.
+        this.#sign(this.#key(CKO.privateKey, id), id, randomBytes(KEY));
         const wrapping = template({ ...kept, valueLength: KEY, encrypt: true, decrypt: true, wrap: false });
         if (this.#find(CKO.secretKey, id).length === 0)
           library.C_GenerateKey(session, { mechanism: CKM.aesKeyGen }, wrapping);
@@ -223,14 +225,7 @@ export class Token {
         );
         library.C_Decrypt(session, view(wrapped.subarray(KEY + NONCE)), plain);
         const at = (i: number): Uint8Array => plain.subarray(i * KEY, (i + 1) * KEY);
-        const sign = (_: Uint8Array, message: Uint8Array): Uint8Array =>
-          trying('sign', () => {
-            library.C_SignInit(session, { mechanism: CKM.eddsa }, key);
-            const signature = new Uint8Array(library.C_Sign(session, view(message), Buffer.alloc(64)));
-            // A faulty Ed25519 signature beside the right one can give the key away.
-            if (!identity.verify(id, message, signature)) throw new Error('its signature does not verify');
-            return signature;
-          });
+        const sign = (_: Uint8Array, message: Uint8Array): Uint8Array => this.#sign(key, id, message);
         return {
           secrets: new BankSecrets({
             bls: at(0),
@@ -250,6 +245,17 @@ export class Token {
   /** Ends the session. */
   close(): void {
     trying('close', () => this.library.C_Finalize());
+  }
+
+  #sign(key: Handle, id: Uint8Array, message: Uint8Array): Uint8Array {
+    const { library, session } = this;
+    return trying('sign', () => {
+      library.C_SignInit(session, { mechanism: CKM.eddsa }, key);
+      const signature = new Uint8Array(library.C_Sign(session, view(message), Buffer.alloc(64)));
+      // A faulty Ed25519 signature beside the right one can give the key away.
+      if (!identity.verify(id, message, signature)) throw new Error('its signature does not verify');
+      return signature;
+    });
   }
 
   #gcm(iv: Uint8Array, aad: Uint8Array): object {

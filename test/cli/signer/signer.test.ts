@@ -1,6 +1,6 @@
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, mkdirSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeAll, describe, expect, it, vi } from 'vitest';
 import { fromHex } from '../../../src/crypto/encoding/bytes.js';
@@ -8,9 +8,17 @@ import { createBankKeystore } from '../../../src/crypto/keys/bank-keystore.js';
 import { deriveSecrets, generateMnemonic, publicKeys } from '../../../src/crypto/keys/keys.js';
 import { Token } from '../../../src/node/pkcs11/token.js';
 import { connectSigner } from '../../../src/node/signer/connect.js';
+import { decisionService } from '../../../src/node/signer/decision-service.js';
+import type { SignerOptions } from '../../../src/node/signer/options.js';
+import { replicaService } from '../../../src/node/signer/replica-service.js';
+import { SqliteStore } from '../../../src/node/sqlite/sqlite-store.js';
+import { decisionDocument, verifyDecision } from '../../../src/protocol/decisions/document.js';
 import { manifestDocument } from '../../../src/protocol/seal/documents.js';
+import { replicaSetup } from '../../../src/replication/setup/setup.js';
+import { MemoryStore } from '../../../src/replication/state/store.js';
 import { createConsortium } from '../../../src/sim/books/consortium.js';
 import { Random } from '../../../src/sim/network/random.js';
+import { LEDGER as machine, payment } from '../../../src/sim/replication/ledger.js';
 import { fixture as base, expectOneWord } from '../../node/signer/attacks.js';
 import { endOf, inWorld, type World } from '../../node/signer/world.js';
 import { LEDGER } from '../../protocol/fixtures/network.js';
@@ -22,6 +30,8 @@ const hasToken =
   process.env.SOFTHSM2_MODULE !== undefined ||
   (existsSync(MODULE) &&
     (await endOf(Token.open({ module: '/none', label: '', pin: '' }))) === 'TOKEN_FAILED');
+const hasSqlite =
+  (await endOf(SqliteStore.open(':memory:').then((store) => store.close()))) !== 'SQLITE_PACKAGE_MISSING';
 
 const { suite } = base;
 const random = new Random(1);
@@ -62,11 +72,11 @@ afterEach(() => {
   vi.unstubAllEnvs();
 });
 
-async function prepare(world: World): Promise<void> {
+async function prepare(world: World, options: Partial<SignerOptions> = {}): Promise<void> {
   world.folder.write('manifest.json', manifestDocument(fixture.manifest));
   world.folder.write('keystore.json', keystore);
   world.folder.write('password', 'correct horse');
-  await world.openAll({}, [1, 2, 3]);
+  await world.openAll(options, [1, 2, 3]);
 }
 
 async function start(world: World, ...flags: string[]): Promise<void> {
@@ -111,6 +121,53 @@ describe('concordat signer', () => {
       expect(await stop('SIGTERM')).toBe(0);
       expect(existsSync(world.folder.at('socket'))).toBe(false);
     }));
+
+  it.skipIf(!hasSqlite)('runs the services of the guide, as they stand there', () =>
+    inWorld(fixture, async (world) => {
+      const { folder } = world;
+      const permit = () => true;
+      const replica = replicaService((context) => ({
+        ...replicaSetup('linear', context),
+        store: new MemoryStore(),
+        machine,
+        permit,
+      }));
+      await prepare(world, { services: [decisionService({ permit }), replica] });
+      mkdirSync(folder.at('node_modules'));
+      symlinkSync(ROOT, folder.at('node_modules/concordat'));
+      folder.write(
+        'services.mjs',
+        /```js\n(.*?)```/s.exec(readFileSync(join(ROOT, 'docs/guides/signer.md'), 'utf8'))![1]!,
+      );
+      folder.write(
+        'machine.mjs',
+        "export { LEDGER as machine } from './node_modules/concordat/dist/sim/replication/ledger.js';",
+      );
+      await start(world, ...KEYSTORE, '--record', 'new', '--services', 'services.mjs');
+      const host = world.hosts[0]!;
+      let end = '';
+      void endOf(host.submit([payment({ from: 'a', to: 'b', amount: 1 })])).then((how) => {
+        end = how;
+      });
+      await world.carryUntil(() => end !== '');
+      expect(end).toBe('done');
+
+      const vote = {
+        id: 'schema-2',
+        subject: 'Adopt schema 2',
+        attempt: 1,
+        choice: 'approve',
+        reason: '',
+      } as const;
+      for (const other of [{ subject: 'Pay me' }, { choice: 'reject' }, { attempt: 2 ** 32 - 1 }] as const)
+        expect(await endOf(host.vote({ ...vote, ...other }))).toBe('SIGNER_REFUSED');
+      for (const each of world.hosts.slice(0, 3)) await each.vote(vote);
+      while (!(await host.decision(vote.id))!.certificate) await world.run(10);
+      const document = decisionDocument(fixture.manifest, (await host.decision(vote.id))!);
+      expect(verifyDecision(fixture.manifest, document).outcome).toBe('approved');
+      expect(await stop('SIGTERM')).toBe(0);
+    }),
+  );
 
   it.skipIf(!hasToken)('seals an epoch with the identity key in SoftHSM, and no keystore', () =>
     inWorld(fixture, async (world) => {
@@ -157,6 +214,29 @@ describe('concordat signer', () => {
         ...[35, 100, 187].map((at) => wrapped.with(at, wrapped[at]! ^ 1)),
       ])
         expect(await endOf(unwrap('bank', bytes))).toBe('TOKEN_FAILED');
+
+      // A token that does not keep what it is given: it makes the key extractable, or holds another one.
+      const name = 'pkcs11js';
+      const { PKCS11, CKA_EXTRACTABLE, CKA_VALUE } = (await import(name)).default;
+      const create = PKCS11.prototype.C_CreateObject;
+      for (const [bank, type, value, code] of [
+        [1, CKA_EXTRACTABLE, true, 'TOKEN_KEY_EXPOSED'],
+        [2, CKA_VALUE, Buffer.alloc(32, 1), 'TOKEN_FAILED'],
+      ]) {
+        const token = await Token.open({ module: MODULE, label: 'other', pin: '123456' });
+        const library = Reflect.get(token, 'library');
+        Object.defineProperty(library, 'C_CreateObject', {
+          value: (session: unknown, template: { type: number }[]) =>
+            create.call(
+              library,
+              session,
+              template.map((each) => (each.type === type ? { type, value } : each)),
+            ),
+        });
+        const end = await endOf((async () => token.enrol(keys[bank]!.secrets))());
+        token.close();
+        expect(end).toBe(code);
+      }
 
       await start(world, ...TOKEN, '--record', 'new');
       world.begin();
