@@ -9,7 +9,9 @@ import { RESULTS, writeSection } from '../sections.js';
 function job<T>(kind: string, engine: string): T {
   const file = fileURLToPath(new URL('./job.js', import.meta.url));
   return JSON.parse(
-    execFileSync(process.execPath, ['--expose-gc', file, kind, engine], { encoding: 'utf8' }),
+    execFileSync(process.execPath, ['--expose-gc', '--single-threaded-gc', file, kind, engine], {
+      encoding: 'utf8',
+    }),
   );
 }
 
@@ -64,7 +66,7 @@ function throughput(): string[] {
     (room) => share(room) >= 0.01,
   );
   return [
-    'Operations a second through four banks in one process: 20,000 payments among 100 accounts in batches of 100, of which each bank has 16 under way, after 10,000 to warm up.\nEvery bank executes everything, and makes and checks its own signatures. Processor time is that of all four, and of all threads.\nTimers run 30 times as long as usual, so that other work on the machine causes no retries.',
+    'Operations a second through four banks in one process: 20,000 payments among 100 accounts in batches of 100, of which each bank has 16 under way, after 10,000 to warm up.\nEvery bank executes everything, and makes and checks its own signatures. Processor time is that of all four, and of all threads.\nTimers run 30 times as long as usual, so that other work on the machine causes no retries. The collector has no threads of its own, as on one core.',
     table(
       [
         'engine',

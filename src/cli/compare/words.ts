@@ -54,7 +54,7 @@ export function partsOf({ parameters: p, operations, reconciliation }: Compariso
       id: 'reconciliation',
       title: 'Reconciliation',
       setting: `${counted(p.records, 'record')} at each bank, 1 % of them in error somewhere; one epoch, without statistics.`,
-      note: 'D is the bytes of a bank’s records, d of those that differ. Naive broadcast is not compressed here; it shows every record to every bank, and certifies nothing.',
+      note: 'D is the bytes of a bank’s records, d of those that differ. Beyond 32 banks votes go to the leader and not to all: fewer messages, two delays more. Naive broadcast is not compressed here; it shows every record to every bank, and certifies nothing.',
       measures: COMMON,
       ...sorted(reconciliation),
     },
