@@ -218,6 +218,7 @@ const ROWS: Readonly<Record<string, Row>> = {
   'encoding.Reader': row((of: Uint8Array) => new encoding.Reader(of), bytes(3)),
   ...methods('encoding.Reader', new encoding.Reader(bytes(9)), {
     bytes: [1, 'what'],
+    text: [1, 'what'],
     uint: [1, 'what'],
     finish: [],
   }),
@@ -228,6 +229,7 @@ const ROWS: Readonly<Record<string, Row>> = {
     view: [],
     finish: [],
     clear: [],
+    erase: [],
   }),
   ...Object.fromEntries(
     Object.entries({
