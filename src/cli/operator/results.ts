@@ -1,0 +1,92 @@
+import { readdir, readFile, stat } from 'node:fs/promises';
+import { join } from 'node:path';
+import * as v from 'valibot';
+import { systemReason } from '../terminal/system-reason.js';
+
+/** What is served of an epoch's folder, and nothing else is. */
+export const RESULT_FILES = ['report.html', 'breaks.csv', 'reconciled.csv', 'explain.jsonl', 'seal.json'];
+
+const MAX_SEAL_BYTES = 64 * 2 ** 20;
+/** Most epochs whose summaries stay in memory. */
+const REMEMBERED = 100;
+
+const whole = v.pipe(v.number(), v.safeInteger());
+const sealSummary = v.object({
+  resultRoot: v.string(),
+  totals: v.object({
+    unanimous: whole,
+    settled: whole,
+    disputed: whole,
+    unvouched: whole,
+    unresolved: whole,
+  }),
+  inputs: v.array(v.string()),
+  executors: v.array(v.string()),
+  evidence: v.array(v.object({ accused: v.string(), kind: v.string() })),
+});
+
+/** An epoch as its folder has it. The node checked the seal before it wrote it; it is not checked again here. */
+export interface PastEpoch extends v.InferOutput<typeof sealSummary> {
+  readonly epoch: number;
+  /** When the seal was written at this bank. */
+  readonly at: Date;
+  /** Those of {@link RESULT_FILES} that are there. */
+  readonly files: readonly string[];
+}
+
+/** A folder that cannot be read, and why. */
+export interface UnreadEpoch {
+  readonly epoch: number;
+  readonly fault: string;
+}
+
+const folderOf = (epoch: number): string => String(epoch).padStart(6, '0');
+
+/** Reads a node's folder of results, which has a folder for each epoch. */
+export class Results {
+  readonly #known = new Map<number, PastEpoch>();
+
+  constructor(private readonly directory: string) {}
+
+  /** Where a file of an epoch is. */
+  path(epoch: number, file = ''): string {
+    return join(this.directory, folderOf(epoch), file);
+  }
+
+  /** Newest first; none where the folder is not made yet. @throws a system error */
+  async epochs(): Promise<number[]> {
+    const names = await readdir(this.directory).catch((error) =>
+      error.code === 'ENOENT' ? [] : Promise.reject(error),
+    );
+    return names
+      .filter((name) => /^(\d{6}|[1-9]\d{6,14})$/.test(name))
+      .map(Number)
+      .sort((a, b) => b - a);
+  }
+
+  /** Never rejects. */
+  async read(epoch: number): Promise<PastEpoch | UnreadEpoch> {
+    try {
+      const file = this.path(epoch, 'seal.json');
+      const [{ mtime: at, size }, names] = await Promise.all([stat(file), readdir(this.path(epoch))]);
+      const files = RESULT_FILES.filter((name) => names.includes(name));
+      const known = this.#known.get(epoch);
+      if (known?.at.getTime() === at.getTime()) return { ...known, files };
+      if (size > MAX_SEAL_BYTES) return { epoch, fault: 'seal.json is too large to be shown' };
+      const past = { ...v.parse(sealSummary, JSON.parse(await readFile(file, 'utf8'))), epoch, at, files };
+      if (this.#known.size >= REMEMBERED) this.#known.clear();
+      this.#known.set(epoch, past);
+      return past;
+    } catch (error) {
+      const isMalformed = error instanceof SyntaxError || v.isValiError(error);
+      return { epoch, fault: isMalformed ? 'seal.json is not a seal' : `seal.json: ${systemReason(error)}` };
+    }
+  }
+
+  /** The newest epoch; null where there is none that can be read. */
+  async latest(): Promise<PastEpoch | null> {
+    const [epoch] = await this.epochs().catch(() => []);
+    const past = epoch === undefined ? null : await this.read(epoch);
+    return past && !('fault' in past) ? past : null;
+  }
+}

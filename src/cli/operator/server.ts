@@ -1,0 +1,156 @@
+import { once } from 'node:events';
+import { open } from 'node:fs/promises';
+import { createServer, type IncomingMessage } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import type { Readable } from 'node:stream';
+import { pipeline } from 'node:stream/promises';
+import { failureLine, usageError } from '../terminal/cli-error.js';
+import { systemReason } from '../terminal/system-reason.js';
+import { Access, isForeign, isLoopback } from './access.js';
+import { metricsText } from './metrics.js';
+import type { Monitor } from './monitor.js';
+import { RESULT_FILES, Results } from './results.js';
+
+/** What a node gives its HTTP side. */
+export interface OperatorOptions {
+  /** Whoever does not come over loopback gets `/metrics`, `/health` and `/ready`, and nothing else. */
+  readonly host: string;
+  readonly port: number;
+  /** From `readToken`. */
+  readonly token: string;
+  readonly monitor: Monitor;
+  /** The folder that has a folder for each epoch, `000000` and so on. */
+  readonly results: string;
+  /** `POST /epochs`: asks for an epoch and does not wait for it. Gives its number, or why not. */
+  readonly requestEpoch: () => { readonly epoch: number } | { readonly refused: string };
+}
+
+/** A server that listens. */
+export interface OperatorServer {
+  /** Without the token, and without a slash at its end. */
+  readonly url: string;
+  /** Ends all connections. */
+  close(): Promise<void>;
+}
+
+/** A response, but for the headers that all have. */
+export interface Answer {
+  readonly status: number;
+  readonly headers: Readonly<Record<string, string>>;
+  readonly body: string | Readable;
+}
+
+const HTML = 'text/html; charset=utf-8';
+const MAX_CONNECTIONS = 128;
+const ALWAYS = {
+  'cache-control': 'no-store',
+  'content-security-policy': "default-src 'none'; frame-ancestors 'none'",
+  'cross-origin-resource-policy': 'same-origin',
+  'referrer-policy': 'no-referrer',
+  'x-content-type-options': 'nosniff',
+};
+/** A report has other banks' texts in it. Beside its own policy it gets an origin of its own, away from the token. */
+const REPORT_POLICY = "sandbox allow-scripts allow-modals; frame-ancestors 'none'";
+
+const json = (status: number, value: unknown, headers = {}): Answer => ({
+  status,
+  headers: { 'content-type': 'application/json', ...headers },
+  body: `${JSON.stringify(value)}\n`,
+});
+
+/** What a node answers to each request. No body of a request is read. */
+export function operatorRoutes(options: OperatorOptions): (request: IncomingMessage) => Promise<Answer> {
+  const { monitor } = options;
+  const access = new Access(options.token, monitor.now);
+  const results = new Results(options.results);
+  return async ({ method, url = '', headers, socket }) => {
+    const [path = ''] = url.split('?', 1);
+    const query = new URLSearchParams(url.slice(path.length));
+    const isLocal = isLoopback(socket.remoteAddress);
+    if (isLocal && isForeign(headers)) return json(403, { error: 'Host or Origin is not of this loopback' });
+    const methods = path === '/epochs' ? ['POST'] : ['GET', 'HEAD'];
+    if (!methods.includes(method ?? ''))
+      return json(405, { error: `use ${methods[0]}` }, { allow: methods.join(', ') });
+
+    if (path === '/metrics') {
+      const body = metricsText(monitor, await results.latest());
+      return { status: 200, headers: { 'content-type': 'text/plain; version=0.0.4; charset=utf-8' }, body };
+    }
+    const hasToken = isLocal && access.admits(headers.authorization);
+    if (path === '/health' || path === '/ready') {
+      const reasons = path === '/ready' ? monitor.unready : [monitor.status().failure].filter(Boolean);
+      // A reason may name a file, or quote a cell that could not be read.
+      return reasons.length === 0
+        ? json(200, { ok: true })
+        : json(503, { ok: false, ...(hasToken && { reasons }) });
+    }
+    if (!isLocal) return json(403, { error: 'served on loopback only' });
+    if (!hasToken && !access.honours(path, query.get('ticket') ?? ''))
+      return json(
+        401,
+        { error: 'the token is missing or wrong, or the link has expired' },
+        { 'www-authenticate': 'Bearer' },
+      );
+
+    if (path === '/epochs') {
+      const asked = options.requestEpoch();
+      return 'refused' in asked ? json(409, { error: asked.refused }) : json(202, asked);
+    }
+    const [, wantsTicket, file = '', epoch, name = ''] =
+      /^(\/ticket)?(\/epochs\/(\d{1,15})\/(.+))$/.exec(path) ?? [];
+    if (!RESULT_FILES.includes(name)) return json(404, { error: 'nothing is here' });
+    return wantsTicket
+      ? json(200, { url: `${file}?ticket=${access.ticket(file)}` })
+      : resultFile(results, Number(epoch), name);
+  };
+}
+
+async function resultFile(results: Results, epoch: number, name: string): Promise<Answer> {
+  const file = await open(results.path(epoch, name)).catch((error) =>
+    error.code === 'ENOENT' ? null : Promise.reject(error),
+  );
+  if (!file) return json(404, { error: `epoch ${epoch} has no ${name}` });
+  const headers: Answer['headers'] =
+    name === 'report.html'
+      ? { 'content-type': HTML, 'content-security-policy': REPORT_POLICY }
+      : {
+          'content-type': 'application/octet-stream',
+          'content-disposition': `attachment; filename="epoch-${epoch}-${name}"`,
+        };
+  return { status: 200, headers, body: file.createReadStream() };
+}
+
+/**
+ * Serves a node's metrics, probes and page over plain HTTP. What fails in answering becomes a notice, and never stops the node.
+ * @throws `USAGE_INVALID` when the address cannot be listened on
+ */
+export async function serveOperator(options: OperatorOptions): Promise<OperatorServer> {
+  const { host, port, monitor } = options;
+  const route = operatorRoutes(options);
+  const failed = (error: unknown): Answer => {
+    monitor.notice('error', `A request over HTTP failed: ${failureLine(error)}`);
+    return json(500, { error: 'the node could not answer: see its notices' });
+  };
+  const limits = { headersTimeout: 10_000, requestTimeout: 10_000, connectionsCheckingInterval: 2000 };
+  const server = createServer(limits, async (request, response) => {
+    const { status, headers, body } = await route(request).catch(failed);
+    response.writeHead(status, { ...ALWAYS, ...headers });
+    if (typeof body === 'string') response.end(body);
+    // The reader has left, or the disk failed: without its last chunk the answer is known to be cut short.
+    else await pipeline(body, response).catch(() => body.destroy());
+  });
+  server.maxConnections = MAX_CONNECTIONS;
+  server.setTimeout(60_000);
+  await once(server.listen(port, host), 'listening').catch((cause) =>
+    usageError(`cannot listen on ${host}:${port}: ${systemReason(cause)}`, { cause }),
+  );
+  server.on('error', failed);
+  return {
+    url: `http://${host.includes(':') ? `[${host}]` : host}:${(server.address() as AddressInfo).port}`,
+    close: () =>
+      new Promise((resolve) => {
+        server.close(() => resolve());
+        server.closeAllConnections();
+      }),
+  };
+}
