@@ -12,6 +12,20 @@ export type { Signer, SignerError, SignerListener } from './host/signer.js';
 export type { VoteRequest } from './host/signer-requests.js';
 export { type Clock, nodeClock, type Transport } from './host/transport.js';
 export { stayUpMs, type WaitEnd, type WaitOptions } from './host/waiting.js';
+export {
+  LINK_REFUSALS,
+  type LinkEvent,
+  type LinkOptions,
+  type LinkRefusal,
+  type LinkStatus,
+  type LinkTraffic,
+  type Membership,
+  type PeerStatus,
+  type PeerTransport,
+} from './links/contract.js';
+export { type LinkLimits, linkLimits } from './links/limits.js';
+export type { LinkError } from './links/link-error.js';
+export { tlsTransport } from './links/tls.js';
 export { type FileSystem, nodeFileSystem, type OpenFile } from './log/file-system.js';
 export type { LogError } from './log/log-error.js';
 export { type DroppedTail, LogFile, type LogIdentity } from './log/log-file.js';

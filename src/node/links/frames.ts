@@ -1,0 +1,67 @@
+/**
+ * A frame begins with 4 · value + kind in unsigned LEB128, of at most seven bytes. For `message` and `greeting` the value is the
+ * length of the body that follows. `ack` says that all messages below this number have come, `next` which number the next has.
+ */
+const KINDS = ['message', 'greeting', 'ack', 'next'] as const;
+export type FrameKind = (typeof KINDS)[number];
+
+const MAX_HEADER_BYTES = 7;
+const NOTHING = new Uint8Array(0);
+
+export function frameHeader(kind: FrameKind, value: number): Uint8Array {
+  const bytes: number[] = [];
+  let rest = value * 4 + KINDS.indexOf(kind);
+  for (; rest >= 128; rest = Math.floor(rest / 128)) bytes.push(128 + (rest % 128));
+  return Uint8Array.of(...bytes, rest);
+}
+
+export interface Frame {
+  readonly kind: FrameKind;
+  readonly value: number;
+  readonly body: Uint8Array;
+}
+
+type Fault = 'malformed' | 'too-large';
+
+/** Cuts a stream into frames. Holds at most twice what has come of one frame, whatever length it announces. */
+export class FrameReader {
+  #header = 0;
+  #digits = 0;
+  #open: { kind: FrameKind; value: number; body: Uint8Array; filled: number } | null = null;
+
+  /** @param check judges a header before any of its body is kept */
+  constructor(private readonly check: (kind: FrameKind, value: number) => Fault | null) {}
+
+  /** The frames that end in this chunk. Nothing more may be read after a fault. */
+  *read(chunk: Uint8Array): Generator<Frame | Fault, unknown> {
+    for (let at = 0; at < chunk.length; ) {
+      if (!this.#open) {
+        const byte = chunk[at++]!;
+        this.#header += (byte % 128) * 128 ** this.#digits++;
+        if (byte >= 128 ? this.#digits === MAX_HEADER_BYTES : byte === 0 && this.#digits > 1)
+          return yield 'malformed';
+        if (byte >= 128) continue;
+        const [kind, value] = [KINDS[this.#header % 4]!, Math.floor(this.#header / 4)];
+        this.#header = this.#digits = 0;
+        const fault = this.check(kind, value);
+        if (fault) return yield fault;
+        this.#open = { kind, value, body: NOTHING, filled: 0 };
+      }
+      const open = this.#open;
+      const length = open.kind === 'ack' || open.kind === 'next' ? 0 : open.value;
+      const piece = chunk.subarray(at, at + length - open.filled);
+      if (open.filled + piece.length > open.body.length) {
+        const grown = new Uint8Array(Math.min(length, 2 * (open.filled + piece.length)));
+        grown.set(open.body);
+        open.body = grown;
+      }
+      open.body.set(piece, open.filled);
+      open.filled += piece.length;
+      at += piece.length;
+      if (open.filled < length) break;
+      this.#open = null;
+      yield open;
+    }
+    return null;
+  }
+}

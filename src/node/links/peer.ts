@@ -1,0 +1,273 @@
+import type { LinkRefusal, PeerStatus } from './contract.js';
+import { type Frame, frameHeader } from './frames.js';
+import type { LinkLimits } from './limits.js';
+import type { Greeting, Link, LinkEnd } from './link.js';
+import type { Reports } from './reports.js';
+
+/** Written at one go; other peers have their turn after it. */
+const BATCH_BYTES = 1 << 18;
+/** For which an acknowledgement waits for a message to travel with. */
+const ACK_DELAY_MS = 200;
+/** In one heartbeat. Each costs a verification, and an honest bank sends one in half a day. */
+const MAX_RENEWALS = 16;
+
+/** What a greeting proved. */
+export interface Proven {
+  readonly bank: number;
+  readonly run: string;
+  readonly expires: number;
+}
+
+export interface PeerContext {
+  readonly limits: LinkLimits;
+  readonly reports: Reports;
+  /** Null once the transport stops. */
+  receiver(): ((from: number, bytes: Uint8Array) => void) | null;
+  prove(greeting: Greeting, link: Link): Proven | LinkRefusal;
+  /** The link has ended; `lasted` if it had seen a whole heartbeat. */
+  down(lasted: boolean): void;
+}
+
+/** What begins anew with each connection. */
+interface Current {
+  readonly link: Link;
+  readonly preferred: boolean;
+  expires: number;
+  /** Numbers of the next message, out and in. */
+  writing: number;
+  reading: number;
+  /** What is left to write of a message. */
+  rest: Uint8Array | null;
+  renewal: Uint8Array | null;
+  renewals: number;
+  beats: number;
+}
+
+/** All between this bank and one other that outlasts a connection: the queue, the numbers of messages, the counters. */
+export class Peer {
+  reason: LinkEnd | null = null;
+  /** Messages by number, from `#first` on without a gap. */
+  readonly #queue = new Map<number, Uint8Array>();
+  readonly #sent = { messages: 0, bytes: 0, framedBytes: 0 };
+  readonly #received = { messages: 0, bytes: 0, framedBytes: 0 };
+  readonly #counts = { since: Date.now(), connects: 0, queuedBytes: 0, dropped: 0 };
+  #first = 0;
+  /** No message from this number on was ever written. */
+  #written = 0;
+  /** The peer's run, and the number below which its messages were delivered. */
+  #run = '';
+  #delivered = 0;
+  #owed: { messages: number; bytes: number; timer: NodeJS.Timeout } | null = null;
+  #current: Current | null = null;
+  #scheduled = false;
+
+  constructor(
+    readonly bank: string,
+    readonly index: number,
+    private readonly context: PeerContext,
+  ) {}
+
+  get up(): boolean {
+    return this.#current !== null;
+  }
+
+  /** Whether a stop has something to wait for. */
+  get busy(): boolean {
+    return this.up && (this.#queue.size > 0 || this.#owed !== null);
+  }
+
+  status(): Omit<PeerStatus, 'address' | 'state'> {
+    const { bank, index, reason } = this;
+    const traffic = { sent: { ...this.#sent }, received: { ...this.#received } };
+    return { bank, index, reason, ...this.#counts, queuedMessages: this.#queue.size, ...traffic };
+  }
+
+  send(bytes: Uint8Array): void {
+    const { maxMessageBytes, maxQueuedBytes, maxQueuedMessages } = this.context.limits;
+    if (bytes.length > maxMessageBytes) {
+      this.#drop('too-large');
+      return;
+    }
+    this.#queue.set(this.#first + this.#queue.size, bytes);
+    this.#counts.queuedBytes += bytes.length;
+    while (this.#counts.queuedBytes > maxQueuedBytes || this.#queue.size > maxQueuedMessages) {
+      this.#shift();
+      this.#drop('queue-full');
+    }
+    this.#schedule(queueMicrotask);
+  }
+
+  /**
+   * Takes a link in place of the one that there is. When two banks dial each other at once, both keep the `preferred` one,
+   * which the lower index dialled.
+   */
+  adopt(link: Link, { run, expires }: Proven, preferred: boolean): void {
+    const old = this.#current;
+    const current: Current = {
+      link,
+      preferred,
+      expires,
+      writing: 0,
+      reading: 0,
+      rest: null,
+      renewal: null,
+      renewals: 0,
+      beats: 0,
+    };
+    link.owner = {
+      greeting: (greeting) => this.#renewed(current, greeting),
+      frame: (frame) => this.#take(current, frame),
+      drain: () => this.#schedule(setImmediate),
+      ended: (reason) => this.#ended(current, reason),
+    };
+    if (link.ended) {
+      if (!old) this.context.down(false);
+      return;
+    }
+    if (old?.preferred && !preferred && run === this.#run) {
+      link.end('closed');
+      return;
+    }
+    if (run !== this.#run) [this.#run, this.#delivered] = [run, 0];
+    this.#current = current;
+    old?.link.end('closed');
+    this.#schedule(queueMicrotask);
+    if (old) return;
+    this.reason = null;
+    this.#counts.connects++;
+    this.#counts.since = Date.now();
+    this.context.reports.tell({ type: 'up', bank: this.bank, address: link.address });
+  }
+
+  /** Sends this greeting between two messages. */
+  renew(greeting: Uint8Array): void {
+    if (this.#current) this.#current.renewal = greeting;
+    this.flush();
+  }
+
+  beat(): void {
+    const current = this.#current;
+    if (!current) return;
+    current.beats++;
+    current.renewals = 0;
+    if (Date.now() >= current.expires) current.link.end('expired');
+    current.link.beat();
+    this.flush(true);
+  }
+
+  close(): void {
+    this.#current?.link.end('closed');
+    this.#counts.dropped += this.#queue.size;
+    while (this.#queue.size > 0) this.#shift();
+  }
+
+  /** Writes one batch, if the link takes it. A heartbeat is an acknowledgement that nobody waits for. */
+  flush(heartbeat = false): void {
+    const current = this.#current;
+    if (!current?.link.writable) return;
+    const parts: Uint8Array[] = [];
+    let size = 0;
+    const put = (part: Uint8Array): void => {
+      parts.push(part);
+      size += part.length;
+    };
+    while (size < BATCH_BYTES) {
+      if (current.rest) {
+        const room = BATCH_BYTES - size;
+        put(current.rest.subarray(0, room));
+        current.rest = current.rest.length > room ? current.rest.subarray(room) : null;
+      } else if (this.#owed || (heartbeat && size === 0)) {
+        put(frameHeader('ack', this.#delivered));
+        this.#oweNothing();
+      } else if (current.renewal) {
+        put(current.renewal);
+        current.renewal = null;
+      } else if (!this.#begin(current, put)) break;
+    }
+    this.#sent.framedBytes += size;
+    if (size > 0) current.link.write(Buffer.concat(parts, size));
+    if (size >= BATCH_BYTES) this.#schedule(setImmediate);
+  }
+
+  /** Begins the next message; false if there is none. */
+  #begin(current: Current, put: (part: Uint8Array) => void): boolean {
+    const number = Math.max(current.writing, this.#first);
+    const message = this.#queue.get(number);
+    if (!message) return false;
+    if (number !== current.writing) put(frameHeader('next', number));
+    put(frameHeader('message', message.length));
+    current.rest = message;
+    current.writing = number + 1;
+    if (number >= this.#written) {
+      this.#written = number + 1;
+      this.#sent.messages++;
+      this.#sent.bytes += message.length;
+    }
+    return true;
+  }
+
+  #schedule(later: (task: () => void) => unknown): void {
+    if (this.#scheduled) return;
+    this.#scheduled = true;
+    later(() => {
+      this.#scheduled = false;
+      this.flush();
+    });
+  }
+
+  #take(current: Current, { kind, value, body }: Frame): void {
+    this.#received.framedBytes += frameHeader(kind, value).length + body.length;
+    if (kind === 'message') this.#deliver(current.reading++, body);
+    else if (kind === 'next' && value > current.reading) current.reading = value;
+    else if (kind === 'ack' && value <= this.#written) while (this.#first < value) this.#shift();
+    else if (kind !== 'greeting') current.link.end('malformed');
+  }
+
+  #deliver(number: number, body: Uint8Array): void {
+    const receive = this.context.receiver();
+    if (!receive) return; // and not acknowledged: the next run gets it
+    const { maxQueuedMessages, maxQueuedBytes } = this.context.limits;
+    this.#owed ??= { messages: 0, bytes: 0, timer: setTimeout(() => this.flush(), ACK_DELAY_MS) };
+    this.#owed.bytes += body.length;
+    if (++this.#owed.messages >= maxQueuedMessages / 64 || this.#owed.bytes >= maxQueuedBytes / 64)
+      this.#schedule(queueMicrotask);
+    if (number < this.#delivered) return;
+    this.#delivered = number + 1;
+    this.#received.messages++;
+    this.#received.bytes += body.length;
+    receive(this.index, body);
+  }
+
+  #renewed(current: Current, greeting: Greeting): void {
+    const proven =
+      ++current.renewals > MAX_RENEWALS ? 'malformed' : this.context.prove(greeting, current.link);
+    if (typeof proven === 'string') current.link.end(proven);
+    else current.expires = proven.expires;
+  }
+
+  #ended(current: Current, reason: LinkEnd): void {
+    if (current !== this.#current) return;
+    this.#current = null;
+    this.#oweNothing();
+    this.reason = reason;
+    this.#counts.since = Date.now();
+    if (reason !== 'closed') this.context.reports.refuse(reason, this.bank, current.link.address);
+    this.context.reports.tell({ type: 'down', bank: this.bank, reason });
+    this.context.down(current.beats > 1);
+  }
+
+  #oweNothing(): void {
+    clearTimeout(this.#owed?.timer);
+    this.#owed = null;
+  }
+
+  #shift(): void {
+    this.#counts.queuedBytes -= this.#queue.get(this.#first)!.length;
+    this.#queue.delete(this.#first++);
+  }
+
+  #drop(reason: LinkRefusal): void {
+    this.#counts.dropped++;
+    this.context.reports.refuse(reason, this.bank, null);
+  }
+}

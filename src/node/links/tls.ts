@@ -1,0 +1,100 @@
+import { constants } from 'node:crypto';
+import { once } from 'node:events';
+import type { AddressInfo, Socket } from 'node:net';
+import { connect, createSecureContext, createServer, type TLSSocket } from 'node:tls';
+import type { Caller, OpenCarrier, Pipe } from './carrier.js';
+import { freshCertificate, rawKey } from './certificate.js';
+import type { LinkOptions, PeerTransport } from './contract.js';
+import { linkTransport } from './link-transport.js';
+
+const ALPN = 'concordat/1';
+
+/**
+ * Links over TLS 1.3 (RFC 8446). Each end proves a key made at its start, for which its identity key in the manifest vouches:
+ * there is no certificate to make and no authority to trust. Opens nothing before `start`.
+ * Not guaranteed: a way through a proxy that ends TLS; secrecy of sizes and times.
+ * @throws `LINK_OPTION`
+ */
+export function tlsTransport(options: LinkOptions): PeerTransport {
+  return linkTransport('tls', openTls, options);
+}
+
+/** TLS 1.3 with a certificate at both ends, and no resumption. */
+export const openTls: OpenCarrier = async (listen, knock) => {
+  const { key, cert, publicKey } = freshCertificate();
+  const context = {
+    key,
+    cert,
+    ca: cert,
+    minVersion: 'TLSv1.3',
+    secureOptions: constants.SSL_OP_NO_TICKET,
+  } as const;
+  // No chain is asked for. The handshake still proves the key, and the link layer admits only keys that the manifest vouches for.
+  const terms = { rejectUnauthorized: false, ALPNProtocols: [ALPN] };
+  const secureContext = createSecureContext(context);
+  const callers = new Map<string, Caller>();
+  const nameOf = (socket: Socket) => `${socket.localAddress} ${socket.remoteAddress} ${socket.remotePort}`;
+
+  const server = createServer({ ...context, ...terms, requestCert: true }, (socket) => {
+    const [caller, pipe] = [callers.get(nameOf(socket)), pipeOf(socket)];
+    if (caller && pipe) caller.secured(pipe);
+    else socket.destroy();
+  });
+  server.on('connection', (socket: Socket) => {
+    const name = nameOf(socket);
+    const caller = knock({ host: socket.remoteAddress ?? 'unknown', port: socket.remotePort ?? 0 }, () =>
+      socket.destroy(),
+    );
+    callers.set(name, caller);
+    socket.on('close', () => {
+      if (callers.get(name) === caller) callers.delete(name);
+      caller.left();
+    });
+  });
+  server.on('tlsClientError', (_, socket) => socket.destroy());
+  await once(server.listen(listen), 'listening');
+  // A connection that could not be accepted, for want of descriptors perhaps; the port stays open.
+  server.on('error', () => knock({ host: 'unknown', port: 0 }, () => {}).left());
+  const { address: host, port } = server.address() as AddressInfo;
+
+  return {
+    key: publicKey,
+    bound: { host, port },
+    async dial(address, signal) {
+      const socket = connect({ ...address, ...terms, secureContext });
+      socket.on('error', () => socket.destroy());
+      try {
+        await once(socket, 'secureConnect', { signal });
+        const pipe = pipeOf(socket);
+        if (!pipe) throw new Error('another protocol, or no Ed25519 key');
+        return pipe;
+      } catch (error) {
+        socket.destroy();
+        throw error;
+      }
+    },
+    close: () => new Promise((resolve) => server.close(() => resolve())),
+  };
+};
+
+function provenKey(socket: TLSSocket): Uint8Array | null {
+  try {
+    return rawKey(socket.getPeerX509Certificate()?.publicKey);
+  } catch {
+    return null; // a key that Node cannot read
+  }
+}
+
+function pipeOf(socket: TLSSocket): Pipe | null {
+  socket.on('error', () => socket.destroy());
+  const key = provenKey(socket);
+  if (!key || socket.alpnProtocol !== ALPN) return null;
+  socket.setNoDelay(true);
+  return {
+    key,
+    listen: ({ data, drain, closed }) =>
+      socket.on('data', data).on('drain', drain).on('end', closed).on('close', closed),
+    write: (bytes) => socket.write(bytes),
+    destroy: () => socket.destroy(),
+  };
+}
