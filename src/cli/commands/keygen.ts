@@ -2,21 +2,19 @@ import { basename } from 'node:path';
 import type { Command } from 'commander';
 import type { Bls } from '../../crypto/bls/bls.js';
 import { loadBls } from '../../crypto/bls/bls-load.js';
-import { isConcordatError } from '../../crypto/encoding/error.js';
-import { createBankKeystore } from '../../crypto/keys/bank-keystore.js';
-import { type BankSecrets, deriveSecrets, generateMnemonic } from '../../crypto/keys/keys.js';
+import type { BankSecrets } from '../../crypto/keys/keys.js';
 import { DEFAULT_KEYSTORE_COST, MAX_KEYSTORE_COST, MIN_KEYSTORE_COST } from '../../crypto/keys/keystore.js';
 import { type JoiningKeys, joiningKeys } from '../../protocol/consortium/joining.js';
 import { keysDocument, readJoiningDocument } from '../../protocol/consortium/joining-documents.js';
 import { jsonText } from '../files/artifacts.js';
 import { bankFiles, maxKdfCostOption, type OpeningFlags, openKeystore } from '../files/bank-files.js';
 import { expectNew, PUBLIC_FILE, SECRET_FILE, writeNewFiles } from '../files/new-files.js';
-import { PASSWORD_HELP, readMnemonic, readPassword } from '../files/secret-input.js';
+import { expectName, newKeystore, showMnemonic } from '../files/new-keys.js';
+import { PASSWORD_HELP } from '../files/secret-input.js';
 import { label } from '../summary/summary.js';
-import { inputError, usageError } from '../terminal/cli-error.js';
+import { usageError } from '../terminal/cli-error.js';
 import { oneOf, wholeNumber } from '../terminal/options.js';
 import { paintFor } from '../terminal/paint.js';
-import { progressOn } from '../terminal/progress.js';
 
 interface KeygenFlags extends OpeningFlags {
   readonly id?: string;
@@ -73,8 +71,6 @@ export function addKeygen(program: Command): void {
     .action(run);
 }
 
-const random = (length: number): Uint8Array => crypto.getRandomValues(new Uint8Array(length));
-
 async function run(flags: KeygenFlags): Promise<void> {
   if (flags.keystore === undefined && flags.maxKdfCost !== undefined)
     usageError('--max-kdf-cost is for a keystore that is there');
@@ -108,74 +104,10 @@ async function run(flags: KeygenFlags): Promise<void> {
 /** What is published; the secrets are not needed afterwards. */
 function publicOf(bls: Bls, secrets: BankSecrets, id: string): JoiningKeys {
   try {
-    return joiningKeys(bls, secrets, id, random(32));
+    return joiningKeys(bls, secrets, id, crypto.getRandomValues(new Uint8Array(32)));
   } finally {
     secrets.erase();
   }
-}
-
-/** A name that can be part of a file's name on every system. */
-function expectName(id: string): string {
-  const name = id.normalize('NFC');
-  if (name === '' || !name.isWellFormed() || Buffer.byteLength(name) > 64 || /[/\\\p{Cc}]/u.test(name))
-    usageError('--id: the name of a bank has 1 to 64 bytes, without slashes and control characters');
-  return name;
-}
-
-interface Made {
-  readonly text: string;
-  readonly secrets: BankSecrets;
-  readonly mnemonic: string;
-  readonly isNew: boolean;
-}
-
-async function newKeystore(path: string, flags: KeygenFlags, bls: Bls): Promise<Made> {
-  expectNew(path);
-  const { mnemonicFile, passwordFile, kdfCost = DEFAULT_KEYSTORE_COST } = flags;
-  const mnemonic =
-    mnemonicFile === undefined ? generateMnemonic(random(32)) : await readMnemonic(mnemonicFile);
-  const secrets = secretsOf(mnemonic, mnemonicFile);
-  const password = await readPassword(passwordFile, true);
-  const progress = progressOn(process.stderr);
-  progress.show('encrypting the keystore');
-  try {
-    const text = jsonText(createBankKeystore(mnemonic, bls, { password, random, cost: kdfCost }));
-    return { text, secrets, mnemonic, isNew: mnemonicFile === undefined };
-  } catch (error) {
-    if (isConcordatError(error, 'KEYSTORE_PASSWORD_INVALID')) usageError(error.message);
-    throw error;
-  } finally {
-    progress.clear();
-  }
-}
-
-function secretsOf(mnemonic: string, file: string | undefined): BankSecrets {
-  try {
-    return deriveSecrets(mnemonic);
-  } catch (error) {
-    if (isConcordatError(error) && file !== undefined) inputError(file, error.message);
-    throw error;
-  }
-}
-
-/** On a terminal only: anywhere else the words would end in a log. */
-function showMnemonic(mnemonic: string): void {
-  if (!process.stderr.isTTY) {
-    process.stderr.write(
-      'concordat: no terminal, so the mnemonic is not shown: keep a copy of the keystore and its password\n',
-    );
-    return;
-  }
-  const words = mnemonic.split(' ').map((word, i) => `${String(i + 1).padStart(2)} ${word.padEnd(10)}`);
-  const rows = Array.from({ length: 6 }, (_, r) => `    ${words.slice(4 * r, 4 * r + 4).join('')}`);
-  process.stderr.write(`
-  The mnemonic of this bank. It is shown this once; the keystore holds it
-  encrypted. Who has these words has the bank's keys, without any password:
-  write them on paper, in this order, and lock it away.
-
-${rows.join('\n')}
-
-`);
 }
 
 function page(id: string, keystore: string, keysFile: string, keys: object, isNew: boolean): string {

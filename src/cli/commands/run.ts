@@ -1,3 +1,4 @@
+import { addNode } from '../node/command.js';
 import { readFileSync } from 'node:fs';
 import { Command, CommanderError } from 'commander';
 import { addCompare } from '../compare/command.js';
@@ -30,6 +31,7 @@ const COMMANDS: Readonly<Record<string, AddCommand>> = {
   manifest: addManifest,
   reveal: addReveal,
   sign: addSign,
+  node: addNode,
   signer: addSigner,
 };
 

@@ -60,7 +60,7 @@ export function readOneOf<const K extends JoiningDocument['kind']>(
 }
 
 /** What `read` gives; what it refuses is blamed on the file, as unreadable. */
-function asInput<T>(file: string, read: () => T): T {
+export function asInput<T>(file: string, read: () => T): T {
   try {
     return read();
   } catch (error) {
@@ -77,6 +77,8 @@ function blame(file: string, error: unknown): never {
 export interface OpeningFlags {
   /** See {@link readPassword}. */
   readonly passwordFile?: string;
+  /** The password, where it was read before. */
+  readonly password?: string;
   /** Of {@link maxKdfCostOption}. */
   readonly maxKdfCost?: number;
 }
@@ -94,11 +96,11 @@ export const maxKdfCostOption = (): Option =>
  */
 export async function openKeystore(
   file: string,
-  { passwordFile, maxKdfCost }: OpeningFlags,
+  { passwordFile, maxKdfCost, password: known }: OpeningFlags,
   bls: Bls,
 ): Promise<BankSecrets> {
   const json = readJson(file);
-  const password = await readPassword(passwordFile, false);
+  const password = known ?? (await readPassword(passwordFile, false));
   const progress = progressOn(process.stderr);
   progress.show('opening the keystore');
   try {

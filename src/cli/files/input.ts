@@ -43,7 +43,8 @@ export function readJson(file: string): unknown {
   return readJsonText(file).json;
 }
 
-function readJsonText(file: string): { readonly json: unknown; readonly text: string } {
+/** As {@link readJson}, with the text in which a member's place is found. */
+export function readJsonText(file: string): { readonly json: unknown; readonly text: string } {
   const bytes = readInput(file, MAX_JSON_BYTES);
   let text: string;
   try {

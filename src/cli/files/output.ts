@@ -150,9 +150,15 @@ function replaceFiles(from: string, to: string, names: readonly string[], undo: 
  */
 export function writeFile(path: string, content: string): void {
   expectFile(path);
+  deferSignals();
+  replaceFile(path, content);
+}
+
+/** {@link writeFile} for a process that is not ours to end: signals are its own. */
+export function replaceFile(path: string, content: string | Uint8Array): void {
+  expectFile(path);
   const target = existsSync(path) ? realpathSync(path) : resolve(path);
   const temporary = temporaryBeside(target);
-  deferSignals();
   try {
     writeSynced(temporary, content);
     renameSync(temporary, target);
@@ -170,11 +176,12 @@ const temporaryBeside = (target: string): string =>
 /** Characters collected before a write to the file. */
 const CHUNK = 1 << 16;
 
-function writeSynced(path: string, content: string | Iterable<string>): void {
+function writeSynced(path: string, content: string | Uint8Array | Iterable<string>): void {
   const file = openSync(path, 'wx');
   try {
     let pending = '';
-    for (const piece of typeof content === 'string' ? [content] : content) {
+    if (content instanceof Uint8Array) writeAll(file, content);
+    else for (const piece of typeof content === 'string' ? [content] : content) {
       pending += piece;
       if (pending.length < CHUNK) continue;
       writeAll(file, pending);
@@ -188,8 +195,8 @@ function writeSynced(path: string, content: string | Iterable<string>): void {
 }
 
 /** The system may take fewer bytes than it is given. */
-function writeAll(file: number, text: string): void {
-  const bytes = Buffer.from(text);
+function writeAll(file: number, content: string | Uint8Array): void {
+  const bytes = typeof content === 'string' ? Buffer.from(content) : content;
   for (let at = 0; at < bytes.length; ) at += writeSync(file, bytes, at);
 }
 

@@ -21,6 +21,7 @@ import {
   type VoteRequest,
 } from './signer-requests.js';
 import type { Transport } from './transport.js';
+import type { WaitOptions } from './waiting.js';
 
 /** What a {@link KeylessNode} runs on. */
 export interface KeylessNodeOptions {
@@ -64,13 +65,25 @@ export class KeylessNode {
   }
 
   /** As {@link Node.reconcile}. Over a socket the records may have 256 MiB. */
-  async reconcile(dataset: Dataset): Promise<SealedOutput> {
+  async reconcile(dataset: Dataset, { epoch }: Pick<WaitOptions, 'epoch'> = {}): Promise<SealedOutput> {
     if (!equalBytes(dataset.schema.digest, this.options.manifest.schema.digest))
       throw signerError(
         { code: 'SIGNER_OPTION', option: 'dataset' },
         'the records are of another schema than the manifest',
       );
-    return this.#epochs({ type: 'reconcile', dataset });
+    return this.#epochs(
+      epoch === undefined ? { type: 'reconcile', dataset } : { type: 'begin', dataset, epoch },
+    );
+  }
+
+  /** As {@link Node.catchUp}. */
+  catchUp(): Promise<void> {
+    return this.#epochs({ type: 'catch-up' });
+  }
+
+  /** As {@link Node.history}. */
+  history(epoch: number): Promise<Uint8Array[] | null> {
+    return this.#epochs({ type: 'history', epoch });
   }
 
   /** For a host that comes back: waits for the epoch that was last asked for since the signer started; null if none was. */

@@ -11,6 +11,8 @@ export type NodeError =
   | { readonly code: 'NODE_KEYS_MISMATCH'; readonly bank: string }
   /** The node was closed, or has stopped by itself. */
   | { readonly code: 'NODE_CLOSED' }
+  /** The records are for another epoch than the next. */
+  | { readonly code: 'NODE_EPOCH_OTHER'; readonly epoch: number; readonly next: number }
   /** An epoch is under way. */
   | { readonly code: 'NODE_BUSY'; readonly epoch: number }
   /** Nobody waits for the epoch any more; `began` tells whether it goes on all the same. */

@@ -15,6 +15,7 @@ import type { Effects, Output, RecallRequest } from '../../protocol/wire/effects
 import { INCARNATION_LENGTH } from '../../protocol/wire/requests.js';
 import { Durable } from '../log/durable.js';
 import { BankStore, type SealedOutput } from '../log/store.js';
+import { Successions, Timers } from './awaited.js';
 import { Inbox, type Waiting } from './inbox.js';
 import { nodeError } from './node-error.js';
 import type { NodeOptions } from './node-options.js';
@@ -22,7 +23,7 @@ import { ownIndex } from './own-keys.js';
 import { expectProver, ProofWork } from './proof-work.js';
 import { Recalls } from './recalls.js';
 import { type Clock, nodeClock } from './transport.js';
-import { expectWait, type WaitEnd, type WaitOptions, waitFor } from './waiting.js';
+import { expectEpoch, expectWait, type WaitEnd, type WaitOptions, waitFor } from './waiting.js';
 
 export type { NodeOptions };
 
@@ -30,6 +31,7 @@ interface Run {
   readonly resolve: (sealed: SealedOutput) => void;
   readonly reject: (error: unknown) => void;
   readonly dataset: Dataset;
+  readonly only: number | undefined;
   epoch: number | null;
 }
 
@@ -46,13 +48,9 @@ interface Run {
 export class Node {
   readonly #inbox: Inbox;
   readonly #recalls = new Recalls();
-  readonly #timers = new Map<string, () => void>();
+  readonly #timers: Timers;
   readonly #tasks = new Set<Promise<void>>();
-  readonly #successions = new Set<{
-    readonly epoch: number;
-    readonly resolve: (signed: SuccessionSignature) => void;
-    readonly reject: (error: unknown) => void;
-  }>();
+  readonly #successions = new Successions();
   readonly #clock: Clock;
   readonly #proofs: ProofWork;
   #run: Run | null = null;
@@ -69,6 +67,7 @@ export class Node {
   ) {
     this.#inbox = new Inbox(options.manifest.size);
     this.#clock = options.clock ?? nodeClock;
+    this.#timers = new Timers(this.#clock, (id) => this.#put({ input: { type: 'timer', id } }));
     this.#proofs = new ProofWork(options, (news) =>
       news.type === 'refused' ? this.#tell(news) : this.#put({ input: news }),
     );
@@ -153,7 +152,7 @@ export class Node {
     if (this.#run) throw nodeError({ code: 'NODE_BUSY', epoch: this.epoch }, 'an epoch is under way');
     if (wait.signal?.aborted) throw this.#abandon('aborted');
     const sealed = new Promise<SealedOutput>((resolve, reject) => {
-      this.#run = { resolve, reject, dataset, epoch: null };
+      this.#run = { resolve, reject, dataset, only: wait.epoch, epoch: null };
       this.#pending = dataset;
       this.#work();
     });
@@ -176,15 +175,19 @@ export class Node {
    */
   succeed(successor: Manifest, epoch: number): Promise<SuccessionSignature> {
     if (this.#failure) return Promise.reject(this.#failure);
-    return new Promise((resolve, reject) => {
-      const call = { epoch, resolve, reject };
-      this.#successions.add(call);
-      const refused = (error: unknown): void => {
-        this.#successions.delete(call);
-        reject(error);
-      };
-      this.#put({ input: { type: 'succeed', epoch, successor }, refused });
-    });
+    return this.#successions.ask(epoch, (refused) =>
+      this.#put({ input: { type: 'succeed', epoch, successor }, refused }),
+    );
+  }
+
+  /** Asks the others again what was sealed: for a host that knows it was cut off. */
+  catchUp(): void {
+    this.#put({ input: { type: 'catch-up' } });
+  }
+
+  /** A page of encoded sealed epochs from `epoch` on; null where the store begins later. @throws `LogError` */
+  history(epoch: number): Promise<Uint8Array[] | null> {
+    return this.store.page(epoch);
   }
 
   /** Stops listening, finishes what has reached it, and closes the store. */
@@ -275,6 +278,7 @@ export class Node {
     const dataset = this.#pending!;
     this.#pending = null;
     try {
+      expectEpoch(this.#run?.only, this.core.next.epoch);
       const steps = [this.core.step({ type: 'start', dataset })];
       if (this.#run) this.#run.epoch = this.core.chain.epoch;
       return steps;
@@ -289,19 +293,8 @@ export class Node {
     if (this.#failure) return;
     const { transport } = this.options;
     for (const { to, bytes } of send) transport.send(to, bytes);
-    for (const { id, after } of timers) this.#setTimer(id, after);
+    for (const { id, after } of timers) this.#timers.set(id, after);
     for (const event of output) this.#onOutput(event);
-  }
-
-  #setTimer(id: string, after: number | null): void {
-    this.#timers.get(id)?.();
-    this.#timers.delete(id);
-    if (after === null) return;
-    const cancel = this.#clock.after(after, () => {
-      this.#timers.delete(id);
-      this.#put({ input: { type: 'timer', id } });
-    });
-    this.#timers.set(id, cancel);
   }
 
   #onOutput(event: Output): void {
@@ -313,12 +306,7 @@ export class Node {
     // What was under way was dropped: it begins again, without signatures, once other banks have been heard.
     if (event.type === 'forgotten' && this.#run) this.#pending = this.#run.dataset;
     this.#tell(event);
-    if (event.type === 'succession')
-      for (const call of this.#successions)
-        if (call.epoch === event.epoch) {
-          this.#successions.delete(call);
-          call.resolve(event.signed);
-        }
+    if (event.type === 'succession') this.#successions.signed(event);
     if (event.type === 'sealed' && this.#run?.epoch === event.epoch) {
       const { resolve } = this.#run;
       this.#run = null;
@@ -380,10 +368,8 @@ export class Node {
     this.#failure = failure;
     this.#inbox.clear();
     this.#proofs.close();
-    for (const cancel of this.#timers.values()) cancel();
     this.#timers.clear();
-    for (const { reject } of this.#successions) reject(failure);
-    this.#successions.clear();
+    this.#successions.fail(failure);
     this.#run?.reject(failure);
     this.#run = null;
     this.#pending = null;

@@ -17,7 +17,10 @@ const CLAIMS_AT_ONCE = 16;
 const CHUNKS_AT_ONCE = 16;
 
 /** @throws `NODE_PROVER_UNFIT` */
-export function expectProver({ manifest: { proofs }, prover }: NodeOptions): void {
+export function expectProver({
+  manifest: { proofs },
+  prover,
+}: Pick<NodeOptions, 'manifest' | 'prover'>): void {
   if (!proofs || (prover && equalBytes(prover.key.bytes, proofs.key))) return;
   const text = prover
     ? 'the prover has other keys than the manifest'

@@ -19,7 +19,7 @@ import { DECISION_CHOICES, type DecisionChoice, MAX_REASON } from '../../protoco
 import { BATCH_SIZE, type Operation, operationCodec } from '../../replication/operations/operation.js';
 
 /** Records as their canonical bytes. Digests do not travel: whoever reads computes them. */
-const datasetCodec = (schema: Schema): Codec<Dataset> => {
+export const datasetCodec = (schema: Schema): Codec<Dataset> => {
   const record = bytes(1 << 28, 'record');
   return {
     write(writer: Writer, { rows, store }) {
@@ -40,11 +40,17 @@ export const epochRequestCodec = (schema: Schema) =>
     reconcile: { readonly dataset: Dataset };
     latest: object;
     succeed: { readonly successor: Uint8Array; readonly epoch: number };
+    begin: { readonly dataset: Dataset; readonly epoch: number };
+    'catch-up': object;
+    history: { readonly epoch: number };
   }>({
     status: struct({}),
     reconcile: struct({ dataset: datasetCodec(schema) }),
     latest: struct({}),
     succeed: struct({ successor: fixed(32, 'successor'), epoch: u53 }),
+    begin: struct({ dataset: datasetCodec(schema), epoch: u53 }),
+    'catch-up': struct({}),
+    history: struct({ epoch: u53 }),
   });
 
 /** What a host may ask of a replica. */

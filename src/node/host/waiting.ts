@@ -9,6 +9,8 @@ export interface WaitOptions {
   readonly signal?: AbortSignal;
   /** Milliseconds after which the wait ends, from 0. */
   readonly timeoutMs?: number;
+  /** The epoch that the records are for: where the bank has caught up beyond it, none is begun (`NODE_EPOCH_OTHER`). */
+  readonly epoch?: number;
 }
 
 /**
@@ -27,6 +29,12 @@ export function expectWait({ timeoutMs = 0 }: WaitOptions): void {
       { code: 'NODE_WAIT_INVALID', timeoutMs },
       `timeoutMs is ${String(timeoutMs)}, not a number from 0 to ${MAX_WAIT}`,
     );
+}
+
+/** Refuses to begin another epoch than the caller meant. */
+export function expectEpoch(epoch: number | undefined, next: number): void {
+  if (epoch !== undefined && epoch !== next)
+    throw nodeError({ code: 'NODE_EPOCH_OTHER', epoch, next }, `the next epoch is ${next}, not ${epoch}`);
 }
 
 /** The longest time that timers of hosts take, in milliseconds. */

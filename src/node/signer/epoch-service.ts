@@ -48,12 +48,19 @@ export function epochService({ successors = [], ...options }: EpochServiceOption
             return { epoch: node.epoch, next: node.next, abstains: node.abstains, evidence: node.evidence };
           case 'latest':
             return latest;
+          case 'catch-up':
+            return node.catchUp();
+          case 'history':
+            return node.history(request.epoch);
+          case 'begin':
           case 'reconcile':
             if (busy) throw nodeError({ code: 'NODE_BUSY', epoch: node.epoch }, 'an epoch is under way');
             busy = true;
-            latest = node.reconcile(request.dataset).finally(() => {
-              busy = false;
-            });
+            latest = node
+              .reconcile(request.dataset, 'epoch' in request ? { epoch: request.epoch } : {})
+              .finally(() => {
+                busy = false;
+              });
             return latest;
           case 'succeed': {
             const successor = successors.find((each) => equalBytes(each.consortiumId, request.successor));

@@ -1,0 +1,202 @@
+import { existsSync, mkdirSync } from 'node:fs';
+import { dirname, join, resolve } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import * as v from 'valibot';
+import { loadBls } from '../../crypto/bls/bls-load.js';
+import { toHex } from '../../crypto/encoding/bytes.js';
+import { isConcordatError } from '../../crypto/encoding/error.js';
+import type { BankSecrets } from '../../crypto/keys/keys.js';
+import { DEFAULT_KEYSTORE_COST } from '../../crypto/keys/keystore.js';
+import { BankStore } from '../../node/log/store.js';
+import {
+  joiningKeys,
+  joinManifest,
+  openProposal,
+  type Proposal,
+  propose,
+  revealShare,
+  signManifest,
+} from '../../protocol/consortium/joining.js';
+import {
+  type JoiningDocument,
+  keysDocument,
+  revealDocument,
+  signatureDocument,
+} from '../../protocol/consortium/joining-documents.js';
+import type { Manifest } from '../../protocol/consortium/manifest.js';
+import { DEFAULT_PARAMETERS } from '../../protocol/consortium/parameters.js';
+import { maxFaults } from '../../protocol/consortium/quorum.js';
+import { manifestDocument } from '../../protocol/seal/documents.js';
+import { defaultSuite } from '../../protocol/statements/default-suite.js';
+import type { Suite } from '../../protocol/statements/suite.js';
+import { jsonText } from '../files/artifacts.js';
+import { type BankFiles, bankFiles, openKeystore, readOneOf, writeOnce } from '../files/bank-files.js';
+import { readSchema } from '../files/input.js';
+import { SECRET_FILE, writeNewFiles } from '../files/new-files.js';
+import { expectName, newKeystore, showMnemonic } from '../files/new-keys.js';
+import { expectDirectory } from '../files/output.js';
+import { Checked, expectGuarded, storeOf } from '../service/config.js';
+import { address, addressOf, configSchema, epochsSchema, section, whole } from '../service/config-schema.js';
+import { consortiumLines } from '../summary/consortium-lines.js';
+import { expectKnownBanks } from '../summary/known-banks.js';
+import { label } from '../summary/summary.js';
+import { failureLine, inputError, usageError } from '../terminal/cli-error.js';
+import { paintFor } from '../terminal/paint.js';
+import { printable } from '../terminal/printable.js';
+
+interface InitFlags {
+  readonly bank: string;
+  readonly data: string;
+  readonly out?: string;
+  readonly exchange: string;
+  readonly listen?: string;
+  readonly http?: string;
+  readonly passwordFile?: string;
+  readonly kdfCost?: number;
+  readonly json?: boolean;
+}
+
+/** What the banks agree on beforehand. Each makes the proposal from its own copy, so nobody signs terms that it was only sent. */
+const termsSchema = section({
+  schema: v.string('must be the name of a file'),
+  banks: v.record(v.string(), address, 'must be an object of addresses by bank'),
+  delta: v.optional(whole(1), DEFAULT_PARAMETERS.delta),
+  transport: configSchema.entries.transport,
+  epochs: v.optional(epochsSchema, {}),
+});
+
+const LOOK_MS = 200;
+const OTHER = 'it is of another founding; all banks begin anew, in empty folders';
+
+/** `concordat node init`: the steps of `keygen`, `manifest`, `reveal` and `sign`, with their files and their checks. */
+export async function initNode(file: string, flags: InitFlags): Promise<void> {
+  const { bank, out = bank, exchange, passwordFile, kdfCost = 0 } = flags;
+  const terms = new Checked(file, termsSchema).whole();
+  const ids = Object.keys(terms.banks).map((id) => expectName(id, `${file}: banks`));
+  if (!ids.includes(bank)) usageError(`--bank: ${file} has ${ids.join(', ')}`);
+  for (const flag of ['listen', 'http'] as const)
+    if (flags[flag] !== undefined && !addressOf(flags[flag])) usageError(`--${flag} must be host:port`);
+  const schemaFile = resolve(dirname(file), terms.schema);
+  const schema = readSchema(schemaFile);
+  expectKnownBanks(schemaFile, schema, ids);
+  if (passwordFile) expectGuarded(passwordFile, 'secret');
+  const config = join(out, 'node.json');
+  // Or a bank that has lost its log would be given a new one.
+  if (existsSync(config)) usageError(`${config} is there: this bank is set up`);
+  for (const folder of [out, exchange]) {
+    expectDirectory(folder);
+    mkdirSync(folder, { recursive: true });
+  }
+
+  const suite = defaultSuite(await loadBls());
+  const files = bankFiles(join(out, `${bank}.keystore.json`));
+  const limit = kdfCost > DEFAULT_KEYSTORE_COST ? { maxKdfCost: kdfCost } : {};
+  const made = existsSync(files.keystore) ? null : await newKeystore(files.keystore, flags, suite.bls);
+  if (made) {
+    writeNewFiles([{ path: files.keystore, text: made.text, mode: SECRET_FILE }]);
+    showMnemonic(made.mnemonic);
+  }
+  const secrets = made?.secrets ?? (await openKeystore(files.keystore, { ...flags, ...limit }, suite.bls));
+  const agreed = {
+    name: schema.name,
+    schema,
+    faults: maxFaults(ids.length),
+    parameters: { ...DEFAULT_PARAMETERS, delta: terms.delta },
+  };
+  const manifest = await found(agreed, { bank, ids, files, exchange }, secrets, suite).finally(() =>
+    secrets.erase(),
+  );
+
+  writeOnce(join(out, 'manifest.json'), manifestDocument(manifest), OTHER);
+  for (const folder of ['state', 'successors'])
+    mkdirSync(join(out, folder), { recursive: true, mode: 0o700 });
+  await (
+    await BankStore.open({ directory: storeOf(join(out, 'state'), 0), manifest, bank, log: 'init' })
+  ).close();
+  const document = {
+    bank,
+    keys: {
+      keystore: `${bank}.keystore.json`,
+      passwordFile: passwordFile && resolve(passwordFile),
+      ...limit,
+    },
+    transport: terms.transport,
+    listen: flags.listen ?? terms.banks[bank],
+    peers: terms.banks,
+    data: { source: flags.data.includes('://') ? flags.data : resolve(flags.data) },
+    epochs: terms.epochs,
+    http: flags.http && { listen: flags.http, tokenFile: 'token' },
+  };
+  writeOnce(config, document, OTHER);
+
+  const consortiumId = toHex(manifest.consortiumId);
+  const paint = paintFor(process.stdout, process.env);
+  const lines = [
+    ...consortiumLines(manifest.body, paint),
+    ...label('Id', consortiumId, paint),
+    ...label(
+      'Next',
+      `compare the id with every bank, by another way than the files came; then \`concordat node --config ${config}\``,
+      paint,
+    ),
+  ];
+  process.stdout.write(flags.json ? jsonText({ bank, consortiumId, config }) : `\n${lines.join('\n')}\n\n`);
+}
+
+interface Exchange {
+  readonly bank: string;
+  readonly ids: readonly string[];
+  readonly files: BankFiles;
+  readonly exchange: string;
+}
+
+async function found(
+  agreed: Omit<Proposal, 'banks'>,
+  among: Exchange,
+  secrets: BankSecrets,
+  suite: Suite,
+): Promise<Manifest> {
+  const { bls } = suite;
+  const own = existsSync(among.files.keys)
+    ? readOneOf(among.files.keys, ['keys']).keys
+    : joiningKeys(bls, secrets, among.bank, crypto.getRandomValues(new Uint8Array(32)));
+  const banks = await round(among, 'keys', keysDocument(own), ({ keys }) => keys);
+  const proposal = propose({ ...agreed, banks }, bls);
+  const share = revealShare(proposal, own, bls, secrets);
+  const body = openProposal(
+    proposal,
+    await round(among, 'reveal', revealDocument(share), ({ reveal }) => reveal),
+  );
+  const signed = signatureDocument(signManifest(body, share, secrets, suite));
+  return joinManifest(body, await round(among, 'signature', signed, ({ signature }) => signature), suite);
+}
+
+/** Publishes a document and waits for those of all. The bank's own copy comes first: it keeps a share from a second proposal. */
+async function round<K extends 'keys' | 'reveal' | 'signature', T extends { readonly id: string }>(
+  { bank, ids, files, exchange }: Exchange,
+  kind: K,
+  document: object,
+  take: (document: Extract<JoiningDocument, { kind: K }>) => T,
+): Promise<T[]> {
+  const fileOf = (id: string): string => bankFiles(join(exchange, `${id}.keystore.json`))[kind];
+  for (const path of [files[kind], fileOf(bank)]) writeOnce(path, document, OTHER);
+  const taken = new Map<string, T>();
+  for (let said = ''; ; await sleep(LOOK_MS)) {
+    const missing: string[] = [];
+    for (const id of ids.filter((each) => !taken.has(each))) {
+      try {
+        const read = take(readOneOf(fileOf(id), [kind]));
+        if (read.id !== id) inputError(fileOf(id), `it is of ${read.id}`);
+        taken.set(id, read);
+      } catch (error) {
+        // It may be half copied.
+        if (!isConcordatError(error)) throw error;
+        missing.push(existsSync(fileOf(id)) ? failureLine(error) : fileOf(id));
+      }
+    }
+    if (missing.length === 0) return ids.map((id) => taken.get(id)!);
+    const line = printable(`send ${fileOf(bank)} to all; waiting for ${missing.join(', ')}`);
+    if (line !== said) process.stderr.write(`concordat: ${line}\n`);
+    said = line;
+  }
+}

@@ -1,0 +1,122 @@
+import { KeylessNode } from '../../node/host/keyless-node.js';
+import { Node } from '../../node/host/node.js';
+import type { Transport } from '../../node/host/transport.js';
+import {
+  LINK_REFUSALS,
+  type LinkEvent,
+  type LinkOptions,
+  type PeerTransport,
+} from '../../node/links/contract.js';
+import { tlsTransport } from '../../node/links/tls.js';
+import type { LogState } from '../../node/log/store.js';
+import { connectSigner } from '../../node/signer/connect.js';
+import type { Output } from '../../protocol/wire/effects.js';
+import { storeOf } from './config.js';
+import type { NodeConfig } from './config-schema.js';
+import type { Setup } from './inspect.js';
+import { isCall } from './roll-call.js';
+import type { Era } from './succession.js';
+import type { Surroundings, Term } from './term.js';
+
+/** A bank and its links, wherever its keys are. */
+export interface Engine
+  extends Pick<KeylessNode, 'status' | 'reconcile' | 'succeed' | 'catchUp' | 'history' | 'close'> {
+  readonly links: PeerTransport;
+  /** Banks to which a link is up. */
+  linked(): number[];
+  /** Sends to those alone: a call that waited in a queue would be stale. */
+  call(bytes: Uint8Array): void;
+}
+
+/** Each manifest has a signer of its own: that of a successor listens at the first one's socket with `-E` behind. */
+export const socketOf = (socket: string, { chain }: Era): string =>
+  chain.epoch === 0 ? socket : `${socket}-${chain.epoch}`;
+
+/** What makes links of a kind. */
+export async function loadLinks(
+  kind: NodeConfig['transport'],
+): Promise<(options: LinkOptions) => PeerTransport> {
+  const path = '../../node/libp2p/index.js';
+  return kind === 'tls' ? tlsTransport : (await import(path)).libp2pTransport;
+}
+
+/** Opens store or signer, and links. @throws what they do, and leaves nothing open then */
+export async function openEngine(
+  setup: Setup,
+  term: Term,
+  around: Surroundings,
+  log: LogState,
+): Promise<Engine> {
+  const { config, monitor } = around;
+  const { bank, listen, keys, keepEpochs } = config;
+  const { manifest, chain } = term.era;
+  const makeLinks = await loadLinks(config.transport);
+  const identity = keys.signer
+    ? await connectSigner(socketOf(keys.signer, term.era))
+    : await setup.keyring.of(term.era);
+  const peers = Object.fromEntries(Object.entries(config.peers).filter(([id]) => manifest.indexOf(id) >= 0));
+  try {
+    const links = makeLinks({
+      manifest,
+      bank,
+      identity,
+      peers,
+      listen,
+      onEvent: (event) => onLink(event, term, around),
+    });
+    const transport: Transport = {
+      start: (receive) =>
+        links.start((from, bytes) => {
+          monitor.message('received', manifest.banks[from]!.id, bytes.length);
+          if (isCall(bytes)) term.onCall(from, bytes);
+          else receive(from, bytes);
+        }),
+      send(to, bytes) {
+        monitor.message('sent', manifest.banks[to]!.id, bytes.length);
+        links.send(to, bytes);
+      },
+      stop: () => links.stop(),
+    };
+    const common = {
+      manifest,
+      transport,
+      onOutput: (event: Output) => term.onOutput(event),
+      onFailure: around.fail,
+    };
+    const store = { bank, directory: storeOf(config.directory, chain.epoch), chain, log, keepEpochs };
+    const node =
+      'endorse' in identity
+        ? await KeylessNode.open({ ...common, signer: identity })
+        : await Node.open({ ...common, ...store, ...setup.proving, suite: setup.suite, secrets: identity });
+    const linked = () => links.status().peers.flatMap(({ state, index }) => (state === 'up' ? [index] : []));
+    return {
+      links,
+      linked,
+      call(bytes) {
+        for (const to of linked()) transport.send(to, bytes);
+      },
+      status: async () => (node instanceof Node ? node : node.status()),
+      reconcile: (dataset, options) => node.reconcile(dataset, options),
+      succeed: (successor, epoch) => node.succeed(successor, epoch),
+      catchUp: async () => node.catchUp(),
+      history: (epoch) => node.history(epoch),
+      close: () => node.close().finally(() => links.stop()),
+    };
+  } catch (error) {
+    if ('endorse' in identity) await identity.close();
+    throw error;
+  }
+}
+
+function onLink(event: LinkEvent, term: Term, { log, monitor }: Surroundings): void {
+  const peer = event.bank;
+  if (event.type === 'up') {
+    log.seldom('info', 'link up', { peer, address: event.address });
+    term.repeat();
+  } else if (event.type === 'down') log.seldom('warn', 'link down', { peer, code: event.reason });
+  else {
+    const { reason: code, address, count } = event;
+    for (let i = 0; i < count; i++) monitor.linkRefused(code);
+    log.seldom('warn', 'link refused', { peer, address, count, code, reason: LINK_REFUSALS[code] });
+  }
+}

@@ -1,0 +1,104 @@
+import { existsSync, readdirSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { equalBytes } from '../../crypto/encoding/bytes.js';
+import { sealDocument } from '../../protocol/seal/documents.js';
+import { jsonText } from '../files/artifacts.js';
+import { readJson } from '../files/input.js';
+import { replaceDirectory, replaceFile } from '../files/output.js';
+import { type BankResult, outcomeFiles } from '../outcome/outcome-files.js';
+import { inputError } from '../terminal/cli-error.js';
+import type { NodeConfig } from './config-schema.js';
+
+/** The folder of an epoch. */
+export const folderOf = (results: string, epoch: number): string =>
+  join(results, String(epoch).padStart(6, '0'));
+
+/** What a node knows of an epoch that it began. */
+export interface Taking {
+  /** The scheduled time that it was for, by ISO 8601. */
+  readonly scheduled: string | null;
+  readonly records: number;
+  /** Rows left out, and how the export was read; not known after a restart in the epoch. */
+  readonly skipped?: number;
+  readonly notices?: readonly string[];
+  readonly durationMs?: number;
+}
+
+/** `complete` with rows; `seal-only` where the bank was away or late; `differs` where it computed what was not sealed. */
+export const stateOf = ({ outcome, seal }: BankResult['sealed']) =>
+  outcome === null ? 'seal-only' : equalBytes(outcome.root, seal.root) ? 'complete' : 'differs';
+
+/** What a node remembers besides its store. Nothing that it signs depends on it. */
+export interface Progress {
+  /** The first epoch that has had no folder. */
+  published: number;
+  /** The scheduled time last served, and up to when this node owes none; milliseconds since 1970. */
+  served: number;
+  since: number;
+}
+
+/** @throws `INPUT_UNREADABLE` */
+export function readProgress(directory: string): Progress {
+  const file = join(directory, 'progress.json');
+  if (!existsSync(file)) return { published: 0, served: 0, since: Date.now() };
+  const { published, served, since } = (readJson(file) ?? {}) as Progress;
+  if (![published, served, since].every((each) => Number.isSafeInteger(each) && each >= 0))
+    inputError(file, 'it is not what a node writes; it may be removed');
+  return { published, served, since };
+}
+
+/** Sealed epochs on their way into folders, in order. A folder appears whole by one rename, and is never changed. */
+export class Results {
+  readonly progress: Progress;
+  readonly #waiting = new Map<number, BankResult & { readonly taking: Taking | null }>();
+
+  constructor(private readonly config: Pick<NodeConfig, 'results' | 'directory'>) {
+    this.progress = readProgress(config.directory);
+  }
+
+  /** Epochs that have no folder yet. */
+  get waiting(): number[] {
+    return [...this.#waiting.keys()].sort((a, b) => a - b);
+  }
+
+  add(result: BankResult, taking: Taking | null): void {
+    const { epoch } = result.sealed;
+    if (epoch >= this.progress.published && !this.#waiting.get(epoch)?.sealed.outcome)
+      this.#waiting.set(epoch, { ...result, taking });
+  }
+
+  /** Removes what a process left that was killed while it wrote. Only for who holds the store. */
+  sweep(): void {
+    for (const folder of [this.config.results, this.config.directory].filter((each) => existsSync(each)))
+      for (const name of readdirSync(folder))
+        if (/^(\d+|records|progress\.json)\.tmp-[\da-f]{12}$/.test(name))
+          rmSync(join(folder, name), { recursive: true });
+  }
+
+  /** Writes all that waits. @throws `OUTPUT_FAILED`; the rest goes on waiting */
+  flush(onWritten: (epoch: number, folder: string) => void): void {
+    for (const epoch of this.waiting) {
+      const result = this.#waiting.get(epoch)!;
+      const { manifest, bank, sealed, taking } = result;
+      const folder = folderOf(this.config.results, epoch);
+      const seal = sealDocument(manifest, sealed.seal);
+      if (!existsSync(folder)) {
+        const state = stateOf(sealed);
+        const files: ReturnType<typeof outcomeFiles> =
+          state === 'complete' ? outcomeFiles(result) : new Map([['seal.json', jsonText(seal)]]);
+        files.set('epoch.json', jsonText({ version: 1, epoch, bank, state, written: new Date(), ...taking }));
+        replaceDirectory(folder, files);
+      } else if ((readJson(join(folder, 'seal.json')) as typeof seal | null)?.value !== seal.value)
+        inputError(folder, 'it has the result of another consortium; move it away');
+      this.progress.published = epoch + 1;
+      this.save();
+      this.#waiting.delete(epoch);
+      onWritten(epoch, folder);
+    }
+  }
+
+  /** Makes the progress durable. @throws `OUTPUT_FAILED` */
+  save(): void {
+    replaceFile(join(this.config.directory, 'progress.json'), jsonText(this.progress));
+  }
+}

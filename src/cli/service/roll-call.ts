@@ -1,0 +1,121 @@
+import { equalBytes, joinBytes, utf8 } from '../../crypto/encoding/bytes.js';
+import { bool, decode, encode, fixed, nullable, oneOf, struct, u53 } from '../../crypto/encoding/encoding.js';
+import { unlessRefused } from '../../crypto/encoding/error.js';
+
+const STAGES = ['idle', 'asks', 'ready', 'go'] as const;
+
+/** How far a bank is towards an epoch: it wants one; it has read its records; it waits for nobody any more. */
+export type Stage = (typeof STAGES)[number];
+
+/** That a bank's operator wants another manifest from the epoch of the call on. */
+export interface Consent {
+  readonly successor: Uint8Array;
+  /** Under the succession, once a quorum consents. */
+  readonly signature: Uint8Array | null;
+  /** Whether it has the signatures of a quorum. */
+  readonly done: boolean;
+}
+
+/** Where a node stands. It is said whole, at every change and again from time to time, so one that is lost does no harm. */
+export interface Call {
+  /** The first epoch that it does not know to be sealed. */
+  readonly epoch: number;
+  readonly stage: Stage;
+  /** The scheduled time that this epoch is for, in milliseconds since 1970; 0 for none. */
+  readonly due: number;
+  /** The scheduled time that the last scheduled epoch was for. */
+  readonly served: number;
+  readonly consent: Consent | null;
+}
+
+/** No message of the protocol begins so, and one envelope of a signer in 2^72. */
+const MARK = joinBytes([Uint8Array.of(0xff), utf8('rollcall')]);
+const codec = struct<Call>({
+  epoch: u53,
+  stage: oneOf(STAGES),
+  due: u53,
+  served: u53,
+  consent: nullable(
+    struct<Consent>({
+      successor: fixed(32, 'successor'),
+      signature: nullable(fixed(64, 'signature')),
+      done: bool,
+    }),
+  ),
+});
+
+/** A call as it travels between the protocol's messages. */
+export const encodeCall = (call: Call): Uint8Array => joinBytes([MARK, encode(codec, call)]);
+/** Whether these bytes are for the roll call, and not for the bank. */
+export const isCall = (bytes: Uint8Array): boolean => equalBytes(bytes.subarray(0, MARK.length), MARK);
+/** Null for what is malformed. */
+export const decodeCall = (bytes: Uint8Array): Call | null =>
+  unlessRefused(() => decode(codec, bytes.subarray(MARK.length)));
+
+/**
+ * Finds the moment at which all begin an epoch, with the thresholds of Bracha's broadcast (1987) and no clock: f banks can neither
+ * bring one about nor hold it up, and honest banks that are ready begin within two delays of each other. Calls are not signed, and
+ * nothing that is sealed rests on them. Keeps one call of each bank, its own among them.
+ */
+export class RollCall {
+  readonly calls = new Map<number, Call>();
+
+  /** @param follow banks whose asking is this bank's too */
+  constructor(
+    private readonly terms: { readonly size: number; readonly faults: number; readonly quorum: number },
+    private readonly follow: readonly number[] = [],
+  ) {}
+
+  /** The epoch that an honest bank has reached at least. */
+  get epoch(): number {
+    return this.#vouched((call) => call.epoch);
+  }
+
+  /** The scheduled time that an honest bank takes to be served, at least. */
+  get served(): number {
+    return this.#vouched((call) => call.served);
+  }
+
+  /** The scheduled time that an epoch is for: no later than an honest bank says. */
+  due(epoch: number): number {
+    return this.#vouched((call) => (call.epoch === epoch ? call.due : 0));
+  }
+
+  /** Whether a bank that this one follows asks for the epoch. */
+  isLed(epoch: number): boolean {
+    return this.at(epoch, 'asks').some((bank) => this.follow.includes(bank));
+  }
+
+  /** Whether an honest bank wants the epoch: it is time to read the records. */
+  isWanted(epoch: number): boolean {
+    return this.at(epoch, 'asks').length > this.terms.faults;
+  }
+
+  /** Whether enough are ready to do without the rest. */
+  hasQuorum(epoch: number): boolean {
+    return this.at(epoch, 'ready').length >= this.terms.quorum;
+  }
+
+  /** Whether nobody is left to wait for, or an honest bank has waited long enough. */
+  isGathered(epoch: number): boolean {
+    return (
+      this.at(epoch, 'ready').length === this.terms.size || this.at(epoch, 'go').length > this.terms.faults
+    );
+  }
+
+  /** Whether f + 1 honest banks say go, so that all will. */
+  mayBegin(epoch: number): boolean {
+    return this.at(epoch, 'go').length > 2 * this.terms.faults || this.epoch > epoch;
+  }
+
+  /** The banks that are at this stage of the epoch, or beyond. */
+  at(epoch: number, stage: Stage): number[] {
+    const reached = (call: Call): boolean =>
+      call.epoch === epoch ? STAGES.indexOf(call.stage) >= STAGES.indexOf(stage) : call.epoch > epoch;
+    return [...this.calls].flatMap(([bank, call]) => (reached(call) ? [bank] : []));
+  }
+
+  #vouched(of: (call: Call) => number): number {
+    return [...this.calls.values()].map(of).sort((a, b) => b - a)[this.terms.faults] ?? 0;
+  }
+}

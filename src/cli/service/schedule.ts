@@ -1,0 +1,57 @@
+import { Cron } from 'croner';
+
+/** A served time further ahead of this clock than an hour is taken for the mistake of a clock, and silences no schedule. */
+const MAX_SKEW = 3_600_000;
+
+/**
+ * Which scheduled time is due, by a wall clock that may jump. Times that were missed come to one, the latest; a time that the
+ * consortium has served by faster clocks is not asked for again. All are milliseconds since 1970.
+ */
+export class Schedule {
+  readonly #cron: Cron | null;
+  #due = 0;
+  #next: number;
+  #looked: number;
+
+  /** @param since up to when nothing is owed */
+  constructor({ cron, timezone }: { readonly cron?: string | undefined; readonly timezone: string }, since: number) {
+    this.#cron = cron === undefined ? null : new Cron(cron, { timezone });
+    this.#looked = since;
+    this.#next = this.#after(since);
+  }
+
+  /** The next scheduled time; infinite where there is none. */
+  get next(): number {
+    return this.#next;
+  }
+
+  /** The time that this bank asks an epoch for, or 0. */
+  due(now: number, served: number): number {
+    if (now >= this.#next) this.#due = this.#latest(now);
+    if (now >= this.#next || now < this.#looked) this.#next = this.#after(now);
+    this.#looked = now;
+    if (this.#due > now || (this.#due <= served && served <= now + MAX_SKEW)) this.#due = 0;
+    return this.#due;
+  }
+
+  /** An epoch takes the records as they are now: what was due is done. */
+  spend(): void {
+    this.#due = 0;
+  }
+
+  #after(time: number): number {
+    return this.#cron?.nextRun(new Date(time))?.getTime() ?? Number.POSITIVE_INFINITY;
+  }
+
+  /** By bisection: a year of seconds may have been jumped over. */
+  #latest(now: number): number {
+    let [latest, limit] = [this.#next, now];
+    while (limit - latest >= 1000) {
+      const middle = Math.floor((latest + limit) / 2);
+      const found = this.#after(middle);
+      if (found > middle && found <= now) latest = found;
+      else limit = middle;
+    }
+    return latest;
+  }
+}

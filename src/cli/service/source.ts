@@ -1,0 +1,42 @@
+import { statSync } from 'node:fs';
+import type { Dataset } from '../../data/records/dataset.js';
+import type { Manifest } from '../../protocol/consortium/manifest.js';
+import { expectProvable } from '../../protocol/proving/rows.js';
+import { readFiles, tableFiles, tablesOf } from '../files/tables.js';
+import { inputError } from '../terminal/cli-error.js';
+import type { NodeConfig } from './config-schema.js';
+
+/** A bank's records for an epoch, and what is to be said of how they were read. */
+export interface Reading {
+  readonly dataset: Dataset;
+  readonly notices: readonly string[];
+  /** Rows that were left out. */
+  readonly skipped: number;
+}
+
+/**
+ * The one place where a node gets records: by the readers, dialects and refusals of `concordat reconcile`.
+ * @param onBadRow hears of every row that cannot be read, with its place and perhaps its content
+ * @throws what the reader does; `INPUT_UNREADABLE` for an export that is too old, or changed while it was read
+ */
+export async function readRecords(
+  { data, bank }: Pick<NodeConfig, 'data' | 'bank'>,
+  manifest: Manifest,
+  epoch: number,
+  onBadRow?: (row: { file: string; line: number; column: string | null; reason: string }) => void,
+): Promise<Reading> {
+  const { schema } = manifest;
+  const file = data.source.replaceAll('{epoch}', String(epoch));
+  const written = () => statSync(file, { throwIfNoEntry: false })?.mtimeMs;
+  const before = written();
+  if (before !== undefined && data.maxAgeSeconds && Date.now() - before > 1000 * data.maxAgeSeconds)
+    inputError(file, `it is older than ${data.maxAgeSeconds} seconds`);
+  const readings = readFiles(schema, tableFiles([file], [bank], { file, schema, dialects: {} }), () => {});
+  if (written() !== before) inputError(file, 'it changed while it was read');
+  for (const row of readings[0]!.table?.badRows ?? []) onBadRow?.(row);
+  const skipping = { skipBadRows: data.skipBadRows, isTooMany: () => false };
+  const { datasets, notices, badRows } = tablesOf(schema, readings, skipping, '`concordat node check`');
+  const { dataset } = datasets[0]!;
+  expectProvable(manifest, dataset);
+  return { dataset, notices: notices.map(({ text }) => text), skipped: badRows.length };
+}

@@ -1,0 +1,139 @@
+import { existsSync, readdirSync } from 'node:fs';
+import { join } from 'node:path';
+import { equalBytes, fromHex, toHex } from '../../crypto/encoding/bytes.js';
+import { type ChainState, genesisChain, parentOf } from '../../protocol/consortium/chain.js';
+import type { Manifest } from '../../protocol/consortium/manifest.js';
+import { readManifest, readSeal } from '../../protocol/seal/documents.js';
+import { checkSeal } from '../../protocol/seal/seal.js';
+import {
+  assembleSuccession,
+  decodeSuccession,
+  encodeSuccession,
+  Lineage,
+  type Succession,
+  successionStatement,
+} from '../../protocol/seal/succession.js';
+import { statementDigest } from '../../protocol/statements/statement.js';
+import type { Suite } from '../../protocol/statements/suite.js';
+import { jsonText } from '../files/artifacts.js';
+import { asInput } from '../files/bank-files.js';
+import { readJson } from '../files/input.js';
+import { replaceFile } from '../files/output.js';
+import { inputError } from '../terminal/cli-error.js';
+import type { NodeConfig } from './config-schema.js';
+import { folderOf } from './results.js';
+import type { Consent, RollCall } from './roll-call.js';
+
+const FORMAT = 'concordat-handover';
+
+/** A manifest, and where its chain begins. */
+export interface Era {
+  readonly manifest: Manifest;
+  readonly chain: ChainState;
+  /** First epochs of the manifests before it. */
+  readonly earlier: readonly number[];
+}
+
+/** The epochs E for which there is an `E.kind.json` among the successors, ascending. */
+export function epochsWith(folder: string, kind: 'manifest' | 'succession'): number[] {
+  const names = existsSync(folder) ? readdirSync(folder) : [];
+  return names
+    .filter((name) => new RegExp(`^[1-9]\\d{0,14}\\.${kind}\\.json$`).test(name))
+    .map((name) => Number.parseInt(name, 10))
+    .sort((a, b) => a - b);
+}
+
+/** A verified manifest. @throws `INPUT_UNREADABLE` */
+export function manifestIn(file: string, suite: Suite): Manifest {
+  const json = readJson(file);
+  return asInput(file, () => readManifest(json, suite));
+}
+
+/** The era of a founding. */
+export const firstEra = (manifest: Manifest): Era => ({
+  manifest,
+  chain: genesisChain(manifest),
+  earlier: [],
+});
+
+/**
+ * The era in force after all successions in the folder. Each proves itself, by a quorum's signatures and the last seal before it,
+ * so it may have come from anybody.
+ * @throws `INPUT_UNREADABLE`
+ */
+export function latestEra(known: Era, folder: string, suite: Suite): Era {
+  const later = epochsWith(folder, 'succession').filter((epoch) => epoch > known.chain.epoch);
+  return later.reduce(({ manifest, chain, earlier }, epoch) => {
+    const file = join(folder, `${epoch}.succession.json`);
+    const { format, version, succession, seal: last } = (readJson(file) ?? {}) as Record<string, unknown>;
+    if (format !== FORMAT || version !== 1 || typeof succession !== 'string')
+      inputError(file, 'it is not what a node writes when its manifest is succeeded');
+    const seal = asInput(file, () => readSeal(last, manifest));
+    if (seal.header.epoch !== epoch - 1) inputError(file, `its seal is not that of epoch ${epoch - 1}`);
+    return asInput(file, () => {
+      checkSeal(manifest, seal, suite);
+      // A successor takes over nothing of a chain but these two.
+      const end = { ...chain, epoch, parent: parentOf(epoch - 1, seal.commit.value, seal.root) };
+      const lineage = new Lineage(manifest, suite, end);
+      lineage.succeed(decodeSuccession(fromHex(succession, 'succession'), suite));
+      return { manifest: lineage.manifest, chain: lineage.chain, earlier: [...earlier, chain.epoch] };
+    });
+  }, known);
+}
+
+/** One bank's part in a change of manifest. It signs only once a quorum consents: until then its operator can take the file back. */
+export class Handover {
+  #signature: Uint8Array | null = null;
+  #done = false;
+  readonly #signed = new Map<number, Uint8Array>();
+  readonly #tried = new WeakSet<Consent>();
+
+  constructor(
+    private readonly inForce: Manifest,
+    readonly successor: Manifest,
+    readonly epoch: number,
+    private readonly suite: Suite,
+  ) {}
+
+  get consent(): Consent {
+    return { successor: this.successor.consortiumId, signature: this.#signature, done: this.#done };
+  }
+
+  /** The banks that consent to the same. */
+  among({ calls }: RollCall): [number, Consent][] {
+    return [...calls].flatMap(([bank, { epoch, consent }]): [number, Consent][] =>
+      epoch === this.epoch && consent && equalBytes(consent.successor, this.successor.consortiumId)
+        ? [[bank, consent]]
+        : [],
+    );
+  }
+
+  /** Signs, collects and writes the succession, as far as the calls allow. @throws as `sign`, or `OUTPUT_FAILED` */
+  async advance(
+    roll: RollCall,
+    sign: () => Promise<{ signature: Uint8Array }>,
+    config: NodeConfig,
+  ): Promise<void> {
+    const { inForce, successor, epoch, suite } = this;
+    const consents = this.among(roll);
+    if (consents.length >= inForce.quorum) this.#signature ??= (await sign()).signature;
+    const digest = statementDigest(inForce.consortiumId, successionStatement(epoch, successor));
+    for (const [bank, consent] of consents) {
+      if (!consent.signature || this.#signed.has(bank) || this.#tried.has(consent)) continue;
+      this.#tried.add(consent);
+      if (suite.identity.verify(inForce.banks[bank]!.identity, digest, consent.signature))
+        this.#signed.set(bank, consent.signature);
+    }
+    if (this.#done || this.#signed.size < inForce.quorum) return;
+    const signatures = [...this.#signed].map(([bank, signature]) => ({ bank, signature }));
+    write(config, assembleSuccession(inForce, successor, epoch, signatures, suite));
+    this.#done = true;
+  }
+}
+
+function write({ results, successors }: NodeConfig, succession: Succession): void {
+  const { epoch } = succession;
+  const seal = readJson(join(folderOf(results, epoch - 1), 'seal.json'));
+  const document = { format: FORMAT, version: 1, succession: toHex(encodeSuccession(succession)), seal };
+  replaceFile(join(successors, `${epoch}.succession.json`), jsonText(document));
+}

@@ -1,0 +1,59 @@
+import type { SuccessionSignature } from '../../protocol/seal/succession.js';
+import type { Clock } from './transport.js';
+
+/** The timers that a bank has set, by name. */
+export class Timers {
+  readonly #cancels = new Map<string, () => void>();
+
+  constructor(
+    private readonly clock: Clock,
+    private readonly ring: (id: string) => void,
+  ) {}
+
+  /** Replaces the timer of this name; null cancels it. */
+  set(id: string, after: number | null): void {
+    this.#cancels.get(id)?.();
+    this.#cancels.delete(id);
+    if (after === null) return;
+    const cancel = this.clock.after(after, () => {
+      this.#cancels.delete(id);
+      this.ring(id);
+    });
+    this.#cancels.set(id, cancel);
+  }
+
+  clear(): void {
+    for (const id of this.#cancels.keys()) this.set(id, null);
+  }
+}
+
+/** Those who wait for the bank's signature under a succession. */
+export class Successions {
+  readonly #calls = new Set<{
+    readonly epoch: number;
+    readonly resolve: (signed: SuccessionSignature) => void;
+    readonly reject: (error: unknown) => void;
+  }>();
+
+  /** @param put hands the request to the bank, with whom to tell of a refusal */
+  ask(epoch: number, put: (refused: (error: unknown) => void) => void): Promise<SuccessionSignature> {
+    return new Promise((resolve, reject) => {
+      const call = { epoch, resolve, reject };
+      this.#calls.add(call);
+      put((error) => {
+        this.#calls.delete(call);
+        reject(error);
+      });
+    });
+  }
+
+  signed({ epoch, signed }: { readonly epoch: number; readonly signed: SuccessionSignature }): void {
+    for (const call of this.#calls)
+      if (call.epoch === epoch && this.#calls.delete(call)) call.resolve(signed);
+  }
+
+  fail(failure: unknown): void {
+    for (const { reject } of this.#calls) reject(failure);
+    this.#calls.clear();
+  }
+}
