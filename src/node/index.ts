@@ -4,6 +4,7 @@
  * @packageDocumentation
  */
 
+export { type ConformanceCase, transportConformance } from './conformance/conformance.js';
 export { nodeKeyDerivation } from './host/key-derivation.js';
 export { KeylessNode, type KeylessNodeOptions } from './host/keyless-node.js';
 export { Node, type NodeOptions } from './host/node.js';

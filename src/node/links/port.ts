@@ -1,3 +1,4 @@
+import { isConcordatError } from '../../crypto/encoding/error.js';
 import { type Address, addressText, type Caller, type Carrier, type OpenCarrier } from './carrier.js';
 import type { LinkRefusal } from './contract.js';
 import type { LinkLimits } from './limits.js';
@@ -44,6 +45,7 @@ export class Port {
         throw linkError({ code: 'LINK_STARTED' }, 'this manifest runs on this port already');
       this.carrier ??= await this.open(this.listen, (from, destroy) => this.#knock(from, destroy)).catch(
         (cause) => {
+          if (isConcordatError(cause)) throw cause;
           const address = addressText(this.listen);
           throw linkError({ code: 'LINK_LISTEN', address }, `cannot listen on ${address}: ${cause}`, cause);
         },

@@ -1,0 +1,179 @@
+import { lookup } from 'node:dns/promises';
+import { noise } from '@chainsafe/libp2p-noise';
+import { yamux } from '@chainsafe/libp2p-yamux';
+import { tcp } from '@libp2p/tcp';
+import { type Multiaddr, multiaddr } from '@multiformats/multiaddr';
+import { createLibp2p, type Libp2p, type Libp2pOptions } from 'libp2p';
+import { type Address, addressText, type Caller, type OpenCarrier, type Pipe } from '../links/carrier.js';
+
+type Connection = Awaited<ReturnType<Libp2p['dial']>>;
+type Socket = Parameters<ReturnType<NonNullable<Libp2pOptions['connectionProtector']>>['protect']>[0];
+type Stream = Awaited<ReturnType<Connection['newStream']>>;
+
+const PROTOCOL = '/concordat/1';
+/** For libp2p's own limits and deadlines: those of the link layer hold in their place, and have names in the log. */
+const UNREACHED = 2 ** 31 - 1;
+/** That the other end may send before the link layer first writes to it. */
+const STRANGER_BYTES = 2048;
+/** That may wait below the stream: twice yamux's largest window. */
+const BUFFER_BYTES = 1 << 25;
+
+/** libp2p with one stream a connection. */
+export const openLibp2p: OpenCarrier = async (listen, knock) => {
+  provideWithResolvers();
+  const sockets = new Map<string, { caller: Caller | null; secured: boolean; lift(): void }>();
+  const nameOf = ({ direction, remoteAddr }: Socket | Connection) =>
+    `${direction} ${addressText(addressOf(remoteAddr))}`;
+  const own = await multiaddrOf(listen);
+  const node = await createLibp2p({
+    start: false,
+    addresses: { listen: [own.toString()] },
+    transports: [tcp({ inboundSocketInactivityTimeout: 0, outboundSocketInactivityTimeout: 0 })],
+    connectionEncrypters: [noise()],
+    streamMuxers: [boundedYamux],
+    connectionMonitor: { enabled: false },
+    connectionManager: {
+      maxConnections: UNREACHED,
+      maxIncomingPendingConnections: UNREACHED,
+      inboundConnectionThreshold: UNREACHED,
+      maxParallelDials: UNREACHED,
+      maxDialQueueLength: UNREACHED,
+      inboundUpgradeTimeout: 120_000, // as Node's for TLS
+    },
+    // The one hook that sees a connection of either direction before its first byte.
+    connectionProtector: () => ({
+      async protect(socket: Socket) {
+        const name = nameOf(socket);
+        const caller =
+          socket.direction === 'inbound'
+            ? knock(addressOf(socket.remoteAddr), () => socket.abort(new Error('refused')))
+            : null;
+        const entry = { caller, secured: false, lift: ration(socket) };
+        sockets.set(name, entry);
+        socket.addEventListener('close', () => {
+          if (sockets.get(name) === entry) sockets.delete(name);
+          caller?.left();
+        });
+        return socket;
+      },
+    }),
+  });
+  // Every stranger and every restart has a new id. Deleting fails only while the node stops, and its store goes with it.
+  node.addEventListener(
+    'peer:disconnect',
+    ({ detail }) => void node.peerStore.delete(detail).catch(() => {}),
+  );
+  await node.handle(PROTOCOL, (stream, connection) => {
+    const entry = sockets.get(nameOf(connection));
+    const pipe = entry && !entry.secured && pipeOf(stream, connection, entry.lift);
+    if (!pipe || !entry.caller) return connection.abort(new Error('refused'));
+    entry.secured = true;
+    entry.caller.secured(pipe);
+  });
+  await node.start();
+
+  /** libp2p gives two dials of one address at one time the same connection; each manifest needs its own. */
+  const dials = new Map<string, Promise<Connection>>();
+  return {
+    key: node.peerId.publicKey!.raw,
+    bound: { host: addressOf(own).host, port: listen.port || addressOf(node.getMultiaddrs()[0]!).port },
+    async dial(address, signal) {
+      const target = await multiaddrOf(address);
+      const name = target.toString();
+      while (dials.has(name)) await Promise.allSettled([dials.get(name)]);
+      signal.throwIfAborted();
+      dials.set(
+        name,
+        node.dial(target, { signal, force: true }).finally(() => dials.delete(name)),
+      );
+      const connection = await dials.get(name)!;
+      const entry = sockets.get(nameOf(connection));
+      try {
+        const pipe = pipeOf(await connection.newStream(PROTOCOL, { signal }), connection, entry?.lift);
+        if (!pipe) throw new Error('no Ed25519 key');
+        return pipe;
+      } catch (error) {
+        connection.abort(new Error('refused'));
+        throw error;
+      }
+    },
+    close: async () => node.stop(),
+  };
+};
+
+/** Ends a connection that sends more than a handshake needs, before libp2p works on it. Returns what lifts the bound. */
+function ration(socket: Socket): () => void {
+  let left = STRANGER_BYTES;
+  socket.maxWriteBufferLength = BUFFER_BYTES;
+  socket.addEventListener('message', (event) => {
+    left -= event.data.byteLength;
+    if (left >= 0) return;
+    event.stopImmediatePropagation();
+    socket.abort(new Error('refused'));
+  });
+  return () => {
+    left = Number.POSITIVE_INFINITY;
+  };
+}
+
+/** One stream, which the caller opens. */
+function boundedYamux() {
+  const factory = yamux()();
+  factory.createStreamMuxer = (encrypted) => {
+    encrypted.maxWriteBufferLength = BUFFER_BYTES;
+    const maxInboundStreams = encrypted.direction === 'inbound' ? 1 : 0;
+    return yamux({ enableKeepAlive: false, maxInboundStreams })().createStreamMuxer(encrypted);
+  };
+  return factory;
+}
+
+/** @param onWrite the link layer writes only to a caller that it has admitted */
+function pipeOf(stream: Stream, connection: Connection, onWrite?: () => void): Pipe | null {
+  const { remotePeer } = connection;
+  if (remotePeer.type !== 'Ed25519') return null;
+  // Not from inside one of libp2p's own calls.
+  const destroy = () => queueMicrotask(() => connection.abort(new Error('ended')));
+  return {
+    key: remotePeer.publicKey.raw,
+    destroy,
+    listen({ data, drain, closed }) {
+      stream.addEventListener('message', (event) => data(event.data.subarray()));
+      // At `drain` the stream begins to send what it holds, and may be full again before it is through.
+      stream.addEventListener('drain', () => setImmediate(() => stream.writableNeedsDrain || drain()));
+      stream.addEventListener('remoteCloseWrite', closed);
+      stream.addEventListener('close', closed);
+      connection.addEventListener('close', closed);
+      if (stream.status !== 'open' || connection.status !== 'open') queueMicrotask(closed);
+    },
+    write(bytes) {
+      onWrite?.();
+      try {
+        return stream.send(bytes);
+      } catch {
+        destroy();
+        return false;
+      }
+    },
+  };
+}
+
+/** Names are resolved as for any socket, the hosts file included. */
+async function multiaddrOf({ host, port }: Address): Promise<Multiaddr> {
+  const { address, family } = await lookup(host);
+  return multiaddr(`/ip${family}/${address}/tcp/${port}`);
+}
+
+function addressOf(address: Multiaddr): Address {
+  const part = (pattern: RegExp) => address.getComponents().find(({ name }) => pattern.test(name))?.value;
+  return { host: part(/^ip[46]$/) ?? 'unknown', port: Number(part(/^tcp$/)) };
+}
+
+function provideWithResolvers(): void {
+  if (Object.hasOwn(Promise, 'withResolvers')) return;
+  const value = () => {
+    const resolvers = {};
+    const promise = new Promise((resolve, reject) => Object.assign(resolvers, { resolve, reject }));
+    return { promise, ...resolvers };
+  };
+  Object.defineProperty(Promise, 'withResolvers', { value, writable: true, configurable: true });
+}

@@ -1,0 +1,7 @@
+/**
+ * Links between banks over libp2p 3, by optional packages.
+ *
+ * @packageDocumentation
+ */
+
+export { libp2pTransport } from './transport.js';

@@ -1,0 +1,43 @@
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, it, onTestFinished } from 'vitest';
+import { KeylessNode, LocalSigner, Node, tlsTransport } from '../../../src/node/index.js';
+import { libp2pTransport } from '../../../src/node/libp2p/index.js';
+import { consortium } from '../../protocol/fixtures/network.js';
+
+it.each([
+  ['TLS, with signers', tlsTransport, true],
+  ['libp2p, with their own keys', libp2pTransport, false],
+])('four banks seal the same over %s', async (_, create, keyless) => {
+  const { manifest, secrets, suite, datasets } = await consortium(4, 1);
+  const folder = mkdtempSync(join(tmpdir(), 'concordat-links-'));
+  const nodes: (Node | KeylessNode)[] = [];
+  onTestFinished(async () => {
+    await Promise.all(nodes.map((node) => node.close()));
+    rmSync(folder, { recursive: true });
+  });
+  const peers: Record<string, string> = {};
+  for (const [i, { id: bank }] of manifest.banks.entries()) {
+    const own = { manifest, bank, suite, secrets: secrets[i]!, directory: join(folder, bank) };
+    const signer = keyless
+      ? await LocalSigner.open({ ...own, record: 'new', anchor: join(folder, `anchor-${bank}`) })
+      : null;
+    const transport = create({
+      manifest,
+      bank,
+      identity: signer ?? own.secrets,
+      listen: '127.0.0.1:0',
+      peers,
+      limits: { lingerMs: 1 },
+    });
+    nodes.push(
+      await (signer
+        ? KeylessNode.open({ manifest, signer, transport })
+        : Node.open({ ...own, transport, log: 'new' })),
+    );
+    peers[bank] = transport.status().listening!;
+  }
+  const sealed = await Promise.all(nodes.map((node, i) => node.reconcile(datasets[i]!)));
+  for (const { seal } of sealed) expect(seal.root).toEqual(sealed[0]!.seal.root);
+});
