@@ -29,7 +29,7 @@ const simulation = new Simulation({
   suite,
   seed: 1,
   adversaries: new Map(),
-  network: networkPreset('lan', 4),
+  network: networkPreset('synchronous', { banks: 4 }),
   parameters: { delta: 20_000 },
 });
 const simulated = simulation.runEpoch().traffic.total;

@@ -7,7 +7,9 @@ import { createLibp2p, type Libp2p, type Libp2pOptions } from 'libp2p';
 import { type Address, addressText, type Caller, type OpenCarrier, type Pipe } from '../links/carrier.js';
 
 type Connection = Awaited<ReturnType<Libp2p['dial']>>;
-type Socket = Parameters<ReturnType<NonNullable<Libp2pOptions['connectionProtector']>>['protect']>[0];
+type Socket = Parameters<ReturnType<NonNullable<Libp2pOptions['connectionProtector']>>['protect']>[0] & {
+  remoteAddr: Multiaddr;
+};
 type Stream = Awaited<ReturnType<Connection['newStream']>>;
 
 const PROTOCOL = '/concordat/1';

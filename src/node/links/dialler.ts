@@ -1,3 +1,4 @@
+import { randomInt } from 'node:crypto';
 import { type Address, addressText } from './carrier.js';
 import type { LinkRefusal } from './contract.js';
 import type { Credentials } from './credentials.js';
@@ -44,7 +45,7 @@ export class Dialler {
     if (!this.#running || this.peer.up) return;
     const { minBackoffMs, maxBackoffMs } = this.port.limits;
     const longest = Math.min(maxBackoffMs, minBackoffMs * 2 ** this.#failures++);
-    this.#pause = setTimeout(() => void this.#dial(), longest * (1 - Math.random() / 2));
+    this.#pause = setTimeout(() => void this.#dial(), longest * (randomInt(500, 1001) / 1000));
   }
 
   stop(): void {

@@ -72,15 +72,19 @@ describe.each([
 
   it('a bank that breaks the rules of frames is cut off', () =>
     Rig.run(create, async (rig) => {
-      const { greet, refused } = await rogue(rig, await rig.bank('b'));
+      const b = await rig.bank('b');
+      const { greet, call, refused } = await rogue(rig, b);
       const hello = await greet();
       await refused('too-large', hello, frameHeader('message', 2 ** 40));
       await refused('malformed', hello, frameHeader('ack', 1));
       await refused('malformed', hello, frameHeader('next', 5), frameHeader('next', 4));
       await refused('malformed', hello, Buffer.alloc(7, 255));
       await refused('malformed', hello, Uint8Array.of(128, 0));
-      await refused('malformed', ...upTo(40).map(() => hello));
       await refused('wrong-bank', hello, await greet({ signer: rig.signer('c', 2) }));
+      const line = await call(hello);
+      await rig.until('it is let in', () => line.heard > 0);
+      line.pipe.write(Buffer.concat(upTo(40).map(() => hello)));
+      await rig.refuses(b, 'malformed', 5);
     }));
 
   it('a bank that sends one byte a second is named, while one that is idle keeps its link', () =>
