@@ -1,3 +1,4 @@
+import { decode } from '../../crypto/encoding/encoding.js';
 import { KeylessNode } from '../../node/host/keyless-node.js';
 import { Node } from '../../node/host/node.js';
 import type { Transport } from '../../node/host/transport.js';
@@ -9,19 +10,28 @@ import {
 } from '../../node/links/contract.js';
 import { tlsTransport } from '../../node/links/tls.js';
 import type { LogState } from '../../node/log/store.js';
+import { BankStore, type StoreOptions } from '../../node/log/store.js';
 import { connectSigner } from '../../node/signer/connect.js';
+import { extendChain, sealedEpochCodec } from '../../protocol/seal/sealed-epoch.js';
+import type { Suite } from '../../protocol/statements/suite.js';
 import type { Output } from '../../protocol/wire/effects.js';
 import { storeOf } from './config.js';
 import type { NodeConfig } from './config-schema.js';
+import { isForwarded, openForwarding } from './forwarding.js';
 import type { Setup } from './inspect.js';
+import { factsOf } from './logger.js';
 import { isCall } from './roll-call.js';
 import type { Era } from './succession.js';
 import type { Surroundings, Term } from './term.js';
 
+/** Ups and downs of one link that are told in ten seconds. */
+const FLAPS = 8;
+
 /** A bank and its links, wherever its keys are. */
 export interface Engine
   extends Pick<KeylessNode, 'status' | 'reconcile' | 'succeed' | 'catchUp' | 'history' | 'close'> {
-  readonly links: PeerTransport;
+  /** Ends the links under the manifest before. */
+  endForwarding(): Promise<void>;
   /** Banks to which a link is up. */
   linked(): number[];
   /** Sends to those alone: a call that waited in a queue would be stale. */
@@ -69,6 +79,7 @@ export async function openEngine(
         links.start((from, bytes) => {
           monitor.message('received', manifest.banks[from]!.id, bytes.length);
           if (isCall(bytes)) term.onCall(from, bytes);
+          else if (isForwarded(bytes)) term.forwarded.set(from, bytes);
           else receive(from, bytes);
         }),
       send(to, bytes) {
@@ -84,13 +95,29 @@ export async function openEngine(
       onFailure: around.fail,
     };
     const store = { bank, directory: storeOf(config.directory, chain.epoch), chain, log, keepEpochs };
+    if (!keys.signer)
+      await passPublished({ ...store, manifest }, around.results.progress.published, setup.suite);
     const node =
       'endorse' in identity
         ? await KeylessNode.open({ ...common, signer: identity })
         : await Node.open({ ...common, ...store, ...setup.proving, suite: setup.suite, secrets: identity });
+    const { previous } = term.era;
+    let old: PeerTransport | undefined;
+    try {
+      if (previous && !keys.signer && previous.manifest.indexOf(bank) >= 0)
+        old = await openForwarding(links, term.era, await setup.keyring.of(previous), config);
+    } catch (error) {
+      around.log.say('info', 'succession not forwarded', factsOf(error));
+    }
+    setup.keyring.erase(term.era);
+    const endForwarding = async (): Promise<void> => {
+      const ending = old?.stop();
+      old = undefined;
+      await ending;
+    };
     const linked = () => links.status().peers.flatMap(({ state, index }) => (state === 'up' ? [index] : []));
     return {
-      links,
+      endForwarding,
       linked,
       call(bytes) {
         for (const to of linked()) transport.send(to, bytes);
@@ -100,7 +127,7 @@ export async function openEngine(
       succeed: (successor, epoch) => node.succeed(successor, epoch),
       catchUp: async () => node.catchUp(),
       history: (epoch) => node.history(epoch),
-      close: () => node.close().finally(() => links.stop()),
+      close: () => node.close().finally(() => Promise.all([endForwarding(), links.stop()])),
     };
   } catch (error) {
     if ('endorse' in identity) await identity.close();
@@ -108,15 +135,37 @@ export async function openEngine(
   }
 }
 
+/**
+ * Does for a process that was killed what `Node.close` does: moves the log past a sealed epoch whose folder is written. Else the
+ * bank would wait for that epoch's rows again, in vain where the others went down with it.
+ */
+async function passPublished(options: StoreOptions, published: number, suite: Suite): Promise<void> {
+  if (options.log === 'new' || options.log === 'lost') return;
+  const { manifest } = options;
+  const store = await BankStore.open(options);
+  try {
+    const { chain } = store;
+    const [sealed] = (chain.epoch < published && (await store.page(chain.epoch))) || [];
+    if (sealed)
+      await store.advance(
+        extendChain({ manifest, suite, chain }, decode(sealedEpochCodec(manifest.size), sealed)),
+        [],
+      );
+  } finally {
+    await store.close();
+  }
+}
+
 function onLink(event: LinkEvent, term: Term, { log, monitor }: Surroundings): void {
   const peer = event.bank;
   if (event.type === 'up') {
-    log.seldom('info', 'link up', { peer, address: event.address });
+    log.seldom('info', 'link up', { peer, address: event.address }, FLAPS);
     term.repeat();
-  } else if (event.type === 'down') log.seldom('warn', 'link down', { peer, code: event.reason });
+  } else if (event.type === 'down') log.seldom('warn', 'link down', { peer, code: event.reason }, FLAPS);
   else {
     const { reason: code, address, count } = event;
     for (let i = 0; i < count; i++) monitor.linkRefused(code);
-    log.seldom('warn', 'link refused', { peer, address, count, code, reason: LINK_REFUSALS[code] });
+    // The transport has gathered repeats already.
+    log.say('warn', 'link refused', { peer, address, count, code, reason: LINK_REFUSALS[code] });
   }
 }

@@ -43,7 +43,7 @@ export const factsOf = (error: unknown): { code: string; reason: string } => ({
 
 /** A node's log. What peers or retries can repeat is said once in ten seconds, with how often it was not. */
 export class Log {
-  readonly #troubles = new Map<string, { until: number; untold: number }>();
+  readonly #troubles = new Map<string, { until: number; count: number }>();
   /** Hears of each {@link trouble}, for the operator's page. */
   onTrouble: (level: 'warn' | 'error', sentence: string) => void = () => {};
 
@@ -58,16 +58,19 @@ export class Log {
     this.onTrouble(level, `${event}: ${facts.reason ?? Object.entries(facts).flat().join(' ')}`);
   }
 
-  seldom(level: NodeConfig['logLevel'], event: string, facts: Facts = {}): void {
+  seldom(level: NodeConfig['logLevel'], event: string, facts: Facts = {}, times = 1): void {
     const key = [event, facts.code, facts.peer].join();
     const known = this.#troubles.get(key);
     const now = performance.now();
     if (known && now < known.until) {
-      known.untold++;
+      if (++known.count <= times) this.say(level, event, facts);
       return;
     }
     if (this.#troubles.size >= MAX_TROUBLES) this.#troubles.clear();
-    this.#troubles.set(key, { until: now + QUIET_MS, untold: 0 });
-    this.say(level, event, { ...facts, repeated: known?.untold || undefined });
+    this.#troubles.set(key, { until: now + QUIET_MS, count: 1 });
+    this.say(level, event, {
+      ...facts,
+      repeated: known && known.count > times ? known.count - times : undefined,
+    });
   }
 }

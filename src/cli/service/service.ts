@@ -11,6 +11,7 @@ import { usageError } from '../terminal/cli-error.js';
 import { expectGuarded, readConfig, storeOf } from './config.js';
 import type { NodeConfig } from './config-schema.js';
 import { type Engine, openEngine } from './engine.js';
+import { keepForwarded } from './forwarding.js';
 import type { Setup } from './inspect.js';
 import { factsOf, type Log } from './logger.js';
 import { Results } from './results.js';
@@ -49,6 +50,7 @@ export class Service {
   #isResumed = false;
   #failure: string | null = null;
   #requested = -1;
+  #forwardedAt = Number.NEGATIVE_INFINITY;
   #stopAt: number | null = null;
   #leaveAt: number | null = null;
   #retryMs = FIRST_RETRY_MS;
@@ -159,7 +161,6 @@ export class Service {
       [this.#engine, this.#isResumed] = [null, false];
       await engine.close();
     }
-    this.setup.keyring.erase(this.#era);
   }
 
   /** @returns whether the term is over */
@@ -175,7 +176,9 @@ export class Service {
     await term.turn(engine, this.#stopAt === null && isWritten && isClear && epoch === term.epoch);
     if (this.#stopAt !== null)
       return performance.now() >= this.#stopAt || !(term.isBound || term.isNeededBy(engine.linked()));
-    if (!this.#lingers(term)) await this.#attempt('succession not taken', () => this.#goOver());
+    if (term.roll.calls.size === term.era.manifest.size) await engine.endForwarding();
+    this.#takeForwarded(term);
+    if (!this.#lingers(term, engine)) await this.#attempt('succession not taken', () => this.#goOver());
     return this.#era !== term.era;
   }
 
@@ -208,8 +211,7 @@ export class Service {
       term.handover = new Handover(era.manifest, manifest, epoch, this.setup.suite);
       this.log.say('info', 'successor consented to', { epoch, consortiumId: toHex(manifest.consortiumId) });
     }
-    const { handover } = term;
-    await handover?.advance(term.roll, () => engine.succeed(handover.successor, epoch), this.#config);
+    await term.handover?.advance(term.roll, engine, this.#config.successors);
   }
 
   /** Keys and addresses for an era. Of the configuration, `peers` and `data` are read anew. */
@@ -228,12 +230,34 @@ export class Service {
   }
 
   /** The old links stay until all have the succession, and Δ for that word to arrive; or as long as after any seal. */
-  #lingers({ handover, roll, era: { manifest } }: Term): boolean {
+  #lingers({ handover, roll, era: { manifest } }: Term, engine: Engine): boolean {
     if (!handover?.consent.done) return false;
-    const isKnown = handover.among(roll).filter(([, { done }]) => done).length === manifest.size;
+    // Without a signer, who is away is sent the succession later.
+    const awaited = this.#config.keys.signer ? [...manifest.banks.keys()] : engine.linked();
+    const isKnown = awaited.every((bank) =>
+      handover.among(roll).some(([each, { done }]) => each === bank && done),
+    );
     const at = performance.now() + (isKnown ? manifest.parameters.delta : stayUpMs(manifest));
     this.#leaveAt = Math.min(this.#leaveAt ?? at, at);
     return performance.now() < this.#leaveAt;
+  }
+
+  /** One a second, the peers in turn: checking one takes pairings. */
+  #takeForwarded({ forwarded, era }: Term): void {
+    const [first] = forwarded;
+    if (!first || performance.now() < this.#forwardedAt + 1000) return;
+    const [from, bytes] = first;
+    forwarded.delete(from);
+    try {
+      keepForwarded(era, bytes, this.#config.successors, this.setup.suite);
+      this.#leaveAt = 0;
+    } catch (error) {
+      this.log.trouble('warn', 'succession refused', {
+        peer: era.manifest.banks[from]!.id,
+        code: factsOf(error).code,
+      });
+    }
+    this.#forwardedAt = performance.now();
   }
 
   async #goOver(): Promise<void> {
@@ -241,6 +265,8 @@ export class Service {
     if (era === this.#era) return;
     this.#config = await this.#prepare(era);
     this.#era = era;
+    const from = this.#term!.epoch;
+    if (from < era.chain.epoch) this.log.trouble('warn', 'epochs skipped', { from, next: era.chain.epoch });
     const member = era.manifest.indexOf(this.#config.bank) >= 0;
     this.log.say('info', 'manifest changed', {
       epoch: era.chain.epoch,

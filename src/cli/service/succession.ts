@@ -1,16 +1,18 @@
 import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { equalBytes, fromHex, toHex } from '../../crypto/encoding/bytes.js';
+import { decode } from '../../crypto/encoding/encoding.js';
+import type { KeylessNode } from '../../node/host/keyless-node.js';
 import { type ChainState, genesisChain, parentOf } from '../../protocol/consortium/chain.js';
 import type { Manifest } from '../../protocol/consortium/manifest.js';
-import { readManifest, readSeal } from '../../protocol/seal/documents.js';
+import { readManifest, readSeal, sealDocument } from '../../protocol/seal/documents.js';
 import { checkSeal } from '../../protocol/seal/seal.js';
+import { sealedEpochCodec } from '../../protocol/seal/sealed-epoch.js';
 import {
   assembleSuccession,
   decodeSuccession,
   encodeSuccession,
   Lineage,
-  type Succession,
   successionStatement,
 } from '../../protocol/seal/succession.js';
 import { statementDigest } from '../../protocol/statements/statement.js';
@@ -20,8 +22,6 @@ import { asInput } from '../files/bank-files.js';
 import { readJson } from '../files/input.js';
 import { replaceFile } from '../files/output.js';
 import { inputError } from '../terminal/cli-error.js';
-import type { NodeConfig } from './config-schema.js';
-import { folderOf } from './results.js';
 import type { Consent, RollCall } from './roll-call.js';
 
 const FORMAT = 'concordat-handover';
@@ -32,6 +32,7 @@ export interface Era {
   readonly chain: ChainState;
   /** First epochs of the manifests before it. */
   readonly earlier: readonly number[];
+  readonly previous?: Era;
 }
 
 /** The epochs E for which there is an `E.kind.json` among the successors, ascending. */
@@ -63,22 +64,34 @@ export const firstEra = (manifest: Manifest): Era => ({
  */
 export function latestEra(known: Era, folder: string, suite: Suite): Era {
   const later = epochsWith(folder, 'succession').filter((epoch) => epoch > known.chain.epoch);
-  return later.reduce(({ manifest, chain, earlier }, epoch) => {
-    const file = join(folder, `${epoch}.succession.json`);
-    const { format, version, succession, seal: last } = (readJson(file) ?? {}) as Record<string, unknown>;
-    if (format !== FORMAT || version !== 1 || typeof succession !== 'string')
-      inputError(file, 'it is not what a node writes when its manifest is succeeded');
-    const seal = asInput(file, () => readSeal(last, manifest));
-    if (seal.header.epoch !== epoch - 1) inputError(file, `its seal is not that of epoch ${epoch - 1}`);
-    return asInput(file, () => {
-      checkSeal(manifest, seal, suite);
-      // A successor takes over nothing of a chain but these two.
-      const end = { ...chain, epoch, parent: parentOf(epoch - 1, seal.commit.value, seal.root) };
-      const lineage = new Lineage(manifest, suite, end);
-      lineage.succeed(decodeSuccession(fromHex(succession, 'succession'), suite));
-      return { manifest: lineage.manifest, chain: lineage.chain, earlier: [...earlier, chain.epoch] };
-    });
+  return later.reduce((era, epoch) => {
+    const file = successionFile(folder, epoch);
+    const next = eraAfter(era, readJson(file), file, suite);
+    if (next.chain.epoch !== epoch) inputError(file, `it is of epoch ${next.chain.epoch}`);
+    return next;
   }, known);
+}
+
+/** Where the succession from an epoch on is kept. */
+export const successionFile = (folder: string, epoch: number): string =>
+  join(folder, `${epoch}.succession.json`);
+
+/** The era that the JSON of a succession, of any shape, proves to follow. @throws `INPUT_UNREADABLE`, blaming `file` */
+export function eraAfter(previous: Era, json: unknown, file: string, suite: Suite): Era {
+  const { manifest, chain, earlier } = previous;
+  const { format, version, succession, seal: last } = (json ?? {}) as Record<string, unknown>;
+  if (format !== FORMAT || version !== 1 || typeof succession !== 'string')
+    inputError(file, 'it is not what a node writes when its manifest is succeeded');
+  const seal = asInput(file, () => readSeal(last, manifest));
+  const epoch = seal.header.epoch + 1;
+  return asInput(file, () => {
+    checkSeal(manifest, seal, suite);
+    // A successor takes over nothing of a chain but these two.
+    const end = { ...chain, epoch, parent: parentOf(epoch - 1, seal.commit.value, seal.root) };
+    const lineage = new Lineage(manifest, suite, end);
+    lineage.succeed(decodeSuccession(fromHex(succession, 'succession'), suite));
+    return { manifest: lineage.manifest, chain: lineage.chain, earlier: [...earlier, chain.epoch], previous };
+  });
 }
 
 /** One bank's part in a change of manifest. It signs only once a quorum consents: until then its operator can take the file back. */
@@ -108,15 +121,16 @@ export class Handover {
     );
   }
 
-  /** Signs, collects and writes the succession, as far as the calls allow. @throws as `sign`, or `OUTPUT_FAILED` */
+  /** Signs, collects and writes the succession, as far as the calls allow. @throws as the bank, or `OUTPUT_FAILED` */
   async advance(
     roll: RollCall,
-    sign: () => Promise<{ signature: Uint8Array }>,
-    config: NodeConfig,
+    node: Pick<KeylessNode, 'succeed' | 'history'>,
+    folder: string,
   ): Promise<void> {
     const { inForce, successor, epoch, suite } = this;
     const consents = this.among(roll);
-    if (consents.length >= inForce.quorum) this.#signature ??= (await sign()).signature;
+    if (consents.length >= inForce.quorum)
+      this.#signature ??= (await node.succeed(successor, epoch)).signature;
     const digest = statementDigest(inForce.consortiumId, successionStatement(epoch, successor));
     for (const [bank, consent] of consents) {
       if (!consent.signature || this.#signed.has(bank) || this.#tried.has(consent)) continue;
@@ -126,14 +140,13 @@ export class Handover {
     }
     if (this.#done || this.#signed.size < inForce.quorum) return;
     const signatures = [...this.#signed].map(([bank, signature]) => ({ bank, signature }));
-    write(config, assembleSuccession(inForce, successor, epoch, signatures, suite));
+    const succession = toHex(
+      encodeSuccession(assembleSuccession(inForce, successor, epoch, signatures, suite)),
+    );
+    const [last] = (await node.history(epoch - 1)) ?? [];
+    if (!last) return; // it came here by a checkpoint, and gets the document from the others
+    const seal = sealDocument(inForce, decode(sealedEpochCodec(inForce.size), last).seal);
+    replaceFile(successionFile(folder, epoch), jsonText({ format: FORMAT, version: 1, succession, seal }));
     this.#done = true;
   }
-}
-
-function write({ results, successors }: NodeConfig, succession: Succession): void {
-  const { epoch } = succession;
-  const seal = readJson(join(folderOf(results, epoch - 1), 'seal.json'));
-  const document = { format: FORMAT, version: 1, succession: toHex(encodeSuccession(succession)), seal };
-  replaceFile(join(successors, `${epoch}.succession.json`), jsonText(document));
 }

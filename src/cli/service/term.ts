@@ -61,6 +61,8 @@ export class Term {
   epoch: number;
   /** While there is one for this epoch, the epoch is not begun. */
   handover: Handover | null = null;
+  /** The last succession that each peer sent, unchecked. */
+  readonly forwarded = new Map<number, Uint8Array>();
   evidence: readonly Evidence[] = [];
   /** The last epoch that was begun and sealed in this term. */
   last: { readonly wasLate: boolean; readonly isComplete: boolean; readonly at: number } | null = null;

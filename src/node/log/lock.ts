@@ -29,7 +29,11 @@ export class Lock {
     const nonce = randomBytes(16).toString('hex');
     const own = `${path}.${processes.self.pid}.${nonce}`;
     const text = JSON.stringify({ ...processes.self, nonce });
-    await write(fs, own, text);
+    await write(fs, own, text).catch(async (error) => {
+      // On a full disk every try would leave a file. The first failure is the one to tell.
+      await fs.remove(own).catch(() => {});
+      throw error;
+    });
     try {
       if (await tryLink(fs, own, path)) return new Lock(fs, path, text);
       await new Clearing(fs, own, path, processes).clear(path);

@@ -1,0 +1,51 @@
+import { mkdirSync } from 'node:fs';
+import { equalBytes, joinBytes, utf8 } from '../../crypto/encoding/bytes.js';
+import type { BankSecrets } from '../../crypto/keys/keys.js';
+import type { PeerTransport } from '../../node/links/contract.js';
+import type { Suite } from '../../protocol/statements/suite.js';
+import { readInput } from '../files/input.js';
+import { replaceFile } from '../files/output.js';
+import { inputError } from '../terminal/cli-error.js';
+import type { NodeConfig } from './config-schema.js';
+import { type Era, eraAfter, successionFile } from './succession.js';
+
+const MARK = joinBytes([Uint8Array.of(0xff), utf8('handover')]);
+/** Most bytes of a succession that travels; a longer one is copied by hand. */
+const MAX_BYTES = 1 << 22;
+
+/** Whether these bytes claim to be a succession. */
+export const isForwarded = (bytes: Uint8Array): boolean =>
+  bytes.length <= MARK.length + MAX_BYTES && equalBytes(bytes.subarray(0, MARK.length), MARK);
+
+/** Keeps a succession that a peer sent, if it proves itself. @throws `INPUT_UNREADABLE`, `OUTPUT_FAILED` */
+export function keepForwarded(era: Era, bytes: Uint8Array, folder: string, suite: Suite): void {
+  const what = 'what a peer sent as a succession';
+  const text = new TextDecoder().decode(bytes.subarray(MARK.length));
+  let json: unknown;
+  try {
+    json = JSON.parse(text);
+  } catch {
+    inputError(what, 'it is no JSON');
+  }
+  const { chain } = eraAfter(era, json, what, suite);
+  mkdirSync(folder, { recursive: true });
+  replaceFile(successionFile(folder, chain.epoch), text);
+}
+
+/** Links under the manifest before, on which a bank that missed the change is sent the succession. They dial nobody and read nothing. */
+export async function openForwarding(
+  links: PeerTransport,
+  era: Era,
+  identity: BankSecrets,
+  { bank, successors }: NodeConfig,
+): Promise<PeerTransport> {
+  const message = joinBytes([MARK, readInput(successionFile(successors, era.chain.epoch), MAX_BYTES)]);
+  const old = links.beside({ manifest: era.previous!.manifest, bank, identity, peers: {} });
+  const quietUntil = new Map<number, number>();
+  await old.start((from) => {
+    if (performance.now() < (quietUntil.get(from) ?? 0)) return;
+    quietUntil.set(from, performance.now() + 4000);
+    old.send(from, message);
+  });
+  return old;
+}

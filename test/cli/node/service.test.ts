@@ -1,0 +1,278 @@
+import { chmodSync, cpSync, existsSync, readdirSync, rmSync, utimesSync } from 'node:fs';
+import { pino } from 'pino';
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { run } from '../../../src/cli/commands/run.js';
+import { configSchema } from '../../../src/cli/service/config-schema.js';
+import * as logger from '../../../src/cli/service/logger.js';
+import { eraAfter, firstEra } from '../../../src/cli/service/succession.js';
+import { toHex } from '../../../src/crypto/encoding/bytes.js';
+import { nodeFileSystem } from '../../../src/node/log/file-system.js';
+import { LocalSigner } from '../../../src/node/signer/local-signer.js';
+import { serveSigner } from '../../../src/node/signer/serve.js';
+import { manifestDocument } from '../../../src/protocol/seal/documents.js';
+import { blocksOf, textOf } from '../../package/documents.js';
+import { concordat } from '../built.js';
+import {
+  BANKS,
+  founded,
+  freeAddresses,
+  KEYS,
+  MANIFEST,
+  newKeys,
+  PASSWORD,
+  suite,
+  until,
+  World,
+} from './world.js';
+
+let world: World;
+beforeEach(() => {
+  world = new World();
+});
+afterEach(async ({ task }) => {
+  await world.halt();
+  vi.restoreAllMocks();
+  vi.unstubAllEnvs();
+  world.remove();
+  const logged = world.lines.map((line) => JSON.stringify(line)).join('\n');
+  if (task.result?.state === 'fail') console.log(logged);
+  expect(logged).not.toMatch(new RegExp(`confidential|${PASSWORD}|"evidence"|"forgotten"|INTERNAL`));
+});
+const ALL = { epochs: { gatherMs: 600_000 } };
+const COMPLETE = BANKS.map(() => 'complete');
+
+describe('nodes in service', () => {
+  it('finish the epoch when told to stop, and after a cut of power go on with the next', async () => {
+    await world.configure(ALL);
+    world.onLine = ({ bank, msg }) => {
+      if (msg === 'epoch begun') world.nodes.get(String(bank))!.service.stop();
+      if (msg === 'results written')
+        cpSync(world.at(`${bank}/state/from-0/log`), world.at(`${bank}/unclosed`));
+    };
+    await world.start('abcd', { log: 'new' });
+    world.request('ab');
+    expect(await world.sealed('abcd', 0)).toEqual(COMPLETE);
+    for (const { ended } of world.nodes.values()) expect(await ended).toBe(true);
+    world.onLine = () => {};
+    for (const bank of BANKS) cpSync(world.at(`${bank}/unclosed`), world.at(`${bank}/state/from-0/log`));
+    await world.start('abcd', { once: true });
+    for (const { ended } of world.nodes.values()) expect(await ended).toBe(true);
+    expect(readdirSync(world.at('d/results'))).toEqual(['000000', '000001']);
+    expect(world.lines.filter(({ msg }) => msg === 'epoch begun')).toHaveLength(8);
+  });
+
+  it('outlast a full disk, with the records that the epoch began with', async () => {
+    await world.configure(ALL);
+    let isFull = false;
+    const { open } = nodeFileSystem;
+    vi.spyOn(nodeFileSystem, 'open').mockImplementation(async (...all) => {
+      const file = await open(...all);
+      const full = () => Promise.reject(Object.assign(new Error(), { code: 'ENOSPC' }));
+      return { ...file, write: (...what) => (isFull ? full() : file.write(...what)) };
+    });
+    await world.start('abcd', { log: 'new' });
+    isFull = true;
+    world.request('ab');
+    await world.said('abcd', 'out of service');
+    const { monitor } = world.nodes.get('a')!.service;
+    await until(() => monitor.status().failure?.includes('lock'));
+    for (const bank of BANKS) world.write(`${bank}/data.csv`, 'k,v\n1,later\n');
+    world.write('a/results', 'in the way');
+    isFull = false;
+    await world.said('a', 'results not written');
+    expect(monitor.unready).toContain('results not written');
+    rmSync(world.at('a/results'));
+    expect(await world.sealed('abcd', 0)).toEqual(COMPLETE);
+    expect(world.text('a/results/000000/reconciled.csv')).toBe('k,v\n1,confidential\n');
+    expect(readdirSync(world.at('a/state/from-0')).sort()).toEqual(['history', 'lock', 'log']);
+  });
+
+  it('go on without a bank that cannot read its records, which gets the seals; a jump of the clock makes one epoch', async () => {
+    await world.configure({ epochs: { cron: '0 0 1 1 *', gatherMs: 0 } });
+    world.write('d/data.csv', 'k,v\nconfidential,x\n');
+    await world.start('abcd', { log: 'new' });
+    const { now } = Date;
+    vi.spyOn(Date, 'now').mockImplementation(() => now() + 1e11);
+    await world.sealed('abc', 0);
+    await world.said('d', 'records unreadable');
+    await world.said('abcd', 'clock jumped');
+    world.request('ab');
+    expect(await world.sealed('ad', 1)).toEqual(['complete', 'seal-only']);
+    const scheduled = [0, 1].map((epoch) => world.json(`a/results/00000${epoch}/epoch.json`).scheduled);
+    expect(scheduled).toEqual([`${new Date(Date.now()).getUTCFullYear()}-01-01T00:00:00.000Z`, null]);
+    // As if it was killed between store and folder.
+    await world.halt();
+    rmSync(world.at('d/results'), { recursive: true });
+    world.alter('d/state/progress.json', { published: 1 });
+    await world.start('d');
+    await world.sealed('ad', 1);
+    expect(readdirSync(world.at('d/results'))).toEqual(['000001']);
+  });
+
+  it('go over to a manifest with new keys without a stop, and bring along a bank that was away', async () => {
+    await world.configure(ALL);
+    await world.start('abcd', { log: 'new' });
+    world.request('ab');
+    await world.sealed('abcd', 0);
+    await world.halt('d');
+    const fresh = newKeys('a');
+    const successor = founded([fresh, ...KEYS.slice(1)]);
+    for (const bank of 'abc') world.write(`${bank}/successors/1.manifest.json`, manifestDocument(successor));
+    await world.said('a', 'successor not taken');
+    expect(existsSync(world.at('b/successors/1.succession.json'))).toBe(false);
+    const from = world.lines.length;
+    world.secret('a/successors/1.keystore.json', fresh.keystore);
+    await world.said('abc', 'in service', from);
+    await world.start('d');
+    world.request('ab');
+    expect(await world.sealed('abcd', 1)).toEqual(COMPLETE);
+    const seal = world.json('d/results/000001/seal.json');
+    expect(seal.consortiumId).toBe(toHex(successor.consortiumId));
+    const good = world.json('d/successors/1.succession.json');
+    const unsigned = `${good.succession!.slice(0, -64)}${'0'.repeat(64)}`;
+    for (const bad of [null, [], { ...good, seal }, { ...good, seal: 1 }, { ...good, succession: unsigned }])
+      expect(() => eraAfter(firstEra(MANIFEST), bad, 'sent', suite)).toThrow(/^sent: /);
+  });
+
+  it('run with keys in signers, one of which is away for a while', async () => {
+    await world.configure({ ...ALL, keys: { signer: 'state/socket' } });
+    const signers = await Promise.all(
+      BANKS.map((bank, i) =>
+        LocalSigner.open({
+          manifest: MANIFEST,
+          bank,
+          suite,
+          secrets: KEYS[i]!.secrets,
+          directory: world.at(`${bank}/signer`),
+          record: 'new',
+          anchor: null,
+        }),
+      ),
+    );
+    const serve = (i: number) => serveSigner(signers[i]!, world.at(`${BANKS[i]}/state/socket`), () => {});
+    const stops = await Promise.all([0, 1, 2, 3].map(serve));
+    await world.start('abcd');
+    await stops.pop()!();
+    await world.said('d', 'out of service');
+    stops.push(await serve(3));
+    world.request('ab');
+    expect(await world.sealed('abcd', 0)).toEqual(COMPLETE);
+    await world.halt();
+    for (const stop of stops) await stop();
+    for (const signer of signers) await signer.close();
+  });
+});
+
+describe('node check', () => {
+  async function mistakes(): Promise<string[]> {
+    const { code, stdout } = await concordat(world.at('a'), 'node', 'check', '--json');
+    expect(code).toBe(2);
+    return JSON.parse(stdout).mistakes.map(
+      (each: Record<string, string>) => `${each.line} ${each.member} ${each.reason}`,
+    );
+  }
+  const like = (...patterns: string[]) =>
+    patterns.map((pattern) => expect.stringMatching(new RegExp(pattern)));
+
+  it('names all mistakes at once, each in its line', async () => {
+    await world.configure();
+    chmodSync(world.at('password'), 0o640);
+    world.secret('a/keystore.json', KEYS[1]!.keystore);
+    world.write('a/data.csv', 'k,v\nx,1\ny,2\n');
+    world.write(
+      'a/node.json',
+      `{ "bank": "a",
+      "keys": { "keystore": "keystore.json", "passwordFile": "../password" },
+      "listen": "here:70000", "one": 1, "two": 2,
+      "peers": { "b": "h:1", "c": "h:1" },
+      "epochs": { "cron": "0 0 31 2 *", "timezone": "Mars" },
+      "data": { "source": "data.csv", "typo": 1 } }`,
+    );
+    expect(await mistakes()).toEqual(
+      like(
+        '^1 directory .*no log',
+        '^2 keys.keystore .*not those of a',
+        '^2 keys.passwordFile .*640',
+        '^3 listen',
+        '^3 one',
+        '^3 two',
+        '^4 peers.d is missing',
+        '^4 peers.c .*of b',
+        '^5 epochs.cron',
+        '^5 epochs.timezone',
+        '^6 .*csv:3',
+        '^6 .*csv:2',
+        '^6 data.typo',
+      ),
+    );
+    expect(readdirSync(world.at('a/state'))).toEqual([]);
+  });
+
+  it('refuses an old export, and files that are open to others', async () => {
+    await world.configure({ data: { source: 'data.csv', maxAgeSeconds: 60 } });
+    utimesSync(world.at('a/data.csv'), 1, 1);
+    for (const name of ['keystore.json', 'state', 'successors']) chmodSync(world.at(`a/${name}`), 0o757);
+    expect(await mistakes()).toEqual(
+      like('successors .*757', 'directory .*757', 'no log', 'keystore .*757', 'older than 60'),
+    );
+  });
+
+  it.each(['null', '[]', '7', '{"keys":[],"peers":null,"data":{},"epochs":{"follow":[1]}}'])(
+    'has words for %s',
+    async (text) => {
+      await world.configure();
+      world.write('a/node.json', text);
+      expect(await mistakes()).not.toEqual([]);
+    },
+  );
+});
+
+describe('the guide to running a bank', () => {
+  const guide = textOf('docs/guides/run-a-bank.md');
+
+  it('explains every member of the configuration', () => {
+    for (const member of Object.keys(configSchema.entries)) expect(guide).toContain(`\`${member}\``);
+  });
+
+  // On free ports, with a cheap keystore, and in one process. The installation is that of test/package.
+  it('leads four banks to the second epoch in twelve commands', async ({ onTestFinished }) => {
+    const addresses = await freeAddresses(5);
+    const blocks = blocksOf(guide.replaceAll(/127\.0\.0\.1:74\d(\d)/g, (_, i) => addresses[i]!));
+    const [install, init, start, check, ...more] = blocks
+      .filter(({ language }) => language === 'sh')
+      .map(({ code }) => code.trim().split('\n'));
+    expect([4 * install!.length + init!.length + start!.length, more]).toEqual([12, []]);
+    const files = blocks.filter(({ title }) => title);
+    const result = files.pop()!;
+    for (const { title, code } of files) world.write(title, code);
+    const [home, umask] = [process.cwd(), process.umask(0o022)];
+    onTestFinished(() => {
+      process.chdir(home);
+      process.umask(umask);
+    });
+    process.chdir(world.path);
+    vi.stubEnv('CONCORDAT_PASSWORD', PASSWORD);
+    for (const stream of [process.stdout, process.stderr])
+      vi.spyOn(stream, 'write').mockImplementation((text) => world.lines.push({ text }) > 0);
+    vi.spyOn(logger, 'openLogger').mockReturnValue(pino({}, process.stdout));
+    const type = (lines: string[], ...extra: string[]) =>
+      Promise.all(lines.map((line) => run([...line.replace(/^npx concordat /, '').split(' '), ...extra])));
+
+    expect(await type(init!, '--kdf-cost', '10')).toEqual([0, 0, 0, 0]);
+    const others = process.listeners('SIGINT');
+    const running = type(start!);
+    expect(await world.sealed(['north', 'south', 'east', 'west'], 1)).toEqual(COMPLETE);
+    expect(world.text(result.title)).toBe(result.code);
+    const token = world.text('north/token').trim();
+    const asked = await fetch(`http://${addresses[0]}/epochs`, {
+      method: 'POST',
+      headers: { authorization: `Bearer ${token}` },
+    });
+    expect(asked.status).toBe(202);
+    for (const listener of process.listeners('SIGINT')) if (!others.includes(listener)) listener('SIGINT');
+    expect(await running).toEqual([0, 0, 0, 0]);
+    expect(await type(check!)).toEqual([0, 0]);
+    expect(await type(init!)).toEqual([2, 2, 2, 2]);
+    expect(JSON.stringify(world.lines)).not.toContain(token);
+  });
+});

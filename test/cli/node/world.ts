@@ -1,0 +1,154 @@
+import { once } from 'node:events';
+import { chmodSync, existsSync, mkdirSync } from 'node:fs';
+import { type AddressInfo, createServer } from 'node:net';
+import { pino } from 'pino';
+import { vi } from 'vitest';
+import { mistakeLine } from '../../../src/cli/service/config.js';
+import { inspect } from '../../../src/cli/service/inspect.js';
+import { Log } from '../../../src/cli/service/logger.js';
+import { folderOf } from '../../../src/cli/service/results.js';
+import { type RunOptions, Service } from '../../../src/cli/service/service.js';
+import { loadBls } from '../../../src/crypto/bls/bls-load.js';
+import { createBankKeystore } from '../../../src/crypto/keys/bank-keystore.js';
+import { deriveSecrets, generateMnemonic } from '../../../src/crypto/keys/keys.js';
+import { defineSchema } from '../../../src/data/schema/schema-json.js';
+import {
+  joiningKeys,
+  joinManifest,
+  openProposal,
+  propose,
+  revealShare,
+  signManifest,
+} from '../../../src/protocol/consortium/joining.js';
+import type { Manifest } from '../../../src/protocol/consortium/manifest.js';
+import { DEFAULT_PARAMETERS } from '../../../src/protocol/consortium/parameters.js';
+import { manifestDocument } from '../../../src/protocol/seal/documents.js';
+import { defaultSuite } from '../../../src/protocol/statements/default-suite.js';
+import { Folder } from '../folder.js';
+
+export const BANKS = ['a', 'b', 'c', 'd'];
+export const PASSWORD = 'correct horse battery';
+export const suite = defaultSuite(await loadBls());
+const random = (length: number) => crypto.getRandomValues(new Uint8Array(length));
+const schema = defineSchema({
+  name: 'x',
+  version: 1,
+  absence: 'abstain',
+  key: ['k'],
+  fields: { k: { type: 'integer' }, v: { type: 'string' } },
+});
+
+export function newKeys(id: string) {
+  const mnemonic = generateMnemonic(random(32));
+  const secrets = deriveSecrets(mnemonic);
+  const keystore = createBankKeystore(mnemonic, suite.bls, { password: PASSWORD, random, cost: 10 });
+  return { secrets, keystore, published: joiningKeys(suite.bls, secrets, id, random(32)) };
+}
+
+export function founded(keys: readonly ReturnType<typeof newKeys>[]): Manifest {
+  const banks = keys.map(({ published }) => published);
+  const proposal = propose(
+    { name: 'x', faults: 1, schema, parameters: { ...DEFAULT_PARAMETERS, delta: 400 }, banks },
+    suite.bls,
+  );
+  const shares = keys.map(({ published, secrets }) => revealShare(proposal, published, suite.bls, secrets));
+  const body = openProposal(proposal, shares);
+  return joinManifest(
+    body,
+    keys.map(({ secrets }, i) => signManifest(body, shares[i]!, secrets, suite)),
+    suite,
+  );
+}
+
+export const KEYS = BANKS.map(newKeys);
+export const MANIFEST = founded(KEYS);
+
+export async function freeAddresses(count: number): Promise<string[]> {
+  const servers = Array.from({ length: count }, () => createServer().listen(0, '127.0.0.1'));
+  await Promise.all(servers.map((server) => once(server, 'listening')));
+  const addresses = servers.map((server) => `127.0.0.1:${(server.address() as AddressInfo).port}`);
+  await Promise.all(servers.map((server) => once(server.close(), 'close')));
+  return addresses;
+}
+
+export const until = (holds: () => unknown) => vi.waitUntil(holds, { timeout: 60_000, interval: 20 });
+
+/** Four nodes in this process, on real files and TLS. */
+export class World extends Folder {
+  readonly lines: Record<string, unknown>[] = [];
+  readonly nodes = new Map<string, { service: Service; ended: Promise<boolean> }>();
+  onLine = (_line: Record<string, unknown>): void => {};
+
+  async configure(changes: object = {}): Promise<void> {
+    const addresses = await freeAddresses(4);
+    const peers = Object.fromEntries(BANKS.map((bank, i) => [bank, addresses[i]]));
+    this.secret('password', PASSWORD);
+    for (const [i, bank] of BANKS.entries()) {
+      for (const name of ['state', 'successors'])
+        mkdirSync(this.at(`${bank}/${name}`), { recursive: true, mode: 0o700 });
+      this.secret(`${bank}/keystore.json`, KEYS[i]!.keystore);
+      this.write(`${bank}/manifest.json`, manifestDocument(MANIFEST));
+      this.write(`${bank}/data.csv`, 'k,v\n1,confidential\n');
+      const keys = { keystore: 'keystore.json', passwordFile: '../password' };
+      this.write(`${bank}/node.json`, {
+        bank,
+        keys,
+        listen: peers[bank],
+        peers,
+        data: { source: 'data.csv' },
+        ...changes,
+      });
+    }
+  }
+
+  secret(name: string, content: string | object): void {
+    chmodSync(this.write(name, content), 0o600);
+  }
+
+  async start(banks: Iterable<string>, options: RunOptions = {}): Promise<void> {
+    const from = this.lines.length;
+    for (const bank of banks) {
+      const { setup, mistakes } = await inspect(this.at(`${bank}/node.json`), options);
+      if (!setup) throw new Error(mistakes.map(mistakeLine).join('\n'));
+      const write = (line: string): void => {
+        this.lines.push(JSON.parse(line));
+        this.onLine(this.lines.at(-1)!);
+      };
+      const service = new Service(
+        setup,
+        new Log(pino({ level: 'debug', base: { bank } }, { write })),
+        options,
+      );
+      this.nodes.set(bank, { service, ended: service.run() });
+    }
+    await this.said(banks, 'in service', from);
+  }
+
+  said(banks: Iterable<string>, msg: string, from = 0) {
+    return until(() =>
+      [...banks].every((bank) =>
+        this.lines.slice(from).some((line) => line.bank === bank && line.msg === msg),
+      ),
+    );
+  }
+
+  request(banks: Iterable<string>): void {
+    for (const bank of banks) this.nodes.get(bank)!.service.request();
+  }
+
+  /** The states of the epoch's folders, once these banks have them with one root. */
+  async sealed(banks: Iterable<string>, epoch: number): Promise<string[]> {
+    const folders = [...banks].map((bank) => folderOf(`${bank}/results`, epoch));
+    await until(() => folders.every((folder) => existsSync(this.at(folder))));
+    if (new Set(folders.map((folder) => this.json(`${folder}/seal.json`).resultRoot)).size !== 1)
+      throw new Error('roots differ');
+    return folders.map((folder) => this.json(`${folder}/epoch.json`).state!);
+  }
+
+  /** Without waiting for an epoch. */
+  halt(banks: Iterable<string> = this.nodes.keys()): Promise<boolean[]> {
+    const nodes = [...banks].map((bank) => this.nodes.get(bank)!);
+    for (const { service } of [...nodes, ...nodes]) service.stop();
+    return Promise.all(nodes.map(({ ended }) => ended));
+  }
+}
