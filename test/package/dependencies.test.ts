@@ -35,15 +35,15 @@ describe('docs/dependencies.md', () => {
     for (const { why } of told) expect(why.length).toBeGreaterThan(20);
   });
 
-  it('counts them: nine, one optional, and what comes with them', () => {
-    expect(Object.keys(PACKAGE.dependencies).length).toBe(9);
+  it('counts them: eleven, one optional, and what comes with them', () => {
+    expect(Object.keys(PACKAGE.dependencies).length).toBe(11);
     expect(Object.keys(PACKAGE.optionalDependencies).length).toBe(1);
     expect(text).toContain(
-      'Nine packages are asked for directly, one more is optional, and eight come with them.',
+      'Eleven packages are asked for directly, one more is optional, and 20 come with them.',
     );
     const nested = [...runtimePackages().keys()].filter((place) => place.lastIndexOf('node_modules/') > 0);
     const platforms = [...runtimePackages().keys()].filter((place) => /\/blst-/.test(place));
-    expect(runtimePackages().size - platforms.length - 10 + 1).toBe(8);
+    expect(runtimePackages().size - platforms.length - 12 + 1).toBe(20);
     expect(nested).toEqual(['node_modules/micro-packed/node_modules/@scure/base']);
   });
 
@@ -70,7 +70,9 @@ describe('docs/dependencies.md', () => {
       const { license } = JSON.parse(readFileSync(join(ROOT, place, 'package.json'), 'utf8')) as {
         license: string | { type: string };
       };
-      expect(['MIT', 'Apache-2.0'], place).toContain(typeof license === 'string' ? license : license.type);
+      expect(['MIT', 'ISC', 'Apache-2.0'], place).toContain(
+        typeof license === 'string' ? license : license.type,
+      );
       expect(hasInstallScript, place).toBeUndefined();
     }
   });

@@ -108,7 +108,7 @@ describe('the examples', () => {
     const programs = readdirSync(join(ROOT, 'examples')).filter(
       (name) => !['exports', 'failed-banks'].includes(name), // data, which programs and guides read
     );
-    expect(programs.length).toBe(8);
+    expect(programs.length).toBe(9);
     for (const program of programs) expect(textOf('README.md')).toContain(`(examples/${program}`);
   });
 });

@@ -2,6 +2,7 @@ import { decode } from '../../crypto/encoding/encoding.js';
 import { KeylessNode } from '../../node/host/keyless-node.js';
 import { Node } from '../../node/host/node.js';
 import type { Transport } from '../../node/host/transport.js';
+import { libp2pTransport, loadLibp2p } from '../../node/libp2p/transport.js';
 import {
   LINK_REFUSALS,
   type LinkEvent,
@@ -42,12 +43,13 @@ export interface Engine
 export const socketOf = (socket: string, { chain }: Era): string =>
   chain.epoch === 0 ? socket : `${socket}-${chain.epoch}`;
 
-/** What makes links of a kind. */
+/** What makes links of a kind. @throws `LINK_PACKAGES` */
 export async function loadLinks(
   kind: NodeConfig['transport'],
 ): Promise<(options: LinkOptions) => PeerTransport> {
-  const path = '../../node/libp2p/index.js';
-  return kind === 'tls' ? tlsTransport : (await import(path)).libp2pTransport;
+  if (kind === 'tls') return tlsTransport;
+  await loadLibp2p();
+  return libp2pTransport;
 }
 
 /** Opens store or signer, and links. @throws what they do, and leaves nothing open then */

@@ -1,4 +1,4 @@
-import { existsSync, readdirSync, rmSync } from 'node:fs';
+import { existsSync, readdirSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { equalBytes } from '../../crypto/encoding/bytes.js';
 import { sealDocument } from '../../protocol/seal/documents.js';
@@ -50,6 +50,7 @@ export function readProgress(directory: string): Progress {
 /** Sealed epochs on their way into folders, in order. A folder appears whole by one rename, and is never changed. */
 export class Results {
   readonly progress: Progress;
+  #isSwept = false;
   readonly #waiting = new Map<number, BankResult & { readonly taking: Taking | null }>();
 
   constructor(private readonly config: Pick<NodeConfig, 'results' | 'directory'>) {
@@ -67,9 +68,11 @@ export class Results {
       this.#waiting.set(epoch, { ...result, taking });
   }
 
-  /** Removes what a process left that was killed while it wrote. Only for who holds the store. */
-  sweep(): void {
-    for (const folder of [this.config.results, this.config.directory].filter((each) => existsSync(each)))
+  /** Removes what a process left that was killed while it wrote. */
+  #sweep(): void {
+    for (const folder of [this.config.results, this.config.directory].filter((each) =>
+      statSync(each, { throwIfNoEntry: false })?.isDirectory(),
+    ))
       for (const name of readdirSync(folder))
         if (/^(\d+|records|progress\.json)\.tmp-[\da-f]{12}$/.test(name))
           rmSync(join(folder, name), { recursive: true });
@@ -78,6 +81,8 @@ export class Results {
   /** Writes all that waits. @throws `OUTPUT_FAILED`; the rest goes on waiting */
   flush(onWritten: (epoch: number, folder: string) => void): void {
     for (const epoch of this.waiting) {
+      if (!this.#isSwept) this.#sweep();
+      this.#isSwept = true;
       const result = this.#waiting.get(epoch)!;
       const { manifest, bank, sealed, taking } = result;
       const folder = folderOf(this.config.results, epoch);

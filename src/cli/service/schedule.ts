@@ -14,7 +14,10 @@ export class Schedule {
   #looked: number;
 
   /** @param since up to when nothing is owed */
-  constructor({ cron, timezone }: { readonly cron?: string | undefined; readonly timezone: string }, since: number) {
+  constructor(
+    { cron, timezone }: { readonly cron?: string | undefined; readonly timezone: string },
+    since: number,
+  ) {
     this.#cron = cron === undefined ? null : new Cron(cron, { timezone });
     this.#looked = since;
     this.#next = this.#after(since);
@@ -40,7 +43,11 @@ export class Schedule {
   }
 
   #after(time: number): number {
-    return this.#cron?.nextRun(new Date(time))?.getTime() ?? Number.POSITIVE_INFINITY;
+    // In the hour that comes twice a local time may be read as the earlier one, which would be due for ever.
+    for (let from = time; ; from += 60_000) {
+      const next = this.#cron?.nextRun(new Date(from))?.getTime() ?? Number.POSITIVE_INFINITY;
+      if (next > time) return next;
+    }
   }
 
   /** By bisection: a year of seconds may have been jumped over. */
@@ -49,7 +56,7 @@ export class Schedule {
     while (limit - latest >= 1000) {
       const middle = Math.floor((latest + limit) / 2);
       const found = this.#after(middle);
-      if (found > middle && found <= now) latest = found;
+      if (found <= now) latest = found;
       else limit = middle;
     }
     return latest;

@@ -144,7 +144,6 @@ export class Term {
     const { results, config } = this.around;
     const { next } = await engine.status();
     this.epoch = Math.max(this.epoch, next.epoch);
-    results.sweep();
     for (let epoch = Math.max(chain.epoch, results.progress.published); epoch < next.epoch; ) {
       const page = (await engine.history(epoch)) ?? [];
       for (const bytes of page.slice(0, next.epoch - epoch)) {

@@ -1,3 +1,4 @@
+import type { OpenCarrier } from '../links/carrier.js';
 import type { LinkOptions, PeerTransport } from '../links/contract.js';
 import { linkError } from '../links/link-error.js';
 import { linkTransport } from '../links/link-transport.js';
@@ -13,10 +14,15 @@ const INSTALL =
  * @throws `LINK_OPTION`
  */
 export function libp2pTransport(options: LinkOptions): PeerTransport {
-  return linkTransport('libp2p', async (listen, knock) => (await load()).openLibp2p(listen, knock), options);
+  return linkTransport(
+    'libp2p',
+    async (listen, knock) => (await loadLibp2p()).openLibp2p(listen, knock),
+    options,
+  );
 }
 
-async function load() {
+/** @internal Loads the optional packages. @throws `LINK_PACKAGES` */
+export async function loadLibp2p(): Promise<{ readonly openLibp2p: OpenCarrier }> {
   try {
     return await import('./carrier.js');
   } catch (cause) {

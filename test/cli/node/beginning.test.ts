@@ -83,6 +83,15 @@ describe('a schedule', () => {
     expect(schedule.due(T + 6, 0)).toBe(0);
   });
 
+  it.each([
+    ['Europe/Zurich', '2030-10-27T01:10Z'],
+    ['America/New_York', '2030-11-03T06:10Z'],
+  ])('looks ahead also in the hour that %s has twice', (timezone, time) => {
+    expect(new Schedule({ cron: '30 * * * *', timezone }, Date.parse(time)).next).toBeGreaterThan(
+      Date.parse(time),
+    );
+  });
+
   it('does not ask for what faster clocks have served', () => {
     for (const served of [T, T + 59 * MINUTE]) expect(minutely().due(T, served)).toBe(0);
   });
