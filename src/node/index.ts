@@ -32,6 +32,7 @@ export type { LogError } from './log/log-error.js';
 export { type DroppedTail, LogFile, type LogIdentity } from './log/log-file.js';
 export { nodeProcesses, type Processes, type ProcessName } from './log/processes.js';
 export { BankStore, type LogState, type SealedOutput, type StoreOptions } from './log/store.js';
+export { type StoreReport, verifyStore } from './log/verify-store.js';
 export { localTransports } from './replication/local-transports.js';
 export {
   ReplicaHost,

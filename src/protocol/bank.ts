@@ -190,14 +190,10 @@ export class Bank {
         this.#outbox.output({ type: 'succession', epoch, signed });
         break;
       }
-      case 'recalled': {
-        const { to, epoch, incarnation } = input.request;
-        this.#absence.told(to, epoch, input.epochs.length);
-        this.#guard(to, () =>
-          this.#courier.send(to, { type: 'history', epoch, incarnation, epochs: input.epochs }),
-        );
+      case 'recalled':
+      case 'pruned':
+        this.#guard(input.request.to, () => this.#absence.answer(input));
         break;
-      }
     }
     this.#settle();
     if (this.#epoch?.finished) this.#accusations.onSealed(this.#epoch.seal!.evidence);
@@ -330,9 +326,10 @@ export class Bank {
       if (from !== this.options.index) this.#accusations.onEvidence(from, message.evidence);
       return;
     }
-    if (message.type === 'recall' || message.type === 'history') {
+    if (message.type === 'recall' || message.type === 'history' || message.type === 'pruned') {
       if (from === this.options.index) return;
       if (message.type === 'recall') this.#absence.onRecall(from, message);
+      else if (message.type === 'pruned') this.#absence.onPruned(from, message);
       else this.#absence.onHistory(from, message);
       return;
     }

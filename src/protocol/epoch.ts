@@ -196,6 +196,7 @@ export class Epoch implements Application {
       case 'evidence':
       case 'recall':
       case 'history':
+      case 'pruned':
         return null; // of no epoch: the bank sees to it
     }
   }

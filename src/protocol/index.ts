@@ -156,6 +156,7 @@ export type {
 export type { Testimony } from './evidence/testimony.js';
 export { findFalseClaim } from './proving/proof-check.js';
 export type { BankError } from './recovery/absence.js';
+export { checkpointsAt, MIN_KEPT_EPOCHS } from './recovery/checkpoints.js';
 export { encodeSealedEpoch, pageOf, type RecallError, witnessesNeeded } from './recovery/recall.js';
 export {
   type DocumentError,
@@ -227,6 +228,7 @@ export { messageCodec, messageTypeOf } from './wire/message-codec.js';
 export type { Message, MessageOf, MessageType, MessageTypes } from './wire/messages.js';
 export type { ProofAnswer, ProofMessage, ProofRequest, ProofStanding } from './wire/proof-messages.js';
 export type {
+  CheckpointOffer,
   CommonMessage,
   CompareMessage,
   CosignedMessage,
@@ -235,6 +237,7 @@ export type {
   FetchMessage,
   HistoryMessage,
   MissingMessage,
+  PrunedMessage,
   RecallMessage,
   RecordsMessage,
   ReleaseMessage,

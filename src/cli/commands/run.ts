@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs';
 import { Command, CommanderError } from 'commander';
 import { addCompare } from '../compare/command.js';
 import { addDecide } from '../decide/decide.js';
+import { addLog } from '../log/command.js';
 import { addSigner } from '../signer/command.js';
 import { exitCodeOf, failureLine } from '../terminal/cli-error.js';
 import { addCeremony } from './ceremony.js';
@@ -26,6 +27,7 @@ const COMMANDS: Readonly<Record<string, AddCommand>> = {
   decide: addDecide,
   compare: addCompare,
   verify: addVerify,
+  log: addLog,
   keygen: addKeygen,
   ceremony: addCeremony,
   manifest: addManifest,
@@ -76,6 +78,8 @@ function version(): string {
 
 /** What commander found wrong, and where it is told how it is right, on one line. */
 function usageLine(error: CommanderError, args: readonly string[]): string {
+  if (error.code === 'commander.help' && args[0] === 'log')
+    return 'verify or compact must follow; see `concordat log --help`';
   if (error.code === 'commander.help' && args[0] === 'ceremony')
     return 'start, contribute, verify or finish must follow; see `concordat ceremony --help`';
   if (error.code === 'commander.help' && args[0] === 'signer')

@@ -51,6 +51,7 @@ const STEPS: Readonly<Record<string, Step>> = {
   recall: { phase: 'result', meaning: 'a bank asks for the sealed epochs that it does not know' },
   cosigned: { phase: 'result', meaning: 'the seal, without what its receiver has signed itself' },
   history: { phase: 'result', meaning: 'sealed epochs for a bank that asked for them' },
+  pruned: { phase: 'result', meaning: 'checkpoints, in the place of sealed epochs that are not kept' },
   timeout: { phase: 'view', meaning: 'a bank gives up on a leader' },
   notice: { phase: 'proof', meaning: 'a proposal shown to others, to find a leader that made two' },
   testimony: { phase: 'proof', meaning: 'what a bank signed, shown to another' },

@@ -22,6 +22,8 @@ export type NodeError =
       readonly by: 'aborted' | 'timeout';
       readonly began: boolean;
     }
+  /** The epoch was sealed so long ago that the others have pruned it; the node goes on at `next`. */
+  | { readonly code: 'NODE_EPOCH_SKIPPED'; readonly epoch: number; readonly next: number }
   /** A time to wait that is none. */
   | { readonly code: 'NODE_WAIT_INVALID'; readonly timeoutMs: unknown }
   /** The host's function threw while it computed a result; the node goes on serving the others. */
@@ -33,3 +35,10 @@ export type NodeError =
 export function nodeError(detail: NodeError, message: string, cause?: unknown): ConcordatError<NodeError> {
   return new ConcordatError<NodeError>(detail, message, { cause });
 }
+
+/** What is said to whoever waits for the seal of an epoch that the bank has skipped. */
+export const skippedError = (epoch: number, next: number): ConcordatError<NodeError> =>
+  nodeError(
+    { code: 'NODE_EPOCH_SKIPPED', epoch, next },
+    `the others have pruned epoch ${epoch}; the next one is ${next}`,
+  );

@@ -17,7 +17,7 @@ import { Durable } from '../log/durable.js';
 import { BankStore, type SealedOutput } from '../log/store.js';
 import { Successions, Timers } from './awaited.js';
 import { Inbox, type Waiting } from './inbox.js';
-import { nodeError } from './node-error.js';
+import { nodeError, skippedError } from './node-error.js';
 import type { NodeOptions } from './node-options.js';
 import { ownIndex } from './own-keys.js';
 import { expectProver, ProofWork } from './proof-work.js';
@@ -253,7 +253,7 @@ export class Node {
         const steps = batch.flatMap((waiting) => this.#step(waiting));
         if (this.#startable) steps.push(...this.#start());
         this.#carryOut(await Durable.after(this.store, this.core, steps));
-        if (batch.some(({ input }) => input.type === 'recalled')) this.#recalls.answered();
+        if (batch.some(({ input }) => 'request' in input)) this.#recalls.answered();
         this.#answer();
         // Steps that ask for nothing to be kept wait for nothing: timers and links would, for as long as messages come.
         if (this.#busy) await setImmediate();
@@ -307,6 +307,10 @@ export class Node {
     if (event.type === 'forgotten' && this.#run) this.#pending = this.#run.dataset;
     this.#tell(event);
     if (event.type === 'succession') this.#successions.signed(event);
+    if (event.type === 'skipped' && this.#run && (this.#run.epoch ?? Infinity) < event.chain.epoch) {
+      this.#run.reject(skippedError(this.#run.epoch!, event.chain.epoch));
+      [this.#run, this.#pending] = [null, null];
+    }
     if (event.type === 'sealed' && this.#run?.epoch === event.epoch) {
       const { resolve } = this.#run;
       this.#run = null;
@@ -350,13 +354,10 @@ export class Node {
   async #recall(request: RecallRequest): Promise<void> {
     try {
       const epochs = await this.store.page(request.epoch);
-      if (epochs) {
-        this.#put({ input: { type: 'recalled', request, epochs } });
-        return;
-      }
-      // No answer would say that nothing was sealed; one that has those epochs is asked next.
-      this.#recalls.answered();
-      this.#answer();
+      const { offer } = this.store;
+      this.#put({
+        input: epochs ? { type: 'recalled', request, epochs } : { type: 'pruned', request, offer },
+      });
     } catch (error) {
       this.#stop(error);
     }

@@ -16,7 +16,10 @@ export class Durable {
   /** Sealed epochs first: a chain in the log that the history does not lead to could be shown to nobody. */
   static async after(store: BankStore, bank: Bank, steps: readonly Effects[]): Promise<Durable> {
     const output = steps.flatMap((step) => step.output);
-    for (const event of output) if (event.type === 'sealed') await store.keep(event);
+    for (const event of output) {
+      if (event.type === 'sealed') await store.keep(event);
+      if (event.type === 'skipped') await store.skip(event.chain.epoch);
+    }
     const entries = steps.flatMap((step) => step.persist);
     if (bank.chain.epoch > store.chain.epoch) await store.advance(bank.chain, entries);
     else await store.append(entries);

@@ -6,6 +6,8 @@ export type LogError =
   | { readonly code: 'LOG_MISSING'; readonly path: string }
   /** `log` is none of the words that a store knows. */
   | { readonly code: 'LOG_STATE_UNKNOWN'; readonly path: string; readonly state: unknown }
+  /** `keepEpochs` is no whole number from 2. */
+  | { readonly code: 'LOG_KEEP_INVALID'; readonly path: string; readonly keepEpochs: unknown }
   /** There is a log where a new one was to be made. */
   | { readonly code: 'LOG_EXISTS'; readonly path: string }
   /** Another process has the store open, or one did on a machine that cannot be asked. */

@@ -157,7 +157,7 @@ export class LogFile {
   }
 
   /** Replaces all records by these, in one step: after a stop of the machine the file has the old ones or the new ones. */
-  replace(records: readonly Uint8Array[]): Promise<void> {
+  replace(records: Iterable<Uint8Array> | AsyncIterable<Uint8Array>): Promise<void> {
     return this.#exclusively(async () => {
       const written = await LogFile.#write(this.fs, this.path, this.identity, records);
       const old = this.file;
@@ -166,6 +166,24 @@ export class LogFile {
       this.end = written.end;
       await attempt(this.path, 'close', () => old.close());
     });
+  }
+
+  /**
+   * The records from a place on, one in memory at a time. All are checked anew: what has rotted since the file was opened must
+   * not get a fresh check in a copy.
+   * @throws {@link LogError} `LOG_CORRUPT` or `LOG_FAILED`
+   */
+  async *records(from: number): AsyncIterable<Uint8Array> {
+    const { path, file, end } = this;
+    const chain = new FrameChain(MAGIC);
+    for (let offset = await LogFile.#readHeader(path, file, end, chain, this.identity); offset < end; ) {
+      const record = await readFrame(path, file, end, chain, offset);
+      if (!record)
+        refuse({ code: 'LOG_CORRUPT', path, offset, reason: 'length' }, `no record at byte ${offset}`);
+      if (offset >= from) yield record;
+      chain.advance(record);
+      offset += HEAD + record.length + TAIL;
+    }
   }
 
   /**
@@ -210,7 +228,7 @@ export class LogFile {
     fs: FileSystem,
     path: string,
     identity: LogIdentity,
-    records: readonly Uint8Array[],
+    records: Iterable<Uint8Array> | AsyncIterable<Uint8Array>,
   ): Promise<{ file: OpenFile; chain: FrameChain; end: number }> {
     const next = `${path}.next`;
     const file = await attempt(next, 'create', () => fs.open(next, 'empty'));
@@ -218,12 +236,14 @@ export class LogFile {
       const chain = new FrameChain(MAGIC);
       await writeAll(next, file, MAGIC, 0);
       let end = MAGIC.length;
-      for (const record of [headerOf(identity), ...records]) {
+      const write = async (record: Uint8Array): Promise<void> => {
         const frame = chain.frame(record);
         await writeAll(next, file, frame, end);
         chain.advance(record);
         end += frame.length;
-      }
+      };
+      await write(headerOf(identity));
+      for await (const record of records) await write(record);
       await attempt(next, 'fsync', () => file.sync());
       await attempt(path, 'rename', () => fs.rename(next, path));
       await attempt(path, 'fsync', () => fs.syncDirectory(dirname(path)));

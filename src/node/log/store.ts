@@ -1,26 +1,19 @@
 import { join } from 'node:path';
-import {
-  bytes,
-  type Codec,
-  type Decoded,
-  decode,
-  encode,
-  list,
-  struct,
-  u53,
-  union,
-} from '../../crypto/encoding/encoding.js';
-import { isConcordatError } from '../../crypto/encoding/error.js';
-import { type ChainState, chainCodec, genesisChain } from '../../protocol/consortium/chain.js';
+import { type Codec, type Decoded, decode, encode } from '../../crypto/encoding/encoding.js';
+import { type ChainState, genesisChain } from '../../protocol/consortium/chain.js';
 import type { Manifest } from '../../protocol/consortium/manifest.js';
-import { encodeSealedEpoch, pageOf } from '../../protocol/recovery/recall.js';
+import { checkpointsAt, MIN_KEPT_EPOCHS } from '../../protocol/recovery/checkpoints.js';
+import { encodeSealedEpoch } from '../../protocol/recovery/recall.js';
 import type { Output } from '../../protocol/wire/effects.js';
 import { type LogEntry, logEntryCodec, logOfLost, outlivesItsEpoch } from '../../protocol/wire/journal.js';
+import type { CheckpointOffer } from '../../protocol/wire/settling-messages.js';
 import { type FileSystem, nodeFileSystem } from './file-system.js';
+import { History } from './history.js';
 import { Lock } from './lock.js';
-import { ADVICE, attempt, refuse } from './log-error.js';
+import { attempt, refuse } from './log-error.js';
 import { type DroppedTail, LogFile, type LogIdentity } from './log-file.js';
 import { nodeProcesses, type Processes } from './processes.js';
+import { corrupt, historyRecordCodec, inRecords, logRecordCodec, readable } from './records.js';
 
 /**
  * What the store is to find. `existing`: the log of this bank, which it goes on with. `new`: none, since this bank has
@@ -44,6 +37,11 @@ export interface StoreOptions {
   readonly log?: LogState;
   /** Where a new or lost log begins: of a manifest that succeeds another, its first epoch. The founding by default. */
   readonly chain?: ChainState;
+  /**
+   * Sealed epochs that the history keeps, from 2; all by default. When it has twice as many, the older ones go, with the
+   * requests for which records were disclosed in them. A bank that was away for longer starts from a checkpoint.
+   */
+  readonly keepEpochs?: number;
   /** Where files are; that of Node by default. */
   readonly fileSystem?: FileSystem;
   /** How the lock finds out who holds it; the processes of this machine by default. */
@@ -53,43 +51,14 @@ export interface StoreOptions {
 /** An epoch as the store keeps it. */
 export type SealedOutput = Extract<Output, { type: 'sealed' }>;
 
-const MAX_ENTRY = 1 << 29;
-/** Entries in a record. */
-const MAX_ENTRIES = 1 << 16;
-/** Bytes of entries from which on the next record begins. */
-const RECORD_BYTES = 1 << 24;
-
-const entriesCodec = list(bytes(MAX_ENTRY, 'entry'), MAX_ENTRIES, 'entries') as Codec<readonly Uint8Array[]>;
-
-/** What a log has: where the chain was, then what steps asked to be kept. */
-const logRecordCodec = union<{
-  chain: { readonly chain: ChainState };
-  step: { readonly entries: readonly Uint8Array[] };
-}>({
-  chain: struct({ chain: chainCodec }),
-  step: struct({ entries: entriesCodec }),
-});
-
-/** What a history has: every sealed epoch, and why records were disclosed in it. */
-const historyRecordCodec = union<{
-  sealed: { readonly epoch: number; readonly sealed: Uint8Array };
-  disclosed: { readonly entries: readonly Uint8Array[] };
-}>({
-  sealed: struct({ epoch: u53, sealed: bytes(MAX_ENTRY, 'sealed epoch') }),
-  disclosed: struct({ entries: entriesCodec }),
-});
-
 /**
  * A bank's durable state, in a directory of its own: `log`, the entries of the epoch under way, `history`, the sealed
  * epochs, and `lock`. Both files are append-only ({@link LogFile}); the log is replaced when an epoch begins, so that it
- * holds one epoch, and the history grows by a sealed epoch each.
+ * holds one epoch, and the history grows by a sealed epoch each until it is pruned (`keepEpochs`).
  */
 export class BankStore {
   readonly #entryCodec: Codec<LogEntry>;
-  /** The first epoch of the history. */
-  readonly #first: number;
-  /** Places in the history, from that epoch on. */
-  readonly #epochs: number[];
+  #checkpoints: readonly ChainState[];
   #entries: Uint8Array[];
   #chain: ChainState;
 
@@ -97,13 +66,13 @@ export class BankStore {
     private readonly manifest: Manifest,
     private readonly lock: Lock,
     private readonly log: OpenLog,
-    private readonly history: OpenHistory,
+    private readonly history: History,
+    private readonly keepEpochs: number,
   ) {
     this.#entryCodec = logEntryCodec(manifest.size) as Codec<LogEntry>;
     this.#chain = log.chain;
     this.#entries = log.entries;
-    this.#epochs = history.places;
-    this.#first = history.first ?? log.chain.epoch;
+    this.#checkpoints = log.checkpoints;
     this.dropped = [log.dropped, history.dropped].flatMap((tail) => tail ?? []);
   }
 
@@ -115,12 +84,17 @@ export class BankStore {
    * @throws `LogError`
    */
   static async open(options: StoreOptions): Promise<BankStore> {
-    const { directory, manifest, log: state = 'existing' } = options;
+    const { directory, manifest, log: state = 'existing', keepEpochs = Infinity } = options;
     const { fileSystem: fs = nodeFileSystem, processes = nodeProcesses } = options;
     if (!LOG_STATES.includes(state))
       refuse(
         { code: 'LOG_STATE_UNKNOWN', path: directory, state },
         `log is ${JSON.stringify(state)}, not one of ${LOG_STATES.join(', ')}`,
+      );
+    if (!(keepEpochs >= MIN_KEPT_EPOCHS && Math.floor(keepEpochs) === keepEpochs))
+      refuse(
+        { code: 'LOG_KEEP_INVALID', path: directory, keepEpochs },
+        `keepEpochs is ${keepEpochs}, not a whole number from ${MIN_KEPT_EPOCHS}`,
       );
     await attempt(directory, 'mkdir', () => fs.makeDirectory(directory));
     const lock = await Lock.take(fs, join(directory, 'lock'), processes);
@@ -130,7 +104,7 @@ export class BankStore {
       if (state === 'lost' || state === 'new' || isMissing) await create(fs, directory, options);
       const log = await openLog(fs, directory, options);
       try {
-        return new BankStore(manifest, lock, log, await openHistory(fs, directory, options));
+        return new BankStore(manifest, lock, log, await openHistory(fs, options, log.chain), keepEpochs);
       } catch (error) {
         await log.file.close();
         throw error;
@@ -153,7 +127,7 @@ export class BankStore {
 
   /** Epochs in the history. */
   get sealed(): number {
-    return this.#epochs.length;
+    return this.history.sealed;
   }
 
   /**
@@ -184,21 +158,36 @@ export class BankStore {
       .filter(({ entry }) => outlivesItsEpoch(entry, chain.epoch))
       .map(({ bytes }) => bytes);
     const all = [floor, ...kept, ...entries];
+    const checkpoints = checkpointsAt(chain, this.#checkpoints);
     await this.log.file.replace([
       encode(logRecordCodec, { type: 'chain', chain }),
+      encode(logRecordCodec, { type: 'checkpoints', checkpoints }),
       ...inRecords(all).map((part) => encode(logRecordCodec, { type: 'step', entries: part })),
     ]);
     this.#entries = all;
     this.#chain = chain;
+    this.#checkpoints = checkpoints;
+    if (this.sealed >= 2 * this.keepEpochs) await this.compact();
   }
 
   /** Keeps a sealed epoch, unless it is kept already. @throws `LogError`, and then ever after */
   async keep({ epoch, seal }: SealedOutput): Promise<void> {
-    if (epoch !== this.#first + this.#epochs.length) return;
-    const sealed = encodeSealedEpoch(this.manifest, { seal });
-    this.#epochs.push(
-      await this.history.file.append(encode(historyRecordCodec, { type: 'sealed', epoch, sealed })),
-    );
+    await this.history.keep(epoch, encodeSealedEpoch(this.manifest, { seal }));
+  }
+
+  /** The bank goes on at the checkpoint of this epoch, without the seals before it. @throws `LogError`, and then ever after */
+  skip(epoch: number): Promise<void> {
+    return this.history.skip(epoch);
+  }
+
+  /** Prunes the history to `keepEpochs` now. @throws `LogError`, and then ever after */
+  compact(): Promise<void> {
+    return this.history.prune(this.keepEpochs);
+  }
+
+  /** What a bank is told for which there is no {@link BankStore.page}. */
+  get offer(): CheckpointOffer {
+    return { first: this.history.span.first, checkpoints: this.#checkpoints };
   }
 
   /**
@@ -207,19 +196,7 @@ export class BankStore {
    * @throws `LogError`
    */
   async page(epoch: number): Promise<Uint8Array[] | null> {
-    if (epoch < this.#first) return null;
-    const epochs: Uint8Array[] = [];
-    const { file } = this.history;
-    for (const place of this.#epochs.slice(epoch - this.#first)) {
-      const bytes = await file.read(place);
-      readable(file.path, place, () => {
-        const record = decode(historyRecordCodec, bytes);
-        if (record.type !== 'sealed') corrupt(file.path, place, 'order');
-        else epochs.push(record.sealed);
-      });
-      if (pageOf(epochs).length < epochs.length) break;
-    }
-    return pageOf(epochs);
+    return this.history.page(epoch);
   }
 
   /** Closes the files and lets go of the directory. */
@@ -237,14 +214,7 @@ interface OpenLog {
   readonly file: LogFile;
   readonly chain: ChainState;
   readonly entries: Uint8Array[];
-  readonly dropped: DroppedTail | null;
-}
-
-interface OpenHistory {
-  readonly file: LogFile;
-  /** The first epoch in it; null while it is empty. */
-  readonly first: number | null;
-  readonly places: number[];
+  readonly checkpoints: readonly ChainState[];
   readonly dropped: DroppedTail | null;
 }
 
@@ -286,19 +256,6 @@ async function removeEmpty(fs: FileSystem, path: string, identity: LogIdentity):
 
 const has = (fs: FileSystem, path: string): Promise<boolean> => attempt(path, 'look', () => fs.exists(path));
 
-/** Entries in order, as many to a record as it takes. */
-function inRecords(entries: readonly Uint8Array[]): Uint8Array[][] {
-  const records: Uint8Array[][] = [];
-  let [part, bytes]: [Uint8Array[], number] = [[], 0];
-  for (const entry of entries) {
-    if (part.length === 0) records.push(part);
-    part.push(entry);
-    bytes += entry.length;
-    if (part.length === MAX_ENTRIES || bytes >= RECORD_BYTES) [part, bytes] = [[], 0];
-  }
-  return records;
-}
-
 /** Puts what there is beside its place, where a person may look at it. */
 async function setAside(fs: FileSystem, directory: string): Promise<void> {
   for (const name of FILES) {
@@ -310,14 +267,17 @@ async function setAside(fs: FileSystem, directory: string): Promise<void> {
   }
 }
 
-async function openLog(fs: FileSystem, directory: string, options: StoreOptions): Promise<OpenLog> {
+/** Reads the log of a store. Takes no lock. */
+export async function openLog(fs: FileSystem, directory: string, options: StoreOptions): Promise<OpenLog> {
   const path = join(directory, 'log');
   const codec = logEntryCodec(options.manifest.size) as Codec<LogEntry>;
   const entries: Uint8Array[] = [];
   let chain: ChainState | null = null;
+  let checkpoints: readonly ChainState[] = [];
   const take = (record: LogRecord, offset: number): void => {
     if ((record.type === 'chain') !== (chain === null)) corrupt(path, offset, 'order');
-    if (record.type === 'chain') chain = record.chain;
+    if (record.type === 'chain') [chain, checkpoints] = [record.chain, [record.chain]];
+    else if (record.type === 'checkpoints') checkpoints = record.checkpoints;
     else
       for (const entry of record.entries) {
         decode(codec, entry);
@@ -327,41 +287,11 @@ async function openLog(fs: FileSystem, directory: string, options: StoreOptions)
   const { log, dropped } = await LogFile.open(fs, path, identityOf(options, 'log'), (record, offset) =>
     readable(path, offset, () => take(decode(logRecordCodec, record), offset)),
   );
-  return { file: log, chain: chain ?? corrupt(path, 0, 'no chain'), entries, dropped };
+  return { file: log, chain: chain ?? corrupt(path, 0, 'no chain'), entries, checkpoints, dropped };
 }
 
-async function openHistory(fs: FileSystem, directory: string, options: StoreOptions): Promise<OpenHistory> {
-  const path = join(directory, 'history');
-  const places: number[] = [];
-  let first: number | null = null;
-  const take = (record: Uint8Array, offset: number): void => {
-    const decoded = decode(historyRecordCodec, record);
-    if (decoded.type !== 'sealed') return;
-    first ??= decoded.epoch;
-    if (decoded.epoch !== first + places.length) corrupt(path, offset, 'order');
-    places.push(offset);
-  };
-  const { log, dropped } = await LogFile.open(fs, path, identityOf(options, 'history'), (record, offset) =>
-    readable(path, offset, () => take(record, offset)),
-  );
-  return { file: log, first, places, dropped };
-}
+/** Reads the history of a store whose log is at `chain`. Takes no lock. */
+export const openHistory = (fs: FileSystem, options: StoreOptions, chain: ChainState): Promise<History> =>
+  History.open(fs, join(options.directory, 'history'), identityOf(options, 'history'), chain.epoch);
 
 type LogRecord = Decoded<typeof logRecordCodec>;
-
-/** A record that verifies and does not decode was written by something else than this version. */
-function readable(path: string, offset: number, read: () => void): void {
-  try {
-    read();
-  } catch (error) {
-    if (!isConcordatError(error) || error.code.startsWith('LOG_')) throw error;
-    corrupt(path, offset, error.code);
-  }
-}
-
-function corrupt(path: string, offset: number, reason: string): never {
-  return refuse(
-    { code: 'LOG_CORRUPT', path, offset, reason },
-    `the record at byte ${offset} makes no sense (${reason}); ${ADVICE}`,
-  );
-}

@@ -10,7 +10,8 @@ import type { SealedOutput } from '../log/store.js';
 import type { SignerService } from './service.js';
 
 /** What the signer's operator says of epochs. The result is computed in the signer, which signs none that it is only told. */
-export interface EpochServiceOptions extends Pick<NodeOptions, 'chain' | 'prover' | 'reconcile'> {
+export interface EpochServiceOptions
+  extends Pick<NodeOptions, 'chain' | 'keepEpochs' | 'prover' | 'reconcile'> {
   /** Manifests that the host may have signed as successors; none by default, since a successor may name any keys. */
   readonly successors?: readonly Manifest[];
 }

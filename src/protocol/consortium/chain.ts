@@ -40,6 +40,9 @@ export const chainCodec: Codec<ChainState> = struct<ChainState>({
   masking: maskingCodec,
 });
 
+/** Strict encoding of the states that a host keeps as checkpoints: two for each bit of an epoch's number. */
+export const checkpointsCodec = list(chainCodec, 106, 'checkpoints') as Codec<readonly ChainState[]>;
+
 /**
  * The state of epoch 0. Its order comes from the genesis seed and each bank's VRF key: the keys were fixed before any
  * share of the seed was opened, so nobody could choose a key for its place.

@@ -4,11 +4,11 @@ import type { Manifest } from '../consortium/manifest.js';
 import type { BankContext } from '../context/context.js';
 import type { Seal } from '../seal/seal.js';
 import { HOLDER_PATIENCE } from '../settling/catching-up.js';
-import type { Output } from '../wire/effects.js';
+import type { Input, Output } from '../wire/effects.js';
 import { SUCCESSION_AHEAD } from '../wire/journal.js';
 import type { MessageOf } from '../wire/messages.js';
 import { INCARNATION_LENGTH } from '../wire/requests.js';
-import { RECALL_TIMER, Recall, type Recalled } from './recall.js';
+import { RECALL_TIMER, Recall, type Recalled, SURVEY_TIMER } from './recall.js';
 
 /** Why a bank was not made. */
 export type BankError = { readonly code: 'BANK_WITHOUT_INCARNATION' };
@@ -16,7 +16,7 @@ export type BankError = { readonly code: 'BANK_WITHOUT_INCARNATION' };
 /** Runs out when an epoch that is over for others has not come to its end here. */
 const BEHIND_TIMER = 'behind';
 /** Timers that belong to a bank, not to one of its epochs. */
-export const ABSENCE_TIMERS: ReadonlySet<string> = new Set([RECALL_TIMER, BEHIND_TIMER]);
+export const ABSENCE_TIMERS: ReadonlySet<string> = new Set([RECALL_TIMER, SURVEY_TIMER, BEHIND_TIMER]);
 
 /** How often the time that a bank waits for data is given again while its host computes with them. */
 const MAX_EXTENSIONS = 16;
@@ -103,6 +103,10 @@ export class Absence {
       this.#recall.onTimer();
       return;
     }
+    if (id === SURVEY_TIMER) {
+      this.#skip();
+      return;
+    }
     if (!this.#waiting) return;
     this.#waiting = false;
     if (this.host.computing() && this.#extensions < MAX_EXTENSIONS) {
@@ -127,9 +131,25 @@ export class Absence {
     outbox.output({ type: 'recall', request: { to: from, epoch, incarnation } });
   }
 
-  /** A bank that asked was told of so many epochs. */
-  told(bank: number, from: number, epochs: number): void {
-    this.#recall.told(bank, from, epochs);
+  /** Passes the host's answer on to the bank that asked. */
+  answer(input: Extract<Input, { type: 'recalled' | 'pruned' }>): void {
+    const { to, epoch, incarnation } = input.request;
+    const { courier } = this.context;
+    this.#recall.told(to, epoch, input.type === 'pruned' ? input.offer.first - epoch : input.epochs.length);
+    if (input.type === 'pruned') courier.send(to, { type: 'pruned', epoch, incarnation, ...input.offer });
+    else courier.send(to, { type: 'history', epoch, incarnation, epochs: input.epochs });
+  }
+
+  /** Checkpoints, in the place of what this bank asked for. @throws `RecallError` */
+  onPruned(from: number, message: MessageOf<'pruned'>): void {
+    if (this.#recall.onPruned(from, message)) this.#skip();
+  }
+
+  #skip(): void {
+    this.#recall.endSurvey((chain) => {
+      this.context.outbox.output({ type: 'skipped', since: this.host.next().epoch, chain });
+      this.host.adopt({ epochs: [], chain });
+    });
   }
 
   /**

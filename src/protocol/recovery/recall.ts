@@ -9,9 +9,14 @@ import type { Courier } from '../wire/courier.js';
 import type { MessageOf } from '../wire/messages.js';
 import type { Outbox } from '../wire/outbox.js';
 import { INCARNATION_LENGTH, PAGE_EPOCHS } from '../wire/requests.js';
+import type { CheckpointOffer, RecallMessage } from '../wire/settling-messages.js';
+import { vouchedCheckpoint } from './checkpoints.js';
 
 /** Runs out when a bank that was asked for sealed epochs has not answered. */
 export const RECALL_TIMER = 'recall';
+
+/** Runs out when all banks have had their time to tell of epochs that one of them has pruned. */
+export const SURVEY_TIMER = 'survey';
 
 /** Why an answer about sealed epochs was refused. */
 export type RecallError = {
@@ -56,6 +61,8 @@ export class Recall {
   /** The first epoch that each bank has not been told of yet, and who is being told. */
   readonly #reached = new Map<number, number>();
   readonly #answering = new Set<number>();
+  /** While all are asked because one has pruned: where this bank was then, and what each offers instead. */
+  #survey: { readonly since: number; readonly offers: Map<number, CheckpointOffer> } | null = null;
   #lost = false;
 
   constructor(
@@ -117,8 +124,7 @@ export class Recall {
    */
   onHistory(from: number, message: MessageOf<'history'>): Recalled {
     const { manifest, suite } = this.deps;
-    if (this.#asked.get(from) !== message.epoch || !this.#isCurrent(message.incarnation)) refuse('not-asked');
-    this.#asked.delete(from);
+    this.#answered(from, message);
     const codec = sealedEpochCodec(manifest.size);
     let chain = this.deps.chain();
     const epochs: SealedEpoch[] = [];
@@ -138,6 +144,40 @@ export class Recall {
     if (message.epochs.length === 0) this.#told.add(from);
     else this.#open.add(from);
     return { epochs, chain };
+  }
+
+  /**
+   * A bank does not have the epoch that it was asked for, and so has not told what it knows. All others are asked at once.
+   * @returns whether all of them have said so: there is no more to wait for
+   * @throws {@link RecallError}
+   */
+  onPruned(from: number, message: MessageOf<'pruned'>): boolean {
+    const { manifest, outbox, self } = this.deps;
+    this.#answered(from, message);
+    if (!this.#survey) {
+      this.#survey = { since: message.epoch, offers: new Map() };
+      outbox.timer(SURVEY_TIMER, 4 * manifest.parameters.delta);
+      for (const bank of manifest.banks.keys())
+        if (bank !== self && bank !== from && !this.#asked.has(bank)) this.#open.add(bank);
+    }
+    this.#survey.offers.set(from, message);
+    this.#next();
+    return this.#survey.offers.size === manifest.size - 1;
+  }
+
+  /** Has `skip` go on at a checkpoint, if one is vouched for, and asks those who had pruned for what came after. */
+  endSurvey(skip: (checkpoint: ChainState) => void): void {
+    if (!this.#survey) return;
+    const { manifest, outbox, chain } = this.deps;
+    const { since, offers } = this.#survey;
+    this.#survey = null;
+    this.#prompted.clear();
+    outbox.timer(SURVEY_TIMER, null);
+    const checkpoint = vouchedCheckpoint([...offers.values()], manifest.faults, chain().epoch);
+    if (checkpoint) skip(checkpoint);
+    if (!this.#lost && chain().epoch === since) return;
+    for (const bank of offers.keys()) this.#open.add(bank);
+    this.#ask();
   }
 
   /** Goes on after what {@link onHistory} returned was taken over, or not. */
@@ -170,6 +210,11 @@ export class Recall {
     this.#prompted.clear();
   }
 
+  #answered(from: number, message: RecallMessage): void {
+    if (this.#asked.get(from) !== message.epoch || !this.#isCurrent(message.incarnation)) refuse('not-asked');
+    this.#asked.delete(from);
+  }
+
   #isCurrent(incarnation: Uint8Array): boolean {
     const mine = this.#incarnation;
     return incarnation.every((byte, i) => byte === mine[i]);
@@ -188,7 +233,7 @@ export class Recall {
     const { manifest, courier, outbox } = this.deps;
     const { epoch } = this.deps.chain();
     for (const bank of this.#open) {
-      if (!this.#lost && this.#asked.size > 0) break;
+      if (!this.#lost && !this.#survey && this.#asked.size > 0) break;
       this.#open.delete(bank);
       this.#asked.set(bank, epoch);
       courier.send(bank, { type: 'recall', epoch, incarnation: this.#incarnation });

@@ -3,12 +3,13 @@ import type { ReconcileRequest } from '../../data/conflict/reconcile-request.js'
 import type { Outcome } from '../../data/outcome/outcome.js';
 import type { Dataset } from '../../data/records/dataset.js';
 import type { OpenedStatistics } from '../../data/records/statistics.js';
+import type { ChainState } from '../consortium/chain.js';
 import type { Manifest } from '../consortium/manifest.js';
 import type { Evidence } from '../evidence/evidence.js';
 import type { Seal } from '../seal/seal.js';
 import type { Slot } from '../statements/slot.js';
 import type { ProofAnswer, ProofRequest, ProofStanding } from './proof-messages.js';
-import type { RecallMessage } from './settling-messages.js';
+import type { CheckpointOffer, RecallMessage } from './settling-messages.js';
 
 /** What the host feeds a {@link Bank}. The host owns clock, network, disk and randomness; the bank owns none. */
 export type Input =
@@ -30,7 +31,9 @@ export type Input =
    */
   | { readonly type: 'succeed'; readonly epoch: number; readonly successor: Manifest }
   /** The answer to a `recall` output: what `pageOf` takes of the stored epochs, none when there are none. */
-  | { readonly type: 'recalled'; readonly request: RecallRequest; readonly epochs: readonly Uint8Array[] };
+  | { readonly type: 'recalled'; readonly request: RecallRequest; readonly epochs: readonly Uint8Array[] }
+  /** The answer to a `recall` output for an epoch whose seal the host does not keep. */
+  | { readonly type: 'pruned'; readonly request: RecallRequest; readonly offer: CheckpointOffer };
 
 /** Another bank asks what was sealed from an epoch on. */
 export interface RecallRequest extends RecallMessage {
@@ -101,6 +104,11 @@ export type Output =
       readonly epoch: number;
       readonly signed: { readonly bank: number; readonly signature: Uint8Array };
     }
+  /**
+   * The others have pruned epoch `since`: this bank goes on at a checkpoint that f + 1 of them name. It gets no `sealed` for the
+   * epochs from `since` up to that of `chain`, which is the next to begin.
+   */
+  | { readonly type: 'skipped'; readonly since: number; readonly chain: ChainState }
   /** Enough banks were heard: this bank follows, but signs nothing, up to and with epoch `through`. */
   | { readonly type: 'recovered'; readonly epoch: number; readonly through: number }
   /** A bank was proven faulty; the proof has been sent to everyone. */

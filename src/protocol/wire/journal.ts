@@ -323,7 +323,8 @@ export class Journal {
   }
 }
 
-function place(statement: Omit<Statement, 'body'>): string {
+/** Names where a statement stands: a bank signs one in each place. */
+export function place(statement: Omit<Statement, 'body'>): string {
   const slot = statement.slot === null ? '' : `${statement.slot.view}.${statement.slot.index}`;
   return `${statement.epoch}/${statement.type}/${slot}`;
 }

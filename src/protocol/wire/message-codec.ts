@@ -19,6 +19,7 @@ import type { Slice } from '../../crypto/slices/slices.js';
 import { MAX_RECORD_BYTES } from '../../data/records/record.js';
 import { SKETCH_ITEM_LENGTH } from '../../data/sketch/sketch-item.js';
 import { certificateCodec, PHASES, timeoutCertificateCodec } from '../agreement/certificate.js';
+import { checkpointsCodec } from '../consortium/chain.js';
 import { attestationsCodec } from '../drafts/attestations.js';
 import { signedCommitmentCodec } from '../drafts/commitment.js';
 import {
@@ -54,6 +55,7 @@ import type {
   FetchMessage,
   HistoryMessage,
   MissingMessage,
+  PrunedMessage,
   RecallMessage,
   RecordsMessage,
   ReleaseMessage,
@@ -118,6 +120,7 @@ const TYPES = [
   'summand',
   'totals',
   'proof',
+  'pruned',
 ] as const satisfies readonly MessageType[];
 
 /** The type that the first byte of an encoded message names, `unknown` when it names none. */
@@ -315,5 +318,11 @@ export function messageCodec(banks: number): Codec<Message> {
       scalars: list(shortScalar, MAX_VALUES + 1, 'totals') as Codec<readonly bigint[]>,
     }),
     proof: proofMessageCodec,
+    pruned: struct<PrunedMessage>({
+      epoch: varint,
+      incarnation,
+      first: varint,
+      checkpoints: checkpointsCodec,
+    }),
   });
 }

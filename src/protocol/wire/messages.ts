@@ -15,6 +15,7 @@ import type {
   FetchMessage,
   HistoryMessage,
   MissingMessage,
+  PrunedMessage,
   RecallMessage,
   RecordsMessage,
   ReleaseMessage,
@@ -101,6 +102,8 @@ export type MessageTypes = {
   recall: RecallMessage;
   /** The answer to a `recall`. */
   history: HistoryMessage;
+  /** The answer to a `recall` for an epoch that is not kept any more. */
+  pruned: PrunedMessage;
   /** The collector to those whose votes are in its seal, in place of it. */
   cosigned: CosignedMessage;
   /** An input to the leader of the agreed draft, after agreement in an epoch of masks. */
@@ -119,7 +122,7 @@ export type Message = { [T in MessageType]: { readonly type: T } & MessageTypes[
 export type MessageOf<T extends MessageType> = Extract<Message, { readonly type: T }>;
 
 /** Evidence, and what is said of sealed epochs, belongs to no epoch; everything else does. */
-export type EpochMessage = Exclude<Message, { type: 'evidence' | 'recall' | 'history' }>;
+export type EpochMessage = Exclude<Message, { type: 'evidence' | 'recall' | 'history' | 'pruned' }>;
 
 /** The epoch a message belongs to. */
 export function epochOf(message: EpochMessage): number {

@@ -1,6 +1,7 @@
 import type { Slice } from '../../crypto/slices/slices.js';
 import type { Totals } from '../../data/outcome/outcome.js';
 import type { Certificate } from '../agreement/certificate.js';
+import type { ChainState } from '../consortium/chain.js';
 import type { Contents } from '../drafts/draft.js';
 import type { Evidence } from '../evidence/evidence.js';
 import type { Seal } from '../seal/seal.js';
@@ -145,6 +146,17 @@ export interface HistoryMessage {
   /** Encoded `SealedEpoch`s, from `epoch` on and one after the other; none when the sender knows of none. */
   readonly epochs: readonly Uint8Array[];
 }
+
+/** What a host has in the place of sealed epochs that it does not keep. */
+export interface CheckpointOffer {
+  /** The epoch from which on it has all seals that it knows of. */
+  readonly first: number;
+  /** States of the chain that its bank has been in: see `checkpointsAt`. */
+  readonly checkpoints: readonly ChainState[];
+}
+
+/** Answers a {@link RecallMessage}, which it repeats, for an epoch that was pruned. Proves nothing: f + 1 banks must say the same. */
+export interface PrunedMessage extends RecallMessage, CheckpointOffer {}
 
 /** An input's statistics under masks. Unsigned: only the sum of all can be checked, so that one proves nothing. */
 export interface SummandMessage {

@@ -152,6 +152,7 @@ export class Campaign {
       crashes: scenario.crashes,
       crashesUntilMs: scenario.healsAtMs,
       ...(scenario.outages && { outages: scenario.outages }),
+      keepEpochs: scenario.keepEpochs,
       patience: this.patience,
     };
   }

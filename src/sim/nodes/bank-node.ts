@@ -24,6 +24,8 @@ export interface BankNodeOptions {
   readonly manifest: Manifest;
   /** Where the first epoch is in the chain. */
   readonly chain: ChainState;
+  /** Sealed epochs that hosts keep for banks that are away, from 2; all when left out. */
+  readonly keepEpochs?: number | undefined;
   /** The records of the first epoch. */
   readonly dataset: Dataset;
   readonly adversary: Adversary | null;
@@ -67,7 +69,7 @@ export class BankNode implements SimNode {
   constructor(private readonly options: BankNodeOptions) {
     const { create, tools, adversary, crashes, manifest, chain, dataset } = options;
     this.#dataset = dataset;
-    this.#store = new HostStore(manifest, chain);
+    this.#store = new HostStore(manifest, chain, options.keepEpochs);
     this.#bank = create();
     this.#started = chain.epoch - 1;
     for (const crash of crashes) this.#crashes.set(crash.step, crash);
@@ -191,10 +193,8 @@ export class BankNode implements SimNode {
     switch (output.type) {
       case 'reconcile':
         return [{ type: 'reconciled', epoch: output.epoch, outcome: this.options.reconcile(output.request) }];
-      case 'recall': {
-        const { request } = output;
-        return [{ type: 'recalled', request, epochs: this.#store.page(request.epoch) }];
-      }
+      case 'recall':
+        return [this.#store.answer(output.request)];
       case 'forgotten':
         this.#started = this.#bank.chain.epoch - 1;
         return [];

@@ -1,8 +1,9 @@
 import { decode, encode } from '../../crypto/encoding/encoding.js';
 import type { ChainState } from '../../protocol/consortium/chain.js';
 import type { Manifest } from '../../protocol/consortium/manifest.js';
+import { checkpointsAt } from '../../protocol/recovery/checkpoints.js';
 import { encodeSealedEpoch, pageOf } from '../../protocol/recovery/recall.js';
-import type { Effects } from '../../protocol/wire/effects.js';
+import type { Effects, Input, RecallRequest } from '../../protocol/wire/effects.js';
 import { type LogEntry, logEntryCodec, logOfLost, outlivesItsEpoch } from '../../protocol/wire/journal.js';
 import { type CrashPoint, crashDuring } from './crash-point.js';
 import { DurableLog } from './durable-log.js';
@@ -16,11 +17,15 @@ export class HostStore {
   #log = new DurableLog();
   readonly #sealed = new Map<number, Uint8Array>();
   #chain: ChainState;
+  #checkpoints: readonly ChainState[] = [];
+  /** Seals of earlier epochs are not handed out: they were pruned or skipped. */
+  #first = 0;
 
   /** @param begin where this bank's first epoch under this manifest is in the chain */
   constructor(
     private readonly manifest: Manifest,
     private readonly begin: ChainState,
+    private readonly keepEpochs = Infinity,
   ) {
     this.#chain = begin;
   }
@@ -30,6 +35,7 @@ export class HostStore {
     for (const event of output)
       if (event.type === 'sealed' && !this.#sealed.has(event.epoch))
         this.#sealed.set(event.epoch, encodeSealedEpoch(this.manifest, event));
+    for (const event of output) if (event.type === 'skipped') this.#first = event.chain.epoch;
     if (chain.epoch > this.#chain.epoch) this.#advance(chain, persist);
     else this.#log.append(persist);
   }
@@ -56,7 +62,13 @@ export class HostStore {
     return { log: this.#log.recover(), chain: this.#chain };
   }
 
-  /** The answer to another bank that asks what was sealed from an epoch on. */
+  /** What the bank is given for another that asks what was sealed. */
+  answer(request: RecallRequest): Input {
+    if (request.epoch >= this.#first) return { type: 'recalled', request, epochs: this.page(request.epoch) };
+    return { type: 'pruned', request, offer: { first: this.#first, checkpoints: this.#checkpoints } };
+  }
+
+  /** A page of what was sealed from an epoch on. */
   page(epoch: number): Uint8Array[] {
     const known = [];
     for (let next = epoch; this.#sealed.has(next); next++) known.push(this.#sealed.get(next)!);
@@ -71,11 +83,14 @@ export class HostStore {
     );
     this.#log.replace([floor, ...kept, ...persist]);
     this.#chain = chain;
+    this.#checkpoints = checkpointsAt(chain, this.#checkpoints);
+    this.#first = Math.max(this.#first, chain.epoch - this.keepEpochs);
   }
 
   #lose(disk: NonNullable<CrashPoint['disk']>): void {
     this.#log = new DurableLog();
     this.#sealed.clear();
+    [this.#first, this.#checkpoints] = [0, []];
     this.#chain = this.begin;
     if (disk === 'lost') this.#log.append(logOfLost(this.manifest.size));
   }

@@ -47,6 +47,8 @@ export interface SimulationOptions extends ResultRules {
   readonly crashes?: readonly CrashPoint[];
   /** Honest banks that are down through epochs; with any, the same. */
   readonly outages?: readonly Outage[];
+  /** Sealed epochs that hosts keep for banks that are away, from 2; all when left out. */
+  readonly keepEpochs?: number | undefined;
   /** Simulated milliseconds from which on nothing crashes any more; without end when left out. */
   readonly crashesUntilMs?: number;
   /** How long an epoch may take after the network has healed, in Δ; 2000 when left out. */

@@ -132,6 +132,7 @@ export class Simulation {
         create: (restart) => create(index, restart),
         manifest,
         chain,
+        keepEpochs: options.keepEpochs,
         crashes: (adversary ? [] : (options.crashes ?? [])).filter(({ bank }) => bank === index),
         dataset: this.#current.datasets[index]!,
         adversary,

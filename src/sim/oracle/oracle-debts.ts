@@ -1,3 +1,5 @@
+import { equalBytes } from '../../crypto/encoding/bytes.js';
+import { type ChainState, parentOf } from '../../protocol/consortium/chain.js';
 import type { Seal } from '../../protocol/seal/seal.js';
 import type { Alarm, OracleFacts } from './facts/oracle-facts.js';
 
@@ -24,4 +26,18 @@ export function checkDebts(
   for (const [place, bank] of header.inputs.entries())
     if (timely && honest.includes(bank) && !excuses(bank) && unopened[place])
       alarm('inclusion', `honest ${ids[bank]} is to pay for versions that it opened`);
+}
+
+/** A checkpoint that an honest bank goes on at follows the seal before it, and has the debts that all seals add up to. */
+export function checkCheckpoint(
+  facts: OracleFacts,
+  seals: ReadonlyMap<number, Seal>,
+  bank: number,
+  { epoch, parent, owed }: ChainState,
+  alarm: Alarm,
+): void {
+  const seal = seals.get(epoch - 1);
+  const follows = seal && equalBytes(parent, parentOf(epoch - 1, seal.commit.value, seal.root));
+  if (!follows || owed.join() !== owedIn(facts, seals, epoch).join())
+    alarm('agreement', `${facts.ids[bank]} goes on at a false checkpoint of epoch ${epoch}`);
 }

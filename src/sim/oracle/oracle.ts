@@ -10,7 +10,7 @@ import { type EpochFacts, Keys, spokeLate } from './facts/oracle-keys.js';
 import { DistinctRows } from './facts/oracle-rows.js';
 import { AccountabilityWatch } from './oracle-accountability.js';
 import { faultsOfBreaks } from './oracle-breaks.js';
-import { checkDebts, owedIn } from './oracle-debts.js';
+import { checkCheckpoint, checkDebts, owedIn } from './oracle-debts.js';
 import { EvidenceWatch } from './oracle-evidence.js';
 import { checkInputs, checkVersions, SlotWatch } from './oracle-inclusion.js';
 import { faultsOfRows, openedFalsely } from './oracle-result.js';
@@ -148,6 +148,7 @@ export class Oracle {
     if (!this.#honest.has(bank)) return;
     this.#recoveries.onOutput(bank, output);
     this.#onAccusation(bank, output);
+    if (output.type === 'skipped') checkCheckpoint(this.facts, this.#seals, bank, output.chain, this.#alarm);
     if (output.type === 'sealed') this.#schedule.onSealed(bank, output.seal);
     if (output.type === 'sealed' && !this.#seals.has(output.epoch))
       this.#seals.set(output.epoch, output.seal);
@@ -391,4 +392,4 @@ export class Oracle {
 }
 
 const isOfAnEpoch = (message: Message): message is EpochMessage =>
-  message.type !== 'evidence' && message.type !== 'recall' && message.type !== 'history';
+  !['evidence', 'recall', 'history', 'pruned'].includes(message.type);

@@ -151,7 +151,7 @@ describe('a node that is flooded', () => {
 });
 
 describe('a node whose history begins later than is asked', () => {
-  it('leaves the answer to others, and answers who asks for what it has', async () => {
+  it('does not say that nothing was sealed, and answers who asks for what it has', async () => {
     const it = await host({ chain: { ...genesisChain(fixture.manifest), epoch: 100 } });
     it.deliver(1, ask(0));
     it.deliver(2, ask(100));

@@ -3,6 +3,36 @@ const epochs = (mistake) => ({ campaign: 'epochs', ...mistake });
 
 export const absence = [
   epochs({
+    name: 'checkpoint-of-f-banks',
+    does: 'goes on at a checkpoint that only f banks name',
+    breaks: 'agreement: liars give a bank that was away another chain',
+    settings: { liars: ['false-history'], misses: 4, keepEpochs: 2, records: 1, disputed: 0 },
+    edits: [{ file: 'protocol/recovery/checkpoints.ts', find: 'count > faults', replace: 'count >= faults' }],
+    rings: /^agreement: .*false checkpoint/,
+  }),
+  epochs({
+    name: 'checkpoint-counted-twice',
+    does: 'counts a checkpoint as often as one bank names it',
+    breaks: 'agreement: one liar vouches alone',
+    settings: { liars: ['false-history'], misses: 4, keepEpochs: 2, records: 1, disputed: 0 },
+    edits: [{ file: 'protocol/recovery/checkpoints.ts', find: 'of new Map(named)', replace: 'of named' }],
+    rings: /^agreement: .*false checkpoint/,
+  }),
+  epochs({
+    name: 'checkpoint-never-taken',
+    does: 'waits for seals that all others have pruned',
+    breaks: 'termination: a bank that was away for long never goes on',
+    settings: { liars: ['false-history'], misses: 4, keepEpochs: 2, records: 1, disputed: 0 },
+    edits: [
+      {
+        file: 'protocol/recovery/recall.ts',
+        find: 'if (checkpoint) skip(checkpoint);',
+        replace: 'void [checkpoint, skip];',
+      },
+    ],
+    rings: /^termination:/,
+  }),
+  epochs({
     name: 'sealed-epochs-unverified',
     does: 'takes over epochs that were sealed without it, and does not check their seals',
     breaks: 'agreement: a liar gives a bank that was away another past',

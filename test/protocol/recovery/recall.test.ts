@@ -6,10 +6,12 @@ import { type ChainState, genesisChain } from '../../../src/protocol/consortium/
 import { expectTolerance } from '../../../src/protocol/consortium/quorum.js';
 import { RATION_TIMER } from '../../../src/protocol/context/rations.js';
 import { commitmentStatement } from '../../../src/protocol/drafts/commitment.js';
+import { checkpointsAt, vouchedCheckpoint } from '../../../src/protocol/recovery/checkpoints.js';
 import {
   encodeSealedEpoch,
   pageOf,
   RECALL_TIMER,
+  SURVEY_TIMER,
   witnessesNeeded,
 } from '../../../src/protocol/recovery/recall.js';
 import { extendChain, type SealedEpoch, sealedEpochCodec } from '../../../src/protocol/seal/sealed-epoch.js';
@@ -410,5 +412,71 @@ describe('the banks that must be heard after a loss', () => {
         cases++;
       }
     expect(cases).toBeGreaterThan(1000);
+  });
+});
+
+describe('a checkpoint', () => {
+  const at = (epoch: number): ChainState => ({ ...chains[0]!, epoch });
+  const offer = (first: number, ...epochs: number[]) => ({ first, checkpoints: epochs.map(at) });
+  const pruned = (checkpoints: ChainState[], incarnation = LIFE): Message => ({
+    type: 'pruned',
+    epoch: 0,
+    incarnation,
+    first: 2,
+    checkpoints,
+  });
+  const asking = (options: Partial<BankOptions> = {}): Alone => {
+    const alone = new Alone(options);
+    alone.step({ type: 'catch-up' });
+    return alone;
+  };
+
+  it('is common to any two hosts, no older than they are apart, though each keeps few', () => {
+    const kept: ChainState[][] = [[]];
+    for (let epoch = 1; epoch <= 1100; epoch++) kept.push(checkpointsAt(at(epoch), kept.at(-1)!));
+    expect(Math.max(...kept.map(({ length }) => length))).toBeLessThanOrEqual(22);
+    for (const apart of [1, 3, 10, 90])
+      for (let epoch = 200; epoch < 1000; epoch++) {
+        const common = kept[epoch]!.findLast((chain) => kept[epoch + apart]!.includes(chain))!;
+        expect(epoch - common.epoch).toBeLessThanOrEqual(apart);
+      }
+  });
+
+  it('takes f + 1 banks that lack the next seal, leads two epochs on, and loses as few seals as it can', () => {
+    const chosen = (...offers: ReturnType<typeof offer>[]) => vouchedCheckpoint(offers, 1, 4)?.epoch;
+    expect(chosen(offer(8, 8, 8), offer(8, 9))).toBeUndefined();
+    expect(chosen(offer(8, 8), offer(4, 8))).toBeUndefined();
+    expect(chosen(offer(8, 2, 4, 5), offer(8, 2, 4, 5))).toBeUndefined();
+    for (const lie of [5, 99]) expect(chosen(offer(7, 6, 8, 9), offer(7, 6, 8, 9), offer(lie, 6, 9))).toBe(8);
+    expect(chosen(offer(20, 6, 8), offer(20, 6, 8))).toBe(8);
+  });
+
+  it('is not taken unasked, from an earlier life, or where the banks differ in a debt', () => {
+    const alone = asking();
+    alone.hear(2, pruned([chains[2]!]));
+    expect(alone.refused).toEqual(['RECALL_INVALID']);
+    alone.hear(1, pruned([chains[2]!], new Uint8Array(16)));
+    expect(alone.refused).toEqual(['RECALL_INVALID']);
+    alone.hear(1, pruned([chains[2]!]));
+    alone.hear(2, pruned([{ ...chains[2]!, owed: [1, 0, 0, 0] }]));
+    alone.step({ type: 'timer', id: SURVEY_TIMER });
+    expect([alone.bank.next.epoch, alone.asked]).toEqual([0, []]);
+  });
+
+  it('waits for a bank that may have the seals, and not for ever', () => {
+    for (const tells of [true, false]) {
+      const alone = asking();
+      for (const from of [1, 2]) alone.hear(from, pruned([chains[2]!, chains[4]!]));
+      if (tells) alone.answer(3, 0, pages.slice(0, 2));
+      const { output } = alone.step({ type: 'timer', id: SURVEY_TIMER });
+      expect(output).toEqual(tells ? [] : [{ type: 'skipped', since: 0, chain: chains[2] }]);
+      expect(alone.bank.next).toEqual(chains[2]);
+    }
+  });
+
+  it('does not let a bank without its log speak: the others have not told all they know', () => {
+    const alone = asking({ log: logOfLost(4) });
+    for (const from of [1, 2, 3]) alone.hear(from, pruned([chains[2]!]));
+    expect([alone.bank.forgotten, alone.asked]).toEqual([true, [1, 2, 3].map((bank) => [bank, 2])]);
   });
 });

@@ -5,6 +5,7 @@ import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { decode, encode } from '../../../src/crypto/encoding/encoding.js';
 import { isConcordatError } from '../../../src/crypto/encoding/error.js';
 import { hash } from '../../../src/crypto/hashes/hash.js';
+import { genesisChain } from '../../../src/protocol/consortium/chain.js';
 import { messageCodec, messageTypeOf } from '../../../src/protocol/wire/message-codec.js';
 import type { Message, MessageType } from '../../../src/protocol/wire/messages.js';
 import { consortium, type Fixture, ledger, Net, others } from '../fixtures/network.js';
@@ -49,6 +50,7 @@ const TYPES: readonly MessageType[] = [
   'summand',
   'totals',
   'proof',
+  'pruned',
 ];
 
 beforeAll(async () => {
@@ -121,6 +123,7 @@ beforeAll(async () => {
     },
   );
   samples.push({ type: 'history', ...recall, epochs: [new Uint8Array(0), new Uint8Array(300)] });
+  samples.push({ type: 'pruned', ...recall, first: 9, checkpoints: [genesisChain(fixture.manifest)] });
   if (vote.type === 'vote') samples.push({ ...vote, electorate: null });
 });
 

@@ -50,12 +50,26 @@ const LIES: readonly Lie[] = [
   }),
 ];
 
+/** Checkpoints with another parent, or with debts that no seal shows to be false; each as often as it takes banks to vouch. */
+function falseOffer(offer: MessageOf<'pruned'>, { random, manifest }: AttackContext): MessageOf<'pruned'> {
+  const lies = offer.checkpoints
+    .slice(-3)
+    .map((chain) =>
+      random.chance(0.5)
+        ? { ...chain, parent: altered(chain.parent) }
+        : { ...chain, owed: chain.owed.map((owed) => owed + 9) },
+    );
+  const checkpoints = lies.flatMap((chain) => Array(Math.min(manifest.faults + 1, 32)).fill(chain));
+  return { ...offer, first: random.pick([offer.epoch + 1, offer.first, 2 ** 30]), checkpoints };
+}
+
 export const falseHistory = defineAdversary({
   name: 'false-history',
   description: 'tells banks that were away of epochs that were not sealed so, or of fewer; otherwise honest',
   attack: (outgoing, context) =>
     outgoing.map((send) => {
       const message = context.decode(send.bytes);
+      if (message.type === 'pruned') return { ...send, bytes: context.encode(falseOffer(message, context)) };
       if (message.type !== 'history') return send;
       const lie = context.random.pick(message.epochs.length > 0 ? LIES : OF_NOTHING);
       return { ...send, bytes: context.encode(lie(message, context)) };

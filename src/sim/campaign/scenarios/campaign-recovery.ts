@@ -69,11 +69,13 @@ function withOutage(scenario: Scenario, delta: number, random: Random): Scenario
   const honest = honestOf(scenario.banks, byzantine);
   const bank = random.pick(honest);
   const from = random.int(2);
-  const until = from + (random.chance(0.3) ? 1 : 2);
+  const prunes = random.fork('pruning').chance(0.25);
+  const until = from + (random.chance(0.3) ? 1 : 2) + (prunes ? 3 : 0);
   return {
     ...scenario,
     byzantine,
     epochs: until + 1,
+    ...(prunes && { keepEpochs: 2 }),
     records: Math.min(scenario.records, 24),
     crashes: scenario.crashes.filter((crash) => crash.bank !== bank && honest.includes(crash.bank)),
     outages: [{ bank, from, afterMs: random.pick([0, 1, 20]) * random.int(delta), until }],

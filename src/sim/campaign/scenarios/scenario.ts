@@ -69,6 +69,8 @@ export interface Scenario {
   readonly absence?: Schema['absence'];
   /** Honest banks that are down through epochs. */
   readonly outages?: readonly Outage[];
+  /** Sealed epochs that hosts keep for banks that are away, from 2; all when left out. */
+  readonly keepEpochs?: number | undefined;
   /** The bank that leads the first view; whoever it comes to be, when left out. */
   readonly firstLeader?: number;
   /** What follows on the epochs above: none when left out. */
