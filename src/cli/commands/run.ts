@@ -1,10 +1,11 @@
-import { addNode } from '../node/command.js';
 import { readFileSync } from 'node:fs';
 import { Command, CommanderError } from 'commander';
 import { addCompare } from '../compare/command.js';
 import { addDecide } from '../decide/decide.js';
 import { addLog } from '../log/command.js';
+import { addNode } from '../node/command.js';
 import { addSigner } from '../signer/command.js';
+import { addSpar } from '../spar/command.js';
 import { exitCodeOf, failureLine } from '../terminal/cli-error.js';
 import { addCeremony } from './ceremony.js';
 import { addCheck } from './check.js';
@@ -27,7 +28,6 @@ const COMMANDS: Readonly<Record<string, AddCommand>> = {
   decide: addDecide,
   compare: addCompare,
   verify: addVerify,
-  log: addLog,
   keygen: addKeygen,
   ceremony: addCeremony,
   manifest: addManifest,
@@ -35,6 +35,8 @@ const COMMANDS: Readonly<Record<string, AddCommand>> = {
   sign: addSign,
   node: addNode,
   signer: addSigner,
+  log: addLog,
+  spar: addSpar,
 };
 
 const EXIT_CODES = `

@@ -121,7 +121,15 @@ export class Term {
     const { log, monitor } = this.around;
     monitor.output(event);
     if (event.type === 'sealed') this.#onSealed(event);
-    else if (event.type === 'view')
+    else if (event.type === 'skipped') {
+      const [{ since }, next] = [event, event.chain.epoch];
+      log.say('warn', 'epochs skipped', { since, next });
+      monitor.notice(
+        'warn',
+        `the others have pruned epochs ${since} to ${next - 1}: this bank has no seals of them`,
+      );
+      this.#reach(next);
+    } else if (event.type === 'view')
       log.say(event.view > 0 ? 'info' : 'debug', 'view', { epoch: event.epoch, view: event.view });
     else if (event.type === 'refused')
       log.seldom('info', 'message refused', { peer: this.#name(event.from), code: event.code });
@@ -298,10 +306,14 @@ export class Term {
     });
     if (state === 'differs') log.trouble('error', 'result differs from the seal', { epoch });
     if (taken) this.last = { wasLate, isComplete: state === 'complete', at };
-    if (epoch >= this.epoch) {
-      this.epoch = epoch + 1;
+    this.#reach(epoch + 1);
+  }
+
+  #reach(next: number): void {
+    if (next > this.epoch) {
+      if (this.handover) this.around.log.trouble('error', 'successor passed over', { epoch: this.epoch });
+      this.epoch = next;
       this.#approach = { stage: 'idle', due: 0 };
-      if (this.handover) log.trouble('error', 'successor passed over', { epoch });
       this.handover = null;
     }
     this.around.wake();

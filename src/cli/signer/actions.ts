@@ -3,6 +3,7 @@ import { loadBls } from '../../crypto/bls/bls-load.js';
 import { fromHex, toHex } from '../../crypto/encoding/bytes.js';
 import type { BankSecrets } from '../../crypto/keys/keys.js';
 import { Token } from '../../node/pkcs11/token.js';
+import { epochService } from '../../node/signer/epoch-service.js';
 import { LocalSigner } from '../../node/signer/local-signer.js';
 import type { SignerNotice } from '../../node/signer/options.js';
 import { serveSigner } from '../../node/signer/serve.js';
@@ -38,6 +39,7 @@ interface RunFlags extends KeyFlags {
   readonly anchor?: string | false;
   readonly record: 'existing' | 'new' | 'lost';
   readonly services?: string;
+  readonly keepEpochs: number;
 }
 
 const say = (line: string): void => void process.stdout.write(`${printable(line)}\n`);
@@ -88,7 +90,9 @@ async function serve(
   try {
     signer = await LocalSigner.open({
       ...{ manifest, bank, directory, record, ...keys },
-      ...(flags.services && { services: await readServices(flags.services) }),
+      services: flags.services
+        ? await readServices(flags.services)
+        : [epochService({ keepEpochs: flags.keepEpochs })],
       anchor: flags.anchor === false ? null : flags.anchor!,
       onNotice: (notice) => say(noticeLine(manifest, notice)),
       onFailure: end,

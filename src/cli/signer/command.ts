@@ -1,6 +1,7 @@
 import { type Command, Option } from 'commander';
 import { maxKdfCostOption } from '../files/bank-files.js';
 import { PASSWORD_HELP } from '../files/secret-input.js';
+import { wholeNumber } from '../terminal/options.js';
 
 const withKeys = (command: Command): Command =>
   command
@@ -31,6 +32,12 @@ export function addSigner(program: Command): void {
       new Option('--record <state>', 'what is to be found')
         .choices(['existing', 'new', 'lost'])
         .default('existing'),
+    )
+    .addOption(
+      new Option('--keep-epochs <n>', 'seals kept for banks that are away')
+        .argParser(wholeNumber(2))
+        .default(1000)
+        .conflicts('services'),
     )
     .option('--services <module>', 'its default export lists the services; epochs alone without');
   withKeys(run).action(async (flags) => (await import('./actions.js')).runSigner(flags));

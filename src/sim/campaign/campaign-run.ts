@@ -220,7 +220,11 @@ export class Campaign {
   }
 }
 
-function strategyOf({ strategies, trigger }: ByzantineBank, acted: Set<string>): Adversary {
+/** A liar's strategies as one; the name of each goes into `acted` when it does something. @throws `ADVERSARY_UNKNOWN` */
+export function strategyOf(
+  { strategies, trigger }: Omit<ByzantineBank, 'bank'>,
+  acted: Set<string>,
+): Adversary {
   const named = strategies.map((name) =>
     noted(triggered(adversaryNamed(name), trigger), () => acted.add(name)),
   );

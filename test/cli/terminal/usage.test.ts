@@ -27,6 +27,8 @@ describe('help', () => {
     [['node', 'check']],
     [['node', 'init']],
     [['reveal']],
+    [['log', 'compact']],
+    [['spar']],
     [['sign']],
     [['signer', 'run']],
     [['signer', 'enrol']],

@@ -19,7 +19,7 @@ export class OrderWatch {
   readonly #courses = new Map<string, Course>();
 
   constructor(
-    private readonly facts: OracleFacts,
+    private readonly facts: Pick<OracleFacts, 'ids'>,
     private readonly alarm: Alarm,
   ) {}
 

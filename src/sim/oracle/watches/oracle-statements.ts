@@ -21,7 +21,7 @@ export class StatementWatch {
   readonly #order: OrderWatch;
 
   constructor(
-    private readonly facts: OracleFacts,
+    private readonly facts: Pick<OracleFacts, 'ids'>,
     private readonly alarm: Alarm,
   ) {
     this.#order = new OrderWatch(facts, alarm);

@@ -1,0 +1,177 @@
+// What lies between the nodes. Every connection passes a relay of this process, which delays and counts its bytes. With
+// namespaces the kernel drops packets for loss and cuts, and TCP does about it what it does; on loopback the relay holds bytes back.
+import { execFileSync } from 'node:child_process';
+import { once } from 'node:events';
+import { connect, createServer } from 'node:net';
+import { setTimeout as sleep } from 'node:timers/promises';
+
+/** Runs a command whose words have no spaces. */
+export function system(line, input) {
+  const [command, ...args] = line.split(' ');
+  return execFileSync(command, args, { input });
+}
+
+/** The shortest time after which Linux sends a segment again. */
+const RETRANSMIT_MS = 200;
+/** Bytes under way in one direction, beyond which the relay reads no more. */
+const WINDOW = 1 << 22;
+
+export class Network {
+  /** Of TCP's payload, in all directions. */
+  bytes = 0;
+  #weather = {};
+  #closers = new Set();
+  #ports = new Set();
+
+  constructor(banks, namespaces, random) {
+    Object.assign(this, { banks: [...Array(banks).keys()], namespaces, random });
+  }
+
+  /** @returns for each bank where it listens, and where it finds each other */
+  async open() {
+    const places = [];
+    for (const bank of this.banks) {
+      if (this.namespaces) this.#wire(bank);
+      places.push({
+        host: this.#address(bank, 2),
+        port: await this.#freePort(),
+        http: await this.#freePort(),
+        peers: [],
+      });
+    }
+    for (const from of this.banks)
+      for (const to of this.banks)
+        if (to !== from) places[from].peers[to] = await this.#relay(from, to, places[to]);
+    return places;
+  }
+
+  /** The words before a command that is to run at a bank. */
+  at(bank) {
+    return this.namespaces ? ['ip', 'netns', 'exec', `bank-${bank}`] : [];
+  }
+
+  /** Changes some of `latencyMs`, `loss`, `partitions` and `unstable`, which mean what they do in a scenario. */
+  set(change) {
+    const before = this.banks.map((bank) => this.#rules(bank));
+    Object.assign(this.#weather, change);
+    for (const bank of this.namespaces ? this.banks : [])
+      if (this.#rules(bank) !== before[bank])
+        system(`${this.at(bank).join(' ')} nft -f -`, this.#rules(bank));
+  }
+
+  /** Cuts one bank off from all others; null joins them again. */
+  isolate(bank) {
+    this.set({
+      partitions: bank === null ? [] : [{ groups: [[bank], this.banks.filter((each) => each !== bank)] }],
+    });
+  }
+
+  close() {
+    this.#weather = {};
+    for (const close of this.#closers) close();
+  }
+
+  /** A bank is host 2 of its subnet; the others know it as host 1, which is its relay. */
+  #address(bank, host) {
+    return this.namespaces ? `10.77.${bank}.${host}` : '127.0.0.1';
+  }
+
+  #wire(bank) {
+    const [name, relay] = [`bank-${bank}`, this.#address(bank, 1)];
+    system(
+      'ip -batch -',
+      `netns add ${name}
+      link add name ${name} type veth peer name eth0 netns ${name}
+      address add ${relay}/24 dev ${name}
+      link set ${name} up\n`,
+    );
+    system(
+      `ip -n ${name} -batch -`,
+      `link set lo up
+      address add ${this.#address(bank, 2)}/24 dev eth0
+      link set eth0 up
+      route add default via ${relay}\n`,
+    );
+  }
+
+  #isCut(a, b) {
+    return (this.#weather.partitions ?? []).some(({ groups }) => {
+      const [first, second] = [a, b].map((bank) => groups.findIndex((group) => group.includes(bank)));
+      return first >= 0 && second >= 0 && first !== second;
+    });
+  }
+
+  #rules(bank) {
+    const cut = this.banks.filter((other) => this.#isCut(bank, other));
+    const drop = (side) => cut.map((other) => `ip ${side} ${this.#address(other, 1)} drop;`).join(' ');
+    const loss = Math.round(1000 * (this.#weather.loss ?? 0));
+    return `flush ruleset
+      table ip weather {
+        chain arriving { type filter hook input priority 0; ${drop('saddr')} iifname eth0 numgen random mod 1000 < ${loss} drop; }
+        chain leaving { type filter hook output priority 0; ${drop('daddr')} }
+      }\n`;
+  }
+
+  /** Below the ports that systems give to outgoing connections, so that it is still free when a node restarts. */
+  async #freePort() {
+    for (;;) {
+      const port = 10_000 + Math.floor(20_000 * Math.random());
+      if (this.#ports.has(port)) continue;
+      this.#ports.add(port);
+      const server = createServer().listen(port, '127.0.0.1');
+      try {
+        await once(server, 'listening');
+        await once(server.close(), 'close');
+        return port;
+      } catch (error) {
+        if (error.code !== 'EADDRINUSE') throw error;
+      }
+    }
+  }
+
+  async #relay(from, to, { host, port }) {
+    const server = createServer({ noDelay: true }, (near) => {
+      const far = connect({ host, port, localAddress: this.#address(from, 1), noDelay: true });
+      this.#carry(near, far, from, to);
+      this.#carry(far, near, from, to);
+    });
+    this.#closers.add(() => server.close());
+    await once(server.listen(0, this.#address(to, 1)), 'listening');
+    return `${server.address().address}:${server.address().port}`;
+  }
+
+  #carry(source, sink, a, b) {
+    let [queue, held] = [Promise.resolve(), 0];
+    const later = (delay, action) => {
+      const due = performance.now() + delay;
+      queue = queue.then(async () => {
+        if (due > performance.now()) await sleep(due - performance.now());
+        while (!this.namespaces && this.#isCut(a, b)) await sleep(50);
+        action();
+      });
+    };
+    const close = () => source.destroy();
+    this.#closers.add(close);
+    source.on('error', close).on('close', () => {
+      this.#closers.delete(close);
+      later(0, () => sink.destroySoon());
+    });
+    source.on('data', (chunk) => {
+      const { latencyMs = 0, loss = 0, unstable } = this.#weather;
+      this.bytes += chunk.length;
+      if (unstable && this.random.chance(unstable.drop)) return close();
+      let delay =
+        latencyMs +
+        (unstable && this.random.chance(unstable.late) ? this.random.next() * unstable.lateMs : 0);
+      while (!this.namespaces && this.random.chance(loss)) delay += RETRANSMIT_MS;
+      held += chunk.length;
+      if (held > WINDOW) source.pause();
+      later(delay, () =>
+        sink.write(chunk, () => {
+          held -= chunk.length;
+          if (held <= WINDOW) source.resume();
+        }),
+      );
+    });
+  }
+}

@@ -1,0 +1,80 @@
+// Loaded into each honest node before its own code. Shows the harness every message before it leaves, kills the process at a
+// chosen input, moves its wall clock, and reaches its page from inside its namespace. It decides nothing in the node's place.
+
+import { readFileSync, writeSync } from 'node:fs';
+import { request } from 'node:http';
+import { text } from 'node:stream/consumers';
+import { Peer } from '../../dist/node/links/peer.js';
+import { nodeFileSystem } from '../../dist/node/log/file-system.js';
+import { Bank } from '../../dist/protocol/bank.js';
+
+/** A pipe that is written synchronously, so that a kill loses nothing of it. */
+const TAP = 4;
+const tap = (line) => writeSync(TAP, `${line}\n`);
+let [steps, crash, offset, sendable] = [0, null, 0, Infinity];
+
+function die() {
+  tap('crash');
+  process.kill(process.pid, 'SIGKILL');
+}
+
+const { step } = Bank.prototype;
+Bank.prototype.step = function (input) {
+  const effects = step.call(this, input);
+  if (++steps !== crash?.step) return effects;
+  crash.due = crash.during;
+  if ((crash.during === 'persist' ? effects.persist : effects.send).length === 0) die();
+  if (crash.during === 'send') sendable = Math.floor(crash.share * (effects.send.length + 1));
+  return effects;
+};
+
+const { open } = nodeFileSystem;
+nodeFileSystem.open = async (...args) => {
+  const file = await open(...args);
+  const write = (bytes, at) =>
+    crash?.due === 'persist'
+      ? file.write(bytes.subarray(0, Math.floor(crash.share * bytes.length)), at).then(die)
+      : file.write(bytes, at);
+  return { ...file, write };
+};
+
+const { send } = Peer.prototype;
+Peer.prototype.send = function (bytes) {
+  if (crash?.due === 'send') setImmediate(die);
+  if (sendable-- <= 0) return;
+  tap(`>${Buffer.from(bytes).toString('base64')}`);
+  send.call(this, bytes);
+};
+
+const now = Date.now;
+Date.now = () => now() + offset;
+globalThis.Date = new Proxy(Date, {
+  construct: (target, args, kind) => Reflect.construct(target, args.length > 0 ? args : [Date.now()], kind),
+});
+
+const orders = {
+  crash(point) {
+    [steps, crash] = [0, point];
+  },
+  jump(milliseconds) {
+    offset += milliseconds;
+  },
+  cpu: () => process.cpuUsage(),
+  memory() {
+    globalThis.gc();
+    const { heapUsed, arrayBuffers, rss } = process.memoryUsage();
+    return { heap: heapUsed + arrayBuffers, rss };
+  },
+  http: ({ url, method }) =>
+    new Promise((resolve, reject) => {
+      const headers = { authorization: `Bearer ${readFileSync('token', 'utf8').trim()}` };
+      request(url, { method, headers }, (response) => resolve(text(response)))
+        .on('error', reject)
+        .end();
+    }).catch(() => null),
+};
+process.on('message', async ({ id, order, argument }) =>
+  process.send({ id, answer: await orders[order](argument) }),
+);
+process.on('disconnect', () => process.exit(1));
+process.channel?.unref();

@@ -1,0 +1,304 @@
+// What the harness can do to a consortium. Each run also checks that its faults happened.
+
+import { connect } from 'node:net';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { loadLinks } from '../../dist/cli/service/engine.js';
+import { toHex } from '../../dist/crypto/encoding/bytes.js';
+import { drawKeys } from '../../dist/sim/books/consortium.js';
+import { drawScenario, networkOf } from '../../dist/sim/campaign/scenarios/campaign-scenario.js';
+import { networkPreset } from '../../dist/sim/network/presets.js';
+import { Random } from '../../dist/sim/network/random.js';
+import { Simulation } from '../../dist/sim/nodes/simulation.js';
+
+const calm = ({ seed, rows, divergence = 0.01 }, records) => ({
+  seed,
+  banks: 4,
+  faults: 1,
+  records: rows ?? records,
+  divergence,
+  disputed: 0,
+  noise: 0,
+  quota: null,
+  statistics: 'aggregate',
+  byzantine: [],
+});
+const mean = (numbers) => numbers.reduce((a, b) => a + b, 0) / numbers.length;
+/** Long enough that an epoch waits for every bank that runs. */
+const FOR_ALL = { gatherMs: 60_000 };
+
+/** One bank lies throughout; one is killed within epoch 0; one is cut off for the next three, in which the liar makes the quorum. */
+export async function faults(stage, options) {
+  await stage.open({
+    ...calm(options, 10_000),
+    byzantine: [{ bank: 3, strategies: ['falsify'], trigger: { kind: 'always' } }],
+  });
+  const [, killed, cut, liar] = stage.members;
+  stage.network.set({ latencyMs: 10, loss: 0.01 });
+  const first = stage.epoch();
+  await Promise.race([first, stage.until('a signature', () => stage.signers.has(killed.index))]);
+  await killed.stop();
+  stage.expect(killed.said('epoch sealed').length === 0, 'the kill came after the epoch');
+  stage.note(`${killed.id} killed after it had signed`);
+  killed.start();
+  await first;
+  stage.network.isolate(cut.index);
+  stage.note(`${cut.id} cut off`);
+  while (stage.epochs < 4) await stage.epoch([cut.index]);
+  stage.expect(cut.next === 1, 'the cut let an epoch through');
+  stage.network.isolate(null);
+  stage.note(`${cut.id} joined again`);
+  await stage.gathered();
+  await stage.epoch();
+  await stage.judge();
+  stage.expect(liar.report.acted.length > 0, 'the liar did not lie');
+}
+
+/** Many epochs. Banks 2 and 3 are never killed: a restart would hide what memory they lose. */
+export async function soak(stage, options) {
+  const { epochs = 200, seed } = options;
+  await stage.open({ ...calm({ divergence: 0.1, ...options }, 20), keepEpochs: 10 }, { fillable: 2 });
+  const random = new Random(seed).fork('soak');
+  const { members, network } = stage;
+  const samples = members.map(() => [[], [], [], []]);
+  let cuts = 0;
+  for (let epoch = 0; epoch < epochs; epoch++) {
+    const isAt = (share) => epoch === Math.floor(share * epochs);
+    if (isAt(0.15) || isAt(0.6)) await members[3].ask('jump', (isAt(0.15) ? 1 : -2) * 86_400_000);
+    if (isAt(0.1) || isAt(0.55)) {
+      const [full, errors] = [members[2], () => members[2].lines.filter(({ level }) => level === 'error')];
+      const before = errors().length;
+      // Once before the epoch, and once when the bank has signed in it.
+      stage.signers.clear();
+      const signed = stage.until('a signature', () => isAt(0.1) || stage.signers.has(2) || full.next > epoch);
+      await Promise.all([signed.then(() => full.fill(true)), stage.epoch([2])]);
+      await stage.until('the full disk to be told', () => errors().length > before);
+      stage.note(`epoch ${epoch}: ${errors().at(-1).reason}`);
+      full.fill(false);
+    } else if (random.chance(0.04)) {
+      const bank = random.int(4);
+      stage.note(`epoch ${epoch}: bank-${bank} cut off`);
+      await Promise.all([sleep(random.int(200)).then(() => network.isolate(bank)), stage.epoch([bank])]);
+      network.isolate(null);
+      cuts++;
+    } else {
+      if (random.chance(0.05))
+        await members[random.int(2)].crashAt({
+          step: 1 + random.int(8),
+          during: random.pick(['persist', 'send']),
+          share: random.next(),
+          downMs: random.int(500),
+        });
+      await stage.epoch();
+    }
+    await stage.gathered();
+    for (const member of members)
+      samples[member.index][Math.floor((4 * epoch) / epochs)].push({
+        store: member.storeBytes,
+        ...(epoch % 5 === 4 && (await member.ask('memory'))),
+      });
+  }
+  for (const { id, index, lives } of members)
+    for (const what of ['heap', 'rss', 'store']) {
+      const quarters = samples[index]
+        .map((all) => all.flatMap((sample) => sample[what] ?? []))
+        .map((all) => (what === 'store' ? Math.max(...all) : mean(all)));
+      stage.note(
+        `${id} ${what} by quarter, kB: ${quarters.map((bytes) => Math.round(bytes / 1000)).join(', ')}`,
+      );
+      if (lives === 1 || what === 'store')
+        stage.expect(quarters[3] <= 1.1 * quarters[1], `the ${what} of ${id} grows`);
+    }
+  stage.expect(members[3].said('clock jumped').length > 0, 'no jump of the clock was told');
+  stage.expect(cuts > 0 && members.some(({ lives }) => lives > 1), 'the seed drew no cut, or no kill');
+  await stage.judge();
+}
+
+/** Calm epochs, and then the same manifest, keys and books in the simulator. */
+export async function wire(stage, options) {
+  await stage.open(calm(options, 10_000), FOR_ALL);
+  const { members, network, consortium, suite } = stage;
+  const count = async () => {
+    await sleep(1000);
+    const used = await Promise.all(members.map((member) => member.ask('cpu')));
+    return [
+      stage.sent.bytes,
+      network.bytes,
+      (4 * mean(used.map(({ user, system }) => user + system))) / 1000,
+    ];
+  };
+  const real = [];
+  while (stage.epochs < (options.epochs ?? 3)) {
+    const [before, datasets, after] = [await count(), await stage.epoch(), await count()];
+    const times = (msg) => members.map((member) => Date.parse(member.said(msg).at(-1).time));
+    real.push([
+      datasets,
+      Math.max(...times('epoch sealed')) - Math.min(...times('epoch begun')),
+      ...after.map((each, i) => each - before[i]),
+    ]);
+  }
+  await stage.judge();
+  const simulation = new Simulation({
+    schema: consortium.manifest.schema,
+    banks: members.map(({ id, index }) => ({ id, dataset: real[0][0][index] })),
+    faults: 1,
+    adversaries: new Map(),
+    seed: options.seed,
+    consortium,
+    suite,
+    network: { ...networkPreset('synchronous', { banks: 4, latencyMs: 1 }), deltaMs: options.delta },
+  });
+  for (const [epoch, [datasets, ms, messages, tcp, cpu]] of real.entries()) {
+    const start = process.cpuUsage();
+    const { traffic, sealed } = simulation.runEpoch(epoch > 0 ? datasets : undefined);
+    const { user, system } = process.cpuUsage(start);
+    const [{ bytes }, simulated] = [traffic.total, (user + system) / 1000];
+    const beside = (count) => `${count} (${(100 * (count / bytes - 1)).toFixed(1)} %)`;
+    stage.note(
+      `epoch ${epoch}, bytes: simulator ${bytes}, messages ${beside(messages)}, TCP payload ${beside(tcp)}`,
+    );
+    stage.note(
+      `epoch ${epoch}, ms: start to seal ${ms}, simulator's processor ${simulated.toFixed()}, ratio ${(ms / simulated).toFixed(2)}; nodes' processor ${cpu.toFixed()}`,
+    );
+    stage.expect(
+      toHex(sealed[0].seal.root) === members[0].said('epoch sealed')[epoch].root,
+      `the simulator seals another epoch ${epoch}`,
+    );
+    stage.expect(
+      Math.abs(tcp / bytes - 1) <= 0.05,
+      `epoch ${epoch} is not within 5 % of the simulator's bytes`,
+    );
+  }
+}
+
+/** A port scanner, a stranger's key, a byte a second, and 1,000 connections: each at one bank, while epochs run. */
+export async function intruders(stage, options) {
+  await stage.open(calm(options, 200), FOR_ALL);
+  const {
+    members,
+    suite,
+    consortium: { manifest },
+  } = stage;
+  const random = new Random(options.seed).fork('intruders');
+  const call = (bank) =>
+    connect(members[bank].place)
+      .on('error', () => {})
+      .resume();
+  const { secrets, publicKeys } = drawKeys(suite.bls, random);
+  const { consortiumId, size, banks } = manifest;
+  const stranger = (await loadLinks(options.transport))({
+    manifest: {
+      consortiumId,
+      size,
+      banks: banks.with(0, { ...banks[0], ...publicKeys }),
+      indexOf: (id) => manifest.indexOf(id),
+    },
+    bank: 'bank-0',
+    identity: secrets,
+    listen: '127.0.0.1:0',
+    peers: { 'bank-1': `${members[1].place.host}:${members[1].place.port}` },
+  });
+  const first = stage.epoch();
+  await Promise.race([
+    first,
+    stage.until('the epoch to begin', () => members.some((member) => member.said('epoch begun').length > 0)),
+  ]);
+  // The beginning of a long record of TLS, and of a line of multistream-select.
+  const [slow, hello] = [call(2), [0x16, 3, 1, 2, 0]];
+  const sockets = [slow, ...Array.from({ length: 1000 }, () => call(3))];
+  const pester = () => {
+    slow.write(Uint8Array.of(hello.shift() ?? 1));
+    for (const nonsense of ['', 'GET / HTTP/1.0\r\n\r\n', random.bytes(512)]) call(0).end(nonsense);
+  };
+  pester();
+  const timer = setInterval(pester, 1000);
+  await stranger.start(() => stage.faults.add('the stranger was sent a message'));
+  await first;
+  const reasons = ['handshake', 'stranger', 'handshake-timeout', 'crowded'];
+  const areNamed = () =>
+    reasons.every((reason, bank) => members[bank].said('link refused').some(({ code }) => code === reason));
+  await stage.until('all four to be named in logs', async () => {
+    await Promise.all([stage.epoch(), sleep(3000)]);
+    return areNamed();
+  });
+  // A connection that the kernel never handed to the node is found out only by writing to it.
+  for (const socket of sockets) socket.write('?');
+  await stage.until('their connections to be closed', () => sockets.every(({ destroyed }) => destroyed));
+  clearInterval(timer);
+  await stranger.stop();
+  for (const member of members) {
+    const counted =
+      (await member.http('GET', '/metrics')).match(/(?<=^concordat_link_refusals_total)\S+ [1-9]\d*/gm) ?? [];
+    stage.note(`${member.id}: ${counted.join(', ')}`);
+    stage.expect(
+      counted.some((line) => line.includes(`"${reasons[member.index]}"`)),
+      `the metrics of ${member.id} name no intruder`,
+    );
+    const areWhole = member
+      .said('epoch sealed')
+      .every(({ state, inputs }) => state === 'complete' && inputs.length === 4);
+    stage.expect(areWhole && member.said('view').length === 0, `an epoch was harmed at ${member.id}`);
+  }
+  await stage.judge();
+}
+
+/** A scenario of the campaign, its times stretched by the real Δ over the simulated one. */
+export async function replay(stage, options) {
+  const scenario = options.scenario ? JSON.parse(options.scenario) : drawScenario(options.seed);
+  const { crashes, outages = [], partitions, unstable, healsAtMs } = scenario;
+  const scale = options.delta / networkOf(scenario).deltaMs;
+  stage.note(JSON.stringify(scenario));
+  const left = ['duplicate', 'reorder', 'farLinks', 'compared', 'succession', 'provenRows'].filter(
+    (part) => scenario[part],
+  );
+  if (left.length > 0) stage.note(`NOT replayed: ${left.join(', ')}`);
+  const stretched = (trigger) =>
+    trigger.kind === 'between'
+      ? { ...trigger, fromMs: trigger.fromMs * scale, untilMs: trigger.untilMs * scale }
+      : trigger;
+  await stage.open({
+    ...scenario,
+    byzantine: scenario.byzantine.map((liar) => ({ ...liar, trigger: stretched(liar.trigger) })),
+  });
+  const { members, honest, network } = stage;
+  for (const member of honest) {
+    const own = crashes.filter(({ bank }) => bank === member.index).sort((a, b) => a.step - b.step);
+    await member.crashAt(
+      ...own.map((crash, i) => ({
+        ...crash,
+        step: Math.max(1, crash.step - (own[i - 1]?.step ?? 0)),
+        downMs: crash.downMs * scale,
+      })),
+    );
+  }
+  const weather = (now) => {
+    network.set({
+      latencyMs: scenario.latencyMs * scale,
+      loss: now < healsAtMs ? scenario.loss : 0,
+      partitions: partitions.filter(({ fromMs, untilMs }) => fromMs <= now && now < untilMs),
+      unstable: now < unstable?.untilMs && { ...unstable, lateMs: unstable.lateMs * scale },
+    });
+    for (const member of honest) if (now >= healsAtMs && member.crashes.length > 0) member.crashAt();
+  };
+  // The simulator has no roll call: its time begins with the epoch.
+  let began;
+  const timer = setInterval(() => {
+    if (honest.some((member) => member.said('epoch begun').length > 0)) began ??= performance.now();
+    if (began) weather((performance.now() - began) / scale);
+  }, 20);
+  for (let epoch = 0; epoch < scenario.epochs; epoch++) {
+    for (const { bank, until } of outages) if (until === epoch) members[bank].start();
+    const sealed = stage.epoch(
+      outages.filter(({ from, until }) => from <= epoch && epoch < until).map(({ bank }) => bank),
+    );
+    const downs = outages
+      .filter(({ from }) => from === epoch)
+      .map(({ bank, afterMs }) =>
+        Promise.race([sealed, sleep(afterMs * scale)]).then(() => members[bank].stop()),
+      );
+    await Promise.all([sealed, ...downs]);
+    stage.note(`epoch ${epoch} is sealed`);
+  }
+  clearInterval(timer);
+  weather(Infinity);
+  await stage.judge(scenario.keepEpochs !== undefined);
+}

@@ -1,0 +1,102 @@
+import * as v from 'valibot';
+import { toHex } from '../../crypto/encoding/bytes.js';
+import { messageTypeOf } from '../../protocol/wire/message-codec.js';
+import type { MessageType } from '../../protocol/wire/messages.js';
+import { strategyOf } from '../../sim/campaign/campaign-run.js';
+import { jsonText } from '../files/artifacts.js';
+import { expectFile, replaceFile } from '../files/output.js';
+import { mistakeLine } from '../service/config.js';
+import { loadLinks } from '../service/engine.js';
+import { inspect } from '../service/inspect.js';
+import { usageError } from '../terminal/cli-error.js';
+import { printable } from '../terminal/printable.js';
+import { STOP_SIGNALS } from '../terminal/signals.js';
+import { Bout } from './bout.js';
+
+interface SparFlags {
+  readonly config: string;
+  readonly staging?: string;
+  readonly epochs?: number;
+  readonly patience?: number;
+  readonly seed: number;
+  readonly accomplices?: readonly string[];
+  readonly trigger?: string;
+  readonly report: string;
+}
+
+const isType = (name: unknown): boolean =>
+  name !== 'unknown' &&
+  Array.from({ length: 256 }, (_, byte) => messageTypeOf(Uint8Array.of(byte))).some((type) => type === name);
+
+const triggerSchema = v.pipe(
+  v.string(),
+  v.parseJson(),
+  v.variant('kind', [
+    v.strictObject({ kind: v.literal('always') }),
+    v.strictObject({ kind: v.literal('between'), fromMs: v.number(), untilMs: v.number() }),
+    v.strictObject({ kind: v.literal('chance'), share: v.pipe(v.number(), v.minValue(0), v.maxValue(1)) }),
+    v.strictObject({
+      kind: v.literal('after'),
+      heard: v.custom<MessageType>(isType, 'heard is no type of message'),
+    }),
+  ]),
+);
+
+const say = (line: string): void => void process.stdout.write(`${printable(line)}\n`);
+
+/** `concordat spar`. The exit code is 1 when the others did not hold, or sealed no epoch against it. */
+export async function spar(strategies: readonly string[], flags: SparFlags): Promise<void> {
+  const trigger = v.safeParse(triggerSchema, flags.trigger ?? '{"kind":"always"}');
+  if (!trigger.success) usageError(`--trigger: ${trigger.issues[0].message}`);
+  const acted = new Set<string>();
+  const adversary = strategyOf({ strategies, trigger: trigger.output }, acted);
+  expectFile(flags.report);
+  // It needs no store, and touches none.
+  const { setup, mistakes } = await inspect(flags.config, { log: 'init' });
+  if (!setup) usageError(mistakes.map(mistakeLine).join('; '));
+  const stopping = new AbortController();
+  const stop = (): void => stopping.abort();
+  try {
+    const { manifest } = setup.era;
+    const { bank, keys, transport } = setup.config;
+    const consortiumId = toHex(manifest.consortiumId);
+    if (flags.staging !== consortiumId)
+      usageError(
+        `this may prove ${bank} faulty for good; if "${manifest.body.name}" is a consortium for tests, give the consortiumId of its manifest as --staging`,
+      );
+    if (keys.signer) usageError('it needs the keystore: a signer signs no lies');
+    const accomplices = [...new Set([bank, ...(flags.accomplices ?? [])])]
+      .map((id) => manifest.indexOf(id))
+      .sort((a, b) => a - b);
+    if (accomplices.includes(-1)) usageError('--accomplices names a bank that is not in the manifest');
+    for (const [signal] of STOP_SIGNALS) process.on(signal, stop);
+    const { seed, epochs = Infinity, patience = 2 * manifest.parameters.delta } = flags;
+    const plan = { adversary, accomplices, seed, epochs, patienceMs: 1000 * patience, say };
+    const bout = new Bout(setup, await setup.keyring.of(setup.era), await loadLinks(transport), plan);
+    const found = await bout.run(stopping.signal);
+    const held = found.violations.length === 0 && found.epochs.length > 0;
+    const report = {
+      format: 'concordat-spar',
+      version: 1,
+      consortiumId,
+      bank,
+      transport,
+      strategies,
+      seed,
+      acted: [...acted],
+      held,
+      ...found,
+    };
+    replaceFile(flags.report, jsonText(report));
+    for (const name of strategies)
+      if (!acted.has(name)) say(`${name} found no occasion to act: nothing is shown of it`);
+    for (const violation of found.violations) say(`violated: ${violation}`);
+    say(
+      `${held ? 'The others held' : 'Not shown to hold'}; epochs sealed: ${found.epochs.length}; report: ${flags.report}`,
+    );
+    if (!held) process.exitCode = 1;
+  } finally {
+    for (const [signal] of STOP_SIGNALS) process.off(signal, stop);
+    setup.keyring.erase();
+  }
+}
