@@ -122,6 +122,8 @@ describe('taking over a state', () => {
     const stored = { ...from.stored, header };
     const checkpoint = { index, root: headerRoot(header), proof: new Uint8Array(0) };
     const installation = new Installation(to.store, to.tree, checkpoint);
+    // Places as only a liar spells them are places that there are not.
+    for (const place of 'ABCDEFg/') expect(partsOf(from.store, stored, [place])).toEqual([]);
     let parts = 0;
     while (installation.places.length > 0) {
       const { places } = installation;

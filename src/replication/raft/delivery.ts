@@ -25,6 +25,8 @@ export class Delivery {
     private readonly disk: Disk,
     private readonly outbox: Outbox<EngineOutput>,
   ) {
+    const installed = disk.fetching(applied);
+    if (installed && applied > (disk.checkpoint?.last.index ?? 0)) disk.save(installed);
     this.#committed = Math.max(applied, disk.checkpoint?.last.index ?? 0);
     this.#given = applied;
   }
@@ -66,6 +68,7 @@ export class Delivery {
   fetch(checkpoint: RaftCheckpoint, sources: readonly number[]): void {
     if (this.#missing.some(({ last }) => last.index === checkpoint.last.index)) return;
     this.#missing.push(checkpoint);
+    this.disk.fetch(checkpoint);
     this.outbox.output({ type: 'behind', checkpoint: toCheckpoint(checkpoint), sources });
   }
 

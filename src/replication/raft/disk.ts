@@ -62,6 +62,16 @@ export class Disk {
     this.#write({ type: 'checkpoint', last, root });
   }
 
+  /** A state is asked for. Store and log are not written at once: a crash may come between the state and {@link Disk.save}. */
+  fetch({ last, root }: RaftCheckpoint): void {
+    if (!this.fetching(last.index)) this.#write({ type: 'fetching', last, root });
+  }
+
+  /** The state at this index if it was asked for and not saved since. */
+  fetching(index: number): RaftCheckpoint | undefined {
+    return this.#durable.fetching.find(({ last }) => last.index === index);
+  }
+
   /** See `Engine.compact`. */
   compact(): Uint8Array[] {
     return shortest(this.#durable);

@@ -23,6 +23,8 @@ export function takeFromLeader(
       delivery.commit(message.commit);
       return { type: 'heartbeat-answer', term };
     case 'snapshot':
+      // To go on from before its own log it would have to drop entries that it has acknowledged: it waits for a later state.
+      if (delivery.hasLostState && message.last.index < log.start.index) return null;
       if (delivery.hasLostState || (message.last.index > delivery.committed && !log.has(message.last))) {
         delivery.fetch({ last: message.last, root: message.root }, [from]);
         return null;

@@ -31,11 +31,14 @@ const recordCodec = union<{
   start: { readonly start: Position };
   /** The state after this entry is durable. */
   checkpoint: RaftCheckpoint;
+  /** This state was asked for: the store may have it before this log says so. */
+  fetching: RaftCheckpoint;
 }>({
   promise: struct({ term: u53, vote: nullable(u16) }),
   entries: struct({ previous: u53, entries: entriesCodec }),
   start: struct({ start: positionCodec }),
   checkpoint: struct({ last: positionCodec, root: fixed(32, 'root') }),
+  fetching: struct({ last: positionCodec, root: fixed(32, 'root') }),
 });
 
 /** What a replica of Raft makes durable. */
@@ -51,6 +54,8 @@ export interface Durable {
   vote: number | null;
   log: RaftLog;
   checkpoint: RaftCheckpoint | null;
+  /** States after the checkpoint that were asked for. */
+  fetching: RaftCheckpoint[];
 }
 
 /**
@@ -58,7 +63,13 @@ export interface Durable {
  * @throws `EngineError` `ENGINE_LOG_CORRUPT`
  */
 export function readRecords(records: readonly Uint8Array[]): Durable {
-  const durable: Durable = { term: 0, vote: null, log: new RaftLog({ index: 0, term: 0 }), checkpoint: null };
+  const durable: Durable = {
+    term: 0,
+    vote: null,
+    log: new RaftLog({ index: 0, term: 0 }),
+    checkpoint: null,
+    fetching: [],
+  };
   for (const [entry, bytes] of records.entries()) {
     try {
       const reason = apply(durable, decode(recordCodec, bytes));
@@ -89,12 +100,16 @@ export function apply(durable: Durable, record: RaftRecord): string | null {
     case 'checkpoint':
       if (!log.has(record.last)) durable.log = new RaftLog(record.last);
       durable.checkpoint = { last: record.last, root: record.root };
+      durable.fetching = durable.fetching.filter(({ last }) => last.index > record.last.index);
+      return null;
+    case 'fetching':
+      durable.fetching.push({ last: record.last, root: record.root });
       return null;
   }
 }
 
 /** The shortest records that come to the same. */
-export function shortest({ term, vote, log, checkpoint }: Durable): Uint8Array[] {
+export function shortest({ term, vote, log, checkpoint, fetching }: Durable): Uint8Array[] {
   const records: RaftRecord[] = [
     { type: 'promise', term, vote },
     { type: 'start', start: log.start },
@@ -105,6 +120,7 @@ export function shortest({ term, vote, log, checkpoint }: Durable): Uint8Array[]
     previous += entries.length;
   }
   if (checkpoint) records.push({ type: 'checkpoint', ...checkpoint });
+  for (const asked of fetching) records.push({ type: 'fetching', ...asked });
   return records.map(encodeRecord);
 }
 

@@ -35,6 +35,8 @@ export const isFullAnswer = (parts: readonly Uint8Array[], places: readonly stri
   parts.length >= places.length || parts.reduce((sum, { length }) => sum + length, 0) >= ENOUGH;
 
 function nodeAt(tree: StateTree, place: string): Uint8Array | null {
+  // A place is part of a node's name in the store: spelt otherwise by a peer, it would look like a node that was lost.
+  if (!/^[0-9a-f]*$/.test(place)) return null;
   let link: Link | null = tree.top;
   for (let depth = 0; depth < place.length; depth++) {
     const node = tree.read(link, place.slice(0, depth));
