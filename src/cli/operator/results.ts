@@ -1,6 +1,9 @@
+import { createReadStream } from 'node:fs';
 import { readdir, readFile, stat } from 'node:fs/promises';
 import { join } from 'node:path';
+import { buffer } from 'node:stream/consumers';
 import * as v from 'valibot';
+import { parseCsv } from '../../data/dialects/csv.js';
 import { systemReason } from '../terminal/system-reason.js';
 
 /** What is served of an epoch's folder, and nothing else is. */
@@ -9,6 +12,9 @@ export const RESULT_FILES = ['report.html', 'breaks.csv', 'reconciled.csv', 'exp
 const MAX_SEAL_BYTES = 64 * 2 ** 20;
 /** Most epochs whose summaries stay in memory. */
 const REMEMBERED = 100;
+/** So much of the head of `breaks.csv` is read, in bytes, and so many rows of it are given. */
+const BREAKS_BYTES = 2 ** 17;
+const BREAKS_ROWS = 50;
 
 const whole = v.pipe(v.number(), v.safeInteger());
 const sealSummary = v.object({
@@ -30,6 +36,8 @@ export interface PastEpoch extends v.InferOutput<typeof sealSummary> {
   readonly epoch: number;
   /** When the seal was written at this bank. */
   readonly at: Date;
+  /** Whether this bank computed another result than was sealed. */
+  readonly differs: boolean;
   /** Those of {@link RESULT_FILES} that are there. */
   readonly files: readonly string[];
 }
@@ -73,14 +81,46 @@ export class Results {
       const known = this.#known.get(epoch);
       if (known?.at.getTime() === at.getTime()) return { ...known, files };
       if (size > MAX_SEAL_BYTES) return { epoch, fault: 'seal.json is too large to be shown' };
-      const past = { ...v.parse(sealSummary, JSON.parse(await readFile(file, 'utf8'))), epoch, at, files };
+      const told = names.includes('epoch.json')
+        ? await readFile(this.path(epoch, 'epoch.json'), 'utf8')
+        : '{}';
+      const differs = JSON.parse(told)?.state === 'differs';
+      const past = {
+        ...v.parse(sealSummary, JSON.parse(await readFile(file, 'utf8'))),
+        epoch,
+        at,
+        files,
+        differs,
+      };
       if (this.#known.size >= REMEMBERED) this.#known.clear();
       this.#known.set(epoch, past);
       return past;
     } catch (error) {
       const isMalformed = error instanceof SyntaxError || v.isValiError(error);
-      return { epoch, fault: isMalformed ? 'seal.json is not a seal' : `seal.json: ${systemReason(error)}` };
+      return {
+        epoch,
+        fault: isMalformed ? 'its files are not as a node writes them' : `seal.json: ${systemReason(error)}`,
+      };
     }
+  }
+
+  /** The first breaks of an epoch, by the columns of `breaks.csv`, and whether they are known to be all. Never rejects. */
+  async breaks(epoch: number): Promise<{ rows: Record<string, string | undefined>[]; isAll: boolean }> {
+    const lines: (readonly string[])[] = [];
+    let isAll = false;
+    try {
+      const bytes = await buffer(createReadStream(this.path(epoch, 'breaks.csv'), { end: BREAKS_BYTES }));
+      const whole = bytes.subarray(0, bytes.lastIndexOf('\n') + 1);
+      for (const { cells } of parseCsv(whole.toString())) if (lines.push(cells) > BREAKS_ROWS + 1) break;
+      isAll = bytes.length <= BREAKS_BYTES && whole.length === bytes.length && lines.length > 0;
+    } catch {
+      // Cut within a quoted cell, or unreadable: the rows before stand, and are not called all.
+    }
+    const [head = [], ...rest] = lines;
+    const rows = rest
+      .slice(0, BREAKS_ROWS)
+      .map((cells) => Object.fromEntries(head.map((name, i) => [name, cells[i]])));
+    return { rows, isAll: isAll && rest.length <= BREAKS_ROWS };
   }
 
   /** The newest epoch; null where there is none that can be read. */

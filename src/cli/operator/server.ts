@@ -10,6 +10,8 @@ import { Access, isForeign, isLoopback } from './access.js';
 import { metricsText } from './metrics.js';
 import type { Monitor } from './monitor.js';
 import { RESULT_FILES, Results } from './results.js';
+import { operatorShell } from './shell.js';
+import { operatorView } from './view.js';
 
 /** What a node gives its HTTP side. */
 export interface OperatorOptions {
@@ -63,6 +65,7 @@ export function operatorRoutes(options: OperatorOptions): (request: IncomingMess
   const { monitor } = options;
   const access = new Access(options.token, monitor.now);
   const results = new Results(options.results);
+  const shell = operatorShell();
   return async ({ method, url = '', headers, socket }) => {
     const [path = ''] = url.split('?', 1);
     const query = new URLSearchParams(url.slice(path.length));
@@ -85,6 +88,12 @@ export function operatorRoutes(options: OperatorOptions): (request: IncomingMess
         : json(503, { ok: false, ...(hasToken && { reasons }) });
     }
     if (!isLocal) return json(403, { error: 'served on loopback only' });
+    if (path === '/')
+      return {
+        status: 200,
+        headers: { 'content-type': HTML, 'content-security-policy': shell.policy },
+        body: shell.body,
+      };
     if (!hasToken && !access.honours(path, query.get('ticket') ?? ''))
       return json(
         401,
@@ -92,6 +101,7 @@ export function operatorRoutes(options: OperatorOptions): (request: IncomingMess
         { 'www-authenticate': 'Bearer' },
       );
 
+    if (path === '/view') return json(200, await operatorView(monitor, results, query));
     if (path === '/epochs') {
       const asked = options.requestEpoch();
       return 'refused' in asked ? json(409, { error: asked.refused }) : json(202, asked);

@@ -1,0 +1,149 @@
+// Runs in the operator's page: asks the node for its view every second, and changes only what differs, so that focus, selection
+// and a screen reader's place stay where they are.
+const EVERY_MS = 1000;
+const PATIENCE_MS = 8000;
+const byId = (id) => document.getElementById(id);
+const root = byId('node');
+/** Which epochs are listed, and whose breaks are shown. */
+const chosen = new URLSearchParams();
+let timer;
+let turn = 0;
+let isPaused = false;
+let shownAt = null;
+
+/** A live region speaks whenever it is written to. */
+function say(id, text) {
+  if (byId(id).textContent !== text) byId(id).textContent = text;
+}
+
+function morph(shown, wanted) {
+  const ids = new Set([...wanted.children].map(({ id }) => id));
+  for (const child of [...shown.children]) if (child.id && !ids.has(child.id)) child.remove();
+  const children = [...wanted.childNodes];
+  for (const [i, next] of children.entries()) {
+    const old = shown.childNodes[i] ?? null;
+    if (old?.nodeName !== next.nodeName || old.id !== next.id) {
+      if (old && !old.id && !next.id) old.replaceWith(next);
+      else shown.insertBefore(next, old);
+    } else if (!old.isEqualNode(next)) update(old, next);
+  }
+  while (shown.childNodes.length > children.length) shown.lastChild.remove();
+}
+
+function update(old, next) {
+  if (old.nodeType === Node.TEXT_NODE) {
+    old.data = next.data;
+    return;
+  }
+  for (const name of old.getAttributeNames()) if (!next.hasAttribute(name)) old.removeAttribute(name);
+  for (const { name, value } of next.attributes) if (old.getAttribute(name) !== value) old.setAttribute(name, value);
+  morph(old, next);
+}
+
+async function call(path, method = 'GET') {
+  const headers = { authorization: `Bearer ${sessionStorage.getItem('token')}` };
+  const response = await fetch(path, { method, headers, signal: AbortSignal.timeout(PATIENCE_MS) });
+  const answer = await response.json();
+  if (!response.ok) throw Object.assign(new Error(answer.error), { status: response.status });
+  return answer;
+}
+
+function showEntry(isShown) {
+  byId('entry').hidden = !isShown;
+  for (const id of ['pause', 'leave']) byId(id).hidden = isShown;
+  (isShown ? byId('token') : root).focus({ preventScroll: true });
+}
+
+/** Asks no more, and drops the answer that is on its way. */
+function halt() {
+  clearTimeout(timer);
+  return ++turn;
+}
+
+function leave(why = '') {
+  halt();
+  sessionStorage.removeItem('token');
+  root.replaceChildren();
+  [shownAt, isPaused, document.title] = [null, false, 'Concordat'];
+  say('pause', 'Pause updates');
+  say('spoken', '');
+  say('alarm', why);
+  showEntry(true);
+}
+
+function stale(why) {
+  root.dataset.stale = '';
+  document.title = `${why} · Concordat`;
+  say('alarm', shownAt ? `${why}. This is how it stood at ${shownAt.toISOString().slice(11, 19)} UTC.` : `${why}.`);
+}
+
+function show({ title, spoken, markup }) {
+  const template = document.createElement('template');
+  template.innerHTML = markup;
+  morph(root, template.content);
+  if (!shownAt) showEntry(false);
+  if (!shownAt || 'stale' in root.dataset) say('alarm', '');
+  delete root.dataset.stale;
+  [shownAt, document.title] = [new Date(), title];
+  say('spoken', spoken);
+}
+
+async function refresh() {
+  const mine = halt();
+  const view = await call(`/view?${chosen}`).catch((error) => ({ error }));
+  if (mine !== turn) return;
+  if (view.error?.status === 401) return leave('The node does not take this token.');
+  if (view.error) stale('The node does not answer');
+  else show(view);
+  if (!isPaused) timer = setTimeout(refresh, EVERY_MS);
+  else if (!view.error) stale('Updates are paused');
+}
+
+/** What buttons do, by their `data-does` or their id. */
+const actions = {
+  leave: () => leave(),
+  pause() {
+    isPaused = !isPaused;
+    say('pause', isPaused ? 'Resume updates' : 'Pause updates');
+    return refresh();
+  },
+  ask: () => byId('confirm').showModal(),
+  cancel: () => byId('confirm').close(),
+  async asks() {
+    byId('confirm').close();
+    await call('/epochs', 'POST');
+    await refresh();
+  },
+  async choose({ name, value }) {
+    chosen.set(name, value);
+    await refresh();
+    if (name === 'breaks') byId('breaks-title').focus();
+  },
+  async open({ value }) {
+    const { url } = await call(`/ticket${value}`);
+    const how = value.endsWith('.html') ? { target: '_blank', rel: 'noopener' } : { download: '' };
+    Object.assign(document.createElement('a'), { href: url, ...how }).click();
+  },
+};
+
+document.addEventListener('click', async ({ target }) => {
+  const button = target.closest('button');
+  if (!button || button.getAttribute('aria-disabled') === 'true') return;
+  if (!('stale' in root.dataset)) say('alarm', '');
+  try {
+    await actions[button.dataset.does ?? button.id]?.(button);
+  } catch (error) {
+    say('alarm', error.status ? `Refused: ${error.message}.` : 'The node did not answer; it may have had the request.');
+  }
+});
+
+document.addEventListener('submit', (event) => {
+  event.preventDefault();
+  // What no header can hold is no token either, and is refused as any wrong one.
+  sessionStorage.setItem('token', byId('token').value.trim().replace(/[^!-~]/g, '?'));
+  byId('token').value = '';
+  refresh();
+});
+
+if (sessionStorage.getItem('token')) refresh();
+else leave();

@@ -1,0 +1,82 @@
+import { type Html, html } from '../page/html.js';
+import { byteSize, duration, grouped } from '../terminal/amount.js';
+import { type Monitor, PHASES, type Phase } from './monitor.js';
+import { remark, state, table, time } from './parts.js';
+import type { PastEpoch } from './results.js';
+
+const STEPS: Readonly<Record<Phase, readonly [name: string, meaning: string]>> = {
+  asked: ['Ask', 'waiting until enough banks ask'],
+  gathering: ['Gather', 'banks read their exports'],
+  agreeing: ['Agree', 'banks compare, and vote on the inputs'],
+  opening: ['Open', 'disputed records are opened'],
+  sealing: ['Compute', 'the result is computed and signed'],
+  sealed: ['Seal', 'sealed'],
+};
+
+/** Where the latest epoch stands, in a sentence that changes only with its phase or its leader. */
+export function progressInWords({ progress }: Monitor): string {
+  if (!progress) return 'No epoch has begun since the node started.';
+  const view = progress.view > 0 ? `, in view ${progress.view} after a change of leader` : '';
+  return `Epoch ${progress.epoch}: ${STEPS[progress.phase][1]}${view}.`;
+}
+
+/** The epoch under way, step by step, with the time that each took. */
+export function progressSection(monitor: Monitor): Html {
+  const { progress } = monitor;
+  const { nextAt, manifest } = monitor.status();
+  const reached = progress ? PHASES.indexOf(progress.phase) : -1;
+  const isUnderWay = progress !== null && progress.phase !== 'sealed';
+  const starts = PHASES.map((phase) => progress?.began[phase]);
+  const steps = PHASES.map((phase, i) => {
+    const name = html`<b>${STEPS[phase][0]}</b>`;
+    if (i > reached) return html`<li>${name} to come</li>`;
+    if (phase === 'sealed') return html`<li class="done">${name} done</li>`;
+    const start = starts[i];
+    if (start === undefined) return html`<li>${name} not at this bank</li>`;
+    const took = duration(
+      Math.round((starts.slice(i + 1).find((at) => at !== undefined) ?? monitor.now()) - start),
+    );
+    return i === reached
+      ? html`<li aria-current="step">${name} for ${took} now</li>`
+      : html`<li class="done">${name} done in ${took}</li>`;
+  });
+  const next = nextAt ? html`The schedule asks next at ${time(nextAt)}.` : 'This node has no schedule.';
+  return html`<p>${progressInWords(monitor)}</p><ol class="steps">${steps}</ol>
+<div class="actions"><button id="ask" class="main" aria-disabled="${String(isUnderWay)}">Ask for an epoch</button><span class="soft">One begins when ${manifest.faults + 1} of the banks ask. ${next}</span></div>`;
+}
+
+/** The other banks, and the connections that were refused. */
+export function peersSection(monitor: Monitor, last: PastEpoch | null, faulty: ReadonlySet<string>): Html {
+  const { manifest, linked } = monitor.status();
+  const rows = manifest.banks
+    .filter(({ id }) => id !== monitor.bank)
+    .map(({ id }) => {
+      const { sent, received, refused, heardAt } = monitor.traffic(id);
+      return {
+        cells: [
+          html`<strong>${id}</strong> ${faulty.has(id) ? state('bad', 'proven faulty') : ''}`,
+          linked.includes(id) ? state('good', 'up') : state('bad', 'down'),
+          heardAt ? time(heardAt) : 'not yet',
+          !last ? '' : last.inputs.includes(id) ? 'included' : state('odd', 'left out'),
+          byteSize(sent),
+          byteSize(received),
+          grouped(refused),
+        ],
+      };
+    });
+  const refusals = [...monitor.linkRefusals]
+    .map(([reason, count]) => `${reason} ${grouped(count)}`)
+    .join(', ');
+  return html`${table('The other banks', ['Bank', 'Link', 'Last heard', 'Last result', ['Sent'], ['Received'], ['Messages refused']], rows)}${remark(`Counted since the node started. Connections refused: ${refusals || 'none'}.`)}`;
+}
+
+const LEVELS = { info: state('soft', 'note'), warn: state('odd', 'warning'), error: state('bad', 'error') };
+
+/** What the node had to say, newest first. */
+export function noticesSection({ notices }: Monitor): Html {
+  if (notices.length === 0) return remark('Nothing to tell since the node started.');
+  const rows = notices.map(({ level, text, at, count }) => ({
+    cells: [LEVELS[level], time(at), text, grouped(count)],
+  }));
+  return html`${table('Notices, newest first', ['Level', 'Last at', 'What', ['Times']], rows)}${remark('The latest since the node started. Earlier ones are in its log.')}`;
+}

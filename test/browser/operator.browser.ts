@@ -1,0 +1,151 @@
+import { cpSync, readFileSync } from 'node:fs';
+import { createRequire } from 'node:module';
+import { type Browser, chromium, type Page } from 'playwright-core';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { HOSTILE, served, TOKEN } from '../cli/operator/served.js';
+
+const AXE = readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8');
+let bank: Awaited<ReturnType<typeof served>>;
+let browser: Browser;
+let page: Page;
+const troubles: string[] = [];
+
+const addEpoch = (epoch: number) =>
+  cpSync(bank.folder.at('000000'), bank.folder.at(String(epoch).padStart(6, '0')), { recursive: true });
+const button = (name: string) => page.getByRole('button', { name, exact: true });
+const shows = (selector: string, hasText: string) => page.locator(selector, { hasText }).waitFor();
+const focused = () => page.evaluate('document.activeElement.ariaLabel ?? document.activeElement.id');
+const violations = () =>
+  page.evaluate(
+    `axe.run({ rules: { 'target-size': { enabled: true } } }).then(({ violations }) => violations.map(({ id, nodes }) => id + ' ' + nodes[0].html))`,
+  );
+
+beforeAll(async () => {
+  bank = await served();
+  for (let epoch = 1; epoch < 12; epoch++) addEpoch(epoch);
+  bank.folder.alter('000010/seal.json', { evidence: [{ accused: 'bank-1', kind: 'two-commits' }] });
+  bank.monitor.output({ type: 'suspected', epoch: 11, bank: 1, reason: HOSTILE });
+  browser = await chromium.launch({
+    executablePath: process.env.CHROMIUM!,
+    chromiumSandbox: process.getuid?.() !== 0,
+    args: ['--disable-gpu'],
+  });
+  const context = await browser.newContext();
+  context.on('request', (request) => {
+    if (!request.url().startsWith(bank.url) || request.url().includes(TOKEN)) troubles.push(request.url());
+  });
+  context.on('weberror', (error) => troubles.push(String(error.error())));
+  context.on(
+    'console',
+    (message) => /Content.Security.Policy/.test(message.text()) && troubles.push(message.text()),
+  );
+  page = await context.newPage();
+  await page.goto(bank.url);
+  await page.evaluate(AXE);
+});
+afterAll(() => Promise.all([browser?.close(), bank?.close()]));
+
+describe('the operator’s page, in one visit by keyboard', () => {
+  it('opens to the token alone', async () => {
+    await page.keyboard.type('wrong\n');
+    await shows('[role=alert]', 'does not take this token');
+    expect(await violations()).toEqual([]);
+    await page.keyboard.insertText(TOKEN);
+    await page.keyboard.press('Enter');
+    await shows('h1', 'bank-3');
+  });
+
+  it('asks for an epoch only when that is confirmed', async () => {
+    for (let i = 0; i < 7; i++) await page.keyboard.press('Tab');
+    for (const key of ['Enter', 'Enter']) await page.keyboard.press(key);
+    expect([await focused(), bank.node.asked]).toEqual(['ask', 0]);
+    await page.keyboard.press('Enter');
+    expect(await violations()).toEqual([]);
+    await Promise.all([page.waitForResponse('**/epochs'), button('Ask').press('Enter')]);
+    expect(bank.node.asked).toBe(1);
+  });
+
+  it('follows an epoch and says so, while the focus stays on its row', async () => {
+    await button('Breaks of epoch 11').focus();
+    addEpoch(12);
+    for (const phase of ['asked', 'gathering', 'agreeing'] as const) {
+      bank.monitor.phase(13, phase);
+      bank.node.now += 1300;
+    }
+    await shows('[role=status]', 'Epoch 13: banks compare');
+    await shows('[aria-current=step]', 'Agree');
+    await shows('#epoch-12', 'sealed');
+    expect(await focused()).toBe('Breaks of epoch 11');
+  });
+
+  it.each([
+    [1280, 'light'],
+    [1280, 'dark'],
+    [320, 'light'],
+    [320, 'dark'],
+  ] as const)('passes axe and does not scroll sideways at %i pixels, %s', async (width, colorScheme) => {
+    await page.setViewportSize({ width, height: 900 });
+    await page.emulateMedia({ colorScheme });
+    expect(await violations()).toEqual([]);
+    expect(await page.evaluate('document.documentElement.scrollWidth')).toBeLessThanOrEqual(width);
+    if (process.env.SCREENSHOTS)
+      await page.screenshot({
+        path: `${process.env.SCREENSHOTS}/operator-${width}-${colorScheme}.png`,
+        fullPage: true,
+        caret: 'initial',
+      });
+  });
+
+  it('shows evidence, and hostile words as words', async () => {
+    await shows('#evidence', 'signed two different');
+    await shows('#notices', HOSTILE);
+  });
+
+  it('leads to older epochs, their breaks and their files', async () => {
+    await button('Older').press('Enter');
+    await button('Breaks of epoch 0').press('Enter');
+    await shows('#breaks', 'Epoch 0');
+    expect(await focused()).toBe('breaks-title');
+    const [download] = await Promise.all([
+      page.waitForEvent('download'),
+      button('breaks.csv of epoch 0').press('Enter'),
+    ]);
+    expect(readFileSync(await download.path(), 'utf8')).toBe(bank.folder.text('000000/breaks.csv'));
+  });
+
+  it('opens a report, whose scripts run away from the token', async () => {
+    const [report] = await Promise.all([
+      page.context().waitForEvent('page'),
+      button('Report of epoch 0, in a new tab').press('Enter'),
+    ]);
+    await report.locator('th button').first().waitFor({ state: 'attached' });
+    expect(await report.evaluate('[origin, opener]')).toEqual(['null', null]);
+    await report.close();
+  });
+
+  it('never shows an old state as the present one', async () => {
+    await button('Pause updates').press('Enter');
+    await shows('[role=alert]', 'paused');
+    await page.context().setOffline(true);
+    await button('Resume updates').press('Enter');
+    await shows('[role=alert]', 'does not answer');
+    bank.node.status = { linked: [] };
+    await page.context().setOffline(false);
+    await shows('.callout:visible', 'a quorum takes 2');
+    expect(await page.locator('[role=alert]').textContent()).toBe('');
+  });
+
+  it('has asked nobody else and broken no policy, which stops a script that is put in', async () => {
+    expect(troubles).toEqual([]);
+    const inject = `document.body.append(Object.assign(document.createElement('script'), { text: 'window.ran = 1' })), window.ran`;
+    expect(await page.evaluate(inject)).toBeUndefined();
+  });
+
+  it('forgets all on signing out', async () => {
+    await button('Sign out').press('Enter');
+    expect(await page.content()).not.toContain('bank-3');
+    expect(await page.evaluate('sessionStorage.length + localStorage.length + document.cookie.length')).toBe(
+      0,
+    );
+  });
+});
