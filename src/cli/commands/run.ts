@@ -4,6 +4,7 @@ import { addCompare } from '../compare/command.js';
 import { addDecide } from '../decide/decide.js';
 import { addLog } from '../log/command.js';
 import { addNode } from '../node/command.js';
+import { addRotate } from '../rotate/command.js';
 import { addSigner } from '../signer/command.js';
 import { addSpar } from '../spar/command.js';
 import { exitCodeOf, failureLine } from '../terminal/cli-error.js';
@@ -34,6 +35,7 @@ const COMMANDS: Readonly<Record<string, AddCommand>> = {
   reveal: addReveal,
   sign: addSign,
   node: addNode,
+  rotate: addRotate,
   signer: addSigner,
   log: addLog,
   spar: addSpar,
@@ -84,6 +86,8 @@ function usageLine(error: CommanderError, args: readonly string[]): string {
     return 'verify or compact must follow; see `concordat log --help`';
   if (error.code === 'commander.help' && args[0] === 'ceremony')
     return 'start, contribute, verify or finish must follow; see `concordat ceremony --help`';
+  if (error.code === 'commander.help' && args[0] === 'rotate')
+    return 'start, approve, sign or install must follow; see `concordat rotate --help`';
   if (error.code === 'commander.help' && args[0] === 'signer')
     return 'run or enrol must follow; see `concordat signer --help`';
   if (error.code === 'commander.help')

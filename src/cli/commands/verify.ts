@@ -1,3 +1,4 @@
+import { statSync } from 'node:fs';
 import type { Command } from 'commander';
 import { loadBls } from '../../crypto/bls/bls-load.js';
 import { toHex } from '../../crypto/encoding/bytes.js';
@@ -10,21 +11,24 @@ import { evidenceName } from '../../protocol/evidence/evidence.js';
 import { readManifest, readSeal } from '../../protocol/seal/documents.js';
 import { checkSeal, type VerifiedSeal } from '../../protocol/seal/seal.js';
 import { defaultSuite } from '../../protocol/statements/default-suite.js';
+import type { Suite } from '../../protocol/statements/suite.js';
 import { verifiedDecisionLines } from '../decide/decision-lines.js';
 import { jsonText } from '../files/artifacts.js';
 import { encodingInWords } from '../files/encoding-fault.js';
 import { readJson } from '../files/input.js';
+import type { Era } from '../service/succession.js';
 import { auditFacts, auditLines } from '../summary/audit-lines.js';
 import { proofKeyFacts, TRUSTED } from '../summary/proof-words.js';
 import { label } from '../summary/summary.js';
 import { evidenceInWords, toleranceInWords } from '../summary/verdict.js';
 import { counted, grouped } from '../terminal/amount.js';
-import { type CliError, placeOf, usageError } from '../terminal/cli-error.js';
+import { type CliError, inputError, placeOf, usageError } from '../terminal/cli-error.js';
 import { type Paint, paintFor } from '../terminal/paint.js';
 import { progressOn } from '../terminal/progress.js';
 
 interface VerifyFlags {
   readonly manifest: string;
+  readonly successors?: string;
   readonly decision?: boolean;
   readonly allowWeakRule?: boolean;
   readonly audit?: boolean;
@@ -39,6 +43,10 @@ export function addVerify(program: Command): void {
     .description('Check a seal, a decision or an audit log offline.')
     .argument('<seal.json>', 'the seal, or with --decision a decision.json')
     .requiredOption('--manifest <manifest.json>', 'the manifest of the consortium that made it')
+    .option(
+      '--successors <folder>',
+      'follow the successions in it, from the founding’s manifest to the seal’s',
+    )
     .option('--decision', 'the file is a decision; a valid one need not be an approval')
     .option('--allow-weak-rule', 'accept a decision by fewer votes than the quorum of the manifest')
     .option('--audit', 'the file is an audit log that a replica exported')
@@ -57,11 +65,19 @@ async function run(sealFile: string, flags: VerifyFlags): Promise<void> {
     usageError(`${sealFile} is an audit log: --audit checks it`);
   if (flags.audit && flags.decision) usageError('--audit and --decision exclude each other');
   if (flags.trustExporter && !flags.audit) usageError('--trust-exporter goes with --audit');
+  if (flags.successors !== undefined && (flags.audit || flags.decision))
+    usageError('--successors goes with a seal');
   const suite = defaultSuite(await loadBls());
   const progress = progressOn(process.stderr);
   progress.show('checking the seal');
   try {
-    const manifest = attributed(flags.manifest, () => readManifest(manifestJson, suite));
+    const given = attributed(flags.manifest, () => readManifest(manifestJson, suite));
+    const era = flags.successors === undefined ? null : await eraOf(sealJson, given, flags.successors, suite);
+    const manifest = era?.manifest ?? given;
+    const lineage = era && {
+      founding: toHex(given.consortiumId),
+      successions: [...era.earlier, era.chain.epoch].slice(1),
+    };
     if (flags.decision) {
       const decision = attributed(sealFile, () => verifyDecision(manifest, sealJson, flags));
       const told = verifiedDecisionLines(manifest, decision, paintFor(process.stdout, process.env));
@@ -92,7 +108,9 @@ async function run(sealFile: string, flags: VerifyFlags): Promise<void> {
     const seal = attributed(sealFile, () => checkSeal(manifest, readSeal(sealJson, manifest), suite));
     progress.clear();
     process.stdout.write(
-      flags.json ? jsonText(asJson(manifest, seal)) : `${lines(manifest, seal, paint).join('\n')}\n\n`,
+      flags.json
+        ? jsonText({ ...asJson(manifest, seal), ...lineage })
+        : `${lines(manifest, seal, lineage, paint).join('\n')}\n\n`,
     );
   } catch (error) {
     if (flags.json && isConcordatError(error, 'NOT_VERIFIED')) {
@@ -103,6 +121,20 @@ async function run(sealFile: string, flags: VerifyFlags): Promise<void> {
   } finally {
     progress.clear();
   }
+}
+
+/**
+ * The manifest of the epoch that a seal states, which `readSeal` holds it to. Not the one that it names: keys that were given up
+ * must not seal later epochs.
+ */
+async function eraOf(seal: unknown, founding: Manifest, folder: string, suite: Suite): Promise<Era> {
+  const { firstEra, latestEra } = await import('../service/succession.js');
+  if (!statSync(folder, { throwIfNoEntry: false })?.isDirectory())
+    inputError(folder, 'there is no such folder');
+  const { epoch } = (seal ?? {}) as { epoch?: unknown };
+  return attributed(folder, () =>
+    latestEra(firstEra(founding), folder, suite, typeof epoch === 'number' ? epoch : 0),
+  );
 }
 
 /** What `check` gives; what it refuses is blamed on `file`, since its own errors do not know where bytes came from. */
@@ -129,7 +161,7 @@ const accusations = (manifest: Manifest, seal: VerifiedSeal): { accused: string;
     kind: evidenceName(evidence),
   }));
 
-function asJson(manifest: Manifest, seal: VerifiedSeal): unknown {
+function asJson(manifest: Manifest, seal: VerifiedSeal): object {
   return {
     valid: true,
     rehearsal: seal.rehearsal,
@@ -149,7 +181,12 @@ function asJson(manifest: Manifest, seal: VerifiedSeal): unknown {
   };
 }
 
-function lines(manifest: Manifest, seal: VerifiedSeal, paint: Paint): string[] {
+function lines(
+  manifest: Manifest,
+  seal: VerifiedSeal,
+  lineage: { founding: string; successions: number[] } | null,
+  paint: Paint,
+): string[] {
   const { totals } = seal;
   const open = totals.unvouched + totals.unresolved;
   const evidence = accusations(manifest, seal).map(
@@ -171,6 +208,14 @@ function lines(manifest: Manifest, seal: VerifiedSeal, paint: Paint): string[] {
     ['Parent', toHex(seal.parent)],
     ['Next', toHex(seal.next)],
   ];
+  if (lineage)
+    facts.push(
+      ['Founding', lineage.founding],
+      [
+        'Succeeded',
+        lineage.successions.map((epoch) => `in epoch ${epoch}`).join(', ') || 'not up to this epoch',
+      ],
+    );
   return [
     '',
     `  ${paint.bold(open === 0 ? paint.green('✔ the seal is valid') : paint.yellow(`! the seal is valid, ${counted(open, 'key')} of its result ${open === 1 ? 'is' : 'are'} open`))}`,

@@ -60,9 +60,9 @@ export const MAX_LABELS = 128;
 /** Upper bounds, in seconds, of the histogram of epochs. */
 export const BUCKETS = [0.25, 1, 2.5, 5, 10, 30, 60, 300, 900, 3600, Number.POSITIVE_INFINITY];
 
-function count(counts: Map<string, number>, label: string): void {
+function count(counts: Map<string, number>, label: string, times = 1): void {
   const key = counts.has(label) || counts.size < MAX_LABELS ? label : 'other';
-  counts.set(key, (counts.get(key) ?? 0) + 1);
+  counts.set(key, (counts.get(key) ?? 0) + times);
 }
 
 /**
@@ -114,8 +114,8 @@ export class Monitor {
   }
 
   /** The transport refused a connection. @param reason one of a fixed set of words, never an address */
-  linkRefused(reason: string): void {
-    count(this.linkRefusals, reason);
+  linkRefused(reason: string, times = 1): void {
+    count(this.linkRefusals, reason, times);
   }
 
   /** Tells the operator, in a sentence without secrets. */

@@ -76,11 +76,11 @@ export async function operatorView(
     tile(all[0] ?? 'none', 'last sealed epoch'),
     tile(
       last ? grouped(openKeys(last)) : '–',
-      'keys left open in it',
+      'of its keys left open',
       last !== null && openKeys(last) > 0 && 'odd',
     ),
-    tile(faulty.size, 'banks proven faulty', faulty.size > 0 && 'bad'),
-    tile(warnings, 'warnings and errors', warnings > 0 && 'odd'),
+    tile(faulty.size, 'proven faulty', faulty.size > 0 && 'bad'),
+    tile(warnings, warnings === 1 ? 'notice to look at' : 'notices to look at', warnings > 0 && 'odd'),
   ];
   const { markup } =
     html`<div class="title"><h1>${bank}</h1><span class="verdict ${unready.length > 0 ? 'bad' : 'good'}">${verdict}</span></div>

@@ -163,10 +163,16 @@ function onLink(event: LinkEvent, term: Term, { log, monitor }: Surroundings): v
   if (event.type === 'up') {
     log.seldom('info', 'link up', { peer, address: event.address }, FLAPS);
     term.repeat();
-  } else if (event.type === 'down') log.seldom('warn', 'link down', { peer, code: event.reason }, FLAPS);
-  else {
+  } else if (event.type === 'down') {
+    log.seldom('warn', 'link down', { peer, code: event.reason }, FLAPS);
+    monitor.notice('info', `The link to ${peer} went down (${event.reason}).`);
+  } else {
     const { reason: code, address, count } = event;
-    for (let i = 0; i < count; i++) monitor.linkRefused(code);
+    monitor.linkRefused(code, count);
+    monitor.notice(
+      'warn',
+      `A connection${peer ? ` of ${peer}` : ''} was refused (${code}): ${LINK_REFUSALS[code]}.`,
+    );
     // The transport has gathered repeats already.
     log.say('warn', 'link refused', { peer, address, count, code, reason: LINK_REFUSALS[code] });
   }

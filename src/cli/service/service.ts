@@ -209,6 +209,7 @@ export class Service {
       });
       if (epoch !== term.epoch) return;
       term.handover = new Handover(era.manifest, manifest, epoch, this.setup.suite);
+      this.monitor.notice('info', `Epoch ${epoch} waits for a quorum to consent to its manifest.`);
       this.log.say('info', 'successor consented to', { epoch, consortiumId: toHex(manifest.consortiumId) });
     }
     await term.handover?.advance(term.roll, engine, this.#config.successors);
@@ -268,6 +269,7 @@ export class Service {
     const from = this.#term!.epoch;
     if (from < era.chain.epoch) this.log.trouble('warn', 'epochs skipped', { from, next: era.chain.epoch });
     const member = era.manifest.indexOf(this.#config.bank) >= 0;
+    this.monitor.notice('info', `Another manifest is in force from epoch ${era.chain.epoch}.`);
     this.log.say('info', 'manifest changed', {
       epoch: era.chain.epoch,
       consortiumId: toHex(era.manifest.consortiumId),

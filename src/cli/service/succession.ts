@@ -58,12 +58,12 @@ export const firstEra = (manifest: Manifest): Era => ({
 });
 
 /**
- * The era in force after all successions in the folder. Each proves itself, by a quorum's signatures and the last seal before it,
+ * The era in force after all successions in the folder, or those up to epoch `at`. Each proves itself, by a quorum's signatures and the last seal before it,
  * so it may have come from anybody.
  * @throws `INPUT_UNREADABLE`
  */
-export function latestEra(known: Era, folder: string, suite: Suite): Era {
-  const later = epochsWith(folder, 'succession').filter((epoch) => epoch > known.chain.epoch);
+export function latestEra(known: Era, folder: string, suite: Suite, at = Number.POSITIVE_INFINITY): Era {
+  const later = epochsWith(folder, 'succession').filter((epoch) => epoch > known.chain.epoch && epoch <= at);
   return later.reduce((era, epoch) => {
     const file = successionFile(folder, epoch);
     const next = eraAfter(era, readJson(file), file, suite);

@@ -57,6 +57,10 @@ export const HASH_DOMAINS = [
   'result-row',
   /** A manifest's digest, before its shares of the seed are opened. */
   'proposal',
+  /** The manifest in force, a bank's name and its new keys. */
+  'rotation',
+  /** A bank's VRF output on that digest: its share of the successor's seed. */
+  'rotation-share',
   /** A dealer's header. Keyed with a bank's secret of an epoch: purpose and context, the entropy of its dealings. */
   'slices',
   /** Header root, receiver, slice and share: what a dealer signs for one receiver. */

@@ -45,7 +45,7 @@ export type JoiningDocument =
   | { readonly kind: 'signature'; readonly signature: ManifestSignature };
 
 /** One spelling for each value, so that two files are equal when what they say is. */
-const hex = (bytes: number) =>
+export const hex = (bytes: number) =>
   v.pipe(
     v.string(),
     v.regex(new RegExp(`^[0-9a-f]{${2 * bytes}}$`), `is not ${bytes} bytes in lower-case hexadecimal`),
@@ -60,7 +60,8 @@ const id = v.pipe(
 );
 const whole = (low: number, high: number) =>
   v.pipe(v.number(), v.integer(), v.minValue(low), v.maxValue(high));
-const header = <F extends string>(format: F) => ({ format: v.literal(format), version: v.literal(1) });
+/** What begins each document. */
+export const header = <F extends string>(format: F) => ({ format: v.literal(format), version: v.literal(1) });
 
 const bank = {
   id,
@@ -153,7 +154,8 @@ export function signatureDocument(signature: ManifestSignature): object {
   return { format: JOINING_FORMATS.signature, version: 1, ...inHex(signature) };
 }
 
-const inHex = (value: object): object =>
+/** The same members, with bytes in hexadecimal. */
+export const inHex = (value: object): object =>
   Object.fromEntries(
     Object.entries(value).map(([name, part]) => [name, part instanceof Uint8Array ? toHex(part) : part]),
   );

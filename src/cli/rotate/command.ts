@@ -1,0 +1,40 @@
+import { type Command, Option } from 'commander';
+import { maxKdfCostOption, toldAsJson } from '../files/bank-files.js';
+import { PASSWORD_HELP } from '../files/secret-input.js';
+import { bankName, wholeNumber } from '../terminal/options.js';
+
+/** `concordat rotate`: a successor of the manifest in which one bank has other keys. */
+export function addRotate(program: Command): void {
+  const rotate = program
+    .command('rotate')
+    .description('Give one bank new keys, while the nodes go on.')
+    .addHelpText('after', '\nRun in the folder of the node. docs/guides/rotate-keys.md has the steps.');
+  const step = (name: 'start' | 'approve' | 'sign' | 'install', description: string): Command =>
+    rotate
+      .command(name)
+      .description(description)
+      .argument('<folder>', 'the public files of this rotation')
+      .requiredOption('--keystore <file>', 'the keys that this bank will have afterwards')
+      .option('--manifest <file>', 'the manifest of the founding', 'manifest.json')
+      .option('--successors <folder>', 'the node’s folder of successors', 'successors')
+      .option('--password-file <file>', 'the password is in this file')
+      .addOption(maxKdfCostOption())
+      .option('--json', 'print what was done as JSON')
+      .addHelpText('after', PASSWORD_HELP)
+      .action((folder, flags) =>
+        toldAsJson(flags.json, async () => (await import('./steps.js'))[name](folder, flags)),
+      );
+  step('start', 'The bank with new keys asks for them.')
+    .requiredOption('--bank <name>', 'its name', bankName)
+    .option('--old <file>', 'the keystore that it has now, of the same password')
+    .addOption(new Option('--lost', 'it has that keystore no more').conflicts('old'));
+  step('approve', 'Each other bank approves.')
+    .requiredOption('--fingerprint <hex>', 'as that bank told it, not by way of the folder')
+    .option('--lost', 'approve although the old key has not signed');
+  step('sign', 'Each bank signs the next manifest.');
+  step('install', 'Each bank hands it to its node.').requiredOption(
+    '--epoch <E>',
+    'its first epoch: the same at all, and not begun',
+    wholeNumber(1, 10 ** 15 - 1),
+  );
+}

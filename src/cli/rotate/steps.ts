@@ -1,0 +1,228 @@
+import { existsSync, mkdirSync } from 'node:fs';
+import { join } from 'node:path';
+import * as v from 'valibot';
+import { loadBls } from '../../crypto/bls/bls-load.js';
+import { equalBytes, toHex } from '../../crypto/encoding/bytes.js';
+import { type BankSecrets, publicKeys } from '../../crypto/keys/keys.js';
+import { joinManifest, signManifest } from '../../protocol/consortium/joining.js';
+import { inHex, signatureDocument } from '../../protocol/consortium/joining-documents.js';
+import type { BankEntry, ManifestBody } from '../../protocol/consortium/manifest.js';
+import { ROTATION_SHAPES, Rotation, rotationRequest } from '../../protocol/consortium/rotation.js';
+import { manifestDocument } from '../../protocol/seal/documents.js';
+import { defaultSuite } from '../../protocol/statements/default-suite.js';
+import type { Suite } from '../../protocol/statements/suite.js';
+import { jsonText } from '../files/artifacts.js';
+import { type OpeningFlags, openKeystore, readOneOf, writeOnce } from '../files/bank-files.js';
+import { readJson } from '../files/input.js';
+import { PUBLIC_FILE, SECRET_FILE, writeNewFiles } from '../files/new-files.js';
+import { readPassword } from '../files/secret-input.js';
+import { firstEra, latestEra, manifestIn } from '../service/succession.js';
+import { label } from '../summary/summary.js';
+import { inputError, outputError, usageError } from '../terminal/cli-error.js';
+import { paintFor } from '../terminal/paint.js';
+import { clipped } from '../terminal/printable.js';
+import { systemReason } from '../terminal/system-reason.js';
+
+interface Flags extends OpeningFlags {
+  readonly keystore: string;
+  readonly manifest: string;
+  readonly successors: string;
+  readonly lost?: boolean;
+  readonly json?: boolean;
+}
+
+const REQUEST = 'request.json';
+const OTHER = 'it is of another rotation; each takes a folder of its own';
+
+/** Writes the request, and this bank's own approval of it. */
+export async function start(folder: string, flags: Flags & { bank: string; old?: string }): Promise<void> {
+  const { bank, old, lost } = flags;
+  if (old === undefined && !lost)
+    usageError('--old names the keystore that the bank has now; without one, say --lost');
+  const { suite, manifest } = await inForce(flags);
+  // One password for both: a node that runs opens the new keystore with the one that it has.
+  const opening = { ...flags, password: await readPassword(flags.passwordFile, false) };
+  await withKeys(flags.keystore, opening, suite, async (next) => {
+    const ask = (secrets: BankSecrets | null) => rotationRequest(manifest, bank, next, secrets, suite);
+    const rotation = new Rotation(
+      manifest,
+      old === undefined ? ask(null) : await withKeys(old, opening, suite, ask),
+      suite,
+    );
+    makeFolder(folder);
+    writeOnce(join(folder, REQUEST), documentOf('request', rotation.request), OTHER);
+    const files = [join(folder, REQUEST), writeApproval(folder, rotation, next, suite)];
+    tell(
+      flags,
+      rotation,
+      { files },
+      'send these to every bank, and tell each the fingerprint another way: they run `concordat rotate approve`',
+    );
+  });
+}
+
+/** Approves the request whose fingerprint the operator was told. */
+export async function approve(folder: string, flags: Flags & { fingerprint: string }): Promise<void> {
+  const { suite, rotation } = await requested(folder, flags);
+  const { id, endorsement } = rotation.request;
+  // The right one is not shown: it would be copied.
+  if (flags.fingerprint.replaceAll(/\s/g, '').toLowerCase() !== toHex(rotation.fingerprint))
+    inputError(join(folder, REQUEST), `it has another fingerprint: ask ${id} whether the request is theirs`);
+  if (!endorsement && !flags.lost)
+    usageError(
+      `the old key of ${id} has not signed the request; if ${id} told you that it is lost, say --lost`,
+    );
+  const file = await withKeys(flags.keystore, flags, suite, (secrets) =>
+    writeApproval(folder, rotation, secrets, suite),
+  );
+  tell(
+    flags,
+    rotation,
+    { files: [file] },
+    'send it to every bank; with the approvals of all, run `concordat rotate sign`',
+  );
+}
+
+/** Signs the successor. The bank's own approval is checked among all, so it signs for no request that it has not approved. */
+export async function sign(folder: string, flags: Flags): Promise<void> {
+  const { suite, rotation } = await requested(folder, flags);
+  const body = approved(folder, rotation);
+  const signature = await withKeys(flags.keystore, flags, suite, (secrets) =>
+    signManifest(body, { ...ownEntry(body, secrets, suite), proposal: rotation.fingerprint }, secrets, suite),
+  );
+  const file = fileOf(folder, signature.id, 'signature');
+  writeOnce(file, signatureDocument(signature), OTHER);
+  tell(
+    flags,
+    rotation,
+    { files: [file], consortiumId: toHex(signature.consortiumId) },
+    'send it to every bank, and agree on an epoch; with the signatures of all, run `concordat rotate install`',
+  );
+}
+
+/** Puts the successor, and before it the new keystore, where the node takes them as its operator's consent. */
+export async function install(folder: string, flags: Flags & { epoch: number }): Promise<void> {
+  const { epoch, successors, keystore } = flags;
+  const { suite, rotation, chain } = await requested(folder, flags);
+  if (epoch <= chain.epoch)
+    usageError(`--epoch must be later than ${chain.epoch}, from which the present manifest is in force`);
+  const body = approved(folder, rotation);
+  const signatures = filesOfAll(folder, rotation, 'signature').map(
+    (file) => readOneOf(file, ['signature']).signature,
+  );
+  const successor = joinManifest(body, signatures, suite);
+  const { id } = await withKeys(keystore, flags, suite, (secrets) => ownEntry(body, secrets, suite));
+  const at = (kind: string): string => join(successors, `${epoch}.${kind}.json`);
+  const files = [
+    ...(id === rotation.request.id
+      ? [{ path: at('keystore'), text: jsonText(readJson(keystore)), mode: SECRET_FILE }]
+      : []),
+    { path: at('manifest'), text: jsonText(manifestDocument(successor)), mode: PUBLIC_FILE },
+  ];
+  makeFolder(successors);
+  writeNewFiles(files.filter(({ path, text }) => !existsSync(path) || jsonText(readJson(path)) !== text));
+  tell(
+    flags,
+    rotation,
+    { files: files.map(({ path }) => path), consortiumId: toHex(successor.consortiumId) },
+    `when epoch ${epoch - 1} is sealed the nodes go over by themselves, and write ${at('succession')}; keep the old keys until then`,
+  );
+}
+
+async function inForce({ manifest, successors }: Flags) {
+  const suite = defaultSuite(await loadBls());
+  return { suite, ...latestEra(firstEra(manifestIn(manifest, suite)), successors, suite) };
+}
+
+async function requested(folder: string, flags: Flags) {
+  const era = await inForce(flags);
+  return {
+    ...era,
+    rotation: new Rotation(era.manifest, read(join(folder, REQUEST), ROTATION_SHAPES.request), era.suite),
+  };
+}
+
+const approved = (folder: string, rotation: Rotation): ManifestBody =>
+  rotation.successor(
+    filesOfAll(folder, rotation, 'approval').map((file) => read(file, ROTATION_SHAPES.approval).proof),
+  );
+
+function writeApproval(folder: string, rotation: Rotation, secrets: BankSecrets, suite: Suite): string {
+  const file = fileOf(folder, ownEntry(rotation, secrets, suite).id, 'approval');
+  writeOnce(file, documentOf('approval', { proof: rotation.approve(secrets) }), OTHER);
+  return file;
+}
+
+function ownEntry({ banks }: Pick<ManifestBody, 'banks'>, secrets: BankSecrets, suite: Suite): BankEntry {
+  const { identity } = publicKeys(suite.bls, secrets);
+  return (
+    banks.find((bank) => equalBytes(bank.identity, identity)) ??
+    usageError('--keystore has keys that no bank will have after this rotation')
+  );
+}
+
+async function withKeys<T>(
+  file: string,
+  flags: OpeningFlags,
+  suite: Suite,
+  use: (secrets: BankSecrets) => T | Promise<T>,
+): Promise<T> {
+  const secrets = await openKeystore(file, flags, suite.bls);
+  try {
+    return await use(secrets);
+  } finally {
+    secrets.erase();
+  }
+}
+
+/** A manifest allows slashes in a name. */
+const fileOf = (folder: string, bank: string, kind: string): string =>
+  join(folder, `${bank.replaceAll(/[%/\\:]/g, encodeURIComponent)}.${kind}.json`);
+
+function filesOfAll(folder: string, { banks }: Rotation, kind: 'approval' | 'signature'): string[] {
+  const missing = banks.map(({ id }) => id).filter((id) => !existsSync(fileOf(folder, id, kind)));
+  if (missing.length > 0) inputError(folder, `no ${kind} yet of ${missing.join(', ')}`);
+  return banks.map(({ id }) => fileOf(folder, id, kind));
+}
+
+const documentOf = (kind: keyof typeof ROTATION_SHAPES, value: object): object => ({
+  format: ROTATION_SHAPES[kind].entries.format.literal,
+  version: 1,
+  ...inHex(value),
+});
+
+function read<S extends v.GenericSchema>(file: string, shape: S): v.InferOutput<S> {
+  const parsed = v.safeParse(shape, readJson(file), { abortEarly: true });
+  if (parsed.success) return parsed.output;
+  return inputError(
+    file,
+    `${clipped(v.getDotPath(parsed.issues[0]) ?? 'it', 40)} is not as \`concordat rotate\` writes it`,
+  );
+}
+
+function makeFolder(folder: string): void {
+  try {
+    mkdirSync(folder, { recursive: true, mode: 0o755 });
+  } catch (cause) {
+    outputError(folder, systemReason(cause), { cause });
+  }
+}
+
+function tell(
+  { json }: Flags,
+  rotation: Rotation,
+  made: { files: string[]; consortiumId?: string },
+  next: string,
+): void {
+  const [bank, fingerprint] = [rotation.request.id, toHex(rotation.fingerprint)];
+  const paint = paintFor(process.stdout, process.env);
+  const facts = {
+    'New keys': `of ${bank}`,
+    Fingerprint: fingerprint,
+    Successor: made.consortiumId,
+    Written: made.files.join(', '),
+    Next: next,
+  };
+  const lines = Object.entries(facts).flatMap(([name, text]) => (text ? label(name, text, paint) : []));
+  process.stdout.write(json ? jsonText({ bank, fingerprint, ...made }) : `\n${lines.join('\n')}\n\n`);
+}
