@@ -1,5 +1,5 @@
 import { loadBls } from '../../crypto/bls/bls-load.js';
-import { type BankSecrets, deriveSecrets, generateMnemonic, publicKeys } from '../../crypto/keys/keys.js';
+import { BankSecrets, publicKeys } from '../../crypto/keys/keys.js';
 import { defineSchema } from '../../data/schema/schema-json.js';
 import { genesisCommitment, Manifest, manifestDigest } from '../../protocol/consortium/manifest.js';
 import { DEFAULT_PARAMETERS } from '../../protocol/consortium/parameters.js';
@@ -36,7 +36,15 @@ async function make(): Promise<Cast> {
   });
   const all = new Map(
     [...'abcde'].map((id) => {
-      const [secrets, genesisShare] = [deriveSecrets(generateMnemonic(random())), random()];
+      const bls = random().fill(0, 0, 1); // below the order of the group
+      const secrets = new BankSecrets({
+        bls,
+        identity: random(),
+        vrf: random(),
+        x25519: random(),
+        vault: random(),
+      });
+      const genesisShare = random();
       const entry = {
         id,
         ...publicKeys(suite.bls, secrets),

@@ -129,6 +129,25 @@ function boundedYamux() {
   return factory;
 }
 
+/**
+ * This yamux answers every frame with a window update, which doubles what a small message costs, and has no option for it. Its
+ * specification leaves the moment to the receiver: here it is after a quarter of the smallest window. The method is not part of
+ * libp2p's interface; where it is missing, only the saving is lost.
+ */
+function spareWindowUpdates(stream: Stream & { sendWindowUpdate?: () => void }): void {
+  const update = stream.sendWindowUpdate?.bind(stream);
+  if (!update) return;
+  let read = 0;
+  stream.addEventListener('message', ({ data }) => {
+    read += data.byteLength;
+  });
+  stream.sendWindowUpdate = () => {
+    if (read < 1 << 16) return;
+    read = 0;
+    update();
+  };
+}
+
 /** @param onWrite the link layer writes only to a caller that it has admitted */
 function pipeOf(stream: Stream, connection: Connection, onWrite?: () => void): Pipe | null {
   const { remotePeer } = connection;
@@ -139,6 +158,7 @@ function pipeOf(stream: Stream, connection: Connection, onWrite?: () => void): P
     key: remotePeer.publicKey.raw,
     destroy,
     listen({ data, drain, closed }) {
+      spareWindowUpdates(stream);
       stream.addEventListener('message', (event) => data(event.data.subarray()));
       // At `drain` the stream begins to send what it holds, and may be full again before it is through.
       stream.addEventListener('drain', () => setImmediate(() => stream.writableNeedsDrain || drain()));

@@ -7,7 +7,7 @@ import type { Reports } from './reports.js';
 /** Written at one go; other peers have their turn after it. */
 const BATCH_BYTES = 1 << 18;
 /** For which an acknowledgement waits for a message to travel with. */
-const ACK_DELAY_MS = 200;
+const ACK_DELAY_MS = 1000;
 /** In one heartbeat. Each costs a verification, and an honest bank sends one in half a day. */
 const MAX_RENEWALS = 16;
 
