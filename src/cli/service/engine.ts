@@ -19,25 +19,14 @@ import type { Output } from '../../protocol/wire/effects.js';
 import { storeOf } from './config.js';
 import type { NodeConfig } from './config-schema.js';
 import { isForwarded, openForwarding } from './forwarding.js';
-import type { Setup } from './inspect.js';
 import { factsOf } from './logger.js';
+import type { Engine, Setup, Surroundings } from './parts.js';
 import { isCall } from './roll-call.js';
 import type { Era } from './succession.js';
-import type { Surroundings, Term } from './term.js';
+import type { Term } from './term.js';
 
 /** Ups and downs of one link that are told in ten seconds. */
 const FLAPS = 8;
-
-/** A bank and its links, wherever its keys are. */
-export interface Engine
-  extends Pick<KeylessNode, 'status' | 'reconcile' | 'succeed' | 'catchUp' | 'history' | 'close'> {
-  /** Ends the links under the manifest before. */
-  endForwarding(): Promise<void>;
-  /** Banks to which a link is up. */
-  linked(): number[];
-  /** Sends to those alone: a call that waited in a queue would be stale. */
-  call(bytes: Uint8Array): void;
-}
 
 /** Each manifest has a signer of its own: that of a successor listens at the first one's socket with `-E` behind. */
 export const socketOf = (socket: string, { chain }: Era): string =>

@@ -1,7 +1,6 @@
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { loadBls } from '../../crypto/bls/bls-load.js';
-import type { NodeOptions } from '../../node/host/node-options.js';
 import { expectProver } from '../../node/host/proof-work.js';
 import type { LogState } from '../../node/log/store.js';
 import { expectSameKind } from '../../protocol/seal/succession.js';
@@ -12,22 +11,12 @@ import { expectDirectory, expectFile } from '../files/output.js';
 import { readToken } from '../operator/access.js';
 import { placeOf } from '../terminal/cli-error.js';
 import { expectGuarded, keystoreOf, type Mistake, readConfig, storeOf } from './config.js';
-import type { NodeConfig } from './config-schema.js';
 import { loadLinks, socketOf } from './engine.js';
 import { Keyring } from './keyring.js';
+import type { Setup } from './parts.js';
 import { readProgress } from './results.js';
 import { readRecords } from './source.js';
 import { type Era, epochsWith, firstEra, latestEra, manifestIn } from './succession.js';
-
-/** All that a node starts with. */
-export interface Setup {
-  readonly file: string;
-  readonly config: NodeConfig;
-  readonly era: Era;
-  readonly suite: Suite;
-  readonly keyring: Keyring;
-  readonly proving: Pick<NodeOptions, 'prover'>;
-}
 
 /** What is looked at. */
 export interface Scope {

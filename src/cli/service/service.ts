@@ -10,14 +10,14 @@ import { Monitor, type NodeStatus } from '../operator/monitor.js';
 import { usageError } from '../terminal/cli-error.js';
 import { expectGuarded, readConfig, storeOf } from './config.js';
 import type { NodeConfig } from './config-schema.js';
-import { type Engine, openEngine } from './engine.js';
+import { openEngine } from './engine.js';
 import { keepForwarded } from './forwarding.js';
-import type { Setup } from './inspect.js';
 import { factsOf, type Log } from './logger.js';
+import type { Engine, Setup, Surroundings } from './parts.js';
 import { Results } from './results.js';
 import { Schedule } from './schedule.js';
 import { type Era, Handover, latestEra, manifestIn } from './succession.js';
-import { type Surroundings, Term } from './term.js';
+import { Term } from './term.js';
 
 /** What is said for one run, and not in the configuration. */
 export interface RunOptions {

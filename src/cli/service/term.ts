@@ -13,30 +13,12 @@ import { sealedEpochCodec } from '../../protocol/seal/sealed-epoch.js';
 import type { Output } from '../../protocol/wire/effects.js';
 import { asInput } from '../files/bank-files.js';
 import { replaceFile } from '../files/output.js';
-import type { Monitor } from '../operator/monitor.js';
-import type { NodeConfig } from './config-schema.js';
-import type { Engine } from './engine.js';
-import { factsOf, type Log } from './logger.js';
-import { type Results, stateOf, type Taking } from './results.js';
+import { factsOf } from './logger.js';
+import type { Engine, Surroundings } from './parts.js';
+import { stateOf, type Taking } from './results.js';
 import { type Call, decodeCall, encodeCall, RollCall, type Stage } from './roll-call.js';
-import type { Schedule } from './schedule.js';
 import { readRecords } from './source.js';
 import type { Era, Handover } from './succession.js';
-
-/** What outlives a {@link Term}. */
-export interface Surroundings {
-  readonly config: NodeConfig;
-  readonly log: Log;
-  readonly monitor: Monitor;
-  readonly results: Results;
-  readonly schedule: Schedule;
-  /** Whether the operator asks for this epoch. */
-  asks(epoch: number): boolean;
-  /** Has the next turn come at once. */
-  wake(): void;
-  /** Ends the term. */
-  fail(failure: unknown): void;
-}
 
 /** This bank's way to one epoch. Times are of the monotonic clock. */
 interface Approach {
@@ -50,6 +32,8 @@ interface Approach {
   wasLate?: boolean;
   unreadable?: { readonly code: string; readonly retryAt: number };
 }
+
+const timeOf = (due: number): string | null => (due > 0 ? new Date(due).toJSON() : null);
 
 /** How often a node repeats its call. */
 const REPEAT_MS = 5000;
@@ -166,7 +150,12 @@ export class Term {
     if (!equalBytes(bytes.subarray(0, 32), manifest.consortiumId)) return;
     const { epoch, due, dataset } = asInput(this.#file, () => decode(this.#codec, bytes));
     if (epoch === this.epoch)
-      this.#approach = { stage: 'go', due, dataset, taking: { scheduled: null, records: dataset.size } };
+      this.#approach = {
+        stage: 'go',
+        due,
+        dataset,
+        taking: { scheduled: timeOf(due), records: dataset.size },
+      };
   }
 
   /**
@@ -264,7 +253,7 @@ export class Term {
     const due = roll.due(epoch);
     approach.beganAt = performance.now();
     approach.wasLate = roll.epoch > epoch;
-    approach.taking = { ...approach.taking!, scheduled: due > 0 ? new Date(due).toJSON() : null };
+    approach.taking = { ...approach.taking!, scheduled: timeOf(due) ?? approach.taking!.scheduled };
     if (!approach.wasLate) {
       schedule.spend();
       results.progress.since = Date.now();
