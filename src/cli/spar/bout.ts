@@ -19,7 +19,7 @@ import type { NodeEffects } from '../../sim/network/world.js';
 import { BankNode } from '../../sim/nodes/bank-node.js';
 import { ProofHost, type SimulatedProver } from '../../sim/nodes/proof-host.js';
 import { StatementWatch } from '../../sim/oracle/watches/oracle-statements.js';
-import type { Setup } from '../service/inspect.js';
+import type { Setup } from '../service/parts.js';
 import { decodeCall, encodeCall, isCall, RollCall } from '../service/roll-call.js';
 import { readRecords } from '../service/source.js';
 import { Referee } from './referee.js';
