@@ -25,7 +25,7 @@ export function progressSection(monitor: Monitor): Html {
   const { progress } = monitor;
   const { nextAt, manifest } = monitor.status();
   const reached = progress ? PHASES.indexOf(progress.phase) : -1;
-  const isUnderWay = progress !== null && progress.phase !== 'sealed';
+  const isUnderWay = reached >= PHASES.indexOf('agreeing') && progress?.phase !== 'sealed';
   const starts = PHASES.map((phase) => progress?.began[phase]);
   const steps = PHASES.map((phase, i) => {
     const name = html`<b>${STEPS[phase][0]}</b>`;
@@ -67,7 +67,7 @@ export function peersSection(monitor: Monitor, last: PastEpoch | null, faulty: R
   const refusals = [...monitor.linkRefusals]
     .map(([reason, count]) => `${reason} ${grouped(count)}`)
     .join(', ');
-  return html`${table('The other banks', ['Bank', 'Link', 'Last heard', 'Last result', ['Sent'], ['Received'], ['Messages refused']], rows)}${remark(`Counted since the node started. Connections refused: ${refusals || 'none'}.`)}`;
+  return html`${table('The other banks', ['Bank', 'Link', 'Last heard', 'Last result', ['Sent'], ['Received'], ['Messages refused']], rows)}${remark(`Counted since the node started. Connections refused or failed: ${refusals || 'none'}.`)}`;
 }
 
 const LEVELS = { info: state('soft', 'note'), warn: state('odd', 'warning'), error: state('bad', 'error') };

@@ -28,10 +28,11 @@ section div > p.soft { margin: .9rem 0 0; font-size: .9rem; }
 section > p.soft:nth-child(2) { margin: 0; } td, td:first-child { min-width: 4rem; vertical-align: baseline; }
 time { white-space: nowrap; font-variant-numeric: tabular-nums; }
 dialog { max-width: min(28rem, 90vw); padding: 1.4rem; background: var(--card); color: var(--ink); border: 1px solid var(--line); border-radius: .6rem; }
-@media (min-width: 60rem) { .number + :not(.number) { padding-left: 2rem; } }
+@media (min-width: 60rem) { .number + :not(.number) { padding-left: 2rem; } td[data-title="Key"] { min-width: 10.5rem; } }
 dialog::backdrop { background: rgb(0 0 0 / .55); }
 @media screen and (max-width: 40rem) {
   header b { letter-spacing: 0; text-transform: none; } header button { padding-inline: .4rem; font-size: .8rem; }
+  time { white-space: normal; } .stacks td[data-title] { grid-template-columns: 5.5rem 1fr; } .tile:last-child { grid-column: span 2; max-width: none; }
   #epochs .scroll { max-height: 34rem; }
   .steps { grid-auto-flow: row; } .steps li { border-width: 0 0 0 .35rem; padding: 0 0 0 .7rem; }
   .stacks thead { position: absolute; width: 1px; height: 1px; overflow: hidden; clip-path: inset(50%); }

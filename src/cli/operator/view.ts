@@ -73,7 +73,7 @@ export async function operatorView(
   const warnings = monitor.notices.filter(({ level }) => level !== 'info').length;
   const tiles = [
     tile(peers, 'peers linked', linked.length < manifest.size - 1 && 'odd'),
-    tile(all[0] ?? 'none', 'last sealed epoch'),
+    tile(all.length > 0 ? `Epoch ${all[0]}` : 'None', 'last sealed'),
     tile(
       last ? grouped(openKeys(last)) : '–',
       'of its keys left open',

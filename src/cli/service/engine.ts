@@ -159,8 +159,8 @@ function onLink(event: LinkEvent, term: Term, { log, monitor }: Surroundings): v
     const { reason: code, address, count } = event;
     monitor.linkRefused(code, count);
     monitor.notice(
-      'warn',
-      `A connection${peer ? ` of ${peer}` : ''} was refused (${code}): ${LINK_REFUSALS[code]}.`,
+      code === 'unreachable' ? 'info' : 'warn',
+      `No link with ${peer ?? 'an unknown caller'} (${code}): ${LINK_REFUSALS[code]}.`,
     );
     // The transport has gathered repeats already.
     log.say('warn', 'link refused', { peer, address, count, code, reason: LINK_REFUSALS[code] });

@@ -29,6 +29,8 @@ describe('help', () => {
     [['reveal']],
     [['log', 'compact']],
     [['spar']],
+    [['rotate']],
+    [['rotate', 'start']],
     [['sign']],
     [['signer', 'run']],
     [['signer', 'enrol']],
