@@ -17,6 +17,7 @@ export type { FieldDecision, KeyDecision } from './outcome/decide.js';
 export type { DecideKey, DisputedKey, KeyAnswer, ReconcileRules } from './outcome/decide-key.js';
 export * from './outcome/outcome.js';
 export type { CellSample, ColumnReading } from './readers/column-reading.js';
+export type { SourceRow, TableHead } from './readers/source-row.js';
 export * from './readers/table-error.js';
 export * from './readers/table-reader.js';
 export * from './records/dataset.js';

@@ -67,7 +67,8 @@ export const ENTRY_POINTS = Object.keys(PACKAGE.exports)
   .map((path) => path.replace('.', 'concordat'));
 
 /** Whether code is for Node alone. */
-export const isForNode = (code: string): boolean => /'concordat\/(node|libp2p|report|zk)'|'node:/.test(code);
+export const isForNode = (code: string): boolean =>
+  /'concordat\/(node|libp2p|report|zk|sources[/a-z0-9]*)'|'node:/.test(code);
 
 /** The globals that programs of the documentation use, for a project without anybody's: every platform has them. */
 export const GLOBALS = `

@@ -36,11 +36,11 @@ export function addCheck(program: Command): void {
     .action(run);
 }
 
-function run(files: readonly string[], flags: CheckFlags): void {
+async function run(files: readonly string[], flags: CheckFlags): Promise<void> {
   const banks = bankNames(files);
   const source = readSchemaFile(flags.schema);
   const progress = progressOn(process.stderr);
-  const readings = readFiles(source.schema, tableFiles(files, banks, source), progress.show);
+  const readings = await readFiles(source.schema, tableFiles(files, banks, source), progress.show);
   progress.clear();
   process.stdout.write(
     flags.json ? jsonText(document(readings)) : page(readings, paintFor(process.stdout, process.env)),

@@ -140,7 +140,7 @@ async function run(bankFiles: readonly string[], flags: ReconcileFlags): Promise
     const { skipBadRows = false, maxBadRows = () => false } = flags;
     const all = tablesOf(
       schema,
-      readFiles(schema, tableFiles(bankFiles, banks, source), progress.show),
+      await readFiles(schema, tableFiles(bankFiles, banks, source), progress.show),
       { skipBadRows, isTooMany: maxBadRows },
       commandLine('check', { schema: flags.schema }, bankFiles),
     );

@@ -1,4 +1,4 @@
-import { readFileSync, statSync } from 'node:fs';
+import { accessSync, constants, readFileSync, statSync } from 'node:fs';
 import { basename, extname } from 'node:path';
 import { utf8 } from '../../crypto/encoding/bytes.js';
 import { isConcordatError } from '../../crypto/encoding/error.js';
@@ -22,14 +22,23 @@ const MAX_JSON_BYTES = 1 << 26;
  * checked before anything is read.
  */
 export function readInput(file: string, limit: number = MAX_TABLE_BYTES): Uint8Array {
+  if (sizeOfInput(file) > limit) inputError(file, `the file is larger than ${limit} bytes`);
+  try {
+    return readFileSync(file);
+  } catch (error) {
+    return inputError(file, systemReason(error), {}, { cause: error });
+  }
+}
+
+/** The bytes that an input file has; throws as {@link readInput} does. */
+export function sizeOfInput(file: string): number {
   try {
     const stats = statSync(file);
     if (stats.isDirectory()) readFileSync(file); // the system's own words
     // A pipe or a device may have no end, or never begin.
     if (!stats.isFile()) inputError(file, 'it is not a regular file');
-    const { size } = stats;
-    if (size > limit) inputError(file, `the file is larger than ${limit} bytes`);
-    return readFileSync(file);
+    accessSync(file, constants.R_OK);
+    return stats.size;
   } catch (error) {
     return inputError(file, systemReason(error), {}, { cause: error });
   }

@@ -10,12 +10,14 @@ import {
 } from '../../data/dialects/dialect.js';
 import type { ColumnReading } from '../../data/readers/column-reading.js';
 import type { BadRow } from '../../data/readers/table-error.js';
-import { type ReadTable, readCsv } from '../../data/readers/table-reader.js';
+import type { ReadTable } from '../../data/readers/table-reader.js';
 import type { Dataset } from '../../data/records/dataset.js';
 import type { Schema } from '../../data/schema/schema.js';
+import { openSource } from '../../node/sources/open.js';
+import { readSource } from '../../node/sources/source.js';
 import { counted } from '../terminal/amount.js';
 import { failureLine, inputError, placeOf, unreadable, usageError } from '../terminal/cli-error.js';
-import { readInput, readJson, type SchemaFile } from './input.js';
+import { readJson, type SchemaFile, sizeOfInput } from './input.js';
 
 /** How the file of a bank was read, column by column. */
 export interface BankColumns {
@@ -109,24 +111,27 @@ function readDialect(schema: Schema, file: string, place: string, json: unknown)
  * @param onProgress told which file is read
  * @throws {@link CliError} `USAGE_INVALID` when two arguments are one file.
  */
-export function readFiles(
+export async function readFiles(
   schema: Schema,
   files: readonly TableFile[],
   onProgress: (text: string) => void,
-): FileReading[] {
+): Promise<FileReading[]> {
   expectDistinct(files.map(({ file }) => file));
-  return files.map((each): FileReading => {
+  const readings: FileReading[] = [];
+  for (const each of files) {
     const { file, dialect } = each;
     onProgress(`reading ${file}`);
     try {
-      const bytes = readInput(file);
-      const table = readCsv(schema, bytes, { file, dialect, skipBadRows: true });
-      return { ...each, table, failure: null };
+      sizeOfInput(file);
+      const source = await openSource(file, { dialect, schema });
+      const table = await readSource(schema, source, { skipBadRows: true });
+      readings.push({ ...each, table, failure: null });
     } catch (failure) {
       if (!isConcordatError(failure)) throw failure;
-      return { ...each, table: null, failure };
+      readings.push({ ...each, table: null, failure });
     }
-  });
+  }
+  return readings;
 }
 
 function expectDistinct(files: readonly string[]): void {

@@ -31,7 +31,11 @@ export async function readRecords(
   const before = written();
   if (before !== undefined && data.maxAgeSeconds && Date.now() - before > 1000 * data.maxAgeSeconds)
     inputError(file, `it is older than ${data.maxAgeSeconds} seconds`);
-  const readings = readFiles(schema, tableFiles([file], [bank], { file, schema, dialects: {} }), () => {});
+  const readings = await readFiles(
+    schema,
+    tableFiles([file], [bank], { file, schema, dialects: {} }),
+    () => {},
+  );
   if (written() !== before) inputError(file, 'it changed while it was read');
   for (const row of readings[0]!.table?.badRows ?? []) onBadRow?.(row);
   const skipping = { skipBadRows: data.skipBadRows, isTooMany: () => false };

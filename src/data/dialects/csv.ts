@@ -85,7 +85,11 @@ export function* parseCsv(
     const opened = line;
     let cell = '';
     for (let from = ++at; ; ) {
-      if (at >= text.length) text += more() ?? malformed(opened, 'a quoted cell opens here and does not end');
+      if (at >= text.length) {
+        cell += text.slice(from);
+        text = more() ?? malformed(opened, 'a quoted cell opens here and does not end');
+        from = at = 0;
+      }
       if (at - from + cell.length > MAX_CELL_LENGTH) tooLarge(opened, 'cell', MAX_CELL_LENGTH);
       const unit = text.charCodeAt(at);
       if (unit === LF || unit === CR) {
@@ -125,7 +129,7 @@ export function* parseCsv(
     else at++;
   }
   while (goesOn()) {
-    const start = at;
+    const blank = text.charCodeAt(at) === LF || text.charCodeAt(at) === CR;
     const row = { line, cells: [] as string[] };
     for (;;) {
       if (row.cells.length === MAX_CELLS) tooLarge(row.line, 'row', MAX_CELLS);
@@ -133,7 +137,6 @@ export function* parseCsv(
       if (text.charCodeAt(at) !== delimiter) break;
       at++;
     }
-    const blank = at === start;
     if (at < text.length) endLine();
     if (!blank) yield row;
   }

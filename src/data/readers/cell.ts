@@ -7,6 +7,7 @@ import { DEFAULT_PIVOT, type Field } from '../schema/field.js';
 import { normaliseText } from '../schema/normalise.js';
 import { parseValue, readDay, shown, type Value, type ValueError, valueError } from '../schema/value.js';
 import { remedyFor } from './cell-remedy.js';
+import type { SourceRow } from './source-row.js';
 
 /**
  * The value of a cell as a bank that writes in this dialect has it: the dialect's steps for the field, those of its
@@ -15,8 +16,7 @@ import { remedyFor } from './cell-remedy.js';
  * @throws {@link ValueError}, which says what to declare where the text would be a value in another dialect
  */
 export function readCell(field: Field, text: string, dialect: Dialect): Value {
-  const own = Object.hasOwn(dialect.normalise, field.name) ? dialect.normalise[field.name]! : null;
-  const normalised = normaliseText(field.normalise, own === null ? text : normaliseText(own, text));
+  const normalised = normalisedCell(field, text, dialect);
   const control = controlIn(normalised);
   if (control !== null)
     valueError(field.name, `has the control character ${codePoint(control)}, which no table means`);
@@ -28,6 +28,31 @@ export function readCell(field: Field, text: string, dialect: Dialect): Value {
     if (remedy === null) throw error;
     return valueError(field.name, `${(error as ConcordatError<ValueError>).detail.reason}; ${remedy}`);
   }
+}
+
+/** Dialects without their marks in numbers. */
+const unmarked = new WeakMap<Dialect, Dialect>([[PLAIN_DIALECT, PLAIN_DIALECT]]);
+
+/**
+ * {@link readCell} of a cell in its row. What the source held as a number is not read as the bank writes texts: its 1.234 is
+ * never 1234, neither by a mark for thousands nor by a step that takes such marks out.
+ * @throws {@link ValueError}
+ */
+export function readCellAt(field: Field, row: SourceRow, column: number, dialect: Dialect): Value {
+  const fault = row.faults?.get(column);
+  if (fault !== undefined) valueError(field.name, fault);
+  const text = row.cells[column]!;
+  if (!row.typed?.[column] || (field.type !== 'decimal' && field.type !== 'integer'))
+    return readCell(field, text, dialect);
+  if (normalisedCell(field, text, dialect) !== text && /[.-]/.test(text))
+    valueError(field.name, `${shown(text)} is a number in its source, and "normalise" would change it`);
+  if (!unmarked.has(dialect)) unmarked.set(dialect, { ...dialect, decimal: '.', thousands: null });
+  return readCell(field, text, unmarked.get(dialect)!);
+}
+
+function normalisedCell(field: Field, text: string, dialect: Dialect): string {
+  const own = Object.hasOwn(dialect.normalise, field.name) ? dialect.normalise[field.name]! : null;
+  return normaliseText(field.normalise, own === null ? text : normaliseText(own, text));
 }
 
 /**

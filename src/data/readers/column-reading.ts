@@ -68,14 +68,14 @@ export class ColumnReader {
     this.#hasPoint = dialect.thousands !== null;
   }
 
-  add(line: number, text: string, value: Value): void {
+  add(line: number, text: string, value: Value, isTyped = false): void {
     if (value === null) this.#empty++;
     else this.#values++;
     const sample = (): CellSample => ({ line, text, value: formatValue(this.#field, value) });
     if (this.#samples.length < SAMPLES && this.#samples.every((known) => known.text !== text))
       this.#samples.push(sample());
     if (typeof value === 'string' && NULL_WORD.test(value)) this.#nullWords.add(sample);
-    if (this.#field.type !== 'decimal' || value === null) return;
+    if (this.#field.type !== 'decimal' || value === null || isTyped) return;
     const mark = text.lastIndexOf(this.#decimal);
     const fraction = mark < 0 ? '' : /^[0-9]*/.exec(text.slice(mark + 1))![0];
     if (fraction.length > this.#field.scale) this.#surplus.add(sample);

@@ -2,11 +2,12 @@ import type { Debits } from '../dialects/debits.js';
 import type { Dialect } from '../dialects/dialect.js';
 import type { Field } from '../schema/field.js';
 import { shown, type Value, valueError } from '../schema/value.js';
-import { readCell } from './cell.js';
+import { readCellAt } from './cell.js';
+import type { SourceRow } from './source-row.js';
 
 /** The cells that have to do with one number of a row. */
 export interface DebitCells {
-  readonly cells: readonly string[];
+  readonly row: SourceRow;
   /** The place of the field's own column. */
   readonly own: number;
   /** That of the debits, or of their marks. */
@@ -23,14 +24,16 @@ export interface DebitCells {
 export function readDebit(
   field: Field,
   debits: Debits,
-  { cells, own, other }: DebitCells,
+  { row, own, other }: DebitCells,
   dialect: Dialect,
   at: { place: number },
 ): Value {
+  const { cells } = row;
   const read = (place: number): bigint | null => {
     at.place = place;
-    return readCell(field, cells[place]!, dialect) as bigint | null;
+    return readCellAt(field, row, place, dialect) as bigint | null;
   };
+  for (const place of [own, other]) if (row.faults?.has(place)) return read(place);
   if (typeof debits !== 'string') {
     const value = read(own);
     const mark = cells[other]!.trim();

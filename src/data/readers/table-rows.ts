@@ -1,13 +1,13 @@
 import { ConcordatError, isConcordatError } from '../../crypto/encoding/error.js';
-import type { CsvRow } from '../dialects/csv.js';
 import type { Dialect } from '../dialects/dialect.js';
 import type { Dataset, DatasetError } from '../records/dataset.js';
 import type { Schema } from '../schema/schema.js';
 import type { Value, ValueError } from '../schema/value.js';
-import { readCell } from './cell.js';
+import { readCellAt } from './cell.js';
 import { ColumnReader, type ColumnReading } from './column-reading.js';
 import { readDebit } from './debit-reading.js';
 import type { Header } from './header.js';
+import type { SourceRow } from './source-row.js';
 import { type BadCell, type BadRow, tableError } from './table-error.js';
 
 type Fill = Parameters<Parameters<typeof Dataset.build>[1]>;
@@ -76,9 +76,9 @@ export class TableRows {
   }
 
   /** Adds a row's record, or notes what is wrong with the row. */
-  add(row: CsvRow): void {
+  add(row: SourceRow): void {
     const { names } = this.header;
-    if (isNoRecord(row)) {
+    if (!row.faults && isNoRecord(row)) {
       this.#passed.add(row.line);
       return;
     }
@@ -142,16 +142,17 @@ export class TableRows {
   }
 
   /** The values of a row, undefined where a cell is none of its field's, and what is wrong with these cells. */
-  #read({ line, cells }: CsvRow): { values: (Value | undefined)[]; faults: BadCell[] } {
+  #read(row: SourceRow): { values: (Value | undefined)[]; faults: BadCell[] } {
     const { names, columnOf } = this.header;
+    const { line, cells } = row;
     const faults: BadCell[] = [];
     const values = this.schema.fields.map((_, i) => {
       if (columnOf[i]! < 0) return null;
       // The column that is being read, which may be that of debits.
       const at = { place: columnOf[i]! };
       try {
-        const value = this.#valueOf(i, cells, at);
-        this.#columns[i]!.add(line, cells[at.place]!, value);
+        const value = this.#valueOf(i, row, at);
+        this.#columns[i]!.add(line, cells[at.place]!, value, row.typed?.[at.place]);
         return value;
       } catch (error) {
         if (!isConcordatError(error, 'VALUE_INVALID')) throw error;
@@ -166,12 +167,12 @@ export class TableRows {
   }
 
   /** The value of a field; `at` has the column that it, or what is wrong with it, is in. */
-  #valueOf(i: number, cells: readonly string[], at: { place: number }): Value {
+  #valueOf(i: number, row: SourceRow, at: { place: number }): Value {
     const field = this.schema.fields[i]!;
     const other = this.header.debitOf[i]!;
-    if (other < 0) return readCell(field, cells[at.place]!, this.dialect);
+    if (other < 0) return readCellAt(field, row, at.place, this.dialect);
     const debits = this.dialect.debits[field.name]!;
-    return readDebit(field, debits, { cells, own: at.place, other }, this.dialect, at);
+    return readDebit(field, debits, { row, own: at.place, other }, this.dialect, at);
   }
 
   #onDuplicate(
@@ -203,7 +204,7 @@ const cells = (count: number): string => (count === 1 ? 'one cell' : `${count} c
  * Whether a row cannot be a record, whatever the schema: spreadsheets write rows of empty cells, which no key is, database tools
  * draw lines under headers, and DOS ended files with a U+001A.
  */
-function isNoRecord({ cells }: CsvRow): boolean {
+function isNoRecord({ cells }: SourceRow): boolean {
   if (cells.every((cell) => cell.trim() === '' || cell === DOS_END)) return true;
   return (
     DRAWN.test(cells[0]!) &&

@@ -120,6 +120,13 @@ export class Dataset {
       find: (values: readonly Value[]) => number | null,
     ) => void,
   ): Dataset {
+    const { add, drop, find, end } = Dataset.begin(schema);
+    fill(add, drop, find);
+    return end();
+  }
+
+  /** @internal as {@link Dataset.build}, for records that come over time */
+  static begin(schema: Schema) {
     const store = new RecordStore(schema);
     const index = new KeyIndex(store);
     const dropped = new Set<number>();
@@ -142,10 +149,12 @@ export class Dataset {
       }
       index.add(store.add(bytes, key));
     };
-    fill(add, drop, find);
-    const all = new Uint32Array(store.size).map((_, row) => row);
-    const rows = dropped.size === 0 ? all : all.filter((row) => !dropped.has(row));
-    return new Dataset(schema, store, inKeyOrder(store, rows));
+    const end = (): Dataset => {
+      const all = new Uint32Array(store.size).map((_, row) => row);
+      const rows = dropped.size === 0 ? all : all.filter((row) => !dropped.has(row));
+      return new Dataset(schema, store, inKeyOrder(store, rows));
+    };
+    return { add, drop, find, end };
   }
 
   /**

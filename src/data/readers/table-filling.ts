@@ -1,0 +1,87 @@
+import { type Dialect, expectDialectFields } from '../dialects/dialect.js';
+import { Dataset } from '../records/dataset.js';
+import type { Schema } from '../schema/schema.js';
+import { type ColumnReading, columnNotice } from './column-reading.js';
+import { type Header, matchHeader } from './header.js';
+import { nearestColumn } from './header-hint.js';
+import type { SourceRow, TableHead } from './source-row.js';
+import { type BadRow, tableError } from './table-error.js';
+import { TableRows } from './table-rows.js';
+
+/** A table as read. */
+export interface ReadTable {
+  /** The records of all rows that were read. */
+  readonly dataset: Dataset;
+  /** One sentence each on what was done beyond the letter of the file, or what a person should look at. */
+  readonly notices: readonly string[];
+  /** Rows left out, in the order of the file; always empty without `skipBadRows`. */
+  readonly badRows: readonly BadRow[];
+  /** How the column of each field was read, in the order of the schema. */
+  readonly columns: readonly ColumnReading[];
+}
+
+/** Rows of any source on their way into a data set, by the rules and with the errors that `readCsv` states. */
+export class TableFilling {
+  readonly #header: Header;
+  readonly #rows: TableRows;
+  readonly #end: () => Dataset;
+
+  constructor(
+    private readonly schema: Schema,
+    private readonly head: TableHead,
+    dialect: Dialect,
+    private readonly skipBadRows: boolean,
+  ) {
+    expectDialectFields(dialect, schema.fields);
+    this.#header = matchHeader(schema, head.name, head.header, dialect.debits, head.hint);
+    const { end, ...filling } = Dataset.begin(schema);
+    this.#end = end;
+    this.#rows = new TableRows(schema, this.#header, head.name, dialect, filling);
+  }
+
+  /** The columns that are read, from 0. */
+  get wanted(): ReadonlySet<number> {
+    return new Set([...this.#header.columnOf, ...this.#header.debitOf].filter((column) => column >= 0));
+  }
+
+  add(rows: Iterable<SourceRow>): void {
+    for (const row of rows) {
+      this.#rows.add(row);
+      const bad = this.#rows.firstBad;
+      if (bad && !this.skipBadRows) tableError({ code: 'CSV_ROW_INVALID', ...bad });
+    }
+  }
+
+  end(): ReadTable {
+    const { schema, head } = this;
+    this.#rows.end();
+    const dataset = this.#end();
+    const { columns, badRows, notices: ofRows } = this.#rows;
+    const notices = [
+      ...head.notices,
+      ...headerNotices(schema, this.#header),
+      ...columns.flatMap((column, i) => columnNotice(column, schema.fields[i]!) ?? []),
+      ...ofRows,
+      ...(dataset.size === 0 ? ['has no records'] : []),
+    ].map((notice) => `${head.name}: ${notice}`);
+    return { dataset, notices, badRows, columns };
+  }
+}
+
+/** What the header has too much or too little of, that is no fault. */
+function headerNotices(schema: Schema, { unknown, columnOf }: Header): string[] {
+  const notices: string[] = [];
+  if (unknown.length > 0) {
+    const names = unknown.map((name) => JSON.stringify(name.trim()));
+    notices.push(`ignored ${names.length === 1 ? 'column' : 'columns'} ${names.join(', ')}`);
+  }
+  for (const [i, { name, columns }] of schema.fields.entries()) {
+    if (columnOf[i]! >= 0) continue;
+    const nearest = nearestColumn(unknown, columns);
+    notices.push(
+      `no column for the optional "${name}", so every row lacks it (looked for ${columns.map((column) => JSON.stringify(column)).join(', ')})` +
+        (nearest === null ? '' : `; the column most like it is ${JSON.stringify(nearest.trim())}`),
+    );
+  }
+  return notices;
+}

@@ -1,0 +1,8 @@
+/**
+ * A bank's records from where it keeps them, streamed, and exact or refused.
+ * @module concordat/sources
+ */
+export { openCsv } from './csv.js';
+export { openSource } from './open.js';
+export { type ReadSourceOptions, readSource, type Source, type SourceOptions } from './source.js';
+export type { SourceError } from './source-error.js';

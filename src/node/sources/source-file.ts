@@ -1,0 +1,46 @@
+import { closeSync, constants, fstatSync, openSync, readSync } from 'node:fs';
+import { sourceError, sourceFailed } from './source-error.js';
+
+/** A regular file that is read in parts, all of one state of it as far as its size and time tell. Throws `SOURCE_UNREADABLE`. */
+export class SourceFile {
+  readonly size: number;
+  readonly #written: number;
+  #descriptor = -1;
+
+  constructor(readonly name: string) {
+    try {
+      // Opening a pipe would wait for its writer.
+      this.#descriptor = openSync(name, constants.O_RDONLY | constants.O_NONBLOCK);
+      const stats = fstatSync(this.#descriptor);
+      if (!stats.isFile()) sourceError('SOURCE_UNREADABLE', name, 'it is not a regular file');
+      this.size = stats.size;
+      this.#written = stats.mtimeMs;
+    } catch (error) {
+      this.close();
+      sourceFailed(name, error);
+    }
+  }
+
+  /** The bytes from one offset to before another, in a buffer of their own. */
+  read(from: number, to: number): Buffer<ArrayBuffer> {
+    if (!(from >= 0 && from <= to && to <= this.size))
+      sourceError('SOURCE_UNREADABLE', this.name, 'it is cut short or damaged');
+    try {
+      const bytes = Buffer.allocUnsafeSlow(to - from);
+      let filled = 0;
+      for (let count = 1; count > 0 && filled < bytes.length; filled += count)
+        count = readSync(this.#descriptor, bytes, filled, bytes.length - filled, from + filled);
+      const { size, mtimeMs } = fstatSync(this.#descriptor);
+      if (filled < bytes.length || size !== this.size || mtimeMs !== this.#written)
+        sourceError('SOURCE_UNREADABLE', this.name, 'it changed while it was read');
+      return bytes;
+    } catch (error) {
+      return sourceFailed(this.name, error);
+    }
+  }
+
+  close(): void {
+    if (this.#descriptor >= 0) closeSync(this.#descriptor);
+    this.#descriptor = -1;
+  }
+}
