@@ -113,7 +113,7 @@ export async function soak(stage, options) {
   await stage.judge();
 }
 
-/** Calm epochs, and then the same manifest, keys and books in the simulator. */
+/** Calm epochs, and then the same keys and books in the simulator. What links and the roll call add is shown, and not judged. */
 export async function wire(stage, options) {
   await stage.open(calm(options, 10_000), FOR_ALL);
   const { members, network, consortium, suite } = stage;
@@ -164,8 +164,8 @@ export async function wire(stage, options) {
       `the simulator seals another epoch ${epoch}`,
     );
     stage.expect(
-      Math.abs(tcp / bytes - 1) <= 0.05,
-      `epoch ${epoch} is not within 5 % of the simulator's bytes`,
+      Math.abs(messages / bytes - 1) <= 0.05,
+      `the messages of epoch ${epoch} are not within 5 % of the simulator's bytes`,
     );
   }
 }

@@ -1,3 +1,4 @@
+import { genesisChain } from '../../../src/protocol/consortium/chain.js';
 import { acknowledgementStatement } from '../../../src/protocol/drafts/acknowledgements.js';
 import {
   commitmentsDigest,
@@ -112,6 +113,7 @@ const EXPECTED: readonly MessageType[] = [
   'summand',
   'totals',
   'proof',
+  'pruned',
 ];
 
 const leaderOf = (fixture: Fixture): number => new Net(fixture).leader(0);
@@ -195,6 +197,16 @@ function history(fixture: Fixture, net: Net): Letter[] {
       message: { type: 'totals', points: [new Uint8Array(32)], epoch: 0, scalars: [1n, 2n] },
     },
     { from: 1, to: 0, message: { type: 'history', ...asked, epochs } },
+    {
+      from: 1,
+      to: 0,
+      message: {
+        type: 'pruned',
+        ...asked,
+        first: 2,
+        checkpoints: [{ ...genesisChain(fixture.manifest), epoch: 2 }],
+      },
+    },
     {
       from: 1,
       to: 0,
