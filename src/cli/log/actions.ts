@@ -6,6 +6,7 @@ import { readManifest } from '../../protocol/seal/documents.js';
 import { defaultSuite } from '../../protocol/statements/default-suite.js';
 import { jsonText } from '../files/artifacts.js';
 import { readJson } from '../files/input.js';
+import { usageError } from '../terminal/cli-error.js';
 import { printable } from '../terminal/printable.js';
 
 /** Options of both commands. */
@@ -23,11 +24,11 @@ export async function inspect(directory: string, flags: LogFlags): Promise<void>
   const verify = (): Promise<StoreReport | Pick<StoreReport, 'faults'>> =>
     verifyStore(options, suite).catch((error) => {
       if (isConcordatError(error, 'LOG_CORRUPT')) return { faults: [error.message] };
-      throw error;
+      return unusable(error);
     });
   let report = await verify();
   if (flags.keep !== undefined && report.faults.length === 0) {
-    const store = await BankStore.open({ ...options, keepEpochs: Number(flags.keep) });
+    const store = await BankStore.open({ ...options, keepEpochs: Number(flags.keep) }).catch(unusable);
     await store.compact().finally(() => store.close());
     report = await verify();
   }
@@ -40,6 +41,12 @@ export async function inspect(directory: string, flags: LogFlags): Promise<void>
   process.stdout.write(
     flags.json ? jsonText(report) : `${lines.map((line) => printable(line)).join('\n')}\n`,
   );
+}
+
+/** A store that is missing, foreign or locked has no fault: the exit code is that of bad usage. */
+function unusable(error: unknown): never {
+  if (isConcordatError(error)) usageError(error.message);
+  throw error;
 }
 
 const facts = (report: StoreReport): string[] => [
