@@ -58,3 +58,5 @@ export { estimateDifferences, FIRST_SYMBOLS, symbolsFor } from './sketch/sketch-
 export { SKETCH_ITEM_LENGTH, SKETCH_KEY_LENGTH, type SketchError, SketchKey } from './sketch/sketch-item.js';
 export { type DigestPair, SketchItems } from './sketch/sketch-items.js';
 export { MAX_SKETCH_SYMBOLS } from './sketch/sketch-symbols.js';
+export { STATEMENT_SCHEMAS, statementSchema } from './statements/schemas.js';
+export type { AccountStatementError } from './statements/statement.js';

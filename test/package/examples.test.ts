@@ -106,7 +106,7 @@ describe('the examples', () => {
 
   it('are each named in the README', () => {
     const programs = readdirSync(join(ROOT, 'examples')).filter(
-      (name) => !['exports', 'failed-banks'].includes(name), // data, which programs and guides read
+      (name) => !['exports', 'failed-banks', 'statements'].includes(name), // data, which programs and guides read
     );
     expect(programs.length).toBe(9);
     for (const program of programs) expect(textOf('README.md')).toContain(`(examples/${program}`);

@@ -22,6 +22,7 @@ bank-a.csv, or in the schema file under "dialects": { "bank-a": { … } }:
   "skipLines": 2            lines before the header, such as titles
   "columns": ["ref", ""]    names of the columns, where there is no header
   "footerRows": 1           rows after the last record, such as totals
+  "where": ["State != X"]   conditions that rows must meet, as --where
   "nulls": ["NULL", "-"]    words for an empty cell
   "decimal": ","            before the fraction of a number; else "."
   "thousands": "."          between thousands; else nothing. Also "," "'" " "

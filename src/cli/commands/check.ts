@@ -4,16 +4,17 @@ import type { ColumnReading } from '../../data/readers/column-reading.js';
 import type { BadRow } from '../../data/readers/table-error.js';
 import { jsonText } from '../files/artifacts.js';
 import { bankNames, readSchemaFile } from '../files/input.js';
-import { type FileReading, readFiles, tableFiles } from '../files/tables.js';
+import { type FileReading, readFiles, type Selection, selected, tableFiles } from '../files/tables.js';
 import { counted, grouped } from '../terminal/amount.js';
 import { failureLine, placeOf } from '../terminal/cli-error.js';
+import { asOfOption, whereOption } from '../terminal/options.js';
 import { type Paint, paintFor } from '../terminal/paint.js';
 import { clipped, printable } from '../terminal/printable.js';
 import { progressOn } from '../terminal/progress.js';
 import { drawTable } from '../terminal/table.js';
 import { CHECK_HELP } from './check-help.js';
 
-interface CheckFlags {
+interface CheckFlags extends Selection {
   readonly schema: string;
   readonly json?: boolean;
 }
@@ -31,6 +32,8 @@ export function addCheck(program: Command): void {
     .description('Read files as reconcile would and show how each column was read; writes nothing.')
     .argument('<bank.csv...>', 'one file for each bank')
     .requiredOption('--schema <schema.json>', 'what a record is')
+    .addOption(asOfOption())
+    .addOption(whereOption())
     .option('--json', 'print what was found as JSON')
     .addHelpText('after', CHECK_HELP)
     .action(run);
@@ -40,7 +43,11 @@ async function run(files: readonly string[], flags: CheckFlags): Promise<void> {
   const banks = bankNames(files);
   const source = readSchemaFile(flags.schema);
   const progress = progressOn(process.stderr);
-  const readings = await readFiles(source.schema, tableFiles(files, banks, source), progress.show);
+  const readings = await readFiles(
+    source.schema,
+    selected(tableFiles(files, banks, source), source.schema, flags),
+    progress.show,
+  );
   progress.clear();
   process.stdout.write(
     flags.json ? jsonText(document(readings)) : page(readings, paintFor(process.stdout, process.env)),
@@ -148,7 +155,8 @@ const asDeclared = (dialect: Dialect): object =>
 function dialectLine(dialect: Dialect, declaredIn: string | null): string {
   if (declaredIn === null) return 'plain CSV, nothing declared';
   const declared = Object.entries(asDeclared(dialect)).filter(
-    ([member, value]) => JSON.stringify(value) !== JSON.stringify(PLAIN_DIALECT[member as keyof Dialect]),
+    ([member, value]) =>
+      member !== 'where' && JSON.stringify(value) !== JSON.stringify(PLAIN_DIALECT[member as keyof Dialect]),
   );
   const members = declared.map(([member, value]) => `${member} ${JSON.stringify(value)}`);
   return printable(`as declared in ${declaredIn}: ${members.join(', ') || 'nothing beside plain CSV'}`);

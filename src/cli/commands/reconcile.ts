@@ -12,7 +12,7 @@ import { expectNoFounding } from '../files/founding.js';
 import { bankNames, readSchemaFile, type SchemaFile } from '../files/input.js';
 import { expectDirectory, expectNoInput, type OutputFiles, writeDirectory } from '../files/output.js';
 import { rehearsedProofs } from '../files/proof-keys.js';
-import { readFiles, type Tables, tableFiles, tablesOf } from '../files/tables.js';
+import { readFiles, type Selection, selected, type Tables, tableFiles, tablesOf } from '../files/tables.js';
 import { pageDetails } from '../page/report-details.js';
 import { reportPage } from '../page/report-html.js';
 import { breakLines } from '../summary/break-lines.js';
@@ -29,6 +29,7 @@ import { outputError, placeOf, usageError } from '../terminal/cli-error.js';
 import { commandLine } from '../terminal/command-line.js';
 import {
   type Assignment,
+  asOfOption,
   assignments,
   bankName,
   choice,
@@ -39,13 +40,14 @@ import {
   shareLimit,
   someOf,
   statisticsOption,
+  whereOption,
   wholeNumber,
 } from '../terminal/options.js';
 import { type Paint, paintFor } from '../terminal/paint.js';
 import { printable } from '../terminal/printable.js';
 import { progressOn } from '../terminal/progress.js';
 
-interface ReconcileFlags {
+interface ReconcileFlags extends Selection {
   readonly schema: string;
   readonly out: string;
   readonly faults?: number;
@@ -60,6 +62,7 @@ interface ReconcileFlags {
   readonly maxBreaks?: ShareLimit;
   readonly failOn?: readonly Failure[];
   readonly for?: string;
+  readonly unmaskedBreaks?: boolean;
   readonly neutralise: (typeof NEUTRALISED)[number];
   readonly seed?: number;
   readonly json?: boolean;
@@ -69,6 +72,7 @@ interface ReconcileFlags {
 const NEUTRALISED = ['none', 'breaks', 'all'] as const;
 
 const DEFAULT_OUT = 'out';
+const UNMASKED = 'breaks-unmasked.csv';
 
 /** `concordat reconcile`: one epoch among the banks whose files are given. */
 export function addReconcile(program: Command): void {
@@ -77,6 +81,8 @@ export function addReconcile(program: Command): void {
     .description('Run one epoch among banks, one CSV file a bank; the file names the bank.')
     .argument('<bank.csv...>', 'one file for each bank')
     .requiredOption('--schema <schema.json>', 'what a record is')
+    .addOption(asOfOption())
+    .addOption(whereOption())
     .option('--out <directory>', 'where the result is written', DEFAULT_OUT)
     .option(
       '--faults <F>',
@@ -121,6 +127,7 @@ export function addReconcile(program: Command): void {
         NEUTRALISED,
       ).default('breaks'),
     )
+    .option('--unmasked-breaks', 'also write breaks-unmasked.csv, with sensitive values')
     .option('--json', 'print the report as JSON')
     .addHelpText('after', ADVERSARIES_HELP)
     .action(run);
@@ -140,9 +147,9 @@ async function run(bankFiles: readonly string[], flags: ReconcileFlags): Promise
     const { skipBadRows = false, maxBadRows = () => false } = flags;
     const all = tablesOf(
       schema,
-      await readFiles(schema, tableFiles(bankFiles, banks, source), progress.show),
+      await readFiles(schema, selected(tableFiles(bankFiles, banks, source), schema, flags), progress.show),
       { skipBadRows, isTooMany: maxBadRows },
-      commandLine('check', { schema: flags.schema }, bankFiles),
+      commandLine('check', { schema: flags.schema, asOf: flags.asOf, where: flags.where }, bankFiles),
     );
     const tables = toldTo(flags.for, all, bankFiles[banks.indexOf(flags.for ?? '')]);
     const outcome = await reconcile({
@@ -280,6 +287,7 @@ function outputFiles(
   const { skipBadRows = false, neutralise } = flags;
   const { schema, report, rows, breaks, explanations } = outcome;
   const isNeutral = neutralise !== 'none';
+  const unmasked = flags.unmaskedBreaks ? (outcome.unmaskedBreaks ?? breaks) : [];
   const notices = [...groupedNotices(tables.notices), ...skippedLines(tables)];
   return new Map<string, string | Iterable<string>>([
     ['reconciled.csv', reconciledCsv(schema, rows, { isNeutral: neutralise === 'all' })],
@@ -287,6 +295,9 @@ function outputFiles(
     // One of an earlier run would be taken for this one's.
     ...(tables.badRows.length > 0 || existsSync(join(flags.out, 'rejects.csv'))
       ? ([['rejects.csv', rejectsCsv(tables.badRows, { isNeutral })]] as const)
+      : []),
+    ...(flags.unmaskedBreaks || existsSync(join(flags.out, UNMASKED))
+      ? ([[UNMASKED, breaksCsv(unmasked, { reportOf: outcome.reportOf ?? null, isNeutral })]] as const)
       : []),
     ['explain.jsonl', explainJsonl(schema, explanations)],
     ['seal.json', jsonText(outcome.seal)],
@@ -333,7 +344,7 @@ const PURPOSES: readonly (readonly [string, string])[] = [
   ['manifest.json', 'its banks and their keys, for the same'],
   ['report.html', 'all of this with plots, for a browser'],
 ];
-const WRITTEN = PURPOSES.map(([name]) => name);
+const WRITTEN = [...PURPOSES.map(([name]) => name), UNMASKED];
 
 function page(outcome: ReconcileOutcome, tables: Tables, out: string, paint: Paint): string {
   const notices = [...groupedNotices(tables.notices), ...skippedLines(tables)];

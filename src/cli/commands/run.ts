@@ -5,6 +5,7 @@ import { addDecide } from '../decide/decide.js';
 import { addLog } from '../log/command.js';
 import { addNode } from '../node/command.js';
 import { addRotate } from '../rotate/command.js';
+import { addSchema } from '../schema/command.js';
 import { addSigner } from '../signer/command.js';
 import { addSpar } from '../spar/command.js';
 import { exitCodeOf, failureLine } from '../terminal/cli-error.js';
@@ -25,6 +26,7 @@ type AddCommand = (program: Command) => void;
 const COMMANDS: Readonly<Record<string, AddCommand>> = {
   reconcile: addReconcile,
   check: addCheck,
+  schema: addSchema,
   simulate: addSimulate,
   decide: addDecide,
   compare: addCompare,
@@ -82,6 +84,8 @@ function version(): string {
 
 /** What commander found wrong, and where it is told how it is right, on one line. */
 function usageLine(error: CommanderError, args: readonly string[]): string {
+  if (error.code === 'commander.help' && args[0] === 'schema')
+    return 'infer or ready must follow; see `concordat schema --help`';
   if (error.code === 'commander.help' && args[0] === 'log')
     return 'verify or compact must follow; see `concordat log --help`';
   if (error.code === 'commander.help' && args[0] === 'ceremony')

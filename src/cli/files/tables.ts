@@ -69,7 +69,7 @@ export function tableFiles(
       usageError(`${declared.file}: "dialects" has one for "${bank}", which no file is called`);
   return files.map((file, i) => {
     const bank = banks[i]!;
-    const beside = `${file.slice(0, file.length - extname(file).length)}.dialect.json`;
+    const beside = dialectBeside(file);
     if (existsSync(beside))
       return {
         bank,
@@ -86,6 +86,38 @@ export function tableFiles(
       declared.dialects[bank],
     );
     return { bank, file, dialect, declaredIn: declared.file };
+  });
+}
+
+/** Where the dialect of a file is, if it has one of its own. */
+export const dialectBeside = (file: string): string =>
+  `${file.slice(0, file.length - extname(file).length)}.dialect.json`;
+
+/** Which rows of every bank are read. */
+export interface Selection {
+  /** `yyyy-MM-dd`: the last day of the schema's `asOf` field that is taken. */
+  readonly asOf?: string | undefined;
+  /** Conditions, in which `{asOf}` stands for that day. */
+  readonly where?: readonly string[] | undefined;
+}
+
+/**
+ * The files with these conditions after their own.
+ * @throws {@link CliError} `USAGE_INVALID`
+ */
+export function selected(
+  files: readonly TableFile[],
+  schema: Schema,
+  { asOf, where = [] }: Selection,
+): TableFile[] {
+  const dated = schema.fields.find((field) => field.asOf);
+  if (asOf !== undefined && !dated)
+    usageError('to read as of a day, the schema must name a date field under "asOf"');
+  const common = [...(asOf === undefined ? [] : [`${dated!.name} <= ${asOf}`]), ...where];
+  const day = (): string => asOf ?? usageError('a condition has {asOf}, and no such day is given');
+  return files.map((each) => {
+    const all = [...each.dialect.where, ...common].map((text) => text.replaceAll('{asOf}', day));
+    return all.length === 0 ? each : { ...each, dialect: { ...each.dialect, where: all } };
   });
 }
 

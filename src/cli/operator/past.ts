@@ -76,6 +76,7 @@ export async function breaksSection(
   results: Results,
   past: PastEpoch | UnreadEpoch | undefined,
   isChosen: boolean,
+  isSensitive: boolean,
 ): Promise<Html> {
   if (!past) return remark('They appear with the first result.');
   const back = isChosen
@@ -83,7 +84,7 @@ export async function breaksSection(
     : '';
   if ('fault' in past) return html`${remark(past.fault)}${back}`;
   return html`<p>Epoch ${past.epoch} <span class="soft">· result <code>${past.resultRoot}</code></span></p><div>${await breaksTable(results, past)}</div>
-<div class="actions">${past.files.map((file) => fileButton(past.epoch, file))}${back}</div>`;
+<div class="actions">${past.files.filter((file) => !isSensitive || file !== 'reconciled.csv').map((file) => fileButton(past.epoch, file))}${back}</div>`;
 }
 
 /** A proven fault; `epoch` is that of a seal with the proof, null where it is known from the log alone. */

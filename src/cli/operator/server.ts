@@ -4,6 +4,7 @@ import { createServer, type IncomingMessage } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import type { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
+import { hasSensitive } from '../../data/schema/sensitive.js';
 import { failureLine, usageError } from '../terminal/cli-error.js';
 import { systemReason } from '../terminal/system-reason.js';
 import { Access, isForeign, isLoopback } from './access.js';
@@ -109,6 +110,10 @@ export function operatorRoutes(options: OperatorOptions): (request: IncomingMess
     const [, wantsTicket, file = '', epoch, name = ''] =
       /^(\/ticket)?(\/epochs\/(\d{1,15})\/(.+))$/.exec(path) ?? [];
     if (!RESULT_FILES.includes(name)) return json(404, { error: 'nothing is here' });
+    if (name === 'reconciled.csv' && hasSensitive(monitor.status().manifest.schema))
+      return json(403, {
+        error: 'the table has sensitive fields: it is in the folder of results, and is not served',
+      });
     return wantsTicket
       ? json(200, { url: `${file}?ticket=${access.ticket(file)}` })
       : resultFile(results, Number(epoch), name);

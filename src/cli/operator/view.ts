@@ -1,4 +1,5 @@
 import { toHex } from '../../crypto/encoding/bytes.js';
+import { hasSensitive } from '../../data/schema/sensitive.js';
 import { type Html, html } from '../page/html.js';
 import type { Section } from '../page/page-shell.js';
 import { toleranceInWords } from '../summary/verdict.js';
@@ -52,6 +53,7 @@ export async function operatorView(
     results,
     chosen === null ? newest : await results.read(chosen),
     chosen !== null,
+    hasSensitive(monitor.status().manifest.schema),
   );
 
   const { bank, unready } = monitor;

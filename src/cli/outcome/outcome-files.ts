@@ -34,6 +34,8 @@ export interface ResultStyle {
    * reconciled.csv too, which then has another text than was agreed.
    */
   readonly neutralise?: 'none' | 'breaks' | 'all';
+  /** Where fields are sensitive: also write `breaks-unmasked.csv`, which has their values. False by default. */
+  readonly unmaskedBreaks?: boolean;
 }
 
 /**
@@ -46,7 +48,7 @@ export interface ResultStyle {
  */
 export function outcomeFiles(
   result: BankResult,
-  { neutralise = 'breaks' }: ResultStyle = {},
+  { neutralise = 'breaks', unmaskedBreaks = false }: ResultStyle = {},
 ): Map<string, string | Iterable<string>> {
   const { manifest, bank, sealed } = result;
   const { epoch, outcome, seal } = sealed;
@@ -65,6 +67,14 @@ export function outcomeFiles(
   return new Map<string, string | Iterable<string>>([
     ['reconciled.csv', reconciledCsv(schema, details.rows, { isNeutral: neutralise === 'all' })],
     ['breaks.csv', breaksCsv(details.breaks, { reportOf: bank, isNeutral: neutralise !== 'none' })],
+    ...(unmaskedBreaks && details.unmaskedBreaks
+      ? ([
+          [
+            'breaks-unmasked.csv',
+            breaksCsv(details.unmaskedBreaks, { reportOf: bank, isNeutral: neutralise !== 'none' }),
+          ],
+        ] as const)
+      : []),
     ['explain.jsonl', explainJsonl(schema, details.explanations)],
     ['seal.json', jsonText(sealDocument(manifest, seal))],
     ['report.html', outcomePage({ ...result, sealed: { ...sealed, outcome }, details })],

@@ -1,9 +1,12 @@
 import { Cron } from 'croner';
 import * as v from 'valibot';
+import { CONDITION_FORM, parseCondition } from '../../data/dialects/condition.js';
+import { parseDay } from '../../data/schema/date.js';
 
 const text = v.pipe(v.string('must be a text'), v.nonEmpty('must not be empty'));
 const flag = v.boolean('must be true or false');
-const oneOf = <const T extends readonly string[]>(words: T) => v.picklist(words, `must be one of ${words.join(', ')}`);
+const oneOf = <const T extends readonly string[]>(words: T) =>
+  v.picklist(words, `must be one of ${words.join(', ')}`);
 
 /** A whole number within bounds. */
 export const whole = (least: number, most = 2 ** 31 - 1) =>
@@ -14,8 +17,10 @@ export const whole = (least: number, most = 2 ** 31 - 1) =>
 
 /** An object that names every member it does not know: `strictObject` names the first alone. */
 export const section = <const T extends v.ObjectEntries>(entries: T) =>
-  v.objectWithRest(entries, v.never(`is unknown; there are ${Object.keys(entries).join(', ')}`), ({ input }) =>
-    input === undefined ? 'is missing' : 'must be an object',
+  v.objectWithRest(
+    entries,
+    v.never(`is unknown; there are ${Object.keys(entries).join(', ')}`),
+    ({ input }) => (input === undefined ? 'is missing' : 'must be an object'),
   ) as unknown as v.ObjectSchema<T, undefined>;
 
 /** Host and port of `host:port` or `[IPv6]:port`; null for anything else. */
@@ -42,8 +47,22 @@ function hasNext(pattern: string, timezone: string): boolean {
 /** When this bank asks for an epoch. One begins when f + 1 banks ask: by `cron`, by a request, or by `--once`. */
 export const epochsSchema = section({
   /** Five fields, or six with seconds first. */
-  cron: v.optional(v.pipe(text, v.check((cron) => hasNext(cron, 'UTC'), 'must be a cron expression whose time comes, such as "30 18 * * 1-5"'))),
-  timezone: v.optional(v.pipe(text, v.check((zone) => hasNext('* * * * *', zone), 'must be a time zone, such as Europe/Zurich')), 'UTC'),
+  cron: v.optional(
+    v.pipe(
+      text,
+      v.check(
+        (cron) => hasNext(cron, 'UTC'),
+        'must be a cron expression whose time comes, such as "30 18 * * 1-5"',
+      ),
+    ),
+  ),
+  timezone: v.optional(
+    v.pipe(
+      text,
+      v.check((zone) => hasNext('* * * * *', zone), 'must be a time zone, such as Europe/Zurich'),
+    ),
+    'UTC',
+  ),
   /** Banks with which this one asks, whenever they do. */
   follow: v.optional(v.array(text, 'must be a list of banks'), []),
   /** How long a quorum that has read its records waits for the other banks; 2Δ by default. */
@@ -66,6 +85,8 @@ export const configSchema = section({
   directory: v.optional(text, 'state'),
   /** Has a folder for each epoch, `000000` and so on, with `seal.json` and `epoch.json` at least. */
   results: v.optional(text, 'results'),
+  /** Where fields are sensitive: each of these also gets `breaks-unmasked.csv`, which is never served. */
+  unmaskedBreaks: v.optional(flag, false),
   /**
    * Looked at while the node runs. `E.manifest.json` there is the operator's consent that this manifest is in force from epoch E,
    * and `E.keystore.json` has the bank's keys if they change. Nodes sign, collect a quorum, write `E.succession.json`, and go over.
@@ -79,6 +100,20 @@ export const configSchema = section({
     /** Read anew for each epoch; `{epoch}` stands for its number. */
     source: text,
     skipBadRows: v.optional(flag, false),
+    /** A day, or how many days before that of the epoch: rows are read up to it. */
+    asOf: v.optional(
+      v.union(
+        [whole(0, 3660), v.custom<string>((day) => typeof day === 'string' && parseDay(day) !== null)],
+        'must be a day as yyyy-mm-dd, or a number of days before that of the epoch',
+      ),
+    ),
+    /** Conditions that rows must meet. */
+    where: v.optional(
+      v.array(
+        v.custom<string>((each) => parseCondition(each) !== null, `must be ${CONDITION_FORM}`),
+        'must be a list of conditions',
+      ),
+    ),
     /** An older export is not taken. */
     maxAgeSeconds: v.optional(whole(1)),
   }),

@@ -158,11 +158,16 @@ async function checkAwaited(checked: Config, era: Era, suite: Suite): Promise<vo
   let rows = 0;
   if (data)
     await checked.at('data.source', () =>
-      readRecords({ data, bank }, era.manifest, epoch, ({ file, line, column, reason }) => {
-        // The first is named by the reader's refusal.
-        if (!data.skipBadRows && rows++ > 0 && rows <= MAX_ROWS)
-          checked.note('data.source', `${placeOf(file, line, column)}: ${reason}`);
-      }),
+      readRecords(
+        { data, bank, epochs: checked.sound.epochs },
+        era.manifest,
+        epoch,
+        ({ file, line, column, reason }) => {
+          // The first is named by the reader's refusal.
+          if (!data.skipBadRows && rows++ > 0 && rows <= MAX_ROWS)
+            checked.note('data.source', `${placeOf(file, line, column)}: ${reason}`);
+        },
+      ),
     );
   if (!successors || !isUsable('successors')) return;
   for (const from of epochsWith(successors, 'manifest').filter((each) => each > era.chain.epoch)) {

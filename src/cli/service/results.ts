@@ -53,7 +53,7 @@ export class Results {
   #isSwept = false;
   readonly #waiting = new Map<number, BankResult & { readonly taking: Taking | null }>();
 
-  constructor(private readonly config: Pick<NodeConfig, 'results' | 'directory'>) {
+  constructor(private readonly config: Pick<NodeConfig, 'results' | 'directory' | 'unmaskedBreaks'>) {
     this.progress = readProgress(config.directory);
   }
 
@@ -90,7 +90,9 @@ export class Results {
       if (!existsSync(folder)) {
         const state = stateOf(sealed);
         const files: ReturnType<typeof outcomeFiles> =
-          state === 'complete' ? outcomeFiles(result) : new Map([['seal.json', jsonText(seal)]]);
+          state === 'complete'
+            ? outcomeFiles(result, { unmaskedBreaks: this.config.unmaskedBreaks })
+            : new Map([['seal.json', jsonText(seal)]]);
         files.set('epoch.json', jsonText({ version: 1, epoch, bank, state, written: new Date(), ...taking }));
         replaceDirectory(folder, files);
       } else if ((readJson(join(folder, 'seal.json')) as typeof seal | null)?.value !== seal.value)

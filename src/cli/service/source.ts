@@ -1,8 +1,9 @@
 import { statSync } from 'node:fs';
 import type { Dataset } from '../../data/records/dataset.js';
+import { daysFromCivil, formatDay } from '../../data/schema/date.js';
 import type { Manifest } from '../../protocol/consortium/manifest.js';
 import { expectProvable } from '../../protocol/proving/rows.js';
-import { readFiles, tableFiles, tablesOf } from '../files/tables.js';
+import { readFiles, selected, tableFiles, tablesOf } from '../files/tables.js';
 import { inputError } from '../terminal/cli-error.js';
 import type { NodeConfig } from './config-schema.js';
 
@@ -14,18 +15,33 @@ export interface Reading {
   readonly skipped: number;
 }
 
+/** When an epoch is. */
+interface Occasion {
+  readonly epochs?: { readonly timezone: string } | undefined;
+  /** Its scheduled time in milliseconds since 1970, which a bank that is late shares with the others; 0 for none. */
+  readonly due?: number;
+}
+
+function dayBefore(time: number, timeZone: string | undefined, days: number): string {
+  const parts = new Intl.DateTimeFormat('en-US', { timeZone: timeZone ?? 'UTC' }).formatToParts(time);
+  const part = (name: string): number => Number(parts.find(({ type }) => type === name)!.value);
+  return formatDay(daysFromCivil(part('year'), part('month'), part('day'))! - BigInt(days));
+}
+
 /**
  * The one place where a node gets records: by the readers, dialects and refusals of `concordat reconcile`.
  * @param onBadRow hears of every row that cannot be read, with its place and perhaps its content
  * @throws what the reader does; `INPUT_UNREADABLE` for an export that is too old, or changed while it was read
  */
 export async function readRecords(
-  { data, bank }: Pick<NodeConfig, 'data' | 'bank'>,
+  { data, bank, epochs, due }: Pick<NodeConfig, 'data' | 'bank'> & Occasion,
   manifest: Manifest,
   epoch: number,
   onBadRow?: (row: { file: string; line: number; column: string | null; reason: string }) => void,
 ): Promise<Reading> {
   const { schema } = manifest;
+  const asOf =
+    typeof data.asOf === 'number' ? dayBefore(due || Date.now(), epochs?.timezone, data.asOf) : data.asOf;
   const file = data.source.replaceAll('{epoch}', String(epoch));
   const written = () => statSync(file, { throwIfNoEntry: false })?.mtimeMs;
   const before = written();
@@ -33,7 +49,7 @@ export async function readRecords(
     inputError(file, `it is older than ${data.maxAgeSeconds} seconds`);
   const readings = await readFiles(
     schema,
-    tableFiles([file], [bank], { file, schema, dialects: {} }),
+    selected(tableFiles([file], [bank], { file, schema, dialects: {} }), schema, { asOf, where: data.where }),
     () => {},
   );
   if (written() !== before) inputError(file, 'it changed while it was read');

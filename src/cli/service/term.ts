@@ -228,7 +228,8 @@ export class Term {
     const start = performance.now();
     if (start < (approach.unreadable?.retryAt ?? 0)) return false;
     try {
-      const { dataset, ...how } = await readRecords(this.around.config, this.era.manifest, epoch);
+      const due = Math.max(approach.due, this.roll.due(epoch));
+      const { dataset, ...how } = await readRecords({ ...this.around.config, due }, this.era.manifest, epoch);
       approach.dataset = dataset;
       approach.taking = { scheduled: null, records: dataset.size, ...how };
       delete approach.unreadable;

@@ -1,4 +1,6 @@
 import { InvalidArgumentError, Option } from 'commander';
+import { CONDITION_FORM, parseCondition } from '../../data/dialects/condition.js';
+import { parseDay } from '../../data/schema/date.js';
 import {
   MOST_VOTING_TO_ALL,
   OPENINGS_MODES,
@@ -162,3 +164,23 @@ export function compressOption(): Option {
     'measure naive broadcast compressed however large the books are (default: up to 2 MiB of them)',
   );
 }
+
+/** `--as-of`, of commands that read banks' files. */
+export const asOfOption = (): Option =>
+  new Option(
+    '--as-of <yyyy-mm-dd>',
+    'read rows up to this day, by the field that the schema names under "asOf"',
+  ).argParser((text) => {
+    if (parseDay(text) === null) throw new InvalidArgumentError('It is no such day.');
+    return text;
+  });
+
+/** `--where`, likewise. */
+export const whereOption = (): Option =>
+  new Option(
+    '--where <condition>',
+    'read rows that meet it, as "currency = EUR|USD"; may be repeated',
+  ).argParser((text, earlier: readonly string[] = []) => {
+    if (parseCondition(text) === null) throw new InvalidArgumentError(`It is not ${CONDITION_FORM}.`);
+    return [...earlier, text];
+  });

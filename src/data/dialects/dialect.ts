@@ -3,6 +3,7 @@ import { compileDateFormat } from '../schema/date-format.js';
 import { type Field, MAX_FIELDS, MAX_FORMATS, MAX_SCALE, type NormaliseStep } from '../schema/field.js';
 import { stepsIssue } from '../schema/field-check.js';
 import { defineSteps, isPlainObject } from '../schema/normalise-json.js';
+import { CONDITION_FORM, parseCondition } from './condition.js';
 import { MAX_CELLS } from './csv.js';
 import { type Debits, debitsProblem } from './debits.js';
 import { ENCODINGS, type Encoding } from './table-encoding.js';
@@ -74,6 +75,11 @@ export interface Dialect {
   readonly zone: string | null;
   /** Whether digits of a time finer than a millisecond are dropped; else they must be zeros. */
   readonly dropMicroseconds: boolean;
+  /**
+   * Conditions that a row must all meet to be read, as `currency = EUR|USD` or `booked >= 2025-01-01`. A field is compared by its
+   * value, any other column as text. What they leave out is counted in a notice.
+   */
+  readonly where: readonly string[];
 }
 
 /** RFC 4180 in UTF-8, with a point before the fraction and nothing between thousands. */
@@ -97,6 +103,7 @@ export const PLAIN_DIALECT: Dialect = {
   serialDates: false,
   zone: null,
   dropMicroseconds: false,
+  where: [],
 };
 
 /** What may stand between cells: the last is U+0001, as Hive and FIX have it. */
@@ -141,6 +148,7 @@ const CHECKS: { readonly [M in keyof Dialect]: (value: unknown) => string | null
       ? null
       : 'is not "Z" or an offset such as "+01:00"',
   dropMicroseconds: flag,
+  where: listOf((value) => parseCondition(value) !== null, MAX_FIELDS, `conditions: ${CONDITION_FORM}`),
 };
 
 function flag(value: unknown): string | null {

@@ -67,7 +67,7 @@ function otherNumbers(field: NumberField, text: string, dialect: Dialect): strin
 }
 
 /** Ways to write a day that banks' files have; each is an example of its kind. */
-const USUAL_FORMATS = [
+export const USUAL_FORMATS = [
   ...['d.M.yyyy', 'd/M/yyyy', 'M/d/yyyy', 'd-M-yyyy', 'yyyy/M/d', 'yyyy.M.d', 'yyyyMMdd'],
   ...['d.M.yy', 'd/M/yy', 'M/d/yy', 'd-MMM-yy', 'd-MMM-yyyy', 'd MMM yyyy', 'MMM d, yyyy'],
   ...['dMMMyyyy', 'dMMMyy', 'yyyy.M.d.', 'd.M.yyyy.'],

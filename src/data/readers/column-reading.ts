@@ -1,5 +1,6 @@
 import type { Dialect } from '../dialects/dialect.js';
 import type { Field } from '../schema/field.js';
+import { masked } from '../schema/sensitive.js';
 import { formatValue, type Value } from '../schema/value.js';
 
 /** Cells of a column that are kept to be shown. */
@@ -43,7 +44,7 @@ export interface ColumnReading {
 }
 
 /** What databases and spreadsheets write for nothing. A person may be called Null: it is only said. */
-const NULL_WORD = /^(\\N|null|\(null\)|<null>|n\/a|#n\/a|<na>|nan)$/i;
+export const NULL_WORD = /^(\\N|null|\(null\)|<null>|n\/a|#n\/a|<na>|nan)$/i;
 
 /** Gathers a {@link ColumnReading} as rows are read. */
 export class ColumnReader {
@@ -90,6 +91,13 @@ export class ColumnReader {
   }
 
   read(column: string | null): ColumnReading {
+    const { sensitive } = this.#field;
+    const hide = ({ line, text, value }: CellSample): CellSample => ({
+      line,
+      text: masked(this.#field, text),
+      value: masked(this.#field, value),
+    });
+    const told = ({ noted }: Noted) => (noted && sensitive ? { ...noted, first: hide(noted.first) } : noted);
     return {
       field: this.#field.name,
       column,
@@ -97,10 +105,10 @@ export class ColumnReader {
       empty: this.#empty,
       bad: this.#bad,
       firstBad: this.#firstBad,
-      samples: this.#samples,
-      surplus: this.#surplus.noted,
-      thousandfold: this.#hasPoint ? null : this.#grouped.noted,
-      nullWords: this.#nullWords.noted,
+      samples: this.#samples.map(hide),
+      surplus: told(this.#surplus),
+      thousandfold: this.#hasPoint ? null : told(this.#grouped),
+      nullWords: told(this.#nullWords),
     };
   }
 }
@@ -144,7 +152,7 @@ function markNotice({ surplus, thousandfold }: ColumnReading, field: Field): str
       ? `${count === 1 ? 'the value with a mark has' : `all ${count} values with a mark have`} three digits after it`
       : `${count} ${count === 1 ? 'value has' : 'values have'} more than ${field.scale} digits after the mark, the surplus all zeros`;
   const told = `${what}, such as ${JSON.stringify(first.text.trim())} in line ${first.line}, read as ${first.value}`;
-  return /(^|\D)[0-9]{1,3}\D[0-9]{3}(\D|$)/.test(first.text)
+  return field.sensitive || /(^|\D)[0-9]{1,3}\D[0-9]{3}(\D|$)/.test(first.text)
     ? `${told}; if the mark is one for thousands, declare it`
     : told;
 }

@@ -2,10 +2,11 @@ import { ConcordatError } from '../../crypto/encoding/error.js';
 import { type CsvRow, type CsvSyntaxError, parseCsv } from '../dialects/csv.js';
 import type { Dialect } from '../dialects/dialect.js';
 import type { Schema } from '../schema/schema.js';
+import { hasSensitive } from '../schema/sensitive.js';
 import { malformedHint, missingHint } from './header-hint.js';
 import type { TableHead } from './source-row.js';
 import { tableError } from './table-error.js';
-import type { TableText } from './table-text.js';
+import { type TableText, withoutWord } from './table-text.js';
 import type { TextInPieces } from './text-pieces.js';
 
 /**
@@ -19,7 +20,9 @@ export function csvTable(
   dialect: Dialect,
   schema?: Schema,
 ): TableHead & { readonly rows: Generator<CsvRow> } {
-  const { text, notices } = source;
+  const { text } = source;
+  // Without a schema nobody knows what is sensitive.
+  const notices = schema && !hasSensitive(schema) ? source.notices : source.notices.map(withoutWord);
   // Names of columns in another encoding than it was read in match nothing.
   const hinted = (hint: typeof missingHint) => (): string | null =>
     [schema && hint(schema, text, dialect), ...notices].filter(Boolean).join('; ') || null;

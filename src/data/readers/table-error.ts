@@ -81,6 +81,8 @@ export type TableError =
       readonly line: number;
       readonly limit: number;
     }
+  /** A condition of `where` that cannot be tested on this table. */
+  | { readonly code: 'CSV_FILTER_INVALID'; readonly file: string; readonly reason: string }
   /** A row that is no record. */
   | ({ readonly code: 'CSV_ROW_INVALID' } & BadRow);
 
@@ -104,6 +106,8 @@ function describe(detail: TableError): string {
       const byte = detail.byte === null ? 'the end' : `byte 0x${detail.byte.toString(16).padStart(2, '0')}`;
       return `${byte} at offset ${detail.offset} ${detail.reason}`;
     }
+    case 'CSV_FILTER_INVALID':
+      return `a condition on rows: ${detail.reason}`;
     case 'CSV_MALFORMED':
       return detail.reason;
     case 'CSV_COLUMN_MISSING':

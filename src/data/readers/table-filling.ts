@@ -4,6 +4,7 @@ import type { Schema } from '../schema/schema.js';
 import { type ColumnReading, columnNotice } from './column-reading.js';
 import { type Header, matchHeader } from './header.js';
 import { nearestColumn } from './header-hint.js';
+import { cellDialect, RowFilter } from './row-filter.js';
 import type { SourceRow, TableHead } from './source-row.js';
 import { type BadRow, tableError } from './table-error.js';
 import { TableRows } from './table-rows.js';
@@ -24,6 +25,7 @@ export interface ReadTable {
 export class TableFilling {
   readonly #header: Header;
   readonly #rows: TableRows;
+  readonly #filter: RowFilter;
   readonly #end: () => Dataset;
 
   constructor(
@@ -36,16 +38,24 @@ export class TableFilling {
     this.#header = matchHeader(schema, head.name, head.header, dialect.debits, head.hint);
     const { end, ...filling } = Dataset.begin(schema);
     this.#end = end;
-    this.#rows = new TableRows(schema, this.#header, head.name, dialect, filling);
+    this.#rows = new TableRows(schema, this.#header, head.name, cellDialect(dialect), filling);
+    this.#filter = new RowFilter(schema, this.#header, head.name, dialect.where, (f, row) =>
+      this.#rows.peek(f, row),
+    );
   }
 
   /** The columns that are read, from 0. */
   get wanted(): ReadonlySet<number> {
-    return new Set([...this.#header.columnOf, ...this.#header.debitOf].filter((column) => column >= 0));
+    return new Set(
+      [...this.#header.columnOf, ...this.#header.debitOf, ...this.#filter.columns].filter(
+        (column) => column >= 0,
+      ),
+    );
   }
 
   add(rows: Iterable<SourceRow>): void {
     for (const row of rows) {
+      if (!this.#filter.keeps(row)) continue;
       this.#rows.add(row);
       const bad = this.#rows.firstBad;
       if (bad && !this.skipBadRows) tableError({ code: 'CSV_ROW_INVALID', ...bad });
@@ -61,6 +71,7 @@ export class TableFilling {
       ...head.notices,
       ...headerNotices(schema, this.#header),
       ...columns.flatMap((column, i) => columnNotice(column, schema.fields[i]!) ?? []),
+      ...this.#filter.notices,
       ...ofRows,
       ...(dataset.size === 0 ? ['has no records'] : []),
     ].map((notice) => `${head.name}: ${notice}`);

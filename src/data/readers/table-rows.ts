@@ -2,6 +2,7 @@ import { ConcordatError, isConcordatError } from '../../crypto/encoding/error.js
 import type { Dialect } from '../dialects/dialect.js';
 import type { Dataset, DatasetError } from '../records/dataset.js';
 import type { Schema } from '../schema/schema.js';
+import { discreetReason, hasSensitive, MASK } from '../schema/sensitive.js';
 import type { Value, ValueError } from '../schema/value.js';
 import { readCellAt } from './cell.js';
 import { ColumnReader, type ColumnReading } from './column-reading.js';
@@ -61,7 +62,10 @@ export class TableRows {
 
   get columns(): ColumnReading[] {
     const { columnOf, names } = this.header;
-    return this.#columns.map((column, i) => column.read(names[columnOf[i]!]?.trim() ?? null));
+    const columns = this.#columns.map((column, i) => column.read(names[columnOf[i]!]?.trim() ?? null));
+    if (!hasSensitive(this.schema)) return columns;
+    const bad = new Set(this.#bad.map(({ line }) => line));
+    return columns.map((each) => ({ ...each, samples: each.samples.filter(({ line }) => !bad.has(line)) }));
   }
 
   get notices(): string[] {
@@ -156,14 +160,24 @@ export class TableRows {
         return value;
       } catch (error) {
         if (!isConcordatError(error, 'VALUE_INVALID')) throw error;
-        const { reason } = (error as ConcordatError<ValueError>).detail;
-        const cell = cells[at.place]!.slice(0, MAX_CELL_SHOWN);
+        const text = cells[at.place]!;
+        // Whatever its column: what cannot be read there may have slipped out of a sensitive one.
+        const isHidden = (text.trim() !== '' || row.faults?.has(at.place)) && hasSensitive(this.schema);
+        const reason = isHidden
+          ? discreetReason(this.schema.fields[i]!)
+          : (error as ConcordatError<ValueError>).detail.reason;
+        const cell = isHidden ? MASK : text.slice(0, MAX_CELL_SHOWN);
         this.#columns[i]!.refuse(line, cell, reason);
         faults.push({ column: names[at.place]!.trim(), cell, reason });
         return undefined;
       }
     });
     return { values, faults };
+  }
+
+  /** The value of a field that has a column, without a note of it. @throws {@link ValueError} */
+  peek(field: number, row: SourceRow): Value {
+    return this.#valueOf(field, row, { place: this.header.columnOf[field]! });
   }
 
   /** The value of a field; `at` has the column that it, or what is wrong with it, is in. */

@@ -23,12 +23,12 @@ const KINDS: readonly (readonly [magic: string, kind: string])[] = [
   ['SQLite format 3', 'a database (SQLite): export the table as CSV'],
   ['%PDF', 'a PDF'],
   ['{\\rtf', 'a document (RTF)'],
-  ['{1:F01', 'a SWIFT message: convert it to CSV'],
+  ['{1:F01', 'a SWIFT message: name it .sta if it is an MT940'],
 ];
 
 /** Beginnings of texts that are no tables, after a byte-order mark and white space. */
 const TEXTS: readonly (readonly [pattern: RegExp, kind: string])[] = [
-  [/^<\?xml|^<Document[\s>]/, 'XML: convert it to CSV'],
+  [/^<\?xml|^<Document[\s>]/, 'XML: convert it to CSV, or name it .xml if it is camt.053'],
   [/^<(!doctype |html|head|body|meta|style|div)/i, 'HTML, perhaps a page that says why there is no file'],
   [/^<table/i, 'HTML, as some programs call a spreadsheet: open it in one, and save the sheet as CSV'],
   [/^OFXHEADER|^<OFX>/, 'an OFX statement: convert it to CSV'],
@@ -36,7 +36,7 @@ const TEXTS: readonly (readonly [pattern: RegExp, kind: string])[] = [
   [/^01,[^,\n]*,[^,\n]*,[0-9]{6},[0-9]{4},/, 'BAI2: convert it to CSV'],
   [/^101 [0-9 ]{9}[0-9 ]{10}[0-9]{6}/, 'NACHA: convert it to CSV'],
   [/^UNA.{6}|^UNB\+/, 'an EDIFACT message: convert it to CSV'],
-  [/^:20:[^\n]*\r?\n:(21|25)/, 'an MT940 statement: convert it to CSV'],
+  [/^:20:[^\n]*\r?\n:(21|25)/, 'an MT940 statement: name it .sta'],
   [/^[{[]\s*["{[]/, 'JSON: convert it to CSV'],
 ];
 
@@ -53,12 +53,19 @@ const TEXTS: readonly (readonly [pattern: RegExp, kind: string])[] = [
 export function decodeTable(file: string, bytes: Uint8Array, encoding: Encoding | null): TableText {
   const start = String.fromCharCode(...bytes.subarray(0, 16));
   for (const [magic, kind] of KINDS) if (start.startsWith(magic)) return notATable(file, kind);
-  const decoded =
-    encoding === null ? undeclared(file, bytes) : { ...declared(file, bytes, encoding), notices: [] };
+  const decoded = decodeText(file, bytes, encoding);
   const beginning = decoded.text.slice(0, 200).trimStart();
   for (const [pattern, kind] of TEXTS) if (pattern.test(beginning)) return notATable(file, kind);
   return decoded;
 }
+
+/** As {@link decodeTable}, of a text of any kind. */
+export function decodeText(file: string, bytes: Uint8Array, encoding: Encoding | null): TableText {
+  return encoding === null ? undeclared(file, bytes) : { ...declared(file, bytes, encoding), notices: [] };
+}
+
+/** A notice of {@link decodeText} without the word of the file that it quotes. */
+export const withoutWord = (notice: string): string => notice.replace(/: ".*"\)/s, ')');
 
 function notATable(file: string, kind: string): never {
   return tableError({ code: 'CSV_NOT_A_TABLE', file, kind });

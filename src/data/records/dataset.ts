@@ -1,6 +1,7 @@
 import { ConcordatError, isConcordatError } from '../../crypto/encoding/error.js';
 import type { Field } from '../schema/field.js';
 import type { Schema } from '../schema/schema.js';
+import { maskedKey } from '../schema/sensitive.js';
 import { readValue, type Value, valueError } from '../schema/value.js';
 import { inKeyOrder, KeyIndex, placeOf } from './key-order.js';
 import { decodeRecord, formatKey, keyDigest, recordDigest, writeRecord } from './record.js';
@@ -145,7 +146,7 @@ export class Dataset {
       const earlier = index.find(key);
       if (earlier >= 0) {
         const identical = !dropped.has(earlier) && store.holds(earlier, bytes);
-        duplicateKey(store.size, earlier, formatKey(schema, values), identical);
+        duplicateKey(store.size, earlier, maskedKey(schema, formatKey(schema, values)), identical);
       }
       index.add(store.add(bytes, key));
     };

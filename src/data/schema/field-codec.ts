@@ -119,17 +119,25 @@ const ruleCodec: Codec<ResolveRule> = mapped(
 const labels = (limit: number, what: string): Codec<readonly string[]> =>
   list(label, limit, what) as Codec<readonly string[]>;
 
-/** Whether a record may lack the field, and whether it then makes no claim: one byte, as it was before the latter could be said. */
-const lackCodec = oneOf(['required', 'optional', 'abstains'], 'optional');
+/** What a field may be beside its type: one byte, to whose list is added at the end, so that older schemas keep their digests. */
+const TRAITS = [
+  'required',
+  'optional',
+  'abstains',
+  'required sensitive',
+  'optional sensitive',
+  'abstains sensitive',
+  'required as-of',
+] as const;
 
-type EncodedField = Omit<FieldCommon, 'optional' | 'empty' | 'min' | 'max'> & {
-  readonly lack: 'required' | 'optional' | 'abstains';
+type EncodedField = Omit<FieldCommon, 'optional' | 'empty' | 'min' | 'max' | 'sensitive' | 'asOf'> & {
+  readonly traits: (typeof TRAITS)[number];
 };
 
 const commonCodec = struct<EncodedField>({
   name,
   columns: labels(MAX_COLUMNS, 'columns'),
-  lack: lackCodec,
+  traits: oneOf(TRAITS, 'optional'),
   normalise: list(stepCodec, MAX_STEPS, 'normalise') as Codec<readonly NormaliseStep[]>,
   resolve: ruleCodec,
   tolerance: nullable(integerCodec),
@@ -153,16 +161,25 @@ const kindCodec = union<{ [K in FieldKind as K['type']]: Omit<K, 'type'> } & { b
 export const fieldCodec: Codec<Field> = {
   write: (writer, field) => {
     const lack = !field.optional ? 'required' : field.empty === 'abstain' ? 'abstains' : 'optional';
-    commonCodec.write(writer, { ...field, lack });
+    const traits = field.asOf ? 'required as-of' : field.sensitive ? (`${lack} sensitive` as const) : lack;
+    commonCodec.write(writer, { ...field, traits });
     const { min = null, max = null } = field;
     const scale = field.type === 'decimal' ? field.scale : null;
     kindCodec.write(writer, min === null && max === null ? field : { type: 'bounded', scale, min, max });
   },
   read: (reader) => {
-    const { lack, ...common } = commonCodec.read(reader);
+    const { traits, ...common } = commonCodec.read(reader);
+    const [lack, mark] = traits.split(' ');
     const optional = lack !== 'required';
     const empty = lack === 'abstains' ? ({ empty: 'abstain' } as const) : {};
-    return { ...common, optional, ...empty, ...readKind(reader) };
+    return {
+      ...common,
+      optional,
+      ...empty,
+      ...(mark === 'sensitive' && { sensitive: true }),
+      ...(mark === 'as-of' && { asOf: true }),
+      ...readKind(reader),
+    };
   },
 };
 

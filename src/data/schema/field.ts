@@ -87,6 +87,10 @@ export interface FieldCommon {
   readonly min?: bigint;
   /** The greatest, likewise. */
   readonly max?: bigint;
+  /** Its values are masked in all that is written for people. It changes nothing of what banks learn from each other. */
+  readonly sensitive?: true;
+  /** It is the date that the schema names under `asOf`. */
+  readonly asOf?: true;
 }
 
 /** One column of the reconciled table. */

@@ -18,6 +18,8 @@ const schemaShape = v.strictObject({
   version: v.number(),
   absence: v.picklist(['vote', 'abstain']),
   key: strings,
+  asOf: v.optional(v.string()),
+  questions: v.optional(v.array(v.unknown()), []),
   fields: plainObject,
 });
 
@@ -25,6 +27,7 @@ const common = {
   columns: v.optional(strings),
   optional: v.optional(v.boolean(), false),
   empty: v.optional(v.picklist(['value', 'abstain'])),
+  sensitive: v.optional(v.boolean(), false),
   normalise: v.optional(stepsShape, []),
   resolve: v.optional(
     v.union(
@@ -73,7 +76,9 @@ type FieldJson = v.InferOutput<typeof fieldShape>;
  *   record that lacks the field makes no claim for it; `normalise`: no step;
  * - `resolve`: `majority`; `tolerance`: none, else a number as text, in the field's unit at its scale, in days for a date
  *   and milliseconds for a timestamp;
- * - `min`, `max` of an integer or a decimal: none, else a number as text; a record beyond them is refused.
+ * - `min`, `max` of an integer or a decimal: none, else a number as text; a record beyond them is refused;
+ * - `sensitive`: false; `asOf`, beside `key`: the date field that a reading as of a day goes by, none;
+ * - `questions`, which `concordat schema infer` leaves: a schema that still has one is refused.
  *
  * A member it does not know is refused, so that a misspelt one is not quietly without effect.
  *
@@ -97,12 +102,20 @@ type FieldJson = v.InferOutput<typeof fieldShape>;
  * ```
  */
 export function defineSchema(json: unknown): Schema {
-  const { fields, ...rest } = checked(schemaShape, json, '');
+  const { fields, asOf, questions, ...rest } = checked(schemaShape, json, '');
+  if (questions.length > 0)
+    schemaError(
+      'questions',
+      `${questions.length} still open: settle each in the schema, then delete it from the list`,
+    );
+  if (asOf !== undefined && !Object.hasOwn(fields, asOf))
+    schemaError('asOf', `${JSON.stringify(asOf)} is not a field`);
   return buildSchema({
     ...rest,
-    fields: Object.entries(fields).map(([name, field]) =>
-      defineField(name, checked(fieldShape, field, `fields.${name}`)),
-    ),
+    fields: Object.entries(fields).map(([name, field]) => ({
+      ...defineField(name, checked(fieldShape, field, `fields.${name}`)),
+      ...(name === asOf && { asOf: true }),
+    })),
   });
 }
 
@@ -149,6 +162,7 @@ function defineField(name: string, json: FieldJson): Field {
     columns: json.columns?.map((column) => column.normalize('NFC')) ?? [name],
     optional: json.optional,
     ...(json.empty === 'abstain' && { empty: json.empty }),
+    ...(json.sensitive && { sensitive: true }),
     normalise: json.normalise.map(defineStep),
     resolve: json.resolve,
     tolerance: defineNumber(name, json, 'tolerance'),

@@ -58,6 +58,7 @@ export function buildSchema(body: SchemaBody): Schema {
   if (!Number.isInteger(body.version) || body.version < 1 || body.version >= 2 ** 32)
     schemaError('version', 'is not an integer from 1 to 2^32 - 1');
   checkFields(body);
+  checkAsOf(body);
   const keyIndexes = checkKey(body);
   const digest = hash('schema', encode(bodyCodec, body));
   const fields = Object.freeze(body.fields.map((field) => Object.freeze(field)));
@@ -100,6 +101,13 @@ function checkFields({ fields }: SchemaBody): void {
       ownerOf.set(columnKey(column), field.name);
     }
   }
+}
+
+function checkAsOf({ fields }: SchemaBody): void {
+  const [field, second] = fields.filter(({ asOf }) => asOf);
+  if (second) schemaError('asOf', 'names two fields');
+  if (field && (field.type !== 'date' || field.optional || field.sensitive))
+    schemaError('asOf', `"${field.name}" must be a date that is neither optional nor sensitive`);
 }
 
 const fieldPath = (field: Field, issue: FieldIssue): string => `fields.${field.name}.${issue.path}`;

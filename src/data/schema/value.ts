@@ -5,6 +5,7 @@ import { compileDateFormat, type DateReader } from './date-format.js';
 import { type Field, MAX_INTEGER } from './field.js';
 import { composed, normaliseText } from './normalise.js';
 import { plainDecimal } from './plain-forms.js';
+import { MASK } from './sensitive.js';
 
 /**
  * A cell. By the field's type: integer, the number; decimal, the number times 10^scale; date, days since 1970-01-01;
@@ -137,33 +138,37 @@ export function readValue(field: Field, text: string): Value {
   return parseValue(field, normaliseText(field.normalise, text));
 }
 
+const quoted = (field: Field, text: string): string => (field.sensitive ? MASK : shown(text));
+
 function readKind(field: Field, text: string): Value {
   switch (field.type) {
     case 'integer':
       return (
         (text.includes('.') ? null : parseDecimal(text, 0)) ??
-        valueError(field.name, `${shown(text)} is not an integer`)
+        valueError(field.name, `${quoted(field, text)} is not an integer`)
       );
     case 'decimal':
       return (
         parseDecimal(text, field.scale) ??
         valueError(
           field.name,
-          `${shown(text)} is not a decimal of at most ${field.scale} digits after the point`,
+          `${quoted(field, text)} is not a decimal of at most ${field.scale} digits after the point`,
         )
       );
     case 'date':
       return (
-        readDate(field, text) ?? valueError(field.name, `${shown(text)} is not a date in ${expected(field)}`)
+        readDate(field, text) ??
+        valueError(field.name, `${quoted(field, text)} is not a date in ${expected(field)}`)
       );
     case 'timestamp':
       return (
-        parseTimestamp(text) ?? valueError(field.name, `${shown(text)} is not an ISO 8601 time with a zone`)
+        parseTimestamp(text) ??
+        valueError(field.name, `${quoted(field, text)} is not an ISO 8601 time with a zone`)
       );
     case 'boolean':
       if (/^(true|t|yes|y|1)$/i.test(text)) return true;
       if (/^(false|f|no|n|0)$/i.test(text)) return false;
-      return valueError(field.name, `${shown(text)} is not a boolean`);
+      return valueError(field.name, `${quoted(field, text)} is not a boolean`);
     default:
       return text;
   }
@@ -192,8 +197,13 @@ const expected = (field: DateField): string => ['yyyy-MM-dd', ...field.formats].
 /** Compiled formats of each list, for as long as the list lives. */
 const readers = new WeakMap<readonly string[], readonly DateReader[]>();
 
-function readDate({ name, formats, pivot }: DateField, text: string): bigint | null {
-  return readDay(name, formats, pivot, text);
+function readDate({ name, formats, pivot, sensitive }: DateField, text: string): bigint | null {
+  try {
+    return readDay(name, formats, pivot, text);
+  } catch (error) {
+    if (!sensitive) throw error;
+    return valueError(name, `${MASK} is two days in ${formats.join(', ')}`);
+  }
 }
 
 /**

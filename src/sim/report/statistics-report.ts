@@ -2,6 +2,7 @@ import type { Outcome } from '../../data/outcome/outcome.js';
 import { statisticsOutliers } from '../../data/records/outliers.js';
 import { FIGURES, type OpenedStatistics, statisticsFields } from '../../data/records/statistics.js';
 import { divideHalfEven } from '../../data/resolve/order.js';
+import { masked } from '../../data/schema/sensitive.js';
 import { formatValue } from '../../data/schema/value.js';
 import type { Manifest } from '../../protocol/consortium/manifest.js';
 import { leastSummed } from '../../protocol/drafts/value.js';
@@ -41,8 +42,8 @@ export function statisticsReport(
       return {
         field: field.name,
         count: String(count),
-        sum: formatValue(field, sum),
-        mean: count > 0n ? formatValue(field, divideHalfEven(sum, count)) : null,
+        sum: masked(field, formatValue(field, sum)),
+        mean: count > 0n ? masked(field, formatValue(field, divideHalfEven(sum, count))) : null,
       };
     }),
     outliers: outliers.map(({ bank, field, figure }) => ({ bank: opened.banks[bank]!, field, figure })),

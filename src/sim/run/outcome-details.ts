@@ -2,8 +2,10 @@ import { toHex } from '../../crypto/encoding/bytes.js';
 import type { Explanation, Outcome, OutcomeRow, Tolerated, Unopened } from '../../data/outcome/outcome.js';
 import { formatKey } from '../../data/records/record.js';
 import type { Schema } from '../../data/schema/schema.js';
+import { hasSensitive } from '../../data/schema/sensitive.js';
 import type { Value } from '../../data/schema/value.js';
 import type { Parameters } from '../../protocol/consortium/parameters.js';
+import { Masking } from '../report/masking.js';
 import { type NamedBreak, nameBreak } from '../report/named-break.js';
 import { tellRevealed } from '../report/revealed.js';
 import type { Timeline } from '../report/timeline.js';
@@ -30,6 +32,8 @@ export interface OutcomeDetails {
   readonly rows: readonly OutcomeRow[];
   /** Where inputs differ from the result; empty without agreement. */
   readonly breaks: readonly NamedBreak[];
+  /** Only where fields are sensitive, and so masked in `breaks` and `explanations`: the same breaks with their values. */
+  readonly unmaskedBreaks?: readonly NamedBreak[];
   /** Numbers within their field's tolerance of the agreed one, by row and field: no breaks. */
   readonly tolerated: readonly Tolerated[];
   /** Banks whose versions of disputed keys were to be opened and could not be. */
@@ -71,16 +75,31 @@ export function nameOutcome(
   schema: Schema,
   outcome: Outcome,
   told: Pick<Outcome, 'breaks' | 'tolerated' | 'explanations'> = outcome,
-): Pick<OutcomeDetails, 'schema' | 'rows' | 'breaks' | 'tolerated' | 'unopened' | 'explanations'> {
+): Pick<
+  OutcomeDetails,
+  'schema' | 'rows' | 'breaks' | 'unmaskedBreaks' | 'tolerated' | 'unopened' | 'explanations'
+> {
   const { rows, unopened = [] } = outcome;
   const byKey = new Map(rows.map((row) => [toHex(row.keyDigest), row]));
-  return {
+  const named = {
     schema,
     rows,
     breaks: told.breaks.map((each) => nameBreak(schema, each, (key) => byKey.get(toHex(key)))),
     tolerated: told.tolerated ?? [],
     unopened,
     explanations: nameExplanations(schema, rows, told.explanations),
+  };
+  if (!hasSensitive(schema)) return named;
+  const masking = new Masking(schema);
+  return {
+    ...named,
+    breaks: named.breaks.map((each) => masking.masked(each)),
+    unmaskedBreaks: named.breaks.map((each) => masking.labelled(each)),
+    explanations: named.explanations.map((each) => ({
+      ...each,
+      key: masking.key(each.key),
+      value: masking.value(each.field, each.value),
+    })),
   };
 }
 

@@ -30,7 +30,7 @@ export const BANKS = ['a', 'b', 'c', 'd'];
 export const PASSWORD = 'correct horse battery';
 export const suite = defaultSuite(await loadBls());
 const random = (length: number) => crypto.getRandomValues(new Uint8Array(length));
-const schema = defineSchema({
+const SCHEMA = defineSchema({
   name: 'x',
   version: 1,
   absence: 'abstain',
@@ -45,7 +45,7 @@ export function newKeys(id: string) {
   return { secrets, keystore, published: joiningKeys(suite.bls, secrets, id, random(32)) };
 }
 
-export function founded(keys: readonly ReturnType<typeof newKeys>[]): Manifest {
+export function founded(keys: readonly ReturnType<typeof newKeys>[], schema = SCHEMA): Manifest {
   const banks = keys.map(({ published }) => published);
   const proposal = propose(
     { name: 'x', faults: 1, schema, parameters: { ...DEFAULT_PARAMETERS, delta: 400 }, banks },

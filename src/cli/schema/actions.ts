@@ -1,0 +1,99 @@
+import { existsSync } from 'node:fs';
+import { isConcordatError } from '../../crypto/encoding/error.js';
+import { defineDialect } from '../../data/dialects/dialect.js';
+import { inferSchema } from '../../data/infer/infer.js';
+import { csvSample, type Sample } from '../../data/infer/sample.js';
+import type { SourceRow } from '../../data/readers/source-row.js';
+import { MAX_TABLE_BYTES } from '../../data/readers/table-reader.js';
+import { statementSchema } from '../../data/statements/schemas.js';
+import { openSource } from '../../node/sources/open.js';
+import { jsonText } from '../files/artifacts.js';
+import { bankNames, readInput, readJson, sizeOfInput } from '../files/input.js';
+import { expectNew, PUBLIC_FILE, writeNewFiles } from '../files/new-files.js';
+import { dialectBeside } from '../files/tables.js';
+import { counted } from '../terminal/amount.js';
+import { inputError } from '../terminal/cli-error.js';
+import { printable } from '../terminal/printable.js';
+
+/** Options of both commands. */
+export interface SchemaFlags {
+  readonly out?: string;
+  readonly json?: boolean;
+}
+
+/** Those of `infer`. */
+export interface InferFlags extends SchemaFlags {
+  readonly name: string;
+  readonly rows: number;
+}
+
+/** `concordat schema ready`. */
+export function ready(name: string, flags: SchemaFlags): void {
+  deliver(statementSchema(name), flags, [`Written to ${flags.out}.`]);
+}
+
+/** `concordat schema infer`. */
+export async function infer(files: readonly string[], flags: InferFlags): Promise<void> {
+  if (flags.out !== undefined) expectNew(flags.out);
+  const samples: Sample[] = [];
+  for (const [i, bank] of bankNames(files).entries())
+    samples.push(await sampleOf(bank, files[i]!, flags.rows));
+  const proposed = inferSchema(flags.name, samples);
+  deliver(proposed, flags, [
+    ...proposed.questions.map(({ about, question }, i) => `${i + 1}. ${about}: ${question}`),
+    '',
+    `${flags.out} has these ${counted(proposed.questions.length, 'question')}, and is refused until each is settled and deleted.`,
+  ]);
+}
+
+function deliver(schema: object, { out, json }: SchemaFlags, told: readonly string[]): void {
+  const text = jsonText(schema);
+  if (out !== undefined) writeNewFiles([{ path: out, text, mode: PUBLIC_FILE }]);
+  process.stdout.write(
+    json || out === undefined ? text : `${told.map((line) => printable(line)).join('\n')}\n`,
+  );
+}
+
+async function sampleOf(bank: string, file: string, limit: number): Promise<Sample> {
+  const beside = dialectBeside(file);
+  const isDeclared = existsSync(beside);
+  const declared = (isDeclared ? readJson(beside) : {}) as Sample['dialect'];
+  try {
+    const sample =
+      /\.(csv|tsv|txt)$/i.test(file) && sizeOfInput(file) <= MAX_TABLE_BYTES
+        ? csvSample({ bank, file }, readInput(file), declared, limit)
+        : await sourceSample(bank, file, declared, limit);
+    const doubt = `${beside} counts instead of what is proposed here. Has it all of that?`;
+    return isDeclared ? { ...sample, doubts: [...sample.doubts, doubt] } : sample;
+  } catch (cause) {
+    if (!isConcordatError(cause) || 'file' in cause.detail || 'source' in cause.detail) throw cause;
+    return inputError(cause.code === 'DIALECT_INVALID' ? beside : file, cause.message, {}, { cause });
+  }
+}
+
+async function sourceSample(
+  bank: string,
+  name: string,
+  dialect: Sample['dialect'],
+  limit: number,
+): Promise<Sample> {
+  const source = await openSource(name, { dialect: defineDialect(dialect) });
+  try {
+    const rows: SourceRow[] = [];
+    for await (const batch of source.batches()) {
+      for (const row of batch) rows.push(row);
+      if (rows.length > limit) break;
+    }
+    const doubts = source.notices.map((notice) => `Is this as it should be: ${notice}?`);
+    return {
+      bank,
+      columns: source.header.cells,
+      rows: rows.slice(0, limit),
+      isWhole: rows.length <= limit,
+      dialect,
+      doubts,
+    };
+  } finally {
+    await source.close();
+  }
+}

@@ -1,0 +1,83 @@
+import { readdirSync } from 'node:fs';
+import { afterAll, describe, expect, it } from 'vitest';
+import type { ProposedSchema } from '../../../src/data/infer/infer.js';
+import { defineSchema } from '../../../src/data/schema/schema-json.js';
+import { concordat, ROOT, refusal } from '../built.js';
+import { Folder } from '../folder.js';
+
+const folder = new Folder();
+afterAll(() => folder.remove());
+const run = (...args: string[]) => concordat(folder.path, ...args);
+const infer = async (...args: string[]): Promise<ProposedSchema> =>
+  JSON.parse((await run('schema', 'infer', ...args)).stdout);
+const asked = ({ questions }: ProposedSchema, what: string) =>
+  questions.flatMap(({ about, question }) => (about === what ? [question] : [])).join('\n');
+
+describe('a proposed schema', () => {
+  it.each([
+    [['01/02/2025', '03/04/2025'], 'date', /d\/M\/yyyy and as M\/d\/yyyy/],
+    [['01/02/2025', '03/24/2025'], 'date', /^$/],
+    [['24/02/2025', '03/24/2025'], 'string', /look like days/],
+    [['3-Feb-25'], 'date', /two digits/],
+    [['20250131'], 'date', /digits alone/],
+    [['45657'], 'integer', /spreadsheets count/],
+    [['771', '00772'], 'string', /Line 3 has a leading zero/],
+    [['12345678901234567890'], 'string', /16 digits/],
+    [['1.234', '5.678'], 'decimal', /thousands/],
+    [['1.234,56'], 'decimal', /"scale" of 2/],
+    [['1.2E+19'], 'string', /exponent/],
+    [['771', '(772)'], 'string', /negative/],
+    [['771', 'NULL'], 'string', /nulls/],
+    [['771', '772', '77O'], 'string', /not that in line 4/],
+    [['2025-01-01 10:00:00'], 'string', /zone/],
+    [['2025-01-01T10:00:00Z'], 'timestamp', /^$/],
+    [['771', ''], 'integer', /empty/],
+    [['Meier '], 'string', /space/],
+    [[''], 'string', /no value/],
+  ])('takes %j for a %s, asks what is in doubt, and quotes no cell', async (cells, type, question) => {
+    const proposed = await infer(
+      folder.write('a.csv', `k,v\n${cells.map((cell, i) => `${i},"${cell}"\n`).join('')}`),
+    );
+    expect(proposed.fields.v!.type).toBe(type);
+    expect(asked(proposed, 'fields.v')).toMatch(question);
+    expect(asked(proposed, 'dialects.a')).toBe('');
+    for (const cell of cells.filter(Boolean)) expect(JSON.stringify(proposed)).not.toContain(cell);
+  });
+
+  it('is refused until its last question is gone, and then reads each bank in its own way', async () => {
+    const files = [
+      folder.write('a.csv', 'Id;Day;Sum\n1;31.01.2025;1.234,50\n'),
+      folder.write('b.csv', 'id,day,sum\n1,1/31/2025,1234.5\n'),
+    ];
+    const { dialects: _, ...schema } = await infer('--out', 's.json', '--json', ...files);
+    expect(() => defineSchema(schema)).toThrow('still open');
+    folder.alter('s.json', { questions: schema.questions.slice(-1) });
+    expect(refusal(await run('reconcile', '--schema', 's.json', ...files), 2)).toContain('1 still open');
+    folder.alter('s.json', { questions: [] });
+    expect(refusal(await run('schema', 'infer', '--out', 's.json', ...files), 2)).toContain('exists');
+    const { stdout } = await run('check', '--schema', 's.json', '--json', ...files);
+    expect(stdout.match(/"value": "(2025-01-31|1234.50)"/g)).toHaveLength(4);
+  });
+
+  it('says what it has not seen or cannot read', async () => {
+    const proposed = await infer(
+      '--rows',
+      '4',
+      folder.write('a.csv', 'k,__proto__,\n1,a,\n1,b,\n2,a,\ntotal\n3,c,\n'),
+      folder.write('b.csv', 'k,__proto__,w\n1,a,b\n'),
+    );
+    expect(proposed.key).toEqual(['k', 'proto']);
+    expect(asked(proposed, 'dialects.a')).toMatch(/first 4 rows.*Line 5.*Column 3.*does not read/s);
+    expect(asked(proposed, 'fields.w')).toContain('no such column at a');
+  });
+
+  it('comes of real files, and of other sources', async () => {
+    const real = `${ROOT}/examples/failed-banks`;
+    const file = readdirSync(real).find((name) => name.endsWith('.csv'));
+    expect((await infer(`${real}/${file}`)).fields.closing_date!.type).toBe('date');
+    expect((await infer(`${ROOT}/examples/statements/owner.sta`)).fields).toMatchObject({
+      account: { type: 'string' },
+      amount: { type: 'decimal' },
+    });
+  });
+});
