@@ -35,7 +35,7 @@ import { readSchema } from '../files/input.js';
 import { SECRET_FILE, writeNewFiles } from '../files/new-files.js';
 import { expectName, newKeystore, showMnemonic } from '../files/new-keys.js';
 import { expectDirectory } from '../files/output.js';
-import { Checked, expectGuarded, storeOf } from '../service/config.js';
+import { Checked, expectGuarded, hasLog, storeOf } from '../service/config.js';
 import { address, addressOf, configSchema, epochsSchema, section, whole } from '../service/config-schema.js';
 import { consortiumLines } from '../summary/consortium-lines.js';
 import { expectKnownBanks } from '../summary/known-banks.js';
@@ -83,6 +83,14 @@ export async function initNode(file: string, flags: InitFlags): Promise<void> {
   const config = join(out, 'node.json');
   // Or a bank that has lost its log would be given a new one.
   if (existsSync(config)) usageError(`${config} is there: this bank is set up`);
+  if (existsSync(join(out, 'manifest.json')) && !hasLog(join(out, 'state'), 0))
+    usageError(
+      `${out} has a manifest and no log, so this bank may have signed: write ${config}, and start with --log lost`,
+    );
+  if (!/:\/\/|\{epoch\}/.test(flags.data) && !existsSync(flags.data))
+    process.stderr.write(
+      `concordat: ${printable(`--data: ${flags.data} is not there; the node will wait for it`)}\n`,
+    );
   for (const folder of [out, exchange]) {
     expectDirectory(folder);
     mkdirSync(folder, { recursive: true });
@@ -107,12 +115,12 @@ export async function initNode(file: string, flags: InitFlags): Promise<void> {
     secrets.erase(),
   );
 
-  writeOnce(join(out, 'manifest.json'), manifestDocument(manifest), OTHER);
   for (const folder of ['state', 'successors'])
     mkdirSync(join(out, folder), { recursive: true, mode: 0o700 });
   await (
     await BankStore.open({ directory: storeOf(join(out, 'state'), 0), manifest, bank, log: 'init' })
   ).close();
+  writeOnce(join(out, 'manifest.json'), manifestDocument(manifest), OTHER);
   const document = {
     bank,
     keys: {
@@ -157,9 +165,10 @@ async function found(
   suite: Suite,
 ): Promise<Manifest> {
   const { bls } = suite;
-  const own = existsSync(among.files.keys)
-    ? readOneOf(among.files.keys, ['keys']).keys
-    : joiningKeys(bls, secrets, among.bank, crypto.getRandomValues(new Uint8Array(32)));
+  const nonce = existsSync(among.files.keys)
+    ? readOneOf(among.files.keys, ['keys']).keys.genesisNonce
+    : crypto.getRandomValues(new Uint8Array(32));
+  const own = joiningKeys(bls, secrets, among.bank, nonce);
   const banks = await round(among, 'keys', keysDocument(own), ({ keys }) => keys);
   const proposal = propose({ ...agreed, banks }, bls);
   const share = revealShare(proposal, own, bls, secrets);

@@ -113,3 +113,7 @@ export function expectGuarded(path: string, kind: 'secret' | 'trusted'): void {
     kind === 'secret' ? 'others have access to it: chmod go=' : 'anybody may change it: chmod o-w';
   inputError(path, `its mode is ${(stats.mode & 0o777).toString(8)}, so ${advice}`);
 }
+
+/** Whether the store of the manifest that begins with this epoch has its log. */
+export const hasLog = (directory: string, first: number): boolean =>
+  existsSync(join(storeOf(directory, first), 'log'));

@@ -1,3 +1,6 @@
+import { existsSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { equalBytes } from '../../crypto/encoding/bytes.js';
 import { decode } from '../../crypto/encoding/encoding.js';
 import { KeylessNode } from '../../node/host/keyless-node.js';
 import { Node } from '../../node/host/node.js';
@@ -16,11 +19,13 @@ import { connectSigner } from '../../node/signer/connect.js';
 import { extendChain, sealedEpochCodec } from '../../protocol/seal/sealed-epoch.js';
 import type { Suite } from '../../protocol/statements/suite.js';
 import type { Output } from '../../protocol/wire/effects.js';
-import { storeOf } from './config.js';
+import { logEntryCodec } from '../../protocol/wire/journal.js';
+import { hasLog, storeOf } from './config.js';
 import type { NodeConfig } from './config-schema.js';
 import { isForwarded, openForwarding } from './forwarding.js';
 import { factsOf } from './logger.js';
 import type { Engine, Setup, Surroundings } from './parts.js';
+import { readProgress } from './results.js';
 import { isCall } from './roll-call.js';
 import type { Era } from './succession.js';
 import type { Term } from './term.js';
@@ -46,7 +51,7 @@ export async function openEngine(
   setup: Setup,
   term: Term,
   around: Surroundings,
-  log: LogState,
+  told: LogState | undefined,
 ): Promise<Engine> {
   const { config, monitor } = around;
   const { bank, listen, keys, keepEpochs } = config;
@@ -85,6 +90,7 @@ export async function openEngine(
       onOutput: (event: Output) => term.onOutput(event),
       onFailure: around.fail,
     };
+    const log = told ?? (keys.signer ? 'existing' : await logStateOf(config, term.era));
     const store = { bank, directory: storeOf(config.directory, chain.epoch), chain, log, keepEpochs };
     if (!keys.signer)
       await passPublished({ ...store, manifest }, around.results.progress.published, setup.suite);
@@ -124,6 +130,35 @@ export async function openEngine(
     if ('endorse' in identity) await identity.close();
     throw error;
   }
+}
+
+/** Whether what lies beside the stores shows that the bank has been in an epoch of this era. @throws `INPUT_UNREADABLE` */
+export function hasBegun(directory: string, { manifest, chain }: Era): boolean {
+  const records = join(directory, 'records');
+  return (
+    readProgress(directory).published > chain.epoch ||
+    (existsSync(records) && equalBytes(readFileSync(records).subarray(0, 32), manifest.consortiumId))
+  );
+}
+
+/**
+ * What the store of an era is to find, where the operator has not said. A successor's log is new only beside a predecessor's
+ * that knows all that the bank has signed: one that replaced a lost disk cannot say that the bank never went over.
+ */
+async function logStateOf({ directory, bank }: NodeConfig, era: Era): Promise<LogState> {
+  let before = era.previous;
+  while (before && !hasLog(directory, before.chain.epoch)) before = before.previous;
+  if (!before || hasLog(directory, era.chain.epoch) || hasBegun(directory, era)) return 'existing';
+  const { manifest, chain } = before;
+  const store = await BankStore.open({ directory: storeOf(directory, chain.epoch), manifest, bank });
+  await store.close();
+  const codec = logEntryCodec(manifest.size);
+  let isLost = false;
+  for (const entry of store.entries.map((bytes) => decode(codec, bytes))) {
+    if (entry.type === 'forgotten') isLost = true;
+    else if (entry.type === 'abstained') isLost = entry.through >= era.chain.epoch;
+  }
+  return isLost ? 'lost' : 'init';
 }
 
 /**

@@ -2,7 +2,9 @@ import { mkdirSync } from 'node:fs';
 import { equalBytes, joinBytes, utf8 } from '../../crypto/encoding/bytes.js';
 import type { BankSecrets } from '../../crypto/keys/keys.js';
 import type { PeerTransport } from '../../node/links/contract.js';
+import { readSeal, sealDocument } from '../../protocol/seal/documents.js';
 import type { Suite } from '../../protocol/statements/suite.js';
+import { jsonText } from '../files/artifacts.js';
 import { readInput } from '../files/input.js';
 import { replaceFile } from '../files/output.js';
 import { inputError } from '../terminal/cli-error.js';
@@ -29,7 +31,15 @@ export function keepForwarded(era: Era, bytes: Uint8Array, folder: string, suite
   }
   const { chain } = eraAfter(era, json, what, suite);
   mkdirSync(folder, { recursive: true });
-  replaceFile(successionFile(folder, chain.epoch), text);
+  // Only what was verified: whatever else the sender put in would go to auditors, and could make the file too long to pass on.
+  const { format, version, succession, seal } = json as Record<string, unknown>;
+  const proven = {
+    format,
+    version,
+    succession,
+    seal: sealDocument(era.manifest, readSeal(seal, era.manifest)),
+  };
+  replaceFile(successionFile(folder, chain.epoch), jsonText(proven));
 }
 
 /** Links under the manifest before, on which a bank that missed the change is sent the succession. They dial nobody and read nothing. */

@@ -10,8 +10,8 @@ import { expectKeystore } from '../files/bank-files.js';
 import { expectDirectory, expectFile } from '../files/output.js';
 import { readToken } from '../operator/access.js';
 import { placeOf } from '../terminal/cli-error.js';
-import { expectGuarded, keystoreOf, type Mistake, readConfig, storeOf } from './config.js';
-import { loadLinks, socketOf } from './engine.js';
+import { expectGuarded, hasLog, keystoreOf, type Mistake, readConfig } from './config.js';
+import { hasBegun, loadLinks, socketOf } from './engine.js';
 import { Keyring } from './keyring.js';
 import type { Setup } from './parts.js';
 import { readProgress } from './results.js';
@@ -41,7 +41,7 @@ export async function inspect(
   scope: Scope,
 ): Promise<{ setup: Setup | null; mistakes: Mistake[] }> {
   const checked = readConfig(file);
-  const { bank, manifest, successors, keys, directory, proofKeys, transport } = checked.sound;
+  const { bank, manifest, successors, keys, proofKeys, transport } = checked.sound;
   const suite = defaultSuite(await loadBls());
   await checkPlaces(checked);
   const first = manifest
@@ -62,18 +62,9 @@ export async function inspect(
         };
       expectProver({ ...proving, manifest: era.manifest });
     });
-    const firsts = [...era.earlier, era.chain.epoch];
-    if (
-      directory &&
-      !scope.log &&
-      !firsts.some((epoch) => existsSync(join(storeOf(directory, epoch), 'log')))
-    )
-      checked.note(
-        'directory',
-        `${directory} has no log: mount it; or start once with --log new if this bank has never signed, else with --log lost`,
-      );
+    await checkLog(checked, era, scope);
   }
-  if (era && scope.thorough) await checkAwaited(checked, era, suite);
+  if (era && scope.thorough) await checkAwaited(checked, era, keyring, suite);
   const mistakes = checked.mistakes.sort((a, b) => a.line - b.line || a.column - b.column);
   if (mistakes.length === 0)
     return {
@@ -82,6 +73,21 @@ export async function inspect(
     };
   keyring?.erase();
   return { mistakes, setup: null };
+}
+
+async function checkLog(checked: Config, era: Era, { log }: Scope): Promise<void> {
+  const { directory } = checked.sound;
+  if (!directory || log === 'lost' || hasLog(directory, era.chain.epoch)) return;
+  if (await checked.at('directory', () => hasBegun(directory, era)))
+    checked.note(
+      'directory',
+      `${directory} has no log of the manifest in force, under which this bank has run: start once with --log lost`,
+    );
+  else if (!log && !era.earlier.some((first) => hasLog(directory, first)))
+    checked.note(
+      'directory',
+      `${directory} has no log: mount it; or start once with --log new if this bank has never signed, else with --log lost`,
+    );
 }
 
 async function checkPlaces(checked: Config): Promise<void> {
@@ -142,8 +148,8 @@ async function checkKeys(checked: Config, era: Era | undefined, keyring: Keyring
   });
 }
 
-async function checkAwaited(checked: Config, era: Era, suite: Suite): Promise<void> {
-  const { data, bank = '', keys, directory, successors } = checked.sound;
+async function checkAwaited(checked: Config, era: Era, keyring: Keyring | null, suite: Suite): Promise<void> {
+  const { data, bank = '', keys, directory, successors, peers } = checked.sound;
   const isUsable = (member: string): boolean => !checked.mistakes.some((each) => each.member === member);
   const epoch = Math.max(
     era.chain.epoch,
@@ -170,9 +176,25 @@ async function checkAwaited(checked: Config, era: Era, suite: Suite): Promise<vo
       ),
     );
   if (!successors || !isUsable('successors')) return;
+  let coming = era;
   for (const from of epochsWith(successors, 'manifest').filter((each) => each > era.chain.epoch)) {
     const file = join(successors, `${from}.manifest.json`);
     if (from < epoch) checked.note('successors', `${file}: epoch ${from} was sealed without it`);
-    await checked.at('successors', () => expectSameKind(era.manifest, manifestIn(file, suite)));
+    await checked.at('successors', async () => {
+      expectGuarded(file, 'trusted');
+      const manifest = manifestIn(file, suite);
+      expectSameKind(era.manifest, manifest);
+      if (from < epoch || manifest.indexOf(bank) < 0) return;
+      coming = {
+        manifest,
+        chain: { ...era.chain, epoch: from },
+        earlier: [...coming.earlier, coming.chain.epoch],
+      };
+      for (const { id } of manifest.banks)
+        if (peers && id !== bank && era.manifest.indexOf(id) < 0 && !Object.hasOwn(peers, id))
+          checked.note(`peers.${id}`, `is missing, and needed from epoch ${from}`);
+      if (keys?.keystore && ['keys', 'keys.keystore', 'keys.passwordFile'].every(isUsable))
+        await keyring?.of(coming);
+    });
   }
 }

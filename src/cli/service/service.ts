@@ -8,7 +8,7 @@ import type { LogState } from '../../node/log/store.js';
 import { expectSameKind } from '../../protocol/seal/succession.js';
 import { Monitor, type NodeStatus } from '../operator/monitor.js';
 import { usageError } from '../terminal/cli-error.js';
-import { expectGuarded, readConfig, storeOf } from './config.js';
+import { expectGuarded, readConfig } from './config.js';
 import type { NodeConfig } from './config-schema.js';
 import { openEngine } from './engine.js';
 import { keepForwarded } from './forwarding.js';
@@ -50,7 +50,7 @@ export class Service {
   #isResumed = false;
   #failure: string | null = null;
   #requested = -1;
-  #forwardedAt = Number.NEGATIVE_INFINITY;
+  #forwardAt = 0;
   #stopAt: number | null = null;
   #leaveAt: number | null = null;
   #retryMs = FIRST_RETRY_MS;
@@ -134,14 +134,7 @@ export class Service {
     };
     const term = new Term(era, around);
     [this.#term, this.#leaveAt] = [term, null];
-    // Beside a predecessor's store the disk is known not to be lost.
-    const follows = era.earlier.some((first) => existsSync(storeOf(config.directory, first)));
-    const engine = await openEngine(
-      this.setup,
-      term,
-      around,
-      this.#logState ?? (follows ? 'init' : 'existing'),
-    );
+    const engine = await openEngine(this.setup, term, around, this.#logState);
     [this.#engine, this.#logState] = [engine, undefined];
     try {
       if (this.#stopAt !== null) return;
@@ -243,10 +236,11 @@ export class Service {
     return performance.now() < this.#leaveAt;
   }
 
-  /** One a second, the peers in turn: checking one takes pairings. */
+  /** The peers in turn, in a tenth of the time at most: the sender chooses how many pairings the check takes. */
   #takeForwarded({ forwarded, era }: Term): void {
     const [first] = forwarded;
-    if (!first || performance.now() < this.#forwardedAt + 1000) return;
+    const start = performance.now();
+    if (!first || start < this.#forwardAt) return;
     const [from, bytes] = first;
     forwarded.delete(from);
     try {
@@ -258,7 +252,7 @@ export class Service {
         code: factsOf(error).code,
       });
     }
-    this.#forwardedAt = performance.now();
+    this.#forwardAt = start + Math.max(1000, 10 * (performance.now() - start));
   }
 
   async #goOver(): Promise<void> {

@@ -1,4 +1,4 @@
-import { statSync } from 'node:fs';
+import { existsSync, statSync } from 'node:fs';
 import type { Dataset } from '../../data/records/dataset.js';
 import { daysFromCivil, formatDay } from '../../data/schema/date.js';
 import type { Manifest } from '../../protocol/consortium/manifest.js';
@@ -13,6 +13,8 @@ export interface Reading {
   readonly notices: readonly string[];
   /** Rows that were left out. */
   readonly skipped: number;
+  /** Whether the export is still the one that was read, and not too old. Always, of what is no file. */
+  readonly isCurrent: () => boolean;
 }
 
 /** When an epoch is. */
@@ -45,8 +47,9 @@ export async function readRecords(
   const file = data.source.replaceAll('{epoch}', String(epoch));
   const written = () => statSync(file, { throwIfNoEntry: false })?.mtimeMs;
   const before = written();
-  if (before !== undefined && data.maxAgeSeconds && Date.now() - before > 1000 * data.maxAgeSeconds)
-    inputError(file, `it is older than ${data.maxAgeSeconds} seconds`);
+  const isOld = (): boolean =>
+    before !== undefined && Date.now() - before > 1000 * (data.maxAgeSeconds ?? Number.POSITIVE_INFINITY);
+  if (isOld()) inputError(file, `it is older than ${data.maxAgeSeconds} seconds`);
   const readings = await readFiles(
     schema,
     selected(tableFiles([file], [bank], { file, schema, dialects: {} }), schema, { asOf, where: data.where }),
@@ -58,5 +61,7 @@ export async function readRecords(
   const { datasets, notices, badRows } = tablesOf(schema, readings, skipping, '`concordat node check`');
   const { dataset } = datasets[0]!;
   expectProvable(manifest, dataset);
-  return { dataset, notices: notices.map(({ text }) => text), skipped: badRows.length };
+  const isCurrent = (): boolean =>
+    before === undefined || (existsSync(file) && written() === before && !isOld());
+  return { dataset, isCurrent, notices: notices.map(({ text }) => text), skipped: badRows.length };
 }

@@ -25,6 +25,7 @@ interface Approach {
   stage: Stage;
   due: number;
   dataset?: Dataset;
+  isCurrent?: () => boolean;
   taking?: Taking;
   quorumAt?: number;
   beganAt?: number;
@@ -193,8 +194,9 @@ export class Term {
     const { consortiumId, parameters, banks } = this.era.manifest;
     schedule.due(Date.now(), roll.served);
     const own = schedule.due(Date.now(), results.progress.served);
-    // Records that have waited for a quorum since an earlier scheduled time are read anew.
-    if (approach.stage !== 'ready' || (own > approach.due && approach.quorumAt === undefined)) {
+    // A quorum may take days to come. Until then records are read anew for a later scheduled time, or when the export is out of date.
+    const isStale = approach.quorumAt === undefined && (own > approach.due || !approach.isCurrent?.());
+    if (approach.stage !== 'ready' || isStale) {
       approach.stage = own > 0 || this.around.asks(epoch) || roll.isLed(epoch) ? 'asks' : 'idle';
       approach.due = own;
       this.#say(engine);
@@ -229,8 +231,13 @@ export class Term {
     if (start < (approach.unreadable?.retryAt ?? 0)) return false;
     try {
       const due = Math.max(approach.due, this.roll.due(epoch));
-      const { dataset, ...how } = await readRecords({ ...this.around.config, due }, this.era.manifest, epoch);
+      const { dataset, isCurrent, ...how } = await readRecords(
+        { ...this.around.config, due },
+        this.era.manifest,
+        epoch,
+      );
       approach.dataset = dataset;
+      approach.isCurrent = isCurrent;
       approach.taking = { scheduled: null, records: dataset.size, ...how };
       delete approach.unreadable;
       if (how.skipped > 0) this.around.log.trouble('warn', 'rows left out', { epoch, rows: how.skipped });

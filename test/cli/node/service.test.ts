@@ -2,7 +2,10 @@ import { chmodSync, cpSync, existsSync, readdirSync, rmSync, utimesSync } from '
 import { pino } from 'pino';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { run } from '../../../src/cli/commands/run.js';
+import { mistakeLine } from '../../../src/cli/service/config.js';
 import { configSchema } from '../../../src/cli/service/config-schema.js';
+import { keepForwarded } from '../../../src/cli/service/forwarding.js';
+import { inspect, type Scope } from '../../../src/cli/service/inspect.js';
 import * as logger from '../../../src/cli/service/logger.js';
 import { eraAfter, firstEra } from '../../../src/cli/service/succession.js';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
@@ -38,6 +41,8 @@ afterEach(async ({ task }) => {
   if (task.result?.state === 'fail') console.log(logged);
   expect(logged).not.toMatch(new RegExp(`confidential|${PASSWORD}|"evidence"|"forgotten"|INTERNAL`));
 });
+const mistakesOf = async (bank: string, scope: Scope = {}) =>
+  (await inspect(world.at(`${bank}/node.json`), scope)).mistakes.map(mistakeLine).join('\n');
 const ALL = { epochs: { gatherMs: 600_000 } };
 const COMPLETE = BANKS.map(() => 'complete');
 
@@ -120,6 +125,7 @@ describe('nodes in service', () => {
     for (const bank of 'abc') world.write(`${bank}/successors/1.manifest.json`, manifestDocument(successor));
     await world.said('a', 'successor not taken');
     expect(existsSync(world.at('b/successors/1.succession.json'))).toBe(false);
+    expect(await mistakesOf('a', { thorough: true })).toMatch(/successors.*not those of a/);
     const from = world.lines.length;
     world.secret('a/successors/1.keystore.json', fresh.keystore);
     await world.said('abc', 'in service', from);
@@ -132,6 +138,43 @@ describe('nodes in service', () => {
     const unsigned = `${good.succession!.slice(0, -64)}${'0'.repeat(64)}`;
     for (const bad of [null, [], { ...good, seal }, { ...good, seal: 1 }, { ...good, succession: unsigned }])
       expect(() => eraAfter(firstEra(MANIFEST), bad, 'sent', suite)).toThrow(/^sent: /);
+    const padded = Buffer.from(`\xffhandover${JSON.stringify({ ...good, note: 'of a liar' })}`, 'latin1');
+    keepForwarded(firstEra(MANIFEST), padded, world.at('kept'), suite);
+    expect(world.json('kept/1.succession.json')).toEqual(good);
+
+    // d has signed under the successor, and gets no clean log for it: neither when that store is gone,
+    await world.halt();
+    rmSync(world.at('d/state/from-1'), { recursive: true });
+    for (const published of [2, 1]) {
+      world.alter('d/state/progress.json', { published });
+      for (const scope of [{}, { log: 'new' }] as const)
+        expect(await mistakesOf('d', scope)).toMatch(/has run/);
+    }
+    // nor when the disk is, and it hears of the succession after a start under the old manifest.
+    for (const name of ['state', 'successors/1.succession.json'])
+      rmSync(world.at(`d/${name}`), { recursive: true });
+    await world.start('d', { log: 'lost' });
+    const lost = world.lines.length;
+    world.write('d/successors/1.succession.json', good);
+    await world.said('d', 'in service', lost);
+    const { monitor } = world.nodes.get('d')!.service;
+    await until(() => monitor.status().hindrance !== 'it is starting');
+    expect(monitor.status()).toMatchObject({ epoch: 1, hindrance: expect.stringMatching(/lost its log/) });
+  });
+
+  it('do not bring in an export that grew old or was replaced while there was no quorum', async () => {
+    await world.configure({ data: { source: 'data.csv', maxAgeSeconds: 3600 }, epochs: { gatherMs: 0 } });
+    await world.start('ab', { log: 'new', until: 0 });
+    await world.said('ab', 'waiting');
+    const { now } = Date;
+    const clock = vi.spyOn(Date, 'now').mockImplementation(() => now() + 7_200_000);
+    await world.said('ab', 'records unreadable');
+    clock.mockRestore();
+    await until(() => [...world.nodes.values()].every(({ service }) => !service.monitor.status().hindrance));
+    for (const bank of 'abc') world.write(`${bank}/data.csv`, 'k,v\n1,later\n');
+    await world.start('c', { log: 'new' });
+    await world.sealed('abc', 0);
+    expect(world.text('a/results/000000/reconciled.csv')).toBe('k,v\n1,later\n');
   });
 
   it('run with keys in signers, one of which is away for a while', async () => {
@@ -259,6 +302,12 @@ describe('the guide to running a bank', () => {
       Promise.all(lines.map((line) => run([...line.replace(/^npx concordat /, '').split(' '), ...extra])));
 
     expect(await type(init!, '--kdf-cost', '10')).toEqual([0, 0, 0, 0]);
+    // As if north was stopped while it waited for the last signature.
+    const remove = (...names: string[]): void => {
+      for (const name of names) rmSync(world.at(`north/${name}`), { recursive: true });
+    };
+    remove('node.json', 'state', 'manifest.json');
+    expect(await type(init!.slice(0, 1))).toEqual([0]);
     const others = process.listeners('SIGINT');
     const running = type(start!);
     expect(await world.sealed(['north', 'south', 'east', 'west'], 1)).toEqual(COMPLETE);
@@ -272,6 +321,7 @@ describe('the guide to running a bank', () => {
     for (const listener of process.listeners('SIGINT')) if (!others.includes(listener)) listener('SIGINT');
     expect(await running).toEqual([0, 0, 0, 0]);
     expect(await type(check!)).toEqual([0, 0]);
+    remove('node.json', 'state');
     expect(await type(init!)).toEqual([2, 2, 2, 2]);
     expect(JSON.stringify(world.lines)).not.toContain(token);
   });
