@@ -10,10 +10,11 @@ export { ConcordatError, isConcordatError } from './crypto/encoding/error.js';
 export type { DecideKey } from './data/outcome/decide-key.js';
 export { Dataset } from './data/records/dataset.js';
 export type { Resolver } from './data/resolve/resolve.js';
+export { partition } from './data/schema/partition.js';
 export type { Schema, SchemaError } from './data/schema/schema.js';
 export { defineSchema } from './data/schema/schema-json.js';
 export type { VerifiedSeal } from './protocol/seal/seal.js';
-export { verifySeal } from './protocol/seal/verify-seal.js';
+export { sealOverSeals, verifyPartitions, verifySeal } from './protocol/seal/verify-seal.js';
 export type { Reconcile, ResultRules } from './sim/nodes/result-rules.js';
 export type {
   BankReport,

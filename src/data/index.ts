@@ -4,6 +4,9 @@
  * @packageDocumentation
  */
 
+export { type BreakPattern, breakPatterns } from './advice/patterns.js';
+export { TRANSFORMATIONS, type Transformation } from './advice/transformations.js';
+export { type Advice, type AdvisedCell, trust } from './advice/trust.js';
 export * from './conflict/conflict.js';
 export * from './conflict/disclosure.js';
 export * from './conflict/key-class.js';
@@ -43,6 +46,8 @@ export {
   type NormaliseStep,
   type ResolveRule,
 } from './schema/field.js';
+export type { Partition } from './schema/key-range.js';
+export { partition, partitionOf } from './schema/partition.js';
 export {
   type Absence,
   type Schema,

@@ -167,6 +167,13 @@ export {
   type SealDocument,
   sealDocument,
 } from './seal/documents.js';
+export {
+  checkPartitions,
+  type PartitionsDocument,
+  type PartitionsError,
+  partitionBodies,
+  type VerifiedPartitions,
+} from './seal/partitions.js';
 export { checkSeal, type Seal, type SealError, sealCodec, type VerifiedSeal } from './seal/seal.js';
 export {
   type ChainContext,

@@ -4,11 +4,12 @@ import { loadBls } from '../../crypto/bls/bls-load.js';
 import { toHex } from '../../crypto/encoding/bytes.js';
 import { ConcordatError, isConcordatError } from '../../crypto/encoding/error.js';
 import { listedNames } from '../../data/resolve/names.js';
-import type { Manifest } from '../../protocol/consortium/manifest.js';
+import { type Manifest, manifestDigest } from '../../protocol/consortium/manifest.js';
 import { proofTermsSummary } from '../../protocol/consortium/proof-terms.js';
 import { verifyDecision } from '../../protocol/decisions/document.js';
 import { evidenceName } from '../../protocol/evidence/evidence.js';
 import { readManifest, readSeal } from '../../protocol/seal/documents.js';
+import { checkPartitions, partitionBodies, type VerifiedPartitions } from '../../protocol/seal/partitions.js';
 import { checkSeal, type VerifiedSeal } from '../../protocol/seal/seal.js';
 import { defaultSuite } from '../../protocol/statements/default-suite.js';
 import type { Suite } from '../../protocol/statements/suite.js';
@@ -32,6 +33,7 @@ interface VerifyFlags {
   readonly decision?: boolean;
   readonly allowWeakRule?: boolean;
   readonly audit?: boolean;
+  readonly partitions?: boolean;
   readonly trustExporter?: boolean;
   readonly json?: boolean;
 }
@@ -47,6 +49,7 @@ export function addVerify(program: Command): void {
       '--successors <folder>',
       'follow the successions in it, from the founding’s manifest to the seal’s',
     )
+    .option('--partitions', 'the file is a seal over seals; the manifest is that of any partition')
     .option('--decision', 'the file is a decision; a valid one need not be an approval')
     .option('--allow-weak-rule', 'accept a decision by fewer votes than the quorum of the manifest')
     .option('--audit', 'the file is an audit log that a replica exported')
@@ -63,9 +66,13 @@ async function run(sealFile: string, flags: VerifyFlags): Promise<void> {
   if (flags.allowWeakRule && !flags.decision) usageError('--allow-weak-rule goes with --decision');
   if (!flags.audit && (sealJson as { format?: unknown } | null)?.format === 'concordat-audit')
     usageError(`${sealFile} is an audit log: --audit checks it`);
+  if (!flags.partitions && (sealJson as { format?: unknown } | null)?.format === 'concordat-partitions')
+    usageError(`${sealFile} is a seal over seals: --partitions checks it`);
+  if (flags.partitions && (flags.audit || flags.decision))
+    usageError('--partitions excludes --audit and --decision');
   if (flags.audit && flags.decision) usageError('--audit and --decision exclude each other');
   if (flags.trustExporter && !flags.audit) usageError('--trust-exporter goes with --audit');
-  if (flags.successors !== undefined && (flags.audit || flags.decision))
+  if (flags.successors !== undefined && (flags.audit || flags.decision || flags.partitions))
     usageError('--successors goes with a seal');
   const suite = defaultSuite(await loadBls());
   const progress = progressOn(process.stderr);
@@ -86,6 +93,16 @@ async function run(sealFile: string, flags: VerifyFlags): Promise<void> {
       return;
     }
     const paint = paintFor(process.stdout, process.env);
+    if (flags.partitions) {
+      const whole = attributed(sealFile, () => checkPartitions(manifest, sealJson, suite));
+      progress.clear();
+      process.stdout.write(
+        flags.json
+          ? jsonText(wholeJson(manifest, whole))
+          : `${wholeLines(manifest, whole, paint).join('\n')}\n\n`,
+      );
+      return;
+    }
     if (flags.audit) {
       const { verifyAuditDocument } = await import('../../replication/setup/setup.js');
       const audit = auditFacts(
@@ -161,12 +178,46 @@ const accusations = (manifest: Manifest, seal: VerifiedSeal): { accused: string;
     kind: evidenceName(evidence),
   }));
 
+function wholeJson(manifest: Manifest, { seals, ...whole }: VerifiedPartitions): object {
+  const partitions = partitionBodies(manifest).map((body, i) => ({
+    ...asJson(manifest, seals[i]!),
+    consortiumId: toHex(manifestDigest(body)),
+    partition: body.schema.partition,
+  }));
+  return { valid: true, consortium: manifest.body.name, ...whole, partitions };
+}
+
+function wholeLines(manifest: Manifest, whole: VerifiedPartitions, paint: Paint): string[] {
+  const accused = whole.seals.flatMap((seal, i) =>
+    accusations(manifest, seal).map(
+      ({ accused, kind }) => `${accused} ${evidenceInWords(kind)} (partition ${i})`,
+    ),
+  );
+  const facts: [string, string][] = [
+    ['Consortium', `${manifest.body.name}, ${toleranceInWords(manifest.size, manifest.faults)}`],
+    ['Partitions', `${grouped(whole.seals.length)}, complete and disjoint`],
+    ['Epoch', grouped(whole.epoch)],
+    ['Root', whole.root],
+    ['Keys', keysInWords(whole)],
+    ['Inputs', `of every partition: ${listedNames(whole.inputs) || 'none'}`],
+    ['Evidence', accused.join('; ') || 'none'],
+    ...proofKeyFacts(manifest.body.proofs),
+  ];
+  return verdictLines(whole, facts, paint);
+}
+
+const keysInWords = ({ totals }: Pick<VerifiedSeal, 'totals'>): string =>
+  (['unanimous', 'settled', 'disputed', 'unvouched', 'unresolved'] as const)
+    .map((name) => `${grouped(totals[name])} ${name}`)
+    .join(', ');
+
 function asJson(manifest: Manifest, seal: VerifiedSeal): object {
   return {
     valid: true,
     rehearsal: seal.rehearsal,
     consortium: manifest.body.name,
     consortiumId: toHex(manifest.consortiumId),
+    ...(manifest.schema.partition && { partition: manifest.schema.partition }),
     epoch: seal.epoch,
     value: toHex(seal.value),
     resultRoot: toHex(seal.resultRoot),
@@ -187,17 +238,14 @@ function lines(
   lineage: { founding: string; successions: number[] } | null,
   paint: Paint,
 ): string[] {
-  const { totals } = seal;
-  const open = totals.unvouched + totals.unresolved;
   const evidence = accusations(manifest, seal).map(
     ({ accused, kind }) => `${accused} ${evidenceInWords(kind)}`,
   );
-  const classes = `${grouped(totals.unanimous)} unanimous, ${grouped(totals.settled)} settled, ${grouped(totals.disputed)} disputed`;
   const facts: [string, string][] = [
     ['Consortium', `${manifest.body.name}, ${toleranceInWords(manifest.size, manifest.faults)}`],
     ['Epoch', grouped(seal.epoch)],
     ['Result', toHex(seal.resultRoot)],
-    ['Keys', `${classes}, ${grouped(totals.unvouched)} unvouched, ${grouped(totals.unresolved)} unresolved`],
+    ['Keys', keysInWords(seal)],
     ['Inputs', listedNames(seal.inputs)],
     ['Decided by', listedNames(seal.signers)],
     ['Computed by', listedNames(seal.executors)],
@@ -208,6 +256,12 @@ function lines(
     ['Parent', toHex(seal.parent)],
     ['Next', toHex(seal.next)],
   ];
+  const { partition } = manifest.schema;
+  if (partition)
+    facts.unshift([
+      'Partition',
+      `index ${partition.index} of ${partition.count}: it says nothing of keys in the others`,
+    ]);
   if (lineage)
     facts.push(
       ['Founding', lineage.founding],
@@ -216,6 +270,15 @@ function lines(
         lineage.successions.map((epoch) => `in epoch ${epoch}`).join(', ') || 'not up to this epoch',
       ],
     );
+  return verdictLines(seal, facts, paint);
+}
+
+function verdictLines(
+  seal: Pick<VerifiedSeal, 'totals' | 'rehearsal'>,
+  facts: readonly [string, string][],
+  paint: Paint,
+): string[] {
+  const open = seal.totals.unvouched + seal.totals.unresolved;
   return [
     '',
     `  ${paint.bold(open === 0 ? paint.green('✔ the seal is valid') : paint.yellow(`! the seal is valid, ${counted(open, 'key')} of its result ${open === 1 ? 'is' : 'are'} open`))}`,

@@ -7,7 +7,14 @@ import { parseCsv } from '../../data/dialects/csv.js';
 import { systemReason } from '../terminal/system-reason.js';
 
 /** What is served of an epoch's folder, and nothing else is. */
-export const RESULT_FILES = ['report.html', 'breaks.csv', 'reconciled.csv', 'explain.jsonl', 'seal.json'];
+export const RESULT_FILES = [
+  'report.html',
+  'breaks.csv',
+  'reconciled.csv',
+  'explain.jsonl',
+  'advice.json',
+  'seal.json',
+];
 
 const MAX_SEAL_BYTES = 64 * 2 ** 20;
 /** Most epochs whose summaries stay in memory. */

@@ -8,6 +8,7 @@ import { nameOutcome } from '../../sim/run/outcome-details.js';
 import { explainJsonl, jsonText, reconciledCsv } from '../files/artifacts.js';
 import { breaksCsv } from '../files/breaks-csv.js';
 import { replaceDirectory } from '../files/output.js';
+import { advisedOf } from '../summary/advice.js';
 import { outcomePage } from './outcome-page.js';
 
 /** Why an epoch has no files. */
@@ -36,6 +37,8 @@ export interface ResultStyle {
   readonly neutralise?: 'none' | 'breaks' | 'all';
   /** Where fields are sensitive: also write `breaks-unmasked.csv`, which has their values. False by default. */
   readonly unmaskedBreaks?: boolean;
+  /** Whether `advice.json` is written too: the rules behind breaks and advice for open cells, which the report always has. */
+  readonly advice?: boolean;
 }
 
 /**
@@ -48,7 +51,7 @@ export interface ResultStyle {
  */
 export function outcomeFiles(
   result: BankResult,
-  { neutralise = 'breaks', unmaskedBreaks = false }: ResultStyle = {},
+  { neutralise = 'breaks', unmaskedBreaks = false, advice = false }: ResultStyle = {},
 ): Map<string, string | Iterable<string>> {
   const { manifest, bank, sealed } = result;
   const { epoch, outcome, seal } = sealed;
@@ -63,7 +66,7 @@ export function outcomeFiles(
       `what ${bank} computed for epoch ${epoch} is not what was sealed: compare its rules with those of the others`,
     );
   const { schema } = manifest;
-  const details = nameOutcome(schema, outcome);
+  const details = nameOutcome(manifest, outcome);
   return new Map<string, string | Iterable<string>>([
     ['reconciled.csv', reconciledCsv(schema, details.rows, { isNeutral: neutralise === 'all' })],
     ['breaks.csv', breaksCsv(details.breaks, { reportOf: bank, isNeutral: neutralise !== 'none' })],
@@ -76,6 +79,7 @@ export function outcomeFiles(
         ] as const)
       : []),
     ['explain.jsonl', explainJsonl(schema, details.explanations)],
+    ...(advice ? [['advice.json', jsonText({ version: 1, ...advisedOf(details) })] as const] : []),
     ['seal.json', jsonText(sealDocument(manifest, seal))],
     ['report.html', outcomePage({ ...result, sealed: { ...sealed, outcome }, details })],
   ]);

@@ -15,6 +15,7 @@ import { firstScreen, REHEARSAL, type Told } from '../page/report-first.js';
 import { dataTable } from '../page/report-table.js';
 import { parametersTable, statisticsTable } from '../page/report-tables.js';
 import { resultSections } from '../page/result-sections.js';
+import { advisedOf } from '../summary/advice.js';
 import { type Differences, differencesOf } from '../summary/differences.js';
 import { differingInWords } from '../summary/findings.js';
 import { evidenceInWords } from '../summary/verdict.js';
@@ -51,6 +52,7 @@ export function outcomePage({ manifest, bank, sealed, details }: NamedResult): s
       breaks: shownBreaks(details.breaks),
       decided: contested(details.schema, details.explanations),
       differences,
+      advised: advisedOf(details),
       banks: manifest.size,
       keys: told.keys,
       rest: ' in breaks.csv',

@@ -2,6 +2,7 @@ import { quotedName } from '../../data/resolve/names.js';
 import type { NamedBreak, NamedRecord, NamedSide } from '../../sim/run/outcome-details.js';
 import type { Decision } from '../files/artifacts.js';
 import { isAgreedAbsent, ownSide, URGENCY } from '../files/breaks-csv.js';
+import { type Advised, patternInWords } from '../summary/advice.js';
 import { counted, distance, grouped } from '../terminal/amount.js';
 import { clipped as shortened } from '../terminal/printable.js';
 import { type Html, html } from './html.js';
@@ -215,6 +216,28 @@ function* decisionRows(decided: readonly Decision[], banks: number): Generator<H
   for (const { key, field, value, rule, supporters, dissenters, margin } of decided) {
     yield html`<tr><td><code>${clipped(key)}</code></td><td class="word">${field}</td><td>${clipped(value)}</td><td class="word">${rule}</td><td>${namesInShort(supporters, dissenters, banks, 'some')}</td><td>${namesInShort(dissenters, supporters, banks, 'some')}</td>${number(margin)}</tr>`;
   }
+}
+
+/** Transformations that make a bank's values of the agreed ones. */
+export function patternsList({ patterns }: Advised): Html {
+  const items = rowsWithin(
+    MAX_MARKUP / 4,
+    patterns.map((each) => html`<li>${patternInWords(each)}</li>`),
+  );
+  return html`<p class="soft">Each row was tested against the agreed value. Records that are hidden here are not counted.</p><ul>${items}</ul>${omitted(patterns.length - items.length, '')}`;
+}
+
+/** What the rule `trust` would believe. */
+export function adviceTable({ advice: { note, cells } }: Advised, all: number): Html {
+  const rows = rowsWithin(
+    MAX_MARKUP / 4,
+    cells.map(
+      ({ key, field, value, banks, vouched }) =>
+        html`<tr><td><code>${clipped(key ?? '')}</code></td><td class="word">${field ?? ''}</td><td class="value">${value === '' ? 'empty' : html`<q>${clipped(value ?? '')}</q>`}</td><td>${namesInShort(banks, [], all, 'some')}</td><td>${vouched ? 'yes' : 'no: all of them may be lying'}</td></tr>`,
+    ),
+  );
+  const heads = ['Key', 'Field', 'Advised', 'Held by', 'Vouched for'];
+  return html`<p>This is <b>${note}</b>. Banks count by how often they seem right, and those that share errors count as little more than one. The cells stay open.</p>${dataTable(heads, rows, 'Advice for open cells', { isLong: true, stacks: true })}${omitted(cells.length - rows.length, '')}`;
 }
 
 const omitted = (count: number, rest: string, what = ''): Html =>

@@ -4,6 +4,7 @@ import { MOST_VOTING_TO_ALL } from '../../protocol/consortium/parameters.js';
 import type { OutcomeDetails } from '../../sim/run/outcome-details.js';
 import { contested } from '../files/artifacts.js';
 import { shownKey, sortedBreaks } from '../files/breaks-csv.js';
+import { advisedOf } from '../summary/advice.js';
 import { differencesOf } from '../summary/differences.js';
 import type { ShownBreak } from './report-breaks.js';
 import type { ReportPage } from './report-html.js';
@@ -15,12 +16,16 @@ import type { ReportPage } from './report-html.js';
 export function pageDetails(
   details: OutcomeDetails | null,
   chosen: NonNullable<ReportPage['parameters']>,
-): Pick<ReportPage, 'timeline' | 'breaks' | 'decided' | 'parameters' | 'reportOf' | 'differences'> {
+): Pick<
+  ReportPage,
+  'timeline' | 'breaks' | 'decided' | 'parameters' | 'reportOf' | 'differences' | 'advised'
+> {
   if (details === null) return { timeline: null, breaks: null, decided: null, parameters: chosen };
   const { schema, breaks, explanations, timeline, parameters, reportOf = null } = details;
   return {
     reportOf,
     differences: differencesOf(details),
+    advised: advisedOf(details),
     timeline,
     breaks: shownBreaks(breaks),
     decided: contested(schema, explanations),

@@ -1,6 +1,7 @@
 import type { Report } from '../../sim/report/report.js';
 import type { Timeline } from '../../sim/report/timeline.js';
 import type { Decision } from '../files/artifacts.js';
+import type { Advised } from '../summary/advice.js';
 import type { Differences } from '../summary/differences.js';
 import type { Doubt } from '../summary/doubts.js';
 import { suspicionInWords } from '../summary/verdict.js';
@@ -45,6 +46,8 @@ export interface ReportPage {
   readonly skippedOf?: ReadonlyMap<string, number>;
   /** What the breaks come to; null or left out where there is nothing to add up. */
   readonly differences?: Differences | null;
+  /** The rules behind breaks, and advice for open cells; none when left out. */
+  readonly advised?: Advised | undefined;
 }
 
 /**
@@ -77,6 +80,7 @@ function sectionsOf(page: ReportPage, figures: Figures): Section[] {
       // Without agreement there is nothing from which anybody could differ.
       breaks: report.agreement ? breaks : null,
       decided,
+      advised: page.advised,
       differences: page.differences ?? null,
       banks: report.banks,
       keys: report.keys,

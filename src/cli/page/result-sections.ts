@@ -1,9 +1,10 @@
 import type { Report } from '../../sim/report/report.js';
 import type { Decision } from '../files/artifacts.js';
+import type { Advised } from '../summary/advice.js';
 import type { Differences } from '../summary/differences.js';
 import { grouped } from '../terminal/amount.js';
 import type { Section } from './page-shell.js';
-import { breaksTable, decisionsTable, type ShownBreak } from './report-breaks.js';
+import { adviceTable, breaksTable, decisionsTable, patternsList, type ShownBreak } from './report-breaks.js';
 import { totalsTables } from './report-totals.js';
 
 /** What a page shows of a result, whoever computed it. */
@@ -14,6 +15,8 @@ export interface ShownResult {
   readonly decided: readonly Decision[] | null;
   /** What the breaks come to; null where there is nothing to add up. */
   readonly differences: Differences | null;
+  /** The rules behind breaks, and advice for open cells; none when left out. */
+  readonly advised?: Advised | undefined;
   /** How many banks there are. */
   readonly banks: number;
   readonly keys: Pick<Report['keys'], 'total' | 'unanimous'>;
@@ -26,12 +29,15 @@ export interface ShownResult {
 
 /** Who differs in what, every break, and how disputed fields were decided, as far as there is such a thing. */
 export function resultSections(result: ShownResult): Section[] {
-  const { breaks, decided, differences, banks, keys, rest, reportOf } = result;
+  const { advised, breaks, decided, differences, banks, keys, rest, reportOf } = result;
   const isHeldByAll = keys.unanimous === keys.total;
   const context = { banks, rest, isHeldByAll, isEmpty: keys.total === 0, reportOf };
   return [
     ...(differences && differences.byField.length > 0
       ? [{ id: 'totals', title: 'Who differs, and in what', content: totalsTables(differences) }]
+      : []),
+    ...(advised?.patterns.length
+      ? [{ id: 'patterns', title: 'The rules behind breaks', content: patternsList(advised) }]
       : []),
     ...(breaks
       ? [
@@ -41,6 +47,9 @@ export function resultSections(result: ShownResult): Section[] {
             content: breaksTable(breaks, context),
           },
         ]
+      : []),
+    ...(advised?.advice.cells.length
+      ? [{ id: 'advice', title: 'Advice for open cells', content: adviceTable(advised, banks) }]
       : []),
     ...(decided && decided.length > 0
       ? [

@@ -91,7 +91,7 @@ export class Results {
         const state = stateOf(sealed);
         const files: ReturnType<typeof outcomeFiles> =
           state === 'complete'
-            ? outcomeFiles(result, { unmaskedBreaks: this.config.unmaskedBreaks })
+            ? outcomeFiles(result, { unmaskedBreaks: this.config.unmaskedBreaks, advice: true })
             : new Map([['seal.json', jsonText(seal)]]);
         files.set('epoch.json', jsonText({ version: 1, epoch, bank, state, written: new Date(), ...taking }));
         replaceDirectory(folder, files);

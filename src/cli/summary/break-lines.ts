@@ -2,6 +2,7 @@ import type { OutcomeDetails } from '../../sim/run/outcome-details.js';
 import { URGENCY } from '../files/breaks-csv.js';
 import { counted, grouped } from '../terminal/amount.js';
 import type { Paint } from '../terminal/paint.js';
+import { ADVICE_ONLY, patternInWords } from './advice.js';
 import { label } from './summary.js';
 
 /** What is in breaks.csv, why keys stayed open, and to whom it is told. */
@@ -9,8 +10,24 @@ export const breakLines = (outcome: OutcomeDetails, paint: Paint): string[] => [
   ...label('Breaks', breaksInWords(outcome.breaks), paint),
   ...reasonLines(outcome.breaks, paint),
   ...(outcome.breaks.length > 0 ? label('', whoseInWords(outcome), paint) : []),
+  ...adviceLines(outcome, paint),
   '',
 ];
+
+/** The rules behind breaks, and for how many open cells there is advice. */
+function adviceLines({ breaks, patterns = [] }: OutcomeDetails, paint: Paint): string[] {
+  const rest = patterns.length - MAX_REASONS;
+  const advised = breaks.filter(({ advice }) => advice).length;
+  return [
+    ...patterns
+      .slice(0, MAX_REASONS)
+      .flatMap((each, i) => label(i === 0 ? 'Patterns' : '', patternInWords(each), paint)),
+    ...(rest > 0 ? label('', `and ${grouped(rest)} more in report.html`, paint) : []),
+    ...(advised > 0
+      ? label('Advice', `for ${counted(advised, 'open cell')} in report.html; ${ADVICE_ONLY}`, paint)
+      : []),
+  ];
+}
 
 /** Lines of breaks.csv by state. */
 function breaksInWords(breaks: OutcomeDetails['breaks']): string {

@@ -1,5 +1,6 @@
 import type { Distance, NamedBreak, OutcomeDetails } from '../../sim/run/outcome-details.js';
 import { compareKeyText, shownKey } from '../files/breaks-csv.js';
+import { advisedOf } from './advice.js';
 
 /** A count of keys under a name. */
 export interface Tally {
@@ -165,5 +166,9 @@ export function detailsJson(details: OutcomeDetails): object {
     ...others,
     largest: largest && { key: largest.key, difference: largest.text },
   }));
-  return { reportOf: details.reportOf ?? null, differences: { ...rest, byField: fields } };
+  return {
+    reportOf: details.reportOf ?? null,
+    differences: { ...rest, byField: fields },
+    ...advisedOf(details),
+  };
 }

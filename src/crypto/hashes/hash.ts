@@ -133,6 +133,10 @@ export const HASH_DOMAINS = [
   'audit',
   /** Two parts: consortium and terms of a decision. One: their digest and a vote, which is what is signed. */
   'decision',
+  /** The text of each key field: which of the partitions without bounds a key is in. */
+  'partition',
+  /** Of each partition in order, its consortium and the link to its next epoch: the root of a seal over seals. */
+  'partitions',
   /** Whatever a simulation draws or names. */
   'simulation',
 ] as const;

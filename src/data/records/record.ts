@@ -11,6 +11,7 @@ import {
 import { hash } from '../../crypto/hashes/hash.js';
 import { type Field, MAX_INTEGER_BYTES } from '../schema/field.js';
 import { integerCodec } from '../schema/integer.js';
+import { expectInRange } from '../schema/key-range.js';
 import type { Schema } from '../schema/schema.js';
 import { checkValue, formatValue, type Value, valueError } from '../schema/value.js';
 
@@ -87,6 +88,7 @@ export function writeRecord(schema: Schema, values: readonly Value[]): Uint8Arra
     checkValue(schema.fields[i]!, values[i]!);
     cells[i]!.write(writer, values[i]!);
   }
+  expectInRange(schema, values);
   return checkSize(writer.view());
 }
 
@@ -138,6 +140,7 @@ export function decodeRecord(schema: Schema, bytes: Uint8Array): Value[] {
   const values = codecsOf(schema).map((cell) => cell.read(reader));
   reader.finish();
   for (const [i, field] of schema.fields.entries()) checkValue(field, values[i]!);
+  expectInRange(schema, values);
   return values;
 }
 

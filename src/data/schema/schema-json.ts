@@ -20,6 +20,9 @@ const schemaShape = v.strictObject({
   key: strings,
   asOf: v.optional(v.string()),
   questions: v.optional(v.array(v.unknown()), []),
+  partition: v.exactOptional(
+    v.strictObject({ index: v.number(), count: v.number(), bounds: v.optional(strings, []) }),
+  ),
   fields: plainObject,
 });
 
@@ -70,6 +73,7 @@ type FieldJson = v.InferOutput<typeof fieldShape>;
  * The schema that a `schema.json` document describes, given as parsed JSON.
  *
  * - `name`, `version`, `absence` (`vote` | `abstain`), `key` (field names), `fields` (name → field), all required;
+ * - `partition`: none, else `index`, `count` and perhaps `bounds`, as the function `partition` makes them;
  * - of a field: `type` and what belongs to it (`scale` of a decimal, required; `values` of an enum, required;
  *   `maxLength` of a string, 1024 bytes; `formats`, none beyond `yyyy-MM-dd`, and `pivot`, 69, of a date);
  * - `columns`: header names, the field's own name when left out; `optional`: false; `empty`: `value`, or `abstain`, where a

@@ -4,6 +4,7 @@ import { hash } from '../../crypto/hashes/hash.js';
 import { FIELD_NAME, type Field, MAX_FIELDS, MAX_KEY_FIELDS, MAX_NAME_BYTES } from './field.js';
 import { type FieldIssue, fieldIssue, labelProblem } from './field-check.js';
 import { fieldCodec } from './field-codec.js';
+import { type Partition, partitionCodec, partitionProblem } from './key-range.js';
 import { columnKey } from './normalise.js';
 
 /** Why a schema was refused; `path` leads to the fault, e.g. `fields.balance.scale`. */
@@ -36,6 +37,8 @@ export interface SchemaBody {
   readonly key: readonly string[];
   /** In the order of the reconciled table. */
   readonly fields: readonly Field[];
+  /** The range of keys that it is confined to; left out for a whole table. */
+  readonly partition?: Partition;
 }
 
 /**
@@ -60,6 +63,9 @@ export function buildSchema(body: SchemaBody): Schema {
   checkFields(body);
   checkAsOf(body);
   const keyIndexes = checkKey(body);
+  const { partition } = body;
+  const misfit = partition && partitionProblem(partition, body.fields[keyIndexes[0]!]!);
+  if (misfit) schemaError('partition', misfit);
   const digest = hash('schema', encode(bodyCodec, body));
   const fields = Object.freeze(body.fields.map((field) => Object.freeze(field)));
   return Object.freeze({
@@ -68,6 +74,9 @@ export function buildSchema(body: SchemaBody): Schema {
     absence: body.absence,
     key: Object.freeze([...body.key]),
     fields,
+    ...(partition && {
+      partition: Object.freeze({ ...partition, bounds: Object.freeze([...partition.bounds]) }),
+    }),
     keyIndexes: Object.freeze(keyIndexes),
     digest,
   });
@@ -128,13 +137,32 @@ function checkKey({ key, fields }: SchemaBody): number[] {
   });
 }
 
-const bodyCodec: Codec<SchemaBody> = struct<SchemaBody>({
-  name: text(MAX_NAME_BYTES, 'schema name'),
+const nameCodec = text(MAX_NAME_BYTES, 'schema name');
+
+const tableCodec = struct<Omit<SchemaBody, 'name' | 'partition'>>({
   version: u32,
   absence: oneOf(['vote', 'abstain'], 'absence'),
   key: list(text(MAX_NAME_BYTES, 'key field'), MAX_KEY_FIELDS, 'key') as Codec<readonly string[]>,
   fields: list(fieldCodec, MAX_FIELDS, 'fields') as Codec<readonly Field[]>,
 });
+
+/** A partition stands first, after an empty name, which no schema has: a whole table spends no byte on it. */
+const bodyCodec: Codec<SchemaBody> = {
+  write: (writer, body) => {
+    if (body.partition) {
+      nameCodec.write(writer, '');
+      partitionCodec.write(writer, body.partition);
+    }
+    nameCodec.write(writer, body.name);
+    tableCodec.write(writer, body);
+  },
+  read: (reader) => {
+    const name = nameCodec.read(reader);
+    const head =
+      name === '' ? { partition: partitionCodec.read(reader), name: nameCodec.read(reader) } : { name };
+    return { ...head, ...tableCodec.read(reader) };
+  },
+};
 
 /**
  * The canonical form of a schema, which the manifest signs (its JSON is never signed). Reading checks as strictly as

@@ -1,6 +1,7 @@
 import { equalBytes, fromHex, toHex } from '../../crypto/encoding/bytes.js';
 import { decode, encode } from '../../crypto/encoding/encoding.js';
 import { ConcordatError } from '../../crypto/encoding/error.js';
+import type { Partition } from '../../data/schema/key-range.js';
 import { Manifest } from '../consortium/manifest.js';
 import { type ProofTermsSummary, proofTermsSummary } from '../consortium/proof-terms.js';
 import { draftDigest } from '../drafts/draft.js';
@@ -43,6 +44,8 @@ export interface ManifestDocument {
   readonly quorum: number;
   /** Name, version and digest (64 hexadecimal digits) of the schema. */
   readonly schema: { readonly name: string; readonly version: number; readonly digest: string };
+  /** The range of keys that its seals are about; left out for a whole table. */
+  readonly partition?: Partition;
   /** What all banks run with, by the names of `Parameters`. */
   readonly parameters: Readonly<Record<string, number | string | boolean | null>>;
   /** Whether one process made all keys: a seal under it proves nothing to others. */
@@ -99,6 +102,7 @@ export function manifestDocument(manifest: Manifest): ManifestDocument {
       version: manifest.schema.version,
       digest: toHex(manifest.schema.digest),
     },
+    ...(manifest.schema.partition && { partition: manifest.schema.partition }),
     parameters: { ...manifest.parameters },
     rehearsal: manifest.rehearsal,
     ...(manifest.proofs && { proofs: proofTermsSummary(manifest.proofs) }),
@@ -219,7 +223,7 @@ export function expectSummary(
 }
 
 /** Whether JSON has this value, whatever the order of its fields. Goes no deeper than `expected` does. */
-function fits(json: unknown, expected: unknown): boolean {
+export function fits(json: unknown, expected: unknown): boolean {
   if (typeof expected !== 'object' || expected === null) return json === expected;
   if (typeof json !== 'object' || json === null || Array.isArray(json) !== Array.isArray(expected))
     return false;

@@ -1,6 +1,13 @@
 import { loadBls } from '../../crypto/bls/bls-load.js';
 import { defaultSuite } from '../statements/default-suite.js';
 import { readManifest, readSeal } from './documents.js';
+import {
+  checkPartitions,
+  checkParts,
+  type PartitionsDocument,
+  summaryOf,
+  type VerifiedPartitions,
+} from './partitions.js';
 import { checkSeal, type VerifiedSeal } from './seal.js';
 
 /**
@@ -34,4 +41,33 @@ export async function verifySeal(manifest: unknown, seal: unknown): Promise<Veri
   const suite = defaultSuite(await loadBls());
   const verified = readManifest(manifest, suite);
   return checkSeal(verified, readSeal(seal, verified), suite);
+}
+
+/**
+ * The seal over the seals of all partitions of a table, after checking them. It does not ask whose they are:
+ * {@link verifyPartitions} does.
+ *
+ * @param parts the documents of each partition, in the order of their indexes
+ * @throws as {@link verifyPartitions} does
+ */
+export async function sealOverSeals(
+  parts: readonly Readonly<Record<'manifest' | 'seal', unknown>>[],
+): Promise<PartitionsDocument> {
+  const suite = defaultSuite(await loadBls());
+  const partitions = parts.map((part) => ({ manifest: part?.manifest, seal: part?.seal }));
+  const verified = checkParts(readManifest(parts[0]?.manifest, suite), partitions, suite);
+  return { ...summaryOf(verified), partitions: partitions as PartitionsDocument['partitions'] };
+}
+
+/**
+ * Checks a seal over seals offline: complete, disjoint, of one epoch, and every seal valid. `checkPartitions` of
+ * `concordat/protocol` says what that does not guarantee.
+ *
+ * @param manifest parsed JSON: the manifest of any one partition, from a source that you trust
+ * @param document parsed JSON of any shape
+ * @throws `PARTITIONS_…`, `PARTITION_…`, or as {@link verifySeal} does
+ */
+export async function verifyPartitions(manifest: unknown, document: unknown): Promise<VerifiedPartitions> {
+  const suite = defaultSuite(await loadBls());
+  return checkPartitions(readManifest(manifest, suite), document, suite);
 }

@@ -1,4 +1,5 @@
 import { toHex } from '../../crypto/encoding/bytes.js';
+import type { Advice } from '../../data/advice/trust.js';
 import type { Break, Side } from '../../data/outcome/breaks.js';
 import type { OutcomeRow } from '../../data/outcome/outcome.js';
 import { formatKey } from '../../data/records/record.js';
@@ -56,6 +57,8 @@ export interface NamedBreak extends Omit<Break, 'id' | 'entry' | 'sides' | 'agre
    * smallest to the largest. Null where no two numbers are known.
    */
   readonly difference?: Distance | null;
+  /** Of an unresolved field: which side the rule `trust` would believe. The field stays open all the same. */
+  readonly advice?: Advice;
 }
 
 /**

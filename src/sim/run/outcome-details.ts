@@ -1,4 +1,6 @@
 import { toHex } from '../../crypto/encoding/bytes.js';
+import { type BreakPattern, breakPatterns } from '../../data/advice/patterns.js';
+import { trust } from '../../data/advice/trust.js';
 import type { Explanation, Outcome, OutcomeRow, Tolerated, Unopened } from '../../data/outcome/outcome.js';
 import { formatKey } from '../../data/records/record.js';
 import type { Schema } from '../../data/schema/schema.js';
@@ -34,6 +36,8 @@ export interface OutcomeDetails {
   readonly breaks: readonly NamedBreak[];
   /** Only where fields are sensitive, and so masked in `breaks` and `explanations`: the same breaks with their values. */
   readonly unmaskedBreaks?: readonly NamedBreak[];
+  /** The rules behind them, as far as whoever is told knows the records. */
+  readonly patterns?: readonly BreakPattern[];
   /** Numbers within their field's tolerance of the agreed one, by row and field: no breaks. */
   readonly tolerated: readonly Tolerated[];
   /** Banks whose versions of disputed keys were to be opened and could not be. */
@@ -57,7 +61,7 @@ export function outcomeDetails(
   const outcome = last.sealed[bank]?.outcome;
   const revealed = outcome && reportOf === null ? tellRevealed(last, bank, outcome, ids) : null;
   return {
-    ...(outcome ? nameOutcome(schema, outcome, revealed ?? outcome) : NOTHING),
+    ...(outcome ? nameOutcome(simulation.consortium.manifest, outcome, revealed ?? outcome) : NOTHING),
     reportOf,
     schema,
     parameters: simulation.consortium.manifest.parameters,
@@ -65,26 +69,39 @@ export function outcomeDetails(
   };
 }
 
-const NOTHING = { rows: [], breaks: [], tolerated: [], unopened: [], explanations: [] };
+const NOTHING = { rows: [], breaks: [], patterns: [], tolerated: [], unopened: [], explanations: [] };
 
 /**
  * An outcome as people read it.
  * @param told what there is to tell of it, where that is not what the outcome itself has
  */
 export function nameOutcome(
-  schema: Schema,
+  { schema, faults }: { readonly schema: Schema; readonly faults: number },
   outcome: Outcome,
   told: Pick<Outcome, 'breaks' | 'tolerated' | 'explanations'> = outcome,
 ): Pick<
   OutcomeDetails,
-  'schema' | 'rows' | 'breaks' | 'unmaskedBreaks' | 'tolerated' | 'unopened' | 'explanations'
+  'schema' | 'rows' | 'breaks' | 'unmaskedBreaks' | 'patterns' | 'tolerated' | 'unopened' | 'explanations'
 > {
   const { rows, unopened = [] } = outcome;
   const byKey = new Map(rows.map((row) => [toHex(row.keyDigest), row]));
+  const advised = new Map(
+    trust(schema, outcome, faults).map(({ id, field, value: _, ...advice }) => [
+      `${toHex(id)} ${field}`,
+      advice,
+    ]),
+  );
+  const withAdvice = (each: NamedBreak): NamedBreak => {
+    const advice = each.field !== null && advised.get(`${each.id} ${each.field}`);
+    return advice ? { ...each, advice } : each;
+  };
   const named = {
     schema,
     rows,
-    breaks: told.breaks.map((each) => nameBreak(schema, each, (key) => byKey.get(toHex(key)))),
+    breaks: told.breaks
+      .map((each) => nameBreak(schema, each, (key) => byKey.get(toHex(key))))
+      .map(withAdvice),
+    patterns: breakPatterns(schema, told.breaks),
     tolerated: told.tolerated ?? [],
     unopened,
     explanations: nameExplanations(schema, rows, told.explanations),

@@ -1,0 +1,66 @@
+import { civilFromDays, DAY_MS, daysFromCivil } from '../schema/date.js';
+import type { Field } from '../schema/field.js';
+import type { Value } from '../schema/value.js';
+
+/** One way in which an export goes wrong in many rows alike. */
+export interface Transformation {
+  /** Its name for programs, e.g. `times-100`. */
+  readonly name: string;
+  /** What reads after a field's name, e.g. `100 times too large`. */
+  readonly words: string;
+  /** Whether it makes `held` of `agreed`. It is asked only about values of the field that differ. */
+  readonly explains: (agreed: Value, held: Value, field: Field) => boolean;
+}
+
+const numbers =
+  (test: (agreed: bigint, held: bigint) => boolean): Transformation['explains'] =>
+  (agreed, held, { type }) =>
+    (type === 'integer' || type === 'decimal') &&
+    typeof agreed === 'bigint' &&
+    typeof held === 'bigint' &&
+    test(agreed, held);
+
+const alike =
+  (form: (text: string) => string): Transformation['explains'] =>
+  (agreed, held) =>
+    typeof agreed === 'string' && typeof held === 'string' && form(agreed) === form(held);
+
+const abs = (value: bigint): bigint => (value < 0n ? -value : value);
+
+const factors = (factor: bigint, words: string): Transformation[] => [
+  {
+    name: `times-${factor}`,
+    words: `${words} times too large`,
+    explains: numbers((agreed, held) => held === agreed * factor),
+  },
+  {
+    name: `divided-by-${factor}`,
+    words: `${words} times too small`,
+    // Division loses digits, by rounding or cutting. Where fewer than two are left, too many numbers would fit.
+    explains: numbers((agreed, held) => abs(held * factor - agreed) < (abs(held) < 10n ? 1n : factor)),
+  },
+];
+
+function isSwapped(agreed: Value, held: Value, { type }: Field): boolean {
+  if ((type !== 'date' && type !== 'timestamp') || typeof agreed !== 'bigint') return false;
+  const unit = type === 'date' ? 1n : DAY_MS;
+  const time = ((agreed % unit) + unit) % unit;
+  const { year, month, day } = civilFromDays((agreed - time) / unit);
+  const swapped = day <= 12 ? daysFromCivil(year, day, month) : null;
+  return swapped !== null && held === swapped * unit + time;
+}
+
+/** The transformations that are tried by default, in this order. Two at once are not looked for. */
+export const TRANSFORMATIONS: readonly Transformation[] = Object.freeze([
+  ...factors(100n, '100'),
+  ...factors(1000n, '1,000'),
+  { name: 'sign', words: 'with the opposite sign', explains: numbers((agreed, held) => held === -agreed) },
+  { name: 'day-month', words: 'with day and month swapped', explains: isSwapped },
+  { name: 'trailing-spaces', words: 'with other trailing spaces', explains: alike((text) => text.trimEnd()) },
+  {
+    name: 'padding',
+    words: 'with other leading zeros or spaces',
+    explains: alike((text) => text.trimStart().replace(/^0+(?=.)/, '')),
+  },
+  { name: 'case', words: 'in other letter case', explains: alike((text) => text.toUpperCase()) },
+]);

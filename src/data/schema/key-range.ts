@@ -1,0 +1,98 @@
+import { compareBytes, utf8 } from '../../crypto/encoding/bytes.js';
+import { type Codec, list, struct, text, u16 } from '../../crypto/encoding/encoding.js';
+import { isConcordatError } from '../../crypto/encoding/error.js';
+import { hash } from '../../crypto/hashes/hash.js';
+import { type Field, MAX_LABEL_BYTES } from './field.js';
+import { formatValue, parseValue, type Value, valueError } from './value.js';
+
+/** Most partitions of one table. */
+export const MAX_PARTITIONS = 1024;
+
+/** One of the ranges into which all keys are divided. Each states the whole division. */
+export interface Partition {
+  /** Which it is, from 0. */
+  readonly index: number;
+  /** How many there are, 1 to 1,024. */
+  readonly count: number;
+  /**
+   * The values of the first key field at which partitions 1, 2, … begin, ascending, as reconciled.csv writes them; text is
+   * ordered by its UTF-8 bytes. None for equal ranges of a hash of the whole key.
+   */
+  readonly bounds: readonly string[];
+}
+
+/** Bounds sizes; {@link partitionProblem} checks the sense. */
+export const partitionCodec: Codec<Partition> = struct<Partition>({
+  index: u16,
+  count: u16,
+  bounds: list(text(MAX_LABEL_BYTES, 'bound'), MAX_PARTITIONS, 'bounds') as Codec<readonly string[]>,
+});
+
+const isBelow = (a: Value, b: Value): boolean =>
+  typeof a === 'string' && typeof b === 'string' ? compareBytes(utf8(a), utf8(b)) < 0 : a! < b!;
+
+/** What is wrong with a partition of keys that begin with this field, or null. */
+export function partitionProblem({ index, count, bounds }: Partition, field: Field): string | null {
+  if (!Number.isInteger(count) || count < 1 || count > MAX_PARTITIONS)
+    return `the count is not from 1 to ${MAX_PARTITIONS}`;
+  if (!Number.isInteger(index) || index < 0 || index >= count)
+    return `the index is not from 0 to ${count - 1}`;
+  if (bounds.length > 0 && bounds.length !== count - 1)
+    return `has ${bounds.length} bounds, not ${count - 1}`;
+  let before: Value = null;
+  for (const [i, bound] of bounds.entries())
+    try {
+      if (typeof bound !== 'string' || utf8(bound).length > MAX_LABEL_BYTES)
+        return `bound ${i} is no text of at most ${MAX_LABEL_BYTES} bytes`;
+      const value = parseValue(field, bound);
+      if (formatValue(field, value) !== bound)
+        return `bound ${i} is to be written ${formatValue(field, value)}`;
+      if (before !== null && !isBelow(before, value)) return `bound ${i} is not above the one before`;
+      before = value;
+    } catch (error) {
+      if (!isConcordatError(error)) throw error;
+      return `bound ${i}: ${error.message}`;
+    }
+  return null;
+}
+
+/** What of a schema says where a key belongs. */
+interface Divided {
+  readonly fields: readonly Field[];
+  readonly keyIndexes: readonly number[];
+  readonly partition?: Partition;
+}
+
+const parsed = new WeakMap<Partition, readonly Value[]>();
+
+/** The partition of a record whose key is checked. */
+export function rangeOf({ fields, keyIndexes, partition }: Divided, values: readonly Value[]): number {
+  if (!partition) return 0;
+  if (partition.bounds.length === 0) {
+    const digest = hash('partition', ...keyIndexes.map((f) => utf8(formatValue(fields[f]!, values[f]!))));
+    const point = digest.subarray(0, 4).reduce((sum, byte) => 256 * sum + byte, 0);
+    return Math.floor((point * partition.count) / 2 ** 32);
+  }
+  const f = keyIndexes[0]!;
+  if (!parsed.has(partition))
+    parsed.set(
+      partition,
+      partition.bounds.map((bound) => parseValue(fields[f]!, bound)),
+    );
+  const bounds = parsed.get(partition)!;
+  let [low, high] = [0, bounds.length];
+  while (low < high) {
+    const middle = (low + high) >> 1;
+    if (isBelow(values[f]!, bounds[middle]!)) high = middle;
+    else low = middle + 1;
+  }
+  return low;
+}
+
+/** @throws `VALUE_INVALID` for a record of another partition */
+export function expectInRange(schema: Divided, values: readonly Value[]): void {
+  if (!schema.partition) return;
+  const [found, { index }] = [rangeOf(schema, values), schema.partition];
+  if (found !== index)
+    valueError(schema.fields[schema.keyIndexes[0]!]!.name, `belongs to partition ${found}, not to ${index}`);
+}

@@ -1,0 +1,107 @@
+import { describe, expect, it } from 'vitest';
+import {
+  breakPatterns,
+  defineSchema,
+  isOpened,
+  parseValue,
+  reconcileOutcome,
+  type Schema,
+  TRANSFORMATIONS,
+  trust,
+  type Value,
+} from '../../../src/data/index.js';
+import { requestOf } from '../outcome/reconcile-fixture.js';
+
+const schemaOf = (x: object) =>
+  defineSchema({
+    name: 't',
+    version: 1,
+    absence: 'abstain',
+    key: ['id'],
+    fields: { id: { type: 'integer' }, x },
+  });
+const TEXT = schemaOf({ type: 'string' });
+const NUMBER = schemaOf({ type: 'integer' });
+
+/** Each row has one value a bank; f is 1. */
+function outcomeOf(schema: Schema, rows: readonly (string | readonly Value[])[], self = 0, opens = true) {
+  const tables = [...rows[0]!].map((_, bank) => rows.map((row, id) => [BigInt(id), row[bank]!]));
+  return reconcileOutcome({
+    ...requestOf(schema, 1, tables, { self, opened: (row) => opens && isOpened(row.standing) }),
+    self,
+  });
+}
+const times = <T>(count: number, row: T): T[] => Array(count).fill(row);
+
+describe('the rules behind breaks', () => {
+  it.each([
+    ['integer', '-12', '-1200', 'times-100'],
+    ['integer', '12', '12000', 'times-1000'],
+    ['integer', '1299', '13', 'divided-by-100'],
+    ['integer', '-12999', '-12', 'divided-by-1000'],
+    ['integer', '5', '-5', 'sign'],
+    ['date', '2024-03-04', '2024-04-03', 'day-month'],
+    ['timestamp', '1960-03-04T10:00:00Z', '1960-04-03T10:00:00Z', 'day-month'],
+    ['string', '007', '7', 'padding'],
+    ['string', 'Straße', 'STRASSE', 'case'],
+    ['string', 'a', 'a  ', 'trailing-spaces'],
+    ['integer', '12', '1201', ''],
+    ['integer', '12', '0', ''],
+    ['integer', '150', '1', ''],
+    ['integer', '1300', '12', ''],
+    ['integer', '12', '-1200', ''],
+    ['date', '1970-01-02', '1969-12-31', ''],
+    ['date', '2024-03-13', '2025-01-03', ''],
+    ['timestamp', '2024-03-04T10:00:00Z', '2024-04-03T11:00:00Z', ''],
+    ['string', '700', '7', ''],
+    ['string', '0', ' ', ''],
+    ['string', 'a', 'A ', ''],
+  ])('%s %j held as %j is %j and nothing else', (type, agreed, held, rule) => {
+    const field = schemaOf({ type }).fields[1]!;
+    const fitting = TRANSFORMATIONS.filter((each) =>
+      each.explains(parseValue(field, agreed), parseValue(field, held), field),
+    );
+    expect(fitting.map(({ name }) => name).join()).toBe(rule);
+  });
+
+  it('count what fits, not slips or open cells, and are told only to who knows the records', () => {
+    const rows = [
+      ...times(30, [7n, 7n, 700n, 7n]),
+      ...times(2, [7n, 7n, -7n, 7n]),
+      ...times(3, [7n, 7n, 700n, 700n]),
+    ];
+    expect(breakPatterns(NUMBER, outcomeOf(NUMBER, rows, 2).breaks)).toMatchObject([
+      { bank: 'bank-2', rule: 'times-100', rows: 30, of: 32 },
+    ]);
+    expect(breakPatterns(NUMBER, outcomeOf(NUMBER, rows, 0).breaks)).toEqual([]);
+  });
+});
+
+describe('trust', () => {
+  const advised = (rows: string[], self = 0, opens = true) =>
+    trust(TEXT, outcomeOf(TEXT, rows, self, opens), 1);
+
+  it('believes who erred less, also at a bank that erred, and is silent on decided cells', () => {
+    const rows = [...times(9, 'xaaa'), ...times(9, 'axaa'), 'ppqq'];
+    for (const self of [0, 3])
+      expect(advised(rows, self)).toMatchObject([{ value: 'q', banks: ['bank-2', 'bank-3'], vouched: true }]);
+  });
+
+  it('counts three who share their errors for less than two who err as often apart', () => {
+    const apart = ['aaaxaaaa', 'aaaaxaaa', 'aaaaaxaa', 'aaaaaaxa', 'aaaaaaax'];
+    const after = (...errors: string[]) => advised([...times(8, [...errors, ...apart]).flat(), 'pppqqrst']);
+    expect(after('xxxaaaaa')).toMatchObject([{ value: 'q' }]);
+    expect(after('xaaaaaaa', 'axaaaaaa', 'aaxaaaaa')).toMatchObject([{ value: 'p' }]);
+  });
+
+  it('can be steered by one bank, and then says that nobody vouches', () =>
+    expect(advised([...times(5, ['xaaa', 'axaa', 'aaxa']).flat(), 'pqrs'])).toMatchObject([
+      { value: 's', vouched: false },
+    ]));
+
+  it('does not guess at a tie, or at a key that was not opened', () => {
+    expect(advised(['ppqq'])).toEqual([]);
+    expect(advised(['ppqr'])).toHaveLength(1);
+    expect(advised(['ppqr'], 0, false)).toEqual([]);
+  });
+});

@@ -1,0 +1,156 @@
+import { beforeAll, describe, expect, it } from 'vitest';
+import { loadBls } from '../../../src/crypto/bls/bls-load.js';
+import { decode, encode } from '../../../src/crypto/encoding/encoding.js';
+import { encodeRecord, entryOf, partitionOf, type Schema, schemaCodec } from '../../../src/data/index.js';
+import { Dataset, defineSchema, partition, sealOverSeals, verifyPartitions } from '../../../src/index.js';
+import {
+  checkSeal,
+  defaultSuite,
+  manifestDocument,
+  type PartitionsDocument,
+  sealDocument,
+} from '../../../src/protocol/index.js';
+import { networkPreset } from '../../../src/sim/network/presets.js';
+import { resultRules } from '../../../src/sim/nodes/result-rules.js';
+import { runConsortium } from '../../../src/sim/run/run.js';
+import { concordat, refusal } from '../../cli/built.js';
+import { Folder } from '../../cli/folder.js';
+
+const json = { name: 't', version: 1, absence: 'vote', key: ['id'], fields: { id: { type: 'integer' } } };
+const whole = defineSchema(json);
+const suite = defaultSuite(await loadBls());
+
+describe('partitions of a schema', () => {
+  it.each([[[]], [['-10', '10']]])(
+    'take every key once, from a book or from a peer (bounds %j)',
+    (bounds) => {
+      const parts = partition(whole, 3, bounds);
+      const sizes = [0, 0, 0];
+      for (let id = -30n; id < 30n; id++)
+        for (const [i, part] of parts.entries()) {
+          const ways = [
+            () => Dataset.fromRecords(part, [[id]]),
+            () => entryOf(part, encodeRecord(whole, [id])),
+          ];
+          const isOwn = partitionOf(parts[0]!, [id]) === i;
+          if (isOwn) sizes[i]!++;
+          for (const way of ways)
+            if (isOwn) way();
+            else expect(way).toThrow(/belongs to partition/);
+        }
+      expect(Math.min(...sizes)).toBeGreaterThanOrEqual(bounds.length > 0 ? 20 : 10);
+      expect(decode(schemaCodec, encode(schemaCodec, parts[1]!))).toEqual(parts[1]);
+      expect(defineSchema({ ...json, partition: { index: 1, count: 3, bounds } })).toEqual(parts[1]);
+    },
+  );
+
+  it('order text by its bytes, as a database can', () => {
+    const [part] = partition(defineSchema({ ...json, fields: { id: { type: 'string' } } }), 3, [
+      'a',
+      '\uff21',
+    ]);
+    expect(['Z', 'a', '\u{1f600}'].map((id) => partitionOf(part!, [id]))).toEqual([0, 1, 2]);
+  });
+
+  it.each([
+    [0, []],
+    [1.5, []],
+    [2 ** 32, []],
+    [3, ['1']],
+    [3, ['1', '1']],
+    [3, ['10', '9']],
+    [2, ['01']],
+    [2, ['x']],
+  ])('are not %d with the bounds %j', (k, bounds) =>
+    expect(() => partition(whole, k, bounds)).toThrow(/schema at partition/),
+  );
+});
+
+function sealed(schema: Schema, id: bigint, { epochs = 1, seed = 1 } = {}) {
+  const banks = [...'abcd'].map((bank) => ({ id: bank, dataset: Dataset.fromRecords(schema, [[id]]) }));
+  const { simulation, last } = runConsortium({
+    schema,
+    suite,
+    seed,
+    faults: 1,
+    epochs: Array(epochs).fill(banks),
+    truths: Array(epochs).fill(null),
+    adversaries: new Map(),
+    network: networkPreset('synchronous', { banks: 4 }),
+    manifestParameters: {},
+    rules: resultRules({}),
+    honestKnown: false,
+    parameters: {},
+    compress: false,
+  });
+  const [{ manifest }, { seal }] = [simulation.consortium, last.sealed[0]!];
+  return {
+    manifest,
+    seal,
+    part: { manifest: manifestDocument(manifest), seal: sealDocument(manifest, seal) },
+  };
+}
+
+describe('the seal over seals', () => {
+  const [low, high] = partition(whole, 2, ['10']) as [Schema, Schema];
+  let [a, b] = [] as unknown as [ReturnType<typeof sealed>, ReturnType<typeof sealed>];
+  let document: PartitionsDocument;
+  beforeAll(async () => {
+    [a, b] = [sealed(low, 1n), sealed(high, 11n)];
+    document = await sealOverSeals([a.part, b.part]);
+  });
+
+  it('verifies under the manifest of any partition, and one seal does not pass for it', async ({
+    onTestFinished,
+  }) => {
+    const folder = new Folder();
+    onTestFinished(() => folder.remove());
+    for (const [name, content] of Object.entries({ ...b.part, document }))
+      folder.write(name, JSON.stringify(content));
+    const verify = (...words: string[]) =>
+      concordat(folder.path, 'verify', '--manifest', 'manifest', ...words);
+    expect(JSON.parse((await verify('--partitions', '--json', 'document')).stdout)).toMatchObject({
+      valid: true,
+      rehearsal: true,
+      root: document.root,
+      totals: { unanimous: 2 },
+      partitions: [a, b].map(({ part }) => ({ consortiumId: part.manifest.consortiumId })),
+    });
+    expect((await verify('--partitions', 'document')).stdout).toContain('2, complete and disjoint');
+    expect((await verify('seal')).stdout).toContain('index 1 of 2');
+    expect(refusal(await verify('--partitions', 'seal'), 1)).toContain('format');
+  });
+
+  it('has no signature that holds in another partition, though the keys are the same', () => {
+    expect(a.manifest.banks).toEqual(b.manifest.banks);
+    expect(() => checkSeal(b.manifest, { ...a.seal, consortiumId: b.manifest.consortiumId }, suite)).toThrow(
+      /certificate does not verify/,
+    );
+  });
+
+  const second = (part: unknown) => ({ partitions: [a.part, part] });
+  it.each<[string, string, () => object]>([
+    ['one missing', 'PARTITIONS_INCOMPLETE', () => ({ partitions: [a.part] })],
+    ['one more', 'PARTITIONS_INCOMPLETE', () => ({ partitions: [a.part, b.part, b.part] })],
+    ['one twice', 'PARTITION_FOREIGN', () => second(a.part)],
+    [
+      'overlapping ranges',
+      'PARTITION_FOREIGN',
+      () => second(sealed(partition(whole, 2, ['0'])[1]!, 1n).part),
+    ],
+    ['other banks', 'PARTITION_FOREIGN', () => second(sealed(high, 11n, { seed: 2 }).part)],
+    ['another epoch', 'PARTITION_EPOCH', () => second(sealed(high, 11n, { epochs: 2 }).part)],
+    ['the seal of another', 'SEAL_WRONG_CONSORTIUM', () => second({ ...b.part, seal: a.part.seal })],
+    [
+      'a forged result',
+      'SEAL_RESULT_INVALID',
+      () => second({ ...b.part, seal: sealDocument(b.manifest, { ...b.seal, root: a.seal.root }) }),
+    ],
+    ['another result than its root has', 'PARTITIONS_MALFORMED', () => second(sealed(high, 12n).part)],
+    ['null for one', 'DOCUMENT_MALFORMED', () => second(null)],
+    ['no list', 'PARTITIONS_MALFORMED', () => ({ partitions: 'ab' })],
+    ['a claim of its own', 'PARTITIONS_MALFORMED', () => ({ audited: true })],
+  ])('is refused with %s', (_, code, change) =>
+    expect(verifyPartitions(a.part.manifest, { ...document, ...change() })).rejects.toMatchObject({ code }),
+  );
+});
