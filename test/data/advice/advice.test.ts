@@ -89,9 +89,9 @@ describe('trust', () => {
 
   it('counts three who share their errors for less than two who err as often apart', () => {
     const apart = ['aaaxaaaa', 'aaaaxaaa', 'aaaaaxaa', 'aaaaaaxa', 'aaaaaaax'];
-    const after = (...errors: string[]) => advised([...times(8, [...errors, ...apart]).flat(), 'pppqqrst']);
-    expect(after('xxxaaaaa')).toMatchObject([{ value: 'q' }]);
-    expect(after('xaaaaaaa', 'axaaaaaa', 'aaxaaaaa')).toMatchObject([{ value: 'p' }]);
+    const given = (...errors: string[]) => advised([...times(8, [...errors, ...apart]).flat(), 'pppqqrst']);
+    expect(given('xxxaaaaa')).toMatchObject([{ value: 'q' }]);
+    expect(given('xaaaaaaa', 'axaaaaaa', 'aaxaaaaa')).toMatchObject([{ value: 'p' }]);
   });
 
   it('can be steered by one bank, and then says that nobody vouches', () =>

@@ -77,7 +77,7 @@ function sealed(schema: Schema, id: bigint, { epochs = 1, seed = 1 } = {}) {
     truths: Array(epochs).fill(null),
     adversaries: new Map(),
     network: networkPreset('synchronous', { banks: 4 }),
-    manifestParameters: {},
+    manifestParameters: { statistics: 'none' },
     rules: resultRules({}),
     honestKnown: false,
     parameters: {},
