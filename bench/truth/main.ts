@@ -1,8 +1,9 @@
 // How often the result is true. Prints the table of docs/truth.md.
 //
-//   CONCORDAT_FLIGHTS=folder npm run bench -- truth [--rules-only] [DAY…]
+//   CONCORDAT_FLIGHTS=folder npm run bench -- truth [--rules-only] [--scored-only] [DAY…]
 //
 // --rules-only gives the rules what an epoch of honest banks would give them, without running one.
+// --scored-only takes the flights with a gold answer alone: the rules decide the same, and advice has less to learn from.
 import { deepStrictEqual } from 'node:assert';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -18,7 +19,7 @@ import { recordsOf, FLIGHTS as schema } from './flights.js';
 
 const { values: flags, positionals } = parseArgs({
   args: process.argv.slice(3),
-  options: { 'rules-only': { type: 'boolean' } },
+  options: { 'rules-only': { type: 'boolean' }, 'scored-only': { type: 'boolean' } },
   allowPositionals: true,
 });
 const folder = process.env.CONCORDAT_FLIGHTS ?? '';
@@ -66,8 +67,9 @@ async function cellsOf(day: string): Promise<Cell[]> {
   const books = [...new Set(lines.map(([source]) => source))]
     .sort()
     .map((source) => recordsOf(lines.filter((line) => line[0] === source).map((line) => line.slice(1))));
-  const { rows, breaks } = await resultOf(books.map((book) => [...book.values()]));
   const gold = recordsOf(linesOf(readFileSync(join(folder, `${day}-truth.tsv`))));
+  const isTaken = ([flight]: Value[]): boolean => !flags['scored-only'] || gold.has(flight!);
+  const { rows, breaks } = await resultOf(books.map((book) => [...book.values()].filter(isTaken)));
   return [...gold].flatMap(([flight, truth]) =>
     schema.fields.flatMap((field, f) => {
       if (f === 0 || truth[f] === null) return [];

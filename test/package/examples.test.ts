@@ -3,7 +3,8 @@ import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { beforeAll, describe, expect, it } from 'vitest';
-import { build, ROOT } from '../cli/built.js';
+import { build, concordat, ROOT } from '../cli/built.js';
+import { Folder } from '../cli/folder.js';
 import { textOf } from './documents.js';
 
 const run = promisify(execFile);
@@ -98,6 +99,22 @@ describe('the examples', () => {
     expect(printed).toBe(`${sealed.join('')}1 result among 4 banks\n1  Ada  1200.00\n2  Grace  88.50\n`);
   });
 
+  it('partitions: eight processes read one DuckDB file, and the seal over their seals verifies', async ({
+    onTestFinished,
+  }) => {
+    const folder = new Folder();
+    onTestFinished(() => folder.remove());
+    const printed = await ran('examples/partitions/main.mjs', folder.path);
+    expect(
+      new Set(printed.match(/process \d+: 100 rows; west: amount 100 times too large in 5$/gm)).size,
+    ).toBe(8);
+    const { stdout } = await concordat(
+      folder.path,
+      ...'verify --partitions --json --manifest manifest.json seals.json'.split(' '),
+    );
+    expect(printed).toContain(`760 unanimous and 40 settled under the root ${JSON.parse(stdout).root}`);
+  });
+
   it('library: on a wide-area network and under a strategy of its own, no guarantee is violated', () => {
     const printed = printedBy('library.mjs');
     expect(printed).toMatch(/^agreement: true, violations: 0\n/);
@@ -108,7 +125,7 @@ describe('the examples', () => {
     const programs = readdirSync(join(ROOT, 'examples')).filter(
       (name) => !['exports', 'failed-banks', 'statements'].includes(name), // data, which programs and guides read
     );
-    expect(programs.length).toBe(9);
+    expect(programs.length).toBe(10);
     for (const program of programs) expect(textOf('README.md')).toContain(`(examples/${program}`);
   });
 });

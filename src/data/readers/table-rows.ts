@@ -1,6 +1,7 @@
 import { ConcordatError, isConcordatError } from '../../crypto/encoding/error.js';
 import type { Dialect } from '../dialects/dialect.js';
 import type { Dataset, DatasetError } from '../records/dataset.js';
+import { rangeOf } from '../schema/key-range.js';
 import type { Schema } from '../schema/schema.js';
 import { discreetReason, hasSensitive, MASK } from '../schema/sensitive.js';
 import type { Value, ValueError } from '../schema/value.js';
@@ -40,6 +41,7 @@ export class TableRows {
   readonly #widths = new Set<number>();
   readonly #repeated = new Counted();
   readonly #passed = new Counted();
+  readonly #foreign = new Counted();
 
   constructor(
     private readonly schema: Schema,
@@ -71,6 +73,7 @@ export class TableRows {
   get notices(): string[] {
     return [
       ...this.#passed.notice('row without a record is', 'rows without a record are', 'passed over'),
+      ...this.#foreign.notice('row of another partition is', 'rows of other partitions are', 'passed over'),
       ...this.#repeated.notice(
         'row repeats an earlier one',
         'rows repeat earlier ones',
@@ -94,6 +97,11 @@ export class TableRows {
     const { values, faults } = this.#read(row);
     const hasKey = this.schema.keyIndexes.every((i) => values[i] !== undefined);
     if (hasKey) this.#lastKeyed = row.line;
+    const { partition } = this.schema;
+    if (partition && hasKey && rangeOf(this.schema, values as Value[]) !== partition.index) {
+      this.#foreign.add(row.line);
+      return;
+    }
     const [first, ...more] = faults;
     if (first) {
       this.#refuse(row.line, first.reason, first, more);

@@ -1,7 +1,14 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import { loadBls } from '../../../src/crypto/bls/bls-load.js';
 import { decode, encode } from '../../../src/crypto/encoding/encoding.js';
-import { encodeRecord, entryOf, partitionOf, type Schema, schemaCodec } from '../../../src/data/index.js';
+import {
+  encodeRecord,
+  entryOf,
+  partitionOf,
+  readCsv,
+  type Schema,
+  schemaCodec,
+} from '../../../src/data/index.js';
 import { Dataset, defineSchema, partition, sealOverSeals, verifyPartitions } from '../../../src/index.js';
 import {
   checkSeal,
@@ -43,6 +50,14 @@ describe('partitions of a schema', () => {
       expect(defineSchema({ ...json, partition: { index: 1, count: 3, bounds } })).toEqual(parts[1]);
     },
   );
+
+  it('share out the rows of one export, and each says what it passed over', () => {
+    const tables = partition(whole, 2, ['3']).map((part) =>
+      readCsv(part, Buffer.from('id\n1\n2\n3\n'), { file: 'a.csv' }),
+    );
+    expect(tables.map(({ dataset }) => dataset.size)).toEqual([2, 1]);
+    expect(tables[1]!.notices.join()).toContain('2 rows of other partitions');
+  });
 
   it('order text by its bytes, as a database can', () => {
     const [part] = partition(defineSchema({ ...json, fields: { id: { type: 'string' } } }), 3, [
