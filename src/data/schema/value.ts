@@ -105,7 +105,8 @@ export function formatValue(field: Field, value: Value): string {
   }
 }
 
-function formatDecimal(value: bigint, scale: number): string {
+/** @internal `value` / 10^scale, with all digits of the scale */
+export function formatDecimal(value: bigint, scale: number): string {
   const digits = (value < 0n ? -value : value).toString().padStart(scale + 1, '0');
   const whole = digits.slice(0, digits.length - scale);
   return (value < 0n ? '-' : '') + (scale === 0 ? whole : `${whole}.${digits.slice(-scale)}`);

@@ -1,6 +1,7 @@
 /**
  * A bank's records from where it keeps them, streamed, and exact or refused.
- * @module concordat/sources
+ *
+ * @packageDocumentation
  */
 export { openCsv } from './csv.js';
 export { openSource } from './open.js';

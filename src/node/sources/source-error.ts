@@ -39,3 +39,8 @@ export async function peers<T>(source: string, names: string, loading: Promise<T
     return sourceError('SOURCE_PACKAGE_MISSING', source, `reading it needs: npm install ${names}`);
   }
 }
+
+/** Throws `SOURCE_COLUMN_TYPE`. */
+export function columnTypeError(source: string, column: string, type: string): never {
+  return sourceError('SOURCE_COLUMN_TYPE', source, `column ${JSON.stringify(column)} is ${type}, which has no exact reading: cast it to a decimal or a text where it is exported`);
+}

@@ -23,6 +23,18 @@ export interface SourceOptions {
   readonly dialect?: Dialect | undefined;
   /** What it will be read by, so that an error can say what to declare. */
   readonly schema?: Schema | undefined;
+  /** The sheet of a workbook; may be left out where it has one. */
+  readonly sheet?: string | undefined;
+  /** The table or view of a database, as `name` or `schema.name` in its exact case; may be left out where a DuckDB file has one. */
+  readonly table?: string | undefined;
+  /** One `SELECT`, in the place of `table`. */
+  readonly query?: string | undefined;
+  /** For PostgreSQL; by default `PGPASSWORD` or `~/.pgpass` has it. */
+  readonly password?: string | undefined;
+  /** Longest wait for the header or one batch of a workbook, Parquet or a database; 300 by default. */
+  readonly timeoutSeconds?: number | undefined;
+  /** Most resident memory, in MiB, of the process that decodes a workbook, Parquet or DuckDB; 1024 by default. */
+  readonly memoryMiB?: number | undefined;
 }
 
 /** How {@link readSource} reads. */
