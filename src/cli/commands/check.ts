@@ -30,7 +30,10 @@ export function addCheck(program: Command): void {
   program
     .command('check')
     .description('Read files as reconcile would and show how each column was read; writes nothing.')
-    .argument('<bank.csv...>', 'one file for each bank')
+    .argument(
+      '<bank.csv...>',
+      'one for each bank: CSV, .xlsx, .parquet, .duckdb, postgres://…#table or .source.json',
+    )
     .requiredOption('--schema <schema.json>', 'what a record is')
     .addOption(asOfOption())
     .addOption(whereOption())
@@ -93,7 +96,7 @@ function fileLines({ file, dialect, declaredIn, table, failure }: FileReading, p
   const said = notices.map((notice) => printable(notice.slice(file.length + 2)));
   return [
     `${title}: ${counted(dataset.size, 'record')}${badRows.length > 0 ? `, ${counted(badRows.length, 'bad row')}` : ''}`,
-    `  ${dialectLine(dialect, declaredIn)}`,
+    `  ${declaredIn === null && !/\.csv$/i.test(file) ? 'nothing declared' : dialectLine(dialect, declaredIn)}`,
     ...drawTable(
       [
         { title: 'field', align: 'left' },

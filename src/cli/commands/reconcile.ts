@@ -12,7 +12,7 @@ import { expectNoFounding } from '../files/founding.js';
 import { bankNames, readSchemaFile, type SchemaFile } from '../files/input.js';
 import { expectDirectory, expectNoInput, type OutputFiles, writeDirectory } from '../files/output.js';
 import { rehearsedProofs } from '../files/proof-keys.js';
-import { readFiles, type Selection, selected, type Tables, tableFiles, tablesOf } from '../files/tables.js';
+import { readFiles, type Selection, selected, type Tables, tableFiles, tablesOf, targetOf } from '../files/tables.js';
 import { pageDetails } from '../page/report-details.js';
 import { reportPage } from '../page/report-html.js';
 import { breakLines } from '../summary/break-lines.js';
@@ -78,8 +78,11 @@ const UNMASKED = 'breaks-unmasked.csv';
 export function addReconcile(program: Command): void {
   program
     .command('reconcile')
-    .description('Run one epoch among banks, one CSV file a bank; the file names the bank.')
-    .argument('<bank.csv...>', 'one file for each bank')
+    .description('Run one epoch among banks, one source a bank; its file names the bank.')
+    .argument(
+      '<bank.csv...>',
+      'one for each bank: CSV, .xlsx, .parquet, .duckdb, postgres://…#table or .source.json',
+    )
     .requiredOption('--schema <schema.json>', 'what a record is')
     .addOption(asOfOption())
     .addOption(whereOption())
@@ -138,7 +141,7 @@ async function run(bankFiles: readonly string[], flags: ReconcileFlags): Promise
   expectEnough(banks, flags);
   expectDirectory(flags.out);
   expectNoFounding(flags.out);
-  expectNoInput(flags.out, WRITTEN, [flags.schema, ...bankFiles]);
+  expectNoInput(flags.out, WRITTEN, [flags.schema, ...bankFiles.map((name) => targetOf(name)?.from ?? name)]);
   const progress = progressOn(process.stderr);
   try {
     const source = readSchemaFile(flags.schema);

@@ -1,11 +1,12 @@
 import { accessSync, constants, readFileSync, statSync } from 'node:fs';
-import { basename, extname } from 'node:path';
+import { basename } from 'node:path';
 import { utf8 } from '../../crypto/encoding/bytes.js';
 import { isConcordatError } from '../../crypto/encoding/error.js';
 import { MAX_TABLE_BYTES } from '../../data/readers/table-reader.js';
 import { MAX_NAME_BYTES } from '../../data/schema/field.js';
 import type { Schema, SchemaError } from '../../data/schema/schema.js';
 import { defineSchema } from '../../data/schema/schema-json.js';
+import { stemOf } from '../../node/sources/locate.js';
 import { readRoles } from '../../protocol/consortium/role-documents.js';
 import type { Role } from '../../protocol/consortium/roles.js';
 import { inputError, usageError } from '../terminal/cli-error.js';
@@ -76,7 +77,7 @@ export function readJsonText(file: string): { readonly json: unknown; readonly t
 export function bankNames(files: readonly string[]): string[] {
   const fileOf = new Map<string, string>();
   for (const file of files) {
-    const bank = basename(file, extname(file)).normalize('NFC');
+    const bank = basename(stemOf(file)).normalize('NFC');
     if (/[\p{Cc}\p{Cf}]/u.test(bank))
       usageError(
         `${file}: the bank's name has a character that cannot be seen, and would read as another bank's`,

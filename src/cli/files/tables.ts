@@ -1,5 +1,4 @@
 import { existsSync, statSync } from 'node:fs';
-import { extname } from 'node:path';
 import { isConcordatError } from '../../crypto/encoding/error.js';
 import {
   type Dialect,
@@ -13,6 +12,7 @@ import type { BadRow } from '../../data/readers/table-error.js';
 import type { ReadTable } from '../../data/readers/table-reader.js';
 import type { Dataset } from '../../data/records/dataset.js';
 import type { Schema } from '../../data/schema/schema.js';
+import { isUrl, type Location, locate, splitName, stemOf } from '../../node/sources/locate.js';
 import { openSource } from '../../node/sources/open.js';
 import { readSource } from '../../node/sources/source.js';
 import { counted } from '../terminal/amount.js';
@@ -69,8 +69,8 @@ export function tableFiles(
       usageError(`${declared.file}: "dialects" has one for "${bank}", which no file is called`);
   return files.map((file, i) => {
     const bank = banks[i]!;
-    const beside = dialectBeside(file);
-    if (existsSync(beside))
+const beside = [file, targetOf(file)?.from ?? file].filter((name) => !isUrl(name)).map(dialectBeside).find(existsSync);
+if (beside)
       return {
         bank,
         file,
@@ -91,7 +91,7 @@ export function tableFiles(
 
 /** Where the dialect of a file is, if it has one of its own. */
 export const dialectBeside = (file: string): string =>
-  `${file.slice(0, file.length - extname(file).length)}.dialect.json`;
+  `${stemOf(file)}.dialect.json`;
 
 /** Which rows of every bank are read. */
 export interface Selection {
@@ -154,7 +154,7 @@ export async function readFiles(
     const { file, dialect } = each;
     onProgress(`reading ${file}`);
     try {
-      sizeOfInput(file);
+      if (!isUrl(file)) sizeOfInput(splitName(file).from);
       const source = await openSource(file, { dialect, schema });
       const table = await readSource(schema, source, { skipBadRows: true });
       readings.push({ ...each, table, failure: null });
@@ -169,12 +169,32 @@ export async function readFiles(
 function expectDistinct(files: readonly string[]): void {
   const seen = new Map<string, string>();
   for (const file of files) {
-    if (!existsSync(file)) continue;
-    const { dev, ino } = statSync(file);
-    const other = seen.get(`${dev}:${ino}`);
+    const identity = identityOf(file);
+    if (identity === null) continue;
+    const other = seen.get(identity);
     if (other !== undefined) usageError(`${file} and ${other} are one file: each bank needs its own`);
-    seen.set(`${dev}:${ino}`, file);
+    seen.set(identity, file);
   }
+}
+
+/** The file or database that a name leads to, and what is read of it; null where reading will say what is wrong. */
+export function targetOf(name: string): Location | null {
+  try {
+    return locate(name);
+  } catch (error) {
+    if (!isConcordatError(error)) throw error;
+    return null;
+  }
+}
+
+function identityOf(name: string): string | null {
+  const target = targetOf(name);
+  if (target === null) return null;
+  const { from, options } = target;
+  const part = JSON.stringify([options.sheet, options.table, options.query]);
+  if (!existsSync(from)) return isUrl(from) ? from + part : null;
+  const { dev, ino } = statSync(from);
+  return `${dev}:${ino}${part}`;
 }
 
 /** What may be left out of the tables of a run. */

@@ -8,6 +8,7 @@ import { isConcordatError } from '../../crypto/encoding/error.js';
 import type { BankSecrets } from '../../crypto/keys/keys.js';
 import { DEFAULT_KEYSTORE_COST } from '../../crypto/keys/keystore.js';
 import { BankStore } from '../../node/log/store.js';
+import { databaseUrl, isUrl } from '../../node/sources/locate.js';
 import {
   joiningKeys,
   joinManifest,
@@ -70,6 +71,7 @@ const OTHER = 'it is of another founding; all banks begin anew, in empty folders
 
 /** `concordat node init`: the steps of `keygen`, `manifest`, `reveal` and `sign`, with their files and their checks. */
 export async function initNode(file: string, flags: InitFlags): Promise<void> {
+  if (isUrl(flags.data)) databaseUrl(flags.data);
   const { bank, out = bank, exchange, passwordFile, kdfCost = 0 } = flags;
   const terms = new Checked(file, termsSchema).whole();
   const ids = Object.keys(terms.banks).map((id) => expectName(id, `${file}: banks`));
@@ -131,7 +133,7 @@ export async function initNode(file: string, flags: InitFlags): Promise<void> {
     transport: terms.transport,
     listen: flags.listen ?? terms.banks[bank],
     peers: terms.banks,
-    data: { source: flags.data.includes('://') ? flags.data : resolve(flags.data) },
+    data: { source: isUrl(flags.data) ? flags.data : resolve(flags.data) },
     epochs: terms.epochs,
     http: flags.http && { listen: flags.http, tokenFile: 'token' },
   };

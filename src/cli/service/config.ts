@@ -2,6 +2,7 @@ import { existsSync, statSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import * as v from 'valibot';
 import { isConcordatError } from '../../crypto/encoding/error.js';
+import { databaseUrl, isUrl } from '../../node/sources/locate.js';
 import { readJsonText } from '../files/input.js';
 import { jsonPlace } from '../files/json-place.js';
 import { failureLine, inputError, usageError } from '../terminal/cli-error.js';
@@ -84,6 +85,8 @@ export function readConfig(file: string): Checked<typeof configSchema.entries> {
   };
   anchor(sound, 'manifest', 'directory', 'results', 'successors', 'proofKeys');
   anchor(sound.keys, 'keystore', 'passwordFile', 'signer');
+  // Before anything can show a URL that holds a password.
+  if (sound.data && isUrl(sound.data.source)) databaseUrl(sound.data.source);
   anchor(sound.data, 'source');
   anchor(sound.http, 'tokenFile');
   return checked;

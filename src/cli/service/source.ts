@@ -1,6 +1,7 @@
 import { existsSync, statSync } from 'node:fs';
 import type { Dataset } from '../../data/records/dataset.js';
 import { daysFromCivil, formatDay } from '../../data/schema/date.js';
+import { isUrl, locate } from '../../node/sources/locate.js';
 import type { Manifest } from '../../protocol/consortium/manifest.js';
 import { expectProvable } from '../../protocol/proving/rows.js';
 import { readFiles, selected, tableFiles, tablesOf } from '../files/tables.js';
@@ -45,7 +46,9 @@ export async function readRecords(
   const asOf =
     typeof data.asOf === 'number' ? dayBefore(due || Date.now(), epochs?.timezone, data.asOf) : data.asOf;
   const file = data.source.replaceAll('{epoch}', String(epoch));
-  const written = () => statSync(file, { throwIfNoEntry: false })?.mtimeMs;
+  const { from } = locate(file);
+  if (isUrl(from) && data.maxAgeSeconds) inputError(file, 'a database has no age: leave "maxAgeSeconds" out');
+  const written = () => (isUrl(from) ? undefined : statSync(from, { throwIfNoEntry: false })?.mtimeMs);
   const before = written();
   const isOld = (): boolean =>
     before !== undefined && Date.now() - before > 1000 * (data.maxAgeSeconds ?? Number.POSITIVE_INFINITY);

@@ -49,7 +49,7 @@ function* rowsOf(
   try {
     yield* parseCsv(text, dialect, dialect.skipLines, more);
   } catch (error) {
-    if (!(error instanceof ConcordatError)) throw error;
+    if (!(error instanceof ConcordatError) || !error.code.startsWith('CSV_')) throw error;
     const detail = error.detail as CsvSyntaxError;
     if (detail.code !== 'CSV_MALFORMED') tableError({ file, ...detail }, { cause: error });
     const hint = hinted();

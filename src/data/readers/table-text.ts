@@ -12,14 +12,17 @@ export interface TableText extends TextInPieces {
 
 /** How files of other kinds begin, and what they are. */
 const KINDS: readonly (readonly [magic: string, kind: string])[] = [
-  ['PK\u0003\u0004', 'a ZIP archive, as spreadsheets (.xlsx, .ods) are: save the sheet as CSV'],
+  [
+    'PK\u0003\u0004',
+    'a ZIP archive, as spreadsheets (.xlsx, .ods) are: name it .xlsx, or save the sheet as CSV',
+  ],
   ['\u00d0\u00cf\u0011\u00e0', 'an old spreadsheet (.xls): save the sheet as CSV'],
   ['\u001f\u008b', 'compressed (gzip): unpack it first'],
   ['BZh', 'compressed (bzip2): unpack it first'],
   ['\u00fd7zXZ', 'compressed (xz): unpack it first'],
   ['(\u00b5/\u00fd', 'compressed (zstd): unpack it first'],
   ['7z\u00bc\u00af', 'an archive (7z): unpack it first'],
-  ['PAR1', 'Parquet: export it as CSV'],
+  ['PAR1', 'Parquet: name it .parquet, or export it as CSV'],
   ['SQLite format 3', 'a database (SQLite): export the table as CSV'],
   ['%PDF', 'a PDF'],
   ['{\\rtf', 'a document (RTF)'],

@@ -1,5 +1,5 @@
 /**
- * Records from Excel workbooks. It needs the optional packages `yauzl` and `sax`.
+ * Records from Excel workbooks. It needs the optional packages `yauzl` and `saxes`.
  *
  * @packageDocumentation
  */

@@ -10,7 +10,7 @@ import { type Decoder, TooLarge, within } from './decoder.js';
 type Decode = (file: SourceFile, task: Task) => Promise<Decoder>;
 
 const KINDS: Record<Task['kind'], readonly [packages: string, load: () => Promise<{ decode: Decode }>]> = {
-  xlsx: ['yauzl sax@1', () => import('./xlsx.js')],
+  xlsx: ['yauzl saxes', () => import('./xlsx.js')],
   parquet: ['hyparquet@1.35.0 fzstd', () => import('./parquet.js')],
   duckdb: ['@duckdb/node-api@1.5.6-r.1', () => import('./duckdb.js')],
 };

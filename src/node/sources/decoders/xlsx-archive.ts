@@ -1,5 +1,5 @@
 import { crc32 } from 'node:zlib';
-import sax from 'sax';
+import { SaxesParser } from 'saxes';
 import yauzl from 'yauzl';
 import { within } from './decoder.js';
 
@@ -21,7 +21,10 @@ export interface Visitor {
 
 /** The XML parts of a workbook, streamed and held to their checksums. Nothing is unpacked to a disk. */
 export class Archive {
-  private constructor(private readonly zip: yauzl.ZipFile, private readonly parts: ReadonlyMap<string, yauzl.Entry>) {}
+  private constructor(
+    private readonly zip: yauzl.ZipFile,
+    private readonly parts: ReadonlyMap<string, yauzl.Entry>,
+  ) {}
 
   static async open(path: string): Promise<Archive> {
     const zip = await yauzl.openPromise(path, { autoClose: false });
@@ -44,17 +47,17 @@ export class Archive {
     const entry = this.parts.get(part.toLowerCase());
     if (!entry) throw new Error(`it is no workbook: it lacks ${part}`);
     // The package holds a part to the size that it states.
-    within(entry.uncompressedSize, Math.min(MAX_PART_BYTES, 2 ** 20 + MAX_RATIO * entry.compressedSize), `bytes in ${part}, packed into ${entry.compressedSize}`);
+    within(
+      entry.uncompressedSize,
+      Math.min(MAX_PART_BYTES, 2 ** 20 + MAX_RATIO * entry.compressedSize),
+      `bytes in ${part}, packed into ${entry.compressedSize}`,
+    );
     const parser = parserFor(part, visitor);
     const decoder = new TextDecoder('utf-8', { fatal: true });
     let checksum = 0;
-    let isAfterCr = false;
     for await (const bytes of await this.zip.openReadStreamPromise(entry)) {
       checksum = crc32(bytes, checksum);
-      const text = decoder.decode(bytes, { stream: true });
-      // XML 1.0, 2.11, which the parser leaves out.
-      parser.write(text.slice(isAfterCr && text[0] === '\n' ? 1 : 0).replace(/\r\n?/g, '\n'));
-      isAfterCr = text.endsWith('\r');
+      parser.write(decoder.decode(bytes, { stream: true }));
       yield;
     }
     if (checksum !== entry.crc32) throw new Error(`it is damaged: ${part} fails its checksum`);
@@ -62,30 +65,32 @@ export class Archive {
   }
 }
 
-function parserFor(part: string, visitor: Visitor): sax.SAXParser {
-  const parser = sax.parser(true);
+function parserFor(part: string, visitor: Visitor): SaxesParser {
+  const parser = new SaxesParser();
   const path: string[] = [];
   let text = '';
-  parser.onerror = ({ message }) => {
-    throw new Error(`${part} is not XML: ${message}`);
-  };
-  parser.ondoctype = () => {
+  parser.on('error', () => {
+    throw new Error(`${part} is not XML at ${parser.line}:${parser.column}`);
+  });
+  parser.on('doctype', () => {
     throw new Error(`${part} has a DOCTYPE, which no workbook has`);
-  };
-  parser.ontext = parser.oncdata = (more) => {
+  });
+  const gather = (more: string): void => {
     text += more;
     within(text.length, MAX_TEXT, 'characters in a text');
   };
-  parser.onopentag = (tag) => {
+  parser.on('text', gather);
+  parser.on('cdata', gather);
+  parser.on('opentag', (tag) => {
     const name = tag.name.slice(tag.name.indexOf(':') + 1);
     visitor.open?.(name, tag.attributes as Attributes, path.at(-1));
     within(path.push(name), MAX_DEPTH, 'elements within each other');
     text = '';
-  };
-  parser.onclosetag = () => {
+  });
+  parser.on('closetag', () => {
     const name = path.pop()!;
     visitor.close?.(name, text, path.at(-1));
     text = '';
-  };
+  });
   return parser;
 }
