@@ -12,7 +12,15 @@ import { expectNoFounding } from '../files/founding.js';
 import { bankNames, readSchemaFile, type SchemaFile } from '../files/input.js';
 import { expectDirectory, expectNoInput, type OutputFiles, writeDirectory } from '../files/output.js';
 import { rehearsedProofs } from '../files/proof-keys.js';
-import { readFiles, type Selection, selected, type Tables, tableFiles, tablesOf, targetOf } from '../files/tables.js';
+import {
+  readFiles,
+  type Selection,
+  selected,
+  type Tables,
+  tableFiles,
+  tablesOf,
+  targetOf,
+} from '../files/tables.js';
 import { pageDetails } from '../page/report-details.js';
 import { reportPage } from '../page/report-html.js';
 import { breakLines } from '../summary/break-lines.js';

@@ -69,8 +69,11 @@ export function tableFiles(
       usageError(`${declared.file}: "dialects" has one for "${bank}", which no file is called`);
   return files.map((file, i) => {
     const bank = banks[i]!;
-const beside = [file, targetOf(file)?.from ?? file].filter((name) => !isUrl(name)).map(dialectBeside).find(existsSync);
-if (beside)
+    const beside = [file, targetOf(file)?.from ?? file]
+      .filter((name) => !isUrl(name))
+      .map(dialectBeside)
+      .find(existsSync);
+    if (beside)
       return {
         bank,
         file,
@@ -90,8 +93,7 @@ if (beside)
 }
 
 /** Where the dialect of a file is, if it has one of its own. */
-export const dialectBeside = (file: string): string =>
-  `${stemOf(file)}.dialect.json`;
+export const dialectBeside = (file: string): string => `${stemOf(file)}.dialect.json`;
 
 /** Which rows of every bank are read. */
 export interface Selection {

@@ -65,6 +65,6 @@ export async function readRecords(
   const { dataset } = datasets[0]!;
   expectProvable(manifest, dataset);
   const isCurrent = (): boolean =>
-    before === undefined || (existsSync(file) && written() === before && !isOld());
+    before === undefined || (existsSync(from) && written() === before && !isOld());
   return { dataset, isCurrent, notices: notices.map(({ text }) => text), skipped: badRows.length };
 }

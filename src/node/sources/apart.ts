@@ -55,7 +55,8 @@ export async function openApart(kind: Task['kind'], path: string, options: Sourc
     await close();
     return sourceError(answer.error.code, path, answer.error.reason);
   };
-  const header = (await sound(ask({ kind, path, sheet, query, skipLines, footerRows, columns, memoryMiB }))).header!;
+  const header = (await sound(ask({ kind, path, sheet, query, skipLines, footerRows, columns, memoryMiB })))
+    .header!;
   const notices: string[] = [];
   async function* batches(wanted: ReadonlySet<number> = new Set(header.cells.keys())) {
     let answer = await sound(ask(wanted));
@@ -84,9 +85,12 @@ function startDecoder(timeoutMs: number, memoryMiB: number) {
     hear(last);
   };
   const ended = new Promise<void>((resolve) => {
-    child.on('error', ({ message }) => resolve(fail('SOURCE_UNREADABLE', `its decoder does not run: ${message}`)));
+    child.on('error', ({ message }) =>
+      resolve(fail('SOURCE_UNREADABLE', `its decoder does not run: ${message}`)),
+    );
     child.on('exit', (code, signal) => {
-      if (signal === 'SIGKILL') fail('SOURCE_TOO_LARGE', `its decoder was ended, as it is above ${memoryMiB} MiB ("memoryMiB")`);
+      if (signal === 'SIGKILL')
+        fail('SOURCE_TOO_LARGE', `its decoder was ended, as it is above ${memoryMiB} MiB ("memoryMiB")`);
       else fail('SOURCE_UNREADABLE', `its decoder broke off (${signal ?? code}): the file may be damaged`);
       resolve();
     });
@@ -98,9 +102,13 @@ function startDecoder(timeoutMs: number, memoryMiB: number) {
     return ended;
   };
   const ask = async (message: Task | ReadonlySet<number>): Promise<Answer> =>
-    last ?? new Promise((resolve) => {
+    last ??
+    new Promise((resolve) => {
       const timer = setTimeout(() => {
-        fail('SOURCE_UNREADABLE', `its decoder gave nothing in ${timeoutMs / 1000} seconds ("timeoutSeconds")`);
+        fail(
+          'SOURCE_UNREADABLE',
+          `its decoder gave nothing in ${timeoutMs / 1000} seconds ("timeoutSeconds")`,
+        );
         void close();
       }, timeoutMs);
       hear = (answer) => {

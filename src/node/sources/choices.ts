@@ -2,15 +2,25 @@ import type { SourceOptions } from './source.js';
 import { sourceError } from './source-error.js';
 
 /** The bounds of a reading, with their defaults. @throws `SOURCE_INVALID` */
-export function boundsOf(name: string, { timeoutSeconds = 300, memoryMiB = 1024 }: SourceOptions): { timeoutMs: number; memoryMiB: number } {
-  if (!(timeoutSeconds > 0 && timeoutSeconds <= 86_400)) sourceError('SOURCE_INVALID', name, '"timeoutSeconds" must be above 0 and at most 86400');
-  if (!Number.isSafeInteger(memoryMiB) || memoryMiB < 1) sourceError('SOURCE_INVALID', name, '"memoryMiB" must be a whole number above 0');
+export function boundsOf(
+  name: string,
+  { timeoutSeconds = 300, memoryMiB = 1024 }: SourceOptions,
+): { timeoutMs: number; memoryMiB: number } {
+  if (!(timeoutSeconds > 0 && timeoutSeconds <= 86_400))
+    sourceError('SOURCE_INVALID', name, '"timeoutSeconds" must be above 0 and at most 86400');
+  if (!Number.isSafeInteger(memoryMiB) || memoryMiB < 1)
+    sourceError('SOURCE_INVALID', name, '"memoryMiB" must be a whole number above 0');
   return { timeoutMs: Math.ceil(1000 * timeoutSeconds), memoryMiB };
 }
 
 /** Refuses a choice of rows that this kind of source would not heed: `layout` is what a dialect says of header and footer. */
-export function expectChoices(name: string, options: SourceOptions, ...heeded: ('sheet' | 'table' | 'query' | 'layout')[]): void {
-  const refuse = (member: string) => sourceError('SOURCE_INVALID', name, `"${member}" does not apply to this kind of source`);
+export function expectChoices(
+  name: string,
+  options: SourceOptions,
+  ...heeded: ('sheet' | 'table' | 'query' | 'layout')[]
+): void {
+  const refuse = (member: string) =>
+    sourceError('SOURCE_INVALID', name, `"${member}" does not apply to this kind of source`);
   for (const member of ['sheet', 'table', 'query'] as const)
     if (options[member] !== undefined && !heeded.includes(member)) refuse(member);
   for (const member of ['skipLines', 'footerRows', 'columns'] as const)

@@ -14,7 +14,12 @@ const BOOLEAN = 16;
 /** Integers, numeric, date, timestamps. */
 const TYPED = new Set([20, 21, 23, 1700, 1082, 1114, 1184]);
 /** Their text depends on rounding, a locale or a setting. All others are read as the server writes them. */
-const REFUSED = new Map([[17, 'bytea'], [700, 'real'], [701, 'double precision'], [790, 'money']]);
+const REFUSED = new Map([
+  [17, 'bytea'],
+  [700, 'real'],
+  [701, 'double precision'],
+  [790, 'money'],
+]);
 const BEGIN = `BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY; SET LOCAL DateStyle = 'ISO, YMD'; SET LOCAL TimeZone = 'UTC';
   SET LOCAL IntervalStyle = 'iso_8601'; SET LOCAL client_encoding = 'UTF8'; SET LOCAL cursor_tuple_fraction = 1`;
 
@@ -31,7 +36,9 @@ export async function openPostgres(address: string, options: SourceOptions = {})
   const url = databaseUrl(address);
   const name = address;
   expectChoices(name, options, 'table', 'query');
-  const query = statementOf(name, options) ?? sourceError('SOURCE_INVALID', name, 'name a table after a #, or give a "query"');
+  const query =
+    statementOf(name, options) ??
+    sourceError('SOURCE_INVALID', name, 'name a table after a #, or give a "query"');
   const { timeoutMs } = boundsOf(name, options);
   const { default: pg } = await peers(name, 'pg', import('pg'));
   let client: InstanceType<typeof pg.Client> | undefined;
@@ -48,14 +55,17 @@ export async function openPostgres(address: string, options: SourceOptions = {})
     const password = options.password ?? client?.password;
     return sourceFailed(name, password ? text.replaceAll(password, '…') : text);
   };
-  const fetch = (count: number) => client!.query<(string | null)[]>({ text: `FETCH FORWARD ${count} FROM records`, rowMode: 'array' });
+  const fetch = (count: number) =>
+    client!.query<(string | null)[]>({ text: `FETCH FORWARD ${count} FROM records`, rowMode: 'array' });
   const begin = async () => {
     client = new pg.Client({
       connectionString: connectionString(url, options.password),
       fallback_application_name: 'concordat',
       connectionTimeoutMillis: timeoutMs,
       query_timeout: timeoutMs,
-      types: { getTypeParser: (type: number) => (text: string) => (type === BOOLEAN ? String(text === 't') : text) },
+      types: {
+        getTypeParser: (type: number) => (text: string) => (type === BOOLEAN ? String(text === 't') : text),
+      },
     });
     // A connection that breaks between two batches fails the next.
     client.on('error', () => {});

@@ -42,5 +42,9 @@ export async function peers<T>(source: string, names: string, loading: Promise<T
 
 /** Throws `SOURCE_COLUMN_TYPE`. */
 export function columnTypeError(source: string, column: string, type: string): never {
-  return sourceError('SOURCE_COLUMN_TYPE', source, `column ${JSON.stringify(column)} is ${type}, which has no exact reading: cast it to a decimal or a text where it is exported`);
+  return sourceError(
+    'SOURCE_COLUMN_TYPE',
+    source,
+    `column ${JSON.stringify(column)} is ${type}, which has no exact reading: cast it to a decimal or a text where it is exported`,
+  );
 }

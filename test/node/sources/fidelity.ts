@@ -111,6 +111,7 @@ export const code = (text: string | null): string =>
 
 /** What a package gave, or `same`: a float counts as the same if its shortest text is that number. */
 export function plainVerdict({ type, text }: Case, value: unknown): string {
+  if (value instanceof Error) return 'throws';
   const got = plainText(type, value);
   const bare = (written: string) =>
     type.startsWith('decimal')

@@ -93,7 +93,7 @@ describe('a workbook', () => {
     expect(rows).toMatchObject([
       {
         line: 4,
-        cells: ['two runs\r', '2024-02-29', '2024-02-29T08:30:01.005', '-1234.56', '', '000123', '0', ''],
+        cells: ['two runs', '2024-02-29', '2024-02-29T08:30:01.005', '-1234.56', '', '000123', '0', ''],
       },
     ]);
     expect([...rows[0]!.faults!]).toEqual([[6, expect.stringContaining('yet to be computed')]]);

@@ -49,7 +49,18 @@ describe('sixty values', () => {
     xlsx: async (path) => (await readSheet(path))[1]!,
     parquet: async (path) =>
       Object.values((await parquetReadObjects({ file: await asyncBufferFromFile(path) }))[0]!),
-    duckdb: (path) => inDuckdb(path, async (db) => (await db.runAndReadAll('FROM book')).getRowsJS()[0]!),
+    duckdb: (path) =>
+      inDuckdb(path, async (db) => {
+        const values = [];
+        for (const column of Object.keys(book.types))
+          values.push(
+            await db
+              .runAndReadAll(`SELECT ${column} FROM book`)
+              .then((result) => result.getRowsJS()[0]![0])
+              .catch((error) => error),
+          );
+        return values;
+      }),
     postgres: async () => {
       vi.stubEnv('TZ', 'Etc/GMT-1');
       return Object.values((await server.client.query('TABLE sixty').finally(vi.unstubAllEnvs)).rows[0]);
@@ -142,7 +153,7 @@ describe('one book', () => {
       folder.write('schema.json', SCHEMA),
       '--max-breaks',
       '0',
-      
+
       ...names.with(1, 'bank_xlsx.xlsx#Book'),
     );
     expect(run.code, run.stderr).toBe(0);

@@ -26,7 +26,8 @@ export async function decode(file: SourceFile, { path, query: chosen, memoryMiB 
   await connection.run('SET lock_configuration = true; BEGIN');
   const query = chosen ?? (await onlyTable(connection, path));
   const statement = await connection.prepare(query);
-  if (statement.statementType !== StatementType.SELECT) sourceError('SOURCE_INVALID', path, 'the query is no SELECT');
+  if (statement.statementType !== StatementType.SELECT)
+    sourceError('SOURCE_INVALID', path, 'the query is no SELECT');
   const names = Array.from({ length: statement.columnCount }, (_, i) => statement.columnName(i));
   const types = names.map((_, i) => statement.columnType(i).toString());
   const typed = types.map((type) => TYPED.test(type));
@@ -34,28 +35,38 @@ export async function decode(file: SourceFile, { path, query: chosen, memoryMiB 
   return {
     header: { line: 1, cells: names },
     async *batches(wanted) {
-      for (const i of wanted) if (!typed[i] && !TEXT.test(types[i]!)) columnTypeError(path, names[i]!, types[i]!);
+      for (const i of wanted)
+        if (!typed[i] && !TEXT.test(types[i]!)) columnTypeError(path, names[i]!, types[i]!);
       const total = Number((await connection.runAndReadAll(`SELECT count(*) ${from}`)).value(0, 0));
       within(total, MAX_ROWS, 'rows');
       // Behind a mark, since the package drops a U+FEFF at the beginning of a text.
       const texts = names.map((_, i) => (wanted.has(i) ? `'.' || coalesce(c${i}::VARCHAR, '')` : 'NULL'));
       let read = 0;
       for await (const chunk of await connection.stream(`SELECT ${texts.join(', ')} ${from}`)) {
-        const columns = names.map((_, i) => (wanted.has(i) ? chunk.getColumnValues(i).map((text) => (text as string).slice(1)) : null));
+        const columns = names.map((_, i) =>
+          wanted.has(i) ? chunk.getColumnValues(i).map((text) => (text as string).slice(1)) : null,
+        );
         yield { first: read + 1, count: chunk.rowCount, typed, columns: packed(columns) };
         read += chunk.rowCount;
         if (read > total) break;
       }
       // A stream that fails ends like one that is complete.
-      if (read !== total) throw new Error(`the query broke off after ${read} of ${total} rows; run it in DuckDB to see why`);
+      if (read !== total)
+        throw new Error(`the query broke off after ${read} of ${total} rows; run it in DuckDB to see why`);
       return [];
     },
   };
 }
 
 async function onlyTable(connection: DuckDBConnection, path: string): Promise<string> {
-  const found = await connection.runAndReadAll('SELECT table_schema, table_name FROM information_schema.tables ORDER BY ALL LIMIT 20');
+  const found = await connection.runAndReadAll(
+    'SELECT table_schema, table_name FROM information_schema.tables ORDER BY ALL LIMIT 20',
+  );
   const tables = found.getRows() as string[][];
   if (tables.length === 1) return selectAll(tables[0]!);
-  return sourceError('SOURCE_INVALID', path, `name a table after a #; it has ${tables.map((parts) => parts.join('.')).join(', ') || 'none'}`);
+  return sourceError(
+    'SOURCE_INVALID',
+    path,
+    `name a table after a #; it has ${tables.map((parts) => parts.join('.')).join(', ') || 'none'}`,
+  );
 }

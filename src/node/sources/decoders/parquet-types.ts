@@ -15,7 +15,8 @@ const MAX_DECIMAL_BYTES = 64;
 const MAX_SCALE = 154;
 
 /** What a column says that it is: its logical type, else the older converted one, else the physical. */
-export const typeOf = (element: SchemaElement): string => element.logical_type?.type ?? element.converted_type ?? element.type ?? 'nested';
+export const typeOf = (element: SchemaElement): string =>
+  element.logical_type?.type ?? element.converted_type ?? element.type ?? 'nested';
 
 /** How the values of a column are written (Parquet's "Logical Types"); null for a type that has no exact text. */
 export function writerOf(element: SchemaElement): Writer | null {
@@ -26,7 +27,8 @@ export function writerOf(element: SchemaElement): Writer | null {
   if (type === 'INT32' || type === 'INT64') return ofInteger(element, type === 'INT32' ? 32 : 64);
   if (name === 'BOOLEAN') return String;
   if (name === 'INT96') return int96;
-  if (name === 'UUID') return (value) => hex(value as Uint8Array).replace(/^(.{8})(.{4})(.{4})(.{4})/, '$1-$2-$3-$4-');
+  if (name === 'UUID')
+    return (value) => hex(value as Uint8Array).replace(/^(.{8})(.{4})(.{4})(.{4})/, '$1-$2-$3-$4-');
   return /^(STRING|UTF8|ENUM|JSON|BYTE_ARRAY)$/.test(name) ? utf8 : null;
 }
 
@@ -59,7 +61,8 @@ function decimal(scale: number): Writer | null {
   if (!(scale >= 0 && scale <= MAX_SCALE)) return null;
   return (value) => {
     if (typeof value !== 'object') return formatDecimal(BigInt(value), scale);
-    if (value.length === 0 || value.length > MAX_DECIMAL_BYTES) return { fault: `is a decimal of ${value.length} bytes` };
+    if (value.length === 0 || value.length > MAX_DECIMAL_BYTES)
+      return { fault: `is a decimal of ${value.length} bytes` };
     return formatDecimal(BigInt.asIntN(8 * value.length, BigInt(`0x${hex(value)}`)), scale);
   };
 }
@@ -89,7 +92,12 @@ function moment(digits: number, zone: string): Writer {
     const ofDay = rest < 0 ? rest + 86_400 * second : rest;
     const part = ofDay % second;
     const seconds = (ofDay - part) / second;
-    const fraction = part === 0 ? '' : `.${String(part).padStart(digits, '0').replace(/(000)+$/, '')}`;
+    const fraction =
+      part === 0
+        ? ''
+        : `.${String(part)
+            .padStart(digits, '0')
+            .replace(/(000)+$/, '')}`;
     return `${date}T${TWO_DIGITS[Math.floor(seconds / 3600)]}:${TWO_DIGITS[Math.floor(seconds / 60) % 60]}:${TWO_DIGITS[seconds % 60]}${fraction}${zone}`;
   };
 }
@@ -97,4 +105,7 @@ function moment(digits: number, zone: string): Writer {
 /** Spark means UTC by these, and Impala the local time: the file does not say, so a dialect must. */
 const local = moment(9, '');
 const int96: Writer = (value) =>
-  local((((value as bigint) >> 64n) - JULIAN_DAY_OF_1970) * DAY_MS * 1_000_000n + BigInt.asUintN(64, value as bigint));
+  local(
+    (((value as bigint) >> 64n) - JULIAN_DAY_OF_1970) * DAY_MS * 1_000_000n +
+      BigInt.asUintN(64, value as bigint),
+  );

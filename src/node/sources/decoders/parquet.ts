@@ -29,25 +29,35 @@ function damaged(what: string): never {
 /** A Parquet file. The package unpacks pages to physical values; what they mean is decided here, since it would make floats. */
 export async function decode(file: SourceFile): Promise<Decoder> {
   const tail = file.read(file.size - 8, file.size);
-  if (tail.toString('latin1', 4) !== 'PAR1') throw new Error('it is not Parquet, is cut short, or is encrypted');
+  if (tail.toString('latin1', 4) !== 'PAR1')
+    throw new Error('it is not Parquet, is cut short, or is encrypted');
   const length = tail.readUInt32LE();
   within(length, MAX_FOOTER_BYTES, 'bytes in its footer');
-  const metadata = parquetMetadata(file.read(file.size - 8 - length, file.size).buffer, { geoparquet: false });
+  const metadata = parquetMetadata(file.read(file.size - 8 - length, file.size).buffer, {
+    geoparquet: false,
+  });
   const total = Number(metadata.num_rows);
   within(total, MAX_ROWS, 'rows');
   const counts = metadata.row_groups.map((group) => Number(group.num_rows));
-  if (counts.some((count) => count < 0) || counts.reduce((sum, count) => sum + count, 0) !== total) damaged('its groups have not as many rows as it says');
+  if (counts.some((count) => count < 0) || counts.reduce((sum, count) => sum + count, 0) !== total)
+    damaged('its groups have not as many rows as it says');
   // Spark marks so the files in which it counted old days by the Julian calendar.
-  const isHybrid = metadata.key_value_metadata?.some(({ key }) => /^org\.apache\.spark\.legacy(DateTime|INT96)$/.test(key));
+  const isHybrid = metadata.key_value_metadata?.some(({ key }) =>
+    /^org\.apache\.spark\.legacy(DateTime|INT96)$/.test(key),
+  );
   const root = parquetSchema(metadata);
   return {
     header: { line: 1, cells: root.children.map(({ element }) => element.name) },
     async *batches(wanted) {
-      const writers = root.children.map((column, i) => (wanted.has(i) ? exactWriter(file, column, isHybrid) : null));
+      const writers = root.children.map((column, i) =>
+        wanted.has(i) ? exactWriter(file, column, isHybrid) : null,
+      );
       const typed = writers.map((write) => write !== utf8);
       let first = 1;
       for (const group of metadata.row_groups) {
-        const chunks = writers.map((write, i) => write && new Chunk(file, group, [root, root.children[i]!], write));
+        const chunks = writers.map(
+          (write, i) => write && new Chunk(file, group, [root, root.children[i]!], write),
+        );
         for (let left = Number(group.num_rows); left > 0; left -= ROWS) {
           const count = Math.min(left, ROWS);
           yield { first, count, typed, columns: packed(chunks.map((chunk) => chunk?.take(count) ?? null)) };
@@ -60,12 +70,15 @@ export async function decode(file: SourceFile): Promise<Decoder> {
 }
 
 function exactWriter(file: SourceFile, { element, children }: SchemaTree, isHybrid = false): Writer {
-  if (children.length > 0 || element.repetition_type === 'REPEATED') columnTypeError(file.name, element.name, 'nested');
+  if (children.length > 0 || element.repetition_type === 'REPEATED')
+    columnTypeError(file.name, element.name, 'nested');
   const write = writerOf(element) ?? columnTypeError(file.name, element.name, typeOf(element));
   if (!isHybrid || !/^(DATE|TIMESTAMP|INT96)/.test(typeOf(element))) return write;
   return (value) => {
     const cell = write(value);
-    return typeof cell === 'string' && cell < '1900' ? { fault: "is before 1900 in Spark's legacy calendar" } : cell;
+    return typeof cell === 'string' && cell < '1900'
+      ? { fault: "is before 1900 in Spark's legacy calendar" }
+      : cell;
   };
 }
 
@@ -80,11 +93,17 @@ class Chunk {
   #isWritten = false;
   #at = 0;
 
-  constructor(private readonly file: SourceFile, group: RowGroup, private readonly path: [root: SchemaTree, column: SchemaTree], private readonly write: Writer) {
+  constructor(
+    private readonly file: SourceFile,
+    group: RowGroup,
+    private readonly path: [root: SchemaTree, column: SchemaTree],
+    private readonly write: Writer,
+  ) {
     const { name, type } = path[1].element;
     const [chunk, twin] = group.columns.filter(({ meta_data }) => meta_data?.path_in_schema[0] === name);
     const meta = chunk?.meta_data;
-    if (!meta || twin || chunk.file_path || meta.type !== type || meta.num_values !== group.num_rows) damaged(`column ${JSON.stringify(name)} does not fit its group`);
+    if (!meta || twin || chunk.file_path || meta.type !== type || meta.num_values !== group.num_rows)
+      damaged(`column ${JSON.stringify(name)} does not fit its group`);
     this.#meta = meta;
     this.#left = Number(group.num_rows);
     this.#offset = Number(meta.dictionary_page_offset || meta.data_page_offset);
@@ -105,11 +124,29 @@ class Chunk {
 
   #turn(): void {
     const { header, reader } = this.#page();
-    const page = header.data_page_header ?? header.data_page_header_v2 ?? header.dictionary_page_header ?? damaged('a page has no header');
+    const page =
+      header.data_page_header ??
+      header.data_page_header_v2 ??
+      header.dictionary_page_header ??
+      damaged('a page has no header');
     within(page.num_values, MAX_PAGE_VALUES, 'values in a page');
-    const { converted_type: _converted, logical_type: _logical, type: _type, ...element } = this.path[1].element;
+    const {
+      converted_type: _converted,
+      logical_type: _logical,
+      type: _type,
+      ...element
+    } = this.path[1].element;
     const { type, codec, path_in_schema: pathInSchema } = this.#meta;
-    const how = { type, codec, element, pathInSchema, schemaPath: this.path, parsers: DEFAULT_PARSERS, compressors, utf8: false };
+    const how = {
+      type,
+      codec,
+      element,
+      pathInSchema,
+      schemaPath: this.path,
+      parsers: DEFAULT_PARSERS,
+      compressors,
+      utf8: false,
+    };
     const values: ArrayLike<Stored> = readPage(reader, header, how, this.#dictionary, 0).data ?? [];
     if (values.length !== page.num_values) damaged('a page has not as many values as it says');
     if (header.type === 'DICTIONARY_PAGE') {
@@ -126,13 +163,23 @@ class Chunk {
 
   #page() {
     if (this.#offset >= this.#end) damaged('a column has fewer values than rows');
-    const start = { view: new DataView(this.file.read(this.#offset, Math.min(this.#end, this.#offset + MAX_HEADER_BYTES)).buffer), offset: 0 };
+    const start = {
+      view: new DataView(
+        this.file.read(this.#offset, Math.min(this.#end, this.#offset + MAX_HEADER_BYTES)).buffer,
+      ),
+      offset: 0,
+    };
     const header = parquetHeader(start);
-    within(Math.max(header.compressed_page_size, header.uncompressed_page_size), MAX_PAGE_BYTES, 'bytes in a page');
+    within(
+      Math.max(header.compressed_page_size, header.uncompressed_page_size),
+      MAX_PAGE_BYTES,
+      'bytes in a page',
+    );
     const from = this.#offset + start.offset;
     this.#offset = from + header.compressed_page_size;
     const bytes = this.file.read(from, this.#offset);
-    if (header.crc !== undefined && header.crc >>> 0 !== crc32(bytes)) damaged(`the page at byte ${from} fails its checksum`);
+    if (header.crc !== undefined && header.crc >>> 0 !== crc32(bytes))
+      damaged(`the page at byte ${from} fails its checksum`);
     return { header, reader: { view: new DataView(bytes.buffer), offset: 0 } };
   }
 }

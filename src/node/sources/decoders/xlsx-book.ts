@@ -34,14 +34,36 @@ export async function readBook(archive: Archive, { path, sheet }: Task): Promise
     open(name, attributes, parent) {
       if (name === 'workbookPr' && parent === 'workbook') is1904 = isTrue(attributes.date1904);
       if (name === 'calcPr') isUncomputed = isTrue(attributes.fullCalcOnLoad);
-      if (name === 'sheet') sheets.push({ name: attributes.name, id: Object.entries(attributes).find(([key]) => key.endsWith(':id'))?.[1] });
+      if (name === 'sheet')
+        sheets.push({
+          name: attributes.name,
+          id: Object.entries(attributes).find(([key]) => key.endsWith(':id'))?.[1],
+        });
     },
   });
   const [chosen, other] = sheets.filter(({ name }) => sheet === undefined || name === sheet);
   const part = chosen && related.find(({ id }) => id === chosen.id)?.part;
-  if (!part || other) sourceError('SOURCE_INVALID', path, `name a sheet after a #; it has ${sheets.slice(0, 20).map(({ name }) => JSON.stringify(name)).join(', ') || 'none'}`);
-  const [strings, styles] = ['sharedStrings', 'styles'].map((wanted) => related.find(({ type }) => type === wanted)?.part);
-  return { sheet: part, is1904, isUncomputed, strings: strings ? await readStrings(archive, strings) : [], styles: styles ? await readStyles(archive, styles) : [] };
+  if (!part || other)
+    sourceError(
+      'SOURCE_INVALID',
+      path,
+      `name a sheet after a #; it has ${
+        sheets
+          .slice(0, 20)
+          .map(({ name }) => JSON.stringify(name))
+          .join(', ') || 'none'
+      }`,
+    );
+  const [strings, styles] = ['sharedStrings', 'styles'].map(
+    (wanted) => related.find(({ type }) => type === wanted)?.part,
+  );
+  return {
+    sheet: part,
+    is1904,
+    isUncomputed,
+    strings: strings ? await readStrings(archive, strings) : [],
+    styles: styles ? await readStyles(archive, styles) : [],
+  };
 }
 
 async function relations(archive: Archive, of: string) {
@@ -49,7 +71,8 @@ async function relations(archive: Archive, of: string) {
   const found: { id: string | undefined; type: string; part: string }[] = [];
   await archive.visit(posix.join(dir, '_rels', `${base}.rels`), {
     open(_, { Id, Type, Target }) {
-      if (Type && Target) found.push({ id: Id, type: posix.basename(Type), part: posix.resolve(dir, Target) });
+      if (Type && Target)
+        found.push({ id: Id, type: posix.basename(Type), part: posix.resolve(dir, Target) });
     },
   });
   return found;

@@ -38,28 +38,44 @@ const significant = (text: string): string => text.replace(/e.*|\D/gi, '').repla
  * most 15 digits that has this double, and a fault where there is none.
  */
 export function numberCell(stored: string, shown: Shown, is1904: boolean): Cell {
-  if (stored.length > 100 || !/^[-+]?(\d+\.?\d*|\.\d+)(e[-+]?\d{1,3})?$/i.test(stored)) return { fault: 'is marked as a number, and is none' };
+  if (stored.length > 100 || !/^[-+]?(\d+\.?\d*|\.\d+)(e[-+]?\d{1,3})?$/i.test(stored))
+    return { fault: 'is marked as a number, and is none' };
   const value = Number(stored);
   if (shown === 'time') return { fault: 'is a time without a day' };
-  if (shown === 'pattern') return { fault: 'is a number that its format shows as another text: store it as text' };
+  if (shown === 'pattern')
+    return { fault: 'is a number that its format shows as another text: store it as text' };
   if (typeof shown === 'string') return dayCell(value, shown, is1904);
   const written = significant(stored);
   if (written === '') return '0'.repeat(shown);
   const shortest = value.toExponential();
   const digits = significant(shortest);
-  if (digits.length > DIGITS || Math.abs(value) >= 10 ** DIGITS || significant(value.toExponential(written.length - 1)) !== written)
-    return { fault: `is a number of more than the ${DIGITS} digits that a spreadsheet keeps: store it as text, or ROUND it` };
+  if (
+    digits.length > DIGITS ||
+    Math.abs(value) >= 10 ** DIGITS ||
+    significant(value.toExponential(written.length - 1)) !== written
+  )
+    return {
+      fault: `is a number of more than the ${DIGITS} digits that a spreadsheet keeps: store it as text, or ROUND it`,
+    };
   const scale = digits.length - 1 - Number(shortest.split('e')[1]);
-  const plain = scale > 0 ? formatDecimal(BigInt(digits), scale) : (digits + '0'.repeat(-scale)).padStart(shown, '0');
+  const plain =
+    scale > 0 ? formatDecimal(BigInt(digits), scale) : (digits + '0'.repeat(-scale)).padStart(shown, '0');
   return value < 0 ? `-${plain}` : plain;
 }
 
 function dayCell(serial: number, shown: 'day' | 'moment', is1904: boolean): Cell {
   const milliseconds = Math.round(serial * DAY);
-  const day = serial < 0 ? null : serialDay(String(Math.floor(milliseconds / DAY) + (is1904 ? DAYS_TO_1904 : 0)));
-  if (day === null) return { fault: 'is not between March 1900 and 9999, where spreadsheets agree on days: store it as text' };
+  const day =
+    serial < 0 ? null : serialDay(String(Math.floor(milliseconds / DAY) + (is1904 ? DAYS_TO_1904 : 0)));
+  if (day === null)
+    return {
+      fault: 'is not between March 1900 and 9999, where spreadsheets agree on days: store it as text',
+    };
   // Some write 15 digits of a day's number: a millisecond must be within the last of them.
-  if (Math.abs(serial - milliseconds / DAY) > 10 ** (String(Math.floor(serial)).length - DIGITS)) return { fault: 'is a time between two milliseconds' };
+  if (Math.abs(serial - milliseconds / DAY) > 10 ** (String(Math.floor(serial)).length - DIGITS))
+    return { fault: 'is a time between two milliseconds' };
   const ofDay = milliseconds % DAY;
-  return ofDay === 0 && shown === 'day' ? formatDay(day) : formatTimestamp(day * DAY_MS + BigInt(ofDay)).slice(0, -1);
+  return ofDay === 0 && shown === 'day'
+    ? formatDay(day)
+    : formatTimestamp(day * DAY_MS + BigInt(ofDay)).slice(0, -1);
 }

@@ -59,13 +59,20 @@ class Sheet implements Visitor {
   #stored: string | null = null;
   #isFormula = false;
 
-  constructor(private readonly book: Book, private readonly skip: number) {}
+  constructor(
+    private readonly book: Book,
+    private readonly skip: number,
+  ) {}
 
   open(name: string, attributes: Attributes, parent: string | undefined): void {
     if (name === 'row' && parent === 'sheetData') this.#openRow(attributes);
     else if (name === 'c' && parent === 'row') this.#openCell(attributes);
     else if (name === 'f' && parent === 'c') this.#isFormula = true;
-    else if (name === 'mergeCell') this.#note('merged cells are read one by one, not as they are shown', `at ${attributes.ref?.slice(0, 24)}`);
+    else if (name === 'mergeCell')
+      this.#note(
+        'merged cells are read one by one, not as they are shown',
+        `at ${attributes.ref?.slice(0, 24)}`,
+      );
   }
 
   close(name: string, text: string, parent: string | undefined): void {
@@ -73,7 +80,8 @@ class Sheet implements Visitor {
     if (name === 'v') this.#stored = unescaped(text);
     else if (name === 't' && parent !== 'rPh') this.#stored = (this.#stored ?? '') + unescaped(text);
     else if (name === 'c' && parent === 'row') this.#put(this.#value());
-    else if (name === 'row' && parent === 'sheetData' && this.#row.cells.length > 0) this.rows.push(this.#row);
+    else if (name === 'row' && parent === 'sheetData' && this.#row.cells.length > 0)
+      this.rows.push(this.#row);
   }
 
   #note(what: string, first = `in row ${this.#row.line}`): void {
@@ -82,11 +90,13 @@ class Sheet implements Visitor {
 
   #openRow({ r, hidden }: Attributes): void {
     const line = Number(r ?? this.#row.line + 1);
-    if (!Number.isInteger(line) || line <= this.#row.line) throw new Error(`rows are out of order after row ${this.#row.line}`);
+    if (!Number.isInteger(line) || line <= this.#row.line)
+      throw new Error(`rows are out of order after row ${this.#row.line}`);
     within(line, MAX_SHEET_ROWS, 'rows');
     this.#row = { line, cells: [], typed: [] };
     this.#column = -1;
-    if (line === MAX_SHEET_ROWS) this.#note('the sheet is full, so rows may have been cut off', `after row ${line}`);
+    if (line === MAX_SHEET_ROWS)
+      this.#note('the sheet is full, so rows may have been cut off', `after row ${line}`);
     if (isTrue(hidden)) this.#note('hidden rows are read like others');
   }
 
@@ -128,12 +138,20 @@ function cellOf(book: Book, type: string, style: number, stored: string): Cell {
   switch (type) {
     case 'n': {
       const shown = book.styles[style] ?? (style === 0 ? 1 : null);
-      return shown === null ? { fault: 'has a format that the workbook lacks' } : numberCell(stored, shown, book.is1904);
+      return shown === null
+        ? { fault: 'has a format that the workbook lacks' }
+        : numberCell(stored, shown, book.is1904);
     }
     case 's':
-      return book.strings[/^\d+$/.test(stored) ? Number(stored) : -1] ?? { fault: 'is a text that the workbook lacks' };
+      return (
+        book.strings[/^\d+$/.test(stored) ? Number(stored) : -1] ?? {
+          fault: 'is a text that the workbook lacks',
+        }
+      );
     case 'b':
-      return /^(0|1|true|false)$/.test(stored) ? String(isTrue(stored)) : { fault: 'is marked as a boolean, and is none' };
+      return /^(0|1|true|false)$/.test(stored)
+        ? String(isTrue(stored))
+        : { fault: 'is marked as a boolean, and is none' };
     case 'inlineStr':
     case 'str':
     case 'd':
@@ -146,5 +164,7 @@ function cellOf(book: Book, type: string, style: number, stored: string): Cell {
 /** From 0, of a reference such as `AB12`; −1 for what is none in this row. */
 function columnOf(reference: string, line: number): number {
   const [, letters = '', row] = /^([A-Z]{1,3})(\d+)$/.exec(reference) ?? [];
-  return Number(row) === line ? [...letters].reduce((sum, letter) => 26 * sum + letter.charCodeAt(0) - 64, 0) - 1 : -1;
+  return Number(row) === line
+    ? [...letters].reduce((sum, letter) => 26 * sum + letter.charCodeAt(0) - 64, 0) - 1
+    : -1;
 }

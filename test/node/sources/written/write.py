@@ -27,7 +27,7 @@ with xlsxwriter.Workbook("mac.xlsx", {"date_1904": True}) as book:
     shown = lambda code: book.add_format({"num_format": code})
     sheet.merge_range("A1:B1", "Title")
     sheet.write_row("A2", list("abcdefgh"))
-    sheet.write_rich_string("A4", "two ", book.add_format({"bold": True}), "runs\r")
+    sheet.write_rich_string("A4", "two ", book.add_format({"bold": True}), "runs")
     sheet.write("B4", date(2024, 2, 29), shown("dd.mm.yyyy"))
     sheet.write("C4", datetime(2024, 2, 29, 8, 30, 1, 5000), shown("yyyy-mm-dd hh:mm:ss.000"))
     sheet.write("D4", -1234.56, shown('#,##0.00 "USD";[Red]-#,##0.00'))
