@@ -8,7 +8,7 @@ export interface DecisionOptions {
   readonly id: string;
   /** The question, up to 4,096 bytes. */
   readonly subject: string;
-  /** {@link byzantineRule} by default. */
+  /** `byzantineRule` by default. */
   readonly rule?: DecisionRule | undefined;
   /** Rounds of an attempt, 3 to 15; 3 by default. */
   readonly rounds?: number | undefined;
