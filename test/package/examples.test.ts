@@ -99,21 +99,23 @@ describe('the examples', () => {
     expect(printed).toBe(`${sealed.join('')}1 result among 4 banks\n1  Ada  1200.00\n2  Grace  88.50\n`);
   });
 
-  it('partitions: eight processes read one DuckDB file, and the seal over their seals verifies', async ({
-    onTestFinished,
-  }) => {
-    const folder = new Folder();
-    onTestFinished(() => folder.remove());
-    const printed = await ran('examples/partitions/main.mjs', folder.path);
-    expect(
-      new Set(printed.match(/process \d+: 100 rows; west: amount 100 times too large in 5$/gm)).size,
-    ).toBe(8);
-    const { stdout } = await concordat(
-      folder.path,
-      ...'verify --partitions --json --manifest manifest.json seals.json'.split(' '),
-    );
-    expect(printed).toContain(`760 unanimous and 40 settled under the root ${JSON.parse(stdout).root}`);
-  });
+  // Seventeen processes, with the decoders: half a minute of processor.
+  it.runIf(process.env.PARTITIONS)(
+    'partitions: eight processes read one DuckDB file, and the seal over their seals verifies',
+    async ({ onTestFinished }) => {
+      const folder = new Folder();
+      onTestFinished(() => folder.remove());
+      const printed = await ran('examples/partitions/main.mjs', folder.path);
+      expect(
+        new Set(printed.match(/process \d+: 100 rows; west: amount 100 times too large in 5$/gm)).size,
+      ).toBe(8);
+      const { stdout } = await concordat(
+        folder.path,
+        ...'verify --partitions --json --manifest manifest.json seals.json'.split(' '),
+      );
+      expect(printed).toContain(`760 unanimous and 40 settled under the root ${JSON.parse(stdout).root}`);
+    },
+  );
 
   it('library: on a wide-area network and under a strategy of its own, no guarantee is violated', () => {
     const printed = printedBy('library.mjs');
