@@ -102,6 +102,7 @@ describe('the examples', () => {
   // Seventeen processes, with the decoders: half a minute of processor.
   it.runIf(process.env.PARTITIONS)(
     'partitions: eight processes read one DuckDB file, and the seal over their seals verifies',
+    { timeout: 600_000 },
     async ({ onTestFinished }) => {
       const folder = new Folder();
       onTestFinished(() => folder.remove());
