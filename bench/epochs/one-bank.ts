@@ -6,7 +6,7 @@ import type { Build } from './build.js';
 import { type Cost, meter } from './cost.js';
 
 /** Eight fields, about 100 canonical bytes a record. */
-const FIELDS = {
+export const FIELDS = {
   payment: { type: 'integer' },
   beneficiary: { type: 'string' },
   account: { type: 'string' },

@@ -4,6 +4,8 @@
  * @packageDocumentation
  */
 
+export { type BookError, type ReadBook, type ReadBookOptions, readBook } from './books/book.js';
+export { StorageFault } from './books/page-file.js';
 export { type ConformanceCase, transportConformance } from './conformance/conformance.js';
 export { nodeKeyDerivation } from './host/key-derivation.js';
 export { KeylessNode, type KeylessNodeOptions } from './host/keyless-node.js';

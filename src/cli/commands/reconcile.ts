@@ -58,6 +58,7 @@ import { progressOn } from '../terminal/progress.js';
 interface ReconcileFlags extends Selection {
   readonly schema: string;
   readonly out: string;
+  readonly state?: string;
   readonly faults?: number;
   readonly statistics?: StatisticsMode;
   readonly quota?: number;
@@ -95,6 +96,7 @@ export function addReconcile(program: Command): void {
     .addOption(asOfOption())
     .addOption(whereOption())
     .option('--out <directory>', 'where the result is written', DEFAULT_OUT)
+    .option('--state <directory>', 'keeps records and digests: the next run parses only changed rows')
     .option(
       '--faults <F>',
       'lying banks that are tolerated (default: the most that are possible)',
@@ -158,7 +160,12 @@ async function run(bankFiles: readonly string[], flags: ReconcileFlags): Promise
     const { skipBadRows = false, maxBadRows = () => false } = flags;
     const all = tablesOf(
       schema,
-      await readFiles(schema, selected(tableFiles(bankFiles, banks, source), schema, flags), progress.show),
+      await readFiles(
+        schema,
+        selected(tableFiles(bankFiles, banks, source), schema, flags),
+        progress.show,
+        flags.state,
+      ),
       { skipBadRows, isTooMany: maxBadRows },
       commandLine('check', { schema: flags.schema, asOf: flags.asOf, where: flags.where }, bankFiles),
     );

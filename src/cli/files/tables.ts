@@ -1,4 +1,5 @@
 import { existsSync, statSync } from 'node:fs';
+import { join } from 'node:path';
 import { isConcordatError } from '../../crypto/encoding/error.js';
 import {
   type Dialect,
@@ -12,9 +13,9 @@ import type { BadRow } from '../../data/readers/table-error.js';
 import type { ReadTable } from '../../data/readers/table-reader.js';
 import type { Dataset } from '../../data/records/dataset.js';
 import type { Schema } from '../../data/schema/schema.js';
+import { readBook } from '../../node/books/book.js';
 import { isUrl, type Location, locate, splitName, stemOf } from '../../node/sources/locate.js';
 import { openSource } from '../../node/sources/open.js';
-import { readSource } from '../../node/sources/source.js';
 import { counted } from '../terminal/amount.js';
 import { failureLine, inputError, placeOf, unreadable, usageError } from '../terminal/cli-error.js';
 import { readJson, type SchemaFile, sizeOfInput } from './input.js';
@@ -143,12 +144,14 @@ function readDialect(schema: Schema, file: string, place: string, json: unknown)
 /**
  * Reads every file, whatever is wrong with one: a person who mends mistakes one at a time reads a file for each of them.
  * @param onProgress told which file is read
+ * @param folder keeps the records and digests of each bank for the next reading
  * @throws {@link CliError} `USAGE_INVALID` when two arguments are one file.
  */
 export async function readFiles(
   schema: Schema,
   files: readonly TableFile[],
   onProgress: (text: string) => void,
+  folder?: string,
 ): Promise<FileReading[]> {
   expectDistinct(files.map(({ file }) => file));
   const readings: FileReading[] = [];
@@ -157,8 +160,11 @@ export async function readFiles(
     onProgress(`reading ${file}`);
     try {
       if (!isUrl(file)) sizeOfInput(splitName(file).from);
-      const source = await openSource(file, { dialect, schema });
-      const table = await readSource(schema, source, { skipBadRows: true });
+      const state = folder === undefined ? undefined : join(folder, `${encodeURIComponent(each.bank)}.book`);
+      const table = await readBook(schema, () => openSource(file, { dialect, schema }), {
+        skipBadRows: true,
+        state,
+      });
       readings.push({ ...each, table, failure: null });
     } catch (failure) {
       if (!isConcordatError(failure)) throw failure;

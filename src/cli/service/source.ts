@@ -23,6 +23,8 @@ interface Occasion {
   readonly epochs?: { readonly timezone: string } | undefined;
   /** Its scheduled time in milliseconds since 1970, which a bank that is late shares with the others; 0 for none. */
   readonly due?: number;
+  /** The folder that keeps digests for the next epoch; a check has none, and writes nothing. */
+  readonly books?: string;
 }
 
 function dayBefore(time: number, timeZone: string | undefined, days: number): string {
@@ -37,7 +39,7 @@ function dayBefore(time: number, timeZone: string | undefined, days: number): st
  * @throws what the reader does; `INPUT_UNREADABLE` for an export that is too old, or changed while it was read
  */
 export async function readRecords(
-  { data, bank, epochs, due }: Pick<NodeConfig, 'data' | 'bank'> & Occasion,
+  { data, bank, epochs, due, books }: Pick<NodeConfig, 'data' | 'bank'> & Occasion,
   manifest: Manifest,
   epoch: number,
   onBadRow?: (row: { file: string; line: number; column: string | null; reason: string }) => void,
@@ -57,6 +59,7 @@ export async function readRecords(
     schema,
     selected(tableFiles([file], [bank], { file, schema, dialects: {} }), schema, { asOf, where: data.where }),
     () => {},
+    books,
   );
   if (written() !== before) inputError(file, 'it changed while it was read');
   for (const row of readings[0]!.table?.badRows ?? []) onBadRow?.(row);

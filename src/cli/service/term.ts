@@ -232,7 +232,7 @@ export class Term {
     try {
       const due = Math.max(approach.due, this.roll.due(epoch));
       const { dataset, isCurrent, ...how } = await readRecords(
-        { ...this.around.config, due },
+        { ...this.around.config, books: join(this.around.config.directory, 'books'), due },
         this.era.manifest,
         epoch,
       );

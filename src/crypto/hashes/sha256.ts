@@ -34,12 +34,17 @@ const MOST_BLOCKS = 32;
 class Engine {
   readonly memory: Uint8Array;
   readonly #words: Uint32Array;
+  /** Where the module leaves four digests. */
+  readonly #four: readonly Uint8Array[];
   /** Of each number of blocks the messages that wait until there are four: their addresses, and their numbers. */
   readonly #waiting: readonly { count: number; readonly at: Int32Array; readonly index: Int32Array }[];
 
   constructor(private readonly module: Sha256Module) {
     this.memory = new Uint8Array(module.memory.buffer);
     this.#words = new Uint32Array(module.memory.buffer);
+    this.#four = [0, 1, 2, 3].map(
+      (i) => new Uint8Array(module.memory.buffer, DIGESTS + DIGEST_LENGTH * i, DIGEST_LENGTH),
+    );
     this.#waiting = Array.from({ length: MOST_BLOCKS + 1 }, () => ({
       count: 0,
       at: new Int32Array(4),
@@ -168,8 +173,7 @@ class Engine {
     for (let i = count; i < 4; i++) at[i] = at[0]!;
     this.module.four(at[0]!, at[1]!, at[2]!, at[3]!, blocks, DIGESTS);
     for (let i = 0; i < count; i++) {
-      const [from, to] = [DIGESTS + DIGEST_LENGTH * i, DIGEST_LENGTH * index[i]!];
-      for (let k = 0; k < DIGEST_LENGTH; k++) out[to + k] = this.memory[from + k]!;
+      out.set(this.#four[i]!, DIGEST_LENGTH * index[i]!);
     }
     waiting.count = 0;
   }

@@ -1,15 +1,17 @@
-import { at, type Code, get, I64, i32, i64, instantiate, plain, set } from './wasm-code.js';
+import { at, type Code, get, I32, I64, i32, i64, instantiate, plain, repeat, set } from './wasm-code.js';
 
-/** The lanes of the memory at which the key, the output and the message begin. */
-export const LANE = { key: 8, out: 12, message: 16 } as const;
+/** The lanes of the memory at which the key, the output, the length of a long message and the message begin. */
+export const LANE = { key: 8, out: 12, end: 16, message: 18 } as const;
 
-/** SipHash-2-4 with 128 bits of output, for the two lengths that a sketch hashes of every record. */
+/** SipHash-2-4 with 128 bits of output, for the two lengths that a sketch hashes of every record, and for any. */
 export interface SipHashModule {
   readonly memory: { readonly buffer: ArrayBuffer };
   /** Of 24 bytes. */
   readonly item: () => void;
   /** Of 32 bytes. */
   readonly digest: () => void;
+  /** Of as many bytes as lane `end` says, whole words, of which the last is the one with the length. */
+  readonly words: () => void;
 }
 
 const [plus, xor, rotate] = [plain(0x7c), plain(0x85), plain(0x89)];
@@ -43,12 +45,23 @@ const squeeze = (lane: number): Code => [
   ...at(4 * lane),
 ];
 
-const hashOf = (words: number): Code =>
+const fixed = (words: number): Code[] => [
+  ...Array.from({ length: words }, (_, i) => absorb(load(LANE.message + 2 * i))),
+  absorb(rotate(i64(8 * words), i64(56))),
+];
+
+const looped = (): Code[] => {
+  const [offset, add, isBelow] = [4, plain(0x6a), plain(0x49)];
+  const word = [...get(offset), 0x29, ...at(4 * LANE.message)];
+  const end = [...i32(0), 0x28, ...at(4 * LANE.end)];
+  return [repeat([...absorb(word), ...set(offset, add(get(offset), i32(8)))], isBelow(get(offset), end))];
+};
+
+const hashOf = (absorbing: readonly Code[]): Code =>
   [
     ...[0, 1, 2, 3].map((v) => set(v, xor(load(2 * v), load(LANE.key + 2 * (v % 2))))),
     mix(1, i64(0xee)),
-    ...Array.from({ length: words }, (_, i) => absorb(load(LANE.message + 2 * i))),
-    absorb(rotate(i64(8 * words), i64(56))),
+    ...absorbing,
     mix(2, i64(0xee)),
     squeeze(LANE.out),
     mix(1, i64(0xdd)),
@@ -63,11 +76,18 @@ export function sipHashModule(): SipHashModule {
   const constants = Array.from({ length: 32 }, (_, i) =>
     'somepseudorandomlygeneratedbytes'.charCodeAt(i ^ 7),
   );
-  const of = (name: string, words: number) => ({
+  const of = (name: string, absorbing: readonly Code[]) => ({
     name,
     parameters: 0,
-    locals: [[4, I64]] as const,
-    body: hashOf(words),
+    locals: [
+      [4, I64],
+      [1, I32],
+    ] as const,
+    body: hashOf(absorbing),
   });
-  return instantiate([of('item', 3), of('digest', 4)], 1, constants) as SipHashModule;
+  return instantiate(
+    [of('item', fixed(3)), of('digest', fixed(4)), of('words', looped())],
+    1,
+    constants,
+  ) as SipHashModule;
 }

@@ -99,29 +99,43 @@ const BUCKET_HEIGHT = 10;
  */
 const BUCKET = 2 ** BUCKET_HEIGHT;
 
+/** Leaves that are made when they are needed, for a tree that is not to keep them. */
+export interface LeafSource {
+  /** The number of leaves. */
+  readonly size: number;
+  /** The hashes of so many leaves from a place on, in one piece; the same whenever they are asked for. */
+  readonly leaves: (from: number, count: number) => Uint8Array;
+}
+
 /**
  * A Merkle tree of RFC 6962 §2.1 (the same in RFC 9162 §2.1.1), over leaves that are already hashed. Keeps a copy of
- * the leaves, 32 bytes each, and the nodes above the buckets; a proof hashes its bucket again.
+ * the leaves, 32 bytes each (none of a {@link LeafSource}), and the nodes above the buckets; a proof
+ * hashes its bucket again.
  */
 export class MerkleTree {
   /** The number of leaves. */
   readonly size: number;
-  readonly #leaves: Uint8Array;
+  readonly #source: LeafSource;
   readonly #top: Uint8Array[][];
   #opened: { readonly bucket: number; readonly layers: Uint8Array[][] } | undefined;
 
   /**
    * @param leafHashes as from {@link leafHash}, as a list or one after the other in one piece: raw data given here would make
    * nodes and leaves interchangeable
-   * @throws {@link MerkleError} `MERKLE_HASH_WRONG_LENGTH` unless all have 32 bytes, or `ArgumentError`.
+   * @throws {@link MerkleError} `MERKLE_HASH_WRONG_LENGTH` unless all have 32 bytes, `MERKLE_LEAVES_WRONG_COUNT` of a
+   * source, or `ArgumentError`.
    */
-  constructor(leafHashes: readonly Uint8Array[] | Uint8Array) {
-    this.#leaves = leafHashes instanceof Uint8Array ? expectLeaves(leafHashes).slice() : joined(leafHashes);
-    this.size = this.#leaves.length / HASH_LENGTH;
-    // All buckets at once, layer by layer: where a bucket ends the whole tree pairs as the bucket alone does.
-    let nodes = this.#leaves;
-    for (let height = 0; height < BUCKET_HEIGHT; height++) nodes = layerAbove(nodes);
-    this.#top = layersOver(split(nodes));
+  constructor(leafHashes: readonly Uint8Array[] | Uint8Array | LeafSource) {
+    this.#source = sourceOf(leafHashes);
+    this.size = this.#source.size;
+    const roots = new Uint8Array(HASH_LENGTH * Math.ceil(this.size / BUCKET));
+    // Four buckets at once, layer by layer: where a bucket ends the whole tree pairs as the bucket alone does.
+    for (let bucket = 0; bucket * BUCKET < this.size; bucket += 4) {
+      let nodes = this.#leaves(bucket, 4);
+      for (let height = 0; height < BUCKET_HEIGHT; height++) nodes = layerAbove(nodes);
+      roots.set(nodes, HASH_LENGTH * bucket);
+    }
+    this.#top = layersOver(split(roots));
   }
 
   /** The root, 32 bytes; of no leaves, SHA-256 of nothing. */
@@ -176,9 +190,25 @@ export class MerkleTree {
   }
 
   #layers(bucket: number): Uint8Array[][] {
-    const [from, to] = [bucket, bucket + 1].map((place) => place * BUCKET * HASH_LENGTH);
-    return layersOver(split(this.#leaves.subarray(from, to)));
+    return layersOver(split(this.#leaves(bucket, 1)));
   }
+
+  #leaves(bucket: number, buckets: number): Uint8Array {
+    const expected = Math.min(buckets * BUCKET, this.size - bucket * BUCKET);
+    const leaves = this.#source.leaves(bucket * BUCKET, expected);
+    const got = leaves.length / HASH_LENGTH;
+    return got === expected ? leaves : merkleError({ code: 'MERKLE_LEAVES_WRONG_COUNT', expected, got });
+  }
+}
+
+function sourceOf(given: readonly Uint8Array[] | Uint8Array | LeafSource): LeafSource {
+  const source = given as LeafSource | null;
+  if (typeof source?.leaves === 'function' && source.size >>> 0 === source.size) return source;
+  const all = given instanceof Uint8Array ? expectLeaves(given).slice() : joined(given as Uint8Array[]);
+  return {
+    size: all.length / HASH_LENGTH,
+    leaves: (from, count) => all.subarray(HASH_LENGTH * from, HASH_LENGTH * (from + count)),
+  };
 }
 
 /** Hashes in one piece, of which there is a whole number. */

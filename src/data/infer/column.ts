@@ -1,10 +1,10 @@
 import { type Dialect, defineDialect, PLAIN_DIALECT } from '../dialects/dialect.js';
 import { plainNumber } from '../dialects/plain-number.js';
 import { USUAL_FORMATS } from '../readers/cell-remedy.js';
-import { NULL_WORD } from '../readers/column-reading.js';
 import { parseDay, parseTimestamp, timeParts } from '../schema/date.js';
 import { compileDateFormat } from '../schema/date-format.js';
 import { DEFAULT_PIVOT, MAX_SCALE } from '../schema/field.js';
+import { NULL_WORD } from '../schema/plain-forms.js';
 import type { Sample } from './sample.js';
 
 /** A cell that is not empty, without space around it. */

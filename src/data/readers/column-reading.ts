@@ -1,5 +1,6 @@
 import type { Dialect } from '../dialects/dialect.js';
 import type { Field } from '../schema/field.js';
+import { isNullWord } from '../schema/plain-forms.js';
 import { masked } from '../schema/sensitive.js';
 import { formatValue, type Value } from '../schema/value.js';
 
@@ -43,13 +44,12 @@ export interface ColumnReading {
   readonly nullWords: { readonly count: number; readonly first: CellSample } | null;
 }
 
-/** What databases and spreadsheets write for nothing. A person may be called Null: it is only said. */
-export const NULL_WORD = /^(\\N|null|\(null\)|<null>|n\/a|#n\/a|<na>|nan)$/i;
-
 /** Gathers a {@link ColumnReading} as rows are read. */
 export class ColumnReader {
   readonly #field: Field;
   readonly #decimal: string;
+  /** Of a decimal, else −1. */
+  readonly #scale: number;
   #values = 0;
   #empty = 0;
   #bad = 0;
@@ -64,6 +64,7 @@ export class ColumnReader {
   /** @param dialect of the file */
   constructor(field: Field, dialect: Pick<Dialect, 'decimal' | 'thousands'>) {
     this.#field = field;
+    this.#scale = field.type === 'decimal' ? field.scale : -1;
     this.#decimal = dialect.decimal;
     // Where one for thousands is declared, the other is told apart.
     this.#hasPoint = dialect.thousands !== null;
@@ -75,7 +76,7 @@ export class ColumnReader {
     const sample = (): CellSample => ({ line, text, value: formatValue(this.#field, value) });
     if (this.#samples.length < SAMPLES && this.#samples.every((known) => known.text !== text))
       this.#samples.push(sample());
-    if (typeof value === 'string' && NULL_WORD.test(value)) this.#nullWords.add(sample);
+    if (typeof value === 'string' && isNullWord(value)) this.#nullWords.add(sample);
     if (this.#field.type !== 'decimal' || value === null || isTyped) return;
     const mark = text.lastIndexOf(this.#decimal);
     const fraction = mark < 0 ? '' : /^[0-9]*/.exec(text.slice(mark + 1))![0];
@@ -83,6 +84,21 @@ export class ColumnReader {
     if (this.#hasPoint) return;
     if (fraction.length === 3 && /^\D*[1-9][0-9]{0,2}$/.test(text.slice(0, mark))) this.#grouped.add(sample);
     else if (mark >= 0 || /[0-9]{4}/.test(text)) this.#hasPoint = true;
+  }
+
+  /**
+   * Counts a cell without its value, which is null just if the text is empty and is no word for null.
+   * @returns false, having done nothing, where the cell may be one to show: {@link add} takes it then
+   */
+  count(text: string, isTyped: boolean): boolean {
+    if (this.#samples.length < SAMPLES && this.#samples.every((known) => known.text !== text)) return false;
+    if (this.#scale >= 0 && !isTyped) {
+      const mark = text.indexOf(this.#decimal);
+      if (!this.#hasPoint || (mark >= 0 && text.length - mark - 1 > this.#scale)) return false;
+    }
+    if (text.length === 0) this.#empty++;
+    else this.#values++;
+    return true;
   }
 
   refuse(line: number, text: string, reason: string): void {

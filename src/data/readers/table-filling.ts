@@ -1,4 +1,6 @@
 import { type Dialect, expectDialectFields } from '../dialects/dialect.js';
+import type { RecordSorter } from '../paged/record-sorter.js';
+import { StreamedRows } from '../paged/streamed-rows.js';
 import { Dataset } from '../records/dataset.js';
 import type { Schema } from '../schema/schema.js';
 import { type ColumnReading, columnNotice } from './column-reading.js';
@@ -26,18 +28,18 @@ export class TableFilling {
   readonly #header: Header;
   readonly #rows: TableRows;
   readonly #filter: RowFilter;
-  readonly #end: () => Dataset;
 
   constructor(
     private readonly schema: Schema,
     private readonly head: TableHead,
     dialect: Dialect,
     private readonly skipBadRows: boolean,
+    /** Where records go that are not to be in memory. */
+    sorter?: RecordSorter,
   ) {
     expectDialectFields(dialect, schema.fields);
     this.#header = matchHeader(schema, head.name, head.header, dialect.debits, head.hint);
-    const { end, ...filling } = Dataset.begin(schema);
-    this.#end = end;
+    const filling = sorter ? new StreamedRows(schema, this.#header, dialect, sorter) : Dataset.begin(schema);
     this.#rows = new TableRows(schema, this.#header, head.name, cellDialect(dialect), filling);
     this.#filter = new RowFilter(schema, this.#header, head.name, dialect.where, (f, row) =>
       this.#rows.peek(f, row),
@@ -57,15 +59,19 @@ export class TableFilling {
     for (const row of rows) {
       if (!this.#filter.keeps(row)) continue;
       this.#rows.add(row);
-      const bad = this.#rows.firstBad;
-      if (bad && !this.skipBadRows) tableError({ code: 'CSV_ROW_INVALID', ...bad });
+      this.#expectGood();
     }
+  }
+
+  #expectGood(): void {
+    const bad = this.#rows.firstBad;
+    if (bad && !this.skipBadRows) tableError({ code: 'CSV_ROW_INVALID', ...bad });
   }
 
   end(): ReadTable {
     const { schema, head } = this;
-    this.#rows.end();
-    const dataset = this.#end();
+    const dataset = this.#rows.end();
+    this.#expectGood();
     const { columns, badRows, notices: ofRows } = this.#rows;
     const notices = [
       ...head.notices,

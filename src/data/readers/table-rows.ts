@@ -1,9 +1,13 @@
+import { equalBytes } from '../../crypto/encoding/bytes.js';
 import { ConcordatError, isConcordatError } from '../../crypto/encoding/error.js';
 import type { Dialect } from '../dialects/dialect.js';
+import type { Suspect, Twin } from '../paged/record-sorter.js';
+import { StreamedRows } from '../paged/streamed-rows.js';
 import type { Dataset, DatasetError } from '../records/dataset.js';
+import { decodeRecord, formatKey, keyDigest } from '../records/record.js';
 import { rangeOf } from '../schema/key-range.js';
 import type { Schema } from '../schema/schema.js';
-import { discreetReason, hasSensitive, MASK } from '../schema/sensitive.js';
+import { discreetReason, hasSensitive, MASK, maskedKey } from '../schema/sensitive.js';
 import type { Value, ValueError } from '../schema/value.js';
 import { readCellAt } from './cell.js';
 import { ColumnReader, type ColumnReading } from './column-reading.js';
@@ -12,14 +16,8 @@ import type { Header } from './header.js';
 import type { SourceRow } from './source-row.js';
 import { type BadCell, type BadRow, tableError } from './table-error.js';
 
-type Fill = Parameters<Parameters<typeof Dataset.build>[1]>;
-
-/** What a data set is filled by, see {@link Dataset.build}. */
-export interface Filling {
-  readonly add: Fill[0];
-  readonly drop: Fill[1];
-  readonly find: Fill[2];
-}
+/** What fills a data set in memory, see {@link Dataset.build}. */
+type Filling = ReturnType<typeof Dataset.begin>;
 
 /** UTF-16 units of a bad cell that are kept to be shown. */
 const MAX_CELL_SHOWN = 200;
@@ -48,7 +46,7 @@ export class TableRows {
     private readonly header: Header,
     private readonly file: string,
     private readonly dialect: Dialect,
-    private readonly filling: Filling,
+    private readonly filling: Filling | StreamedRows,
   ) {
     this.#columns = schema.fields.map((field) => new ColumnReader(field, dialect));
   }
@@ -94,6 +92,26 @@ export class TableRows {
       this.#refuse(row.line, `the row has ${cells(row.cells.length)}, the header has ${names.length}`);
       return;
     }
+    if (this.filling instanceof StreamedRows && this.filling.take(row)) this.#count(row);
+    else this.#addValues(row);
+  }
+
+  /** Tells the columns of a row that was taken without its values; one that is to be shown is read after all. */
+  #count(row: SourceRow): void {
+    const { columnOf, debitOf } = this.header;
+    const { line, cells, typed } = row;
+    this.#lastKeyed = line;
+    for (let i = 0; i < columnOf.length; i++) {
+      const place = columnOf[i]!;
+      if (place < 0 || (debitOf[i]! < 0 && this.#columns[i]!.count(cells[place]!, typed?.[place] === true)))
+        continue;
+      const at = { place };
+      const value = this.#valueOf(i, row, at);
+      this.#columns[i]!.add(line, cells[at.place]!, value, typed?.[at.place]);
+    }
+  }
+
+  #addValues(row: SourceRow): void {
     const { values, faults } = this.#read(row);
     const hasKey = this.schema.keyIndexes.every((i) => values[i] !== undefined);
     if (hasKey) this.#lastKeyed = row.line;
@@ -109,8 +127,11 @@ export class TableRows {
       return;
     }
     try {
-      this.filling.add(values as Value[]);
-      this.#lines.push(row.line);
+      if (this.filling instanceof StreamedRows) this.filling.add(row, values as Value[]);
+      else {
+        this.filling.add(values as Value[]);
+        this.#lines.push(row.line);
+      }
     } catch (error) {
       if (!(error instanceof ConcordatError)) throw error;
       const detail = error.detail as ValueError | DatasetError | { readonly code: 'ENCODING_TOO_LARGE' };
@@ -120,14 +141,38 @@ export class TableRows {
   }
 
   /** To be called after the last row: drops records under whose key another row could not be read, and looks for a footer. */
-  end(): void {
+  end(): Dataset {
     this.#nameFooter();
     this.#nameWidth();
+    if (this.filling instanceof StreamedRows) {
+      const suspects = this.#unreadable.map(({ values, line }) => ({
+        line,
+        keyDigest: keyDigest(this.schema, values),
+      }));
+      return this.filling.sorter.end(suspects, (twins, suspect) => this.#judge(twins, suspect));
+    }
     for (const { values, line } of this.#unreadable) {
       const twin = this.filling.find(values);
-      if (twin !== null && this.filling.drop(twin))
-        this.#refuse(this.#lines[twin]!, `line ${line} has the same key, and cannot be read`);
+      if (twin !== null && this.filling.drop(twin)) this.#refuse(this.#lines[twin]!, unreadableTwin(line));
     }
+    return this.filling.end();
+  }
+
+  /** Of all rows under one key at once, what a data set in memory is told of them one by one. */
+  #judge([first, ...later]: readonly Twin[], suspect: Suspect | undefined): boolean {
+    const { schema } = this;
+    let key: string | null = null;
+    for (const { line, record } of later) {
+      if (key === null && equalBytes(record, first!.record)) {
+        this.#repeated.add(line);
+        continue;
+      }
+      const isIn = key === null;
+      key ??= maskedKey(schema, formatKey(schema, decodeRecord(schema, record)));
+      this.#differ(line, first!.line, key, isIn);
+    }
+    if (key === null && suspect) this.#refuse(first!.line, unreadableTwin(suspect.line));
+    return key === null && !suspect;
   }
 
   /** Says of rows after the last one that has a key that they may be a footer. */
@@ -206,10 +251,13 @@ export class TableRows {
       this.#repeated.add(line);
       return;
     }
+    this.#differ(line, other, key, (this.filling as Filling).drop(earlier));
+  }
+
+  #differ(line: number, other: number, key: string, wasIn: boolean): void {
     this.#refuse(line, `line ${other} has the key ${JSON.stringify(key)} too, and differs`);
     // Noted once, however many rows have the key.
-    if (this.filling.drop(earlier))
-      this.#refuse(other, `line ${line} has the key ${JSON.stringify(key)} too, and differs`);
+    if (wasIn) this.#refuse(other, `line ${line} has the key ${JSON.stringify(key)} too, and differs`);
   }
 
   #refuse(line: number, reason: string, cell: BadCell | null = null, more: readonly BadCell[] = []): void {
@@ -220,6 +268,7 @@ export class TableRows {
   }
 }
 
+const unreadableTwin = (line: number): string => `line ${line} has the same key, and cannot be read`;
 const cells = (count: number): string => (count === 1 ? 'one cell' : `${count} cells`);
 
 /**
@@ -227,6 +276,9 @@ const cells = (count: number): string => (count === 1 ? 'one cell' : `${count} c
  * draw lines under headers, and DOS ended files with a U+001A.
  */
 function isNoRecord({ cells }: SourceRow): boolean {
+  // Nearly every row begins with a digit or a letter.
+  const first = cells[0]?.charCodeAt(0) ?? 0;
+  if ((first >= 0x30 && first <= 0x39) || ((first | 0x20) >= 0x61 && (first | 0x20) <= 0x7a)) return false;
   if (cells.every((cell) => cell.trim() === '' || cell === DOS_END)) return true;
   return (
     DRAWN.test(cells[0]!) &&
@@ -244,7 +296,7 @@ class Counted {
   #first = 0;
 
   add(line: number): void {
-    if (this.#count++ === 0) this.#first = line;
+    if (this.#count++ === 0 || line < this.#first) this.#first = line;
   }
 
   notice(one: string, many: string, what: string): string[] {

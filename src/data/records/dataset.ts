@@ -5,7 +5,7 @@ import { maskedKey } from '../schema/sensitive.js';
 import { readValue, type Value, valueError } from '../schema/value.js';
 import { inKeyOrder, KeyIndex, placeOf } from './key-order.js';
 import { decodeRecord, formatKey, keyDigest, recordDigest, writeRecord } from './record.js';
-import { DIGEST, type Entry, RecordStore } from './record-store.js';
+import { DIGEST, type Entry, RecordStore, type Records } from './record-store.js';
 
 export type { Entry } from './record-store.js';
 
@@ -73,12 +73,12 @@ export class Dataset {
   /** What its records are checked and ordered by. */
   readonly schema: Schema;
   /** @internal where its records are, perhaps among those of others */
-  readonly store: RecordStore;
+  readonly store: Records;
   /** @internal the rows of the store that are its records, in order of key digest */
   readonly rows: Uint32Array;
   #entries: readonly Entry[] | undefined;
 
-  private constructor(schema: Schema, store: RecordStore, rows: Uint32Array) {
+  private constructor(schema: Schema, store: Records, rows: Uint32Array) {
     this.schema = schema;
     this.store = store;
     this.rows = rows;
@@ -170,7 +170,7 @@ export class Dataset {
   /**
    * This data set with some records changed, which takes the time of the changes and little more: what stays is neither
    * copied nor hashed again. This one stays as it is. Both share their memory, until more than half of it is of records that
-   * the new one lacks.
+   * the new one lacks. One that is on disk is copied into memory first.
    *
    * @throws {@link DatasetError} `DATASET_ROW_INVALID` and `DATASET_DUPLICATE_KEY` as {@link Dataset.fromRecords} does, of the
    * records given; `DATASET_KEY_UNKNOWN`
@@ -195,6 +195,8 @@ export class Dataset {
    */
   update({ records = [], removed = [] }: DatasetChanges): Dataset {
     const { schema, store } = this;
+    if (!(store instanceof RecordStore))
+      return Dataset.sorted(schema, RecordStore.of(schema, store, this.rows)).update({ records, removed });
     const rows = this.rows.slice();
     const gone = new Uint8Array(rows.length);
     for (const [place, key] of [...removed].entries()) {
@@ -206,7 +208,7 @@ export class Dataset {
     /** Rows that were not there, with the places before which they stand; both in order. */
     const [added, before]: number[][] = [[], []];
     for (const row of changes.rows) {
-      const key = changes.store.keyDigests.subarray(DIGEST * row, DIGEST * (row + 1));
+      const key = changes.store.digestsAround(row).keyDigests.subarray(DIGEST * row, DIGEST * (row + 1));
       const held = placeOf(store, this.rows, key);
       const bytes = changes.store.bytes(row);
       if (held < 0) {
@@ -220,6 +222,13 @@ export class Dataset {
     return Dataset.#of(schema, store, merged(rows, gone, added!, before!));
   }
 
+  /** @internal A data set of all rows of a store, which has every key once and in order. */
+  static sorted(schema: Schema, store: Records): Dataset {
+    const rows = new Uint32Array(store.size);
+    for (let row = 0; row < rows.length; row++) rows[row] = row;
+    return new Dataset(schema, store, rows);
+  }
+
   /** @internal A data set of records as they are, whatever their digests say: a liar's. */
   static claimed(schema: Schema, entries: readonly Entry[]): Dataset {
     const store = new RecordStore(schema);
@@ -230,7 +239,7 @@ export class Dataset {
   /** A data set of these rows, in a store of its own where most of the other one would be kept in vain. */
   static #of(schema: Schema, store: RecordStore, rows: Uint32Array): Dataset {
     if (store.size <= 2 * rows.length + SPARE_ROWS) return new Dataset(schema, store, rows);
-    return new Dataset(schema, store.only(rows), Uint32Array.from(rows.keys()));
+    return Dataset.sorted(schema, RecordStore.of(schema, store, rows));
   }
 
   /**

@@ -1,7 +1,9 @@
-import { DIGEST, type RecordStore } from './record-store.js';
+import { DIGEST, type RecordStore, type Records } from './record-store.js';
+
+type Keys = { readonly keyDigests: Uint8Array };
 
 /** Compares the key digest of a row with 32 bytes that begin at `at`. */
-function compareKey({ keyDigests }: RecordStore, row: number, bytes: Uint8Array, at: number): number {
+function compareKey({ keyDigests }: Keys, row: number, bytes: Uint8Array, at: number): number {
   for (let i = 0, own = DIGEST * row; i < DIGEST; i++) {
     const difference = keyDigests[own + i]! - bytes[at + i]!;
     if (difference !== 0) return difference;
@@ -16,7 +18,7 @@ function compareKey({ keyDigests }: RecordStore, row: number, bytes: Uint8Array,
  * and whose lower ones its place. Where digests begin alike, which takes as many tries as there are such beginnings, the
  * whole of them is compared.
  */
-export function inKeyOrder(store: RecordStore, rows: Uint32Array): Uint32Array {
+export function inKeyOrder(store: Keys, rows: Uint32Array): Uint32Array {
   const places = 2 ** Math.ceil(Math.log2(rows.length + 1));
   const beginnings = 2 ** 53 / places;
   const { keyDigests } = store;
@@ -40,13 +42,14 @@ export function inKeyOrder(store: RecordStore, rows: Uint32Array): Uint32Array {
 }
 
 /** The place of the row with this key digest among rows in key order, by halving; −1 − the place where it would be. */
-export function placeOf(store: RecordStore, rows: Uint32Array, keyDigest: Uint8Array): number {
+export function placeOf(store: Records, rows: Uint32Array, keyDigest: Uint8Array): number {
   let [low, high] = [0, rows.length];
   // Anything but a digest is nowhere, wherever it would be.
   if (keyDigest.length !== DIGEST) return -1;
   while (low < high) {
     const middle = (low + high) >>> 1;
-    const order = compareKey(store, rows[middle]!, keyDigest, 0);
+    const block = store.digestsAround(rows[middle]!);
+    const order = compareKey(block, rows[middle]! - block.first, keyDigest, 0);
     if (order === 0) return middle;
     if (order < 0) low = middle + 1;
     else high = middle;

@@ -20,11 +20,44 @@ export const DIGEST = 32;
 /** Records stand in pieces of this size, none in two of them: whatever the number of records, nothing large is copied. */
 const PIECE = 2 ** 20;
 
+/** Digests of neighbouring rows, 32 bytes a row, from row `first` on. */
+export interface DigestBlock {
+  readonly first: number;
+  readonly keyDigests: Uint8Array;
+  readonly digests: Uint8Array;
+}
+
+/** Records by row, in memory or on pages. A row never changes. Reading is cheap in order of key digest. */
+export interface Records {
+  readonly size: number;
+  /** The digests of a row and its neighbours. The first call after rows were added may hash. */
+  digestsAround(row: number): DigestBlock;
+  /** The record of a row as an object, which is kept. */
+  entry(row: number): Entry;
+  /** A copy of a row's canonical bytes. */
+  bytes(row: number): Uint8Array;
+  /** Writes them into `memory`, from `to` on, and returns where they end. */
+  write(row: number, memory: Uint8Array, to: number): number;
+}
+
+/** The record of a row as a new object. */
+export function entryAt(schema: Schema, records: Records, row: number): Entry {
+  const { first, keyDigests, digests } = records.digestsAround(row);
+  const at = DIGEST * (row - first);
+  const bytes = records.bytes(row);
+  return {
+    keyDigest: keyDigests.slice(at, at + DIGEST),
+    digest: digests.slice(at, at + DIGEST),
+    bytes,
+    values: decodeRecord(schema, bytes),
+  };
+}
+
 /**
  * Canonical bytes and digests of records in flat arrays, by row: as objects a million of them take gigabytes. It only
  * grows, so that data sets which differ in little share one.
  */
-export class RecordStore {
+export class RecordStore implements Records {
   /** Rows held. */
   size = 0;
   /** SHA-256 of each row's key, 32 bytes a row. Longer than there are rows; only this class writes to it. */
@@ -40,12 +73,14 @@ export class RecordStore {
   #digests = new Uint8Array(0);
   /** Rows whose digests are there. */
   #digested = 0;
+  #block: DigestBlock | null = null;
 
   constructor(private readonly schema: Schema) {}
 
   /** Adds a record by its canonical bytes and its key's digest; returns its row. */
   add(bytes: Uint8Array, keyDigest: Uint8Array): number {
     const row = this.size++;
+    this.#block = null;
     if (row === this.#lengths.length) this.#makeRoom();
     this.#starts[row] = this.#place(bytes.length);
     this.#lengths[row] = bytes.length;
@@ -75,31 +110,30 @@ export class RecordStore {
     return this.#digests;
   }
 
+  digestsAround(): DigestBlock {
+    this.#block ??= { first: 0, keyDigests: this.keyDigests, digests: this.digests };
+    return this.#block;
+  }
+
   /** The record of a row, made when it is first asked for and then the same for all who share the store. */
   entry(row: number): Entry {
     const known = this.#entries.get(row);
     if (known) return known;
-    const at = DIGEST * row;
-    const bytes = this.bytes(row);
-    const entry = {
-      keyDigest: this.keyDigests.slice(at, at + DIGEST),
-      digest: this.digests.slice(at, at + DIGEST),
-      bytes,
-      values: decodeRecord(this.schema, bytes),
-    };
+    const entry = entryAt(this.schema, this, row);
     this.#entries.set(row, entry);
     return entry;
   }
 
   /** A store of these rows alone, in this order. */
-  only(rows: Uint32Array): RecordStore {
-    const store = new RecordStore(this.schema);
-    const { digests } = this;
-    for (const row of rows)
-      store.add(this.bytes(row), this.keyDigests.subarray(DIGEST * row, DIGEST * (row + 1)));
-    store.#digests = new Uint8Array(store.keyDigests.length);
-    for (const [i, row] of rows.entries())
-      store.#digests.set(digests.subarray(DIGEST * row, DIGEST * (row + 1)), DIGEST * i);
+  static of(schema: Schema, records: Records, rows: Uint32Array): RecordStore {
+    const store = new RecordStore(schema);
+    store.#digests = new Uint8Array(DIGEST * rows.length);
+    for (const row of rows) {
+      const { first, keyDigests, digests } = records.digestsAround(row);
+      const at = DIGEST * (row - first);
+      const copy = store.add(records.bytes(row), keyDigests.subarray(at, at + DIGEST));
+      store.#digests.set(digests.subarray(at, at + DIGEST), DIGEST * copy);
+    }
     store.#digested = store.size;
     return store;
   }

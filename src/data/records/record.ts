@@ -165,6 +165,14 @@ function checkSize(bytes: Uint8Array): Uint8Array {
  * @throws {@link ValueError} when a key field's value is not its field's
  */
 export function keyDigest(schema: Schema, values: readonly Value[]): Uint8Array {
+  return hash('key', schema.digest, writeKey(schema, values));
+}
+
+/**
+ * The canonical bytes of a record's key, which stand where the next key is written.
+ * @throws as {@link keyDigest} does
+ */
+export function writeKey(schema: Schema, values: readonly Value[]): Uint8Array {
   const cells = codecsOf(schema);
   const writer = begin(keys);
   for (const i of schema.keyIndexes) {
@@ -172,7 +180,7 @@ export function keyDigest(schema: Schema, values: readonly Value[]): Uint8Array 
     checkValue(schema.fields[i]!, value);
     cells[i]!.write(writer, value);
   }
-  return hash('key', schema.digest, writer.view());
+  return writer.view();
 }
 
 /** SHA-256 of a record's canonical bytes under its schema, 32 bytes. Guessable records are testable against it. */

@@ -1,14 +1,13 @@
 import { joinBytes } from '../../crypto/encoding/bytes.js';
 import { MAX_WRITTEN } from '../../crypto/hashes/sha256.js';
 import { layerAbove, leafHash, leafHashes } from '../../crypto/merkle/merkle-layers.js';
-import { DIGEST, type Entry } from './record-store.js';
+import { DIGEST, type Entry, type Records } from './record-store.js';
 
 /** Digests by row; those of a row never change. */
-interface Digests {
-  readonly keyDigests: Uint8Array;
-  readonly digests: Uint8Array;
-}
+type Digests = Pick<Records, 'digestsAround'>;
 
+/** Buckets of a new tree that are hashed together: their digests are on few pages. */
+const AT_ONCE = 256;
 /** Most records of a bucket on average. */
 const BUCKET_SIZE = 8;
 
@@ -30,7 +29,13 @@ class BucketTree {
   }
 
   rootOf(rows: Uint32Array): Uint8Array {
-    const { buckets, bounds } = this.#rows ? this.#changed(this.#rows, rows) : this.#all(rows);
+    if (this.#rows) this.#mend(rows, this.#changed(this.#rows, rows));
+    else this.#build(rows);
+    this.#rows = rows;
+    return this.#nodes.slice(DIGEST, 2 * DIGEST);
+  }
+
+  #mend(rows: Uint32Array, { buckets, bounds }: Stale): void {
     let places = buckets.map((bucket) => (1 << this.bits) + bucket);
     this.#put(places, this.#leaves(rows, bounds));
     for (let level = 0; level < this.bits; level++) {
@@ -40,8 +45,6 @@ class BucketTree {
         pairs.set(this.#nodes.subarray(2 * DIGEST * place, 2 * DIGEST * (place + 1)), 2 * DIGEST * i);
       this.#put(places, layerAbove(pairs));
     }
-    this.#rows = rows;
-    return this.#nodes.slice(DIGEST, 2 * DIGEST);
   }
 
   #put(places: readonly number[], hashes: Uint8Array): void {
@@ -51,23 +54,27 @@ class BucketTree {
   /** The bucket of the record at a place; beyond the last record, one beyond the last bucket. */
   #bucketAt(rows: Uint32Array, place: number): number {
     if (place >= rows.length) return 1 << this.bits;
-    const keys = this.store.keyDigests;
-    const at = DIGEST * rows[place]!;
+    const { first, keyDigests: keys } = this.store.digestsAround(rows[place]!);
+    const at = DIGEST * (rows[place]! - first);
     return (
       ((keys[at]! << 23) | (keys[at + 1]! << 15) | (keys[at + 2]! << 7) | (keys[at + 3]! >> 1)) >>
       (31 - this.bits)
     );
   }
 
-  #all(rows: Uint32Array): Stale {
-    const stale: Stale = { buckets: [], bounds: [] };
-    for (let bucket = 0, place = 0; bucket < 1 << this.bits; bucket++) {
-      const from = place;
-      while (this.#bucketAt(rows, place) === bucket) place++;
-      stale.buckets.push(bucket);
-      stale.bounds.push(from, place);
+  #build(rows: Uint32Array): void {
+    const count = 1 << this.bits;
+    for (let first = 0, place = 0; first < count; first += AT_ONCE) {
+      const bounds: number[] = [];
+      for (let bucket = first; bucket < Math.min(count, first + AT_ONCE); bucket++) {
+        const from = place;
+        while (this.#bucketAt(rows, place) === bucket) place++;
+        bounds.push(from, place);
+      }
+      this.#nodes.set(this.#leaves(rows, bounds), DIGEST * (count + first));
     }
-    return stale;
+    for (let at = DIGEST * count; at > DIGEST; at /= 2)
+      this.#nodes.set(layerAbove(this.#nodes.subarray(at, 2 * at)), at / 2);
   }
 
   #changed(before: Uint32Array, rows: Uint32Array): Stale {
@@ -90,12 +97,14 @@ class BucketTree {
   }
 
   #leaves(rows: Uint32Array, bounds: readonly number[]): Uint8Array {
-    const { digests } = this.store;
     const length = (i: number): number => DIGEST * (bounds[2 * i + 1]! - bounds[2 * i]!);
     const write = (i: number, memory: Uint8Array, at: number): number => {
       let end = at;
-      for (let place = bounds[2 * i]!; place < bounds[2 * i + 1]!; place++)
-        end = copyDigest(digests, rows[place]!, memory, end);
+      for (let place = bounds[2 * i]!; place < bounds[2 * i + 1]!; place++) {
+        // Nothing is hashed by this: the bounds were found by the same digests.
+        const { first, digests } = this.store.digestsAround(rows[place]!);
+        end = copyDigest(digests, rows[place]! - first, memory, end);
+      }
       return end;
     };
     const count = bounds.length / 2;
@@ -149,5 +158,6 @@ export function recordsRoot(store: Digests, rows: Uint32Array): Uint8Array {
 export function entriesRoot(entries: readonly Pick<Entry, 'keyDigest' | 'digest'>[]): Uint8Array {
   const keyDigests = joinBytes(entries.map(({ keyDigest }) => keyDigest));
   const digests = joinBytes(entries.map(({ digest }) => digest));
-  return recordsRoot({ keyDigests, digests }, Uint32Array.from(entries.keys()));
+  const block = { first: 0, keyDigests, digests };
+  return recordsRoot({ digestsAround: () => block }, Uint32Array.from(entries.keys()));
 }

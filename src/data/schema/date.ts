@@ -18,6 +18,12 @@ const isLeap = (year: number): boolean => (year % 4 === 0 && year % 100 !== 0) |
  * @param month 1 to 12
  */
 export function daysFromCivil(year: number, month: number, day: number): bigint | null {
+  const days = dayNumber(year, month, day);
+  return days === null ? null : BigInt(days);
+}
+
+/** {@link daysFromCivil} as a number. */
+export function dayNumber(year: number, month: number, day: number): number | null {
   if (year < 1 || year > 9999 || month < 1 || month > 12 || day < 1) return null;
   if (day > DAYS_IN_MONTH[month - 1]! + (month === 2 && isLeap(year) ? 1 : 0)) return null;
   // Years begin in March, so that the leap day is the last of its year; eras are the calendar's period of 400 years.
@@ -26,7 +32,7 @@ export function daysFromCivil(year: number, month: number, day: number): bigint 
   const yearOfEra = shifted - era * 400;
   const dayOfYear = Math.floor((153 * (month > 2 ? month - 3 : month + 9) + 2) / 5) + day - 1;
   const dayOfEra = yearOfEra * 365 + Math.floor(yearOfEra / 4) - Math.floor(yearOfEra / 100) + dayOfYear;
-  return BigInt(era * 146_097 + dayOfEra - 719_468);
+  return era * 146_097 + dayOfEra - 719_468;
 }
 
 /** The civil date of a day between {@link MIN_DAY} and {@link MAX_DAY}; the inverse of {@link daysFromCivil}. */

@@ -59,6 +59,15 @@ export function smallInteger(bytes: Uint8Array, at: number): bigint | null {
   return BigInt(length === 0 ? 0 : signed(value, length));
 }
 
+/** Writes the canonical bytes of a safe integer from `at` on, and returns where they end. */
+export function writeSafeInteger(value: number, bytes: Uint8Array, at: number): number {
+  const length = smallLength(value);
+  const high = Math.floor(value / 2 ** 32);
+  bytes[at] = length;
+  for (let i = 0; i < length; i++) bytes[at + length - i] = i < 4 ? value >> (8 * i) : high >> (8 * (i - 4));
+  return at + 1 + length;
+}
+
 /** Below this in magnitude, integers have up to six bytes, and are numbers here: bigints are slow. */
 const SMALL = 2 ** 47;
 

@@ -23,22 +23,32 @@ function digits(text: string, from: number, count: number): number {
 
 /** `-12.5` times 10^scale: digits, at most one point among them, and a minus or none; null for another form. */
 export function plainDecimal(text: string, scale: number): bigint | null {
+  const units = plainUnits(text, scale);
+  return units === null ? null : BigInt(units);
+}
+
+const POWERS = Array.from({ length: MOST_DIGITS + 1 }, (_, i) => Number(10n ** BigInt(i)));
+
+/** {@link plainDecimal} as a whole number of at most 15 digits, which is exact. */
+export function plainUnits(text: string, scale: number): number | null {
   const start = text.charCodeAt(0) === MINUS ? 1 : 0;
   const point = text.indexOf('.', start);
   const whole = (point < 0 ? text.length : point) - start;
   const fraction = point < 0 ? 0 : text.length - point - 1;
   if (whole < 1 || fraction > scale || whole + scale > MOST_DIGITS || (point >= 0 && fraction === 0))
     return null;
-  const units = digits(text, start, whole) * 10 ** scale;
+  const units = digits(text, start, whole) * POWERS[scale]!;
   const magnitude =
-    units + (fraction === 0 ? 0 : digits(text, point + 1, fraction) * 10 ** (scale - fraction));
-  return Number.isNaN(magnitude) ? null : BigInt(start === 1 ? -magnitude : magnitude);
+    units + (fraction === 0 ? 0 : digits(text, point + 1, fraction) * POWERS[scale - fraction]!);
+  return Number.isNaN(magnitude) ? null : start === 1 ? -magnitude : magnitude;
 }
 
 /** Year, month and day of ten letters `yyyy-MM-dd` from the beginning of a text; null for another form. */
 export function plainDay(text: string): readonly [year: number, month: number, day: number] | null {
   if (text.charCodeAt(4) !== MINUS || text.charCodeAt(7) !== MINUS) return null;
-  const [year, month, day] = [digits(text, 0, 4), digits(text, 5, 2), digits(text, 8, 2)];
+  const year = digits(text, 0, 4);
+  const month = digits(text, 5, 2);
+  const day = digits(text, 8, 2);
   return Number.isNaN(year + month + day) ? null : [year, month, day];
 }
 
@@ -46,10 +56,18 @@ export function plainDay(text: string): readonly [year: number, month: number, d
 export function plainTime(text: string): number | null {
   const hasFraction = text.length === 24;
   if (!hasFraction && text.length !== 20) return null;
-  if (text[10] !== 'T' || text[13] !== ':' || text[16] !== ':' || text.at(-1) !== 'Z') return null;
+  if (text[10] !== 'T' || text[13] !== ':' || text[16] !== ':' || text[text.length - 1] !== 'Z') return null;
   if (hasFraction && text.charCodeAt(19) !== POINT) return null;
-  const [hour, minute, second] = [digits(text, 11, 2), digits(text, 14, 2), digits(text, 17, 2)];
+  const hour = digits(text, 11, 2);
+  const minute = digits(text, 14, 2);
+  const second = digits(text, 17, 2);
   if (!(hour <= 23 && minute <= 59 && second <= 59)) return null;
   const fraction = hasFraction ? digits(text, 20, 3) : 0;
   return Number.isNaN(fraction) ? null : ((hour * 60 + minute) * 60 + second) * 1000 + fraction;
 }
+
+/** What databases and spreadsheets write for nothing. A person may be called Null: it is only said. */
+export const NULL_WORD = /^(\\N|null|\(null\)|<null>|n\/a|#n\/a|<na>|nan)$/i;
+
+/** Whether a text is such a word. */
+export const isNullWord = (text: string): boolean => text.length <= 6 && NULL_WORD.test(text);

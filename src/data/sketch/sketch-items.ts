@@ -1,6 +1,6 @@
 import { compareBytes, expectBytes, joinBytes } from '../../crypto/encoding/bytes.js';
 import { littleEndian32 } from '../../crypto/hashes/siphash.js';
-import { DIGEST, type RecordStore } from '../records/record-store.js';
+import { DIGEST, type DigestBlock, type Records } from '../records/record-store.js';
 import {
   ITEM_LANES,
   lanesToBytes,
@@ -123,12 +123,17 @@ export class SketchItems {
    * @throws `SKETCH_DUPLICATE_ITEM`, as {@link SketchItems.fromRecords} does
    * @internal
    */
-  static fromStore(key: SketchKey, { keyDigests, digests }: RecordStore, rows: Uint32Array): SketchItems {
-    const keys = new DataView(keyDigests.buffer, keyDigests.byteOffset);
-    const records = new DataView(digests.buffer, digests.byteOffset);
-    return SketchItems.#build(key, rows.length, (i, lanes) =>
-      key.storedLanes(keys, records, DIGEST * rows[i]!, lanes),
-    );
+  static fromStore(key: SketchKey, store: Records, rows: Uint32Array): SketchItems {
+    let [last, keys, records]: [DigestBlock?, DataView?, DataView?] = [];
+    return SketchItems.#build(key, rows.length, (i, lanes) => {
+      const block = store.digestsAround(rows[i]!);
+      if (block !== last) {
+        last = block;
+        keys = new DataView(block.keyDigests.buffer, block.keyDigests.byteOffset);
+        records = new DataView(block.digests.buffer, block.digests.byteOffset);
+      }
+      key.storedLanes(keys!, records!, DIGEST * (rows[i]! - block.first), lanes);
+    });
   }
 
   /**

@@ -26,7 +26,7 @@ export function bookDigest(
     more.length,
   );
   sorted.sort();
-  const bytes = new DataView(new ArrayBuffer(8 * sorted.length));
+  const bytes = new DataView(sorted.buffer);
   for (let i = 0; i < sorted.length; i++) bytes.setBigUint64(8 * i, sorted[i]!);
   return hash('opened-book', salt, new Uint8Array(bytes.buffer));
 }

@@ -7,7 +7,7 @@ import * as merkle from '../../crypto/merkle/merkle.js';
 import { leafHashes } from '../../crypto/merkle/merkle-layers.js';
 import * as pedersen from '../../crypto/sharing/pedersen.js';
 import type { Dataset, Entry } from '../../data/records/dataset.js';
-import { DIGEST, type RecordStore } from '../../data/records/record-store.js';
+import { DIGEST, type Records } from '../../data/records/record-store.js';
 import { copyDigest, recordsRoot } from '../../data/records/records-root.js';
 import { columnStatistics, statisticsToScalars } from '../../data/records/statistics.js';
 import { KeyIds } from '../../data/sketch/key-ids.js';
@@ -67,7 +67,7 @@ export class OwnData implements Erasable {
   readonly #leanRoot: Uint8Array | null;
   #isErased = false;
   #keyed: KeyedRecords | null = null;
-  /** Made when first asked for, and kept at 32 bytes a record: hashing a million records again takes seconds. */
+  /** Made when first asked for. It keeps no leaves: a proof makes those of its bucket again. */
   #tree: merkle.MerkleTree | null = null;
   #columns: readonly bigint[] | null = null;
   #common: CommonRecords | null = null;
@@ -177,30 +177,25 @@ export class OwnData implements Erasable {
   }
 
   #dataTree(): merkle.MerkleTree {
-    this.#tree ??= new merkle.MerkleTree(this.#saltedLeaves());
+    if (!this.#tree && this.#isErased) throw erasedError();
+    this.#tree ??= new merkle.MerkleTree({
+      size: this.dataset.size,
+      leaves: (from, count) => this.#saltedLeaves(from, count),
+    });
     return this.#tree;
   }
 
-  /** The `recordLeaf` of every record, some thousands at a time: all salts at once would be as long as the leaves. */
-  #saltedLeaves(): Uint8Array {
-    if (this.#isErased) throw erasedError();
+  /** The `recordLeaf` of so many records from a place on. */
+  #saltedLeaves(from: number, count: number): Uint8Array {
     const { store, rows } = this.dataset;
-    const leaves = new Uint8Array(DIGEST * rows.length);
-    for (let from = 0; from < rows.length; from += SALTS_AT_ONCE) {
-      const count = Math.min(SALTS_AT_ONCE, rows.length - from);
-      const salts = this.#salts(from, count);
-      const hashes = leafHashes(count, (i, memory, at) =>
-        store.write(rows[from + i]!, memory, copyDigest(salts, i, memory, at)),
-      );
-      leaves.set(hashes, DIGEST * from);
-      eraseBytes(salts);
-    }
+    const salts = this.#salts(from, count);
+    const leaves = leafHashes(count, (i, memory, at) =>
+      store.write(rows[from + i]!, memory, copyDigest(salts, i, memory, at)),
+    );
+    eraseBytes(salts);
     return leaves;
   }
 }
-
-/** Records whose salts are in memory together. */
-const SALTS_AT_ONCE = 4096;
 
 /** What one bank holds outside the conflict table. */
 export class CommonRecords {
@@ -209,7 +204,7 @@ export class CommonRecords {
   #entries: readonly Entry[] | undefined;
 
   constructor(
-    private readonly store: RecordStore,
+    private readonly store: Records,
     private readonly keyed: KeyedRecords,
     private readonly excluded: ReadonlySet<string>,
   ) {
@@ -250,7 +245,7 @@ export class KeyedRecords {
   /** Digests of all records held, and of books that differ from them. */
   readonly digest: RecordsDigest;
   readonly key: SketchKey;
-  readonly #store: RecordStore;
+  readonly #store: Records;
   /** Places in key-digest order of the records held, ascending; null when all are. */
   readonly #places: Uint32Array | null;
   /** Rows of the records held. */
@@ -300,7 +295,9 @@ export class KeyedRecords {
 
   /** The rows of the records held whose ids (hex) are not among these. */
   rowsWithout(excluded: ReadonlySet<string>): Uint32Array {
-    return this.#positionsWithout(excluded).map((position) => this.#rows[position]!);
+    const rows = this.#positionsWithout(excluded);
+    for (let i = 0; i < rows.length; i++) rows[i] = this.#rows[rows[i]!]!;
+    return rows;
   }
 
   /** The key ids of the same records, as big-endian numbers: a million of them in hex take seconds. */

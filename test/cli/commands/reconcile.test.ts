@@ -39,6 +39,16 @@ const OUTPUTS = [
 ];
 
 describe('reconcile', () => {
+  it('with a state, of which one file is damaged, seals what it seals without', async () => {
+    await run('--state', 'kept');
+    const books = readdirSync(join(cwd, 'kept'));
+    expect(books).toHaveLength(files.length);
+    put(`kept/${books[0]}`, 'torn');
+    const { notices } = JSON.parse((await run('--state', 'kept', '--json')).stdout);
+    expect(notices).toMatchObject([{ text: expect.stringContaining('(damaged)') }]);
+    expect(read('out/seal.json')).toBe(readFileSync(join(earlier, 'out/seal.json'), 'utf8'));
+  });
+
   it('writes all files, which agree with one another', async () => {
     const { code, stdout, stderr } = await run();
     expect([code, stderr]).toEqual([0, '']);

@@ -90,6 +90,7 @@ describe('nodes in service', () => {
     expect(await world.sealed('abcd', 0)).toEqual(COMPLETE);
     expect(world.text('a/results/000000/reconciled.csv')).toBe('k,v\n1,confidential\n');
     expect(readdirSync(world.at('a/state/from-0')).sort()).toEqual(['history', 'lock', 'log']);
+    expect(readdirSync(world.at('a/state/books'))).toContain('a.book');
   });
 
   it('go on without a bank that cannot read its records, which gets the seals; a jump of the clock makes one epoch', async () => {

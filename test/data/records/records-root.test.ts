@@ -52,13 +52,13 @@ it('the root is that of the set, whatever was changed, added, removed and asked 
 it('a record that goes or comes has its bucket read and no other', () => {
   const { store, rows } = bookOf(1000);
   let read = 0;
-  const digests = new Proxy(store.digests, {
+  const digests = new Proxy(store.digestsAround(0).digests, {
     get: (all, at) => {
       read++;
       return Reflect.get(all, at);
     },
   });
-  const watched = { keyDigests: store.keyDigests, digests };
+  const watched = { digestsAround: () => ({ ...store.digestsAround(0), digests }) };
   recordsRoot(watched, rows);
   expect(read).toBe(32 * 1000);
   recordsRoot(watched, rows.subarray(1));

@@ -1,0 +1,125 @@
+import { hashEach } from '../../crypto/hashes/hash.js';
+import { inKeyOrder } from '../records/key-order.js';
+import { DIGEST } from '../records/record-store.js';
+import type { Schema } from '../schema/schema.js';
+import { copyWords, DIGEST_WORDS, Growing, type Pages, PRINT_WORDS, wordsOf } from './paged-records.js';
+
+/** One for each first byte of a key digest. */
+export const BINS = 256;
+/** The words of a record in a bin: key digest, record digest, fingerprint, line, length, then canonical bytes up to a word. */
+const PRINT = 2 * DIGEST_WORDS;
+const LINE = PRINT + PRINT_WORDS;
+const LENGTH = LINE + 1;
+const HEAD = LENGTH + 1;
+/** Bytes of a bin from which on they go to a page. */
+const PAGE_BYTES = 2 ** 16;
+/** Records that are hashed together. */
+const BATCH = 256;
+const NO_PRINT = new Int32Array(PRINT_WORDS);
+
+const wordsFor = (length: number): number => HEAD + ((length + 3) >>> 2);
+
+/** Records one after the other, each known by the word at which it begins; its key digest stands there. */
+export class Bin extends Growing {
+  line(at: number): number {
+    return this.words[at + LINE]! >>> 0;
+  }
+
+  record(at: number): Uint8Array {
+    return this.bytes.subarray(4 * (at + HEAD), 4 * (at + HEAD) + this.words[at + LENGTH]!);
+  }
+}
+
+/** A distribution sort: records are hashed, and dealt by key digest into bins, of which one at a time is sorted in memory. */
+export class Bins {
+  readonly #bins = Array.from({ length: BINS }, () => ({
+    rest: new Growing(),
+    pages: [] as number[],
+    count: 0,
+  }));
+  readonly #batch = new Bin();
+  readonly #keys = new Growing();
+  readonly #starts = new Int32Array(BATCH + 1);
+  readonly #keyStarts = new Int32Array(BATCH + 1);
+  readonly #hashes = new Uint8Array(2 * DIGEST * BATCH);
+  #waiting = 0;
+
+  constructor(
+    private readonly schema: Schema,
+    private readonly scratch: Pages,
+  ) {}
+
+  /** Takes copies of a record's canonical bytes and of those of its key. */
+  add(record: Uint8Array, key: Uint8Array, line: number, print: Int32Array | null): void {
+    const batch = this.#batch;
+    const at = batch.take(4 * wordsFor(record.length)) >>> 2;
+    copyWords(print ?? NO_PRINT, 0, batch.words, at + PRINT, PRINT_WORDS);
+    batch.words[at + LINE] = line;
+    batch.words[at + LENGTH] = record.length;
+    batch.bytes.set(record, 4 * (at + HEAD));
+    const to = this.#keys.take(key.length);
+    this.#keys.bytes.set(key, to);
+    this.#starts[++this.#waiting] = batch.used >>> 2;
+    this.#keyStarts[this.#waiting] = this.#keys.used;
+    if (this.#waiting === BATCH) this.#deal();
+  }
+
+  /** Loads a bin, once, and returns where its records begin, in order of key digest. */
+  load(number: number, into: Bin): Uint32Array {
+    if (this.#waiting > 0) this.#deal();
+    const { rest, pages, count } = this.#bins[number]!;
+    const append = (bytes: Uint8Array): void => {
+      const to = into.take(bytes.length);
+      into.bytes.set(bytes, to);
+    };
+    into.drain();
+    for (const page of pages) append(this.scratch.read(page));
+    append(rest.drain());
+    const [starts, places] = [new Uint32Array(count), new Uint32Array(count)];
+    const keys = new Int32Array(DIGEST_WORDS * count);
+    for (let i = 0, at = 0; i < count; i++, at += wordsFor(into.words[at + LENGTH]!)) {
+      starts[i] = at;
+      places[i] = i;
+      copyWords(into.words, at, keys, DIGEST_WORDS * i, DIGEST_WORDS);
+    }
+    const order = inKeyOrder({ keyDigests: new Uint8Array(keys.buffer) }, places);
+    for (let i = 0; i < count; i++) order[i] = starts[order[i]!]!;
+    return order;
+  }
+
+  #deal(): void {
+    const [batch, starts, keyStarts, keys] = [this.#batch, this.#starts, this.#keyStarts, this.#keys.drain()];
+    const writeKey = (i: number, memory: Uint8Array, at: number): number => {
+      let end = at;
+      for (let from = keyStarts[i]!; from < keyStarts[i + 1]!; from++) memory[end++] = keys[from]!;
+      return end;
+    };
+    const writeRecord = (i: number, memory: Uint8Array, at: number): number => {
+      const record = batch.record(starts[i]!);
+      memory.set(record, at);
+      return at + record.length;
+    };
+    hashEach('key', [this.schema.digest], this.#waiting, writeKey, this.#hashes);
+    hashEach(
+      'record',
+      [this.schema.digest],
+      this.#waiting,
+      writeRecord,
+      this.#hashes.subarray(DIGEST * BATCH),
+    );
+    const hashes = wordsOf(this.#hashes);
+    for (let i = 0; i < this.#waiting; i++) {
+      const bin = this.#bins[this.#hashes[DIGEST * i]!]!;
+      const length = starts[i + 1]! - starts[i]!;
+      const to = bin.rest.take(4 * length) >>> 2;
+      const { words } = bin.rest;
+      copyWords(hashes, DIGEST_WORDS * i, words, to, DIGEST_WORDS);
+      copyWords(hashes, DIGEST_WORDS * (BATCH + i), words, to + DIGEST_WORDS, DIGEST_WORDS);
+      copyWords(batch.words, starts[i]! + PRINT, words, to + PRINT, length - PRINT);
+      bin.count++;
+      if (bin.rest.used >= PAGE_BYTES) bin.pages.push(this.scratch.append(bin.rest.drain()));
+    }
+    batch.drain();
+    this.#waiting = 0;
+  }
+}

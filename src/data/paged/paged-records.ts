@@ -1,0 +1,212 @@
+import { DIGEST, type DigestBlock, type Entry, entryAt, type Records } from '../records/record-store.js';
+import type { Schema } from '../schema/schema.js';
+
+/**
+ * Byte strings by number, kept by a host. It gives back what it was given or throws, and never a `ConcordatError`, which a bank
+ * would take for the refusal of a peer's message. It is read in the middle of a hash, so it uses none of this library's.
+ */
+export interface Pages {
+  /** Keeps a copy, and returns its number: 0, 1, … */
+  append(bytes: Uint8Array): number;
+  /** Not to be changed; begins at a multiple of four in its buffer. */
+  read(page: number): Uint8Array;
+}
+
+/** Rows of a block, which is three pages: key and record digests; offsets and canonical bytes; fingerprints. */
+const BLOCK = 512;
+const [DIGESTS, BYTES, PRINTS, COLUMNS] = [0, 1, 2, 3];
+/** Blocks of a column that stay in memory. */
+const CACHED = 16;
+/** Words of 32 bits of a digest. */
+export const DIGEST_WORDS = DIGEST / 4;
+/** Words of the fingerprint of the row that a record was read from; all zero for none. */
+export const PRINT_WORDS = 4;
+
+/** The same memory as words, in the machine's order of bytes. */
+export const wordsOf = (bytes: Uint8Array): Int32Array =>
+  new Int32Array(bytes.buffer, bytes.byteOffset, bytes.length >>> 2);
+
+/** Copies a few words, for which a view would cost more than the copy. */
+export function copyWords(from: Int32Array, at: number, into: Int32Array, to: number, count: number): void {
+  for (let i = 0; i < count; i++) into[to + i] = from[at + i]!;
+}
+
+/** Bytes that grow, also seen as words. */
+export class Growing {
+  bytes: Uint8Array = new Uint8Array(0);
+  words: Int32Array = new Int32Array(0);
+  used = 0;
+
+  /** Takes so many more bytes, and returns where they begin. */
+  take(length: number): number {
+    const at = this.used;
+    this.used += length;
+    if (this.used > this.bytes.length) {
+      const larger = new Uint8Array(Math.ceil(1.5 * this.used));
+      larger.set(this.bytes);
+      this.bytes = larger;
+      this.words = wordsOf(larger);
+    }
+    return at;
+  }
+
+  /** What was taken, until more is; begins anew. */
+  drain(): Uint8Array {
+    const taken = this.bytes.subarray(0, this.used);
+    this.used = 0;
+    return taken;
+  }
+}
+
+interface Page extends DigestBlock {
+  readonly bytes: Uint8Array;
+  readonly words: Int32Array;
+}
+
+/** Records in order of key digest on pages, of which a few are in memory. */
+export class PagedRecords implements Records {
+  readonly #cache = new Array<Page | null>(COLUMNS * CACHED).fill(null);
+  readonly #entries = new Map<number, Entry>();
+
+  /** @param pages as a {@link PageWriter} wrote so many records of this schema */
+  constructor(
+    private readonly schema: Schema,
+    private readonly pages: Pages,
+    readonly size: number,
+  ) {}
+
+  digestsAround(row: number): DigestBlock {
+    return this.#page(row, DIGESTS);
+  }
+
+  entry(row: number): Entry {
+    if (!this.#entries.has(row)) this.#entries.set(row, entryAt(this.schema, this, row));
+    return this.#entries.get(row)!;
+  }
+
+  bytes(row: number): Uint8Array {
+    return this.#view(row).slice();
+  }
+
+  write(row: number, memory: Uint8Array, to: number): number {
+    const bytes = this.#view(row);
+    memory.set(bytes, to);
+    return to + bytes.length;
+  }
+
+  /** The fingerprints of all rows. */
+  prints(): Int32Array {
+    const prints = new Int32Array(PRINT_WORDS * this.size);
+    for (let row = 0; row < this.size; row += BLOCK)
+      prints.set(this.#page(row, PRINTS).words, PRINT_WORDS * row);
+    return prints;
+  }
+
+  /** Hands the rows from one up to another to a writer, as they are. */
+  copy(from: number, to: number, writer: PageWriter): void {
+    for (let row = from; row < to; ) {
+      const count = Math.min(to - row, BLOCK - (row % BLOCK), writer.room);
+      writer.addRun(
+        this.#page(row, DIGESTS),
+        this.#page(row, BYTES),
+        this.#page(row, PRINTS),
+        row % BLOCK,
+        count,
+      );
+      row += count;
+    }
+  }
+
+  #view(row: number): Uint8Array {
+    const { bytes, words, first } = this.#page(row, BYTES);
+    return bytes.subarray(words[row - first]!, words[row - first + 1]!);
+  }
+
+  #page(row: number, column: number): Page {
+    const first = row - (row % BLOCK);
+    const number = COLUMNS * (first / BLOCK) + column;
+    const slot = number % (COLUMNS * CACHED);
+    const known = this.#cache[slot];
+    if (known?.first === first) return known;
+    const bytes = this.pages.read(number);
+    const page = {
+      first,
+      bytes,
+      words: wordsOf(bytes),
+      keyDigests: bytes,
+      digests: bytes.subarray(DIGEST * BLOCK),
+    };
+    this.#cache[slot] = page;
+    return page;
+  }
+}
+
+/** Writes records, which come in order of key digest, on pages that were empty. */
+export class PageWriter {
+  size = 0;
+  readonly #digests = new Int32Array(2 * DIGEST_WORDS * BLOCK);
+  readonly #prints = new Int32Array(PRINT_WORDS * BLOCK);
+  readonly #bytes = new Growing();
+
+  constructor(private readonly pages: Pages) {
+    this.#begin();
+  }
+
+  /** Rows that the block under way has room for. */
+  get room(): number {
+    return BLOCK - (this.size % BLOCK);
+  }
+
+  /** @param words from `at` on the key digest, the record digest and the fingerprint */
+  add(words: Int32Array, at: number, record: Uint8Array): void {
+    const row = this.size % BLOCK;
+    copyWords(words, at, this.#digests, DIGEST_WORDS * row, DIGEST_WORDS);
+    copyWords(words, at + DIGEST_WORDS, this.#digests, DIGEST_WORDS * (BLOCK + row), DIGEST_WORDS);
+    copyWords(words, at + 2 * DIGEST_WORDS, this.#prints, PRINT_WORDS * row, PRINT_WORDS);
+    const to = this.#bytes.take(record.length);
+    this.#bytes.bytes.set(record, to);
+    this.#bytes.words[row + 1] = to + record.length;
+    this.#added(1);
+  }
+
+  /** Neighbouring rows of another block, no more than there is {@link room} for. */
+  addRun(digests: Page, records: Page, prints: Page, from: number, count: number): void {
+    const row = this.size % BLOCK;
+    for (const half of [0, BLOCK]) {
+      const at = DIGEST_WORDS * (half + from);
+      this.#digests.set(digests.words.subarray(at, at + DIGEST_WORDS * count), DIGEST_WORDS * (half + row));
+    }
+    this.#prints.set(
+      prints.words.subarray(PRINT_WORDS * from, PRINT_WORDS * (from + count)),
+      PRINT_WORDS * row,
+    );
+    const start = records.words[from]!;
+    const run = records.bytes.subarray(start, records.words[from + count]!);
+    const to = this.#bytes.take(run.length);
+    this.#bytes.bytes.set(run, to);
+    for (let i = 1; i <= count; i++) this.#bytes.words[row + i] = to + records.words[from + i]! - start;
+    this.#added(count);
+  }
+
+  end(schema: Schema): PagedRecords {
+    if (this.room < BLOCK) this.#flush(BLOCK - this.room);
+    return new PagedRecords(schema, this.pages, this.size);
+  }
+
+  #added(count: number): void {
+    this.size += count;
+    if (this.room === BLOCK) this.#flush(BLOCK);
+  }
+
+  #flush(rows: number): void {
+    this.pages.append(new Uint8Array(this.#digests.buffer, 0, DIGEST * (BLOCK + rows)));
+    this.pages.append(this.#bytes.drain());
+    this.pages.append(new Uint8Array(this.#prints.buffer, 0, 4 * PRINT_WORDS * rows));
+    this.#begin();
+  }
+
+  #begin(): void {
+    this.#bytes.take(4 * (BLOCK + 1));
+    this.#bytes.words[0] = this.#bytes.used;
+  }
+}
