@@ -20,6 +20,7 @@ import {
   tableFiles,
   tablesOf,
   targetOf,
+  toldTo,
 } from '../files/tables.js';
 import { pageDetails } from '../page/report-details.js';
 import { reportPage } from '../page/report-html.js';
@@ -246,17 +247,6 @@ function expectEnough(banks: readonly string[], flags: ReconcileFlags): void {
     usageError(`--for: no bank is called "${reader}"; there are ${listedNames(banks)}`);
   if (adversary.some(({ bank }) => bank === reader))
     usageError(`--for: bank "${reader}" is made to lie, and has no report that means anything`);
-}
-
-/** What was found in reading, as far as it is about the bank that is told: cells of others are not to be shown to it. */
-function toldTo(reader: string | undefined, tables: Tables, ownFile: string | undefined): Tables {
-  if (reader === undefined) return tables;
-  return {
-    ...tables,
-    notices: tables.notices.filter(({ bank }) => bank === reader),
-    badRows: tables.badRows.filter(({ file }) => file === ownFile),
-    skippedOf: new Map([...tables.skippedOf].filter(([bank]) => bank === reader)),
-  };
 }
 
 /** A bank that did not seal knows of no result that it could be told. */

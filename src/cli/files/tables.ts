@@ -272,3 +272,14 @@ function refuseFirst({ file, failure }: FileReading, more: string): never {
   if (more === '') throw failure;
   return unreadable(file, `${failureLine(failure)}${more}`, null, { cause: failure });
 }
+
+/** What was found in reading, as far as it is about the bank that is told: cells of others are not to be shown to it. */
+export function toldTo(reader: string | undefined, tables: Tables, ownFile: string | undefined): Tables {
+  if (reader === undefined) return tables;
+  return {
+    ...tables,
+    notices: tables.notices.filter(({ bank }) => bank === reader),
+    badRows: tables.badRows.filter(({ file }) => file === ownFile),
+    skippedOf: new Map([...tables.skippedOf].filter(([bank]) => bank === reader)),
+  };
+}

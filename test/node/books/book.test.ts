@@ -234,6 +234,7 @@ it('without a state nothing is written below the bound', async () => {
 
 it('rows of other partitions are passed over, however plain they are', async () => {
   for (const part of partition(schema, 2)) {
+    fs.rmSync(state, { force: true });
     const expected = told(await readSource(part, sourceOf(bookOf(20))));
     expect(expected.entries.length).toBeLessThan(20);
     for (let epoch = 0; epoch < 2; epoch++) expect(told(await read(bookOf(20), {}, part))).toEqual(expected);
