@@ -7,6 +7,7 @@ import type { SourceRow } from '../../data/readers/source-row.js';
 import { MAX_TABLE_BYTES } from '../../data/readers/table-reader.js';
 import { statementSchema } from '../../data/statements/schemas.js';
 import { openSource } from '../../node/sources/open.js';
+import type { SourceError } from '../../node/sources/source-error.js';
 import { jsonText } from '../files/artifacts.js';
 import { bankNames, readInput, readJson, sizeOfInput } from '../files/input.js';
 import { expectNew, PUBLIC_FILE, writeNewFiles } from '../files/new-files.js';
@@ -71,29 +72,40 @@ async function sampleOf(bank: string, file: string, limit: number): Promise<Samp
   }
 }
 
+/** @param inexact columns whose types were refused: a source names one each time that it is read */
 async function sourceSample(
   bank: string,
   name: string,
   dialect: Sample['dialect'],
   limit: number,
+  inexact: readonly string[] = [],
 ): Promise<Sample> {
   const source = await openSource(name, { dialect: defineDialect(dialect) });
+  const wanted = source.header.cells.flatMap((column, c) => (inexact.includes(column) ? [] : [c]));
+  const rows: SourceRow[] = [];
   try {
-    const rows: SourceRow[] = [];
-    for await (const batch of source.batches()) {
+    for await (const batch of source.batches(new Set(wanted))) {
       for (const row of batch) rows.push(row);
       if (rows.length > limit) break;
     }
-    const doubts = source.notices.map((notice) => `Is this as it should be: ${notice}?`);
-    return {
-      bank,
-      columns: source.header.cells,
-      rows: rows.slice(0, limit),
-      isWhole: rows.length <= limit,
-      dialect,
-      doubts,
-    };
+  } catch (error) {
+    if (!isConcordatError(error, 'SOURCE_COLUMN_TYPE')) throw error;
+    await source.close();
+    return await sourceSample(bank, name, dialect, limit, [
+      ...inexact,
+      (error.detail as SourceError).column!,
+    ]);
   } finally {
     await source.close();
   }
+  const doubts = source.notices.map((notice) => `Is this as it should be: ${notice}?`);
+  return {
+    bank,
+    columns: source.header.cells,
+    inexact,
+    rows: rows.slice(0, limit),
+    isWhole: rows.length <= limit,
+    dialect,
+    doubts,
+  };
 }

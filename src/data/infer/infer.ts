@@ -66,6 +66,10 @@ export function inferSchema(name: string, samples: readonly Sample[]): ProposedS
       ? 'No field or pair was found that tells all rows apart. Which fields identify a record?'
       : `No two rows of a sample have the same ${key.join(' and ')}${others.map((each) => `, nor the same ${each.join(' and ')}`).join('')}. Is a record known at every bank by ${key.join(' and ')}, as proposed?`,
   );
+  for (const called of key.filter((each) => fields[each]!.type === 'integer'))
+    asking('key')(
+      `As an integer, ${called} takes 007 and 7 for one key. Is it a number, as proposed, or a reference, so a "string"?`,
+    );
   asking('absence')(
     'Does a bank that lacks a record say nothing about it ("abstain", as proposed), or that it should not exist ("vote")?',
   );
@@ -117,7 +121,11 @@ function columnsOf(sample: Sample, ask: (question: string) => void) {
   for (const [c, header] of headers.entries()) {
     const key = columnKey(header);
     const texts = rows.map(({ cells }) => (nulls.includes(cells[c]!.trim()) ? '' : cells[c]!));
-    if (key === '' || columns.has(key))
+    if (sample.inexact?.includes(header))
+      ask(
+        `Column ${JSON.stringify(header)} has no exact reading, and got no field. Is it needed? Then cast it to a decimal or a text.`,
+      );
+    else if (key === '' || columns.has(key))
       ask(`Column ${c + 1} has no name of its own, and got no field. What is it? "columns" can name it.`);
     else columns.set(key, { bank, header: header.trim(), guess: guesses[c]!, texts });
   }

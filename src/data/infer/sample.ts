@@ -9,6 +9,8 @@ import { decodeTable } from '../readers/table-text.js';
 export interface Sample {
   readonly bank: string;
   readonly columns: readonly string[];
+  /** Those of them that were not read, since their types have no exact values. */
+  readonly inexact?: readonly string[];
   readonly rows: readonly SourceRow[];
   /** Whether the table has no more. */
   readonly isWhole: boolean;

@@ -27,9 +27,17 @@ export function csvTable(
   const hinted = (hint: typeof missingHint) => (): string | null =>
     [schema && hint(schema, text, dialect), ...notices].filter(Boolean).join('; ') || null;
   const all = rowsOf(file, source, dialect, hinted(malformedHint));
+  const footer: CsvRow[] = [];
   const rows =
-    dialect.footerRows === 0 ? all : withoutFooter(all, dialect.footerRows, dialect.columns === null);
-  return { name: file, header: headerRow(rows, file, dialect), notices, hint: hinted(missingHint), rows };
+    dialect.footerRows === 0 ? all : withoutFooter(all, dialect.footerRows, dialect.columns === null, footer);
+  return {
+    name: file,
+    header: headerRow(rows, file, dialect),
+    notices,
+    footer,
+    hint: hinted(missingHint),
+    rows,
+  };
 }
 
 /** The names of the columns: the first row, unless they are declared. */
@@ -58,9 +66,13 @@ function* rowsOf(
   }
 }
 
-/** All rows but the last `count`; a header is never one of them. */
-function* withoutFooter(rows: Generator<CsvRow>, count: number, hasHeader: boolean): Generator<CsvRow> {
-  const waiting: CsvRow[] = [];
+/** All rows but the last `count`, which stay in `waiting`; a header is never one of them. */
+function* withoutFooter(
+  rows: Generator<CsvRow>,
+  count: number,
+  hasHeader: boolean,
+  waiting: CsvRow[],
+): Generator<CsvRow> {
   let isHeader = hasHeader;
   for (const row of rows) {
     if (isHeader) {

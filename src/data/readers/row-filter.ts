@@ -34,10 +34,10 @@ export class RowFilter {
     private readonly schema: Schema,
     private readonly header: Header,
     private readonly file: string,
-    where: readonly string[],
+    private readonly dialect: Pick<Dialect, 'where' | 'nulls'>,
     private readonly read: (field: number, row: SourceRow) => Value,
   ) {
-    this.#tests = where.map((text) => {
+    this.#tests = dialect.where.map((text) => {
       const condition = parseCondition(text) ?? this.#refuse(`it is not ${CONDITION_FORM}`);
       const named = schema.fields.findIndex(({ name }) => name === condition.name);
       const f = named >= 0 ? named : fieldsByColumn(schema).get(columnKey(condition.name));
@@ -100,16 +100,23 @@ export class RowFilter {
       return this.#refuse(`"${name}" is neither a field nor one column`);
     if (/[<>]/.test(operator)) this.#refuse(`"${name}" is no field, so a text, which has no order`);
     this.columns.push(column);
-    return ({ line, cells, faults }) =>
-      faults?.has(column)
-        ? this.#refuse(`"${name}" has no exact value in line ${line}`)
-        : meets(cells[column]!.trim().normalize('NFC'), operator, values);
+    const meant = (text: string): string => (this.dialect.nulls.includes(text) ? '' : text);
+    const texts = values.map(meant);
+    const numbers = texts.map(withoutScale);
+    return ({ line, cells, typed, faults }) => {
+      if (faults?.has(column)) this.#refuse(`"${name}" has no exact value in line ${line}`);
+      const text = meant(cells[column]!.trim().normalize('NFC'));
+      return typed?.[column] ? meets(withoutScale(text), operator, numbers) : meets(text, operator, texts);
+    };
   }
 
   #refuse(reason: string): never {
     return tableError({ code: 'CSV_FILTER_INVALID', file: this.file, reason });
   }
 }
+
+/** A sheet's 0 is a database's 0.00. */
+const withoutScale = (text: string): string => text.replace(/^(-?\d+)(?:(\.\d*[1-9])|\.)0*$/, '$1$2');
 
 function meets(value: Value, operator: Condition['operator'], wanted: readonly Value[]): boolean {
   if (operator === '=' || operator === '!=') return wanted.includes(value) === (operator === '=');

@@ -21,6 +21,8 @@ export interface TableHead {
   readonly header: SourceRow;
   /** What was done beyond the letter of the source, without its name; complete after the last row. */
   readonly notices: readonly string[];
+  /** The rows that `footerRows` of its dialect took off; complete after the last row. */
+  readonly footer?: readonly SourceRow[];
   /** What to say where the column of a field is missing. */
   readonly hint?: () => string | null;
 }

@@ -1,3 +1,4 @@
+import { isConcordatError } from '../../crypto/encoding/error.js';
 import { type Dialect, expectDialectFields } from '../dialects/dialect.js';
 import type { RecordSorter } from '../paged/record-sorter.js';
 import { StreamedRows } from '../paged/streamed-rows.js';
@@ -41,7 +42,7 @@ export class TableFilling {
     this.#header = matchHeader(schema, head.name, head.header, dialect.debits, head.hint);
     const filling = sorter ? new StreamedRows(schema, this.#header, dialect, sorter) : Dataset.begin(schema);
     this.#rows = new TableRows(schema, this.#header, head.name, cellDialect(dialect), filling);
-    this.#filter = new RowFilter(schema, this.#header, head.name, dialect.where, (f, row) =>
+    this.#filter = new RowFilter(schema, this.#header, head.name, dialect, (f, row) =>
       this.#rows.peek(f, row),
     );
   }
@@ -79,9 +80,30 @@ export class TableFilling {
       ...columns.flatMap((column, i) => columnNotice(column, schema.fields[i]!) ?? []),
       ...this.#filter.notices,
       ...ofRows,
+      ...this.#footerNotice(),
       ...(dataset.size === 0 ? ['has no records'] : []),
     ].map((notice) => `${head.name}: ${notice}`);
     return { dataset, notices, badRows, columns };
+  }
+
+  /** An export that was cut off has a record where its total should be. It is only said, since a total may read as one too. */
+  #footerNotice(): string[] {
+    const lost = this.head.footer?.find((row) => this.#readsAsRecord(row));
+    return lost
+      ? [`line ${lost.line} reads as a record, and is passed over by "footerRows": is the export cut short?`]
+      : [];
+  }
+
+  #readsAsRecord(row: SourceRow): boolean {
+    const { names, columnOf } = this.#header;
+    if (row.cells.length !== names.length) return false;
+    try {
+      for (const [f, column] of columnOf.entries()) if (column >= 0) this.#rows.peek(f, row);
+      return true;
+    } catch (error) {
+      if (!isConcordatError(error, 'VALUE_INVALID')) throw error;
+      return false;
+    }
   }
 }
 

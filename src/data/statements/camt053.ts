@@ -201,6 +201,8 @@ export class Camt053 {
     this.#statements.push({
       id: `${part.one('Id')} ${part.one('StmtPgntn/PgNb')}`,
       account,
+      number: Number(part.one('ElctrncSeqNb', 'LglSeqNb')),
+      page: Number(part.one('StmtPgntn/PgNb')),
       opening,
       closing,
       entries: this.#entries,

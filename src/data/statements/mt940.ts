@@ -88,7 +88,9 @@ function statementOf(fields: readonly Tagged[], remarks: Remarks): AccountStatem
       texts.information = `${texts.information ? `${texts.information} ` : ''}${field.lines.join('')}`;
   }
   const id = fields.flatMap(({ tag, lines }) => (/^(28|6[02])/.test(tag) ? [lines[0]!.trim()] : [])).join();
-  return { id, account: one('25').lines[0]!.trim(), opening, closing, entries };
+  const sequence = fields.find(({ tag }) => tag.startsWith('28'))?.lines[0] ?? '';
+  const [number = 0, page = 0] = sequence.split('/', 2).map(Number);
+  return { id, number, page, account: one('25').lines[0]!.trim(), opening, closing, entries };
 }
 
 function balanceOf(

@@ -47,6 +47,9 @@ export interface AccountStatement {
   /** All that the file says to tell it from others of its account. */
   readonly id: string;
   readonly account: string;
+  /** Its place among those of the account, and that of the page; 0 or NaN where the file does not say. */
+  readonly number: number;
+  readonly page: number;
   readonly opening: Balance;
   readonly closing: Balance;
   readonly entries: readonly Booking[];
@@ -108,6 +111,7 @@ export function statementTable(
   texts: readonly string[],
   remarks: Remarks,
 ): { header: SourceRow; rows: SourceRow[] } {
+  checkRepeats(statements, remarks);
   checkBalances(statements, remarks);
   const all = statements.flatMap(({ account, opening: { currency }, entries }) =>
     entries.map((entry) => {
@@ -156,9 +160,9 @@ function amountText(amount: bigint): string {
 
 function checkBalances(statements: readonly AccountStatement[], remarks: Remarks): void {
   if (statements.length === 0) remarks.refuse(1, 'there is no statement in the file');
-  const last = new Map<string, Balance>();
-  const seen = new Set<string>();
-  for (const { id, account, opening, closing, entries } of statements) {
+  const last = new Map<string, AccountStatement>();
+  for (const statement of statements) {
+    const { account, opening, closing, entries } = statement;
     if (closing.currency !== opening.currency)
       remarks.refuse(closing.line, 'the balances are in two currencies');
     if (entries.reduce((sum, { amount }) => sum + amount, opening.amount) !== closing.amount)
@@ -168,29 +172,64 @@ function checkBalances(statements: readonly AccountStatement[], remarks: Remarks
         'UNBALANCED',
       );
     const book = `${opening.currency} ${account}`;
-    const name = [
+    checkSequence(last.get(book), statement, remarks);
+    last.set(book, statement);
+  }
+  for (const { closing } of last.values())
+    if (closing.isInterim) remarks.refuse(closing.line, 'a page is missing after this one', 'SEQUENCE');
+}
+
+/** By numbers too: all statements of an account that is swept every night open and close alike. */
+function checkSequence(before: AccountStatement | undefined, next: AccountStatement, remarks: Remarks): void {
+  const { line, amount, isInterim } = next.opening;
+  const follows = before?.closing.amount === amount;
+  const skips = (count: 'number' | 'page'): boolean => !!before?.[count] && next[count] > before[count] + 1;
+  if (isInterim !== (before?.closing.isInterim ?? false) || (isInterim && (!follows || skips('page'))))
+    remarks.refuse(line, 'a page is missing before this one', 'SEQUENCE');
+  if (before && !follows)
+    remarks.note(
+      line,
+      'a statement does not open with the balance that the one before closed with: one may be missing',
+    );
+  else if (skips('number'))
+    remarks.note(line, 'the numbers of the statements have a gap: one may be missing');
+}
+
+/** A copy may have an id of its own, and the statement of a month has the entries of its days: `occurrence` would count both. */
+function checkRepeats(statements: readonly AccountStatement[], remarks: Remarks): void {
+  const seen = new Set<string>();
+  /** By account, and by entry: the first page of the statement that is being read, or that had it. */
+  const current = new Map<string, number>();
+  const origins = new Map<string, number>();
+  for (const [place, { id, account, opening, closing, entries }] of statements.entries()) {
+    const book = `${opening.currency} ${account}`;
+    if (!opening.isInterim || !current.has(book)) current.set(book, place);
+    const again = entries.filter(({ booked, amount, bankReference, ownerReference }) => {
+      const entry = [book, booked, amount, bankReference, ownerReference].join('\n');
+      if (!origins.has(entry)) origins.set(entry, current.get(book)!);
+      return origins.get(entry) !== current.get(book);
+    });
+    const [first] = entries;
+    if (!first) continue;
+    const outline = [
       book,
-      id,
       opening.amount,
       closing.amount,
       entries.length,
-      entries[0]?.booked,
-      entries[0]?.bankReference,
+      first.booked,
+      first.bankReference,
     ].join('\n');
-    if (entries.length > 0 && seen.has(name))
+    const isCopy =
+      seen.has(outline) &&
+      again.length === entries.length &&
+      entries.some(({ bankReference }) => bankReference);
+    if (isCopy || seen.has(`${outline}\n${id}`))
       remarks.refuse(opening.line, 'this statement is in the file twice', 'SEQUENCE');
-    seen.add(name);
-    const before = last.get(book);
-    const follows = before?.amount === opening.amount;
-    if (opening.isInterim !== (before?.isInterim ?? false) || (opening.isInterim && !follows))
-      remarks.refuse(opening.line, 'a page is missing before this one', 'SEQUENCE');
-    if (before && !follows)
+    seen.add(outline).add(`${outline}\n${id}`);
+    for (const { line } of again)
       remarks.note(
-        opening.line,
-        'a statement does not open with the balance that the one before closed with: one may be missing',
+        line,
+        'an entry has the day, amount and references of one in another statement, and both count: they may overlap',
       );
-    last.set(book, closing);
   }
-  for (const { line, isInterim } of last.values())
-    if (isInterim) remarks.refuse(line, 'a page is missing after this one', 'SEQUENCE');
 }

@@ -1,9 +1,10 @@
 import { fork } from 'node:child_process';
+import { ConcordatError } from '../../crypto/encoding/error.js';
 import { PLAIN_DIALECT } from '../../data/dialects/dialect.js';
 import type { SourceRow } from '../../data/readers/source-row.js';
 import { boundsOf, statementOf } from './choices.js';
 import type { Source, SourceOptions } from './source.js';
-import { type SourceError, sourceError } from './source-error.js';
+import type { SourceError } from './source-error.js';
 
 /** What a decoder is to open. */
 export interface Task {
@@ -33,6 +34,7 @@ export interface Answer {
   readonly header?: SourceRow;
   readonly batch?: Columns | SourceRow[];
   readonly notices?: readonly string[];
+  readonly footer?: readonly SourceRow[];
   readonly error?: Omit<SourceError, 'source'>;
 }
 
@@ -53,11 +55,15 @@ export async function openApart(kind: Task['kind'], path: string, options: Sourc
     const answer = await asked;
     if (!answer.error) return answer;
     await close();
-    return sourceError(answer.error.code, path, answer.error.reason);
+    throw new ConcordatError<SourceError>(
+      { ...answer.error, source: path },
+      `${path}: ${answer.error.reason}`,
+    );
   };
   const header = (await sound(ask({ kind, path, sheet, query, skipLines, footerRows, columns, memoryMiB })))
     .header!;
   const notices: string[] = [];
+  const footer: SourceRow[] = [];
   async function* batches(wanted: ReadonlySet<number> = new Set(header.cells.keys())) {
     let answer = await sound(ask(wanted));
     while (answer.batch) {
@@ -66,8 +72,9 @@ export async function openApart(kind: Task['kind'], path: string, options: Sourc
       answer = await sound(ahead);
     }
     notices.push(...answer.notices!);
+    for (const row of answer.footer!) footer.push(row);
   }
-  return { name: path, header, notices, dialect, batches, close };
+  return { name: path, header, notices, footer, dialect, batches, close };
 }
 
 function startDecoder(timeoutMs: number, memoryMiB: number) {

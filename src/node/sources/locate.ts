@@ -16,6 +16,7 @@ const description = v.strictObject({
   table: text,
   query: text,
   passwordFile: text,
+  rowSecurity: v.optional(v.boolean()),
   timeoutSeconds: number,
   memoryMiB: number,
 });

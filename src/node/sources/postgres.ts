@@ -51,7 +51,10 @@ export async function openPostgres(address: string, options: SourceOptions = {})
   const failed = async (error: unknown): Promise<never> => {
     await close();
     const { message, code } = error as NodeJS.ErrnoException;
-    const text = message || String(code);
+    const remedy = /row-level security/.test(message)
+      ? '; "rowSecurity": true reads the rows that it shows'
+      : '';
+    const text = (message || String(code)) + remedy;
     const password = options.password ?? client?.password;
     return sourceFailed(name, password ? text.replaceAll(password, '…') : text);
   };
@@ -71,6 +74,8 @@ export async function openPostgres(address: string, options: SourceOptions = {})
     client.on('error', () => {});
     await client.connect();
     await client.query(`${BEGIN}; SET LOCAL statement_timeout = ${timeoutMs}`);
+    // Off is no way around a policy: a query from which one might hide rows then fails, as that of pg_dump does.
+    await client.query(`SET LOCAL row_security = ${options.rowSecurity ? 'on' : 'off'}`);
     // The extended protocol takes one statement, so that none can end the transaction and go on.
     const declare = { text: `DECLARE records NO SCROLL CURSOR FOR ${query}`, queryMode: 'extended' };
     await client.query(declare);

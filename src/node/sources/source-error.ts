@@ -14,6 +14,8 @@ export type SourceError = {
     | 'SOURCE_COLUMN_TYPE';
   /** Its name, without a password. */
   readonly source: string;
+  /** Of `SOURCE_COLUMN_TYPE`: the name of the column. */
+  readonly column?: string;
   /** In words, with what to do. */
   readonly reason: string;
 };
@@ -42,9 +44,9 @@ export async function peers<T>(source: string, names: string, loading: Promise<T
 
 /** Throws `SOURCE_COLUMN_TYPE`. */
 export function columnTypeError(source: string, column: string, type: string): never {
-  return sourceError(
-    'SOURCE_COLUMN_TYPE',
-    source,
-    `column ${JSON.stringify(column)} is ${type}, which has no exact reading: cast it to a decimal or a text where it is exported`,
+  const reason = `column ${JSON.stringify(column)} is ${type}, which has no exact reading: cast it to a decimal or a text where it is exported`;
+  throw new ConcordatError<SourceError>(
+    { code: 'SOURCE_COLUMN_TYPE', source, column, reason },
+    `${source}: ${reason}`,
   );
 }

@@ -31,6 +31,8 @@ export interface SourceOptions {
   readonly query?: string | undefined;
   /** For PostgreSQL; by default `PGPASSWORD` or `~/.pgpass` has it. */
   readonly password?: string | undefined;
+  /** For PostgreSQL: take the rows that policies of row-level security show. By default a query under one is refused. */
+  readonly rowSecurity?: boolean | undefined;
   /** Longest wait for the header or one batch of a workbook, Parquet or a database; 300 by default. */
   readonly timeoutSeconds?: number | undefined;
   /** Most resident memory, in MiB, of the process that decodes a workbook, Parquet or DuckDB; 1024 by default. */

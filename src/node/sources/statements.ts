@@ -4,6 +4,7 @@ import { decodeText, withoutWord } from '../../data/readers/table-text.js';
 import { CAMT053_TEXTS, Camt053 } from '../../data/statements/camt053.js';
 import { MT940_TEXTS, parseMt940 } from '../../data/statements/mt940.js';
 import { Remarks, statementTable } from '../../data/statements/statement.js';
+import { expectChoices } from './choices.js';
 import { inBatches, type Source, type SourceOptions } from './source.js';
 import { peers, sourceError } from './source-error.js';
 import { SourceFile } from './source-file.js';
@@ -18,6 +19,7 @@ const PIECE = 2 ** 18;
  * @throws `AccountStatementError`, `SourceError`, `TableError`
  */
 export async function openMt940(path: string, { dialect }: SourceOptions = {}): Promise<Source> {
+  expectChoices(path, { dialect });
   const { text, notices } = textOf(path, MAX_MT940_BYTES, dialect?.encoding ?? null);
   const remarks = new Remarks(path);
   const { header, rows } = statementTable(parseMt940(text, remarks), MT940_TEXTS, remarks);
@@ -37,6 +39,7 @@ export async function openMt940(path: string, { dialect }: SourceOptions = {}): 
  * @throws `AccountStatementError`, `SourceError`, `TableError`
  */
 export async function openCamt053(path: string, { dialect }: SourceOptions = {}): Promise<Source> {
+  expectChoices(path, { dialect });
   const { SaxesParser } = await peers(path, 'saxes', import('saxes'));
   const { text } = textOf(path, MAX_TABLE_BYTES, dialect?.encoding ?? 'utf-8');
   const remarks = new Remarks(path);

@@ -2,6 +2,7 @@ import { readdirSync } from 'node:fs';
 import { afterAll, describe, expect, it } from 'vitest';
 import type { ProposedSchema } from '../../../src/data/infer/infer.js';
 import { defineSchema } from '../../../src/data/schema/schema-json.js';
+import { writeBook } from '../../node/sources/forms.js';
 import { concordat, ROOT, refusal } from '../built.js';
 import { Folder } from '../folder.js';
 
@@ -69,6 +70,14 @@ describe('a proposed schema', () => {
     expect(proposed.key).toEqual(['k', 'proto']);
     expect(asked(proposed, 'dialects.a')).toMatch(/first 4 rows.*Line 5.*Column 3.*does not read/s);
     expect(asked(proposed, 'fields.w')).toContain('no such column at a');
+  });
+
+  it('leaves out columns of floats, and asks about them and about a key of digits', async () => {
+    const book = { types: { rate: 'float8', k: 'text' }, rows: [['0.1', '7']] };
+    const proposed = await infer(await writeBook(folder.at('a.parquet'), book));
+    expect(Object.keys(proposed.fields)).toEqual(['k']);
+    expect(asked(proposed, 'dialects.a')).toMatch(/^Column "rate" has no exact.*$/);
+    expect(asked(proposed, 'key')).toContain('007 and 7');
   });
 
   it('comes of real files, and of other sources', async () => {

@@ -8,6 +8,7 @@ import {
   schemaCodec,
   statementSchema,
 } from '../../../src/data/index.js';
+import { TableFilling } from '../../../src/data/readers/table-filling.js';
 import type { Manifest } from '../../../src/protocol/index.js';
 import { concordat, ROOT, refusal } from '../built.js';
 import { Folder } from '../folder.js';
@@ -67,6 +68,35 @@ describe('rows are chosen', () => {
     expect(keys(['day = 2025-12-31'], '2,1.1.2026,5,b,\n4,1.1.2026,x,b,\n')).toBe('2');
     expect(() => keys(['day = 2025-12-31'], '4,32.1.2026,5,b,\n')).toThrow('a:5');
     expect(() => keys(['State = open'], '4,1.1.2026\n')).toThrow('a:5');
+  });
+
+  it.each([
+    ['fee != 0', '234'],
+    ['fee = 10.50|100', '24'],
+    ['fee =', '3'],
+    ['fee != NULL', '124'],
+  ])('by %s, whatever the scale of a number and the word for nothing', (condition, expected) => {
+    const head = { name: 'a', header: { line: 1, cells: ['fee', 'k', 'day', 'Name'] }, notices: [] };
+    const table = new TableFilling(
+      schema,
+      head,
+      defineDialect({ nulls: ['NULL'], where: [condition] }),
+      false,
+    );
+    table.add(
+      ['0.00', '10.5', 'NULL', '100.0'].map((fee, i) => ({
+        line: i + 2,
+        cells: [fee, `${i + 1}`, '2026-01-01', 'a'],
+        typed: [fee !== 'NULL'],
+      })),
+    );
+    expect(
+      table
+        .end()
+        .dataset.entries.map(({ values }) => values[0])
+        .sort()
+        .join(''),
+    ).toBe(expected);
   });
 
   it('as of a field that the schema binds', () => {

@@ -2,6 +2,7 @@ import { readFileSync } from 'node:fs';
 import fc from 'fast-check';
 import { afterAll, describe, expect, it } from 'vitest';
 import { isConcordatError } from '../../../src/crypto/encoding/error.js';
+import { defineDialect } from '../../../src/data/dialects/dialect.js';
 import { defineSchema, statementSchema } from '../../../src/data/index.js';
 import { openSource, readSource } from '../../../src/node/sources/index.js';
 import { concordat, ROOT, refusal } from '../built.js';
@@ -34,6 +35,9 @@ async function records(name: string, text: string) {
 }
 const bare = (entry: string, closing = 'C260302EUR1,') =>
   `:20:X\n:25:1\n:28C:1\n:60F:C260301EUR0,\n:61:${entry}\n:62F:${closing}\n`;
+/** Of an account that is swept, so that its balances show nothing. */
+const swept = (number: string, day: string, [opens, closes] = 'FF') =>
+  `:20:X\n:25:1\n:28C:${number}\n:60${opens}:C26${day}EUR0,\n:61:26${day}${day}C5,NTRFX\n:61:26${day}${day}D5,NCMZY\n:62${closes}:C26${day}EUR0,\n`;
 const paged = (text: string, page: number, isLast: boolean) =>
   text.replace('</GrpHdr>', `<MsgPgntn><PgNb>${page}</PgNb><LastPgInd>${isLast}</LastPgInd></MsgPgntn>$&`);
 
@@ -100,6 +104,19 @@ describe('account statements', () => {
       { information: '', reference: 'X' },
       /^$/,
     ],
+    [
+      'days in a row, and numbers that begin anew',
+      swept('9', '0301') + swept('10', '0302') + swept('1', '0303'),
+      {},
+      /^$/,
+    ],
+    [
+      'a day missing between equal balances',
+      swept('1', '0301') + swept('3', '0303'),
+      {},
+      /have a gap.*line 11/,
+    ],
+    ['the same entries in two', swept('1', '0301') + swept('2', '0301'), {}, /overlap \(line 12, and 1 more/],
     ['a gap', bare('2603010301C1,NTRFX') + bare('2603020302C1,NTRFY'), {}, /may be missing \(line 10/],
     [
       '18 digits',
@@ -159,6 +176,8 @@ describe('account statements', () => {
     ['no closing balance', `${MT}:61:260301C1,NTRFX`],
     ['begin its line', MT + MT.replaceAll('\n', '@@')],
     ['twice', MT + MT],
+    ['twice', NEW + NEW.replace('<Id>1<', '<Id>1-COPY<')],
+    ['missing before', swept('1/1', '0301', 'FM') + swept('1/3', '0302', 'MF')],
     ['twice', NEW + NEW],
     ['Amt is there twice', NEW.replace('<Ntry>', '$&<Amt>1</Amt>')],
     ['two currencies', bare('260301C1,NTRFX', 'C260302USD1,')],
@@ -181,6 +200,12 @@ describe('account statements', () => {
     const error = await open(text).catch((thrown) => thrown);
     expect(error.detail).toMatchObject({ line: expect.any(Number), reason: expect.stringContaining(reason) });
     expect(error.detail.reason).not.toMatch(/1234|1099|Harbour/);
+  });
+
+  it.each(FILES.slice(0, 2))('are refused with a layout that they would not heed', async (file) => {
+    await expect(openSource(file, { dialect: defineDialect({ footerRows: 1 }) })).rejects.toThrow(
+      /does not apply/,
+    );
   });
 
   it('with a piece cut out are refused, or have all their amounts', async () => {

@@ -17,7 +17,7 @@ import { peers } from '../../../src/node/sources/source-error.js';
 import { SourceFile } from '../../../src/node/sources/source-file.js';
 import { build } from '../../cli/built.js';
 import { Folder } from '../../cli/folder.js';
-import { cellOf, drained, inDuckdb, rowsOf, sheetOf, writeWorkbook } from './forms.js';
+import { cellOf, drained, inDuckdb, rowsOf, sheetOf, writeBook, writeWorkbook } from './forms.js';
 
 const folder = new Folder();
 beforeAll(build);
@@ -82,6 +82,24 @@ describe('a streamed CSV file', () => {
     appendFileSync(source.name, '1,2\n');
     await expect(drained(source)).rejects.toThrow(/changed while/);
   });
+});
+
+it.each([
+  ['csv', 'Total', /^$/],
+  ['csv', '2', /line 3 reads as a record/],
+  ['xlsx', '2', /line 3 reads as a record/],
+])('no record is taken for a footer in silence: %s that ends in %s', async (form, last, notice) => {
+  const book = {
+    types: { id: 'text', amount: 'text' },
+    rows: [
+      ['1', '5'],
+      [last, null],
+    ],
+  };
+  const source = await openSource(await writeBook(folder.at(`cut.${form}`), book), {
+    dialect: defineDialect({ footerRows: 1 }),
+  });
+  expect((await readSource(schema, source)).notices.join()).toMatch(notice);
 });
 
 describe('a workbook', () => {

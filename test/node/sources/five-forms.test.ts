@@ -199,6 +199,16 @@ describe.skipIf(!POSTGRES_BIN)('PostgreSQL', () => {
     expect((await drained(source)).map(({ cells }) => cells[0]).join('')).toBe('1'.repeat(9000));
   });
 
+  it('leaves out no rows that a policy hides, unless that is declared', async () => {
+    await server.client.query(`CREATE TABLE fenced AS SELECT generate_series(1, 9) AS n; CREATE USER clerk PASSWORD '${password}';
+      GRANT SELECT ON fenced TO clerk; ALTER TABLE fenced ENABLE ROW LEVEL SECURITY; CREATE POLICY few ON fenced USING (n < 3)`);
+    const from = `${server.url.replace('bank@', 'clerk@')}#fenced`;
+    await expect(rowsOf(from, { password })).rejects.toThrow(/"rowSecurity"/);
+    expect(
+      await rowsOf(folder.write('few.source.json', { from, rowSecurity: true }), { password }),
+    ).toHaveLength(2);
+  });
+
   it('fetches no more than is asked for, and takes a lost connection for no end', async () => {
     const source = await open('SELECT pg_backend_pid(), generate_series(1, 1e12)');
     const batches = source.batches()[Symbol.asyncIterator]();

@@ -4,6 +4,8 @@ import type { Cell, Columns } from '../apart.js';
 /** An open file. Nothing is closed: the process ends. Whatever is thrown becomes a `SourceError`. */
 export interface Decoder {
   readonly header: SourceRow;
+  /** After the last batch, the rows that were held back as a footer. */
+  readonly footer?: readonly SourceRow[];
   /** Returns the notices. */
   batches(wanted: ReadonlySet<number>): AsyncGenerator<Columns | SourceRow[], string[]>;
 }

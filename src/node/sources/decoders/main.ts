@@ -47,7 +47,7 @@ async function serve(task: Task): Promise<void> {
       step = await batches.next();
     }
     file.read(0, 0); // throws if it has changed
-    answer({ notices: step.value });
+    answer({ notices: step.value, footer: decoder.footer ?? [] });
   } catch (error) {
     if (error instanceof TooLarge) sourceError('SOURCE_TOO_LARGE', task.path, error.message);
     sourceFailed(task.path, error);

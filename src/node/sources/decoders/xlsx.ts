@@ -24,15 +24,14 @@ export async function decode(file: SourceFile, task: Task): Promise<Decoder> {
   if (!header) throw new Error('the sheet is empty');
   return {
     header,
+    footer: rows,
     async *batches() {
       let total = 0;
       do {
+        for (const { cells } of rows) while (cells.length < header.cells.length) cells.push('');
         const batch = rows.splice(0, Math.max(0, rows.length - task.footerRows));
         let length = 0;
-        for (const { cells } of batch) {
-          while (cells.length < header.cells.length) cells.push('');
-          length += cells.reduce((sum, cell) => sum + cell.length, cells.length);
-        }
+        for (const { cells } of batch) length += cells.reduce((sum, cell) => sum + cell.length, cells.length);
         total += length;
         within(length, MAX_BATCH_LENGTH, 'characters in one batch of rows');
         within(total, MAX_SHEET_LENGTH, 'characters in its cells');
