@@ -39,7 +39,14 @@ function curves({ banks, series, isLinear, isBytes }) {
     const line = { showLine: true, borderColor: colour(own), backgroundColor: colour(own), clip: false };
     return [
       { ...line, label: name, data: points(measured), borderWidth: 2, pointStyle: point, pointRadius: 4 },
-      { ...line, label: `${name}, textbook`, data: points(textbook), borderWidth: 1, borderDash: [5, 4], pointRadius: 0 },
+      {
+        ...line,
+        label: `${name}, textbook`,
+        data: points(textbook),
+        borderWidth: 1,
+        borderDash: [5, 4],
+        pointRadius: 0,
+      },
     ];
   });
   const values = datasets.flatMap((set) => set.data.map(({ y }) => y));
@@ -52,8 +59,15 @@ function curves({ banks, series, isLinear, isBytes }) {
       maintainAspectRatio: false,
       plugins: { legend: { display: false }, tooltip: { callbacks: { label } } },
       scales: {
-        x: { ...axis(count), ...logarithmic(banks, 1.1), title: { display: true, text: 'banks', color: colour('soft') } },
-        y: { ...axis(isBytes ? size : count), ...(isLinear ? { min: 0, grace: 1 } : logarithmic(decades(values), 1)) },
+        x: {
+          ...axis(count),
+          ...logarithmic(banks, 1.1),
+          title: { display: true, text: 'banks', color: colour('soft') },
+        },
+        y: {
+          ...axis(isBytes ? size : count),
+          ...(isLinear ? { min: 0, grace: 1 } : logarithmic(decades(values), 1)),
+        },
       },
     },
   };

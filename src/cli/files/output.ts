@@ -181,12 +181,13 @@ function writeSynced(path: string, content: string | Uint8Array | Iterable<strin
   try {
     let pending = '';
     if (content instanceof Uint8Array) writeAll(file, content);
-    else for (const piece of typeof content === 'string' ? [content] : content) {
-      pending += piece;
-      if (pending.length < CHUNK) continue;
-      writeAll(file, pending);
-      pending = '';
-    }
+    else
+      for (const piece of typeof content === 'string' ? [content] : content) {
+        pending += piece;
+        if (pending.length < CHUNK) continue;
+        writeAll(file, pending);
+        pending = '';
+      }
     writeAll(file, pending);
     fsyncSync(file);
   } finally {

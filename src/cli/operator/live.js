@@ -36,7 +36,8 @@ function update(old, next) {
     return;
   }
   for (const name of old.getAttributeNames()) if (!next.hasAttribute(name)) old.removeAttribute(name);
-  for (const { name, value } of next.attributes) if (old.getAttribute(name) !== value) old.setAttribute(name, value);
+  for (const { name, value } of next.attributes)
+    if (old.getAttribute(name) !== value) old.setAttribute(name, value);
   morph(old, next);
 }
 
@@ -74,7 +75,10 @@ function leave(why = '') {
 function stale(why) {
   root.dataset.stale = '';
   document.title = `${why} · Concordat`;
-  say('alarm', shownAt ? `${why}. This is how it stood at ${shownAt.toISOString().slice(11, 19)} UTC.` : `${why}.`);
+  say(
+    'alarm',
+    shownAt ? `${why}. This is how it stood at ${shownAt.toISOString().slice(11, 19)} UTC.` : `${why}.`,
+  );
 }
 
 function show({ title, spoken, markup }) {
@@ -133,14 +137,22 @@ document.addEventListener('click', async ({ target }) => {
   try {
     await actions[button.dataset.does ?? button.id]?.(button);
   } catch (error) {
-    say('alarm', error.status ? `Refused: ${error.message}.` : 'The node did not answer; it may have had the request.');
+    say(
+      'alarm',
+      error.status ? `Refused: ${error.message}.` : 'The node did not answer; it may have had the request.',
+    );
   }
 });
 
 document.addEventListener('submit', (event) => {
   event.preventDefault();
   // What no header can hold is no token either, and is refused as any wrong one.
-  sessionStorage.setItem('token', byId('token').value.trim().replace(/[^!-~]/g, '?'));
+  sessionStorage.setItem(
+    'token',
+    byId('token')
+      .value.trim()
+      .replace(/[^!-~]/g, '?'),
+  );
   byId('token').value = '';
   refresh();
 });

@@ -19,7 +19,9 @@ export interface Codec<T> {
 export type Decoded<C> = C extends Codec<infer T> ? T : never;
 
 const expectCodec = <C>(codec: Codec<C>, argument: string): Codec<C> =>
-  typeof codec === 'object' && typeof codec?.write === 'function' && typeof codec.read === 'function' ? codec : expectObject(codec, argument, 'write', 'read');
+  typeof codec === 'object' && typeof codec?.write === 'function' && typeof codec.read === 'function'
+    ? codec
+    : expectObject(codec, argument, 'write', 'read');
 
 /** Whether `limit` is a length or a count that can be told from others: NaN, or what is no number, would bound nothing. */
 const expectLimit = (limit: number, what: string): number =>
