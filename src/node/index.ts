@@ -35,6 +35,8 @@ export { type DroppedTail, LogFile, type LogIdentity } from './log/log-file.js';
 export { nodeProcesses, type Processes, type ProcessName } from './log/processes.js';
 export { BankStore, type LogState, type SealedOutput, type StoreOptions } from './log/store.js';
 export { type StoreReport, verifyStore } from './log/verify-store.js';
+export { Cosigner } from './post-quantum/cosigner.js';
+export { loadPostQuantum } from './post-quantum/schemes.js';
 export { localTransports } from './replication/local-transports.js';
 export {
   ReplicaHost,

@@ -5,6 +5,11 @@
  * @packageDocumentation
  */
 
+export {
+  POST_QUANTUM_NAMES,
+  type PostQuantumName,
+  type PostQuantumScheme,
+} from '../crypto/keys/post-quantum.js';
 export type { KeyFault } from '../crypto/keys/public-key.js';
 export type { Timeout } from './agreement/agreement-host.js';
 export type {
@@ -73,6 +78,13 @@ export {
   VOTE_ROUTES,
   type VoteRoute,
 } from './consortium/parameters.js';
+export {
+  type CrossSignatureError,
+  checkCrossSignatures,
+  type KeyOwner,
+  type PostQuantumKey,
+  postQuantumKey,
+} from './consortium/post-quantum-keys.js';
 export {
   DEFAULT_PROOF_LIMITS,
   developmentTerms,
@@ -158,6 +170,13 @@ export { findFalseClaim } from './proving/proof-check.js';
 export type { BankError } from './recovery/absence.js';
 export { checkpointsAt, MIN_KEPT_EPOCHS } from './recovery/checkpoints.js';
 export { encodeSealedEpoch, pageOf, type RecallError, witnessesNeeded } from './recovery/recall.js';
+export {
+  type CosignatureError,
+  type CosignedSeal,
+  checkCosignatures,
+  cosignaturesDocument,
+  type VerifiedCosignatures,
+} from './seal/cosignatures.js';
 export {
   type DocumentError,
   type ManifestDocument,

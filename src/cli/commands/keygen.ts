@@ -4,8 +4,15 @@ import type { Bls } from '../../crypto/bls/bls.js';
 import { loadBls } from '../../crypto/bls/bls-load.js';
 import type { BankSecrets } from '../../crypto/keys/keys.js';
 import { DEFAULT_KEYSTORE_COST, MAX_KEYSTORE_COST, MIN_KEYSTORE_COST } from '../../crypto/keys/keystore.js';
+import {
+  POST_QUANTUM_NAMES,
+  type PostQuantumName,
+  type PostQuantumScheme,
+} from '../../crypto/keys/post-quantum.js';
+import { loadPostQuantum } from '../../node/post-quantum/schemes.js';
 import { type JoiningKeys, joiningKeys } from '../../protocol/consortium/joining.js';
 import { keysDocument, readJoiningDocument } from '../../protocol/consortium/joining-documents.js';
+import { postQuantumKey } from '../../protocol/consortium/post-quantum-keys.js';
 import { jsonText } from '../files/artifacts.js';
 import { bankFiles, maxKdfCostOption, type OpeningFlags, openKeystore } from '../files/bank-files.js';
 import { expectNew, PUBLIC_FILE, SECRET_FILE, writeNewFiles } from '../files/new-files.js';
@@ -23,6 +30,7 @@ interface KeygenFlags extends OpeningFlags {
   readonly keystore?: string;
   readonly out?: string;
   readonly kdfCost?: number;
+  readonly postQuantum?: PostQuantumName;
   readonly json?: boolean;
 }
 
@@ -58,6 +66,11 @@ export function addKeygen(program: Command): void {
     .option('--words <n>', 'words of a new mnemonic', oneOf(['24']))
     .option('--mnemonic-file <file>', 'use the mnemonic in this file, `-` for standard input')
     .option('--keystore <file>', 'make only a new public-key file, from this keystore')
+    .option(
+      '--post-quantum <scheme>',
+      'also a key to co-sign seals: ml-dsa-65 or slh-dsa-128s, the same at all banks',
+      oneOf(POST_QUANTUM_NAMES),
+    )
     .option('--out <file>', 'the keystore (default: <id>.keystore.json)')
     .option('--password-file <file>', 'the password is in this file')
     .option(
@@ -83,10 +96,11 @@ async function run(flags: KeygenFlags): Promise<void> {
   const files = bankFiles(keystore);
   expectNew(files.keys);
   const bls = await loadBls();
+  const scheme = flags.postQuantum && (await loadPostQuantum(flags.postQuantum));
   const made = flags.keystore === undefined ? await newKeystore(files.keystore, flags, bls) : null;
   const secrets = made?.secrets ?? (await openKeystore(files.keystore, flags, bls));
 
-  const keys = keysDocument(publicOf(bls, secrets, id));
+  const keys = keysDocument(publicOf(bls, secrets, id, scheme));
   // What is published is read as the others will read it, before anything of it is written.
   readJoiningDocument(keys);
   writeNewFiles([
@@ -102,9 +116,10 @@ async function run(flags: KeygenFlags): Promise<void> {
 }
 
 /** What is published; the secrets are not needed afterwards. */
-function publicOf(bls: Bls, secrets: BankSecrets, id: string): JoiningKeys {
+function publicOf(bls: Bls, secrets: BankSecrets, id: string, scheme?: PostQuantumScheme): JoiningKeys {
   try {
-    return joiningKeys(bls, secrets, id, crypto.getRandomValues(new Uint8Array(32)));
+    const keys = joiningKeys(bls, secrets, id, crypto.getRandomValues(new Uint8Array(32)));
+    return scheme ? { ...keys, postQuantum: postQuantumKey(keys, secrets, scheme) } : keys;
   } finally {
     secrets.erase();
   }

@@ -3,6 +3,7 @@ import type { Bls } from '../../crypto/bls/bls.js';
 import { loadBls } from '../../crypto/bls/bls-load.js';
 import { toHex } from '../../crypto/encoding/bytes.js';
 import { labelProblem } from '../../data/schema/field-check.js';
+import { checkedScheme } from '../../node/post-quantum/schemes.js';
 import {
   joinManifest,
   openProposal,
@@ -146,6 +147,7 @@ async function make(files: readonly string[], flags: ManifestFlags): Promise<voi
   const documents = readDocuments(files);
   const suite = defaultSuite(await loadBls());
   const proposal = await proposalOf(documents, flags, suite.bls);
+  await checkedScheme(proposal.banks);
   const reveals = documents.flatMap((each) => (each.kind === 'reveal' ? [each.reveal] : []));
   const signatures = documents.flatMap((each) => (each.kind === 'signature' ? [each.signature] : []));
   if (reveals.length === 0 && signatures.length === 0) {

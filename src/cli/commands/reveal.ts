@@ -2,6 +2,7 @@ import { existsSync } from 'node:fs';
 import type { Command } from 'commander';
 import { loadBls } from '../../crypto/bls/bls-load.js';
 import { equalBytes, toHex } from '../../crypto/encoding/bytes.js';
+import { checkedScheme } from '../../node/post-quantum/schemes.js';
 import { proposalDigest, propose, revealShare } from '../../protocol/consortium/joining.js';
 import { revealDocument } from '../../protocol/consortium/joining-documents.js';
 import { jsonText } from '../files/artifacts.js';
@@ -57,6 +58,7 @@ async function run(proposalFile: string, flags: RevealFlags): Promise<void> {
   const { keys } = readOneOf(files.keys, ['keys']);
   const bls = await loadBls();
   const proposal = propose(readOneOf(proposalFile, ['proposal']).proposal, bls);
+  await checkedScheme(proposal.banks);
   const digest = proposalDigest(proposal);
   if (existsSync(files.reveal) && !equalBytes(readOneOf(files.reveal, ['reveal']).reveal.proposal, digest))
     outputError(files.reveal, REVEALED_OTHER);

@@ -13,6 +13,7 @@ import { checkPartitions, partitionBodies, type VerifiedPartitions } from '../..
 import { checkSeal, type VerifiedSeal } from '../../protocol/seal/seal.js';
 import { defaultSuite } from '../../protocol/statements/default-suite.js';
 import type { Suite } from '../../protocol/statements/suite.js';
+import { type CosignedFlags, expectClassical, type Held, verifyCosigned } from '../cosigning/post-quantum.js';
 import { verifiedDecisionLines } from '../decide/decision-lines.js';
 import { jsonText } from '../files/artifacts.js';
 import { encodingInWords } from '../files/encoding-fault.js';
@@ -27,7 +28,7 @@ import { type CliError, inputError, placeOf, usageError } from '../terminal/cli-
 import { type Paint, paintFor } from '../terminal/paint.js';
 import { progressOn } from '../terminal/progress.js';
 
-interface VerifyFlags {
+interface VerifyFlags extends CosignedFlags {
   readonly manifest: string;
   readonly successors?: string;
   readonly decision?: boolean;
@@ -49,6 +50,8 @@ export function addVerify(program: Command): void {
       '--successors <folder>',
       'follow the successions in it, from the founding’s manifest to the seal’s',
     )
+    .option('--cosignatures <file>', 'post-quantum signatures of the seal (default: beside its folder)')
+    .option('--classical-only', 'do without the post-quantum signatures that the manifest wants')
     .option('--partitions', 'the file is a seal over seals; the manifest is that of any partition')
     .option('--decision', 'the file is a decision; a valid one need not be an approval')
     .option('--allow-weak-rule', 'accept a decision by fewer votes than the quorum of the manifest')
@@ -85,6 +88,7 @@ async function run(sealFile: string, flags: VerifyFlags): Promise<void> {
       founding: toHex(given.consortiumId),
       successions: [...era.earlier, era.chain.epoch].slice(1),
     };
+    if (flags.decision || flags.partitions || flags.audit) expectClassical(manifest, flags);
     if (flags.decision) {
       const decision = attributed(sealFile, () => verifyDecision(manifest, sealJson, flags));
       const told = verifiedDecisionLines(manifest, decision, paintFor(process.stdout, process.env));
@@ -123,11 +127,16 @@ async function run(sealFile: string, flags: VerifyFlags): Promise<void> {
       return;
     }
     const seal = attributed(sealFile, () => checkSeal(manifest, readSeal(sealJson, manifest), suite));
+    const held = await verifyCosigned(
+      { given, manifest, seal: readSeal(sealJson, manifest), sealFile },
+      flags,
+      attributed,
+    );
     progress.clear();
     process.stdout.write(
       flags.json
-        ? jsonText({ ...asJson(manifest, seal), ...lineage })
-        : `${lines(manifest, seal, lineage, paint).join('\n')}\n\n`,
+        ? jsonText({ ...asJson(manifest, seal), ...lineage, ...held.json })
+        : `${lines(manifest, seal, lineage, held, paint).join('\n')}\n\n`,
     );
   } catch (error) {
     if (flags.json && isConcordatError(error, 'NOT_VERIFIED')) {
@@ -236,6 +245,7 @@ function lines(
   manifest: Manifest,
   seal: VerifiedSeal,
   lineage: { founding: string; successions: number[] } | null,
+  held: Held,
   paint: Paint,
 ): string[] {
   const evidence = accusations(manifest, seal).map(
@@ -249,6 +259,7 @@ function lines(
     ['Inputs', listedNames(seal.inputs)],
     ['Decided by', listedNames(seal.signers)],
     ['Computed by', listedNames(seal.executors)],
+    ...held.facts,
     ['Evidence', evidence.join('; ') || 'none'],
     ...proofKeyFacts(manifest.body.proofs),
     ...(manifest.proofs ? TRUSTED : []).map((text): [string, string] => ['Trusts', text]),

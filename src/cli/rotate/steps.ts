@@ -4,6 +4,7 @@ import * as v from 'valibot';
 import { loadBls } from '../../crypto/bls/bls-load.js';
 import { equalBytes, toHex } from '../../crypto/encoding/bytes.js';
 import { type BankSecrets, publicKeys } from '../../crypto/keys/keys.js';
+import { checkedScheme } from '../../node/post-quantum/schemes.js';
 import { joinManifest, signManifest } from '../../protocol/consortium/joining.js';
 import { inHex, signatureDocument } from '../../protocol/consortium/joining-documents.js';
 import type { BankEntry, ManifestBody } from '../../protocol/consortium/manifest.js';
@@ -40,10 +41,12 @@ export async function start(folder: string, flags: Flags & { bank: string; old?:
   if (old === undefined && !lost)
     usageError('--old names the keystore that the bank has now; without one, say --lost');
   const { suite, manifest } = await inForce(flags);
+  const scheme = await checkedScheme(manifest.banks);
   // One password for both: a node that runs opens the new keystore with the one that it has.
   const opening = { ...flags, password: await readPassword(flags.passwordFile, false) };
   await withKeys(flags.keystore, opening, suite, async (next) => {
-    const ask = (secrets: BankSecrets | null) => rotationRequest(manifest, bank, next, secrets, suite);
+    const ask = (secrets: BankSecrets | null) =>
+      rotationRequest(manifest, bank, next, secrets, suite, scheme);
     const rotation = new Rotation(
       manifest,
       old === undefined ? ask(null) : await withKeys(old, opening, suite, ask),
@@ -65,6 +68,7 @@ export async function start(folder: string, flags: Flags & { bank: string; old?:
 export async function approve(folder: string, flags: Flags & { fingerprint: string }): Promise<void> {
   const { suite, rotation } = await requested(folder, flags);
   const { id, endorsement } = rotation.request;
+  await checkedScheme(rotation.banks);
   // The right one is not shown: it would be copied.
   if (flags.fingerprint.replaceAll(/\s/g, '').toLowerCase() !== toHex(rotation.fingerprint))
     inputError(join(folder, REQUEST), `it has another fingerprint: ask ${id} whether the request is theirs`);

@@ -15,17 +15,21 @@ import {
 import { tlsTransport } from '../../node/links/tls.js';
 import type { LogState } from '../../node/log/store.js';
 import { BankStore, type StoreOptions } from '../../node/log/store.js';
+import { Cosigner } from '../../node/post-quantum/cosigner.js';
+import { checkedScheme } from '../../node/post-quantum/schemes.js';
 import { connectSigner } from '../../node/signer/connect.js';
 import { extendChain, sealedEpochCodec } from '../../protocol/seal/sealed-epoch.js';
 import type { Suite } from '../../protocol/statements/suite.js';
 import type { Output } from '../../protocol/wire/effects.js';
 import { logEntryCodec } from '../../protocol/wire/journal.js';
+import { type Gatherer, Gathering } from '../cosigning/gathering.js';
+import { postQuantumTopic } from '../cosigning/post-quantum.js';
 import { hasLog, storeOf } from './config.js';
 import type { NodeConfig } from './config-schema.js';
 import { isForwarded, openForwarding } from './forwarding.js';
 import { factsOf } from './logger.js';
 import type { Engine, Setup, Surroundings } from './parts.js';
-import { readProgress } from './results.js';
+import { folderOf, readProgress } from './results.js';
 import { isCall } from './roll-call.js';
 import type { Era } from './succession.js';
 import type { Term } from './term.js';
@@ -36,6 +40,9 @@ const FLAPS = 8;
 /** Each manifest has a signer of its own: that of a successor listens at the first one's socket with `-E` behind. */
 export const socketOf = (socket: string, { chain }: Era): string =>
   chain.epoch === 0 ? socket : `${socket}-${chain.epoch}`;
+
+const foundingOf = ({ previous, manifest }: Era): Uint8Array =>
+  previous ? foundingOf(previous) : manifest.consortiumId;
 
 /** What makes links of a kind. @throws `LINK_PACKAGES` */
 export async function loadLinks(
@@ -57,6 +64,8 @@ export async function openEngine(
   const { bank, listen, keys, keepEpochs } = config;
   const { manifest, chain } = term.era;
   const makeLinks = await loadLinks(config.transport);
+  const scheme = await checkedScheme(manifest.banks);
+  const gatherings: Gathering[] = [];
   const identity = keys.signer
     ? await connectSigner(socketOf(keys.signer, term.era))
     : await setup.keyring.of(term.era);
@@ -76,7 +85,7 @@ export async function openEngine(
           monitor.message('received', manifest.banks[from]!.id, bytes.length);
           if (isCall(bytes)) term.onCall(from, bytes);
           else if (isForwarded(bytes)) term.forwarded.set(from, bytes);
-          else receive(from, bytes);
+          else if (!gatherings.some((each) => each.receive(from, bytes))) receive(from, bytes);
         }),
       send(to, bytes) {
         monitor.message('sent', manifest.banks[to]!.id, bytes.length);
@@ -84,6 +93,27 @@ export async function openEngine(
       },
       stop: () => links.stop(),
     };
+    const linked = () => links.status().peers.flatMap(({ state, index }) => (state === 'up' ? [index] : []));
+    const history = (epoch: number): Promise<Uint8Array[] | null> => node.history(epoch);
+    const gatherer: Gatherer = {
+      ...{ manifest, index: manifest.indexOf(bank), first: chain.epoch },
+      ...{ history, linked, send: transport.send, wake: around.wake },
+      onRefused: (from, code) => term.onOutput({ type: 'refused', from, code }),
+      onFailure: (error) => around.log.trouble('error', 'seal not co-signed', factsOf(error)),
+    };
+    const cosigner = 'endorse' in identity ? null : new Cosigner(manifest, bank, identity, history);
+    if (scheme) {
+      const founding = foundingOf(term.era);
+      const sign = (epoch: number) =>
+        node instanceof Node ? cosigner!.sign(epoch, founding) : node.cosign(epoch, founding);
+      const topic = postQuantumTopic(
+        { manifest, founding },
+        scheme,
+        (epoch) => folderOf(config.results, epoch),
+        sign,
+      );
+      gatherings.push(new Gathering(topic, gatherer));
+    }
     const common = {
       manifest,
       transport,
@@ -112,8 +142,8 @@ export async function openEngine(
       old = undefined;
       await ending;
     };
-    const linked = () => links.status().peers.flatMap(({ state, index }) => (state === 'up' ? [index] : []));
     return {
+      gatherings,
       endForwarding,
       linked,
       call(bytes) {
@@ -123,8 +153,9 @@ export async function openEngine(
       reconcile: (dataset, options) => node.reconcile(dataset, options),
       succeed: (successor, epoch) => node.succeed(successor, epoch),
       catchUp: async () => node.catchUp(),
-      history: (epoch) => node.history(epoch),
-      close: () => node.close().finally(() => Promise.all([endForwarding(), links.stop()])),
+      history,
+      close: () =>
+        node.close().finally(() => Promise.all([endForwarding(), links.stop(), cosigner?.close()])),
     };
   } catch (error) {
     if ('endorse' in identity) await identity.close();

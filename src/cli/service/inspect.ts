@@ -3,6 +3,7 @@ import { dirname, join } from 'node:path';
 import { loadBls } from '../../crypto/bls/bls-load.js';
 import { expectProver } from '../../node/host/proof-work.js';
 import type { LogState } from '../../node/log/store.js';
+import { checkedScheme } from '../../node/post-quantum/schemes.js';
 import { expectSameKind } from '../../protocol/seal/succession.js';
 import { defaultSuite } from '../../protocol/statements/default-suite.js';
 import type { Suite } from '../../protocol/statements/suite.js';
@@ -51,6 +52,7 @@ export async function inspect(
     first && successors ? await checked.at('successors', () => latestEra(first, successors, suite)) : first;
   if (transport) await checked.at('transport', () => loadLinks(transport));
   if (era) checkBanks(checked, era);
+  if (era) await checked.at('manifest', () => checkedScheme(era.manifest.banks));
   const keyring = bank && keys && successors ? new Keyring({ bank, keys, successors }, suite) : null;
   await checkKeys(checked, era, keyring);
   let proving: Setup['proving'] = {};

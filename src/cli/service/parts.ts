@@ -1,6 +1,7 @@
 import type { KeylessNode } from '../../node/host/keyless-node.js';
 import type { NodeOptions } from '../../node/host/node-options.js';
 import type { Suite } from '../../protocol/statements/suite.js';
+import type { Gathering } from '../cosigning/gathering.js';
 import type { Monitor } from '../operator/monitor.js';
 import type { NodeConfig } from './config-schema.js';
 import type { Keyring } from './keyring.js';
@@ -22,6 +23,8 @@ export interface Setup {
 /** A bank and its links, wherever its keys are. */
 export interface Engine
   extends Pick<KeylessNode, 'status' | 'reconcile' | 'succeed' | 'catchUp' | 'history' | 'close'> {
+  /** One for each kind of signature that executors give after a seal. */
+  readonly gatherings: readonly Gathering[];
   /** Ends the links under the manifest before. */
   endForwarding(): Promise<void>;
   /** Banks to which a link is up. */

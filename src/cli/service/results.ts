@@ -74,7 +74,7 @@ export class Results {
       statSync(each, { throwIfNoEntry: false })?.isDirectory(),
     ))
       for (const name of readdirSync(folder))
-        if (/^(\d+|records|progress\.json)\.tmp-[\da-f]{12}$/.test(name))
+        if (/^(\d+(\.\w+\.json)?|records|progress\.json)\.tmp-[\da-f]{12}$/.test(name))
           rmSync(join(folder, name), { recursive: true });
   }
 

@@ -5,6 +5,7 @@ import { toHex } from '../../crypto/encoding/bytes.js';
 import { expectProver } from '../../node/host/proof-work.js';
 import { stayUpMs } from '../../node/host/waiting.js';
 import type { LogState } from '../../node/log/store.js';
+import { checkedScheme } from '../../node/post-quantum/schemes.js';
 import { expectSameKind } from '../../protocol/seal/succession.js';
 import { Monitor, type NodeStatus } from '../operator/monitor.js';
 import { usageError } from '../terminal/cli-error.js';
@@ -167,11 +168,17 @@ export class Service {
     if (this.#stopAt === null && isWritten && (hadOne || epoch > until)) this.stop();
     const isClear = await this.#attempt('successor not taken', () => this.#consider(term, engine));
     await term.turn(engine, this.#stopAt === null && isWritten && isClear && epoch === term.epoch);
+    for (const gathering of engine.gatherings) await gathering.turn(term.epoch);
+    const isGathering = engine.gatherings.some((each) => each.isPending(term.epoch));
     if (this.#stopAt !== null)
-      return performance.now() >= this.#stopAt || !(term.isBound || term.isNeededBy(engine.linked()));
+      return (
+        performance.now() >= this.#stopAt ||
+        !(isGathering || term.isBound || term.isNeededBy(engine.linked()))
+      );
     if (term.roll.calls.size === term.era.manifest.size) await engine.endForwarding();
     this.#takeForwarded(term);
-    if (!this.#lingers(term, engine)) await this.#attempt('succession not taken', () => this.#goOver());
+    if (!this.#lingers(term, engine) && !isGathering)
+      await this.#attempt('succession not taken', () => this.#goOver());
     return this.#era !== term.era;
   }
 
@@ -216,6 +223,7 @@ export class Service {
     for (const { id } of era.manifest.banks)
       if (id !== bank && !Object.hasOwn(peers, id))
         usageError(`${this.setup.file}: peers has no address of ${id}`);
+    await checkedScheme(era.manifest.banks);
     if (!keys.signer) {
       expectProver({ ...this.setup.proving, manifest: era.manifest });
       await this.setup.keyring.of(era);

@@ -3,6 +3,7 @@ import { listedNames } from '../../data/resolve/names.js';
 import { takesHeadStart } from '../../protocol/consortium/head-start.js';
 import type { Proposal } from '../../protocol/consortium/joining.js';
 import { voteRoute } from '../../protocol/consortium/parameters.js';
+import { schemeOf } from '../../protocol/consortium/post-quantum-keys.js';
 import type { Paint } from '../terminal/paint.js';
 import { proofKeyFacts } from './proof-words.js';
 import { label } from './summary.js';
@@ -23,6 +24,7 @@ export function consortiumLines(
   }: Omit<Proposal, 'banks'> & { readonly banks: readonly { readonly id: string }[] },
   paint: Paint,
 ): string[] {
+  const scheme = schemeOf(banks);
   return [
     ...label('Consortium', `${name}, ${toleranceInWords(banks.length, faults)}`, paint),
     ...label('Banks', listedNames(banks.map(({ id }) => id)), paint),
@@ -38,6 +40,7 @@ export function consortiumLines(
         .join(', '),
       paint,
     ),
+    ...(scheme ? label('Co-signed', `with ${scheme}, by ${faults + 1} executors at least`, paint) : []),
     ...proofKeyFacts(proofs).flatMap(([name, text]) => label(name, text, paint)),
   ];
 }

@@ -137,6 +137,12 @@ export const HASH_DOMAINS = [
   'partition',
   /** Of each partition in order, its consortium and the link to its next epoch: the root of a seal over seals. */
   'partitions',
+  /** Keyed with a bank's vault: scheme and a counter, the seed of its post-quantum key. */
+  'post-quantum-seed',
+  /** A bank's name, its four classical keys, scheme and post-quantum key: what that key signs of its owner. */
+  'post-quantum-key',
+  /** Id of the founding, and the digest of an epoch's result statement: what executors co-sign. */
+  'cosignature',
   /** Whatever a simulation draws or names. */
   'simulation',
 ] as const;

@@ -86,6 +86,11 @@ export class KeylessNode {
     return this.#epochs({ type: 'history', epoch });
   }
 
+  /** As `Cosigner.sign`: the signer co-signs the seal that it has itself. */
+  cosign(epoch: number, founding: Uint8Array): Promise<Uint8Array> {
+    return this.#epochs({ type: 'cosign', epoch, founding });
+  }
+
   /** For a host that comes back: waits for the epoch that was last asked for since the signer started; null if none was. */
   latest(): Promise<SealedOutput | null> {
     return this.#epochs({ type: 'latest' });

@@ -43,6 +43,7 @@ export const epochRequestCodec = (schema: Schema) =>
     begin: { readonly dataset: Dataset; readonly epoch: number };
     'catch-up': object;
     history: { readonly epoch: number };
+    cosign: { readonly epoch: number; readonly founding: Uint8Array };
   }>({
     status: struct({}),
     reconcile: struct({ dataset: datasetCodec(schema) }),
@@ -51,6 +52,7 @@ export const epochRequestCodec = (schema: Schema) =>
     begin: struct({ dataset: datasetCodec(schema), epoch: u53 }),
     'catch-up': struct({}),
     history: struct({ epoch: u53 }),
+    cosign: struct({ epoch: u53, founding: fixed(32, 'founding') }),
   });
 
 /** What a host may ask of a replica. */

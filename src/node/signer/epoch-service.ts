@@ -7,6 +7,7 @@ import type { NodeOptions } from '../host/node-options.js';
 import { signerError } from '../host/signer.js';
 import { epochRequestCodec } from '../host/signer-requests.js';
 import type { SealedOutput } from '../log/store.js';
+import { Cosigner } from '../post-quantum/cosigner.js';
 import type { SignerService } from './service.js';
 
 /** What the signer's operator says of epochs. The result is computed in the signer, which signs none that it is only told. */
@@ -42,6 +43,9 @@ export function epochService({ successors = [], ...options }: EpochServiceOption
       const codec = epochRequestCodec(context.manifest.schema);
       let latest: Promise<SealedOutput> | null = null;
       let busy = false;
+      const cosigner = new Cosigner(context.manifest, context.bank, context.secrets, (epoch) =>
+        node.history(epoch),
+      );
       const call = async (bytes: Uint8Array): Promise<unknown> => {
         const request = decode(codec, bytes);
         switch (request.type) {
@@ -53,6 +57,8 @@ export function epochService({ successors = [], ...options }: EpochServiceOption
             return node.catchUp();
           case 'history':
             return node.history(request.epoch);
+          case 'cosign':
+            return cosigner.sign(request.epoch, request.founding);
           case 'begin':
           case 'reconcile':
             if (busy) throw nodeError({ code: 'NODE_BUSY', epoch: node.epoch }, 'an epoch is under way');
@@ -77,7 +83,7 @@ export function epochService({ successors = [], ...options }: EpochServiceOption
         call,
         position: () => node.position,
         settled: () => node.settled(),
-        close: () => node.close(),
+        close: () => node.close().finally(() => cosigner.close()),
       };
     },
   };

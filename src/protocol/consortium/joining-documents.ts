@@ -2,6 +2,7 @@ import * as v from 'valibot';
 import { fromHex, toHex } from '../../crypto/encoding/bytes.js';
 import { decode, encode } from '../../crypto/encoding/encoding.js';
 import { ConcordatError, isConcordatError } from '../../crypto/encoding/error.js';
+import { POST_QUANTUM_NAMES, POST_QUANTUM_SIZES } from '../../crypto/keys/post-quantum.js';
 import { MAX_NAME_BYTES } from '../../data/schema/field.js';
 import { labelProblem } from '../../data/schema/field-check.js';
 import { schemaCodec } from '../../data/schema/schema.js';
@@ -63,6 +64,20 @@ const whole = (low: number, high: number) =>
 /** What begins each document. */
 export const header = <F extends string>(format: F) => ({ format: v.literal(format), version: v.literal(1) });
 
+/** A bank's post-quantum key, if it has one. */
+export const postQuantumShape = v.optional(
+  v.variant(
+    'scheme',
+    POST_QUANTUM_NAMES.map((name) =>
+      v.strictObject({
+        scheme: v.literal(name),
+        key: hex(POST_QUANTUM_SIZES[name].key),
+        crossSignature: hex(POST_QUANTUM_SIZES[name].signature),
+      }),
+    ),
+  ),
+);
+
 const bank = {
   id,
   bls: hex(48),
@@ -71,6 +86,7 @@ const bank = {
   vrf: hex(32),
   x25519: hex(32),
   genesisCommitment: hex(32),
+  postQuantum: postQuantumShape,
 };
 
 const shapes = {
@@ -157,7 +173,10 @@ export function signatureDocument(signature: ManifestSignature): object {
 /** The same members, with bytes in hexadecimal. */
 export const inHex = (value: object): object =>
   Object.fromEntries(
-    Object.entries(value).map(([name, part]) => [name, part instanceof Uint8Array ? toHex(part) : part]),
+    Object.entries(value).map(([name, part]) => [
+      name,
+      part instanceof Uint8Array ? toHex(part) : name === 'postQuantum' && part ? inHex(part) : part,
+    ]),
   );
 
 /**

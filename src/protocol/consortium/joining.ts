@@ -14,6 +14,7 @@ import {
   type ManifestBody,
   manifestDigest,
 } from './manifest.js';
+import { isSameKey, postQuantumFault } from './post-quantum-keys.js';
 import { proofTermsFault } from './proof-terms.js';
 import { expectTolerance } from './quorum.js';
 
@@ -21,6 +22,8 @@ import { expectTolerance } from './quorum.js';
 export type JoiningError =
   /** The terms of proofs are such as no manifest takes. */
   | { readonly code: 'JOINING_PROOFS_INVALID'; readonly reason: string }
+  /** Some banks have a post-quantum key and others none, one of another scheme, or the same. */
+  | { readonly code: 'JOINING_POST_QUANTUM_INVALID'; readonly reason: string }
   /** `what` names the key; `cause` is what was found wrong with it: for `bls` an error's code, else a `KeyFault`. */
   | {
       readonly code: 'JOINING_KEY_INVALID';
@@ -170,6 +173,8 @@ export function propose({ banks, ...rest }: Proposal, bls: Bls): Proposal {
   expectTolerance(banks.length, rest.faults);
   const reason = proofTermsFault({ ...rest, banks, rehearsal: false });
   if (reason) refuse({ code: 'JOINING_PROOFS_INVALID', reason }, `proposal refused: ${reason}`);
+  const misfit = postQuantumFault(banks);
+  if (misfit) refuse({ code: 'JOINING_POST_QUANTUM_INVALID', reason: misfit }, `proposal refused: ${misfit}`);
   for (const bank of banks) expectProven(bank, bls);
   const sorted = [...banks].sort((a, b) => (a.id < b.id ? -1 : 1));
   return {
@@ -181,7 +186,7 @@ export function propose({ banks, ...rest }: Proposal, bls: Bls): Proposal {
         banks: role.banks.map((bank) => sorted.indexOf(banks[bank]!)).sort((a, b) => a - b),
       })),
     }),
-    banks: sorted.map(({ id, bls, possession, identity, vrf, x25519, genesisCommitment }) => ({
+    banks: sorted.map(({ id, bls, possession, identity, vrf, x25519, genesisCommitment, postQuantum }) => ({
       id,
       bls,
       possession,
@@ -189,6 +194,7 @@ export function propose({ banks, ...rest }: Proposal, bls: Bls): Proposal {
       vrf,
       x25519,
       genesisCommitment,
+      ...(postQuantum && { postQuantum }),
     })),
   };
 }
@@ -238,6 +244,11 @@ export function revealShare(proposal: Proposal, keys: JoiningKeys, bls: Bls, sec
         { code: 'JOINING_KEYS_CHANGED', bank: keys.id },
         `the proposal, the public-key file and the keystore of ${keys.id} differ in "${what}"`,
       );
+  if (!isSameKey(entry.postQuantum, keys.postQuantum))
+    refuse(
+      { code: 'JOINING_KEYS_CHANGED', bank: keys.id },
+      `the proposal and the public-key file of ${keys.id} differ in "postQuantum"`,
+    );
   return {
     id: keys.id,
     proposal: proposalDigest(proposal),

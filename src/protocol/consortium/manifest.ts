@@ -19,6 +19,7 @@ import { statisticsFields } from '../../data/records/statistics.js';
 import { type Schema, schemaCodec } from '../../data/schema/schema.js';
 import { PROTOCOL_VERSION } from '../statements/statement.js';
 import type { IdentityScheme } from '../statements/suite.js';
+import { extensionsCodec } from './extensions.js';
 import {
   type Parameters,
   parameterFault,
@@ -27,7 +28,8 @@ import {
   type VoteRoute,
   voteRoute,
 } from './parameters.js';
-import { extensionsCodec, type ProofTerms, proofTermsFault } from './proof-terms.js';
+import { type PostQuantumKey, postQuantumFault } from './post-quantum-keys.js';
+import { type ProofTerms, proofTermsFault } from './proof-terms.js';
 import { executorCount, expectTolerance, quorum, sealQuorum } from './quorum.js';
 import type { Role } from './roles.js';
 
@@ -72,6 +74,8 @@ export interface BankEntry {
   readonly genesisCommitment: Uint8Array;
   /** The share itself, 32 bytes: opened once all commitments are fixed. */
   readonly genesisShare: Uint8Array;
+  /** Its key for co-signatures of seals: all banks have one, or none has. */
+  readonly postQuantum?: PostQuantumKey | undefined;
 }
 
 /** What a manifest says; the part that is signed. */
@@ -127,9 +131,15 @@ const baseCodec = struct<Omit<SignedBody, 'roles' | 'proofs'>>({
 const bodyCodec: Codec<SignedBody> = {
   write: (writer, body) => {
     baseCodec.write(writer, body);
-    extensionsCodec.write(writer, body);
+    const postQuantum = body.banks.flatMap((bank) => bank.postQuantum ?? []);
+    extensionsCodec(body.banks.length).write(writer, { ...body, postQuantum });
   },
-  read: (reader) => ({ ...baseCodec.read(reader), ...extensionsCodec.read(reader) }),
+  read: (reader) => {
+    const base = baseCodec.read(reader);
+    const { postQuantum: keys = [], ...more } = extensionsCodec(base.banks.length).read(reader);
+    const banks = base.banks.map((bank, i) => (keys[i] ? { ...bank, postQuantum: keys[i] } : bank));
+    return { ...base, ...more, banks };
+  },
 };
 
 const signedCodec = struct<{ body: Uint8Array; signatures: Uint8Array[] }>({
@@ -222,7 +232,7 @@ export class Manifest {
     suite: { readonly bls: Bls; readonly identity: IdentityScheme },
   ): Manifest {
     expectTolerance(body.banks.length, body.faults);
-    const misfit = parameterFault(body.parameters) ?? proofTermsFault(body);
+    const misfit = parameterFault(body.parameters) ?? proofTermsFault(body) ?? postQuantumFault(body.banks);
     if (misfit !== null) refuse({ code: 'MANIFEST_MALFORMED', reason: misfit });
     for (const what of ['id', 'bls', 'identity', 'vrf', 'x25519', 'genesisShare'] as const)
       expectDistinct(body.banks, what);

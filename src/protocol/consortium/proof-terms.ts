@@ -1,5 +1,4 @@
 import { equalBytes, fromHex, toHex } from '../../crypto/encoding/bytes.js';
-import { bytes, type Codec, fixed, list, nullable, struct, u32 } from '../../crypto/encoding/encoding.js';
 import { unlessRefused } from '../../crypto/encoding/error.js';
 import {
   CHUNK_ROWS,
@@ -11,12 +10,11 @@ import {
 } from '../../crypto/proofs/chunk.js';
 import { CIRCUIT_DIGEST } from '../../crypto/proofs/circuit-constants.js';
 import { developmentKey, isDevelopmentKey } from '../../crypto/proofs/development-key.js';
-import { MAX_KEY_LENGTH, VerificationKey } from '../../crypto/proofs/groth16.js';
+import { VerificationKey } from '../../crypto/proofs/groth16.js';
 import { chunkCount } from '../../crypto/proofs/statistics-proof.js';
 import { statisticsFields } from '../../data/records/statistics.js';
 import type { Schema } from '../../data/schema/schema.js';
 import type { Parameters } from './parameters.js';
-import { ascending, labelCodec, type Role, rolesCodec, someRoles } from './roles.js';
 
 /** Whether statistics count only with a proof. */
 export const PROOFS_MODES = ['none', 'required'] as const;
@@ -79,35 +77,6 @@ export const developmentTerms = (): ProofTerms => ({
   contributors: [],
 });
 
-const termsCodec = struct<ProofTerms>({
-  provingTime: u32,
-  maxRows: u32,
-  circuit: fixed(32, 'circuit'),
-  key: bytes(MAX_KEY_LENGTH, 'verification key'),
-  transcript: nullable(fixed(32, 'transcript')),
-  contributors: list(ascending(labelCodec, 256, 'contributors'), 2, 'phases'),
-});
-
-/** What may follow the banks of a manifest. */
-interface Extensions {
-  readonly roles?: readonly Role[] | undefined;
-  readonly proofs?: ProofTerms | undefined;
-}
-
-/** Roles, then terms of proofs; no byte where there are neither. An empty list of roles stands only before terms. */
-export const extensionsCodec: Codec<Extensions> = {
-  write: (writer, { roles, proofs }) => {
-    if (roles || proofs) rolesCodec.write(writer, roles ? someRoles(roles) : []);
-    if (proofs) termsCodec.write(writer, proofs);
-  },
-  read: (reader) => {
-    if (reader.left === 0) return { roles: undefined };
-    const roles = rolesCodec.read(reader);
-    if (reader.left === 0) return { roles: someRoles(roles) };
-    return { roles: roles.length > 0 ? roles : undefined, proofs: termsCodec.read(reader) };
-  },
-};
-
 /** What the circuit holds each numeric column to: the schema's bounds, within those of 64 bits. */
 export const provenColumns = (schema: Schema): Column[] =>
   statisticsFields(schema).map(({ optional, min = MIN_VALUE, max = MAX_VALUE }) => ({
@@ -138,15 +107,14 @@ export function verificationKeyOf(terms: ProofTerms): VerificationKey {
 }
 
 /** What is wrong with the terms of a manifest or a proposal, in words; null when nothing is, or there are none. */
-export function proofTermsFault(
-  body: Extensions & {
-    readonly schema: Schema;
-    readonly parameters: Parameters;
-    readonly faults: number;
-    readonly rehearsal?: boolean;
-    readonly banks: readonly { readonly id: string }[];
-  },
-): string | null {
+export function proofTermsFault(body: {
+  readonly proofs?: ProofTerms | undefined;
+  readonly schema: Schema;
+  readonly parameters: Parameters;
+  readonly faults: number;
+  readonly rehearsal?: boolean;
+  readonly banks: readonly { readonly id: string }[];
+}): string | null {
   const { proofs, faults, banks } = body;
   if (!proofs) return null;
   const { provingTime, maxRows, contributors } = proofs;

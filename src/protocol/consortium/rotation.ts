@@ -1,12 +1,15 @@
 import * as v from 'valibot';
 import { equalBytes, utf8 } from '../../crypto/encoding/bytes.js';
+import { encode } from '../../crypto/encoding/encoding.js';
 import { ConcordatError } from '../../crypto/encoding/error.js';
 import { hash } from '../../crypto/hashes/hash.js';
 import { type BankPublicKeys, type BankSecrets, publicKeys } from '../../crypto/keys/keys.js';
+import type { PostQuantumScheme } from '../../crypto/keys/post-quantum.js';
 import type { Suite } from '../statements/suite.js';
 import { propose } from './joining.js';
-import { header, hex } from './joining-documents.js';
+import { header, hex, postQuantumShape } from './joining-documents.js';
 import { type BankEntry, genesisCommitment, type Manifest, type ManifestBody } from './manifest.js';
+import { isSameKey, type PostQuantumKey, postQuantumKey, postQuantumKeyCodec } from './post-quantum-keys.js';
 
 /** Why a rotation was refused; `bank` is the one whose request or approval is at fault. */
 export interface RotationError {
@@ -21,6 +24,8 @@ export interface RotationRequest extends BankPublicKeys {
   readonly id: string;
   /** Ed25519 over the fingerprint by the old identity key; null where that is lost. */
   readonly endorsement: Uint8Array | null;
+  /** Where seals are co-signed. */
+  readonly postQuantum?: PostQuantumKey | undefined;
 }
 
 /** The two documents of a rotation, as JSON; the third is a founding's signature. */
@@ -34,6 +39,7 @@ export const ROTATION_SHAPES = {
     identity: hex(32),
     vrf: hex(32),
     x25519: hex(32),
+    postQuantum: postQuantumShape,
     endorsement: v.nullable(hex(64)),
   }),
   approval: v.strictObject({ ...header('concordat-rotation-approval'), proof: hex(80) }),
@@ -43,7 +49,13 @@ const KEYS = ['bls', 'identity', 'vrf', 'x25519'] as const;
 
 /** Without the endorsement, of which its signer can make many. */
 const fingerprintOf = (request: RotationRequest): Uint8Array =>
-  hash('rotation', request.predecessor, utf8(request.id), ...KEYS.map((key) => request[key]));
+  hash(
+    'rotation',
+    request.predecessor,
+    utf8(request.id),
+    ...KEYS.map((key) => request[key]),
+    ...(request.postQuantum ? [encode(postQuantumKeyCodec, request.postQuantum)] : []),
+  );
 
 /** The request of a bank to go on with `next` in place of `old`, which is null where those are lost. Not checked yet. */
 export function rotationRequest(
@@ -52,11 +64,13 @@ export function rotationRequest(
   next: BankSecrets,
   old: BankSecrets | null,
   suite: Suite,
+  scheme: PostQuantumScheme | null = null,
 ): RotationRequest {
+  const owner = { id, ...publicKeys(suite.bls, next) };
   const request = {
     predecessor: inForce.consortiumId,
-    id,
-    ...publicKeys(suite.bls, next),
+    ...owner,
+    ...(scheme && { postQuantum: postQuantumKey(owner, next, scheme) }),
     endorsement: null,
   };
   return {
@@ -83,7 +97,7 @@ export class Rotation {
     readonly request: RotationRequest,
     private readonly suite: Suite,
   ) {
-    const { id, endorsement, bls, possession, identity, vrf, x25519 } = request;
+    const { id, endorsement, bls, possession, identity, vrf, x25519, postQuantum } = request;
     if (!equalBytes(request.predecessor, inForce.consortiumId))
       refuse('ROTATION_OTHER_MANIFEST', id, 'it is not for the manifest in force');
     const old =
@@ -94,8 +108,12 @@ export class Rotation {
     for (const key of KEYS)
       if (equalBytes(old[key], request[key]))
         refuse('ROTATION_KEY_NOT_NEW', id, `the key "${key}" of ${id} is not new`);
+    if (old.postQuantum && (!postQuantum || isSameKey(old.postQuantum, postQuantum)))
+      refuse('ROTATION_KEY_NOT_NEW', id, `the post-quantum key of ${id} is not new`);
     this.banks = inForce.banks.map((bank) =>
-      bank === old ? { ...old, bls, possession, identity, vrf, x25519 } : bank,
+      bank === old
+        ? { ...old, bls, possession, identity, vrf, x25519, ...(postQuantum && { postQuantum }) }
+        : bank,
     );
     propose({ ...inForce.body, banks: this.banks }, suite.bls);
   }

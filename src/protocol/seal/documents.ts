@@ -3,6 +3,7 @@ import { decode, encode } from '../../crypto/encoding/encoding.js';
 import { ConcordatError } from '../../crypto/encoding/error.js';
 import type { Partition } from '../../data/schema/key-range.js';
 import { Manifest } from '../consortium/manifest.js';
+import { schemeOf } from '../consortium/post-quantum-keys.js';
 import { type ProofTermsSummary, proofTermsSummary } from '../consortium/proof-terms.js';
 import { draftDigest } from '../drafts/draft.js';
 import { agreedValue } from '../drafts/value.js';
@@ -52,6 +53,8 @@ export interface ManifestDocument {
   readonly rehearsal: boolean;
   /** On what keys proofs of statistics rest; left out where none are required. */
   readonly proofs?: ProofTermsSummary;
+  /** The scheme in which executors co-sign seals; left out where they do not. The keys are in `canonical`. */
+  readonly postQuantum?: string;
   /** Names of the roles for replicated operations, and of the banks that have each; left out where there are none. */
   readonly roles?: Readonly<Record<string, readonly string[]>>;
   /** In the order of the manifest: names and public keys, hexadecimal; the proofs of possession are in `canonical`. */
@@ -90,6 +93,7 @@ export interface SealDocument {
 
 /** The JSON document of a manifest. */
 export function manifestDocument(manifest: Manifest): ManifestDocument {
+  const postQuantum = schemeOf(manifest.banks);
   return {
     format: 'concordat-manifest',
     version: 1,
@@ -106,6 +110,7 @@ export function manifestDocument(manifest: Manifest): ManifestDocument {
     parameters: { ...manifest.parameters },
     rehearsal: manifest.rehearsal,
     ...(manifest.proofs && { proofs: proofTermsSummary(manifest.proofs) }),
+    ...(postQuantum && { postQuantum }),
     ...(manifest.body.roles && {
       roles: Object.fromEntries(
         manifest.body.roles.map(({ name, banks }) => [name, banks.map((bank) => manifest.banks[bank]!.id)]),

@@ -13,6 +13,7 @@ import { checkSeal, type VerifiedSeal } from './seal.js';
 /**
  * Checks a seal document against a manifest document, offline: the manifest's keys and signatures, the certificates in
  * the seal, and every accusation in it. What a verified seal does and does not say: {@link checkSeal}.
+ * These are the classical signatures alone: post-quantum ones are for `checkCosignatures` of `concordat/protocol`.
  *
  * @param manifest parsed JSON of any shape, e.g. of `manifest.json`
  * @param seal parsed JSON of any shape, e.g. of `seal.json`

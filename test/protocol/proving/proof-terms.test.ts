@@ -1,11 +1,11 @@
 import { expect, it } from 'vitest';
 import { decode, encode } from '../../../src/crypto/encoding/encoding.js';
 import { developmentKey } from '../../../src/crypto/proofs/development-key.js';
+import { extensionsCodec } from '../../../src/protocol/consortium/extensions.js';
 import { Manifest } from '../../../src/protocol/consortium/manifest.js';
 import {
   defaultProvingTime,
   developmentTerms,
-  extensionsCodec,
   PROOF_PARAMETERS,
   type ProofTerms,
 } from '../../../src/protocol/consortium/proof-terms.js';
@@ -38,9 +38,9 @@ it('roles and terms have one encoding, and none where there are neither', () => 
   const roles = [{ name: 'a', banks: [0], kinds: null, clearance: 'public' as const, compliance: [] }];
   const proofs = developmentTerms();
   for (const each of [{}, { roles }, { proofs }, { roles, proofs }])
-    expect(decode(extensionsCodec, encode(extensionsCodec, each))).toEqual(each);
-  expect(encode(extensionsCodec, {})).toHaveLength(0);
-  expect(() => decode(extensionsCodec, encode(rolesCodec, []))).toThrow(/roles/);
+    expect(decode(extensionsCodec(4), encode(extensionsCodec(4), each))).toEqual(each);
+  expect(encode(extensionsCodec(4), {})).toHaveLength(0);
+  expect(() => decode(extensionsCodec(4), encode(rolesCodec, []))).toThrow(/roles/);
 });
 
 it.each<[RegExp, Partial<ProofTerms>]>([

@@ -1,0 +1,62 @@
+import { createRequire } from 'node:module';
+import { pathToFileURL } from 'node:url';
+import type { Signer } from '@noble/post-quantum/utils.js';
+import { ConcordatError } from '../../crypto/encoding/error.js';
+import {
+  POST_QUANTUM_SIZES,
+  type PostQuantumName,
+  type PostQuantumScheme,
+} from '../../crypto/keys/post-quantum.js';
+import {
+  checkCrossSignatures,
+  type KeyOwner,
+  schemeOf,
+} from '../../protocol/consortium/post-quantum-keys.js';
+
+const PACKAGE = '@noble/post-quantum';
+const PLACES = {
+  'ml-dsa-65': ['ml-dsa.js', 'ml_dsa65'],
+  'slh-dsa-128s': ['slh-dsa.js', 'slh_dsa_sha2_128s'],
+} as const;
+
+/** Module and export of a scheme. @throws `POST_QUANTUM_PACKAGE_MISSING` */
+export function locateScheme(name: PostQuantumName): { url: string; member: string } {
+  const [file, member] = PLACES[name];
+  try {
+    return { url: pathToFileURL(createRequire(import.meta.url).resolve(`${PACKAGE}/${file}`)).href, member };
+  } catch (cause) {
+    throw new ConcordatError(
+      { code: 'POST_QUANTUM_PACKAGE_MISSING' },
+      `${name} needs a package: npm install ${PACKAGE}@0.8.0`,
+      { cause },
+    );
+  }
+}
+
+/**
+ * A scheme of the optional package `@noble/post-quantum`. Signing is hedged with the system's randomness, and not in constant time.
+ * @throws `POST_QUANTUM_PACKAGE_MISSING`
+ */
+export async function loadPostQuantum(name: PostQuantumName): Promise<PostQuantumScheme> {
+  const { url, member } = locateScheme(name);
+  const signer: Signer = (await import(url))[member];
+  const sizes = POST_QUANTUM_SIZES[name];
+  return {
+    name,
+    keygen: (seed) => signer.keygen(seed),
+    sign: (secretKey, message) => signer.sign(message, secretKey),
+    verify: (key, message, signature) =>
+      key.length === sizes.key &&
+      signature.length === sizes.signature &&
+      signer.verify(signature, message, key),
+  };
+}
+
+/** The scheme of these banks, once their keys are found cross-signed; null where they have none. @throws `CROSS_SIGNATURE_INVALID` */
+export async function checkedScheme(banks: readonly KeyOwner[]): Promise<PostQuantumScheme | null> {
+  const name = schemeOf(banks);
+  if (!name) return null;
+  const scheme = await loadPostQuantum(name);
+  checkCrossSignatures(banks, scheme);
+  return scheme;
+}

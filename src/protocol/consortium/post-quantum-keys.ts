@@ -1,0 +1,118 @@
+import { equalBytes, eraseBytes, toHex, utf8 } from '../../crypto/encoding/bytes.js';
+import { bytes, oneOf, struct } from '../../crypto/encoding/encoding.js';
+import { ConcordatError } from '../../crypto/encoding/error.js';
+import { hash } from '../../crypto/hashes/hash.js';
+import type { BankPublicKeys, BankSecrets } from '../../crypto/keys/keys.js';
+import {
+  POST_QUANTUM_NAMES,
+  POST_QUANTUM_SIZES,
+  type PostQuantumName,
+  type PostQuantumScheme,
+  postQuantumSeed,
+} from '../../crypto/keys/post-quantum.js';
+
+/** A bank's key for co-signatures. Its Ed25519 key signs this one with the manifest, and this one signs the classical keys. */
+export interface PostQuantumKey {
+  /** The same for all banks of a manifest. */
+  readonly scheme: PostQuantumName;
+  /** 1,952 bytes with ML-DSA, 32 with SLH-DSA. */
+  readonly key: Uint8Array;
+  /** By `key`, over the bank's name and all its public keys: 3,309 or 7,856 bytes. */
+  readonly crossSignature: Uint8Array;
+}
+
+/** A bank's name and public keys. */
+export interface KeyOwner extends BankPublicKeys {
+  /** Its name. */
+  readonly id: string;
+  /** Left out where seals are not co-signed. */
+  readonly postQuantum?: PostQuantumKey | undefined;
+}
+
+/** The post-quantum key of a bank did not sign its classical keys. */
+export interface CrossSignatureError {
+  readonly code: 'CROSS_SIGNATURE_INVALID';
+  /** Its name. */
+  readonly bank: string;
+}
+
+/** Lengths are bounded here, and held to the scheme's by {@link postQuantumFault}. */
+export const postQuantumKeyCodec = struct<PostQuantumKey>({
+  scheme: oneOf(POST_QUANTUM_NAMES),
+  key: bytes(POST_QUANTUM_SIZES['ml-dsa-65'].key, 'post-quantum key'),
+  crossSignature: bytes(POST_QUANTUM_SIZES['slh-dsa-128s'].signature, 'cross-signature'),
+});
+
+/** The scheme of these banks; null where they do not co-sign. */
+export const schemeOf = (banks: readonly Pick<KeyOwner, 'id' | 'postQuantum'>[]): PostQuantumName | null =>
+  banks.find((bank) => bank.postQuantum)?.postQuantum?.scheme ?? null;
+
+/** What is wrong with the banks' post-quantum keys that shows without their scheme, in words; or null. */
+export function postQuantumFault(banks: readonly KeyOwner[]): string | null {
+  const scheme = schemeOf(banks);
+  if (!scheme) return null;
+  const sizes = POST_QUANTUM_SIZES[scheme];
+  const seen = new Set<string>();
+  for (const { id, postQuantum: own } of banks) {
+    if (own?.scheme !== scheme)
+      return `${id} has no key of ${scheme}, as another bank has: all need one, or none`;
+    if (own.key.length !== sizes?.key || own.crossSignature.length !== sizes.signature)
+      return `the post-quantum key of ${id} is none of ${scheme}`;
+    if (seen.has(toHex(own.key))) return `${id} has the same post-quantum key as another bank`;
+    seen.add(toHex(own.key));
+  }
+  return null;
+}
+
+const ownerDigest = (owner: KeyOwner, scheme: PostQuantumName, key: Uint8Array): Uint8Array =>
+  hash(
+    'post-quantum-key',
+    utf8(owner.id),
+    owner.bls,
+    owner.identity,
+    owner.vrf,
+    owner.x25519,
+    utf8(scheme),
+    key,
+  );
+
+/** What a bank publishes as `postQuantum` beside its other keys. The same secrets give the same key. */
+export function postQuantumKey(
+  owner: KeyOwner,
+  secrets: BankSecrets,
+  scheme: PostQuantumScheme,
+): PostQuantumKey {
+  const seed = postQuantumSeed(secrets, scheme.name);
+  const { publicKey: key, secretKey } = scheme.keygen(seed);
+  try {
+    return {
+      scheme: scheme.name,
+      key,
+      crossSignature: scheme.sign(secretKey, ownerDigest(owner, scheme.name, key)),
+    };
+  } finally {
+    eraseBytes(seed, secretKey);
+  }
+}
+
+/**
+ * Checks that each bank's post-quantum key signed its name and classical keys. Reading a manifest does not, as it needs no optional package.
+ * @throws {@link CrossSignatureError}
+ */
+export function checkCrossSignatures(banks: readonly KeyOwner[], scheme: PostQuantumScheme): void {
+  for (const bank of banks) {
+    const own = bank.postQuantum;
+    if (
+      own?.scheme !== scheme.name ||
+      !scheme.verify(own.key, ownerDigest(bank, own.scheme, own.key), own.crossSignature)
+    )
+      throw new ConcordatError<CrossSignatureError>(
+        { code: 'CROSS_SIGNATURE_INVALID', bank: bank.id },
+        `no key of ${scheme.name} has signed the classical keys of ${bank.id}`,
+      );
+  }
+}
+
+/** Whether two are the same key, or both absent. */
+export const isSameKey = (a?: PostQuantumKey, b?: PostQuantumKey): boolean =>
+  a && b ? a.scheme === b.scheme && equalBytes(a.key, b.key) : a === b;
