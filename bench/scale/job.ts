@@ -34,11 +34,17 @@ const look = (): void => {
 };
 setInterval(look, 250).unref();
 
+function childrenMs(): number {
+  const [user, system] = proc('self/stat').split(') ')[1]!.split(' ').slice(13, 15).map(Number);
+  return 10 * (user! + system!);
+}
+/** Of a shell whose place this process has taken. */
+const inherited = childrenMs();
+
 async function done(name: string, result: unknown = ''): Promise<void> {
   look();
   while (children().length > 0) await new Promise((resolve) => setTimeout(resolve, 20));
-  const [user, system] = proc('self/stat').split(') ')[1]!.split(' ').slice(13, 15).map(Number);
-  const ms = stages.reduce((rest, stage) => rest - stage.ms, cost().ms + 10 * (user! + system!));
+  const ms = stages.reduce((rest, stage) => rest - stage.ms, cost().ms + childrenMs() - inherited);
   stages.push({
     name,
     ms,

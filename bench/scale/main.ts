@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process';
-import { mkdtempSync, rmSync, statSync } from 'node:fs';
+import { existsSync, mkdtempSync, rmSync, statSync, symlinkSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -22,6 +22,9 @@ if (positionals.some((name) => !RECORDS[name])) {
   );
   process.exit(2);
 }
+// Sources look for their decoder in `dist`, beside the sources that were compiled with this file.
+const dist = new URL('../../dist', import.meta.url);
+if (!existsSync(dist)) symlinkSync('src', dist);
 const own = mkdtempSync(join(tmpdir(), 'concordat-scale-'));
 
 function job(kind: string, records: number, ...rest: string[]): Stage[] {

@@ -5,7 +5,7 @@ import { systemCode } from '../log/log-error.js';
 
 /**
  * The disk under a data set failed, or gave back other bytes. On purpose no `ConcordatError`: within an epoch that would count
- * against the peer whose message was being read. A node stops at it.
+ * against the peer whose message was being read.
  */
 export class StorageFault extends Error {
   /** For programs. */
