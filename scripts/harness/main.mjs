@@ -56,7 +56,11 @@ if (options.namespaces) {
       stdio: 'inherit',
       env: { ...process.env, HARNESS_OUTSIDE: here },
     });
-    for (const signal of SIGNALS) process.on(signal, () => child.kill('SIGKILL'));
+    for (const signal of SIGNALS)
+      process.on(signal, () => {
+        console.error(`FAILED: stopped by ${signal} before a verdict`);
+        child.kill('SIGKILL');
+      });
     process.exit((await once(child, 'exit'))[0] ?? 1);
   }
   system('mount -t tmpfs run /run');

@@ -4,6 +4,9 @@
 import { readFileSync, writeSync } from 'node:fs';
 import { request } from 'node:http';
 import { text } from 'node:stream/consumers';
+import { isCall } from '../../dist/cli/service/roll-call.js';
+import { FrameReader, frameHeader } from '../../dist/node/links/frames.js';
+import { Link } from '../../dist/node/links/link.js';
 import { Peer } from '../../dist/node/links/peer.js';
 import { nodeFileSystem } from '../../dist/node/log/file-system.js';
 import { Bank } from '../../dist/protocol/bank.js';
@@ -46,6 +49,31 @@ Peer.prototype.send = function (bytes) {
   send.call(this, bytes);
 };
 
+/** What links were given to write, by what it was for: how many, their bytes, those of their frames, and writes. */
+const written = {};
+const readers = new WeakMap();
+const { write } = Link.prototype;
+Link.prototype.write = function (chunk) {
+  if (!readers.has(this)) readers.set(this, { reader: new FrameReader(() => null), acknowledged: 0 });
+  const state = readers.get(this);
+  const frames = [...state.reader.read(chunk)].map(({ kind, value, body }) => {
+    let what = 'other';
+    if (kind === 'message') what = isCall(body) ? 'roll call' : 'messages';
+    if (kind === 'ack')
+      [what, state.acknowledged] = [value === state.acknowledged ? 'heartbeats' : 'acknowledgements', value];
+    book(what, { count: 1, bytes: body.length, frames: frameHeader(kind, value).length });
+    return what;
+  });
+  // A write is charged to a message if it has one, and to an acknowledgement only if that travels alone.
+  book(frames.includes('messages') ? 'messages' : (frames.at(-1) ?? 'messages'), { writes: 1 });
+  write.call(this, chunk);
+};
+
+function book(what, amounts) {
+  written[what] ??= { count: 0, bytes: 0, frames: 0, writes: 0 };
+  for (const [name, amount] of Object.entries(amounts)) written[what][name] += amount;
+}
+
 const now = Date.now;
 Date.now = () => now() + offset;
 globalThis.Date = new Proxy(Date, {
@@ -59,7 +87,7 @@ const orders = {
   jump(milliseconds) {
     offset += milliseconds;
   },
-  cpu: () => process.cpuUsage(),
+  spent: () => ({ cpu: process.cpuUsage(), written }),
   memory() {
     globalThis.gc();
     const { heapUsed, arrayBuffers, rss } = process.memoryUsage();

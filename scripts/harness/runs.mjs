@@ -32,7 +32,7 @@ export async function faults(stage, options) {
     ...calm(options, 10_000),
     byzantine: [{ bank: 3, strategies: ['falsify'], trigger: { kind: 'always' } }],
   });
-  const [, killed, cut, liar] = stage.members;
+  const [spared, killed, cut, liar] = stage.members;
   stage.network.set({ latencyMs: 10, loss: 0.01 });
   const first = stage.epoch();
   await Promise.race([first, stage.until('a signature', () => stage.signers.has(killed.index))]);
@@ -50,6 +50,7 @@ export async function faults(stage, options) {
   await stage.gathered();
   await stage.epoch();
   await stage.judge();
+  stage.expect(spared.rows === stage.epochs, `${spared.id}, to which nothing was done, lacks rows`);
   stage.expect(liar.report.acted.length > 0, 'the liar did not lie');
 }
 
@@ -96,6 +97,8 @@ export async function soak(stage, options) {
         store: member.storeBytes,
         ...(epoch % 5 === 4 && (await member.ask('memory'))),
       });
+    if (epoch % 25 === 24)
+      stage.note(`epoch ${epoch}: ${JSON.stringify(samples.map((quarters) => quarters.flat().at(-1)))}`);
   }
   for (const { id, index, lives } of members)
     for (const what of ['heap', 'rss', 'store']) {
@@ -113,27 +116,54 @@ export async function soak(stage, options) {
   await stage.judge();
 }
 
-/** Calm epochs, and then the same keys and books in the simulator. What links and the roll call add is shown, and not judged. */
+/** Bytes around a write: a record of TLS 1.3; a message of Noise and a header of yamux. */
+const AROUND = { tls: 22, libp2p: 30 };
+
+/** What all nodes wrote between two counts, by what it was for. */
+function account(before, after, around) {
+  const rows = {};
+  for (const [i, { written }] of after.spent.entries())
+    for (const [what, amounts] of Object.entries(written)) {
+      rows[what] ??= {};
+      for (const [name, amount] of Object.entries(amounts))
+        rows[what][name] = (rows[what][name] ?? 0) + amount - (before.spent[i].written[what]?.[name] ?? 0);
+    }
+  let rest = after.tcp - before.tcp;
+  for (const row of Object.values(rows)) {
+    row.total = row.bytes + row.frames + around * row.writes;
+    rest -= row.total;
+  }
+  return { ...rows, unexplained: { total: rest } };
+}
+
+/** Calm epochs, and then the same keys and books in the simulator. Judges TCP's payload, from the request to the last acknowledgement. */
 export async function wire(stage, options) {
   await stage.open(calm(options, 10_000), FOR_ALL);
   const { members, network, consortium, suite } = stage;
   const count = async () => {
-    await sleep(1000);
-    const used = await Promise.all(members.map((member) => member.ask('cpu')));
-    return [
-      stage.sent.bytes,
-      network.bytes,
-      (4 * mean(used.map(({ user, system }) => user + system))) / 1000,
-    ];
+    await sleep(1500);
+    for (;;) {
+      const tcp = network.bytes;
+      const spent = await Promise.all(members.map((member) => member.ask('spent')));
+      await sleep(50);
+      if (tcp === network.bytes)
+        return { tcp, spent, cpu: spent.reduce((ms, { cpu }) => ms + (cpu.user + cpu.system) / 1000, 0) };
+    }
   };
   const real = [];
   while (stage.epochs < (options.epochs ?? 3)) {
-    const [before, datasets, after] = [await count(), await stage.epoch(), await count()];
+    let before;
+    const datasets = await stage.epoch([], async () => {
+      before = await count();
+    });
+    const after = await count();
     const times = (msg) => members.map((member) => Date.parse(member.said(msg).at(-1).time));
     real.push([
       datasets,
       Math.max(...times('epoch sealed')) - Math.min(...times('epoch begun')),
-      ...after.map((each, i) => each - before[i]),
+      account(before, after, AROUND[options.transport]),
+      after.tcp - before.tcp,
+      after.cpu - before.cpu,
     ]);
   }
   await stage.judge();
@@ -147,15 +177,16 @@ export async function wire(stage, options) {
     suite,
     network: { ...networkPreset('synchronous', { banks: 4, latencyMs: 1 }), deltaMs: options.delta },
   });
-  for (const [epoch, [datasets, ms, messages, tcp, cpu]] of real.entries()) {
+  for (const [epoch, [datasets, ms, rows, tcp, cpu]] of real.entries()) {
     const start = process.cpuUsage();
     const { traffic, sealed } = simulation.runEpoch(epoch > 0 ? datasets : undefined);
     const { user, system } = process.cpuUsage(start);
     const [{ bytes }, simulated] = [traffic.total, (user + system) / 1000];
     const beside = (count) => `${count} (${(100 * (count / bytes - 1)).toFixed(1)} %)`;
     stage.note(
-      `epoch ${epoch}, bytes: simulator ${bytes}, messages ${beside(messages)}, TCP payload ${beside(tcp)}`,
+      `epoch ${epoch}, bytes: simulator ${bytes}, messages ${beside(rows.messages.bytes)}, TCP payload ${beside(tcp)}`,
     );
+    console.table(rows);
     stage.note(
       `epoch ${epoch}, ms: start to seal ${ms}, simulator's processor ${simulated.toFixed()}, ratio ${(ms / simulated).toFixed(2)}; nodes' processor ${cpu.toFixed()}`,
     );
@@ -164,8 +195,8 @@ export async function wire(stage, options) {
       `the simulator seals another epoch ${epoch}`,
     );
     stage.expect(
-      Math.abs(messages / bytes - 1) <= 0.05,
-      `the messages of epoch ${epoch} are not within 5 % of the simulator's bytes`,
+      Math.abs(tcp / bytes - 1) <= 0.05,
+      `the goal is missed: TCP's payload in epoch ${epoch}, ${beside(tcp)}, is not within 5 % of the simulator's bytes`,
     );
   }
 }

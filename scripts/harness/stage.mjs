@@ -2,7 +2,7 @@
 
 import { execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
-import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { csvLine } from '../../dist/cli/files/csv-text.js';
@@ -168,7 +168,7 @@ export class Stage {
   }
 
   /** Exports the next epoch's books, asks for it as an operator would, and waits until all but those `away` have written it. */
-  async epoch(away = []) {
+  async epoch(away = [], onExported) {
     const epoch = this.epochs++;
     const {
       schema: { fields },
@@ -179,8 +179,11 @@ export class Stage {
         fields.map((field, i) => formatValue(field, values[i])),
       );
       const lines = [fields.map(({ name }) => name), ...rows].map((cells) => `${csvLine(cells).trimEnd()}\n`);
-      writeFileSync(join(folder, liar ? 'books.csv' : `books-${epoch}.csv`), lines.join(''));
+      // A bank may be reading already, and half a file is a valid table.
+      writeFileSync(join(folder, 'export'), lines.join(''));
+      renameSync(join(folder, 'export'), join(folder, liar ? 'books.csv' : `books-${epoch}.csv`));
     }
+    await onExported?.();
     let again = 0;
     await this.until(`epoch ${epoch}`, () => {
       if (performance.now() > again && this.honest.every(({ next }) => next <= epoch)) {
@@ -253,6 +256,7 @@ export class Stage {
         `agreement: ${id} computed another result`,
       );
       const rows = new Set(sealed.filter(({ state }) => state === 'complete').map(({ epoch }) => epoch)).size;
+      member.rows = rows;
       this.note(
         `${id}: rows of ${rows} of ${this.epochs} epochs; lives: ${member.lives}; checkpoints taken: ${member.said('epochs skipped').length}`,
       );

@@ -170,7 +170,7 @@ export function replaceFile(path: string, content: string | Uint8Array): void {
 }
 
 /** In the same directory, so that a rename stays on one file system and is atomic. */
-const temporaryBeside = (target: string): string =>
+export const temporaryBeside = (target: string): string =>
   join(dirname(target), `${basename(target)}.tmp-${randomBytes(6).toString('hex')}`);
 
 /** Characters collected before a write to the file. */

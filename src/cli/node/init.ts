@@ -44,6 +44,7 @@ import { label } from '../summary/summary.js';
 import { failureLine, inputError, usageError } from '../terminal/cli-error.js';
 import { paintFor } from '../terminal/paint.js';
 import { printable } from '../terminal/printable.js';
+import { deferSignals, stoppedLate } from '../terminal/signals.js';
 
 interface InitFlags {
   readonly bank: string;
@@ -102,11 +103,16 @@ export async function initNode(file: string, flags: InitFlags): Promise<void> {
   const files = bankFiles(join(out, `${bank}.keystore.json`));
   const limit = kdfCost > DEFAULT_KEYSTORE_COST ? { maxKdfCost: kdfCost } : {};
   const made = existsSync(files.keystore) ? null : await newKeystore(files.keystore, flags, suite.bls);
+  const secrets = made?.secrets ?? (await openKeystore(files.keystore, { ...flags, ...limit }, suite.bls));
+  deferSignals((signal) =>
+    existsSync(config)
+      ? stoppedLate(signal)
+      : `concordat: stopped by ${signal}; the founding is not finished: keep all files, and run the same command again\n`,
+  );
   if (made) {
     writeNewFiles([{ path: files.keystore, text: made.text, mode: SECRET_FILE }]);
     showMnemonic(made.mnemonic);
   }
-  const secrets = made?.secrets ?? (await openKeystore(files.keystore, { ...flags, ...limit }, suite.bls));
   const agreed = {
     name: schema.name,
     schema,

@@ -85,6 +85,8 @@ export const configSchema = section({
   directory: v.optional(text, 'state'),
   /** Has a folder for each epoch, `000000` and so on, with `seal.json` and `epoch.json` at least. */
   results: v.optional(text, 'results'),
+  /** So many of the newest of these stay, and older ones are deleted; without it, all stay. */
+  keepResults: v.optional(whole(1)),
   /** Where fields are sensitive: each of these also gets `breaks-unmasked.csv`, which is never served. */
   unmaskedBreaks: v.optional(flag, false),
   /**

@@ -223,6 +223,7 @@ function onLink(event: LinkEvent, term: Term, { log, monitor }: Surroundings): v
     monitor.notice('info', `The link to ${peer} went down (${event.reason}).`);
   } else {
     const { reason: code, address, count } = event;
+    if (code === 'queue-full') term.repeat();
     monitor.linkRefused(code, count);
     monitor.notice(
       code === 'unreachable' ? 'info' : 'warn',

@@ -1,12 +1,13 @@
-import { existsSync, readdirSync, rmSync, statSync } from 'node:fs';
+import { existsSync, readdirSync, renameSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { equalBytes } from '../../crypto/encoding/bytes.js';
 import { sealDocument } from '../../protocol/seal/documents.js';
 import { jsonText } from '../files/artifacts.js';
 import { readJson } from '../files/input.js';
-import { replaceDirectory, replaceFile } from '../files/output.js';
+import { replaceDirectory, replaceFile, temporaryBeside } from '../files/output.js';
 import { type BankResult, outcomeFiles } from '../outcome/outcome-files.js';
-import { inputError } from '../terminal/cli-error.js';
+import { inputError, outputError } from '../terminal/cli-error.js';
+import { systemReason } from '../terminal/system-reason.js';
 import type { NodeConfig } from './config-schema.js';
 
 /** The folder of an epoch. */
@@ -51,9 +52,12 @@ export function readProgress(directory: string): Progress {
 export class Results {
   readonly progress: Progress;
   #isSwept = false;
+  #prunedAt = 0;
   readonly #waiting = new Map<number, BankResult & { readonly taking: Taking | null }>();
 
-  constructor(private readonly config: Pick<NodeConfig, 'results' | 'directory' | 'unmaskedBreaks'>) {
+  constructor(
+    private readonly config: Pick<NodeConfig, 'results' | 'directory' | 'unmaskedBreaks' | 'keepResults'>,
+  ) {
     this.progress = readProgress(config.directory);
   }
 
@@ -68,7 +72,7 @@ export class Results {
       this.#waiting.set(epoch, { ...result, taking });
   }
 
-  /** Removes what a process left that was killed while it wrote. */
+  /** Removes what a process left that was killed while it wrote, and what was pruned. */
   #sweep(): void {
     for (const folder of [this.config.results, this.config.directory].filter((each) =>
       statSync(each, { throwIfNoEntry: false })?.isDirectory(),
@@ -101,6 +105,35 @@ export class Results {
       this.save();
       this.#waiting.delete(epoch);
       onWritten(epoch, folder);
+    }
+  }
+
+  /**
+   * Deletes the oldest folder beyond `keepResults`, with all that is in it: one at a call, so that a backlog holds up no epoch. It goes
+   * as it came, by one rename. What is not the folder of an epoch that this node has passed is neither counted nor touched.
+   * @throws `OUTPUT_FAILED`
+   */
+  prune(onRemoved: (epoch: number) => void): void {
+    const { results, keepResults } = this.config;
+    const { published } = this.progress;
+    if (keepResults === undefined || this.#prunedAt === published || !existsSync(results)) return;
+    try {
+      this.#sweep();
+      const [oldest] = readdirSync(results, { withFileTypes: true })
+        .filter((entry) => entry.isDirectory() && /^(\d{6}|[1-9]\d{6,})$/.test(entry.name))
+        .map(({ name }) => Number(name))
+        .filter((epoch) => epoch < published)
+        .sort((a, b) => a - b)
+        .slice(0, -keepResults);
+      if (oldest === undefined) this.#prunedAt = published;
+      else {
+        const folder = folderOf(results, oldest);
+        renameSync(folder, temporaryBeside(folder));
+        onRemoved(oldest);
+        this.#sweep();
+      }
+    } catch (error) {
+      outputError(results, systemReason(error), { cause: error });
     }
   }
 

@@ -1,5 +1,14 @@
 import { equalBytes, joinBytes, utf8 } from '../../crypto/encoding/bytes.js';
-import { bool, decode, encode, fixed, nullable, oneOf, struct, u53 } from '../../crypto/encoding/encoding.js';
+import {
+  bool,
+  decode,
+  encode,
+  fixed,
+  nullable,
+  oneOf,
+  struct,
+  varint,
+} from '../../crypto/encoding/encoding.js';
 import { unlessRefused } from '../../crypto/encoding/error.js';
 
 const STAGES = ['idle', 'asks', 'ready', 'go'] as const;
@@ -31,10 +40,10 @@ export interface Call {
 /** No message of the protocol begins so, and one envelope of a signer in 2^72. */
 const MARK = joinBytes([Uint8Array.of(0xff), utf8('rollcall')]);
 const codec = struct<Call>({
-  epoch: u53,
+  epoch: varint,
   stage: oneOf(STAGES),
-  due: u53,
-  served: u53,
+  due: varint,
+  served: varint,
   consent: nullable(
     struct<Consent>({
       successor: fixed(32, 'successor'),

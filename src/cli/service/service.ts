@@ -163,6 +163,9 @@ export class Service {
     const { once, until = Number.POSITIVE_INFINITY } = this.options;
     this.#watchClock();
     const isWritten = await this.#publish();
+    await this.#attempt('results not pruned', () =>
+      this.#results.prune((old) => this.log.say('info', 'results pruned', { epoch: old })),
+    );
     // Who only made up for an epoch stays for the one that the others have come for.
     const hadOne = once && term.last && !(term.last.wasLate && term.roll.isWanted(epoch));
     if (this.#stopAt === null && isWritten && (hadOne || epoch > until)) this.stop();

@@ -36,8 +36,10 @@ interface Approach {
 
 const timeOf = (due: number): string | null => (due > 0 ? new Date(due).toJSON() : null);
 
-/** How often a node repeats its call. */
-const REPEAT_MS = 5000;
+/** How often a node repeats its call unprompted. Links tell when one may have been lost, so this is a last resort. */
+const REPEAT_MS = 60_000;
+/** The first time after a link came up: a bank that forwards a succession answers calls, but not two in four seconds. */
+const FIRST_REPEAT_MS = 5000;
 
 /** A node under one manifest, from the opening of its store and links to their closing: takes it from epoch to epoch. */
 export class Term {
@@ -89,7 +91,7 @@ export class Term {
     return banks.some((bank) => (this.roll.calls.get(bank)?.epoch ?? 0) < this.epoch);
   }
 
-  /** A link has come up: whoever is behind it may know nothing. */
+  /** A link has come up, or has given messages up: whoever is behind it may know nothing. */
   repeat(): void {
     this.#repeatAt = 0;
     this.around.wake();
@@ -329,7 +331,8 @@ export class Term {
     const bytes = encodeCall(call);
     if (equalBytes(bytes, this.#said) && performance.now() < this.#repeatAt) return;
     this.roll.calls.set(this.era.manifest.indexOf(config.bank), call);
-    [this.#said, this.#repeatAt] = [bytes, performance.now() + REPEAT_MS];
+    this.#said = bytes;
+    this.#repeatAt = performance.now() + (this.#repeatAt === 0 ? FIRST_REPEAT_MS : REPEAT_MS);
     engine.call(bytes);
   }
 

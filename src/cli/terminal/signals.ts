@@ -39,8 +39,9 @@ let isDeferring = false;
 /**
  * From here on signals that ask to stop wait until the files that are being written are in place. Before, they end the command
  * at once, and nothing has been written.
+ * @param farewell what is said then, for a command of the main thread that is not done with its first files; the first call decides
  */
-export function deferSignals(): void {
+export function deferSignals(farewell = stoppedLate): void {
   if (isDeferring) return;
   isDeferring = true;
   if (!isMainThread) {
@@ -51,7 +52,7 @@ export function deferSignals(): void {
   // Writing does not return to the loop that hears signals: they are heard after it.
   for (const [signal, code] of STOP_SIGNALS)
     process.once(signal, () => {
-      process.stderr.write(stoppedLate(signal));
+      process.stderr.write(farewell(signal));
       process.exit(code);
     });
 }

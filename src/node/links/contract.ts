@@ -94,7 +94,7 @@ export type LinkRefusal = keyof typeof LINK_REFUSALS;
 
 /** What a log should say. */
 export type LinkEvent =
-  /** The bank of this name has proven itself, from or at `address`. */
+  /** The bank of this name has proven itself, from or at `address`. Told again, with no `down` between, if it restarted unnoticed. */
   | { readonly type: 'up'; readonly bank: string; readonly address: string }
   /** Its link has ended. */
   | { readonly type: 'down'; readonly bank: string; readonly reason: LinkRefusal | 'closed' }

@@ -41,6 +41,8 @@ interface Current {
   renewal: Uint8Array | null;
   renewals: number;
   beats: number;
+  /** Whether anything was written since the last heartbeat was due. */
+  spoke: boolean;
 }
 
 /** All between this bank and one other that outlasts a connection: the queue, the numbers of messages, the counters. */
@@ -113,6 +115,7 @@ export class Peer {
       renewal: null,
       renewals: 0,
       beats: 0,
+      spoke: false,
     };
     link.owner = {
       greeting: (greeting) => this.#renewed(current, greeting),
@@ -128,11 +131,13 @@ export class Peer {
       link.end('closed');
       return;
     }
-    if (run !== this.#run) [this.#run, this.#delivered] = [run, 0];
+    const isNewRun = run !== this.#run;
+    if (isNewRun) [this.#run, this.#delivered] = [run, 0];
     this.#current = current;
     old?.link.end('closed');
     this.#schedule(queueMicrotask);
-    if (old) return;
+    // A bank that restarted behind a half-open link has forgotten what it was told: its host has to hear of that.
+    if (old && !isNewRun) return;
     this.reason = null;
     this.#counts.connects++;
     this.#counts.since = Date.now();
@@ -152,7 +157,8 @@ export class Peer {
     current.renewals = 0;
     if (Date.now() >= current.expires) current.link.end('expired');
     current.link.beat();
-    this.flush(true);
+    this.flush(!current.spoke);
+    current.spoke = false;
   }
 
   close(): void {
@@ -185,6 +191,7 @@ export class Peer {
       } else if (!this.#begin(current, put)) break;
     }
     this.#sent.framedBytes += size;
+    current.spoke ||= size > 0;
     if (size > 0) current.link.write(Buffer.concat(parts, size));
     if (size >= BATCH_BYTES) this.#schedule(setImmediate);
   }

@@ -13,7 +13,7 @@ const MAX_GUARDS = 16;
  * A file that says which process has a bank's store open. A bank that runs twice signs twice, and is then proven faulty.
  *
  * The file appears with its content, by a hard link, and only if there is none. What a process left behind that runs no
- * more is taken away, by one process at a time. One that cannot be asked, of another machine or container, stays: its
+ * more is taken away, by one process at a time. One that cannot be known to have ended, as of another machine, stays: its
  * operator has to. The lock keeps out mistakes; it does not replace giving each bank one place to run.
  */
 export class Lock {
@@ -93,10 +93,18 @@ class Clearing {
 
 function ownerOf(text: string): ProcessName | null {
   try {
-    const { host, pid, started, machine = '', namespace = '' } = JSON.parse(text) as Record<string, unknown>;
-    if (typeof machine !== 'string' || typeof namespace !== 'string') return null;
+    const {
+      host,
+      pid,
+      started,
+      machine = '',
+      namespace = '',
+      flock = '',
+    } = JSON.parse(text) as Record<string, unknown>;
+    if (typeof machine !== 'string' || typeof namespace !== 'string' || typeof flock !== 'string')
+      return null;
     if (typeof host !== 'string' || typeof started !== 'string' || !Number.isSafeInteger(pid)) return null;
-    return { host, pid: pid as number, started, machine, namespace };
+    return { host, pid: pid as number, started, machine, namespace, flock };
   } catch {
     return null;
   }

@@ -14,6 +14,8 @@ export interface ProcessName {
   readonly machine?: string;
   /** Where the number is this process's: containers of one machine number theirs apart. Empty or missing as above. */
   readonly namespace?: string;
+  /** Boot, device and inode of a file on which the process has an exclusive `flock(2)` for life; else empty or missing. */
+  readonly flock?: string;
 }
 
 /** What a lock has to know of processes. */
@@ -30,6 +32,8 @@ export interface System {
   readonly platform: string;
   readonly host: string;
   readonly pid: number;
+  /** A descriptor that whoever started this process opened for it alone, and tried to `flock`. */
+  readonly flockFd?: string | undefined;
   /** What a file of the system has, trimmed; empty where there is none. */
   read(path: string): string;
   /** What a symbolic link of the system says; empty where there is none. */
@@ -46,6 +50,9 @@ const WHOLE_MACHINE = 'pid:[4026531836]';
  * with the same host name, `/etc/machine-id` and pid namespace, and either of this boot, or of an earlier one and in no
  * container. Elsewhere host name and number have to do: systems without pid namespaces show every process, but two
  * machines of one name would pass for one.
+ *
+ * One that cannot be seen has ended if this process has the exclusive `flock` that it had: a kernel gives that to one at a time, whatever
+ * their containers, and takes it from none that lives, even paused. That it is held is read from the kernel, by `proc_pid_fdinfo(5)`.
  */
 export function processesOf(system: System): Processes {
   const { platform, host, pid } = system;
@@ -57,23 +64,29 @@ export function processesOf(system: System): Processes {
   };
   const [started, machine] = [startOf(pid), system.read('/etc/machine-id')];
   const namespace = system.link('/proc/self/ns/pid');
+  const described = system.flockFd ? system.read(`/proc/self/fdinfo/${system.flockFd}`) : '';
+  const file = /^lock:\s+\d+: FLOCK\s+ADVISORY\s+WRITE\s+\d+ (\S+) /m.exec(described)?.[1];
+  const flock = file && started ? `${bootOf(started)}/${file}` : '';
+  const isSeenRunning = (name: ProcessName): boolean | null => {
+    if (name.host !== host || (name.machine ?? '') !== machine) return null;
+    if ((name.namespace ?? '') !== namespace || (platform === 'linux' && namespace === '')) return null;
+    if (bootOf(name.started) !== bootOf(started))
+      return machine !== '' && namespace === WHOLE_MACHINE ? false : null;
+    try {
+      system.probe(name.pid);
+    } catch (error) {
+      if (systemCode(error) === 'ESRCH') return false;
+      if (systemCode(error) !== 'EPERM') return null;
+    }
+    // A number is given out again: it is the same process only if it started then.
+    const now = startOf(name.pid);
+    return now === '' || name.started === '' || now === name.started;
+  };
   return {
-    self: { host, pid, started, machine, namespace },
-    isRunning(name) {
-      if (name.host !== host || (name.machine ?? '') !== machine) return null;
-      if ((name.namespace ?? '') !== namespace || (platform === 'linux' && namespace === '')) return null;
-      if (bootOf(name.started) !== bootOf(started))
-        return machine !== '' && namespace === WHOLE_MACHINE ? false : null;
-      try {
-        system.probe(name.pid);
-      } catch (error) {
-        if (systemCode(error) === 'ESRCH') return false;
-        if (systemCode(error) !== 'EPERM') return null;
-      }
-      // A number is given out again: it is the same process only if it started then.
-      const now = startOf(name.pid);
-      return now === '' || name.started === '' || now === name.started;
-    },
+    self: { host, pid, started, machine, namespace, ...(flock && { flock }) },
+    isRunning: (name) =>
+      isSeenRunning(name) ??
+      (flock !== '' && name.flock === flock && name.started !== started ? false : null),
   };
 }
 
@@ -84,6 +97,7 @@ export const nodeProcesses: Processes = processesOf({
   platform: process.platform,
   host: hostname(),
   pid: process.pid,
+  flockFd: process.env.CONCORDAT_FLOCK_FD,
   read: (path) => orEmpty(() => readFileSync(path, 'utf8').trim()),
   link: (path) => orEmpty(() => readlinkSync(path)),
   probe: (pid) => process.kill(pid, 0),

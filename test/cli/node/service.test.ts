@@ -1,4 +1,4 @@
-import { chmodSync, cpSync, existsSync, readdirSync, rmSync, utimesSync } from 'node:fs';
+import { chmodSync, cpSync, existsSync, mkdirSync, readdirSync, rmSync, utimesSync } from 'node:fs';
 import { pino } from 'pino';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { run } from '../../../src/cli/commands/run.js';
@@ -7,6 +7,7 @@ import { configSchema } from '../../../src/cli/service/config-schema.js';
 import { keepForwarded } from '../../../src/cli/service/forwarding.js';
 import { inspect, type Scope } from '../../../src/cli/service/inspect.js';
 import * as logger from '../../../src/cli/service/logger.js';
+import { Results } from '../../../src/cli/service/results.js';
 import { eraAfter, firstEra } from '../../../src/cli/service/succession.js';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { nodeFileSystem } from '../../../src/node/log/file-system.js';
@@ -60,8 +61,10 @@ describe('nodes in service', () => {
     for (const { ended } of world.nodes.values()) expect(await ended).toBe(true);
     world.onLine = () => {};
     for (const bank of BANKS) cpSync(world.at(`${bank}/unclosed`), world.at(`${bank}/state/from-0/log`));
+    world.write('c/node.json', { ...world.json('c/node.json'), keepResults: 1 });
     await world.start('abcd', { once: true });
     for (const { ended } of world.nodes.values()) expect(await ended).toBe(true);
+    expect(readdirSync(world.at('c/results'))).toEqual(['000001']);
     expect(readdirSync(world.at('d/results'))).toEqual(['000000', '000001']);
     expect(world.lines.filter(({ msg }) => msg === 'epoch begun')).toHaveLength(8);
   });
@@ -205,6 +208,28 @@ describe('nodes in service', () => {
     await world.halt();
     for (const stop of stops) await stop();
     for (const signer of signers) await signer.close();
+  });
+});
+
+describe('results', () => {
+  it('are pruned only on request, oldest first, and nothing else is', () => {
+    const others = ['000003.kept', '000009', '2024'];
+    for (const name of ['000000', '000001', '000002', '000007', ...others])
+      mkdirSync(world.at(`results/${name}/inner`), { recursive: true });
+    world.write('progress.json', { published: 8, served: 0, since: 0 });
+    const pruned = (keepResults?: number): number[] => {
+      const results = new Results({
+        results: world.at('results'),
+        directory: world.path,
+        unmaskedBreaks: false,
+        keepResults,
+      });
+      const epochs: number[] = [];
+      for (let turn = 0; turn < 9; turn++) results.prune((epoch) => epochs.push(epoch));
+      return epochs;
+    };
+    expect([pruned(), pruned(4), pruned(2)]).toEqual([[], [], [0, 1]]);
+    expect(readdirSync(world.at('results')).sort()).toEqual(['000002', '000007', ...others].sort());
   });
 });
 

@@ -22,10 +22,15 @@ describe.each([
   async function rogue(rig: Rig, to: End) {
     const carrier = await open({ host: '127.0.0.1', port: 0 }, () => ({ left() {}, secured() {} }));
     rig.cleanups.push(() => carrier.close());
-    const greet = async ({ signer = rig.signer('a', 0), transport = kind, key = carrier.key } = {}) =>
+    const greet = async ({
+      signer = rig.signer('a', 0),
+      transport = kind,
+      key = carrier.key,
+      run = 0,
+    } = {}) =>
       greetingFrame({
         consortium: rig.cast.manifest.consortiumId,
-        run: new Uint8Array(16),
+        run: new Uint8Array(16).fill(run),
         endorsement: await signer.endorse(transport, key),
       });
     const call = async (...frames: Uint8Array[]) => {
@@ -68,6 +73,19 @@ describe.each([
       expect(await refused('handshake', frameHeader('greeting', 0))).toBe(0);
       await call(await greet(), message('true'));
       await rig.hears(b, ['0:true']);
+    }));
+
+  it('a bank that restarts behind a half-open link is told as up again; one that only calls again is not', () =>
+    Rig.run(create, async (rig) => {
+      const b = await rig.bank('b');
+      const { greet, call } = await rogue(rig, b);
+      const ups: number[] = [];
+      for (const run of [0, 0, 1]) {
+        const line = await call(await greet({ run }));
+        await rig.until('it is let in', () => line.heard > 0);
+        ups.push(b.events.filter(({ type }) => type === 'up').length);
+      }
+      expect(ups).toEqual([1, 1, 2]);
     }));
 
   it('a bank that breaks the rules of frames is cut off', () =>

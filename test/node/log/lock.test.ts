@@ -133,12 +133,14 @@ describe('processes', () => {
   /** A Linux with processes by number and start. */
   const linux = (
     processes: Record<number, number>,
-    { namespace = MACHINE, machine = 'm', boot = 'boot-1', host = 'here' } = {},
+    { namespace = MACHINE, machine = 'm', boot = 'boot-1', host = 'here', lock = '' } = {},
   ): System => ({
     platform: 'linux',
     host,
     pid: 1,
+    flockFd: '9',
     read: (path) => {
+      if (path === '/proc/self/fdinfo/9') return `pos:\t0\n${lock && `lock:\t1: ${lock} 0 EOF`}`;
       if (path === BOOT) return boot;
       if (path === '/etc/machine-id') return machine;
       const start = processes[Number(/^\/proc\/(\d+)\/stat$/.exec(path)?.[1])];
@@ -180,6 +182,28 @@ describe('processes', () => {
       expect(view.isRunning(other), JSON.stringify([view.self, other])).toBeNull();
     // Its own container, as far as it can see: what had its number there before runs no more.
     expect(container.isRunning(nameIn(linux({ 1: 11 }, inside)))).toBe(false);
+  });
+
+  it('of another container have ended only if the same kernel has given their exclusive flock to this one', async () => {
+    const lock = 'FLOCK  ADVISORY  WRITE 0 fe:00:77';
+    const following = async (old: object, next: object) => {
+      const disk = new Disk();
+      await take(disk, processesOf(linux({ 1: 10 }, { namespace: 'pid:[1]', host: 'old', lock, ...old })));
+      return take(disk, processesOf(linux({ 1: 20 }, { namespace: 'pid:[2]', lock, ...next })));
+    };
+    expect(await following({}, {})).toBe('taken');
+    const [none, shared] = [{ lock: '' }, { lock: lock.replace('WRITE', 'READ') }];
+    for (const [old, next] of [
+      [none, {}],
+      [{}, none],
+      [none, none],
+      [shared, shared],
+      [{}, { lock: `${lock}8` }],
+      [{}, { boot: 'boot-2' }],
+    ] as const)
+      expect(await following(old, next), JSON.stringify([old, next])).toBe('LOG_LOCKED');
+    const holder = processesOf(linux({ 1: 10 }, { lock }));
+    expect(holder.isRunning(holder.self)).toBe(true);
   });
 
   it('of systems that tell nothing are known by host and number', () => {
