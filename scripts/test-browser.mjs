@@ -1,12 +1,12 @@
 // What `npm run test:browser` runs: bundles the core for a browser, which fails where anything of Node's leaks in, runs
-// one epoch in headless Chromium and the same one here, and compares; then the tests of the report's page. Needs the
+// one epoch in headless Chromium and the same one here, and compares; then the tests of the pages. Needs the
 // built `dist`.
 import assert from 'node:assert/strict';
-import { existsSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { build } from 'esbuild';
 import { chromium } from 'playwright-core';
 import { startVitest } from 'vitest/node';
+import { findBrowser } from './chromium.mjs';
 
 const root = resolve(import.meta.dirname, '..');
 const entry = join(root, 'test', 'browser', 'epoch.js');
@@ -86,13 +86,6 @@ async function bundle() {
   assert.deepEqual(foreign, [], 'the bundle has modules from outside');
   const [{ text, contents }] = outputFiles;
   return { code: text, bytes: contents.length, modules: Object.keys(metafile.inputs).length };
-}
-
-/** The browser to use: the one named, else one of the system, else one that playwright installed; null for none. */
-function findBrowser() {
-  const system = ['chromium', 'chromium-browser', 'google-chrome'].map((name) => `/usr/bin/${name}`);
-  const candidates = process.env.CHROMIUM ? [process.env.CHROMIUM] : [...system, chromium.executablePath()];
-  return candidates.find((path) => path && existsSync(path)) ?? null;
 }
 
 async function runInBrowser() {

@@ -4,6 +4,7 @@ import { addCompare } from '../compare/command.js';
 import { addDecide } from '../decide/decide.js';
 import { addLog } from '../log/command.js';
 import { addNode } from '../node/command.js';
+import { addPlayground } from '../playground/command.js';
 import { addRotate } from '../rotate/command.js';
 import { addSchema } from '../schema/command.js';
 import { addSigner } from '../signer/command.js';
@@ -30,6 +31,7 @@ const COMMANDS: Readonly<Record<string, AddCommand>> = {
   simulate: addSimulate,
   decide: addDecide,
   compare: addCompare,
+  playground: addPlayground,
   verify: addVerify,
   keygen: addKeygen,
   ceremony: addCeremony,

@@ -1,12 +1,13 @@
 import { html } from './html.js';
 
 /** Colours on paper and on a light screen. Texts have a contrast of 4.5 at least, marks of 3. */
-const LIGHT = html`--page: #f6f6f4; --card: #ffffff; --line: #dedcd4; --ink: #191914; --soft: #5b5a53;
+export const LIGHT = html`--page: #f6f6f4; --card: #ffffff; --line: #dedcd4; --ink: #191914; --soft: #5b5a53;
   --blue: #2563b8; --green: #19794b; --teal: #0b7480; --amber: #965b00; --red: #bd2f2f;
   --inputs: #2563b8; --draft: #8a5a2b; --slices: #7a49bd; --votes: #19794b; --records: #0b7480;
   --result: #b8417f; --view: #965b00; --proof: #bd2f2f; --shade: rgb(0 0 0 / .2);`;
 
-const DARK = html`--page: #121211; --card: #1b1b19; --line: #383731; --ink: #f2f1ea; --soft: #aeada3;
+/** The same on a dark screen. */
+export const DARK = html`--page: #121211; --card: #1b1b19; --line: #383731; --ink: #f2f1ea; --soft: #aeada3;
   --blue: #6ea8f5; --green: #4fc08a; --teal: #45bccb; --amber: #e3a743; --red: #f07c7c;
   --inputs: #6ea8f5; --draft: #cf9d6c; --slices: #b190ee; --votes: #4fc08a; --records: #45bccb;
   --result: #ee86b8; --view: #e3a743; --proof: #f07c7c; --shade: rgb(255 255 255 / .28);`;

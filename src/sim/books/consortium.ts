@@ -48,7 +48,8 @@ export function freshBytes(): Uint8Array {
 /** The BLS keys of those that were made here, of their secrets. */
 const possessed = new WeakMap<BankKeys, ProvenKey>();
 
-function keysFrom(bls: Bls, secrets: BankSecrets): BankKeys {
+/** The keys that belong to these secrets. */
+export function keysFrom(bls: Bls, secrets: BankSecrets): BankKeys {
   const keys = { secrets, publicKeys: publicKeys(bls, secrets) };
   possessed.set(keys, secrets.use('bls', ProvenKey.ofSecret));
   return keys;

@@ -5,6 +5,7 @@ import type { Consortium } from '../books/consortium.js';
 import type { Partition } from '../network/network.js';
 import { networkPreset } from '../network/presets.js';
 import { Random } from '../network/random.js';
+import type { TraceEvent } from '../network/trace.js';
 import { trafficBetween, type Volume } from '../network/traffic.js';
 import { type SimNode, World } from '../network/world.js';
 import { ConductWatch } from '../replication/conduct-watch.js';
@@ -21,23 +22,35 @@ export const LATENCY_MS = 50;
 /** 100 Mbit/s for each bank. */
 export const UPLINK_BYTES_PER_MS = 12_500;
 /** By then a leader is there. What it took is not counted. */
-const BEGIN_MS = 15_000;
+export const BEGIN_MS = 15_000;
 /** A run is given up when nobody was answered for so long. */
 export const PATIENCE_MS = 120_000;
 /** After the last answer: for the last replicas to execute, and for the last checkpoint. */
 const TAIL_MS = 8 * LATENCY_MS;
 const maxEvents = Number.MAX_SAFE_INTEGER;
 
+/** Who looks on at a run. Nodes after the replicas are clients. */
+export interface Onlooker {
+  readonly onTrace: (event: TraceEvent) => void;
+  /** An honest replica has committed an entry, in the event last told of. */
+  readonly onCommit: (replica: number, index: number, payload: Uint8Array) => void;
+}
+
 /** The oracle, which also weighs what is ordered. */
 class Scales extends ReplicationOracle {
   entries = 0;
   bytes = 0;
+
+  constructor(private readonly onlooker?: Onlooker) {
+    super();
+  }
 
   override committed(replica: number, index: number, payload: Uint8Array): void {
     if (index > this.last && payload.length > 0) {
       this.entries++;
       this.bytes += payload.length;
     }
+    this.onlooker?.onCommit(replica, index, payload);
     super.committed(replica, index, payload);
   }
 }
@@ -61,13 +74,18 @@ export class EngineRuns {
     this.#first = { leader: status.leader ?? 0, view: status.view, liars };
   }
 
+  /** Who leads when the workload begins. */
+  get leader(): number {
+    return this.#first.leader;
+  }
+
   /** Runs the workload under one of {@link FAULTS}. The first batch goes alone, the others when it is answered. */
-  run(fault: string): Omit<OperationsRow, 'textbook'> {
+  run(fault: string, onlooker?: Onlooker): Omit<OperationsRow, 'textbook'> {
     const { down, cutOffMs, lie } = FAULTS[fault]!;
     const { leader, view, liars } = this.#first;
     const replicas = this.#setups.length;
     const followers = [...this.#setups.keys()].filter((index) => index !== leader);
-    const oracle = new Scales();
+    const oracle = new Scales(onlooker);
     const faulty = lie ? [{ replica: leader, adversaries: [fault] }] : [];
     const scenario = drawReplicationScenario(1, { replicas, clients: CLIENTS, faulty });
     const { engine, authenticator } = this.#setups[leader]!;
@@ -103,6 +121,7 @@ export class EngineRuns {
     const world: World = begun(
       [...this.#setups.map(({ index }) => honest.get(index) ?? liar!), ...clients],
       cutOffMs ? [{ fromMs: BEGIN_MS, untilMs: BEGIN_MS + cutOffMs, groups: [[leader], followers] }] : [],
+      onlooker,
     );
     for (const index of down?.(leader, followers) ?? []) world.stop(index);
     const before = world.traffic;
@@ -181,7 +200,7 @@ export class EngineRuns {
 }
 
 /** A world at the moment at which the workload begins. */
-function begun(nodes: readonly SimNode[], partitions: readonly Partition[]): World {
+function begun(nodes: readonly SimNode[], partitions: readonly Partition[], onlooker?: Onlooker): World {
   const network = {
     ...networkPreset('synchronous', { banks: nodes.length, latencyMs: LATENCY_MS }),
     latencyMs: { min: LATENCY_MS, max: LATENCY_MS },
@@ -189,7 +208,13 @@ function begun(nodes: readonly SimNode[], partitions: readonly Partition[]): Wor
     bandwidthBytesPerMs: UPLINK_BYTES_PER_MS,
     partitions,
   };
-  const world = new World({ nodes, network, random: new Random(1), label: () => 'message' });
+  const world = new World({
+    nodes,
+    network,
+    random: new Random(1),
+    label: () => 'message',
+    ...(onlooker && { onTrace: onlooker.onTrace }),
+  });
   // The clock of a world in which nothing happens stands still.
   world.after(BEGIN_MS, () => {});
   world.run({ maxTimeMs: BEGIN_MS, maxEvents });

@@ -3,6 +3,7 @@ import type { Dataset, Entry } from '../../data/records/dataset.js';
 import { expectTolerance, quorum } from '../../protocol/consortium/quorum.js';
 import type { NetworkModel } from '../network/network.js';
 import type { Random } from '../network/random.js';
+import type { TraceEvent } from '../network/trace.js';
 import { maxBytesPerBank, type Traffic } from '../network/traffic.js';
 import { type NodeEffects, type RunEnd, type SimNode, World } from '../network/world.js';
 import { NaiveMail } from './naive-mail.js';
@@ -21,6 +22,8 @@ export interface NaiveOptions {
   readonly silent?: readonly number[];
   /** What a message of records is on the wire; itself when left out. */
   readonly pack?: (message: Uint8Array) => Uint8Array;
+  /** Is told of every event. */
+  readonly onTrace?: (event: TraceEvent) => void;
 }
 
 /** What naive broadcast came to. */
@@ -72,6 +75,7 @@ export function runNaive(options: NaiveOptions): NaiveResult {
     network,
     random,
     label: (bytes) => mail.read(bytes).type,
+    ...(options.onTrace && { onTrace: options.onTrace }),
   });
   const end = world.run({ maxTimeMs: Number.MAX_SAFE_INTEGER, maxEvents: MAX_EVENTS });
   const speaking = nodes.filter((_, i) => !silent.has(i));

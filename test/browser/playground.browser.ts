@@ -1,0 +1,106 @@
+import { type ChildProcess, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { readFileSync } from 'node:fs';
+import { createRequire } from 'node:module';
+import { type Browser, chromium, type Page } from 'playwright-core';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+
+const AXE = readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8');
+let command: ChildProcess;
+let browser: Browser;
+let page: Page;
+const troubles: string[] = [];
+
+const shows = (selector: string, hasText: string | RegExp) => page.locator(selector, { hasText }).waitFor();
+const picture = () => page.evaluate(`document.querySelector('canvas + canvas').toDataURL()`);
+
+beforeAll(async () => {
+  command = spawn(process.execPath, ['dist/cli/main.js', 'playground', '--json'], {
+    stdio: ['ignore', 'pipe', 'inherit'],
+  });
+  const { url } = JSON.parse(String(await once(command.stdout!, 'data'))) as { url: string };
+  browser = await chromium.launch({
+    executablePath: process.env.CHROMIUM!,
+    chromiumSandbox: process.getuid?.() !== 0,
+    args: ['--disable-gpu'],
+  });
+  page = await browser.newPage({ reducedMotion: 'reduce' });
+  page.setDefaultTimeout(100_000);
+  page.on(
+    'request',
+    (request) => request.url() === url || request.url().startsWith('blob:') || troubles.push(request.url()),
+  );
+  page.on('pageerror', (error) => troubles.push(String(error)));
+  page.on('console', (message) => message.type() === 'error' && troubles.push(message.text()));
+  await page.goto(`${url}#banks=1000`);
+  await page.evaluate(AXE);
+});
+afterAll(async () => {
+  command?.kill();
+  await browser?.close();
+});
+
+describe('the playground, in one visit by keyboard', () => {
+  it('runs nothing for a link beyond its bounds', async () => {
+    await shows('#problem', 'from 4 to 31');
+    expect(page.workers()).toEqual([]);
+  });
+
+  it('puts the form into the link, and can be stopped in a large run', async () => {
+    await page.fill('[name=banks]', '31');
+    await page.keyboard.press('Enter');
+    await shows('#status', 'Computing');
+    await page.keyboard.press('Tab');
+    await page.keyboard.press('Enter');
+    await shows('#status', 'Stopped');
+    await page.press('#share', 'Enter');
+    await shows('#shared', /#banks=31$/);
+  });
+
+  it('runs an attack in a worker, and stands still for who wants less motion', async () => {
+    await page.getByRole('link', { name: 'Equivocation' }).press('Enter');
+    await shows('#status', 'All four');
+    expect(page.workers()).toHaveLength(1);
+    await shows('#row-concordat', '✔');
+    await shows('#row-raft', 'Honest banks disagree');
+    expect(await page.inputValue('#position')).toBe('0');
+    expect(await page.locator('.caught, .done').count()).toBe(0);
+  });
+
+  it('steps forth and back, plays and pauses', async () => {
+    const first = await picture();
+    await page.press('#step', 'Enter');
+    await shows('#moment', '“open”');
+    expect(await picture()).not.toBe(first);
+    await page.press('#back', 'Enter');
+    await shows('#moment', /^0 ms/);
+    await page.press('#play', 'Space');
+    await shows('#moment', 'Latest');
+    await page.keyboard.press('Space');
+    await shows('#play', 'Play');
+    await page.press('#position', 'End');
+    expect(await page.locator('.liar.caught, .done').count()).toBe(4);
+  });
+
+  it.each([
+    [1280, 'light'],
+    [320, 'dark'],
+  ] as const)('passes axe and does not scroll sideways at %i pixels, %s', async (width, colorScheme) => {
+    await page.setViewportSize({ width, height: 800 });
+    await page.emulateMedia({ colorScheme });
+    const violations = `axe.run({ rules: { 'target-size': { enabled: true } } }).then(({ violations }) => violations.map(({ id, nodes }) => id + ' ' + nodes[0].html))`;
+    expect(await page.evaluate(violations)).toEqual([]);
+    expect(await page.evaluate('document.documentElement.scrollWidth')).toBe(width);
+  });
+
+  it('shows two first batches among the honest banks of Raft', async () => {
+    await page.press('[value=concordat]', 'ArrowLeft');
+    await page.press('#end', 'Enter');
+    await shows('#about', 'trusts its leader');
+    expect(
+      new Set(await page.locator('#holdings td:nth-child(3)', { hasText: /\w/ }).allTextContents()).size,
+    ).toBe(2);
+  });
+
+  it('has fetched nothing, and nothing has failed', () => expect(troubles).toEqual([]));
+});
