@@ -29,6 +29,7 @@ describe('help', () => {
     [['reveal']],
     [['log', 'compact']],
     [['spar']],
+    [['playground']],
     [['rotate']],
     [['rotate', 'start']],
     [['sign']],

@@ -17,7 +17,8 @@ let isBusy = false;
 const radioOf = (protocol) => $(`#protocols [value=${protocol}]`);
 const hintOf = (select) => select.selectedOptions[0].dataset.hint;
 const chosen = () => `#${fragmentOf(read(String(new URLSearchParams(new FormData(form)))))}`;
-const read = (fragment) => readScenario(fragment, (name) => [...fields[name].options].map(({ value }) => value));
+const read = (fragment) =>
+  readScenario(fragment, (name) => [...fields[name].options].map(({ value }) => value));
 
 function setStatus(text, busy = false) {
   isBusy = busy;
@@ -43,12 +44,14 @@ function watch(protocol) {
 }
 
 function explainForm() {
-  for (const select of form.querySelectorAll('select')) $(`#hint-${select.name}`).textContent = hintOf(select);
+  for (const select of form.querySelectorAll('select'))
+    $(`#hint-${select.name}`).textContent = hintOf(select);
   $('#shared').textContent = '';
   if (!fields.banks.validity.valid) return;
   const banks = fields.banks.valueAsNumber;
   fields.liars.max = banks - 1;
-  $('#bearable').textContent = `${banks} banks bear ${counted(maxFaults(banks), 'liar')}. With more, nothing is promised: try it.`;
+  $('#bearable').textContent =
+    `${banks} banks bear ${counted(maxFaults(banks), 'liar')}. With more, nothing is promised: try it.`;
 }
 
 function fillForm(scenario) {
@@ -88,7 +91,8 @@ function run() {
   try {
     const scenario = read(location.hash.slice(1));
     const title = $('.gallery [aria-current=true] strong')?.textContent;
-    $('#title').textContent = `${title ? `${title}: ` : ''}${scenario.banks} banks, ${scenario.liars > 0 ? counted(scenario.liars, 'liar') : 'all honest'}`;
+    $('#title').textContent =
+      `${title ? `${title}: ` : ''}${scenario.banks} banks, ${scenario.liars > 0 ? counted(scenario.liars, 'liar') : 'all honest'}`;
     fillForm(scenario);
     compute(scenario);
   } catch (error) {
@@ -123,8 +127,7 @@ $('#share').onclick = async () => {
     $('#shared').textContent = `Copy this: ${href}`;
   }
 };
-for (const card of cards)
-  card.addEventListener('click', () => card.hash === location.hash && runInView());
+for (const card of cards) card.addEventListener('click', () => card.hash === location.hash && runInView());
 $('#stop').onclick = () => stop('Stopped.');
 $('#protocols').onchange = ({ target }) => watch(target.value);
 addEventListener('hashchange', runInView);

@@ -16,7 +16,13 @@ export function momentOf(film, time) {
   const banks = Array.from({ length: film.banks }, () => ({ state: '–', decided: [], sent: 0, received: 0 }));
   for (const change of film.changes) if (change.at <= time) Object.assign(banks[change.bank], change);
   for (const [index, bank] of banks.entries())
-    bank.roles = [index === leader && 'leader', film.liars.includes(index) && 'liar', bank.proven && 'caught', bank.done && 'done', bank.state === 'crashed' && 'crashed'].filter(Boolean);
+    bank.roles = [
+      index === leader && 'leader',
+      film.liars.includes(index) && 'liar',
+      bank.proven && 'caught',
+      bank.done && 'done',
+      bank.state === 'crashed' && 'crashed',
+    ].filter(Boolean);
   const { arrives, from, to, kind, bytes } = film.flights;
   const arrived = countUpTo(arrives, time);
   const kinds = film.kinds.map(() => 0);

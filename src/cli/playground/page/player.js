@@ -13,7 +13,9 @@ const WORDS_MS = 250;
 const calm = matchMedia('(prefers-reduced-motion: reduce)');
 
 /** A film waits until its stage is seen. */
-const sight = new IntersectionObserver((seen) => film && seen.at(-1).intersectionRatio >= 0.5 && start(), { threshold: 0.5 });
+const sight = new IntersectionObserver((seen) => film && seen.at(-1).intersectionRatio >= 0.5 && start(), {
+  threshold: 0.5,
+});
 
 let film;
 let stage;
@@ -45,7 +47,9 @@ function showWords() {
   const last = moment.arrived - 1;
   const step = film.kinds[kind[last]];
   const clock = `${grouped(Math.floor(time))} ms, ${grouped(moment.arrived)} of ${grouped(from.length)} messages delivered.`;
-  const latest = step ? ` Latest: ${bankName(from[last])} to ${bankName(to[last])}, “${step.name}” (${step.meaning}), ${byteSize(bytes[last])}.` : '';
+  const latest = step
+    ? ` Latest: ${bankName(from[last])} to ${bankName(to[last])}, “${step.name}” (${step.meaning}), ${byteSize(bytes[last])}.`
+    : '';
   update($('#moment'), { textContent: clock + latest });
   update($('#position'), { value: String(stopAt()), ariaValueText: clock });
 }

@@ -9,7 +9,11 @@ const ROOMY = 10;
 
 /** The ring of banks. Links lie on one canvas, seldom drawn; messages on another, drawn in every frame. Lengths are hundredths of its side. */
 export class Stage {
-  #film; #places; #banks; #colours; #partition;
+  #film;
+  #places;
+  #banks;
+  #colours;
+  #partition;
   #links = $('canvas').getContext('2d');
   #dots = $('canvas + canvas').getContext('2d');
 
@@ -22,7 +26,12 @@ export class Stage {
       return [50 + radius * Math.sin(angle), 50 - radius * Math.cos(angle)];
     });
     this.#banks = this.#places.map(([x, y], bank) => {
-      const node = element('div', {}, banks === 4 ? bankName(bank) : bank + 1, element('small', { hidden: banks > ROOMY }));
+      const node = element(
+        'div',
+        {},
+        banks === 4 ? bankName(bank) : bank + 1,
+        element('small', { hidden: banks > ROOMY }),
+      );
       Object.assign(node.style, { left: `${x}%`, top: `${y}%` });
       return node;
     });

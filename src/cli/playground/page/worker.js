@@ -13,6 +13,9 @@ function onProgress(progress) {
 
 addEventListener('message', ({ data: scenario }) => {
   for (const film of play(scenario, nobleBls, onProgress))
-    postMessage({ film }, [film.stops, ...Object.values(film.flights)].map(({ buffer }) => buffer));
+    postMessage(
+      { film },
+      [film.stops, ...Object.values(film.flights)].map(({ buffer }) => buffer),
+    );
   postMessage({ done: true });
 });
