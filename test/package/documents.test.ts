@@ -55,6 +55,13 @@ describe('the documentation', () => {
     expect(documents.filter((file) => !reached.has(file))).toEqual([]);
   });
 
+  it('has every document in its contents, which order the site', () => {
+    const documents = markdownFiles().filter((file) => /^docs.(?!contents)/.test(file));
+    expect(documents.filter((file) => !textOf('docs/contents.md').includes(`(${file.slice(5)})`))).toEqual(
+      [],
+    );
+  });
+
   it('says of every block what language it is in', () => {
     for (const file of markdownFiles()) {
       const fences = textOf(file).match(/^```/gm)?.length ?? 0;

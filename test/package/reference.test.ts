@@ -33,7 +33,11 @@ describe('the reference', () => {
 
   it('is made under both checks, whose warnings fail it', () => {
     expect(JSON.parse(textOf('typedoc.json'))).toMatchObject({
-      plugin: ['./scripts/typedoc-properties.mjs', './scripts/typedoc-anchors.mjs'],
+      plugin: [
+        './scripts/typedoc-properties.mjs',
+        './scripts/typedoc-anchors.mjs',
+        './scripts/site/plugin.mjs',
+      ],
       treatWarningsAsErrors: true,
       treatValidationWarningsAsErrors: true,
     });

@@ -1,0 +1,88 @@
+// A plugin of TypeDoc that makes one site of guides, reference and playground. Names and order are those of docs/contents.md.
+import { cpSync, readFileSync } from 'node:fs';
+import { createRequire } from 'node:module';
+import { join, posix, resolve } from 'node:path';
+import { DefaultTheme, JSX, Renderer } from 'typedoc';
+
+const ROOT = resolve(import.meta.dirname, '../..');
+const PLAYGROUND = 'playground/index.html';
+const element = JSX.createElement;
+
+/** Sections with their documents, each by the name that TypeDoc gives it: its path without `.md`. */
+const readContents = () =>
+  readFileSync(join(ROOT, 'docs/contents.md'), 'utf8')
+    .split(/^## /m)
+    .slice(1)
+    .map((section) => ({
+      text: section.split('\n')[0].trim(),
+      entries: [...section.matchAll(/^- \[(.+)\]\((.+)\.md\)/gm)].map(([, title, path]) => ({
+        title,
+        name: posix.join('docs', path),
+      })),
+    }));
+
+export function load(app) {
+  const { renderer, logger } = app;
+  const sections = readContents();
+  const order = [{ title: 'Contents', name: 'docs/contents' }, ...sections.flatMap(({ entries }) => entries)];
+
+  renderer.on(
+    Renderer.EVENT_BEGIN,
+    ({ project, outputDirectory }) => {
+      for (const document of project.documents) {
+        const entry = order.find(({ name }) => name === document.name);
+        if (entry) entry.document = Object.assign(document, { name: entry.title, relevanceBoost: 5 });
+        else logger.warn(`${document.name}.md is not in docs/contents.md`);
+      }
+      for (const { name, document } of order)
+        if (!document) logger.warn(`${name}.md is no document of typedoc.json`);
+      cpSync(join(ROOT, 'dist', PLAYGROUND), join(outputDirectory, PLAYGROUND));
+      cpSync(
+        createRequire(import.meta.url).resolve('@mermaid-js/tiny/dist/mermaid.tiny.js'),
+        join(outputDirectory, 'assets/mermaid.js'),
+      );
+    },
+    1000,
+  );
+
+  renderer.defineTheme(
+    'site',
+    class extends DefaultTheme {
+      buildNavigation(project) {
+        const link = ({ title, document }) =>
+          document ? [{ text: title, path: this.router.getFullUrl(document), kind: document.kind }] : [];
+        return [
+          ...link(order[0]),
+          { text: 'Playground', path: PLAYGROUND, kind: order[0].document.kind },
+          ...sections.map(({ text, entries }) => ({ text, children: entries.flatMap(link) })),
+          {
+            text: 'Reference',
+            children: super.buildNavigation(project).filter(({ path }) => !path?.startsWith('documents/')),
+          },
+        ];
+      }
+    },
+  );
+
+  renderer.hooks.on(
+    'content.begin',
+    ({ page, relativeURL }) =>
+      order.find(({ document }) => document === page.model)?.name === 'docs/guides/playground' &&
+      element('p', null, element('a', { href: relativeURL(PLAYGROUND) }, 'Open the playground →')),
+  );
+
+  renderer.hooks.on('content.end', ({ page, urlTo }) => {
+    const at = order.findIndex(({ document }) => document === page.model);
+    const to = (entry, words) =>
+      entry?.document && element('a', { href: urlTo(entry.document) }, `${words}: ${entry.title}`);
+    return (
+      at >= 0 &&
+      element(
+        'nav',
+        { class: 'onward', 'aria-label': 'Reading order' },
+        to(order[at - 1], 'Previous'),
+        to(order[at + 1], 'Next'),
+      )
+    );
+  });
+}

@@ -1,0 +1,300 @@
+import { existsSync, rmSync } from 'node:fs';
+import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
+import { Gathering } from '../../../src/cli/cosigning/gathering.js';
+import { bytes, decode, encode, u53 } from '../../../src/crypto/encoding/encoding.js';
+import { BankSecrets, type SecretBytes } from '../../../src/crypto/keys/keys.js';
+import { type PostQuantumName, postQuantumSeed } from '../../../src/crypto/keys/post-quantum.js';
+import { epochRequestCodec } from '../../../src/node/host/signer-requests.js';
+import { loadPostQuantum } from '../../../src/node/post-quantum/schemes.js';
+import { LocalSigner } from '../../../src/node/signer/local-signer.js';
+import { serveSigner } from '../../../src/node/signer/serve.js';
+import { extensionsCodec } from '../../../src/protocol/consortium/extensions.js';
+import { revealShare } from '../../../src/protocol/consortium/joining.js';
+import { Manifest } from '../../../src/protocol/consortium/manifest.js';
+import { checkCrossSignatures } from '../../../src/protocol/consortium/post-quantum-keys.js';
+import { developmentTerms } from '../../../src/protocol/consortium/proof-terms.js';
+import { Rotation, rotationRequest } from '../../../src/protocol/consortium/rotation.js';
+import { checkCosignatures } from '../../../src/protocol/seal/cosignatures.js';
+import { readManifest, readSeal, sealDocument } from '../../../src/protocol/seal/documents.js';
+import { resultStatement, type Seal, sealCodec } from '../../../src/protocol/seal/seal.js';
+import { statementDigest } from '../../../src/protocol/statements/statement.js';
+import { codeOf } from '../../code-of.js';
+import { concordat, refusal } from '../built.js';
+import { BANKS, KEYS, MANIFEST, newKeys, PASSWORD, suite, until, World } from '../node/world.js';
+
+// SLH-DSA signs too slowly for every run: `npm run test:slh-dsa`.
+const NAME = (process.env.POST_QUANTUM ?? 'ml-dsa-65') as PostQuantumName;
+const timeout = NAME === 'ml-dsa-65' ? 240_000 : 1_800_000;
+const scheme = await loadPostQuantum(NAME);
+const world = new World();
+const run = (line: string) => concordat(world.path, ...line.split(' '));
+const all = (kind: string) => BANKS.map((bank) => `${bank}.${kind}.json`).join(' ');
+const fileOf = (bank: string, epoch = 0) => `${bank}/results/00000${epoch}.cosignatures.json`;
+const signaturesIn = (file: string): { bank: string; signature: string }[] =>
+  existsSync(world.at(file)) ? JSON.parse(world.text(file)).signatures : [];
+const gathered = (banks: string, epoch: number) =>
+  vi.waitUntil(() => [...banks].every((bank) => signaturesIn(fileOf(bank, epoch)).length === 4), timeout);
+const VERIFY = 'verify --manifest manifest.json a/results/000000/seal.json';
+let manifest: Manifest;
+let seal: Seal;
+
+async function must(line: string) {
+  const { code, stdout, stderr } = await run(`${line} --json`);
+  expect(code, stderr).toBe(0);
+  return JSON.parse(stdout);
+}
+
+beforeAll(async () => {
+  vi.stubEnv('CONCORDAT_PASSWORD', PASSWORD);
+  await world.configure();
+  const fields = { k: { type: 'integer' }, v: { type: 'string' } };
+  world.write('schema.json', { name: 'x', version: 1, absence: 'abstain', key: ['k'], fields });
+  for (const [i, bank] of BANKS.entries()) {
+    world.secret(`${bank}.keystore.json`, KEYS[i]!.keystore);
+    await must(`keygen --keystore ${bank}.keystore.json --post-quantum ${NAME}`);
+  }
+  await must(`manifest --schema schema.json --delta 400 ${all('pub')}`);
+  for (const step of ['reveal', `sign ${all('reveal')}`])
+    for (const bank of BANKS) await must(`${step} --keystore ${bank}.keystore.json manifest.proposal.json`);
+  await must(`manifest manifest.proposal.json ${all('reveal')} ${all('signature')}`);
+  for (const bank of BANKS) world.write(`${bank}/manifest.json`, world.text('manifest.json'));
+  await world.start(BANKS, { log: 'new' });
+  world.request(BANKS);
+  await world.sealed(BANKS, 0);
+  await gathered('abcd', 0);
+  manifest = readManifest(world.json('manifest.json'), suite);
+  seal = readSeal(world.json('a/results/000000/seal.json'), manifest);
+}, timeout);
+afterAll(async () => {
+  await world.halt();
+  world.remove();
+  vi.unstubAllEnvs();
+});
+
+describe('post-quantum keys', () => {
+  it('depend on the vault, and on no secret that has a public half', () => {
+    const { bls, identity, vrf, x25519, vault } = KEYS[0]!.secrets;
+    const seed = (secrets: SecretBytes) => postQuantumSeed(new BankSecrets(secrets), NAME);
+    expect(seed({ bls, identity, vrf, x25519, vault: bls })).not.toEqual(seed(KEYS[0]!.secrets));
+    expect(seed({ bls: vrf, identity: bls, vrf: bls, x25519: bls, vault })).toEqual(seed(KEYS[0]!.secrets));
+  });
+
+  it('cannot be taken out of a manifest', () => {
+    const banks = manifest.banks.map(({ postQuantum: _, ...bank }) => bank);
+    expect(codeOf(() => Manifest.assemble({ ...manifest.body, banks }, manifest.signatures, suite))).toBe(
+      'MANIFEST_SIGNATURE_INVALID',
+    );
+  });
+
+  it('stand between roles and terms of proofs, one a bank', () => {
+    const postQuantum = manifest.banks.map((bank) => bank.postQuantum!);
+    const roles = [{ name: 'r', banks: [0], kinds: null, clearance: 'public' as const, compliance: [] }];
+    const given = { roles, postQuantum, proofs: developmentTerms() };
+    const bytes = encode(extensionsCodec(4), given);
+    expect(decode(extensionsCodec(4), bytes)).toEqual(given);
+    expect(codeOf(() => decode(extensionsCodec(5), bytes))).toBe('ENCODING_OUT_OF_RANGE');
+    expect(encode(extensionsCodec(4), { postQuantum: [] })).toHaveLength(0);
+  });
+
+  it.each(['id', 'bls', 'identity', 'vrf', 'x25519', 'postQuantum'] as const)(
+    'vouch for no other %s',
+    (what) => {
+      const bank = { ...manifest.banks[0]!, [what]: manifest.banks[1]![what] };
+      expect(codeOf(() => checkCrossSignatures([bank], scheme))).toBe('CROSS_SIGNATURE_INVALID');
+    },
+  );
+
+  it('are refused at the founding when missing, copied or moved', async () => {
+    for (const [change, reason] of [
+      [{ postQuantum: undefined }, /all need one/],
+      [{ postQuantum: world.json('b.pub.json').postQuantum }, /same post-quantum key/],
+      [{ id: 'e' }, /signed the classical keys of e/],
+    ] as const) {
+      world.write('x.json', { ...world.json('a.pub.json'), ...change });
+      expect(
+        refusal(await run(`manifest --schema schema.json ${all('pub').replace('a.pub', 'x')}`), 1),
+      ).toMatch(reason);
+    }
+  });
+
+  it('cannot be dropped by who proposes, nor kept through a rotation', () => {
+    const { published, secrets } = KEYS[0]!;
+    const keys = { ...published, postQuantum: manifest.banks[0]!.postQuantum };
+    expect(() => revealShare(MANIFEST.body, keys, suite.bls, secrets)).toThrow('"postQuantum"');
+    const request = rotationRequest(manifest, 'a', newKeys('a').secrets, null, suite);
+    for (const postQuantum of [undefined, keys.postQuantum])
+      expect(codeOf(() => new Rotation(manifest, { ...request, postQuantum }, suite))).toBe(
+        'ROTATION_KEY_NOT_NEW',
+      );
+  });
+});
+
+describe('co-signatures', () => {
+  const refused = (change: object, on = seal, founding?: Manifest, under = manifest) =>
+    codeOf(() => checkCosignatures(under, on, { ...world.json(fileOf('a')), ...change }, scheme, founding));
+  const zeros = new Uint8Array(32);
+
+  it('are named by verify', async () => {
+    expect((await must(VERIFY)).signatures.postQuantum).toEqual({
+      scheme: NAME,
+      holds: true,
+      signers: BANKS,
+      wanted: 2,
+    });
+  });
+
+  it('cannot be stripped', async () => {
+    world.write('seal.json', world.text('a/results/000000/seal.json'));
+    const line = 'verify --manifest manifest.json seal.json';
+    expect(refusal(await run(line), 1)).toMatch(/classical signatures hold, but/);
+    expect((await run(`${line} --classical-only`)).stdout).toMatch(/NOT\s+checked/);
+    expect(refusal(await run(`${line} --partitions`), 2)).toMatch(/--classical-only/);
+    for (const [count, exit] of [
+      [0, 1],
+      [1, 1],
+      [2, 0],
+    ]) {
+      world.write('few.json', {
+        ...world.json(fileOf('a')),
+        signatures: signaturesIn(fileOf('a')).slice(0, count),
+      });
+      expect((await run(`${line} --cosignatures few.json`)).code).toBe(exit);
+    }
+  });
+
+  it('count no bank twice, and none in another name', () => {
+    const [a] = signaturesIn(fileOf('a'));
+    expect(refused({ signatures: [a, a] })).toBe('COSIGNATURES_UNFIT');
+    for (const change of [{ bank: 'b' }, { bank: 'z' }, { signature: 'f'.repeat(a!.signature.length) }])
+      expect(refused({ signatures: [{ ...a, ...change }] })).toBe('COSIGNATURE_INVALID');
+    for (const change of [{ scheme: 'none' }, { epoch: 1 }, { signatures: null }])
+      expect(refused(change)).toBe('COSIGNATURES_UNFIT');
+  });
+
+  it('stop a forger who has every classical key', async () => {
+    const claim = { ...seal, root: zeros, value: seal.commit.value };
+    const digest = statementDigest(manifest.consortiumId, resultStatement(0, claim));
+    const signature = suite.bls.aggregate(
+      seal.executors.map((bank) => suite.bls.sign(KEYS[bank]!.secrets.bls, digest)),
+    );
+    world.write('forged.json', sealDocument(manifest, { ...seal, root: zeros, signature }));
+    const line = 'verify --manifest manifest.json forged.json';
+    await must(`${line} --classical-only`);
+    expect(refusal(await run(`${line} --cosignatures ${fileOf('a')}`), 1)).toMatch(/not an executor/);
+    for (const change of [
+      { header: { ...seal.header, parent: zeros } },
+      { totals: { ...seal.totals, settled: 9 } },
+    ])
+      expect(refused({}, { ...seal, ...change })).toBe('COSIGNATURE_INVALID');
+  });
+
+  it('follow no succession to other keys, to none, or to another consortium', () => {
+    const strangers = Object.create(MANIFEST, { consortiumId: { value: manifest.consortiumId } });
+    const namesake = Object.create(manifest, { consortiumId: { value: zeros } });
+    expect(refused({}, seal, strangers)).toBe('COSIGNATURES_TOO_FEW');
+    expect(refused({}, seal, Object.create(manifest, { faults: { value: 4 } }))).toBe('COSIGNATURES_TOO_FEW');
+    expect(refused({}, seal, manifest, MANIFEST)).toBe('CROSS_SIGNATURE_INVALID');
+    expect(refused({}, seal, namesake)).toBe('COSIGNATURES_UNFIT');
+    expect(refused({ founding: '00'.repeat(32) }, seal, namesake)).toBe('COSIGNATURE_INVALID');
+  });
+});
+
+describe('nodes', { timeout }, () => {
+  it('verify one signature of a flooding liar, and wait neither for it nor for their own', async () => {
+    const holds = vi.fn((bank: number) => bank !== 1);
+    const sheet = { held: new Map(), holds, sign: () => new Promise<never>(() => {}), keep: vi.fn() };
+    const onRefused = vi.fn();
+    const history = async () => [encode(sealCodec(4), seal)];
+    const node = {
+      manifest,
+      index: 0,
+      first: 0,
+      history,
+      linked: () => [1, 2, 3],
+      send() {},
+      wake() {},
+      onFailure() {},
+      onRefused,
+    };
+    const gathering = new Gathering({ name: 'anything', open: () => sheet }, node);
+    const note = Uint8Array.of(
+      0xff,
+      ...Buffer.from('anything'),
+      ...encode(u53, 0),
+      1,
+      ...encode(bytes(9), Uint8Array.of(7)),
+    );
+    for (let i = 0; i < 20; i++) {
+      for (const from of [1, 2]) gathering.receive(from, note);
+      await gathering.turn(1);
+    }
+    gathering.receive(3, note.subarray(0, -1));
+    expect([holds.mock.calls.length, [...sheet.held.keys()], sheet.keep.mock.calls.length]).toEqual([
+      2,
+      [2],
+      1,
+    ]);
+    expect(onRefused.mock.calls).toEqual([
+      [1, 'COSIGNATURE_INVALID'],
+      [3, 'COSIGNATURE_MALFORMED'],
+    ]);
+  });
+
+  it('gather again what they have lost', async () => {
+    await world.halt('d');
+    rmSync(world.at(fileOf('d')));
+    await world.start('d');
+    await gathered('d', 0);
+  });
+
+  it('go on after a rotation, in which the founding vouches for the keys that stayed', async () => {
+    await must('keygen --id new --kdf-cost 10');
+    const own = (bank: string) =>
+      `rotation --successors ${bank}/successors --keystore ${bank === 'a' ? 'new' : bank}.keystore.json`;
+    const { fingerprint } = await must(`rotate start ${own('a')} --bank a --old a.keystore.json`);
+    for (const bank of 'bcd') await must(`rotate approve ${own(bank)} --fingerprint ${fingerprint}`);
+    for (const step of ['sign', 'install --epoch 1'])
+      for (const bank of BANKS) await must(`rotate ${step} ${own(bank)}`);
+    await world.said(BANKS, 'manifest changed');
+    await until(() => [...world.nodes.values()].every(({ service }) => service.monitor.unready.length === 0));
+    world.request(BANKS);
+    await gathered('a', 1);
+    const { signatures } = await must(`${VERIFY.replace('000000', '000001')} --successors a/successors`);
+    expect(signatures.postQuantum.signers).toEqual(['b', 'c', 'd']);
+    await world.halt();
+  });
+
+  it('have signers co-sign what those have sealed and nothing else, and stay for it with --once', async () => {
+    const apart = new World();
+    await apart.configure({ keys: { signer: 'state/socket' } });
+    const served = await Promise.all(
+      BANKS.map(async (bank, i) => {
+        apart.write(`${bank}/manifest.json`, world.text('manifest.json'));
+        const signer = await LocalSigner.open({
+          manifest,
+          bank,
+          suite,
+          secrets: KEYS[i]!.secrets,
+          directory: apart.at(`${bank}/signer`),
+          record: 'new',
+          anchor: null,
+        });
+        return { signer, stop: await serveSigner(signer, apart.at(`${bank}/state/socket`), () => {}) };
+      }),
+    );
+    try {
+      await apart.start(BANKS, { once: true });
+      await Promise.all([...apart.nodes.values()].map(({ ended }) => ended));
+      await must(`verify --manifest manifest.json ${apart.at('a/results/000000/seal.json')}`);
+      const request = encode(epochRequestCodec(manifest.schema), {
+        type: 'cosign',
+        epoch: 7,
+        founding: manifest.consortiumId,
+      });
+      await expect(served[0]!.signer.call('epochs', request)).rejects.toThrow('no seal of it');
+    } finally {
+      for (const { signer, stop } of served) await stop().then(() => signer.close());
+      apart.remove();
+    }
+  });
+});
