@@ -1,6 +1,7 @@
 import { existsSync, rmSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { Gathering } from '../../../src/cli/cosigning/gathering.js';
+import { readOneOf } from '../../../src/cli/files/bank-files.js';
 import { bytes, decode, encode, u53 } from '../../../src/crypto/encoding/encoding.js';
 import { BankSecrets, type SecretBytes } from '../../../src/crypto/keys/keys.js';
 import { type PostQuantumName, postQuantumSeed } from '../../../src/crypto/keys/post-quantum.js';
@@ -9,7 +10,8 @@ import { loadPostQuantum } from '../../../src/node/post-quantum/schemes.js';
 import { LocalSigner } from '../../../src/node/signer/local-signer.js';
 import { serveSigner } from '../../../src/node/signer/serve.js';
 import { extensionsCodec } from '../../../src/protocol/consortium/extensions.js';
-import { revealShare } from '../../../src/protocol/consortium/joining.js';
+import { openProposal, revealShare, signManifest } from '../../../src/protocol/consortium/joining.js';
+import { revealDocument, signatureDocument } from '../../../src/protocol/consortium/joining-documents.js';
 import { Manifest } from '../../../src/protocol/consortium/manifest.js';
 import { checkCrossSignatures } from '../../../src/protocol/consortium/post-quantum-keys.js';
 import { developmentTerms } from '../../../src/protocol/consortium/proof-terms.js';
@@ -22,7 +24,8 @@ import { codeOf } from '../../code-of.js';
 import { concordat, refusal } from '../built.js';
 import { BANKS, KEYS, MANIFEST, newKeys, PASSWORD, suite, until, World } from '../node/world.js';
 
-// SLH-DSA signs too slowly for every run: `npm run test:slh-dsa`.
+// Restart, rotation, signers and SLH-DSA take too long for every run: `npm run test:post-quantum`.
+const long = it.runIf(process.env.POST_QUANTUM);
 const NAME = (process.env.POST_QUANTUM ?? 'ml-dsa-65') as PostQuantumName;
 const timeout = NAME === 'ml-dsa-65' ? 240_000 : 1_800_000;
 const scheme = await loadPostQuantum(NAME);
@@ -54,8 +57,23 @@ beforeAll(async () => {
     await must(`keygen --keystore ${bank}.keystore.json --post-quantum ${NAME}`);
   }
   await must(`manifest --schema schema.json --delta 400 ${all('pub')}`);
+  // Bank a by the commands; the others without opening their keystores again.
+  const { proposal } = readOneOf(world.at('manifest.proposal.json'), ['proposal']);
+  const reveals = BANKS.map((bank, i) =>
+    revealShare(
+      proposal,
+      readOneOf(world.at(`${bank}.pub.json`), ['keys']).keys,
+      suite.bls,
+      KEYS[i]!.secrets,
+    ),
+  );
+  for (const i of [1, 2, 3]) {
+    const signature = signManifest(openProposal(proposal, reveals), reveals[i]!, KEYS[i]!.secrets, suite);
+    world.write(`${BANKS[i]}.reveal.json`, revealDocument(reveals[i]!));
+    world.write(`${BANKS[i]}.signature.json`, signatureDocument(signature));
+  }
   for (const step of ['reveal', `sign ${all('reveal')}`])
-    for (const bank of BANKS) await must(`${step} --keystore ${bank}.keystore.json manifest.proposal.json`);
+    await must(`${step} --keystore a.keystore.json manifest.proposal.json`);
   await must(`manifest manifest.proposal.json ${all('reveal')} ${all('signature')}`);
   for (const bank of BANKS) world.write(`${bank}/manifest.json`, world.text('manifest.json'));
   await world.start(BANKS, { log: 'new' });
@@ -240,14 +258,14 @@ describe('nodes', { timeout }, () => {
     ]);
   });
 
-  it('gather again what they have lost', async () => {
+  long('gather again what they have lost', async () => {
     await world.halt('d');
     rmSync(world.at(fileOf('d')));
     await world.start('d');
     await gathered('d', 0);
   });
 
-  it('go on after a rotation, in which the founding vouches for the keys that stayed', async () => {
+  long('go on after a rotation, in which the founding vouches for the keys that stayed', async () => {
     await must('keygen --id new --kdf-cost 10');
     const own = (bank: string) =>
       `rotation --successors ${bank}/successors --keystore ${bank === 'a' ? 'new' : bank}.keystore.json`;
@@ -264,37 +282,40 @@ describe('nodes', { timeout }, () => {
     await world.halt();
   });
 
-  it('have signers co-sign what those have sealed and nothing else, and stay for it with --once', async () => {
-    const apart = new World();
-    await apart.configure({ keys: { signer: 'state/socket' } });
-    const served = await Promise.all(
-      BANKS.map(async (bank, i) => {
-        apart.write(`${bank}/manifest.json`, world.text('manifest.json'));
-        const signer = await LocalSigner.open({
-          manifest,
-          bank,
-          suite,
-          secrets: KEYS[i]!.secrets,
-          directory: apart.at(`${bank}/signer`),
-          record: 'new',
-          anchor: null,
+  long(
+    'have signers co-sign what those have sealed and nothing else, and stay for it with --once',
+    async () => {
+      const apart = new World();
+      await apart.configure({ keys: { signer: 'state/socket' } });
+      const served = await Promise.all(
+        BANKS.map(async (bank, i) => {
+          apart.write(`${bank}/manifest.json`, world.text('manifest.json'));
+          const signer = await LocalSigner.open({
+            manifest,
+            bank,
+            suite,
+            secrets: KEYS[i]!.secrets,
+            directory: apart.at(`${bank}/signer`),
+            record: 'new',
+            anchor: null,
+          });
+          return { signer, stop: await serveSigner(signer, apart.at(`${bank}/state/socket`), () => {}) };
+        }),
+      );
+      try {
+        await apart.start(BANKS, { once: true });
+        await Promise.all([...apart.nodes.values()].map(({ ended }) => ended));
+        await must(`verify --manifest manifest.json ${apart.at('a/results/000000/seal.json')}`);
+        const request = encode(epochRequestCodec(manifest.schema), {
+          type: 'cosign',
+          epoch: 7,
+          founding: manifest.consortiumId,
         });
-        return { signer, stop: await serveSigner(signer, apart.at(`${bank}/state/socket`), () => {}) };
-      }),
-    );
-    try {
-      await apart.start(BANKS, { once: true });
-      await Promise.all([...apart.nodes.values()].map(({ ended }) => ended));
-      await must(`verify --manifest manifest.json ${apart.at('a/results/000000/seal.json')}`);
-      const request = encode(epochRequestCodec(manifest.schema), {
-        type: 'cosign',
-        epoch: 7,
-        founding: manifest.consortiumId,
-      });
-      await expect(served[0]!.signer.call('epochs', request)).rejects.toThrow('no seal of it');
-    } finally {
-      for (const { signer, stop } of served) await stop().then(() => signer.close());
-      apart.remove();
-    }
-  });
+        await expect(served[0]!.signer.call('epochs', request)).rejects.toThrow('no seal of it');
+      } finally {
+        for (const { signer, stop } of served) await stop().then(() => signer.close());
+        apart.remove();
+      }
+    },
+  );
 });
