@@ -16,7 +16,8 @@ export function brokenLinks(folder) {
   const pages = new Map(
     readdirSync(folder, { recursive: true })
       .map((name) => String(name).replaceAll('\\', '/'))
-      .filter((name) => name.endsWith('.html'))
+      // Fragments of the playground are its settings, and no anchors.
+      .filter((name) => name.endsWith('.html') && !name.startsWith('playground/'))
       .map((name) => [name, pageOf(readFileSync(join(folder, name), 'utf8'))]),
   );
   return [...pages].flatMap(([name, { links }]) =>
@@ -35,6 +36,6 @@ function fault(folder, pages, name, link) {
   const target = pathname === '/' ? 'index.html' : decodeURIComponent(pathname.slice(1));
   if (!existsSync(join(folder, target))) return `${name}: ${link}: there is no ${target}`;
   const anchor = decodeURIComponent(hash.slice(1));
-  if (anchor === '' || !target.endsWith('.html') || pages.get(target).ids.has(anchor)) return null;
+  if (anchor === '' || !pages.has(target) || pages.get(target).ids.has(anchor)) return null;
   return `${name}: ${link}: no such anchor`;
 }

@@ -23,7 +23,7 @@ export class Cosigner {
   #thread: Worker | null = null;
   #isClosed = false;
 
-  /** @param history as `Node.history` */
+  /** For the bank of this name; `history` is as `Node.history`. */
   constructor(
     private readonly manifest: Manifest,
     private readonly bank: string,

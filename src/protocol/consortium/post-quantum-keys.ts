@@ -31,6 +31,7 @@ export interface KeyOwner extends BankPublicKeys {
 
 /** The post-quantum key of a bank did not sign its classical keys. */
 export interface CrossSignatureError {
+  /** Names the error. */
   readonly code: 'CROSS_SIGNATURE_INVALID';
   /** Its name. */
   readonly bank: string;
