@@ -4,7 +4,7 @@
   const script = document.createElement('script');
   script.src = new URL('mermaid.js', document.currentScript.src);
   script.onload = async () => {
-    window.mermaid.initialize({ startOnLoad: false, theme: 'neutral', sequence: { wrap: true, width: 200 } });
+    window.mermaid.initialize({ startOnLoad: false, theme: 'neutral', sequence: { wrap: true, width: 160 } });
     for (const [i, block] of blocks.entries()) {
       for (const end of block.querySelectorAll('br')) end.replaceWith('\n');
       // A semicolon would end a statement.
