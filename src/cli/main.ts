@@ -4,7 +4,7 @@ import { failureLine } from './terminal/cli-error.js';
 import { systemReason } from './terminal/system-reason.js';
 
 /** Commands that compute for long. Others may ask for a password, which only this thread can. */
-const LONG = ['reconcile', 'check', 'simulate', 'compare', 'verify', 'manifest'];
+const LONG = ['reconcile', 'check', 'simulate', 'compare', 'verify', 'receipt', 'manifest'];
 
 let isLost = false;
 // A reader that closes early, such as `head`, is no failure; a full disk is.

@@ -65,3 +65,4 @@ export { type DigestPair, SketchItems } from './sketch/sketch-items.js';
 export { MAX_SKETCH_SYMBOLS } from './sketch/sketch-symbols.js';
 export { STATEMENT_SCHEMAS, statementSchema } from './statements/schemas.js';
 export type { AccountStatementError } from './statements/statement.js';
+export type { TreeOpening, UndecidedKey } from './outcome/result-tree.js';

@@ -289,3 +289,7 @@ export type {
   SlicesMessage,
   SymbolsMessage,
 } from './wire/view-messages.js';
+export { checkReceipt, type VerifiedReceipt, verifyReceipt } from './receipts/check-receipt.js';
+export { type RootSignature, signRoot } from './receipts/cose.js';
+export { ReceiptIssuer, type SealedResult } from './receipts/issuer.js';
+export type { ReceiptClaim, ReceiptDocument, ReceiptError } from './receipts/receipt.js';

@@ -1,3 +1,5 @@
+import { groupedNotices, skippedLines } from '../summary/notices.js';
+import { SIGNERS_FILE, signaturesJson, TREE_FILE, treeJson } from '../receipt/result-files.js';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Command } from 'commander';
@@ -33,8 +35,8 @@ import { expectKnownBanks } from '../summary/known-banks.js';
 import { beyond, FAILURES, type Failure } from '../summary/limits.js';
 import { label, summarise } from '../summary/summary.js';
 import { ADVERSARIES_HELP } from '../terminal/adversaries-help.js';
-import { counted, grouped } from '../terminal/amount.js';
-import { outputError, placeOf, usageError } from '../terminal/cli-error.js';
+import { counted } from '../terminal/amount.js';
+import { outputError, usageError } from '../terminal/cli-error.js';
 import { commandLine } from '../terminal/command-line.js';
 import {
   type Assignment,
@@ -310,6 +312,8 @@ function outputFiles(
     ['explain.jsonl', explainJsonl(schema, explanations)],
     ['seal.json', jsonText(outcome.seal)],
     ['manifest.json', jsonText(outcome.manifest)],
+    [TREE_FILE, treeJson(schema, rows, outcome.tree!, { isNeutral: neutralise === 'all' })],
+    [SIGNERS_FILE, signaturesJson(outcome.manifest.banks, outcome.rootSignatures ?? [])],
     [
       'report.html',
       reportPage({
@@ -327,21 +331,6 @@ function outputFiles(
   ]);
 }
 
-/** Most skipped rows that are listed for people; the JSON has all. */
-const MAX_SKIPPED = 10;
-
-function skippedLines({ badRows }: Tables): string[] {
-  if (badRows.length === 0) return [];
-  const rest = badRows.length - MAX_SKIPPED;
-  return [
-    `skipped ${counted(badRows.length, 'bad row')}`,
-    ...badRows
-      .slice(0, MAX_SKIPPED)
-      .map(({ file, line, column, reason }) => `${placeOf(file, line, column?.trim() ?? null)}: ${reason}`),
-    ...(rest > 0 ? [`and ${grouped(rest)} more`] : []),
-  ];
-}
-
 /** What the files are for. */
 const PURPOSES: readonly (readonly [string, string])[] = [
   ['reconciled.csv', 'the agreed table'],
@@ -350,6 +339,8 @@ const PURPOSES: readonly (readonly [string, string])[] = [
   ['explain.jsonl', 'why each field in question is as it is'],
   ['seal.json', 'seal of this rehearsal, for `concordat verify`'],
   ['manifest.json', 'its banks and their keys, for the same'],
+  [TREE_FILE, 'salts for receipts; as secret as the table'],
+  [SIGNERS_FILE, 'signatures for `concordat receipt`'],
   ['report.html', 'all of this with plots, for a browser'],
 ];
 const WRITTEN = [...PURPOSES.map(([name]) => name), UNMASKED];
@@ -385,9 +376,3 @@ const findingsOf = (outcome: ReconcileOutcome, tables: Tables): Findings => ({
   reportOf: outcome.reportOf ?? null,
 });
 
-/** Notices that say the same of several files, as one. */
-function groupedNotices(notices: Tables['notices']): string[] {
-  const banksOf = new Map<string, string[]>();
-  for (const { bank, text } of notices) banksOf.set(text, [...(banksOf.get(text) ?? []), bank]);
-  return [...banksOf].map(([text, banks]) => `${listedNames(banks)}: ${text}`);
-}

@@ -1,3 +1,4 @@
+import { addReceipt } from '../receipt/command.js';
 import { readFileSync } from 'node:fs';
 import { Command, CommanderError } from 'commander';
 import { addCompare } from '../compare/command.js';
@@ -33,6 +34,7 @@ const COMMANDS: Readonly<Record<string, AddCommand>> = {
   compare: addCompare,
   playground: addPlayground,
   verify: addVerify,
+  receipt: addReceipt,
   keygen: addKeygen,
   ceremony: addCeremony,
   manifest: addManifest,

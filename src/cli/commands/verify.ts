@@ -16,15 +16,15 @@ import type { Suite } from '../../protocol/statements/suite.js';
 import { type CosignedFlags, expectClassical, type Held, verifyCosigned } from '../cosigning/post-quantum.js';
 import { verifiedDecisionLines } from '../decide/decision-lines.js';
 import { jsonText } from '../files/artifacts.js';
-import { encodingInWords } from '../files/encoding-fault.js';
-import { readJson } from '../files/input.js';
+import { attributed } from '../files/encoding-fault.js';
+import { readJson, readSchema } from '../files/input.js';
 import type { Era } from '../service/succession.js';
 import { auditFacts, auditLines } from '../summary/audit-lines.js';
 import { proofKeyFacts, TRUSTED } from '../summary/proof-words.js';
 import { label } from '../summary/summary.js';
 import { evidenceInWords, toleranceInWords } from '../summary/verdict.js';
 import { counted, grouped } from '../terminal/amount.js';
-import { type CliError, inputError, placeOf, usageError } from '../terminal/cli-error.js';
+import { type CliError, inputError, usageError } from '../terminal/cli-error.js';
 import { type Paint, paintFor } from '../terminal/paint.js';
 import { progressOn } from '../terminal/progress.js';
 
@@ -35,6 +35,10 @@ interface VerifyFlags extends CosignedFlags {
   readonly allowWeakRule?: boolean;
   readonly audit?: boolean;
   readonly partitions?: boolean;
+  readonly receipt?: boolean;
+  readonly result?: string;
+  readonly tree?: string;
+  readonly schema?: string;
   readonly trustExporter?: boolean;
   readonly json?: boolean;
 }
@@ -52,6 +56,10 @@ export function addVerify(program: Command): void {
     )
     .option('--cosignatures <file>', 'post-quantum signatures of the seal (default: beside its folder)')
     .option('--classical-only', 'do without the post-quantum signatures that the manifest wants')
+    .option('--receipt', 'the file is a receipt; a valid one may say that its key is absent')
+    .option('--result <reconciled.csv>', 'also prove that this table is the sealed result')
+    .option('--tree <tree.json>', 'of that table (default: the one beside it)')
+    .option('--schema <schema.json>', 'also check that this is the manifest’s schema')
     .option('--partitions', 'the file is a seal over seals; the manifest is that of any partition')
     .option('--decision', 'the file is a decision; a valid one need not be an approval')
     .option('--allow-weak-rule', 'accept a decision by fewer votes than the quorum of the manifest')
@@ -73,6 +81,12 @@ async function run(sealFile: string, flags: VerifyFlags): Promise<void> {
     usageError(`${sealFile} is a seal over seals: --partitions checks it`);
   if (flags.partitions && (flags.audit || flags.decision))
     usageError('--partitions excludes --audit and --decision');
+  if (!flags.receipt && (sealJson as { format?: unknown } | null)?.format === 'concordat-receipt')
+    usageError(`${sealFile} is a receipt, not a seal: --receipt checks it`);
+  const isOther = flags.audit || flags.decision || flags.partitions;
+  if (flags.receipt && isOther) usageError('--receipt excludes --audit, --decision and --partitions');
+  if (flags.result !== undefined && (isOther || flags.receipt)) usageError('--result goes with a seal');
+  if (flags.tree !== undefined && flags.result === undefined) usageError('--tree goes with --result');
   if (flags.audit && flags.decision) usageError('--audit and --decision exclude each other');
   if (flags.trustExporter && !flags.audit) usageError('--trust-exporter goes with --audit');
   if (flags.successors !== undefined && (flags.audit || flags.decision || flags.partitions))
@@ -88,7 +102,8 @@ async function run(sealFile: string, flags: VerifyFlags): Promise<void> {
       founding: toHex(given.consortiumId),
       successions: [...era.earlier, era.chain.epoch].slice(1),
     };
-    if (flags.decision || flags.partitions || flags.audit) expectClassical(manifest, flags);
+    if (flags.decision || flags.partitions || flags.audit || flags.receipt) expectClassical(manifest, flags);
+    if (flags.schema !== undefined) expectSchema(manifest, flags.schema);
     if (flags.decision) {
       const decision = attributed(sealFile, () => verifyDecision(manifest, sealJson, flags));
       const told = verifiedDecisionLines(manifest, decision, paintFor(process.stdout, process.env));
@@ -97,6 +112,14 @@ async function run(sealFile: string, flags: VerifyFlags): Promise<void> {
       return;
     }
     const paint = paintFor(process.stdout, process.env);
+    if (flags.receipt) {
+      const { toldReceipt } = await import('../receipt/actions.js');
+      const { json, verdict, facts } = attributed(sealFile, () => toldReceipt(manifest, sealJson, suite));
+      const told = facts.flatMap(([name, text]) => label(name, text, paint));
+      progress.clear();
+      process.stdout.write(flags.json ? jsonText({ ...json, ...lineage }) : `\n  ${paint.bold(verdict)}\n\n${told.join('\n')}\n\n`);
+      return;
+    }
     if (flags.partitions) {
       const whole = attributed(sealFile, () => checkPartitions(manifest, sealJson, suite));
       progress.clear();
@@ -132,11 +155,16 @@ async function run(sealFile: string, flags: VerifyFlags): Promise<void> {
       flags,
       attributed,
     );
+    const result =
+      flags.result === undefined
+        ? null
+        : (await import('../receipt/actions.js')).sealedTable(manifest, readSeal(sealJson, manifest), flags.result, flags.tree);
+    const table = result ? label('Table', `${result.file} is the sealed result: ${counted(result.rows, 'row')}`, paint) : [];
     progress.clear();
     process.stdout.write(
       flags.json
-        ? jsonText({ ...asJson(manifest, seal), ...lineage, ...held.json })
-        : `${lines(manifest, seal, lineage, held, paint).join('\n')}\n\n`,
+        ? jsonText({ ...asJson(manifest, seal), ...lineage, ...held.json, ...(result && { result }) })
+        : `${[...lines(manifest, seal, lineage, held, paint), ...table].join('\n')}\n\n`,
     );
   } catch (error) {
     if (flags.json && isConcordatError(error, 'NOT_VERIFIED')) {
@@ -163,19 +191,12 @@ async function eraOf(seal: unknown, founding: Manifest, folder: string, suite: S
   );
 }
 
-/** What `check` gives; what it refuses is blamed on `file`, since its own errors do not know where bytes came from. */
-function attributed<T>(file: string, check: () => T): T {
-  try {
-    return check();
-  } catch (error) {
-    if (!isConcordatError(error)) throw error;
-    const reason = `it does not verify: ${encodingInWords(error) ?? error.message}`;
-    throw new ConcordatError<CliError>(
-      { code: 'NOT_VERIFIED', file, cause: error.code, reason },
-      `${placeOf(file, null, null)}: ${reason}`,
-      { cause: error },
-    );
-  }
+function expectSchema(manifest: Manifest, file: string): void {
+  const { digest } = readSchema(file);
+  attributed(file, () => {
+    if (toHex(digest) !== toHex(manifest.schema.digest))
+      throw new ConcordatError({ code: 'SCHEMA_NOT_OF_MANIFEST' }, 'the manifest has another schema');
+  });
 }
 
 const REHEARSAL =

@@ -5,7 +5,7 @@ import type { ReconcileOutcome } from '../../sim/run/reconcile.js';
 import { compareKeyText } from './breaks-csv.js';
 import { csvLine, neutral } from './csv-text.js';
 
-type Row = ReconcileOutcome['rows'][number];
+type Row = Pick<ReconcileOutcome['rows'][number], 'values'>;
 type Explanation = ReconcileOutcome['explanations'][number];
 
 /**
@@ -89,7 +89,8 @@ export function jsonText(document: unknown): string {
   return `${JSON.stringify(document, null, 2)}\n`;
 }
 
-function compareKeys(schema: Schema, a: Row, b: Row): number {
+/** The order of reconciled.csv. */
+export function compareKeys(schema: Schema, a: Row, b: Row): number {
   for (const f of schema.keyIndexes) {
     const order = compareValues(a.values[f] ?? null, b.values[f] ?? null);
     if (order !== 0) return order;

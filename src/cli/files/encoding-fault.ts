@@ -1,5 +1,6 @@
+import { ConcordatError, isConcordatError } from '../../crypto/encoding/error.js';
+import { type CliError, placeOf } from '../terminal/cli-error.js';
 import type { EncodingError } from '../../crypto/encoding/encoding.js';
-import type { ConcordatError } from '../../crypto/encoding/error.js';
 import { counted, grouped } from '../terminal/amount.js';
 
 /** Why the canonical bytes of a document were refused, for a reader; null for an error of another kind. */
@@ -22,3 +23,19 @@ const WORDS: {
     `has a ${what} at byte ${grouped(offset)} that is not in its only form`,
   ENCODING_OUT_OF_RANGE: ({ what }) => `has a ${what} out of range`,
 };
+
+/** What `check` gives; what it refuses is blamed on `file`, since its own errors do not know where bytes came from. */
+export function attributed<T>(file: string, check: () => T): T {
+  try {
+    return check();
+  } catch (error) {
+    if (!isConcordatError(error)) throw error;
+    const reason = `it does not verify: ${encodingInWords(error) ?? error.message}`;
+    throw new ConcordatError<CliError>(
+      { code: 'NOT_VERIFIED', file, cause: error.code, reason },
+      `${placeOf(file, null, null)}: ${reason}`,
+      { cause: error },
+    );
+  }
+}
+

@@ -1,3 +1,4 @@
+import { TREE_FILE, treeJson } from '../receipt/result-files.js';
 import { join } from 'node:path';
 import { equalBytes } from '../../crypto/encoding/bytes.js';
 import { ConcordatError } from '../../crypto/encoding/error.js';
@@ -43,7 +44,7 @@ export interface ResultStyle {
 
 /**
  * The result of an epoch as `concordat reconcile --for BANK` writes it, by the name of the file: `reconciled.csv`, `breaks.csv`,
- * `explain.jsonl`, `seal.json` and `report.html`. Of other banks' records there is in it what this bank may know. The manifest is
+ * `explain.jsonl`, `seal.json`, `tree.json` and `report.html`. Of other banks' records there is in it what this bank may know. The manifest is
  * not among them: each bank has it from the founding.
  *
  * @returns texts, those of tables in pieces, which can be read once
@@ -81,6 +82,7 @@ export function outcomeFiles(
     ['explain.jsonl', explainJsonl(schema, details.explanations)],
     ...(advice ? [['advice.json', jsonText({ version: 1, ...advisedOf(details) })] as const] : []),
     ['seal.json', jsonText(sealDocument(manifest, seal))],
+    ...(outcome.tree ? [[TREE_FILE, treeJson(schema, details.rows, outcome.tree, { isNeutral: neutralise === 'all' })] as const] : []),
     ['report.html', outcomePage({ ...result, sealed: { ...sealed, outcome }, details })],
   ]);
 }

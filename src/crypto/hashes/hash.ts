@@ -51,10 +51,14 @@ export const HASH_DOMAINS = [
   'value',
   /** Epoch, value and result root: the link of the next epoch to it. */
   'parent',
-  /** Salt, root of the decided rows, root of the ids of undecided keys, totals, opened statistics: the result root. */
+  /** Salt of the result, totals and opened statistics: the subroot in the last leaf of the result tree. */
   'result',
-  /** A key digest and what was decided of that key: a leaf under the root of the rows. */
+  /** A schema's digest and what was decided of a row that is no whole record. */
   'result-row',
+  /** One part, the salt of the result: the secret of its leaves. Two, that secret and an index: the salt of a leaf. */
+  'result-salt',
+  /** Such a salt and the content of its leaf. */
+  'result-leaf',
   /** A manifest's digest, before its shares of the seed are opened. */
   'proposal',
   /** The manifest in force, a bank's name and its new keys. */

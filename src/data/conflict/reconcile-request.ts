@@ -40,4 +40,6 @@ export interface ReconcileRequest {
   readonly revealed?: ReadonlyMap<ConflictRow, readonly (Entry | null)[]>;
   /** Salt of the result root, 32 bytes, the same for every executor: a root alone is then no test of guesses. */
   readonly salt: Uint8Array;
+  /** The SipHash key of the table's ids, 16 bytes. Under the root, so that a receipt can tie a key to its id. */
+  readonly idKey: Uint8Array;
 }

@@ -1,13 +1,13 @@
-import { compareBytes, concatBytes } from '../../crypto/encoding/bytes.js';
+import { ResultLeaves, rowDigest, type TreeOpening, type TreeRow, type UndecidedKey } from './result-tree.js';
+import { compareBytes } from '../../crypto/encoding/bytes.js';
 import { type Codec, encode, struct, u53 } from '../../crypto/encoding/encoding.js';
 import { hash } from '../../crypto/hashes/hash.js';
-import * as merkle from '../../crypto/merkle/merkle.js';
+import { rootOfLeaves } from '../../crypto/merkle/merkle-layers.js';
 import type { ConflictRow } from '../conflict/conflict.js';
 import { isOpened, type KeyClass, settledBound } from '../conflict/key-class.js';
 import { knownRecord } from '../conflict/known-records.js';
 import type { ReconcileRequest } from '../conflict/reconcile-request.js';
 import type { Entry } from '../records/dataset.js';
-import { encodePartialRecord } from '../records/record.js';
 import { encodeStatistics, type OpenedStatistics } from '../records/statistics.js';
 import { agree } from '../resolve/claims.js';
 import { isAbstention } from '../schema/field.js';
@@ -76,6 +76,8 @@ export interface Outcome {
    * rows but a few can test guesses of these.
    */
   readonly salt: Uint8Array;
+  /** With `rows`, all that receipts are made from. A host that computes a root of its own has none. */
+  readonly tree?: TreeOpening;
   /** How many keys of the union fell into which class. */
   readonly totals: Totals;
   /** What was opened of the banks' column statistics; null when nothing was. */
@@ -113,8 +115,8 @@ export interface Outcome {
 export function reconcileOutcome(request: ReconcileRequest, rules: ReconcileRules = {}): Outcome {
   const { schema, table, statistics } = request;
   const rows: OutcomeRow[] = [];
-  const leaves: { readonly keyDigest: Uint8Array; readonly leaf: Uint8Array }[] = [];
-  const undecided: Uint8Array[] = [];
+  const leaves: TreeRow[] = [];
+  const undecided: UndecidedKey[] = [];
   const decisions = new Map<ConflictRow, RowDecision>();
   const totals = { unanimous: request.common.length, settled: 0, disputed: 0, unvouched: 0, unresolved: 0 };
   const host: HostRules = {
@@ -128,8 +130,7 @@ export function reconcileOutcome(request: ReconcileRequest, rules: ReconcileRule
     entry: Entry | null,
   ): void => {
     rows.push({ keyDigest, values });
-    const content = entry ? entry.digest : encodePartialRecord(schema, values);
-    leaves.push({ keyDigest, leaf: merkle.leafHash(hash('result-row', keyDigest, content)) });
+    leaves.push({ keyDigest, digest: entry ? entry.digest : rowDigest(schema, values) });
   };
 
   for (const entry of request.common) addRow(entry.keyDigest, entry.values, entry);
@@ -141,7 +142,7 @@ export function reconcileOutcome(request: ReconcileRequest, rules: ReconcileRule
     if (result.type === 'settled') addRow(result.winner.keyDigest, result.winner.values, result.winner);
     if (result.type === 'decided') addRow(result.decision.keyDigest, result.decision.values, null);
     if (result.type === 'open')
-      undecided.push(concatBytes(row.id, Uint8Array.of(keyClass === 'unvouched' ? 0 : 1)));
+      undecided.push({ id: row.id, unvouched: keyClass === 'unvouched' });
     const isOpen =
       result.type === 'open' || (result.type === 'decided' && result.decision.values.includes(undefined));
     if (keyClass === 'disputed' && isOpen) totals.unresolved++;
@@ -149,16 +150,15 @@ export function reconcileOutcome(request: ReconcileRequest, rules: ReconcileRule
 
   rows.sort((a, b) => compareBytes(a.keyDigest, b.keyDigest));
   leaves.sort((a, b) => compareBytes(a.keyDigest, b.keyDigest));
-  const root = hash(
-    'result',
-    request.salt,
-    merkle.root(leaves.map(({ leaf }) => leaf)),
-    merkle.root(undecided.map((leaf) => merkle.leafHash(leaf))),
-    encode(totalsCodec, totals),
-    encodeStatistics(statistics),
-  );
+  const tree: TreeOpening = {
+    secret: hash('result-salt', request.salt),
+    idKey: request.idKey,
+    undecided: undecided.sort((a, b) => compareBytes(a.id, b.id)),
+    statisticsRoot: hash('result', request.salt, encode(totalsCodec, totals), encodeStatistics(statistics)),
+  };
   return {
-    root,
+    root: rootOfLeaves(new ResultLeaves(tree, leaves).hashes()),
+    tree,
     salt: request.salt,
     totals,
     statistics,

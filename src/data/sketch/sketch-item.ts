@@ -67,7 +67,7 @@ export class SketchKey {
    */
   constructor(key: Uint8Array) {
     expectBytes(key, SKETCH_KEY_LENGTH, 'sketch key');
-    this.#id = sipHashKey(hash('sketch-id', key).subarray(0, SIPHASH_KEY_LENGTH));
+    this.#id = sipHashKey(idKeyOf(key));
     this.#version = sipHashKey(hash('sketch-version', key).subarray(0, SIPHASH_KEY_LENGTH));
     this.#check = sipHashKey(hash('sketch-check', key).subarray(0, SIPHASH_KEY_LENGTH));
   }
@@ -139,4 +139,17 @@ export function lanesToBytes(lanes: Uint32Array, from: number, length: number): 
   const bytes = new Uint8Array(length);
   for (let i = 0; i < length; i++) bytes[i] = lanes[from + (i >>> 2)]! >>> (8 * (i & 3));
   return bytes;
+}
+
+/** The SipHash key of a view's key ids, 16 bytes. Neither the view's key nor that of its version digests follows from it. */
+export function idKeyOf(key: Uint8Array): Uint8Array {
+  return hash('sketch-id', key).slice(0, SIPHASH_KEY_LENGTH);
+}
+
+/** {@link SketchKey.keyId} for whoever has only {@link idKeyOf} the view's key. */
+export function keyIdUnder(idKey: Uint8Array, keyDigest: Uint8Array): Uint8Array {
+  const lanes = Uint32Array.from({ length: 8 }, (_, i) => littleEndian32(keyDigest, 4 * i));
+  const out = new Uint32Array(4);
+  sipHashLanes(sipHashKey(idKey), lanes, 0, 8, out);
+  return lanesToBytes(out, 0, KEY_ID_LENGTH);
 }

@@ -1,3 +1,4 @@
+import { idKeyOf } from '../../data/sketch/sketch-item.js';
 import { toHex } from '../../crypto/encoding/bytes.js';
 import type { ConflictRow } from '../../data/conflict/conflict.js';
 import type { ReconcileRequest } from '../../data/conflict/reconcile-request.js';
@@ -324,6 +325,7 @@ export class Closing {
       local,
       self: place < 0 ? null : place,
       salt: resultSalt(read.draft.saltProof),
+      idKey: idKeyOf(read.opened.key),
     };
   }
 

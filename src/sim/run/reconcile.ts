@@ -1,3 +1,5 @@
+import { type TreeOpening } from '../../data/outcome/result-tree.js';
+import { type RootSignature, signRoot } from '../../protocol/receipts/cose.js';
 import { loadBls } from '../../crypto/bls/bls-load.js';
 import { toHex } from '../../crypto/encoding/bytes.js';
 import { Dataset } from '../../data/records/dataset.js';
@@ -97,6 +99,10 @@ export interface ReconcileOutcome extends OutcomeDetails {
   readonly manifest: ManifestDocument;
   /** Null when no agreement was reached; `report.agreement` is then false. */
   readonly seal: SealDocument | null;
+  /** With `rows`, what receipts are made from; as confidential as they are. Left out without a seal. */
+  readonly tree?: TreeOpening;
+  /** For receipts: of the executors that follow the protocol and have the seal. */
+  readonly rootSignatures?: readonly RootSignature[];
 }
 
 /**
@@ -199,12 +205,16 @@ export async function reconcile(options: ReconcileOptions): Promise<ReconcileOut
   };
   const run = runConsortium(asked);
   const { report, simulation, last } = run;
-  const { manifest } = simulation.consortium;
+  const { manifest, secrets } = simulation.consortium;
   const sealed = last.sealed.find((output, bank) => output?.outcome && !adversaries.has(bank));
   return {
     report,
     manifest: manifestDocument(manifest),
     seal: sealed ? sealDocument(manifest, sealed.seal) : null,
+    ...(sealed?.outcome?.tree && { tree: sealed.outcome.tree }),
+    rootSignatures: last.sealed.flatMap((output, bank) =>
+      output && !adversaries.has(bank) ? (signRoot(manifest, output.seal, bank, secrets[bank]!, asked.suite) ?? []) : [],
+    ),
     ...outcomeDetails(run, asked),
   };
 }

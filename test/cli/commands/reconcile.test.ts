@@ -36,7 +36,7 @@ const OUTPUTS = [
   'reconciled.csv',
   'report.html',
   'seal.json',
-];
+'signers.json','tree.json'];
 
 describe('reconcile', () => {
   it('with a state, of which one file is damaged, seals what it seals without', async () => {
@@ -102,7 +102,7 @@ describe('reconcile', () => {
       'bank-4',
     ]);
     expect(report.files).toEqual(
-      ['reconciled.csv', 'breaks.csv', 'explain.jsonl', 'seal.json', 'manifest.json', 'report.html'].map(
+      ['reconciled.csv', 'breaks.csv', 'explain.jsonl', 'seal.json', 'manifest.json', 'tree.json', 'signers.json', 'report.html'].map(
         (name) => `elsewhere/${name}`,
       ),
     );

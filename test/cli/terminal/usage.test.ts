@@ -17,6 +17,7 @@ describe('help', () => {
     [['check']],
     [['simulate']],
     [['verify']],
+    [['receipt']],
     [['decide']],
     [['keygen']],
     [['manifest']],

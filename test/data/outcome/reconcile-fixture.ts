@@ -6,9 +6,10 @@ import type { OpenedStatistics } from '../../../src/data/records/statistics.js';
 import { mayAbstain } from '../../../src/data/schema/field.js';
 import type { Schema } from '../../../src/data/schema/schema.js';
 import type { Value } from '../../../src/data/schema/value.js';
-import { SketchKey } from '../../../src/data/sketch/sketch-item.js';
+import { idKeyOf, SketchKey } from '../../../src/data/sketch/sketch-item.js';
 
-const KEY = new SketchKey(new Uint8Array(32).fill(5));
+const VIEW_KEY = new Uint8Array(32).fill(5);
+const KEY = new SketchKey(VIEW_KEY);
 
 /**
  * What bank `self` would compute the result of these inputs from: the records all have alike, the conflict table of the
@@ -70,5 +71,6 @@ export function requestOf(
     statistics,
     local,
     salt: new Uint8Array(32),
+    idKey: idKeyOf(VIEW_KEY),
   };
 }

@@ -98,16 +98,18 @@ describe('whoever has a seal and the manifest, and all records but one', () => {
 
 /** The result root as an executor computes it, with any salt. */
 function rootOf(salt: Uint8Array): Uint8Array {
-  const book = ledger({}, 12);
-  const leaves = book.entries.map(({ keyDigest, digest }) =>
-    merkle.leafHash(hash('result-row', keyDigest, digest)),
-  );
-  return hash(
-    'result',
-    salt,
-    merkle.root(leaves),
-    merkle.root([]),
-    encode(totalsCodec, outcome.totals),
-    encodeStatistics(outcome.statistics),
+  const { entries } = ledger({}, 12);
+  const statistics = hash('result', salt, encode(totalsCodec, outcome.totals), encodeStatistics(outcome.statistics));
+  const leaves = [
+    [0, concatBytes(outcome.tree!.idKey, Uint8Array.of(0, 0, 0, 12), new Uint8Array(12)), new Uint8Array(0)] as const,
+    ...entries.map(({ keyDigest, digest }) => [1, keyDigest, digest] as const),
+    [3, new Uint8Array(32), statistics] as const,
+  ];
+  return merkle.root(
+    leaves.map(([kind, name, content], index) => {
+      const own = hash('result-salt', hash('result-salt', salt), Uint8Array.of(0, 0, 0, index));
+      const place = Uint8Array.of(kind, 0, 0, 0, index, 0, 0, 0, leaves.length);
+      return merkle.leafHash(concatBytes(place, name, hash('result-leaf', concatBytes(own, content))));
+    }),
   );
 }

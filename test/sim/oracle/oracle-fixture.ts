@@ -80,6 +80,7 @@ export function requestOf(facts: OracleFacts, books: readonly Dataset[], bank: n
     statistics: null,
     local,
     salt: bytes(7),
+    idKey: new Uint8Array(16),
   };
 }
 
