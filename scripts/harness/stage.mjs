@@ -5,6 +5,7 @@ import { randomBytes } from 'node:crypto';
 import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { isGathered } from '../../dist/cli/cosigning/gathering.js';
 import { csvLine } from '../../dist/cli/files/csv-text.js';
 import { folderOf } from '../../dist/cli/service/results.js';
 import { isCall } from '../../dist/cli/service/roll-call.js';
@@ -153,7 +154,8 @@ export class Stage {
 
   onSent(bank, bytes) {
     const message = this.#read(bytes);
-    if (!message) return this.expect(isCall(bytes), `bank-${bank} sent what is no message`);
+    if (!message)
+      return this.expect(isCall(bytes) || isGathered(bytes), `bank-${bank} sent what is no message`);
     this.sent = { messages: this.sent.messages + 1, bytes: this.sent.bytes + bytes.length };
     if (saidIn(message).length > 0) this.signers.add(bank);
     this.#watch.onMessage(bank, message);

@@ -167,6 +167,10 @@ export type {
 } from './evidence/slice-evidence.js';
 export type { Testimony } from './evidence/testimony.js';
 export { findFalseClaim } from './proving/proof-check.js';
+export { checkReceipt, type VerifiedReceipt, verifyReceipt } from './receipts/check-receipt.js';
+export { type RootSignature, signRoot } from './receipts/cose.js';
+export { ReceiptIssuer, type SealedResult } from './receipts/issuer.js';
+export type { ReceiptClaim, ReceiptDocument, ReceiptError } from './receipts/receipt.js';
 export type { BankError } from './recovery/absence.js';
 export { checkpointsAt, MIN_KEPT_EPOCHS } from './recovery/checkpoints.js';
 export { encodeSealedEpoch, pageOf, type RecallError, witnessesNeeded } from './recovery/recall.js';
@@ -289,7 +293,3 @@ export type {
   SlicesMessage,
   SymbolsMessage,
 } from './wire/view-messages.js';
-export { checkReceipt, type VerifiedReceipt, verifyReceipt } from './receipts/check-receipt.js';
-export { type RootSignature, signRoot } from './receipts/cose.js';
-export { ReceiptIssuer, type SealedResult } from './receipts/issuer.js';
-export type { ReceiptClaim, ReceiptDocument, ReceiptError } from './receipts/receipt.js';

@@ -1,5 +1,3 @@
-import { groupedNotices, skippedLines } from '../summary/notices.js';
-import { SIGNERS_FILE, signaturesJson, TREE_FILE, treeJson } from '../receipt/result-files.js';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Command } from 'commander';
@@ -26,6 +24,7 @@ import {
 } from '../files/tables.js';
 import { pageDetails } from '../page/report-details.js';
 import { reportPage } from '../page/report-html.js';
+import { SIGNERS_FILE, signaturesJson, TREE_FILE, treeJson } from '../receipt/result-files.js';
 import { breakLines } from '../summary/break-lines.js';
 import { conclude, isSound } from '../summary/conclude.js';
 import { detailsJson, differencesOf } from '../summary/differences.js';
@@ -33,6 +32,7 @@ import { type Doubt, doubtsOf, doubtsTo } from '../summary/doubts.js';
 import type { Findings } from '../summary/findings.js';
 import { expectKnownBanks } from '../summary/known-banks.js';
 import { beyond, FAILURES, type Failure } from '../summary/limits.js';
+import { groupedNotices, skippedLines } from '../summary/notices.js';
 import { label, summarise } from '../summary/summary.js';
 import { ADVERSARIES_HELP } from '../terminal/adversaries-help.js';
 import { counted } from '../terminal/amount.js';
@@ -375,4 +375,3 @@ const findingsOf = (outcome: ReconcileOutcome, tables: Tables): Findings => ({
   place: 'breaks.csv',
   reportOf: outcome.reportOf ?? null,
 });
-

@@ -1,4 +1,3 @@
-import { addReceipt } from '../receipt/command.js';
 import { readFileSync } from 'node:fs';
 import { Command, CommanderError } from 'commander';
 import { addCompare } from '../compare/command.js';
@@ -6,6 +5,7 @@ import { addDecide } from '../decide/decide.js';
 import { addLog } from '../log/command.js';
 import { addNode } from '../node/command.js';
 import { addPlayground } from '../playground/command.js';
+import { addReceipt } from '../receipt/command.js';
 import { addRotate } from '../rotate/command.js';
 import { addSchema } from '../schema/command.js';
 import { addSigner } from '../signer/command.js';

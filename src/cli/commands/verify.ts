@@ -117,7 +117,11 @@ async function run(sealFile: string, flags: VerifyFlags): Promise<void> {
       const { json, verdict, facts } = attributed(sealFile, () => toldReceipt(manifest, sealJson, suite));
       const told = facts.flatMap(([name, text]) => label(name, text, paint));
       progress.clear();
-      process.stdout.write(flags.json ? jsonText({ ...json, ...lineage }) : `\n  ${paint.bold(verdict)}\n\n${told.join('\n')}\n\n`);
+      process.stdout.write(
+        flags.json
+          ? jsonText({ ...json, ...lineage })
+          : `\n  ${paint.bold(verdict)}\n\n${told.join('\n')}\n\n`,
+      );
       return;
     }
     if (flags.partitions) {
@@ -158,8 +162,15 @@ async function run(sealFile: string, flags: VerifyFlags): Promise<void> {
     const result =
       flags.result === undefined
         ? null
-        : (await import('../receipt/actions.js')).sealedTable(manifest, readSeal(sealJson, manifest), flags.result, flags.tree);
-    const table = result ? label('Table', `${result.file} is the sealed result: ${counted(result.rows, 'row')}`, paint) : [];
+        : (await import('../receipt/actions.js')).sealedTable(
+            manifest,
+            readSeal(sealJson, manifest),
+            flags.result,
+            flags.tree,
+          );
+    const table = result
+      ? label('Table', `${result.file} is the sealed result: ${counted(result.rows, 'row')}`, paint)
+      : [];
     progress.clear();
     process.stdout.write(
       flags.json

@@ -16,10 +16,13 @@ export interface Sheet {
   keep(): void;
 }
 
+const TOPICS = ['cosigned', 'receipts'] as const;
+const markOf = (name: string): Uint8Array => joinBytes([Uint8Array.of(0xff), utf8(name)]);
+
 /** A kind of signature that executors give after the seal. */
 export interface Topic {
   /** Eight letters that mark its messages. */
-  readonly name: string;
+  readonly name: (typeof TOPICS)[number];
   open(seal: Seal): Sheet;
 }
 
@@ -55,6 +58,14 @@ const PATIENCE_MS = 120_000;
 /** The sender's own signature; without one, a request for the receiver's. */
 const codec = struct({ epoch: u53, signature: nullable(bytes(1 << 13, 'signature')) });
 
+/** Whether these bytes are a well-formed message of some gathering: for who watches links. */
+export const isGathered = (bytes: Uint8Array): boolean =>
+  TOPICS.map(markOf).some(
+    (mark) =>
+      equalBytes(bytes.subarray(0, mark.length), mark) &&
+      unlessRefused(() => decode(codec, bytes.subarray(mark.length))),
+  );
+
 /**
  * Each executor sends its signature to all, and again to who asks. No epoch waits for it. For each epoch of the window a peer can make
  * this node keep and verify one signature, and send one a second.
@@ -72,7 +83,7 @@ export class Gathering {
     private readonly topic: Topic,
     private readonly node: Gatherer,
   ) {
-    this.#mark = joinBytes([Uint8Array.of(0xff), utf8(topic.name)]);
+    this.#mark = markOf(topic.name);
     this.#next = node.first;
   }
 

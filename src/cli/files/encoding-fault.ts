@@ -1,7 +1,7 @@
-import { ConcordatError, isConcordatError } from '../../crypto/encoding/error.js';
-import { type CliError, placeOf } from '../terminal/cli-error.js';
 import type { EncodingError } from '../../crypto/encoding/encoding.js';
+import { ConcordatError, isConcordatError } from '../../crypto/encoding/error.js';
 import { counted, grouped } from '../terminal/amount.js';
+import { type CliError, placeOf } from '../terminal/cli-error.js';
 
 /** Why the canonical bytes of a document were refused, for a reader; null for an error of another kind. */
 export function encodingInWords({ detail }: ConcordatError): string | null {
@@ -38,4 +38,3 @@ export function attributed<T>(file: string, check: () => T): T {
     );
   }
 }
-

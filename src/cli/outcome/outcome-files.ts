@@ -1,4 +1,3 @@
-import { TREE_FILE, treeJson } from '../receipt/result-files.js';
 import { join } from 'node:path';
 import { equalBytes } from '../../crypto/encoding/bytes.js';
 import { ConcordatError } from '../../crypto/encoding/error.js';
@@ -9,6 +8,7 @@ import { nameOutcome } from '../../sim/run/outcome-details.js';
 import { explainJsonl, jsonText, reconciledCsv } from '../files/artifacts.js';
 import { breaksCsv } from '../files/breaks-csv.js';
 import { replaceDirectory } from '../files/output.js';
+import { TREE_FILE, treeJson } from '../receipt/result-files.js';
 import { advisedOf } from '../summary/advice.js';
 import { outcomePage } from './outcome-page.js';
 
@@ -82,7 +82,14 @@ export function outcomeFiles(
     ['explain.jsonl', explainJsonl(schema, details.explanations)],
     ...(advice ? [['advice.json', jsonText({ version: 1, ...advisedOf(details) })] as const] : []),
     ['seal.json', jsonText(sealDocument(manifest, seal))],
-    ...(outcome.tree ? [[TREE_FILE, treeJson(schema, details.rows, outcome.tree, { isNeutral: neutralise === 'all' })] as const] : []),
+    ...(outcome.tree
+      ? [
+          [
+            TREE_FILE,
+            treeJson(schema, details.rows, outcome.tree, { isNeutral: neutralise === 'all' }),
+          ] as const,
+        ]
+      : []),
     ['report.html', outcomePage({ ...result, sealed: { ...sealed, outcome }, details })],
   ]);
 }

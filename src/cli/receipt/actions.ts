@@ -4,14 +4,14 @@ import { loadBls } from '../../crypto/bls/bls-load.js';
 import { isConcordatError } from '../../crypto/encoding/error.js';
 import { listedNames } from '../../data/resolve/names.js';
 import { MASK } from '../../data/schema/sensitive.js';
-import { type Manifest } from '../../protocol/consortium/manifest.js';
-import { type Suite } from '../../protocol/statements/suite.js';
+import type { Manifest } from '../../protocol/consortium/manifest.js';
 import { checkReceipt } from '../../protocol/receipts/check-receipt.js';
 import { ReceiptIssuer, sealedTree } from '../../protocol/receipts/issuer.js';
-import { type ReceiptDocument } from '../../protocol/receipts/receipt.js';
+import type { ReceiptDocument } from '../../protocol/receipts/receipt.js';
 import { readManifest, readSeal } from '../../protocol/seal/documents.js';
-import { type Seal } from '../../protocol/seal/seal.js';
+import type { Seal } from '../../protocol/seal/seal.js';
 import { defaultSuite } from '../../protocol/statements/default-suite.js';
+import type { Suite } from '../../protocol/statements/suite.js';
 import { jsonText } from '../files/artifacts.js';
 import { neutral } from '../files/csv-text.js';
 import { attributed } from '../files/encoding-fault.js';
@@ -19,7 +19,7 @@ import { readJson } from '../files/input.js';
 import { expectFile, expectNoInput, writeFile } from '../files/output.js';
 import { usageError } from '../terminal/cli-error.js';
 import { printable } from '../terminal/printable.js';
-import { readResult, readSignatures, SIGNERS_FILE, TREE_FILE } from './result-files.js';
+import { readResult, readSignatures, SIGNERS_FILE, signersBeside, TREE_FILE } from './result-files.js';
 
 /** Options of `concordat receipt`. */
 export interface ReceiptFlags {
@@ -34,17 +34,31 @@ export interface ReceiptFlags {
 /** Writes a receipt, after checking it as its reader will. @throws `CliError` */
 export async function issue(folder: string, flags: ReceiptFlags): Promise<void> {
   const { manifest: manifestFile = join(folder, 'manifest.json'), out } = flags;
-  const [sealFile, table, own] = [join(folder, 'seal.json'), join(folder, 'reconciled.csv'), join(folder, SIGNERS_FILE)];
-  const signerFiles = [...(existsSync(own) ? [own] : []), ...(flags.signers ?? [])];
+  const [sealFile, table, own] = [
+    join(folder, 'seal.json'),
+    join(folder, 'reconciled.csv'),
+    join(folder, SIGNERS_FILE),
+  ];
+  const signerFiles = [
+    ...[own, signersBeside(folder)].filter((file) => existsSync(file)),
+    ...(flags.signers ?? []),
+  ];
   expectFile(out);
-  expectNoInput(dirname(out), [basename(out)], [manifestFile, sealFile, table, join(folder, TREE_FILE), ...signerFiles]);
+  expectNoInput(
+    dirname(out),
+    [basename(out)],
+    [manifestFile, sealFile, table, join(folder, TREE_FILE), ...signerFiles],
+  );
   const [sealJson, manifestJson] = [readJson(sealFile), readJson(manifestFile)];
   const suite = defaultSuite(await loadBls());
   const manifest = attributed(manifestFile, () => readManifest(manifestJson, suite));
   const seal = attributed(sealFile, () => readSeal(sealJson, manifest));
   const signatures = signerFiles.flatMap((file) => readSignatures(manifest, file));
   const result = attributed(table, readResult(manifest.schema, table));
-  const issuer = attributed(folder, () => new ReceiptIssuer({ manifest, seal, ...result }, signatures, suite));
+  const issuer = attributed(
+    folder,
+    () => new ReceiptIssuer({ manifest, seal, ...result }, signatures, suite),
+  );
   const receipt = receiptFor(issuer, flags);
   const { json } = toldReceipt(manifest, receipt, suite);
   writeFile(out, jsonText(receipt));
@@ -54,7 +68,9 @@ export async function issue(folder: string, flags: ReceiptFlags): Promise<void> 
     absent: 'It lets up to four neighbouring keys be guessed, and none of their values.',
   }[receipt.claim.state];
   process.stdout.write(
-    flags.json ? jsonText({ ...json, file: out }) : `${printable(out)}: the key is ${receipt.claim.state} in epoch ${receipt.epoch}.\n${shows}\n`,
+    flags.json
+      ? jsonText({ ...json, file: out })
+      : `${printable(out)}: the key is ${receipt.claim.state} in epoch ${receipt.epoch}.\n${shows}\n`,
   );
 }
 
@@ -63,18 +79,26 @@ function receiptFor(issuer: ReceiptIssuer, { key, absent = false }: ReceiptFlags
     return issuer.receipt(key, { absence: absent });
   } catch (error) {
     if (!isConcordatError(error)) throw error;
-    return usageError(error.code === 'RECEIPT_KEY_ABSENT' ? `${error.message}: --absent makes it` : `--key: ${error.message}`);
+    return usageError(
+      error.code === 'RECEIPT_KEY_ABSENT' ? `${error.message}: --absent makes it` : `--key: ${error.message}`,
+    );
   }
 }
 
 /** Checks a receipt, and says it for programs and for people, without sensitive values. @throws as `checkReceipt` */
-export function toldReceipt(manifest: Manifest, document: unknown, suite: Suite): { json: object; verdict: string; facts: [string, string][] } {
+export function toldReceipt(
+  manifest: Manifest,
+  document: unknown,
+  suite: Suite,
+): { json: object; verdict: string; facts: [string, string][] } {
   const verified = checkReceipt(manifest, document, suite);
   const { fields, keyIndexes } = manifest.schema;
   const { claim, undecidedFields } = verified;
   const key = verified.key.map((text, i) => (fields[keyIndexes[i]!]!.sensitive ? MASK : text));
   const cells = fields.flatMap(({ name, sensitive }) =>
-    claim.state === 'present' && !undecidedFields.includes(name) ? [[name, sensitive ? MASK : claim.row[name]] as const] : [],
+    claim.state === 'present' && !undecidedFields.includes(name)
+      ? [[name, sensitive ? MASK : claim.row[name]] as const]
+      : [],
   );
   // Quoted, and what cannot be seen written out: a key that only looks like another must not pass for it.
   const quoted = (text: unknown): string => neutral(JSON.stringify(text));
@@ -88,13 +112,23 @@ export function toldReceipt(manifest: Manifest, document: unknown, suite: Suite)
   ];
   if (undecidedFields.length > 0) facts.push(['Undecided', undecidedFields.join(', ')]);
   if (claim.state === 'undecided') facts.push(['Class', claim.class]);
-  if (verified.rehearsal) facts.unshift(['Rehearsal', 'one process made the keys of all banks: it proves nothing to others']);
+  if (verified.rehearsal)
+    facts.unshift(['Rehearsal', 'one process made the keys of all banks: it proves nothing to others']);
   const told = claim.state === 'present' ? { ...claim, row: Object.fromEntries(cells) } : claim;
-  return { json: { valid: true, ...verified, key, claim: told }, verdict: `✔ the receipt is valid: its key is ${claim.state}`, facts };
+  return {
+    json: { valid: true, ...verified, key, claim: told },
+    verdict: `✔ the receipt is valid: its key is ${claim.state}`,
+    facts,
+  };
 }
 
 /** Proves that a file is the result of a seal that was checked. @throws `NOT_VERIFIED`, `INPUT_UNREADABLE` */
-export function sealedTable(manifest: Manifest, seal: Seal, file: string, treeFile?: string): { file: string; rows: number; undecidedKeys: number } {
+export function sealedTable(
+  manifest: Manifest,
+  seal: Seal,
+  file: string,
+  treeFile?: string,
+): { file: string; rows: number; undecidedKeys: number } {
   const result = attributed(file, readResult(manifest.schema, file, treeFile));
   attributed(file, () => sealedTree({ manifest, seal, ...result }));
   return { file, rows: result.rows.length, undecidedKeys: result.tree.undecided.length };

@@ -15,5 +15,7 @@ export function addReceipt(program: Command): void {
     .option('--signers <file>', 'the signers.json of another bank; may be repeated', repeated)
     .option('--out <file>', 'where the receipt is written', 'receipt.json')
     .option('--json', 'print what it says as JSON')
-    .action(async (folder: string, flags: ReceiptFlags) => (await import('./actions.js')).issue(folder, flags));
+    .action(async (folder: string, flags: ReceiptFlags) =>
+      (await import('./actions.js')).issue(folder, flags),
+    );
 }

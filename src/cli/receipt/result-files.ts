@@ -1,14 +1,14 @@
-import { dirname, join } from 'node:path';
+import { dirname, join, resolve } from 'node:path';
 import * as v from 'valibot';
 import { fromHex, toHex } from '../../crypto/encoding/bytes.js';
 import { parseCsv } from '../../data/dialects/csv.js';
-import { type TreeOpening } from '../../data/outcome/result-tree.js';
-import { type Field } from '../../data/schema/field.js';
-import { type Schema } from '../../data/schema/schema.js';
-import { type Value } from '../../data/schema/value.js';
+import type { TreeOpening } from '../../data/outcome/result-tree.js';
+import type { Field } from '../../data/schema/field.js';
+import type { Schema } from '../../data/schema/schema.js';
+import type { Value } from '../../data/schema/value.js';
 import { MAX_BANKS, type Manifest } from '../../protocol/consortium/manifest.js';
-import { type RootSignature } from '../../protocol/receipts/cose.js';
-import { type SealedResult } from '../../protocol/receipts/issuer.js';
+import type { RootSignature } from '../../protocol/receipts/cose.js';
+import type { SealedResult } from '../../protocol/receipts/issuer.js';
 import { hexOf, receiptError, writtenValue } from '../../protocol/receipts/receipt.js';
 import { type CellStyle, compareKeys, jsonText, reconciledCsv } from '../files/artifacts.js';
 import { neutral } from '../files/csv-text.js';
@@ -19,8 +19,15 @@ import { inputError } from '../terminal/cli-error.js';
 export const TREE_FILE = 'tree.json';
 export const SIGNERS_FILE = 'signers.json';
 
+/** Where a node has them: its folders never change, and signatures come later. */
+export const signersBeside = (folder: string): string => `${resolve(folder)}.${SIGNERS_FILE}`;
+
 type Rows = SealedResult['rows'];
-const bytesOf = (length: number) => v.pipe(hexOf(length), v.transform((text) => fromHex(text)));
+const bytesOf = (length: number) =>
+  v.pipe(
+    hexOf(length),
+    v.transform((text) => fromHex(text)),
+  );
 const note = v.union([v.picklist(['undecided', 'empty']), v.array(v.number())]);
 /** What the text of a cell leaves open: why it is empty, or where in its value "<U+" stands for itself. */
 type Note = v.InferOutput<typeof note>;
@@ -38,18 +45,25 @@ const treeShape = v.strictObject({
 const signersShape = v.strictObject({
   format: v.literal('concordat-root-signatures'),
   version: v.literal(1),
-  signatures: v.pipe(v.array(v.strictObject({ bank: v.string(), signature: bytesOf(64) })), v.maxLength(MAX_BANKS)),
+  signatures: v.pipe(
+    v.array(v.strictObject({ bank: v.string(), signature: bytesOf(64) })),
+    v.maxLength(MAX_BANKS),
+  ),
 });
 
 function readShaped<T>(file: string, name: string, shape: v.GenericSchema<unknown, T>): T {
   const read = v.safeParse(shape, readJson(file), { abortEarly: true });
-  return read.success ? read.output : inputError(file, `it is not a ${name} as it is written beside a result`);
+  return read.success
+    ? read.output
+    : inputError(file, `it is not a ${name} as it is written beside a result`);
 }
 
 function noteOf(field: Field, value: Value | undefined): Note | null {
   if (value === undefined) return field.optional ? 'undecided' : null;
   if (value === '') return 'empty';
-  return typeof value === 'string' && value.includes('<U+') ? [...value.matchAll(/<U\+/g)].map(({ index }) => index) : null;
+  return typeof value === 'string' && value.includes('<U+')
+    ? [...value.matchAll(/<U\+/g)].map(({ index }) => index)
+    : null;
 }
 
 /** `tree.json`. It has no value of any row. */
@@ -76,7 +90,12 @@ export function treeJson(schema: Schema, rows: Rows, tree: TreeOpening, { isNeut
 }
 
 /** Undoes `csvLine` and `neutral`. */
-function cellValue(field: Field, cell: string, noted: Note | undefined, isNeutral: boolean): Value | undefined {
+function cellValue(
+  field: Field,
+  cell: string,
+  noted: Note | undefined,
+  isNeutral: boolean,
+): Value | undefined {
   if (cell === '') return noted === 'empty' ? '' : field.optional && !noted ? null : undefined;
   const text = isNeutral && cell.startsWith("'") && neutral(cell.slice(1)) === cell ? cell.slice(1) : cell;
   if (!text.includes('<U+')) return writtenValue(field, text);
@@ -109,13 +128,18 @@ function piecesOf(bytes: Buffer): () => string | null {
  * is, byte for byte, what is written for these rows. Whether they are the sealed ones is for `sealedTree`.
  * @throws `INPUT_UNREADABLE`
  */
-export function readResult(schema: Schema, table: string, treeFile = join(dirname(table), TREE_FILE)): () => Pick<SealedResult, 'rows' | 'tree'> {
+export function readResult(
+  schema: Schema,
+  table: string,
+  treeFile = join(dirname(table), TREE_FILE),
+): () => Pick<SealedResult, 'rows' | 'tree'> {
   const read = readInput(table);
   const bytes = Buffer.from(read.buffer, read.byteOffset, read.length);
   const { cells, neutralised: isNeutral, ...tree } = readShaped(treeFile, TREE_FILE, treeShape);
   const { fields } = schema;
   const notes = new Map(cells.map(([row, f, noted]) => [row * fields.length + f, noted]));
-  const refuse = (where: string): never => receiptError('RESULT_NOT_SEALED', `${where} is not as a result is written`);
+  const refuse = (where: string): never =>
+    receiptError('RESULT_NOT_SEALED', `${where} is not as a result is written`);
   return () => {
     const rows: Rows[number][] = [];
     const lines = parseCsv('', undefined, 0, piecesOf(bytes));
@@ -123,12 +147,15 @@ export function readResult(schema: Schema, table: string, treeFile = join(dirnam
     for (const { cells, line } of lines) {
       if (cells.length !== fields.length) refuse(`line ${line}`);
       const first = rows.length * fields.length;
-      rows.push({ values: fields.map((field, f) => cellValue(field, cells[f]!, notes.get(first + f), isNeutral)) });
+      rows.push({
+        values: fields.map((field, f) => cellValue(field, cells[f]!, notes.get(first + f), isNeutral)),
+      });
     }
     let [at, row] = [0, 0];
     for (const line of reconciledCsv(schema, rows, { isNeutral })) {
       const expected = Buffer.from(line);
-      if (!expected.equals(bytes.subarray(at, at + expected.length))) refuse(row === 0 ? 'the header' : `row ${row}`);
+      if (!expected.equals(bytes.subarray(at, at + expected.length)))
+        refuse(row === 0 ? 'the header' : `row ${row}`);
       at += expected.length;
       row++;
     }
@@ -138,13 +165,22 @@ export function readResult(schema: Schema, table: string, treeFile = join(dirnam
 }
 
 /** `signers.json`; public. */
-export const signaturesJson = (banks: readonly { readonly id: string }[], signatures: readonly RootSignature[]): string =>
+export const signaturesJson = (
+  banks: readonly { readonly id: string }[],
+  signatures: readonly RootSignature[],
+): string =>
   jsonText({
     format: 'concordat-root-signatures',
     version: 1,
-    signatures: signatures.map(({ bank, signature }) => ({ bank: banks[bank]!.id, signature: toHex(signature) })),
+    signatures: signatures.map(({ bank, signature }) => ({
+      bank: banks[bank]!.id,
+      signature: toHex(signature),
+    })),
   });
 
 /** Unchecked. @throws `INPUT_UNREADABLE` */
 export const readSignatures = (manifest: Manifest, file: string): RootSignature[] =>
-  readShaped(file, SIGNERS_FILE, signersShape).signatures.map(({ bank, signature }) => ({ bank: manifest.indexOf(bank), signature }));
+  readShaped(file, SIGNERS_FILE, signersShape).signatures.map(({ bank, signature }) => ({
+    bank: manifest.indexOf(bank),
+    signature,
+  }));

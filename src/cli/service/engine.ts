@@ -4,6 +4,7 @@ import { equalBytes } from '../../crypto/encoding/bytes.js';
 import { decode } from '../../crypto/encoding/encoding.js';
 import { KeylessNode } from '../../node/host/keyless-node.js';
 import { Node } from '../../node/host/node.js';
+import { signStoredRoot } from '../../node/host/stored-root.js';
 import type { Transport } from '../../node/host/transport.js';
 import { libp2pTransport, loadLibp2p } from '../../node/libp2p/transport.js';
 import {
@@ -24,6 +25,7 @@ import type { Output } from '../../protocol/wire/effects.js';
 import { logEntryCodec } from '../../protocol/wire/journal.js';
 import { type Gatherer, Gathering } from '../cosigning/gathering.js';
 import { postQuantumTopic } from '../cosigning/post-quantum.js';
+import { rootTopic } from '../receipt/topic.js';
 import { hasLog, storeOf } from './config.js';
 import type { NodeConfig } from './config-schema.js';
 import { isForwarded, openForwarding } from './forwarding.js';
@@ -114,6 +116,16 @@ export async function openEngine(
       );
       gatherings.push(new Gathering(topic, gatherer));
     }
+    const signRoot = (epoch: number): Promise<Uint8Array> =>
+      'endorse' in identity
+        ? (node as KeylessNode).signRoot(epoch)
+        : signStoredRoot(
+            node,
+            { manifest, index: gatherer.index, secrets: identity, suite: setup.suite },
+            epoch,
+          );
+    const roots = rootTopic(manifest, setup.suite, (epoch) => folderOf(config.results, epoch), signRoot);
+    gatherings.push(new Gathering(roots, gatherer));
     const common = {
       manifest,
       transport,

@@ -125,8 +125,14 @@ export class Results {
         .filter((epoch) => epoch < published)
         .sort((a, b) => a - b)
         .slice(0, -keepResults);
-      if (oldest === undefined) this.#prunedAt = published;
-      else {
+      if (oldest === undefined) {
+        // Signatures for receipts serve nothing without their folder, and may have come after it went.
+        for (const name of readdirSync(results)) {
+          const epoch = Number(/^(\d{6,})\.signers\.json$/.exec(name)?.[1]);
+          if (epoch < published && !existsSync(folderOf(results, epoch))) rmSync(join(results, name));
+        }
+        this.#prunedAt = published;
+      } else {
         const folder = folderOf(results, oldest);
         renameSync(folder, temporaryBeside(folder));
         onRemoved(oldest);

@@ -19,6 +19,7 @@ import type { NodeEffects } from '../../sim/network/world.js';
 import { BankNode } from '../../sim/nodes/bank-node.js';
 import { ProofHost, type SimulatedProver } from '../../sim/nodes/proof-host.js';
 import { StatementWatch } from '../../sim/oracle/watches/oracle-statements.js';
+import { isGathered } from '../cosigning/gathering.js';
 import type { Setup } from '../service/parts.js';
 import { decodeCall, encodeCall, isCall, RollCall } from '../service/roll-call.js';
 import { readRecords } from '../service/source.js';
@@ -205,6 +206,7 @@ export class Bout {
   }
 
   #receive(from: number, bytes: Uint8Array): void {
+    if (isGathered(bytes)) return;
     const call = isCall(bytes) && decodeCall(bytes);
     if (call) {
       this.#roll.calls.set(from, call);

@@ -1,5 +1,5 @@
 import { listedNames } from '../../data/resolve/names.js';
-import { type Tables } from '../files/tables.js';
+import type { Tables } from '../files/tables.js';
 import { counted, grouped } from '../terminal/amount.js';
 import { placeOf } from '../terminal/cli-error.js';
 

@@ -1,4 +1,3 @@
-import { ResultLeaves, rowDigest, type TreeOpening, type TreeRow, type UndecidedKey } from './result-tree.js';
 import { compareBytes } from '../../crypto/encoding/bytes.js';
 import { type Codec, encode, struct, u53 } from '../../crypto/encoding/encoding.js';
 import { hash } from '../../crypto/hashes/hash.js';
@@ -15,6 +14,7 @@ import type { Value } from '../schema/value.js';
 import { type Break, differencesIn, inVersion, type RowDecision, type Tolerated } from './breaks.js';
 import { decideFields, type FieldDecision, type HostRules } from './decide.js';
 import { hostDecider, type ReconcileRules } from './decide-key.js';
+import { ResultLeaves, rowDigest, type TreeOpening, type TreeRow, type UndecidedKey } from './result-tree.js';
 
 export type { Break, Side, Tolerated } from './breaks.js';
 
@@ -141,8 +141,7 @@ export function reconcileOutcome(request: ReconcileRequest, rules: ReconcileRule
     totals[keyClass]++;
     if (result.type === 'settled') addRow(result.winner.keyDigest, result.winner.values, result.winner);
     if (result.type === 'decided') addRow(result.decision.keyDigest, result.decision.values, null);
-    if (result.type === 'open')
-      undecided.push({ id: row.id, unvouched: keyClass === 'unvouched' });
+    if (result.type === 'open') undecided.push({ id: row.id, unvouched: keyClass === 'unvouched' });
     const isOpen =
       result.type === 'open' || (result.type === 'decided' && result.decision.values.includes(undefined));
     if (keyClass === 'disputed' && isOpen) totals.unresolved++;

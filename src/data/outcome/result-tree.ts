@@ -3,8 +3,8 @@ import { unlessRefused } from '../../crypto/encoding/error.js';
 import { hash, hashEach } from '../../crypto/hashes/hash.js';
 import { leafHashes } from '../../crypto/merkle/merkle-layers.js';
 import { encodePartialRecord, recordDigest, writeRecord } from '../records/record.js';
-import { type Schema } from '../schema/schema.js';
-import { type Value } from '../schema/value.js';
+import type { Schema } from '../schema/schema.js';
+import type { Value } from '../schema/value.js';
 
 /** A key of which nothing was decided. Not all banks know it, so it goes by its id. */
 export interface UndecidedKey {
@@ -85,8 +85,12 @@ export const classContent = (unvouched: boolean): Uint8Array => Uint8Array.of(un
  * @throws `ValueError`
  */
 export function rowDigest(schema: Schema, values: readonly (Value | undefined)[]): Uint8Array {
-  const record = values.includes(undefined) ? null : unlessRefused(() => writeRecord(schema, values as Value[]));
-  return record ? recordDigest(schema, record) : hash('result-row', schema.digest, encodePartialRecord(schema, values));
+  const record = values.includes(undefined)
+    ? null
+    : unlessRefused(() => writeRecord(schema, values as Value[]));
+  return record
+    ? recordDigest(schema, record)
+    : hash('result-row', schema.digest, encodePartialRecord(schema, values));
 }
 
 const NOTHING = new Uint8Array(0);

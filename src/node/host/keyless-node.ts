@@ -91,6 +91,11 @@ export class KeylessNode {
     return this.#epochs({ type: 'cosign', epoch, founding });
   }
 
+  /** The signature for receipts, 64 bytes, on the root of a seal that the signer has itself. @throws `SIGNER_REFUSED` */
+  signRoot(epoch: number): Promise<Uint8Array> {
+    return this.#epochs({ type: 'sign-root', epoch });
+  }
+
   /** For a host that comes back: waits for the epoch that was last asked for since the signer started; null if none was. */
   latest(): Promise<SealedOutput | null> {
     return this.#epochs({ type: 'latest' });

@@ -44,6 +44,7 @@ export const epochRequestCodec = (schema: Schema) =>
     'catch-up': object;
     history: { readonly epoch: number };
     cosign: { readonly epoch: number; readonly founding: Uint8Array };
+    'sign-root': { readonly epoch: number };
   }>({
     status: struct({}),
     reconcile: struct({ dataset: datasetCodec(schema) }),
@@ -53,6 +54,7 @@ export const epochRequestCodec = (schema: Schema) =>
     'catch-up': struct({}),
     history: struct({ epoch: u53 }),
     cosign: struct({ epoch: u53, founding: fixed(32, 'founding') }),
+    'sign-root': struct({ epoch: u53 }),
   });
 
 /** What a host may ask of a replica. */

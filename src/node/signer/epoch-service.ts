@@ -6,6 +6,7 @@ import { nodeError } from '../host/node-error.js';
 import type { NodeOptions } from '../host/node-options.js';
 import { signerError } from '../host/signer.js';
 import { epochRequestCodec } from '../host/signer-requests.js';
+import { signStoredRoot } from '../host/stored-root.js';
 import type { SealedOutput } from '../log/store.js';
 import { Cosigner } from '../post-quantum/cosigner.js';
 import type { SignerService } from './service.js';
@@ -57,6 +58,8 @@ export function epochService({ successors = [], ...options }: EpochServiceOption
             return node.catchUp();
           case 'history':
             return node.history(request.epoch);
+          case 'sign-root':
+            return signStoredRoot(node, context, request.epoch);
           case 'cosign':
             return cosigner.sign(request.epoch, request.founding);
           case 'begin':

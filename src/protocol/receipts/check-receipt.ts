@@ -1,18 +1,34 @@
-import { compareBytes, equalBytes, equalOrAbsent, fromHex, toHex } from '../../crypto/encoding/bytes.js';
-import { type Manifest } from '../consortium/manifest.js';
-import { type Suite } from '../statements/suite.js';
 import { loadBls } from '../../crypto/bls/bls-load.js';
+import { compareBytes, equalBytes, equalOrAbsent, fromHex, toHex } from '../../crypto/encoding/bytes.js';
 import { leafHash, verifyInclusion } from '../../crypto/merkle/merkle.js';
-import { classContent, LEAF, leafCommitment, readEntry, readHead, rowDigest, type TreeEntry } from '../../data/outcome/result-tree.js';
-import { type Schema } from '../../data/schema/schema.js';
+import {
+  classContent,
+  LEAF,
+  leafCommitment,
+  readEntry,
+  readHead,
+  rowDigest,
+  type TreeEntry,
+} from '../../data/outcome/result-tree.js';
+import type { Schema } from '../../data/schema/schema.js';
 import { keyIdUnder } from '../../data/sketch/sketch-item.js';
+import type { Manifest } from '../consortium/manifest.js';
 import { readManifest } from '../seal/documents.js';
 import { defaultSuite } from '../statements/default-suite.js';
+import type { Suite } from '../statements/suite.js';
 import { decodeCose, isRootSigned, type SealedRoot } from './cose.js';
-import { digestOfKey, expectNormalKey, readReceipt, type ReceiptDocument, receiptError, writtenValue } from './receipt.js';
+import {
+  digestOfKey,
+  expectNormalKey,
+  type ReceiptDocument,
+  readReceipt,
+  receiptError,
+  writtenValue,
+} from './receipt.js';
 
 /** What a checked receipt says. */
-export interface VerifiedReceipt extends Pick<ReceiptDocument, 'consortiumId' | 'epoch' | 'resultRoot' | 'key' | 'claim'> {
+export interface VerifiedReceipt
+  extends Pick<ReceiptDocument, 'consortiumId' | 'epoch' | 'resultRoot' | 'key' | 'claim'> {
   /** Whether the manifest is that of a rehearsal: whoever ran it can make any receipt. */
   readonly rehearsal: boolean;
   /** Names of the banks that signed the root, more than f. */
@@ -39,9 +55,19 @@ export function checkReceipt(manifest: Manifest, document: unknown, suite: Suite
   if (!shows(manifest.schema, receipt, entries))
     receiptError('RECEIPT_NOT_PROVEN', 'the leaves of the receipt do not show what it says');
   const names = manifest.schema.fields.map(({ name }) => name);
-  const undecidedFields = claim.state === 'present' ? names.filter((name) => !Object.hasOwn(claim.row, name)) : [];
+  const undecidedFields =
+    claim.state === 'present' ? names.filter((name) => !Object.hasOwn(claim.row, name)) : [];
   const signers = [...signed.keys()].map((bank) => manifest.banks[bank]!.id);
-  return { rehearsal: manifest.rehearsal, consortiumId, epoch, resultRoot, key, claim, undecidedFields, signers };
+  return {
+    rehearsal: manifest.rehearsal,
+    consortiumId,
+    epoch,
+    resultRoot,
+    key,
+    claim,
+    undecidedFields,
+    signers,
+  };
 }
 
 /**
@@ -55,7 +81,12 @@ export async function verifyReceipt(manifest: unknown, receipt: unknown): Promis
 }
 
 /** @param signed signatures that were found to hold, by bank: all leaves have the same */
-function provenEntry(sealed: SealedRoot, leaf: ReceiptDocument['leaves'][number], signed: Map<number, Uint8Array>, suite: Suite): TreeEntry {
+function provenEntry(
+  sealed: SealedRoot,
+  leaf: ReceiptDocument['leaves'][number],
+  signed: Map<number, Uint8Array>,
+  suite: Suite,
+): TreeEntry {
   const bytes = fromHex(leaf.entry);
   const entry = readEntry(bytes);
   const banks = new Set<number>();
@@ -66,18 +97,31 @@ function provenEntry(sealed: SealedRoot, leaf: ReceiptDocument['leaves'][number]
     verifyInclusion({ ...cose, leaf: leafHash(bytes), root: sealed.root });
     const isKnown = equalOrAbsent(signed.get(cose.bank) ?? null, cose.signature);
     if (banks.has(cose.bank) || !(isKnown || isRootSigned(sealed, cose, suite)))
-      receiptError('RECEIPT_NOT_SIGNED', `the signature of ${sealed.manifest.banks[cose.bank]!.id} is false or repeated`);
+      receiptError(
+        'RECEIPT_NOT_SIGNED',
+        `the signature of ${sealed.manifest.banks[cose.bank]!.id} is false or repeated`,
+      );
     signed.set(cose.bank, cose.signature);
     banks.add(cose.bank);
   }
   const { faults } = sealed.manifest;
-  if (banks.size <= faults) receiptError('RECEIPT_NOT_SIGNED', `it has ${banks.size} of the ${faults + 1} signatures that it needs`);
+  if (banks.size <= faults)
+    receiptError('RECEIPT_NOT_SIGNED', `it has ${banks.size} of the ${faults + 1} signatures that it needs`);
   return entry;
 }
 
-function shows(schema: Schema, { key, claim, salt }: ReceiptDocument, entries: readonly TreeEntry[]): boolean {
+function shows(
+  schema: Schema,
+  { key, claim, salt }: ReceiptDocument,
+  entries: readonly TreeEntry[],
+): boolean {
   const digest = digestOfKey(schema, key);
-  const opens = ([entry, ...more]: readonly TreeEntry[], kind: number, name: Uint8Array, content: Uint8Array): boolean =>
+  const opens = (
+    [entry, ...more]: readonly TreeEntry[],
+    kind: number,
+    name: Uint8Array,
+    content: Uint8Array,
+  ): boolean =>
     salt !== null &&
     more.length === 0 &&
     entry?.kind === kind &&
@@ -96,7 +140,8 @@ function shows(schema: Schema, { key, claim, salt }: ReceiptDocument, entries: r
   if (head?.kind !== LEAF.head) return false;
   const { idKey, rows } = readHead(head);
   const id = keyIdUnder(idKey, digest);
-  if (claim.state === 'undecided') return opens(rest, LEAF.undecided, id, classContent(claim.class === 'unvouched'));
+  if (claim.state === 'undecided')
+    return opens(rest, LEAF.undecided, id, classContent(claim.class === 'unvouched'));
   expectNormalKey(schema, key);
   /** Takes the neighbours off `rest`: whether no leaf is between them, in the part of the tree from `first` to before `end`. */
   const isGap = (kind: number, name: Uint8Array, first: number, end: number): boolean => {
@@ -104,7 +149,13 @@ function shows(schema: Schema, { key, claim, salt }: ReceiptDocument, entries: r
     const above = rest[0]?.kind === kind && order(rest[0], name) > 0 ? rest.shift()!.index : end;
     return above === below + 1;
   };
-  return salt === null && isGap(LEAF.row, digest, 1, 1 + rows) && isGap(LEAF.undecided, id, 1 + rows, head.size - 1) && rest.length === 0;
+  return (
+    salt === null &&
+    isGap(LEAF.row, digest, 1, 1 + rows) &&
+    isGap(LEAF.undecided, id, 1 + rows, head.size - 1) &&
+    rest.length === 0
+  );
 }
 
-const order = (entry: TreeEntry, name: Uint8Array): number => compareBytes(entry.name.subarray(0, name.length), name);
+const order = (entry: TreeEntry, name: Uint8Array): number =>
+  compareBytes(entry.name.subarray(0, name.length), name);

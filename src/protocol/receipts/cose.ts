@@ -1,10 +1,10 @@
 import { decode, encode } from 'cborg';
 import * as v from 'valibot';
 import { concatBytes, equalBytes, toHex, utf8 } from '../../crypto/encoding/bytes.js';
-import { type Manifest } from '../consortium/manifest.js';
-import { type Suite } from '../statements/suite.js';
-import { type BankSecrets } from '../../crypto/keys/keys.js';
+import type { BankSecrets } from '../../crypto/keys/keys.js';
+import type { Manifest } from '../consortium/manifest.js';
 import { executorsOf, type Seal } from '../seal/seal.js';
+import type { Suite } from '../statements/suite.js';
 
 /** Labels of RFC 9052, of CWT claims in headers (RFC 9597), and of COSE Receipts (RFC 9942). */
 const LABEL = { alg: 1, kid: 4, claims: 15, iss: 1, sub: 2, vds: 395, vdp: 396, inclusion: -1 } as const;
@@ -43,7 +43,13 @@ function protectedHeader({ manifest, epoch }: SealedRoot, bank: number): Uint8Ar
     new Map<number, unknown>([
       [LABEL.alg, EDDSA],
       [LABEL.kid, utf8(id)],
-      [LABEL.claims, new Map([[LABEL.iss, id], [LABEL.sub, subject]])],
+      [
+        LABEL.claims,
+        new Map([
+          [LABEL.iss, id],
+          [LABEL.sub, subject],
+        ]),
+      ],
       [LABEL.vds, RFC9162_SHA256],
     ]),
   );
@@ -58,7 +64,13 @@ const toBeSigned = (sealed: SealedRoot, bank: number): Uint8Array =>
  * needs no journal.
  * @param seal one that the caller has checked, such as that of the output `sealed`
  */
-export function signRoot(manifest: Manifest, seal: Seal, bank: number, secrets: BankSecrets, suite: Suite): RootSignature | null {
+export function signRoot(
+  manifest: Manifest,
+  seal: Seal,
+  bank: number,
+  secrets: BankSecrets,
+  suite: Suite,
+): RootSignature | null {
   if (!executorsOf(seal.header, manifest.executors).includes(bank)) return null;
   const message = toBeSigned({ manifest, epoch: seal.header.epoch, root: seal.root }, bank);
   return { bank, signature: secrets.use('identity', (key) => suite.identity.sign(key, message)) };
@@ -71,13 +83,25 @@ export function isRootSigned(sealed: SealedRoot, { bank, signature }: RootSignat
 }
 
 /** A tagged COSE_Sign1 with a detached payload and one proof of inclusion, in deterministic encoding. */
-export function encodeCose(sealed: SealedRoot, { bank, signature, size, index, proof }: CoseReceipt): Uint8Array {
+export function encodeCose(
+  sealed: SealedRoot,
+  { bank, signature, size, index, proof }: CoseReceipt,
+): Uint8Array {
   const proofs = new Map([[LABEL.inclusion, [encode([size, index, proof])]]]);
-  return concatBytes(SIGN1, encode([protectedHeader(sealed, bank), new Map([[LABEL.vdp, proofs]]), null, signature]));
+  return concatBytes(
+    SIGN1,
+    encode([protectedHeader(sealed, bank), new Map([[LABEL.vdp, proofs]]), null, signature]),
+  );
 }
 
-const bytesOf = (length: number) => v.custom<Uint8Array>((bytes) => bytes instanceof Uint8Array && bytes.length === length);
-const parts = v.object({ size: v.number(), index: v.number(), proof: v.array(bytesOf(32)), signature: bytesOf(64) });
+const bytesOf = (length: number) =>
+  v.custom<Uint8Array>((bytes) => bytes instanceof Uint8Array && bytes.length === length);
+const parts = v.object({
+  size: v.number(),
+  index: v.number(),
+  proof: v.array(bytesOf(32)),
+  signature: bytesOf(64),
+});
 
 /**
  * Reads exactly what {@link encodeCose} writes for this consortium and epoch; null for anything else, such as another

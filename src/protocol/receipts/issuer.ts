@@ -1,15 +1,21 @@
 import { compareBytes, equalBytes, toHex } from '../../crypto/encoding/bytes.js';
-import { type Manifest } from '../consortium/manifest.js';
-import { type Suite } from '../statements/suite.js';
 import { MerkleTree } from '../../crypto/merkle/merkle.js';
-import { type OutcomeRow } from '../../data/outcome/outcome.js';
+import type { OutcomeRow } from '../../data/outcome/outcome.js';
 import { ResultLeaves, rowDigest, type TreeOpening } from '../../data/outcome/result-tree.js';
 import { keyDigest } from '../../data/records/record.js';
 import { formatValue, type Value } from '../../data/schema/value.js';
 import { keyIdUnder } from '../../data/sketch/sketch-item.js';
-import { type Seal } from '../seal/seal.js';
+import type { Manifest } from '../consortium/manifest.js';
+import type { Seal } from '../seal/seal.js';
+import type { Suite } from '../statements/suite.js';
 import { encodeCose, isRootSigned, type RootSignature, type SealedRoot } from './cose.js';
-import { digestOfKey, expectNormalKey, type ReceiptClaim, type ReceiptDocument, receiptError } from './receipt.js';
+import {
+  digestOfKey,
+  expectNormalKey,
+  type ReceiptClaim,
+  type ReceiptDocument,
+  receiptError,
+} from './receipt.js';
 
 /** A sealed result, as whoever makes receipts has it. */
 export interface SealedResult {
@@ -26,12 +32,19 @@ export interface SealedResult {
 /** Builds the tree of a result again. @throws `RESULT_NOT_SEALED` unless it has the seal's root; `ValueError` */
 export function sealedTree({ manifest: { schema }, seal, rows: given, tree }: SealedResult) {
   const rows = given
-    .map(({ values }) => ({ values, keyDigest: keyDigest(schema, values as Value[]), digest: rowDigest(schema, values) }))
+    .map(({ values }) => ({
+      values,
+      keyDigest: keyDigest(schema, values as Value[]),
+      digest: rowDigest(schema, values),
+    }))
     .sort((a, b) => compareBytes(a.keyDigest, b.keyDigest));
   const leaves = new ResultLeaves(tree, rows);
   const merkle = new MerkleTree(leaves.hashes());
   if (!equalBytes(merkle.root, seal.root))
-    receiptError('RESULT_NOT_SEALED', `these rows and their tree are not the result of epoch ${seal.header.epoch}`);
+    receiptError(
+      'RESULT_NOT_SEALED',
+      `these rows and their tree are not the result of epoch ${seal.header.epoch}`,
+    );
   return { rows, leaves, merkle };
 }
 
@@ -65,10 +78,17 @@ export class ReceiptIssuer {
     this.#sealed = { manifest, epoch: seal.header.epoch, root: seal.root };
     const taken = this.#signatures;
     for (const each of signatures)
-      if (taken.length <= manifest.faults && taken.every(({ bank }) => bank !== each.bank) && isRootSigned(this.#sealed, each, suite))
+      if (
+        taken.length <= manifest.faults &&
+        taken.every(({ bank }) => bank !== each.bank) &&
+        isRootSigned(this.#sealed, each, suite)
+      )
         taken.push(each);
     if (taken.length <= manifest.faults)
-      receiptError('RECEIPT_NOT_SIGNED', `the root has ${taken.length} of the ${manifest.faults + 1} signatures that a receipt needs`);
+      receiptError(
+        'RECEIPT_NOT_SIGNED',
+        `the root has ${taken.length} of the ${manifest.faults + 1} signatures that a receipt needs`,
+      );
     this.#opening = result.tree;
     this.#tree = sealedTree(result);
   }
@@ -96,11 +116,22 @@ export class ReceiptIssuer {
     const open = search(undecided, ({ id }) => id, keyIdUnder(idKey, digest));
     const first = 1 + rows.length;
     if (typeof open === 'number')
-      return this.#document(key, { state: 'undecided', class: undecided[open]!.unvouched ? 'unvouched' : 'disputed' }, [0, first + open]);
+      return this.#document(
+        key,
+        { state: 'undecided', class: undecided[open]!.unvouched ? 'unvouched' : 'disputed' },
+        [0, first + open],
+      );
     expectNormalKey(schema, key);
     if (!options.absence)
-      receiptError('RECEIPT_KEY_ABSENT', 'the key is absent, and a proof of that lets up to four neighbouring keys be guessed');
-    return this.#document(key, { state: 'absent' }, [0, ...row.map((i) => 1 + i), ...open.map((i) => first + i)]);
+      receiptError(
+        'RECEIPT_KEY_ABSENT',
+        'the key is absent, and a proof of that lets up to four neighbouring keys be guessed',
+      );
+    return this.#document(key, { state: 'absent' }, [
+      0,
+      ...row.map((i) => 1 + i),
+      ...open.map((i) => first + i),
+    ]);
   }
 
   #document(key: readonly string[], claim: ReceiptClaim, indices: readonly number[]): ReceiptDocument {
@@ -117,7 +148,9 @@ export class ReceiptIssuer {
       salt: claim.state === 'absent' ? null : toHex(leaves.salt(indices.at(-1)!)),
       leaves: indices.map((index) => {
         const inclusion = { size: leaves.size, index, proof: merkle.proof(index) };
-        const receipts = this.#signatures.map((each) => toHex(encodeCose(this.#sealed, { ...each, ...inclusion })));
+        const receipts = this.#signatures.map((each) =>
+          toHex(encodeCose(this.#sealed, { ...each, ...inclusion })),
+        );
         return { entry: toHex(leaves.entry(index)), receipts };
       }),
     };

@@ -2,10 +2,17 @@ import * as v from 'valibot';
 import { ConcordatError } from '../../crypto/encoding/error.js';
 import { ENTRY_LENGTH } from '../../data/outcome/result-tree.js';
 import { keyDigest } from '../../data/records/record.js';
-import { type Field } from '../../data/schema/field.js';
+import type { Field } from '../../data/schema/field.js';
 import { expectInRange } from '../../data/schema/key-range.js';
-import { type Schema } from '../../data/schema/schema.js';
-import { formatValue, parseValue, readValue, shown, type Value, valueError } from '../../data/schema/value.js';
+import type { Schema } from '../../data/schema/schema.js';
+import {
+  formatValue,
+  parseValue,
+  readValue,
+  shown,
+  type Value,
+  valueError,
+} from '../../data/schema/value.js';
 import { MAX_BANKS } from '../consortium/manifest.js';
 
 /** Why a receipt was not made, or was refused. */
@@ -63,11 +70,17 @@ export interface ReceiptDocument {
 
 /** Lower-case hexadecimal of so many bytes. */
 export const hexOf = (least: number, most = least): v.GenericSchema<string> =>
-  v.pipe(v.string(), v.check((text) => text.length >= 2 * least && text.length <= 2 * most && /^([0-9a-f]{2})*$/.test(text)));
+  v.pipe(
+    v.string(),
+    v.check((text) => text.length >= 2 * least && text.length <= 2 * most && /^([0-9a-f]{2})*$/.test(text)),
+  );
 
 /** Not a record of valibot, which drops some names in silence. */
 const row = v.custom<Record<string, string | null>>(
-  (json) => typeof json === 'object' && json !== null && Object.values(json).every((cell) => cell === null || typeof cell === 'string'),
+  (json) =>
+    typeof json === 'object' &&
+    json !== null &&
+    Object.values(json).every((cell) => cell === null || typeof cell === 'string'),
 );
 const shape = v.strictObject({
   format: v.literal('concordat-receipt'),
@@ -83,7 +96,12 @@ const shape = v.strictObject({
   ]),
   salt: v.nullable(hexOf(32)),
   leaves: v.pipe(
-    v.array(v.strictObject({ entry: hexOf(ENTRY_LENGTH), receipts: v.pipe(v.array(hexOf(1, 2048)), v.maxLength(MAX_BANKS)) })),
+    v.array(
+      v.strictObject({
+        entry: hexOf(ENTRY_LENGTH),
+        receipts: v.pipe(v.array(hexOf(1, 2048)), v.maxLength(MAX_BANKS)),
+      }),
+    ),
     v.minLength(1),
     v.maxLength(5),
   ),
@@ -93,14 +111,18 @@ const shape = v.strictObject({
 export function readReceipt(json: unknown): ReceiptDocument {
   const read = v.safeParse(shape, json, { abortEarly: true });
   if (read.success) return read.output;
-  return receiptError('RECEIPT_MALFORMED', `this is not a receipt: see ${shown(v.getDotPath(read.issues[0]) ?? 'format')}`);
+  return receiptError(
+    'RECEIPT_MALFORMED',
+    `this is not a receipt: see ${shown(v.getDotPath(read.issues[0]) ?? 'format')}`,
+  );
 }
 
 /** The value that `formatValue` writes so; no other spelling is taken. @throws `ValueError` */
 export function writtenValue(field: Field, text: string): Value {
   if (field.type === 'string' || field.type === 'enum') return text;
   const value = parseValue(field.type === 'date' ? { ...field, formats: [] } : field, text);
-  if (value === null || formatValue(field, value) !== text) valueError(field.name, 'is not written as reconciled.csv has it');
+  if (value === null || formatValue(field, value) !== text)
+    valueError(field.name, 'is not written as reconciled.csv has it');
   return value;
 }
 
@@ -109,7 +131,9 @@ export function digestOfKey(schema: Schema, key: readonly string[]): Uint8Array 
   const { fields, keyIndexes } = schema;
   if (key.length !== keyIndexes.length)
     valueError('key', `takes one value for each of ${keyIndexes.map((f) => fields[f]!.name).join(', ')}`);
-  const values = fields.map((field, f) => (keyIndexes.includes(f) ? writtenValue(field, key[keyIndexes.indexOf(f)]!) : null));
+  const values = fields.map((field, f) =>
+    keyIndexes.includes(f) ? writtenValue(field, key[keyIndexes.indexOf(f)]!) : null,
+  );
   const digest = keyDigest(schema, values);
   expectInRange(schema, values);
   return digest;
@@ -119,6 +143,7 @@ export function digestOfKey(schema: Schema, key: readonly string[]): Uint8Array 
 export function expectNormalKey({ fields, keyIndexes }: Schema, key: readonly string[]): void {
   for (const [i, text] of key.entries()) {
     const field = fields[keyIndexes[i]!]!;
-    if (field.type === 'string' && readValue(field, text) !== text) valueError(field.name, 'is not written as the schema normalises it');
+    if (field.type === 'string' && readValue(field, text) !== text)
+      valueError(field.name, 'is not written as the schema normalises it');
   }
 }

@@ -1,9 +1,9 @@
-import { idKeyOf } from '../../data/sketch/sketch-item.js';
 import { toHex } from '../../crypto/encoding/bytes.js';
 import type { ConflictRow } from '../../data/conflict/conflict.js';
 import type { ReconcileRequest } from '../../data/conflict/reconcile-request.js';
 import type { Outcome } from '../../data/outcome/outcome.js';
 import type { Entry } from '../../data/records/dataset.js';
+import { idKeyOf } from '../../data/sketch/sketch-item.js';
 import type { Certificate } from '../agreement/certificate.js';
 import { AGREEMENT_TIMERS } from '../agreement/pacemaker.js';
 import type { ChainState } from '../consortium/chain.js';

@@ -1,7 +1,6 @@
-import { type TreeOpening } from '../../data/outcome/result-tree.js';
-import { type RootSignature, signRoot } from '../../protocol/receipts/cose.js';
 import { loadBls } from '../../crypto/bls/bls-load.js';
 import { toHex } from '../../crypto/encoding/bytes.js';
+import type { TreeOpening } from '../../data/outcome/result-tree.js';
 import { Dataset } from '../../data/records/dataset.js';
 import type { Schema } from '../../data/schema/schema.js';
 import {
@@ -11,6 +10,7 @@ import {
   type StatisticsMode,
 } from '../../protocol/consortium/parameters.js';
 import { expectTolerance, maxFaults } from '../../protocol/consortium/quorum.js';
+import { type RootSignature, signRoot } from '../../protocol/receipts/cose.js';
 import {
   type ManifestDocument,
   manifestDocument,
@@ -213,7 +213,9 @@ export async function reconcile(options: ReconcileOptions): Promise<ReconcileOut
     seal: sealed ? sealDocument(manifest, sealed.seal) : null,
     ...(sealed?.outcome?.tree && { tree: sealed.outcome.tree }),
     rootSignatures: last.sealed.flatMap((output, bank) =>
-      output && !adversaries.has(bank) ? (signRoot(manifest, output.seal, bank, secrets[bank]!, asked.suite) ?? []) : [],
+      output && !adversaries.has(bank)
+        ? (signRoot(manifest, output.seal, bank, secrets[bank]!, asked.suite) ?? [])
+        : [],
     ),
     ...outcomeDetails(run, asked),
   };

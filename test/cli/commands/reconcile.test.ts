@@ -36,7 +36,9 @@ const OUTPUTS = [
   'reconciled.csv',
   'report.html',
   'seal.json',
-'signers.json','tree.json'];
+  'signers.json',
+  'tree.json',
+];
 
 describe('reconcile', () => {
   it('with a state, of which one file is damaged, seals what it seals without', async () => {
@@ -102,9 +104,16 @@ describe('reconcile', () => {
       'bank-4',
     ]);
     expect(report.files).toEqual(
-      ['reconciled.csv', 'breaks.csv', 'explain.jsonl', 'seal.json', 'manifest.json', 'tree.json', 'signers.json', 'report.html'].map(
-        (name) => `elsewhere/${name}`,
-      ),
+      [
+        'reconciled.csv',
+        'breaks.csv',
+        'explain.jsonl',
+        'seal.json',
+        'manifest.json',
+        'tree.json',
+        'signers.json',
+        'report.html',
+      ].map((name) => `elsewhere/${name}`),
     );
     expect(existsSync(join(cwd, 'out'))).toBe(false);
     expect(report.statistics).toMatchObject({ mode: 'aggregate', outliers: [] });

@@ -10,6 +10,8 @@ import * as logger from '../../../src/cli/service/logger.js';
 import { Results } from '../../../src/cli/service/results.js';
 import { eraAfter, firstEra } from '../../../src/cli/service/succession.js';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
+import { encode } from '../../../src/crypto/encoding/encoding.js';
+import { epochRequestCodec } from '../../../src/node/host/signer-requests.js';
 import { nodeFileSystem } from '../../../src/node/log/file-system.js';
 import { LocalSigner } from '../../../src/node/signer/local-signer.js';
 import { serveSigner } from '../../../src/node/signer/serve.js';
@@ -47,6 +49,28 @@ const mistakesOf = async (bank: string, scope: Scope = {}) =>
 const ALL = { epochs: { gatherMs: 600_000 } };
 const COMPLETE = BANKS.map(() => 'complete');
 
+/** That a bank's own files make a receipt which holds, once it has the signatures of f + 1. */
+async function expectReceipt(bank: string, epoch: number): Promise<void> {
+  const folder = `${bank}/results/00000${epoch}`;
+  const signers = `${folder}.signers.json`;
+  await until(() => existsSync(world.at(signers)) && world.json(signers).signatures!.length > 1);
+  const manifest = ['--manifest', `${bank}/manifest.json`];
+  expect((await concordat(world.path, 'receipt', folder, '--key', '1', ...manifest)).stderr).toBe('');
+  const { stdout } = await concordat(
+    world.path,
+    'verify',
+    '--receipt',
+    'receipt.json',
+    '--json',
+    ...manifest,
+  );
+  expect(JSON.parse(stdout)).toMatchObject({
+    epoch,
+    rehearsal: false,
+    claim: { row: { v: 'confidential' } },
+  });
+}
+
 describe('nodes in service', () => {
   it('finish the epoch when told to stop, and after a cut of power go on with the next', async () => {
     await world.configure(ALL);
@@ -64,8 +88,14 @@ describe('nodes in service', () => {
     world.write('c/node.json', { ...world.json('c/node.json'), keepResults: 1 });
     await world.start('abcd', { once: true });
     for (const { ended } of world.nodes.values()) expect(await ended).toBe(true);
-    expect(readdirSync(world.at('c/results'))).toEqual(['000001']);
-    expect(readdirSync(world.at('d/results'))).toEqual(['000000', '000001']);
+    expect(readdirSync(world.at('c/results')).filter((name) => !name.endsWith('.signers.json'))).toEqual(['000001']);
+    expect(readdirSync(world.at('d/results'))).toEqual([
+      '000000',
+      '000000.signers.json',
+      '000001',
+      '000001.signers.json',
+    ]);
+    await expectReceipt('d', 1);
     expect(world.lines.filter(({ msg }) => msg === 'epoch begun')).toHaveLength(8);
   });
 
@@ -116,7 +146,9 @@ describe('nodes in service', () => {
     world.alter('d/state/progress.json', { published: 1 });
     await world.start('d');
     await world.sealed('ad', 1);
-    expect(readdirSync(world.at('d/results'))).toEqual(['000001']);
+    expect(readdirSync(world.at('d/results')).filter((name) => !name.endsWith('.signers.json'))).toEqual([
+      '000001',
+    ]);
   });
 
   it('go over to a manifest with new keys without a stop, and bring along a bank that was away', async () => {
@@ -205,6 +237,9 @@ describe('nodes in service', () => {
     stops.push(await serve(3));
     world.request('ab');
     expect(await world.sealed('abcd', 0)).toEqual(COMPLETE);
+    await expectReceipt('a', 0);
+    const unsealed = encode(epochRequestCodec(MANIFEST.schema), { type: 'sign-root', epoch: 1 });
+    await expect(signers[0]!.call('epochs', unsealed)).rejects.toMatchObject({ code: 'SIGNER_REFUSED' });
     await world.halt();
     for (const stop of stops) await stop();
     for (const signer of signers) await signer.close();
@@ -216,6 +251,7 @@ describe('results', () => {
     const others = ['000003.kept', '000009', '2024'];
     for (const name of ['000000', '000001', '000002', '000007', ...others])
       mkdirSync(world.at(`results/${name}/inner`), { recursive: true });
+    for (const name of ['000001', '000002']) world.write(`results/${name}.signers.json`, {});
     world.write('progress.json', { published: 8, served: 0, since: 0 });
     const pruned = (keepResults?: number): number[] => {
       const results = new Results({
@@ -229,7 +265,7 @@ describe('results', () => {
       return epochs;
     };
     expect([pruned(), pruned(4), pruned(2)]).toEqual([[], [], [0, 1]]);
-    expect(readdirSync(world.at('results')).sort()).toEqual(['000002', '000007', ...others].sort());
+    expect(readdirSync(world.at('results')).sort()).toEqual(['000002', '000002.signers.json', '000007', ...others].sort());
   });
 });
 

@@ -80,7 +80,15 @@ describe('the files of a node’s outcome', () => {
     const paths = writeOutcome(directory, own);
     expect(paths.map((path) => readFileSync(path, 'utf8').length > 0)).toEqual(paths.map(() => true));
     expect(readdirSync(directory).sort()).toEqual(
-      ['breaks.csv', 'explain.jsonl', 'manifest.json', 'reconciled.csv', 'report.html', 'seal.json', 'tree.json'].sort(),
+      [
+        'breaks.csv',
+        'explain.jsonl',
+        'manifest.json',
+        'reconciled.csv',
+        'report.html',
+        'seal.json',
+        'tree.json',
+      ].sort(),
     );
     expect(process.listenerCount('SIGTERM')).toBe(heard);
     const before = readFileSync(join(directory, 'seal.json'));

@@ -6,7 +6,10 @@ import { concordat, refusal } from '../built.js';
 import { Folder } from '../folder.js';
 
 const SCHEMA = {
-  name: 'x', version: 1, absence: 'abstain', key: ['id', 'day'],
+  name: 'x',
+  version: 1,
+  absence: 'abstain',
+  key: ['id', 'day'],
   fields: {
     id: { type: 'string', normalise: ['upper'] },
     day: { type: 'date', formats: ['dd.MM.yyyy'] },
@@ -16,16 +19,27 @@ const SCHEMA = {
 } as const;
 const folder = new Folder();
 const run = (...args: string[]) => concordat(folder.path, ...args);
-const receipt = (id: string, ...more: string[]) => run('receipt', '--key', id, '--key', '2024-02-01', ...more);
+const receipt = (id: string, ...more: string[]) =>
+  run('receipt', '--key', id, '--key', '2024-02-01', ...more);
 const verify = (...args: string[]) => run('verify', '--manifest', 'out/manifest.json', ...args);
 
 beforeAll(async () => {
   const books = [0, 1, 2, 3].map((bank) => {
     // B is disputed and left half open, C disputed and decided, U held by one bank.
-    const rows = ['A,@,,12.50', `B,@,n${bank},1`, `C,@,${bank === 0 ? 'x' : 'y'},${bank === 1 ? 2 : 3}`, ...(bank === 0 ? ['U,@,,1'] : [])];
-    return folder.write(`${bank}.csv`, `id,day,note,amount\n${rows.join('\n').replaceAll('@', '01.02.2024')}\n`);
+    const rows = [
+      'A,@,,12.50',
+      `B,@,n${bank},1`,
+      `C,@,${bank === 0 ? 'x' : 'y'},${bank === 1 ? 2 : 3}`,
+      ...(bank === 0 ? ['U,@,,1'] : []),
+    ];
+    return folder.write(
+      `${bank}.csv`,
+      `id,day,note,amount\n${rows.join('\n').replaceAll('@', '01.02.2024')}\n`,
+    );
   });
-  expect(await run('reconcile', '--schema', folder.write('schema.json', SCHEMA), '--seed', '1', ...books)).toMatchObject({ code: 0, stderr: '' });
+  expect(
+    await run('reconcile', '--schema', folder.write('schema.json', SCHEMA), '--seed', '1', ...books),
+  ).toMatchObject({ code: 0, stderr: '' });
 });
 afterAll(() => folder.remove());
 
@@ -39,7 +53,12 @@ describe('receipt', () => {
   ])('proves what an epoch made of %s', async (id, said) => {
     expect(await receipt(id, '--absent')).toMatchObject({ code: 0, stderr: '' });
     const { stdout } = await verify('--receipt', 'receipt.json', '--json');
-    expect(JSON.parse(stdout)).toMatchObject({ valid: true, rehearsal: true, resultRoot: folder.json('out/seal.json').resultRoot, ...said });
+    expect(JSON.parse(stdout)).toMatchObject({
+      valid: true,
+      rehearsal: true,
+      resultRoot: folder.json('out/seal.json').resultRoot,
+      ...said,
+    });
   });
 
   it('proves absence only when asked, and not of a spelling that no key can have', async () => {
@@ -51,9 +70,17 @@ describe('receipt', () => {
 
   it('passes neither for a seal nor with another value', async () => {
     await receipt('A');
-    expect((await verify('--receipt', 'receipt.json')).stdout).toMatch(/its key is present.*Rehearsal.*amount: "\*\*\*"/s);
+    expect((await verify('--receipt', 'receipt.json')).stdout).toMatch(
+      /its key is present.*Rehearsal.*amount: "\*\*\*"/s,
+    );
     expect(refusal(await verify('receipt.json'), 2)).toContain('--receipt');
-    refusal(await verify('--receipt', folder.write('forged.json', folder.text('receipt.json').replace('12.50', '12.51'))), 1);
+    refusal(
+      await verify(
+        '--receipt',
+        folder.write('forged.json', folder.text('receipt.json').replace('12.50', '12.51')),
+      ),
+      1,
+    );
   });
 });
 
@@ -61,10 +88,22 @@ describe('verify --result', () => {
   const result = (...args: string[]) => verify('out/seal.json', '--result', ...args);
 
   it('takes the sealed table, with its own schema and tree only', async () => {
-    expect((await result('out/reconciled.csv', '--schema', 'schema.json')).stdout).toContain('is the sealed result: 3 rows');
-    refusal(await result('out/reconciled.csv', '--schema', folder.write('other.json', { ...SCHEMA, version: 2 })), 1);
+    expect((await result('out/reconciled.csv', '--schema', 'schema.json')).stdout).toContain(
+      'is the sealed result: 3 rows',
+    );
+    refusal(
+      await result('out/reconciled.csv', '--schema', folder.write('other.json', { ...SCHEMA, version: 2 })),
+      1,
+    );
     for (const change of [{ undecided: [] }, { cells: [] }])
-      refusal(await result('out/reconciled.csv', '--tree', folder.write('other.json', { ...folder.json('out/tree.json'), ...change })), 1);
+      refusal(
+        await result(
+          'out/reconciled.csv',
+          '--tree',
+          folder.write('other.json', { ...folder.json('out/tree.json'), ...change }),
+        ),
+        1,
+      );
   });
 
   it.each([
@@ -78,17 +117,34 @@ describe('verify --result', () => {
     ['a line more', /$/, '\n'],
     ['nothing', /.*/s, ''],
   ])('refuses a table with %s', async (_, from, to) => {
-    expect(refusal(await result(folder.write('out/changed.csv', folder.text('out/reconciled.csv').replace(from, to))), 1)).toContain('changed.csv');
+    expect(
+      refusal(
+        await result(folder.write('out/changed.csv', folder.text('out/reconciled.csv').replace(from, to))),
+        1,
+      ),
+    ).toContain('changed.csv');
   });
 
-  it.each([false, true])('reads back every text that a table writes otherwise (neutralised: %s)', (isNeutral) => {
-    const schema = defineSchema(SCHEMA);
-    const parts = ['', "'", '=', '-5', '\u001b', '<U+001B>', '\u{e0041}', '"', '\r\n', ' ', ','];
-    const notes = [null, undefined, ...parts.flatMap((a) => parts.flatMap((b) => parts.map((c) => a + b + c)))];
-    const rows = notes.map((note, i) => ({ values: ['A', BigInt(i), note, i % 2 ? -1n : undefined] }));
-    const tree = { secret: new Uint8Array(32), idKey: new Uint8Array(16), statisticsRoot: new Uint8Array(32), undecided: [] };
-    folder.write('tree.json', treeJson(schema, [...rows].reverse(), tree, { isNeutral }));
-    const table = folder.write('table.csv', [...reconciledCsv(schema, rows, { isNeutral })].join(''));
-    expect(readResult(schema, table)().rows).toEqual(rows);
-  });
+  it.each([false, true])(
+    'reads back every text that a table writes otherwise (neutralised: %s)',
+    (isNeutral) => {
+      const schema = defineSchema(SCHEMA);
+      const parts = ['', "'", '=', '-5', '\u001b', '<U+001B>', '\u{e0041}', '"', '\r\n', ' ', ','];
+      const notes = [
+        null,
+        undefined,
+        ...parts.flatMap((a) => parts.flatMap((b) => parts.map((c) => a + b + c))),
+      ];
+      const rows = notes.map((note, i) => ({ values: ['A', BigInt(i), note, i % 2 ? -1n : undefined] }));
+      const tree = {
+        secret: new Uint8Array(32),
+        idKey: new Uint8Array(16),
+        statisticsRoot: new Uint8Array(32),
+        undecided: [],
+      };
+      folder.write('tree.json', treeJson(schema, [...rows].reverse(), tree, { isNeutral }));
+      const table = folder.write('table.csv', [...reconciledCsv(schema, rows, { isNeutral })].join(''));
+      expect(readResult(schema, table)().rows).toEqual(rows);
+    },
+  );
 });

@@ -99,9 +99,18 @@ describe('whoever has a seal and the manifest, and all records but one', () => {
 /** The result root as an executor computes it, with any salt. */
 function rootOf(salt: Uint8Array): Uint8Array {
   const { entries } = ledger({}, 12);
-  const statistics = hash('result', salt, encode(totalsCodec, outcome.totals), encodeStatistics(outcome.statistics));
+  const statistics = hash(
+    'result',
+    salt,
+    encode(totalsCodec, outcome.totals),
+    encodeStatistics(outcome.statistics),
+  );
   const leaves = [
-    [0, concatBytes(outcome.tree!.idKey, Uint8Array.of(0, 0, 0, 12), new Uint8Array(12)), new Uint8Array(0)] as const,
+    [
+      0,
+      concatBytes(outcome.tree!.idKey, Uint8Array.of(0, 0, 0, 12), new Uint8Array(12)),
+      new Uint8Array(0),
+    ] as const,
     ...entries.map(({ keyDigest, digest }) => [1, keyDigest, digest] as const),
     [3, new Uint8Array(32), statistics] as const,
   ];

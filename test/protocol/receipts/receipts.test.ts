@@ -11,12 +11,15 @@ import { checkReceipt } from '../../../src/protocol/receipts/check-receipt.js';
 import { type CoseReceipt, decodeCose, encodeCose, signRoot } from '../../../src/protocol/receipts/cose.js';
 import { ReceiptIssuer } from '../../../src/protocol/receipts/issuer.js';
 import { digestOfKey, type ReceiptDocument } from '../../../src/protocol/receipts/receipt.js';
-import { type Seal } from '../../../src/protocol/seal/seal.js';
+import type { Seal } from '../../../src/protocol/seal/seal.js';
 import { requestOf } from '../../data/outcome/reconcile-fixture.js';
 import { consortium } from '../fixtures/network.js';
 
 const schema = defineSchema({
-  name: 'accounts', version: 1, absence: 'abstain', key: ['id'],
+  name: 'accounts',
+  version: 1,
+  absence: 'abstain',
+  key: ['id'],
   fields: { id: { type: 'integer' }, amount: { type: 'integer' } },
 });
 const { manifest, suite, secrets } = await consortium(4, 1, { schema });
@@ -24,7 +27,12 @@ const range = (from: number, count: number) => Array.from({ length: count }, (_,
 
 /** Keys from 0 are held by all, those from 5000 by one bank; of a seal only what receipts rest on. */
 function resultOf(present: number, undecided: number, epoch = 3) {
-  const books = range(0, 4).map((bank) => [...range(0, present), ...range(5000, bank === 0 ? undecided : 0)].map((id) => [BigInt(id), BigInt(7 * id)]));
+  const books = range(0, 4).map((bank) =>
+    [...range(0, present), ...range(5000, bank === 0 ? undecided : 0)].map((id) => [
+      BigInt(id),
+      BigInt(7 * id),
+    ]),
+  );
   const { root, rows, tree } = reconcileOutcome(requestOf(schema, 1, books));
   const seal = { root, header: { epoch, schedule: range(0, 4), inputs: range(0, 4) } } as unknown as Seal;
   const signatures = secrets.map((own, bank) => signRoot(manifest, seal, bank, own, suite)!);
@@ -53,10 +61,16 @@ describe('a receipt', () => {
     for (const [id, each] of present.entries())
       expect(check(each).claim).toEqual({ state: 'present', row: { id: `${id}`, amount: `${7 * id}` } });
     for (const each of absent) expect(check(each).claim.state).toBe('absent');
-    for (const each of undecided) expect(check(each).claim).toEqual({ state: 'undecided', class: 'unvouched' });
+    for (const each of undecided)
+      expect(check(each).claim).toEqual({ state: 'undecided', class: 'unvouched' });
   });
 
-  it.each([[0, 0], [1, 0], [0, 1], [2, 2]])('of absence holds at the ends of %i rows and %i undecided keys', (rows, open) => {
+  it.each([
+    [0, 0],
+    [1, 0],
+    [0, 1],
+    [2, 2],
+  ])('of absence holds at the ends of %i rows and %i undecided keys', (rows, open) => {
     const small = resultOf(rows, open);
     for (const id of range(100, 12)) expect(check(small.of(id)).claim.state).toBe('absent');
   });
@@ -64,23 +78,40 @@ describe('a receipt', () => {
   it('of absence cannot be put together from any leaves for a key that is there', () => {
     const small = resultOf(3, 2);
     const all = [0, 1, 2, 5000, 5001].map(small.of);
-    const leaves = [...new Map(all.flatMap((each) => each.leaves.map((leaf) => [leaf.entry, leaf] as const)))].sort(([a], [b]) => (a < b ? -1 : 1)).map(([, leaf]) => leaf);
+    const leaves = [...new Map(all.flatMap((each) => each.leaves.map((leaf) => [leaf.entry, leaf] as const)))]
+      .sort(([a], [b]) => (a < b ? -1 : 1))
+      .map(([, leaf]) => leaf);
     expect(leaves).toHaveLength(6);
     for (const each of all)
       for (const set of range(1, 62))
-        expect(codeOf(() => check({ ...each, ...ABSENT, leaves: leaves.filter((_, i) => (set >> i) & 1) }))).toBe('RECEIPT_NOT_PROVEN');
+        expect(
+          codeOf(() => check({ ...each, ...ABSENT, leaves: leaves.filter((_, i) => (set >> i) & 1) })),
+        ).toBe('RECEIPT_NOT_PROVEN');
   });
 
   it('is not made for absence unasked, from other rows, or with the signatures of f banks', () => {
     expect(codeOf(() => issuer.receipt(['1000']))).toBe('RECEIPT_KEY_ABSENT');
-    expect(codeOf(() => new ReceiptIssuer({ ...result, rows: result.rows.slice(1) }, signatures, suite))).toBe('RESULT_NOT_SEALED');
+    expect(
+      codeOf(() => new ReceiptIssuer({ ...result, rows: result.rows.slice(1) }, signatures, suite)),
+    ).toBe('RESULT_NOT_SEALED');
     const one = signatures[0]!;
-    expect(codeOf(() => new ReceiptIssuer(result, [one, one, { ...one, bank: 1 }, { ...one, bank: 9 }], suite))).toBe('RECEIPT_NOT_SIGNED');
+    expect(
+      codeOf(() => new ReceiptIssuer(result, [one, one, { ...one, bank: 1 }, { ...one, bank: 9 }], suite)),
+    ).toBe('RECEIPT_NOT_SIGNED');
   });
 
   it('says nothing of a key of another partition', () => {
-    const part = defineSchema({ name: 'x', version: 1, absence: 'abstain', key: ['id'], fields: { id: { type: 'integer' } }, partition: { index: 0, count: 2 } });
-    expect(new Set(range(0, 20).map((id) => codeOf(() => digestOfKey(part, [`${id}`]))))).toEqual(new Set(['accepted', 'VALUE_INVALID']));
+    const part = defineSchema({
+      name: 'x',
+      version: 1,
+      absence: 'abstain',
+      key: ['id'],
+      fields: { id: { type: 'integer' } },
+      partition: { index: 0, count: 2 },
+    });
+    expect(new Set(range(0, 20).map((id) => codeOf(() => digestOfKey(part, [`${id}`]))))).toEqual(
+      new Set(['accepted', 'VALUE_INVALID']),
+    );
   });
 
   it('has no salt but that of its own leaf, and no two leaves have one', () => {
@@ -98,14 +129,28 @@ type Forge = (receipt: ReceiptDocument) => object;
 const ABSENT = { claim: { state: 'absent' }, salt: null };
 const bent = (bytes: Uint8Array) => bytes.map((byte, i) => (i === bytes.length - 1 ? byte ^ 1 : byte));
 const bentHex = (text: string) => toHex(bent(fromHex(text)));
-const inReceipts = (change: (receipts: readonly string[]) => unknown[]): Forge => ({ leaves }) => ({ leaves: leaves.map((leaf) => ({ ...leaf, receipts: change(leaf.receipts) })) });
+const inReceipts =
+  (change: (receipts: readonly string[]) => unknown[]): Forge =>
+  ({ leaves }) => ({ leaves: leaves.map((leaf) => ({ ...leaf, receipts: change(leaf.receipts) })) });
 const inCose = (change: (cose: CoseReceipt) => Partial<CoseReceipt>, under = sealed): Forge =>
-  inReceipts((all) => all.map((text) => decodeCose(sealed, fromHex(text))!).map((cose) => toHex(encodeCose(under, { ...cose, ...change(cose) }))));
-const inBytes = (from: RegExp, to: string): Forge => inReceipts((all) => all.map((text) => text.replace(from, to)));
-const withRow = (row: (id: string) => object): Forge => ({ key: [id] }) => ({ claim: { state: 'present', row: { id, ...row(id!) } } });
+  inReceipts((all) =>
+    all
+      .map((text) => decodeCose(sealed, fromHex(text))!)
+      .map((cose) => toHex(encodeCose(under, { ...cose, ...change(cose) }))),
+  );
+const inBytes = (from: RegExp, to: string): Forge =>
+  inReceipts((all) => all.map((text) => text.replace(from, to)));
+const withRow =
+  (row: (id: string) => object): Forge =>
+  ({ key: [id] }) => ({ claim: { state: 'present', row: { id, ...row(id!) } } });
 const all = [...present, ...absent, ...undecided];
 const other = resultOf(1, 0);
-const [MALFORMED, NOT_SIGNED, NOT_PROVEN, NO_PATH] = ['RECEIPT_MALFORMED', 'RECEIPT_NOT_SIGNED', 'RECEIPT_NOT_PROVEN', 'MERKLE_ROOT_MISMATCH'];
+const [MALFORMED, NOT_SIGNED, NOT_PROVEN, NO_PATH] = [
+  'RECEIPT_MALFORMED',
+  'RECEIPT_NOT_SIGNED',
+  'RECEIPT_NOT_PROVEN',
+  'MERKLE_ROOT_MISMATCH',
+];
 
 const FORGERIES: [string, ReceiptDocument[], string, Forge][] = [
   ['another value', present, NOT_PROVEN, withRow(() => ({ amount: '1' }))],
@@ -119,17 +164,37 @@ const FORGERIES: [string, ReceiptDocument[], string, Forge][] = [
   ['an absent key called undecided', absent, NOT_PROVEN, ({ key }) => ({ ...undecided[0], key })],
   ['another class', undecided, NOT_PROVEN, () => ({ claim: { state: 'undecided', class: 'disputed' } })],
   ['no head', absent, NOT_PROVEN, ({ leaves }) => ({ leaves: leaves.slice(1) })],
-  ['a neighbouring row less', absent, NOT_PROVEN, ({ leaves }) => ({ leaves: leaves.filter((_, i) => i !== 1) })],
+  [
+    'a neighbouring row less',
+    absent,
+    NOT_PROVEN,
+    ({ leaves }) => ({ leaves: leaves.filter((_, i) => i !== 1) }),
+  ],
   ['an undecided neighbour less', absent, NOT_PROVEN, ({ leaves }) => ({ leaves: leaves.slice(0, -1) })],
-  ['another entry', all, NO_PATH, ({ leaves }) => ({ leaves: leaves.map((leaf) => ({ ...leaf, entry: bentHex(leaf.entry) })) })],
+  [
+    'another entry',
+    all,
+    NO_PATH,
+    ({ leaves }) => ({ leaves: leaves.map((leaf) => ({ ...leaf, entry: bentHex(leaf.entry) })) }),
+  ],
   ['another root', all, NO_PATH, ({ resultRoot }) => ({ resultRoot: bentHex(resultRoot) })],
   ['another path', all, NO_PATH, inCose(({ proof }) => ({ proof: proof.map(bent) }))],
   ['a shorter path', all, 'MERKLE_PROOF_WRONG_LENGTH', inCose(({ proof }) => ({ proof: proof.slice(1) }))],
   ['another index', all, MALFORMED, inCose(({ index }) => ({ index: index ^ 1 }))],
   ['another size', all, MALFORMED, inCose(({ size }) => ({ size: size + 1 }))],
   ['another epoch', all, MALFORMED, () => ({ epoch: 4 })],
-  ['another epoch in the headers too', all, NOT_SIGNED, (each) => ({ epoch: 4, ...inCose(() => ({}), { ...sealed, epoch: 4 })(each) })],
-  ['another consortium', all, 'RECEIPT_WRONG_CONSORTIUM', ({ consortiumId }) => ({ consortiumId: bentHex(consortiumId) })],
+  [
+    'another epoch in the headers too',
+    all,
+    NOT_SIGNED,
+    (each) => ({ epoch: 4, ...inCose(() => ({}), { ...sealed, epoch: 4 })(each) }),
+  ],
+  [
+    'another consortium',
+    all,
+    'RECEIPT_WRONG_CONSORTIUM',
+    ({ consortiumId }) => ({ consortiumId: bentHex(consortiumId) }),
+  ],
   ['f signatures', all, NOT_SIGNED, inReceipts(([one]) => [one])],
   ['one signature twice', all, NOT_SIGNED, inReceipts(([one]) => [one, one])],
   ['signatures in the names of others', all, NOT_SIGNED, inCose(({ bank }) => ({ bank: bank + 2 }))],
@@ -144,7 +209,9 @@ const FORGERIES: [string, ReceiptDocument[], string, Forge][] = [
 describe('a forged receipt is refused', () => {
   it.each(FORGERIES)('with %s', (_, receipts, code, forge) => {
     const step = process.env.FORGE_ALL ? 1 : 67;
-    const codes = receipts.filter((_, i) => i % step === 0).map((each) => codeOf(() => check({ ...each, ...forge(each) })));
+    const codes = receipts
+      .filter((_, i) => i % step === 0)
+      .map((each) => codeOf(() => check({ ...each, ...forge(each) })));
     expect(new Set(codes)).toEqual(new Set([code]));
   });
 
@@ -152,25 +219,39 @@ describe('a forged receipt is refused', () => {
     const each = present[5]!;
     const bytes = fromHex(each.leaves[0]!.receipts[0]!);
     const changes = [
-      ...range(0, bytes.length).map((at) => inReceipts(([, second]) => [toHex(bytes.map((byte, i) => (i === at ? byte ^ 0x20 : byte))), second])(each)),
-      ...Object.keys(each).flatMap((name) => [undefined, null, -1, 'x', [], [null], {}].map((value) => ({ [name]: value }))),
+      ...range(0, bytes.length).map((at) =>
+        inReceipts(([, second]) => [toHex(bytes.map((byte, i) => (i === at ? byte ^ 0x20 : byte))), second])(
+          each,
+        ),
+      ),
+      ...Object.keys(each).flatMap((name) =>
+        [undefined, null, -1, 'x', [], [null], {}].map((value) => ({ [name]: value })),
+      ),
     ];
     expect(changes.map((change) => codeOf(() => check({ ...each, ...change })))).not.toContain('accepted');
   });
 });
 
 describe('COSE and RFC 9162 as others have written them', () => {
-  const jwk = (bank: number) => ({ kty: 'OKP', crv: 'Ed25519', x: Buffer.from(manifest.banks[bank]!.identity).toString('base64url') });
+  const jwk = (bank: number) => ({
+    kty: 'OKP',
+    crv: 'Ed25519',
+    x: Buffer.from(manifest.banks[bank]!.identity).toString('base64url'),
+  });
 
   it('accept our receipts, and not for another root', async () => {
-    for (const { entry, receipts } of [present[0]!, absent[0]!, undecided[0]!].flatMap(({ leaves }) => leaves))
+    for (const { entry, receipts } of [present[0]!, absent[0]!, undecided[0]!].flatMap(
+      ({ leaves }) => leaves,
+    ))
       for (const [bank, text] of receipts.entries()) {
         const message = Sign1.decode(Buffer.from(text, 'hex'));
         expect([message.protectedHeaders.get(395), message.payload]).toEqual([1, null]);
         const proofs = message.unprotectedHeaders.get(396) as Map<number, Uint8Array[]>;
         const [size, index, path] = decode(proofs.get(-1)![0]!);
         const proof = { log_id: '', tree_size: size, leaf_index: index, inclusion_path: path };
-        expect(await RFC9162.verifyInclusionProof(sealed.root, await RFC9162.leaf(fromHex(entry)), proof)).toBe(true);
+        expect(
+          await RFC9162.verifyInclusionProof(sealed.root, await RFC9162.leaf(fromHex(entry)), proof),
+        ).toBe(true);
         const key = createPublicKey({ format: 'jwk', key: jwk(bank) });
         await message.verify(key, { detachedPayload: sealed.root });
         await expect(message.verify(key, { detachedPayload: bent(sealed.root) })).rejects.toThrow();
@@ -179,9 +260,22 @@ describe('COSE and RFC 9162 as others have written them', () => {
 
   it('make the same signature from the header that the guide states', async () => {
     const d = secrets[0]!.use('identity', (secret) => Buffer.from(secret).toString('base64url'));
-    const claims = new Map([[1, 'bank-0'], [2, `concordat/1/result/${toHex(manifest.consortiumId)}/3`]]);
-    const header = [[1, -8], [4, Buffer.from('bank-0')], [15, claims], [395, 1]];
-    const theirs = await Sign1.sign(header as never, [], sealed.root, createPrivateKey({ format: 'jwk', key: { ...jwk(0), d } }));
+    const claims = new Map([
+      [1, 'bank-0'],
+      [2, `concordat/1/result/${toHex(manifest.consortiumId)}/3`],
+    ]);
+    const header = [
+      [1, -8],
+      [4, Buffer.from('bank-0')],
+      [15, claims],
+      [395, 1],
+    ];
+    const theirs = await Sign1.sign(
+      header as never,
+      [],
+      sealed.root,
+      createPrivateKey({ format: 'jwk', key: { ...jwk(0), d } }),
+    );
     expect(toHex(theirs.signature)).toBe(toHex(signatures[0]!.signature));
   });
 });
