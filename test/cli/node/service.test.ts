@@ -88,7 +88,9 @@ describe('nodes in service', () => {
     world.write('c/node.json', { ...world.json('c/node.json'), keepResults: 1 });
     await world.start('abcd', { once: true });
     for (const { ended } of world.nodes.values()) expect(await ended).toBe(true);
-    expect(readdirSync(world.at('c/results')).filter((name) => !name.endsWith('.signers.json'))).toEqual(['000001']);
+    expect(readdirSync(world.at('c/results')).filter((name) => !name.endsWith('.signers.json'))).toEqual([
+      '000001',
+    ]);
     expect(readdirSync(world.at('d/results'))).toEqual([
       '000000',
       '000000.signers.json',
@@ -265,7 +267,9 @@ describe('results', () => {
       return epochs;
     };
     expect([pruned(), pruned(4), pruned(2)]).toEqual([[], [], [0, 1]]);
-    expect(readdirSync(world.at('results')).sort()).toEqual(['000002', '000002.signers.json', '000007', ...others].sort());
+    expect(readdirSync(world.at('results')).sort()).toEqual(
+      ['000002', '000002.signers.json', '000007', ...others].sort(),
+    );
   });
 });
 
