@@ -234,10 +234,10 @@ describe('nodes', { timeout }, () => {
       onFailure() {},
       onRefused,
     };
-    const gathering = new Gathering({ name: 'anything', open: () => sheet }, node);
+    const gathering = new Gathering({ name: 'cosigned', open: () => sheet }, node);
     const note = Uint8Array.of(
       0xff,
-      ...Buffer.from('anything'),
+      ...Buffer.from('cosigned'),
       ...encode(u53, 0),
       1,
       ...encode(bytes(9), Uint8Array.of(7)),
