@@ -106,7 +106,9 @@ export function filmEngine(
     verdict: sound
       ? 'One order at all honest banks'
       : row.agreement
-        ? 'A guarantee is broken'
+        ? row.promised
+          ? 'A guarantee is broken'
+          : 'Misled by the liar'
         : 'Honest banks disagree',
     findings: [
       `${grouped(row.answered)} of ${counted(records, 'transfer')} were answered.`,

@@ -165,7 +165,8 @@ export function filmEpoch(
       agreement &&
         `Of ${counted(keys.total, 'payment')}, ${grouped(keys.unanimous)} matched, ${grouped(keys.settled)} had a clear majority, ${grouped(keys.disputed)} were in dispute and ${grouped(keys.unvouched)} had too few witnesses.`,
       agreement && accuracyInWords(accuracy),
-      total && `The amounts of ${statistics!.banks.length} banks add up to ${groupedText(total.sum)}.`,
+      total &&
+        `The amounts of ${statistics!.banks.length} banks add up to ${groupedText(total.sum)}, as each bank stated its own.`,
       statisticsWithheld,
       violations.length === 0
         ? 'The referee, who sees inside every bank, found no guarantee broken.'
