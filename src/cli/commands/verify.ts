@@ -102,7 +102,9 @@ async function run(sealFile: string, flags: VerifyFlags): Promise<void> {
       founding: toHex(given.consortiumId),
       successions: [...era.earlier, era.chain.epoch].slice(1),
     };
-    if (flags.decision || flags.partitions || flags.audit || flags.receipt) expectClassical(manifest, flags);
+    if (flags.decision || flags.partitions || flags.audit || flags.receipt)
+      // Also the one that was given: a forged successor would have no post-quantum keys.
+      for (const each of [given, manifest]) expectClassical(each, flags);
     if (flags.schema !== undefined) expectSchema(manifest, flags.schema);
     if (flags.decision) {
       const decision = attributed(sealFile, () => verifyDecision(manifest, sealJson, flags));

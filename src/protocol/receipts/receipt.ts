@@ -17,6 +17,7 @@ import { MAX_BANKS } from '../consortium/manifest.js';
 
 /** Why a receipt was not made, or was refused. */
 export type ReceiptError = {
+  /** What is wrong with it. */
   readonly code:
     | 'RECEIPT_MALFORMED'
     | 'RECEIPT_WRONG_CONSORTIUM'
