@@ -5,6 +5,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { concordat, ROOT } from '../built.js';
 
 const readme = readFileSync(join(ROOT, 'README.md'), 'utf8');
+const guide = readFileSync(join(ROOT, 'docs/guides/command-line.md'), 'utf8');
 
 let cwd: string;
 beforeAll(() => {
@@ -13,10 +14,10 @@ beforeAll(() => {
 afterAll(() => rmSync(cwd, { recursive: true, force: true }));
 
 describe('the README', () => {
-  it('names every option that a command has, and only files that exist', async () => {
+  it('leads to a guide with every option of a command, and only to files that exist', async () => {
     for (const command of ['reconcile', 'simulate', 'verify']) {
       const { stdout } = await concordat(cwd, command, '--help');
-      for (const [option] of stdout.matchAll(/--[a-z-]+/g)) expect(readme).toContain(option);
+      for (const [option] of stdout.matchAll(/--[a-z-]+/g)) expect(guide).toContain(option);
     }
     for (const [, file] of readme.matchAll(/\]\(([^)#:]+)\)/g))
       expect(existsSync(join(ROOT, file!))).toBe(true);
