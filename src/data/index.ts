@@ -10,6 +10,7 @@ export { type Advice, type AdvisedCell, trust } from './advice/trust.js';
 export * from './conflict/conflict.js';
 export * from './conflict/disclosure.js';
 export * from './conflict/key-class.js';
+export type { Override } from './conflict/override.js';
 export type { ReconcileRequest } from './conflict/reconcile-request.js';
 export type { DebitMarks, Debits } from './dialects/debits.js';
 export * from './dialects/dialect.js';
@@ -49,6 +50,7 @@ export {
 } from './schema/field.js';
 export type { Partition } from './schema/key-range.js';
 export { partition, partitionOf } from './schema/partition.js';
+export type { BreakTerms } from './schema/schema.js';
 export {
   type Absence,
   type Schema,

@@ -1,6 +1,5 @@
 import { decode } from '../crypto/encoding/encoding.js';
 import { type ConcordatError, isConcordatError } from '../crypto/encoding/error.js';
-import type { Dataset } from '../data/records/dataset.js';
 import { Safety } from './agreement/safety.js';
 import type { BankOptions } from './bank-options.js';
 import { type ChainState, genesisChain } from './consortium/chain.js';
@@ -12,6 +11,7 @@ import { Epoch } from './epoch.js';
 import type { Evidence } from './evidence/evidence.js';
 import { expectProvable } from './proving/rows.js';
 import { ABSENCE_TIMERS, Absence, sealedInAbsence } from './recovery/absence.js';
+import { bringing } from './recovery/bringing.js';
 import type { Recalled } from './recovery/recall.js';
 import { expectSameKind, successionStatement } from './seal/succession.js';
 import { OwnData, placeIn } from './slices/own-data.js';
@@ -164,7 +164,7 @@ export class Bank {
   step(input: Input): Effects {
     switch (input.type) {
       case 'start':
-        this.#start(input.dataset);
+        this.#start(input);
         break;
       case 'message':
         this.#receive(input.from, input.bytes);
@@ -213,7 +213,7 @@ export class Bank {
     return this.#journal.abstains(this.#chain.epoch);
   }
 
-  #start(dataset: Dataset): void {
+  #start({ dataset, registers = [] }: Extract<Input, { type: 'start' }>): void {
     if (this.#journal.forgotten) return;
     expectProvable(this.options.manifest, dataset);
     if (this.#epoch) {
@@ -232,15 +232,14 @@ export class Bank {
     own.statistics(manifest.statistics);
     const safety = new Safety(this.#chain.epoch, manifest.size, this.#journal);
     for (const entry of this.#log) safety.restore(entry);
+    const setting = { manifest, suite, chain: this.#chain, lastAgreed: this.#previous?.agreed };
     this.#epoch = new Epoch(
       {
-        manifest,
-        suite,
-        chain: this.#chain,
+        ...setting,
         self: index,
         secrets,
         own,
-        lastAgreed: this.#previous?.agreed,
+        brought: bringing(setting, registers, this.#log),
         courier: this.#courier,
         outbox: this.#outbox,
         journal: this.#journal,

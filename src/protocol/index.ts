@@ -103,6 +103,17 @@ export {
   quorum,
   sealQuorum,
 } from './consortium/quorum.js';
+export {
+  type Edition,
+  type EditionMark,
+  editionMark,
+  nextRegister,
+  type Register,
+  type RegisterChange,
+  type RegisterError,
+  registerCodec,
+  signRegister,
+} from './consortium/register.js';
 export { type Decision, proposeDecision } from './decisions/decision.js';
 export type {
   DecisionInput,

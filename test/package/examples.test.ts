@@ -128,7 +128,7 @@ describe('the examples', () => {
     const programs = readdirSync(join(ROOT, 'examples')).filter(
       (name) => !['exports', 'failed-banks', 'statements'].includes(name), // data, which programs and guides read
     );
-    expect(programs.length).toBe(10);
+    expect(programs.length).toBe(11);
     for (const program of programs) expect(textOf('README.md')).toContain(`(examples/${program}`);
   });
 });

@@ -3,7 +3,10 @@
 //   node test/planted/hunt.mjs FOLDER NAME FIRST LAST
 //
 // Prints one line of JSON: the seed at which an alarm rang and what it said; nulls when none did.
+
+import { pathToFileURL } from 'node:url';
 import { mistakes } from './mistakes.mjs';
+import { overrideAttacks } from './overriding.mjs';
 import { load, runnerOf } from './scenarios.mjs';
 import { takeoverOf } from './takeover.mjs';
 
@@ -12,7 +15,11 @@ const mistake = mistakes.find((each) => each.name === name);
 const run =
   mistake.campaign === 'signer'
     ? await takeoverOf(mistake, folder)
-    : await runnerOf(mistake, await load(folder));
+    : mistake.campaign === 'overrides'
+      ? (await overrideAttacks((path) => import(pathToFileURL(`${folder}/${path}.js`))))[
+          mistake.settings.attack
+        ]
+      : await runnerOf(mistake, await load(folder));
 const found = { seed: null, alarm: null, others: [] };
 for (let seed = Number(first); seed <= Number(last) && found.alarm === null; seed++) {
   const violations = run(seed);

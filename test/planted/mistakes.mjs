@@ -9,6 +9,7 @@ import { drafts } from './mistakes/drafts.mjs';
 import { evidence } from './mistakes/evidence.mjs';
 import { inclusion } from './mistakes/inclusion.mjs';
 import { linear } from './mistakes/linear.mjs';
+import { overrides } from './mistakes/overrides.mjs';
 import { pbft } from './mistakes/pbft.mjs';
 import { proofs } from './mistakes/proofs.mjs';
 import { replication } from './mistakes/replication.mjs';
@@ -40,6 +41,7 @@ export const mistakes = [
   ...votes,
   ...totals,
   ...signer,
+  ...overrides,
   ...decisions,
   ...proofs,
   ...linear,

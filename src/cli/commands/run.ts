@@ -1,5 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { Command, CommanderError } from 'commander';
+import { addBreaks } from '../breaks/command.js';
 import { addCompare } from '../compare/command.js';
 import { addDecide } from '../decide/decide.js';
 import { addLog } from '../log/command.js';
@@ -41,6 +42,7 @@ const COMMANDS: Readonly<Record<string, AddCommand>> = {
   reveal: addReveal,
   sign: addSign,
   node: addNode,
+  breaks: addBreaks,
   rotate: addRotate,
   signer: addSigner,
   log: addLog,

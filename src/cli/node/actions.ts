@@ -7,6 +7,7 @@ import { type Mistake, mistakeLine } from '../service/config.js';
 import { addressOf } from '../service/config-schema.js';
 import { inspect } from '../service/inspect.js';
 import { factsOf, Log, openLogger } from '../service/logger.js';
+import { ledgerOf } from '../service/results.js';
 import { Schedule } from '../service/schedule.js';
 import { type RunOptions, Service } from '../service/service.js';
 import { printable } from '../terminal/printable.js';
@@ -60,6 +61,7 @@ export async function runNode(flags: NodeFlags): Promise<void> {
         token,
         monitor,
         results,
+        ledger: ledgerOf(setup.config, setup.era, setup.suite),
         requestEpoch: () => service!.request(),
       });
       log.say('info', 'page served', { url: server.url, tokenFile: http.tokenFile });

@@ -41,9 +41,9 @@ function update(old, next) {
   morph(old, next);
 }
 
-async function call(path, method = 'GET') {
+async function call(path, method = 'GET', body = undefined) {
   const headers = { authorization: `Bearer ${sessionStorage.getItem('token')}` };
-  const response = await fetch(path, { method, headers, signal: AbortSignal.timeout(PATIENCE_MS) });
+  const response = await fetch(path, { method, body, headers, signal: AbortSignal.timeout(PATIENCE_MS) });
   const answer = await response.json();
   if (!response.ok) throw Object.assign(new Error(answer.error), { status: response.status });
   return answer;
@@ -65,6 +65,7 @@ function leave(why = '') {
   halt();
   sessionStorage.removeItem('token');
   root.replaceChildren();
+  byId('working').close();
   [shownAt, isPaused, document.title] = [null, false, 'Concordat'];
   say('pause', 'Pause updates');
   say('spoken', '');
@@ -103,9 +104,52 @@ async function refresh() {
   else if (!view.error) stale('Updates are paused');
 }
 
+/** The break in the dialog. It is not refreshed: what is signed is what was looked at. */
+let working;
+const hex = (bytes) => [...new Uint8Array(bytes)].map((byte) => byte.toString(16).padStart(2, '0')).join('');
+const unbase64 = (text) => Uint8Array.from(atob(text.replaceAll('-', '+').replaceAll('_', '/')), (each) => each.charCodeAt(0));
+
+async function chosenKey() {
+  try {
+    const pem = await byId('work-key').files[0].text();
+    return await crypto.subtle.importKey('pkcs8', unbase64(pem.replace(/-----.*?-----|\s/g, '')), 'Ed25519', true, ['sign']);
+  } catch {
+    throw new Error('choose the file of your Ed25519 key, without a password');
+  }
+}
+
+async function signAct(type) {
+  const { id, facts, proposal } = working;
+  const key = await chosenKey();
+  const own = hex(unbase64((await crypto.subtle.exportKey('jwk', key)).x));
+  const { origin, people, prefix } = await call(`/ledger/${id}`);
+  const by = people.find((each) => each.key === own)?.name;
+  if (!by) throw new Error('this key is not in the bank’s policy');
+  const [owner, reason, comment] = ['owner', 'reason', 'comment'].map((name) => byId(`work-${name}`)?.value);
+  const more = { assign: { owner }, propose: { reason }, approve: { proposal } }[type];
+  const text = JSON.stringify({ ...origin, type, by, break: id, facts, comment, ...more });
+  const signature = hex(await crypto.subtle.sign('Ed25519', key, new TextEncoder().encode(prefix + text)));
+  await call('/ledger', 'POST', JSON.stringify({ text, signature }));
+  await actions.work({ value: id });
+  return `Signed by ${by}.`;
+}
+
+byId('working').addEventListener('close', () => byId('work-body').replaceChildren());
+
 /** What buttons do, by their `data-does` or their id. */
 const actions = {
   leave: () => leave(),
+  async work({ value }) {
+    working = await call(`/ledger/${value}`);
+    const key = byId('work-key');
+    byId('work-body').innerHTML = working.markup;
+    if (key) byId('work-key')?.replaceWith(key);
+    say('work-said', '');
+    byId('working').showModal();
+    byId('work-title').focus();
+  },
+  sign: async ({ value }) => say('work-said', await signAct(value).catch((error) => `Not done: ${error.message}.`)),
+  done: () => byId('working').close(),
   pause() {
     isPaused = !isPaused;
     say('pause', isPaused ? 'Resume updates' : 'Pause updates');
@@ -120,6 +164,7 @@ const actions = {
   },
   async choose({ name, value }) {
     chosen.set(name, value);
+    if (name === 'status') chosen.delete('skip');
     await refresh();
     if (name === 'breaks') byId('breaks-title').focus();
   },

@@ -2,12 +2,19 @@ import { once } from 'node:events';
 import { open } from 'node:fs/promises';
 import { createServer, type IncomingMessage } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import type { Readable } from 'node:stream';
+import { Readable } from 'node:stream';
+import { text } from 'node:stream/consumers';
 import { pipeline } from 'node:stream/promises';
+import { isConcordatError } from '../../crypto/encoding/error.js';
 import { hasSensitive } from '../../data/schema/sensitive.js';
+import { EXPORT_FORMATS, exported } from '../ledger/export.js';
+import { shaped } from '../ledger/folders.js';
+import type { Ledger } from '../ledger/ledger.js';
+import { signedShape } from '../ledger/statements.js';
 import { failureLine, usageError } from '../terminal/cli-error.js';
 import { systemReason } from '../terminal/system-reason.js';
 import { Access, isForeign, isLoopback } from './access.js';
+import { workView } from './desk.js';
 import { metricsText } from './metrics.js';
 import type { Monitor } from './monitor.js';
 import { RESULT_FILES, Results } from './results.js';
@@ -24,6 +31,8 @@ export interface OperatorOptions {
   readonly monitor: Monitor;
   /** The folder that has a folder for each epoch, `000000` and so on. */
   readonly results: string;
+  /** The ledger of breaks, where the page is to have it. */
+  readonly ledger?: Ledger;
   /** `POST /epochs`: asks for an epoch and does not wait for it. Gives its number, or why not. */
   readonly requestEpoch: () => { readonly epoch: number } | { readonly refused: string };
 }
@@ -44,6 +53,7 @@ export interface Answer {
 }
 
 const HTML = 'text/html; charset=utf-8';
+const MAX_STATEMENT_BYTES = 2 ** 14;
 const MAX_CONNECTIONS = 128;
 const ALWAYS = {
   'cache-control': 'no-store',
@@ -61,18 +71,19 @@ const json = (status: number, value: unknown, headers = {}): Answer => ({
   body: `${JSON.stringify(value)}\n`,
 });
 
-/** What a node answers to each request. No body of a request is read. */
+/** What a node answers to each request. No body is read but that of `POST /ledger`, after its token. */
 export function operatorRoutes(options: OperatorOptions): (request: IncomingMessage) => Promise<Answer> {
-  const { monitor } = options;
+  const { monitor, ledger } = options;
   const access = new Access(options.token, monitor.now);
   const results = new Results(options.results);
   const shell = operatorShell();
-  return async ({ method, url = '', headers, socket }) => {
+  return async (request) => {
+    const { method, url = '', headers, socket } = request;
     const [path = ''] = url.split('?', 1);
     const query = new URLSearchParams(url.slice(path.length));
     const isLocal = isLoopback(socket.remoteAddress);
     if (isLocal && isForeign(headers)) return json(403, { error: 'Host or Origin is not of this loopback' });
-    const methods = path === '/epochs' ? ['POST'] : ['GET', 'HEAD'];
+    const methods = path === '/epochs' || path === '/ledger' ? ['POST'] : ['GET', 'HEAD'];
     if (!methods.includes(method ?? ''))
       return json(405, { error: `use ${methods[0]}` }, { allow: methods.join(', ') });
 
@@ -102,7 +113,22 @@ export function operatorRoutes(options: OperatorOptions): (request: IncomingMess
         { 'www-authenticate': 'Bearer' },
       );
 
-    if (path === '/view') return json(200, await operatorView(monitor, results, query));
+    if (path === '/view') return json(200, await operatorView(monitor, results, query, ledger));
+    const format = EXPORT_FORMATS.find((each) => path.replace(/^\/ticket/, '') === `/ledger.${each}`);
+    if (ledger && format) {
+      const file = `/ledger.${format}`;
+      if (path !== file) return json(200, { url: `${file}?ticket=${access.ticket(file)}` });
+      const body = Readable.from([await exported((await ledger.refresh()).lines(), format)]);
+      return {
+        status: 200,
+        headers: {
+          'content-type': 'application/octet-stream',
+          'content-disposition': `attachment; filename="ledger.${format}"`,
+        },
+        body,
+      };
+    }
+    if (ledger && /^\/ledger(\/|$)/.test(path)) return ledgerAnswer(ledger, path, request);
     if (path === '/epochs') {
       const asked = options.requestEpoch();
       return 'refused' in asked ? json(409, { error: asked.refused }) : json(202, asked);
@@ -118,6 +144,21 @@ export function operatorRoutes(options: OperatorOptions): (request: IncomingMess
       ? json(200, { url: `${file}?ticket=${access.ticket(file)}` })
       : resultFile(results, Number(epoch), name);
   };
+}
+
+/** One break, or a statement about one. The token shows the ledger; only a person's signature changes it. */
+async function ledgerAnswer(ledger: Ledger, path: string, request: IncomingMessage): Promise<Answer> {
+  try {
+    if (path !== '/ledger') return json(200, workView(await ledger.refresh(), path.slice('/ledger/'.length)));
+    if (!(Number(request.headers['content-length']) <= MAX_STATEMENT_BYTES))
+      return json(413, { error: `a statement has a Content-Length of at most ${MAX_STATEMENT_BYTES}` });
+    const signed = shaped(signedShape, await text(request), 'the request');
+    (await ledger.refresh()).append(signed);
+    return json(201, { head: ledger.journal.head });
+  } catch (error) {
+    if (!isConcordatError(error)) throw error;
+    return json(409, { error: failureLine(error) });
+  }
 }
 
 async function resultFile(results: Results, epoch: number, name: string): Promise<Answer> {

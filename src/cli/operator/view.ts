@@ -1,11 +1,13 @@
 import { toHex } from '../../crypto/encoding/bytes.js';
 import { hasSensitive } from '../../data/schema/sensitive.js';
+import type { Ledger } from '../ledger/ledger.js';
 import { type Html, html } from '../page/html.js';
 import type { Section } from '../page/page-shell.js';
 import { toleranceInWords } from '../summary/verdict.js';
 import { counted, grouped } from '../terminal/amount.js';
 import { printable } from '../terminal/printable.js';
 import { systemReason } from '../terminal/system-reason.js';
+import { ledgerSection } from './desk.js';
 import type { Monitor } from './monitor.js';
 import { breaksSection, epochsSection, evidenceSection, faultsOf, openKeys, PAGE } from './past.js';
 import { noticesSection, peersSection, progressInWords, progressSection } from './present.js';
@@ -35,6 +37,7 @@ export async function operatorView(
   monitor: Monitor,
   results: Results,
   query: URLSearchParams,
+  ledger?: Ledger,
 ): Promise<View> {
   const troubles: string[] = [];
   const all = await results.epochs().catch((error): number[] => {
@@ -66,6 +69,7 @@ export async function operatorView(
     { id: 'peers', title: 'Peers', content: peersSection(monitor, last, faulty) },
     { id: 'epochs', title: 'Past epochs', content: epochsSection(listed, all, first, bank) },
     { id: 'breaks', title: 'Breaks', content: breaks },
+    ...(ledger ? [{ id: 'ledger', title: 'Ledger', content: await ledgerSection(ledger, query) }] : []),
     { id: 'evidence', title: 'Evidence', content: evidenceSection(faults) },
     { id: 'notices', title: 'Notices', content: noticesSection(monitor) },
   ];

@@ -87,6 +87,8 @@ export const configSchema = section({
   results: v.optional(text, 'results'),
   /** So many of the newest of these stay, and older ones are deleted; without it, all stay. */
   keepResults: v.optional(whole(1)),
+  /** Has what is signed about breaks: the journal, promises and overrides. To be backed up. */
+  ledger: v.optional(text, 'ledger'),
   /** Where fields are sensitive: each of these also gets `breaks-unmasked.csv`, which is never served. */
   unmaskedBreaks: v.optional(flag, false),
   /**

@@ -83,7 +83,7 @@ export function readConfig(file: string): Checked<typeof configSchema.entries> {
       if (part && path && !/^\w+:\/\//.test(path)) part[key] = resolve(dirname(file), path);
     }
   };
-  anchor(sound, 'manifest', 'directory', 'results', 'successors', 'proofKeys');
+  anchor(sound, 'manifest', 'directory', 'results', 'ledger', 'successors', 'proofKeys');
   anchor(sound.keys, 'keystore', 'passwordFile', 'signer');
   // Before anything can show a URL that holds a password.
   if (sound.data && isUrl(sound.data.source)) databaseUrl(sound.data.source);

@@ -26,10 +26,12 @@ import { logEntryCodec } from '../../protocol/wire/journal.js';
 import { type Gatherer, Gathering } from '../cosigning/gathering.js';
 import { postQuantumTopic } from '../cosigning/post-quantum.js';
 import { rootTopic } from '../receipt/topic.js';
+import { Registers } from '../ledger/registers.js';
 import { hasLog, storeOf } from './config.js';
 import type { NodeConfig } from './config-schema.js';
 import { isForwarded, openForwarding } from './forwarding.js';
 import { factsOf } from './logger.js';
+import { Overriding } from './overriding.js';
 import type { Engine, Setup, Surroundings } from './parts.js';
 import { folderOf, readProgress } from './results.js';
 import { isCall } from './roll-call.js';
@@ -126,10 +128,14 @@ export async function openEngine(
           );
     const roots = rootTopic(manifest, setup.suite, (epoch) => folderOf(config.results, epoch), signRoot);
     gatherings.push(new Gathering(roots, gatherer));
+    const overrides = new Overriding(new Registers(config, manifest, setup.suite), around.log);
     const common = {
       manifest,
       transport,
-      onOutput: (event: Output) => term.onOutput(event),
+      onOutput: (event: Output) => {
+        if (event.type === 'sealed') overrides.onSealed(event);
+        term.onOutput(event);
+      },
       onFailure: around.fail,
     };
     const log = told ?? (keys.signer ? 'existing' : await logStateOf(config, term.era));
@@ -162,7 +168,7 @@ export async function openEngine(
         for (const to of linked()) transport.send(to, bytes);
       },
       status: async () => (node instanceof Node ? node : node.status()),
-      reconcile: (dataset, options) => node.reconcile(dataset, options),
+      reconcile: (dataset, options) => node.reconcile(dataset, { ...options, registers: overrides.offers() }),
       succeed: (successor, epoch) => node.succeed(successor, epoch),
       catchUp: async () => node.catchUp(),
       history,

@@ -2,13 +2,17 @@ import { existsSync, readdirSync, renameSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { equalBytes } from '../../crypto/encoding/bytes.js';
 import { sealDocument } from '../../protocol/seal/documents.js';
+import type { Suite } from '../../protocol/statements/suite.js';
 import { jsonText } from '../files/artifacts.js';
 import { readJson } from '../files/input.js';
 import { replaceDirectory, replaceFile, temporaryBeside } from '../files/output.js';
+import { Ledger } from '../ledger/ledger.js';
+import { ledgerFiles } from '../ledger/sightings.js';
 import { type BankResult, outcomeFiles } from '../outcome/outcome-files.js';
 import { inputError, outputError } from '../terminal/cli-error.js';
 import { systemReason } from '../terminal/system-reason.js';
 import type { NodeConfig } from './config-schema.js';
+import { type Era, latestEra } from './succession.js';
 
 /** The folder of an epoch. */
 export const folderOf = (results: string, epoch: number): string =>
@@ -97,6 +101,7 @@ export class Results {
           state === 'complete'
             ? outcomeFiles(result, { unmaskedBreaks: this.config.unmaskedBreaks, advice: true })
             : new Map([['seal.json', jsonText(seal)]]);
+        for (const [name, text] of ledgerFiles(manifest, bank, sealed)) files.set(name, text);
         files.set('epoch.json', jsonText({ version: 1, epoch, bank, state, written: new Date(), ...taking }));
         replaceDirectory(folder, files);
       } else if ((readJson(join(folder, 'seal.json')) as typeof seal | null)?.value !== seal.value)
@@ -147,4 +152,16 @@ export class Results {
   save(): void {
     replaceFile(join(this.config.directory, 'progress.json'), jsonText(this.progress));
   }
+}
+
+/** The ledger over a node's results, which follows changes of the manifest. */
+export function ledgerOf(config: NodeConfig, known: Era, suite: Suite): Ledger {
+  let latest = known;
+  const manifestAt = (epoch: number) => {
+    latest = latestEra(latest, config.successors, suite);
+    let era = latest;
+    while (era.previous && era.chain.epoch > epoch) era = era.previous;
+    return era.manifest;
+  };
+  return new Ledger({ bank: config.bank, results: config.results, ledger: config.ledger, suite, manifestAt });
 }

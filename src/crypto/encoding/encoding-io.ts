@@ -213,6 +213,13 @@ export class Reader {
     return this.#offset;
   }
 
+  /** Passes over these bytes if they come next, and says whether they did. */
+  skips(prefix: Uint8Array): boolean {
+    if (!prefix.every((byte, i) => this.#bytes[this.#offset + i] === byte)) return false;
+    this.#offset += prefix.length;
+    return true;
+  }
+
   /** Bytes not read yet. */
   get left(): number {
     return this.#bytes.length - this.#offset;

@@ -26,6 +26,8 @@ export const HASH_DOMAINS = [
   'sketch-id',
   'sketch-version',
   'sketch-check',
+  /** Two parts: the salt and the overrides of a register. Three: consortium, terms and that digest, which banks sign. */
+  'overrides',
   /** A manifest without its signatures. */
   'manifest',
   /**

@@ -2,6 +2,7 @@ import type { Entry } from '../records/dataset.js';
 import type { OpenedStatistics } from '../records/statistics.js';
 import type { Schema } from '../schema/schema.js';
 import type { ConflictRow, ConflictTable } from './conflict.js';
+import type { Override } from './override.js';
 
 /** Everything an executor computes the result from. All of it hangs under the agreed value. */
 export interface ReconcileRequest {
@@ -29,6 +30,8 @@ export interface ReconcileRequest {
   readonly unopened?: readonly number[];
   /** What was opened of the banks' column statistics, the same for every executor; null when nothing was. */
   readonly statistics: OpenedStatistics | null;
+  /** The agreed overrides, by the row that has their key's id; left out where there are none. */
+  readonly overrides?: ReadonlyMap<ConflictRow, Override>;
   /** This bank's own records under the table's keys: they name the keys of its breaks, and decide nothing. */
   readonly local: ReadonlyMap<ConflictRow, Entry>;
   /** This bank's place among `banks`, null when it is none of them: its own records name its side of a break. */

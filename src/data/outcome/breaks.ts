@@ -47,6 +47,8 @@ export interface Break {
   readonly dissenters: readonly string[];
   /** Every input is in one of them: those with a record in the order of the table's versions, then those without. */
   readonly sides: readonly Side[];
+  /** The number of the override that decided it, where one did. */
+  readonly override?: number;
   /** Support of the best supported version. */
   readonly support: number;
 }

@@ -15,6 +15,7 @@ import { type Break, differencesIn, inVersion, type RowDecision, type Tolerated 
 import { decideFields, type FieldDecision, type HostRules } from './decide.js';
 import { hostDecider, type ReconcileRules } from './decide-key.js';
 import { ResultLeaves, rowDigest, type TreeOpening, type TreeRow, type UndecidedKey } from './result-tree.js';
+import { overridden, withOverride } from './overriding.js';
 
 export type { Break, Side, Tolerated } from './breaks.js';
 
@@ -136,7 +137,7 @@ export function reconcileOutcome(request: ReconcileRequest, rules: ReconcileRule
   for (const entry of request.common) addRow(entry.keyDigest, entry.values, entry);
   for (const row of table.rows) {
     const keyClass = request.closed.has(row) ? 'disputed' : row.standing.class;
-    const result = decideRow(request, row, host);
+    const result = overridden(request, row, decideRow(request, row, host));
     decisions.set(row, result);
     totals[keyClass]++;
     if (result.type === 'settled') addRow(result.winner.keyDigest, result.winner.values, result.winner);
@@ -178,7 +179,10 @@ export function tellOutcome(
   request: ReconcileRequest,
   decisions: ReadonlyMap<ConflictRow, RowDecision>,
 ): Pick<Outcome, 'breaks' | 'explanations'> & { readonly tolerated: readonly Tolerated[] } {
-  const differences = [...decisions].map(([row, result]) => differencesIn(request, row, result));
+  const differences = [...decisions].map(([row, result]) => {
+    const { breaks, tolerated } = differencesIn(request, row, result);
+    return { breaks: breaks.map((each) => withOverride(request, row, result, each)), tolerated };
+  });
   return {
     breaks: differences.flatMap(({ breaks }) => breaks),
     tolerated: differences.flatMap(({ tolerated }) => tolerated),

@@ -8,7 +8,7 @@ import {
   MAX_SCALE,
 } from './field.js';
 import { defineStep, isPlainObject, plainObject, stepsShape } from './normalise-json.js';
-import { buildSchema, type Schema, schemaError } from './schema.js';
+import { buildSchema, DEFAULT_REASONS, type Schema, schemaError } from './schema.js';
 import { parseDecimal } from './value.js';
 
 const strings = v.array(v.string());
@@ -22,6 +22,12 @@ const schemaShape = v.strictObject({
   questions: v.optional(v.array(v.unknown()), []),
   partition: v.exactOptional(
     v.strictObject({ index: v.number(), count: v.number(), bounds: v.optional(strings, []) }),
+  ),
+  breaks: v.exactOptional(
+    v.strictObject({
+      reasons: v.optional(strings, () => DEFAULT_REASONS),
+      overrideBanks: v.optional(v.number(), 1),
+    }),
   ),
   fields: plainObject,
 });
@@ -74,6 +80,7 @@ type FieldJson = v.InferOutput<typeof fieldShape>;
  *
  * - `name`, `version`, `absence` (`vote` | `abstain`), `key` (field names), `fields` (name → field), all required;
  * - `partition`: none, else `index`, `count` and perhaps `bounds`, as the function `partition` makes them;
+ * - `breaks`: `reasons`, the codes of the ledger of breaks, and `overrideBanks`, how many sign an override, f + 1 at least;
  * - of a field: `type` and what belongs to it (`scale` of a decimal, required; `values` of an enum, required;
  *   `maxLength` of a string, 1024 bytes; `formats`, none beyond `yyyy-MM-dd`, and `pivot`, 69, of a date);
  * - `columns`: header names, the field's own name when left out; `optional`: false; `empty`: `value`, or `abstain`, where a

@@ -1,5 +1,6 @@
 import { type Codec, encode, list, oneOf, struct, text, u32 } from '../../crypto/encoding/encoding.js';
 import { ConcordatError } from '../../crypto/encoding/error.js';
+import { extended } from '../../crypto/encoding/extended.js';
 import { hash } from '../../crypto/hashes/hash.js';
 import { FIELD_NAME, type Field, MAX_FIELDS, MAX_KEY_FIELDS, MAX_NAME_BYTES } from './field.js';
 import { type FieldIssue, fieldIssue, labelProblem } from './field-check.js';
@@ -25,6 +26,20 @@ export function schemaError(path: string, reason: string): never {
  */
 export type Absence = 'vote' | 'abstain';
 
+/** How the banks work breaks off. */
+export interface BreakTerms {
+  /** Reason codes: 1 to 64, each of up to 32 letters, digits, `_` and `-`. */
+  readonly reasons: readonly string[];
+  /** Banks that must sign an override, up to 256; f + 1 must, whatever this says. More than there are forbids overrides. */
+  readonly overrideBanks: number;
+}
+
+/** The reason codes of a schema that lists none. */
+export const DEFAULT_REASONS = ['timing', 'own-error', 'their-error', 'rounding', 'duplicate', 'other'];
+
+/** The reason codes that hold under a schema. */
+export const reasonsOf = ({ breaks }: SchemaBody): readonly string[] => breaks?.reasons ?? DEFAULT_REASONS;
+
 /** What the banks say a schema is; all of it is under its digest. */
 export interface SchemaBody {
   /** 1 to 64 bytes. */
@@ -39,6 +54,8 @@ export interface SchemaBody {
   readonly fields: readonly Field[];
   /** The range of keys that it is confined to; left out for a whole table. */
   readonly partition?: Partition;
+  /** Left out where the defaults hold. */
+  readonly breaks?: BreakTerms;
 }
 
 /**
@@ -63,7 +80,8 @@ export function buildSchema(body: SchemaBody): Schema {
   checkFields(body);
   checkAsOf(body);
   const keyIndexes = checkKey(body);
-  const { partition } = body;
+  const { partition, breaks } = body;
+  if (breaks) checkBreakTerms(breaks);
   const misfit = partition && partitionProblem(partition, body.fields[keyIndexes[0]!]!);
   if (misfit) schemaError('partition', misfit);
   const digest = hash('schema', encode(bodyCodec, body));
@@ -77,6 +95,7 @@ export function buildSchema(body: SchemaBody): Schema {
     ...(partition && {
       partition: Object.freeze({ ...partition, bounds: Object.freeze([...partition.bounds]) }),
     }),
+    ...(breaks && { breaks: Object.freeze({ ...breaks, reasons: Object.freeze([...breaks.reasons]) }) }),
     keyIndexes: Object.freeze(keyIndexes),
     digest,
   });
@@ -112,6 +131,18 @@ function checkFields({ fields }: SchemaBody): void {
   }
 }
 
+function checkBreakTerms({ reasons, overrideBanks }: BreakTerms): void {
+  if (reasons.length === 0 || reasons.length > 64) schemaError('breaks.reasons', 'has not 1 to 64 codes');
+  for (const [i, code] of reasons.entries())
+    if (!/^\w[\w-]{0,31}$/.test(code) || reasons.indexOf(code) < i)
+      schemaError(
+        `breaks.reasons[${i}]`,
+        'is not a code of its own, of up to 32 letters, digits, "_" and "-"',
+      );
+  if (!Number.isInteger(overrideBanks) || overrideBanks < 1 || overrideBanks > 256)
+    schemaError('breaks.overrideBanks', 'is not an integer from 1 to 256');
+}
+
 function checkAsOf({ fields }: SchemaBody): void {
   const [field, second] = fields.filter(({ asOf }) => asOf);
   if (second) schemaError('asOf', 'names two fields');
@@ -139,7 +170,7 @@ function checkKey({ key, fields }: SchemaBody): number[] {
 
 const nameCodec = text(MAX_NAME_BYTES, 'schema name');
 
-const tableCodec = struct<Omit<SchemaBody, 'name' | 'partition'>>({
+const tableCodec = struct<Omit<SchemaBody, 'name' | 'partition' | 'breaks'>>({
   version: u32,
   absence: oneOf(['vote', 'abstain'], 'absence'),
   key: list(text(MAX_NAME_BYTES, 'key field'), MAX_KEY_FIELDS, 'key') as Codec<readonly string[]>,
@@ -147,7 +178,7 @@ const tableCodec = struct<Omit<SchemaBody, 'name' | 'partition'>>({
 });
 
 /** A partition stands first, after an empty name, which no schema has: a whole table spends no byte on it. */
-const bodyCodec: Codec<SchemaBody> = {
+const plainCodec: Codec<SchemaBody> = {
   write: (writer, body) => {
     if (body.partition) {
       nameCodec.write(writer, '');
@@ -163,6 +194,15 @@ const bodyCodec: Codec<SchemaBody> = {
     return { ...head, ...tableCodec.read(reader) };
   },
 };
+
+const bodyCodec = extended<SchemaBody, 'breaks'>(
+  'breaks',
+  struct<BreakTerms>({
+    reasons: list(text(32, 'reason'), 64, 'reasons') as Codec<readonly string[]>,
+    overrideBanks: u32,
+  }),
+  plainCodec,
+);
 
 /**
  * The canonical form of a schema, which the manifest signs (its JSON is never signed). Reading checks as strictly as

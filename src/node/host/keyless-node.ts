@@ -65,12 +65,17 @@ export class KeylessNode {
   }
 
   /** As {@link Node.reconcile}. Over a socket the records may have 256 MiB. */
-  async reconcile(dataset: Dataset, { epoch }: Pick<WaitOptions, 'epoch'> = {}): Promise<SealedOutput> {
+  async reconcile(
+    dataset: Dataset,
+    { epoch, registers = [] }: Pick<WaitOptions, 'epoch' | 'registers'> = {},
+  ): Promise<SealedOutput> {
     if (!equalBytes(dataset.schema.digest, this.options.manifest.schema.digest))
       throw signerError(
         { code: 'SIGNER_OPTION', option: 'dataset' },
         'the records are of another schema than the manifest',
       );
+    if (registers.length > 0)
+      return this.#epochs({ type: 'bring', dataset, epoch: epoch ?? null, registers: [...registers] });
     return this.#epochs(
       epoch === undefined ? { type: 'reconcile', dataset } : { type: 'begin', dataset, epoch },
     );

@@ -8,6 +8,7 @@ import type { Dataset } from '../../data/records/dataset.js';
 import { Bank } from '../../protocol/bank.js';
 import type { ChainState } from '../../protocol/consortium/chain.js';
 import type { Manifest } from '../../protocol/consortium/manifest.js';
+import type { Register } from '../../protocol/consortium/register.js';
 import type { Evidence } from '../../protocol/evidence/evidence.js';
 import type { SuccessionSignature } from '../../protocol/seal/succession.js';
 import { defaultSuite } from '../../protocol/statements/default-suite.js';
@@ -28,6 +29,7 @@ import { expectEpoch, expectWait, type WaitEnd, type WaitOptions, waitFor } from
 export type { NodeOptions };
 
 interface Run {
+  readonly registers: readonly Register[] | undefined;
   readonly resolve: (sealed: SealedOutput) => void;
   readonly reject: (error: unknown) => void;
   readonly dataset: Dataset;
@@ -152,7 +154,7 @@ export class Node {
     if (this.#run) throw nodeError({ code: 'NODE_BUSY', epoch: this.epoch }, 'an epoch is under way');
     if (wait.signal?.aborted) throw this.#abandon('aborted');
     const sealed = new Promise<SealedOutput>((resolve, reject) => {
-      this.#run = { resolve, reject, dataset, only: wait.epoch, epoch: null };
+      this.#run = { resolve, reject, dataset, only: wait.epoch, registers: wait.registers, epoch: null };
       this.#pending = dataset;
       this.#work();
     });
@@ -279,7 +281,7 @@ export class Node {
     this.#pending = null;
     try {
       expectEpoch(this.#run?.only, this.core.next.epoch);
-      const steps = [this.core.step({ type: 'start', dataset })];
+      const steps = [this.core.step({ type: 'start', dataset, registers: this.#run?.registers })];
       if (this.#run) this.#run.epoch = this.core.chain.epoch;
       return steps;
     } catch (error) {

@@ -4,6 +4,7 @@ import {
   type Codec,
   fixed,
   list,
+  nullable,
   oneOf,
   struct,
   text,
@@ -15,6 +16,7 @@ import type { Reader, Writer } from '../../crypto/encoding/encoding-io.js';
 import { Dataset } from '../../data/records/dataset.js';
 import { decodeRecord } from '../../data/records/record.js';
 import type { Schema } from '../../data/schema/schema.js';
+import { type Register, registerCodec } from '../../protocol/consortium/register.js';
 import { DECISION_CHOICES, type DecisionChoice, MAX_REASON } from '../../protocol/decisions/poll.js';
 import { BATCH_SIZE, type Operation, operationCodec } from '../../replication/operations/operation.js';
 
@@ -45,6 +47,7 @@ export const epochRequestCodec = (schema: Schema) =>
     history: { readonly epoch: number };
     cosign: { readonly epoch: number; readonly founding: Uint8Array };
     'sign-root': { readonly epoch: number };
+    bring: { readonly dataset: Dataset; readonly epoch: number | null; readonly registers: Register[] };
   }>({
     status: struct({}),
     reconcile: struct({ dataset: datasetCodec(schema) }),
@@ -55,6 +58,11 @@ export const epochRequestCodec = (schema: Schema) =>
     history: struct({ epoch: u53 }),
     cosign: struct({ epoch: u53, founding: fixed(32, 'founding') }),
     'sign-root': struct({ epoch: u53 }),
+    bring: struct({
+      dataset: datasetCodec(schema),
+      epoch: nullable(u53),
+      registers: list(registerCodec, 64, 'registers'),
+    }),
   });
 
 /** What a host may ask of a replica. */

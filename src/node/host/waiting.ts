@@ -1,4 +1,5 @@
 import type { Manifest } from '../../protocol/consortium/manifest.js';
+import type { Register } from '../../protocol/consortium/register.js';
 import { graceOf } from '../../protocol/recovery/absence.js';
 import { nodeError } from './node-error.js';
 import type { Clock } from './transport.js';
@@ -11,6 +12,8 @@ export interface WaitOptions {
   readonly timeoutMs?: number;
   /** The epoch that the records are for: where the bank has caught up beyond it, none is begun (`NODE_EPOCH_OTHER`). */
   readonly epoch?: number;
+  /** Signed registers of overrides, at most 64: the bank brings the latest that may hold. After a restart, also those of before. */
+  readonly registers?: readonly Register[];
 }
 
 /**

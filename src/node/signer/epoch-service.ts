@@ -63,11 +63,15 @@ export function epochService({ successors = [], ...options }: EpochServiceOption
           case 'cosign':
             return cosigner.sign(request.epoch, request.founding);
           case 'begin':
+          case 'bring':
           case 'reconcile':
             if (busy) throw nodeError({ code: 'NODE_BUSY', epoch: node.epoch }, 'an epoch is under way');
             busy = true;
             latest = node
-              .reconcile(request.dataset, 'epoch' in request ? { epoch: request.epoch } : {})
+              .reconcile(request.dataset, {
+                ...('epoch' in request && request.epoch !== null && { epoch: request.epoch }),
+                ...('registers' in request && { registers: request.registers }),
+              })
               .finally(() => {
                 busy = false;
               });

@@ -1,9 +1,11 @@
 import { compareBytes, uint64 } from '../../crypto/encoding/bytes.js';
 import { type Codec, fixed, list, struct, u16, u53 } from '../../crypto/encoding/encoding.js';
+import { extended } from '../../crypto/encoding/extended.js';
 import { hash } from '../../crypto/hashes/hash.js';
 import { type HeadStart, headStartCodec, NO_HEAD_START, nextHeadStart } from './head-start.js';
 import { MAX_BANKS, type Manifest } from './manifest.js';
 import { type Masking, maskingCodec, NO_MASKING, nextMasking, type Summing } from './masking.js';
+import { type EditionMark, markCodec } from './register.js';
 
 /**
  * What one epoch hands to the next: its place in the chain, its seed, and the order of leaders. Every honest bank
@@ -27,18 +29,24 @@ export interface ChainState {
   readonly headStart: HeadStart;
   /** Whether column statistics are added up under masks, where the manifest allows it. */
   readonly masking: Masking;
+  /** The edition of the register of overrides that was sealed last: no earlier one holds again. Left out before the first. */
+  readonly overrides?: EditionMark;
 }
 
 /** Strict encoding of a chain's state, for hosts that keep it. Says nothing of whether it is true. */
-export const chainCodec: Codec<ChainState> = struct<ChainState>({
-  epoch: u53,
-  parent: fixed(32, 'parent'),
-  seed: fixed(32, 'seed'),
-  headStart: headStartCodec,
-  schedule: list(u16, MAX_BANKS, 'schedule') as Codec<readonly number[]>,
-  owed: list(u53, MAX_BANKS, 'owed') as Codec<readonly number[]>,
-  masking: maskingCodec,
-});
+export const chainCodec: Codec<ChainState> = extended<ChainState, 'overrides'>(
+  'overrides',
+  markCodec,
+  struct<Omit<ChainState, 'overrides'>>({
+    epoch: u53,
+    parent: fixed(32, 'parent'),
+    seed: fixed(32, 'seed'),
+    headStart: headStartCodec,
+    schedule: list(u16, MAX_BANKS, 'schedule') as Codec<readonly number[]>,
+    owed: list(u53, MAX_BANKS, 'owed') as Codec<readonly number[]>,
+    masking: maskingCodec,
+  }),
+);
 
 /** Strict encoding of the states that a host keeps as checkpoints: two for each bit of an epoch's number. */
 export const checkpointsCodec = list(chainCodec, 106, 'checkpoints') as Codec<readonly ChainState[]>;
@@ -81,6 +89,8 @@ export interface ChainLink {
   readonly unopened: readonly number[];
   /** What the agreed draft said of column statistics; `dealt` when left out. */
   readonly summing?: Summing;
+  /** The edition of overrides in the agreed draft, if it had one. */
+  readonly overrides?: EditionMark | undefined;
 }
 
 /** What is left of a debt in the next epoch: seven eighths, rounded down. */
@@ -100,6 +110,7 @@ export function nextChain(chain: ChainState, link: ChainLink): ChainState {
   const drawn = ordered(chain.schedule.map((_, bank) => hash('ticket', seed, uint64(bank))));
   const failed = new Set(chain.schedule.slice(0, link.view));
   const unopened = new Map(link.inputs.map((bank, place) => [bank, link.unopened[place]!]));
+  const overrides = link.overrides ?? chain.overrides;
   return {
     epoch,
     parent: parentOf(chain.epoch, link.value, link.resultRoot),
@@ -108,6 +119,7 @@ export function nextChain(chain: ChainState, link: ChainLink): ChainState {
     schedule: [...drawn.filter((bank) => !failed.has(bank)), ...drawn.filter((bank) => failed.has(bank))],
     owed: chain.owed.map((owed, bank) => left(owed) + (unopened.get(bank) ?? 0)),
     masking: nextMasking(chain.masking, link.summing ?? 'dealt'),
+    ...(overrides && { overrides }),
   };
 }
 

@@ -5,6 +5,7 @@ import type { ChainState } from '../consortium/chain.js';
 import type { Manifest } from '../consortium/manifest.js';
 import type { Draft } from '../drafts/draft.js';
 import type { Opened } from '../drafts/opening.js';
+import type { Brought } from '../drafts/overrides.js';
 import type { Evidence } from '../evidence/evidence.js';
 import type { OwnData } from '../slices/own-data.js';
 import type { Statement } from '../statements/statement.js';
@@ -33,6 +34,8 @@ export interface EpochContext extends BankContext {
   readonly chain: ChainState;
   readonly secrets: BankSecrets;
   readonly own: OwnData;
+  /** The overrides that this bank brings. */
+  readonly brought?: Brought;
   /** What was agreed in the epoch before; not known after a restart or an absence. */
   readonly lastAgreed?:
     | {

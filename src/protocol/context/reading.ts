@@ -8,10 +8,13 @@ import {
   type TableRule,
 } from '../../data/conflict/conflict.js';
 import { type DisclosurePlan, dealtBy, leanPlan, planDisclosures } from '../../data/conflict/disclosure.js';
+import { readOverride } from '../../data/conflict/override.js';
+import type { ReconcileRequest } from '../../data/conflict/reconcile-request.js';
 import type { Manifest } from '../consortium/manifest.js';
 import type { SignedCommitment } from '../drafts/commitment.js';
 import { type Draft, dealingTerms, draftDigest, maxTableRows, tableRule } from '../drafts/draft.js';
 import type { Opened } from '../drafts/opening.js';
+import { registerIn } from '../drafts/overrides.js';
 import type { Claims } from '../slices/slice-header.js';
 import type { EpochContext } from './context.js';
 
@@ -75,4 +78,17 @@ export function claimsOf({ draft, opened, table, plan }: ReadDraft, dealer: numb
 /** The Commitment in a draft of a bank that is an input. */
 export function commitmentIn({ draft }: ReadDraft, bank: number): SignedCommitment {
   return draft.commitments[draft.header.inputs.indexOf(bank)]!;
+}
+
+/** The overrides that hold under a draft, by the row of their key; nothing where it has no register. */
+export function overridesUnder(
+  { manifest, own }: EpochContext,
+  { draft, opened, rows }: ReadDraft,
+): Pick<ReconcileRequest, 'overrides'> {
+  const { key } = own.keyed(opened.key);
+  const placed = registerIn(draft)?.overrides.flatMap((override) => {
+    const row = rows.get(toHex(key.keyId(readOverride(manifest.schema, override).keyDigest)));
+    return row ? [[row, override] as const] : [];
+  });
+  return placed ? { overrides: new Map(placed) } : {};
 }

@@ -1,8 +1,10 @@
 import { concatBytes, uint64, utf8 } from '../../crypto/encoding/bytes.js';
-import { type Codec, encode, fixed, struct, u16, varint } from '../../crypto/encoding/encoding.js';
+import { type Codec, encode, fixed, nullable, struct, u16, varint } from '../../crypto/encoding/encoding.js';
+import { extended } from '../../crypto/encoding/extended.js';
 import { hash } from '../../crypto/hashes/hash.js';
 import type { ChainState } from '../consortium/chain.js';
 import type { Manifest } from '../consortium/manifest.js';
+import { type EditionMark, markCodec, type Register, registerCodec } from '../consortium/register.js';
 import { type Statement, statementDigest } from '../statements/statement.js';
 import type { Suite } from '../statements/suite.js';
 
@@ -18,12 +20,16 @@ export interface Commitment {
   readonly records: number;
   /** Pedersen vector commitment to its column statistics, a compressed Baby Jubjub point, 32 bytes; in an epoch of masks its hash. */
   readonly statistics: Uint8Array;
+  /** The edition of the register of overrides that it brings; left out where it has none. */
+  readonly overrides?: EditionMark;
 }
 
 /** A commitment with the bank's Ed25519 signature, 64 bytes. */
 export interface SignedCommitment extends Commitment {
   /** The bank's, over `commitmentStatement`. */
   readonly signature: Uint8Array;
+  /** What `overrides` names, on the way to a leader and once in a draft. It proves itself, and is never in evidence. */
+  readonly register?: Register;
 }
 
 const fields = {
@@ -33,13 +39,35 @@ const fields = {
   records: varint,
   statistics: fixed(32, 'statistics'),
 };
-const commitmentCodec: Codec<Commitment> = struct<Commitment>(fields);
+export const commitmentCodec = extended<Commitment, 'overrides'>(
+  'overrides',
+  markCodec,
+  struct<Omit<Commitment, 'overrides'>>(fields),
+);
+const signatureCodec = fixed(64, 'signature');
+const attachedCodec = nullable(registerCodec);
+
+/** A signed commitment without its register, for evidence, which outsiders see. */
+export const bareCommitmentCodec: Codec<SignedCommitment> = {
+  write(writer, commitment) {
+    commitmentCodec.write(writer, commitment);
+    signatureCodec.write(writer, commitment.signature);
+  },
+  read: (reader) => ({ ...commitmentCodec.read(reader), signature: signatureCodec.read(reader) }),
+};
 
 /** Strict encoding of a signed commitment. */
-export const signedCommitmentCodec: Codec<SignedCommitment> = struct<SignedCommitment>({
-  ...fields,
-  signature: fixed(64, 'signature'),
-});
+export const signedCommitmentCodec: Codec<SignedCommitment> = {
+  write(writer, commitment) {
+    bareCommitmentCodec.write(writer, commitment);
+    if (commitment.overrides) attachedCodec.write(writer, commitment.register ?? null);
+  },
+  read(reader) {
+    const bare = bareCommitmentCodec.read(reader);
+    const register = bare.overrides && attachedCodec.read(reader);
+    return register ? { ...bare, register } : bare;
+  },
+};
 
 /** The statement a commitment's signature is made over. */
 export function commitmentStatement(commitment: Commitment): Statement {

@@ -12,6 +12,7 @@ import {
   u16,
   varint,
 } from '../../crypto/encoding/encoding.js';
+import { extended } from '../../crypto/encoding/extended.js';
 import { scalar } from '../../crypto/groups/group-codec.js';
 import { hash } from '../../crypto/hashes/hash.js';
 import { MAX_VALUES } from '../../crypto/sharing/pedersen.js';
@@ -22,6 +23,7 @@ import type { ChainState } from '../consortium/chain.js';
 import { inheritedKeyDigest } from '../consortium/head-start.js';
 import { MAX_BANKS, type Manifest } from '../consortium/manifest.js';
 import { SUMMINGS, type Summing } from '../consortium/masking.js';
+import { type Edition, editionCodec } from '../consortium/register.js';
 import { type Slot, shortSlotCodec } from '../statements/slot.js';
 import type { Statement } from '../statements/statement.js';
 import { type SignedCommitment, signedCommitmentCodec } from './commitment.js';
@@ -65,6 +67,8 @@ export interface DraftHeader {
   readonly symbols: Uint8Array;
   /** How the inputs' column statistics are added up. */
   readonly summing: Summing;
+  /** The edition of the register of overrides that holds in this epoch; left out where none does. */
+  readonly overrides?: Edition;
 }
 
 /** A leader's draft of the inputs. */
@@ -117,7 +121,7 @@ export function maxTableRows(manifest: Pick<Manifest, 'faults' | 'parameters'>):
 }
 
 export function draftHeaderCodec(banks: number): Codec<DraftHeader> {
-  return struct<DraftHeader>({
+  const plain = struct<Omit<DraftHeader, 'overrides'>>({
     epoch: varint,
     slot: shortSlotCodec,
     parent: fixed(32, 'parent'),
@@ -134,6 +138,7 @@ export function draftHeaderCodec(banks: number): Codec<DraftHeader> {
     symbols: fixed(32, 'symbols digest'),
     summing: oneOf(SUMMINGS),
   });
+  return extended<DraftHeader, 'overrides'>('overrides', editionCodec, plain);
 }
 
 export function draftCodec(banks: number): Codec<Draft> {

@@ -4,7 +4,7 @@ import type { Slice } from '../../crypto/slices/dealing.js';
 import { MAX_FRAGMENTS } from '../../crypto/slices/erasure.js';
 import { checkSlice } from '../../crypto/slices/slices.js';
 import type { Manifest } from '../consortium/manifest.js';
-import { type SignedCommitment, signedCommitmentCodec, verifyCommitment } from '../drafts/commitment.js';
+import { bareCommitmentCodec, type SignedCommitment, verifyCommitment } from '../drafts/commitment.js';
 import {
   type AcceptedSlices,
   acceptSlices,
@@ -91,7 +91,7 @@ export type SliceEvidence = BadShares | BadSlices | FalseAttestation;
 const dealerFields = {
   accused: u16,
   slices: struct<SignedSlices>({ header: slicesHeaderCodec, signature: fixed(64, 'signature') }),
-  commitment: signedCommitmentCodec,
+  commitment: bareCommitmentCodec,
 };
 
 /** The canonical form of {@link BadShares}, without its kind. */

@@ -4,6 +4,7 @@ import { authentic, type EpochContext } from '../context/context.js';
 import type { ReadDraft } from '../context/reading.js';
 import { commitmentStatement, type SignedCommitment, verifyCommitment } from '../drafts/commitment.js';
 import { type DraftHeader, isThin } from '../drafts/draft.js';
+import { isBacked } from '../drafts/overrides.js';
 import type { Differences } from '../slices/records-digest.js';
 import { compareSlots } from '../statements/slot.js';
 import { amendmentStatement } from '../wire/requests.js';
@@ -143,6 +144,7 @@ export class Inclusion {
     if (commitment.epoch !== chain.epoch || amendment.epoch !== chain.epoch) return false;
     if (!verifyCommitment(manifest, suite, commitment)) return false;
     this.context.observe(bank, commitmentStatement(commitment), commitment.signature, true);
+    if (!isBacked(this.context, commitment)) return false;
     return authentic(this.context, bank, amendmentStatement(amendment), signature);
   }
 

@@ -17,6 +17,7 @@ import {
 } from '../drafts/draft.js';
 import type { Opened } from '../drafts/opening.js';
 import { keysInHeader } from '../drafts/opening.js';
+import { registerIn, withOneRegister } from '../drafts/overrides.js';
 import { commonSketch } from '../inclusion/amendment.js';
 import type { Claimed } from '../inclusion/inclusion.js';
 import type { Slot } from '../statements/slot.js';
@@ -68,7 +69,8 @@ export class Drafting {
     const amended = inputs.filter((bank) => this.#amended.has(bank));
     const rows = new Map(table.rows.map((row) => [toHex(row.id), row]));
     const common = own.common(this.opened.key, new Set(rows.keys()));
-    const commitments = inputs.map((bank) => this.collection.commitment(bank)!);
+    const commitments = withOneRegister(inputs.map((bank) => this.collection.commitment(bank)!));
+    const register = registerIn({ commitments });
     const { sketchSymbols } = manifest.parameters;
     const symbols = isThin(manifest, inputs)
       ? commonSketch(this.context, { opened: this.opened, rows }).symbols(0, sketchSymbols)
@@ -91,6 +93,7 @@ export class Drafting {
       commitments: commitmentsDigest(commitments),
       symbols: symbolsDigest(salt, symbols),
       summing: summingOf(this.context),
+      ...(register && { overrides: register.edition }),
     };
     return {
       draft: { header, saltProof, inheritedKey, commitments, table: encodedTable, symbols },

@@ -8,6 +8,7 @@ import type { ReadDraft } from '../context/reading.js';
 import { commitmentStatement, type SignedCommitment, verifyCommitment } from '../drafts/commitment.js';
 import { draftSalt, electorateOf, isThin, isWhole, saltedRoot } from '../drafts/draft.js';
 import { isMadeUnder, mayInherit, type OpenedView, openedBy, type ViewKey } from '../drafts/opening.js';
+import { hasRightOverrides } from '../drafts/overrides.js';
 import { badProof } from '../evidence/proof-evidence.js';
 import { areAmendmentsBounded } from '../inclusion/amendment-size.js';
 import type { Inclusion } from '../inclusion/inclusion.js';
@@ -27,6 +28,7 @@ export function makeCommitment(context: EpochContext): SignedCommitment {
     dataRoot: own.dataRoot(),
     records: own.dataset.size,
     statistics: areMasksDue(manifest, chain) ? statisticsTag(self, point) : point,
+    ...context.brought,
   };
   return { ...commitment, signature: journal.sign(commitmentStatement(commitment)) };
 }
@@ -91,6 +93,7 @@ export type DraftRefusal =
   | 'leader-book-wrong'
   | 'symbols-wrong'
   | 'totals-wrong'
+  | 'overrides-wrong'
   | 'amendment-wrong';
 
 /**
@@ -126,6 +129,7 @@ export function checkDraft(
     if (input.epoch !== chain.epoch || !verifyCommitment(manifest, suite, input)) return 'commitment-invalid';
     context.observe(input.bank, commitmentStatement(input), input.signature, true);
   }
+  if (!hasRightOverrides(context, draft)) return 'overrides-wrong';
   if (!read) return 'table-malformed';
   if (areMasksDue(manifest, chain) === (header.summing === 'dealt')) return 'totals-wrong';
   const thin = isThin(manifest, header.inputs);

@@ -22,6 +22,7 @@ import {
   proposalStatement,
 } from '../drafts/draft.js';
 import { type Opened, openedBy } from '../drafts/opening.js';
+import { isBacked } from '../drafts/overrides.js';
 import { agreedValue } from '../drafts/value.js';
 import type { Claimed } from '../inclusion/inclusion.js';
 import { compareSlots, LAST_DRAFT_INDEX, lastSlotIndex, type Slot } from '../statements/slot.js';
@@ -133,6 +134,7 @@ export class Leading {
     if (commitment.bank !== from || commitment.epoch !== chain.epoch || sketch.part !== 0) return false;
     if (!verifyCommitment(manifest, suite, commitment)) return false;
     this.context.observe(from, commitmentStatement(commitment), commitment.signature, true);
+    if (!isBacked(this.context, commitment)) return false;
     if (!authentic(this.context, from, sketchStatement(sketch), sketch.signature)) return false;
     // Sent ahead, under a key that this bank did not take: another follows on the Open.
     if (sketch.inherited !== this.#opened.inherited) return true;

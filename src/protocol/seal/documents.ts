@@ -87,6 +87,15 @@ export interface SealDocument {
   readonly executors: readonly string[];
   /** Whom the proofs in it accuse, and of what; {@link evidenceName} has the kinds. */
   readonly evidence: readonly { readonly accused: string; readonly kind: string }[];
+  /** The overrides that hold in this epoch; left out where no register does. */
+  readonly overrides?: {
+    /** The number of the register's edition. */
+    readonly edition: number;
+    /** Numbers of the overrides that stand. */
+    readonly standing: readonly number[];
+    /** Names of the banks that signed the edition. */
+    readonly signers: readonly string[];
+  };
   /** The seal itself in strict encoding, hexadecimal. */
   readonly canonical: string;
 }
@@ -143,6 +152,7 @@ export function readManifest(document: unknown, suite: Suite): Manifest {
 export function sealDocument(manifest: Manifest, seal: Seal): SealDocument {
   const names = (banks: readonly number[]): string[] =>
     banks.map((bank) => manifest.banks[bank]?.id ?? `#${bank}`);
+  const { overrides } = seal.header;
   return {
     format: 'concordat-seal',
     version: 1,
@@ -158,6 +168,13 @@ export function sealDocument(manifest: Manifest, seal: Seal): SealDocument {
       accused: names([evidence.accused])[0]!,
       kind: evidenceName(evidence),
     })),
+    ...(overrides && {
+      overrides: {
+        edition: overrides.number,
+        standing: overrides.standing,
+        signers: names(overrides.signatures.map(({ bank }) => bank)),
+      },
+    }),
     canonical: toHex(encode(sealCodec(manifest.size), seal)),
   };
 }

@@ -6,6 +6,7 @@ import { type Totals, totalsCodec, type Unopened } from '../../data/outcome/outc
 import { type Certificate, certificateCodec, verifyCertificate } from '../agreement/certificate.js';
 import { parentOf } from '../consortium/chain.js';
 import { MAX_BANKS, type Manifest } from '../consortium/manifest.js';
+import { isCertified } from '../consortium/register.js';
 import { type DraftHeader, draftDigest, draftHeaderCodec } from '../drafts/draft.js';
 import { type Agreed, agreedCodec, agreedValue, areHoldings, leastSummed } from '../drafts/value.js';
 import { type Evidence, evidenceCodec, verifyEvidence } from '../evidence/evidence.js';
@@ -162,6 +163,8 @@ export function checkSeal(manifest: Manifest, seal: Seal, suite: Suite): Verifie
     refuse({ code: 'SEAL_HEADER_INVALID', reason: 'schedule' }, 'the schedule does not list every bank once');
   if (header.inputs.length < manifest.quorum)
     refuse({ code: 'SEAL_HEADER_INVALID', reason: 'inputs' }, 'fewer inputs than a quorum');
+  if (header.overrides && !isCertified(manifest, suite, header.overrides))
+    refuse({ code: 'SEAL_HEADER_INVALID', reason: 'overrides' }, 'overrides that too few banks signed');
   const { agreed } = seal;
   const dealers = agreed.holdings.map(({ dealer }) => dealer);
   if (!areHoldings(agreed.holdings, header.inputs) || agreed.summed.some((bank) => !dealers.includes(bank)))

@@ -3,6 +3,7 @@ import { type Codec, struct } from '../../crypto/encoding/encoding.js';
 import { ConcordatError } from '../../crypto/encoding/error.js';
 import { type ChainState, nextChain } from '../consortium/chain.js';
 import type { Manifest } from '../consortium/manifest.js';
+import { editionMark } from '../consortium/register.js';
 import { openingOutput } from '../drafts/opening.js';
 import type { Suite } from '../statements/suite.js';
 import { checkSeal, type Seal, sealCodec } from './seal.js';
@@ -59,7 +60,8 @@ export function chainAfter(chain: ChainState, { seal }: SealedEpoch, leaderOutpu
   const { inputs, amended, schedule } = seal.header;
   const wentWell = view === 0 && inputs.length === schedule.length && amended.length === 0;
   const nextKey = wentWell ? seal.header.nextKey : null;
-  const sealed = { value: seal.commit.value, resultRoot: seal.root, unopened: seal.unopened };
+  const overrides = seal.header.overrides && editionMark(seal.consortiumId, seal.header.overrides);
+  const sealed = { overrides, value: seal.commit.value, resultRoot: seal.root, unopened: seal.unopened };
   return nextChain(chain, { ...sealed, leaderOutput, view, nextKey, inputs, summing: seal.header.summing });
 }
 

@@ -8,7 +8,7 @@ import type { Certificate } from '../agreement/certificate.js';
 import { AGREEMENT_TIMERS } from '../agreement/pacemaker.js';
 import type { ChainState } from '../consortium/chain.js';
 import type { EpochContext } from '../context/context.js';
-import { type ReadDraft, readDraft } from '../context/reading.js';
+import { overridesUnder, type ReadDraft, readDraft } from '../context/reading.js';
 import { MISSING_TIMER, Releasing } from '../dispersal/releasing.js';
 import type { SliceStore } from '../dispersal/slice-store.js';
 import { type Contents, resultSalt } from '../drafts/draft.js';
@@ -322,6 +322,7 @@ export class Closing {
       versions,
       unopened: unopenedBy(read, versions),
       statistics: isSpoilt ? null : releasing.statistics(),
+      ...overridesUnder(this.context, read),
       local,
       self: place < 0 ? null : place,
       salt: resultSalt(read.draft.saltProof),
@@ -347,6 +348,7 @@ export class Closing {
       statistics: this.#totals.statistics ?? this.#outcome?.statistics ?? null,
       ...(this.#proofs && { proofs: this.#proofs }),
       table: this.#decided.read.table,
+      draft: this.#decided.read.draft,
       inputs: this.#decided.read.draft.header.inputs,
     });
   }

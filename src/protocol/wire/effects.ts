@@ -5,6 +5,8 @@ import type { Dataset } from '../../data/records/dataset.js';
 import type { OpenedStatistics } from '../../data/records/statistics.js';
 import type { ChainState } from '../consortium/chain.js';
 import type { Manifest } from '../consortium/manifest.js';
+import type { Register } from '../consortium/register.js';
+import type { Draft } from '../drafts/draft.js';
 import type { Evidence } from '../evidence/evidence.js';
 import type { Seal } from '../seal/seal.js';
 import type { Slot } from '../statements/slot.js';
@@ -16,7 +18,12 @@ export type Input =
   /** The answer to a `prove` or `verify` output. */
   | ProofAnswer
   /** Begin the next epoch with these records. Ignored while an epoch is under way. */
-  | { readonly type: 'start'; readonly dataset: Dataset }
+  | {
+      readonly type: 'start';
+      readonly dataset: Dataset;
+      /** Registers of overrides, of which the bank brings the latest that may hold; after a restart also the one it brought. */
+      readonly registers?: readonly Register[] | undefined;
+    }
   /** Bytes that the authenticated link with bank `from` delivered. Anything at all may be in them. */
   | { readonly type: 'message'; readonly from: number; readonly bytes: Uint8Array }
   /** A timer the bank asked for has run out. */
@@ -80,6 +87,8 @@ export type Output =
       readonly type: 'sealed';
       readonly epoch: number;
       readonly seal: Seal;
+      /** The agreed draft, with its salts and the register of overrides: confidential. Left out where the bank was away. */
+      readonly draft?: Draft;
       readonly outcome: Outcome | null;
       /** What was opened of column statistics: those of `outcome`, or totals under masks, which stand beside it and which another bank may lack. */
       readonly statistics?: OpenedStatistics | null;

@@ -31,6 +31,8 @@ describe('help', () => {
     [['log', 'compact']],
     [['spar']],
     [['playground']],
+    [['breaks']],
+    [['breaks', 'override']],
     [['rotate']],
     [['rotate', 'start']],
     [['sign']],

@@ -1,0 +1,189 @@
+// Ten epochs among four banks. The teams of three work off 40 breaks; one promise is broken, and one override reversed.
+//
+//   node examples/breaks.mjs [FOLDER]
+//   npx concordat breaks verify --config FOLDER/north/node.json
+//
+// A rehearsal: one process has all keys. To spare 150 starts of a command it calls what stands behind `concordat breaks`
+// and `concordat node`, which is no public interface; it leaves each bank's folder as those do.
+import { generateKeyPairSync, randomBytes, sign } from 'node:crypto';
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { bls } from 'concordat/crypto';
+import { Dataset, defineSchema, reconcileOutcome } from 'concordat/data';
+import {
+  Bank,
+  defaultSuite,
+  manifestDocument,
+  nextRegister,
+  sealDocument,
+  signRegister,
+} from 'concordat/protocol';
+import { createConsortium, Random } from 'concordat/sim';
+import { Ledger } from '../dist/cli/ledger/ledger.js';
+import { ledgerFiles } from '../dist/cli/ledger/sightings.js';
+import { memoisedSuite } from '../dist/sim/report/suite.js';
+
+const out = process.argv[2] ?? 'out-breaks';
+mkdirSync(out);
+const schema = defineSchema({
+  name: 'payments',
+  version: 1,
+  absence: 'vote',
+  key: ['payment'],
+  breaks: { reasons: ['keying-error', 'late-booking', 'per-contract'] },
+  fields: {
+    payment: { type: 'string' },
+    amount: { type: 'decimal', scale: 2 },
+    payee: { type: 'string', sensitive: true },
+  },
+});
+const suite = memoisedSuite(defaultSuite(await bls.loadBls()));
+const ids = ['north', 'south', 'east', 'west'];
+const { manifest, secrets } = createConsortium({
+  name: 'clearing',
+  ids,
+  faults: 1,
+  schema,
+  suite,
+  random: new Random(1),
+  parameters: { statistics: 'none' },
+});
+
+function write(folder, files) {
+  mkdirSync(folder, { recursive: true });
+  for (const [name, content] of files)
+    writeFileSync(
+      join(folder, name),
+      typeof content === 'string' ? content : JSON.stringify(content, null, 2),
+      { mode: 0o600 },
+    );
+}
+
+function person(folder, name, may) {
+  const { privateKey, publicKey } = generateKeyPairSync('ed25519');
+  write(folder, [[`${name}.pem`, privateKey.export({ type: 'pkcs8', format: 'pem' })]]);
+  const key = Buffer.from(publicKey.export({ format: 'jwk' }).x, 'base64url').toString('hex');
+  return { entry: { name, key, may }, pen: (message) => sign(null, message, privateKey) };
+}
+
+const NAMES = [['nora', 'nils'], ['sara', 'sven'], ['emma', 'erik'], []];
+const right = (i) => ({ payment: `P-${100 + i}`, amount: `${250 + 17 * i}.00`, payee: `Customer ${i}` });
+const banks = ids.map((id, index) => {
+  const home = join(out, id);
+  const config = {
+    bank: id,
+    keys: { keystore: 'keystore.json' },
+    listen: '127.0.0.1:7400',
+    peers: {},
+    data: { source: 'book.csv' },
+  };
+  write(home, [
+    ['manifest.json', manifestDocument(manifest)],
+    ['node.json', config],
+  ]);
+  // Each of three banks has 13 payments wrong. On the fortieth two stand against two.
+  const book = Array.from({ length: 60 }, (_, i) => right(i));
+  if (index < 3)
+    for (let i = index; i < 39; i += 3)
+      Object.assign(book[i], i % 4 === 3 ? { payee: 'Customer X' } : { amount: '1.00' });
+  if (index < 2) book[39].amount = '931.00';
+  return {
+    id,
+    index,
+    book,
+    core: new Bank({ manifest, index, secrets: secrets[index], suite }),
+    ledger: new Ledger({
+      bank: id,
+      results: join(home, 'results'),
+      ledger: join(home, 'ledger'),
+      suite,
+      manifestAt: () => manifest,
+    }),
+    pen: (message) => suite.identity.sign(secrets[index].identity, message),
+    team: NAMES[index].map((name, i) => person(home, name, [i === 0 ? 'propose' : 'approve'])),
+  };
+});
+const [north, south, east] = banks;
+
+/** One epoch on a network that loses nothing, so that no timer is needed. */
+async function runEpoch() {
+  const queue = banks.map((bank) => [
+    bank,
+    {
+      type: 'start',
+      dataset: Dataset.fromObjects(schema, bank.book),
+      registers: bank.ledger.registers.offered(console.error),
+    },
+  ]);
+  for (const [bank, input] of queue) {
+    const { send, output } = bank.core.step(input);
+    for (const { to, bytes } of send) queue.push([banks[to], { type: 'message', from: bank.index, bytes }]);
+    for (const event of output)
+      if (event.type === 'reconcile')
+        queue.push([
+          bank,
+          { type: 'reconciled', epoch: event.epoch, outcome: reconcileOutcome(event.request) },
+        ]);
+      else if (event.type === 'sealed')
+        write(join(bank.ledger.options.results, String(event.epoch).padStart(6, '0')), [
+          ['seal.json', sealDocument(manifest, event.seal)],
+          ...ledgerFiles(manifest, bank.id, event),
+        ]);
+  }
+  for (const { ledger } of banks) await ledger.refresh();
+}
+
+const breakOf = ({ ledger }, i) => ledger.lines().find(({ key }) => key === right(i).payment);
+
+function workOff(bank, i, reason) {
+  const [maker, checker] = bank.team;
+  const { id } = breakOf(bank, i);
+  const act = ({ entry, pen }, body) => bank.ledger.act({ by: entry.name, break: id, ...body }, pen);
+  act(checker, { type: 'assign', owner: maker.entry.name });
+  act(maker, { type: 'propose', reason, comment: 'Checked against the payment order' });
+  act(checker, { type: 'approve' });
+  bank.book[i] = right(i);
+}
+
+function promise(bank, i, due) {
+  const file = bank.ledger.promise(breakOf(bank, i).id, due, bank.pen);
+  for (const { ledger } of banks) ledger.adopt(JSON.parse(readFileSync(file, 'utf8')));
+}
+
+function edition(signers, change) {
+  const last = north.ledger.registers.last();
+  let register = nextRegister(manifest, last, {
+    ...change,
+    until: north.ledger.epoch + 2,
+    salt: randomBytes(32),
+  });
+  for (const { index, pen } of signers) register = signRegister(manifest, last, register, index, pen);
+  for (const { ledger } of signers) ledger.registers.offer(register);
+}
+
+for (let epoch = 0; epoch < 10; epoch++) {
+  await runEpoch();
+  const left = north.ledger.lines().filter(({ status }) => status !== 'cleared');
+  console.log(`epoch ${epoch}: ${left.length} left, P-139 is ${breakOf(north, 39).status}`);
+  for (const bank of [north, south, east]) {
+    if (epoch === 0) {
+      bank.ledger.act({ type: 'policy', people: bank.team.map(({ entry }) => entry) }, bank.pen);
+      // East promises one that it will not come to in time.
+      promise(bank, bank === east ? 38 : 6 + bank.index, 3);
+    }
+    for (const i of [0, 3].map((n) => 6 * epoch + n + bank.index))
+      if (i < 39) workOff(bank, i, 'keying-error');
+  }
+  if (epoch === 1)
+    edition([north, south], {
+      add: [{ cells: ['P-139', '931.00', null], exists: true, reason: 'per-contract' }],
+    });
+  if (epoch === 5) edition([south, east], { reverse: [1] });
+  if (epoch === 8) for (const bank of [north, south]) workOff(bank, 39, 'per-contract');
+}
+
+for (const { bank, due, verdict, why } of north.ledger.promises())
+  console.log(`${bank} promised for epoch ${due}: ${verdict}; ${why}`);
+for (const { epoch, text } of north.ledger.overrideEvents())
+  console.log(`overrides in epoch ${epoch}: ${text}`);
+console.log(`check it all: npx concordat breaks verify --config ${join(out, 'north/node.json')}`);

@@ -1,0 +1,269 @@
+import { generateKeyPairSync, randomBytes } from 'node:crypto';
+import { existsSync } from 'node:fs';
+import { loadBls } from '../../crypto/bls/bls-load.js';
+import {
+  changeIn,
+  nextRegister,
+  overrideBanks,
+  type Register,
+  type RegisterChange,
+  signRegister,
+} from '../../protocol/consortium/register.js';
+import { defaultSuite } from '../../protocol/statements/default-suite.js';
+import { jsonText } from '../files/artifacts.js';
+import type { OpeningFlags } from '../files/bank-files.js';
+import { readJson } from '../files/input.js';
+import { SECRET_FILE, writeNewFiles } from '../files/new-files.js';
+import { replaceFile } from '../files/output.js';
+import { EXPORT_FORMATS, exported, promiseText, sideTexts } from '../ledger/export.js';
+import { readShaped } from '../ledger/folders.js';
+import { actText } from '../ledger/journal.js';
+import type { Ledger, LedgerLine } from '../ledger/ledger.js';
+import { overrideText, registerDocument, registerSummary } from '../ledger/registers.js';
+import { type Act, type Pen, peopleShape, refused, signedShape } from '../ledger/statements.js';
+import { keystoreOf, readConfig } from '../service/config.js';
+import { ledgerOf } from '../service/results.js';
+import { firstEra, latestEra, manifestIn } from '../service/succession.js';
+import { failureLine, usageError } from '../terminal/cli-error.js';
+import { paintFor } from '../terminal/paint.js';
+import { printable } from '../terminal/printable.js';
+import { drawTable } from '../terminal/table.js';
+import { personOf, publicHex, withBankKey } from './keys.js';
+
+/** The options of all commands; each has those that it declares. */
+export interface BreaksFlags
+  extends OpeningFlags,
+    Readonly<Record<'config' | 'key' | 'to' | 'out', string>>,
+    Readonly<Partial<Record<'status' | 'owner' | 'comment' | 'reason' | 'keystore', string>>>,
+    Readonly<Partial<Record<'json' | 'approve' | 'absent', boolean>>> {
+  readonly minAge?: number;
+  readonly by: number;
+  readonly within: number;
+}
+type Action = (flags: BreaksFlags, args: readonly string[]) => Promise<void>;
+
+function tell({ json }: BreaksFlags, value: object, lines: readonly string[]): void {
+  process.stdout.write(json ? jsonText(value) : `${lines.map(printable).join('\n')}\n`);
+}
+
+async function open(flags: BreaksFlags) {
+  process.umask(process.umask(0o027) | 0o027);
+  const config = readConfig(flags.config).whole();
+  const suite = defaultSuite(await loadBls());
+  const era = latestEra(firstEra(manifestIn(config.manifest, suite)), config.successors, suite);
+  const ledger = await ledgerOf(config, era, suite).refresh();
+  const { passwordFile, maxKdfCost } = config.keys;
+  const opening = { ...(passwordFile && { passwordFile }), ...(maxKdfCost && { maxKdfCost }), ...flags };
+  const asBank = <T>(use: (pen: Pen, index: number) => T) =>
+    withBankKey(ledger, flags.keystore ?? keystoreOf(config, era), opening, use);
+  return { ledger, asBank };
+}
+
+const chosen = (ledger: Ledger, { status, owner, minAge = 0 }: BreaksFlags): LedgerLine[] =>
+  ledger
+    .lines()
+    .filter(
+      (line) =>
+        line.status === (status ?? line.status) && line.owner === (owner ?? line.owner) && line.age >= minAge,
+    );
+
+const eventLines = (ledger: Ledger) =>
+  ledger.overrideEvents().map(({ epoch, text }) => `Overrides in epoch ${epoch}: ${text}`);
+
+export const list: Action = async (flags) => {
+  const { ledger } = await open(flags);
+  const { epoch, unnamed } = ledger;
+  const breaks = chosen(ledger, flags).filter(({ status }) => flags.status || status !== 'cleared');
+  const names = ['id', 'status', 'key', 'field', 'class', 'age', 'owner'] as const;
+  if (!flags.json && breaks.length > 0) {
+    const columns = [...names, 'promise'].map((title) => ({
+      title,
+      align: 'left' as const,
+      shrinks: title === 'key',
+    }));
+    const rows = breaks.map((line) =>
+      [...names.map((name) => line[name] ?? ''), line.promises.map(({ verdict }) => verdict)].map((cell) => ({
+        text: String(cell),
+      })),
+    );
+    process.stdout.write(
+      `${drawTable(columns, rows, process.stdout.columns ?? 160, paintFor(process.stdout, process.env)).join('\n')}\n`,
+    );
+  }
+  tell(flags, { version: 1, epoch, unnamed, breaks, overrides: ledger.overrideEvents() }, [
+    epoch < 0
+      ? 'No epoch is sealed yet.'
+      : `After epoch ${epoch}: ${breaks.length} listed, and ${unnamed} of keys that this bank may not know.`,
+    ...eventLines(ledger).slice(-1),
+  ]);
+};
+
+export const show: Action = async (flags, [id]) => {
+  const { ledger } = await open(flags);
+  const line = ledger.line(id!);
+  const acts = ledger.journal.work.get(line.id)?.acts ?? [];
+  tell(flags, { ...line, acts }, [
+    `${line.key}, ${line.field}: ${line.class}, ${line.status}${line.override ? ` (override ${line.override})` : ''}`,
+    `Seen     epochs ${line.first} to ${line.last}, age ${line.age}`,
+    ...sideTexts(line).map((text) => `Side     ${text}`),
+    ...line.promises.map((each) => `Promise  ${promiseText(each)}`),
+    ...acts.map((act) => `Signed   ${actText(act)}`),
+  ]);
+};
+
+async function personally(
+  flags: BreaksFlags,
+  ids: readonly string[],
+  type: Act['type'],
+  more = {},
+): Promise<void> {
+  const { ledger } = await open(flags);
+  const { by, pen } = personOf(ledger, flags.key);
+  for (const id of ids) ledger.line(id);
+  for (const [i, id] of ids.entries())
+    try {
+      ledger.act({ type, by, break: id, comment: flags.comment ?? '', ...more }, pen);
+    } catch (error) {
+      if (i === 0) throw error;
+      refused(`${id}: ${failureLine(error)}; those before it are signed`);
+    }
+  const breaks = ids.map((id) => ledger.line(id));
+  tell(
+    flags,
+    { breaks },
+    breaks.map(({ id, status }) => `${id} is ${status}; signed by ${by}`),
+  );
+}
+
+export const assign: Action = (flags, ids) => personally(flags, ids, 'assign', { owner: flags.to });
+export const reopen: Action = (flags, ids) => personally(flags, ids, 'reopen');
+export const comment: Action = (flags, ids) =>
+  flags.comment ? personally(flags, ids, 'comment') : usageError('--comment is needed');
+export const resolve: Action = (flags, ids) => {
+  if (!flags.approve === !flags.reason) usageError('give either --reason, to propose, or --approve');
+  return personally(flags, ids, flags.approve ? 'approve' : 'propose', { reason: flags.reason });
+};
+
+const write: Action = async (flags, [file]) => {
+  const format =
+    EXPORT_FORMATS.find((each) => file!.endsWith(`.${each}`)) ??
+    usageError('the file must end in .csv, .xlsx or .json');
+  const lines = chosen((await open(flags)).ledger, flags);
+  replaceFile(file!, await exported(lines, format));
+  tell(flags, { file, breaks: lines.length }, [`${file}: ${lines.length} written`]);
+};
+
+export { write as export };
+
+export const promise: Action = async (flags, ids) => {
+  const { ledger, asBank } = await open(flags);
+  for (const id of ids) ledger.line(id);
+  const files = await asBank((pen) => ids.map((id) => ledger.promise(id, flags.by, pen)));
+  tell(flags, { files }, [...files, 'Send that to the other banks, for `concordat breaks adopt`.']);
+};
+
+async function signEdition(
+  flags: BreaksFlags,
+  file: string,
+  make: (ledger: Ledger, last: Register | null) => Register,
+): Promise<void> {
+  const { ledger, asBank } = await open(flags);
+  const { manifest, registers } = ledger;
+  const last = registers.last();
+  const unsigned = make(ledger, last);
+  if (unsigned.edition.until <= ledger.epoch)
+    refused(`the edition had to be sealed by epoch ${unsigned.edition.until}`);
+  const register = await asBank((pen, index) => signRegister(manifest, last, unsigned, index, pen));
+  replaceFile(file, jsonText(registerDocument(manifest, register)));
+  const complete = registers.offer(register);
+  const summary = registerSummary(manifest, register);
+  const reversed =
+    last?.edition.standing.filter((number) => !register.edition.standing.includes(number)) ?? [];
+  tell(flags, { file, complete, ...summary, reversed }, [
+    `Edition ${summary.edition}, to be sealed by epoch ${summary.until}: ${summary.signers.length} of ${overrideBanks(manifest)} signatures`,
+    ...summary.overrides.map((each) => `  ${overrideText(each)}`),
+    ...reversed.map((number) => `  ${number}: reversed`),
+    `Send ${file} to ${complete ? 'all banks, for `concordat breaks adopt`' : 'another bank, for `concordat breaks cosign`'}.`,
+  ]);
+}
+
+/** The next edition with this change, and those that `--out` has already. */
+const proposeEdition = (
+  flags: BreaksFlags,
+  change: (ledger: Ledger) => Pick<RegisterChange, 'add' | 'reverse'>,
+) =>
+  signEdition(flags, flags.out, (ledger, last) => {
+    const { add = [], reverse = [] } = change(ledger);
+    const begun = existsSync(flags.out) ? ledger.registers.read(flags.out) : null;
+    if (begun && begun.edition.number !== (last?.edition.number ?? 0) + 1)
+      usageError(`${flags.out} has another edition than the next`);
+    const earlier = begun ? changeIn(last, begun) : { add: [], reverse: [] };
+    return nextRegister(ledger.manifest, last, {
+      add: [...earlier.add, ...add],
+      reverse: [...earlier.reverse, ...reverse],
+      until: ledger.epoch + flags.within,
+      salt: new Uint8Array(randomBytes(32)),
+    });
+  });
+
+export const override: Action = (flags, pairs) =>
+  proposeEdition(flags, ({ manifest: { schema } }) => {
+    const cells = schema.fields.map(
+      ({ name }) => pairs.find((pair) => pair.startsWith(`${name}=`))?.slice(name.length + 1) ?? null,
+    );
+    if (cells.filter((cell) => cell !== null).length !== pairs.length)
+      usageError('each argument is FIELD=VALUE, for a field of the schema, once');
+    if (flags.absent && pairs.length > schema.key.length) usageError('--absent takes the key alone');
+    return { add: [{ cells, exists: !flags.absent, reason: flags.reason! }] };
+  });
+export const reverse: Action = (flags, numbers) =>
+  proposeEdition(flags, () => ({ reverse: numbers.map(Number) }));
+export const cosign: Action = (flags, [file]) =>
+  signEdition(flags, file!, ({ registers }) => registers.read(file!));
+
+export const adopt: Action = async (flags, files) => {
+  const { ledger } = await open(flags);
+  const { registers, manifest } = ledger;
+  for (const file of files)
+    if ((readJson(file) as { format?: unknown } | null)?.format === undefined)
+      ledger.adopt(readShaped(signedShape, file));
+    else if (!registers.offer(registers.read(file)))
+      refused(`${file}: ${overrideBanks(manifest)} banks must sign it`);
+  tell(
+    flags,
+    { files },
+    files.map((file) => `${file} verifies, and is kept`),
+  );
+};
+
+export const verify: Action = async (flags) => {
+  const { ledger } = await open(flags);
+  if (ledger.epoch < 0) usageError(`${ledger.options.results} has no epoch`);
+  const found = ledger.verify();
+  tell(flags, { valid: true, ...found }, [
+    `${found.seals} seals, ${found.statements} statements and ${found.promises.length} promises verify; ${found.missing} epochs are not here.`,
+    ...(found.rehearsal ? ['This is a rehearsal: it proves nothing to others.'] : []),
+    `Head of the journal: ${found.head ?? 'none'}`,
+    ...found.promises.map((each) => `Promise of ${promiseText(each)}`),
+    ...eventLines(ledger),
+  ]);
+};
+
+export const person: Action = async (flags, [path]) => {
+  const { privateKey } = generateKeyPairSync('ed25519');
+  writeNewFiles([
+    { path: path!, text: String(privateKey.export({ type: 'pkcs8', format: 'pem' })), mode: SECRET_FILE },
+  ]);
+  tell(flags, { key: publicHex(privateKey) }, [publicHex(privateKey)]);
+};
+
+export const policy: Action = async (flags, [file]) => {
+  const people = readShaped(peopleShape, file!);
+  const { ledger, asBank } = await open(flags);
+  await asBank((pen) => ledger.act({ type: 'policy', people }, pen));
+  tell(
+    flags,
+    { people },
+    people.map(({ name, may }) => `${name} may ${['assign', 'comment', ...may].join(', ')}`),
+  );
+};

@@ -1,0 +1,85 @@
+import { createHash } from 'node:crypto';
+import * as v from 'valibot';
+import { toHex } from '../../crypto/encoding/bytes.js';
+import { encode } from '../../crypto/encoding/encoding.js';
+import type { SealedOutput } from '../../node/log/store.js';
+import type { Manifest } from '../../protocol/consortium/manifest.js';
+import { draftCodec } from '../../protocol/drafts/draft.js';
+import { registerIn } from '../../protocol/drafts/overrides.js';
+import { Masking } from '../../sim/report/masking.js';
+import { nameBreak } from '../../sim/report/named-break.js';
+import { jsonText } from '../files/artifacts.js';
+import { registerDocument } from './registers.js';
+
+/** SHA-256 of a text, hexadecimal. */
+export const digestOf = (text: string): string => createHash('sha256').update(text).digest('hex');
+export const hex32 = v.pipe(v.string(), v.regex(/^[\da-f]{64}$/));
+export const whole = v.pipe(v.number(), v.safeInteger(), v.minValue(0));
+
+const sighting = v.object({
+  /** Texts are masked, but guesses can be tested against these digests: nothing shows them. */
+  secret: v.object({ identity: hex32, facts: hex32, key: hex32, own: v.nullable(hex32) }),
+  key: v.string(),
+  /** The field, or `(record)` or `(existence)`. */
+  field: v.string(),
+  class: v.picklist(['unresolved', 'unvouched', 'divergent']),
+  override: v.nullable(whole),
+  sides: v.array(v.object({ banks: v.array(v.string()), holds: v.string(), value: v.nullable(v.string()) })),
+});
+
+/** `sightings.json`. `unnamed` counts breaks whose key this bank may not know: their ids change with each epoch. */
+export const sightingsShape = v.object({ version: v.literal(1), unnamed: whole, breaks: v.array(sighting) });
+
+/** A break in one epoch. */
+export type Sighting = v.InferOutput<typeof sighting>;
+
+/** What the ledger needs in the folder of an epoch. As confidential as reconciled.csv, and never served. */
+export function ledgerFiles(
+  manifest: Manifest,
+  bank: string,
+  { outcome, draft, seal }: SealedOutput,
+): Map<string, string> {
+  const files = new Map<string, string>();
+  if (draft) {
+    files.set(
+      'draft.json',
+      jsonText({ version: 1, canonical: toHex(encode(draftCodec(manifest.size), draft)) }),
+    );
+    const register = registerIn(draft);
+    if (register) files.set('overrides.json', jsonText(registerDocument(manifest, register)));
+  }
+  if (!outcome || toHex(outcome.root) !== toHex(seal.root)) return files;
+  const { schema } = manifest;
+  const masking = new Masking(schema);
+  const breaks = outcome.breaks.flatMap((found): Sighting[] => {
+    if (!found.entry) return [];
+    const plain = nameBreak(schema, found, () => undefined);
+    const shown = masking.masked(plain);
+    const field = found.field ?? `(${found.about})`;
+    // Not who agrees: that a bystander was away changes no break.
+    const differing = plain.sides.filter(
+      ({ holds, hasRecord }) => holds !== 'agreed' && (hasRecord || !found.field),
+    );
+    const facts = [found.state, plain.agreed, differing.map((side) => JSON.stringify(side)).sort()];
+    const own = found.sides.find(({ banks }) => banks.includes(bank))?.entry;
+    return [
+      {
+        secret: {
+          identity: digestOf(JSON.stringify([plain.keyText, field])),
+          facts: digestOf(JSON.stringify(facts)),
+          key: toHex(found.entry.keyDigest),
+          own: own ? toHex(own.digest) : null,
+        },
+        key: shown.keyText!,
+        field,
+        class: found.state,
+        override: found.override ?? null,
+        sides: shown.sides.map(({ banks, holds, value }) => ({ banks: [...banks], holds, value })),
+      },
+    ];
+  });
+  return files.set(
+    'sightings.json',
+    `${JSON.stringify({ version: 1, unnamed: outcome.breaks.length - breaks.length, breaks })}\n`,
+  );
+}

@@ -1,0 +1,31 @@
+import { keyDigest } from '../records/record.js';
+import type { Schema } from '../schema/schema.js';
+import { parseValue, type Value, valueError } from '../schema/value.js';
+
+/** What people decided of a key, for every epoch whose rules leave it unresolved. */
+export interface Override {
+  /** From 1; it keeps its number for as long as it stands. */
+  readonly number: number;
+  /** False decides that the key does not exist, where that is open. */
+  readonly exists: boolean;
+  /** For each field of the schema its text, as reconciled.csv has it, or null where nothing is said. The key's are all there. */
+  readonly cells: readonly (string | null)[];
+  /** A reason code of the schema. */
+  readonly reason: string;
+}
+
+/** The key and the values of an override. @throws `VALUE_INVALID` where it is none of this schema */
+export function readOverride(
+  schema: Schema,
+  { cells }: Override,
+): { keyDigest: Uint8Array; values: (Value | undefined)[] } {
+  if (cells.length !== schema.fields.length) valueError(schema.name, 'has other fields than the override');
+  const values = cells.map((cell, f) => (cell === null ? undefined : parseValue(schema.fields[f]!, cell)));
+  return {
+    keyDigest: keyDigest(
+      schema,
+      values.map((value) => value ?? null),
+    ),
+    values,
+  };
+}

@@ -1,0 +1,117 @@
+import { resolve } from 'node:path';
+import { describe, expect, it } from 'vitest';
+import { toHex } from '../../../src/crypto/encoding/bytes.js';
+import { decode, encode } from '../../../src/crypto/encoding/encoding.js';
+import { Dataset } from '../../../src/data/records/dataset.js';
+import { buildSchema, schemaCodec } from '../../../src/data/schema/schema.js';
+import {
+  isCertified,
+  nextRegister,
+  type Register,
+  signRegister,
+} from '../../../src/protocol/consortium/register.js';
+import { bareCommitmentCodec } from '../../../src/protocol/drafts/commitment.js';
+import { sealDocument } from '../../../src/protocol/seal/documents.js';
+import { consortium, LEDGER, Net } from '../fixtures/network.js';
+
+const load = (path: string) => import(/* @vite-ignore */ resolve(import.meta.dirname, '../../..', path));
+const { overrideAttacks } = await load('test/planted/overriding.mjs');
+const attacks: Record<string, () => string[]> = await overrideAttacks((path: string) =>
+  load(`src/${path}.ts`),
+);
+const fixture = await consortium(4, 1, { parameters: { statistics: 'none' } });
+const { manifest, suite, secrets } = fixture;
+const terms = { until: 3, salt: new Uint8Array(32).fill(7) };
+const of = (...cells: (string | null)[]) => ({ cells, exists: true, reason: 'other' });
+const signed = (register: Register, last: Register | null = null, under = manifest) =>
+  [0, 1].reduce(
+    (each, bank) =>
+      signRegister(under, last, each, bank, (digest) => suite.identity.sign(secrets[bank]!.identity, digest)),
+    register,
+  );
+
+describe('overrides', () => {
+  it.each(Object.keys(attacks))('withstand the attack: %s', (name) => expect(attacks[name]!()).toEqual([]));
+
+  it.each(['as an input', 'by its amendment'])(
+    'that one bank brings %s decide for all what is open, and nothing else',
+    (how) => {
+      // By key, the amounts of the four: unanimous, settled, unvouched, disputed, and three of which it is open whether they exist.
+      const amounts = ['1111', '1112', '1---', '1122', '11--', '11--', '11--'];
+      const add = amounts.map((_, key) => ({
+        ...of(String(key), '9', key === 6 ? null : 'by people'),
+        exists: key !== 5,
+      }));
+      const register = signed(nextRegister(manifest, null, { ...terms, add }));
+      const net: Net = new Net(fixture, {
+        delay: ({ from, message }) =>
+          how !== 'as an input' && from === net.leader(3) && message.type === 'commitment' ? null : 100,
+      });
+      for (const bank of secrets.keys()) {
+        const dataset = Dataset.fromRecords(
+          LEDGER,
+          amounts.flatMap((row, key) => (row[bank] === '-' ? [] : [[BigInt(key), BigInt(row[bank]!), 'n']])),
+        );
+        net.input(bank, { type: 'start', dataset, registers: bank === net.leader(3) ? [register] : [] });
+      }
+      net.run();
+      for (const bank of secrets.keys()) {
+        const { outcome, seal, draft } = net.output(bank, 'sealed')[0]!;
+        expect(seal.header.amended.length).toBe(how === 'as an input' ? 0 : 1);
+        expect(outcome!.root).toEqual(seal.root);
+        expect(outcome!.rows.map(({ values }) => values.join()).sort()).toEqual([
+          '0,1,n',
+          '1,1,n',
+          '3,9,n',
+          '4,9,by people',
+          '6,9,',
+        ]);
+        expect(seal.totals.unresolved).toBe(1);
+        expect(new Set(outcome!.breaks.flatMap(({ override }) => override ?? []))).toEqual(
+          new Set([4, 5, 6, 7]),
+        );
+        expect(net.banks[bank]!.next.overrides?.number).toBe(1);
+        const shown =
+          sealDocument(manifest, seal).canonical +
+          draft!.commitments.map((each) => toHex(encode(bareCommitmentCodec, each))).join();
+        for (const secret of [terms.salt, Buffer.from('by people')])
+          expect(shown).not.toContain(toHex(secret));
+      }
+    },
+  );
+
+  it('are not signed where a number comes back, a key has two, or a value is none', () => {
+    const first = nextRegister(manifest, null, { ...terms, add: [of('1', '9', null)] });
+    const reversal = nextRegister(manifest, first, { ...terms, reverse: [1] });
+    const edition = {
+      ...nextRegister(manifest, reversal, terms).edition,
+      standing: [1],
+      contents: first.edition.contents,
+    };
+    expect(() => signed({ ...first, edition }, reversal)).toThrow('does not follow');
+    expect(() => nextRegister(manifest, first, { ...terms, add: [of('1', '8', null)] })).toThrow(
+      'two overrides',
+    );
+    expect(() => nextRegister(manifest, reversal, { ...terms, reverse: [1] })).toThrow('does not stand');
+    expect(() => nextRegister(manifest, null, { ...terms, add: [of('1', 'x', null)] })).toThrow('amount');
+    expect(() => nextRegister(manifest, null, { ...terms, add: [of(null, '1', null)] })).toThrow('"id"');
+  });
+
+  it('take as many banks as the schema says, and hold in one consortium', async () => {
+    const schema = decode(
+      schemaCodec,
+      encode(schemaCodec, buildSchema({ ...LEDGER, breaks: { reasons: ['other'], overrideBanks: 3 } })),
+    );
+    const strict = (await consortium(4, 1, { schema })).manifest;
+    const { edition } = signed(nextRegister(strict, null, terms), null, strict);
+    expect([
+      isCertified(strict, suite, edition, 2),
+      isCertified(strict, suite, edition),
+      isCertified(manifest, suite, edition),
+    ]).toEqual([true, false, false]);
+    for (const reasons of [[], ['a', 'a'], ['=a']])
+      expect(() => buildSchema({ ...LEDGER, breaks: { reasons, overrideBanks: 1 } })).toThrow(
+        'breaks.reasons',
+      );
+  });
+});
