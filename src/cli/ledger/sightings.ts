@@ -52,9 +52,10 @@ export function ledgerFiles(
   const { schema } = manifest;
   const masking = new Masking(schema);
   const breaks = outcome.breaks.flatMap((found): Sighting[] => {
-    if (!found.entry) return [];
     const plain = nameBreak(schema, found, () => undefined);
     const shown = masking.masked(plain);
+    // After masking, so that keys are numbered as in breaks.csv.
+    if (!found.entry) return [];
     const field = found.field ?? `(${found.about})`;
     // Not who agrees: that a bystander was away changes no break.
     const differing = plain.sides.filter(
