@@ -35,15 +35,15 @@ describe('docs/dependencies.md', () => {
     for (const { why } of told) expect(why.length).toBeGreaterThan(20);
   });
 
-  it('counts them: twelve, one optional, and what comes with them', () => {
-    expect(Object.keys(PACKAGE.dependencies).length).toBe(12);
+  it('counts them: thirteen, one optional, and what comes with them', () => {
+    expect(Object.keys(PACKAGE.dependencies).length).toBe(13);
     expect(Object.keys(PACKAGE.optionalDependencies).length).toBe(1);
     expect(text).toContain(
-      'Twelve packages are asked for directly, one more is optional, and 20 come with them.',
+      'Thirteen packages are asked for directly, one more is optional, and 20 come with them.',
     );
     const nested = [...runtimePackages().keys()].filter((place) => place.lastIndexOf('node_modules/') > 0);
     const platforms = [...runtimePackages().keys()].filter((place) => /\/blst-/.test(place));
-    expect(runtimePackages().size - platforms.length - 13 + 1).toBe(20);
+    expect(runtimePackages().size - platforms.length - 14 + 1).toBe(20);
     expect(nested).toEqual(['node_modules/micro-packed/node_modules/@scure/base']);
   });
 

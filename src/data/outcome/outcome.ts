@@ -14,8 +14,8 @@ import type { Value } from '../schema/value.js';
 import { type Break, differencesIn, inVersion, type RowDecision, type Tolerated } from './breaks.js';
 import { decideFields, type FieldDecision, type HostRules } from './decide.js';
 import { hostDecider, type ReconcileRules } from './decide-key.js';
-import { ResultLeaves, rowDigest, type TreeOpening, type TreeRow, type UndecidedKey } from './result-tree.js';
 import { overridden, withOverride } from './overriding.js';
+import { ResultLeaves, rowDigest, type TreeOpening, type TreeRow, type UndecidedKey } from './result-tree.js';
 
 export type { Break, Side, Tolerated } from './breaks.js';
 

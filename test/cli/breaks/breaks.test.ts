@@ -102,138 +102,162 @@ describe('ten epochs, three teams, 40 breaks', () => {
   });
 });
 
-it('nodes, one with a signer, keep an override over a restart and reverse it; resolutions take two people', async () => {
-  const world = new World();
-  await world.configure({ epochs: { gatherMs: 30_000 } });
-  world.alter('d/node.json', { keys: { signer: 'state/socket' } });
-  const signer = await LocalSigner.open({
-    manifest: MANIFEST,
-    bank: 'd',
-    suite,
-    secrets: KEYS[3]!.secrets,
-    directory: world.at('d/signer'),
-    record: 'new',
-    anchor: null,
-  });
-  const stop = await serveSigner(signer, world.at('d/state/socket'), () => {});
-  onTestFinished(async () => {
+it.each(['keystores', 'signers'])(
+  'nodes with %s seal an override, and resolutions take two people',
+  async (kind) => {
+    const world = new World();
+    const hasSigners = kind === 'signers';
+    await world.configure({
+      epochs: { gatherMs: 30_000 },
+      ...(hasSigners && { keys: { signer: 'state/socket' } }),
+    });
+    const stops: (() => Promise<void>)[] = [];
+    for (const [i, bank] of [...(hasSigners ? 'abcd' : '')].entries()) {
+      const signer = await LocalSigner.open({
+        manifest: MANIFEST,
+        bank,
+        suite,
+        secrets: KEYS[i]!.secrets,
+        directory: world.at(`${bank}/signer`),
+        record: 'new',
+        anchor: null,
+      });
+      stops.push(await serveSigner(signer, world.at(`${bank}/state/socket`), () => {}), () => signer.close());
+    }
+    onTestFinished(async () => {
+      await world.halt();
+      for (const stop of stops) await stop();
+      world.remove();
+    });
+    const withKeys = (bank: string, line: string) =>
+      hasSigners && /^(policy|promise|override|cosign)/.test(line)
+        ? `${line} --keystore ${bank}/keystore.json --password-file password`
+        : line;
+    const attempt = (bank: string, line: string) =>
+      concordat(
+        world.path,
+        'breaks',
+        ...withKeys(bank, line).split(' '),
+        ...(bank ? ['--config', `${bank}/node.json`] : []),
+      );
+    const said = async (bank: string, line: string) => {
+      const { stdout, stderr } = await attempt(bank, line);
+      expect(stderr).toBe('');
+      return stdout;
+    };
+    const refusal = async (line: string, why: string) =>
+      expect((await attempt('a', line)).stderr).toContain(why);
+    const epoch = async (number: number) => {
+      world.request('ab');
+      expect(new Set(await world.sealed('abcd', number))).toEqual(new Set(['complete']));
+      return world.text(`c/results/00000${number}/reconciled.csv`);
+    };
+    const book = (bank: string, second: string) =>
+      world.write(`${bank}/data.csv`, `k,v\n1,${bank < 'c' ? 'x' : 'y'}\n2,${second}\n`);
+    for (const bank of 'abcd') book(bank, bank === 'a' ? '<i>' : 'z');
+    await world.start('abcd', hasSigners ? {} : { log: 'new' });
+    expect(await epoch(0)).toContain('1,\n');
+
+    const people = [];
+    for (const [name, may] of Object.entries({ ann: ['propose', 'approve'], bob: ['approve'], cy: [] }))
+      people.push({ name, may, key: (await said('', `person ${name}.pem`)).trim() });
+    await refusal(
+      `policy ${world.write('people.json', [people[0], { ...people[0], name: 'twin' }])}`,
+      'two people have one key',
+    );
+    await said('a', `policy ${world.write('people.json', people)}`);
+    const [split, own] = JSON.parse(await said('a', 'list --json')).breaks.map(
+      ({ id }: { id: string }) => id,
+    );
+    await said('a', `assign ${own} --to ann --key cy.pem`);
+    await refusal(`resolve ${own} --approve --key bob.pem`, 'no proposal');
+    await refusal(`resolve ${own} --reason timing --key bob.pem`, 'may not propose');
+    await refusal(`resolve ${own} --reason whim --key ann.pem`, 'the reason is none');
+    await said('a', `resolve ${own} --reason timing --key ann.pem`);
+    await refusal(`resolve ${own} --approve --key ann.pem`, 'cannot approve it');
+    await refusal(`resolve ${own} --approve --key cy.pem`, 'may not approve');
+    await said('a', `resolve ${own} --approve --key bob.pem`);
+    await said('c', `adopt ${JSON.parse(await said('a', `promise ${split} --by 1 --json`)).files[0]}`);
+
+    const ledger = await ledgerAt(world.at('a/node.json'));
+    const token = 'a1'.repeat(32);
+    const server = await serveOperator({
+      host: '127.0.0.1',
+      port: 0,
+      token,
+      ledger,
+      results: world.at('a/results'),
+      monitor: world.nodes.get('a')!.service.monitor,
+      requestEpoch: () => ({ epoch: 0 }),
+    });
+    onTestFinished(() => server.close());
+    const headers = { authorization: `Bearer ${token}` };
+    const post = async (body: unknown) =>
+      (await fetch(`${server.url}/ledger`, { method: 'POST', headers, body: JSON.stringify(body) })).status;
+    const act = {
+      ...ledger.origin(),
+      previous: ledger.journal.head,
+      type: 'comment',
+      by: 'cy',
+      break: own,
+      facts: ledger.line(own).facts,
+      comment: '<i>',
+    };
+    const { pen } = personOf(ledger, world.at('cy.pem'));
+    for (const bad of [
+      null,
+      signedText({ ...act, by: 'bob' }, pen),
+      signedText({ ...act, facts: 'old' }, pen),
+    ])
+      expect(await post(bad)).toBe(409);
+    expect([
+      await post(signedText(act, pen)),
+      await post(signedText(act, pen)),
+      await post('x'.repeat(2 ** 14)),
+    ]).toEqual([201, 409, 413]);
+    for (const path of [`/ledger/${own}`, '/ledger.csv'])
+      expect((await fetch(server.url + path)).status).toBe(401);
+    expect(await (await fetch(`${server.url}/ledger/${own}`, { headers })).text()).toMatch(
+      /^(?!.*<i>).*cy: comment/,
+    );
+
+    await said('a', 'override k=1 v=x --reason other --out one.json');
+    await refusal('adopt one.json', '2 banks must sign');
+    await refusal(
+      `cosign ${world.write('false.json', world.text('one.json').replace('"x"', '"y"'))}`,
+      'not what its bytes say',
+    );
+    await said('d', 'cosign one.json');
+    expect(await epoch(1)).toContain('1,x\n');
+    expect(await said('a', `show ${own}`)).toContain('divergent, resolved');
+    expect(await said('c', 'list')).toMatch(/overridden.*broken/);
+    // What follows restarts the banks, which signers outlive.
+    if (hasSigners) return;
+
     await world.halt();
-    await stop();
-    await signer.close();
-    world.remove();
-  });
-  const attempt = (bank: string, line: string) =>
-    concordat(world.path, 'breaks', ...line.split(' '), ...(bank ? ['--config', `${bank}/node.json`] : []));
-  const said = async (bank: string, line: string) => {
-    const { stdout, stderr } = await attempt(bank, line);
-    expect(stderr).toBe('');
-    return stdout;
-  };
-  const refusal = async (line: string, why: string) =>
-    expect((await attempt('a', line)).stderr).toContain(why);
-  const epoch = async (number: number) => {
-    world.request('ab');
-    expect(new Set(await world.sealed('abcd', number))).toEqual(new Set(['complete']));
-    return world.text(`c/results/00000${number}/reconciled.csv`);
-  };
-  const book = (bank: string, second: string) =>
-    world.write(`${bank}/data.csv`, `k,v\n1,${bank < 'c' ? 'x' : 'y'}\n2,${second}\n`);
-  for (const bank of 'abcd') book(bank, bank === 'a' ? '<i>' : 'z');
-  await world.start('abc', { log: 'new' });
-  await world.start('d');
-  expect(await epoch(0)).toContain('1,\n');
+    await world.start('abcd');
+    book('a', 'worse');
+    expect(await epoch(2)).toContain('1,x\n');
+    expect(await said('a', `show ${own}`)).toContain('divergent, open');
+    await said('b', 'reverse 1 --out two.json');
+    await said('c', 'cosign two.json');
+    expect(await epoch(3)).toContain('1,\n');
+    await refusal('cosign one.json', 'does not follow');
+    expect(await said('a', 'verify')).toContain(
+      'epoch 3: edition 2, signed by b, c; standing: none; reversed: 1',
+    );
+    await said('a', 'export all.csv');
+    expect(world.text('all.csv')).toContain(`${own},open,2,v,divergent,0,3,4,`);
 
-  const people = [];
-  for (const [name, may] of Object.entries({ ann: ['propose', 'approve'], bob: ['approve'], cy: [] }))
-    people.push({ name, may, key: (await said('', `person ${name}.pem`)).trim() });
-  await refusal(
-    `policy ${world.write('people.json', [people[0], { ...people[0], name: 'twin' }])}`,
-    'two people have one key',
-  );
-  await said('a', `policy ${world.write('people.json', people)}`);
-  const [split, own] = JSON.parse(await said('a', 'list --json')).breaks.map(({ id }: { id: string }) => id);
-  await said('a', `assign ${own} --to ann --key cy.pem`);
-  await refusal(`resolve ${own} --approve --key bob.pem`, 'no proposal');
-  await refusal(`resolve ${own} --reason timing --key bob.pem`, 'may not propose');
-  await refusal(`resolve ${own} --reason whim --key ann.pem`, 'the reason is none');
-  await said('a', `resolve ${own} --reason timing --key ann.pem`);
-  await refusal(`resolve ${own} --approve --key ann.pem`, 'cannot approve it');
-  await refusal(`resolve ${own} --approve --key cy.pem`, 'may not approve');
-  await said('a', `resolve ${own} --approve --key bob.pem`);
-  await said('c', `adopt ${JSON.parse(await said('a', `promise ${split} --by 1 --json`)).files[0]}`);
-
-  const ledger = await ledgerAt(world.at('a/node.json'));
-  const token = 'a1'.repeat(32);
-  const server = await serveOperator({
-    host: '127.0.0.1',
-    port: 0,
-    token,
-    ledger,
-    results: world.at('a/results'),
-    monitor: world.nodes.get('a')!.service.monitor,
-    requestEpoch: () => ({ epoch: 0 }),
-  });
-  onTestFinished(() => server.close());
-  const headers = { authorization: `Bearer ${token}` };
-  const post = async (body: unknown) =>
-    (await fetch(`${server.url}/ledger`, { method: 'POST', headers, body: JSON.stringify(body) })).status;
-  const act = {
-    ...ledger.origin(),
-    previous: ledger.journal.head,
-    type: 'comment',
-    by: 'cy',
-    break: own,
-    facts: ledger.line(own).facts,
-    comment: '<i>',
-  };
-  const { pen } = personOf(ledger, world.at('cy.pem'));
-  for (const bad of [null, signedText({ ...act, by: 'bob' }, pen), signedText({ ...act, facts: 'old' }, pen)])
-    expect(await post(bad)).toBe(409);
-  expect([
-    await post(signedText(act, pen)),
-    await post(signedText(act, pen)),
-    await post('x'.repeat(2 ** 14)),
-  ]).toEqual([201, 409, 413]);
-  for (const path of [`/ledger/${own}`, '/ledger.csv'])
-    expect((await fetch(server.url + path)).status).toBe(401);
-  expect(await (await fetch(`${server.url}/ledger/${own}`, { headers })).text()).toMatch(
-    /^(?!.*<i>).*cy: comment/,
-  );
-
-  await said('a', 'override k=1 v=x --reason other --out one.json');
-  await refusal('adopt one.json', '2 banks must sign');
-  await refusal(
-    `cosign ${world.write('false.json', world.text('one.json').replace('"x"', '"y"'))}`,
-    'not what its bytes say',
-  );
-  await said('d', 'cosign one.json --keystore d/keystore.json --password-file password');
-  expect(await epoch(1)).toContain('1,x\n');
-  expect(await said('a', `show ${own}`)).toContain('divergent, resolved');
-  expect(await said('c', 'list')).toMatch(/overridden.*broken/);
-
-  await world.halt();
-  await world.start('abcd');
-  book('a', 'worse');
-  expect(await epoch(2)).toContain('1,x\n');
-  expect(await said('a', `show ${own}`)).toContain('divergent, open');
-  await said('b', 'reverse 1 --out two.json');
-  await said('c', 'cosign two.json');
-  expect(await epoch(3)).toContain('1,\n');
-  await refusal('cosign one.json', 'does not follow');
-  expect(await said('a', 'verify')).toContain(
-    'epoch 3: edition 2, signed by b, c; standing: none; reversed: 1',
-  );
-  await said('a', 'export all.csv');
-  expect(world.text('all.csv')).toContain(`${own},open,2,v,divergent,0,3,4,`);
-
-  // A bank that stays away has mended nothing.
-  await world.halt();
-  for (const bank of 'bcd') world.alter(`${bank}/node.json`, { epochs: { gatherMs: 0 } });
-  await world.start('bcd');
-  world.request('bc');
-  await world.sealed('bcd', 4);
-  expect(JSON.parse(await said('c', 'list --json')).breaks).toContainEqual(
-    expect.objectContaining({ key: '2', last: 3, age: 5 }),
-  );
-  expect(world.lines.filter(({ msg }) => /^overrides|^evidence/.test(String(msg)))).toEqual([]);
-});
+    // A bank that stays away has mended nothing.
+    await world.halt();
+    for (const bank of 'bcd') world.alter(`${bank}/node.json`, { epochs: { gatherMs: 0 } });
+    await world.start('bcd');
+    world.request('bc');
+    await world.sealed('bcd', 4);
+    expect(JSON.parse(await said('c', 'list --json')).breaks).toContainEqual(
+      expect.objectContaining({ key: '2', last: 3, age: 5 }),
+    );
+    expect(world.lines.filter(({ msg }) => /^overrides|^evidence/.test(String(msg)))).toEqual([]);
+  },
+);
