@@ -1,6 +1,7 @@
 import { generateKeyPairSync, randomBytes } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { loadBls } from '../../crypto/bls/bls-load.js';
+import { normaliseText } from '../../data/schema/normalise.js';
 import {
   changeIn,
   nextRegister,
@@ -34,8 +35,8 @@ import { personOf, publicHex, withBankKey } from './keys.js';
 export interface BreaksFlags
   extends OpeningFlags,
     Readonly<Record<'config' | 'key' | 'to' | 'out', string>>,
-    Readonly<Partial<Record<'status' | 'owner' | 'comment' | 'reason' | 'keystore', string>>>,
-    Readonly<Partial<Record<'json' | 'approve' | 'absent', boolean>>> {
+    Readonly<Partial<Record<'status' | 'owner' | 'comment' | 'reason' | 'keystore' | 'reverses', string>>>,
+    Readonly<Partial<Record<'json' | 'approve' | 'absent' | 'verbatim', boolean>>> {
   readonly minAge?: number;
   readonly by: number;
   readonly within: number;
@@ -197,6 +198,11 @@ const proposeEdition = (
     const begun = existsSync(flags.out) ? ledger.registers.read(flags.out) : null;
     if (begun && begun.edition.number !== (last?.edition.number ?? 0) + 1)
       usageError(`${flags.out} has another edition than the next`);
+    if (
+      begun &&
+      !begun.edition.signatures.some(({ bank }) => bank === ledger.manifest.indexOf(ledger.options.bank))
+    )
+      refused(`${flags.out} has changes that this bank has not signed`);
     const earlier = begun ? changeIn(last, begun) : { add: [], reverse: [] };
     return nextRegister(ledger.manifest, last, {
       add: [...earlier.add, ...add],
@@ -214,12 +220,31 @@ export const override: Action = (flags, pairs) =>
     if (cells.filter((cell) => cell !== null).length !== pairs.length)
       usageError('each argument is FIELD=VALUE, for a field of the schema, once');
     if (flags.absent && pairs.length > schema.key.length) usageError('--absent takes the key alone');
+    for (const [f, { type, name, normalise }] of schema.fields.entries()) {
+      const cell = cells[f];
+      if (type === 'string' && cell && !flags.verbatim && normaliseText(normalise, cell) !== cell)
+        usageError(`${name} is not written as the schema normalises it; --verbatim if results have it so`);
+    }
     return { add: [{ cells, exists: !flags.absent, reason: flags.reason! }] };
   });
 export const reverse: Action = (flags, numbers) =>
   proposeEdition(flags, () => ({ reverse: numbers.map(Number) }));
 export const cosign: Action = (flags, [file]) =>
-  signEdition(flags, file!, ({ registers }) => registers.read(file!));
+  signEdition(flags, file!, ({ registers, epoch }, last) => {
+    const register = registers.read(file!);
+    // In the file a reversal is only something that is not there, and this signature may be the last that is needed.
+    const reversed = changeIn(last, register).reverse.join();
+    if (reversed !== (flags.reverses ?? ''))
+      refused(
+        reversed
+          ? `the edition ends overrides that stand: --reverses ${reversed} agrees to that`
+          : 'the edition reverses nothing',
+      );
+    const { until } = register.edition;
+    if (until > epoch + flags.within)
+      refused(`the edition could be held back until epoch ${until}, which is not --within ${flags.within}`);
+    return register;
+  });
 
 export const adopt: Action = async (flags, files) => {
   const { ledger } = await open(flags);
@@ -243,6 +268,11 @@ export const verify: Action = async (flags) => {
   tell(flags, { valid: true, ...found }, [
     `${found.seals} seals, ${found.statements} statements and ${found.promises.length} promises verify; ${found.missing} epochs are not here.`,
     ...(found.rehearsal ? ['This is a rehearsal: it proves nothing to others.'] : []),
+    ...(found.withoutRegister.length > 0
+      ? [
+          `NOT checked: the overrides of epochs ${found.withoutRegister.join(', ')}, which have no overrides.json.`,
+        ]
+      : []),
     `Head of the journal: ${found.head ?? 'none'}`,
     ...found.promises.map((each) => `Promise of ${promiseText(each)}`),
     ...eventLines(ledger),

@@ -61,9 +61,12 @@ export function addBreaks(program: Command): void {
   );
   edition('override', '<field=value...>', 'Propose to decide an unresolved key.')
     .requiredOption('--reason <code>', 'a code of the schema')
+    .option('--verbatim', 'take texts that the schema would normalise')
     .option('--absent', 'decide that the key does not exist');
   edition('reverse', '<number...>', 'Propose to end overrides.');
-  asBank('cosign', '<file>', 'Add the bank’s signature to overrides.');
+  asBank('cosign', '<file>', 'Add the bank’s signature to overrides.')
+    .option('--reverses <numbers>', 'the overrides that it ends, as 1,4')
+    .option('--within <epochs>', 'refuse one that can be sealed later', wholeNumber(1, 1000), 10);
   add('adopt', '<file...>', 'Take in promises, or fully signed overrides.');
   add('verify', '', 'Check all seals and statements, offline.');
   bare('person', '<file>', 'Make a person’s key, and print its public part.');

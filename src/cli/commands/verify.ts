@@ -221,6 +221,16 @@ const accusations = (manifest: Manifest, seal: VerifiedSeal): { accused: string;
     kind: evidenceName(evidence),
   }));
 
+const overrideFacts = ({ overrides }: VerifiedSeal, where = ''): [string, string][] =>
+  overrides
+    ? [
+        [
+          'Overrides',
+          `${grouped(overrides.standing.length)} in edition ${overrides.edition}, signed by ${listedNames(overrides.signers)}${where}`,
+        ],
+      ]
+    : [];
+
 function wholeJson(manifest: Manifest, { seals, ...whole }: VerifiedPartitions): object {
   const partitions = partitionBodies(manifest).map((body, i) => ({
     ...asJson(manifest, seals[i]!),
@@ -243,6 +253,7 @@ function wholeLines(manifest: Manifest, whole: VerifiedPartitions, paint: Paint)
     ['Root', whole.root],
     ['Keys', keysInWords(whole)],
     ['Inputs', `of every partition: ${listedNames(whole.inputs) || 'none'}`],
+    ...whole.seals.flatMap((seal, i) => overrideFacts(seal, ` (partition ${i})`)),
     ['Evidence', accused.join('; ') || 'none'],
     ...proofKeyFacts(manifest.body.proofs),
   ];
@@ -270,6 +281,7 @@ function asJson(manifest: Manifest, seal: VerifiedSeal): object {
     inputs: seal.inputs,
     signers: seal.signers,
     executors: seal.executors,
+    ...(seal.overrides && { overrides: seal.overrides }),
     evidence: accusations(manifest, seal),
     ...(manifest.proofs && { proofs: { ...proofTermsSummary(manifest.proofs), trusts: TRUSTED } }),
   };
@@ -293,6 +305,7 @@ function lines(
     ['Inputs', listedNames(seal.inputs)],
     ['Decided by', listedNames(seal.signers)],
     ['Computed by', listedNames(seal.executors)],
+    ...overrideFacts(seal),
     ...held.facts,
     ['Evidence', evidence.join('; ') || 'none'],
     ...proofKeyFacts(manifest.body.proofs),

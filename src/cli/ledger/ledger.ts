@@ -373,6 +373,7 @@ export class Ledger {
   verify() {
     const { suite } = this.options;
     let next: Uint8Array | undefined;
+    const withoutRegister: number[] = [];
     for (const [epoch, { folder, manifest, seal }] of this.epochs) {
       const checked = checkSeal(manifest, seal, suite);
       if (this.epochs.has(epoch - 1) && !equalBytes(checked.parent, next!))
@@ -380,6 +381,7 @@ export class Ledger {
       next = checked.next;
       const file = join(folder, 'overrides.json');
       const edition = existsSync(file) && new Registers(this.options, manifest, suite).read(file).edition;
+      if (seal.header.overrides && !edition) withoutRegister.push(epoch);
       if (edition && !(seal.header.overrides && equalBytes(edition.contents, seal.header.overrides.contents)))
         refused(`${file} is not the register that was sealed`);
     }
@@ -387,6 +389,7 @@ export class Ledger {
       rehearsal: this.manifest.rehearsal,
       seals: this.epochs.size,
       missing: this.epoch + 1 - this.epochs.size,
+      withoutRegister,
       statements: this.journal.length,
       head: this.journal.head,
       promises: this.promises(),

@@ -48,11 +48,20 @@ export function judgePledge(
     const place = filed.seal.header.inputs.indexOf(filed.manifest.indexOf(pledge.bank));
     if (place < 0) continue;
     const [verdict, why] = byTable(pledge, filed, place, suite);
+    if (verdict === 'kept' && isIdle(pledge, epochs.get(pledge.epoch), suite))
+      return { verdict: 'unproven', why: `epoch ${pledge.epoch} shows nothing that it had to mend` };
     return { verdict, why: `in epoch ${epoch} ${why}` };
   }
   return last < pledge.due
     ? { verdict: 'pending', why: `epoch ${pledge.due} is not sealed yet` }
     : { verdict: 'unproven', why: `${pledge.bank} has been no input since it was due` };
+}
+
+/** Whether it was as good as kept when it was made, as is any promise about a digest that is of no key. */
+function isIdle(pledge: Pledge, made: FiledEpoch | undefined, suite: Suite): boolean {
+  if (!made) return false;
+  const place = made.seal.header.inputs.indexOf(made.manifest.indexOf(pledge.bank));
+  return place < 0 || byTable(pledge, made, place, suite)[0] === 'kept';
 }
 
 function byTable(

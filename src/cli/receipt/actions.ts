@@ -112,6 +112,13 @@ export function toldReceipt(
   ];
   if (undecidedFields.length > 0) facts.push(['Undecided', undecidedFields.join(', ')]);
   if (claim.state === 'undecided') facts.push(['Class', claim.class]);
+  if (claim.state === 'present' && claim.override)
+    facts.push(['Override', `number ${claim.override} decided what the books left open of this row`]);
+  if (verified.absentByOverride)
+    facts.push([
+      'Overrides',
+      `made ${verified.absentByOverride} of this epoch’s keys absent; this may be one`,
+    ]);
   if (verified.rehearsal)
     facts.unshift(['Rehearsal', 'one process made the keys of all banks: it proves nothing to others']);
   const told = claim.state === 'present' ? { ...claim, row: Object.fromEntries(cells) } : claim;

@@ -32,6 +32,7 @@ const note = v.union([v.picklist(['undecided', 'empty']), v.array(v.number())]);
 /** What the text of a cell leaves open: why it is empty, or where in its value "<U+" stands for itself. */
 type Note = v.InferOutput<typeof note>;
 
+const whole = v.pipe(v.number(), v.safeInteger(), v.minValue(0));
 const treeShape = v.strictObject({
   format: v.literal('concordat-tree'),
   version: v.literal(1),
@@ -39,6 +40,7 @@ const treeShape = v.strictObject({
   idKey: bytesOf(16),
   statisticsRoot: bytesOf(32),
   undecided: v.array(v.strictObject({ id: bytesOf(8), unvouched: v.boolean() })),
+  overridden: v.exactOptional(v.strictObject({ rows: v.array(v.tuple([whole, whole])), absent: whole })),
   neutralised: v.boolean(),
   cells: v.array(v.tuple([v.number(), v.number(), note])),
 });
@@ -76,13 +78,14 @@ export function treeJson(schema: Schema, rows: Rows, tree: TreeOpening, { isNeut
         const noted = noteOf(field, values[f]);
         if (noted) cells.push([row, f, noted]);
       }
-  const document: v.InferInput<typeof treeShape> = {
+  const document: Omit<v.InferInput<typeof treeShape>, 'overridden'> & Pick<TreeOpening, 'overridden'> = {
     format: 'concordat-tree',
     version: 1,
     secret: toHex(tree.secret),
     idKey: toHex(tree.idKey),
     statisticsRoot: toHex(tree.statisticsRoot),
     undecided: tree.undecided.map(({ id, unvouched }) => ({ id: toHex(id), unvouched })),
+    ...(tree.overridden && { overridden: tree.overridden }),
     neutralised: isNeutral,
     cells,
   };

@@ -1,4 +1,5 @@
 import { keyDigest } from '../records/record.js';
+import { expectInRange } from '../schema/key-range.js';
 import type { Schema } from '../schema/schema.js';
 import { parseValue, type Value, valueError } from '../schema/value.js';
 
@@ -14,18 +15,15 @@ export interface Override {
   readonly reason: string;
 }
 
-/** The key and the values of an override. @throws `VALUE_INVALID` where it is none of this schema */
+/** The key and the values of an override. @throws `VALUE_INVALID` where it is none of this schema, or of its partition */
 export function readOverride(
   schema: Schema,
   { cells }: Override,
 ): { keyDigest: Uint8Array; values: (Value | undefined)[] } {
   if (cells.length !== schema.fields.length) valueError(schema.name, 'has other fields than the override');
   const values = cells.map((cell, f) => (cell === null ? undefined : parseValue(schema.fields[f]!, cell)));
-  return {
-    keyDigest: keyDigest(
-      schema,
-      values.map((value) => value ?? null),
-    ),
-    values,
-  };
+  const record = values.map((value) => value ?? null);
+  const digest = keyDigest(schema, record);
+  expectInRange(schema, record);
+  return { keyDigest: digest, values };
 }

@@ -116,7 +116,8 @@ export interface Outcome {
 export function reconcileOutcome(request: ReconcileRequest, rules: ReconcileRules = {}): Outcome {
   const { schema, table, statistics } = request;
   const rows: OutcomeRow[] = [];
-  const leaves: TreeRow[] = [];
+  const leaves: (TreeRow & { override?: number })[] = [];
+  const byOverride = { rows: [] as [number, number][], absent: 0 };
   const undecided: UndecidedKey[] = [];
   const decisions = new Map<ConflictRow, RowDecision>();
   const totals = { unanimous: request.common.length, settled: 0, disputed: 0, unvouched: 0, unresolved: 0 };
@@ -137,12 +138,16 @@ export function reconcileOutcome(request: ReconcileRequest, rules: ReconcileRule
   for (const entry of request.common) addRow(entry.keyDigest, entry.values, entry);
   for (const row of table.rows) {
     const keyClass = request.closed.has(row) ? 'disputed' : row.standing.class;
-    const result = overridden(request, row, decideRow(request, row, host));
+    const ruled = decideRow(request, row, host);
+    const result = overridden(request, row, ruled);
     decisions.set(row, result);
     totals[keyClass]++;
     if (result.type === 'settled') addRow(result.winner.keyDigest, result.winner.values, result.winner);
     if (result.type === 'decided') addRow(result.decision.keyDigest, result.decision.values, null);
     if (result.type === 'open') undecided.push({ id: row.id, unvouched: keyClass === 'unvouched' });
+    if (result !== ruled && result.type === 'absent') byOverride.absent++;
+    if (result !== ruled && result.type === 'decided')
+      leaves.at(-1)!.override = request.overrides!.get(row)!.number;
     const isOpen =
       result.type === 'open' || (result.type === 'decided' && result.decision.values.includes(undefined));
     if (keyClass === 'disputed' && isOpen) totals.unresolved++;
@@ -150,7 +155,11 @@ export function reconcileOutcome(request: ReconcileRequest, rules: ReconcileRule
 
   rows.sort((a, b) => compareBytes(a.keyDigest, b.keyDigest));
   leaves.sort((a, b) => compareBytes(a.keyDigest, b.keyDigest));
+  if (request.overrides)
+    for (const [place, { override }] of leaves.entries())
+      if (override) byOverride.rows.push([place, override]);
   const tree: TreeOpening = {
+    ...(byOverride.rows.length + byOverride.absent > 0 && { overridden: byOverride }),
     secret: hash('result-salt', request.salt),
     idKey: request.idKey,
     undecided: undecided.sort((a, b) => compareBytes(a.id, b.id)),

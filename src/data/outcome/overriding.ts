@@ -7,7 +7,10 @@ import type { FieldDecision, KeyDecision } from './decide.js';
 
 const RULE = 'override';
 
-/** A row after its override, if it has one. That fills in what the rules left open, and changes nothing that they decided. */
+/**
+ * A row after its override, if it has one. That fills in what the rules left open, and changes nothing that they decided.
+ * @returns `ruled` itself where it adds nothing
+ */
 export function overridden(request: ReconcileRequest, row: ConflictRow, ruled: RowDecision): RowDecision {
   const override = request.overrides?.get(row);
   if (!override || row.standing.class !== 'disputed' || row.standing.exists === false) return ruled;
@@ -29,6 +32,7 @@ export function overridden(request: ReconcileRequest, row: ConflictRow, ruled: R
   // Two keys may have one id.
   if (!equalBytes(before.keyDigest, given.keyDigest)) return ruled;
   const values = given.values.map((value, f) => (before.values[f] === undefined ? value : before.values[f]));
+  if (values.every((value, f) => value === before.values[f])) return ruled;
   const opened = row.column.map((version) => request.versions.get(row)?.[version - 1]);
   const fields = schema.fields.flatMap(({ name: field }, f): FieldDecision[] => {
     const value = values[f];

@@ -1,4 +1,4 @@
-import { concatBytes } from '../../crypto/encoding/bytes.js';
+import { concatBytes, uint64 } from '../../crypto/encoding/bytes.js';
 import { unlessRefused } from '../../crypto/encoding/error.js';
 import { hash, hashEach } from '../../crypto/hashes/hash.js';
 import { leafHashes } from '../../crypto/merkle/merkle-layers.js';
@@ -24,6 +24,13 @@ export interface TreeOpening {
   readonly undecided: readonly UndecidedKey[];
   /** Totals and opened statistics, under a salt that does not follow from `secret`; 32 bytes. */
   readonly statisticsRoot: Uint8Array;
+  /** What overrides decided; left out where they decided nothing. */
+  readonly overridden?: {
+    /** Of each such row its place among the rows, from 0, and the number of its override. */
+    readonly rows: readonly (readonly [number, number])[];
+    /** How many keys they made absent. */
+    readonly absent: number;
+  };
 }
 
 /** A row as the tree has it: the digest of its key, and its {@link rowDigest}. */
@@ -40,7 +47,7 @@ export interface TreeEntry {
   readonly kind: number;
   readonly index: number;
   readonly size: number;
-  /** 32 bytes, filled with zeros: a key digest; an id; of the head the key of ids and the number of rows. */
+  /** 32 bytes, filled with zeros: a key digest; an id; of the head the key of ids, the number of rows and that of keys which overrides made absent. */
   readonly name: Uint8Array;
   /** To the content, under the leaf's own salt. It makes the hash of the leaf unguessable too. */
   readonly commitment: Uint8Array;
@@ -67,9 +74,10 @@ export const readEntry = (bytes: Uint8Array): TreeEntry => ({
 });
 
 /** What the head says. */
-export const readHead = ({ name }: TreeEntry): { idKey: Uint8Array; rows: number } => ({
+export const readHead = ({ name }: TreeEntry): { idKey: Uint8Array; rows: number; absent: number } => ({
   idKey: name.subarray(0, 16),
   rows: numberAt(name, 16),
+  absent: numberAt(name, 20),
 });
 
 /** The commitment in an entry. @param salt 32 bytes: the caller has measured them */
@@ -93,6 +101,10 @@ export function rowDigest(schema: Schema, values: readonly (Value | undefined)[]
     : hash('result-row', schema.digest, encodePartialRecord(schema, values));
 }
 
+/** A {@link rowDigest}, and after it the number of the override that had a part in the row: it cannot pass for what the books agree on. */
+export const rowContent = (digest: Uint8Array, override: number | undefined): Uint8Array =>
+  override === undefined ? digest : concatBytes(digest, uint64(override));
+
 const NOTHING = new Uint8Array(0);
 const nth = (hashes: Uint8Array, index: number): Uint8Array => hashes.subarray(32 * index, 32 * index + 32);
 
@@ -101,12 +113,15 @@ export class ResultLeaves {
   readonly size: number;
   readonly #salts: Uint8Array;
   readonly #commitments: Uint8Array;
+  /** Numbers of overrides, by the place of their row among the rows. */
+  readonly overrides: ReadonlyMap<number, number>;
 
   /** @param rows in key-digest order */
   constructor(
     private readonly opening: TreeOpening,
     private readonly rows: readonly TreeRow[],
   ) {
+    this.overrides = new Map(opening.overridden?.rows);
     this.size = rows.length + opening.undecided.length + 2;
     this.#salts = new Uint8Array(32 * this.size);
     this.#commitments = new Uint8Array(32 * this.size);
@@ -151,12 +166,18 @@ export class ResultLeaves {
   #leaf(index: number): { kind: number; name: Uint8Array; content: Uint8Array } {
     const { rows, opening } = this;
     if (index === 0) {
-      const name = concatBytes(opening.idKey, new Uint8Array(4));
+      const name = concatBytes(opening.idKey, new Uint8Array(8));
       writeNumber(rows.length, name, 16);
+      writeNumber(opening.overridden?.absent ?? 0, name, 20);
       return { kind: LEAF.head, name, content: NOTHING };
     }
     const row = rows[index - 1];
-    if (row) return { kind: LEAF.row, name: row.keyDigest, content: row.digest };
+    if (row)
+      return {
+        kind: LEAF.row,
+        name: row.keyDigest,
+        content: rowContent(row.digest, this.overrides.get(index - 1)),
+      };
     const key = opening.undecided[index - 1 - rows.length];
     if (key) return { kind: LEAF.undecided, name: key.id, content: classContent(key.unvouched) };
     return { kind: LEAF.statistics, name: NOTHING, content: opening.statisticsRoot };

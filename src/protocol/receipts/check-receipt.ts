@@ -7,6 +7,7 @@ import {
   leafCommitment,
   readEntry,
   readHead,
+  rowContent,
   rowDigest,
   type TreeEntry,
 } from '../../data/outcome/result-tree.js';
@@ -35,6 +36,8 @@ export interface VerifiedReceipt
   readonly signers: readonly string[];
   /** Names of the fields of a present row that have no decided value. */
   readonly undecidedFields: readonly string[];
+  /** Of an absent key: how many keys overrides made absent in that epoch, if any. It may be one of them. */
+  readonly absentByOverride?: number;
 }
 
 /**
@@ -58,6 +61,7 @@ export function checkReceipt(manifest: Manifest, document: unknown, suite: Suite
   const undecidedFields =
     claim.state === 'present' ? names.filter((name) => !Object.hasOwn(claim.row, name)) : [];
   const signers = [...signed.keys()].map((bank) => manifest.banks[bank]!.id);
+  const absentByOverride = claim.state === 'absent' ? readHead(entries[0]!).absent : 0;
   return {
     rehearsal: manifest.rehearsal,
     consortiumId,
@@ -67,6 +71,7 @@ export function checkReceipt(manifest: Manifest, document: unknown, suite: Suite
     claim,
     undecidedFields,
     signers,
+    ...(absentByOverride > 0 && { absentByOverride }),
   };
 }
 
@@ -134,7 +139,10 @@ function shows(
       cells.delete(field.name);
       return typeof text === 'string' ? writtenValue(field, text) : text;
     });
-    return cells.size === 0 && opens(entries, LEAF.row, digest, rowDigest(schema, values));
+    return (
+      cells.size === 0 &&
+      opens(entries, LEAF.row, digest, rowContent(rowDigest(schema, values), claim.override))
+    );
   }
   const [head, ...rest] = entries;
   if (head?.kind !== LEAF.head) return false;

@@ -111,7 +111,12 @@ export class ReceiptIssuer {
         const value = rows[row]!.values[f];
         return value === undefined ? [] : [[field.name, value === null ? null : formatValue(field, value)]];
       });
-      return this.#document(key, { state: 'present', row: Object.fromEntries(cells) }, [1 + row]);
+      const override = this.#tree.leaves.overrides.get(row);
+      return this.#document(
+        key,
+        { state: 'present', row: Object.fromEntries(cells), ...(override && { override }) },
+        [1 + row],
+      );
     }
     const open = search(undecided, ({ id }) => id, keyIdUnder(idKey, digest));
     const first = 1 + rows.length;

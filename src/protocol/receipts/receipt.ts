@@ -41,7 +41,12 @@ export function receiptError(code: ReceiptError['code'], reason: string): never 
 /** What a result says of a key. */
 export type ReceiptClaim =
   /** It has a row: texts by the names of the fields, null for no value. Fields that were not decided are left out. */
-  | { readonly state: 'present'; readonly row: Readonly<Record<string, string | null>> }
+  | {
+      readonly state: 'present';
+      readonly row: Readonly<Record<string, string | null>>;
+      /** The number of the override that decided some of it: no bank need hold these values. */
+      readonly override?: number;
+    }
   /** Some bank holds it, and nothing of it was decided. */
   | { readonly state: 'undecided'; readonly class: 'unvouched' | 'disputed' }
   /** It is neither. */
@@ -91,7 +96,11 @@ const shape = v.strictObject({
   resultRoot: hexOf(32),
   key: v.array(v.string()),
   claim: v.variant('state', [
-    v.strictObject({ state: v.literal('present'), row }),
+    v.strictObject({
+      state: v.literal('present'),
+      row,
+      override: v.exactOptional(v.pipe(v.number(), v.safeInteger(), v.minValue(1))),
+    }),
     v.strictObject({ state: v.literal('undecided'), class: v.picklist(['unvouched', 'disputed']) }),
     v.strictObject({ state: v.literal('absent') }),
   ]),

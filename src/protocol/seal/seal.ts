@@ -140,6 +140,15 @@ export interface VerifiedSeal {
   readonly executors: readonly string[];
   /** Inputs that claimed versions which were to be opened and never were: no proof of a fault. */
   readonly unopened: readonly Unopened[];
+  /** The edition of overrides under which the result was computed; left out where there was none. */
+  readonly overrides?: {
+    /** Its number. */
+    readonly edition: number;
+    /** Numbers of the overrides that stand. */
+    readonly standing: readonly number[];
+    /** Names of the banks that signed it. */
+    readonly signers: readonly string[];
+  };
   /** Each proven fault. */
   readonly evidence: readonly Evidence[];
 }
@@ -206,6 +215,13 @@ export function checkSeal(manifest: Manifest, seal: Seal, suite: Suite): Verifie
     dealers: names(dealers),
     signers: names(commit.signers),
     executors: names(seal.executors),
+    ...(header.overrides && {
+      overrides: {
+        edition: header.overrides.number,
+        standing: header.overrides.standing,
+        signers: names(header.overrides.signatures.map(({ bank }) => bank)),
+      },
+    }),
     unopened: names(header.inputs).flatMap((bank, place) => {
       const keys = seal.unopened[place]!;
       return keys > 0 ? [{ bank, keys }] : [];

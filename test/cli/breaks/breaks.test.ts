@@ -1,4 +1,4 @@
-import { cpSync, readdirSync, rmSync } from 'node:fs';
+import { cpSync, existsSync, readdirSync, rmSync } from 'node:fs';
 import { readSheet } from 'read-excel-file/node';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { personOf } from '../../../src/cli/breaks/keys.js';
@@ -9,7 +9,7 @@ import { LocalSigner } from '../../../src/node/signer/local-signer.js';
 import { serveSigner } from '../../../src/node/signer/serve.js';
 import { build, concordat } from '../built.js';
 import { Folder } from '../folder.js';
-import { KEYS, MANIFEST, suite, World } from '../node/world.js';
+import { KEYS, MANIFEST, suite, until, World } from '../node/world.js';
 import { ledgerAt, worked } from './worked.js';
 
 describe('ten epochs, three teams, 40 breaks', () => {
@@ -68,6 +68,12 @@ describe('ten epochs, three teams, 40 breaks', () => {
     const copy = copyOf(bank);
     tamper(copy);
     expect(await verified(copy.path)).toMatchObject({ code: 1, stderr: expect.stringContaining(said) });
+  });
+
+  it('say which registers could not be checked', async () => {
+    const copy = copyOf('west');
+    rmSync(copy.at('results/000003/overrides.json'));
+    expect(JSON.parse((await verified(copy.path)).stdout).withoutRegister).toEqual([3]);
   });
 
   it('keep no promise by losing the epoch in which it was due', async () => {
@@ -222,6 +228,8 @@ it.each(['keystores', 'signers'])(
     );
 
     await said('a', 'override k=1 v=x --reason other --out one.json');
+    await refusal('cosign one.json --within 9', 'held back until epoch 10');
+    await refusal('override k=2 v=e\u0301 --reason other --out odd.json', 'as the schema normalises');
     await refusal('adopt one.json', '2 banks must sign');
     await refusal(
       `cosign ${world.write('false.json', world.text('one.json').replace('"x"', '"y"'))}`,
@@ -231,6 +239,24 @@ it.each(['keystores', 'signers'])(
     expect(await epoch(1)).toContain('1,x\n');
     expect(await said('a', `show ${own}`)).toContain('divergent, resolved');
     expect(await said('c', 'list')).toMatch(/overridden.*broken/);
+    const run = (line: string) => concordat(world.path, ...line.split(' '), '--manifest', 'd/manifest.json');
+    await until(
+      () =>
+        existsSync(world.at('d/results/000001.signers.json')) &&
+        world.json('d/results/000001.signers.json').signatures!.length > 1,
+    );
+    expect((await run('receipt d/results/000001 --key 1')).stderr).toBe('');
+    expect((await run('verify --receipt receipt.json')).stdout).toMatch(/Override +number 1 decided/);
+    expect(
+      (await run('verify d/results/000001/seal.json --result d/results/000001/reconciled.csv')).stdout,
+    ).toMatch(/Overrides +1 in edition 1/);
+    const idle = { type: 'promise', ...ledger.origin(), key: '00'.repeat(32), wrong: null, due: 1 };
+    (await ledger.refresh()).adopt(
+      signedText(idle, (text) => suite.identity.sign(KEYS[0]!.secrets.identity, text)),
+    );
+    expect(ledger.promises(idle.key)).toMatchObject([
+      { verdict: 'unproven', why: expect.stringContaining('nothing that it had to mend') },
+    ]);
     // What follows restarts the banks, which signers outlive.
     if (hasSigners) return;
 
@@ -240,7 +266,9 @@ it.each(['keystores', 'signers'])(
     expect(await epoch(2)).toContain('1,x\n');
     expect(await said('a', `show ${own}`)).toContain('divergent, open');
     await said('b', 'reverse 1 --out two.json');
-    await said('c', 'cosign two.json');
+    await refusal('cosign two.json', '--reverses 1 agrees');
+    await refusal('override k=2 v=z --reason other --out two.json', 'has not signed');
+    await said('c', 'cosign two.json --reverses 1');
     expect(await epoch(3)).toContain('1,\n');
     await refusal('cosign one.json', 'does not follow');
     expect(await said('a', 'verify')).toContain(

@@ -2,6 +2,7 @@ import { resolve } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { decode, encode } from '../../../src/crypto/encoding/encoding.js';
+import { readOverride } from '../../../src/data/conflict/override.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
 import { buildSchema, schemaCodec } from '../../../src/data/schema/schema.js';
 import {
@@ -11,6 +12,9 @@ import {
   signRegister,
 } from '../../../src/protocol/consortium/register.js';
 import { bareCommitmentCodec } from '../../../src/protocol/drafts/commitment.js';
+import { checkReceipt } from '../../../src/protocol/receipts/check-receipt.js';
+import { signRoot } from '../../../src/protocol/receipts/cose.js';
+import { ReceiptIssuer } from '../../../src/protocol/receipts/issuer.js';
 import { sealDocument } from '../../../src/protocol/seal/documents.js';
 import { consortium, LEDGER, Net } from '../fixtures/network.js';
 
@@ -77,6 +81,24 @@ describe('overrides', () => {
         for (const secret of [terms.salt, Buffer.from('by people')])
           expect(shown).not.toContain(toHex(secret));
       }
+
+      // Receipts tell what people decided from what the books did.
+      const { outcome, seal } = net.output(0, 'sealed')[0]!;
+      const issuer = new ReceiptIssuer(
+        { manifest, seal, rows: outcome!.rows, tree: outcome!.tree! },
+        [0, 1].map((bank) => signRoot(manifest, seal, bank, secrets[bank]!, suite)!),
+        suite,
+      );
+      for (const [key, due] of Object.entries({ 0: undefined, 1: undefined, 3: 4, 4: 5, 6: 7 }))
+        for (const override of [due, 1, due ? undefined : 2]) {
+          const receipt = issuer.receipt([key]);
+          const told = JSON.parse(JSON.stringify({ ...receipt, claim: { ...receipt.claim, override } }));
+          if (override === due) expect(checkReceipt(manifest, told, suite).claim).toEqual(receipt.claim);
+          else expect(() => checkReceipt(manifest, told, suite)).toThrow('do not show');
+        }
+      expect(checkReceipt(manifest, issuer.receipt(['5'], { absence: true }), suite).absentByOverride).toBe(
+        1,
+      );
     },
   );
 
@@ -95,6 +117,11 @@ describe('overrides', () => {
     expect(() => nextRegister(manifest, reversal, { ...terms, reverse: [1] })).toThrow('does not stand');
     expect(() => nextRegister(manifest, null, { ...terms, add: [of('1', 'x', null)] })).toThrow('amount');
     expect(() => nextRegister(manifest, null, { ...terms, add: [of(null, '1', null)] })).toThrow('"id"');
+  });
+
+  it('are refused for a key of another partition, where they would do nothing', () => {
+    const schema = buildSchema({ ...LEDGER, partition: { index: 0, count: 2, bounds: ['5'] } });
+    expect(() => readOverride(schema, { ...of('7', '9', null), number: 1 })).toThrow('partition 1');
   });
 
   it('take as many banks as the schema says, and hold in one consortium', async () => {
