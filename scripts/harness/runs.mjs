@@ -102,14 +102,18 @@ export async function soak(stage, options) {
   }
   for (const { id, index, lives } of members)
     for (const what of ['heap', 'rss', 'store']) {
-      const quarters = samples[index]
-        .map((all) => all.flatMap((sample) => sample[what] ?? []))
-        .map((all) => (what === 'store' ? Math.max(...all) : mean(all)));
+      const values = samples[index].map((all) => all.flatMap((sample) => sample[what] ?? []));
+      const quarters = values.map(mean);
       stage.note(
         `${id} ${what} by quarter, kB: ${quarters.map((bytes) => Math.round(bytes / 1000)).join(', ')}`,
       );
       if (lives === 1 || what === 'store')
         stage.expect(quarters[3] <= 1.1 * quarters[1], `the ${what} of ${id} grows`);
+      if (what !== 'store') continue;
+      // One sample may meet an epoch's log just before it is compacted: peaks have a bound, and no trend.
+      const peak = Math.max(...values.flat());
+      stage.note(`${id} store at most, kB: ${Math.round(peak / 1000)}`);
+      stage.expect(peak <= 4 * quarters[1], `the store of ${id} has a peak of four times its mean`);
     }
   stage.expect(members[3].said('clock jumped').length > 0, 'no jump of the clock was told');
   stage.expect(cuts > 0 && members.some(({ lives }) => lives > 1), 'the seed drew no cut, or no kill');

@@ -107,12 +107,19 @@ async function refresh() {
 /** The break in the dialog. It is not refreshed: what is signed is what was looked at. */
 let working;
 const hex = (bytes) => [...new Uint8Array(bytes)].map((byte) => byte.toString(16).padStart(2, '0')).join('');
-const unbase64 = (text) => Uint8Array.from(atob(text.replaceAll('-', '+').replaceAll('_', '/')), (each) => each.charCodeAt(0));
+const unbase64 = (text) =>
+  Uint8Array.from(atob(text.replaceAll('-', '+').replaceAll('_', '/')), (each) => each.charCodeAt(0));
 
 async function chosenKey() {
   try {
     const pem = await byId('work-key').files[0].text();
-    return await crypto.subtle.importKey('pkcs8', unbase64(pem.replace(/-----.*?-----|\s/g, '')), 'Ed25519', true, ['sign']);
+    return await crypto.subtle.importKey(
+      'pkcs8',
+      unbase64(pem.replace(/-----.*?-----|\s/g, '')),
+      'Ed25519',
+      true,
+      ['sign'],
+    );
   } catch {
     throw new Error('choose the file of your Ed25519 key, without a password');
   }
@@ -148,7 +155,8 @@ const actions = {
     byId('working').showModal();
     byId('work-title').focus();
   },
-  sign: async ({ value }) => say('work-said', await signAct(value).catch((error) => `Not done: ${error.message}.`)),
+  sign: async ({ value }) =>
+    say('work-said', await signAct(value).catch((error) => `Not done: ${error.message}.`)),
   done: () => byId('working').close(),
   pause() {
     isPaused = !isPaused;
