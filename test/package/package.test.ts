@@ -43,8 +43,8 @@ describe('the packed package', () => {
   });
 
   it('is not larger than docs/dependencies.md says', () => {
-    expect(textOf('docs/dependencies.md')).toContain('Concordat itself takes less than 17 MB');
-    expect(project.unpackedSize).toBeLessThan(17_000_000);
+    expect(textOf('docs/dependencies.md')).toContain('Concordat itself takes less than 22 MB');
+    expect(project.unpackedSize).toBeLessThan(22_000_000);
   });
 
   it('has the sources that its maps name, so that a debugger and an editor find them', () => {

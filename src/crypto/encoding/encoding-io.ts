@@ -215,6 +215,7 @@ export class Reader {
 
   /** Passes over these bytes if they come next, and says whether they did. */
   skips(prefix: Uint8Array): boolean {
+    expectAnyBytes(prefix, 'prefix');
     if (!prefix.every((byte, i) => this.#bytes[this.#offset + i] === byte)) return false;
     this.#offset += prefix.length;
     return true;

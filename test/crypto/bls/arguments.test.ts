@@ -220,6 +220,7 @@ const ROWS: Readonly<Record<string, Row>> = {
     bytes: [1, 'what'],
     text: [1, 'what'],
     uint: [1, 'what'],
+    skips: [bytes(1)],
     finish: [],
   }),
   ...methods('encoding.Writer', new encoding.Writer(), {
