@@ -62,7 +62,7 @@ describe('CONTRIBUTING.md', () => {
     expect(named.length).toBeGreaterThan(15);
     for (const path of named) expect(existsSync(join(ROOT, path)), path).toBe(true);
     const { scripts } = JSON.parse(textOf('package.json')) as { scripts: Record<string, string> };
-    for (const [, script] of text.matchAll(/npm run ([\w:]+)/g)) expect(scripts).toHaveProperty([script!]);
+    for (const [, script] of text.matchAll(/npm run ([\w:-]+)/g)) expect(scripts).toHaveProperty([script!]);
     for (const [, identifier, file] of text.matchAll(/`(\w+)`(?:,)? in\s+`(src\/[\w./-]+\.ts)`/g))
       expect(textOf(file!), `${identifier} in ${file}`).toMatch(new RegExp(`\\b${identifier}\\b`));
   });

@@ -58,7 +58,8 @@ describe('the packed package', () => {
   });
 
   it('imports no package that it does not declare', () => {
-    const declared = Object.keys(PACKAGE.dependencies);
+    // Peers are not installed here, so the next test shows that no entry point needs one to load.
+    const declared = Object.keys({ ...PACKAGE.dependencies, ...PACKAGE.peerDependencies });
     const used = new Set(
       project.files
         .filter((file) => /^dist\/.*\.(js|d\.ts)$/.test(file))

@@ -2,10 +2,10 @@ import * as v from 'valibot';
 import { fromHex, toHex } from '../../crypto/encoding/bytes.js';
 import { decode, encode } from '../../crypto/encoding/encoding.js';
 import { ConcordatError, isConcordatError } from '../../crypto/encoding/error.js';
-import { POST_QUANTUM_NAMES, POST_QUANTUM_SIZES } from '../../crypto/keys/post-quantum.js';
 import { MAX_NAME_BYTES } from '../../data/schema/field.js';
 import { labelProblem } from '../../data/schema/field-check.js';
 import { schemaCodec } from '../../data/schema/schema.js';
+import { header, hex, postQuantumShape } from './document-shapes.js';
 import type { JoiningKeys, ManifestSignature, Proposal, Reveal } from './joining.js';
 import { proposalDigest } from './joining.js';
 import { MAX_BANKS } from './manifest.js';
@@ -45,13 +45,6 @@ export type JoiningDocument =
   /** A bank's signature of the manifest: the third message. */
   | { readonly kind: 'signature'; readonly signature: ManifestSignature };
 
-/** One spelling for each value, so that two files are equal when what they say is. */
-export const hex = (bytes: number) =>
-  v.pipe(
-    v.string(),
-    v.regex(new RegExp(`^[0-9a-f]{${2 * bytes}}$`), `is not ${bytes} bytes in lower-case hexadecimal`),
-    v.transform((text) => fromHex(text)),
-  );
 const id = v.pipe(
   v.string(),
   v.check(
@@ -61,22 +54,6 @@ const id = v.pipe(
 );
 const whole = (low: number, high: number) =>
   v.pipe(v.number(), v.integer(), v.minValue(low), v.maxValue(high));
-/** What begins each document. */
-export const header = <F extends string>(format: F) => ({ format: v.literal(format), version: v.literal(1) });
-
-/** A bank's post-quantum key, if it has one. */
-export const postQuantumShape = v.optional(
-  v.variant(
-    'scheme',
-    POST_QUANTUM_NAMES.map((name) =>
-      v.strictObject({
-        scheme: v.literal(name),
-        key: hex(POST_QUANTUM_SIZES[name].key),
-        crossSignature: hex(POST_QUANTUM_SIZES[name].signature),
-      }),
-    ),
-  ),
-);
 
 const bank = {
   id,

@@ -6,8 +6,8 @@ import { hash } from '../../crypto/hashes/hash.js';
 import { type BankPublicKeys, type BankSecrets, publicKeys } from '../../crypto/keys/keys.js';
 import type { PostQuantumScheme } from '../../crypto/keys/post-quantum.js';
 import type { Suite } from '../statements/suite.js';
+import { header, hex, postQuantumShape } from './document-shapes.js';
 import { propose } from './joining.js';
-import { header, hex, postQuantumShape } from './joining-documents.js';
 import { type BankEntry, genesisCommitment, type Manifest, type ManifestBody } from './manifest.js';
 import { isSameKey, type PostQuantumKey, postQuantumKey, postQuantumKeyCodec } from './post-quantum-keys.js';
 

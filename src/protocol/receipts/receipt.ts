@@ -13,6 +13,7 @@ import {
   type Value,
   valueError,
 } from '../../data/schema/value.js';
+import { hexOf } from '../consortium/document-shapes.js';
 import { MAX_BANKS } from '../consortium/manifest.js';
 
 /** Why a receipt was not made, or was refused. */
@@ -73,13 +74,6 @@ export interface ReceiptDocument {
   /** One to five entries of the tree, in its order, each with the COSE Receipts (RFC 9942) of f + 1 banks. */
   readonly leaves: readonly { readonly entry: string; readonly receipts: readonly string[] }[];
 }
-
-/** Lower-case hexadecimal of so many bytes. */
-export const hexOf = (least: number, most = least): v.GenericSchema<string> =>
-  v.pipe(
-    v.string(),
-    v.check((text) => text.length >= 2 * least && text.length <= 2 * most && /^([0-9a-f]{2})*$/.test(text)),
-  );
 
 /** Not a record of valibot, which drops some names in silence. */
 const row = v.custom<Record<string, string | null>>(

@@ -7,7 +7,7 @@ import {
   type PostQuantumName,
   type PostQuantumScheme,
 } from '../../crypto/keys/post-quantum.js';
-import { header, hex } from '../consortium/joining-documents.js';
+import { header, hex } from '../consortium/document-shapes.js';
 import type { Manifest } from '../consortium/manifest.js';
 import { checkCrossSignatures, isSameKey, schemeOf } from '../consortium/post-quantum-keys.js';
 import { draftDigest } from '../drafts/draft.js';
