@@ -132,7 +132,7 @@ describe('the operator’s page, in one visit by keyboard', () => {
     bank.node.status = { linked: [] };
     await page.context().setOffline(false);
     await shows('.callout:visible', 'a quorum takes 2');
-    expect(await page.locator('[role=alert]').textContent()).toBe('');
+    expect((await page.locator('[role=alert]').allTextContents()).join('')).toBe('');
   });
 
   it('has asked nobody else and broken no policy, which stops a script that is put in', async () => {
