@@ -19,7 +19,7 @@ export const replication = [
         replace: "    if (record.type !== 'promise') this.outbox.persist(encodeRecord(record));\n",
       },
     ],
-    rings: /^(order|once|acknowledged|checkpoint):/,
+    rings: /^view:/,
   }),
   raft('disk.ts', {
     name: 'raft-entries-not-persisted',
@@ -112,7 +112,7 @@ export const replication = [
     does: 'leaves its term and vote out of the log when it is compacted',
     breaks: 'total order: two leaders in one term',
     edits: [{ find: "    { type: 'promise', term, vote },\n", replace: '' }],
-    rings: /^(order|acknowledged|error):/,
+    rings: /^view:/,
   }),
   raft('leader.ts', {
     name: 'raft-heartbeat-commits-all',
