@@ -247,6 +247,15 @@ describe('a DuckDB file', () => {
     await expect(decoded(duckdb, path, { query })).rejects.toThrow(reason);
   });
 
+  it('that needs more memory than DuckDB grants is too large, as one that the watch ends', async () => {
+    await expect(
+      rowsOf(path, { query: 'SELECT len(list(range)) FROM range(1000000000)', memoryMiB: 600 }),
+    ).rejects.toMatchObject({
+      code: 'SOURCE_TOO_LARGE',
+      message: expect.stringContaining('needs more than'),
+    });
+  });
+
   it('that takes too much memory or time ends its decoder, and not this process', async () => {
     await expect(
       rowsOf(path, { query: "SELECT repeat('x', 200000) || range FROM range(2000)", memoryMiB: 200 }),

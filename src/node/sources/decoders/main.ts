@@ -50,6 +50,13 @@ async function serve(task: Task): Promise<void> {
     answer({ notices: step.value, footer: decoder.footer ?? [] });
   } catch (error) {
     if (error instanceof TooLarge) sourceError('SOURCE_TOO_LARGE', task.path, error.message);
+    // DuckDB has a limit of its own, which may strike before the watch does.
+    if (error instanceof Error && error.message.startsWith('Out of Memory Error'))
+      sourceError(
+        'SOURCE_TOO_LARGE',
+        task.path,
+        `its decoder needs more than ${task.memoryMiB} MiB ("memoryMiB")`,
+      );
     sourceFailed(task.path, error);
   }
 }
