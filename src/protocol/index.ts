@@ -248,6 +248,14 @@ export {
   type StatementType,
 } from './statements/statement.js';
 export type { DispersalScheme, IdentityScheme, Suite } from './statements/suite.js';
+export {
+  GUESSING_MODES,
+  type GuessingLimits,
+  type GuessingMode,
+  type GuessingTerms,
+  guessesBought,
+  tagThreshold,
+} from './tag-key/terms.js';
 export type {
   CertificateMessage,
   ProposalNotice,

@@ -9,6 +9,7 @@ import {
   u32,
 } from '../../crypto/encoding/encoding.js';
 import { MAX_KEY_LENGTH } from '../../crypto/proofs/groth16.js';
+import { type GuessingTerms, guessingTermsCodec } from '../tag-key/terms.js';
 import { type PostQuantumKey, postQuantumKeyCodec } from './post-quantum-keys.js';
 import type { ProofTerms } from './proof-terms.js';
 import { ascending, labelCodec, type Role, rolesCodec, someRoles } from './roles.js';
@@ -19,6 +20,7 @@ interface Extensions {
   /** One for each bank, or none. */
   readonly postQuantum?: PostQuantumKey[];
   readonly proofs?: ProofTerms | undefined;
+  readonly guessing?: GuessingTerms | undefined;
 }
 
 /** Terms of proofs begin with their proving time, which is never this. */
@@ -32,10 +34,19 @@ const restOfTerms = struct<Omit<ProofTerms, 'provingTime'>>({
   contributors: list(ascending(labelCodec, 256, 'contributors'), 2, 'phases'),
 });
 
-/** Roles, post-quantum keys, terms of proofs; no byte for what is absent. An empty list of roles stands only before the others. */
+/**
+ * Roles, terms of guessing, post-quantum keys, terms of proofs; no byte for what is absent. An empty list of roles stands only
+ * before the others, and an empty list of keys announces terms of guessing.
+ */
 export const extensionsCodec = (banks: number): Codec<Extensions> => ({
-  write: (writer, { roles, postQuantum = [], proofs }) => {
-    if (roles || proofs || postQuantum.length > 0) rolesCodec.write(writer, roles ? someRoles(roles) : []);
+  write: (writer, { roles, postQuantum = [], proofs, guessing }) => {
+    if (roles || proofs || guessing || postQuantum.length > 0)
+      rolesCodec.write(writer, roles ? someRoles(roles) : []);
+    if (guessing) {
+      u32.write(writer, KEYS_FOLLOW);
+      keysCodec.write(writer, []);
+      guessingTermsCodec.write(writer, guessing);
+    }
     if (postQuantum.length > 0) {
       u32.write(writer, KEYS_FOLLOW);
       keysCodec.write(writer, postQuantum);
@@ -51,10 +62,11 @@ export const extensionsCodec = (banks: number): Codec<Extensions> => ({
     if (reader.left === 0) return { ...found, roles: someRoles(roles) };
     if (roles.length > 0) found.roles = roles;
     let provingTime = u32.read(reader);
-    if (provingTime === KEYS_FOLLOW) {
-      found.postQuantum = keysCodec.read(reader);
-      if (found.postQuantum.length !== banks)
-        encodingError({ code: 'ENCODING_OUT_OF_RANGE', what: 'post-quantum keys' });
+    while (provingTime === KEYS_FOLLOW && !found.postQuantum) {
+      const keys = keysCodec.read(reader);
+      if (keys.length === 0 && !found.guessing) found.guessing = guessingTermsCodec.read(reader);
+      else if (keys.length === banks) found.postQuantum = keys;
+      else encodingError({ code: 'ENCODING_OUT_OF_RANGE', what: 'post-quantum keys' });
       if (reader.left === 0) return found;
       provingTime = u32.read(reader);
     }

@@ -19,6 +19,7 @@ import { statisticsFields } from '../../data/records/statistics.js';
 import { type Schema, schemaCodec } from '../../data/schema/schema.js';
 import { PROTOCOL_VERSION } from '../statements/statement.js';
 import type { IdentityScheme } from '../statements/suite.js';
+import { type GuessingTerms, guessingTermsFault } from '../tag-key/terms.js';
 import { extensionsCodec } from './extensions.js';
 import {
   type Parameters,
@@ -99,6 +100,8 @@ export interface ManifestBody {
   readonly roles?: readonly Role[] | undefined;
   /** Present where statistics count only with a proof (`proofs: required`); left out for `proofs: none`. */
   readonly proofs?: ProofTerms | undefined;
+  /** Present for `guessing: quorum`; left out for `guessing: open`. */
+  readonly guessing?: GuessingTerms | undefined;
 }
 
 /** A body as it is signed: with its protocol version, and nothing left out. */
@@ -118,7 +121,7 @@ const bankCodec: Codec<BankEntry> = struct<BankEntry>({
   genesisShare: fixed(32, 'genesis share'),
 });
 
-const baseCodec = struct<Omit<SignedBody, 'roles' | 'proofs'>>({
+const baseCodec = struct<Omit<SignedBody, 'roles' | 'proofs' | 'guessing'>>({
   protocol: u16,
   name: text(256, 'name'),
   faults: u16,
@@ -232,7 +235,11 @@ export class Manifest {
     suite: { readonly bls: Bls; readonly identity: IdentityScheme },
   ): Manifest {
     expectTolerance(body.banks.length, body.faults);
-    const misfit = parameterFault(body.parameters) ?? proofTermsFault(body) ?? postQuantumFault(body.banks);
+    const misfit =
+      parameterFault(body.parameters) ??
+      proofTermsFault(body) ??
+      postQuantumFault(body.banks) ??
+      guessingTermsFault(body.guessing, body.faults);
     if (misfit !== null) refuse({ code: 'MANIFEST_MALFORMED', reason: misfit });
     for (const what of ['id', 'bls', 'identity', 'vrf', 'x25519', 'genesisShare'] as const)
       expectDistinct(body.banks, what);
@@ -296,6 +303,11 @@ export class Manifest {
   /** The terms under which statistics are proven; null for `proofs: none`. */
   get proofs(): ProofTerms | null {
     return this.body.proofs ?? null;
+  }
+
+  /** The key of tags and their budgets; null for `guessing: open`. */
+  get guessing(): GuessingTerms | null {
+    return this.body.guessing ?? null;
   }
 
   /** Who gets a bank's votes in effect. */
