@@ -1,0 +1,60 @@
+import { expectList } from '../encoding/argument.js';
+import { type Ristretto, refuse, Scalars } from './ristretto.js';
+import { expectGroup } from './voprf.js';
+
+/** Holders of shares at most. */
+export const MAX_HOLDERS = 1024;
+
+/** Where the polynomial is evaluated for a holder. At 0 stands the key. */
+const placeOf = (holder: number): bigint =>
+  Number.isInteger(holder) && holder >= 0 && holder < MAX_HOLDERS
+    ? BigInt(holder + 1)
+    : refuse({ code: 'OPRF_BAD_SHAPE', argument: 'holder' });
+
+/**
+ * share·G of a holder, from Feldman's commitments, the public key first. Holders count from 0; holder i has the value at i + 1.
+ * @throws `OprfError`
+ */
+export function publicShare(
+  group: Ristretto,
+  commitments: readonly Uint8Array[],
+  holder: number,
+): Uint8Array {
+  const x = placeOf(holder);
+  const powers = expectList(commitments, 'commitments', MAX_HOLDERS).map((_, j) => Scalars.pow(x, BigInt(j)));
+  return expectGroup(group).sum(powers, commitments);
+}
+
+function gcd(a: bigint, b: bigint): bigint {
+  let [x, y] = [a, b];
+  while (y !== 0n) [x, y] = [y, x % y];
+  return x < 0n ? -x : x;
+}
+
+/** Lagrange's coefficients at 0 as fractions with their least common denominator: among few holders all are small. */
+export function lagrangeFractions(holders: readonly number[]): { numerators: bigint[]; denominator: bigint } {
+  const places = Array.from(expectList(holders, 'holders', MAX_HOLDERS), placeOf);
+  if (places.length === 0 || new Set(places).size < places.length)
+    refuse({ code: 'OPRF_BAD_SHAPE', argument: 'holders' });
+  let common = 1n;
+  const fractions = places.map((own) => {
+    let [above, below] = [1n, 1n];
+    for (const other of places) if (other !== own) [above, below] = [above * other, below * (other - own)];
+    common *= (below < 0n ? -below : below) / gcd(common * above, below);
+    return { above, below };
+  });
+  return {
+    numerators: fractions.map(({ above, below }) => Scalars.create((above * common) / below)),
+    denominator: Scalars.create(common),
+  };
+}
+
+/**
+ * Lagrange's coefficients at 0 for these different holders, in their order: Σ coefficient·share is the key.
+ * @throws `OprfError` `OPRF_BAD_SHAPE`
+ */
+export function lagrange(holders: readonly number[]): bigint[] {
+  const { numerators, denominator } = lagrangeFractions(holders);
+  const inverse = Scalars.inv(denominator);
+  return numerators.map((numerator) => Scalars.mul(numerator, inverse));
+}
