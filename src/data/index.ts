@@ -68,3 +68,4 @@ export { type DigestPair, SketchItems } from './sketch/sketch-items.js';
 export { MAX_SKETCH_SYMBOLS } from './sketch/sketch-symbols.js';
 export { STATEMENT_SCHEMAS, statementSchema } from './statements/schemas.js';
 export type { AccountStatementError } from './statements/statement.js';
+export { type Lacking, WitnessCache, type WitnessError } from './tags/witness-cache.js';

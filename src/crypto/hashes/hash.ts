@@ -14,6 +14,8 @@ export const HASH_DOMAINS = [
   'record',
   /** A schema's digest and the key fields' canonical bytes: the key digest. */
   'key',
+  /** A key's tag and its record's tag, joined: what stands for the record digest where guessing takes a quorum. */
+  'tagged-record',
   /** Keyed with a bank's vault: consortium, bank, epoch and records, the secret of one bank in one epoch. */
   'epoch-secret',
   /** Keyed with such a secret: nothing more, the key of the stream that salts the leaves under the data root. */

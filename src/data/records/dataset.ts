@@ -26,7 +26,9 @@ export type DatasetError =
   /** A value of the row is none of its field's; `reason` says which. */
   | { readonly code: 'DATASET_ROW_INVALID'; readonly row: number; readonly reason: string }
   /** No record has the key digest that stands in this place, from 0, of those to be removed. */
-  | { readonly code: 'DATASET_KEY_UNKNOWN'; readonly place: number };
+  | { readonly code: 'DATASET_KEY_UNKNOWN'; readonly place: number }
+  /** It is tagged, and this is done with the plain one. */
+  | { readonly code: 'DATASET_TAGGED' };
 
 /** What {@link Dataset.update} changes. */
 export interface DatasetChanges {
@@ -34,6 +36,20 @@ export interface DatasetChanges {
   readonly records?: Iterable<readonly Value[]>;
   /** Key digests (`Entry.keyDigest`) of records that go. */
   readonly removed?: Iterable<Uint8Array>;
+}
+
+/** What a tagged data set was made from. */
+export interface Tagging {
+  /** The consortium's key that its tags are under, 32 bytes. */
+  readonly publicKey: Uint8Array;
+  /** The whole book, under plain digests. */
+  readonly plain: Dataset;
+  /** How many records of it are left out for want of a tag. */
+  readonly leftOut: number;
+  /** The tagged record whose key has this plain digest, unless there is none or it is left out. */
+  find(keyDigest: Uint8Array): Entry | undefined;
+  /** The records that are left out, as `plain` has them. */
+  omitted(): Iterable<Entry>;
 }
 
 /** Rows of a store that are kept in vain without anything being done about it. */
@@ -76,9 +92,12 @@ export class Dataset {
   readonly store: Records;
   /** @internal the rows of the store that are its records, in order of key digest */
   readonly rows: Uint32Array;
+  /** Null unless `WitnessCache.tagged` made it: then tags stand wherever digests are spoken of. */
+  readonly tagging: Tagging | null;
   #entries: readonly Entry[] | undefined;
 
-  private constructor(schema: Schema, store: Records, rows: Uint32Array) {
+  private constructor(schema: Schema, store: Records, rows: Uint32Array, tagging: Tagging | null = null) {
+    this.tagging = tagging;
     this.schema = schema;
     this.store = store;
     this.rows = rows;
@@ -173,7 +192,7 @@ export class Dataset {
    * the new one lacks. One that is on disk is copied into memory first.
    *
    * @throws {@link DatasetError} `DATASET_ROW_INVALID` and `DATASET_DUPLICATE_KEY` as {@link Dataset.fromRecords} does, of the
-   * records given; `DATASET_KEY_UNKNOWN`
+   * records given; `DATASET_KEY_UNKNOWN`; `DATASET_TAGGED`
    * @example
    * ```ts
    * import { Dataset, defineSchema } from 'concordat';
@@ -194,7 +213,7 @@ export class Dataset {
    * ```
    */
   update({ records = [], removed = [] }: DatasetChanges): Dataset {
-    const { schema, store } = this;
+    const { schema, store } = expectPlain(this);
     if (!(store instanceof RecordStore))
       return Dataset.sorted(schema, RecordStore.of(schema, store, this.rows)).update({ records, removed });
     const rows = this.rows.slice();
@@ -229,6 +248,11 @@ export class Dataset {
     return new Dataset(schema, store, rows);
   }
 
+  /** @internal A data set of rows whose digests are tags, in the order of these. */
+  static tagged(store: Records, rows: Uint32Array, tagging: Tagging): Dataset {
+    return new Dataset(tagging.plain.schema, store, rows, tagging);
+  }
+
   /** @internal A data set of records as they are, whatever their digests say: a liar's. */
   static claimed(schema: Schema, entries: readonly Entry[]): Dataset {
     const store = new RecordStore(schema);
@@ -259,6 +283,15 @@ export class Dataset {
       eachRow(rows, (row) => add(schema.fields.map((field) => readProperty(field, property(row, field))))),
     );
   }
+}
+
+/** The data set, unless it is tagged. @throws {@link DatasetError} `DATASET_TAGGED` */
+export function expectPlain(dataset: Dataset): Dataset {
+  if (!dataset.tagging) return dataset;
+  throw new ConcordatError<DatasetError>(
+    { code: 'DATASET_TAGGED' },
+    'the data set is tagged: take `tagging.plain`, and tag what comes of it',
+  );
 }
 
 /** Rows without those that are gone, and with others before these places. */

@@ -1,4 +1,4 @@
-import { DIGEST, type RecordStore, type Records } from './record-store.js';
+import { DIGEST, type Records } from './record-store.js';
 
 type Keys = { readonly keyDigests: Uint8Array };
 
@@ -66,11 +66,11 @@ export class KeyIndex {
   #slots = new Uint32Array(16);
   #count = 0;
 
-  constructor(private readonly store: RecordStore) {}
+  constructor(private readonly store: Keys) {}
 
-  /** The row with this key digest, or −1. */
-  find(keyDigest: Uint8Array): number {
-    return this.#slots[this.#slotOf(keyDigest, 0)]! - 1;
+  /** The row with the key digest that begins at `at`, or −1. */
+  find(bytes: Uint8Array, at = 0): number {
+    return this.#slots[this.#slotOf(bytes, at)]! - 1;
   }
 
   /** Adds a row of the store; it must not be there yet. */

@@ -5,14 +5,16 @@ import { decodeRecord } from './record.js';
 
 /** One record of a `Dataset`. */
 export interface Entry {
-  /** SHA-256 of the key, 32 bytes. */
+  /** SHA-256 of the key, 32 bytes; in a tagged data set the tag of that. */
   readonly keyDigest: Uint8Array;
-  /** SHA-256 of `bytes`, 32 bytes. */
+  /** SHA-256 of `bytes`, 32 bytes; in a tagged data set a hash of the key's tag and the tag of that. */
   readonly digest: Uint8Array;
   /** The record's canonical bytes. */
   readonly bytes: Uint8Array;
   /** The record's values, in the order of the schema's fields. */
   readonly values: readonly Value[];
+  /** In a tagged data set what opens the two tags, the key's first: 64 bytes, as secret as the record. */
+  readonly witnesses?: Uint8Array;
 }
 
 /** Bytes of a digest. */
@@ -191,7 +193,7 @@ export class RecordStore implements Records {
 }
 
 /** An array with what a shorter one has. */
-function grown<A extends { set(from: A): void }>(larger: A, from: A): A {
+export function grown<A extends { set(from: A): void }>(larger: A, from: A): A {
   larger.set(from);
   return larger;
 }

@@ -1,0 +1,97 @@
+import { concatBytes } from '../../crypto/encoding/bytes.js';
+import { hashEach } from '../../crypto/hashes/hash.js';
+import { Dataset } from '../records/dataset.js';
+import { inKeyOrder, placeOf } from '../records/key-order.js';
+import {
+  DIGEST,
+  type DigestBlock,
+  type Entry,
+  entryAt,
+  RecordStore,
+  type Records,
+} from '../records/record-store.js';
+import { copyDigest } from '../records/records-root.js';
+import type { WitnessTable } from './witness-table.js';
+
+/** The records of a plain data set under tags. A row is a place in that set; of those left out the tags mean nothing. */
+class TaggedRecords implements Records {
+  readonly size: number;
+  readonly #block: DigestBlock;
+  readonly #entries = new Map<number, Entry>();
+
+  constructor(
+    private readonly plain: Dataset,
+    private readonly table: WitnessTable,
+    private readonly found: Int32Array,
+  ) {
+    const { size } = plain;
+    const [keyDigests, digests] = [new Uint8Array(DIGEST * size), new Uint8Array(DIGEST * size)];
+    const both = (row: number, memory: Uint8Array, at: number): number => {
+      if (!isWhole(found, row)) return at;
+      copyDigest(table.tags, found[2 * row]!, keyDigests, DIGEST * row);
+      return copyDigest(table.tags, found[2 * row + 1]!, memory, copyDigest(keyDigests, row, memory, at));
+    };
+    hashEach('tagged-record', [], size, both, digests);
+    this.size = size;
+    this.#block = { first: 0, keyDigests, digests };
+  }
+
+  digestsAround(): DigestBlock {
+    return this.#block;
+  }
+
+  entry(row: number): Entry {
+    const { plain, table, found } = this;
+    if (!this.#entries.has(row)) {
+      const witnesses = concatBytes(table.witness(found[2 * row]!), table.witness(found[2 * row + 1]!));
+      this.#entries.set(row, { ...entryAt(plain.schema, this, row), witnesses });
+    }
+    return this.#entries.get(row)!;
+  }
+
+  bytes(row: number): Uint8Array {
+    return this.plain.store.bytes(this.plain.rows[row]!);
+  }
+
+  write(row: number, memory: Uint8Array, to: number): number {
+    return this.plain.store.write(this.plain.rows[row]!, memory, to);
+  }
+}
+
+const isWhole = (found: Int32Array, place: number): boolean =>
+  found[2 * place]! >= 0 && found[2 * place + 1]! >= 0;
+
+/**
+ * The records that have both tags, in order of key tag.
+ * @param found for each record the table's rows of its key and of itself, −1 for none
+ */
+export function taggedDataset(
+  book: Dataset,
+  publicKey: Uint8Array,
+  table: WitnessTable,
+  found: Int32Array,
+): Dataset {
+  const { schema } = book;
+  // Pages are in order of key digest: read in that of tags, every record would cost a page.
+  const plain =
+    book.store instanceof RecordStore
+      ? book
+      : Dataset.sorted(schema, RecordStore.of(schema, book.store, book.rows));
+  const store = new TaggedRecords(plain, table, found);
+  const whole = new Uint32Array(plain.size);
+  let size = 0;
+  for (let place = 0; place < plain.size; place++) if (isWhole(found, place)) whole[size++] = place;
+  return Dataset.tagged(store, inKeyOrder(store.digestsAround(), whole.subarray(0, size)), {
+    publicKey,
+    plain,
+    leftOut: plain.size - size,
+    find(keyDigest) {
+      const place = placeOf(plain.store, plain.rows, keyDigest);
+      return place >= 0 && isWhole(found, place) ? store.entry(place) : undefined;
+    },
+    *omitted() {
+      for (const [place, row] of plain.rows.entries())
+        if (!isWhole(found, place)) yield entryAt(schema, plain.store, row);
+    },
+  });
+}

@@ -1,0 +1,161 @@
+import {
+  copyBytes,
+  equalBytes,
+  expectAnyBytes,
+  expectBytes,
+  joinBytes,
+} from '../../crypto/encoding/bytes.js';
+import { ConcordatError, messageOf } from '../../crypto/encoding/error.js';
+import { type Dataset, expectPlain } from '../records/dataset.js';
+import { DIGEST } from '../records/record-store.js';
+import { copyDigest } from '../records/records-root.js';
+import { taggedDataset } from './tagged-records.js';
+import { WitnessTable } from './witness-table.js';
+import { tagOf, WITNESS } from './witnessed.js';
+
+/** Why bytes were not loaded into a {@link WitnessCache}. */
+export type WitnessError =
+  /** They are not a key and whole rows. */
+  | { readonly code: 'WITNESSES_MALFORMED'; readonly length: number }
+  /** They were bought under another key. */
+  | { readonly code: 'WITNESSES_OTHER_KEY' };
+
+/** What has to be bought for a data set. */
+export interface Lacking {
+  /** The plain digests to ask for, 32 bytes each, joined, in the order in which to ask. */
+  readonly digests: Uint8Array;
+  /** How many digests are lacking, those beyond the cap too. */
+  readonly total: number;
+  /** How many records stay without tags when `digests` have been bought. */
+  readonly leftOut: number;
+}
+
+function refuse(detail: WitnessError): never {
+  throw new ConcordatError<WitnessError>(detail, messageOf(detail));
+}
+
+/**
+ * The witnesses that a bank has under one key of its consortium, by plain digest: 96 bytes each, two for a record, and no
+ * objects. As secret as the book. It believes what it is given: a false witness makes its record differ from everybody's.
+ * Methods that take a data set take a plain one, and throw `DATASET_TAGGED` for another.
+ */
+export class WitnessCache {
+  /** The consortium's key, 32 bytes. */
+  readonly publicKey: Uint8Array;
+  #table = new WitnessTable();
+
+  /** An empty one. @throws `BYTES_WRONG_LENGTH` */
+  constructor(publicKey: Uint8Array) {
+    this.publicKey = copyBytes(expectBytes(publicKey, DIGEST, 'public key'));
+  }
+
+  /** Witnesses held. */
+  get size(): number {
+    return this.#table.size;
+  }
+
+  /**
+   * Keeps a witness, unless the digest has one; 32 bytes each.
+   * @param tag saves a hash where it is known
+   * @throws `BYTES_WRONG_LENGTH`
+   */
+  add(digest: Uint8Array, witness: Uint8Array, tag?: Uint8Array): void {
+    expectBytes(digest, DIGEST, 'digest');
+    expectBytes(witness, WITNESS, 'witness');
+    this.#table.add(digest, witness, expectBytes(tag ?? tagOf(digest, witness), DIGEST, 'tag'));
+  }
+
+  /** The witness of a plain digest, or null. @throws `BYTES_WRONG_LENGTH` */
+  witness(digest: Uint8Array): Uint8Array | null {
+    const row = this.#table.find(expectBytes(digest, DIGEST, 'digest'));
+    return row < 0 ? null : this.#table.witness(row);
+  }
+
+  /**
+   * What a data set lacks, record by record in order of plain key digest, up to the first record that does not fit whole under
+   * the cap. That order is the same at every bank: banks with equal books, caches and caps leave out the same records.
+   * @param cap most digests to buy
+   */
+  lacking(dataset: Dataset, cap: number = Number.POSITIVE_INFINITY): Lacking {
+    const found = this.#find(dataset);
+    const total = found.reduce((sum, row) => sum + Number(row < 0), 0);
+    const digests = new Uint8Array(DIGEST * total);
+    let [end, leftOut] = [0, 0];
+    for (let place = 0; place < dataset.size; place++) {
+      const price = Number(found[2 * place]! < 0) + Number(found[2 * place + 1]! < 0);
+      if (price === 0) continue;
+      if (leftOut > 0 || end / DIGEST + price > cap) {
+        leftOut++;
+        continue;
+      }
+      const row = dataset.rows[place]!;
+      const block = dataset.store.digestsAround(row);
+      if (found[2 * place]! < 0) end = copyDigest(block.keyDigests, row - block.first, digests, end);
+      if (found[2 * place + 1]! < 0) end = copyDigest(block.digests, row - block.first, digests, end);
+    }
+    return { digests: digests.subarray(0, end), total, leftOut };
+  }
+
+  /**
+   * The data set as a bank is given it where guessing takes a quorum: the records that have both witnesses, under their tags.
+   * Its `tagging` tells of the others. Later changes of the cache leave it as it is. One that is on disk is read into memory.
+   */
+  tagged(dataset: Dataset): Dataset {
+    return taggedDataset(dataset, this.publicKey, this.#table, this.#find(dataset));
+  }
+
+  /**
+   * Forgets what a data set has no use for, and returns how many witnesses that were.
+   * @param spare so many of them stay, the last that were added: of records that were fetched, or may come back
+   */
+  prune(dataset: Dataset, spare = 0): number {
+    const old = this.#table;
+    const stays = new Uint8Array(old.size);
+    for (const row of this.#find(dataset)) if (row >= 0) stays[row] = 1;
+    for (let row = old.size - 1, left = spare; row >= 0 && left > 0; row--) {
+      left -= 1 - stays[row]!;
+      stays[row] = 1;
+    }
+    const size = stays.reduce((sum, one) => sum + one, 0);
+    if (size === old.size) return 0;
+    this.#table = new WitnessTable();
+    this.#table.reserve(size);
+    for (let row = 0; row < old.size; row++)
+      if (stays[row]) this.#table.add(old.keyDigests, old.witnesses, old.tags, row);
+    return old.size - size;
+  }
+
+  /**
+   * The key, then digests, witnesses and tags, of the witnesses from one place up to another in the order of adding: a host
+   * appends what is new. Pruning changes the places. There is no checksum in it: that is for whoever stores it.
+   */
+  toBytes(from = 0, to: number = this.size): Uint8Array {
+    const { keyDigests, witnesses, tags, size } = this.#table;
+    const part = (column: Uint8Array) => column.subarray(DIGEST * from, DIGEST * Math.min(to, size));
+    return joinBytes([this.publicKey, ...[keyDigests, witnesses, tags].map(part)]);
+  }
+
+  /** Adds what {@link WitnessCache.toBytes} gave. @throws {@link WitnessError}, and adds nothing then */
+  load(bytes: Uint8Array): void {
+    const rows = (expectAnyBytes(bytes, 'witnesses').length - DIGEST) / (3 * DIGEST);
+    if (!Number.isInteger(rows)) refuse({ code: 'WITNESSES_MALFORMED', length: bytes.length });
+    if (!equalBytes(bytes.subarray(0, DIGEST), this.publicKey)) refuse({ code: 'WITNESSES_OTHER_KEY' });
+    const [digests, witnesses, tags] = [0, 1, 2].map((column) =>
+      bytes.subarray(DIGEST * (1 + column * rows)),
+    );
+    this.#table.reserve(rows);
+    for (let row = 0; row < rows; row++) this.#table.add(digests!, witnesses!, tags!, row);
+  }
+
+  /** For each record the rows of its key and of itself, −1 for none. */
+  #find(dataset: Dataset): Int32Array {
+    const { store, rows } = expectPlain(dataset);
+    const found = new Int32Array(2 * rows.length);
+    for (let place = 0; place < rows.length; place++) {
+      const { first, keyDigests, digests } = store.digestsAround(rows[place]!);
+      found[2 * place] = this.#table.find(keyDigests, rows[place]! - first);
+      found[2 * place + 1] = this.#table.find(digests, rows[place]! - first);
+    }
+    return found;
+  }
+}

@@ -1,0 +1,54 @@
+import { sha512 } from '@noble/hashes/sha2.js';
+import { concatBytes, utf8 } from '../../crypto/encoding/bytes.js';
+import { unlessRefused } from '../../crypto/encoding/error.js';
+import { hash } from '../../crypto/hashes/hash.js';
+import { type Entry, entryOf } from '../records/dataset.js';
+import { MAX_RECORD_BYTES } from '../records/record.js';
+import type { Schema } from '../schema/schema.js';
+
+/** Bytes of a witness: the unblinded element of RFC 9497. */
+export const WITNESS = 32;
+/** Most bytes of a record as it travels. */
+export const MAX_CARRIED_BYTES: number = MAX_RECORD_BYTES + 2 * WITNESS;
+
+/** The tag that a witness opens to a digest. Any 32 bytes give some tag: that it is the consortium's is not checked. */
+export const tagOf = (digest: Uint8Array, witness: Uint8Array): Uint8Array =>
+  sha512(concatBytes(Uint8Array.of(0, 32), digest, Uint8Array.of(0, 32), witness, utf8('Finalize'))).slice(
+    0,
+    32,
+  );
+
+/**
+ * A plain entry under the tags of two witnesses (64 bytes). Its digest covers the key's tag, as a record digest covers the key:
+ * else only an id of 64 bits would hold the key's witness, and under U nothing would.
+ */
+export function witnessed(plain: Entry, witnesses: Uint8Array): Entry {
+  const keyDigest = tagOf(plain.keyDigest, witnesses.subarray(0, WITNESS));
+  const recordTag = tagOf(plain.digest, witnesses.subarray(WITNESS));
+  return { ...plain, keyDigest, digest: hash('tagged-record', concatBytes(keyDigest, recordTag)), witnesses };
+}
+
+/** What of a manifest says how records travel. */
+export interface Carriage {
+  readonly schema: Schema;
+  readonly guessing: object | null;
+}
+
+/** Bytes that travel after each record. */
+export const witnessBytes = ({ guessing }: Pick<Carriage, 'guessing'>): number =>
+  guessing ? 2 * WITNESS : 0;
+
+/** A record as it is dealt, handed or fetched: its canonical bytes, then its witnesses if it has any. */
+export const carried = ({ bytes, witnesses }: Entry): Uint8Array =>
+  witnesses ? concatBytes(bytes, witnesses) : bytes;
+
+/** The canonical bytes in what is {@link carried}. */
+export const bareRecord = (terms: Carriage, bytes: Uint8Array): Uint8Array =>
+  bytes.subarray(0, Math.max(0, bytes.length - witnessBytes(terms)));
+
+/** The entry of what is {@link carried}, from anywhere; null where it is none. The caller holds its digests against agreed ones. */
+export function readCarried(terms: Carriage, bytes: Uint8Array): Entry | null {
+  // No record is empty, so one that decodes has both witnesses after it.
+  const plain = unlessRefused(() => entryOf(terms.schema, bareRecord(terms, bytes)));
+  return plain && terms.guessing ? witnessed(plain, bytes.slice(plain.bytes.length)) : plain;
+}
