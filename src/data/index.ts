@@ -10,6 +10,7 @@ export { type Advice, type AdvisedCell, trust } from './advice/trust.js';
 export * from './conflict/conflict.js';
 export * from './conflict/disclosure.js';
 export * from './conflict/key-class.js';
+export type { LeftOut } from './conflict/left-out.js';
 export type { Override } from './conflict/override.js';
 export type { ReconcileRequest } from './conflict/reconcile-request.js';
 export type { DebitMarks, Debits } from './dialects/debits.js';
@@ -19,13 +20,21 @@ export { ENCODINGS, type Encoding } from './dialects/table-encoding.js';
 export type { RowDecision, Side } from './outcome/breaks.js';
 export type { FieldDecision, KeyDecision } from './outcome/decide.js';
 export type { DecideKey, DisputedKey, KeyAnswer, ReconcileRules } from './outcome/decide-key.js';
+export type { Learnt } from './outcome/learnt.js';
 export * from './outcome/outcome.js';
 export type { TreeOpening, UndecidedKey } from './outcome/result-tree.js';
 export type { CellSample, ColumnReading } from './readers/column-reading.js';
 export type { SourceRow, TableHead } from './readers/source-row.js';
 export * from './readers/table-error.js';
 export * from './readers/table-reader.js';
-export * from './records/dataset.js';
+export {
+  Dataset,
+  type DatasetChanges,
+  type DatasetError,
+  type Entry,
+  entryOf,
+  type Tagging,
+} from './records/dataset.js';
 export { type OutlierFigure, type StatisticsOutlier, statisticsOutliers } from './records/outliers.js';
 export * from './records/record.js';
 export {

@@ -1,5 +1,6 @@
 import { decode } from '../crypto/encoding/encoding.js';
 import { type ConcordatError, isConcordatError } from '../crypto/encoding/error.js';
+import { expectTaggedUnder } from '../data/tags/tagged-records.js';
 import { Safety } from './agreement/safety.js';
 import type { BankOptions } from './bank-options.js';
 import { type ChainState, genesisChain } from './consortium/chain.js';
@@ -215,6 +216,7 @@ export class Bank {
 
   #start({ dataset, registers = [] }: Extract<Input, { type: 'start' }>): void {
     if (this.#journal.forgotten) return;
+    expectTaggedUnder(this.options.manifest.guessing?.commitments[0], dataset);
     expectProvable(this.options.manifest, dataset);
     if (this.#epoch) {
       const next = this.#epoch.next();

@@ -42,6 +42,9 @@ const treeShape = v.strictObject({
   statisticsRoot: bytesOf(32),
   undecided: v.array(v.strictObject({ id: bytesOf(8), unvouched: v.boolean() })),
   overridden: v.exactOptional(v.strictObject({ rows: v.array(v.tuple([whole, whole])), absent: whole })),
+  incomplete: v.exactOptional(whole),
+  /** Of the keys, in the order of the table's lines. */
+  witnesses: v.exactOptional(v.array(bytesOf(32))),
   neutralised: v.boolean(),
   cells: v.array(v.tuple([v.number(), v.number(), note])),
 });
@@ -73,8 +76,9 @@ function noteOf(field: Field, value: Value | undefined): Note | null {
 export function treeJson(schema: Schema, rows: Rows, tree: TreeOpening, { isNeutral }: CellStyle): string {
   const { fields } = schema;
   const cells: [number, number, Note][] = [];
+  const inOrder = () => [...rows].sort((a, b) => compareKeys(schema, a, b));
   if (rows.some(({ values }) => fields.some((field, f) => noteOf(field, values[f]))))
-    for (const [row, { values }] of [...rows].sort((a, b) => compareKeys(schema, a, b)).entries())
+    for (const [row, { values }] of inOrder().entries())
       for (const [f, field] of fields.entries()) {
         const noted = noteOf(field, values[f]);
         if (noted) cells.push([row, f, noted]);
@@ -87,6 +91,8 @@ export function treeJson(schema: Schema, rows: Rows, tree: TreeOpening, { isNeut
     statisticsRoot: toHex(tree.statisticsRoot),
     undecided: tree.undecided.map(({ id, unvouched }) => ({ id: toHex(id), unvouched })),
     ...(tree.overridden && { overridden: tree.overridden }),
+    ...(tree.incomplete && { incomplete: tree.incomplete }),
+    ...(rows[0]?.witness && { witnesses: inOrder().map(({ witness }) => toHex(witness!)) }),
     neutralised: isNeutral,
     cells,
   };
@@ -139,7 +145,7 @@ export function readResult(
 ): () => Pick<SealedResult, 'rows' | 'tree'> {
   const read = readInput(table);
   const bytes = Buffer.from(read.buffer, read.byteOffset, read.length);
-  const { cells, neutralised: isNeutral, ...tree } = readShaped(treeFile, TREE_FILE, treeShape);
+  const { cells, witnesses, neutralised: isNeutral, ...tree } = readShaped(treeFile, TREE_FILE, treeShape);
   const { fields } = schema;
   const notes = new Map(cells.map(([row, f, noted]) => [row * fields.length + f, noted]));
   const refuse = (where: string): never =>
@@ -151,7 +157,9 @@ export function readResult(
     for (const { cells, line } of lines) {
       if (cells.length !== fields.length) refuse(`line ${line}`);
       const first = rows.length * fields.length;
+      const witness = witnesses?.[rows.length];
       rows.push({
+        ...(witness && { witness }),
         values: fields.map((field, f) => cellValue(field, cells[f]!, notes.get(first + f), isNeutral)),
       });
     }

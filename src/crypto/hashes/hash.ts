@@ -43,7 +43,7 @@ export const HASH_DOMAINS = [
    * byte of the second: 2 its conflict table, 3 its symbols, 4 the plain root of its common records, 5 its totals.
    */
   'draft',
-  /** One part: the second proof of an Open, the salt of drafts. Two, with a purpose: a salt of its own for that. */
+  /** One part: the second proof of an Open, the salt of drafts. Two, with a purpose: a salt of its own for that. Three: and tags. */
   'draft-salt',
   /** A draft's salt and the sorted key ids of a leader's records: what an Open binds it to. */
   'opened-book',

@@ -2,6 +2,7 @@ import { keyDigest } from '../records/record.js';
 import { expectInRange } from '../schema/key-range.js';
 import type { Schema } from '../schema/schema.js';
 import { parseValue, type Value, valueError } from '../schema/value.js';
+import { keyName } from '../tags/witnessed.js';
 
 /** What people decided of a key, for every epoch whose rules leave it unresolved. */
 export interface Override {
@@ -13,17 +14,19 @@ export interface Override {
   readonly cells: readonly (string | null)[];
   /** A reason code of the schema. */
   readonly reason: string;
+  /** Where guessing takes a quorum, the witness of its key, 32 bytes: by it banks that lack the key find its row. */
+  readonly witness?: Uint8Array;
 }
 
-/** The key and the values of an override. @throws `VALUE_INVALID` where it is none of this schema, or of its partition */
+/** The key, by digest or tag, and the values of an override. @throws `VALUE_INVALID` where it is none of this schema, or of its partition */
 export function readOverride(
   schema: Schema,
-  { cells }: Override,
+  { cells, witness }: Override,
 ): { keyDigest: Uint8Array; values: (Value | undefined)[] } {
   if (cells.length !== schema.fields.length) valueError(schema.name, 'has other fields than the override');
   const values = cells.map((cell, f) => (cell === null ? undefined : parseValue(schema.fields[f]!, cell)));
   const record = values.map((value) => value ?? null);
   const digest = keyDigest(schema, record);
   expectInRange(schema, record);
-  return { keyDigest: digest, values };
+  return { keyDigest: keyName(digest, witness), values };
 }

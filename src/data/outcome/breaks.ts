@@ -1,7 +1,8 @@
-import { equalBytes } from '../../crypto/encoding/bytes.js';
+import { equalBytes, toHex } from '../../crypto/encoding/bytes.js';
 import type { ConflictRow } from '../conflict/conflict.js';
 import { existenceBound, settledBound } from '../conflict/key-class.js';
 import { anyRecord, knownRecord } from '../conflict/known-records.js';
+import { isAbsenceInDoubt } from '../conflict/left-out.js';
 import type { ReconcileRequest } from '../conflict/reconcile-request.js';
 import type { Entry } from '../records/dataset.js';
 import { agree } from '../resolve/claims.js';
@@ -136,21 +137,33 @@ function openBreak(request: ReconcileRequest, row: ConflictRow): Break {
   const voices = `best version has ${standing.support} of ${standing.holders} voices`;
   if (request.closed.has(row))
     return { ...whole, reason: `${voices}; it stays closed: the quota of forced disclosures is used up` };
+  if (isAbsenceInDoubt(row, request))
+    return {
+      ...whole,
+      about: 'existence',
+      reason: `${standing.held} of ${banks.length} hold it, and too few are sure to lack it${perhapsLeftOut(request, row)}`,
+    };
   if (standing.class === 'unvouched')
     return {
       ...common,
       about: 'existence',
       state: 'unvouched',
-      reason: `held by ${standing.held} of ${banks.length} banks; ${faults + 1} must hold it before an honest one is sure to`,
+      reason: `held by ${standing.held} of ${banks.length} banks; ${faults + 1} must hold it before an honest one is sure to${perhapsLeftOut(request, row)}`,
     };
   if (standing.exists === null)
     return {
       ...whole,
       about: 'existence',
-      reason: `${standing.held} of ${banks.length} hold it, ${banks.length - standing.held} do not; ${existenceBound(banks.length, faults)} decide whether it exists`,
+      reason: `${standing.held} of ${banks.length} hold it, ${banks.length - standing.held} do not; ${existenceBound(banks.length, faults)} decide whether it exists${perhapsLeftOut(request, row)}`,
     };
   const bound = settledBound(standing.holders, faults);
   return { ...whole, reason: `${voices}, ${bound} settle it; its versions were not opened` };
+}
+
+/** The end of a reason, where some who show no record of the key have not shown all that they have. */
+function perhapsLeftOut({ banks, leftOut }: ReconcileRequest, row: ConflictRow): string {
+  const names = banks.filter((_, input) => leftOut?.[input] && row.column[input] === 0);
+  return names.length === 0 ? '' : `; ${listedNames(names)} may have left it out for want of tags`;
 }
 
 /** The break of a key that was agreed not to exist: its holders differ. */
@@ -191,6 +204,7 @@ class RowDifferences {
       if (!request.schema.keyIndexes.includes(f)) this.#field(f);
     });
     this.#hidden();
+    this.#twins();
     this.#lacking();
   }
 
@@ -276,6 +290,36 @@ class RowDifferences {
     });
   }
 
+  /** Versions that are one record under two tags. No field shows that; a version with more than f holders has the true one. */
+  #twins(): void {
+    const { request, row } = this;
+    if (!this.#common.entry?.witnesses) return;
+    const texts = row.digests.map((_, v) => this.#record(v + 1)).map((entry) => entry && toHex(entry.bytes));
+    /** Versions are in order of support: the first with these bytes, unless it is this one; else 0. */
+    const twinOf = (version: number): number => {
+      const first = texts[version - 1] ? texts.indexOf(texts[version - 1]!) + 1 : 0;
+      return first === version ? 0 : first;
+    };
+    const twins = inVersion(request, row, (version) => twinOf(version) > 0);
+    if (twins.length === 0) return;
+    const isFalse = (version: number): boolean =>
+      twinOf(version) > 0 && inVersion(request, row, (v) => v === twinOf(version)).length > request.faults;
+    this.breaks.push({
+      ...this.#common,
+      field: null,
+      about: 'record',
+      state: 'divergent',
+      reason: `${verb(twins, 'holds', 'hold')} the record of other banks under another tag: one of the witnesses is false`,
+      dissenters: inVersion(request, row, isFalse),
+      sides: sidesOf(request, row, (version) => {
+        if (version === 0) return 'none';
+        if (!this.#record(version)) return 'hidden';
+        const agrees = this.#record(version)!.values.every((value, f) => value === this.#agreed(f));
+        return agrees && !isFalse(version) ? 'agreed' : 'other';
+      }),
+    });
+  }
+
   /** Where absence is a vote, those who lack a key that exists differ. */
   #lacking(): void {
     const { request, row } = this;
@@ -286,7 +330,7 @@ class RowDifferences {
       field: null,
       about: 'existence',
       state: 'divergent',
-      reason: `${row.standing.held} of ${request.banks.length} hold it; ${verb(lacking, 'lacks', 'lack')} it`,
+      reason: `${row.standing.held} of ${request.banks.length} hold it; ${verb(lacking, 'lacks', 'lack')} it${perhapsLeftOut(request, row)}`,
       dissenters: lacking,
       sides: sidesOf(request, row, (version) => (version === 0 ? 'none' : 'agreed')),
     });

@@ -13,6 +13,7 @@ import {
 } from '../resolve/resolve.js';
 import { type Field, isAbstention } from '../schema/field.js';
 import { checkValue, type Value } from '../schema/value.js';
+import { keyWitness } from '../tags/witnessed.js';
 import type { HostAnswer } from './decide-key.js';
 
 /** How one field came to its value. */
@@ -35,6 +36,8 @@ export interface FieldDecision {
 export interface KeyDecision {
   /** SHA-256 of the key, 32 bytes. */
   readonly keyDigest: Uint8Array;
+  /** What opens it, where it is a tag; 32 bytes. */
+  readonly witness?: Uint8Array;
   /** `undefined` where a field stays open. */
   readonly values: readonly (Value | undefined)[];
   /** How each decided field came about. */
@@ -56,7 +59,8 @@ export interface HostRules {
 
 /**
  * Decides a disputed key field by field, by the host's function and the rules of its schema, over the versions that are
- * open; null when none is. Every executor has the same versions open, so all decide alike. That some are missing blocks
+ * open; null when none is, or under tags when those of f holders at most are.
+ * Every executor has the same versions open, so all decide alike. That some are missing blocks
  * nothing by itself, or liars could block a key by withholding theirs: each rule knows how many voices it does not hear,
  * and says what that means for its bounds.
  *
@@ -71,6 +75,9 @@ export function decideFields(
   const open = ofOneKey(row, versions);
   const first = open.find((entry) => entry !== null);
   if (!first) return null;
+  // Liars can open any key under a made-up tag with this row's id: a tag is true once an honest bank is among those behind it.
+  if (first.witnesses && row.column.filter((version) => open[version - 1]).length <= request.faults)
+    return null;
   const answer = rules.decide?.(row, open);
   const closed = open.filter((entry) => entry === null).length;
   const suffix = closed === 0 ? '' : `; ${closed} of ${open.length} versions were not opened`;
@@ -97,7 +104,7 @@ export function decideFields(
       left.push({ field: field.name, reason: resolution.reason + suffix });
     }
   });
-  return { keyDigest: first.keyDigest, values, fields, unresolved: left };
+  return { keyDigest: first.keyDigest, ...keyWitness(first), values, fields, unresolved: left };
 }
 
 /**

@@ -5,15 +5,19 @@ import { rootOfLeaves } from '../../crypto/merkle/merkle-layers.js';
 import type { ConflictRow } from '../conflict/conflict.js';
 import { isOpened, type KeyClass, settledBound } from '../conflict/key-class.js';
 import { knownRecord } from '../conflict/known-records.js';
+import { isAbsenceInDoubt, type LeftOut, namedLeftOut } from '../conflict/left-out.js';
 import type { ReconcileRequest } from '../conflict/reconcile-request.js';
 import type { Entry } from '../records/dataset.js';
+import { recordDigest } from '../records/record.js';
 import { encodeStatistics, type OpenedStatistics } from '../records/statistics.js';
 import { agree } from '../resolve/claims.js';
 import { isAbstention } from '../schema/field.js';
 import type { Value } from '../schema/value.js';
+import { keyWitness } from '../tags/witnessed.js';
 import { type Break, differencesIn, inVersion, type RowDecision, type Tolerated } from './breaks.js';
 import { decideFields, type FieldDecision, type HostRules } from './decide.js';
 import { hostDecider, type ReconcileRules } from './decide-key.js';
+import { type Learnt, learntIn } from './learnt.js';
 import { overridden, withOverride } from './overriding.js';
 import { ResultLeaves, rowDigest, type TreeOpening, type TreeRow, type UndecidedKey } from './result-tree.js';
 
@@ -25,7 +29,7 @@ export interface Totals {
   readonly unanimous: number;
   /** One version, or absence, has the support that settles a key. */
   readonly settled: number;
-  /** Held by more than f banks and not settled, or closed for the quota of forced disclosures. */
+  /** Held by more than f banks and not settled, closed for the quota of forced disclosures, or perhaps only left out. */
   readonly disputed: number;
   /** Held by f banks or fewer. */
   readonly unvouched: number;
@@ -44,8 +48,10 @@ export const totalsCodec: Codec<Totals> = struct<Totals>({
 
 /** A key with its decided record. */
 export interface OutcomeRow {
-  /** SHA-256 of the key's canonical bytes, 32 bytes. */
+  /** SHA-256 of the key's canonical bytes, 32 bytes; where guessing takes a quorum the tag of that. */
   readonly keyDigest: Uint8Array;
+  /** What opens that tag, 32 bytes. */
+  readonly witness?: Uint8Array;
   /** Values in the schema's order; `undefined` where a field could not be decided. */
   readonly values: readonly (Value | undefined)[];
 }
@@ -98,6 +104,10 @@ export interface Outcome {
    * late.
    */
   readonly unopened?: readonly Unopened[];
+  /** Inputs that left records out for want of tags, if any did: a key without a row may be among these records. */
+  readonly leftOut?: readonly LeftOut[];
+  /** Witnesses that this bank need not buy when it takes over what others hold, if there are any. */
+  readonly learnt?: readonly Learnt[];
   /** What became of each row of the table: what breaks are told from. */
   readonly decisions?: ReadonlyMap<ConflictRow, RowDecision>;
   /** How the fields of settled and disputed keys came to their values; nothing of unanimous keys. */
@@ -126,24 +136,26 @@ export function reconcileOutcome(request: ReconcileRequest, rules: ReconcileRule
     ...(rules.decide && { decide: hostDecider(request, rules.decide) }),
   };
 
-  const addRow = (
-    keyDigest: Uint8Array,
-    values: readonly (Value | undefined)[],
-    entry: Entry | null,
-  ): void => {
-    rows.push({ keyDigest, values });
-    leaves.push({ keyDigest, digest: entry ? entry.digest : rowDigest(schema, values) });
+  const addRecord = (entry: Entry): void => {
+    const { keyDigest, values } = entry;
+    rows.push({ keyDigest, values, ...keyWitness(entry) });
+    leaves.push({ keyDigest, digest: entry.witnesses ? recordDigest(schema, entry.bytes) : entry.digest });
+  };
+  const addDecided = ({ keyDigest, values, witness }: OutcomeRow): void => {
+    rows.push({ keyDigest, values, ...(witness && { witness }) });
+    leaves.push({ keyDigest, digest: rowDigest(schema, values) });
   };
 
-  for (const entry of request.common) addRow(entry.keyDigest, entry.values, entry);
+  for (const entry of request.common) addRecord(entry);
   for (const row of table.rows) {
-    const keyClass = request.closed.has(row) ? 'disputed' : row.standing.class;
+    const keyClass =
+      request.closed.has(row) || isAbsenceInDoubt(row, request) ? 'disputed' : row.standing.class;
     const ruled = decideRow(request, row, host);
     const result = overridden(request, row, ruled);
     decisions.set(row, result);
     totals[keyClass]++;
-    if (result.type === 'settled') addRow(result.winner.keyDigest, result.winner.values, result.winner);
-    if (result.type === 'decided') addRow(result.decision.keyDigest, result.decision.values, null);
+    if (result.type === 'settled') addRecord(result.winner);
+    if (result.type === 'decided') addDecided(result.decision);
     if (result.type === 'open') undecided.push({ id: row.id, unvouched: keyClass === 'unvouched' });
     if (result !== ruled && result.type === 'absent') byOverride.absent++;
     if (result !== ruled && result.type === 'decided')
@@ -158,7 +170,10 @@ export function reconcileOutcome(request: ReconcileRequest, rules: ReconcileRule
   if (request.overrides)
     for (const [place, { override }] of leaves.entries())
       if (override) byOverride.rows.push([place, override]);
+  const { leftOut } = namedLeftOut(request.banks, request.leftOut);
+  const learnt = learntIn(request);
   const tree: TreeOpening = {
+    ...(leftOut && { incomplete: leftOut.length }),
     ...(byOverride.rows.length + byOverride.absent > 0 && { overridden: byOverride }),
     secret: hash('result-salt', request.salt),
     idKey: request.idKey,
@@ -173,6 +188,8 @@ export function reconcileOutcome(request: ReconcileRequest, rules: ReconcileRule
     statistics,
     rows,
     decisions,
+    ...(leftOut && { leftOut }),
+    ...(learnt.length > 0 && { learnt }),
     unopened: (request.unopened ?? []).flatMap((keys, input) =>
       keys > 0 ? [{ bank: request.banks[input]!, keys }] : [],
     ),
@@ -202,7 +219,7 @@ export function tellOutcome(
 function decideRow(request: ReconcileRequest, row: ConflictRow, host: HostRules): RowDecision {
   const { standing } = row;
   if (request.closed.has(row)) return { type: 'open' };
-  if (standing.exists === false) return { type: 'absent' };
+  if (standing.exists === false) return { type: isAbsenceInDoubt(row, request) ? 'open' : 'absent' };
   const versions = request.versions.get(row) ?? [];
   if (standing.class === 'settled') {
     const winner = versions[standing.winner! - 1];

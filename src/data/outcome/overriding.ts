@@ -51,7 +51,11 @@ export function overridden(request: ReconcileRequest, row: ConflictRow, ruled: R
     ];
   });
   const unresolved = before.unresolved.filter(({ field }) => !fields.some((each) => each.field === field));
-  return { type: 'decided', decision: { keyDigest: given.keyDigest, values, fields, unresolved } };
+  const { witness } = override;
+  return {
+    type: 'decided',
+    decision: { keyDigest: given.keyDigest, ...(witness && { witness }), values, fields, unresolved },
+  };
 }
 
 /** A break, which says so if an override decided it. */

@@ -27,6 +27,8 @@ export type DatasetError =
   | { readonly code: 'DATASET_ROW_INVALID'; readonly row: number; readonly reason: string }
   /** No record has the key digest that stands in this place, from 0, of those to be removed. */
   | { readonly code: 'DATASET_KEY_UNKNOWN'; readonly place: number }
+  /** It is not tagged under the key that the manifest names. */
+  | { readonly code: 'DATASET_NOT_TAGGED' }
   /** It is tagged, and this is done with the plain one. */
   | { readonly code: 'DATASET_TAGGED' };
 

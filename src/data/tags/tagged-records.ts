@@ -1,6 +1,7 @@
-import { concatBytes } from '../../crypto/encoding/bytes.js';
+import { concatBytes, equalBytes } from '../../crypto/encoding/bytes.js';
+import { ConcordatError } from '../../crypto/encoding/error.js';
 import { hashEach } from '../../crypto/hashes/hash.js';
-import { Dataset } from '../records/dataset.js';
+import { Dataset, type DatasetError, expectPlain } from '../records/dataset.js';
 import { inKeyOrder, placeOf } from '../records/key-order.js';
 import {
   DIGEST,
@@ -94,4 +95,18 @@ export function taggedDataset(
         if (!isWhole(found, place)) yield entryAt(schema, plain.store, row);
     },
   });
+}
+
+/**
+ * What a bank asks of its book: plain digests would go out for everybody to guess at, and tags of another key differ from all.
+ * @param publicKey that of the manifest; none where guessing is open
+ * @throws `DATASET_NOT_TAGGED`, `DATASET_TAGGED`
+ */
+export function expectTaggedUnder(publicKey: Uint8Array | undefined, dataset: Dataset): void {
+  if (!publicKey) expectPlain(dataset);
+  else if (!dataset.tagging || !equalBytes(dataset.tagging.publicKey, publicKey))
+    throw new ConcordatError<DatasetError>(
+      { code: 'DATASET_NOT_TAGGED' },
+      'guessing takes a quorum here, and the data set is not tagged under the key of the manifest',
+    );
 }

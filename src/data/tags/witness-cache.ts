@@ -6,12 +6,13 @@ import {
   joinBytes,
 } from '../../crypto/encoding/bytes.js';
 import { ConcordatError, messageOf } from '../../crypto/encoding/error.js';
+import { tagOf } from '../../crypto/oprf/voprf.js';
 import { type Dataset, expectPlain } from '../records/dataset.js';
 import { DIGEST } from '../records/record-store.js';
 import { copyDigest } from '../records/records-root.js';
 import { taggedDataset } from './tagged-records.js';
 import { WitnessTable } from './witness-table.js';
-import { tagOf, WITNESS } from './witnessed.js';
+import { WITNESS } from './witnessed.js';
 
 /** Why bytes were not loaded into a {@link WitnessCache}. */
 export type WitnessError =

@@ -1,7 +1,7 @@
-import { sha512 } from '@noble/hashes/sha2.js';
-import { concatBytes, utf8 } from '../../crypto/encoding/bytes.js';
+import { concatBytes } from '../../crypto/encoding/bytes.js';
 import { unlessRefused } from '../../crypto/encoding/error.js';
 import { hash } from '../../crypto/hashes/hash.js';
+import { tagOf } from '../../crypto/oprf/voprf.js';
 import { type Entry, entryOf } from '../records/dataset.js';
 import { MAX_RECORD_BYTES } from '../records/record.js';
 import type { Schema } from '../schema/schema.js';
@@ -10,13 +10,6 @@ import type { Schema } from '../schema/schema.js';
 export const WITNESS = 32;
 /** Most bytes of a record as it travels. */
 export const MAX_CARRIED_BYTES: number = MAX_RECORD_BYTES + 2 * WITNESS;
-
-/** The tag that a witness opens to a digest. Any 32 bytes give some tag: that it is the consortium's is not checked. */
-export const tagOf = (digest: Uint8Array, witness: Uint8Array): Uint8Array =>
-  sha512(concatBytes(Uint8Array.of(0, 32), digest, Uint8Array.of(0, 32), witness, utf8('Finalize'))).slice(
-    0,
-    32,
-  );
 
 /**
  * A plain entry under the tags of two witnesses (64 bytes). Its digest covers the key's tag, as a record digest covers the key:
@@ -52,3 +45,11 @@ export function readCarried(terms: Carriage, bytes: Uint8Array): Entry | null {
   const plain = unlessRefused(() => entryOf(terms.schema, bareRecord(terms, bytes)));
   return plain && terms.guessing ? witnessed(plain, bytes.slice(plain.bytes.length)) : plain;
 }
+
+/** The witness of an entry's key, as a member of a row; none of a plain entry. */
+export const keyWitness = ({ witnesses }: Entry): { witness?: Uint8Array } =>
+  witnesses ? { witness: witnesses.subarray(0, WITNESS) } : {};
+
+/** What a key goes by in tables and results: its plain digest, or with a witness the tag of that. */
+export const keyName = (digest: Uint8Array, witness: Uint8Array | undefined): Uint8Array =>
+  witness ? tagOf(digest, witness) : digest;

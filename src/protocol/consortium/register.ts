@@ -14,6 +14,7 @@ import {
   varint,
 } from '../../crypto/encoding/encoding.js';
 import { ConcordatError } from '../../crypto/encoding/error.js';
+import { extended } from '../../crypto/encoding/extended.js';
 import { hash } from '../../crypto/hashes/hash.js';
 import { type Override, readOverride } from '../../data/conflict/override.js';
 import { reasonsOf } from '../../data/schema/schema.js';
@@ -78,12 +79,16 @@ const terms = {
 };
 const termsCodec = struct<Omit<Edition, 'contents' | 'signatures'>>(terms);
 const overridesCodec = listOf(
-  struct<Override>({
-    number: varint,
-    exists: bool,
-    cells: listOf(nullable(text(MAX_REGISTER_BYTES, 'cell')), MAX_REGISTER_BYTES, 'cells'),
-    reason: text(32, 'reason'),
-  }),
+  extended<Override, 'witness'>(
+    'witness',
+    fixed(32, 'witness'),
+    struct<Omit<Override, 'witness'>>({
+      number: varint,
+      exists: bool,
+      cells: listOf(nullable(text(MAX_REGISTER_BYTES, 'cell')), MAX_REGISTER_BYTES, 'cells'),
+      reason: text(32, 'reason'),
+    }),
+  ),
   MAX_OVERRIDES,
   'overrides',
 );
@@ -165,7 +170,7 @@ export function mayHold(
  * Checks that a register has the overrides that its edition names, and that they are of this schema; not its signatures.
  * @throws {@link RegisterError}, `VALUE_INVALID`, `ENCODING_TOO_LARGE`
  */
-export function checkContents({ schema }: Manifest, register: Register): Register {
+export function checkContents({ schema, guessing }: Manifest, register: Register): Register {
   const { edition, salt, overrides } = register;
   encode(registerCodec, register);
   if (!equalBytes(contentsOf(salt, overrides), edition.contents))
@@ -178,7 +183,12 @@ export function checkContents({ schema }: Manifest, register: Register): Registe
     refuse('its overrides are misnumbered');
   if (overrides.some(({ reason }) => !reasonsOf(schema).includes(reason)))
     refuse(`a reason is none of ${reasonsOf(schema).join(', ')}`);
-  if (new Set(overrides.map((each) => toHex(readOverride(schema, each).keyDigest))).size < overrides.length)
+  if (overrides.some(({ witness }) => !witness !== !guessing))
+    refuse('an override has the witness of its key where guessing takes a quorum, and only there');
+  if (
+    new Set(overrides.map(({ witness: _, ...plain }) => toHex(readOverride(schema, plain).keyDigest))).size <
+    overrides.length
+  )
     refuse('a key has two overrides: reverse the first');
   return register;
 }

@@ -1,5 +1,5 @@
 import { bitmapCodec } from '../../crypto/encoding/bitmap.js';
-import { concatBytes, equalBytes, equalOrAbsent, utf8 } from '../../crypto/encoding/bytes.js';
+import { concatBytes, equalBytes, equalOrAbsent, joinBytes, utf8 } from '../../crypto/encoding/bytes.js';
 import {
   bytes,
   type Codec,
@@ -18,6 +18,7 @@ import { hash } from '../../crypto/hashes/hash.js';
 import { MAX_VALUES } from '../../crypto/sharing/pedersen.js';
 import type { TableRule } from '../../data/conflict/conflict.js';
 import type { ClassRule } from '../../data/conflict/key-class.js';
+import type { Entry } from '../../data/records/dataset.js';
 import { mayAbstain } from '../../data/schema/field.js';
 import type { ChainState } from '../consortium/chain.js';
 import { inheritedKeyDigest } from '../consortium/head-start.js';
@@ -69,6 +70,8 @@ export interface DraftHeader {
   readonly summing: Summing;
   /** The edition of the register of overrides that holds in this epoch; left out where none does. */
   readonly overrides?: Edition;
+  /** For each input the records that its Commitment leaves out for want of tags; not there where none does. */
+  readonly leftOut?: readonly number[];
 }
 
 /** A leader's draft of the inputs. */
@@ -121,7 +124,7 @@ export function maxTableRows(manifest: Pick<Manifest, 'faults' | 'parameters'>):
 }
 
 export function draftHeaderCodec(banks: number): Codec<DraftHeader> {
-  const plain = struct<Omit<DraftHeader, 'overrides'>>({
+  const plain = struct<Omit<DraftHeader, 'overrides' | 'leftOut'>>({
     epoch: varint,
     slot: shortSlotCodec,
     parent: fixed(32, 'parent'),
@@ -138,8 +141,19 @@ export function draftHeaderCodec(banks: number): Codec<DraftHeader> {
     symbols: fixed(32, 'symbols digest'),
     summing: oneOf(SUMMINGS),
   });
-  return extended<DraftHeader, 'overrides'>('overrides', editionCodec, plain);
+  return extended<DraftHeader, 'leftOut'>(
+    'leftOut',
+    list(varint, banks, 'records left out') as Codec<readonly number[]>,
+    extended<DraftHeader, 'overrides'>('overrides', editionCodec, plain),
+    1,
+  );
 }
+
+/** What a header says of the records that these Commitments leave out. */
+export const leftOutUnder = (commitments: readonly SignedCommitment[]): Pick<DraftHeader, 'leftOut'> =>
+  commitments.some(({ leftOut }) => leftOut)
+    ? { leftOut: commitments.map(({ leftOut = 0 }) => leftOut) }
+    : {};
 
 export function draftCodec(banks: number): Codec<Draft> {
   return struct<Draft>({
@@ -179,6 +193,19 @@ export function draftSalt(saltProof: Uint8Array): Uint8Array {
 /** The salt of the result root, 32 bytes: one of its own, so that showing a result to somebody opens nothing of the draft. */
 export function resultSalt(saltProof: Uint8Array): Uint8Array {
   return hash('draft-salt', saltProof, utf8('result'));
+}
+
+/**
+ * The same where guessing takes a quorum. Leaves commit to plain values, so their salts must take the tags of all records that the
+ * result is made of: who has kept the draft, and the keys' tags of earlier epochs, could else try values against the root.
+ */
+export function taggedResultSalt(
+  saltProof: Uint8Array,
+  common: readonly Entry[],
+  versions: Iterable<readonly (Entry | null)[]>,
+): Uint8Array {
+  const digests = [...common, ...[...versions].flat()].flatMap((entry) => (entry ? [entry.digest] : []));
+  return hash('draft-salt', saltProof, utf8('result'), joinBytes(digests));
 }
 
 /** Digest of the conflict table that stands in a header. */
@@ -243,6 +270,7 @@ export function isWhole(draft: Draft): boolean {
     equalOrAbsent(draft.inheritedKey && inheritedKeyDigest(draft.inheritedKey), header.inherited) &&
     commitments.length === header.inputs.length &&
     commitments.every((commitment, i) => commitment.bank === header.inputs[i]) &&
+    leftOutUnder(commitments).leftOut?.join() === header.leftOut?.join() &&
     equalBytes(tableDigest(salt, table), header.table) &&
     equalBytes(commitmentsDigest(commitments), header.commitments) &&
     equalBytes(symbolsDigest(salt, draft.symbols), header.symbols)

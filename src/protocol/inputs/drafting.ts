@@ -8,6 +8,7 @@ import {
   draftSalt,
   electorateOf,
   isThin,
+  leftOutUnder,
   MAX_TABLE_BYTES,
   maxTableRows,
   saltedRoot,
@@ -93,6 +94,7 @@ export class Drafting {
       commitments: commitmentsDigest(commitments),
       symbols: symbolsDigest(salt, symbols),
       summing: summingOf(this.context),
+      ...leftOutUnder(commitments),
       ...(register && { overrides: register.edition }),
     };
     return {

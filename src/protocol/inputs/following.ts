@@ -22,6 +22,7 @@ import { isOpenedBook } from './opened-book.js';
 export function makeCommitment(context: EpochContext): SignedCommitment {
   const { manifest, chain, self, own, journal } = context;
   const point = own.statisticsCommitment(manifest.statistics);
+  const leftOut = own.dataset.tagging?.leftOut ?? 0;
   const commitment = {
     bank: self,
     epoch: chain.epoch,
@@ -29,6 +30,7 @@ export function makeCommitment(context: EpochContext): SignedCommitment {
     records: own.dataset.size,
     statistics: areMasksDue(manifest, chain) ? statisticsTag(self, point) : point,
     ...context.brought,
+    ...(leftOut > 0 && { leftOut }),
   };
   return { ...commitment, signature: journal.sign(commitmentStatement(commitment)) };
 }

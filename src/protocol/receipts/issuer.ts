@@ -5,6 +5,7 @@ import { ResultLeaves, rowDigest, type TreeOpening } from '../../data/outcome/re
 import { keyDigest } from '../../data/records/record.js';
 import { formatValue, type Value } from '../../data/schema/value.js';
 import { keyIdUnder } from '../../data/sketch/sketch-item.js';
+import { keyName } from '../../data/tags/witnessed.js';
 import type { Manifest } from '../consortium/manifest.js';
 import type { Seal } from '../seal/seal.js';
 import type { Suite } from '../statements/suite.js';
@@ -24,7 +25,7 @@ export interface SealedResult {
   /** Its seal, which is not checked here. */
   readonly seal: Seal;
   /** All rows, in any order. */
-  readonly rows: readonly Pick<OutcomeRow, 'values'>[];
+  readonly rows: readonly Pick<OutcomeRow, 'values' | 'witness'>[];
   /** `tree` of the outcome. */
   readonly tree: TreeOpening;
 }
@@ -32,11 +33,16 @@ export interface SealedResult {
 /** Builds the tree of a result again. @throws `RESULT_NOT_SEALED` unless it has the seal's root; `ValueError` */
 export function sealedTree({ manifest: { schema }, seal, rows: given, tree }: SealedResult) {
   const rows = given
-    .map(({ values }) => ({
-      values,
-      keyDigest: keyDigest(schema, values as Value[]),
-      digest: rowDigest(schema, values),
-    }))
+    .map(({ values, witness }) => {
+      const plain = keyDigest(schema, values as Value[]);
+      return {
+        values,
+        witness,
+        plain,
+        keyDigest: keyName(plain, witness),
+        digest: rowDigest(schema, values),
+      };
+    })
     .sort((a, b) => compareBytes(a.keyDigest, b.keyDigest));
   const leaves = new ResultLeaves(tree, rows);
   const merkle = new MerkleTree(leaves.hashes());

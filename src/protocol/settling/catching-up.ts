@@ -1,6 +1,6 @@
 import { compareBytes, equalBytes, fromHex, toHex } from '../../crypto/encoding/bytes.js';
 import { isConcordatError } from '../../crypto/encoding/error.js';
-import { type Entry, entryOf } from '../../data/records/dataset.js';
+import type { Entry } from '../../data/records/dataset.js';
 import { entriesRoot } from '../../data/records/records-root.js';
 import type { Sketch } from '../../data/sketch/sketch.js';
 import { SketchDecoder } from '../../data/sketch/sketch-decoder.js';
@@ -8,6 +8,7 @@ import { symbolsFor, symbolsWithin } from '../../data/sketch/sketch-estimate.js'
 import { SKETCH_ITEM_LENGTH } from '../../data/sketch/sketch-item.js';
 import { SketchItems } from '../../data/sketch/sketch-items.js';
 import { MIN_SYMBOL_LENGTH } from '../../data/sketch/sketch-symbols.js';
+import { readCarried } from '../../data/tags/witnessed.js';
 import { authentic, type EpochContext } from '../context/context.js';
 import type { ReadDraft } from '../context/reading.js';
 import { draftSalt, saltedRoot } from '../drafts/draft.js';
@@ -153,7 +154,7 @@ export class CatchingUp {
     const { key } = this.context.own.keyed(this.read.opened.key);
     for (const { id, record } of records) {
       const wanted = this.#lacking.get(toHex(id));
-      const entry = wanted === undefined ? null : this.#entryOf(record);
+      const entry = wanted === undefined ? null : readCarried(this.context.manifest, record);
       if (!entry || toHex(key.item(entry.keyDigest, entry.digest)) !== wanted) continue;
       this.#lacking.delete(toHex(id));
       this.#fetched.push(entry);
@@ -235,15 +236,6 @@ export class CatchingUp {
     const ids = [...this.#lacking.keys()].map((id) => fromHex(id));
     askForRecords(this.context, this.#holder, this.value, ids);
     outbox.timer(CATCH_UP_TIMER, 4 * manifest.parameters.delta);
-  }
-
-  #entryOf(record: Uint8Array): Entry | null {
-    try {
-      return entryOf(this.context.manifest.schema, record);
-    } catch (error) {
-      if (isConcordatError(error)) return null;
-      throw error;
-    }
   }
 
   /** Own records under U and fetched ones, if their root is U; else begins again with another bank. */

@@ -1,7 +1,7 @@
 import { equalBytes, toHex } from '../../crypto/encoding/bytes.js';
-import { unlessRefused } from '../../crypto/encoding/error.js';
 import type { ConflictRow } from '../../data/conflict/conflict.js';
-import { type Entry, entryOf } from '../../data/records/dataset.js';
+import type { Entry } from '../../data/records/dataset.js';
+import { carried, readCarried } from '../../data/tags/witnessed.js';
 import { authentic, type EpochContext } from '../context/context.js';
 import type { ReadDraft } from '../context/reading.js';
 import type { MessageOf } from '../wire/messages.js';
@@ -131,7 +131,8 @@ export class Settlement {
   onRecords(message: MessageOf<'records'>): boolean {
     let news = false;
     for (const { id, record } of message.records) {
-      const entry = !this.complete && this.read.rows.has(toHex(id)) && this.#entryOf(record);
+      const entry =
+        !this.complete && this.read.rows.has(toHex(id)) && readCarried(this.context.manifest, record);
       if (!entry) continue;
       const item = toHex(this.#keyed.key.item(entry.keyDigest, entry.digest));
       if (!this.#wanted.delete(item)) continue;
@@ -151,7 +152,9 @@ export class Settlement {
     const { courier, outbox, chain } = this.context;
     let records: { id: Uint8Array; record: Uint8Array }[] = [];
     let size = 0;
-    for (const [i, { keyDigest, bytes }] of entries.entries()) {
+    for (const [i, entry] of entries.entries()) {
+      const { keyDigest } = entry;
+      const bytes = carried(entry);
       records.push({ id: this.#keyed.key.keyId(keyDigest), record: bytes });
       size += bytes.length;
       outbox.output({ type: 'disclosed', epoch: chain.epoch, to, keyDigest });
@@ -201,14 +204,10 @@ export class Settlement {
     }
     return this.#due.get(bank)!;
   }
-
-  #entryOf(record: Uint8Array): Entry | null {
-    return unlessRefused(() => entryOf(this.context.manifest.schema, record));
-  }
 }
 
 const weightOf = (entries: readonly Entry[]): number =>
-  entries.reduce((sum, { bytes }) => sum + bytes.length, 0);
+  entries.reduce((sum, { bytes, witnesses }) => sum + bytes.length + (witnesses?.length ?? 0), 0);
 
 /** Of holders, ascending, the next after a bank in the ring of indices: few messages, and no holder serves everybody. */
 const nextAfter = (bank: number, holders: readonly number[]): number | undefined =>

@@ -14,6 +14,7 @@ import { KeyIds } from '../../data/sketch/key-ids.js';
 import { Sketch } from '../../data/sketch/sketch.js';
 import { SketchKey } from '../../data/sketch/sketch-item.js';
 import { SketchItems } from '../../data/sketch/sketch-items.js';
+import { carried } from '../../data/tags/witnessed.js';
 import type { Manifest } from '../consortium/manifest.js';
 import type { OpeningsMode, StatisticsMode } from '../consortium/parameters.js';
 import { RecordsDigest } from './records-digest.js';
@@ -112,7 +113,11 @@ export class OwnData implements Erasable {
     const found = ids.map((id) => keyed.find(toHex(id)) ?? noRecord(toHex(id)));
     const indices = found.map(({ index }) => index).sort((a, b) => a - b);
     return {
-      records: found.map(({ index, entry }) => ({ index, salt: this.#salts(index, 1), record: entry.bytes })),
+      records: found.map(({ index, entry }) => ({
+        index,
+        salt: this.#salts(index, 1),
+        record: carried(entry),
+      })),
       items: found.map(({ entry }) => keyed.key.item(entry.keyDigest, entry.digest)),
       proof: indices.length === 0 || this.#leanRoot ? [] : this.#dataTree().multiproof(indices),
     };

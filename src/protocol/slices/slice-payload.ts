@@ -13,11 +13,12 @@ import { unlessRefused } from '../../crypto/encoding/error.js';
 import { scalar } from '../../crypto/groups/group-codec.js';
 import { HASH_LENGTH, leafHash, verifyMultiproof } from '../../crypto/merkle/merkle.js';
 import * as pedersen from '../../crypto/sharing/pedersen.js';
-import { type Entry, entryOf } from '../../data/records/dataset.js';
-import { longestRecord, MAX_RECORD_BYTES } from '../../data/records/record.js';
+import type { Entry } from '../../data/records/dataset.js';
+import { longestRecord } from '../../data/records/record.js';
 import { scalarsToStatistics, statisticsFields } from '../../data/records/statistics.js';
 import type { Schema } from '../../data/schema/schema.js';
 import { SketchKey } from '../../data/sketch/sketch-item.js';
+import { bareRecord, MAX_CARRIED_BYTES, readCarried, witnessBytes } from '../../data/tags/witnessed.js';
 import type { Manifest } from '../consortium/manifest.js';
 import type { Commitment } from '../drafts/commitment.js';
 import { MAX_PAYLOAD } from './fragment-limit.js';
@@ -29,7 +30,7 @@ export interface OpenedRecord {
   readonly index: number;
   /** The salt of its leaf, 32 bytes. */
   readonly salt: Uint8Array;
-  /** Its canonical bytes. */
+  /** Its canonical bytes; where guessing takes a quorum its two witnesses follow, which are in no leaf. */
   readonly record: Uint8Array;
 }
 
@@ -56,7 +57,7 @@ const MAX_DEPTH = 53;
 const recordCodec = struct<OpenedRecord>({
   index: varint,
   salt: fixed(32, 'salt'),
-  record: bytes(MAX_RECORD_BYTES, 'record'),
+  record: bytes(MAX_CARRIED_BYTES, 'record'),
 });
 const statisticsCodec = struct<StatisticsOpening>({
   values: list(scalar, pedersen.MAX_VALUES, 'statistics') as Codec<readonly bigint[]>,
@@ -80,7 +81,7 @@ export interface LeanPayload extends Pick<Payload, 'statistics'> {
 
 /** The canonical form of a lean payload of at most so many records. */
 export function leanPayloadCodec(records: number): Codec<LeanPayload> {
-  const bare = struct<Pick<OpenedRecord, 'record'>>({ record: bytes(MAX_RECORD_BYTES, 'record') });
+  const bare = struct<Pick<OpenedRecord, 'record'>>({ record: bytes(MAX_CARRIED_BYTES, 'record') });
   return struct<LeanPayload>({
     records: list(bare, records, 'records') as Codec<LeanPayload['records']>,
     statistics: nullable(statisticsCodec),
@@ -95,11 +96,16 @@ const RECORD_PARTS = 9 + 32 + 9;
  * its receivers hold and show one another is so much and no more.
  */
 export function payloadLimit(
-  { schema, statistics, parameters }: Pick<Manifest, 'schema' | 'statistics' | 'parameters'>,
+  {
+    schema,
+    statistics,
+    parameters,
+    guessing,
+  }: Pick<Manifest, 'schema' | 'guessing' | 'statistics' | 'parameters'>,
   records: number,
 ): number {
   const proof = parameters.openings === 'lean' ? 0 : HASH_LENGTH * MAX_DEPTH;
-  const each = RECORD_PARTS + longestRecord(schema) + proof;
+  const each = RECORD_PARTS + longestRecord(schema) + witnessBytes({ guessing }) + proof;
   const opened = statistics === 'open' ? 32 * (statisticsWidth(schema) + 1) : 0;
   return Math.min(MAX_PAYLOAD, 32 + records * each + opened);
 }
@@ -131,7 +137,7 @@ export interface OpenedPayload {
  *   Commitment states; never with lean openings, which show no such thing;
  * - `malformed` again: a record under the root is none of this schema;
  * - `false-statistics`: they do not open the Commitment's;
- * - `contradicts-claims`: other records than those that it claimed to hold.
+ * - `contradicts-claims`: other records, or other witnesses, than those that it claimed to hold.
  *
  * Never throws, whatever the bytes are. Not guaranteed: that a record is true, or the only one that its bank committed to
  * under its key; nor the size of the tree, since a proof holds for every size that joins the same subtrees.
@@ -149,9 +155,9 @@ export function checkPayload(
   const proven = isLean ? null : unlessRefused(() => decode(payloadCodec(count), payload));
   const parts = isLean ? unlessRefused(() => decode(leanPayloadCodec(count), payload)) : proven;
   if (!parts || !isComplete(manifest, claims, parts)) return { verdict: 'malformed' };
-  if (proven && !isUnderRoot(commitment, proven)) return { verdict: 'not-under-root' };
-  const entries = unlessRefused(() => parts.records.map(({ record }) => entryOf(manifest.schema, record)));
-  if (!entries) return { verdict: 'malformed' };
+  if (proven && !isUnderRoot(manifest, commitment, proven)) return { verdict: 'not-under-root' };
+  const entries = parts.records.map(({ record }) => readCarried(manifest, record));
+  if (!entries.every((entry) => entry !== null)) return { verdict: 'malformed' };
   const { statistics } = parts;
   if (statistics && !pedersen.verify(commitment.statistics, statistics.values, statistics.blinding))
     return { verdict: 'false-statistics' };
@@ -173,7 +179,11 @@ function isComplete(
   return records.length === items.length && statistics?.values.length === width;
 }
 
-function isUnderRoot({ records: size, dataRoot }: Commitment, { records, proof }: Payload): boolean {
+function isUnderRoot(
+  manifest: Manifest,
+  { records: size, dataRoot }: Commitment,
+  { records, proof }: Payload,
+): boolean {
   // A proof of no records is empty: the codec reads no other.
   if (records.length === 0) return true;
   const ascending = [...records].sort((a, b) => a.index - b.index);
@@ -181,7 +191,7 @@ function isUnderRoot({ records: size, dataRoot }: Commitment, { records, proof }
     verifyMultiproof({
       indices: ascending.map(({ index }) => index),
       size,
-      leaves: ascending.map(recordLeaf),
+      leaves: ascending.map(({ salt, record }) => recordLeaf({ salt, record: bareRecord(manifest, record) })),
       proof,
       root: dataRoot,
     });

@@ -16,8 +16,8 @@ import {
 import { shortScalar } from '../../crypto/groups/group-codec.js';
 import { MAX_VALUES } from '../../crypto/sharing/pedersen.js';
 import type { Slice } from '../../crypto/slices/slices.js';
-import { MAX_RECORD_BYTES } from '../../data/records/record.js';
 import { SKETCH_ITEM_LENGTH } from '../../data/sketch/sketch-item.js';
+import { MAX_CARRIED_BYTES } from '../../data/tags/witnessed.js';
 import { certificateCodec, PHASES, timeoutCertificateCodec } from '../agreement/certificate.js';
 import { checkpointsCodec } from '../consortium/chain.js';
 import { attestationsCodec } from '../drafts/attestations.js';
@@ -197,7 +197,7 @@ export function messageCodec(banks: number): Codec<Message> {
   const released = struct<{ dealer: number; slice: Slice }>({ dealer: u16, slice });
   const record = struct<{ id: Uint8Array; record: Uint8Array }>({
     id: fixed(8, 'key id'),
-    record: bytes(MAX_RECORD_BYTES, 'record'),
+    record: bytes(MAX_CARRIED_BYTES, 'record'),
   });
   return union<MessageTypes>({
     open,
