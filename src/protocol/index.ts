@@ -37,11 +37,7 @@ export {
   joinManifest,
   type ManifestSignature,
   openProposal,
-  type Proposal,
-  type ProposedBank,
-  proposalDigest,
   propose,
-  type Reveal,
   revealShare,
   signManifest,
 } from './consortium/joining.js';
@@ -95,6 +91,14 @@ export {
   type ProofTermsSummary,
   verificationKeyOf,
 } from './consortium/proof-terms.js';
+export {
+  keySharingOf,
+  type Proposal,
+  type ProposedBank,
+  type ProposedGuessing,
+  proposalDigest,
+  type Reveal,
+} from './consortium/proposal.js';
 export {
   executorCount,
   expectTolerance,
@@ -248,6 +252,11 @@ export {
   type StatementType,
 } from './statements/statement.js';
 export type { DispersalScheme, IdentityScheme, Suite } from './statements/suite.js';
+export { isShareOf, KeyGeneration, type KeySharing, type KeyVerdict } from './tag-key/generation.js';
+export { type GeneratedTagKey, generateTagKey, type TagKeyOptions } from './tag-key/in-process.js';
+export type { KeyDealingFault, KeyPlan, TagKeyError } from './tag-key/messages.js';
+export { type KeyContribution, type KeyPredecessor, keyOffer, keyPredecessor } from './tag-key/offer.js';
+export { type KeyHolders, newKeyReason } from './tag-key/rules.js';
 export {
   GUESSING_MODES,
   type GuessingLimits,

@@ -1,10 +1,9 @@
 import { createPrivateKey, createPublicKey, type KeyObject, sign } from 'node:crypto';
 import { ownIndex } from '../../node/host/own-keys.js';
 import { type OpeningFlags, openKeystore } from '../files/bank-files.js';
-import { readInput } from '../files/input.js';
+import { expectGuarded, readInput } from '../files/input.js';
 import type { Ledger } from '../ledger/ledger.js';
 import { type Pen, refused } from '../ledger/statements.js';
-import { expectGuarded } from '../service/config.js';
 import { inputError, usageError } from '../terminal/cli-error.js';
 
 /** The public part of a person's key, as a policy has it. */

@@ -4,13 +4,7 @@ import { loadBls } from '../../crypto/bls/bls-load.js';
 import { toHex } from '../../crypto/encoding/bytes.js';
 import { labelProblem } from '../../data/schema/field-check.js';
 import { checkedScheme } from '../../node/post-quantum/schemes.js';
-import {
-  joinManifest,
-  openProposal,
-  type Proposal,
-  proposalDigest,
-  propose,
-} from '../../protocol/consortium/joining.js';
+import { joinManifest, openProposal, propose } from '../../protocol/consortium/joining.js';
 import { type JoiningDocument, proposalDocument } from '../../protocol/consortium/joining-documents.js';
 import type { Manifest } from '../../protocol/consortium/manifest.js';
 import {
@@ -29,6 +23,7 @@ import {
   type ProofsMode,
   proofsConflict,
 } from '../../protocol/consortium/proof-terms.js';
+import { type Proposal, proposalDigest } from '../../protocol/consortium/proposal.js';
 import { maxFaults } from '../../protocol/consortium/quorum.js';
 import { manifestDocument } from '../../protocol/seal/documents.js';
 import { defaultSuite } from '../../protocol/statements/default-suite.js';

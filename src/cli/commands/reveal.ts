@@ -3,8 +3,9 @@ import type { Command } from 'commander';
 import { loadBls } from '../../crypto/bls/bls-load.js';
 import { equalBytes, toHex } from '../../crypto/encoding/bytes.js';
 import { checkedScheme } from '../../node/post-quantum/schemes.js';
-import { proposalDigest, propose, revealShare } from '../../protocol/consortium/joining.js';
+import { propose, revealShare } from '../../protocol/consortium/joining.js';
 import { revealDocument } from '../../protocol/consortium/joining-documents.js';
+import { proposalDigest } from '../../protocol/consortium/proposal.js';
 import { jsonText } from '../files/artifacts.js';
 import {
   bankFiles,

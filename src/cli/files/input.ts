@@ -144,3 +144,19 @@ export function readSchemaFile(file: string): SchemaFile {
 
 const isObject = (json: unknown): json is Record<string, unknown> =>
   typeof json === 'object' && json !== null && !Array.isArray(json);
+
+/**
+ * Refuses what other users may change, or, of a secret, read. A secret of root's may be read by its group, which is how systemd
+ * and Kubernetes hand one over. Windows has no such bits, and nothing is checked there.
+ * @throws `INPUT_UNREADABLE`
+ */
+export function expectGuarded(path: string, kind: 'secret' | 'trusted'): void {
+  const stats = statSync(path, { throwIfNoEntry: false });
+  if (!stats || process.platform === 'win32') return;
+  const isHanded = stats.uid === 0 && process.geteuid!() !== 0;
+  const forbidden = kind === 'trusted' ? 0o002 : isHanded ? 0o027 : 0o077;
+  if ((stats.mode & forbidden) === 0) return;
+  const advice =
+    kind === 'secret' ? 'others have access to it: chmod go=' : 'anybody may change it: chmod o-w';
+  inputError(path, `its mode is ${(stats.mode & 0o777).toString(8)}, so ${advice}`);
+}

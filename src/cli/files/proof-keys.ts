@@ -1,6 +1,6 @@
 import { equalBytes, fromHex } from '../../crypto/encoding/bytes.js';
-import { type Proposal, type ProposedBank, proposalDigest } from '../../protocol/consortium/joining.js';
 import type { ProofsMode, ProofTerms } from '../../protocol/consortium/proof-terms.js';
+import { type Proposal, type ProposedBank, proposalDigest } from '../../protocol/consortium/proposal.js';
 import type { ProofOptions } from '../../sim/run/proof-options.js';
 import { usageError } from '../terminal/cli-error.js';
 import { progressOn } from '../terminal/progress.js';

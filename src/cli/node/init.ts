@@ -13,7 +13,6 @@ import {
   joiningKeys,
   joinManifest,
   openProposal,
-  type Proposal,
   propose,
   revealShare,
   signManifest,
@@ -26,17 +25,18 @@ import {
 } from '../../protocol/consortium/joining-documents.js';
 import type { Manifest } from '../../protocol/consortium/manifest.js';
 import { DEFAULT_PARAMETERS } from '../../protocol/consortium/parameters.js';
+import type { Proposal } from '../../protocol/consortium/proposal.js';
 import { maxFaults } from '../../protocol/consortium/quorum.js';
 import { manifestDocument } from '../../protocol/seal/documents.js';
 import { defaultSuite } from '../../protocol/statements/default-suite.js';
 import type { Suite } from '../../protocol/statements/suite.js';
 import { jsonText } from '../files/artifacts.js';
 import { type BankFiles, bankFiles, openKeystore, readOneOf, writeOnce } from '../files/bank-files.js';
-import { readSchema } from '../files/input.js';
+import { expectGuarded, readSchema } from '../files/input.js';
 import { SECRET_FILE, writeNewFiles } from '../files/new-files.js';
 import { expectName, newKeystore, showMnemonic } from '../files/new-keys.js';
 import { expectDirectory } from '../files/output.js';
-import { Checked, expectGuarded, hasLog, storeOf } from '../service/config.js';
+import { Checked, hasLog, storeOf } from '../service/config.js';
 import { address, addressOf, configSchema, epochsSchema, section, whole } from '../service/config-schema.js';
 import { consortiumLines } from '../summary/consortium-lines.js';
 import { expectKnownBanks } from '../summary/known-banks.js';

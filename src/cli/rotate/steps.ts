@@ -67,6 +67,8 @@ export async function start(folder: string, flags: Flags & { bank: string; old?:
 /** Approves the request whose fingerprint the operator was told. */
 export async function approve(folder: string, flags: Flags & { fingerprint: string }): Promise<void> {
   const { suite, rotation } = await requested(folder, flags);
+  if (rotation.request.id === null)
+    usageError('this is a refresh: each bank runs `concordat rotate refresh`');
   const { id, endorsement } = rotation.request;
   await checkedScheme(rotation.banks);
   // The right one is not shown: it would be copied.

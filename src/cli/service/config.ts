@@ -1,11 +1,11 @@
-import { existsSync, statSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import * as v from 'valibot';
 import { isConcordatError } from '../../crypto/encoding/error.js';
 import { databaseUrl, isUrl } from '../../node/sources/locate.js';
 import { readJsonText } from '../files/input.js';
 import { jsonPlace } from '../files/json-place.js';
-import { failureLine, inputError, usageError } from '../terminal/cli-error.js';
+import { failureLine, usageError } from '../terminal/cli-error.js';
 import { printable } from '../terminal/printable.js';
 import { systemReason } from '../terminal/system-reason.js';
 import { configSchema, type NodeConfig } from './config-schema.js';
@@ -99,22 +99,6 @@ export const storeOf = (directory: string, first: number): string => join(direct
 export function keystoreOf({ keys, successors }: Pick<NodeConfig, 'keys' | 'successors'>, era: Era): string {
   const files = [...era.earlier, era.chain.epoch].map((epoch) => join(successors, `${epoch}.keystore.json`));
   return files.findLast((file) => existsSync(file)) ?? keys.keystore!;
-}
-
-/**
- * Refuses what other users may change, or, of a secret, read. A secret of root's may be read by its group, which is how systemd
- * and Kubernetes hand one over. Windows has no such bits, and nothing is checked there.
- * @throws `INPUT_UNREADABLE`
- */
-export function expectGuarded(path: string, kind: 'secret' | 'trusted'): void {
-  const stats = statSync(path, { throwIfNoEntry: false });
-  if (!stats || process.platform === 'win32') return;
-  const isHanded = stats.uid === 0 && process.geteuid!() !== 0;
-  const forbidden = kind === 'trusted' ? 0o002 : isHanded ? 0o027 : 0o077;
-  if ((stats.mode & forbidden) === 0) return;
-  const advice =
-    kind === 'secret' ? 'others have access to it: chmod go=' : 'anybody may change it: chmod o-w';
-  inputError(path, `its mode is ${(stats.mode & 0o777).toString(8)}, so ${advice}`);
 }
 
 /** Whether the store of the manifest that begins with this epoch has its log. */

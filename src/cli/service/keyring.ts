@@ -2,8 +2,9 @@ import type { BankSecrets } from '../../crypto/keys/keys.js';
 import { ownIndex } from '../../node/host/own-keys.js';
 import type { Suite } from '../../protocol/statements/suite.js';
 import { openKeystore } from '../files/bank-files.js';
+import { expectGuarded } from '../files/input.js';
 import { readPassword } from '../files/secret-input.js';
-import { expectGuarded, keystoreOf } from './config.js';
+import { keystoreOf } from './config.js';
 import type { NodeConfig } from './config-schema.js';
 import type { Era } from './succession.js';
 

@@ -1,9 +1,9 @@
 import { toHex } from '../../crypto/encoding/bytes.js';
 import { listedNames } from '../../data/resolve/names.js';
 import { takesHeadStart } from '../../protocol/consortium/head-start.js';
-import type { Proposal } from '../../protocol/consortium/joining.js';
 import { voteRoute } from '../../protocol/consortium/parameters.js';
 import { schemeOf } from '../../protocol/consortium/post-quantum-keys.js';
+import type { Proposal } from '../../protocol/consortium/proposal.js';
 import type { Paint } from '../terminal/paint.js';
 import { proofKeyFacts } from './proof-words.js';
 import { label } from './summary.js';

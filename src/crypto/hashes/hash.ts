@@ -65,10 +65,12 @@ export const HASH_DOMAINS = [
   'result-leaf',
   /** A manifest's digest, before its shares of the seed are opened. */
   'proposal',
-  /** The manifest in force, a bank's name and its new keys. */
+  /** The manifest in force, a bank's name and its new keys. Two parts, for a refresh: that manifest and a label. */
   'rotation',
   /** A bank's VRF output on that digest: its share of the successor's seed. */
   'rotation-share',
+  /** A label first: all that is signed, committed to or derived while the key of tags is made, shared anew or stored. */
+  'tag-key',
   /** A dealer's header. Keyed with a bank's secret of an epoch: purpose and context, the entropy of its dealings. */
   'slices',
   /** Header root, receiver, slice and share: what a dealer signs for one receiver. */

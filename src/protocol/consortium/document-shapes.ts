@@ -34,3 +34,10 @@ export const postQuantumShape = v.optional(
     ),
   ),
 );
+
+/** So many bytes at most, in lower-case hexadecimal. */
+export const hexUpTo = (most: number) =>
+  v.pipe(
+    hexOf(1, most),
+    v.transform((text) => fromHex(text)),
+  );

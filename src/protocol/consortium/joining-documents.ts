@@ -1,13 +1,14 @@
 import * as v from 'valibot';
 import { fromHex, toHex } from '../../crypto/encoding/bytes.js';
 import { decode, encode } from '../../crypto/encoding/encoding.js';
-import { ConcordatError, isConcordatError } from '../../crypto/encoding/error.js';
+import { ConcordatError, isConcordatError, unlessRefused } from '../../crypto/encoding/error.js';
 import { MAX_NAME_BYTES } from '../../data/schema/field.js';
 import { labelProblem } from '../../data/schema/field-check.js';
 import { schemaCodec } from '../../data/schema/schema.js';
-import { header, hex, postQuantumShape } from './document-shapes.js';
-import type { JoiningKeys, ManifestSignature, Proposal, Reveal } from './joining.js';
-import { proposalDigest } from './joining.js';
+import { MAX_DEALING_LENGTH } from '../tag-key/messages.js';
+import { OFFER_LENGTH, predecessorCodec } from '../tag-key/offer.js';
+import { header, hex, hexUpTo, postQuantumShape } from './document-shapes.js';
+import type { JoiningKeys, ManifestSignature } from './joining.js';
 import { MAX_BANKS } from './manifest.js';
 import {
   DEFAULT_PARAMETERS,
@@ -17,6 +18,8 @@ import {
   VOTE_ROUTES,
 } from './parameters.js';
 import { MAX_PROVEN_ROWS } from './proof-terms.js';
+import type { Proposal, Reveal } from './proposal.js';
+import { proposalDigest } from './proposal.js';
 import { readRoles, rolesDocument, rolesShape } from './role-documents.js';
 
 /** The `format` of each document that banks exchange to make a manifest. */
@@ -64,6 +67,7 @@ const bank = {
   x25519: hex(32),
   genesisCommitment: hex(32),
   postQuantum: postQuantumShape,
+  keyOffer: v.optional(hex(OFFER_LENGTH)),
 };
 
 const shapes = {
@@ -90,6 +94,20 @@ const shapes = {
     }),
     banks: v.pipe(v.array(v.strictObject(bank)), v.maxLength(MAX_BANKS)),
     roles: v.optional(rolesShape),
+    guessing: v.optional(
+      v.strictObject({
+        version: whole(1, 2 ** 32 - 1),
+        budget: whole(1, 2 ** 32 - 1),
+        allowance: whole(0, 2 ** 32 - 1),
+        predecessor: v.optional(
+          v.pipe(
+            hexUpTo(1 << 16),
+            v.transform((bytes) => unlessRefused(() => decode(predecessorCodec, bytes))),
+            v.check((predecessor) => predecessor !== null),
+          ),
+        ),
+      }),
+    ),
     proofs: v.optional(
       v.strictObject({
         provingTime: whole(1, 2 ** 32 - 1),
@@ -107,6 +125,7 @@ const shapes = {
     id,
     proposal: hex(32),
     genesisShare: hex(32),
+    dealing: v.optional(hexUpTo(MAX_DEALING_LENGTH)),
   }),
   signature: v.strictObject({
     ...header(JOINING_FORMATS.signature),
@@ -123,6 +142,7 @@ export function keysDocument(keys: JoiningKeys): object {
 
 /** The JSON document of a proposal. `schema` is the hexadecimal of the schema's canonical bytes. */
 export function proposalDocument(proposal: Proposal): object {
+  const { predecessor, ...guessing } = proposal.guessing ?? {};
   return {
     format: JOINING_FORMATS.proposal,
     version: 1,
@@ -133,6 +153,12 @@ export function proposalDocument(proposal: Proposal): object {
     banks: proposal.banks.map(inHex),
     ...(proposal.roles && { roles: rolesDocument(proposal.roles, proposal.banks) }),
     ...(proposal.proofs && { proofs: inHex(proposal.proofs) }),
+    ...(proposal.guessing && {
+      guessing: {
+        ...guessing,
+        ...(predecessor && { predecessor: toHex(encode(predecessorCodec, predecessor)) }),
+      },
+    }),
     schema: toHex(encode(schemaCodec, proposal.schema)),
   };
 }

@@ -1,11 +1,13 @@
 import type { Bls } from '../../crypto/bls/bls.js';
-import { equalBytes, toHex, utf8 } from '../../crypto/encoding/bytes.js';
+import { equalBytes, equalOrAbsent, toHex, utf8 } from '../../crypto/encoding/bytes.js';
 import { ConcordatError } from '../../crypto/encoding/error.js';
-import { hash, keyedHash } from '../../crypto/hashes/hash.js';
+import { keyedHash } from '../../crypto/hashes/hash.js';
 import { type BankSecrets, publicKeys } from '../../crypto/keys/keys.js';
 import type { Suite } from '../statements/suite.js';
+import { isShareOf } from '../tag-key/generation.js';
+import { tagKeyError } from '../tag-key/messages.js';
+import type { KeyContribution } from '../tag-key/offer.js';
 import {
-  type BankEntry,
   cancellingKeys,
   type EdwardsKeyName,
   genesisCommitment,
@@ -16,6 +18,14 @@ import {
 } from './manifest.js';
 import { isSameKey, postQuantumFault } from './post-quantum-keys.js';
 import { proofTermsFault } from './proof-terms.js';
+import {
+  generationOf,
+  keySharingOf,
+  type Proposal,
+  type ProposedBank,
+  proposalDigest,
+  type Reveal,
+} from './proposal.js';
 import { expectTolerance } from './quorum.js';
 
 /** Why banks could not be joined to a consortium. Each names the bank at fault. */
@@ -57,9 +67,6 @@ export type JoiningError =
   /** These banks have not signed. */
   | { readonly code: 'JOINING_SIGNATURE_MISSING'; readonly banks: readonly string[] };
 
-/** A bank as all may know it before shares of the genesis seed are opened. */
-export type ProposedBank = Omit<BankEntry, 'genesisShare'>;
-
 /** What a bank publishes to join a consortium: the first of its three messages. */
 export interface JoiningKeys extends ProposedBank {
   /**
@@ -67,22 +74,6 @@ export interface JoiningKeys extends ProposedBank {
    * stored. Random and new each time: a share that another consortium has seen would be no secret any more.
    */
   readonly genesisNonce: Uint8Array;
-}
-
-/** A manifest without shares and signatures: fixed before anybody opens a share, so that nobody chooses by the seed. */
-export interface Proposal extends Omit<ManifestBody, 'banks' | 'rehearsal'> {
-  /** In order of their ids. */
-  readonly banks: readonly ProposedBank[];
-}
-
-/** A bank's share of the genesis seed, opened for one proposal: the second message. */
-export interface Reveal {
-  /** The bank's name. */
-  readonly id: string;
-  /** {@link proposalDigest}, 32 bytes. */
-  readonly proposal: Uint8Array;
-  /** 32 bytes. */
-  readonly genesisShare: Uint8Array;
 }
 
 /** A bank's signature of the manifest: the third message. */
@@ -117,7 +108,7 @@ export function joiningKeys(
  * Checks all that can be checked of a manifest before shares and signatures are there, so that a bad key is found
  * before every bank has worked on it. The order of `banks` does not matter.
  *
- * @throws {@link JoiningError} `JOINING_KEY_INVALID`, `JOINING_KEYS_CANCEL` or `JOINING_DUPLICATE`, or `TOO_MANY_FAULTS`
+ * @throws {@link JoiningError} `JOINING_KEY_INVALID`, `JOINING_KEYS_CANCEL` or `JOINING_DUPLICATE`, `TOO_MANY_FAULTS`, or {@link TagKeyError}
  * @example
  * ```ts
  * import { bls, keys } from 'concordat/crypto';
@@ -177,7 +168,7 @@ export function propose({ banks, ...rest }: Proposal, bls: Bls): Proposal {
   if (misfit) refuse({ code: 'JOINING_POST_QUANTUM_INVALID', reason: misfit }, `proposal refused: ${misfit}`);
   for (const bank of banks) expectProven(bank, bls);
   const sorted = [...banks].sort((a, b) => (a.id < b.id ? -1 : 1));
-  return {
+  const proposal = {
     ...rest,
     // Roles name banks by their places, which change.
     ...(rest.roles && {
@@ -186,17 +177,22 @@ export function propose({ banks, ...rest }: Proposal, bls: Bls): Proposal {
         banks: role.banks.map((bank) => sorted.indexOf(banks[bank]!)).sort((a, b) => a - b),
       })),
     }),
-    banks: sorted.map(({ id, bls, possession, identity, vrf, x25519, genesisCommitment, postQuantum }) => ({
-      id,
-      bls,
-      possession,
-      identity,
-      vrf,
-      x25519,
-      genesisCommitment,
-      ...(postQuantum && { postQuantum }),
-    })),
+    banks: sorted.map(
+      ({ id, bls, possession, identity, vrf, x25519, genesisCommitment, postQuantum, keyOffer }) => ({
+        id,
+        bls,
+        possession,
+        identity,
+        vrf,
+        x25519,
+        genesisCommitment,
+        ...(postQuantum && { postQuantum }),
+        ...(keyOffer && { keyOffer }),
+      }),
+    ),
   };
+  generationOf(proposal);
+  return proposal;
 }
 
 function expectProven(bank: ProposedBank, bls: Bls): void {
@@ -219,12 +215,6 @@ function expectProven(bank: ProposedBank, bls: Bls): void {
   }
 }
 
-/** 32 bytes that name a proposal: over everything in the manifest but shares and signatures. */
-export function proposalDigest(proposal: Proposal): Uint8Array {
-  const banks = proposal.banks.map((bank) => ({ ...bank, genesisShare: new Uint8Array(32) }));
-  return hash('proposal', manifestDigest({ ...proposal, rehearsal: false, banks }));
-}
-
 /**
  * Opens a bank's share of the genesis seed for a proposal.
  *
@@ -232,10 +222,17 @@ export function proposalDigest(proposal: Proposal): Uint8Array {
  * share for one proposal only, which the caller has to see to, by keeping what this returned.
  *
  * @param keys what the bank published, from its own copy
+ * @param contribution what its `keyOffer` was made of, where it has one: the reveal then carries its dealing
  * @throws {@link JoiningError} `JOINING_BANK_UNKNOWN`, or `JOINING_KEYS_CHANGED` when the proposal has anything else of
  * this bank than it published, or `keys` are not of these secrets
  */
-export function revealShare(proposal: Proposal, keys: JoiningKeys, bls: Bls, secrets: BankSecrets): Reveal {
+export function revealShare(
+  proposal: Proposal,
+  keys: JoiningKeys,
+  bls: Bls,
+  secrets: BankSecrets,
+  contribution?: KeyContribution,
+): Reveal {
   const entry = entryOf(proposal, keys.id);
   const own = joiningKeys(bls, secrets, keys.id, keys.genesisNonce);
   for (const what of ['bls', 'possession', 'identity', 'vrf', 'x25519', 'genesisCommitment'] as const)
@@ -249,17 +246,29 @@ export function revealShare(proposal: Proposal, keys: JoiningKeys, bls: Bls, sec
       { code: 'JOINING_KEYS_CHANGED', bank: keys.id },
       `the proposal and the public-key file of ${keys.id} differ in "postQuantum"`,
     );
+  // Also where the offer was taken out, to leave guessing open.
+  if (!equalOrAbsent(entry.keyOffer ?? null, keys.keyOffer ?? null))
+    refuse(
+      { code: 'JOINING_KEYS_CHANGED', bank: keys.id },
+      `the proposal and the public-key file of ${keys.id} differ in "keyOffer"`,
+    );
+  const dealing = generationOf(proposal)?.deal(
+    proposal.banks.indexOf(entry),
+    contribution ?? tagKeyError({ code: 'TAG_KEY_NOT_OWN', bank: keys.id }, 'the one-time secret is needed'),
+    secrets,
+  );
   return {
     id: keys.id,
     proposal: proposalDigest(proposal),
     genesisShare: shareOf(secrets, keys.id, keys.genesisNonce),
+    ...(dealing && { dealing }),
   };
 }
 
 /**
  * The manifest's body, from the proposal and every bank's share. Equal reveals may repeat.
  * @throws {@link JoiningError} `JOINING_BANK_UNKNOWN`, `JOINING_OTHER_PROPOSAL`, `JOINING_SHARE_MISMATCH` or
- * `JOINING_SHARE_MISSING`
+ * `JOINING_SHARE_MISSING`; {@link TagKeyError}
  */
 export function openProposal(proposal: Proposal, reveals: readonly Reveal[]): ManifestBody {
   const digest = proposalDigest(proposal);
@@ -282,14 +291,25 @@ export function openProposal(proposal: Proposal, reveals: readonly Reveal[]): Ma
   const missing = proposal.banks.filter(({ id }) => !shares.has(id)).map(({ id }) => id);
   if (missing.length > 0)
     refuse({ code: 'JOINING_SHARE_MISSING', banks: missing }, `no share yet of ${missing.join(', ')}`);
-  const banks = proposal.banks.map((bank) => ({ ...bank, genesisShare: shares.get(bank.id)! }));
+  const banks = proposal.banks.map(({ keyOffer: _, ...bank }) => ({
+    ...bank,
+    genesisShare: shares.get(bank.id)!,
+  }));
+  const { guessing, ...rest } = proposal;
   // Each bank keeps its own keys: that is what the mark is not for.
-  return { ...proposal, rehearsal: false, banks };
+  const body = { ...rest, rehearsal: false, banks };
+  if (!guessing) return body;
+  const { version, budget, allowance } = guessing;
+  return {
+    ...body,
+    guessing: { version, budget, allowance, commitments: keySharingOf(proposal, reveals)!.commitments },
+  };
 }
 
 /**
  * A bank's signature of the manifest that the opened proposal makes.
  * @param own what the bank itself revealed, from its own copy
+ * @param share of the key of tags, where there is one ({@link keySharingOf}): the signature says that the bank has it
  * @throws {@link JoiningError} `JOINING_BANK_UNKNOWN` or `JOINING_SHARE_MISMATCH`: the bank signs with its own share only
  */
 export function signManifest(
@@ -297,10 +317,13 @@ export function signManifest(
   own: Reveal,
   secrets: BankSecrets,
   suite: Suite,
+  share?: Uint8Array,
 ): ManifestSignature {
   const entry = entryOf(body, own.id);
   if (!equalBytes(entry.genesisShare, own.genesisShare))
     refuse({ code: 'JOINING_SHARE_MISMATCH', bank: own.id }, `the share of ${own.id} is not its own`);
+  if (body.guessing && !(share && isShareOf(body.guessing, body.banks.indexOf(entry), share)))
+    tagKeyError({ code: 'TAG_KEY_NOT_OWN', bank: own.id }, `${own.id} has no share of this key of tags`);
   const consortiumId = manifestDigest(body);
   const signature = secrets.use('identity', (key) => suite.identity.sign(key, consortiumId));
   if (!suite.identity.verify(entry.identity, consortiumId, signature))

@@ -6,15 +6,19 @@ import { hash } from '../../crypto/hashes/hash.js';
 import { type BankPublicKeys, type BankSecrets, publicKeys } from '../../crypto/keys/keys.js';
 import type { PostQuantumScheme } from '../../crypto/keys/post-quantum.js';
 import type { Suite } from '../statements/suite.js';
-import { header, hex, postQuantumShape } from './document-shapes.js';
+import { KeyGeneration, type KeySharing } from '../tag-key/generation.js';
+import { MAX_DEALING_LENGTH, tagKeyError } from '../tag-key/messages.js';
+import { keyPredecessor, OFFER_LENGTH } from '../tag-key/offer.js';
+import { nextKeyVersion } from '../tag-key/rules.js';
+import { header, hex, hexUpTo, postQuantumShape } from './document-shapes.js';
 import { propose } from './joining.js';
 import { type BankEntry, genesisCommitment, type Manifest, type ManifestBody } from './manifest.js';
 import { isSameKey, type PostQuantumKey, postQuantumKey, postQuantumKeyCodec } from './post-quantum-keys.js';
 
-/** Why a rotation was refused; `bank` is the one whose request or approval is at fault. */
+/** Why a rotation was refused; `bank` is the one whose request or approval is at fault, null for the request of a refresh. */
 export interface RotationError {
   readonly code: `ROTATION_${'OTHER_MANIFEST' | 'BANK_UNKNOWN' | 'KEY_NOT_NEW' | 'ENDORSEMENT_INVALID' | 'APPROVAL_INVALID'}`;
-  readonly bank: string;
+  readonly bank: string | null;
 }
 
 /** A bank's request for other keys. Anybody can make one without an endorsement, and a thief of the old key one with it. */
@@ -26,9 +30,16 @@ export interface RotationRequest extends BankPublicKeys {
   readonly endorsement: Uint8Array | null;
   /** Where seals are co-signed. */
   readonly postQuantum?: PostQuantumKey | undefined;
+  /** Whether the key of tags is to be a new one, too. */
+  readonly newKey?: boolean | undefined;
 }
 
-/** The two documents of a rotation, as JSON; the third is a founding's signature. */
+/** A rotation in which all banks keep their keys, for new shares of the key of tags. Each bank makes this request itself. */
+export interface RefreshRequest extends Pick<RotationRequest, 'predecessor' | 'newKey'> {
+  readonly id: null;
+}
+
+/** The documents of a rotation, as JSON; the last one is a founding's signature. */
 export const ROTATION_SHAPES = {
   request: v.strictObject({
     ...header('concordat-rotation'),
@@ -41,8 +52,23 @@ export const ROTATION_SHAPES = {
     x25519: hex(32),
     postQuantum: postQuantumShape,
     endorsement: v.nullable(hex(64)),
+    newKey: v.optional(v.boolean()),
   }),
-  approval: v.strictObject({ ...header('concordat-rotation-approval'), proof: hex(80) }),
+  refresh: v.strictObject({
+    ...header('concordat-refresh'),
+    predecessor: hex(32),
+    id: v.null(),
+    newKey: v.boolean(),
+  }),
+  approval: v.strictObject({
+    ...header('concordat-rotation-approval'),
+    proof: hex(80),
+    keyOffer: v.optional(hex(OFFER_LENGTH)),
+  }),
+  dealing: v.strictObject({
+    ...header('concordat-rotation-dealing'),
+    dealing: v.nullable(hexUpTo(MAX_DEALING_LENGTH)),
+  }),
 };
 
 const KEYS = ['bls', 'identity', 'vrf', 'x25519'] as const;
@@ -55,6 +81,7 @@ const fingerprintOf = (request: RotationRequest): Uint8Array =>
     utf8(request.id),
     ...KEYS.map((key) => request[key]),
     ...(request.postQuantum ? [encode(postQuantumKeyCodec, request.postQuantum)] : []),
+    ...(request.newKey ? [utf8('new key')] : []),
   );
 
 /** The request of a bank to go on with `next` in place of `old`, which is null where those are lost. Not checked yet. */
@@ -65,12 +92,14 @@ export function rotationRequest(
   old: BankSecrets | null,
   suite: Suite,
   scheme: PostQuantumScheme | null = null,
+  newKey = false,
 ): RotationRequest {
   const owner = { id, ...publicKeys(suite.bls, next) };
   const request = {
     predecessor: inForce.consortiumId,
     ...owner,
     ...(scheme && { postQuantum: postQuantumKey(owner, next, scheme) }),
+    ...(newKey && { newKey }),
     endorsement: null,
   };
   return {
@@ -94,12 +123,17 @@ export class Rotation {
   /** @throws {@link RotationError}, or a `JoiningError` for a key that no founding would take */
   constructor(
     private readonly inForce: Manifest,
-    readonly request: RotationRequest,
+    readonly request: RotationRequest | RefreshRequest,
     private readonly suite: Suite,
   ) {
-    const { id, endorsement, bls, possession, identity, vrf, x25519, postQuantum } = request;
     if (!equalBytes(request.predecessor, inForce.consortiumId))
-      refuse('ROTATION_OTHER_MANIFEST', id, 'it is not for the manifest in force');
+      refuse('ROTATION_OTHER_MANIFEST', request.id, 'it is not for the manifest in force');
+    if (request.id === null) {
+      this.fingerprint = hash('rotation', request.predecessor, utf8(request.newKey ? 'new key' : 'refresh'));
+      this.banks = inForce.banks;
+      return;
+    }
+    const { id, endorsement, bls, possession, identity, vrf, x25519, postQuantum } = request;
     const old =
       inForce.banks[inForce.indexOf(id)] ?? refuse('ROTATION_BANK_UNKNOWN', id, `no bank is called ${id}`);
     this.fingerprint = fingerprintOf(request);
@@ -115,7 +149,7 @@ export class Rotation {
         ? { ...old, bls, possession, identity, vrf, x25519, ...(postQuantum && { postQuantum }) }
         : bank,
     );
-    propose({ ...inForce.body, banks: this.banks }, suite.bls);
+    propose({ ...inForce.body, banks: this.banks, guessing: undefined }, suite.bls);
   }
 
   /** A bank's approval, a VRF proof of 80 bytes; the bank that asked gives it with its new keys. */
@@ -123,23 +157,53 @@ export class Rotation {
     return secrets.use('vrf', (key) => this.suite.vrf.prove(key, this.fingerprint));
   }
 
+  /** The version that the key of tags will have, where there is one. */
+  get keyVersion(): number {
+    const { body, faults } = this.inForce;
+    return nextKeyVersion(body, { faults, banks: this.banks }, this.request.newKey);
+  }
+
+  /**
+   * How the key of tags is shared anew, or replaced: whoever had a bank's old keys may have its old share.
+   * @param approvals of all banks, in their order, as are the offers: nobody deals for a request that it has not approved
+   * @throws `TagKeyError`, or {@link RotationError} `ROTATION_APPROVAL_INVALID`
+   */
+  generation(approvals: readonly Uint8Array[], offers: readonly Uint8Array[]): KeyGeneration {
+    const { inForce, fingerprint: context, keyVersion: version } = this;
+    const banks = this.#seeded(approvals);
+    return new KeyGeneration(
+      { context, version, faults: inForce.faults, banks, predecessor: keyPredecessor(inForce), offers },
+      this.suite.identity,
+    );
+  }
+
   /**
    * What all banks sign as the next manifest.
    * @param approvals of all banks, in their order
+   * @param sharing what its generation came to, where there is a key of tags
    * @throws {@link RotationError} `ROTATION_APPROVAL_INVALID`
    */
-  successor(approvals: readonly Uint8Array[]): ManifestBody {
-    const banks = this.banks.map((bank, i) => {
+  successor(approvals: readonly Uint8Array[], sharing?: KeySharing): ManifestBody {
+    const body = { ...this.inForce.body, banks: this.#seeded(approvals) };
+    if (!body.guessing) return body;
+    if (!sharing) tagKeyError({ code: 'TAG_KEY_PLAN_INVALID' }, 'the key of tags must be shared anew');
+    return {
+      ...body,
+      guessing: { ...body.guessing, version: this.keyVersion, commitments: sharing.commitments },
+    };
+  }
+
+  #seeded(approvals: readonly Uint8Array[]): BankEntry[] {
+    return this.banks.map((bank, i) => {
       const proof = approvals[i];
       const output = proof && this.suite.vrf.verify(bank.vrf, this.fingerprint, proof);
       if (!output) refuse('ROTATION_APPROVAL_INVALID', bank.id, `${bank.id} has not approved this request`);
       const genesisShare = hash('rotation-share', output);
       return { ...bank, genesisShare, genesisCommitment: genesisCommitment(bank.id, genesisShare) };
     });
-    return { ...this.inForce.body, banks };
   }
 }
 
-function refuse(code: RotationError['code'], bank: string, reason: string): never {
+function refuse(code: RotationError['code'], bank: string | null, reason: string): never {
   throw new ConcordatError<RotationError>({ code, bank }, `rotation refused: ${reason}`);
 }

@@ -54,6 +54,8 @@ export interface ManifestDocument {
   readonly rehearsal: boolean;
   /** On what keys proofs of statistics rest; left out where none are required. */
   readonly proofs?: ProofTermsSummary;
+  /** `version`, `budget`, `allowance` and the hexadecimal `publicKey` of tags; left out where guessing is open. */
+  readonly guessing?: Readonly<Record<string, number | string>>;
   /** The scheme in which executors co-sign seals; left out where they do not. The keys are in `canonical`. */
   readonly postQuantum?: string;
   /** Names of the roles for replicated operations, and of the banks that have each; left out where there are none. */
@@ -106,6 +108,7 @@ export interface SealDocument {
 /** The JSON document of a manifest. */
 export function manifestDocument(manifest: Manifest): ManifestDocument {
   const postQuantum = schemeOf(manifest.banks);
+  const { guessing } = manifest;
   return {
     format: 'concordat-manifest',
     version: 1,
@@ -122,6 +125,14 @@ export function manifestDocument(manifest: Manifest): ManifestDocument {
     parameters: { ...manifest.parameters },
     rehearsal: manifest.rehearsal,
     ...(manifest.proofs && { proofs: proofTermsSummary(manifest.proofs) }),
+    ...(guessing && {
+      guessing: {
+        version: guessing.version,
+        budget: guessing.budget,
+        allowance: guessing.allowance,
+        publicKey: toHex(guessing.commitments[0]!),
+      },
+    }),
     ...(postQuantum && { postQuantum }),
     ...(manifest.body.roles && {
       roles: Object.fromEntries(

@@ -16,6 +16,7 @@ import { type ChainState, genesisChain } from '../consortium/chain.js';
 import { MAX_BANKS, Manifest } from '../consortium/manifest.js';
 import { type Statement, statementDigest } from '../statements/statement.js';
 import type { Suite } from '../statements/suite.js';
+import { keySuccessionFault } from '../tag-key/rules.js';
 import { extendChain, type SealedEpoch } from './sealed-epoch.js';
 
 /** Why a succession was refused. */
@@ -24,6 +25,8 @@ export type SuccessionError =
   | { readonly code: 'SUCCESSION_OTHER_PREDECESSOR' }
   /** One of the two is a rehearsal, and the other is not; `rehearsal` says which of them is. */
   | { readonly code: 'SUCCESSION_REHEARSAL'; readonly rehearsal: 'predecessor' | 'successor' }
+  /** The successor's terms of guessing cannot follow those in force. */
+  | { readonly code: 'SUCCESSION_GUESSING'; readonly reason: string }
   /** The bank, by index in the manifest in force, did not sign it. */
   | { readonly code: 'SUCCESSION_SIGNATURE_INVALID'; readonly bank: number }
   /** Fewer signers than a quorum of the manifest in force. */
@@ -89,10 +92,13 @@ export function assembleSuccession(
 
 /**
  * Refuses a succession between a rehearsal and a consortium whose banks have their own keys: the seals of one would be a part
- * of the other's chain, and be taken for what they are not.
- * @throws {@link SuccessionError} `SUCCESSION_REHEARSAL`
+ * of the other's chain, and be taken for what they are not. Refuses also one that makes guessing open again, or keeps a key of
+ * tags that must go.
+ * @throws {@link SuccessionError} `SUCCESSION_REHEARSAL` or `SUCCESSION_GUESSING`
  */
 export function expectSameKind(inForce: Manifest, successor: Manifest): void {
+  const reason = keySuccessionFault(inForce.body, successor.body);
+  if (reason) refuse({ code: 'SUCCESSION_GUESSING', reason }, reason);
   if (inForce.rehearsal === successor.rehearsal) return;
   const rehearsal = inForce.rehearsal ? 'predecessor' : 'successor';
   refuse(

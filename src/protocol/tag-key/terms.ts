@@ -1,5 +1,5 @@
-import { ristretto255 } from '@noble/curves/ed25519.js';
 import { type Codec, fixed, list, struct, u32 } from '../../crypto/encoding/encoding.js';
+import { builtInRistretto } from '../../crypto/oprf/ristretto-load.js';
 
 /** Who can test a guess of a record: anybody who has its digest, or only whom a quorum answers. */
 export const GUESSING_MODES = ['open', 'quorum'] as const;
@@ -67,15 +67,7 @@ export function guessingTermsFault(terms: GuessingTerms | undefined, faults: num
   if (terms.commitments.length !== tagThreshold(faults))
     return `the key of tags has ${terms.commitments.length} commitments, not 2f + 1`;
   // Neutral, the first would be the key 0, and the last a lower threshold.
-  if (!terms.commitments.every(isElement))
+  if (!terms.commitments.every((each) => builtInRistretto().isElement(each)))
     return 'a commitment of the key of tags is no element, or the neutral one';
   return guessingNumbersFault(terms);
-}
-
-function isElement(bytes: Uint8Array): boolean {
-  try {
-    return !ristretto255.Point.fromBytes(bytes).is0();
-  } catch {
-    return false;
-  }
 }

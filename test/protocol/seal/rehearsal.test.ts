@@ -2,14 +2,9 @@ import { beforeAll, describe, expect, it } from 'vitest';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { Bank } from '../../../src/protocol/bank.js';
 import { genesisChain } from '../../../src/protocol/consortium/chain.js';
-import {
-  joiningKeys,
-  openProposal,
-  type Proposal,
-  propose,
-  revealShare,
-} from '../../../src/protocol/consortium/joining.js';
+import { joiningKeys, openProposal, propose, revealShare } from '../../../src/protocol/consortium/joining.js';
 import { Manifest, type ManifestBody, manifestDigest } from '../../../src/protocol/consortium/manifest.js';
+import type { Proposal } from '../../../src/protocol/consortium/proposal.js';
 import { manifestDocument, readManifest, sealDocument } from '../../../src/protocol/seal/documents.js';
 import { checkSeal } from '../../../src/protocol/seal/seal.js';
 import {

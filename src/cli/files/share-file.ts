@@ -1,0 +1,151 @@
+import { randomBytes } from 'node:crypto';
+import { existsSync, mkdirSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { chacha20poly1305 } from '@noble/ciphers/chacha.js';
+import * as v from 'valibot';
+import { toHex, utf8 } from '../../crypto/encoding/bytes.js';
+import { unlessRefused } from '../../crypto/encoding/error.js';
+import { keyedHash } from '../../crypto/hashes/hash.js';
+import type { BankSecrets } from '../../crypto/keys/keys.js';
+import { header, hex, hexOf } from '../../protocol/consortium/document-shapes.js';
+import { isShareOf } from '../../protocol/tag-key/generation.js';
+import type { KeyHolders } from '../../protocol/tag-key/rules.js';
+import { labelled } from '../../protocol/tag-key/same-logarithm.js';
+import type { GuessingTerms } from '../../protocol/tag-key/terms.js';
+import { inputError, outputError } from '../terminal/cli-error.js';
+import { systemReason } from '../terminal/system-reason.js';
+import { jsonText } from './artifacts.js';
+import { expectGuarded, readJson } from './input.js';
+import { SECRET_FILE, writeNewFiles } from './new-files.js';
+
+const FORMAT = 'concordat-share';
+const shape = v.strictObject({
+  ...header(FORMAT),
+  after: v.nullable(hexOf(16)),
+  salt: hex(32),
+  encrypted: hex(48),
+});
+
+/** The folder of a bank's shares of the key of tags, unless another is named. */
+export const sharesBeside = (keystore: string): string => join(dirname(keystore), 'shares');
+
+/** A file of one bank in a folder. A manifest allows slashes in a name. */
+export const fileOfBank = (folder: string, bank: string, kind: string): string =>
+  join(folder, `${bank.replaceAll(/[%/\\:]/g, encodeURIComponent)}.${kind}.json`);
+
+const sharingName = ({ commitments }: GuessingTerms): string =>
+  toHex(labelled('sharing', ...commitments).subarray(0, 16));
+
+/** Each sharing has a file of its own, so that a new share never takes the place of one that is still needed. */
+export const shareFile = (folder: string, terms: GuessingTerms, bank: string): string =>
+  fileOfBank(folder, bank, `${sharingName(terms)}.share`);
+
+/** The salt makes a key for one file, so the nonce can be zero. */
+const cipherOf = (secrets: BankSecrets, salt: Uint8Array) =>
+  chacha20poly1305(
+    secrets.use('vault', (key) => keyedHash('tag-key', key, utf8('file'), salt)),
+    new Uint8Array(12),
+  );
+
+/** Creates a file, durably and for its owner alone, with 32 bytes encrypted under the bank's vault key. @throws `OUTPUT_FAILED` */
+export function writeSecret(
+  path: string,
+  secret: Uint8Array,
+  secrets: BankSecrets,
+  after: string | null = null,
+): void {
+  const salt = randomBytes(32);
+  const encrypted = toHex(cipherOf(secrets, salt).encrypt(secret));
+  asOutput(dirname(path), () => mkdirSync(dirname(path), { recursive: true, mode: 0o700 }));
+  const text = jsonText({ format: FORMAT, version: 1, after, salt: toHex(salt), encrypted });
+  writeNewFiles([{ path, text, mode: SECRET_FILE }]);
+}
+
+/** What {@link writeSecret} wrote. @throws `INPUT_UNREADABLE`, also where others have access to it */
+export function readSecret(path: string, secrets: BankSecrets): Uint8Array {
+  expectGuarded(dirname(path), 'trusted');
+  expectGuarded(path, 'secret');
+  const parsed = v.safeParse(shape, readJson(path));
+  if (!parsed.success) inputError(path, 'it is damaged, or no file of a share');
+  const cipher = cipherOf(secrets, parsed.output.salt);
+  try {
+    return cipher.decrypt(parsed.output.encrypted);
+  } catch {
+    return inputError(path, 'it was altered, or belongs to another keystore');
+  }
+}
+
+/** Overwrites and removes a file, if it is there. Not reached: snapshots, backups, blocks that a disk has moved. @throws `OUTPUT_FAILED` */
+export function eraseSecret(path: string): void {
+  if (!existsSync(path)) return;
+  asOutput(path, () => {
+    writeFileSync(path, new Uint8Array(statSync(path).size), { flag: 'r+', flush: true });
+    rmSync(path);
+  });
+}
+
+/** Stores a share. @param after the terms in force, where these are to succeed them @throws `OUTPUT_FAILED` */
+export function writeShare(
+  folder: string,
+  terms: GuessingTerms,
+  bank: string,
+  share: Uint8Array,
+  secrets: BankSecrets,
+  after?: GuessingTerms,
+): void {
+  writeSecret(shareFile(folder, terms, bank), share, secrets, after && sharingName(after));
+}
+
+/** A bank's share under a manifest, 32 bytes, checked against its commitments. @throws `INPUT_UNREADABLE` */
+export function readShare(
+  folder: string,
+  { guessing, banks }: Pick<KeyHolders, 'banks'> & { readonly guessing?: GuessingTerms | null | undefined },
+  bank: string,
+  secrets: BankSecrets,
+): Uint8Array {
+  if (!guessing) inputError(folder, 'the manifest has no key of tags');
+  const path = shareFile(folder, guessing, bank);
+  if (!existsSync(path))
+    inputError(
+      path,
+      'the share of the key of tags is not there; if it is lost, `concordat rotate refresh --lost-share` gives another',
+    );
+  const share = readSecret(path, secrets);
+  if (
+    !isShareOf(
+      guessing,
+      banks.findIndex(({ id }) => id === bank),
+      share,
+    )
+  )
+    inputError(path, `it is not the share of ${bank} under this manifest`);
+  return share;
+}
+
+/**
+ * Erases a bank's share under `old`, and its shares of successors that were signed and never came into force: those are shares of
+ * the key too. Safe only once `inForce` is in force; nothing is erased where it has the same sharing.
+ * @throws `OUTPUT_FAILED`
+ */
+export function eraseShare(folder: string, old: GuessingTerms, bank: string, inForce: GuessingTerms): void {
+  const [gone, kept] = [sharingName(old), sharingName(inForce)];
+  if (gone === kept || !existsSync(folder)) return;
+  for (const file of readdirSync(folder)) {
+    const name = /\.([0-9a-f]{32})\.share\.json$/.exec(file)?.[1];
+    const path = join(folder, file);
+    if (name === kept || path !== fileOfBank(folder, bank, `${name}.share`)) continue;
+    const parsed = v.safeParse(
+      shape,
+      unlessRefused(() => readJson(path)),
+    );
+    if (name === gone || (parsed.success && parsed.output.after === gone)) eraseSecret(path);
+  }
+}
+
+function asOutput(path: string, act: () => void): void {
+  try {
+    act();
+  } catch (cause) {
+    outputError(path, systemReason(cause), { cause });
+  }
+}

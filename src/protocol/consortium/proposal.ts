@@ -1,0 +1,92 @@
+import { uint64 } from '../../crypto/encoding/bytes.js';
+import { encode } from '../../crypto/encoding/encoding.js';
+import { hash } from '../../crypto/hashes/hash.js';
+import { identity } from '../../crypto/keys/identity.js';
+import { KeyGeneration, type KeySharing } from '../tag-key/generation.js';
+import { tagKeyError } from '../tag-key/messages.js';
+import { type KeyPredecessor, predecessorCodec } from '../tag-key/offer.js';
+import { labelled } from '../tag-key/same-logarithm.js';
+import { type GuessingLimits, guessingNumbersFault } from '../tag-key/terms.js';
+import { type BankEntry, type ManifestBody, manifestDigest } from './manifest.js';
+
+/** A bank as all may know it before shares of the genesis seed are opened. */
+export interface ProposedBank extends Omit<BankEntry, 'genesisShare'> {
+  /** Where guessing is to take a quorum: what the function `keyOffer` gave. */
+  readonly keyOffer?: Uint8Array | undefined;
+}
+
+/** Terms of guessing before their key is made. */
+export interface ProposedGuessing extends GuessingLimits {
+  /** 1 for a first key; the predecessor's to keep its key, one more for a new one. */
+  readonly version: number;
+  /** Where a manifest with a key of tags is succeeded. */
+  readonly predecessor?: KeyPredecessor | null | undefined;
+}
+
+/** A manifest without shares and signatures: fixed before anybody opens a share, so that nobody chooses by the seed. */
+export interface Proposal extends Omit<ManifestBody, 'banks' | 'rehearsal' | 'guessing'> {
+  /** Present for `guessing: quorum`; then every bank has a `keyOffer`. */
+  readonly guessing?: ProposedGuessing | undefined;
+  /** In order of their ids. */
+  readonly banks: readonly ProposedBank[];
+}
+
+/** A bank's share of the genesis seed, opened for one proposal: the second message. */
+export interface Reveal {
+  /** The bank's name. */
+  readonly id: string;
+  /** {@link proposalDigest}, 32 bytes. */
+  readonly proposal: Uint8Array;
+  /** 32 bytes. */
+  readonly genesisShare: Uint8Array;
+  /** Its dealing of the key of tags, where it is a dealer. */
+  readonly dealing?: Uint8Array | undefined;
+}
+
+/** 32 bytes that name a proposal: over everything in the manifest but shares and signatures. */
+export function proposalDigest({ guessing, ...proposal }: Proposal): Uint8Array {
+  const banks = proposal.banks.map((bank) => ({ ...bank, genesisShare: new Uint8Array(32) }));
+  const digest = hash('proposal', manifestDigest({ ...proposal, rehearsal: false, banks }));
+  if (!guessing) return digest;
+  const { version, budget, allowance, predecessor = null } = guessing;
+  return labelled(
+    'proposal',
+    digest,
+    ...[version, budget, allowance].map(uint64),
+    encode(predecessorCodec, predecessor),
+    ...offersOf(banks),
+  );
+}
+
+/** The making of the key that a proposal plans; null where guessing is open. @throws `TagKeyError` */
+export function generationOf(proposal: Proposal): KeyGeneration | null {
+  const { guessing, faults, banks } = proposal;
+  if (!guessing) {
+    const bank = banks.find(({ keyOffer }) => keyOffer)?.id;
+    if (bank === undefined) return null;
+    tagKeyError(
+      { code: 'TAG_KEY_PLAN_INVALID' },
+      `${bank} wants guessing to take a quorum, and the proposal leaves it open`,
+    );
+  }
+  const fault = guessingNumbersFault(guessing);
+  if (fault) tagKeyError({ code: 'TAG_KEY_PLAN_INVALID' }, fault);
+  const { version, predecessor = null } = guessing;
+  return new KeyGeneration(
+    { context: proposalDigest(proposal), version, predecessor, faults, banks, offers: offersOf(banks) },
+    identity,
+  );
+}
+
+const offersOf = (banks: readonly ProposedBank[]): Uint8Array[] =>
+  banks.map(({ keyOffer }) => keyOffer ?? new Uint8Array());
+
+/**
+ * The sharing of the key of tags that the reveals of all banks make, from which each receives its share; null where guessing is
+ * open. Of two reveals of one bank the first counts.
+ * @throws {@link TagKeyError}
+ */
+export function keySharingOf(proposal: Proposal, reveals: readonly Reveal[]): KeySharing | null {
+  const dealings = proposal.banks.map((bank) => reveals.find(({ id }) => id === bank.id)?.dealing);
+  return generationOf(proposal)?.combine(dealings) ?? null;
+}
