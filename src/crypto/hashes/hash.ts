@@ -103,6 +103,12 @@ export const HASH_DOMAINS = [
   'signer-stamp',
   /** Label and counter: a generator of Pedersen commitments. */
   'generator',
+  /** Keyed with a bank's vault: public key, purpose and inputs, the seed of a batch. Keyed with that: inputs, the key of its blinds. */
+  'tag-blinds',
+  /** One part: blinded elements, their id. Two: consortium and a request for tags or a reply, which is what is signed. */
+  'tag-message',
+  /** What a server of tags has granted: its checksum. */
+  'tag-counts',
   /** A verification key of Groth16. */
   'proof-key',
   /** Keyed with a verifier's secret: its key. Three parts: that, chained over proofs and signals. Two: seed and index of a weight. */

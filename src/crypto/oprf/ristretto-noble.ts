@@ -24,6 +24,12 @@ export const nobleRistretto: Ristretto = {
   multiply: (scalar, element) => times(expectScalar(scalar), decode(element)).toBytes(),
   multiplyBase: (scalar) => times(expectScalar(scalar), Point.BASE).toBytes(),
   add: (a, b) => decode(a).add(decode(b)).toBytes(),
+  shift(elements, scalars, base) {
+    expectTerms(scalars, elements);
+    const point = decode(base);
+    if (scalars.length > 8) point.precompute(4);
+    return scalars.map((scalar, i) => decode(elements[i]!).add(times(scalar, point)).toBytes());
+  },
   sum(scalars, elements) {
     expectTerms(scalars, elements);
     return scalars

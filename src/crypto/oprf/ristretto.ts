@@ -1,7 +1,7 @@
 import { ristretto255 } from '@noble/curves/ed25519.js';
 import { bytesToNumberLE, numberToBytesLE } from '@noble/curves/utils.js';
 import { expectList } from '../encoding/argument.js';
-import { expectAnyBytes, expectBytes } from '../encoding/bytes.js';
+import { expectAnyBytes, expectBytes, fromHex } from '../encoding/bytes.js';
 import { ConcordatError, messageOf } from '../encoding/error.js';
 
 /** Why the group or the function refuses what it is given. */
@@ -26,6 +26,8 @@ export const MAX_ELEMENTS = 0xffff;
 export const Scalars = ristretto255.Point.Fn;
 /** The order of the group, a prime a little above 2^252. */
 export const ORDER: bigint = Scalars.ORDER;
+/** G (RFC 9496 §4). */
+export const GENERATOR = fromHex('e2f2ae0a6abc4e71a884a961c500515f58e30b6aa582dd8db6a65945e08d2d76');
 
 /**
  * The group ristretto255 (RFC 9496). Elements are their 32 bytes; scalars are integers from 0 below {@link ORDER}. The arithmetic
@@ -50,6 +52,8 @@ export interface Ristretto {
   add(a: Uint8Array, b: Uint8Array): Uint8Array;
   /** Σ scalars[i]·elements[i], in a time that depends on the scalars: short for small ones and their negatives. */
   sum(scalars: readonly bigint[], elements: readonly Uint8Array[]): Uint8Array;
+  /** elements[i] + scalars[i]·base for each i, from one table of the base's multiples. The scalars may be secret. */
+  shift(elements: readonly Uint8Array[], scalars: readonly bigint[], base: Uint8Array): Uint8Array[];
 }
 
 /** Returns a scalar that is one, and at least `least`. */

@@ -1,0 +1,105 @@
+import { sha512 } from '@noble/hashes/sha2.js';
+import { expectObject } from '../encoding/argument.js';
+import { eraseBytes, expectBytes, joinBytes, utf8 } from '../encoding/bytes.js';
+import { unlessRefused } from '../encoding/error.js';
+import {
+  decodeScalar,
+  ELEMENT_LENGTH,
+  encodeScalar,
+  expectScalar,
+  type Ristretto,
+  Scalars,
+  unpack,
+} from './ristretto.js';
+import { expectGroup, expectNoIdentity, hashToScalar, inContext, prefixed, twoBytes } from './voprf.js';
+
+/** Bytes of a proof: two scalars. */
+export const PROOF_LENGTH = 64;
+
+/** What one key, or one share, makes of blinded elements. */
+export interface Evaluation {
+  /** key·element for each, 32 bytes each in a row. */
+  readonly evaluated: Uint8Array;
+  /** That all have the logarithm of the public key (RFC 9497 §2.2); 64 bytes. */
+  readonly proof: Uint8Array;
+}
+
+const [SEED, COMPOSITE, CHALLENGE] = [inContext('Seed-'), utf8('Composite'), utf8('Challenge')];
+const NONCE = utf8('concordat/1/oprf-nonce');
+
+/** The weights of ComputeComposites. */
+function weightsOf(publicKey: Uint8Array, blinded: Uint8Array[], evaluated: Uint8Array[]): bigint[] {
+  const seed = prefixed(sha512(joinBytes(prefixed(publicKey, SEED))));
+  return blinded.map((element, i) =>
+    hashToScalar([...seed, twoBytes(i), ...prefixed(element, evaluated[i]!), COMPOSITE]),
+  );
+}
+
+const challengeOf = (...elements: Uint8Array[]): bigint =>
+  hashToScalar([...prefixed(...elements), CHALLENGE]);
+
+/** Key and composite fix the challenge, so no nonce meets two challenges, whatever generator a host has. */
+function derivedNonce(key: bigint, composite: Uint8Array): bigint {
+  const secret = encodeScalar(key);
+  const nonce = hashToScalar([...prefixed(secret, composite), NONCE]);
+  eraseBytes(secret);
+  return nonce;
+}
+
+/** {@link blindEvaluate} with another source of nonces, as the RFC's vectors need. One nonce in two proofs gives the key away. */
+export function evaluateWithNonce(
+  group: Ristretto,
+  key: bigint,
+  blinded: Uint8Array,
+  nonceOf: typeof derivedNonce,
+): Evaluation {
+  const publicKey = expectGroup(group).multiplyBase(expectScalar(key, 1n));
+  const elements = unpack(blinded, 'blinded');
+  const evaluated = elements.map((element) => group.multiply(key, expectNoIdentity(element)));
+  const m = group.sum(weightsOf(publicKey, elements, evaluated), elements);
+  const nonce = nonceOf(key, m);
+  const c = challengeOf(
+    publicKey,
+    m,
+    group.multiply(key, m),
+    group.multiplyBase(nonce),
+    group.multiply(nonce, m),
+  );
+  return {
+    evaluated: joinBytes(evaluated),
+    proof: joinBytes([c, Scalars.create(nonce - c * key)].map(encodeScalar)),
+  };
+}
+
+/**
+ * BlindEvaluate of RFC 9497 §3.3.2 for a batch, with one proof. Deterministic: the nonce is derived from key and batch.
+ * @param key a key, or a share of one
+ * @param blinded 1 to 65,535 elements in a row
+ * @throws `OprfError`; `OPRF_BAD_ELEMENT` for the identity and for what is not canonical
+ */
+export const blindEvaluate = (group: Ristretto, key: bigint, blinded: Uint8Array): Evaluation =>
+  evaluateWithNonce(group, key, blinded, derivedNonce);
+
+/** VerifyProof of RFC 9497 §2.2.2: whether this is what the key of `publicKey` makes of all of `blinded`. False on anything malformed. */
+export function verifyEvaluation(
+  group: Ristretto,
+  publicKey: Uint8Array,
+  blinded: Uint8Array,
+  evaluation: Evaluation,
+): boolean {
+  expectGroup(group);
+  const holds = (): boolean => {
+    const proof = expectBytes(expectObject(evaluation, 'evaluation').proof, PROOF_LENGTH, 'proof');
+    const [c, s] = [
+      decodeScalar(proof.subarray(0, ELEMENT_LENGTH)),
+      decodeScalar(proof.subarray(ELEMENT_LENGTH)),
+    ];
+    const elements = unpack(blinded, 'blinded').map(expectNoIdentity);
+    const evaluated = unpack(expectBytes(evaluation.evaluated, blinded.length, 'evaluated'), 'evaluated');
+    const weights = weightsOf(expectNoIdentity(publicKey), elements, evaluated.map(expectNoIdentity));
+    const [m, z] = [group.sum(weights, elements), group.sum(weights, evaluated)];
+    const t2 = group.add(group.multiplyBase(s), group.multiply(c, publicKey));
+    return c === challengeOf(publicKey, m, z, t2, group.sum([s, c], [m, z]));
+  };
+  return unlessRefused(holds) ?? false;
+}

@@ -1,0 +1,174 @@
+import { equalBytes, joinBytes } from '../../crypto/encoding/bytes.js';
+import { decode, encode, fixed, list, struct, text, u32, varint } from '../../crypto/encoding/encoding.js';
+import { unlessRefused } from '../../crypto/encoding/error.js';
+import { hash } from '../../crypto/hashes/hash.js';
+import { MAX_BANKS, type Manifest } from '../consortium/manifest.js';
+import type { GuessingTerms } from '../tag-key/terms.js';
+import { expectEpoch, taggingError, termsOf } from './party.js';
+
+/** What a server begins with. */
+export type TagCountsSource =
+  /** What it last persisted, under this manifest or an earlier one. Counts of an earlier key begin anew. */
+  | Uint8Array
+  /** It has never served under this key. Said wrongly, this grants all allowances again. */
+  | 'new'
+  /** Its counts are gone: it grants no allowance under this key, and nothing through this epoch, the last it may have served in. */
+  | { readonly lostThrough: number };
+
+/** Batches of each bank that are answered again without charge. */
+export const REMEMBERED = 16;
+/** More than any manifest allows. */
+const ALL = 2 ** 32;
+
+/** A batch, of whose elements the first `paid` were charged. */
+export interface Purchase {
+  readonly batch: Uint8Array;
+  paid: number;
+  /** The highest of the requests for it. */
+  sequence: number;
+}
+
+/** What one bank was granted under one key. */
+export interface Account {
+  readonly name: string;
+  /** Of this epoch's budget. */
+  used: number;
+  /** Of the allowance. */
+  drawn: number;
+  total: number;
+  /** The highest sequence number of a purchase that is forgotten: a request up to it may have been charged. */
+  floor: number;
+  /** The oldest first. */
+  readonly recent: Purchase[];
+}
+
+interface Saved {
+  readonly version: number;
+  readonly publicKey: Uint8Array;
+  readonly consortiumId: Uint8Array;
+  epoch: number;
+  /** The first epoch in which anything is granted. */
+  readonly opens: number;
+  readonly accounts: Account[];
+}
+
+const purchaseCodec = struct<Purchase>({ batch: fixed(32), paid: varint, sequence: varint });
+const accountCodec = struct<Account>({
+  name: text(64),
+  used: varint,
+  drawn: varint,
+  total: varint,
+  floor: varint,
+  recent: list(purchaseCodec, REMEMBERED),
+});
+const savedCodec = struct<Saved>({
+  version: u32,
+  publicKey: fixed(32),
+  consortiumId: fixed(32),
+  epoch: varint,
+  opens: varint,
+  accounts: list(accountCodec, MAX_BANKS),
+});
+
+/** Null for the counts of an earlier key. */
+function restore(bytes: Uint8Array, terms: GuessingTerms): Saved | null {
+  const body = bytes.subarray(32);
+  const isIntact = equalBytes(bytes.subarray(0, 32), hash('tag-counts', body));
+  const saved = isIntact ? unlessRefused(() => decode(savedCodec, body)) : null;
+  if (!saved) return taggingError('TAGGING_COUNTS_UNUSABLE', 'the counts are damaged');
+  if (equalBytes(saved.publicKey, terms.commitments[0]!)) return saved;
+  if (saved.version < terms.version) return null;
+  return taggingError(
+    'TAGGING_COUNTS_UNUSABLE',
+    `the counts are of another key, of version ${saved.version}`,
+  );
+}
+
+/** A server's book of what it has granted. It goes by the key and by banks' names, so that no succession refills it. */
+export class Counts {
+  readonly #terms: GuessingTerms;
+  readonly #saved: Saved;
+
+  constructor(manifest: Manifest, source: TagCountsSource) {
+    this.#terms = termsOf(manifest);
+    const { consortiumId } = manifest;
+    const before = source instanceof Uint8Array ? restore(source, this.#terms) : null;
+    const isLost = !(source instanceof Uint8Array) && source !== 'new';
+    const opens = isLost ? expectEpoch(source?.lostThrough) + 1 : (before?.opens ?? 0);
+    const known = new Map(before?.accounts.map((account) => [account.name, account]));
+    const accounts = manifest.banks.map(
+      ({ id }): Account =>
+        known.get(id) ?? { name: id, used: 0, drawn: opens > 0 ? ALL : 0, total: 0, floor: 0, recent: [] },
+    );
+    // No request of another manifest verifies; and a stolen key must not use up the numbers of the key that replaces it.
+    if (before && !equalBytes(before.consortiumId, consortiumId))
+      for (const account of accounts) {
+        account.floor = 0;
+        for (const purchase of account.recent) purchase.sequence = 0;
+      }
+    const { version, commitments } = this.#terms;
+    this.#saved = {
+      version,
+      publicKey: commitments[0]!,
+      consortiumId,
+      epoch: before?.epoch ?? 0,
+      opens,
+      accounts,
+    };
+  }
+
+  get epoch(): number {
+    return this.#saved.epoch;
+  }
+
+  /** By the banks' indices. */
+  get accounts(): readonly Readonly<Account>[] {
+    return this.#saved.accounts;
+  }
+
+  /** Only a later epoch brings a new budget. */
+  enter(epoch: number): void {
+    if (expectEpoch(epoch) <= this.#saved.epoch) return;
+    this.#saved.epoch = epoch;
+    for (const account of this.#saved.accounts) account.used = 0;
+  }
+
+  /** Evaluations that a bank may still have in this epoch. */
+  left(bank: number): number {
+    if (this.#saved.epoch < this.#saved.opens) return 0;
+    return this.#budgetLeft(bank) + Math.max(0, this.#terms.allowance - this.accounts[bank]!.drawn);
+  }
+
+  /** The purchase of a batch, if it is remembered. */
+  find(bank: number, batch: Uint8Array): Purchase | undefined {
+    return this.accounts[bank]!.recent.find((purchase) => equalBytes(purchase.batch, batch));
+  }
+
+  /** Charges for `count` more elements of a batch, at most what is {@link left}: to the budget first, which lapses. */
+  charge(bank: number, batch: Uint8Array, sequence: number, count: number): Purchase {
+    const account = this.#saved.accounts[bank]!;
+    const ofBudget = Math.min(count, this.#budgetLeft(bank));
+    account.used += ofBudget;
+    account.drawn += count - ofBudget;
+    account.total += count;
+    let purchase = this.find(bank, batch);
+    if (!purchase) {
+      purchase = { batch, paid: 0, sequence };
+      if (account.recent.push(purchase) > REMEMBERED)
+        account.floor = Math.max(account.floor, account.recent.shift()!.sequence);
+    }
+    purchase.paid += count;
+    purchase.sequence = Math.max(purchase.sequence, sequence);
+    return purchase;
+  }
+
+  /** A checksum, and all that is counted. */
+  encode(): Uint8Array {
+    const body = encode(savedCodec, this.#saved);
+    return joinBytes([hash('tag-counts', body), body]);
+  }
+
+  #budgetLeft(bank: number): number {
+    return Math.max(0, this.#terms.budget - this.accounts[bank]!.used);
+  }
+}

@@ -1,0 +1,50 @@
+import type { TagAnswer, TagRefusal } from './messages.js';
+import { MAX_JOBS } from './server.js';
+
+/** Requests that are signed anew at one server's word between two ticks. */
+const CORRECTIONS = 2 * MAX_JOBS;
+
+/** What a client has from one server's own mouth. It governs what is sent to that server only, so a lie harms no other. */
+export class ServerView {
+  /** Whether there is evidence against it. */
+  isFaulty = false;
+  /** Elements of each request that it has not replied to, by the batch's id. */
+  readonly awaited = new Map<string, number>();
+  /** The epoch that it wants in requests, where that is not the client's. */
+  wantedEpoch: number | null = null;
+  #said = { epoch: -1, left: 0 };
+  #sequence = 0;
+  #corrections = 0;
+
+  /** The sequence number of a new request. */
+  next(): number {
+    this.#sequence = Math.min(this.#sequence + 1, Number.MAX_SAFE_INTEGER);
+    return this.#sequence;
+  }
+
+  /** Replies overtake each other; within an epoch what is left only falls. */
+  hear({ epoch, left }: TagAnswer | TagRefusal): void {
+    if (epoch > this.#said.epoch || (epoch === this.#said.epoch && left < this.#said.left))
+      this.#said = { epoch, left };
+  }
+
+  /** Whether it has room for one more request, and says that so many elements are covered beside all that are under way. */
+  covers(elements: number): boolean {
+    const due = [...this.awaited.values()].reduce((sum, each) => sum + each, elements);
+    return this.awaited.size < MAX_JOBS && due <= this.#said.left;
+  }
+
+  /** Takes over the epoch or the sequence number of a refusal for either, and says whether to ask again at once. */
+  correct({ reason, epoch, sequence }: TagRefusal): boolean {
+    if (reason === 'epoch') this.wantedEpoch = epoch;
+    else if (reason === 'stale') this.#sequence = Math.max(this.#sequence, sequence);
+    else return false;
+    return this.#corrections++ < CORRECTIONS;
+  }
+
+  /** Takes what is under way for lost, but for the batches of these ids. */
+  tick(open: ReadonlySet<string | undefined>): void {
+    this.#corrections = 0;
+    for (const id of this.awaited.keys()) if (!open.has(id)) this.awaited.delete(id);
+  }
+}
