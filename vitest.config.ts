@@ -1,3 +1,5 @@
+import { readdirSync, readFileSync } from 'node:fs';
+import { join, sep } from 'node:path';
 import { defineConfig } from 'vitest/config';
 
 const TESTS = ['test/**/*.test.ts'];
@@ -6,24 +8,41 @@ const RUNS = [
   'test/sim/**/*.test.ts',
   'test/cli/**/{check,limits,manifest,readme,reconcile,reconcile-unreadable,reveal-sign,simulate,told,verify}.test.ts',
 ];
+/** In a shared process a replacement comes too late, or stays, by which file happened to run there before. */
+const REPLACING = readdirSync(join(import.meta.dirname, 'test'), { recursive: true, encoding: 'utf8' })
+  .map((name) => `test/${name.replaceAll(sep, '/')}`)
+  .filter((file) => file.endsWith('.test.ts'))
+  .filter((file) =>
+    /\bvi\.(mock|doMock|resetModules|stubGlobal|useFakeTimers)\(/.test(
+      readFileSync(join(import.meta.dirname, file), 'utf8'),
+    ),
+  );
 /** Replace modules, or watch what a module does when it is first loaded: each needs a process of its own. */
 const ALONE = [
-  'test/crypto/**/{bls-load,erasure,secrets,secrets-overwritten,sha256-fallback}.test.ts',
-  'test/node/**/{file-system,transport}.test.ts',
+  ...REPLACING,
+  'test/node/**/file-system.test.ts',
   'test/protocol/attacks/colliding-ids.test.ts',
-  'test/sim/**/{campaign-recovery,campaign-unverified,fallback,statistics-secrecy,suite}.test.ts',
+  'test/sim/**/{campaign-recovery,suite}.test.ts',
 ];
 
 export default defineConfig({
   test: {
     testTimeout: 120_000,
     hookTimeout: 120_000,
+    expect: { poll: { timeout: 60_000 } },
+    setupFiles: ['test/seeded.ts'],
     pool: 'forks',
     maxWorkers: 2,
     projects: [
       {
         extends: true,
-        test: { name: 'shared', include: TESTS, exclude: [...ALONE, ...RUNS], isolate: false },
+        test: {
+          name: 'shared',
+          include: TESTS,
+          exclude: [...ALONE, ...RUNS],
+          isolate: false,
+          setupFiles: ['test/proven-once.ts'],
+        },
       },
       {
         extends: true,
@@ -32,7 +51,7 @@ export default defineConfig({
           include: RUNS,
           exclude: ALONE,
           isolate: false,
-          setupFiles: ['test/sim/remembered.ts'],
+          setupFiles: ['test/proven-once.ts', 'test/sim/remembered.ts'],
         },
       },
       { extends: true, test: { name: 'alone', include: ALONE } },

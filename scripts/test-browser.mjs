@@ -60,7 +60,7 @@ async function testPages() {
   process.env.CHROMIUM = executablePath;
   // Not as vitest.config.ts has it: that is for the tests of `npm test`, and finds those.
   const include = ['test/browser/*.browser.ts'];
-  const times = { testTimeout: PATIENCE, hookTimeout: PATIENCE };
+  const times = { testTimeout: PATIENCE, hookTimeout: PATIENCE, expect: { poll: { timeout: PATIENCE / 2 } } };
   const tests = await startVitest('test', [], { root, watch: false, config: false, include, ...times });
   await tests.close();
 }

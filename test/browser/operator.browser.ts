@@ -47,6 +47,7 @@ afterAll(() => Promise.all([browser?.close(), bank?.close()]));
 
 describe('the operator’s page, in one visit by keyboard', () => {
   it('opens to the token alone', async () => {
+    await page.locator('#token:focus').waitFor();
     await page.keyboard.type('wrong\n');
     await shows('[role=alert]', 'does not take this token');
     expect(await violations()).toEqual([]);

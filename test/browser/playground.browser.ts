@@ -60,7 +60,8 @@ describe('the playground, in one visit by keyboard', () => {
   it('runs an attack in a worker, and stands still for who wants less motion', async () => {
     await page.getByRole('link', { name: 'Equivocation' }).press('Enter');
     await shows('#status', 'All four');
-    expect(page.workers()).toHaveLength(1);
+    // The one that was stopped is given time to end.
+    await expect.poll(() => page.workers().length).toBe(1);
     await shows('#row-concordat', '✔');
     await shows('#row-raft', 'Honest banks disagree');
     expect(await page.inputValue('#position')).toBe('0');

@@ -102,7 +102,7 @@ describe('in a browser the page', () => {
   async function withPage(
     size: { width: number; height: number },
     colorScheme: 'light' | 'dark',
-    act: (page: Page) => Promise<void>,
+    act: (page: Page, complaints: readonly string[]) => Promise<void>,
     { file = 'report.html', init = '' } = {},
   ): Promise<string[]> {
     const page = await browser.newPage({ viewport: size, colorScheme });
@@ -115,7 +115,7 @@ describe('in a browser the page', () => {
       complaints.push(`${request.url()}: ${request.failure()?.errorText}`),
     );
     await page.goto(pathToFileURL(join(directory, file)).href);
-    await act(page);
+    await act(page, complaints);
     await page.close();
     return complaints.filter((text) => !text.endsWith(`/${file}`));
   }
@@ -151,20 +151,19 @@ describe('in a browser the page', () => {
   });
 
   it('is kept by its policy from running a script that is not its own', async () => {
-    const complaints = await withPage({ width: 1280, height: 900 }, 'light', async (page) => {
+    await withPage({ width: 1280, height: 900 }, 'light', async (page, complaints) => {
       await page.evaluate(
         `document.body.append(Object.assign(document.createElement('script'), { textContent: 'window.hacked = true' }))`,
       );
       await page.evaluate(
         `document.body.append(Object.assign(document.createElement('img'), { src: 'https://example.org/x.png' }))`,
       );
-      await page.waitForTimeout(50);
+      await expect
+        .poll(() => complaints.filter((text) => text.includes('Content Security Policy')).length)
+        .toBeGreaterThanOrEqual(2);
+      await expect.poll(() => complaints).toContain('https://example.org/x.png: csp');
       expect(await page.evaluate('window.hacked')).toBeUndefined();
     });
-    expect(
-      complaints.filter((text) => text.includes('Content Security Policy')).length,
-    ).toBeGreaterThanOrEqual(2);
-    expect(complaints).toContain('https://example.org/x.png: csp');
   });
 
   it('does not scroll sideways on a telephone or a desk, light or dark', async () => {

@@ -10,6 +10,8 @@ const LOCK = join(ROOT, 'dist/.building');
 
 /** Builds `dist` unless it is newer than every source. Test files run side by side: one builds, the others wait. */
 export function build(): void {
+  // Without taking the lock, which would come and go in a folder that another test is packing.
+  if (isBuilt() && !existsSync(LOCK)) return;
   mkdirSync(join(ROOT, 'dist'), { recursive: true });
   for (const deadline = Date.now() + 100_000; ; ) {
     try {
@@ -22,7 +24,7 @@ export function build(): void {
     }
   }
   try {
-    if (!existsSync(MAIN) || newestSource() > statSync(MAIN).mtimeMs)
+    if (!isBuilt())
       execFileSync(process.execPath, ['node_modules/typescript/bin/tsc', '-p', 'tsconfig.build.json'], {
         cwd: ROOT,
       });
@@ -30,6 +32,8 @@ export function build(): void {
     rmdirSync(LOCK);
   }
 }
+
+const isBuilt = (): boolean => existsSync(MAIN) && newestSource() <= statSync(MAIN).mtimeMs;
 
 function newestSource(): number {
   const files = readdirSync(join(ROOT, 'src'), { recursive: true, withFileTypes: true }).filter((e) =>

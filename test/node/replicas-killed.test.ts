@@ -53,7 +53,7 @@ describe.skipIf(!isInstalled)('replicas that are killed while operations flow', 
     'lose nothing that a bank was told of, and do nothing twice: %s',
     { timeout: 120_000 + 10_000 * KILLS },
     async (engine) => {
-      const random = new Random(Date.now());
+      const random = new Random(engine);
       const submitted: string[] = [];
       const done = new Set<string>();
       const failures: string[] = [];

@@ -53,7 +53,8 @@ export interface Complaint {
 /** What the compiler says of these files and all that they import. */
 export function typeErrors(project: Installed, files: readonly string[], { options }: Consumer): Complaint[] {
   const typeRoots = [`${project.directory}/node_modules/@types`];
-  const program = ts.createProgram(files, { ...options, typeRoots });
+  // The compiler's own library is read, and not checked itself.
+  const program = ts.createProgram(files, { ...options, typeRoots, skipDefaultLibCheck: true });
   return ts.getPreEmitDiagnostics(program).map(({ file, start, messageText }) => ({
     file: file?.fileName ?? '',
     line: file && start !== undefined ? file.getLineAndCharacterOfPosition(start).line + 1 : 0,

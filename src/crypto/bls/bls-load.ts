@@ -6,6 +6,9 @@ import { failedSelfTest } from './bls-self-test.js';
 /** A `string`, not a literal: a bundler for the browser must neither resolve nor include the native package. */
 const nativePackage: string = ['@chainsafe', 'blst'].join('/');
 
+/** Libraries that have passed the self-test: it is run once in a process. */
+const passed = new WeakSet<BlstModule>();
+
 const fallBack = (fallback: string): Bls => ({ ...nobleBls, fallback });
 
 /**
@@ -25,6 +28,7 @@ export async function loadBls(prefer: 'noble' | 'blst' = 'blst'): Promise<Bls> {
   } catch (error) {
     return fallBack(`blst does not load: ${error instanceof Error ? error.message : String(error)}`);
   }
-  const failed = failedSelfTest(blst);
+  const failed = passed.has(blst) ? null : failedSelfTest(blst);
+  if (failed === null) passed.add(blst);
   return failed === null ? blstBls(blst) : fallBack(`blst fails its self-test: ${failed}`);
 }

@@ -18,9 +18,20 @@ describe('a command that is computing', () => {
     ['SIGINT', 130],
     ['SIGTERM', 143],
   ] as const)('is stopped by %s at once, says that it wrote nothing, and has not', async (signal, code) => {
+    // The signal comes when the command's thread first tells of its progress.
+    const sender = `process.on('worker', (thread) => thread.once('message', () => process.kill(process.pid, '${signal}')))`;
     const child = spawn(
       process.execPath,
-      [join(ROOT, 'dist/cli/main.js'), 'simulate', '--banks', '100', '--report', 'report.html'],
+      [
+        '--import',
+        `data:text/javascript,${sender}`,
+        join(ROOT, 'dist/cli/main.js'),
+        'simulate',
+        '--banks',
+        '100',
+        '--report',
+        'report.html',
+      ],
       { cwd, stdio: ['ignore', 'pipe', 'pipe'] },
     );
     const written = { stdout: '', stderr: '' };
@@ -28,7 +39,6 @@ describe('a command that is computing', () => {
       child[name].on('data', (chunk) => {
         written[name] += chunk;
       });
-    setTimeout(() => child.kill(signal), 2000);
     const ended = await new Promise((done) => child.on('close', (...end) => done(end)));
     expect([ended, written]).toEqual([
       [code, null],

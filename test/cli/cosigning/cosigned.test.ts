@@ -49,14 +49,15 @@ async function must(line: string) {
 
 beforeAll(async () => {
   vi.stubEnv('CONCORDAT_PASSWORD', PASSWORD);
-  await world.configure();
+  // All four are to sign: nothing goes on without one that is late.
+  await world.configure({ epochs: { gatherMs: 600_000 } });
   const fields = { k: { type: 'integer' }, v: { type: 'string' } };
   world.write('schema.json', { name: 'x', version: 1, absence: 'abstain', key: ['k'], fields });
   for (const [i, bank] of BANKS.entries()) {
     world.secret(`${bank}.keystore.json`, KEYS[i]!.keystore);
     await must(`keygen --keystore ${bank}.keystore.json --post-quantum ${NAME}`);
   }
-  await must(`manifest --schema schema.json --delta 400 ${all('pub')}`);
+  await must(`manifest --schema schema.json --delta 5000 ${all('pub')}`);
   // Bank a by the commands; the others without opening their keystores again.
   const { proposal } = readOneOf(world.at('manifest.proposal.json'), ['proposal']);
   const reveals = BANKS.map((bank, i) =>

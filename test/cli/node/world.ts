@@ -1,6 +1,4 @@
-import { once } from 'node:events';
 import { chmodSync, existsSync, mkdirSync } from 'node:fs';
-import { type AddressInfo, createServer } from 'node:net';
 import { pino } from 'pino';
 import { vi } from 'vitest';
 import { mistakeLine } from '../../../src/cli/service/config.js';
@@ -24,12 +22,13 @@ import type { Manifest } from '../../../src/protocol/consortium/manifest.js';
 import { DEFAULT_PARAMETERS } from '../../../src/protocol/consortium/parameters.js';
 import { manifestDocument } from '../../../src/protocol/seal/documents.js';
 import { defaultSuite } from '../../../src/protocol/statements/default-suite.js';
+import { Random } from '../../../src/sim/network/random.js';
+import { reservePort } from '../../ports.js';
 import { Folder } from '../folder.js';
 
 export const BANKS = ['a', 'b', 'c', 'd'];
 export const PASSWORD = 'correct horse battery';
 export const suite = defaultSuite(await loadBls());
-const random = (length: number) => crypto.getRandomValues(new Uint8Array(length));
 const SCHEMA = defineSchema({
   name: 'x',
   version: 1,
@@ -38,7 +37,10 @@ const SCHEMA = defineSchema({
   fields: { k: { type: 'integer' }, v: { type: 'string' } },
 });
 
-export function newKeys(id: string) {
+/** The same for the same name and occasion: keys decide who leads. */
+export function newKeys(id: string, occasion = 'rotation') {
+  const source = new Random(`${occasion}/${id}`);
+  const random = (length: number) => source.bytes(length);
   const mnemonic = generateMnemonic(random(32));
   const secrets = deriveSecrets(mnemonic);
   const keystore = createBankKeystore(mnemonic, suite.bls, { password: PASSWORD, random, cost: 10 });
@@ -48,7 +50,7 @@ export function newKeys(id: string) {
 export function founded(keys: readonly ReturnType<typeof newKeys>[], schema = SCHEMA): Manifest {
   const banks = keys.map(({ published }) => published);
   const proposal = propose(
-    { name: 'x', faults: 1, schema, parameters: { ...DEFAULT_PARAMETERS, delta: 400 }, banks },
+    { name: 'x', faults: 1, schema, parameters: { ...DEFAULT_PARAMETERS, delta: 1000 }, banks },
     suite.bls,
   );
   const shares = keys.map(({ published, secrets }) => revealShare(proposal, published, suite.bls, secrets));
@@ -60,15 +62,11 @@ export function founded(keys: readonly ReturnType<typeof newKeys>[], schema = SC
   );
 }
 
-export const KEYS = BANKS.map(newKeys);
+export const KEYS = BANKS.map((id) => newKeys(id, 'founding'));
 export const MANIFEST = founded(KEYS);
 
 export async function freeAddresses(count: number): Promise<string[]> {
-  const servers = Array.from({ length: count }, () => createServer().listen(0, '127.0.0.1'));
-  await Promise.all(servers.map((server) => once(server, 'listening')));
-  const addresses = servers.map((server) => `127.0.0.1:${(server.address() as AddressInfo).port}`);
-  await Promise.all(servers.map((server) => once(server.close(), 'close')));
-  return addresses;
+  return Promise.all(Array.from({ length: count }, async () => `127.0.0.1:${await reservePort()}`));
 }
 
 export const until = (holds: () => unknown) => vi.waitUntil(holds, { timeout: 60_000, interval: 20 });

@@ -1,10 +1,9 @@
 import { execFileSync } from 'node:child_process';
-import { once } from 'node:events';
 import { chownSync, existsSync, readdirSync } from 'node:fs';
-import { type AddressInfo, createServer } from 'node:net';
 import { join } from 'node:path';
 import pg from 'pg';
 import { Folder } from '../../cli/folder.js';
+import { reservePort } from '../../ports.js';
 
 const DEBIAN = '/usr/lib/postgresql';
 /** The folder of PostgreSQL's programs, if this machine has them. */
@@ -43,10 +42,7 @@ export async function startPostgres() {
     '--no-locale',
     '--no-sync',
   );
-  const probe = createServer().listen(0, '127.0.0.1');
-  await once(probe, 'listening');
-  const { port } = probe.address() as AddressInfo;
-  await once(probe.close(), 'close');
+  const port = await reservePort();
   run(
     'pg_ctl',
     '-l',

@@ -23,6 +23,7 @@ import {
 } from '../../../src/sim/campaign/scenarios/campaign-scenario.js';
 import { Network } from '../../../src/sim/network/network.js';
 import { Random } from '../../../src/sim/network/random.js';
+import { sweep } from '../../sweep.js';
 import { calm } from './calm-scenario.js';
 
 const seeds = (from: number, to: number): number[] =>
@@ -75,7 +76,10 @@ describe('agreement alone', () => {
   const campaign = new EngineCampaign();
 
   it('holds, whatever f banks do, and ends once everything has healed', () => {
-    const runs = seeds(1, 1800).map((seed) => ({ seed, ...campaign.run(drawEngineScenario(seed)) }));
+    const runs = seeds(1, sweep(300, 1800)).map((seed) => ({
+      seed,
+      ...campaign.run(drawEngineScenario(seed)),
+    }));
     expect(runs.filter(({ violations }) => violations.length > 0)).toEqual([]);
     expect(share(runs, ({ views }) => views > 1)).toBeGreaterThan(0.2);
     expect(share(runs, ({ crashes }) => crashes > 0)).toBeGreaterThan(0.2);
@@ -98,10 +102,9 @@ describe('agreement alone', () => {
   };
 
   it.each(['twins', 'liar', 'lying-twins'] as const)('is broken by f + 1 banks that are %s', (strategy) => {
-    const broken = seeds(1, 60).filter((seed) =>
-      campaign.run(overrun(seed, strategy)).violations.some((each) => guaranteeOf(each) === 'agreement'),
-    );
-    expect(broken.length).toBeGreaterThan(0);
+    const isBroken = (seed: number) =>
+      campaign.run(overrun(seed, strategy)).violations.some((each) => guaranteeOf(each) === 'agreement');
+    expect(seeds(1, 60).some(isBroken)).toBe(true);
   });
 
   it('does not end when f + 1 banks say nothing', () => {

@@ -1,0 +1,29 @@
+import { createSocket } from 'node:dgram';
+import { once } from 'node:events';
+import { createServer } from 'node:net';
+
+/** Below the ports that systems hand out by themselves, and above those of the harness. */
+const [FIRST, END] = [30_000, 32_768];
+let next = FIRST;
+
+/**
+ * A TCP port of loopback for a server that starts later, or again. The UDP port of the same number is held until this process
+ * ends, which keeps the tests of other processes off it.
+ */
+export async function reservePort(): Promise<number> {
+  while (next < END) {
+    const port = next++;
+    const claim = createSocket('udp4').unref();
+    try {
+      await once(claim.bind(port, '127.0.0.1'), 'listening');
+      const probe = createServer().listen(port, '127.0.0.1');
+      await once(probe, 'listening');
+      await once(probe.close(), 'close');
+      return port;
+    } catch (error) {
+      claim.close();
+      if ((error as NodeJS.ErrnoException).code !== 'EADDRINUSE') throw error;
+    }
+  }
+  throw new Error(`no free port from ${FIRST} to ${END}`);
+}
