@@ -7,6 +7,7 @@ import type { SimulatedDecision, SimulatedVoter } from '../../sim/decisions/simu
 import { label } from '../summary/summary.js';
 import { counted } from '../terminal/amount.js';
 import type { Paint } from '../terminal/paint.js';
+import { REHEARSAL_FACT } from '../terminal/say.js';
 
 const MEANINGS: Readonly<Record<DecisionOutcome, string>> = {
   approved: 'certified and final',
@@ -16,7 +17,6 @@ const MEANINGS: Readonly<Record<DecisionOutcome, string>> = {
   timeout: 'no quorum confirmed its vote in time',
   pending: 'no honest bank has voted',
 };
-const REHEARSAL = 'one process made the keys of all banks: it proves nothing to others';
 
 /** Votes and proofs are as one honest bank has them; each outcome is the bank's own. */
 const perBank = ({ result, results }: SimulatedDecision, banks: readonly SimulatedVoter[]) =>
@@ -101,7 +101,7 @@ export function decisionLines(
   }
   for (const violation of violations) facts.push(['Violated', violation]);
   if (!result.certificate) facts.push(['Next', 'nothing is final; one more --votes makes another attempt']);
-  facts.push(['Rehearsal', REHEARSAL]);
+  facts.push(REHEARSAL_FACT);
   if (out !== undefined) facts.push(['Written', `decision.json and manifest.json in ${out}`]);
   const told = `${result.outcome}: ${MEANINGS[result.outcome]}`;
   if (violations.length > 0) return page(paint.red('✘ a guarantee was violated'), facts, paint);
@@ -125,7 +125,7 @@ export function verifiedDecisionLines(
   for (const [i, { bank, reason }] of signers.entries())
     facts.push([i === 0 ? 'Signed by' : '', reason ? `${bank}: ${reason}` : bank]);
   facts.push(['Evidence', faulty.map((bank) => `${bank} changed its vote`).join('; ') || 'none']);
-  if (decision.rehearsal) facts.push(['Rehearsal', REHEARSAL]);
+  if (decision.rehearsal) facts.push(REHEARSAL_FACT);
   const told = outcome
     ? `the certificate is valid: ${outcome} in attempt ${decision.attempt}`
     : 'the evidence is valid; no outcome is certified';

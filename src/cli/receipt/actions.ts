@@ -19,6 +19,7 @@ import { readJson } from '../files/input.js';
 import { expectFile, expectNoInput, writeFile } from '../files/output.js';
 import { usageError } from '../terminal/cli-error.js';
 import { printable } from '../terminal/printable.js';
+import { REHEARSAL_FACT } from '../terminal/say.js';
 import { readResult, readSignatures, SIGNERS_FILE, signersBeside, TREE_FILE } from './result-files.js';
 
 /** Options of `concordat receipt`. */
@@ -119,8 +120,7 @@ export function toldReceipt(
       'Overrides',
       `made ${verified.absentByOverride} of this epoch’s keys absent; this may be one`,
     ]);
-  if (verified.rehearsal)
-    facts.unshift(['Rehearsal', 'one process made the keys of all banks: it proves nothing to others']);
+  if (verified.rehearsal) facts.unshift(REHEARSAL_FACT);
   const told = claim.state === 'present' ? { ...claim, row: Object.fromEntries(cells) } : claim;
   return {
     json: { valid: true, ...verified, key, claim: told },

@@ -1,12 +1,12 @@
 import { dirname, join, resolve } from 'node:path';
 import * as v from 'valibot';
-import { fromHex, toHex } from '../../crypto/encoding/bytes.js';
+import { toHex } from '../../crypto/encoding/bytes.js';
 import { parseCsv } from '../../data/dialects/csv.js';
 import type { TreeOpening } from '../../data/outcome/result-tree.js';
 import type { Field } from '../../data/schema/field.js';
 import type { Schema } from '../../data/schema/schema.js';
 import type { Value } from '../../data/schema/value.js';
-import { hexOf } from '../../protocol/consortium/document-shapes.js';
+import { hex } from '../../protocol/consortium/document-shapes.js';
 import { MAX_BANKS, type Manifest } from '../../protocol/consortium/manifest.js';
 import type { RootSignature } from '../../protocol/receipts/cose.js';
 import type { SealedResult } from '../../protocol/receipts/issuer.js';
@@ -24,11 +24,6 @@ export const SIGNERS_FILE = 'signers.json';
 export const signersBeside = (folder: string): string => `${resolve(folder)}.${SIGNERS_FILE}`;
 
 type Rows = SealedResult['rows'];
-const bytesOf = (length: number) =>
-  v.pipe(
-    hexOf(length),
-    v.transform((text) => fromHex(text)),
-  );
 const note = v.union([v.picklist(['undecided', 'empty']), v.array(v.number())]);
 /** What the text of a cell leaves open: why it is empty, or where in its value "<U+" stands for itself. */
 type Note = v.InferOutput<typeof note>;
@@ -37,14 +32,14 @@ const whole = v.pipe(v.number(), v.safeInteger(), v.minValue(0));
 const treeShape = v.strictObject({
   format: v.literal('concordat-tree'),
   version: v.literal(1),
-  secret: bytesOf(32),
-  idKey: bytesOf(16),
-  statisticsRoot: bytesOf(32),
-  undecided: v.array(v.strictObject({ id: bytesOf(8), unvouched: v.boolean() })),
+  secret: hex(32),
+  idKey: hex(16),
+  statisticsRoot: hex(32),
+  undecided: v.array(v.strictObject({ id: hex(8), unvouched: v.boolean() })),
   overridden: v.exactOptional(v.strictObject({ rows: v.array(v.tuple([whole, whole])), absent: whole })),
   incomplete: v.exactOptional(whole),
   /** Of the keys, in the order of the table's lines. */
-  witnesses: v.exactOptional(v.array(bytesOf(32))),
+  witnesses: v.exactOptional(v.array(hex(32))),
   neutralised: v.boolean(),
   cells: v.array(v.tuple([v.number(), v.number(), note])),
 });
@@ -52,7 +47,7 @@ const signersShape = v.strictObject({
   format: v.literal('concordat-root-signatures'),
   version: v.literal(1),
   signatures: v.pipe(
-    v.array(v.strictObject({ bank: v.string(), signature: bytesOf(64) })),
+    v.array(v.strictObject({ bank: v.string(), signature: hex(64) })),
     v.maxLength(MAX_BANKS),
   ),
 });

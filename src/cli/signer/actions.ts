@@ -18,7 +18,7 @@ import { readJson } from '../files/input.js';
 import { expectNew, SECRET_FILE, writeNewFiles } from '../files/new-files.js';
 import { readPassword } from '../files/secret-input.js';
 import { failureLine, inputError, usageError } from '../terminal/cli-error.js';
-import { printable } from '../terminal/printable.js';
+import { say } from '../terminal/say.js';
 import { STOP_SIGNALS } from '../terminal/signals.js';
 
 const FORMAT = 'concordat-wrapped-keys';
@@ -41,8 +41,6 @@ interface RunFlags extends KeyFlags {
   readonly services?: string;
   readonly keepEpochs: number;
 }
-
-const say = (line: string): void => void process.stdout.write(`${printable(line)}\n`);
 
 /** `concordat signer enrol`. */
 export async function enrol(flags: KeyFlags): Promise<void> {

@@ -9,7 +9,7 @@ import { mistakeLine } from '../service/config.js';
 import { loadLinks } from '../service/engine.js';
 import { inspect } from '../service/inspect.js';
 import { usageError } from '../terminal/cli-error.js';
-import { printable } from '../terminal/printable.js';
+import { say } from '../terminal/say.js';
 import { STOP_SIGNALS } from '../terminal/signals.js';
 import { Bout } from './bout.js';
 
@@ -41,8 +41,6 @@ const triggerSchema = v.pipe(
     }),
   ]),
 );
-
-const say = (line: string): void => void process.stdout.write(`${printable(line)}\n`);
 
 /** `concordat spar`. The exit code is 1 when the others did not hold, or sealed no epoch against it. */
 export async function spar(strategies: readonly string[], flags: SparFlags): Promise<void> {

@@ -3,6 +3,7 @@ import type { Manifest } from '../../protocol/consortium/manifest.js';
 import type { VerifiedAudit } from '../../replication/operations/audit-export.js';
 import { grouped } from '../terminal/amount.js';
 import type { Paint } from '../terminal/paint.js';
+import { REHEARSAL_FACT } from '../terminal/say.js';
 import { label } from './summary.js';
 
 /** What `concordat verify --json` prints of an audit log. */
@@ -51,8 +52,7 @@ export function auditLines(audit: ReturnType<typeof auditFacts>, paint: Paint): 
     ['Follows', audit.whole ? 'nothing: it begins with the first record' : audit.previous],
     ['Head', audit.head],
   ];
-  if (audit.rehearsal)
-    facts.unshift(['Rehearsal', 'one process made the keys of all banks: it proves nothing to others']);
+  if (audit.rehearsal) facts.unshift(REHEARSAL_FACT);
   const verdict =
     reservations.length === 0
       ? paint.green('✔ the audit log is valid')

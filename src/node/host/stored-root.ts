@@ -1,8 +1,7 @@
-import { decode } from '../../crypto/encoding/encoding.js';
 import type { BankSecrets } from '../../crypto/keys/keys.js';
 import type { Manifest } from '../../protocol/consortium/manifest.js';
 import { signRoot } from '../../protocol/receipts/cose.js';
-import { sealedEpochCodec } from '../../protocol/seal/sealed-epoch.js';
+import { sealAtHead } from '../../protocol/seal/sealed-epoch.js';
 import type { Suite } from '../../protocol/statements/suite.js';
 import type { Node } from './node.js';
 import { signerError } from './signer.js';
@@ -22,9 +21,8 @@ export async function signStoredRoot(
   }: { manifest: Manifest; index: number; secrets: BankSecrets; suite: Suite },
   epoch: number,
 ): Promise<Uint8Array> {
-  const [sealed] = (await node.history(epoch)) ?? [];
-  const seal = sealed && decode(sealedEpochCodec(manifest.size), sealed).seal;
-  const signed = seal?.header.epoch === epoch && signRoot(manifest, seal, index, secrets, suite);
+  const seal = sealAtHead(await node.history(epoch), epoch, manifest.size);
+  const signed = seal && signRoot(manifest, seal, index, secrets, suite);
   if (signed) return signed.signature;
   throw signerError(
     { code: 'SIGNER_REFUSED', what: 'root' },

@@ -1,11 +1,10 @@
 import { Worker } from 'node:worker_threads';
-import { decode } from '../../crypto/encoding/encoding.js';
 import { ConcordatError } from '../../crypto/encoding/error.js';
 import type { BankSecrets } from '../../crypto/keys/keys.js';
 import { postQuantumSeed } from '../../crypto/keys/post-quantum.js';
 import type { Manifest } from '../../protocol/consortium/manifest.js';
 import { cosignedDigest } from '../../protocol/seal/cosignatures.js';
-import { sealedEpochCodec } from '../../protocol/seal/sealed-epoch.js';
+import { sealAtHead } from '../../protocol/seal/sealed-epoch.js';
 import { locateScheme } from './schemes.js';
 
 /** One signature, and the thread ends with all that it knew. None that is faulty leaves it: such a one can give the key away. */
@@ -45,9 +44,8 @@ export class Cosigner {
       );
     const own = manifest.banks[manifest.indexOf(this.bank)]?.postQuantum;
     if (!own) throw failure('the manifest has no post-quantum key of this bank');
-    const [sealed] = (await this.history(epoch)) ?? [];
-    const seal = sealed && decode(sealedEpochCodec(manifest.size), sealed).seal;
-    if (seal?.header.epoch !== epoch) throw failure('the store has no seal of it');
+    const seal = sealAtHead(await this.history(epoch), epoch, manifest.size);
+    if (!seal) throw failure('the store has no seal of it');
     if (this.#isClosed || this.#thread)
       throw failure(this.#isClosed ? 'it was stopped' : 'another is being made');
     const task = {

@@ -3,19 +3,25 @@ import * as v from 'valibot';
 import { fromHex } from '../../crypto/encoding/bytes.js';
 import { POST_QUANTUM_NAMES, POST_QUANTUM_SIZES } from '../../crypto/keys/post-quantum.js';
 
-/** One spelling for each value, so that two files are equal when what they say is. */
+/** So many bytes, read from {@link hexOf}. */
 export const hex = (bytes: number) =>
   v.pipe(
-    v.string(),
-    v.regex(new RegExp(`^[0-9a-f]{${2 * bytes}}$`), `is not ${bytes} bytes in lower-case hexadecimal`),
+    hexOf(bytes),
     v.transform((text) => fromHex(text)),
   );
 
-/** Lower-case hexadecimal of so many bytes. */
+/** Lower-case hexadecimal of so many bytes: one spelling for each value, so that two files are equal when what they say is. */
 export const hexOf = (least: number, most = least): v.GenericSchema<string> =>
   v.pipe(
     v.string(),
-    v.check((text) => text.length >= 2 * least && text.length <= 2 * most && /^([0-9a-f]{2})*$/.test(text)),
+    v.check(
+      (text) =>
+        text.length >= 2 * least &&
+        text.length <= 2 * most &&
+        text.length % 2 === 0 &&
+        !/[^0-9a-f]/.test(text),
+      `is not ${least === most ? least : `${least} to ${most}`} bytes in lower-case hexadecimal`,
+    ),
   );
 
 /** What begins each document. */

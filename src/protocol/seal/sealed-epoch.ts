@@ -1,5 +1,5 @@
 import { equalBytes } from '../../crypto/encoding/bytes.js';
-import { type Codec, struct } from '../../crypto/encoding/encoding.js';
+import { type Codec, decode, struct } from '../../crypto/encoding/encoding.js';
 import { ConcordatError } from '../../crypto/encoding/error.js';
 import { type ChainState, nextChain } from '../consortium/chain.js';
 import type { Manifest } from '../consortium/manifest.js';
@@ -89,4 +89,13 @@ export function extendChain(context: ChainContext, sealed: SealedEpoch): ChainSt
   const { header } = seal;
   const output = openingOutput(context, header.slot.view, header.opening);
   return output ? chainAfter(chain, sealed, output) : refuse('opening');
+}
+
+/**
+ * The seal with which a page of a bank's own history begins, if it is that of this epoch; else null. It is not verified again.
+ * @throws `EncodingError`
+ */
+export function sealAtHead(page: readonly Uint8Array[] | null, epoch: number, banks: number): Seal | null {
+  const seal = page?.[0] && decode(sealedEpochCodec(banks), page[0]).seal;
+  return seal?.header.epoch === epoch ? seal : null;
 }

@@ -8,8 +8,8 @@ import {
   type EngineOptions,
   type EngineStatus,
   MAX_MESSAGE,
-  MAX_PAYLOAD,
 } from '../engine/engine.js';
+import { expectPayload, misused } from '../engine/misuse.js';
 import { type Certified, isAbout, lastOf, MAX_BLOCK, sizeOf } from './block.js';
 import { CatchUp } from './catch-up.js';
 import { Chain } from './chain.js';
@@ -159,8 +159,7 @@ export class Linear implements Engine {
         this.#views.complain();
         return;
       case 'propose':
-        if (input.payload.length === 0 || input.payload.length > MAX_PAYLOAD)
-          misused(input, 'a payload has 1 byte to 1 MiB');
+        expectPayload(input.payload);
         if (this.status.accepts) this.#queue.push(input.payload);
         return;
       case 'waiting':
@@ -364,11 +363,4 @@ function read<T extends object>(codec: Codec<T>, encoded: Uint8Array): T | strin
     if (!isConcordatError(error)) throw error;
     return error.code;
   }
-}
-
-function misused({ type }: EngineInput, reason: string): never {
-  throw new ConcordatError<EngineError>(
-    { code: 'ENGINE_MISUSED', input: type, reason },
-    `the linear engine cannot take this "${type}": ${reason}`,
-  );
 }

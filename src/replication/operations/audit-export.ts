@@ -3,6 +3,7 @@ import { concatBytes, equalBytes, fromHex, toHex, utf8 } from '../../crypto/enco
 import { decode, encode, u53 } from '../../crypto/encoding/encoding.js';
 import { ConcordatError } from '../../crypto/encoding/error.js';
 import { hash } from '../../crypto/hashes/hash.js';
+import { hexOf } from '../../protocol/consortium/document-shapes.js';
 import type { Authenticator } from '../engine/authenticator.js';
 import type { Checkpoint } from '../engine/engine.js';
 import { anchorCodec, anchorOf, checkpointOf } from '../state/anchor.js';
@@ -68,10 +69,7 @@ export interface AuditChecks {
 }
 
 const ALL = Number.MAX_SAFE_INTEGER;
-const hex = v.pipe(
-  v.string(),
-  v.check((text) => text.length % 2 === 0 && !/[^0-9a-f]/.test(text)),
-);
+const hex = hexOf(0, ALL);
 const documentSchema = v.strictObject({
   format: v.literal('concordat-audit'),
   version: v.literal(1),

@@ -1,15 +1,14 @@
 import { equalOrAbsent } from '../../crypto/encoding/bytes.js';
 import { decode } from '../../crypto/encoding/encoding.js';
-import { ConcordatError, unlessRefused } from '../../crypto/encoding/error.js';
+import { unlessRefused } from '../../crypto/encoding/error.js';
 import {
   type Engine,
   type EngineEffects,
-  type EngineError,
   type EngineInput,
   type EngineStatus,
   MAX_MESSAGE,
-  MAX_PAYLOAD,
 } from '../engine/engine.js';
+import { expectPayload, misused } from '../engine/misuse.js';
 import { Checkpoints } from './checkpoints.js';
 import type { Context } from './context.js';
 import { messageCodec, type PbftMessage } from './messages.js';
@@ -88,8 +87,7 @@ export class Pbft implements Engine {
         else this.#timers.expired(input.id);
         return;
       case 'propose':
-        if (input.payload.length === 0 || input.payload.length > MAX_PAYLOAD)
-          misused(input, `a payload has 1 to ${MAX_PAYLOAD} bytes`);
+        expectPayload(input.payload);
         this.#ordering.propose(input.payload);
         return;
       case 'waiting':
@@ -218,10 +216,3 @@ export class Pbft implements Engine {
 }
 
 const offerOf = (payload: Uint8Array): Offer => ({ digest: digestOf(payload), payload });
-
-function misused({ type }: EngineInput, reason: string): never {
-  throw new ConcordatError<EngineError>(
-    { code: 'ENGINE_MISUSED', input: type, reason },
-    `"${type}" cannot come now: ${reason}`,
-  );
-}

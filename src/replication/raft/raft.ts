@@ -1,16 +1,16 @@
 import { decode, encode } from '../../crypto/encoding/encoding.js';
 import { ConcordatError, isConcordatError } from '../../crypto/encoding/error.js';
 import { Outbox } from '../../protocol/wire/outbox.js';
-import {
-  type Engine,
-  type EngineEffects,
-  type EngineError,
-  type EngineInput,
-  type EngineOptions,
-  type EngineOutput,
-  type EngineStatus,
-  MAX_PAYLOAD,
+import type {
+  Engine,
+  EngineEffects,
+  EngineError,
+  EngineInput,
+  EngineOptions,
+  EngineOutput,
+  EngineStatus,
 } from '../engine/engine.js';
+import { expectPayload } from '../engine/misuse.js';
 import { Delivery } from './delivery.js';
 import { Disk } from './disk.js';
 import { type LeaderMessage, takeFromLeader } from './follower.js';
@@ -163,8 +163,7 @@ export class Raft implements Engine {
   }
 
   #propose(payload: Uint8Array): void {
-    if (payload.length === 0 || payload.length > MAX_PAYLOAD)
-      refuse({ code: 'ENGINE_MISUSED', input: 'propose', reason: `${payload.length} bytes of payload` });
+    expectPayload(payload);
     if (!this.status.accepts) return;
     this.#append(payload);
     this.#outbox.output({ type: 'phase', index: this.#disk.log.last.index, phase: 'proposed' });

@@ -1,0 +1,10 @@
+import { printable } from './printable.js';
+
+/** Writes one line to standard output, whoever chose its words. */
+export const say = (line: string): void => void process.stdout.write(`${printable(line)}\n`);
+
+/** The fact that stands with whatever was verified under the manifest of a rehearsal. */
+export const REHEARSAL_FACT: [string, string] = [
+  'Rehearsal',
+  'one process made the keys of all banks: it proves nothing to others',
+];
