@@ -268,6 +268,11 @@ export async function intruders(stage, options) {
       counted.some((line) => line.includes(`"${reasons[member.index]}"`)),
       `the metrics of ${member.id} name no intruder`,
     );
+    const total = counted.reduce((sum, line) => sum + Number(line.split(' ')[1]), 0);
+    stage.expect(
+      member.index !== 3 || total >= 1000,
+      `of 1,000 connections ${total} are counted: is net.core.somaxconn below that?`,
+    );
     const areWhole = member
       .said('epoch sealed')
       .every(({ state, inputs }) => state === 'complete' && inputs.length === 4);

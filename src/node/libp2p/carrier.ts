@@ -4,7 +4,14 @@ import { yamux } from '@chainsafe/libp2p-yamux';
 import { tcp } from '@libp2p/tcp';
 import { type Multiaddr, multiaddr } from '@multiformats/multiaddr';
 import { createLibp2p, type Libp2p, type Libp2pOptions } from 'libp2p';
-import { type Address, addressText, type Caller, type OpenCarrier, type Pipe } from '../links/carrier.js';
+import {
+  type Address,
+  addressText,
+  BACKLOG,
+  type Caller,
+  type OpenCarrier,
+  type Pipe,
+} from '../links/carrier.js';
 
 type Connection = Awaited<ReturnType<Libp2p['dial']>>;
 type Socket = Parameters<ReturnType<NonNullable<Libp2pOptions['connectionProtector']>>['protect']>[0] & {
@@ -30,7 +37,9 @@ export const openLibp2p: OpenCarrier = async (listen, knock) => {
   const node = await createLibp2p({
     start: false,
     addresses: { listen: [own.toString()] },
-    transports: [tcp({ inboundSocketInactivityTimeout: 0, outboundSocketInactivityTimeout: 0 })],
+    transports: [
+      tcp({ backlog: BACKLOG, inboundSocketInactivityTimeout: 0, outboundSocketInactivityTimeout: 0 }),
+    ],
     connectionEncrypters: [noise()],
     streamMuxers: [boundedYamux],
     connectionMonitor: { enabled: false },

@@ -1,6 +1,12 @@
 import { isIPv6 } from 'node:net';
 import { badOption } from './link-error.js';
 
+/**
+ * Connections that the system may hold until the node takes them; it grants no more than its own bound. What comes beyond is
+ * dropped there, a bank's call like any other, and is in no count of ours. Node's default is 511.
+ */
+export const BACKLOG = 4096;
+
 export interface Address {
   readonly host: string;
   readonly port: number;

@@ -3,6 +3,7 @@ import { once } from 'node:events';
 import type { AddressInfo, Socket } from 'node:net';
 import { connect, createSecureContext, createServer, type TLSSocket } from 'node:tls';
 import type { Caller, OpenCarrier, Pipe } from './carrier.js';
+import { BACKLOG } from './carrier.js';
 import { freshCertificate, rawKey } from './certificate.js';
 import type { LinkOptions, PeerTransport } from './contract.js';
 import { linkTransport } from './link-transport.js';
@@ -52,7 +53,7 @@ export const openTls: OpenCarrier = async (listen, knock) => {
     });
   });
   server.on('tlsClientError', (_, socket) => socket.destroy());
-  await once(server.listen(listen), 'listening');
+  await once(server.listen({ ...listen, backlog: BACKLOG }), 'listening');
   // A connection that could not be accepted, for want of descriptors perhaps; the port stays open.
   server.on('error', () => knock({ host: 'unknown', port: 0 }, () => {}).left());
   const { address: host, port } = server.address() as AddressInfo;
