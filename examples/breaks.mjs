@@ -3,25 +3,15 @@
 //   node examples/breaks.mjs [FOLDER]
 //   npx concordat breaks verify --config FOLDER/north/node.json
 //
-// A rehearsal: one process has all keys. To spare 150 starts of a command it calls what stands behind `concordat breaks`
-// and `concordat node`, which is no public interface; it leaves each bank's folder as those do.
+// A rehearsal: one process has all keys. It leaves each bank's folder as `concordat node` and `concordat breaks` do.
 import { generateKeyPairSync, randomBytes, sign } from 'node:crypto';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { bls } from 'concordat/crypto';
 import { Dataset, defineSchema, reconcileOutcome } from 'concordat/data';
-import {
-  Bank,
-  defaultSuite,
-  manifestDocument,
-  nextRegister,
-  sealDocument,
-  signRegister,
-} from 'concordat/protocol';
-import { createConsortium, Random } from 'concordat/sim';
-import { Ledger } from '../dist/cli/ledger/ledger.js';
-import { ledgerFiles } from '../dist/cli/ledger/sightings.js';
-import { memoisedSuite } from '../dist/sim/report/suite.js';
+import { Bank, defaultSuite, manifestDocument, nextRegister, signRegister } from 'concordat/protocol';
+import { openLedger } from 'concordat/report';
+import { createConsortium, memoisedSuite, Random } from 'concordat/sim';
 
 const out = process.argv[2] ?? 'out-breaks';
 mkdirSync(out);
@@ -68,7 +58,7 @@ function person(folder, name, may) {
 
 const NAMES = [['nora', 'nils'], ['sara', 'sven'], ['emma', 'erik'], []];
 const right = (i) => ({ payment: `P-${100 + i}`, amount: `${250 + 17 * i}.00`, payee: `Customer ${i}` });
-const banks = ids.map((id, index) => {
+async function openBank(id, index) {
   const home = join(out, id);
   const config = {
     bank: id,
@@ -92,7 +82,7 @@ const banks = ids.map((id, index) => {
     index,
     book,
     core: new Bank({ manifest, index, secrets: secrets[index], suite }),
-    ledger: new Ledger({
+    ledger: await openLedger({
       bank: id,
       results: join(home, 'results'),
       ledger: join(home, 'ledger'),
@@ -102,7 +92,8 @@ const banks = ids.map((id, index) => {
     pen: (message) => suite.identity.sign(secrets[index].identity, message),
     team: NAMES[index].map((name, i) => person(home, name, [i === 0 ? 'propose' : 'approve'])),
   };
-});
+}
+const banks = await Promise.all(ids.map(openBank));
 const [north, south, east] = banks;
 
 /** One epoch on a network that loses nothing, so that no timer is needed. */
@@ -112,7 +103,7 @@ async function runEpoch() {
     {
       type: 'start',
       dataset: Dataset.fromObjects(schema, bank.book),
-      registers: bank.ledger.registers.offered(console.error),
+      registers: bank.ledger.offered(console.error),
     },
   ]);
   for (const [bank, input] of queue) {
@@ -125,10 +116,10 @@ async function runEpoch() {
           { type: 'reconciled', epoch: event.epoch, outcome: reconcileOutcome(event.request) },
         ]);
       else if (event.type === 'sealed')
-        write(join(bank.ledger.options.results, String(event.epoch).padStart(6, '0')), [
-          ['seal.json', sealDocument(manifest, event.seal)],
-          ...ledgerFiles(manifest, bank.id, event),
-        ]);
+        write(
+          join(out, bank.id, 'results', String(event.epoch).padStart(6, '0')),
+          bank.ledger.filesOf(event),
+        );
   }
   for (const { ledger } of banks) await ledger.refresh();
 }
@@ -147,18 +138,18 @@ function workOff(bank, i, reason) {
 
 function promise(bank, i, due) {
   const file = bank.ledger.promise(breakOf(bank, i).id, due, bank.pen);
-  for (const { ledger } of banks) ledger.adopt(JSON.parse(readFileSync(file, 'utf8')));
+  for (const { ledger } of banks) ledger.adopt(readFileSync(file, 'utf8'));
 }
 
 function edition(signers, change) {
-  const last = north.ledger.registers.last();
+  const last = north.ledger.lastRegister();
   let register = nextRegister(manifest, last, {
     ...change,
     until: north.ledger.epoch + 2,
     salt: randomBytes(32),
   });
   for (const { index, pen } of signers) register = signRegister(manifest, last, register, index, pen);
-  for (const { ledger } of signers) ledger.registers.offer(register);
+  for (const { ledger } of signers) ledger.offer(register);
 }
 
 for (let epoch = 0; epoch < 10; epoch++) {
@@ -167,7 +158,10 @@ for (let epoch = 0; epoch < 10; epoch++) {
   console.log(`epoch ${epoch}: ${left.length} left, P-139 is ${breakOf(north, 39).status}`);
   for (const bank of [north, south, east]) {
     if (epoch === 0) {
-      bank.ledger.act({ type: 'policy', people: bank.team.map(({ entry }) => entry) }, bank.pen);
+      bank.ledger.setPolicy(
+        bank.team.map(({ entry }) => entry),
+        bank.pen,
+      );
       // East promises one that it will not come to in time.
       promise(bank, bank === east ? 38 : 6 + bank.index, 3);
     }
@@ -184,6 +178,6 @@ for (let epoch = 0; epoch < 10; epoch++) {
 
 for (const { bank, due, verdict, why } of north.ledger.promises())
   console.log(`${bank} promised for epoch ${due}: ${verdict}; ${why}`);
-for (const { epoch, text } of north.ledger.overrideEvents())
+for (const { epoch, text } of north.ledger.verify().overrides)
   console.log(`overrides in epoch ${epoch}: ${text}`);
 console.log(`check it all: npx concordat breaks verify --config ${join(out, 'north/node.json')}`);

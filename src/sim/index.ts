@@ -79,7 +79,7 @@ export type {
   StatisticsReport,
   SuspicionReport,
 } from './report/report.js';
-export type { Work } from './report/suite.js';
+export { memoisedSuite, type Work } from './report/suite.js';
 export type { Flow, Timeline } from './report/timeline.js';
 export type {
   Distance,

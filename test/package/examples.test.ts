@@ -124,6 +124,13 @@ describe('the examples', () => {
     expect(printed.match(/ honest /g)?.length).toBe(5);
   });
 
+  it('import nothing but what the package exports', () => {
+    const files = readdirSync(join(ROOT, 'examples'), { recursive: true, encoding: 'utf8' });
+    expect(
+      files.filter((name) => name.endsWith('.mjs') && /\.\.\/(dist|src)\//.test(textOf(`examples/${name}`))),
+    ).toEqual([]);
+  });
+
   it('are each named in the README', () => {
     const programs = readdirSync(join(ROOT, 'examples')).filter(
       (name) => !['exports', 'failed-banks', 'statements'].includes(name), // data, which programs and guides read

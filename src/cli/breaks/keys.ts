@@ -2,8 +2,9 @@ import { createPrivateKey, createPublicKey, type KeyObject, sign } from 'node:cr
 import { ownIndex } from '../../node/host/own-keys.js';
 import { type OpeningFlags, openKeystore } from '../files/bank-files.js';
 import { expectGuarded, readInput } from '../files/input.js';
+import type { Pen } from '../ledger/contract.js';
 import type { Ledger } from '../ledger/ledger.js';
-import { type Pen, refused } from '../ledger/statements.js';
+import { refused } from '../ledger/statements.js';
 import { inputError, usageError } from '../terminal/cli-error.js';
 
 /** The public part of a person's key, as a policy has it. */

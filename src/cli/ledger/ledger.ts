@@ -10,21 +10,20 @@ import type { Manifest } from '../../protocol/consortium/manifest.js';
 import { readSeal } from '../../protocol/seal/documents.js';
 import { checkSeal } from '../../protocol/seal/seal.js';
 import { chainAfter } from '../../protocol/seal/sealed-epoch.js';
-import type { Suite } from '../../protocol/statements/suite.js';
 import { jsonText } from '../files/artifacts.js';
 import { compareKeyText, URGENCY } from '../files/breaks-csv.js';
 import { writeNewFiles } from '../files/new-files.js';
 import { failureLine } from '../terminal/cli-error.js';
+import type { LedgerOptions, Pen } from './contract.js';
 import { epochFolders, pathsIn, readShaped, shaped } from './folders.js';
 import { WorkJournal } from './journal.js';
 import { type FiledEpoch, judgePledge, type Ruling } from './promises.js';
-import { type Places, Registers } from './registers.js';
+import { Registers } from './registers.js';
 import { digestOf, hex32, type Sighting, sightingsShape } from './sightings.js';
 import {
   type Act,
   actShape,
   expectSigned,
-  type Pen,
   type Pledge,
   pledgeShape,
   refused,
@@ -32,14 +31,6 @@ import {
   signedShape,
   signedText,
 } from './statements.js';
-
-/** Whose ledger it is. */
-export interface LedgerOptions extends Places {
-  readonly bank: string;
-  readonly suite: Suite;
-  /** The manifest in force in an epoch. */
-  readonly manifestAt: (epoch: number) => Manifest;
-}
 
 /** In the order in which they are listed. `cleared`: the books agree again. */
 export const STATUSES = ['open', 'proposed', 'overridden', 'resolved', 'cleared'] as const;

@@ -2,6 +2,7 @@ import * as v from 'valibot';
 import { fromHex, toHex, utf8 } from '../../crypto/encoding/bytes.js';
 import { ConcordatError } from '../../crypto/encoding/error.js';
 import type { Suite } from '../../protocol/statements/suite.js';
+import type { Pen } from './contract.js';
 import { hex32, whole } from './sightings.js';
 
 /** A statement does not hold, or is against the policy. */
@@ -60,9 +61,6 @@ export type SignedText = v.InferOutput<typeof signedShape>;
 
 /** With it a statement is no digest of 32 bytes, which is what the protocol signs. */
 export const PREFIX = 'concordat/1/ledger-of-breaks/statement\n';
-
-/** Ed25519 with somebody's key. */
-export type Pen = (message: Uint8Array) => Uint8Array;
 
 export function signedText(statement: object, pen: Pen): SignedText {
   const text = JSON.stringify(statement);

@@ -14,6 +14,7 @@ export { countingSuite, methodsOf, type Work } from '../../protocol/statements/c
 /**
  * A suite whose pure verifications are computed once for all simulated banks: each is a function of its arguments, so
  * the tenth bank to check a certificate would compute what the first did. Every bank's count still goes up.
+ * It forgets nothing, so it is for rehearsals and not for a node.
  */
 export function memoisedSuite(suite: Suite): Suite {
   const known = new Map<string, unknown>();
