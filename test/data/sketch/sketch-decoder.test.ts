@@ -8,6 +8,7 @@ import { ITEM_LANES, type SketchKey, TAG_LANES } from '../../../src/data/sketch/
 import { SketchItems } from '../../../src/data/sketch/sketch-items.js';
 import { Cursors } from '../../../src/data/sketch/sketch-mapping.js';
 import { encodeSymbols, MAX_SKETCH_SYMBOLS, Symbols } from '../../../src/data/sketch/sketch-symbols.js';
+import { sweep } from '../../sweep.js';
 import { decodeAll, exchange, failureOf } from './sketch-decoder-fixture.js';
 import { digest, hexes, itemsOf, key, record, records, sketch } from './sketch-fixture.js';
 
@@ -138,7 +139,7 @@ describe('the estimate', () => {
       [1_000, 20],
       [10_000, 2],
     ] as const) {
-      for (let view = 0; view < trials; view++) {
+      for (let view = 0; view < sweep(trials / 5, trials); view++) {
         const under = key(view);
         const remote = sketch(under, records(0, differences >> 1));
         const local = sketch(under, records(differences >> 1, differences));

@@ -52,7 +52,9 @@ export async function decode(file: SourceFile, { path, query: chosen, memoryMiB 
       }
       // A stream that fails ends like one that is complete.
       if (read !== total)
-        throw new Error(`the query broke off after ${read} of ${total} rows; run it in DuckDB to see why`);
+        throw new Error(
+          `the query broke off after ${read} of ${total} rows; run it in DuckDB to see why, and if it ends well there, raise "memoryMiB"`,
+        );
       return [];
     },
   };
