@@ -12,6 +12,7 @@ export const SUBJECTS = {
   slices: async () => (await import('./slices.js')).measureSlices(),
   signatures: async () => (await import('./signatures.js')).measureSignatures(),
   hashes: async () => (await import('./hashes.js')).measureHashes(),
+  oprf: async () => (await import('./oprf.js')).measureOprf(),
   proofs: async () => (await import('./proofs.js')).measureProofs(),
 } as const satisfies Record<string, Subject>;
 

@@ -131,6 +131,23 @@ export * as keys from './keys/keys-exports.js';
  */
 export * as merkle from './merkle/merkle.js';
 /**
+ * The verifiable oblivious pseudorandom function of RFC 9497, ristretto255-SHA512, under a key that is shared.
+ *
+ * @example
+ * ```ts
+ * import { oprf } from 'concordat/crypto';
+ *
+ * const group = await oprf.loadRistretto();
+ * const commitments = [5n, 3n].map((each) => group.multiplyBase(each)); // of 5 + 3x; in earnest, nobody knows them
+ * const batch = { inputs: new Uint8Array(32), seed: crypto.getRandomValues(new Uint8Array(32)) };
+ * const blinded = oprf.blind(group, batch);
+ * const shares = [8n, 11n].map((share, holder) => ({ holder, ...oprf.blindEvaluate(group, share, blinded) }));
+ * const { witnesses } = oprf.combine(group, commitments, batch, blinded, shares);
+ * console.log(witnesses.join() === oprf.witnessOf(group, 5n, batch.inputs).join()); // true
+ * ```
+ */
+export * as oprf from './oprf/oprf-exports.js';
+/**
  * Proofs in zero knowledge that a commitment hides the statistics of committed rows: all but the prover, which is in `concordat/zk`.
  *
  * @example

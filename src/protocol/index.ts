@@ -265,6 +265,22 @@ export {
   guessesBought,
   tagThreshold,
 } from './tag-key/terms.js';
+export { TagClient, type TagClientOptions, type TagStatus } from './tags/client.js';
+export type { TagCountsSource } from './tags/counts.js';
+export type { TagEffect } from './tags/effects.js';
+export { type TagFault, verifyTagEvidence } from './tags/evidence.js';
+export { runTagJob, type TagJob, type TagJobResult } from './tags/jobs.js';
+export {
+  isTagRequest,
+  MAX_TAG_MESSAGE,
+  TAG_BATCH,
+  TAG_REFUSALS,
+  type TagRefusalReason,
+  tagCost,
+} from './tags/messages.js';
+export type { TaggingError, TagParty } from './tags/party.js';
+export { type TagMeter, TagServer, type TagServerOptions } from './tags/server.js';
+export { type ProvenTag, verifyTagTranscript } from './tags/transcript.js';
 export type {
   CertificateMessage,
   ProposalNotice,

@@ -14,6 +14,8 @@ export interface FieldModule {
   readonly memory: { readonly buffer: ArrayBuffer };
   /** a·b/R with R = 2^261 (Montgomery 1985). It is below ab/R + p: below 2p for operands below 8p, since R > 64p. */
   readonly mul: Operation;
+  /** As `mul` of a number with itself. */
+  readonly square: (result: number, a: number) => void;
   /** a + b. */
   readonly add: Operation;
   /** a − b + 2p, for b below 2p. */
@@ -37,17 +39,30 @@ const carry = (): Code => set(SUM, shift(get(SUM), i64(LIMB_BITS)));
 export const limbsOf = (value: bigint): number[] =>
   PLACES.map((i) => Number(BigInt.asUintN(LIMB_BITS, value >> BigInt(LIMB_BITS * i))));
 
+/** The limbs of a modulus, those just below 2^29 made negative: of 2^255 − 19 only two are left that are not 0. */
+function sparseLimbs(p: bigint): number[] {
+  let borrowed = 0;
+  return limbsOf(p).map((limb) => {
+    const value = limb + borrowed;
+    borrowed = value > MASK - 256 ? 1 : 0;
+    return value - borrowed * (MASK + 1);
+  });
+}
+
 /** Column by column; to each of the lower ones the multiple of p is added that clears it. */
-function product(p: readonly number[]): Code {
+function product(p: readonly number[], isSquare: boolean): Code {
   // Newton's iteration for 1/p modulo 2^32: each step doubles the bits that are right.
   let inverse = 1;
   for (let step = 0; step < 5; step++) inverse = Math.imul(inverse, 2 - Math.imul(p[0]!, inverse));
-  const code = PLACES.flatMap((i) => [set(A + i, load(FIRST, i)), set(B + i, load(SECOND, i))]);
+  // In a square each product of two different limbs comes twice: it is taken once, with one of them doubled.
+  const second = (i: number) => (isSquare ? plus(get(A + i), get(A + i)) : load(SECOND, i));
+  const code = PLACES.flatMap((i) => [set(A + i, load(FIRST, i)), set(B + i, second(i))]);
   for (let column = 0; column < 2 * LIMBS; column++) {
     for (const i of PLACES.filter((i) => i <= column && column - i < LIMBS)) {
-      code.push(gather(times(get(A + i), get(B + column - i))));
+      if (!isSquare || 2 * i < column) code.push(gather(times(get(A + i), get(B + column - i))));
+      else if (2 * i === column) code.push(gather(times(get(A + i), get(A + i))));
       if (i === column) code.push(set(M + i, low(times(get(SUM), i64(-inverse & MASK)))));
-      code.push(gather(times(get(M + i), i64(p[column - i]!))));
+      if (p[column - i] !== 0) code.push(gather(times(get(M + i), i64(p[column - i]!))));
     }
     if (column >= LIMBS) code.push(store(column - LIMBS));
     code.push(carry());
@@ -78,11 +93,18 @@ export function fieldModule(p: bigint, pages = 1): FieldModule {
   const twice = limbsOf(2n * p);
   const bodies = {
     choose: choice(),
-    mul: product(limbsOf(p)),
+    mul: product(sparseLimbs(p), false),
+    square: product(sparseLimbs(p), true),
     add: byLimb((i) => plus(load(FIRST, i), load(SECOND, i))),
     sub: byLimb((i) => plus(minus(load(FIRST, i), load(SECOND, i)), i64(twice[i]!))),
   };
-  const locals = [[1 + 3 * LIMBS, I64]] as const;
-  const functions = Object.entries(bodies).map(([name, body]) => ({ name, parameters: 3, locals, body }));
+  // One to spare, which stands in the place of the address that a square lacks.
+  const locals = [[2 + 3 * LIMBS, I64]] as const;
+  const functions = Object.entries(bodies).map(([name, body]) => ({
+    name,
+    parameters: name === 'square' ? 2 : 3,
+    locals,
+    body,
+  }));
   return instantiate(functions, pages, []) as FieldModule;
 }

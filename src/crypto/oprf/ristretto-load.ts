@@ -8,9 +8,25 @@ import {
   type Ristretto,
 } from './ristretto.js';
 import { nobleRistretto } from './ristretto-noble.js';
+import { wasmRistretto } from './ristretto-wasm.js';
 
-/** The fastest backend that needs no package and no waiting. */
-export const builtInRistretto = (): Ristretto => nobleRistretto;
+function wasmOrNoble(): Ristretto {
+  try {
+    const group = wasmRistretto();
+    if (passesSelfTest(group)) return group;
+  } catch {
+    // No WebAssembly, or a page whose policy forbids it.
+  }
+  return nobleRistretto;
+}
+
+let loaded: Ristretto | undefined;
+
+/** The fastest backend that needs no package and no waiting: the library's WebAssembly where it passes a self-test, else noble. */
+export function builtInRistretto(): Ristretto {
+  loaded ??= wasmOrNoble();
+  return loaded;
+}
 
 /** As much of libsodium as is used. */
 export interface SodiumModule {
@@ -44,7 +60,7 @@ function sodiumRistretto(sodium: SodiumModule): Ristretto {
   };
 }
 
-function agreesWithNoble(group: Ristretto): boolean {
+function passesSelfTest(group: Ristretto): boolean {
   const uniform = Uint8Array.from({ length: 64 }, (_, i) => 255 - i);
   const probe = (of: Ristretto) => of.multiply(ORDER / 7n, of.fromUniform(uniform));
   return equalBytes(probe(group), probe(nobleRistretto));
@@ -56,7 +72,7 @@ export async function sodiumOrBuiltIn(load: () => Promise<{ default: SodiumModul
     const sodium = (await load()).default;
     await sodium.ready;
     const group = sodiumRistretto(sodium);
-    return agreesWithNoble(group)
+    return passesSelfTest(group)
       ? group
       : { ...builtInRistretto(), fallback: 'libsodium fails its self-test' };
   } catch (error) {

@@ -37,7 +37,7 @@ export const GENERATOR = fromHex('e2f2ae0a6abc4e71a884a961c500515f58e30b6aa582dd
  */
 export interface Ristretto {
   /** Which backend this is. */
-  readonly name: 'noble' | 'sodium';
+  readonly name: 'noble' | 'wasm' | 'sodium';
   /** Why libsodium is not used, where it was tried. */
   readonly fallback?: string;
   /** Whether this is the canonical encoding of an element other than the identity: RFC 9497's DeserializeElement. Never throws. */
