@@ -18,12 +18,24 @@ import { bankFiles, maxKdfCostOption, type OpeningFlags, openKeystore } from '..
 import { expectNew, PUBLIC_FILE, SECRET_FILE, writeNewFiles } from '../files/new-files.js';
 import { expectName, newKeystore, showMnemonic } from '../files/new-keys.js';
 import { PASSWORD_HELP } from '../files/secret-input.js';
+import { sharesBeside } from '../files/share-file.js';
 import { label } from '../summary/summary.js';
+import { KeyFolder } from '../tag-key/key-folder.js';
+import {
+  foundingGuessingOption,
+  type GuessingFlags,
+  lostShareOption,
+  sharesOption,
+  succeedsOption,
+  wantedKey,
+} from '../tag-key/options.js';
 import { usageError } from '../terminal/cli-error.js';
 import { oneOf, wholeNumber } from '../terminal/options.js';
 import { paintFor } from '../terminal/paint.js';
 
-interface KeygenFlags extends OpeningFlags {
+interface KeygenFlags extends OpeningFlags, GuessingFlags {
+  readonly shares?: string;
+  readonly lostShare?: boolean;
   readonly id?: string;
   readonly words?: string;
   readonly mnemonicFile?: string;
@@ -52,6 +64,8 @@ that the banks send one another:
          *.reveal.json *.signature.json
 A round that was broken off after step 3, and another consortium, need new
 public-key files of all banks: make one with --keystore.
+With --guessing quorum in steps 1 and 2 the same steps make the key of tags:
+see docs/guides/tag-key.md.
 
 The keystore has the format of EIP-2335. A new mnemonic is shown once, on the
 terminal, and nowhere when there is none: then the keystore is the only copy.
@@ -71,6 +85,10 @@ export function addKeygen(program: Command): void {
       'also a key to co-sign seals: ml-dsa-65 or slh-dsa-128s, the same at all banks',
       oneOf(POST_QUANTUM_NAMES),
     )
+    .addOption(foundingGuessingOption())
+    .addOption(succeedsOption())
+    .addOption(sharesOption())
+    .addOption(lostShareOption())
     .option('--out <file>', 'the keystore (default: <id>.keystore.json)')
     .option('--password-file <file>', 'the password is in this file')
     .option(
@@ -96,11 +114,17 @@ async function run(flags: KeygenFlags): Promise<void> {
   const files = bankFiles(keystore);
   expectNew(files.keys);
   const bls = await loadBls();
+  const wanted = wantedKey(flags, bls);
+  if (flags.lostShare && !wanted?.predecessor)
+    usageError('--lost-share goes with --succeeds, of a manifest that has a key of tags');
+  if (flags.shares !== undefined && !wanted) usageError('--shares goes with --guessing quorum');
   const scheme = flags.postQuantum && (await loadPostQuantum(flags.postQuantum));
   const made = flags.keystore === undefined ? await newKeystore(files.keystore, flags, bls) : null;
   const secrets = made?.secrets ?? (await openKeystore(files.keystore, flags, bls));
 
-  const keys = keysDocument(publicOf(bls, secrets, id, scheme));
+  const shares = new KeyFolder(flags.shares ?? sharesBeside(keystore), id, secrets);
+  const offer = wanted && { keyOffer: shares.offer(wanted.predecessor, flags.lostShare) };
+  const keys = keysDocument({ ...publicOf(bls, secrets, id, scheme), ...offer });
   // What is published is read as the others will read it, before anything of it is written.
   readJoiningDocument(keys);
   writeNewFiles([

@@ -1,3 +1,4 @@
+import { dirname } from 'node:path';
 import type { Command } from 'commander';
 import type { Bls } from '../../crypto/bls/bls.js';
 import { loadBls } from '../../crypto/bls/bls-load.js';
@@ -36,6 +37,14 @@ import { ceremonyKeys } from '../files/proof-keys.js';
 import { consortiumLines } from '../summary/consortium-lines.js';
 import { expectKnownBanks } from '../summary/known-banks.js';
 import { label } from '../summary/summary.js';
+import { complaining } from '../tag-key/complaint.js';
+import {
+  foundingGuessingOption,
+  type GuessingTermsFlags,
+  newKeyOption,
+  proposedGuessing,
+  succeedsOption,
+} from '../tag-key/options.js';
 import { usageError } from '../terminal/cli-error.js';
 import {
   openingsOption,
@@ -48,7 +57,7 @@ import {
 import { paintFor } from '../terminal/paint.js';
 import { progressOn } from '../terminal/progress.js';
 
-interface ManifestFlags {
+interface ManifestFlags extends GuessingTermsFlags {
   readonly schema?: string;
   readonly faults?: number;
   readonly name?: string;
@@ -101,6 +110,19 @@ export function addManifest(program: Command): void {
       `with proofs: differing keys beyond which an epoch has no totals (default: ${DEFAULT_PROOF_LIMITS.maxRows})`,
       wholeNumber(1, MAX_PROVEN_ROWS),
     )
+    .addOption(foundingGuessingOption())
+    .option(
+      '--tag-budget <n>',
+      'evaluations that each bank grants each in an epoch; a record takes two',
+      wholeNumber(1, 2 ** 32 - 1),
+    )
+    .option(
+      '--tag-allowance <n>',
+      'more of them, once for each key, to tag a whole book',
+      wholeNumber(0, 2 ** 32 - 1),
+    )
+    .addOption(succeedsOption())
+    .addOption(newKeyOption())
     .addOption(votesOption())
     .option(
       '--head-start',
@@ -132,7 +154,7 @@ async function run(files: readonly string[], flags: ManifestFlags): Promise<void
   const progress = progressOn(process.stderr);
   progress.show('checking what the banks sent');
   try {
-    await make(files, flags);
+    await complaining(dirname(flags.out), () => make(files, flags));
   } finally {
     progress.clear();
   }
@@ -171,6 +193,11 @@ const FIXED = [
   ['ceremony', 'ceremony'],
   ['provingTime', 'proving-time'],
   ['provenRows', 'proven-rows'],
+  ['guessing', 'guessing'],
+  ['tagBudget', 'tag-budget'],
+  ['tagAllowance', 'tag-allowance'],
+  ['succeeds', 'succeeds'],
+  ['newKey', 'new-key'],
 ] as const satisfies readonly (readonly [keyof ManifestFlags, string])[];
 
 /** The parameters that are not left at their defaults. */
@@ -230,7 +257,13 @@ async function proposalOf(
       );
     const roles = flags.roles === undefined ? {} : { roles: readRolesFile(flags.roles, keys) };
     const proposal = { name, faults, schema, parameters, banks: keys, ...roles };
-    return propose({ ...proposal, ...(await proofsOf(proposal, flags)) }, bls);
+    const terms = proposedGuessing(proposal, flags, bls);
+    const odd = keys.find(({ keyOffer }) => !keyOffer !== !terms.guessing);
+    if (odd)
+      usageError(
+        `${odd.id} ran keygen ${odd.keyOffer ? 'with' : 'without'} --guessing quorum or --succeeds: all banks and the proposal must say the same`,
+      );
+    return propose({ ...proposal, ...terms, ...(await proofsOf(proposal, flags)) }, bls);
   }
   if (other !== undefined) usageError('more than one proposal is given');
   if (keys.length > 0)

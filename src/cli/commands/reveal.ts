@@ -5,7 +5,8 @@ import { equalBytes, toHex } from '../../crypto/encoding/bytes.js';
 import { checkedScheme } from '../../node/post-quantum/schemes.js';
 import { propose, revealShare } from '../../protocol/consortium/joining.js';
 import { revealDocument } from '../../protocol/consortium/joining-documents.js';
-import { proposalDigest } from '../../protocol/consortium/proposal.js';
+import { generationOf, proposalDigest } from '../../protocol/consortium/proposal.js';
+import type { KeyContribution } from '../../protocol/tag-key/offer.js';
 import { jsonText } from '../files/artifacts.js';
 import {
   bankFiles,
@@ -19,13 +20,17 @@ import {
   writeOnce,
 } from '../files/bank-files.js';
 import { PASSWORD_HELP } from '../files/secret-input.js';
+import { sharesBeside } from '../files/share-file.js';
 import { consortiumLines } from '../summary/consortium-lines.js';
 import { label } from '../summary/summary.js';
+import { KeyFolder } from '../tag-key/key-folder.js';
+import { sharesOption } from '../tag-key/options.js';
 import { outputError } from '../terminal/cli-error.js';
 import { paintFor } from '../terminal/paint.js';
 
 interface RevealFlags extends OpeningFlags {
   readonly keystore: string;
+  readonly shares?: string;
   readonly json?: boolean;
 }
 
@@ -46,6 +51,7 @@ export function addReveal(program: Command): void {
     .argument('<proposal.json>', 'the proposal that all banks have')
     .requiredOption('--keystore <file>', 'the bank’s keystore, its public-key file beside it')
     .option('--password-file <file>', 'the password is in this file')
+    .addOption(sharesOption())
     .addOption(maxKdfCostOption())
     .option('--json', 'print what was done as JSON')
     .addHelpText('after', HELP)
@@ -63,7 +69,11 @@ async function run(proposalFile: string, flags: RevealFlags): Promise<void> {
   const digest = proposalDigest(proposal);
   if (existsSync(files.reveal) && !equalBytes(readOneOf(files.reveal, ['reveal']).reveal.proposal, digest))
     outputError(files.reveal, REVEALED_OTHER);
-  const reveal = revealShare(proposal, keys, bls, await openKeystore(flags.keystore, flags, bls));
+  const secrets = await openKeystore(flags.keystore, flags, bls);
+  const open = (contribution?: KeyContribution) => revealShare(proposal, keys, bls, secrets, contribution);
+  const generation = generationOf(proposal);
+  const shares = new KeyFolder(flags.shares ?? sharesBeside(flags.keystore), keys.id, secrets);
+  const reveal = generation ? shares.dealing(generation, open) : open();
   writeOnce(files.reveal, revealDocument(reveal), REVEALED_OTHER);
 
   const paint = paintFor(process.stdout, process.env);

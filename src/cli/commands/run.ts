@@ -97,7 +97,7 @@ function usageLine(error: CommanderError, args: readonly string[]): string {
   if (error.code === 'commander.help' && args[0] === 'ceremony')
     return 'start, contribute, verify or finish must follow; see `concordat ceremony --help`';
   if (error.code === 'commander.help' && args[0] === 'rotate')
-    return 'start, approve, sign or install must follow; see `concordat rotate --help`';
+    return 'start, approve, refresh, deal, sign or install must follow; see `concordat rotate --help`';
   if (error.code === 'commander.help' && args[0] === 'signer')
     return 'run or enrol must follow; see `concordat signer --help`';
   if (error.code === 'commander.help')

@@ -1,8 +1,10 @@
+import { dirname } from 'node:path';
 import type { Command } from 'commander';
 import { loadBls } from '../../crypto/bls/bls-load.js';
 import { toHex } from '../../crypto/encoding/bytes.js';
 import { openProposal, propose, signManifest } from '../../protocol/consortium/joining.js';
 import { signatureDocument } from '../../protocol/consortium/joining-documents.js';
+import { keySharingOf } from '../../protocol/consortium/proposal.js';
 import { defaultSuite } from '../../protocol/statements/default-suite.js';
 import { jsonText } from '../files/artifacts.js';
 import {
@@ -18,13 +20,18 @@ import {
 } from '../files/bank-files.js';
 import { expectCeremony } from '../files/proof-keys.js';
 import { PASSWORD_HELP } from '../files/secret-input.js';
+import { sharesBeside } from '../files/share-file.js';
 import { consortiumLines } from '../summary/consortium-lines.js';
 import { label } from '../summary/summary.js';
+import { complaining } from '../tag-key/complaint.js';
+import { KeyFolder } from '../tag-key/key-folder.js';
+import { sharesOption } from '../tag-key/options.js';
 import { usageError } from '../terminal/cli-error.js';
 import { paintFor } from '../terminal/paint.js';
 
 interface SignFlags extends OpeningFlags {
   readonly keystore: string;
+  readonly shares?: string;
   readonly ceremony?: string;
   readonly json?: boolean;
 }
@@ -38,10 +45,13 @@ export function addSign(program: Command): void {
     .requiredOption('--keystore <file>', 'the bank’s keystore; what it revealed is beside it')
     .option('--password-file <file>', 'the password is in this file')
     .option('--ceremony <folder>', 'where the proposal requires proofs: the ceremony that made their keys')
+    .addOption(sharesOption())
     .addOption(maxKdfCostOption())
     .option('--json', 'print what was done as JSON')
     .addHelpText('after', PASSWORD_HELP)
-    .action((files: readonly string[], flags: SignFlags) => toldAsJson(flags.json, () => run(files, flags)));
+    .action((files: readonly string[], flags: SignFlags) =>
+      toldAsJson(flags.json, () => complaining(dirname(flags.keystore), () => run(files, flags))),
+    );
 }
 
 async function run(given: readonly string[], flags: SignFlags): Promise<void> {
@@ -60,7 +70,10 @@ async function run(given: readonly string[], flags: SignFlags): Promise<void> {
   const body = openProposal(proposal, [own, ...reveals]);
   await expectCeremony(proposal, flags.ceremony);
   const secrets = await openKeystore(flags.keystore, flags, suite.bls);
-  const signature = signManifest(body, own, secrets, suite);
+  const sharing = keySharingOf(proposal, [own, ...reveals]);
+  const shares = new KeyFolder(flags.shares ?? sharesBeside(flags.keystore), own.id, secrets);
+  const share = sharing ? shares.receive(body, sharing, proposal.guessing?.predecessor) : undefined;
+  const signature = signManifest(body, own, secrets, suite, share);
   writeOnce(files.signature, signatureDocument(signature), 'it is for another manifest; move it away');
 
   const consortiumId = toHex(signature.consortiumId);

@@ -1,5 +1,5 @@
 import { statSync } from 'node:fs';
-import type { Command } from 'commander';
+import { type Command, Option } from 'commander';
 import { loadBls } from '../../crypto/bls/bls-load.js';
 import { toHex } from '../../crypto/encoding/bytes.js';
 import { ConcordatError, isConcordatError } from '../../crypto/encoding/error.js';
@@ -23,6 +23,7 @@ import { auditFacts, auditLines } from '../summary/audit-lines.js';
 import { proofKeyFacts, TRUSTED } from '../summary/proof-words.js';
 import { label } from '../summary/summary.js';
 import { evidenceInWords, toleranceInWords } from '../summary/verdict.js';
+import { COMPLAINT_FORMAT, toldComplaint } from '../tag-key/complaint.js';
 import { counted, grouped } from '../terminal/amount.js';
 import { type CliError, inputError, usageError } from '../terminal/cli-error.js';
 import { type Paint, paintFor } from '../terminal/paint.js';
@@ -34,6 +35,7 @@ interface VerifyFlags extends CosignedFlags {
   readonly decision?: boolean;
   readonly allowWeakRule?: boolean;
   readonly audit?: boolean;
+  readonly complaint?: boolean;
   readonly partitions?: boolean;
   readonly receipt?: boolean;
   readonly result?: string;
@@ -65,6 +67,12 @@ export function addVerify(program: Command): void {
     .option('--allow-weak-rule', 'accept a decision by fewer votes than the quorum of the manifest')
     .option('--audit', 'the file is an audit log that a replica exported')
     .option('--trust-exporter', 'accept an audit log that only its exporter signed, as those of Raft are')
+    .addOption(
+      new Option(
+        '--complaint',
+        'the file accuses a dealer of the key of tags; --manifest may be the proposal, or its public-key file',
+      ).conflicts('successors cosignatures receipt result schema partitions decision audit'.split(' ')),
+    )
     .option('--json', 'print what the seal says as JSON')
     .action(run);
 }
@@ -83,6 +91,8 @@ async function run(sealFile: string, flags: VerifyFlags): Promise<void> {
     usageError('--partitions excludes --audit and --decision');
   if (!flags.receipt && (sealJson as { format?: unknown } | null)?.format === 'concordat-receipt')
     usageError(`${sealFile} is a receipt, not a seal: --receipt checks it`);
+  if (!flags.complaint && (sealJson as { format?: unknown } | null)?.format === COMPLAINT_FORMAT)
+    usageError(`${sealFile} is a complaint, not a seal: --complaint checks it`);
   const isOther = flags.audit || flags.decision || flags.partitions;
   if (flags.receipt && isOther) usageError('--receipt excludes --audit, --decision and --partitions');
   if (flags.result !== undefined && (isOther || flags.receipt)) usageError('--result goes with a seal');
@@ -95,6 +105,11 @@ async function run(sealFile: string, flags: VerifyFlags): Promise<void> {
   const progress = progressOn(process.stderr);
   progress.show('checking the seal');
   try {
+    if (flags.complaint) {
+      progress.clear();
+      process.stdout.write(toldComplaint(sealFile, flags, suite));
+      return;
+    }
     const given = attributed(flags.manifest, () => readManifest(manifestJson, suite));
     const era = flags.successors === undefined ? null : await eraOf(sealJson, given, flags.successors, suite);
     const manifest = era?.manifest ?? given;

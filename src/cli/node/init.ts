@@ -26,21 +26,26 @@ import {
 import type { Manifest } from '../../protocol/consortium/manifest.js';
 import { DEFAULT_PARAMETERS } from '../../protocol/consortium/parameters.js';
 import type { Proposal } from '../../protocol/consortium/proposal.js';
+import { generationOf, keySharingOf } from '../../protocol/consortium/proposal.js';
 import { maxFaults } from '../../protocol/consortium/quorum.js';
 import { manifestDocument } from '../../protocol/seal/documents.js';
 import { defaultSuite } from '../../protocol/statements/default-suite.js';
 import type { Suite } from '../../protocol/statements/suite.js';
+import type { KeyContribution } from '../../protocol/tag-key/offer.js';
 import { jsonText } from '../files/artifacts.js';
 import { type BankFiles, bankFiles, openKeystore, readOneOf, writeOnce } from '../files/bank-files.js';
 import { expectGuarded, readSchema } from '../files/input.js';
 import { SECRET_FILE, writeNewFiles } from '../files/new-files.js';
 import { expectName, newKeystore, showMnemonic } from '../files/new-keys.js';
 import { expectDirectory } from '../files/output.js';
+import { sharesBeside } from '../files/share-file.js';
 import { Checked, hasLog, storeOf } from '../service/config.js';
 import { address, addressOf, configSchema, epochsSchema, section, whole } from '../service/config-schema.js';
-import { consortiumLines } from '../summary/consortium-lines.js';
+import { consortiumLines, exposure } from '../summary/consortium-lines.js';
 import { expectKnownBanks } from '../summary/known-banks.js';
 import { label } from '../summary/summary.js';
+import { complaining } from '../tag-key/complaint.js';
+import { KeyFolder } from '../tag-key/key-folder.js';
 import { failureLine, inputError, usageError } from '../terminal/cli-error.js';
 import { paintFor } from '../terminal/paint.js';
 import { printable } from '../terminal/printable.js';
@@ -63,6 +68,7 @@ const termsSchema = section({
   schema: v.string('must be the name of a file'),
   banks: v.record(v.string(), address, 'must be an object of addresses by bank'),
   delta: v.optional(whole(1), DEFAULT_PARAMETERS.delta),
+  guessing: v.optional(section({ budget: whole(1), allowance: whole(0) })),
   transport: configSchema.entries.transport,
   epochs: v.optional(epochsSchema, {}),
 });
@@ -99,6 +105,13 @@ export async function initNode(file: string, flags: InitFlags): Promise<void> {
     mkdirSync(folder, { recursive: true });
   }
 
+  const guessing = terms.guessing && {
+    version: 1,
+    budget: terms.guessing.budget,
+    allowance: terms.guessing.allowance,
+  };
+  // Before the password: what follows signs without asking.
+  if (guessing) process.stderr.write(`concordat: ${exposure(ids.length, maxFaults(ids.length), guessing)}\n`);
   const suite = defaultSuite(await loadBls());
   const files = bankFiles(join(out, `${bank}.keystore.json`));
   const limit = kdfCost > DEFAULT_KEYSTORE_COST ? { maxKdfCost: kdfCost } : {};
@@ -118,10 +131,11 @@ export async function initNode(file: string, flags: InitFlags): Promise<void> {
     schema,
     faults: maxFaults(ids.length),
     parameters: { ...DEFAULT_PARAMETERS, delta: terms.delta },
+    ...(guessing && { guessing }),
   };
-  const manifest = await found(agreed, { bank, ids, files, exchange }, secrets, suite).finally(() =>
-    secrets.erase(),
-  );
+  const manifest = await complaining(exchange, () =>
+    found(agreed, { bank, ids, files, exchange }, secrets, suite),
+  ).finally(() => secrets.erase());
 
   for (const folder of ['state', 'successors'])
     mkdirSync(join(out, folder), { recursive: true, mode: 0o700 });
@@ -173,18 +187,25 @@ async function found(
   suite: Suite,
 ): Promise<Manifest> {
   const { bls } = suite;
-  const nonce = existsSync(among.files.keys)
-    ? readOneOf(among.files.keys, ['keys']).keys.genesisNonce
-    : crypto.getRandomValues(new Uint8Array(32));
-  const own = joiningKeys(bls, secrets, among.bank, nonce);
+  const { bank, files } = among;
+  const shares = new KeyFolder(sharesBeside(files.keystore), bank, secrets);
+  const earlier = existsSync(files.keys) ? readOneOf(files.keys, ['keys']).keys : null;
+  const own = {
+    ...joiningKeys(bls, secrets, bank, earlier?.genesisNonce ?? crypto.getRandomValues(new Uint8Array(32))),
+    ...(agreed.guessing && { keyOffer: earlier?.keyOffer ?? shares.offer(null) }),
+  };
   const banks = await round(among, 'keys', keysDocument(own), ({ keys }) => keys);
   const proposal = propose({ ...agreed, banks }, bls);
-  const share = revealShare(proposal, own, bls, secrets);
-  const body = openProposal(
-    proposal,
-    await round(among, 'reveal', revealDocument(share), ({ reveal }) => reveal),
-  );
-  const signed = signatureDocument(signManifest(body, share, secrets, suite));
+  const generation = generationOf(proposal);
+  const open = (contribution?: KeyContribution) => revealShare(proposal, own, bls, secrets, contribution);
+  // A dealing cannot be made again once its one-time secret is erased. That it is for this proposal is checked with all others.
+  const dealt = generation && existsSync(files.reveal) ? readOneOf(files.reveal, ['reveal']).reveal : null;
+  const opened = dealt ?? (generation ? shares.dealing(generation, open) : open());
+  const reveals = [opened, ...(await round(among, 'reveal', revealDocument(opened), ({ reveal }) => reveal))];
+  const body = openProposal(proposal, reveals);
+  const sharing = keySharingOf(proposal, reveals);
+  const share = sharing ? shares.receive(body, sharing) : undefined;
+  const signed = signatureDocument(signManifest(body, opened, secrets, suite, share));
   return joinManifest(body, await round(among, 'signature', signed, ({ signature }) => signature), suite);
 }
 

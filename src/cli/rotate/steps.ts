@@ -12,13 +12,18 @@ import { ROTATION_SHAPES, Rotation, rotationRequest } from '../../protocol/conso
 import { manifestDocument } from '../../protocol/seal/documents.js';
 import { defaultSuite } from '../../protocol/statements/default-suite.js';
 import type { Suite } from '../../protocol/statements/suite.js';
+import { keyPredecessor } from '../../protocol/tag-key/offer.js';
 import { jsonText } from '../files/artifacts.js';
 import { type OpeningFlags, openKeystore, readOneOf, writeOnce } from '../files/bank-files.js';
 import { readJson } from '../files/input.js';
 import { PUBLIC_FILE, SECRET_FILE, writeNewFiles } from '../files/new-files.js';
 import { readPassword } from '../files/secret-input.js';
+import { fileOfBank, readShare } from '../files/share-file.js';
 import { firstEra, latestEra, manifestIn } from '../service/succession.js';
+import { guessingFacts } from '../summary/consortium-lines.js';
 import { label } from '../summary/summary.js';
+import { complaining } from '../tag-key/complaint.js';
+import { KeyFolder } from '../tag-key/key-folder.js';
 import { inputError, outputError, usageError } from '../terminal/cli-error.js';
 import { paintFor } from '../terminal/paint.js';
 import { clipped } from '../terminal/printable.js';
@@ -29,10 +34,14 @@ interface Flags extends OpeningFlags {
   readonly manifest: string;
   readonly successors: string;
   readonly lost?: boolean;
+  readonly shares: string;
+  readonly lostShare?: boolean;
+  readonly newKey?: boolean;
   readonly json?: boolean;
 }
 
 const REQUEST = 'request.json';
+const NO_KEY = 'the manifest in force has no key of tags';
 const OTHER = 'it is of another rotation; each takes a folder of its own';
 
 /** Writes the request, and this bank's own approval of it. */
@@ -46,7 +55,7 @@ export async function start(folder: string, flags: Flags & { bank: string; old?:
   const opening = { ...flags, password: await readPassword(flags.passwordFile, false) };
   await withKeys(flags.keystore, opening, suite, async (next) => {
     const ask = (secrets: BankSecrets | null) =>
-      rotationRequest(manifest, bank, next, secrets, suite, scheme);
+      rotationRequest(manifest, bank, next, secrets, suite, scheme, flags.newKey);
     const rotation = new Rotation(
       manifest,
       old === undefined ? ask(null) : await withKeys(old, opening, suite, ask),
@@ -54,7 +63,7 @@ export async function start(folder: string, flags: Flags & { bank: string; old?:
     );
     makeFolder(folder);
     writeOnce(join(folder, REQUEST), documentOf('request', rotation.request), OTHER);
-    const files = [join(folder, REQUEST), writeApproval(folder, rotation, next, suite)];
+    const files = [join(folder, REQUEST), writeApproval(folder, rotation, next, suite, flags)];
     tell(
       flags,
       rotation,
@@ -79,24 +88,67 @@ export async function approve(folder: string, flags: Flags & { fingerprint: stri
       `the old key of ${id} has not signed the request; if ${id} told you that it is lost, say --lost`,
     );
   const file = await withKeys(flags.keystore, flags, suite, (secrets) =>
-    writeApproval(folder, rotation, secrets, suite),
+    writeApproval(folder, rotation, secrets, suite, flags),
   );
+  tell(flags, rotation, { files: [file] }, afterApproval(rotation));
+}
+
+const afterApproval = ({ inForce }: Rotation): string =>
+  `send it to every bank; with the approvals of all, run \`concordat rotate ${inForce.guessing ? 'deal' : 'sign'}\``;
+
+/** Writes the request of a refresh, which is the same at all banks, and approves it. */
+export async function refresh(folder: string, flags: Flags): Promise<void> {
+  const { suite, manifest } = await inForce(flags);
+  if (!manifest.guessing) usageError(`there is nothing to refresh: ${NO_KEY}`);
+  const request = { predecessor: manifest.consortiumId, id: null, newKey: flags.newKey ?? false };
+  const rotation = new Rotation(manifest, request, suite);
+  const file = await withKeys(flags.keystore, flags, suite, (secrets) => {
+    makeFolder(folder);
+    writeOnce(
+      join(folder, REQUEST),
+      documentOf('refresh', request),
+      `${OTHER}, and all banks say --new-key or none`,
+    );
+    return writeApproval(folder, rotation, secrets, suite, flags);
+  });
+  tell(flags, rotation, { files: [file] }, afterApproval(rotation));
+}
+
+/** Deals to the one-time keys in the approvals. A bank without a share says that it has nothing to deal. */
+export async function deal(folder: string, flags: Flags): Promise<void> {
+  const { suite, rotation } = await requested(folder, flags);
+  const generation =
+    approvals(folder, rotation).generation ?? usageError(`there is nothing to deal: ${NO_KEY}`);
+  const file = await withKeys(flags.keystore, flags, suite, (secrets) => {
+    const own = ownEntry(rotation, secrets, suite);
+    const dealing = new KeyFolder(flags.shares, own.id, secrets).dealing(generation, (contribution) =>
+      generation.deal(rotation.banks.indexOf(own), contribution, secrets),
+    );
+    const path = fileOfBank(folder, own.id, 'dealing');
+    writeOnce(path, documentOf('dealing', { dealing }), OTHER);
+    return path;
+  });
   tell(
     flags,
     rotation,
     { files: [file] },
-    'send it to every bank; with the approvals of all, run `concordat rotate sign`',
+    'send it to every bank; with the dealings of all, run `concordat rotate sign`',
   );
 }
 
 /** Signs the successor. The bank's own approval is checked among all, so it signs for no request that it has not approved. */
 export async function sign(folder: string, flags: Flags): Promise<void> {
   const { suite, rotation } = await requested(folder, flags);
-  const body = approved(folder, rotation);
-  const signature = await withKeys(flags.keystore, flags, suite, (secrets) =>
-    signManifest(body, { ...ownEntry(body, secrets, suite), proposal: rotation.fingerprint }, secrets, suite),
-  );
-  const file = fileOf(folder, signature.id, 'signature');
+  const signature = await complaining(folder, () => {
+    const { body, sharing } = approved(folder, rotation);
+    return withKeys(flags.keystore, flags, suite, (secrets) => {
+      const own = ownEntry(body, secrets, suite);
+      const shares = new KeyFolder(flags.shares, own.id, secrets);
+      const share = sharing && shares.receive(body, sharing, keyPredecessor(rotation.inForce));
+      return signManifest(body, { ...own, proposal: rotation.fingerprint }, secrets, suite, share);
+    });
+  });
+  const file = fileOfBank(folder, signature.id, 'signature');
   writeOnce(file, signatureDocument(signature), OTHER);
   tell(
     flags,
@@ -112,12 +164,16 @@ export async function install(folder: string, flags: Flags & { epoch: number }):
   const { suite, rotation, chain } = await requested(folder, flags);
   if (epoch <= chain.epoch)
     usageError(`--epoch must be later than ${chain.epoch}, from which the present manifest is in force`);
-  const body = approved(folder, rotation);
+  const { body } = approved(folder, rotation);
   const signatures = filesOfAll(folder, rotation, 'signature').map(
     (file) => readOneOf(file, ['signature']).signature,
   );
   const successor = joinManifest(body, signatures, suite);
-  const { id } = await withKeys(keystore, flags, suite, (secrets) => ownEntry(body, secrets, suite));
+  const { id } = await withKeys(keystore, flags, suite, (secrets) => {
+    const own = ownEntry(body, secrets, suite);
+    if (body.guessing) readShare(flags.shares, body, own.id, secrets);
+    return own;
+  });
   const at = (kind: string): string => join(successors, `${epoch}.${kind}.json`);
   const files = [
     ...(id === rotation.request.id
@@ -135,27 +191,64 @@ export async function install(folder: string, flags: Flags & { epoch: number }):
   );
 }
 
-async function inForce({ manifest, successors }: Flags) {
+async function inForce({ manifest, successors, newKey, lostShare }: Flags) {
   const suite = defaultSuite(await loadBls());
-  return { suite, ...latestEra(firstEra(manifestIn(manifest, suite)), successors, suite) };
+  const era = latestEra(firstEra(manifestIn(manifest, suite)), successors, suite);
+  if ((newKey || lostShare) && !era.manifest.guessing)
+    usageError(`${newKey ? '--new-key' : '--lost-share'}: ${NO_KEY}`);
+  return { suite, ...era };
 }
 
 async function requested(folder: string, flags: Flags) {
   const era = await inForce(flags);
   return {
     ...era,
-    rotation: new Rotation(era.manifest, read(join(folder, REQUEST), ROTATION_SHAPES.request), era.suite),
+    rotation: new Rotation(
+      era.manifest,
+      read(join(folder, REQUEST), v.variant('format', [ROTATION_SHAPES.request, ROTATION_SHAPES.refresh])),
+      era.suite,
+    ),
   };
 }
 
-const approved = (folder: string, rotation: Rotation): ManifestBody =>
-  rotation.successor(
-    filesOfAll(folder, rotation, 'approval').map((file) => read(file, ROTATION_SHAPES.approval).proof),
-  );
+function approvals(folder: string, rotation: Rotation) {
+  const all = filesOfAll(folder, rotation, 'approval').map((file) => read(file, ROTATION_SHAPES.approval));
+  const [proofs, offers] = [
+    all.map(({ proof }) => proof),
+    all.map(({ keyOffer }) => keyOffer ?? new Uint8Array()),
+  ];
+  return { proofs, generation: rotation.inForce.guessing && rotation.generation(proofs, offers) };
+}
 
-function writeApproval(folder: string, rotation: Rotation, secrets: BankSecrets, suite: Suite): string {
-  const file = fileOf(folder, ownEntry(rotation, secrets, suite).id, 'approval');
-  writeOnce(file, documentOf('approval', { proof: rotation.approve(secrets) }), OTHER);
+function approved(folder: string, rotation: Rotation) {
+  const { proofs, generation } = approvals(folder, rotation);
+  const sharing = generation?.combine(
+    filesOfAll(folder, rotation, 'dealing').map((file) => read(file, ROTATION_SHAPES.dealing).dealing),
+  );
+  return { body: rotation.successor(proofs, sharing), sharing };
+}
+
+function writeApproval(
+  folder: string,
+  rotation: Rotation,
+  secrets: BankSecrets,
+  suite: Suite,
+  flags: Flags,
+): string {
+  const { id } = ownEntry(rotation, secrets, suite);
+  const file = fileOfBank(folder, id, 'approval');
+  const predecessor = keyPredecessor(rotation.inForce);
+  // Not taken up again: a thief of an earlier one-time key could have put its approval here.
+  if (predecessor && existsSync(file))
+    outputError(
+      file,
+      `${id} has approved already; if it did not do so in this folder, all begin again in a new one`,
+    );
+  const withoutShare = flags.lostShare || rotation.keyVersion !== predecessor?.guessing.version;
+  const offer = predecessor && {
+    keyOffer: new KeyFolder(flags.shares, id, secrets).offer(predecessor, withoutShare),
+  };
+  writeOnce(file, documentOf('approval', { proof: rotation.approve(secrets), ...offer }), OTHER);
   return file;
 }
 
@@ -181,14 +274,14 @@ async function withKeys<T>(
   }
 }
 
-/** A manifest allows slashes in a name. */
-const fileOf = (folder: string, bank: string, kind: string): string =>
-  join(folder, `${bank.replaceAll(/[%/\\:]/g, encodeURIComponent)}.${kind}.json`);
-
-function filesOfAll(folder: string, { banks }: Rotation, kind: 'approval' | 'signature'): string[] {
-  const missing = banks.map(({ id }) => id).filter((id) => !existsSync(fileOf(folder, id, kind)));
+function filesOfAll(
+  folder: string,
+  { banks }: Rotation,
+  kind: 'approval' | 'dealing' | 'signature',
+): string[] {
+  const missing = banks.map(({ id }) => id).filter((id) => !existsSync(fileOfBank(folder, id, kind)));
   if (missing.length > 0) inputError(folder, `no ${kind} yet of ${missing.join(', ')}`);
-  return banks.map(({ id }) => fileOf(folder, id, kind));
+  return banks.map(({ id }) => fileOfBank(folder, id, kind));
 }
 
 const documentOf = (kind: keyof typeof ROTATION_SHAPES, value: object): object => ({
@@ -222,8 +315,12 @@ function tell(
 ): void {
   const [bank, fingerprint] = [rotation.request.id, toHex(rotation.fingerprint)];
   const paint = paintFor(process.stdout, process.env);
+  const { inForce, banks, keyVersion: version } = rotation;
+  const predecessor = keyPredecessor(inForce);
+  const guessing = predecessor ? { ...predecessor.guessing, version, predecessor } : undefined;
   const facts = {
-    'New keys': `of ${bank}`,
+    'New keys': bank && `of ${bank}`,
+    ...Object.fromEntries(guessingFacts({ banks, faults: inForce.faults, guessing })),
     Fingerprint: fingerprint,
     Successor: made.consortiumId,
     Written: made.files.join(', '),

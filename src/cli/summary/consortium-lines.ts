@@ -4,6 +4,9 @@ import { takesHeadStart } from '../../protocol/consortium/head-start.js';
 import { voteRoute } from '../../protocol/consortium/parameters.js';
 import { schemeOf } from '../../protocol/consortium/post-quantum-keys.js';
 import type { Proposal } from '../../protocol/consortium/proposal.js';
+import { type KeyHolders, newKeyReason } from '../../protocol/tag-key/rules.js';
+import { type GuessingLimits, guessesBought, tagThreshold } from '../../protocol/tag-key/terms.js';
+import { counted, grouped } from '../terminal/amount.js';
 import type { Paint } from '../terminal/paint.js';
 import { proofKeyFacts } from './proof-words.js';
 import { label } from './summary.js';
@@ -21,7 +24,8 @@ export function consortiumLines(
     schema,
     parameters,
     proofs,
-  }: Omit<Proposal, 'banks'> & { readonly banks: readonly { readonly id: string }[] },
+    guessing,
+  }: Omit<Proposal, 'banks'> & Pick<KeyHolders, 'banks'>,
   paint: Paint,
 ): string[] {
   const scheme = schemeOf(banks);
@@ -41,6 +45,36 @@ export function consortiumLines(
       paint,
     ),
     ...(scheme ? label('Co-signed', `with ${scheme}, by ${faults + 1} executors at least`, paint) : []),
-    ...proofKeyFacts(proofs).flatMap(([name, text]) => label(name, text, paint)),
+    ...[...proofKeyFacts(proofs), ...guessingFacts({ banks, faults, guessing })].flatMap(([name, text]) =>
+      label(name, text, paint),
+    ),
   ];
+}
+
+/** What a bank agrees to where guessing takes a quorum, above all what liars can still buy. */
+export function guessingFacts(terms: KeyHolders & Pick<Proposal, 'guessing'>): [string, string][] {
+  const { banks, faults, guessing } = terms;
+  if (!guessing) return [];
+  const { version, budget, allowance, predecessor } = guessing;
+  const fate = !predecessor
+    ? ''
+    : version === predecessor.guessing.version
+      ? ', shared anew: all tags stay'
+      : `, a new one (${newKeyReason(predecessor, terms) ?? 'on demand'}): every book is tagged again`;
+  return [
+    [
+      'Guessing',
+      `takes ${tagThreshold(faults)} of ${banks.length} banks; each grants each ${grouped(budget)} evaluations an epoch, and ${grouped(allowance)} once`,
+    ],
+    ['Exposure', exposure(banks.length, faults, guessing)],
+    ['Key of tags', `version ${version}${fate}`],
+  ];
+}
+
+/** What f of n banks can buy, in words. */
+export function exposure(banks: number, faults: number, { budget, allowance }: GuessingLimits): string {
+  const bought = (evaluations: number) => grouped(guessesBought(banks, faults, evaluations));
+  return faults === 0
+    ? 'every bank has the whole key, and can test guesses without limit'
+    : `${counted(faults, 'lying bank')} can test ${bought(budget)} guesses an epoch, and ${bought(allowance)} once, also against messages of earlier epochs`;
 }

@@ -122,7 +122,7 @@ export class Rotation {
 
   /** @throws {@link RotationError}, or a `JoiningError` for a key that no founding would take */
   constructor(
-    private readonly inForce: Manifest,
+    readonly inForce: Manifest,
     readonly request: RotationRequest | RefreshRequest,
     private readonly suite: Suite,
   ) {

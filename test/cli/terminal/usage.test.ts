@@ -35,6 +35,7 @@ describe('help', () => {
     [['breaks', 'override']],
     [['rotate']],
     [['rotate', 'start']],
+    [['rotate', 'refresh']],
     [['sign']],
     [['signer', 'run']],
     [['signer', 'enrol']],

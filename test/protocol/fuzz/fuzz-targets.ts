@@ -337,7 +337,7 @@ function joiningDocuments({ schema, parameters }: Manifest, suite: Suite): objec
   const { genesisNonce: _, ...bank } = keys;
   const proposal = propose({ name: 'alone', faults: 0, schema, parameters, banks: [bank] }, suite.bls);
   const reveal = revealShare(proposal, keys, suite.bls, secrets);
-  const body = { ...proposal, banks: [{ ...bank, genesisShare: reveal.genesisShare }] };
+  const body = { ...proposal, guessing: undefined, banks: [{ ...bank, genesisShare: reveal.genesisShare }] };
   return [
     keysDocument(keys),
     proposalDocument(proposal),

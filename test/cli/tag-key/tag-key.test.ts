@@ -1,0 +1,225 @@
+import { chmodSync, existsSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterAll, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest';
+import { openKeystore, readOneOf } from '../../../src/cli/files/bank-files.js';
+import { eraseShare, readShare, shareFile, writeShare } from '../../../src/cli/files/share-file.js';
+import { manifestIn } from '../../../src/cli/service/succession.js';
+import { loadBls } from '../../../src/crypto/bls/bls-load.js';
+import { fromHex, toHex } from '../../../src/crypto/encoding/bytes.js';
+import { generationOf } from '../../../src/protocol/consortium/proposal.js';
+import { expectSameKind } from '../../../src/protocol/seal/succession.js';
+import { defaultSuite } from '../../../src/protocol/statements/default-suite.js';
+import { concordat, ROOT, refusal } from '../built.js';
+import { banks, password, schema } from '../commands/joining-fixture.js';
+import { Folder } from '../folder.js';
+
+const suite = defaultSuite(await loadBls());
+const guide = readFileSync(join(ROOT, 'docs/guides/tag-key.md'), 'utf8');
+const [FOUNDING = [], REFRESH = [], SUCCESSION = [], VERIFY = []] = guide
+  .split('```sh')
+  .slice(1)
+  .map((part): string[] => part.replaceAll('../', '').match(/(?<=^concordat ).*/gm)!);
+const founded = new Folder();
+const folders = [founded];
+let folder = founded;
+let revealed: Folder;
+let shown = '';
+
+function copyOf(source: Folder): Folder {
+  folders.push(source.copy());
+  return folders.at(-1)!;
+}
+const named = (ending: string, at = '.') =>
+  readdirSync(folder.at(at)).filter((name) => name.endsWith(ending));
+
+function run(line: string | undefined, bank = 'bank-a') {
+  const words = line!
+    .replaceAll('$BANK', bank)
+    .replace('keygen --id', 'keygen --kdf-cost 10 --id')
+    .split(' ');
+  return concordat(folder.path, ...words.flatMap((word) => (word[0] === '*' ? named(word.slice(1)) : word)));
+}
+
+/** What the last of these banks is told, in one line. */
+async function all(line: string | undefined, among = banks): Promise<string> {
+  let told = '';
+  for (const bank of /^manifest|install/.test(line!) ? among.slice(0, 1) : among) {
+    const { code, stdout, stderr } = await run(line, bank);
+    expect(code, `${line}: ${stderr}`).toBe(0);
+    told = stdout;
+  }
+  return told.replaceAll(/\s+/g, ' ');
+}
+
+const secretsOf = (bank: string) => openKeystore(folder.at(`${bank}.keystore.json`), { password }, suite.bls);
+const manifestAt = (file = 'manifest.json') => manifestIn(folder.at(file), suite);
+
+/** The version of the key under a successor that nodes would take; it is 1 only with the public key of the founding. */
+function versionOf(file: string): number {
+  const [old, next] = [manifestAt(), manifestAt(file)];
+  expectSameKind(old, next);
+  expect(next.guessing!.commitments[1]).not.toEqual(old.guessing!.commitments[1]);
+  expect(named('one-time.json', 'shares')).toEqual([]);
+  return next.guessing!.version;
+}
+
+function moveAway(): void {
+  for (const kind of ['pub', 'reveal', 'signature'])
+    for (const name of named(`.${kind}.json`)) rmSync(folder.at(name));
+}
+
+beforeAll(async () => {
+  vi.stubEnv('CONCORDAT_PASSWORD', password);
+  folder.write('schema.json', schema);
+  for (const line of FOUNDING.slice(0, 3)) shown = await all(line);
+  revealed = copyOf(folder);
+  for (const line of FOUNDING.slice(3)) await all(line);
+}, 240_000);
+beforeEach(() => {
+  folder = copyOf(founded);
+});
+afterAll(() => {
+  for (const each of folders) each.remove();
+  vi.unstubAllEnvs();
+});
+
+describe('the founding of the guide', () => {
+  it('tells a bank what liars can buy before it signs', () =>
+    expect(shown).toContain(/^Exposure +(.*)/m.exec(guide)![1]));
+
+  it('leaves each bank its share alone, encrypted and guarded, and can be signed again', async () => {
+    const [manifest, own, other] = [manifestAt(), await secretsOf('bank-a'), await secretsOf('bank-b')];
+    const [shares, terms] = [folder.at('shares'), manifest.guessing!];
+    const read = (secrets = own) => readShare(shares, manifest, 'bank-a', secrets);
+    const file = shareFile(shares, terms, 'bank-a');
+    await all(FOUNDING[3], ['bank-a']);
+    expect(named('', 'shares')).toHaveLength(4);
+    expect(readFileSync(file, 'utf8')).not.toContain(toHex(read()));
+    expect(() => read(other)).toThrow('another keystore');
+    if (process.platform !== 'win32') {
+      expect(statSync(shareFile(founded.at('shares'), terms, 'bank-a')).mode & 0o777).toBe(0o600);
+      chmodSync(file, 0o644);
+      expect(read).toThrow('others have access');
+    }
+    rmSync(file);
+    writeShare(shares, terms, 'bank-a', readShare(shares, manifest, 'bank-b', other), own);
+    expect(read).toThrow('not the share of bank-a');
+  });
+
+  it.each([
+    ['manifest --schema schema.json *.pub.json', 'bank-a ran keygen with --guessing'],
+    ['manifest --schema schema.json --guessing quorum *.pub.json', 'needs --tag-budget'],
+    ['manifest --schema schema.json --tag-budget 5 *.pub.json', 'go with --guessing quorum'],
+    ['manifest --schema schema.json --new-key *.pub.json', 'goes with --succeeds'],
+    ['manifest --tag-budget 5 manifest.proposal.json', 'fixed in the proposal'],
+    ['keygen --id x --guessing open --succeeds manifest.json', 'open again'],
+    ['keygen --id x --lost-share', 'goes with --succeeds'],
+    [FOUNDING[2], 'signed already'],
+  ])('refuses %s', async (line, reason) => expect(refusal(await run(line), 2)).toContain(reason));
+
+  it('ends at a bad dealing with evidence, and at a damaged one without', async () => {
+    folder = copyOf(revealed);
+    const [reveal, complaint] = ['bank-d.reveal.json', 'against-bank-d.complaint.json'];
+    const dealing = fromHex(folder.json(reveal).dealing!);
+    const body = dealing.subarray(0, -64);
+    body[body.length - 4 * 32]! ^= 1;
+    folder.alter(reveal, { dealing: toHex(dealing) });
+    expect(refusal(await run(FOUNDING[3]), 1)).toContain('no dealing that bank-d signed');
+    expect(named('complaint.json')).toEqual([]);
+
+    const generation = generationOf(readOneOf(folder.at('manifest.proposal.json'), ['proposal']).proposal)!;
+    dealing.set(
+      suite.identity.sign((await secretsOf('bank-d')).identity, generation.dealingDigest(3, body)),
+      body.length,
+    );
+    folder.alter(reveal, { dealing: toHex(dealing) });
+    expect(refusal(await run(FOUNDING[3]), 1)).toContain(complaint);
+    expect([...named('signature.json'), ...named('share.json', 'shares')]).toEqual([]);
+    expect(await all(VERIFY[0], ['auditor'])).toContain('bank-d dealt a share that does not fit');
+    await all(`${VERIFY[0]} --manifest bank-d.pub.json`, ['auditor']);
+    expect(refusal(await run(`${VERIFY[0]} --manifest bank-c.pub.json`), 1)).toContain('convicts nobody');
+    expect(refusal(await run(VERIFY[0]!.replace('--complaint ', '')), 2)).toContain('not a seal');
+  });
+
+  it('is that of node init, which may be stopped after it has signed', async () => {
+    const guessing = JSON.parse(/"guessing": (\{.*\})/.exec(guide)![1]!);
+    folder.write('consortium.json', { schema: 'schema.json', banks: { x: '127.0.0.1:1' }, guessing });
+    const line = 'node init consortium.json --bank x --data schema.json --kdf-cost 10';
+    const first = await run(line);
+    expect(first.stderr).toContain('every bank has the whole key');
+    for (const name of ['node.json', 'manifest.json', 'state'])
+      rmSync(folder.at(`x/${name}`), { recursive: true });
+    expect(await run(line)).toMatchObject({ code: 0, stdout: first.stdout });
+    expect(
+      readShare(folder.at('x/shares'), manifestAt('x/manifest.json'), 'x', await secretsOf('x/x')),
+    ).toHaveLength(32);
+  });
+});
+
+describe('a successor', { timeout: 240_000 }, () => {
+  const NEXT = 'successors/1.manifest.json';
+
+  it('by a refresh keeps the key, and replaces a share that was lost', async () => {
+    rmSync(shareFile(folder.at('shares'), manifestAt().guessing!, 'bank-a'));
+    expect(refusal(await run(REFRESH[0]), 2)).toContain('--lost-share');
+    await all(`${REFRESH[0]} --lost-share`, ['bank-a']);
+    expect(refusal(await run(REFRESH[0]), 2)).toContain('approved already');
+    expect(refusal(await run(`${REFRESH[0]} --new-key`, 'bank-b'), 2)).toContain('or none');
+    expect(await all(REFRESH[0], banks.slice(1))).toContain('all tags stay');
+    expect(refusal(await run(REFRESH[2]), 2)).toContain('no dealing yet');
+    for (const line of REFRESH.slice(1)) await all(line);
+    expect(versionOf(NEXT)).toBe(1);
+    expect(named('', 'shares')).toHaveLength(3 + 4);
+  });
+
+  it('with a new key is not dealt for twice, to a last mover who has changed its part', async () => {
+    const ask = `${REFRESH[0]} --new-key`;
+    expect(await all(ask)).toContain('version 2, a new one (on demand)');
+    await all(REFRESH[1], ['bank-a']);
+    for (const name of ['bank-a.dealing', 'bank-d.approval']) rmSync(folder.at(`refresh/${name}.json`));
+    await all(ask, ['bank-d']);
+    expect(refusal(await run(REFRESH[1]), 2)).toContain('has dealt for other');
+    expect(named('dealing.json', 'refresh')).toEqual([]);
+  });
+
+  it('by a rotation keeps the key, although keystore and share are lost', async () => {
+    moveAway();
+    rmSync(folder.at('bank-a.keystore.json'));
+    await all('keygen --id $BANK', ['bank-a']);
+    const rest = 'refresh --keystore $BANK.keystore.json --lost';
+    const { fingerprint } = JSON.parse(await all(`rotate start ${rest} --bank $BANK --json`, ['bank-a']));
+    await all(`rotate approve ${rest} --fingerprint ${fingerprint}`, banks.slice(1));
+    for (const line of REFRESH.slice(1)) await all(line);
+    expect(versionOf(NEXT)).toBe(1);
+  });
+
+  it('keeps the key when a bank joins, and not when one leaves', async () => {
+    moveAway();
+    await all(SUCCESSION[0]);
+    await all(SUCCESSION[1], ['bank-0']);
+    const without = named('.pub.json').filter((name) => !name.startsWith('bank-d'));
+    expect(await all(SUCCESSION[2]!.replace('*.pub.json', without.join(' ')))).toContain(
+      'version 2, a new one (bank-d leaves)',
+    );
+    for (const line of SUCCESSION.slice(2)) await all(line, [...banks, 'bank-0']);
+    expect(versionOf('next.json')).toBe(1);
+  });
+
+  it('in force erases the old share and abandoned ones, and none that is or will be needed', async () => {
+    const [old, shares, secrets] = [manifestAt().guessing!, folder.at('shares'), await secretsOf('bank-a')];
+    const signed = (before: typeof old, mark: number) => {
+      const terms = { ...old, commitments: [Uint8Array.of(mark)] };
+      writeShare(shares, terms, 'bank-a', new Uint8Array(32), secrets, before);
+      return terms;
+    };
+    const next = signed(old, 1);
+    const files = [old, signed(old, 2), next, signed(next, 3)].map((terms) =>
+      shareFile(shares, terms, 'bank-a'),
+    );
+    eraseShare(shares, old, 'bank-a', old);
+    expect(files.every(existsSync)).toBe(true);
+    eraseShare(shares, old, 'bank-a', next);
+    expect(files.map(existsSync)).toEqual([false, false, true, true]);
+    expect(existsSync(shareFile(shares, old, 'bank-b'))).toBe(true);
+  });
+});
