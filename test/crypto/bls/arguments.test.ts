@@ -17,6 +17,7 @@ const {
   identity,
   keys,
   merkle,
+  oprf,
   pedersen,
   proofs,
   shamir,
@@ -105,6 +106,11 @@ const numbers = { salt: secret, values: [1n] };
 const { committed, witnesses } = proofs.prepareStatistics(subject, [numbers], 1n, secret);
 /** Its points are none, which spares the pairings. */
 const claim = { signals: proofs.publicSignals(witnesses[0]!), proof: new Uint8Array(128) };
+
+const ristretto = Object.create(oprf.builtInRistretto()) as library.oprf.Ristretto;
+const batch = { inputs: secret, seed: secret };
+const [element, blinded] = [ristretto.multiplyBase(5n), oprf.blind(ristretto, batch)];
+const evaluation = { holder: 0, ...oprf.blindEvaluate(ristretto, 5n, blinded) };
 
 /** A function and arguments that it takes. */
 interface Row {
@@ -325,6 +331,19 @@ const ROWS: Readonly<Record<string, Row>> = {
   ...methods('proofs.VerificationKey', proofs.developmentKey(), {
     verify: [claim],
     verifyBatch: [[claim], secret],
+  }),
+
+  ...methods('oprf', oprf, {
+    builtInRistretto: [],
+    loadRistretto: ['noble'],
+    publicShare: [ristretto, [element], 0],
+    witnessOf: [ristretto, 5n, secret],
+    finalize: [secret, element],
+    tagOf: [secret, element],
+    blind: [ristretto, batch],
+    blindEvaluate: [ristretto, 5n, blinded],
+    verifyEvaluation: [ristretto, element, blinded, evaluation],
+    combine: [ristretto, [element], batch, blinded, [evaluation]],
   }),
 
   'shamir.split': row(shamir.split, 5n, sharingOptions),

@@ -1,0 +1,145 @@
+import { readFileSync } from 'node:fs';
+import { ristretto255_oprf } from '@noble/curves/ed25519.js';
+import { bytesToNumberLE, numberToBytesLE } from '@noble/curves/utils.js';
+import { describe, expect, it } from 'vitest';
+import { fromHex, joinBytes } from '../../../src/crypto/encoding/bytes.js';
+import { lagrange } from '../../../src/crypto/oprf/interpolation.js';
+import { blindEvaluate, evaluateWithNonce, verifyEvaluation } from '../../../src/crypto/oprf/proof.js';
+import {
+  decodeScalar,
+  encodeScalar,
+  GENERATOR,
+  ORDER,
+  Scalars,
+  scalarFromUniform,
+  unpack,
+} from '../../../src/crypto/oprf/ristretto.js';
+import { builtInRistretto, loadRistretto } from '../../../src/crypto/oprf/ristretto-load.js';
+import { blind, combine } from '../../../src/crypto/oprf/threshold.js';
+import { finalize, hashToGroup, witnessOf } from '../../../src/crypto/oprf/voprf.js';
+import { codeOf } from '../../code-of.js';
+import { randomness } from '../fixtures/sharing-fixture.js';
+
+const [keys, ...vectors] = readFileSync(
+  new URL('../../vectors/rfc-9497/ristretto255-voprf.txt', import.meta.url),
+  'utf8',
+)
+  .split('\n\n')
+  .map(
+    (block) => (name: string) =>
+      new RegExp(`^${name} = (.*)$`, 'm')
+        .exec(block)![1]!
+        .split(',')
+        .map((hex) => fromHex(hex)),
+  );
+const [key, publicKey] = [decodeScalar(keys!('skSm')[0]!), keys!('pkSm')[0]!];
+const group = builtInRistretto();
+const { voprf } = ristretto255_oprf;
+const batch = { inputs: randomness('inputs', 96), seed: randomness('seed', 32) };
+const inputs = unpack(batch.inputs, 'inputs');
+const blinded = blind(group, batch);
+
+describe('a single server', () => {
+  it.each(['noble', 'wasm', 'sodium'] as const)("gives the standard's bytes on %s", async (name) => {
+    const on = await loadRistretto(name);
+    expect([on.name, on.multiplyBase(key), vectors.length]).toEqual([name, publicKey, 3]);
+    for (const of of vectors) {
+      const elements = of('Input').map((input, i) =>
+        on.multiply(decodeScalar(of('Blind')[i]!), hashToGroup(on, input)),
+      );
+      expect(elements).toEqual(of('BlindedElement'));
+      const evaluation = evaluateWithNonce(on, key, joinBytes(elements), () =>
+        decodeScalar(of('ProofRandomScalar')[0]!),
+      );
+      expect(evaluation).toEqual({ evaluated: joinBytes(of('EvaluationElement')), proof: of('Proof')[0] });
+      expect(verifyEvaluation(on, publicKey, joinBytes(elements), evaluation)).toBe(true);
+      expect(of('Input').map((input) => finalize(input, witnessOf(on, key, input)))).toEqual(of('Output'));
+    }
+  });
+
+  it("serves noble's client, and noble's server serves ours, with one output", () => {
+    const theirs = voprf.blind(inputs[0]!);
+    const { evaluated, proof } = blindEvaluate(group, key, theirs.blinded);
+    const output = voprf.finalize(inputs[0]!, theirs.blind, evaluated, theirs.blinded, publicKey, proof);
+    const served = voprf.blindEvaluateBatch(encodeScalar(key), publicKey, unpack(blinded, 'blinded'));
+    const share = { holder: 0, evaluated: joinBytes(served.evaluated), proof: served.proof };
+    expect(verifyEvaluation(group, publicKey, blinded, share)).toBe(true);
+    const { witnesses } = combine(group, [publicKey], batch, blinded, [share]);
+    expect(finalize(inputs[0]!, witnesses.subarray(0, 32))).toEqual(output);
+  });
+
+  it('proves nothing but its own evaluation, in one form', () => {
+    const { evaluated, proof } = blindEvaluate(group, key, blinded);
+    const parts = unpack(evaluated, 'evaluated');
+    const unreduced = numberToBytesLE(bytesToNumberLE(proof.subarray(32)) + ORDER, 32);
+    const forged = [
+      ...[
+        parts.toReversed(),
+        parts.slice(1),
+        [...parts, GENERATOR],
+        [],
+        ...[GENERATOR, new Uint8Array(32), new Uint8Array(32).fill(255)].map((other) => parts.with(3, other)),
+      ].map((row) => ({ evaluated: joinBytes(row), proof })),
+      ...[
+        proof.with(0, proof[0]! ^ 1),
+        proof.with(32, proof[32]! ^ 1),
+        proof.subarray(1),
+        new Uint8Array(64),
+        joinBytes([proof.subarray(0, 32), unreduced]),
+      ].map((other) => ({ evaluated, proof: other })),
+      blindEvaluate(group, key + 1n, blinded),
+    ];
+    expect(forged.filter((each) => verifyEvaluation(group, publicKey, blinded, each))).toEqual([]);
+    expect(codeOf(() => blindEvaluate(group, 0n, blinded))).toBe('OPRF_BAD_SCALAR');
+  });
+});
+
+describe('a shared key', () => {
+  const coefficients = [
+    key,
+    ...[1, 2, 3, 4].map((i) => scalarFromUniform(randomness(`coefficient ${i}`, 64))),
+  ];
+  const commitments = coefficients.map((each) => group.multiplyBase(each));
+  const shareOf = (holder: number) =>
+    coefficients.reduceRight((sum, each) => (sum * BigInt(holder + 1) + each) % ORDER);
+  const all = [0, 1, 2, 3, 4, 5, 255].map((holder) => ({
+    holder,
+    ...blindEvaluate(group, shareOf(holder), blinded),
+  }));
+  const right = { witnesses: joinBytes(inputs.map((input) => witnessOf(group, key, input))), culprits: [] };
+  const combined = (shares: typeof all) => combine(group, commitments, batch, blinded, shares);
+  const five = all.slice(2);
+
+  it("gives the whole key's witnesses from any 5 of 7, by the check alone", () => {
+    const unproven = all.map((share) => ({ ...share, proof: new Uint8Array(64) }));
+    for (let a = 0; a < 7; a++)
+      for (let b = 0; b < a; b++)
+        expect(combined(unproven.filter((_, i) => i !== a && i !== b).reverse())).toEqual(right);
+  });
+
+  it('is interpolated among 171 holders, and not among one too few', () => {
+    const keyOf = (holders: number[]) =>
+      Scalars.create(lagrange(holders).reduce((sum, each, i) => sum + each * shareOf(holders[i]!), 0n));
+    expect(keyOf(Array.from({ length: 171 }, (_, i) => (i * 7) % 256))).toBe(key);
+    expect(keyOf([0, 1, 2, 3])).not.toBe(key);
+    for (const shares of [five.slice(1), five.with(0, five[1]!), five.with(0, { ...five[0]!, holder: -1 })])
+      expect(codeOf(() => combined(shares))).toBe('OPRF_BAD_SHAPE');
+  });
+
+  it('names exactly those who spoil an element, at any place', () => {
+    for (let place = 0; place < 4; place++)
+      for (const other of [GENERATOR, new Uint8Array(32), new Uint8Array(32).fill(1)]) {
+        const spoilt = five.map((share, i) =>
+          i % 2
+            ? { ...share, evaluated: joinBytes(unpack(share.evaluated, 'row').with(place, other)) }
+            : share,
+        );
+        expect(combined(spoilt)).toEqual({ witnesses: new Uint8Array(0), culprits: [3, 5] });
+      }
+  });
+
+  it('gives as many witnesses as the shortest evaluation has', () => {
+    const short = { holder: 0, ...blindEvaluate(group, shareOf(0), blinded.subarray(0, 64)) };
+    expect(combined(five.with(0, short)).witnesses).toEqual(right.witnesses.slice(0, 64));
+  });
+});

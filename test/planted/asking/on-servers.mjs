@@ -1,0 +1,140 @@
+import { EPOCH } from './world.mjs';
+
+const SMALL = { budget: 4, allowance: 3 };
+
+/** What a bank tries in order to get more of a server than its due, or to use up another's. */
+export const onServers = {
+  'a greedy client gets its budget each epoch and its allowance once'({ world, want }) {
+    const w = world(SMALL);
+    want([w.buy(5), w.buy(5), w.buy(1)], [5, 2, 'budget'], 'granted');
+    want(w.buy(1, { epoch: EPOCH + 1 }), 'budget', 'granted for naming the next epoch');
+    for (const epoch of [EPOCH - 1, EPOCH]) w.servers[1].enter(epoch);
+    want(w.buy(1), 'budget', 'granted in an epoch entered twice');
+    w.servers[1].enter(EPOCH + 2);
+    want([w.buy(1), w.buy(9, { epoch: EPOCH + 2 })], ['epoch', 4], 'granted two epochs later');
+    want(
+      w.servers[1].meters()[0],
+      { bank: 'bank-0', used: 4, drawn: 3, left: 0, total: 11, repeated: 0, refused: 4 },
+      'metered',
+    );
+    want(w.servers[1].meters()[2].left, 7, 'left to another');
+  },
+
+  'only a new key refills the counts'({ world, want }) {
+    const w = world(SMALL);
+    w.buy(6, { sequence: Number.MAX_SAFE_INTEGER });
+    want(
+      w.effects.map(({ type }) => type),
+      ['persist', 'job', 'send'],
+      'effects',
+    );
+    w.restart(1, { epoch: 0 });
+    w.servers[1].enter(EPOCH);
+    want(w.servers[1].meters()[0].left, 1, 'left after a restart');
+    const [reshared, rekeyed] = [
+      world({ ...SMALL, sharing: 1, isReversed: true }),
+      world({ ...SMALL, version: 2 }),
+    ];
+    for (const next of [reshared, rekeyed]) next.restart(1, { counts: w.disks[1] ?? 'new' });
+    want(reshared.buy(9, { client: 3 }), 1, 'granted at another index after a resharing');
+    want([rekeyed.buy(1, { version: 1 }), rekeyed.buy(9)], ['key', 7], 'granted under a new key');
+  },
+
+  'a server without its own counts and share fails safe'({ world, want, refusal, lib }) {
+    const w = world(SMALL);
+    const counts = w.servers[1].counts();
+    const later = world({ ...SMALL, version: 2 }).servers[1].counts();
+    for (const wrong of [counts.with(-3, 1), counts.subarray(0, 40), new Uint8Array(0), later])
+      want(
+        refusal(() => w.restart(1, { counts: wrong })),
+        'TAGGING_COUNTS_UNUSABLE',
+        'unusable counts',
+      );
+    for (const wrong of [
+      { share: lib.encodeScalar(w.shares[2]) },
+      { counts: undefined },
+      { bank: 4 },
+      { epoch: Number.NaN },
+    ])
+      want(
+        refusal(() => w.restart(1, wrong)),
+        'TAGGING_MISUSED',
+        `a wrong ${Object.keys(wrong)}`,
+      );
+    w.restart(1, { counts: { lostThrough: EPOCH }, epoch: 0 });
+    w.restart(1, { counts: w.servers[1].counts() });
+    want(w.buy(9), 'budget', 'granted in the epoch of the loss');
+    w.servers[1].enter(EPOCH + 1);
+    want(w.buy(9), 4, 'granted after the loss');
+  },
+
+  "nobody spends another's budget"({ world, want }) {
+    const w = world();
+    const element = w.elements(1);
+    const request = w.request(element);
+    want(w.serve(w.request(element, {}, 3)), 'unsigned', 'a forged request');
+    want(w.serve(world(SMALL).request(element)), 'unsigned', 'a request of another consortium');
+    want(w.serve(w.request(element, { server: 3 })), 'misdirected', 'a request for another server');
+    want(w.serve(request, 3), 'misdirected', 'a request that another passes on');
+    for (let at = 0; at < 16; at++)
+      for (const bytes of [request.with(at, request[at] ^ 1), request.subarray(0, at)])
+        want(w.serve(bytes), 'unsigned', 'an altered request');
+    want(w.servers[1].meters()[0].total, 0, 'charged');
+  },
+
+  'no request is charged twice'({ world, want }) {
+    const w = world();
+    const elements = w.elements(2);
+    const [first, again] = [w.request(elements), w.request(elements)];
+    want([w.serve(first), w.serve(first), w.of('job').length], [2, 2, 1], 'answers and jobs');
+    w.restart(1, { epoch: EPOCH + 1 });
+    want(
+      [w.serve(first), w.serve(again), w.servers[1].meters()[0].total],
+      [2, 2, 2],
+      'answers and charge after a restart',
+    );
+    for (let i = 0; i < 16; i++) w.buy(1);
+    want([w.serve(first), w.serve(again)], ['stale', 'stale'], 'requests that are forgotten');
+    const successor = world({ sharing: 1 });
+    successor.restart(1, { counts: w.disks[1] });
+    want(successor.buy(1), 1, 'the first number under a successor');
+    w.lies.set(3, () => null);
+    w.run(w.client.ask(w.digests(2)));
+    want(w.tags.size, 2, 'tags of a client that has lost its numbers');
+  },
+
+  'a flood takes bounded work, and no place of others'({ world, want }) {
+    const w = world();
+    const jobs = (requests) =>
+      requests.flatMap((bytes) => w.servers[1].receive(0, bytes)).filter(({ type }) => type === 'job').length;
+    want(jobs(new Array(5).fill(w.request(w.elements(1)))), 1, 'jobs for one request');
+    want(jobs(Array.from({ length: 12 }, () => w.request(w.elements(1)))), 7, 'further jobs');
+    want(
+      [w.buy(1), w.buy(1, { client: 2 }), w.servers[1].meters()[0].total],
+      ['busy', 1, 8],
+      'replies and charge',
+    );
+  },
+
+  'only elements are evaluated, and proofs keep the share'({ world, want, lib }) {
+    const w = world();
+    const highBit = lib.GENERATOR.with(31, lib.GENERATOR[31] | 128);
+    for (const bytes of [
+      new Uint8Array(0),
+      new Uint8Array(32),
+      highBit,
+      new Uint8Array(32).fill(1),
+      w.elements(2).subarray(0, 33),
+    ])
+      want(w.serve(w.request(bytes)), 'malformed', 'what is no element');
+    const [[c, s], [d, t]] = [0, 1].map(() => {
+      w.buy(1);
+      return lib.unpack(w.read(w.effects.at(-1).bytes).proof).map(lib.decodeScalar);
+    });
+    want(
+      lib.Scalars.div(lib.Scalars.sub(s, t), lib.Scalars.sub(d, c)) === w.shares[1],
+      false,
+      'two proofs give the share',
+    );
+  },
+};
