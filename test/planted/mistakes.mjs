@@ -1,5 +1,6 @@
 import { absence } from './mistakes/absence.mjs';
 import { agreement } from './mistakes/agreement.mjs';
+import { asking } from './mistakes/asking.mjs';
 import { bounds } from './mistakes/bounds.mjs';
 import { certificates } from './mistakes/certificates.mjs';
 import { closing } from './mistakes/closing.mjs';
@@ -44,6 +45,7 @@ export const mistakes = [
   ...overrides,
   ...decisions,
   ...proofs,
+  ...asking,
   ...linear,
   ...pbft,
   ...replication,
