@@ -5,6 +5,7 @@
 // Prints one line of JSON: the seed at which an alarm rang and what it said; nulls when none did.
 
 import { pathToFileURL } from 'node:url';
+import { askingAttacks } from './asking/attacks.mjs';
 import { mistakes } from './mistakes.mjs';
 import { overrideAttacks } from './overriding.mjs';
 import { load, runnerOf } from './scenarios.mjs';
@@ -12,14 +13,17 @@ import { takeoverOf } from './takeover.mjs';
 
 const [folder, name, first, last] = process.argv.slice(2);
 const mistake = mistakes.find((each) => each.name === name);
-const run =
-  mistake.campaign === 'signer'
-    ? await takeoverOf(mistake, folder)
-    : mistake.campaign === 'overrides'
-      ? (await overrideAttacks((path) => import(pathToFileURL(`${folder}/${path}.js`))))[
-          mistake.settings.attack
-        ]
-      : await runnerOf(mistake, await load(folder));
+const source = (path) => import(pathToFileURL(`${folder}/${path}.js`));
+/** Campaigns with attacks of their own; all others are scenarios of the simulator. */
+const campaigns = {
+  asking: async () =>
+    Object.entries(await askingAttacks(source)).find(([title]) =>
+      title.startsWith(mistake.settings.attack),
+    )[1],
+  signer: () => takeoverOf(mistake, folder),
+  overrides: async () => (await overrideAttacks(source))[mistake.settings.attack],
+};
+const run = await (campaigns[mistake.campaign]?.() ?? runnerOf(mistake, await load(folder)));
 const found = { seed: null, alarm: null, others: [] };
 for (let seed = Number(first); seed <= Number(last) && found.alarm === null; seed++) {
   const violations = run(seed);
