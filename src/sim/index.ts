@@ -80,7 +80,9 @@ export type {
   SuspicionReport,
 } from './report/report.js';
 export { memoisedSuite, type Work } from './report/suite.js';
+export type { TagRecord, TagsReport } from './report/tags-report.js';
 export type { Flow, Timeline } from './report/timeline.js';
+export type { GuessingOptions } from './run/guessing-options.js';
 export type {
   Distance,
   NamedBreak,
@@ -91,3 +93,4 @@ export type {
 export type { ProofOptions } from './run/proof-options.js';
 export { type ReconcileOptions, type ReconcileOutcome, reconcile } from './run/reconcile.js';
 export { type SimulateOptions, simulate } from './run/simulate.js';
+export type { SimulatedGuessing, TagCrash } from './tags/tag-options.js';

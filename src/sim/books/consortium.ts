@@ -1,5 +1,6 @@
 import { type Bls, ProvenKey } from '../../crypto/bls/bls.js';
 import { equalBytes } from '../../crypto/encoding/bytes.js';
+import { hash } from '../../crypto/hashes/hash.js';
 import { type BankSecrets, deriveSecrets, generateMnemonic, publicKeys } from '../../crypto/keys/keys.js';
 import type { Schema } from '../../data/schema/schema.js';
 import {
@@ -11,6 +12,8 @@ import {
 import { DEFAULT_PARAMETERS, type Parameters } from '../../protocol/consortium/parameters.js';
 import { PROOF_PARAMETERS, type ProofTerms } from '../../protocol/consortium/proof-terms.js';
 import type { Suite } from '../../protocol/statements/suite.js';
+import { generateTagKey } from '../../protocol/tag-key/in-process.js';
+import type { GuessingLimits } from '../../protocol/tag-key/terms.js';
 import type { Random } from '../network/random.js';
 import { rehearsalSecrets } from './rehearsal-secrets.js';
 
@@ -20,6 +23,8 @@ export interface Consortium {
   readonly manifest: Manifest;
   /** Each bank's, by its index in the manifest. */
   readonly secrets: readonly BankSecrets[];
+  /** Each bank's share of the key of tags, where guessing takes a quorum. */
+  readonly shares?: readonly Uint8Array[];
 }
 
 /** One bank's keys, secret and public. */
@@ -101,16 +106,40 @@ export function createConsortium(options: {
   readonly proofs?: ProofTerms | undefined;
   /** Of each bank, when they were made before: making them takes longer than an epoch. */
   readonly keys?: readonly BankKeys[] | undefined;
+  /** Where guessing is to take a quorum: the banks then generate a key of tags. */
+  readonly guessing?: GuessingLimits | undefined;
+  /** The consortium that this one succeeds. Its key of tags is shared anew where the rules allow that. */
+  readonly before?: Consortium | undefined;
+  /** A new key of tags all the same. */
+  readonly newKey?: boolean | undefined;
 }): Consortium {
-  const { ids, faults, schema, suite, random } = options;
+  const { ids, faults, schema, suite, random, guessing, before, newKey } = options;
   const keys = options.keys ?? ids.map((id) => drawKeys(suite.bls, random.fork(`mnemonic/${id}`)));
   const shares = ids.map((id) => random.fork(`genesis/${id}`).bytes(32));
+  const tagKey =
+    guessing &&
+    generateTagKey(
+      {
+        ...guessing,
+        banks: ids.map((id, i) => ({ id, secrets: keys[i]!.secrets })),
+        faults,
+        entropy: hash(
+          'simulation',
+          random.fork('tag key').bytes(32),
+          ...keys.map(({ secrets }) => secrets.vault),
+        ),
+        before: before && { manifest: before.manifest, shares: before.shares ?? [] },
+        newKey,
+      },
+      suite.identity,
+    );
   const body: ManifestBody = {
     name: options.name,
     faults,
     schema,
     parameters: { ...DEFAULT_PARAMETERS, ...(options.proofs && PROOF_PARAMETERS), ...options.parameters },
     ...(options.proofs && { proofs: options.proofs }),
+    ...(tagKey && { guessing: tagKey.terms }),
     rehearsal: true,
     banks: ids.map((id, i) => ({
       id,
@@ -122,5 +151,9 @@ export function createConsortium(options: {
   const digest = manifestDigest(body);
   const secrets = keys.map((each) => each.secrets);
   const signatures = secrets.map((secret) => suite.identity.sign(secret.identity, digest));
-  return { manifest: Manifest.assemble(body, signatures, knowing(suite, keys)), secrets };
+  return {
+    manifest: Manifest.assemble(body, signatures, knowing(suite, keys)),
+    secrets,
+    ...(tagKey && { shares: tagKey.shares }),
+  };
 }

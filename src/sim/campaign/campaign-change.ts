@@ -18,7 +18,7 @@ import {
 import { statementDigest } from '../../protocol/statements/statement.js';
 import type { Suite } from '../../protocol/statements/suite.js';
 import { type BankKeys, type Consortium, createConsortium } from '../books/consortium.js';
-import { type Generated, generate } from '../books/generate.js';
+import { type Generated, generate, generateEpochs } from '../books/generate.js';
 import { Random } from '../network/random.js';
 import type { Simulation } from '../nodes/simulation.js';
 import { networkOf } from './scenarios/campaign-scenario.js';
@@ -81,7 +81,9 @@ export function booksOf(scenario: Scenario, epoch: number): Generated {
   const { banks, faults, records, divergence, disputed, noise, seed, absence = 'vote' } = scenario;
   const random = new Random(seed).fork(`data/${epoch}`);
   const honest = honestOf(banks, scenario.byzantine);
-  return generate({ banks, faults, records, divergence, disputed, noise, absence, random, honest });
+  const options = { banks, faults, records, divergence, disputed, noise, absence, random, honest };
+  if (!scenario.guessing) return generate(options);
+  return generateEpochs({ ...options, random: new Random(seed), epochs: epoch + 1, change: 0.3 })[epoch]!;
 }
 
 /** The change of a consortium's manifest after its last epoch, and what must hold of it. */
@@ -199,6 +201,9 @@ export class Change {
       random: new Random(scenario.seed).fork(name),
       parameters: { delta: networkOf(scenario).deltaMs, ...parametersOf(scenario) },
       keys,
+      guessing: scenario.guessing,
+      before: this.simulation.consortium,
+      newKey: this.scenario.succession!.newKey,
     });
   }
 

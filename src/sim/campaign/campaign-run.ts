@@ -103,7 +103,7 @@ export class Campaign {
     }
     const { term, faults } = change.agree();
     if (!term) return [...violations, ...faults];
-    const next = new Simulation(this.#optionsOf(term, acted));
+    const next = new Simulation(this.#optionsOf(term, acted), simulation);
     violations.push(...faults, ...this.#runEpochs(next, term.scenario, epochs, 1, records));
     this.#succeeded = true;
     return [...violations, ...change.follow(next)];
@@ -149,6 +149,7 @@ export class Campaign {
       ...(chain && { chain }),
       parameters: parametersOf(scenario),
       proofs: scenario.provenRows ? { prover: 'stand-in', maxRows: scenario.provenRows } : undefined,
+      guessing: scenario.guessing,
       crashes: scenario.crashes,
       crashesUntilMs: scenario.healsAtMs,
       ...(scenario.outages && { outages: scenario.outages }),

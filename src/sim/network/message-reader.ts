@@ -1,5 +1,6 @@
 import { type Codec, decode } from '../../crypto/encoding/encoding.js';
-import { isConcordatError } from '../../crypto/encoding/error.js';
+import { isConcordatError, unlessRefused } from '../../crypto/encoding/error.js';
+import { type TagBody, tagMessageCodec } from '../../protocol/tags/messages.js';
 import { messageCodec } from '../../protocol/wire/message-codec.js';
 import type { Message } from '../../protocol/wire/messages.js';
 
@@ -30,3 +31,7 @@ function decodeOrNull(codec: Codec<Message>, bytes: Uint8Array): Message | null 
     throw error;
   }
 }
+
+/** What a message about tags says, whoever signed it; null for bytes that are none. */
+export const tagBodyOf = (bytes: Uint8Array): TagBody | null =>
+  unlessRefused(() => decode(tagMessageCodec, bytes).body);

@@ -8,6 +8,7 @@ import type { Adversary } from '../adversaries/strategy/adversary.js';
 import type { BankKeys, Consortium } from '../books/consortium.js';
 import type { NetworkModel } from '../network/network.js';
 import type { TraceEvent } from '../network/trace.js';
+import type { SimulatedGuessing } from '../tags/tag-options.js';
 import type { CrashPoint, Outage } from './crash-point.js';
 import type { SimulatedProofs } from './proof-host.js';
 import type { ResultRules } from './result-rules.js';
@@ -32,6 +33,8 @@ export interface SimulationOptions extends ResultRules {
   readonly parameters?: Partial<Parameters>;
   /** Where statistics are to be proven. */
   readonly proofs?: SimulatedProofs | undefined;
+  /** Where guessing is to take a quorum. Books are given plain, and banks buy their tags ahead of each epoch. */
+  readonly guessing?: SimulatedGuessing | undefined;
   /** Of each bank; drawn by the seed when left out. */
   readonly keys?: readonly BankKeys[];
   /** The banks' manifest and secrets; drawn by the seed when left out. */

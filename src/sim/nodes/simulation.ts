@@ -28,6 +28,7 @@ import {
   type RunningEpoch,
 } from '../report/epoch-record.js';
 import { countingSuite, memoisedSuite, type Work } from '../report/suite.js';
+import { TagRounds } from '../tags/tag-rounds.js';
 import { BankNode } from './bank-node.js';
 import type { CrashPoint } from './crash-point.js';
 import { ProofHost, simulatedTerms } from './proof-host.js';
@@ -58,6 +59,7 @@ export class Simulation {
   readonly #trace = new TraceDigest();
   readonly #read: (bytes: Uint8Array) => Message | null;
   readonly #random: Random;
+  readonly #tags: TagRounds | null;
   /** The epoch that this simulation began with. */
   readonly #first: number;
   #epoch: number;
@@ -67,8 +69,14 @@ export class Simulation {
   /** What the last bank that was asked signed of a succession. */
   #signed: SuccessionSignature | null = null;
 
-  /** Sets up the banks; nothing is sent before the first {@link Simulation.runEpoch}. */
-  constructor(private readonly options: SimulationOptions) {
+  /**
+   * Sets up the banks, which buy their first tags; nothing else is sent before the first {@link Simulation.runEpoch}.
+   * @param before the simulation of the manifest before, from which banks keep their witnesses and counts
+   */
+  constructor(
+    private readonly options: SimulationOptions,
+    before?: Simulation,
+  ) {
     const { schema, banks, faults, adversaries, network, seed } = options;
     this.#random = new Random(seed);
     const suite = memoisedSuite(options.suite);
@@ -83,6 +91,7 @@ export class Simulation {
         random: this.#random.fork('consortium'),
         parameters: { delta: network.deltaMs, ...options.parameters },
         keys: options.keys,
+        guessing: options.guessing,
         proofs: options.proofs && simulatedTerms(options.proofs, schema, network.deltaMs),
       });
     const { manifest, secrets } = this.consortium;
@@ -108,6 +117,17 @@ export class Simulation {
       },
       timely: isTimely(network) && !options.crashes?.length && !options.outages?.length,
     });
+    this.#tags =
+      manifest.guessing &&
+      new TagRounds({
+        ...options,
+        consortium: this.consortium,
+        random: this.#random.fork('tags'),
+        epoch: chain.epoch,
+        before: before ? before.#tags : null,
+        violations: this.oracle.violations,
+        onTrace: this.#trace.note,
+      });
     this.#work = banks.map(() => ({ signatures: 0, verifications: 0 }));
     const counted = this.#work.map((work) => countingSuite(suite, work));
     const lives = this.#random.fork('lives');
@@ -192,14 +212,14 @@ export class Simulation {
     const limit = began + patience * (network.deltaMs + provingMs) + healedAtMs(network);
     const maxEvents = MAX_EVENTS_PER_PAIR * banks.length ** 2;
     const until = (): boolean => {
-      this.#setCalm(this.#world.now >= crashesUntilMs);
+      for (const node of this.#nodes) node.calm = this.#world.now >= crashesUntilMs;
       this.#stopBanks(this.#world.now - began);
       return this.#isOver();
     };
     this.#world.run({ until, maxTimeMs: limit, maxEvents });
     const tookMs = this.#world.now - began;
     this.#stopBanks(Infinity);
-    this.#setCalm(true);
+    for (const node of this.#nodes) node.calm = true;
     // Let what is under way arrive: a straggler's seal, evidence, a liar's late message.
     this.#world.run({ maxTimeMs: this.#world.now + 4 * network.deltaMs, maxEvents });
     this.oracle.endEpoch();
@@ -256,7 +276,7 @@ export class Simulation {
     const node = this.#nodes[bank]!;
     const outages = (this.options.outages ?? []).filter((each) => each.bank === bank);
     const place = this.#epoch - this.#first;
-    if (outages.some(({ from, until }) => from < place && place < until)) return;
+    if (this.#absent(1).has(bank)) return;
     if (!this.#world.isDown(bank)) {
       this.#world.inject(bank, this.#watch(bank, node.startEpoch(this.#epoch, dataset)));
       return;
@@ -292,21 +312,26 @@ export class Simulation {
         random,
         common,
         ...(this.consortium.manifest.proofs && { books: datasets }),
+        ...(this.#tags && { isTagged: true }),
       });
     });
-    this.oracle.beginEpoch(this.#epoch, committed, this.#absent());
+    const tagged = this.#tags?.run(this.#epoch, committed, (bank) => this.#absent(1).has(bank));
+    this.oracle.beginEpoch(this.#epoch, tagged?.datasets ?? committed, this.#absent());
     this.#current = beginRecord({
       epoch: this.#epoch,
       datasets: committed,
+      ...tagged,
       before: this.#world?.traffic ?? null,
       work: this.#work,
     });
   }
 
-  /** Banks that are down in this epoch, from its beginning or from some moment in it. */
-  #absent(): Set<number> {
+  /** Banks that are down in this epoch, and went down at least so many epochs before it. */
+  #absent(ago = 0): Set<number> {
     const place = this.#epoch - this.#first;
-    const outages = (this.options.outages ?? []).filter(({ from, until }) => from <= place && place < until);
+    const outages = (this.options.outages ?? []).filter(
+      ({ from, until }) => from + ago <= place && place < until,
+    );
     return new Set(outages.map(({ bank }) => bank));
   }
 
@@ -316,6 +341,7 @@ export class Simulation {
     const isHonest = !this.options.adversaries.has(bank);
     if (output.type === 'succession') this.#signed = output.signed;
     if (output.type === 'sealed' && isHonest) this.#noteSealed(bank, output.epoch);
+    if (output.type === 'sealed' && isHonest) this.#tags?.learn(bank, output.outcome?.learnt);
     // Who was away, or is behind, still speaks of earlier ones.
     if ('epoch' in output && output.epoch !== this.#epoch) return;
     noteOutput(this.#current, { bank, isHonest, delays: this.#world.depthOf(bank) }, output);
@@ -337,10 +363,7 @@ export class Simulation {
     if (disk !== 'lost') return;
     this.#current.lost++;
     this.oracle.onLoss(bank);
-  }
-
-  #setCalm(calm: boolean): void {
-    for (const node of this.#nodes) node.calm = calm;
+    this.#tags?.lose(bank);
   }
 
   /** Shows the oracle messages as they are sent: what a bank may say depends on what it knows then. */

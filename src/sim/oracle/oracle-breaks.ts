@@ -1,4 +1,4 @@
-import { toHex } from '../../crypto/encoding/bytes.js';
+import { equalBytes, toHex } from '../../crypto/encoding/bytes.js';
 import type { ConflictRow } from '../../data/conflict/conflict.js';
 import type { ReconcileRequest } from '../../data/conflict/reconcile-request.js';
 import type { Break, Outcome } from '../../data/outcome/outcome.js';
@@ -52,11 +52,23 @@ export function faultsOfBreaks(
   return faults;
 }
 
-const standingIn = ({ facts, row }: Subject) =>
-  standingOf(
+/** Who left records out may have the key: it is absent only if the others alone say so. */
+function standingIn({ facts, row, request }: Subject) {
+  const standing = standingOf(
     row.column.map((version) => (version === 0 ? null : `${version}`)),
     facts,
   );
+  const sure = row.column.filter((version, place) => version === 0 && !request.leftOut?.[place]).length;
+  const isSure = sure > facts.faults && 2 * sure > row.column.length;
+  return standing.exists === false && !isSure ? { ...standing, exists: null } : standing;
+}
+
+/** Whether a version has the bytes of another one, which takes a false witness. */
+function isTwin({ request, row }: Subject, version: number): boolean {
+  const entries = request.versions.get(row) ?? [];
+  const own = entries[version - 1];
+  return entries.some((other) => own && other && other !== own && equalBytes(other.bytes, own.bytes));
+}
 
 /** An honest input's values in a row, undefined for a liar, null where it lacks the key. */
 function valuesOf(
@@ -138,7 +150,8 @@ function wrongly(subject: Subject, { about, field, dissenters, sides }: Break): 
       (about === 'existence'
         ? exists === (version === 0)
         : about === 'record'
-          ? keyClass === 'settled' && version !== 0 && `${version}` !== winner
+          ? (keyClass === 'settled' && version !== 0 && `${version}` !== winner) ||
+            (own === undefined && isTwin(subject, version))
           : values?.[f] !== undefined && (own === undefined || (own !== null && differs(subject, f, own))));
     if (!isRight) faults.push(`calls ${bank} a dissenter where it is none`);
   }

@@ -116,6 +116,10 @@ function overlooked(
   inputs: readonly number[],
   values: readonly (Value | undefined)[] | undefined,
 ): string[] {
+  // A tag is known to be true only with more than f holders that open it, and liars need not.
+  const isTagged = [...truth.entries.values()].some(({ witnesses }) => witnesses);
+  const sure = truth.held.filter((version) => version !== null && truth.entries.has(version));
+  if (!values && isTagged && sure.length <= faults) return [];
   if (!values) return [`left ${nameKey(key)} open though its versions are open`];
   return schema.fields.flatMap((field, f) => {
     if (field.resolve !== 'majority' || schema.keyIndexes.includes(f)) return [];

@@ -6,6 +6,7 @@ import type { Output } from '../../protocol/wire/effects.js';
 import { type Traffic, trafficBetween } from '../network/traffic.js';
 import type { ProofCost } from './proofs-report.js';
 import type { Work } from './suite.js';
+import type { TagRecord } from './tags-report.js';
 
 /** What an epoch of a simulation left behind. */
 export interface EpochRecord {
@@ -59,6 +60,8 @@ export interface EpochRecord {
   readonly caughtUp: ReadonlySet<number>;
   /** By bank; zeros where no proofs are required. */
   readonly proofCosts?: readonly ProofCost[];
+  /** Where guessing takes a quorum; `datasets` are then tagged. */
+  readonly tags?: TagRecord;
 }
 
 /** A bank's suspicion of another. It proves nothing. */
@@ -107,6 +110,7 @@ export interface RunningEpoch {
   lost: number;
   readonly caughtUp: Set<number>;
   readonly proofCosts: readonly ProofCost[];
+  readonly tags?: TagRecord;
   /** Banks whose outage has begun in this epoch. */
   readonly stopped: Set<number>;
   /** What had been sent, and done by each bank, before it began. */
@@ -116,7 +120,7 @@ export interface RunningEpoch {
 
 /** Nothing of an epoch has happened yet. */
 export function beginRecord(
-  begun: Pick<RunningEpoch, 'epoch' | 'datasets' | 'before'> & { readonly work: readonly Work[] },
+  begun: Pick<RunningEpoch, 'epoch' | 'datasets' | 'before' | 'tags'> & { readonly work: readonly Work[] },
 ): RunningEpoch {
   const { datasets, work, ...rest } = begun;
   return {

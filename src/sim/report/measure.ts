@@ -2,7 +2,7 @@ import { equalBytes, toHex } from '../../crypto/encoding/bytes.js';
 import { encode } from '../../crypto/encoding/encoding.js';
 import type { Outcome, OutcomeRow } from '../../data/outcome/outcome.js';
 import type { Dataset } from '../../data/records/dataset.js';
-import { encodePartialRecord, encodeRecord } from '../../data/records/record.js';
+import { encodePartialRecord, encodeRecord, keyDigest } from '../../data/records/record.js';
 import { agree } from '../../data/resolve/claims.js';
 import type { Schema } from '../../data/schema/schema.js';
 import type { Value } from '../../data/schema/value.js';
@@ -13,10 +13,12 @@ import type { EpochRecord } from './epoch-record.js';
 import { proofReports, spoiltTotals } from './proofs-report.js';
 import type { DifferenceReport, EpochReport, SuspicionReport } from './report.js';
 import { statisticsReport, statisticsWithheld } from './statistics-report.js';
+import { tagsReport } from './tags-report.js';
 
 /** What an epoch is measured against. */
 export interface MeasureContext {
-  readonly manifest: Pick<Manifest, 'banks' | 'parameters' | 'schema' | 'quorum' | 'faults'>;
+  readonly manifest: Pick<Manifest, 'banks' | 'parameters' | 'schema' | 'quorum' | 'faults'> &
+    Partial<Pick<Manifest, 'guessing'>>;
   readonly honest: readonly number[];
   /** Null where it is not known. */
   readonly truth: Dataset | null;
@@ -64,6 +66,7 @@ export function measureEpoch(record: EpochRecord, context: MeasureContext): Epoc
     statisticsWithheld:
       (proven && spoiltTotals(manifest, proven)) ??
       statisticsWithheld(manifest, outcome ? { statistics } : null, record.sealed.find(Boolean)?.seal),
+    ...(record.tags && { tags: tagsReport(manifest, manifest.guessing!, record.tags, record.datasets) }),
     suspicions: suspicionsOf(record, honest, manifest),
     tooDifferent: tooDifferentOf(record, manifest),
     ...accuracyOf(outcome?.rows ?? [], truth),
@@ -185,8 +188,8 @@ export function accuracyOf(
   /** What was decided of each record of the truth. */
   const decided = new Map<readonly Value[], readonly (Value | undefined)[]>();
   let inventedRows = 0;
-  for (const { keyDigest, values } of rows) {
-    const entry = truth.get(keyDigest);
+  for (const { keyDigest: name, values, witness } of rows) {
+    const entry = truth.get(witness ? keyDigest(truth.schema, values as readonly Value[]) : name);
     if (entry) decided.set(entry.values, values);
     else inventedRows++;
   }

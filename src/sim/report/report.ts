@@ -1,6 +1,7 @@
 import type { OutlierFigure } from '../../data/records/outliers.js';
 import type { StatisticsMode } from '../../protocol/consortium/parameters.js';
 import type { ProofReport } from './proofs-report.js';
+import type { TagsReport } from './tags-report.js';
 
 /** What a bank turned out to be, as the honest banks see it. */
 export type BankState = 'agreed' | 'silent' | 'divergent' | 'faulty' | 'behind';
@@ -144,6 +145,8 @@ export interface EpochReport {
   readonly statisticsWithheld: string | null;
   /** What each input proved; left out unless proofs are required and an honest bank has the result. */
   readonly proofs?: readonly ProofReport[];
+  /** Left out unless guessing takes a quorum. */
+  readonly tags?: TagsReport;
   /** By bank, then reason. */
   readonly suspicions: readonly SuspicionReport[];
   /** By bank. Such a bank is no input under these leaders, and nothing is promised to it. */

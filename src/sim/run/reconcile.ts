@@ -24,6 +24,7 @@ import { networkPreset } from '../network/presets.js';
 import { expectNames, optionError } from '../nodes/option-error.js';
 import { describeRules, expectFunctions, type ResultRules, resultRules } from '../nodes/result-rules.js';
 import type { Report } from '../report/report.js';
+import { type GuessingOptions, guessingOf } from './guessing-options.js';
 import { type OutcomeDetails, outcomeDetails } from './outcome-details.js';
 import { type ProofOptions, proverOf } from './proof-options.js';
 import { compressOption, quotaParameter, type RunOptions, runConsortium } from './run.js';
@@ -32,7 +33,7 @@ import { compressOption, quotaParameter, type RunOptions, runConsortium } from '
 const REHEARSED_QUOTA = 1 << 14;
 
 /** Options of {@link reconcile}. */
-export interface ReconcileOptions extends ResultRules, ProofOptions {
+export interface ReconcileOptions extends ResultRules, ProofOptions, GuessingOptions {
   /** The schema of every data set: another digest is refused. */
   readonly schema: Schema;
   /** Each bank's records by its name. Insertion order is the order of the banks. */
@@ -82,6 +83,9 @@ const OPTIONS: Readonly<Record<keyof ReconcileOptions, true>> = {
   openings: true,
   proofs: true,
   prover: true,
+  guessing: true,
+  tagBudget: true,
+  tagAllowance: true,
   seed: true,
   reportOf: true,
   functions: true,
@@ -184,6 +188,7 @@ export async function reconcile(options: ReconcileOptions): Promise<ReconcileOut
       ...quotaParameter(options.quota ?? REHEARSED_QUOTA),
     },
     prover: proverOf(options, schema, { statistics, openings }),
+    guessing: await guessingOf(options, [banks.map(({ dataset }) => dataset)]),
     rules: resultRules(options),
     suite: defaultSuite(await loadBls()),
     seed,

@@ -22,6 +22,8 @@ import { lowerBounds, measureEpoch } from '../report/measure.js';
 import type { BankReport, EpochReport, Report } from '../report/report.js';
 import { cryptographyOf } from '../report/suite.js';
 import { type Timeline, TimelineRecorder } from '../report/timeline.js';
+import type { SimulatedGuessing } from '../tags/tag-options.js';
+import { describeGuessing } from './guessing-options.js';
 import { describeProofs } from './proof-options.js';
 
 /** What a run needs, from whichever side it was asked for. */
@@ -39,6 +41,8 @@ export interface RunOptions {
   readonly suite: Suite;
   /** Where proofs are required. */
   readonly prover?: SimulatedProver | undefined;
+  /** Where guessing takes a quorum. */
+  readonly guessing?: SimulatedGuessing | undefined;
   /** Decides keys, schedule and network; null for keys, and all else, that nobody can guess and no run repeats. */
   readonly seed: number | null;
   /** Whether a bank without an adversary is known to be honest: in a simulation it is, among real banks nobody knows. */
@@ -106,7 +110,7 @@ export function runConsortium(options: RunOptions): Run {
   expectTolerance(banks.length, faults);
   onProgress?.(`setting up ${banks.length} banks`);
   const recorder = new TimelineRecorder(banks.length, network.deltaMs);
-  let [epochNow, delivered] = [0, 0];
+  let [epochNow, delivered, aboutTags] = [0, 0, 0];
   const simulation = new Simulation({
     schema,
     banks,
@@ -120,6 +124,10 @@ export function runConsortium(options: RunOptions): Run {
     parameters: options.manifestParameters,
     ...options.rules,
     proofs: options.prover && { prover: options.prover, clock: wallClock, onProgress },
+    guessing: options.guessing && {
+      ...options.guessing,
+      onSend: () => onProgress?.(`asking for tags of epoch ${epochNow + 1}, ${++aboutTags} messages sent`),
+    },
     onTrace: (event) => {
       recorder.note(event);
       if (event.kind === 'deliver' && ++delivered % PROGRESS_EVERY === 0)
@@ -145,7 +153,7 @@ export function runConsortium(options: RunOptions): Run {
   }
   onProgress?.('measuring naive broadcast on the same data');
   const broadcast = (): NaiveOptions => ({
-    datasets: last!.datasets,
+    datasets: last!.datasets.map((dataset) => dataset.tagging?.plain ?? dataset),
     faults,
     network,
     random: new Random(seed).fork('naive'),
@@ -171,7 +179,11 @@ export function runConsortium(options: RunOptions): Run {
     byEpoch,
     cryptography: cryptographyOf(suite),
     network: describeNetwork(network),
-    parameters: { ...options.parameters, ...describeProofs(options.prover) },
+    parameters: {
+      ...options.parameters,
+      ...describeProofs(options.prover),
+      ...describeGuessing(options.guessing),
+    },
     durationMs: Math.round(wallClock() - started),
   };
   return { report, simulation, last: last!, timeline: recorder.timeline };
@@ -187,17 +199,21 @@ function bankReports(
   const { manifest } = simulation.consortium;
   const bounds = lowerBounds(last, honest);
   const held = new Map(honest.flatMap((bank) => last.evidence[bank]!.map((e) => [e.accused, e] as const)));
-  const states = bankStates(last, honest, new Set(held.keys()));
+  const states = bankStates(last, honest, new Set([...held.keys(), ...(last.tags?.proven.keys() ?? [])]));
   return options.epochs[0]!.map(({ id }, bank) => {
     const adversary = options.adversaries.get(bank);
     const evidence = held.get(bank);
+    const asServer = last.tags?.proven.get(bank);
     const work = last.work[bank]!;
     return {
       id,
       honest: adversary ? false : options.honestKnown ? true : null,
       adversary: adversary?.name ?? null,
       state: states[bank]!,
-      evidence: evidence ? [{ kind: evidenceName(evidence), verified: verifies(evidence) }] : [],
+      evidence: [
+        ...(evidence ? [{ kind: evidenceName(evidence), verified: verifies(evidence) }] : []),
+        ...(asServer ? [{ kind: asServer, verified: true }] : []),
+      ],
       disclosed: last.disclosed[bank]!.size,
       resultRoot: last.roots[bank] ?? null,
       bytesSent: last.traffic.sent[bank]!.bytes,

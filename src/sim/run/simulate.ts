@@ -20,6 +20,7 @@ import { Random } from '../network/random.js';
 import { expectNames, integer, optionError } from '../nodes/option-error.js';
 import { describeRules, type ResultRules, resultRules } from '../nodes/result-rules.js';
 import type { Report } from '../report/report.js';
+import { type GuessingOptions, guessingOf } from './guessing-options.js';
 import { naiveReport } from './naive-report.js';
 import { type OutcomeDetails, outcomeDetails } from './outcome-details.js';
 import { type ProofOptions, proverOf } from './proof-options.js';
@@ -29,7 +30,7 @@ import { compressOption, quotaParameter, type RunOptions, runConsortium } from '
  * Options of {@link simulate}; every one has a default. `decide` and `reconcile` are as in {@link ResultRules}; the
  * generated schema names no function, so there are none to give.
  */
-export interface SimulateOptions extends Omit<ResultRules, 'functions'>, ProofOptions {
+export interface SimulateOptions extends Omit<ResultRules, 'functions'>, ProofOptions, GuessingOptions {
   /** n, 1 to 256; 7 by default. */
   readonly banks?: number;
   /** f, the faults to bear; ⌊(n − 1)/3⌋ by default. */
@@ -108,6 +109,9 @@ const OPTIONS: Readonly<Record<keyof SimulateOptions, true>> = {
   openings: true,
   proofs: true,
   prover: true,
+  guessing: true,
+  tagBudget: true,
+  tagAllowance: true,
   votes: true,
   protocol: true,
   decide: true,
@@ -204,6 +208,10 @@ export async function simulate(options: SimulateOptions = {}): Promise<Report> {
     network,
     manifestParameters,
     prover: proverOf(options, data[0]!.schema, manifestParameters),
+    guessing: await guessingOf(
+      options,
+      data.map(({ datasets }) => datasets),
+    ),
     rules: resultRules(options),
     suite,
     seed,
@@ -229,6 +237,8 @@ export async function simulate(options: SimulateOptions = {}): Promise<Report> {
     onProgress: options.onProgress,
   };
   if (protocol === 'naive' && run.prover) optionError('proofs', 'cannot go with naive broadcast');
+  if (protocol === 'naive' && run.guessing)
+    optionError('guessing', 'cannot take a quorum in naive broadcast');
   if (protocol === 'naive') return naiveReport(run);
   const finished = runConsortium(run);
   options.onDetails?.(outcomeDetails(finished, run));

@@ -56,10 +56,12 @@ function twins({ bank, create, index, manifest, random }: CoreContext): Core {
 
 const shortened = ({ dataset, ...input }: Extract<Input, { type: 'start' }>): Input => ({
   ...input,
-  dataset: Dataset.fromRecords(
-    dataset.schema,
-    dataset.entries.slice(1).map(({ values }) => values),
-  ),
+  dataset: dataset.tagging
+    ? Dataset.tagged(dataset.store, dataset.rows.slice(1), dataset.tagging)
+    : Dataset.fromRecords(
+        dataset.schema,
+        dataset.entries.slice(1).map(({ values }) => values),
+      ),
 });
 
 /** Bano et al., Twins: BFT Systems Made Robust (OPODIS 2021): two honest instances with one key are a Byzantine bank. */

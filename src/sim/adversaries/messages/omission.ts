@@ -6,6 +6,10 @@ import { defineAdversary } from '../strategy/adversary.js';
 export const silent = defineAdversary({
   name: 'silent',
   description: 'sends nothing at all',
+  tags: (_, { cancel }) => {
+    cancel();
+    return [];
+  },
   attack: () => [],
 });
 

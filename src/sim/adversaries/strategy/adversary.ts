@@ -12,6 +12,7 @@ import type { Effects, Input } from '../../../protocol/wire/effects.js';
 import { messageCodec } from '../../../protocol/wire/message-codec.js';
 import type { Message } from '../../../protocol/wire/messages.js';
 import type { Random } from '../../network/random.js';
+import type { TagAttack } from './tag-attack.js';
 
 /** Why an adversary was refused. */
 export type AdversaryError =
@@ -80,6 +81,8 @@ export interface RecordsContext {
   readonly common: Random;
   /** The true books of all banks, where proofs are required: these must hold against a liar that foresees the table. */
   readonly books?: readonly Dataset[];
+  /** Whether guessing takes a quorum. The records are plain all the same, and are tagged afterwards. */
+  readonly isTagged?: boolean;
 }
 
 /** What takes the place of a Byzantine bank's core. */
@@ -119,6 +122,8 @@ export interface Adversary {
     outgoing: readonly AdversarialSend[],
     context: AttackContext,
   ) => readonly AdversarialSend[];
+  /** @internal What it does while tags are asked for; it follows that protocol, when left out. */
+  readonly tags?: TagAttack;
   /** When `attack` acts; always, when left out. */
   readonly trigger?: (context: AttackContext) => boolean;
 }
@@ -144,7 +149,7 @@ export function defineAdversary(adversary: Adversary): Adversary {
     );
   };
   if (typeof adversary.name !== 'string' || adversary.name === '') invalid('it has no name');
-  if (!adversary.attack && !adversary.records && !adversary.hears && !adversary.core)
+  if (!adversary.attack && !adversary.records && !adversary.hears && !adversary.core && !adversary.tags)
     invalid('it has none of `attack`, `records`, `hears` and `core`');
   return Object.freeze({ ...adversary });
 }

@@ -16,6 +16,8 @@ export function combined(strategies: readonly Adversary[]): Adversary {
       records: (dataset, context) =>
         altering.reduce((altered, each) => each.records!(altered, context), dataset),
     }),
+    tags: (outgoing, context) =>
+      strategies.reduce((sent, { tags }) => tags?.(sent, context) ?? sent, outgoing),
     hears: (context) => strategies.every((each) => each.hears?.(memoryOf(each, context)) ?? true),
     attack: (outgoing, context) =>
       strategies.reduce((sent, each) => attackBy(each, sent, memoryOf(each, context)), outgoing),

@@ -8,6 +8,7 @@ import type {
 import type { Trigger } from '../../adversaries/strategy/triggers.js';
 import type { Instability, Partition } from '../../network/network.js';
 import type { CrashPoint, Outage } from '../../nodes/crash-point.js';
+import type { SimulatedGuessing } from '../../tags/tag-options.js';
 
 /** A Byzantine bank of a scenario: what it does, and when its attacks act. */
 export interface ByzantineBank {
@@ -61,6 +62,8 @@ export interface Scenario {
   readonly openings?: OpeningsMode;
   /** Requires proofs, by the stand-in prover, of at most so many rows. */
   readonly provenRows?: number;
+  /** Guessing takes a quorum; the books of an epoch are then those of the one before, with changes. */
+  readonly guessing?: Omit<SimulatedGuessing, 'group' | 'onSend'>;
   /** Who gets a bank's votes; the default of a manifest when left out. */
   readonly votes?: VoteRoute;
   /** Whether sketches leave before the Open; as the schema suggests when left out. */
@@ -85,6 +88,8 @@ export interface SuccessionPlan {
   readonly leaving: readonly number[];
   /** Banks that stay, under other keys. */
   readonly rekeyed: readonly number[];
+  /** A new key of tags, even where the old one could be shared anew. */
+  readonly newKey?: boolean;
   /**
    * Honest banks that do not hear of it in time and begin the next epoch under the old manifest, while the others have
    * signed: then it is seen that not both happen, and the scenario ends. With none, an epoch follows under the successor.

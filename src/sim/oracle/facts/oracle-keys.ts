@@ -78,6 +78,13 @@ export class Keys {
       wrong.push('the table shows versions that stay shut');
     const rowOfKey = new Map([...this.keyOfRow].map(([id, key]) => [key, rows.get(id) ?? null]));
     const isTrusted = inputs.map((bank) => honest.includes(bank));
+    for (const [place, bank] of inputs.entries()) {
+      const { size, tagging } = datasets[bank]!;
+      const isTold = ({ leftOut }: ReconcileRequest) =>
+        size + (leftOut?.[place] ?? 0) === tagging?.plain.size;
+      if (tagging && isTrusted[place] && ![...requests.values()].every(isTold))
+        wrong.push(`banks are not told how many records ${facts.ids[bank]} left out`);
+    }
     const keys = new Map<string, TrueKey>();
     for (const [key, { held, entries }] of heldKeys(
       datasets,

@@ -122,7 +122,10 @@ export class DisclosureWatch {
   }
 
   /** A bank's own record of these bytes; undefined when it has none. */
-  #ownRecord(bank: number, record: Uint8Array): Entry | undefined {
+  #ownRecord(bank: number, sent: Uint8Array): Entry | undefined {
+    const book = this.datasets[bank]!;
+    // Under tags two witnesses follow it.
+    const record = book.tagging ? sent.subarray(0, -64) : sent;
     let values: Value[];
     try {
       values = decodeRecord(this.facts.schema, record);
@@ -130,7 +133,8 @@ export class DisclosureWatch {
       if (isConcordatError(error)) return undefined;
       throw error;
     }
-    const own = this.datasets[bank]!.get(keyDigest(this.facts.schema, values));
+    const key = keyDigest(this.facts.schema, values);
+    const own = book.tagging?.find(key) ?? (book.tagging?.plain ?? book).get(key);
     return own && equalBytes(own.bytes, record) ? own : undefined;
   }
 

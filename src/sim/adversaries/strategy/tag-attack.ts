@@ -1,0 +1,52 @@
+import type { Ristretto } from '../../../crypto/oprf/ristretto.js';
+import type { Dataset } from '../../../data/records/dataset.js';
+import type { WitnessCache } from '../../../data/tags/witness-cache.js';
+import type { Manifest } from '../../../protocol/consortium/manifest.js';
+import type { TagBody } from '../../../protocol/tags/messages.js';
+import type { Random } from '../../network/random.js';
+
+/** A message about tags. */
+export interface TagSend {
+  readonly to: number;
+  readonly bytes: Uint8Array;
+  /** Of a liar: the bank from which it seems to come. Real links do not allow that, and signatures must hold without them. */
+  readonly as?: number;
+}
+
+/** What a liar has while tags are asked for, ahead of one epoch. */
+export interface TagAttackContext {
+  readonly index: number;
+  readonly epoch: number;
+  readonly manifest: Manifest;
+  readonly group: Ristretto;
+  /** Its plain records, after any lies. */
+  readonly book: Dataset;
+  /** The shares of all liars, by index. */
+  readonly shares: ReadonlyMap<number, bigint>;
+  /** What it had under the manifest before, if there was one. */
+  readonly former: { readonly share: Uint8Array; readonly cache: WitnessCache } | null;
+  /** The last messages of honest banks to anybody, under earlier manifests too. */
+  readonly overheard: readonly Uint8Array[];
+  /** Whether this is its first step ahead of this epoch. */
+  readonly begins: boolean;
+  /** The message that it has just received. */
+  readonly heard: TagBody | null;
+  readonly random: Random;
+  /** To be forked: the same at all liars. */
+  readonly common: Random;
+  /** One for all liars and epochs. */
+  readonly memory: Map<string, unknown>;
+  /** Any message, under its own signature. */
+  sign(body: TagBody): Uint8Array;
+  /** Sends what the action returns, so many Δ from now. */
+  later(deltas: number, action: () => readonly TagSend[]): void;
+  /** Its client asks for nothing more in this epoch. */
+  cancel(): void;
+  /** Keeps a witness that it has made of evaluations, and believes to be true. The oracle counts it. */
+  bought(digest: Uint8Array, witness: Uint8Array): void;
+  /** Its book takes this witness in this epoch, whatever the true one is. */
+  pretend(digest: Uint8Array, witness: Uint8Array): void;
+}
+
+/** Gets what a bank's server and client of tags are about to send, and returns what is sent instead. */
+export type TagAttack = (outgoing: readonly TagSend[], context: TagAttackContext) => readonly TagSend[];

@@ -1,0 +1,255 @@
+import { concatBytes, equalBytes, toHex } from '../../../crypto/encoding/bytes.js';
+import { decode } from '../../../crypto/encoding/encoding.js';
+import { unlessRefused } from '../../../crypto/encoding/error.js';
+import { hash } from '../../../crypto/hashes/hash.js';
+import { lagrange } from '../../../crypto/oprf/interpolation.js';
+import { decodeScalar, ORDER, type Ristretto, unpack } from '../../../crypto/oprf/ristretto.js';
+import { hashToGroup, tagOf, witnessOf } from '../../../crypto/oprf/voprf.js';
+import type { Dataset, Entry } from '../../../data/records/dataset.js';
+import { keyDigest, recordDigest } from '../../../data/records/record.js';
+import type { Manifest } from '../../../protocol/consortium/manifest.js';
+import type { GuessingTerms } from '../../../protocol/tag-key/terms.js';
+import { type TagFault, verifyTagEvidence } from '../../../protocol/tags/evidence.js';
+import { type TagRequest, tagMessageCodec } from '../../../protocol/tags/messages.js';
+import type { Alarm } from '../facts/oracle-facts.js';
+
+/** What the oracle is told of the key of tags. */
+export interface TagFacts {
+  readonly manifest: Manifest;
+  /** Of all banks: the oracle alone ever has the key. */
+  readonly shares: readonly Uint8Array[];
+  readonly honest: readonly number[];
+  readonly group: Ristretto;
+  /** Inputs in a request. */
+  readonly batchSize: number;
+}
+
+/** Evaluations by epoch; of a batch that comes again, only those that are new. */
+class Tally {
+  total = 0;
+  readonly batches = new Map<string, number>();
+  readonly #epochs = new Map<number, number>();
+
+  add(epoch: number, blinded: Uint8Array, count: number): void {
+    const batch = toHex(hash('simulation', blinded));
+    const known = this.batches.get(batch) ?? 0;
+    if (count <= known) return;
+    this.batches.set(batch, count);
+    this.#epochs.set(epoch, (this.#epochs.get(epoch) ?? 0) + count - known);
+    this.total += count - known;
+  }
+
+  /** What no epoch's budget covers. */
+  beyond(budget: number): number {
+    return [...this.#epochs.values()].reduce((sum, count) => sum + Math.max(0, count - budget), 0);
+  }
+}
+
+/** What went between a server and a client under one key. */
+interface Dealings {
+  readonly asked: Tally;
+  readonly granted: Tally;
+}
+
+/** Bytes of an element. */
+const ELEMENT = 32;
+
+/**
+ * Watches how tags are bought. It counts what is on the wire, believes neither a server's counts nor the epoch that it names, and
+ * computes tags from the whole key.
+ */
+export class TagWatch {
+  readonly #terms: GuessingTerms;
+  readonly #key: bigint;
+  /** By the names of server and client: it outlasts a manifest as the key does. */
+  readonly #dealings: Map<string, Dealings>;
+  readonly #truths = new Map<string, Uint8Array>();
+  /** Each server's epoch, as its host has it, and the message that it is answering. */
+  readonly #epochs: number[] = [];
+  readonly #heard: { readonly from: number; readonly bytes: Uint8Array }[] = [];
+  /** Requests that honest banks sent. */
+  readonly #genuine = new Set<string>();
+  readonly #lost = new Set<number>();
+  /** By element, the honest servers that evaluated it for a liar. */
+  readonly #evaluators = new Map<string, Set<number>>();
+  /** Digests whose true witnesses liars have made. */
+  readonly #confirmed = new Set<string>();
+  /** By honest bank in this round: how many tags it wants and must get, and what it has asked for. */
+  #buyers = new Map<number, { wanted: number; due: number; asked: Tally; bare: Uint8Array | undefined }>();
+  #rounds = 0;
+
+  /** @param before the watch of the manifest before */
+  constructor(
+    private readonly facts: TagFacts,
+    private readonly alarm: Alarm,
+    before?: TagWatch,
+  ) {
+    const { manifest, shares, group } = facts;
+    const keyOf = (count: number): bigint =>
+      lagrange([...Array(count).keys()]).reduce(
+        (sum, weight, i) => (sum + weight * decodeScalar(shares[i]!)) % ORDER,
+        0n,
+      );
+    this.#terms = manifest.guessing!;
+    this.#key = keyOf(manifest.size);
+    const isKept = before && before.#key === this.#key;
+    this.#dealings = isKept ? before.#dealings : new Map();
+    if (!equalBytes(group.multiplyBase(this.#key), this.#terms.commitments[0]!))
+      alarm('tags', 'the shares are not those of the key');
+    if (manifest.faults > 0 && keyOf(2 * manifest.faults) === this.#key)
+      alarm('guessing', '2f shares make the key');
+    for (const { id } of isKept ? before.facts.manifest.banks : [])
+      if (manifest.banks.every((bank) => bank.id !== id))
+        alarm('guessing', `${id} has left with a share of the key`);
+  }
+
+  /** Under this manifest: elements that enough honest servers evaluated for the liars, or witnesses that these have, if more. */
+  get guesses(): number {
+    const { manifest, honest } = this.facts;
+    const needed = 2 * manifest.faults + 1 - (manifest.size - honest.length);
+    const evaluated = [...this.#evaluators.values()].filter(({ size }) => size >= needed);
+    return Math.max(evaluated.length, this.#confirmed.size);
+  }
+
+  /** Banks begin to ask. @param wanted by bank, the digests that it lacks, joined; null for one that is down */
+  begin(wanted: readonly (Uint8Array | null)[]): void {
+    const { manifest, honest, batchSize, group } = this.facts;
+    const { budget, allowance } = this.#terms;
+    const present = honest.filter((bank) => wanted[bank]);
+    this.#rounds++;
+    for (const { asked } of this.#dealings.values()) asked.batches.clear();
+    this.#buyers = new Map();
+    for (const client of present) {
+      const credits = present.map((server) => {
+        const drawn = this.#lost.has(server) ? allowance : this.#between(server, client).asked.beyond(budget);
+        return budget + Math.max(0, allowance - drawn);
+      });
+      const credit = credits.sort((a, b) => b - a)[2 * manifest.faults] ?? 0;
+      const digests = wanted[client]!;
+      const count = digests.length / ELEMENT;
+      // Every batch ends with an element that checks the others.
+      const due = Math.min(count, credit - Math.floor(credit / (batchSize + 1)));
+      const bare = count > 0 ? hashToGroup(group, digests.subarray(0, ELEMENT)) : undefined;
+      this.#buyers.set(client, { wanted: count, due, asked: new Tally(), bare });
+    }
+  }
+
+  /** A bank's chain has come to an epoch. */
+  onEnter(bank: number, epoch: number): void {
+    this.#epochs[bank] = epoch;
+  }
+
+  /** A server has lost its counts: it owes nobody an allowance. */
+  onLoss(bank: number): void {
+    this.#lost.add(bank);
+  }
+
+  /** A message arrives. */
+  onDeliver(from: number, to: number, bytes: Uint8Array): void {
+    this.#heard[to] = { from, bytes };
+  }
+
+  /** A request arrives that did come from this bank. */
+  onAsked(client: number, server: number, { blinded }: TagRequest): void {
+    this.#between(server, client).asked.add(this.#epochs[server]!, blinded, blinded.length / ELEMENT);
+  }
+
+  /** An honest bank sends a message, also to itself. */
+  onSend(from: number, bytes: Uint8Array): void {
+    const { body } = decode(tagMessageCodec, bytes);
+    if (body.type === 'answer') this.#onAnswer(from, body.client, body.evaluated.length / ELEMENT);
+    if (body.type !== 'request') return;
+    const { asked, bare } = this.#buyers.get(from)!;
+    this.#genuine.add(toHex(hash('simulation', bytes)));
+    asked.add(0, body.blinded, body.blinded.length / ELEMENT);
+    if (bare && equalBytes(bare, body.blinded.subarray(0, ELEMENT)))
+      this.alarm('confidentiality', `${this.#name(from)} asks for a tag without blinding`);
+  }
+
+  /** An honest bank holds evidence against a server. @returns what it proves, null for nothing */
+  onEvidence(bank: number, server: number, evidence: Uint8Array): TagFault | null {
+    const fault = unlessRefused(() => verifyTagEvidence(this.facts.manifest, evidence));
+    if (this.facts.honest.includes(server))
+      this.alarm('integrity', `${this.#name(bank)} accuses honest ${this.#name(server)} as a server`);
+    if (fault?.server === server) return fault;
+    this.alarm('integrity', `evidence against ${this.#name(server)} as a server does not verify`);
+    return null;
+  }
+
+  /** A bank takes a witness for true: an honest one must be right, and a liar that is has tested a guess. */
+  onWitness(bank: number, digest: Uint8Array, witness: Uint8Array): void {
+    const isTrue = equalBytes(witness, this.#witness(digest));
+    if (this.facts.honest.includes(bank)) {
+      if (!isTrue) this.alarm('tags', `${this.#name(bank)} takes a false witness`);
+    } else if (isTrue) this.#confirmed.add(toHex(digest));
+  }
+
+  /**
+   * Judges an honest bank at the end of a round.
+   * @param got tags that it has now and lacked before
+   * @param charged by client, what its server says it has charged under this key
+   */
+  judgeBank(bank: number, book: Dataset, got: number, charged: readonly number[]): void {
+    const { wanted, due, asked } = this.#buyers.get(bank)!;
+    const name = this.#name(bank);
+    if (got < due) this.alarm('termination', `${name} got ${got} tags, where its budget covers ${due}`);
+    if (asked.total > wanted + Math.ceil(wanted / this.facts.batchSize))
+      this.alarm('budget', `${name} asks for ${asked.total} evaluations for ${wanted} tags`);
+    for (const client of this.facts.honest)
+      if (charged[client]! > this.#between(bank, client).asked.total)
+        this.alarm('budget', `${name} charges ${this.#name(client)} for more than it asked`);
+    const tag = (digest: Uint8Array) => tagOf(digest, this.#witness(digest));
+    const isTrue = (entry: Entry): boolean => {
+      const key = tag(keyDigest(book.schema, entry.values));
+      const both = concatBytes(key, tag(recordDigest(book.schema, entry.bytes)));
+      return equalBytes(entry.keyDigest, key) && equalBytes(entry.digest, hash('tagged-record', both));
+    };
+    if (!book.entries.every(isTrue)) this.alarm('tags', `${name} has a record under a false tag`);
+  }
+
+  /** Judges what the liars have bought so far: each of f has so much at n − f servers, and a guess takes f + 1 of these. */
+  judgeLiars(): void {
+    const { size, faults } = this.facts.manifest;
+    const credit = this.#terms.allowance + this.#rounds * this.#terms.budget;
+    const most = Math.floor((faults * (size - faults) * credit) / (faults + 1));
+    if (this.guesses > most)
+      this.alarm('guessing', `liars have tested ${this.guesses} guesses, where ${most} is the bound`);
+  }
+
+  #onAnswer(server: number, client: number, count: number): void {
+    const { from, bytes } = this.#heard[server]!;
+    const request = decode(tagMessageCodec, bytes).body as TagRequest;
+    const { budget, allowance, version } = this.#terms;
+    const epoch = this.#epochs[server]!;
+    const isHonest = this.facts.honest.includes(client);
+    const wrong = (what: string) =>
+      this.alarm('budget', `${this.#name(server)} evaluates for ${this.#name(client)} ${what}`);
+    if (isHonest && !this.#genuine.has(toHex(hash('simulation', bytes))))
+      wrong('what it did not ask under this manifest');
+    if (from !== client) wrong('what another bank sent');
+    if (request.server !== server) wrong('what was asked of another server');
+    if (request.version !== version) wrong('what was asked under another key');
+    if (Math.abs(request.epoch - epoch) > 1) wrong('what was asked in another epoch');
+    const { granted } = this.#between(server, client);
+    granted.add(epoch, request.blinded, count);
+    if (granted.beyond(budget) > allowance) wrong('more than budget and allowance');
+    for (const element of isHonest ? [] : unpack(request.blinded, 'blinded').slice(0, count).map(toHex))
+      this.#evaluators.set(element, (this.#evaluators.get(element) ?? new Set<number>()).add(server));
+  }
+
+  #witness(digest: Uint8Array): Uint8Array {
+    const name = toHex(digest);
+    if (!this.#truths.has(name)) this.#truths.set(name, witnessOf(this.facts.group, this.#key, digest));
+    return this.#truths.get(name)!;
+  }
+
+  #between(server: number, client: number): Dealings {
+    const name = `${this.#name(server)}\0${this.#name(client)}`;
+    if (!this.#dealings.has(name)) this.#dealings.set(name, { asked: new Tally(), granted: new Tally() });
+    return this.#dealings.get(name)!;
+  }
+
+  #name(bank: number): string {
+    return this.facts.manifest.banks[bank]!.id;
+  }
+}

@@ -1,0 +1,61 @@
+import { equalBytes } from '../../crypto/encoding/bytes.js';
+import { loadRistretto } from '../../crypto/oprf/ristretto-load.js';
+import type { Dataset } from '../../data/records/dataset.js';
+import { GUESSING_MODES, type GuessingLimits, type GuessingMode } from '../../protocol/tag-key/terms.js';
+import { tagCost } from '../../protocol/tags/messages.js';
+import { integer, optionError } from '../nodes/option-error.js';
+import type { SimulatedGuessing } from '../tags/tag-options.js';
+
+/** Who can test a guess of a record in a run, and how often. */
+export interface GuessingOptions {
+  /** `open` by default. With `quorum` banks generate a key, and buy two tags for each record from one another. */
+  readonly guessing?: GuessingMode;
+  /** Evaluations that a server grants each bank in an epoch; by default what the changes of any book take, and 16 at least. */
+  readonly tagBudget?: number;
+  /** And once, for the first tagging; by default what the largest book takes. */
+  readonly tagAllowance?: number;
+}
+
+/** The largest budget or allowance that a manifest can state. */
+export const MAX_EVALUATIONS = 2 ** 32 - 1;
+const LEAST_DEFAULT_BUDGET = 16;
+
+/** Evaluations that a book takes after another. */
+function costAfter(before: Dataset, book: Dataset): number {
+  let tags = 0;
+  for (const { keyDigest, digest } of book.entries) {
+    const old = before.get(keyDigest);
+    tags += old ? Number(!equalBytes(old.digest, digest)) : 2;
+  }
+  return tagCost(tags);
+}
+
+/**
+ * How a run gets its tags; undefined where guessing is open.
+ * @param epochs the books of each epoch
+ * @throws `OPTION_INVALID`
+ */
+export async function guessingOf(
+  { guessing = 'open', tagBudget, tagAllowance }: GuessingOptions,
+  epochs: readonly (readonly Dataset[])[],
+): Promise<SimulatedGuessing | undefined> {
+  if (!GUESSING_MODES.includes(guessing)) optionError('guessing', 'is neither open nor quorum');
+  if (guessing === 'open') {
+    for (const [option, value] of Object.entries({ tagBudget, tagAllowance }))
+      if (value !== undefined) optionError(option, 'has no effect unless guessing takes a quorum');
+    return undefined;
+  }
+  const changes = epochs
+    .slice(1)
+    .map((books, e) => Math.max(...books.map((book, i) => costAfter(epochs[e]![i]!, book))));
+  const first = Math.max(...epochs[0]!.map(({ size }) => tagCost(2 * size)));
+  return {
+    budget: integer('tagBudget', tagBudget ?? Math.max(LEAST_DEFAULT_BUDGET, ...changes), 1, MAX_EVALUATIONS),
+    allowance: integer('tagAllowance', tagAllowance ?? first, 0, MAX_EVALUATIONS),
+    group: await loadRistretto(),
+  };
+}
+
+/** What a report's parameters say of guessing. */
+export const describeGuessing = (limits: GuessingLimits | undefined): Record<string, string | number> =>
+  limits ? { guessing: 'quorum', tagBudget: limits.budget, tagAllowance: limits.allowance } : {};

@@ -1,0 +1,26 @@
+import type { Ristretto } from '../../crypto/oprf/ristretto.js';
+import type { GuessingLimits } from '../../protocol/tag-key/terms.js';
+
+/** A moment at which an honest bank's host crashes while tags are asked for, ahead of every epoch. */
+export interface TagCrash {
+  /** Index of the bank. */
+  readonly bank: number;
+  /** The input over which it crashes, counted from 1 ahead of each epoch. */
+  readonly step: number;
+  /** How much of what it was to store and send it got done, 0 to 1. */
+  readonly share: number;
+  /** Milliseconds until it is up again. */
+  readonly downMs: number;
+}
+
+/** How a simulation runs where guessing takes a quorum. A consortium that it is given has its own limits. */
+export interface SimulatedGuessing extends GuessingLimits {
+  /** Inputs in a request; as many as there may be, when left out. */
+  readonly batchSize?: number;
+  /** None, when left out. */
+  readonly crashes?: readonly TagCrash[];
+  /** The backend; the built-in one, when left out. */
+  readonly group?: Ristretto;
+  /** Is told of every message about tags when it is sent. */
+  readonly onSend?: (from: number, to: number, bytes: Uint8Array) => void;
+}
