@@ -1,7 +1,7 @@
 // Explores the models further than the tests do, and prints what it counted.
 //
 //   npm run model                 everything
-//   npm run model -- engine       these parts only: engine, orders, removals, inclusion, slices
+//   npm run model -- engine       these parts only: engine, orders, removals, inclusion, slices, shares
 //   npm run model -- golden       writes the runs that each removed rule allows to test/golden
 
 import { writeFileSync } from 'node:fs';
@@ -17,6 +17,7 @@ import { CHANGES, RULES } from './inclusion/rules.js';
 import { search } from './inclusion/search.js';
 import { checkClaims } from './slices/claims.js';
 import { checkFinal, checkLists } from './slices/lists.js';
+import { searchShares, WEAKENINGS } from './tag-key/shares.js';
 import { withChange, withoutRule } from './traces.js';
 
 const BOUNDS: readonly (readonly [banks: number, faults: number, views: number, slots: number])[] = [
@@ -111,6 +112,22 @@ const parts: Record<string, () => void> = {
       report(`inclusion without: ${change.name}`, () => {
         const { states, text } = withChange(change);
         return { counts: `${states} states`, wrong: text ? null : 'nothing found' };
+      });
+  },
+
+  shares() {
+    for (const most of [7, 10])
+      report(`the life of a key of tags: n ≤ ${most}`, () => {
+        const { states, found } = searchShares(most);
+        return { counts: `${states} states`, wrong: found };
+      });
+    for (const [name, rules, expected] of WEAKENINGS)
+      report(`if ${name}`, () => {
+        const { found, run } = searchShares(7, rules);
+        return {
+          counts: [...run, found ?? 'nothing found'].join('; '),
+          wrong: found === expected ? null : 'not as expected',
+        };
       });
   },
 

@@ -17,6 +17,7 @@ import { replication } from './mistakes/replication.mjs';
 import { schedule } from './mistakes/schedule.mjs';
 import { signer } from './mistakes/signer.mjs';
 import { slices } from './mistakes/slices.mjs';
+import { tagKey } from './mistakes/tag-key.mjs';
 import { totals } from './mistakes/totals.mjs';
 import { views } from './mistakes/views.mjs';
 import { votes } from './mistakes/votes.mjs';
@@ -42,6 +43,7 @@ export const mistakes = [
   ...votes,
   ...totals,
   ...signer,
+  ...tagKey,
   ...overrides,
   ...decisions,
   ...proofs,
