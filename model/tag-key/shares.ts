@@ -63,8 +63,9 @@ interface State {
 type Move = readonly [what: string, to: State | string];
 
 const count = (banks: readonly number[], bit: number): number => banks.filter((bank) => bank & bit).length;
+/** Without f = 0, where every share is the key. */
 const tolerances = (banks: number): number[] =>
-  Array.from({ length: Math.ceil(banks / 3) }, (_, faults) => faults);
+  Array.from({ length: Math.ceil(banks / 3) }, (_, faults) => faults).slice(1);
 
 /** A manifest comes into force, with as few shares as the rules allow. */
 const inForce = (rules: Rules, state: State): State | string =>
@@ -150,7 +151,7 @@ export function searchShares(
   const rules = { ...RULES, ...weakened };
   const allowed = new Map<string, ReturnType<typeof successors>>();
   const first: Move[] = [];
-  for (let size = 1; size <= most; size++)
+  for (let size = 4; size <= most; size++)
     for (const faults of tolerances(size)) {
       allowed.set(`${size} ${faults}`, successors(rules, size, faults, most));
       const state = { faults, banks: Array(size).fill(0), lacking: Number.POSITIVE_INFINITY };
