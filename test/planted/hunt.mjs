@@ -6,6 +6,7 @@
 
 import { pathToFileURL } from 'node:url';
 import { askingAttacks } from './asking/attacks.mjs';
+import { keyAttacks } from './keying.mjs';
 import { mistakes } from './mistakes.mjs';
 import { overrideAttacks } from './overriding.mjs';
 import { load, runnerOf } from './scenarios.mjs';
@@ -20,6 +21,7 @@ const campaigns = {
     Object.entries(await askingAttacks(source)).find(([title]) =>
       title.startsWith(mistake.settings.attack),
     )[1],
+  'tag-key': async () => (await keyAttacks(source))[mistake.settings.attack],
   signer: () => takeoverOf(mistake, folder),
   overrides: async () => (await overrideAttacks(source))[mistake.settings.attack],
 };

@@ -12,6 +12,10 @@ const MODULES = [
   'crypto/keys/identity',
   'crypto/keys/keys',
   'protocol/seal/succession',
+  'protocol/consortium/joining',
+  'protocol/consortium/parameters',
+  'data/schema/schema-json',
+  'crypto/bls/bls-load',
   'cli/files/share-file',
   'cli/tag-key/key-folder',
 ];
@@ -137,6 +141,27 @@ export async function keyAttacks(load) {
   const changedAt = (power, more) =>
     terms({ commitments: terms().commitments.with(power, group.multiplyBase(2n)), ...more });
 
+  const bls = await c.loadBls();
+  const schema = c.defineSchema({
+    name: 'x',
+    version: 1,
+    absence: 'vote',
+    key: ['k'],
+    fields: { k: { type: 'integer' }, v: { type: 'integer' } },
+  });
+  const published = once(() => ({
+    ...c.joiningKeys(bls, four[0].secrets, 'a', filled(0)),
+    keyOffer: offerOf(four[0], null),
+    genesisShare: filled(0),
+  }));
+  const proposed = (bank) => ({
+    name: 'x',
+    faults: 0,
+    schema,
+    parameters: c.DEFAULT_PARAMETERS,
+    banks: [bank],
+  });
+
   const onDisk = (attack) => () => {
     const folder = mkdtempSync(join(tmpdir(), 'concordat-'));
     try {
@@ -227,6 +252,24 @@ export async function keyAttacks(load) {
     'terms of a lower threshold': () =>
       [terms().commitments.slice(0, 2), terms().commitments.with(2, filled(0))].flatMap((commitments) =>
         unless(c.guessingTermsFault(terms({ commitments }), 1), 'two shares make a tag'),
+      ),
+    'a proposal that ignores offers': () =>
+      refused('TAG_KEY_PLAN_INVALID', () => c.propose(proposed(published()), bls)),
+    'a proposal stripped of offers': () =>
+      refused('JOINING_KEYS_CHANGED', () =>
+        c.revealShare(proposed({ ...published(), keyOffer: undefined }), published(), bls, four[0].secrets),
+      ),
+    'a signature without the share': () =>
+      [undefined, filled(1)].flatMap((share) =>
+        refused('TAG_KEY_NOT_OWN', () =>
+          c.signManifest(
+            { ...proposed(published()), guessing: terms() },
+            published(),
+            four[0].secrets,
+            { identity },
+            share,
+          ),
+        ),
       ),
     'a second plan': onDisk(({ generation, offers, deal }) => {
       deal(generation);

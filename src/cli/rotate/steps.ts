@@ -8,7 +8,7 @@ import { checkedScheme } from '../../node/post-quantum/schemes.js';
 import { joinManifest, signManifest } from '../../protocol/consortium/joining.js';
 import { inHex, signatureDocument } from '../../protocol/consortium/joining-documents.js';
 import type { BankEntry, ManifestBody } from '../../protocol/consortium/manifest.js';
-import { ROTATION_SHAPES, Rotation, rotationRequest } from '../../protocol/consortium/rotation.js';
+import { ROTATION_SHAPES, Rotation, rotationRequest } from '../../protocol/rotation/rotation.js';
 import { manifestDocument } from '../../protocol/seal/documents.js';
 import { defaultSuite } from '../../protocol/statements/default-suite.js';
 import type { Suite } from '../../protocol/statements/suite.js';

@@ -15,7 +15,7 @@ import { revealDocument, signatureDocument } from '../../../src/protocol/consort
 import { Manifest } from '../../../src/protocol/consortium/manifest.js';
 import { checkCrossSignatures } from '../../../src/protocol/consortium/post-quantum-keys.js';
 import { developmentTerms } from '../../../src/protocol/consortium/proof-terms.js';
-import { Rotation, rotationRequest } from '../../../src/protocol/consortium/rotation.js';
+import { Rotation, rotationRequest } from '../../../src/protocol/rotation/rotation.js';
 import { checkCosignatures } from '../../../src/protocol/seal/cosignatures.js';
 import { readManifest, readSeal, sealDocument } from '../../../src/protocol/seal/documents.js';
 import { resultStatement, type Seal, sealCodec } from '../../../src/protocol/seal/seal.js';

@@ -3,11 +3,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { metricsText } from '../../../src/cli/operator/metrics.js';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
-import {
-  Rotation,
-  type RotationRequest,
-  rotationRequest,
-} from '../../../src/protocol/consortium/rotation.js';
+import { Rotation, type RotationRequest, rotationRequest } from '../../../src/protocol/rotation/rotation.js';
 import { codeOf } from '../../code-of.js';
 import { concordat, ROOT, refusal } from '../built.js';
 import { BANKS, KEYS, MANIFEST, newKeys, PASSWORD, suite, World } from '../node/world.js';

@@ -99,19 +99,6 @@ describe('the key of tags', () => {
     expect([made.terms.version, giveKey(made.shares, 0, 1, 2)]).toEqual([2, false]);
   });
 
-  it('is signed for by no bank that lacks its share', () => {
-    for (const share of [undefined, shares[1]]) expect(codeOf(() => sign(0, share))).toBe('TAG_KEY_NOT_OWN');
-  });
-
-  it('is not left out by whoever proposes', () => {
-    const open = { ...proposal, guessing: undefined };
-    expect(codeOf(() => protocol.propose(open, suite.bls))).toBe('TAG_KEY_PLAN_INVALID');
-    const stripped = { ...open, banks: banks.map(({ keyOffer: _, ...bank }) => bank) };
-    expect(codeOf(() => protocol.revealShare(stripped, banks[0]!, suite.bls, four[0]!.secrets))).toBe(
-      'JOINING_KEYS_CHANGED',
-    );
-  });
-
   it.each(['version', 'budget', 'allowance'])(
     'has its %s under the digests of proposal and manifest',
     (name) => {

@@ -5,15 +5,25 @@ import { ConcordatError } from '../../crypto/encoding/error.js';
 import { hash } from '../../crypto/hashes/hash.js';
 import { type BankPublicKeys, type BankSecrets, publicKeys } from '../../crypto/keys/keys.js';
 import type { PostQuantumScheme } from '../../crypto/keys/post-quantum.js';
+import { header, hex, hexUpTo, postQuantumShape } from '../consortium/document-shapes.js';
+import { propose } from '../consortium/joining.js';
+import {
+  type BankEntry,
+  genesisCommitment,
+  type Manifest,
+  type ManifestBody,
+} from '../consortium/manifest.js';
+import {
+  isSameKey,
+  type PostQuantumKey,
+  postQuantumKey,
+  postQuantumKeyCodec,
+} from '../consortium/post-quantum-keys.js';
 import type { Suite } from '../statements/suite.js';
 import { KeyGeneration, type KeySharing } from '../tag-key/generation.js';
 import { MAX_DEALING_LENGTH, tagKeyError } from '../tag-key/messages.js';
 import { keyPredecessor, OFFER_LENGTH } from '../tag-key/offer.js';
 import { nextKeyVersion } from '../tag-key/rules.js';
-import { header, hex, hexUpTo, postQuantumShape } from './document-shapes.js';
-import { propose } from './joining.js';
-import { type BankEntry, genesisCommitment, type Manifest, type ManifestBody } from './manifest.js';
-import { isSameKey, type PostQuantumKey, postQuantumKey, postQuantumKeyCodec } from './post-quantum-keys.js';
 
 /** Why a rotation was refused; `bank` is the one whose request or approval is at fault, null for the request of a refresh. */
 export interface RotationError {
