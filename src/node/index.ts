@@ -52,3 +52,11 @@ export type { SignerNotice, SignerOptions } from './signer/options.js';
 export { type ReplicaServiceOptions, replicaService } from './signer/replica-service.js';
 export { serveSigner } from './signer/serve.js';
 export type { RunningService, ServiceContext, SignerService } from './signer/service.js';
+export type {
+  NodeTags,
+  TagEvent,
+  TagHostError,
+  TagOptions,
+  TagReport,
+  TagStanding,
+} from './tags/contract.js';

@@ -24,9 +24,11 @@ import { proofKeyFacts, TRUSTED } from '../summary/proof-words.js';
 import { label } from '../summary/summary.js';
 import { evidenceInWords, toleranceInWords } from '../summary/verdict.js';
 import { COMPLAINT_FORMAT, toldComplaint } from '../tag-key/complaint.js';
+import { checkTagEvidence } from '../tags/documents.js';
 import { counted, grouped } from '../terminal/amount.js';
 import { type CliError, inputError, usageError } from '../terminal/cli-error.js';
 import { type Paint, paintFor } from '../terminal/paint.js';
+import { printable } from '../terminal/printable.js';
 import { progressOn } from '../terminal/progress.js';
 
 interface VerifyFlags extends CosignedFlags {
@@ -35,6 +37,7 @@ interface VerifyFlags extends CosignedFlags {
   readonly decision?: boolean;
   readonly allowWeakRule?: boolean;
   readonly audit?: boolean;
+  readonly tagEvidence?: boolean;
   readonly complaint?: boolean;
   readonly partitions?: boolean;
   readonly receipt?: boolean;
@@ -72,6 +75,11 @@ export function addVerify(program: Command): void {
         '--complaint',
         'the file accuses a dealer of the key of tags; --manifest may be the proposal, or its public-key file',
       ).conflicts('successors cosignatures receipt result schema partitions decision audit'.split(' ')),
+    )
+    .addOption(
+      new Option('--tag-evidence', 'the file is a node’s proof of a false answer about tags').conflicts(
+        'decision audit partitions receipt result successors'.split(' '),
+      ),
     )
     .option('--json', 'print what the seal says as JSON')
     .action(run);
@@ -117,10 +125,17 @@ async function run(sealFile: string, flags: VerifyFlags): Promise<void> {
       founding: toHex(given.consortiumId),
       successions: [...era.earlier, era.chain.epoch].slice(1),
     };
-    if (flags.decision || flags.partitions || flags.audit || flags.receipt)
+    if (flags.decision || flags.partitions || flags.audit || flags.receipt || flags.tagEvidence)
       // Also the one that was given: a forged successor would have no post-quantum keys.
       for (const each of [given, manifest]) expectClassical(each, flags);
     if (flags.schema !== undefined) expectSchema(manifest, flags.schema);
+    if (flags.tagEvidence) {
+      const fault = attributed(sealFile, () => checkTagEvidence(manifest, sealJson));
+      const line = `Proven: ${fault.accused} ${evidenceInWords(fault.kind)}, in epoch ${fault.epoch}.`;
+      progress.clear();
+      process.stdout.write(flags.json ? jsonText({ valid: true, ...fault }) : `${printable(line)}\n`);
+      return;
+    }
     if (flags.decision) {
       const decision = attributed(sealFile, () => verifyDecision(manifest, sealJson, flags));
       const told = verifiedDecisionLines(manifest, decision, paintFor(process.stdout, process.env));

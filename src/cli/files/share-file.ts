@@ -149,3 +149,20 @@ function asOutput(path: string, act: () => void): void {
     outputError(path, systemReason(cause), { cause });
   }
 }
+
+/** As {@link readShare}; null where the file is not there, since a bank has to run for the succession that gives it another. */
+export function heldShare(
+  folder: string,
+  manifest: Parameters<typeof readShare>[1],
+  bank: string,
+  secrets: BankSecrets,
+  onMissing: (reason: string) => void,
+): Uint8Array | null {
+  try {
+    return readShare(folder, manifest, bank, secrets);
+  } catch (error) {
+    if (!manifest.guessing || existsSync(shareFile(folder, manifest.guessing, bank))) throw error;
+    onMissing((error as Error).message);
+    return null;
+  }
+}

@@ -62,6 +62,7 @@ export async function runNode(flags: NodeFlags): Promise<void> {
         monitor,
         results,
         ledger: ledgerOf(setup.config, setup.era, setup.suite),
+        transcript: (keyDigest) => service!.transcript(keyDigest),
         requestEpoch: () => service!.request(),
       });
       log.say('info', 'page served', { url: server.url, tokenFile: http.tokenFile });

@@ -1,4 +1,5 @@
-import { BUCKETS, type Monitor, PHASES } from './monitor.js';
+import type { TagMeter } from '../../protocol/tags/server.js';
+import { BUCKETS, type Monitor, type NodeStatus, PHASES } from './monitor.js';
 import type { PastEpoch } from './results.js';
 
 /** What follows a metric's name, and its value. */
@@ -21,12 +22,50 @@ function family(
   return `# HELP ${name} ${help}\n# TYPE ${name} ${type ?? (name.endsWith('_total') ? 'counter' : 'gauge')}\n${lines}`;
 }
 
+function tagFamilies({ manifest: { guessing }, tags }: NodeStatus): string[] {
+  if (!guessing || !tags?.standing) return [];
+  const { standing, progress } = tags;
+  const meter = (name: string, help: string, of: Exclude<keyof TagMeter, 'bank'>): string =>
+    family(
+      `concordat_tag_${name}`,
+      help,
+      by(
+        'client',
+        standing.meters.map((each) => [each.bank, each[of]]),
+      ),
+    );
+  return [
+    family('concordat_tag_key_version', 'Of the key of tags.', guessing.version),
+    family('concordat_tag_budget', 'Evaluations for each bank in an epoch.', guessing.budget),
+    family('concordat_tag_allowance', 'More for each bank, once under this key.', guessing.allowance),
+    meter('budget_used', "What this node has granted of this epoch's budget.", 'used'),
+    meter('allowance_drawn', 'And of the allowance.', 'drawn'),
+    meter('evaluations_left', 'What it would still grant in this epoch.', 'left'),
+    meter('evaluations_total', 'All that it has granted under this key.', 'total'),
+    meter('repeated_requests_total', 'Requests that came again, and were not charged.', 'repeated'),
+    meter('refused_requests_total', 'Requests that it refused.', 'refused'),
+    family('concordat_tag_share_held', '1 when it has its share of the key.', standing.meters.length > 0),
+    family('concordat_tag_counts_lost', '1 when its counts under this key were lost.', standing.countsLost),
+    family('concordat_tags_kept', 'Tags that this bank has on disk.', standing.kept),
+    family(
+      'concordat_tags_awaited',
+      'Tags that it is still buying.',
+      progress ? progress.total - progress.done : 0,
+    ),
+    family(
+      'concordat_tag_left_out_records',
+      'Its records without tags in the last epoch that it began.',
+      tags.leftOut.length,
+    ),
+  ];
+}
+
 /**
  * A node's metrics in the text format 0.0.4 of Prometheus, in base units. They name banks and count keys, and hold no record.
  * @param last the newest epoch on disk, so that an alarm on its age outlives a restart
  */
 export function metricsText(monitor: Monitor, last: PastEpoch | null): string {
-  const { manifest, epoch, linked, failure, nextAt, evidence = [] } = monitor.status();
+  const { manifest, epoch, linked, failure, nextAt, tags, evidence = [] } = monitor.status();
   const { totals, durations, progress } = monitor;
   const peers = manifest.banks.map(({ id }) => id).filter((id) => id !== monitor.bank);
   const byPeer = (of: (peer: string) => number | boolean) =>
@@ -89,8 +128,8 @@ export function metricsText(monitor: Monitor, last: PastEpoch | null): string {
     family('concordat_disclosed_records_total', 'Raw records that left this bank.', totals.disclosed),
     family(
       'concordat_proven_faulty_banks',
-      'Banks against which the log has proof.',
-      new Set(evidence.map(({ accused }) => accused)).size,
+      'Banks against which the node has proof.',
+      new Set([...evidence.map(({ accused }) => accused), ...(tags?.proven.keys() ?? [])]).size,
     ),
     family(
       'concordat_peer_up',
@@ -131,6 +170,7 @@ export function metricsText(monitor: Monitor, last: PastEpoch | null): string {
         ['error', totals.error],
       ]),
     ),
+    ...tagFamilies(monitor.status()),
     family('process_resident_memory_bytes', 'Resident memory.', process.memoryUsage.rss()),
     family('process_cpu_seconds_total', 'Processor time, user and system.', (user + system) / 1e6),
     family('process_start_time_seconds', 'When the process began.', performance.timeOrigin / 1000),

@@ -2,6 +2,7 @@ import type { Manifest } from '../../protocol/consortium/manifest.js';
 import { evidenceName } from '../../protocol/evidence/evidence.js';
 import type { Evidence, Output } from '../../protocol/index.js';
 import { evidenceInWords } from '../summary/verdict.js';
+import type { TagDesk } from '../tags/desk.js';
 import { clipped } from '../terminal/printable.js';
 
 /** What a node says of itself whenever it is asked. */
@@ -18,6 +19,8 @@ export interface NodeStatus {
   readonly hindrance?: string | null;
   /** When its schedule asks for the next epoch. */
   readonly nextAt?: Date | null;
+  /** Where guessing takes a quorum. */
+  readonly tags?: Pick<TagDesk, 'standing' | 'progress' | 'leftOut' | 'silent' | 'proven'> | null;
   /** Faults of which its log has proof. */
   readonly evidence?: readonly Evidence[];
 }

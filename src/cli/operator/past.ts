@@ -92,11 +92,13 @@ export interface Fault {
   readonly accused: string;
   readonly kind: string;
   readonly epoch: number | null;
+  /** Where the proof is a file of its own. */
+  readonly file?: string;
 }
 
 /** Each kind of fault of each bank once, from the log and these seals. */
 export function faultsOf(
-  { manifest, evidence = [] }: NodeStatus,
+  { manifest, tags, evidence = [] }: NodeStatus,
   seals: readonly (PastEpoch | UnreadEpoch)[],
 ): Fault[] {
   const faults: Fault[] = [
@@ -105,6 +107,7 @@ export function faultsOf(
       kind: evidenceName(proof),
       epoch: null,
     })),
+    ...[...(tags?.proven.values() ?? [])].map((fault) => ({ ...fault, epoch: null })),
     ...seals.flatMap((past) =>
       'fault' in past ? [] : past.evidence.map((each) => ({ ...each, epoch: past.epoch })),
     ),
@@ -116,12 +119,12 @@ export function faultsOf(
 export function evidenceSection(faults: readonly Fault[]): Html {
   if (faults.length === 0)
     return remark('No proof against any bank, in this node’s log or in the seals listed above.');
-  const rows = faults.map(({ accused, kind, epoch }) => ({
+  const rows = faults.map(({ accused, kind, epoch, file }) => ({
     cells: [
       html`<strong>${accused}</strong>`,
       evidenceInWords(kind),
       html`<code>${kind}</code>`,
-      epoch === null ? 'in this node’s log' : fileButton(epoch, 'seal.json', `Seal ${epoch}`),
+      epoch === null ? (file ?? 'in this node’s log') : fileButton(epoch, 'seal.json', `Seal ${epoch}`),
     ],
   }));
   return html`${table('Proven faults', ['Bank', 'What it did', 'Kind', 'Proof'], rows)}${remark(html`<code>concordat verify</code> checks the proofs in a seal. A node that runs twice, or from an old backup, signs twice too: ask before you blame.`)}`;

@@ -1,5 +1,6 @@
 import { type Html, html } from '../page/html.js';
-import { byteSize, duration, grouped } from '../terminal/amount.js';
+import { COUNTS_LOST } from '../tags/desk.js';
+import { byteSize, counted, duration, grouped } from '../terminal/amount.js';
 import { type Monitor, PHASES, type Phase } from './monitor.js';
 import { remark, state, table, time } from './parts.js';
 import type { PastEpoch } from './results.js';
@@ -68,6 +69,36 @@ export function peersSection(monitor: Monitor, last: PastEpoch | null, faulty: R
     .map(([reason, count]) => `${reason} ${grouped(count)}`)
     .join(', ');
   return html`${table('The other banks', ['Bank', 'Link', 'Last heard', 'Last result', ['Sent'], ['Received'], ['Messages refused']], rows)}${remark(`Counted since the node started. Connections refused or failed: ${refusals || 'none'}.`)}`;
+}
+
+/** What this bank buys, and what it has granted to each. */
+export function tagsSection(monitor: Monitor): Html {
+  const {
+    manifest: { guessing },
+    tags,
+  } = monitor.status();
+  if (!guessing || !tags?.standing) return remark('The node is starting.');
+  const { standing, progress, leftOut, silent } = tags;
+  const { meters, backend, threads } = standing;
+  const troubles = [
+    leftOut.length > 0 &&
+      `The last epoch began without ${counted(leftOut.length, 'record')} of this bank, for want of tags: see its left-out.csv`,
+    standing.countsLost && `Counts were lost. From then on ${COUNTS_LOST}`,
+    meters.length === 0 && 'This bank has no share of the key, and grants nothing',
+  ].flatMap((text) => (text ? html`<p class="callout">${text}.</p>` : []));
+  const now = progress
+    ? html`<label>Buying tags: ${grouped(progress.done)} of ${grouped(progress.total)} <progress value="${progress.done}" max="${progress.total}"></progress></label>`
+    : `This bank keeps ${counted(standing.kept, 'tag')}, and is buying none.`;
+  const rows = meters.map(({ bank, used, drawn, left, total, refused }) => ({
+    cells: [
+      html`<strong>${bank}</strong> ${silent.has(bank) ? state('odd', 'did not reply') : ''}`,
+      ...[used, drawn].map(grouped),
+      left === 0 ? state('odd', 'none') : grouped(left),
+      ...[total, refused].map(grouped),
+    ],
+  }));
+  const how = backend ? ` Arithmetic: ${backend}, ${counted(Math.max(1, threads), 'thread')}.` : '';
+  return html`${troubles}<p>${now}</p>${table('Evaluations that this node has granted', ['Granted to', ['Of the budget'], ['Of the allowance'], ['Left now'], ['Under this key'], ['Requests refused']], rows)}${remark(`Key ${guessing.version}. Each bank has a budget of ${grouped(guessing.budget)} evaluations an epoch, and an allowance of ${grouped(guessing.allowance)} once. Any of them may be a guess.${how}`)}`;
 }
 
 const LEVELS = { info: state('soft', 'note'), warn: state('odd', 'warning'), error: state('bad', 'error') };

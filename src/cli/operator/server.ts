@@ -5,6 +5,7 @@ import type { AddressInfo } from 'node:net';
 import { Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { pipeline } from 'node:stream/promises';
+import { fromHex, toHex } from '../../crypto/encoding/bytes.js';
 import { isConcordatError } from '../../crypto/encoding/error.js';
 import { hasSensitive } from '../../data/schema/sensitive.js';
 import { EXPORT_FORMATS, exported } from '../ledger/export.js';
@@ -33,6 +34,8 @@ export interface OperatorOptions {
   readonly results: string;
   /** The ledger of breaks, where the page is to have it. */
   readonly ledger?: Ledger;
+  /** `POST /tags/DIGEST`: buys the transcript of one key's tag. */
+  readonly transcript?: (keyDigest: Uint8Array) => Promise<Uint8Array>;
   /** `POST /epochs`: asks for an epoch and does not wait for it. Gives its number, or why not. */
   readonly requestEpoch: () => { readonly epoch: number } | { readonly refused: string };
 }
@@ -83,7 +86,8 @@ export function operatorRoutes(options: OperatorOptions): (request: IncomingMess
     const query = new URLSearchParams(url.slice(path.length));
     const isLocal = isLoopback(socket.remoteAddress);
     if (isLocal && isForeign(headers)) return json(403, { error: 'Host or Origin is not of this loopback' });
-    const methods = path === '/epochs' || path === '/ledger' ? ['POST'] : ['GET', 'HEAD'];
+    const keyDigest = /^\/tags\/([\da-f]{64})$/.exec(path)?.[1];
+    const methods = keyDigest || path === '/epochs' || path === '/ledger' ? ['POST'] : ['GET', 'HEAD'];
     if (!methods.includes(method ?? ''))
       return json(405, { error: `use ${methods[0]}` }, { allow: methods.join(', ') });
 
@@ -129,6 +133,12 @@ export function operatorRoutes(options: OperatorOptions): (request: IncomingMess
       };
     }
     if (ledger && /^\/ledger(\/|$)/.test(path)) return ledgerAnswer(ledger, path, request);
+    if (keyDigest && options.transcript)
+      return options.transcript(fromHex(keyDigest)).then(
+        (transcript) => json(200, { transcript: toHex(transcript) }),
+        (error) =>
+          isConcordatError(error) ? json(409, { error: failureLine(error) }) : Promise.reject(error),
+      );
     if (path === '/epochs') {
       const asked = options.requestEpoch();
       return 'refused' in asked ? json(409, { error: asked.refused }) : json(202, asked);

@@ -10,7 +10,7 @@ import { systemReason } from '../terminal/system-reason.js';
 import { ledgerSection } from './desk.js';
 import type { Monitor } from './monitor.js';
 import { breaksSection, epochsSection, evidenceSection, faultsOf, openKeys, PAGE } from './past.js';
-import { noticesSection, peersSection, progressInWords, progressSection } from './present.js';
+import { noticesSection, peersSection, progressInWords, progressSection, tagsSection } from './present.js';
 import type { Results } from './results.js';
 
 /** The page at one moment. */
@@ -67,6 +67,7 @@ export async function operatorView(
   const sections: Section[] = [
     { id: 'now', title: 'Now', content: progressSection(monitor) },
     { id: 'peers', title: 'Peers', content: peersSection(monitor, last, faulty) },
+    ...(manifest.guessing ? [{ id: 'tags', title: 'Tags', content: tagsSection(monitor) }] : []),
     { id: 'epochs', title: 'Past epochs', content: epochsSection(listed, all, first, bank) },
     { id: 'breaks', title: 'Breaks', content: breaks },
     ...(ledger ? [{ id: 'ledger', title: 'Ledger', content: await ledgerSection(ledger, query) }] : []),

@@ -67,6 +67,10 @@ export const epochsSchema = section({
   follow: v.optional(v.array(text, 'must be a list of banks'), []),
   /** How long a quorum that has read its records waits for the other banks; 2Δ by default. */
   gatherMs: v.optional(whole(0)),
+  /** How much longer it waits for banks that say they are buying tags. */
+  taggingMs: v.optional(whole(0)),
+  /** Which exports are tagged before an epoch is wanted: the `first` under a key, by default; `always`; `never`. */
+  tagAhead: v.optional(oneOf(['first', 'always', 'never'])),
 });
 
 /** `node.json`. Paths count from its folder. */
@@ -124,6 +128,8 @@ export const configSchema = section({
   epochs: v.optional(epochsSchema, {}),
   /** Where the manifest requires proofs: the `proving.zkey` of the ceremony. */
   proofKeys: v.optional(text),
+  /** Most threads for the arithmetic of tags; as many as there are cores by default. */
+  tagThreads: v.optional(whole(0, 256)),
   http: v.optional(section({ listen: address, tokenFile: text })),
   /** Sealed epochs that the store keeps for banks that are away. */
   keepEpochs: v.optional(whole(2), 1000),

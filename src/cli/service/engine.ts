@@ -19,6 +19,7 @@ import { BankStore, type StoreOptions } from '../../node/log/store.js';
 import { Cosigner } from '../../node/post-quantum/cosigner.js';
 import { checkedScheme } from '../../node/post-quantum/schemes.js';
 import { connectSigner } from '../../node/signer/connect.js';
+import type { TagEvent, TagOptions } from '../../node/tags/contract.js';
 import { extendChain, sealedEpochCodec } from '../../protocol/seal/sealed-epoch.js';
 import type { Suite } from '../../protocol/statements/suite.js';
 import type { Output } from '../../protocol/wire/effects.js';
@@ -142,10 +143,23 @@ export async function openEngine(
     const store = { bank, directory: storeOf(config.directory, chain.epoch), chain, log, keepEpochs };
     if (!keys.signer)
       await passPublished({ ...store, manifest }, around.results.progress.published, setup.suite);
+    const onTags = (event: TagEvent): void =>
+      event.type === 'refused' ? term.onOutput(event) : term.tags!.hear(event);
+    const tags =
+      manifest.guessing && !keys.signer
+        ? { ...(await tagOptionsOf(setup, term.era, around)), onEvent: onTags }
+        : undefined;
     const node =
       'endorse' in identity
-        ? await KeylessNode.open({ ...common, signer: identity })
-        : await Node.open({ ...common, ...store, ...setup.proving, suite: setup.suite, secrets: identity });
+        ? await KeylessNode.open({ ...common, signer: identity, onTags })
+        : await Node.open({
+            ...common,
+            ...store,
+            ...setup.proving,
+            suite: setup.suite,
+            secrets: identity,
+            tags,
+          }).finally(() => tags?.share?.fill(0));
     const { previous } = term.era;
     let old: PeerTransport | undefined;
     try {
@@ -162,6 +176,7 @@ export async function openEngine(
     };
     return {
       gatherings,
+      tags: node.tags,
       endForwarding,
       linked,
       call(bytes) {
@@ -179,6 +194,23 @@ export async function openEngine(
     if ('endorse' in identity) await identity.close();
     throw error;
   }
+}
+
+async function tagOptionsOf(
+  { keyring }: Setup,
+  era: Era,
+  { config, log }: Surroundings,
+): Promise<TagOptions> {
+  const before = era.previous?.manifest;
+  return {
+    share: await keyring.shareOf(era, (reason) => log.trouble('error', 'no tags served', { reason })),
+    directory: join(config.directory, 'tags'),
+    isFirstShare:
+      !before ||
+      before.indexOf(config.bank) < 0 ||
+      before.guessing?.version !== era.manifest.guessing!.version,
+    threads: config.tagThreads,
+  };
 }
 
 /** Whether what lies beside the stores shows that the bank has been in an epoch of this era. @throws `INPUT_UNREADABLE` */

@@ -22,7 +22,7 @@ import { type Era, epochsWith, firstEra, latestEra, manifestIn } from './success
 
 /** What is looked at. */
 export interface Scope {
-  /** Also what a running node waits for: the export, the signer, successors to come. */
+  /** Also what a running node waits for: the export, the signer, its share, successors to come. */
   readonly thorough?: boolean;
   /** What the operator says of the store; without it there has to be one. */
   readonly log?: LogState;
@@ -55,7 +55,7 @@ export async function inspect(
   if (era) checkBanks(checked, era);
   if (era) await checked.at('manifest', () => checkedScheme(era.manifest.banks));
   const keyring = bank && keys && successors ? new Keyring({ bank, keys, successors }, suite) : null;
-  await checkKeys(checked, era, keyring);
+  await checkKeys(checked, era, keyring, scope);
   let proving: Setup['proving'] = {};
   if (era && keys?.keystore) {
     await checked.at('proofKeys', async () => {
@@ -132,7 +132,12 @@ function checkBanks(checked: Config, { manifest }: Era): void {
   }
 }
 
-async function checkKeys(checked: Config, era: Era | undefined, keyring: Keyring | null): Promise<void> {
+async function checkKeys(
+  checked: Config,
+  era: Era | undefined,
+  keyring: Keyring | null,
+  scope: Scope,
+): Promise<void> {
   const { keys, bank, successors } = checked.sound;
   if (!keys) return;
   const { keystore, passwordFile, signer } = keys;
@@ -147,7 +152,7 @@ async function checkKeys(checked: Config, era: Era | undefined, keyring: Keyring
     expectKeystore(file);
     expectGuarded(file, 'secret');
     if (era && bank && era.manifest.indexOf(bank) >= 0 && (!passwordFile || existsSync(passwordFile)))
-      await keyring?.of(era);
+      (await keyring?.shareOf(era, scope.thorough ? undefined : () => {}))?.fill(0);
   });
 }
 
@@ -197,7 +202,7 @@ async function checkAwaited(checked: Config, era: Era, keyring: Keyring | null, 
         if (peers && id !== bank && era.manifest.indexOf(id) < 0 && !Object.hasOwn(peers, id))
           checked.note(`peers.${id}`, `is missing, and needed from epoch ${from}`);
       if (keys?.keystore && ['keys', 'keys.keystore', 'keys.passwordFile'].every(isUsable))
-        await keyring?.of(coming);
+        (await keyring?.shareOf(coming))?.fill(0);
     });
   }
 }

@@ -4,6 +4,7 @@ import type { Suite } from '../../protocol/statements/suite.js';
 import { openKeystore } from '../files/bank-files.js';
 import { expectGuarded } from '../files/input.js';
 import { readPassword } from '../files/secret-input.js';
+import { eraseShare, heldShare, readShare, sharesBeside } from '../files/share-file.js';
 import { keystoreOf } from './config.js';
 import type { NodeConfig } from './config-schema.js';
 import type { Era } from './succession.js';
@@ -31,6 +32,24 @@ export class Keyring {
     }
     this.#open.set(file, secrets);
     return secrets;
+  }
+
+  /**
+   * The bank's share of the key of tags, for the caller to overwrite; null where guessing is open.
+   * @param onMissing hears that there is none; without it that is an error
+   * @throws as {@link of}
+   */
+  async shareOf(era: Era, onMissing?: (reason: string) => void): Promise<Uint8Array | null> {
+    const { bank, keys } = this.config;
+    const place = [sharesBeside(keys.keystore!), era.manifest, bank, await this.of(era)] as const;
+    return era.manifest.guessing && (onMissing ? heldShare(...place, onMissing) : readShare(...place));
+  }
+
+  /** Erases the files of shares from before an era that is in force. @throws `OUTPUT_FAILED` */
+  eraseSharesBefore({ manifest: { guessing }, previous }: Era): void {
+    const { bank, keys } = this.config;
+    for (let era = previous; keys.keystore && guessing && era?.manifest.guessing; era = era.previous)
+      eraseShare(sharesBeside(keys.keystore), era.manifest.guessing, bank, guessing);
   }
 
   /** Overwrites all keys, or all but those of an era. */

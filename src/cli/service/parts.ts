@@ -22,7 +22,7 @@ export interface Setup {
 
 /** A bank and its links, wherever its keys are. */
 export interface Engine
-  extends Pick<KeylessNode, 'status' | 'reconcile' | 'succeed' | 'catchUp' | 'history' | 'close'> {
+  extends Pick<KeylessNode, 'status' | 'reconcile' | 'succeed' | 'catchUp' | 'history' | 'tags' | 'close'> {
   /** One for each kind of signature that executors give after a seal. */
   readonly gatherings: readonly Gathering[];
   /** Ends the links under the manifest before. */

@@ -11,9 +11,9 @@ import {
 } from '../../crypto/encoding/encoding.js';
 import { unlessRefused } from '../../crypto/encoding/error.js';
 
-const STAGES = ['idle', 'asks', 'ready', 'go'] as const;
+const STAGES = ['idle', 'asks', 'tagging', 'ready', 'go'] as const;
 
-/** How far a bank is towards an epoch: it wants one; it has read its records; it waits for nobody any more. */
+/** How far a bank is towards an epoch: it wants one; it buys tags for its records; it has them ready; it waits for nobody any more. */
 export type Stage = (typeof STAGES)[number];
 
 /** That a bank's operator wants another manifest from the epoch of the call on. */
@@ -41,7 +41,7 @@ export interface Call {
 const MARK = joinBytes([Uint8Array.of(0xff), utf8('rollcall')]);
 const codec = struct<Call>({
   epoch: varint,
-  stage: oneOf(STAGES),
+  stage: oneOf(['idle', 'asks', 'ready', 'go', 'tagging']),
   due: varint,
   served: varint,
   consent: nullable(
@@ -105,6 +105,13 @@ export class RollCall {
     return this.at(epoch, 'ready').length >= this.terms.quorum;
   }
 
+  /** Whether one of these banks says that it buys tags for the epoch. */
+  isTagging(epoch: number, banks: readonly number[]): boolean {
+    return banks.some(
+      (bank) => this.calls.get(bank)?.epoch === epoch && this.calls.get(bank)!.stage === 'tagging',
+    );
+  }
+
   /** Whether nobody is left to wait for, or an honest bank has waited long enough. */
   isGathered(epoch: number): boolean {
     return (
@@ -126,5 +133,25 @@ export class RollCall {
 
   #vouched(of: (call: Call) => number): number {
     return [...this.calls.values()].map(of).sort((a, b) => b - a)[this.terms.faults] ?? 0;
+  }
+}
+
+/** How long a quorum waits for the rest: `gatherMs`, counted anew while one of them is tagging, but for `taggingMs` at most. */
+export class Patience {
+  #from: number;
+
+  /** @param since when the quorum was there, by a monotonic clock */
+  constructor(
+    private readonly since: number,
+    private readonly gatherMs: number,
+    private readonly taggingMs = 900_000,
+  ) {
+    this.#from = since;
+  }
+
+  isOver(now: number, isAnyTagging: boolean): boolean {
+    const limit = this.since + this.taggingMs;
+    if (isAnyTagging) this.#from = Math.min(now, limit);
+    return !(isAnyTagging && now < limit) && now - this.#from >= this.gatherMs;
   }
 }

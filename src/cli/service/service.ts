@@ -6,6 +6,8 @@ import { expectProver } from '../../node/host/proof-work.js';
 import { stayUpMs } from '../../node/host/waiting.js';
 import type { LogState } from '../../node/log/store.js';
 import { checkedScheme } from '../../node/post-quantum/schemes.js';
+import { tagHostError } from '../../node/tags/contract.js';
+import { expectTags } from '../../node/tags/tag-host.js';
 import { expectSameKind } from '../../protocol/seal/succession.js';
 import { expectGuarded } from '../files/input.js';
 import { Monitor, type NodeStatus } from '../operator/monitor.js';
@@ -86,6 +88,14 @@ export class Service {
     return { epoch: this.#requested };
   }
 
+  /** The transcript of a key's tag, for a receipt of absence. @throws `TagHostError`, or why the node has stopped */
+  async transcript(keyDigest: Uint8Array): Promise<Uint8Array> {
+    if (!this.#engine || !this.#isResumed)
+      throw tagHostError('TAGS_UNAVAILABLE', 'the node is starting or stopping');
+    this.log.say('info', 'transcript requested');
+    return expectTags(this.#engine.tags).transcript(keyDigest);
+  }
+
   /** Ends the run once the epoch under way is over for the linked banks, or after `stopMs`; at once when called again. */
   stop(): void {
     this.#stopAt = this.#stopAt === null ? performance.now() + this.#config.stopMs : 0;
@@ -101,6 +111,7 @@ export class Service {
    * @throws a failure that does not pass
    */
   async run(): Promise<boolean> {
+    this.#eraseShares();
     while (this.#stopAt === null && this.#era.manifest.indexOf(this.#config.bank) >= 0) {
       try {
         await this.#serve();
@@ -220,7 +231,7 @@ export class Service {
   }
 
   /** Keys and addresses for an era. Of the configuration, `peers` and `data` are read anew. */
-  async #prepare(era: Era): Promise<NodeConfig> {
+  async #prepare(era: Era, onNoShare?: () => void): Promise<NodeConfig> {
     const { bank, keys } = this.#config;
     if (era.manifest.indexOf(bank) < 0) return this.#config;
     const { peers, data } = readConfig(this.setup.file).whole();
@@ -230,7 +241,7 @@ export class Service {
     await checkedScheme(era.manifest.banks);
     if (!keys.signer) {
       expectProver({ ...this.setup.proving, manifest: era.manifest });
-      await this.setup.keyring.of(era);
+      (await this.setup.keyring.shareOf(era, onNoShare))?.fill(0);
     }
     return { ...this.#config, peers, data };
   }
@@ -270,8 +281,10 @@ export class Service {
   async #goOver(): Promise<void> {
     const era = latestEra(this.#era, this.#config.successors, this.setup.suite);
     if (era === this.#era) return;
-    this.#config = await this.#prepare(era);
+    // It is in force, whether this bank has a share or not.
+    this.#config = await this.#prepare(era, () => {});
     this.#era = era;
+    this.#eraseShares();
     const from = this.#term!.epoch;
     if (from < era.chain.epoch) this.log.trouble('warn', 'epochs skipped', { from, next: era.chain.epoch });
     const member = era.manifest.indexOf(this.#config.bank) >= 0;
@@ -295,6 +308,15 @@ export class Service {
       this.#retryAt.set(event, start + Math.max(1000, 10 * (performance.now() - start)));
       this.log.trouble('error', event, factsOf(error));
       return false;
+    }
+  }
+
+  /** Old shares are shares of the key too, or of one that messages were kept under. */
+  #eraseShares(): void {
+    try {
+      this.setup.keyring.eraseSharesBefore(this.#era);
+    } catch (error) {
+      this.log.trouble('error', 'old share not erased', factsOf(error));
     }
   }
 
@@ -331,6 +353,7 @@ export class Service {
       failure: this.#failure,
       hindrance: this.#stopAt === null ? hindrance : 'it is stopping',
       nextAt: Number.isFinite(next) ? new Date(next) : null,
+      tags: this.#term?.tags ?? null,
       evidence: this.#term?.evidence ?? [],
     };
   }

@@ -13,10 +13,11 @@ import { sealedEpochCodec } from '../../protocol/seal/sealed-epoch.js';
 import type { Output } from '../../protocol/wire/effects.js';
 import { asInput } from '../files/bank-files.js';
 import { replaceFile } from '../files/output.js';
+import { TagDesk } from '../tags/desk.js';
 import { factsOf } from './logger.js';
 import type { Engine, Surroundings } from './parts.js';
 import { stateOf, type Taking } from './results.js';
-import { type Call, decodeCall, encodeCall, RollCall, type Stage } from './roll-call.js';
+import { type Call, decodeCall, encodeCall, Patience, RollCall, type Stage } from './roll-call.js';
 import { readRecords } from './source.js';
 import type { Era, Handover } from './succession.js';
 
@@ -27,7 +28,8 @@ interface Approach {
   dataset?: Dataset;
   isCurrent?: () => boolean;
   taking?: Taking;
-  quorumAt?: number;
+  /** From when a quorum is ready. */
+  patience?: Patience;
   beganAt?: number;
   /** Whether others had sealed it by then. */
   wasLate?: boolean;
@@ -44,6 +46,8 @@ const FIRST_REPEAT_MS = 5000;
 /** A node under one manifest, from the opening of its store and links to their closing: takes it from epoch to epoch. */
 export class Term {
   readonly roll: RollCall;
+  /** Where guessing takes a quorum. */
+  readonly tags: TagDesk | null;
   /** The first epoch not known to be sealed. */
   epoch: number;
   /** While there is one for this epoch, the epoch is not begun. */
@@ -66,6 +70,7 @@ export class Term {
   ) {
     const { manifest, chain } = era;
     this.epoch = chain.epoch;
+    this.tags = manifest.guessing && new TagDesk(manifest, around);
     this.roll = new RollCall(
       manifest,
       around.config.epochs.follow.map((bank) => manifest.indexOf(bank)),
@@ -173,6 +178,7 @@ export class Term {
       this.#statusOf = epoch;
       ({ abstains: this.#abstains, evidence: this.evidence } = await engine.status());
     }
+    if (engine.tags) await this.tags!.look(engine.tags);
     const patience = 4 * this.era.manifest.parameters.delta;
     if (roll.epoch <= epoch) this.#recallAt = performance.now() + patience / 4;
     else if (performance.now() >= this.#recallAt) {
@@ -197,21 +203,26 @@ export class Term {
     schedule.due(Date.now(), roll.served);
     const own = schedule.due(Date.now(), results.progress.served);
     // A quorum may take days to come. Until then records are read anew for a later scheduled time, or when the export is out of date.
-    const isStale = approach.quorumAt === undefined && (own > approach.due || !approach.isCurrent?.());
-    if (approach.stage !== 'ready' || isStale) {
+    const isStale = !approach.patience && (own > approach.due || !approach.isCurrent?.());
+    if (approach.stage === 'idle' || approach.stage === 'asks' || isStale) {
       approach.stage = own > 0 || this.around.asks(epoch) || roll.isLed(epoch) ? 'asks' : 'idle';
       approach.due = own;
       this.#say(engine);
       if (approach.stage === 'asks') monitor.phase(epoch, 'asked');
+      if (engine.tags && !roll.isWanted(epoch))
+        await this.tags!.tagAhead(engine.tags, epoch, () => this.#records(epoch, own));
       if (!roll.isWanted(epoch) || !(await this.#read(approach)) || epoch !== this.epoch) return;
-      approach.stage = 'ready';
       monitor.phase(epoch, 'gathering');
     }
+    approach.stage =
+      !engine.tags || this.tags!.isTagged(engine.tags, approach.dataset!) ? 'ready' : 'tagging';
     approach.due = Math.max(own, approach.due, roll.due(epoch));
     this.#say(engine);
-    if (roll.hasQuorum(epoch)) approach.quorumAt ??= performance.now();
-    const waited = performance.now() - (approach.quorumAt ?? Number.POSITIVE_INFINITY);
-    if (!roll.isGathered(epoch) && waited < (config.epochs.gatherMs ?? 2 * parameters.delta)) {
+    if (approach.stage === 'tagging') return;
+    const { gatherMs = 2 * parameters.delta, taggingMs } = config.epochs;
+    if (roll.hasQuorum(epoch)) approach.patience ??= new Patience(performance.now(), gatherMs, taggingMs);
+    const isAnyTagging = this.tags !== null && roll.isTagging(epoch, engine.linked());
+    if (!roll.isGathered(epoch) && !approach.patience?.isOver(performance.now(), isAnyTagging)) {
       const ready = roll.at(epoch, 'ready');
       log.seldom('info', 'waiting', {
         epoch,
@@ -227,17 +238,18 @@ export class Term {
     approach.stage = 'go';
   }
 
+  #records(epoch: number, due: number) {
+    const { config } = this.around;
+    return readRecords({ ...config, books: join(config.directory, 'books'), due }, this.era.manifest, epoch);
+  }
+
   async #read(approach: Approach): Promise<boolean> {
     const { epoch } = this;
     const start = performance.now();
     if (start < (approach.unreadable?.retryAt ?? 0)) return false;
     try {
       const due = Math.max(approach.due, this.roll.due(epoch));
-      const { dataset, isCurrent, ...how } = await readRecords(
-        { ...this.around.config, books: join(this.around.config.directory, 'books'), due },
-        this.era.manifest,
-        epoch,
-      );
+      const { dataset, isCurrent, ...how } = await this.#records(epoch, due);
       approach.dataset = dataset;
       approach.isCurrent = isCurrent;
       approach.taking = { scheduled: null, records: dataset.size, ...how };
@@ -274,6 +286,7 @@ export class Term {
       records: approach.taking.records,
       scheduled: approach.taking.scheduled,
     });
+    if (this.tags) this.tags.leftOut = new Uint32Array(0);
     // The seal comes as an output; also that of an epoch which a signer began for an earlier host.
     engine.reconcile(approach.dataset!, { epoch }).catch((error) => {
       if (isConcordatError(error, 'JOURNAL_CONFLICT'))
@@ -288,13 +301,15 @@ export class Term {
     const { results, config, log } = this.around;
     const {
       beganAt,
+      dataset,
       taking,
       wasLate = false,
     }: Partial<Approach> = epoch === this.epoch ? this.#approach : {};
     const at = performance.now();
     const taken = beganAt === undefined ? null : { ...taking!, durationMs: Math.round(at - beganAt) };
     const state = stateOf(sealed);
-    results.add({ manifest: this.era.manifest, bank: config.bank, sealed }, taken);
+    const tags = taken && this.tags?.account(dataset!);
+    results.add({ manifest: this.era.manifest, bank: config.bank, sealed }, taken && { ...taken, ...tags });
     const inputs = sealed.inputs.map((bank) => this.#name(bank));
     log.say('info', 'epoch sealed', {
       epoch,

@@ -8,6 +8,7 @@ import { LocalSigner } from '../../node/signer/local-signer.js';
 import type { SignerNotice } from '../../node/signer/options.js';
 import { serveSigner } from '../../node/signer/serve.js';
 import type { SignerService } from '../../node/signer/service.js';
+import type { TagOptions } from '../../node/tags/contract.js';
 import type { Manifest } from '../../protocol/consortium/manifest.js';
 import { readManifest } from '../../protocol/seal/documents.js';
 import { defaultSuite } from '../../protocol/statements/default-suite.js';
@@ -17,6 +18,7 @@ import { type OpeningFlags, openKeystore } from '../files/bank-files.js';
 import { readJson } from '../files/input.js';
 import { expectNew, SECRET_FILE, writeNewFiles } from '../files/new-files.js';
 import { readPassword } from '../files/secret-input.js';
+import { heldShare, sharesBeside } from '../files/share-file.js';
 import { failureLine, inputError, usageError } from '../terminal/cli-error.js';
 import { say } from '../terminal/say.js';
 import { STOP_SIGNALS } from '../terminal/signals.js';
@@ -40,6 +42,9 @@ interface RunFlags extends KeyFlags {
   readonly record: 'existing' | 'new' | 'lost';
   readonly services?: string;
   readonly keepEpochs: number;
+  readonly tags?: string;
+  readonly shares?: string;
+  readonly firstShare?: boolean;
 }
 
 /** `concordat signer enrol`. */
@@ -93,6 +98,7 @@ async function serve(
         : [epochService({ keepEpochs: flags.keepEpochs })],
       anchor: flags.anchor === false ? null : flags.anchor!,
       onNotice: (notice) => say(noticeLine(manifest, notice)),
+      tags: manifest.guessing ? tagsOf(flags, manifest, keys.secrets) : undefined,
       onFailure: end,
     });
     // A host must not fill the disk with lines.
@@ -115,6 +121,17 @@ async function serve(
     await signer?.close();
     keys.secrets.erase();
   }
+}
+
+function tagsOf(flags: RunFlags, manifest: Manifest, secrets: BankSecrets): TagOptions {
+  const { bank, tags: directory, shares = sharesBeside(flags.keystore ?? flags.wrapped!) } = flags;
+  if (!directory) usageError('guessing takes a quorum under this manifest: --tags is needed');
+  const share = heldShare(shares, manifest, bank, secrets, (reason) => say(`no tags served: ${reason}`));
+  secrets.alsoErase({ erase: () => void share?.fill(0) });
+  const onEvent: TagOptions['onEvent'] = (event) => {
+    if (event.type === 'counts-lost') say(`counts of tags lost: ${event.reason}; see docs/guides/tags.md`);
+  };
+  return { share, directory, isFirstShare: flags.firstShare, onEvent };
 }
 
 function noticeLine({ banks }: Manifest, notice: SignerNotice): string {

@@ -62,6 +62,10 @@ export async function spar(strategies: readonly string[], flags: SparFlags): Pro
       usageError(
         `this may prove ${bank} faulty for good; if "${manifest.body.name}" is a consortium for tests, give the consortiumId of its manifest as --staging`,
       );
+    if (manifest.guessing)
+      usageError(
+        'it keeps nothing on disk, so it would grant tags uncounted: spar under `guessing: open`, and try liars about tags with `concordat simulate`',
+      );
     if (keys.signer) usageError('it needs the keystore: a signer signs no lies');
     const accomplices = [...new Set([bank, ...(flags.accomplices ?? [])])]
       .map((id) => manifest.indexOf(id))

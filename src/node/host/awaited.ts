@@ -1,4 +1,7 @@
+import type { Dataset } from '../../data/records/dataset.js';
+import type { Register } from '../../protocol/consortium/register.js';
 import type { SuccessionSignature } from '../../protocol/seal/succession.js';
+import type { SealedOutput } from '../log/store.js';
 import type { Clock } from './transport.js';
 
 /** The timers that a bank has set, by name. */
@@ -56,4 +59,14 @@ export class Successions {
     for (const { reject } of this.#calls) reject(failure);
     this.#calls.clear();
   }
+}
+
+/** Whoever waits for the seal of an epoch. */
+export interface Run {
+  readonly registers: readonly Register[] | undefined;
+  readonly resolve: (sealed: SealedOutput) => void;
+  readonly reject: (error: unknown) => void;
+  readonly dataset: Dataset;
+  readonly only: number | undefined;
+  epoch: number | null;
 }

@@ -12,6 +12,7 @@ import type { AuditDocument } from '../../replication/operations/audit-export.js
 import type { Operation } from '../../replication/operations/operation.js';
 import type { Outcome } from '../../replication/operations/outcome.js';
 import type { SealedOutput } from '../log/store.js';
+import type { NodeTags, TagEvent } from '../tags/contract.js';
 import type { Node } from './node.js';
 import { type Signer, signerError } from './signer.js';
 import {
@@ -33,6 +34,8 @@ export interface KeylessNodeOptions {
   readonly transport: Transport;
   /** Hears what happened in epochs; not the work that the signer does itself (`reconcile`, `prove`, `verify`, `recall`). */
   readonly onOutput?: (output: Output) => void;
+  /** Hears what happened to tags. */
+  readonly onTags?: (event: TagEvent) => void;
   /** Hears what happened in the other services. */
   readonly onEvent?: (service: string, event: unknown) => void;
   /** Hears, once, that the signer has stopped or is gone. Close this node then, and open another when it is back. */
@@ -48,12 +51,15 @@ export class KeylessNode {
 
   /** Joins links and signer. @throws what the transport throws */
   static async open(options: KeylessNodeOptions): Promise<KeylessNode> {
-    const { signer, transport, onOutput, onEvent, onFailure } = options;
+    const { signer, transport, onOutput, onTags, onEvent, onFailure } = options;
     await transport.start((from, bytes) => signer.deliver(from, bytes));
     signer.attach({
       send: (to, bytes) => transport.send(to, bytes),
-      event: (service, event) =>
-        service === 'epochs' ? onOutput?.(event as Output) : onEvent?.(service, event),
+      event: (service, event) => {
+        if (service !== 'epochs') return onEvent?.(service, event);
+        const told = event as Output | { readonly type: 'tags'; readonly event: TagEvent };
+        return told.type === 'tags' ? onTags?.(told.event) : onOutput?.(told);
+      },
       failed: (failure) => onFailure?.(failure),
     });
     return new KeylessNode(options);
@@ -69,15 +75,22 @@ export class KeylessNode {
     dataset: Dataset,
     { epoch, registers = [] }: Pick<WaitOptions, 'epoch' | 'registers'> = {},
   ): Promise<SealedOutput> {
-    if (!equalBytes(dataset.schema.digest, this.options.manifest.schema.digest))
-      throw signerError(
-        { code: 'SIGNER_OPTION', option: 'dataset' },
-        'the records are of another schema than the manifest',
-      );
+    this.#expectSchema(dataset);
     if (registers.length > 0)
       return this.#epochs({ type: 'bring', dataset, epoch: epoch ?? null, registers: [...registers] });
     return this.#epochs(
       epoch === undefined ? { type: 'reconcile', dataset } : { type: 'begin', dataset, epoch },
+    );
+  }
+
+  /** As {@link Node.tags}. Share, counts and witnesses are the signer's. */
+  get tags(): NodeTags | null {
+    return (
+      this.options.manifest.guessing && {
+        buy: async (dataset) => this.#epochs({ type: 'tags-buy', dataset: this.#expectSchema(dataset) }),
+        transcript: (keyDigest) => this.#epochs({ type: 'tags-transcript', keyDigest }),
+        standing: () => this.#epochs({ type: 'tags-standing' }),
+      }
     );
   }
 
@@ -158,6 +171,15 @@ export class KeylessNode {
     } finally {
       await this.options.transport.stop();
     }
+  }
+
+  #expectSchema(dataset: Dataset): Dataset {
+    if (!equalBytes(dataset.schema.digest, this.options.manifest.schema.digest))
+      throw signerError(
+        { code: 'SIGNER_OPTION', option: 'dataset' },
+        'the records are of another schema than the manifest',
+      );
+    return dataset;
   }
 
   async #epochs<T>(request: Decoded<ReturnType<typeof epochRequestCodec>>): Promise<T> {

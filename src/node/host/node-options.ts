@@ -6,6 +6,8 @@ import type { Outcome } from '../../data/outcome/outcome.js';
 import type { Suite } from '../../protocol/statements/suite.js';
 import type { Output } from '../../protocol/wire/effects.js';
 import type { StoreOptions } from '../log/store.js';
+import type { TagOptions } from '../tags/contract.js';
+import { nodeError } from './node-error.js';
 import type { Clock, Transport } from './transport.js';
 
 /** What a {@link Node} runs on. */
@@ -26,6 +28,8 @@ export interface NodeOptions extends StoreOptions {
     /** What its proofs verify under. */
     readonly key: VerificationKey;
   };
+  /** Needed where the manifest says `guessing: quorum`. */
+  readonly tags?: TagOptions | undefined;
   /** Hears, while this bank proves, how many of the proofs for a draft are done. */
   readonly onProving?: (done: number, total: number) => void;
   /** Computes a result; deterministic, the same at every bank. The built-in rules by default. */
@@ -34,4 +38,14 @@ export interface NodeOptions extends StoreOptions {
   readonly onOutput?: (output: Output) => void;
   /** Hears, once, that the node has stopped by itself, and why. */
   readonly onFailure?: (failure: unknown) => void;
+}
+
+/** Tells the listener. @throws `NODE_LISTENER_FAILED` */
+export function tell(options: NodeOptions, event: Output): void {
+  try {
+    options.onOutput?.(event);
+  } catch (cause) {
+    const detail = { code: 'NODE_LISTENER_FAILED', output: event.type } as const;
+    throw nodeError(detail, `the listener failed at "${event.type}"`, cause);
+  }
 }

@@ -8,34 +8,26 @@ import type { Dataset } from '../../data/records/dataset.js';
 import { Bank } from '../../protocol/bank.js';
 import type { ChainState } from '../../protocol/consortium/chain.js';
 import type { Manifest } from '../../protocol/consortium/manifest.js';
-import type { Register } from '../../protocol/consortium/register.js';
 import type { Evidence } from '../../protocol/evidence/evidence.js';
 import type { SuccessionSignature } from '../../protocol/seal/succession.js';
 import { defaultSuite } from '../../protocol/statements/default-suite.js';
-import type { Effects, Output, RecallRequest } from '../../protocol/wire/effects.js';
+import type { Effects, Output } from '../../protocol/wire/effects.js';
 import { INCARNATION_LENGTH } from '../../protocol/wire/requests.js';
 import { Durable } from '../log/durable.js';
 import { BankStore, type SealedOutput } from '../log/store.js';
-import { Successions, Timers } from './awaited.js';
+import type { NodeTags } from '../tags/contract.js';
+import { expectTagOptions, TagHost } from '../tags/tag-host.js';
+import { type Run, Successions, Timers } from './awaited.js';
 import { Inbox, type Waiting } from './inbox.js';
 import { nodeError, skippedError } from './node-error.js';
-import type { NodeOptions } from './node-options.js';
+import { type NodeOptions, tell } from './node-options.js';
 import { ownIndex } from './own-keys.js';
 import { expectProver, ProofWork } from './proof-work.js';
-import { Recalls } from './recalls.js';
+import { Recalls, recalled } from './recalls.js';
 import { type Clock, nodeClock } from './transport.js';
 import { expectEpoch, expectWait, type WaitEnd, type WaitOptions, waitFor } from './waiting.js';
 
 export type { NodeOptions };
-
-interface Run {
-  readonly registers: readonly Register[] | undefined;
-  readonly resolve: (sealed: SealedOutput) => void;
-  readonly reject: (error: unknown) => void;
-  readonly dataset: Dataset;
-  readonly only: number | undefined;
-  epoch: number | null;
-}
 
 /**
  * One bank as a process: {@link Bank}, its durable store, its links and its timers.
@@ -55,6 +47,7 @@ export class Node {
   readonly #successions = new Successions();
   readonly #clock: Clock;
   readonly #proofs: ProofWork;
+  #tags: TagHost | null = null;
   #run: Run | null = null;
   #working: Promise<void> | null = null;
   #failure: unknown = null;
@@ -71,30 +64,37 @@ export class Node {
     this.#clock = options.clock ?? nodeClock;
     this.#timers = new Timers(this.#clock, (id) => this.#put({ input: { type: 'timer', id } }));
     this.#proofs = new ProofWork(options, (news) =>
-      news.type === 'refused' ? this.#tell(news) : this.#put({ input: news }),
+      news.type === 'refused' ? tell(this.options, news) : this.#put({ input: news }),
     );
   }
 
   /**
    * Opens the store, restores the bank from it, begins to listen, and asks the other banks what was sealed meanwhile.
-   * @throws {@link NodeError} or `LogError`
+   * @throws {@link NodeError}, `LogError`, `TagHostError` or `TaggingError`
    */
   static async open(options: NodeOptions): Promise<Node> {
     const { manifest, bank, secrets } = options;
     const suite = options.suite ?? defaultSuite(await loadBls());
     const index = ownIndex(manifest, bank, secrets, suite);
     expectProver(options);
+    expectTagOptions(options);
     const store = await BankStore.open(options);
+    let tags: TagHost | null = null;
     try {
       const { chain, entries: log } = store;
       const incarnation = new Uint8Array(randomBytes(INCARNATION_LENGTH));
       const core = new Bank({ manifest, index, secrets, suite, log, chain, incarnation });
       const node = new Node(options, store, core);
+      if (manifest.guessing) {
+        tags = new TagHost({ ...options, suite, clock: node.#clock }, core, (error) => node.#stop(error));
+        node.#tags = tags;
+        await tags.open();
+      }
       await options.transport.start((from, bytes) => node.#receive(from, bytes));
       node.#put({ input: { type: 'catch-up' } });
       return node;
     } catch (error) {
-      await store.close();
+      await Promise.all([tags?.close(error), store.close()]);
       throw error;
     }
   }
@@ -119,9 +119,14 @@ export class Node {
     return this.core.evidence;
   }
 
+  /** Null where the manifest says `guessing: open`. */
+  get tags(): NodeTags | null {
+    return this.#tags;
+  }
+
   /** @internal Grows with all that its log makes durable: a signer knows an older copy by it. */
   get position(): number {
-    return this.store.chain.epoch * 2 ** 24 + this.store.entries.length;
+    return this.store.chain.epoch * 2 ** 24 + this.store.entries.length + (this.#tags?.granted ?? 0);
   }
 
   /** Why the node stopped by itself; null while it has not. */
@@ -131,12 +136,13 @@ export class Node {
 
   /** Waits until everything that has reached this node so far was handled and is durable. */
   async settled(): Promise<void> {
-    while (this.#working || this.#tasks.size > 0) await Promise.all([this.#working, ...this.#tasks]);
+    while (this.#working || this.#tasks.size > 0 || this.#tags?.work.tasks.size)
+      await Promise.all([this.#working, ...this.#tasks, this.#tags?.work.settled()]);
   }
 
   /**
    * Takes part in the next epoch with these records, and waits for its seal. After a restart in an epoch, with the same
-   * records as before.
+   * records as before. They are plain ones: where guessing takes a quorum, the node first buys the tags that they lack.
    *
    * A bank without its log begins once it has heard enough others. `outcome` is null when this bank is behind; compare
    * its `root` with `seal.root` before you use it. A result may be given again after a crash.
@@ -155,10 +161,20 @@ export class Node {
     if (wait.signal?.aborted) throw this.#abandon('aborted');
     const sealed = new Promise<SealedOutput>((resolve, reject) => {
       this.#run = { resolve, reject, dataset, only: wait.epoch, registers: wait.registers, epoch: null };
-      this.#pending = dataset;
-      this.#work();
     });
+    void this.#prepare(this.#run!);
     return waitFor(sealed, wait, this.#clock, (by) => this.#abandon(by));
+  }
+
+  async #prepare(run: Run): Promise<void> {
+    try {
+      if (this.#tags) await this.#tags.prepare(run.dataset);
+      if (this.#run === run) this.#pending = run.dataset;
+      this.#work();
+    } catch (error) {
+      if (this.#run === run) this.#run = null;
+      run.reject(error);
+    }
   }
 
   /** Nobody waits for the run any more: forgotten if it has not begun. */
@@ -199,25 +215,27 @@ export class Node {
   }
 
   async #close(): Promise<void> {
+    const closed = nodeError({ code: 'NODE_CLOSED' }, 'the node is closed');
+    this.#tags?.rest();
     this.#proofs.close();
     if (!this.#failure) await this.options.transport.stop();
     await this.settled();
     const clean = this.#failure === null;
-    this.#stop(nodeError({ code: 'NODE_CLOSED' }, 'the node is closed'));
+    this.#stop(closed);
     try {
       // Whoever closes has had the result of an epoch that is over, and is not given it again.
       if (clean && this.core.next.epoch > this.store.chain.epoch)
         await this.store.advance(this.core.next, []);
     } finally {
-      await this.store.close();
+      await Promise.all([this.#tags?.close(closed), this.store.close()]);
     }
   }
 
   #receive(from: number, bytes: Uint8Array): void {
     if (this.#failure) return;
     try {
-      if (this.#inbox.receive(from, bytes) === 'full')
-        this.#tell({ type: 'refused', from, code: 'NODE_INBOX_FULL' });
+      if (!this.#tags?.receive(from, bytes) && this.#inbox.receive(from, bytes) === 'full')
+        tell(this.options, { type: 'refused', from, code: 'NODE_INBOX_FULL' });
     } catch (error) {
       this.#stop(error);
     }
@@ -253,8 +271,11 @@ export class Node {
       while (this.#busy) {
         const batch = this.#inbox.take();
         const steps = batch.flatMap((waiting) => this.#step(waiting));
-        if (this.#startable) steps.push(...this.#start());
-        this.#carryOut(await Durable.after(this.store, this.core, steps));
+        const book = this.#startable ? this.#pending : null;
+        const dataset = book && this.#tags ? await this.#tags.take(book) : book;
+        if (dataset && book === this.#pending) steps.push(...this.#start(dataset));
+        const persist = () => Durable.after(this.store, this.core, steps);
+        this.#carryOut(await (this.#tags ? this.#tags.follow(persist) : persist()));
         if (batch.some(({ input }) => 'request' in input)) this.#recalls.answered();
         this.#answer();
         // Steps that ask for nothing to be kept wait for nothing: timers and links would, for as long as messages come.
@@ -276,8 +297,7 @@ export class Node {
   }
 
   /** Only what contradicts the log throws, and then nothing was signed. */
-  #start(): Effects[] {
-    const dataset = this.#pending!;
+  #start(dataset: Dataset): Effects[] {
     this.#pending = null;
     try {
       expectEpoch(this.#run?.only, this.core.next.epoch);
@@ -301,13 +321,14 @@ export class Node {
 
   #onOutput(event: Output): void {
     const work = this.#proofs.hear(event);
-    if (work) this.#beside(work.catch((error) => this.#stop(error)));
+    if (work) this.#beside(work);
     if (event.type === 'prove') return; // its witnesses are not for a listener, which may log them
     if (event.type === 'reconcile') this.#beside(this.#reconcile(event.epoch, event.request));
     if (event.type === 'recall') this.#recalls.add(event.request);
     // What was under way was dropped: it begins again, without signatures, once other banks have been heard.
-    if (event.type === 'forgotten' && this.#run) this.#pending = this.#run.dataset;
-    this.#tell(event);
+    if (event.type === 'forgotten' && typeof this.#run?.epoch === 'number') this.#pending = this.#run.dataset;
+    tell(this.options, event);
+    if (event.type === 'sealed') this.#tags?.learn(event.outcome);
     if (event.type === 'succession') this.#successions.signed(event);
     if (event.type === 'skipped' && this.#run && (this.#run.epoch ?? Infinity) < event.chain.epoch) {
       this.#run.reject(skippedError(this.#run.epoch!, event.chain.epoch));
@@ -321,18 +342,9 @@ export class Node {
     }
   }
 
-  #tell(event: Output): void {
-    try {
-      this.options.onOutput?.(event);
-    } catch (cause) {
-      const detail = { code: 'NODE_LISTENER_FAILED', output: event.type } as const;
-      throw nodeError(detail, `the listener failed at "${event.type}"`, cause);
-    }
-  }
-
-  /** Goes on beside the steps; never rejects. */
+  /** Goes on beside the steps. A failure stops the node. */
   #beside(task: Promise<void>): void {
-    const done = task.finally(() => this.#tasks.delete(done));
+    const done = task.catch((error) => this.#stop(error)).finally(() => this.#tasks.delete(done));
     this.#tasks.add(done);
   }
 
@@ -350,19 +362,7 @@ export class Node {
   /** Begins to answer the next bank that asked for sealed epochs, unless one is being answered. */
   #answer(): void {
     const request = this.#failure ? null : this.#recalls.next();
-    if (request) this.#beside(this.#recall(request));
-  }
-
-  async #recall(request: RecallRequest): Promise<void> {
-    try {
-      const epochs = await this.store.page(request.epoch);
-      const { offer } = this.store;
-      this.#put({
-        input: epochs ? { type: 'recalled', request, epochs } : { type: 'pruned', request, offer },
-      });
-    } catch (error) {
-      this.#stop(error);
-    }
+    if (request) this.#beside(recalled(this.store, request).then((input) => this.#put({ input })));
   }
 
   /** Sends nothing any more. */
@@ -371,6 +371,7 @@ export class Node {
     this.#failure = failure;
     this.#inbox.clear();
     this.#proofs.close();
+    this.#tags?.stop(failure);
     this.#timers.clear();
     this.#successions.fail(failure);
     this.#run?.reject(failure);

@@ -1,4 +1,5 @@
-import type { RecallRequest } from '../../protocol/wire/effects.js';
+import type { Input, RecallRequest } from '../../protocol/wire/effects.js';
+import type { BankStore } from '../log/store.js';
 
 /**
  * Requests for sealed epochs that wait for their answer: of each bank the latest, since whoever asks again has given up on
@@ -28,4 +29,10 @@ export class Recalls {
   answered(): void {
     this.#answering = false;
   }
+}
+
+/** What a store has for a request. @throws `LogError` */
+export async function recalled(store: BankStore, request: RecallRequest): Promise<Input> {
+  const epochs = await store.page(request.epoch);
+  return epochs ? { type: 'recalled', request, epochs } : { type: 'pruned', request, offer: store.offer };
 }

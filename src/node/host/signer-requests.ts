@@ -48,6 +48,9 @@ export const epochRequestCodec = (schema: Schema) =>
     cosign: { readonly epoch: number; readonly founding: Uint8Array };
     'sign-root': { readonly epoch: number };
     bring: { readonly dataset: Dataset; readonly epoch: number | null; readonly registers: Register[] };
+    'tags-buy': { readonly dataset: Dataset };
+    'tags-transcript': { readonly keyDigest: Uint8Array };
+    'tags-standing': object;
   }>({
     status: struct({}),
     reconcile: struct({ dataset: datasetCodec(schema) }),
@@ -63,6 +66,9 @@ export const epochRequestCodec = (schema: Schema) =>
       epoch: nullable(u53),
       registers: list(registerCodec, 64, 'registers'),
     }),
+    'tags-buy': struct({ dataset: datasetCodec(schema) }),
+    'tags-transcript': struct({ keyDigest: fixed(32, 'key digest') }),
+    'tags-standing': struct({}),
   });
 
 /** What a host may ask of a replica. */

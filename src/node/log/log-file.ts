@@ -11,12 +11,15 @@ const FORMAT_VERSION = 1;
 /** `0x89`, so that no text is taken for it, and line ends that a transfer as text would change. */
 const MAGIC = Uint8Array.of(0x89, ...Buffer.from('CONCORDAT\r\n\x1a\n', 'latin1'));
 const MAX_HEADER = 256;
-const KINDS = ['log', 'history', 'record', 'anchor'];
+const KINDS = ['log', 'history', 'record', 'anchor', 'counts', 'witnesses'];
 
 /** Whose a file is, and what for. Stands in its header; a file of anybody else is refused. */
 export interface LogIdentity {
-  /** `log`: what the bank must not contradict; `history`: what was sealed; `record` and `anchor`: how far a signer has come. */
-  readonly kind: 'log' | 'history' | 'record' | 'anchor';
+  /**
+   * `log`: what the bank must not contradict; `history`: what was sealed; `record` and `anchor`: how far a signer has come;
+   * `counts` and `witnesses`: tags that it has granted, and bought.
+   */
+  readonly kind: 'log' | 'history' | 'record' | 'anchor' | 'counts' | 'witnesses';
   /** 32 bytes. */
   readonly consortiumId: Uint8Array;
   /** The bank's name in its manifest. */
@@ -83,6 +86,16 @@ export class LogFile {
   ): Promise<LogFile> {
     if (await attempt(path, 'look', () => fs.exists(path)))
       refuse({ code: 'LOG_EXISTS', path }, 'there is a log already');
+    return LogFile.overwrite(fs, path, identity, records);
+  }
+
+  /** @internal As {@link LogFile.create}, in the place of whatever has that name. */
+  static async overwrite(
+    fs: FileSystem,
+    path: string,
+    identity: LogIdentity,
+    records: Iterable<Uint8Array>,
+  ): Promise<LogFile> {
     const { file, chain, end } = await LogFile.#write(fs, path, identity, records);
     return new LogFile(fs, path, identity, file, chain, end);
   }

@@ -9,6 +9,7 @@ import { epochRequestCodec } from '../host/signer-requests.js';
 import { signStoredRoot } from '../host/stored-root.js';
 import type { SealedOutput } from '../log/store.js';
 import { Cosigner } from '../post-quantum/cosigner.js';
+import { expectTags } from '../tags/tag-host.js';
 import type { SignerService } from './service.js';
 
 /** What the signer's operator says of epochs. The result is computed in the signer, which signs none that it is only told. */
@@ -29,6 +30,13 @@ export function epochService({ successors = [], ...options }: EpochServiceOption
       const node = await Node.open({
         ...options,
         ...context,
+        tags: context.tags && {
+          ...context.tags,
+          onEvent: (event) => {
+            context.tags!.onEvent?.(event);
+            context.tell({ type: 'tags', event });
+          },
+        },
         // A log that is missing is made, and then found to be behind the record.
         log: context.lost ? 'lost' : 'init',
         onOutput: (output) => {
@@ -62,6 +70,12 @@ export function epochService({ successors = [], ...options }: EpochServiceOption
             return signStoredRoot(node, context, request.epoch);
           case 'cosign':
             return cosigner.sign(request.epoch, request.founding);
+          case 'tags-buy':
+            return expectTags(node.tags).buy(request.dataset);
+          case 'tags-transcript':
+            return expectTags(node.tags).transcript(request.keyDigest);
+          case 'tags-standing':
+            return expectTags(node.tags).standing();
           case 'begin':
           case 'bring':
           case 'reconcile':

@@ -206,6 +206,7 @@ export class LocalSigner implements Signer {
     const running = await definition.open({
       ...{ manifest, bank, secrets, fileSystem, processes, directory },
       clock: { after: (milliseconds, ring) => this.#after(milliseconds, ring) },
+      tags: this.options.tags,
       index: this.index,
       suite: this.#suite,
       lost: this.record.lost && recorded === undefined,

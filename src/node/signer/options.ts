@@ -2,6 +2,7 @@ import type { BankSecrets } from '../../crypto/keys/keys.js';
 import type { Suite } from '../../protocol/statements/suite.js';
 import type { Clock } from '../host/transport.js';
 import type { StoreOptions } from '../log/store.js';
+import type { TagOptions } from '../tags/contract.js';
 import type { SignerService } from './service.js';
 
 /** What a signer runs on. All of it is its operator's word, none its host's. */
@@ -21,6 +22,8 @@ export interface SignerOptions
    * record is refused. Null for none; then other banks alone notice one, as far as they have heard this bank.
    */
   readonly anchor: string | null;
+  /** For the service of epochs, where the manifest says `guessing: quorum`. */
+  readonly tags?: TagOptions | undefined;
   /** The machines that sign; `[epochService()]` by default. */
   readonly services?: readonly SignerService[];
   /** Milliseconds for which an endorsement of a link key holds; a day by default. */

@@ -4,6 +4,7 @@ import type { Suite } from '../../protocol/statements/suite.js';
 import type { Clock, Transport } from '../host/transport.js';
 import type { FileSystem } from '../log/file-system.js';
 import type { Processes } from '../log/processes.js';
+import type { TagOptions } from '../tags/contract.js';
 
 /** What a signer gives to each of its services. */
 export interface ServiceContext {
@@ -19,6 +20,8 @@ export interface ServiceContext {
   readonly suite: Suite;
   /** This service's own folder, which exists. */
   readonly directory: string;
+  /** For the service of epochs, where the manifest says `guessing: quorum`. */
+  readonly tags?: TagOptions | undefined;
   /** Where files are. */
   readonly fileSystem: FileSystem;
   /** How locks find out who holds them. */

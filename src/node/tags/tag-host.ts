@@ -1,0 +1,228 @@
+import { availableParallelism } from 'node:os';
+import { join } from 'node:path';
+import { setImmediate } from 'node:timers/promises';
+import { equalBytes, expectBytes, joinBytes, utf8 } from '../../crypto/encoding/bytes.js';
+import type { BankSecrets } from '../../crypto/keys/keys.js';
+import type { Outcome } from '../../data/outcome/outcome.js';
+import type { Dataset } from '../../data/records/dataset.js';
+import type { Suite } from '../../protocol/statements/suite.js';
+import { isTagRequest, MAX_TAG_MESSAGE } from '../../protocol/tags/messages.js';
+import { nodeFileSystem } from '../log/file-system.js';
+import { Lock } from '../log/lock.js';
+import { attempt } from '../log/log-error.js';
+import { nodeProcesses } from '../log/processes.js';
+import type { StoreOptions } from '../log/store.js';
+import { Buying } from './buying.js';
+import { type BankStanding, type TagContext, Work } from './context.js';
+import {
+  type NodeTags,
+  type TagOptions,
+  type TagReport,
+  type TagStanding,
+  tagHostError,
+} from './contract.js';
+import { Pool } from './pool.js';
+import { Serving } from './serving.js';
+import { Turns } from './turns.js';
+
+/** No message of an epoch begins so. */
+export const TAG_MARK = joinBytes([Uint8Array.of(0xff), utf8('tags')]);
+/** Messages of one bank that may wait, a megabyte: four times what an honest one has under way. */
+export const MAX_TAG_MESSAGES = 64;
+
+/** Whether these bytes of a link are about tags. */
+export const isTagMessage = (bytes: Uint8Array): boolean =>
+  equalBytes(bytes.subarray(0, TAG_MARK.length), TAG_MARK);
+
+/** The node that tags are for. */
+interface Surroundings extends StoreOptions {
+  readonly tags?: TagOptions | undefined;
+  readonly secrets: BankSecrets;
+  readonly suite: Suite;
+  readonly transport: Pick<TagContext, 'send'>;
+  readonly clock: Pick<TagContext, 'after'>;
+}
+
+/** Refuses options that do not fit the manifest. @throws `TAGS_UNFIT` */
+export function expectTagOptions({ manifest, tags }: Pick<Surroundings, 'manifest' | 'tags'>): void {
+  if (!manifest.guessing) return;
+  if (typeof tags?.directory !== 'string' || tags.share === undefined)
+    throw tagHostError(
+      'TAGS_UNFIT',
+      'guessing takes a quorum here, so the node needs `tags`, with a share and a directory',
+    );
+  const { threads = 0, patienceMs = 1 } = tags;
+  if (!Number.isSafeInteger(threads) || threads < 0 || !Number.isSafeInteger(patienceMs) || patienceMs < 1)
+    throw tagHostError('TAGS_UNFIT', 'threads is a whole number from 0, and patienceMs one from 1');
+}
+
+/** The tags of a node that has any. @throws `TAGS_UNFIT` */
+export function expectTags(host: NodeTags | null): NodeTags {
+  if (!host) throw tagHostError('TAGS_UNFIT', 'the manifest says `guessing: open`');
+  return host;
+}
+
+/** Server and client of tags beside a bank's epochs, on its links. Their messages have queues of their own. */
+export class TagHost implements NodeTags {
+  readonly work: Work;
+  readonly #context: TagContext;
+  readonly #serving: Serving;
+  readonly #buying: Buying;
+  readonly #inbox = new Turns<{ from: number; message: Uint8Array }>();
+  #isReading = false;
+  #isResting = false;
+  #preparing = 0;
+  #lock: Lock | null = null;
+  #epoch: number;
+
+  constructor(
+    private readonly node: Surroundings,
+    private readonly bank: BankStanding,
+    onFailure: (failure: unknown) => void,
+  ) {
+    const { manifest, secrets, suite, transport, clock, fileSystem: fs = nodeFileSystem } = node;
+    const [options, self, work] = [node.tags!, manifest.indexOf(node.bank), new Work(onFailure)];
+    this.work = work;
+    this.#epoch = bank.next.epoch;
+    this.#context = {
+      ...{ options, fs, work, name: node.bank },
+      party: { manifest, secrets, bank: self, identity: suite.identity, epoch: this.#epoch },
+      pool: new Pool(options.threads ?? availableParallelism()),
+      after: (milliseconds, ring) => (work.failure ? () => {} : clock.after(milliseconds, ring)),
+      tell: (event) => options.onEvent?.(event),
+      send: (to, message) => {
+        if (work.failure || this.#isResting) return;
+        const bytes = joinBytes([TAG_MARK, message]);
+        if (to === self) this.receive(self, bytes);
+        else transport.send(to, bytes);
+      },
+    };
+    this.#serving = new Serving(this.#context);
+    this.#buying = new Buying(this.#context);
+  }
+
+  /** To be closed also when this throws. The lock keeps the nodes of two manifests from granting one budget each. */
+  async open(): Promise<void> {
+    const {
+      fs,
+      options: { directory },
+    } = this.#context;
+    await attempt(directory, 'mkdir', () => fs.makeDirectory(directory));
+    this.#lock = await Lock.take(fs, join(directory, 'lock'), this.node.processes ?? nodeProcesses);
+    await this.#serving.open(this.node.directory, this.bank);
+    await this.#buying.file.open();
+  }
+
+  async standing(): Promise<TagStanding> {
+    const { meters, wereLost } = this.#serving;
+    const { cache, largest } = this.#buying.file;
+    const { backend, threads } = this.#context.pool;
+    return { meters, countsLost: wereLost, kept: cache.size, isFirst: largest === 0, backend, threads };
+  }
+
+  /** Evaluations in the counts on disk. */
+  get granted(): number {
+    return this.#serving.granted;
+  }
+
+  /** @returns whether the bytes were about tags */
+  receive(from: number, bytes: Uint8Array): boolean {
+    if (!isTagMessage(bytes)) return false;
+    if (!this.node.manifest.banks[from]) return true;
+    if (bytes.length > TAG_MARK.length + MAX_TAG_MESSAGE)
+      this.#context.tell({ type: 'refused', from, code: 'TAGS_TOO_LONG' });
+    else if (this.#inbox.waiting(from) >= MAX_TAG_MESSAGES)
+      this.#context.tell({ type: 'refused', from, code: 'TAGS_INBOX_FULL' });
+    else this.#inbox.add(from, { from, message: new Uint8Array(bytes.subarray(TAG_MARK.length)) });
+    if (!this.#isReading) this.work.watch(this.#read());
+    return true;
+  }
+
+  /** Goes with the bank's steps while `persist` makes them durable: a new budget comes only with a seal that is on disk. */
+  async follow<T>(persist: () => Promise<T>): Promise<T> {
+    await this.#serving.note(this.bank);
+    const durable = await persist();
+    if (this.bank.next.epoch > this.#epoch) {
+      this.#epoch = this.bank.next.epoch;
+      this.#serving.enter(this.#epoch);
+      this.#buying.enter(this.#epoch);
+    }
+    return durable;
+  }
+
+  async buy(book: Dataset): Promise<TagReport> {
+    if (this.#preparing > 0) throw tagHostError('TAGS_UNAVAILABLE', 'those of an epoch are being bought');
+    return this.#buying.buy(this.#expectBook(book));
+  }
+
+  /** Buys for an epoch that is about to begin, unless that was tried. */
+  async prepare(book: Dataset): Promise<void> {
+    if (this.#buying.isSettled(this.#expectBook(book))) return;
+    this.#preparing++;
+    await this.#buying.buy(book).finally(() => this.#preparing--);
+  }
+
+  /** The book as the bank is given it for its next epoch. */
+  async take(book: Dataset): Promise<Dataset> {
+    const { epoch } = this.bank.next;
+    const tagged = await this.#buying.withFile((file) => file.take(book, epoch));
+    if (tagged.size === book.size) return tagged;
+    // The rows of a tagged set are places in the plain one.
+    const isIn = new Uint8Array(book.size);
+    for (const place of tagged.rows) isIn[place] = 1;
+    const places = Uint32Array.from(isIn.keys()).filter((place) => !isIn[place]);
+    this.#context.tell({ type: 'left-out', epoch, places });
+    return tagged;
+  }
+
+  /** Keeps the witnesses that came with other banks' records. */
+  learn(outcome: Outcome | null): void {
+    const learnt = outcome?.learnt;
+    if (learnt) void this.#buying.withFile((file) => file.add(learnt));
+  }
+
+  async transcript(digest: Uint8Array): Promise<Uint8Array> {
+    return this.#buying.transcript(expectBytes(digest, 32, 'key digest'));
+  }
+
+  /** The node is closing: what is under way ends by itself, and no message of the bank to itself brings more. */
+  rest(): void {
+    this.#isResting = true;
+  }
+
+  /** Sends and begins nothing any more. */
+  stop(failure: unknown): void {
+    this.work.failure ??= failure;
+    this.#buying.stop(failure);
+    this.work.watch(this.#context.pool.close());
+  }
+
+  /** Stops, and lets go of its folder. */
+  async close(reason: unknown): Promise<void> {
+    this.stop(reason);
+    await this.work.settled();
+    this.#serving.erase();
+    await this.#buying.file.close().finally(() => this.#lock?.release());
+  }
+
+  /** Before any budget is spent on it. */
+  #expectBook(book: Dataset): Dataset {
+    if (book.tagging || !equalBytes(book.schema.digest, this.node.manifest.schema.digest))
+      throw tagHostError(
+        'TAGS_UNFIT',
+        'a node takes plain records of the schema of its manifest, and tags them itself',
+      );
+    return book;
+  }
+
+  /** One message in a turn of the event loop: an epoch waits for one signature to be checked and one to be made. */
+  async #read(): Promise<void> {
+    this.#isReading = true;
+    while (!this.#inbox.isEmpty) {
+      await setImmediate();
+      const { from, message } = this.#inbox.take();
+      await (isTagRequest(message) ? this.#serving : this.#buying).receive(from, message);
+    }
+    this.#isReading = false;
+  }
+}
