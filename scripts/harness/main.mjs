@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { system } from './network.mjs';
 
-const RUNS = ['faults', 'soak', 'wire', 'intruders', 'replay'];
+const RUNS = ['faults', 'soak', 'wire', 'intruders', 'replay', 'tags'];
 const NUMBERS = ['seed', 'rows', 'divergence', 'epochs', 'delta', 'patience'];
 const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'];
 

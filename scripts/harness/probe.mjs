@@ -9,6 +9,7 @@ import { FrameReader, frameHeader } from '../../dist/node/links/frames.js';
 import { Link } from '../../dist/node/links/link.js';
 import { Peer } from '../../dist/node/links/peer.js';
 import { nodeFileSystem } from '../../dist/node/log/file-system.js';
+import { WitnessFile } from '../../dist/node/tags/witness-file.js';
 import { Bank } from '../../dist/protocol/bank.js';
 
 /** A pipe that is written synchronously, so that a kill loses nothing of it. */
@@ -83,6 +84,14 @@ globalThis.Date = new Proxy(Date, {
 const orders = {
   crash(point) {
     [steps, crash] = [0, point];
+  },
+  /** When it is about to keep the tags of so many batches. */
+  dieWithTags(batches) {
+    const { add } = WitnessFile.prototype;
+    let left = batches;
+    WitnessFile.prototype.add = function (tags) {
+      return --left === 0 ? die() : add.call(this, tags);
+    };
   },
   jump(milliseconds) {
     offset += milliseconds;

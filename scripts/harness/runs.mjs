@@ -4,7 +4,9 @@ import { connect } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { loadLinks } from '../../dist/cli/service/engine.js';
 import { toHex } from '../../dist/crypto/encoding/bytes.js';
+import { tagCost } from '../../dist/protocol/tags/messages.js';
 import { drawKeys } from '../../dist/sim/books/consortium.js';
+import { booksOf } from '../../dist/sim/campaign/campaign-change.js';
 import { drawScenario, networkOf } from '../../dist/sim/campaign/scenarios/campaign-scenario.js';
 import { networkPreset } from '../../dist/sim/network/presets.js';
 import { Random } from '../../dist/sim/network/random.js';
@@ -117,6 +119,57 @@ export async function soak(stage, options) {
     }
   stage.expect(members[3].said('clock jumped').length > 0, 'no jump of the clock was told');
   stage.expect(cuts > 0 && members.some(({ lives }) => lives > 1), 'the seed drew no cut, or no kill');
+  await stage.judge();
+}
+
+/** Guessing takes a quorum. One bank is killed when it has paid for tags that it has not got, and is waited for. Then 1 % change. */
+export async function tags(stage, options) {
+  const scenario = calm(options, 600);
+  const guessing = { budget: Math.ceil(scenario.records / 10), allowance: 4 * scenario.records };
+  await stage.open({ ...scenario, guessing }, { ...FOR_ALL, tagAhead: 'never' });
+  const { members } = stage;
+  const [, killed] = members;
+  const books = booksOf(scenario, 0);
+  const granted = async (server, client) =>
+    Number(
+      new RegExp(`evaluations_total{client="${client.id}"} (\\d+)`).exec(
+        await server.http('GET', '/metrics'),
+      )?.[1],
+    );
+  const mostGranted = async (client) =>
+    Math.max(...(await Promise.all(members.map((server) => granted(server, client)))));
+  await killed.ask('dieWithTags', 2);
+  await stage.epoch([], undefined, books);
+  const [lacked, left] = killed
+    .said('tagging')
+    .filter(({ done }) => done === 0)
+    .map(({ total }) => total);
+  stage.expect(killed.lives === 2 && left < lacked, 'no kill came in the middle of the tagging');
+  stage.note(`${killed.id} lacked ${lacked} tags, and ${left} after the kill`);
+
+  const balance = books.schema.fields.findIndex(({ type }) => type === 'decimal');
+  const records = books.datasets[0].entries
+    .filter(({ keyDigest }) => books.datasets.every((dataset) => dataset.get(keyDigest)))
+    .slice(0, Math.ceil(scenario.records / 100))
+    .map(({ values }) => values.with(balance, values[balance] + 123_457n));
+  await stage.epoch([], undefined, {
+    ...books,
+    datasets: books.datasets.map((dataset) => dataset.update({ records })),
+  });
+  for (const member of members) {
+    const due = tagCost(2 * books.datasets[member.index].size) + tagCost(records.length);
+    await stage.until(`the meters of ${member.id}`, async () => (await mostGranted(member)) >= due);
+    const [paid, { bought }] = [await mostGranted(member), member.said('tagged').at(-1)];
+    stage.note(
+      `${member.id} paid ${paid} evaluations where ${due} are due, and bought ${bought} tags for epoch 1`,
+    );
+    stage.expect(paid === due && bought === records.length, `${member.id} bought or paid too much`);
+    stage.expect(
+      member.said('epoch sealed').every(({ state, inputs }) => state === 'complete' && inputs.length === 4) &&
+        member.said('records left out').length + member.said('counts of tags lost').length === 0,
+      `an epoch was harmed at ${member.id}`,
+    );
+  }
   await stage.judge();
 }
 
@@ -287,9 +340,15 @@ export async function replay(stage, options) {
   const { crashes, outages = [], partitions, unstable, healsAtMs } = scenario;
   const scale = options.delta / networkOf(scenario).deltaMs;
   stage.note(JSON.stringify(scenario));
-  const left = ['duplicate', 'reorder', 'farLinks', 'compared', 'succession', 'provenRows'].filter(
-    (part) => scenario[part],
-  );
+  const left = [
+    'duplicate',
+    'reorder',
+    'farLinks',
+    'compared',
+    'succession',
+    'provenRows',
+    'guessing',
+  ].filter((part) => scenario[part]);
   if (left.length > 0) stage.note(`NOT replayed: ${left.join(', ')}`);
   const stretched = (trigger) =>
     trigger.kind === 'between'
@@ -297,6 +356,7 @@ export async function replay(stage, options) {
       : trigger;
   await stage.open({
     ...scenario,
+    guessing: undefined,
     byzantine: scenario.byzantine.map((liar) => ({ ...liar, trigger: stretched(liar.trigger) })),
   });
   const { members, honest, network } = stage;

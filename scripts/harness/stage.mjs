@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isGathered } from '../../dist/cli/cosigning/gathering.js';
 import { csvLine } from '../../dist/cli/files/csv-text.js';
+import { writeShare } from '../../dist/cli/files/share-file.js';
 import { folderOf } from '../../dist/cli/service/results.js';
 import { isCall } from '../../dist/cli/service/roll-call.js';
 import { loadBls } from '../../dist/crypto/bls/bls-load.js';
@@ -15,6 +16,7 @@ import { createBankKeystore } from '../../dist/crypto/keys/bank-keystore.js';
 import { deriveSecrets, generateMnemonic, publicKeys } from '../../dist/crypto/keys/keys.js';
 import { formatValue } from '../../dist/data/schema/value.js';
 import { verifyStore } from '../../dist/node/log/verify-store.js';
+import { isTagMessage } from '../../dist/node/tags/tag-host.js';
 import { genesisChain } from '../../dist/protocol/consortium/chain.js';
 import { manifestDocument, readSeal } from '../../dist/protocol/seal/documents.js';
 import { checkSeal } from '../../dist/protocol/seal/seal.js';
@@ -55,7 +57,7 @@ export class Stage {
   }
 
   /** Starts all, and waits for every link. @param fillable the bank whose disk may be filled */
-  async open(scenario, { fillable, gatherMs } = {}) {
+  async open(scenario, { fillable, ...epochs } = {}) {
     const { banks, seed, byzantine, keepEpochs } = scenario;
     const { transport, namespaces } = this.options;
     const ids = idsOf(banks);
@@ -92,6 +94,13 @@ export class Stage {
           createBankKeystore(keys[index].mnemonic, suite.bls, { password, random: randomBytes, cost: 10 }),
         ),
       );
+      const {
+        shares,
+        secrets,
+        manifest: { guessing },
+      } = this.consortium;
+      if (guessing)
+        writeShare(join(member.folder, 'shares'), guessing, member.id, shares[index], secrets[index]);
       write('manifest.json', JSON.stringify(manifest));
       write(
         'node.json',
@@ -105,7 +114,7 @@ export class Stage {
           listen: `${place.host}:${place.port}`,
           peers: Object.fromEntries(ids.map((id, to) => [id, place.peers[to]])),
           data: { source: liar ? 'books.csv' : 'books-{epoch}.csv' },
-          epochs: { gatherMs },
+          epochs,
           http: { listen: `127.0.0.1:${place.http}`, tokenFile: 'token' },
         }),
       );
@@ -142,6 +151,7 @@ export class Stage {
         suite,
         random: new Random(seed),
         parameters,
+        guessing: this.scenario.guessing,
         keys,
       });
     if (firstLeader !== undefined) {
@@ -155,7 +165,10 @@ export class Stage {
   onSent(bank, bytes) {
     const message = this.#read(bytes);
     if (!message)
-      return this.expect(isCall(bytes) || isGathered(bytes), `bank-${bank} sent what is no message`);
+      return this.expect(
+        isCall(bytes) || isTagMessage(bytes) || isGathered(bytes),
+        `bank-${bank} sent what is no message`,
+      );
     this.sent = { messages: this.sent.messages + 1, bytes: this.sent.bytes + bytes.length };
     if (saidIn(message).length > 0) this.signers.add(bank);
     this.#watch.onMessage(bank, message);
@@ -170,12 +183,12 @@ export class Stage {
   }
 
   /** Exports the next epoch's books, asks for it as an operator would, and waits until all but those `away` have written it. */
-  async epoch(away = [], onExported) {
+  async epoch(away = [], onExported, books = booksOf(this.scenario, this.epochs)) {
     const epoch = this.epochs++;
     const {
       schema: { fields },
       datasets,
-    } = booksOf(this.scenario, epoch);
+    } = books;
     for (const { folder, index, liar } of this.members) {
       const rows = datasets[index].entries.map(({ values }) =>
         fields.map((field, i) => formatValue(field, values[i])),

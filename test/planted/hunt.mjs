@@ -22,6 +22,7 @@ const campaigns = {
       title.startsWith(mistake.settings.attack),
     )[1],
   'tag-key': async () => (await keyAttacks(source))[mistake.settings.attack],
+  'tag-host': () => takeoverOf(mistake, folder, '../node/tags/attacks.ts'),
   signer: () => takeoverOf(mistake, folder),
   overrides: async () => (await overrideAttacks(source))[mistake.settings.attack],
 };

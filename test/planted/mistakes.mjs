@@ -17,6 +17,7 @@ import { replication } from './mistakes/replication.mjs';
 import { schedule } from './mistakes/schedule.mjs';
 import { signer } from './mistakes/signer.mjs';
 import { slices } from './mistakes/slices.mjs';
+import { tagHost } from './mistakes/tag-host.mjs';
 import { tagKey } from './mistakes/tag-key.mjs';
 import { totals } from './mistakes/totals.mjs';
 import { views } from './mistakes/views.mjs';
@@ -43,6 +44,7 @@ export const mistakes = [
   ...votes,
   ...totals,
   ...signer,
+  ...tagHost,
   ...tagKey,
   ...overrides,
   ...decisions,

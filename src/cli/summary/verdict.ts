@@ -55,6 +55,8 @@ const SIGNED: Readonly<Record<string, string>> = {
 
 /** Faults of a dealer, by the evidence's kind. */
 const FAULTS: Readonly<Record<string, string>> = {
+  'wrong-evaluation': 'signed an evaluation for tags whose proof does not hold',
+  'no-proof': 'signed an evaluation for tags without a proof',
   'contrary-vote': 'voted against a certificate that has its own vote',
   'false-proof': 'signed a proof of its statistics that does not verify',
   'bad-proof': 'signed a VRF proof that does not hold',

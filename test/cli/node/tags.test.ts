@@ -1,0 +1,148 @@
+import { readdirSync, readFileSync, statSync } from 'node:fs';
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { writeShare } from '../../../src/cli/files/share-file.js';
+import { metricsText } from '../../../src/cli/operator/metrics.js';
+import { faultsOf } from '../../../src/cli/operator/past.js';
+import { tagsSection } from '../../../src/cli/operator/present.js';
+import { serveOperator } from '../../../src/cli/operator/server.js';
+import { askNodeForTag } from '../../../src/cli/receipt/ask-node.js';
+import { inspect } from '../../../src/cli/service/inspect.js';
+import { TagDesk } from '../../../src/cli/tags/desk.js';
+import { encode } from '../../../src/crypto/encoding/encoding.js';
+import { Dataset } from '../../../src/data/records/dataset.js';
+import type { NodeTags } from '../../../src/node/tags/contract.js';
+import { manifestDocument } from '../../../src/protocol/seal/documents.js';
+import { tagEvidenceCodec } from '../../../src/protocol/tags/evidence.js';
+import { batchId, signTagMessage } from '../../../src/protocol/tags/messages.js';
+import { verifyTagTranscript } from '../../../src/protocol/tags/transcript.js';
+import { type Consortium, createConsortium, keysFrom } from '../../../src/sim/books/consortium.js';
+import { Random } from '../../../src/sim/network/random.js';
+import { concordat } from '../built.js';
+import { BANKS, KEYS, MANIFEST, suite, until, World } from './world.js';
+
+const keys = KEYS.map(({ secrets }) => keysFrom(suite.bls, secrets));
+const found = (before?: Consortium, newKey = false) =>
+  createConsortium({
+    ...{ name: 'x', ids: BANKS, faults: 1, schema: MANIFEST.schema, suite, keys, before, newKey },
+    random: new Random(1),
+    parameters: { delta: 1000 },
+    guessing: { budget: 4, allowance: 2 },
+  });
+const first = found();
+const { manifest } = first;
+
+let world: World;
+beforeEach(() => {
+  world = new World();
+});
+afterEach(async ({ task }) => {
+  await world.halt();
+  world.remove();
+  if (task.result?.state === 'fail') console.log(world.lines.map((line) => JSON.stringify(line)).join('\n'));
+});
+
+function install({ manifest, shares, secrets }: Consortium, file: string): void {
+  for (const [i, bank] of BANKS.entries()) {
+    writeShare(world.at(`${bank}/shares`), manifest.guessing!, bank, shares![i]!, secrets[i]!);
+    world.write(`${bank}/${file}`, manifestDocument(manifest));
+  }
+}
+
+const desk = (tagAhead?: 'always') =>
+  new TagDesk(manifest, {
+    config: { results: world.path, epochs: { tagAhead } },
+    log: { say() {}, seldom() {}, trouble() {} },
+    wake() {},
+    fail() {},
+  });
+
+describe('nodes where guessing takes a quorum', () => {
+  it('tag ahead, say what they leave out, and take a new key without a stop', async () => {
+    await world.configure({ tagThreads: 0, epochs: { gatherMs: 600_000 } });
+    world.write('a/manifest.json', manifestDocument(manifest));
+    const { mistakes } = await inspect(world.at('a/node.json'), { log: 'new', thorough: true });
+    expect(mistakes.map(({ reason }) => reason)).toEqual([
+      expect.stringContaining('share of the key of tags is not there'),
+    ]);
+    const second = found(first, true);
+    install(first, 'manifest.json');
+    install(second, 'successors/1.manifest.json');
+    await world.start(BANKS, { log: 'new' });
+    await world.said(BANKS, 'tagged');
+
+    // Three evaluations are left, and two records more take four.
+    world.write('a/data.csv', 'k,v\n1,confidential\n2,x\n3,x\n');
+    world.request(BANKS);
+    await world.sealed(BANKS, 0);
+    const lines = world.lines.filter(
+      ({ bank, msg }) => bank === 'a' && /^(tagged|epoch begun|records left out)$/.test(`${msg}`),
+    );
+    expect(lines.slice(0, 4)).toMatchObject([
+      { end: 'done' },
+      { end: 'exhausted' },
+      { records: 3 },
+      { records: 1 },
+    ]);
+    expect(readFileSync(world.at('a/results/000000/left-out.csv'), 'utf8')).toMatch(/^key\n[23]\n$/);
+    expect(world.json('a/results/000000/epoch.json').tags).toMatchObject({ leftOut: 1 });
+
+    await world.said(BANKS, 'tags voided by a new key');
+    const { service } = world.nodes.get('b')!;
+    const { monitor } = service;
+    await until(() => /concordat_tag_key_version 2.*concordat_tags_kept 2/s.test(metricsText(monitor, null)));
+    expect(readdirSync(world.at('a/shares'))).toHaveLength(1);
+    expect(statSync(world.at('a/state/tags/witnesses')).mode & 0o077).toBe(0);
+
+    const token = 'a1'.repeat(32);
+    const server = await serveOperator({
+      ...{ host: '127.0.0.1', port: 0, token, monitor, results: world.path },
+      requestEpoch: () => service.request(),
+      transcript: (digest) => service.transcript(digest),
+    });
+    const config = world.write('asking.json', {
+      http: { listen: new URL(server.url).host, tokenFile: 'token' },
+    });
+    const digest = new Uint8Array(32);
+    world.secret('token', 'b2'.repeat(32));
+    await expect(askNodeForTag(config, digest)).rejects.toThrow('token is missing or wrong');
+    world.secret('token', token);
+    expect(verifyTagTranscript(second.manifest, await askNodeForTag(config, digest)).input).toEqual(digest);
+    await server.close();
+    await until(() => metricsText(monitor, null).includes('concordat_tag_evaluations_total{client="b"} 4\n'));
+    expect(tagsSection(monitor).markup).toContain('keeps 2 tags');
+    expect(JSON.stringify(world.lines)).not.toMatch(/confidential|"evidence"|counts of tags|INTERNAL/);
+  });
+
+  it('spend nothing on later exports ahead of an epoch, unless told to', async () => {
+    const buy = vi.fn(() => new Promise(() => {}));
+    const tags = { buy, standing: async () => ({ isFirst: false }) } as unknown as NodeTags;
+    const read = async () => ({ dataset: Dataset.fromRecords(manifest.schema, []), isCurrent: () => true });
+    for (const [times, each] of [desk(), desk('always')].entries()) {
+      await each.look(tags);
+      await each.tagAhead(tags, 1, read);
+      expect(buy).toHaveBeenCalledTimes(times);
+    }
+  });
+
+  it('keep a false answer in a file, which outlives them and convinces under its manifest alone', async () => {
+    const blinded = manifest.guessing!.commitments[0]!;
+    const heading = { client: 0, server: 3, epoch: 0, version: 1, left: 0, batch: batchId(blinded) };
+    const answer = signTagMessage(
+      { manifest, secrets: first.secrets[3]!, identity: suite.identity },
+      { type: 'answer', ...heading, evaluated: blinded, proof: new Uint8Array(64) },
+    );
+    desk().hear({ type: 'evidence', server: 3, evidence: encode(tagEvidenceCodec, { blinded, answer }) });
+    const [fault] = faultsOf({ manifest, epoch: 0, linked: [], tags: desk() }, []);
+    const verify = (under: typeof manifest) =>
+      concordat(
+        world.path,
+        'verify',
+        '--tag-evidence',
+        fault!.file!,
+        '--manifest',
+        world.write('m.json', manifestDocument(under)),
+      );
+    expect(await verify(manifest)).toMatchObject({ code: 0, stdout: expect.stringMatching(/^Proven: d /) });
+    expect((await verify(MANIFEST)).code).toBe(1);
+  });
+});
