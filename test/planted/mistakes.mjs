@@ -22,6 +22,7 @@ import { tagKey } from './mistakes/tag-key.mjs';
 import { totals } from './mistakes/totals.mjs';
 import { views } from './mistakes/views.mjs';
 import { votes } from './mistakes/votes.mjs';
+import { witnesses } from './mistakes/witnesses.mjs';
 
 /**
  * The deliberate mistakes. Each has a name; what it `does`; what it `breaks`; `edits`, each of which replaces one place of a
@@ -36,6 +37,7 @@ export const mistakes = [
   ...slices,
   ...disclosure,
   ...closing,
+  ...witnesses,
   ...evidence,
   ...absence,
   ...schedule,

@@ -20,6 +20,7 @@ import type { Pen } from '../ledger/contract.js';
 import { EXPORT_FORMATS, exported, promiseText, sideTexts } from '../ledger/export.js';
 import { readShaped } from '../ledger/folders.js';
 import { actText } from '../ledger/journal.js';
+import { expectTrueWitnesses, withWitness } from '../ledger/key-witnesses.js';
 import type { Ledger, LedgerLine } from '../ledger/ledger.js';
 import { overrideText, registerDocument, registerSummary } from '../ledger/registers.js';
 import { type Act, peopleShape, refused, signedShape } from '../ledger/statements.js';
@@ -173,6 +174,7 @@ async function signEdition(
   const { manifest, registers } = ledger;
   const last = registers.last();
   const unsigned = make(ledger, last);
+  expectTrueWitnesses(ledger, changeIn(last, unsigned).add);
   if (unsigned.edition.until <= ledger.epoch)
     refused(`the edition had to be sealed by epoch ${unsigned.edition.until}`);
   const register = await asBank((pen, index) => signRegister(manifest, last, unsigned, index, pen));
@@ -214,7 +216,8 @@ const proposeEdition = (
   });
 
 export const override: Action = (flags, pairs) =>
-  proposeEdition(flags, ({ manifest: { schema } }) => {
+  proposeEdition(flags, (ledger) => {
+    const { schema } = ledger.manifest;
     const cells = schema.fields.map(
       ({ name }) => pairs.find((pair) => pair.startsWith(`${name}=`))?.slice(name.length + 1) ?? null,
     );
@@ -226,7 +229,7 @@ export const override: Action = (flags, pairs) =>
       if (type === 'string' && cell && !flags.verbatim && normaliseText(normalise, cell) !== cell)
         usageError(`${name} is not written as the schema normalises it; --verbatim if results have it so`);
     }
-    return { add: [{ cells, exists: !flags.absent, reason: flags.reason! }] };
+    return { add: [withWitness(ledger, { cells, exists: !flags.absent, reason: flags.reason! })] };
   });
 export const reverse: Action = (flags, numbers) =>
   proposeEdition(flags, () => ({ reverse: numbers.map(Number) }));

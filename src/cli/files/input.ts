@@ -54,8 +54,11 @@ export function readJson(file: string): unknown {
 }
 
 /** As {@link readJson}, with the text in which a member's place is found. */
-export function readJsonText(file: string): { readonly json: unknown; readonly text: string } {
-  const bytes = readInput(file, MAX_JSON_BYTES);
+export function readJsonText(
+  file: string,
+  limit = MAX_JSON_BYTES,
+): { readonly json: unknown; readonly text: string } {
+  const bytes = readInput(file, limit);
   let text: string;
   try {
     text = new TextDecoder('utf-8', { fatal: true }).decode(bytes);

@@ -16,10 +16,11 @@ import { writeNewFiles } from '../files/new-files.js';
 import { failureLine } from '../terminal/cli-error.js';
 import type { LedgerOptions, Pen } from './contract.js';
 import { epochFolders, pathsIn, readShaped, shaped } from './folders.js';
+import { type Followed, follow } from './following.js';
 import { WorkJournal } from './journal.js';
 import { type FiledEpoch, judgePledge, type Ruling } from './promises.js';
 import { Registers } from './registers.js';
-import { digestOf, hex32, type Sighting, sightingsShape } from './sightings.js';
+import { digestOf, hex32, sightingsShape } from './sightings.js';
 import {
   type Act,
   actShape,
@@ -34,17 +35,6 @@ import {
 
 /** In the order in which they are listed. `cleared`: the books agree again. */
 export const STATUSES = ['open', 'proposed', 'overridden', 'resolved', 'cleared'] as const;
-
-/** A break over epochs. */
-interface Followed {
-  readonly seen: Sighting;
-  readonly first: number;
-  readonly last: number;
-  /** Since when it has been as it is. */
-  readonly since: number;
-  readonly returns: number;
-  cleared: number | null;
-}
 
 /** A break as it is listed and exported: nothing in it is sensitive, or a test of guesses. */
 export type LedgerLine = ReturnType<Ledger['line']>;
@@ -128,8 +118,9 @@ export class Ledger {
     const file = join(folder, 'sightings.json');
     if (existsSync(file)) {
       const { breaks, unnamed } = readShaped(sightingsShape, file);
-      const away = manifest.banks.flatMap(({ id }, bank) => (seal.header.inputs.includes(bank) ? [] : [id]));
-      this.#follow(epoch, breaks, away);
+      const sighted = breaks.map((seen) => [this.#tag(seen.secret.identity), seen] as const);
+      // Where older folders were moved away, what was resolved in their time stays so.
+      follow(this.#followed, manifest, seal.header, sighted, this.epoch < 0 ? 0 : epoch);
       this.unnamed = unnamed;
     }
     const earlier = this.epochs.get(this.epoch)?.seal;
@@ -142,34 +133,6 @@ export class Ledger {
       this.options.suite.vrf.proofToHash(seal.header.opening),
     );
     this.epoch = epoch;
-  }
-
-  #follow(epoch: number, breaks: readonly Sighting[], away: readonly string[]): void {
-    // Where older folders were moved away, what was resolved in their time stays so.
-    const begins = this.epoch < 0 ? 0 : epoch;
-    for (const seen of breaks) {
-      const id = this.#tag(seen.secret.identity);
-      const old = this.#followed.get(id);
-      const isSame = old?.cleared === null && old.seen.secret.facts === seen.secret.facts;
-      const returns = old ? old.returns + Number(old.cleared !== null) : 0;
-      this.#followed.set(id, {
-        seen,
-        first: old?.first ?? epoch,
-        last: epoch,
-        since: isSame ? old.since : begins,
-        returns,
-        cleared: null,
-      });
-    }
-    // A bank that differed and stays away has mended nothing.
-    for (const each of this.#followed.values())
-      if (
-        each.last < epoch &&
-        !each.seen.sides.some(
-          ({ holds, banks }) => holds !== 'agreed' && banks.some((bank) => away.includes(bank)),
-        )
-      )
-        each.cleared ??= epoch;
   }
 
   /** Under a secret of this ledger, since keys and values can be guessed. */
@@ -212,10 +175,10 @@ export class Ledger {
     return { ...pledge, ...judgePledge(pledge, manifestAt(pledge.epoch), this.epochs, this.epoch, suite) };
   }
 
-  /** All promises, or those about the key of this digest. */
-  promises(key?: string) {
+  /** All promises, or those about a key that has gone by these digests or tags. */
+  promises(keys?: readonly string[]) {
     return [...this.#promises.values()]
-      .filter((each) => each.key === (key ?? each.key))
+      .filter((each) => keys?.includes(each.key) ?? true)
       .map(({ bank, epoch, due, verdict, why }) => ({ bank, made: epoch, due, verdict, why }))
       .sort((a, b) => a.due - b.due);
   }
@@ -229,6 +192,7 @@ export class Ledger {
     const {
       seen: { secret, ...shown },
       since,
+      keys,
       ...times
     } = this.#find(id);
     const work = this.journal.work.get(id);
@@ -251,7 +215,7 @@ export class Ledger {
       approver: proposal?.approver ?? null,
       proposal: proposal?.digest ?? null,
       facts,
-      promises: this.promises(secret.key),
+      promises: this.promises(keys),
     };
   }
 

@@ -1,10 +1,11 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import * as v from 'valibot';
-import { equalBytes, fromHex, toHex } from '../../crypto/encoding/bytes.js';
+import { equalBytes, equalOrAbsent, fromHex, toHex } from '../../crypto/encoding/bytes.js';
 import { decode } from '../../crypto/encoding/encoding.js';
 import { unlessRefused } from '../../crypto/encoding/error.js';
 import { conflictTableCodec } from '../../data/conflict/conflict.js';
+import { isAbsenceInDoubt } from '../../data/conflict/left-out.js';
 import { SketchKey } from '../../data/sketch/sketch-item.js';
 import type { Manifest } from '../../protocol/consortium/manifest.js';
 import { sketchKeyOf } from '../../protocol/drafts/commitment.js';
@@ -45,6 +46,8 @@ export function judgePledge(
     const filed = epochs.get(epoch);
     if (!filed || !equalBytes(filed.manifest.schema.digest, under.schema.digest))
       return { verdict: 'unproven', why: `epoch ${epoch} is not here, or has another schema` };
+    if (!haveSameTags(filed.manifest, under))
+      return { verdict: 'unproven', why: `epoch ${epoch} has another key of tags` };
     const place = filed.seal.header.inputs.indexOf(filed.manifest.indexOf(pledge.bank));
     if (place < 0) continue;
     const [verdict, why] = byTable(pledge, filed, place, suite);
@@ -56,6 +59,10 @@ export function judgePledge(
     ? { verdict: 'pending', why: `epoch ${pledge.due} is not sealed yet` }
     : { verdict: 'unproven', why: `${pledge.bank} has been no input since it was due` };
 }
+
+/** Whether keys and records go by the same names under two manifests of one schema. */
+export const haveSameTags = (a: Manifest, b: Manifest): boolean =>
+  equalOrAbsent(a.guessing?.commitments[0] ?? null, b.guessing?.commitments[0] ?? null);
 
 /** Whether it was as good as kept when it was made, as is any promise about a digest that is of no key. */
 function isIdle(pledge: Pledge, made: FiledEpoch | undefined, suite: Suite): boolean {
@@ -89,8 +96,12 @@ function byTable(
   );
   const id = key.keyId(fromHex(pledge.key));
   const row = table.rows.find((each) => equalBytes(each.id, id));
+  if (header.leftOut?.[place] && !row?.column[place])
+    return ['unproven', 'it may have left the record out for want of tags'];
   if (!row) return ['kept', 'no two banks differ on the key'];
   const { standing } = row;
+  if (isAbsenceInDoubt(row, { ...header, faults: manifest.faults }))
+    return ['unproven', 'it is open whether the key exists'];
   const version = row.column[place]!;
   if (version === 0) {
     if (standing.exists === false) return ['kept', 'it lacks the key, as agreed'];

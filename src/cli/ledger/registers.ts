@@ -35,7 +35,7 @@ export function registerSummary(
     edition: edition.number,
     until: edition.until,
     signers: edition.signatures.map(({ bank }) => banks[bank]?.id ?? `#${bank}`),
-    overrides: overrides.map(({ cells, ...rest }) => ({
+    overrides: overrides.map(({ cells, witness: _, ...rest }) => ({
       ...rest,
       values: Object.fromEntries(cells.flatMap(shown)),
     })),

@@ -2,6 +2,8 @@ import { createHash } from 'node:crypto';
 import * as v from 'valibot';
 import { toHex } from '../../crypto/encoding/bytes.js';
 import { encode } from '../../crypto/encoding/encoding.js';
+import { keyDigest } from '../../data/records/record.js';
+import { keyWitness } from '../../data/tags/witnessed.js';
 import type { SealedOutput } from '../../node/log/store.js';
 import type { Manifest } from '../../protocol/consortium/manifest.js';
 import { draftCodec } from '../../protocol/drafts/draft.js';
@@ -18,7 +20,14 @@ export const whole = v.pipe(v.number(), v.safeInteger(), v.minValue(0));
 
 const sighting = v.object({
   /** Texts are masked, but guesses can be tested against these digests: nothing shows them. */
-  secret: v.object({ identity: hex32, facts: hex32, key: hex32, own: v.nullable(hex32) }),
+  secret: v.object({
+    identity: hex32,
+    facts: hex32,
+    key: hex32,
+    own: v.nullable(hex32),
+    /** Where `key` and `own` are tags: the key's plain digest and its witness, if that is sure to be true. */
+    opening: v.optional(v.tuple([hex32, hex32])),
+  }),
   key: v.string(),
   /** The field, or `(record)` or `(existence)`. */
   field: v.string(),
@@ -50,6 +59,7 @@ export function ledgerFiles(
   }
   if (!outcome || toHex(outcome.root) !== toHex(seal.root)) return files;
   const { schema } = manifest;
+  const decided = new Set(manifest.guessing && outcome.explanations.map((each) => toHex(each.keyDigest)));
   const masking = new Masking(schema);
   const breaks = outcome.breaks.flatMap((found): Sighting[] => {
     const plain = nameBreak(schema, found, () => undefined);
@@ -63,6 +73,8 @@ export function ledgerFiles(
     );
     const facts = [found.state, plain.agreed, differing.map((side) => JSON.stringify(side)).sort()];
     const own = found.sides.find(({ banks }) => banks.includes(bank))?.entry;
+    const vouched = own ?? (decided.has(toHex(found.entry.keyDigest)) ? found.entry : null);
+    const witness = vouched && keyWitness(vouched).witness;
     return [
       {
         secret: {
@@ -70,6 +82,7 @@ export function ledgerFiles(
           facts: digestOf(JSON.stringify(facts)),
           key: toHex(found.entry.keyDigest),
           own: own ? toHex(own.digest) : null,
+          ...(witness && { opening: [toHex(keyDigest(schema, vouched.values)), toHex(witness)] }),
         },
         key: shown.keyText!,
         field,

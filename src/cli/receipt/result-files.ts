@@ -13,7 +13,7 @@ import type { SealedResult } from '../../protocol/receipts/issuer.js';
 import { receiptError, writtenValue } from '../../protocol/receipts/receipt.js';
 import { type CellStyle, compareKeys, jsonText, reconciledCsv } from '../files/artifacts.js';
 import { neutral } from '../files/csv-text.js';
-import { readInput, readJson } from '../files/input.js';
+import { readInput, readJsonText } from '../files/input.js';
 import { inputError } from '../terminal/cli-error.js';
 
 /** Beside reconciled.csv: what its tree is built from, and who signed its root. */
@@ -22,6 +22,9 @@ export const SIGNERS_FILE = 'signers.json';
 
 /** Where a node has them: its folders never change, and signatures come later. */
 export const signersBeside = (folder: string): string => `${resolve(folder)}.${SIGNERS_FILE}`;
+
+/** Room for the witnesses of four million keys. */
+const MOST_BYTES = 1 << 28;
 
 type Rows = SealedResult['rows'];
 const note = v.union([v.picklist(['undecided', 'empty']), v.array(v.number())]);
@@ -53,7 +56,7 @@ const signersShape = v.strictObject({
 });
 
 function readShaped<T>(file: string, name: string, shape: v.GenericSchema<unknown, T>): T {
-  const read = v.safeParse(shape, readJson(file), { abortEarly: true });
+  const read = v.safeParse(shape, readJsonText(file, MOST_BYTES).json, { abortEarly: true });
   return read.success
     ? read.output
     : inputError(file, `it is not a ${name} as it is written beside a result`);

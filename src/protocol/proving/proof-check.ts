@@ -31,6 +31,7 @@ import {
 /** What an input knows of its own accord when it checks proofs under a draft. */
 export interface Knowledge {
   readonly read: ReadDraft;
+  readonly own: OwnData;
   /** The statistics of the records under U, as scalars. */
   readonly common: readonly bigint[];
   /** Its own version and row commitment, where the table names that version. */
@@ -45,6 +46,7 @@ export function knowledgeOf(own: OwnData, read: ReadDraft, self: number): Knowle
   const apart = figuresOf([...rows, ...aside], statisticsFields(schema).length);
   return {
     read,
+    own,
     common: own.statistics('aggregate').values.map((all, i) => (all + ORDER - apart[i]!) % ORDER),
     named: new Map(
       rows
@@ -64,11 +66,11 @@ export type ProofFault =
 /** Checks all of a dealer's proof but the pairings, and returns the claims that are left to verify. Never throws on the bytes. */
 export function checkProof(
   manifest: Manifest,
-  { read, common, named }: Knowledge,
+  { read, own, common, named }: Knowledge,
   dealer: number,
   encoded: Uint8Array,
 ): ProofFault | { readonly claims: readonly Claim[]; readonly namedRows: Uint8Array } {
-  const subject = subjectOf(manifest, read, dealer);
+  const subject = subjectOf(manifest, read, dealer, own);
   const rows = rowsHeldBy(read, dealer);
   const proof = unlessRefused(() =>
     decode(statisticsProofCodec(rows.length, subject.columns.length), encoded),

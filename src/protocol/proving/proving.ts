@@ -144,7 +144,7 @@ export class Proving {
       });
       return;
     }
-    const subject = subjectOf(manifest, read, self);
+    const subject = subjectOf(manifest, read, self, own);
     const secret = own.entropy('proof', subject.binding);
     const { blinding } = own.statistics('aggregate');
     const { committed, witnesses } = prepareStatistics(subject, ownRows(own, read, self), blinding, secret);

@@ -40,11 +40,18 @@ export const areProofsDue = ({ proofs }: Manifest, read: ReadDraft): boolean =>
   proofs !== null &&
   read.draft.header.inputs.every((bank) => rowsHeldBy(read, bank).length <= proofs.maxRows);
 
-/** What a dealer's proof is about. The draft's digest covers epoch, slot, table, and its Commitment with the data root. */
-export const subjectOf = (manifest: Manifest, read: ReadDraft, dealer: number): Subject => ({
-  binding: hash('proving', utf8('binding'), manifest.consortiumId, read.digest, uint64(dealer)),
-  columns: provenColumns(manifest.schema),
-});
+/**
+ * What a dealer's proof is about. The draft's digest covers epoch, slot, table, and its Commitment with the data root. Checking
+ * the proof confirms a guess of the figures under U: so under tags it takes their unsalted root too, which only holders have.
+ * @param own the records of any input
+ */
+export function subjectOf(manifest: Manifest, read: ReadDraft, dealer: number, own: OwnData): Subject {
+  const held = manifest.guessing ? [own.common(read.opened.key, new Set(read.rows.keys())).root] : [];
+  return {
+    binding: hash('proving', utf8('binding'), manifest.consortiumId, read.digest, uint64(dealer), ...held),
+    columns: provenColumns(manifest.schema),
+  };
+}
 
 /** The values of a record's numeric columns. */
 export const numbersOf = (schema: Schema, { values }: Entry): (bigint | null)[] =>

@@ -46,7 +46,7 @@ beforeAll(async () => {
 });
 
 /** Bank 1 proves other rows than it has, as well as they can be proven. */
-function proofOf(alter = (rows: Row[]) => rows, subject = subjectOf(fixture.manifest, read, 1)) {
+function proofOf(alter = (rows: Row[]) => rows, subject = subjectOf(fixture.manifest, read, 1, ownOf(1))) {
   const own = ownOf(1);
   const { committed, witnesses } = prepareStatistics(
     subject,
@@ -118,12 +118,12 @@ describe('slices are held', () => {
   );
 
   it('not with a proof under other bounds, other presence, or for another bank', () => {
-    const { binding, columns } = subjectOf(fixture.manifest, read, 1);
+    const { binding, columns } = subjectOf(fixture.manifest, read, 1, ownOf(1));
     const others = [{ min: -5n }, { max: 999n }, { mandatory: false }].map((rule) => ({
       binding,
       columns: [{ ...columns[0]!, ...rule }],
     }));
-    for (const subject of [...others, subjectOf(fixture.manifest, read, 2)])
+    for (const subject of [...others, subjectOf(fixture.manifest, read, 2, ownOf(1))])
       expect(judged([proofOf(undefined, subject).message])).toEqual([NOT_ITS]);
   });
 

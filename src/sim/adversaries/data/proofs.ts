@@ -55,7 +55,7 @@ export const miscounting =
 function forged(message: MessageOf<'proof'>, read: ReadDraft, context: AttackContext): Message {
   const { manifest, index, dataset, sign } = context;
   const own = ownData(context);
-  const subject = subjectOf(manifest, read, index);
+  const subject = subjectOf(manifest, read, index, own);
   const width = subject.columns.length;
   const rows = ownRows(own, read, index);
   const proof = decode(statisticsProofCodec(rows.length, width), message.proof);

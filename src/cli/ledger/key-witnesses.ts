@@ -1,0 +1,46 @@
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { fromHex, toHex } from '../../crypto/encoding/bytes.js';
+import { type Override, readOverride } from '../../data/conflict/override.js';
+import { readShaped } from './folders.js';
+import type { Ledger } from './ledger.js';
+import { haveSameTags } from './promises.js';
+import { sightingsShape } from './sightings.js';
+import { refused } from './statements.js';
+
+type Proposed = Omit<Override, 'number'>;
+type Epochs = Pick<Ledger, 'epochs' | 'manifest'>;
+
+/** Finds the witness (hex) of an override's key among the last breaks that this bank saw under the tags in force. */
+function witnessesIn({ epochs, manifest }: Epochs): (override: Proposed) => string | undefined {
+  const file = [...epochs.values()]
+    .filter((each) => haveSameTags(each.manifest, manifest))
+    .map(({ folder }) => join(folder, 'sightings.json'))
+    .findLast((each) => existsSync(each));
+  const breaks = file ? readShaped(sightingsShape, file).breaks : [];
+  const known = new Map(breaks.flatMap(({ secret }) => (secret.opening ? [secret.opening] : [])));
+  return ({ witness: _, ...plain }) =>
+    known.get(toHex(readOverride(manifest.schema, { ...plain, number: 0 }).keyDigest));
+}
+
+/** An override with the witness of its key, where guessing takes a quorum. @throws `LEDGER_REFUSED`, `VALUE_INVALID` */
+export function withWitness(ledger: Epochs, override: Proposed): Proposed {
+  if (!ledger.manifest.guessing) return override;
+  const witness =
+    witnessesIn(ledger)(override) ??
+    refused(
+      'guessing takes a quorum here: a bank proposes overrides only for keys that its last breaks name',
+    );
+  return { ...override, witness: fromHex(witness) };
+}
+
+/** Under a false witness an override would find no row. @throws `LEDGER_REFUSED` where this bank knows another one */
+export function expectTrueWitnesses(ledger: Epochs, overrides: readonly Override[]): void {
+  if (!ledger.manifest.guessing) return;
+  const find = witnessesIn(ledger);
+  for (const each of overrides) {
+    const known = find(each);
+    if (known && each.witness && known !== toHex(each.witness))
+      refused(`override ${each.number} has a false witness of its key`);
+  }
+}
