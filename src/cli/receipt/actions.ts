@@ -1,6 +1,7 @@
 import { existsSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { loadBls } from '../../crypto/bls/bls-load.js';
+import { fromHex } from '../../crypto/encoding/bytes.js';
 import { isConcordatError } from '../../crypto/encoding/error.js';
 import { listedNames } from '../../data/resolve/names.js';
 import { MASK } from '../../data/schema/sensitive.js';
@@ -8,6 +9,7 @@ import type { Manifest } from '../../protocol/consortium/manifest.js';
 import { checkReceipt } from '../../protocol/receipts/check-receipt.js';
 import { ReceiptIssuer, sealedTree } from '../../protocol/receipts/issuer.js';
 import type { ReceiptDocument } from '../../protocol/receipts/receipt.js';
+import { type ReceiptError, readReceipt } from '../../protocol/receipts/receipt.js';
 import { readManifest, readSeal } from '../../protocol/seal/documents.js';
 import type { Seal } from '../../protocol/seal/seal.js';
 import { defaultSuite } from '../../protocol/statements/default-suite.js';
@@ -27,6 +29,8 @@ export interface ReceiptFlags {
   readonly key: readonly string[];
   readonly manifest?: string;
   readonly absent?: boolean;
+  readonly node?: string;
+  readonly tag?: string;
   readonly signers?: readonly string[];
   readonly out: string;
   readonly json?: boolean;
@@ -60,26 +64,47 @@ export async function issue(folder: string, flags: ReceiptFlags): Promise<void> 
     folder,
     () => new ReceiptIssuer({ manifest, seal, ...result }, signatures, suite),
   );
-  const receipt = receiptFor(issuer, flags);
-  const { json } = toldReceipt(manifest, receipt, suite);
+  const receipt = await receiptFor(issuer, flags, flags.tag ? transcriptIn(flags.tag) : undefined);
+  const { json, caveat } = toldReceipt(manifest, receipt, suite);
   writeFile(out, jsonText(receipt));
   const shows = {
     present: 'It shows all values of that row, and nothing of other rows.',
-    undecided: 'It shows no values; its reader can tell the id of any key in this epoch.',
-    absent: 'It lets up to four neighbouring keys be guessed, and none of their values.',
+    undecided: manifest.guessing
+      ? 'It shows no values, and the tag of this key alone.'
+      : 'It shows no values; its reader can tell the id of any key in this epoch.',
+    absent: manifest.guessing
+      ? 'Of neighbouring keys it shows tags, against which its reader can test no guess.'
+      : 'It lets up to four neighbouring keys be guessed, and none of their values.',
   }[receipt.claim.state];
   process.stdout.write(
     flags.json
       ? jsonText({ ...json, file: out })
-      : `${printable(out)}: the key is ${receipt.claim.state} in epoch ${receipt.epoch}.\n${shows}\n`,
+      : `${printable(out)}: the key is ${receipt.claim.state} in epoch ${receipt.epoch}${caveat}.\n${shows}\n`,
   );
 }
 
-function receiptFor(issuer: ReceiptIssuer, { key, absent = false }: ReceiptFlags): ReceiptDocument {
+function transcriptIn(file: string): Uint8Array {
+  const json = readJson(file);
+  const { transcript } = attributed(file, () => readReceipt(json));
+  return fromHex(transcript ?? usageError(`--tag: ${file} has no transcript of a tag`));
+}
+
+async function receiptFor(
+  issuer: ReceiptIssuer,
+  flags: ReceiptFlags,
+  transcript?: Uint8Array,
+): Promise<ReceiptDocument> {
+  const { key, absent = false, node } = flags;
   try {
-    return issuer.receipt(key, { absence: absent });
+    return issuer.receipt(key, { absence: absent, transcript });
   } catch (error) {
     if (!isConcordatError(error)) throw error;
+    const { digest } = error.detail as ReceiptError;
+    if (digest) {
+      if (!node) usageError(`${error.message}: --node buys one, --tag takes that of an earlier receipt`);
+      const { askNodeForTag } = await import('./ask-node.js');
+      return receiptFor(issuer, flags, await askNodeForTag(node, digest));
+    }
     return usageError(
       error.code === 'RECEIPT_KEY_ABSENT' ? `${error.message}: --absent makes it` : `--key: ${error.message}`,
     );
@@ -91,7 +116,7 @@ export function toldReceipt(
   manifest: Manifest,
   document: unknown,
   suite: Suite,
-): { json: object; verdict: string; facts: [string, string][] } {
+): { json: object; verdict: string; caveat: string; facts: [string, string][] } {
   const verified = checkReceipt(manifest, document, suite);
   const { fields, keyIndexes } = manifest.schema;
   const { claim, undecidedFields } = verified;
@@ -121,10 +146,14 @@ export function toldReceipt(
       `made ${verified.absentByOverride} of this epoch’s keys absent; this may be one`,
     ]);
   if (verified.rehearsal) facts.unshift(REHEARSAL_FACT);
+  const caveat = verified.incompleteInputs
+    ? `, but ${verified.incompleteInputs} of the inputs left records out for want of tags, and may hold it`
+    : '';
   const told = claim.state === 'present' ? { ...claim, row: Object.fromEntries(cells) } : claim;
   return {
     json: { valid: true, ...verified, key, claim: told },
-    verdict: `✔ the receipt is valid: its key is ${claim.state}`,
+    verdict: `✔ the receipt is valid: its key is ${claim.state}${caveat}`,
+    caveat,
     facts,
   };
 }

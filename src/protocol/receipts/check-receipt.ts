@@ -1,6 +1,7 @@
 import { loadBls } from '../../crypto/bls/bls-load.js';
 import { compareBytes, equalBytes, equalOrAbsent, fromHex, toHex } from '../../crypto/encoding/bytes.js';
 import { leafHash, verifyInclusion } from '../../crypto/merkle/merkle.js';
+import { tagOf } from '../../crypto/oprf/voprf.js';
 import {
   classContent,
   LEAF,
@@ -21,6 +22,7 @@ import { decodeCose, isRootSigned, type SealedRoot } from './cose.js';
 import {
   digestOfKey,
   expectNormalKey,
+  provenTag,
   type ReceiptDocument,
   readReceipt,
   receiptError,
@@ -38,6 +40,8 @@ export interface VerifiedReceipt
   readonly undecidedFields: readonly string[];
   /** Of an absent key: how many keys overrides made absent in that epoch, if any. It may be one of them. */
   readonly absentByOverride?: number;
+  /** Of an absent key: how many inputs left records out of that epoch for want of tags, if any. They may hold it. */
+  readonly incompleteInputs?: number;
 }
 
 /**
@@ -45,7 +49,8 @@ export interface VerifiedReceipt
  * the epoch is the latest, nor that the key is the one you asked about: compare both. An undecided key is known by 64 bits only.
  *
  * @param document parsed JSON of any shape
- * @throws `ReceiptError`; `MerkleError` for a path that does not lead to the root; `ValueError` for a value that is none
+ * @throws `ReceiptError`; `MerkleError` for a path that does not lead to the root; `ValueError` for a value that is none;
+ * `TaggingError` or an encoding error for a transcript that proves nothing
  */
 export function checkReceipt(manifest: Manifest, document: unknown, suite: Suite): VerifiedReceipt {
   const receipt = readReceipt(document);
@@ -55,13 +60,14 @@ export function checkReceipt(manifest: Manifest, document: unknown, suite: Suite
   const sealed = { manifest, epoch, root: fromHex(resultRoot) };
   const signed = new Map<number, Uint8Array>();
   const entries = receipt.leaves.map((leaf) => provenEntry(sealed, leaf, signed, suite));
-  if (!shows(manifest.schema, receipt, entries))
+  if (!shows(manifest.schema, receipt, nameOfKey(manifest, receipt), entries))
     receiptError('RECEIPT_NOT_PROVEN', 'the leaves of the receipt do not show what it says');
   const names = manifest.schema.fields.map(({ name }) => name);
   const undecidedFields =
     claim.state === 'present' ? names.filter((name) => !Object.hasOwn(claim.row, name)) : [];
   const signers = [...signed.keys()].map((bank) => manifest.banks[bank]!.id);
   const absentByOverride = claim.state === 'absent' ? readHead(entries[0]!).absent : 0;
+  const incompleteInputs = claim.state === 'absent' ? readHead(entries[0]!).incomplete : 0;
   return {
     rehearsal: manifest.rehearsal,
     consortiumId,
@@ -72,6 +78,7 @@ export function checkReceipt(manifest: Manifest, document: unknown, suite: Suite
     undecidedFields,
     signers,
     ...(absentByOverride > 0 && { absentByOverride }),
+    ...(incompleteInputs > 0 && { incompleteInputs }),
   };
 }
 
@@ -115,12 +122,29 @@ function provenEntry(
   return entry;
 }
 
+/**
+ * What the key goes by in the tree. A witness will do for a row, since rows stand under true tags. For nothing else: a made-up one
+ * gives a tag that falls into a gap, or one that a liar had in its book and that is undecided.
+ */
+function nameOfKey(manifest: Manifest, { key, claim, witness, transcript }: ReceiptDocument): Uint8Array {
+  const digest = digestOfKey(manifest.schema, key);
+  const isRow = claim.state === 'present';
+  if (!manifest.guessing) {
+    if (!witness && !transcript) return digest;
+  } else if (isRow && witness && !transcript) return tagOf(digest, fromHex(witness));
+  else if (!isRow && transcript && !witness) return provenTag(manifest, digest, fromHex(transcript));
+  return receiptError(
+    'RECEIPT_NOT_PROVEN',
+    'where guessing takes a quorum, and only there, a row has a witness and any other key a transcript',
+  );
+}
+
 function shows(
   schema: Schema,
   { key, claim, salt }: ReceiptDocument,
+  digest: Uint8Array,
   entries: readonly TreeEntry[],
 ): boolean {
-  const digest = digestOfKey(schema, key);
   const opens = (
     [entry, ...more]: readonly TreeEntry[],
     kind: number,

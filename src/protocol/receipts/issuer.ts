@@ -1,4 +1,5 @@
 import { compareBytes, equalBytes, toHex } from '../../crypto/encoding/bytes.js';
+import { ConcordatError } from '../../crypto/encoding/error.js';
 import { MerkleTree } from '../../crypto/merkle/merkle.js';
 import type { OutcomeRow } from '../../data/outcome/outcome.js';
 import { ResultLeaves, rowDigest, type TreeOpening } from '../../data/outcome/result-tree.js';
@@ -13,8 +14,10 @@ import { encodeCose, isRootSigned, type RootSignature, type SealedRoot } from '.
 import {
   digestOfKey,
   expectNormalKey,
+  provenTag,
   type ReceiptClaim,
   type ReceiptDocument,
+  type ReceiptError,
   receiptError,
 } from './receipt.js';
 
@@ -73,6 +76,7 @@ export class ReceiptIssuer {
   readonly #opening: TreeOpening;
   readonly #tree: ReturnType<typeof sealedTree>;
   readonly #signatures: RootSignature[] = [];
+  #byPlainKey: ReturnType<typeof sealedTree>['rows'] | undefined;
 
   /**
    * Hashes all rows, once.
@@ -103,14 +107,37 @@ export class ReceiptIssuer {
    * What the result says of a key, with proof.
    * @param key the text of each of its fields, as `formatValue` writes it
    * @param options `absence` allows a proof that it is absent. That shows the digests of up to two other keys and the ids of up to
-   * two undecided ones, against which guesses of keys can be tested; nothing of their values.
-   * @throws {@link ReceiptError} `RECEIPT_KEY_ABSENT`; `ValueError`
+   * two undecided ones, against which guesses of keys can be tested; nothing of their values. Where guessing takes a quorum
+   * these are tags, and a key without a row needs the `transcript` of its own: the error has the `digest` to ask it for.
+   * @throws {@link ReceiptError} `RECEIPT_KEY_ABSENT`, `RECEIPT_NEEDS_TAG`, `RECEIPT_NOT_PROVEN`; `TaggingError`; `ValueError`
    */
-  receipt(key: readonly string[], options: { readonly absence?: boolean } = {}): ReceiptDocument {
-    const { schema } = this.#sealed.manifest;
+  receipt(
+    key: readonly string[],
+    options: { readonly absence?: boolean; readonly transcript?: Uint8Array | undefined } = {},
+  ): ReceiptDocument {
+    const { manifest } = this.#sealed;
+    const { absence = false, transcript } = options;
+    const digest = digestOfKey(manifest.schema, key);
+    if (!manifest.guessing) return this.#about(key, digest, absence);
+    this.#byPlainKey ??= this.#tree.rows.toSorted((a, b) => compareBytes(a.plain, b.plain));
+    const place = search(this.#byPlainKey, ({ plain }) => plain, digest);
+    const row = typeof place === 'number' ? this.#byPlainKey[place] : undefined;
+    if (row?.witness) return { ...this.#about(key, row.keyDigest, absence), witness: toHex(row.witness) };
+    if (!transcript) {
+      const reason = 'the key has no row, and to prove more takes a quorum’s transcript of its tag';
+      throw new ConcordatError<ReceiptError>({ code: 'RECEIPT_NEEDS_TAG', reason, digest }, reason);
+    }
+    return {
+      ...this.#about(key, provenTag(manifest, digest, transcript), absence),
+      transcript: toHex(transcript),
+    };
+  }
+
+  /** @param digest what the key goes by in the tree */
+  #about(key: readonly string[], digest: Uint8Array, absence: boolean): ReceiptDocument {
+    const { schema, guessing } = this.#sealed.manifest;
     const { rows } = this.#tree;
     const { undecided, idKey } = this.#opening;
-    const digest = digestOfKey(schema, key);
     const row = search(rows, (each) => each.keyDigest, digest);
     if (typeof row === 'number') {
       const cells = schema.fields.flatMap((field, f) => {
@@ -133,10 +160,10 @@ export class ReceiptIssuer {
         [0, first + open],
       );
     expectNormalKey(schema, key);
-    if (!options.absence)
+    if (!absence)
       receiptError(
         'RECEIPT_KEY_ABSENT',
-        'the key is absent, and a proof of that lets up to four neighbouring keys be guessed',
+        `the key is absent, and a proof of that ${guessing ? 'was not asked for' : 'lets up to four neighbouring keys be guessed'}`,
       );
     return this.#document(key, { state: 'absent' }, [
       0,

@@ -1,4 +1,5 @@
 import * as v from 'valibot';
+import { equalBytes } from '../../crypto/encoding/bytes.js';
 import { ConcordatError } from '../../crypto/encoding/error.js';
 import { ENTRY_LENGTH } from '../../data/outcome/result-tree.js';
 import { keyDigest } from '../../data/records/record.js';
@@ -14,7 +15,8 @@ import {
   valueError,
 } from '../../data/schema/value.js';
 import { hexOf } from '../consortium/document-shapes.js';
-import { MAX_BANKS } from '../consortium/manifest.js';
+import { MAX_BANKS, type Manifest } from '../consortium/manifest.js';
+import { verifyTagTranscript } from '../tags/transcript.js';
 
 /** Why a receipt was not made, or was refused. */
 export type ReceiptError = {
@@ -28,10 +30,14 @@ export type ReceiptError = {
     | 'RECEIPT_NOT_PROVEN'
     /** The key is absent, and a proof of that was not asked for. */
     | 'RECEIPT_KEY_ABSENT'
+    /** Guessing takes a quorum, the key has no row, and no transcript of its tag was given. */
+    | 'RECEIPT_NEEDS_TAG'
     /** Rows and opening do not give the sealed root. */
     | 'RESULT_NOT_SEALED';
   /** In words. */
   readonly reason: string;
+  /** With `RECEIPT_NEEDS_TAG`: the key's plain digest, 32 bytes. */
+  readonly digest?: Uint8Array;
 };
 
 /** Throws a {@link ReceiptError}. */
@@ -71,6 +77,10 @@ export interface ReceiptDocument {
   readonly claim: ReceiptClaim;
   /** Opens the key's own leaf; null where it is absent. */
   readonly salt: string | null;
+  /** Where guessing takes a quorum, of a present key: opens the tag that names its leaf. */
+  readonly witness?: string;
+  /** Of any other key there: proves which tag is the key's. */
+  readonly transcript?: string;
   /** One to five entries of the tree, in its order, each with the COSE Receipts (RFC 9942) of f + 1 banks. */
   readonly leaves: readonly { readonly entry: string; readonly receipts: readonly string[] }[];
 }
@@ -99,6 +109,8 @@ const shape = v.strictObject({
     v.strictObject({ state: v.literal('absent') }),
   ]),
   salt: v.nullable(hexOf(32)),
+  witness: v.exactOptional(hexOf(32)),
+  transcript: v.exactOptional(hexOf(1, 1 << 16)),
   leaves: v.pipe(
     v.array(
       v.strictObject({
@@ -141,6 +153,14 @@ export function digestOfKey(schema: Schema, key: readonly string[]): Uint8Array 
   const digest = keyDigest(schema, values);
   expectInRange(schema, values);
   return digest;
+}
+
+/** The tag that a transcript proves of a key's digest. @throws `RECEIPT_NOT_PROVEN`, or as `verifyTagTranscript` does */
+export function provenTag(manifest: Manifest, digest: Uint8Array, transcript: Uint8Array): Uint8Array {
+  const { input, tag } = verifyTagTranscript(manifest, transcript);
+  if (!equalBytes(input, digest))
+    receiptError('RECEIPT_NOT_PROVEN', 'the transcript is of the tag of something else');
+  return tag;
 }
 
 /** That "de 12" is absent would be true, and deceive, where the schema makes "DE12" of it. @throws `ValueError` */

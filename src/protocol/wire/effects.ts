@@ -127,6 +127,7 @@ export type Output =
       readonly type: 'disclosed';
       readonly epoch: number;
       readonly to: number | null;
+      /** As the bank's data set has it: a tag, where that is tagged. */
       readonly keyDigest: Uint8Array;
     }
   /** A bank did something that no honest one does, and that nobody can prove to others. */

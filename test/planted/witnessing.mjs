@@ -1,0 +1,345 @@
+// Attacks on an epoch under tags. Each asserts what must hold for honest banks.
+import assert from 'node:assert/strict';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { taggedWorlds } from './tagged-world.mjs';
+
+/** Keys 0 to 2 unanimous, 3 settled, 4 and 5 disputed, 6 voted out, 7 and 8 open as to their existence. */
+const ROWS = ['1111', '2222', '3333', '1112', '1122', '1121', '1---', '11--', '11--'];
+const MADE_UP = new Uint8Array(32).fill(9);
+
+function once(make) {
+  let made;
+  return () => (made ??= make());
+}
+
+/** Each gives what went wrong: nothing, where the rules hold. @param load as `taggedWorlds` takes it */
+export async function witnessAttacks(load) {
+  const worlds = await taggedWorlds(load);
+  const { c, suite, schema, open, secrets, pen, plain, booksOf, under } = worlds;
+  const { manifest, witness, tagged, transcript, run } = under(5n);
+  const other = under(6n, { openings: 'lean' });
+  const keyOf = (k) => plain(k).keyDigest;
+  const tagOf = (k) => c.tagOf(keyOf(k), witness(keyOf(k)));
+  const rowsOf = ({ rows }) =>
+    rows
+      .map(({ values }) => values.join('='))
+      .sort()
+      .join(' ');
+  const refuses = (code, act) =>
+    assert.throws(act, (error) => error.code === code, `not refused with ${code}`);
+  const override = { cells: ['8', '5'], exists: true, reason: 'other' };
+  const registerOf = (add, terms = manifest) => c.nextRegister(terms, null, { add, until: 9, salt: MADE_UP });
+
+  const honest = once(() => run(ROWS));
+  /** d has key 0 and its record of key 5 under made-up witnesses; c has no tag for its record of key 6; 8 is overridden. */
+  const troubled = once(() =>
+    run(ROWS.with(6, '1-1-'), {
+      instead: {
+        2: [[plain(6).digest, null]],
+        3: [
+          [keyOf(0), MADE_UP],
+          [plain(5).digest, MADE_UP],
+        ],
+      },
+      registers: [
+        [0, 1].reduce(
+          (register, bank) => c.signRegister(manifest, null, register, bank, pen(bank)),
+          registerOf([{ ...override, witness: witness(keyOf(8)) }]),
+        ),
+      ],
+    }),
+  );
+  const lean = once(() => other.run(ROWS));
+
+  function oneResult({ sealed }) {
+    for (const each of sealed)
+      assert(
+        each?.outcome && c.equalBytes(each.outcome.root, each.seal.root),
+        'a bank lacks the sealed result',
+      );
+    return sealed[0].outcome;
+  }
+
+  function issuerOf({ sealed: [{ seal, outcome }] }) {
+    const signatures = secrets.flatMap((own, bank) => c.signRoot(manifest, seal, bank, own, suite) ?? []);
+    return new c.ReceiptIssuer({ manifest, seal, ...outcome }, signatures, suite);
+  }
+  const absent = once(() =>
+    issuerOf(troubled()).receipt(['99'], { absence: true, transcript: transcript(keyOf(99)) }),
+  );
+
+  /** The first answer with records that a bank gets has another witness in this place from the end. */
+  function spoilt(back) {
+    const served = new Set();
+    return (message, _, to) => {
+      if (message.type !== 'records' || served.has(to)) return message;
+      served.add(to);
+      return {
+        ...message,
+        records: message.records.map(({ id, record }) => ({
+          id,
+          record: record.with(-back, record.at(-back) ^ 1),
+        })),
+      };
+    };
+  }
+
+  /** What the ledger of a bank has of an epoch. */
+  function filed({ manifest, sealed }, bank, use) {
+    const folder = mkdtempSync(join(tmpdir(), 'concordat-'));
+    try {
+      for (const [name, text] of c.ledgerFiles(manifest, 'abcd'[bank], sealed[bank]))
+        writeFileSync(join(folder, name), text);
+      return use(new Map([[0, { folder, manifest, seal: sealed[bank].seal, owed: [0, 0, 0, 0] }]]));
+    } finally {
+      rmSync(folder, { recursive: true });
+    }
+  }
+  const verdict = (seen, bank, k) =>
+    filed(
+      seen,
+      0,
+      (epochs) =>
+        c.judgePledge(
+          { bank, key: c.toHex(tagOf(k)), wrong: null, epoch: -1, due: 0 },
+          manifest,
+          epochs,
+          0,
+          suite,
+        ).verdict,
+    );
+  const sighted = ({ manifest, sealed }) =>
+    JSON.parse(c.ledgerFiles(manifest, 'a', sealed[0]).get('sightings.json')).breaks.map((seen) => [
+      seen.secret.identity,
+      seen,
+    ]);
+
+  const attacks = {
+    'none: rows, totals and messages are those of open guessing'() {
+      const before = worlds.epoch(open, booksOf(ROWS));
+      for (const seen of [honest(), lean()]) {
+        assert.equal(rowsOf(oneResult(seen)), rowsOf(oneResult(before)));
+        assert.deepEqual(oneResult(seen).totals, oneResult(before).totals);
+      }
+      const types = ({ wire }) => new Set(wire.map((bytes) => bytes[0]));
+      assert.deepEqual(types(honest()), types(before));
+    },
+    'a plain book, or one of another key'() {
+      const [book] = booksOf(ROWS);
+      const start = (terms, dataset) => () =>
+        new c.Bank({ manifest: terms, index: 0, secrets: secrets[0], suite }).step({
+          type: 'start',
+          dataset,
+        });
+      refuses('DATASET_NOT_TAGGED', start(manifest, book));
+      refuses('DATASET_NOT_TAGGED', start(manifest, other.tagged(book)));
+      refuses('DATASET_TAGGED', start(open, tagged(book)));
+    },
+    'a search of all messages'() {
+      const has = (bytes) => honest().wire.some((message) => Buffer.from(message).includes(bytes));
+      assert(has(witness(plain(3).digest)), 'the search finds nothing');
+      for (const { keyDigest, digest } of [plain(0), plain(3, 2), plain(6), plain(7)])
+        assert(![keyDigest, digest, witness(digest)].some(has), 'a record that stays at home can be tested');
+    },
+    'the right guess at the result root, with the draft and all key tags'() {
+      const {
+        requests: [request],
+        sealed: [{ draft, seal }],
+      } = honest();
+      assert.notDeepEqual(
+        c.reconcileOutcome({ ...request, salt: c.resultSalt(draft.saltProof) }).root,
+        seal.root,
+      );
+    },
+    'the right guess at a proof, without the tags of the common records'() {
+      const read = { digest: MADE_UP, opened: { key: MADE_UP }, rows: new Map() };
+      const [book] = booksOf(ROWS);
+      const [one, two, guessed] = [[], [], [[plain(0).digest, MADE_UP]]].map(
+        (instead, bank) =>
+          c.subjectOf(
+            manifest,
+            read,
+            1,
+            new c.OwnData(tagged(book, instead), MADE_UP, c.placeIn(manifest, bank, 0)),
+          ).binding,
+      );
+      assert.deepEqual(one, two);
+      assert.notDeepEqual(one, guessed);
+    },
+    'a true record under a made-up key witness'() {
+      // Were the digests equal, U would not tell them apart, nor would a table once the id is ground.
+      const [entry] = tagged(booksOf(['1111'])[0]).entries;
+      assert.deepEqual(c.readCarried(manifest, c.carried(entry)), entry);
+      const forged = c.readCarried(manifest, c.concatBytes(entry.bytes, MADE_UP, entry.witnesses.slice(32)));
+      assert.notDeepEqual(forged.digest, entry.digest);
+    },
+    'payloads with other witnesses, or none'() {
+      for (const [terms, form] of [
+        [manifest, c.payloadCodec(1)],
+        [other.manifest, c.leanPayloadCodec(1)],
+      ]) {
+        const own = new c.OwnData(tagged(booksOf(ROWS)[0]), MADE_UP, c.placeIn(terms, 0, 0));
+        const {
+          records: [opened],
+          items,
+          proof,
+        } = own.openings(MADE_UP, [own.keyed(MADE_UP).key.keyId(tagOf(4))]);
+        const judged = (record) =>
+          c.checkPayload(
+            terms,
+            { dataRoot: own.dataRoot(), records: ROWS.length },
+            { key: MADE_UP, items },
+            c.encode(form, { records: [{ ...opened, record }], proof, statistics: null }),
+          ).verdict;
+        const { record } = opened;
+        assert.equal(judged(record), 'opened');
+        for (const at of [-1, -64])
+          assert.equal(judged(record.with(at, record.at(at) ^ 1)), 'contradicts-claims');
+        for (const end of [0, -1, -64]) assert.notEqual(judged(record.slice(0, end)), 'opened');
+        assert(c.payloadLimit(terms, 100) >= 100 * (c.longestRecord(schema) + 64), 'no room for witnesses');
+      }
+    },
+    'handed records with other witnesses'() {
+      assert.deepEqual(oneResult(other.run(ROWS, { carry: spoilt(64) })).root, oneResult(lean()).root);
+    },
+    'other witnesses for a bank that catches up'() {
+      const late = c.genesisChain(manifest).schedule[3];
+      const spoil = spoilt(1);
+      const carry = (message, from, to) =>
+        from === late && ['commitment', 'amendment'].includes(message.type) ? null : spoil(message, from, to);
+      const seen = run(['1111', [...'2222'].with(late, '-')], { carry });
+      assert.equal(rowsOf(oneResult(seen)), '0=1 1=2');
+      assert.equal(seen.requests[late].self, null);
+    },
+    'a book with made-up witnesses'() {
+      const { rows, breaks } = oneResult(troubled());
+      assert.equal(rowsOf({ rows }), '0=1 1=2 2=3 3=1 4= 5=1 8=5');
+      for (const { keyDigest, values } of rows) assert.deepEqual(keyDigest, tagOf(values[0]));
+      assert.deepEqual(breaks.find(({ reason }) => reason.includes('another tag'))?.dissenters, ['d']);
+    },
+    'a made-up witness for the caches of others'() {
+      const { learnt } = troubled().sealed[2].outcome;
+      assert(learnt.some(({ digest }) => c.equalBytes(digest, plain(5).digest)));
+      for (const each of learnt) assert.deepEqual(each.witness, witness(each.digest));
+    },
+    'a key witness ground to the id of a row in which nothing else opens'() {
+      const [request] = troubled().requests;
+      const [row, open] = [...request.versions].find(([, each]) => each[0]?.values[0] === 5n);
+      const ground = c.witnessed(plain(1, 7), c.concatBytes(MADE_UP, MADE_UP));
+      const versions = new Map(request.versions).set(
+        row,
+        open.map((_, v) => (v + 1 === row.column[3] ? ground : null)),
+      );
+      assert.equal(rowsOf(c.reconcileOutcome({ ...request, versions })), '0=1 1=2 2=3 3=1 4= 8=5');
+    },
+    'a record left out, taken for a vote'() {
+      const stateOf = (seen) => oneResult(seen).breaks.find(({ entry }) => entry?.values[0] === 6n).state;
+      assert.deepEqual([honest(), troubled()].map(stateOf), ['divergent', 'unresolved']);
+      assert.deepEqual(c.checkSeal(manifest, troubled().sealed[0].seal, suite).leftOut, [
+        { bank: 'c', records: 1 },
+      ]);
+      assert.equal(c.checkReceipt(manifest, absent(), suite).incompleteInputs, 1);
+    },
+    'a header that hides or invents what is left out'() {
+      const isWhole = ({ sealed: [{ draft }] }, leftOut) =>
+        c.isWhole({ ...draft, header: { ...draft.header, leftOut } });
+      assert(isWhole(troubled(), [0, 0, 1, 0]));
+      for (const lie of [undefined, [], [0, 1, 0, 0]]) assert(!isWhole(troubled(), lie));
+      for (const lie of [[], [0, 0, 0, 0], [0, 1, 0, 0]]) assert(!isWhole(honest(), lie));
+    },
+    'records left out where there are no tags'() {
+      const said = troubled().sealed[0].draft.commitments[2];
+      const holds = (terms) =>
+        c.verifyCommitment(terms, suite, {
+          ...said,
+          signature: pen(2)(c.statementDigest(terms.consortiumId, c.commitmentStatement(said))),
+        });
+      assert.deepEqual([manifest, open].map(holds), [true, false]);
+      assert(!c.verifyCommitment(manifest, suite, { ...said, leftOut: undefined }));
+    },
+    'an override without the witness of its key, or twice under two'() {
+      const [one, two] = [MADE_UP, witness(keyOf(8))].map((each) => ({ ...override, witness: each }));
+      for (const how of [[[override]], [[one], open], [[one, two]]])
+        refuses('REGISTER_INVALID', () => registerOf(...how));
+    },
+    'an override with a false witness, to be co-signed'() {
+      filed(honest(), 0, (epochs) => {
+        const proposed = c.withWitness({ epochs, manifest }, override);
+        assert.deepEqual(proposed.witness, witness(keyOf(8)));
+        c.expectTrueWitnesses({ epochs, manifest }, [proposed]);
+        refuses('LEDGER_REFUSED', () =>
+          c.expectTrueWitnesses({ epochs, manifest }, [{ ...proposed, witness: MADE_UP }]),
+        );
+        refuses('LEDGER_REFUSED', () => c.withWitness({ epochs, manifest: other.manifest }, override));
+      });
+    },
+    'a present key called absent by a made-up witness'() {
+      const { transcript: _, ...gap } = absent();
+      // Some of these fall into the gaps that this receipt shows.
+      for (let i = 0; i < 200; i++)
+        refuses('RECEIPT_NOT_PROVEN', () =>
+          c.checkReceipt(manifest, { ...gap, key: ['1'], witness: c.toHex(MADE_UP.with(0, i)) }, suite),
+        );
+    },
+    'a present key called absent by another transcript'() {
+      refuses('RECEIPT_NOT_PROVEN', () => c.checkReceipt(manifest, { ...absent(), key: ['1'] }, suite));
+      refuses('TAGGING_NOT_PROVEN', () =>
+        c.checkReceipt(manifest, { ...absent(), transcript: c.toHex(other.transcript(keyOf(99))) }, suite),
+      );
+    },
+    'receipts read for neighbours, or altered'() {
+      const issuer = issuerOf(troubled());
+      const row = issuer.receipt(['8']);
+      const undecided = issuer.receipt(['7'], { transcript: transcript(keyOf(7)) });
+      assert.deepEqual(
+        [row, undecided, absent()].map((each) => c.checkReceipt(manifest, each, suite).claim.state),
+        ['present', 'undecided', 'absent'],
+      );
+      for (const secret of ROWS.flatMap((_, k) => [keyOf(k), witness(keyOf(k))]))
+        assert(!JSON.stringify(absent()).includes(c.toHex(secret)));
+      refuses('RECEIPT_NEEDS_TAG', () => issuer.receipt(['99'], { absence: true }));
+      const { transcript: _, ...bare } = undecided;
+      for (const altered of [
+        { ...row, witness: c.toHex(MADE_UP) },
+        { ...row, key: ['1'] },
+        bare,
+        { ...bare, witness: c.toHex(witness(keyOf(7))) },
+      ])
+        refuses('RECEIPT_NOT_PROVEN', () => c.checkReceipt(manifest, altered, suite));
+    },
+    'a promise kept by a new key, or by leaving out'() {
+      assert.deepEqual(
+        [verdict(honest(), 'd', 3), verdict(honest(), 'c', 99), verdict(honest(), 'a', 6)],
+        ['broken', 'kept', 'broken'],
+      );
+      assert.deepEqual(
+        [verdict(lean(), 'd', 3), verdict(troubled(), 'c', 99), verdict(troubled(), 'a', 6)],
+        ['unproven', 'unproven', 'unproven'],
+      );
+    },
+    'a break cleared by a new key, or by leaving out'() {
+      const followed = new Map();
+      const inputs = [0, 1, 2, 3];
+      c.follow(followed, manifest, { epoch: 0, inputs }, sighted(honest()), 0);
+      c.follow(followed, manifest, { epoch: 1, inputs }, sighted(lean()), 1);
+      c.follow(followed, manifest, { epoch: 2, inputs, leftOut: [1, 1, 1, 1] }, [], 2);
+      assert.deepEqual(
+        [...followed.values()].map(({ since, cleared, keys }) => [since, cleared, keys.length]),
+        Array(6).fill([0, null, 2]),
+      );
+    },
+  };
+
+  const judged = (attack) => () => {
+    try {
+      attack();
+      return [];
+    } catch (error) {
+      if (error.code !== 'ERR_ASSERTION') throw error;
+      return [`witnesses: ${error.message.replace(/\s+/g, ' ').slice(0, 160)}`];
+    }
+  };
+  return Object.fromEntries(Object.entries(attacks).map(([name, attack]) => [name, judged(attack)]));
+}
