@@ -176,9 +176,9 @@ export class Ledger {
   }
 
   /** All promises, or those about a key that has gone by these digests or tags. */
-  promises(keys?: readonly string[]) {
+  promises(...keys: readonly string[]) {
     return [...this.#promises.values()]
-      .filter((each) => keys?.includes(each.key) ?? true)
+      .filter((each) => keys.length === 0 || keys.includes(each.key))
       .map(({ bank, epoch, due, verdict, why }) => ({ bank, made: epoch, due, verdict, why }))
       .sort((a, b) => a.due - b.due);
   }
@@ -215,7 +215,7 @@ export class Ledger {
       approver: proposal?.approver ?? null,
       proposal: proposal?.digest ?? null,
       facts,
-      promises: this.promises(keys),
+      promises: this.promises(...keys),
     };
   }
 
