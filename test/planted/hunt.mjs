@@ -11,6 +11,7 @@ import { mistakes } from './mistakes.mjs';
 import { overrideAttacks } from './overriding.mjs';
 import { load, runnerOf } from './scenarios.mjs';
 import { takeoverOf } from './takeover.mjs';
+import { witnessAttacks } from './witnessing.mjs';
 
 const [folder, name, first, last] = process.argv.slice(2);
 const mistake = mistakes.find((each) => each.name === name);
@@ -25,6 +26,7 @@ const campaigns = {
   'tag-host': () => takeoverOf(mistake, folder, '../node/tags/attacks.ts'),
   signer: () => takeoverOf(mistake, folder),
   overrides: async () => (await overrideAttacks(source))[mistake.settings.attack],
+  witnesses: async () => (await witnessAttacks(source))[mistake.settings.attack],
 };
 const run = await (campaigns[mistake.campaign]?.() ?? runnerOf(mistake, await load(folder)));
 const found = { seed: null, alarm: null, others: [] };

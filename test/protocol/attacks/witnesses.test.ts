@@ -5,6 +5,7 @@ import { issue, sealedTable, toldReceipt } from '../../../src/cli/receipt/action
 import { signaturesJson } from '../../../src/cli/receipt/result-files.js';
 import { Folder } from '../../cli/folder.js';
 import { consortium, Net } from '../fixtures/network.js';
+import { proving } from '../proving/proving-fixture.js';
 
 const load = (path: string) => import(/* @vite-ignore */ resolve(import.meta.dirname, '../../..', path));
 const source = (path: string) => load(`src/${path}.ts`);
@@ -36,6 +37,12 @@ describe('an epoch under tags', () => {
       times.push(net.now);
     }
     expect(times[1]).toBe(times[0]);
+  });
+
+  it('has the statistics of every bank proven', async () => {
+    const fixture = await proving({}, { guessing: manifest.guessing });
+    const net = new Net(fixture, { datasets: fixture.datasets.map((book) => tagged(book)) }).start().run();
+    expect(net.output(0, 'sealed')[0]!.proofs!.map(({ state }) => state)).toEqual(Array(4).fill('proven'));
   });
 
   it('leaves files that verify, and receipts that tell of what was left out', async () => {
