@@ -46,6 +46,14 @@ describe('the playground, in one visit by keyboard', () => {
     expect(page.workers()).toEqual([]);
   });
 
+  it('writes a number in digits, however it was typed and whenever it came within bounds', async () => {
+    await page.fill('[name=liars]', '4.0');
+    await page.fill('[name=banks]', '1e1');
+    await page.press('#share', 'Enter');
+    await shows('#shared', /#banks=10&liars=4$/);
+    await page.fill('[name=liars]', '0');
+  });
+
   it('puts the form into the link, and can be stopped in a large run', async () => {
     await page.fill('[name=banks]', '31');
     await page.keyboard.press('Enter');

@@ -16,7 +16,9 @@ let isBusy = false;
 
 const radioOf = (protocol) => $(`#protocols [value=${protocol}]`);
 const hintOf = (select) => select.selectedOptions[0].dataset.hint;
-const chosen = () => `#${fragmentOf(read(String(new URLSearchParams(new FormData(form)))))}`;
+// A browser takes 1e2 and 7.0 for whole numbers; a link has digits alone.
+const settingOf = (name) => (fields[name].type === 'number' ? fields[name].valueAsNumber : fields[name].value);
+const chosen = () => `#${fragmentOf(Object.fromEntries(Object.keys(CALM).map((name) => [name, settingOf(name)])))}`;
 const read = (fragment) =>
   readScenario(fragment, (name) => [...fields[name].options].map(({ value }) => value));
 
@@ -108,10 +110,6 @@ function runInView() {
 }
 
 form.oninput = explainForm;
-// A browser takes 1e2 and 7.0 for whole numbers; a link has digits alone.
-form.onchange = ({ target }) => {
-  if (target.type === 'number' && target.validity.valid) target.value = target.valueAsNumber;
-};
 form.onsubmit = (event) => {
   event.preventDefault();
   if (chosen() === location.hash) runInView();

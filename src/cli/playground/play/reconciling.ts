@@ -148,6 +148,7 @@ export function filmEpoch(
   });
   const { violations } = simulation.oracle;
   const isBeyond = adversaries.size > manifest.faults;
+  const broken = isBeyond ? 'Too many liars: the guarantees fail' : 'A guarantee is broken';
   const total = statistics?.fields.find(({ field }) => field === 'amount');
   const film = camera.film({
     protocol: 'concordat',
@@ -155,7 +156,7 @@ export function filmEpoch(
     verdict: !agreement
       ? 'No agreement'
       : violations.length > 0
-        ? 'A guarantee is broken'
+        ? broken
         : isBeyond
           ? BEYOND
           : 'All honest banks agree',

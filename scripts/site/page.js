@@ -1,0 +1,49 @@
+// Draws the diagrams of a page. Their source stays where scripts are off, and other pages do not load the library.
+{
+  const blocks = [...document.querySelectorAll('pre > code.mermaid')];
+  const script = document.createElement('script');
+  script.src = new URL('mermaid.js', document.currentScript.src);
+  script.onload = async () => {
+    window.mermaid.initialize({ startOnLoad: false, theme: 'neutral', sequence: { wrap: true, width: 160 } });
+    for (const [i, block] of blocks.entries()) {
+      for (const end of block.querySelectorAll('br')) end.replaceWith('\n');
+      // A semicolon would end a statement.
+      const { svg } = await window.mermaid.render(`diagram-${i}`, block.textContent.replaceAll(';', '#59;'));
+      const figure = Object.assign(document.createElement('figure'), { className: 'diagram', tabIndex: 0, innerHTML: svg });
+      // A wide one scrolls before its words get too small to read.
+      const drawing = figure.querySelector('svg');
+      drawing.style.minWidth = `${0.7 * drawing.viewBox.baseVal.width}px`;
+      block.parentElement.replaceWith(figure);
+    }
+  };
+  if (blocks.length > 0) document.head.append(script);
+}
+
+// What the theme leaves to a mouse: the menu of a narrow page, and whatever scrolls sideways.
+{
+  const [content, sidebar, trigger] = ['.col-content', '.col-sidebar', '#tsd-toolbar-menu-trigger'].map((selector) => document.querySelector(selector));
+  content.role = 'main';
+  Object.assign(sidebar, { role: 'complementary', tabIndex: -1 });
+  for (const nav of sidebar.querySelectorAll('.site-menu nav')) nav.ariaLabel = 'Site';
+  for (const box of content.querySelectorAll('table, pre')) box.tabIndex = 0;
+  const mouse = (type) => trigger.dispatchEvent(new MouseEvent(type, { bubbles: true }));
+  trigger.addEventListener('click', ({ detail }) => {
+    if (detail > 0) return;
+    for (const type of ['mousedown', 'mouseup']) mouse(type);
+    sidebar.focus();
+  });
+  addEventListener('keydown', ({ key }) => {
+    if (key !== 'Escape' || !document.documentElement.classList.contains('has-menu')) return;
+    mouse('mousedown');
+    trigger.focus();
+  });
+}
+
+// The search would take these signs for operators, as in "test:browser", and show nothing. Here they part words.
+document.querySelector('#tsd-search-input').addEventListener('input', ({ target }) => {
+  const { value, selectionStart, selectionEnd } = target;
+  const words = value.replaceAll(/[:^~]/g, ' ');
+  if (words === value) return;
+  target.value = words;
+  target.setSelectionRange(selectionStart, selectionEnd);
+});
