@@ -311,6 +311,13 @@ export async function intruders(stage, options) {
   // A connection that the kernel never handed to the node is found out only by writing to it.
   for (const socket of sockets) socket.write('?');
   await stage.until('their connections to be closed', () => sockets.every(({ destroyed }) => destroyed));
+  // Refusals are gathered, and reach log and metrics with the next heartbeat.
+  await stage.until('all 1,000 to be counted (is net.core.somaxconn below that?)', async () => {
+    const counts = (await members[3].http('GET', '/metrics')).match(
+      /(?<=^concordat_link_refusals_total\S+"(crowded|handshake\S*)"\} )\d+/gm,
+    );
+    return counts.reduce((sum, count) => sum + Number(count), 0) >= 1000;
+  });
   clearInterval(timer);
   await stranger.stop();
   for (const member of members) {
@@ -320,11 +327,6 @@ export async function intruders(stage, options) {
     stage.expect(
       counted.some((line) => line.includes(`"${reasons[member.index]}"`)),
       `the metrics of ${member.id} name no intruder`,
-    );
-    const total = counted.reduce((sum, line) => sum + Number(line.split(' ')[1]), 0);
-    stage.expect(
-      member.index !== 3 || total >= 1000,
-      `of 1,000 connections ${total} are counted: is net.core.somaxconn below that?`,
     );
     const areWhole = member
       .said('epoch sealed')
