@@ -5,6 +5,7 @@ import type { Bls } from '../../src/crypto/bls/bls.js';
 import type { loadBls } from '../../src/crypto/bls/bls-load.js';
 import type * as keys from '../../src/crypto/keys/keys.js';
 import type { Suite } from '../../src/protocol/statements/suite.js';
+import type * as rehearsal from '../../src/sim/books/rehearsal-secrets.js';
 import type * as suites from '../../src/sim/report/suite.js';
 
 // Most of a small simulation is spent on making keys, proving their possession, signing and verifying. The same seed
@@ -42,6 +43,17 @@ vi.mock('../../src/crypto/keys/keys.js', async (original) => {
       ),
     publicKeys: (bls: Bls, secrets: keys.SecretBytes) =>
       remember(known, `public ${hex(secrets.bls)}`, () => actual.publicKeys(bls, secrets)),
+  };
+});
+
+vi.mock('../../src/sim/books/rehearsal-secrets.js', async (original) => {
+  const actual = await original<typeof rehearsal>();
+  const { BankSecrets } = await import('../../src/crypto/keys/keys.js');
+  const known = new Map<string, unknown>();
+  return {
+    ...actual,
+    rehearsalSecrets: (entropy: Uint8Array) =>
+      new BankSecrets(remember(known, hex(entropy), () => actual.rehearsalSecrets(entropy))),
   };
 });
 
