@@ -9,7 +9,11 @@
       for (const end of block.querySelectorAll('br')) end.replaceWith('\n');
       // A semicolon would end a statement.
       const { svg } = await window.mermaid.render(`diagram-${i}`, block.textContent.replaceAll(';', '#59;'));
-      const figure = Object.assign(document.createElement('figure'), { className: 'diagram', tabIndex: 0, innerHTML: svg });
+      const figure = Object.assign(document.createElement('figure'), {
+        className: 'diagram',
+        tabIndex: 0,
+        innerHTML: svg,
+      });
       // A wide one scrolls before its words get too small to read.
       const drawing = figure.querySelector('svg');
       drawing.style.minWidth = `${0.7 * drawing.viewBox.baseVal.width}px`;
@@ -21,7 +25,9 @@
 
 // What the theme leaves to a mouse: the menu of a narrow page, and whatever scrolls sideways.
 {
-  const [content, sidebar, trigger] = ['.col-content', '.col-sidebar', '#tsd-toolbar-menu-trigger'].map((selector) => document.querySelector(selector));
+  const [content, sidebar, trigger] = ['.col-content', '.col-sidebar', '#tsd-toolbar-menu-trigger'].map(
+    (selector) => document.querySelector(selector),
+  );
   content.role = 'main';
   Object.assign(sidebar, { role: 'complementary', tabIndex: -1 });
   for (const nav of sidebar.querySelectorAll('.site-menu nav')) nav.ariaLabel = 'Site';
