@@ -1,11 +1,12 @@
-// Runs the protocol, with --engine agreement alone, with --decisions signed decisions, or with --replication operations in order on that engine, under faults that each seed draws: liars and mixes of them, crashes
+// Runs the protocol, with --tags where guessing takes a quorum, with --engine agreement alone, with --decisions signed decisions, or with --replication operations in order on that engine, under faults that each seed draws: liars and mixes of them, crashes
 // and restarts, torn logs, loss, delays, partitions, data and parameters. Every guarantee is checked by an oracle.
 //
-//   npm run campaign -- --seeds 1..200 [--minutes 10] [--engine | --decisions | --replication raft|pbft|linear]
-//   npm run campaign -- --scenario '{…}' [--engine | --decisions | --replication raft|pbft|linear]
+//   npm run campaign -- --seeds 1..200 [--minutes 10] [--tags | --engine | --decisions | --replication raft|pbft|linear]
+//   npm run campaign -- --scenario '{…}' [--tags | --engine | --decisions | --replication raft|pbft|linear]
 //
 // Prints for each failure one command that repeats it, and one that repeats the smallest like it that was found.
 // Exits 1 if there was any, or if a hundred runs or more had too few view changes, crashes or disputed keys to count.
+
 import { parseArgs } from 'node:util';
 import { loadBls } from '../dist/crypto/bls/bls-load.js';
 import { defaultSuite } from '../dist/protocol/statements/default-suite.js';
@@ -13,6 +14,7 @@ import { Campaign } from '../dist/sim/campaign/campaign-run.js';
 import { shrink, smallerEngineScenarios, smallerScenarios } from '../dist/sim/campaign/campaign-shrink.js';
 import { drawEngineScenario, EngineCampaign } from '../dist/sim/campaign/engine/campaign-engine.js';
 import { drawScenario } from '../dist/sim/campaign/scenarios/campaign-scenario.js';
+import { drawTagScenario } from '../dist/sim/campaign/scenarios/campaign-tags.js';
 import {
   drawDecisionScenario,
   runDecision,
@@ -26,6 +28,12 @@ import { smallerReplicationScenarios } from '../dist/sim/replication/scenario.js
 const LEAST = {
   decisions: { 'a second attempt': 0.3, 'a crash and restart': 0.3, 'a vote bound by a lock': 0.05 },
   epochs: { 'a view change': 0.3, 'a crash and restart': 0.2, 'disputed keys': 0.2 },
+  tags: {
+    'a crash while asking': 0.2,
+    'a budget that ran out': 0.15,
+    'a server proven faulty': 0.15,
+    'another manifest': 0.1,
+  },
   engine: { 'a view change': 0.3, 'a crash and restart': 0.2 },
   replication: { 'a view change': 0.3, 'a crash and restart': 0.3, 'a state from others': 0.1 },
 };
@@ -94,10 +102,27 @@ const epochs = async () => {
   };
 };
 
+const tags = async () => {
+  const whole = await epochs();
+  return {
+    ...whole,
+    draw: drawTagScenario,
+    least: LEAST.tags,
+    facts: (verdict) => ({
+      ...whole.facts(verdict),
+      'a crash while asking': verdict.tags.some(({ crashes }) => crashes > 0),
+      'a budget that ran out': verdict.tags.some(({ asked, got }) =>
+        got.some((count, i) => count > 0 && count < asked[i]),
+      ),
+      'a server proven faulty': verdict.tags.some(({ proven }) => proven.size > 0),
+    }),
+  };
+};
+
 function usage(reason) {
   console.error(`campaign: ${reason}`);
   console.error(
-    'usage: npm run campaign -- [--seeds A..B] [--minutes M] [--engine | --decisions | --replication raft|pbft|linear] [--scenario JSON]',
+    'usage: npm run campaign -- [--seeds A..B] [--minutes M] [--tags | --engine | --decisions | --replication raft|pbft|linear] [--scenario JSON]',
   );
   process.exit(2);
 }
@@ -107,6 +132,7 @@ function readOptions() {
     seeds: { type: 'string', default: '1..20' },
     minutes: { type: 'string', default: 'Infinity' },
     engine: { type: 'boolean', default: false },
+    tags: { type: 'boolean', default: false },
     replication: { type: 'string' },
     decisions: { type: 'boolean', default: false },
     scenario: { type: 'string' },
@@ -127,13 +153,15 @@ function readOptions() {
   if (!(minutes > 0)) usage(`"${values.minutes}" is not a number of minutes`);
   const name = values.replication;
   if (name !== undefined && !Object.hasOwn(ENGINES, name)) usage(`there is no engine "${name}"`);
-  const [campaign = 'epochs', other] = ['engine', 'replication', 'decisions'].filter((each) => values[each]);
+  const [campaign = 'epochs', other] = ['engine', 'replication', 'decisions', 'tags'].filter(
+    (each) => values[each],
+  );
   if (other) usage(`--${campaign} and --${other} are two campaigns`);
   return { first, last, minutes, scenario, campaign, name };
 }
 
 const { first, last, minutes, scenario, campaign, name: engineName } = readOptions();
-const kind = await { engine, replication, decisions, epochs }[campaign](engineName);
+const kind = await { engine, replication, decisions, epochs, tags }[campaign](engineName);
 const flag = campaign === 'epochs' ? '' : ` --${campaign}${engineName ? ` ${engineName}` : ''}`;
 const started = performance.now();
 const counts = {};

@@ -5,6 +5,7 @@ import { listedNames } from '../../data/resolve/names.js';
 import { type ReconcileOutcome, reconcile } from '../../index.js';
 import type { OpeningsMode, StatisticsMode } from '../../protocol/consortium/parameters.js';
 import type { ProofsMode } from '../../protocol/consortium/proof-terms.js';
+import type { GuessingOptions } from '../../sim/run/guessing-options.js';
 import { MAX_QUOTA } from '../../sim/run/run.js';
 import { explainJsonl, jsonText, reconciledCsv, rejectsCsv } from '../files/artifacts.js';
 import { breaksCsv } from '../files/breaks-csv.js';
@@ -45,12 +46,15 @@ import {
   bankName,
   choice,
   compressOption,
+  guessingOption,
   openingsOption,
   proofsOption,
   type ShareLimit,
   shareLimit,
   someOf,
   statisticsOption,
+  tagAllowanceOption,
+  tagBudgetOption,
   whereOption,
   wholeNumber,
 } from '../terminal/options.js';
@@ -58,7 +62,7 @@ import { type Paint, paintFor } from '../terminal/paint.js';
 import { printable } from '../terminal/printable.js';
 import { progressOn } from '../terminal/progress.js';
 
-interface ReconcileFlags extends Selection {
+interface ReconcileFlags extends Selection, GuessingOptions {
   readonly schema: string;
   readonly out: string;
   readonly state?: string;
@@ -108,6 +112,9 @@ export function addReconcile(program: Command): void {
     .addOption(statisticsOption())
     .addOption(openingsOption())
     .addOption(proofsOption())
+    .addOption(guessingOption())
+    .addOption(tagBudgetOption())
+    .addOption(tagAllowanceOption())
     .option(
       '--quota <n>',
       'disputed records that one bank can be made to open (default: 16384)',
@@ -185,6 +192,9 @@ async function run(bankFiles: readonly string[], flags: ReconcileFlags): Promise
       ...(flags.quota === undefined ? {} : { quota: flags.quota }),
       ...(await rehearsedProofs(flags.proofs, progress.show)),
       ...(flags.openings && { openings: flags.openings }),
+      ...(flags.guessing && { guessing: flags.guessing }),
+      ...(flags.tagBudget && { tagBudget: flags.tagBudget }),
+      ...(flags.tagAllowance === undefined ? {} : { tagAllowance: flags.tagAllowance }),
       ...(flags.compress && { compress: true }),
       ...(flags.seed === undefined ? {} : { seed: flags.seed }),
       ...(flags.for === undefined ? {} : { reportOf: flags.for }),

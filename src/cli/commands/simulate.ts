@@ -10,6 +10,7 @@ import type {
 } from '../../protocol/consortium/parameters.js';
 import type { ProofsMode } from '../../protocol/consortium/proof-terms.js';
 import { MAX_LATENCY_MS, NETWORK_PRESETS, type NetworkPreset } from '../../sim/network/presets.js';
+import type { GuessingOptions } from '../../sim/run/guessing-options.js';
 import { MAX_QUOTA } from '../../sim/run/run.js';
 import { jsonText } from '../files/artifacts.js';
 import { breaksCsv } from '../files/breaks-csv.js';
@@ -27,11 +28,14 @@ import {
   choice,
   compressOption,
   decimalNumber,
+  guessingOption,
   names,
   openingsOption,
   PROTOCOLS,
   proofsOption,
   statisticsOption,
+  tagAllowanceOption,
+  tagBudgetOption,
   totalsOption,
   votesOption,
   wholeNumber,
@@ -39,7 +43,7 @@ import {
 import { paintFor } from '../terminal/paint.js';
 import { progressOn } from '../terminal/progress.js';
 
-interface SimulateFlags {
+interface SimulateFlags extends GuessingOptions {
   readonly banks: number;
   readonly faults?: number;
   readonly actualFaults?: number;
@@ -108,6 +112,9 @@ export function addSimulate(program: Command): void {
     .addOption(totalsOption())
     .addOption(openingsOption())
     .addOption(proofsOption())
+    .addOption(guessingOption())
+    .addOption(tagBudgetOption())
+    .addOption(tagAllowanceOption())
     .addOption(votesOption())
     .option(
       '--quota <n>',

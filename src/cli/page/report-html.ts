@@ -11,7 +11,14 @@ import { pageShell, type Section } from './page-shell.js';
 import type { ShownBreak } from './report-breaks.js';
 import { banksFigure, drawn, type Figure, keysFigure, stepsFigure } from './report-figures.js';
 import { costTiles, firstScreen } from './report-first.js';
-import { banksTable, epochsTable, parametersTable, proofsTable, statisticsTable } from './report-tables.js';
+import {
+  banksTable,
+  epochsTable,
+  parametersTable,
+  proofsTable,
+  statisticsTable,
+  tagsTable,
+} from './report-tables.js';
 import { timelineFigure, timelineNote } from './report-timeline.js';
 import { resultSections } from './result-sections.js';
 
@@ -115,6 +122,7 @@ function sectionsOf(page: ReportPage, figures: Figures): Section[] {
       ? { id: 'statistics', title: 'Column statistics', content: html`<p>${report.statisticsWithheld}</p>` }
       : null,
     report.proofs ? { id: 'proofs', title: 'Proofs of statistics', content: proofsTable(report) } : null,
+    report.tags ? { id: 'tags', title: 'Tags and guesses', content: tagsTable(report) } : null,
     { id: 'cost', title: 'What it cost', content: costTiles(report) },
     figures.timeline && {
       id: 'timeline',

@@ -1,6 +1,7 @@
 import type { BankReport, Report } from '../../sim/report/report.js';
 import { differingInWords, skippedInWords } from '../summary/findings.js';
 import { PROOF_STATES, proverInWords, uncheckedInWords } from '../summary/proof-words.js';
+import { tagFacts } from '../summary/tag-words.js';
 import {
   evidenceOf,
   outlierInWords,
@@ -120,4 +121,15 @@ export function proofsTable(report: Report): Html {
     'Their part of its sums',
   ] as const;
   return html`<p>Proofs: ${proverInWords(report)}. Of an unchecked row nobody else can tell more than that it keeps the schema’s bounds.</p>${dataTable(heads, rows, 'What each bank proved', { isLong: rows.length > 12, stacks: true })}`;
+}
+
+/** What tags cost and bound, and who got how many. */
+export function tagsTable(report: Report): Html {
+  const facts = tagFacts(report).map(([name, text]) => html`<li>${name ? `${name}: ` : ''}${text}</li>`);
+  const rows = (report.tags?.perBank ?? []).map(
+    ({ bank, asked, got, leftOut }) =>
+      html`<tr><td><b>${bank}</b></td>${number(asked)}${number(got)}${number(leftOut)}</tr>`,
+  );
+  const heads = ['Bank', ['Tags asked for'], ['Got'], ['Records left out']] as const;
+  return html`<ul>${facts}</ul>${dataTable(heads, rows, 'Tags of each bank', { isLong: rows.length > 12 })}`;
 }

@@ -2,6 +2,7 @@ import type { Report } from '../../sim/report/report.js';
 import { counted, grouped } from '../terminal/amount.js';
 import type { ShareLimit } from '../terminal/options.js';
 import type { Differences } from './differences.js';
+import { untaggedInWords } from './tag-words.js';
 
 /** What a run can be asked to fail on. The first three are states of breaks. */
 export const FAILURES = ['unresolved', 'unvouched', 'divergent', 'skipped', 'empty'] as const;
@@ -18,10 +19,11 @@ export interface Limits {
 /** What of a sound result is beyond the limits, a sentence each; empty when nothing is. */
 export function beyond(
   { maxBreaks, failOn = [] }: Limits,
-  { keys }: Pick<Report, 'keys'>,
+  report: Pick<Report, 'keys' | 'tags'>,
   differences: Differences,
   skippedRows: number,
 ): string[] {
+  const { keys } = report;
   const found: string[] = [];
   if (maxBreaks?.(differences.keys, keys.total))
     found.push(
@@ -31,7 +33,7 @@ export function beyond(
     unresolved: told(differences.unresolved, 'unresolved key'),
     unvouched: told(differences.unvouched, 'unvouched key'),
     divergent: told(differences.divergent, 'divergent key'),
-    skipped: told(skippedRows, 'row left out', 'rows left out'),
+    skipped: told(skippedRows, 'row left out', 'rows left out') ?? untaggedInWords(report),
     empty: differences.rows === 0 ? 'the table is empty' : null,
   };
   for (const failure of FAILURES) {

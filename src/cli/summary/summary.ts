@@ -26,6 +26,7 @@ import {
 } from './findings.js';
 import { nextSteps } from './next-steps.js';
 import { proofFacts } from './proof-words.js';
+import { tagFacts } from './tag-words.js';
 import {
   differenceInWords,
   evidenceOf,
@@ -260,7 +261,7 @@ function factLines(report: Report, paint: Paint): string[] {
   ]);
   facts.push(...statisticsFacts(report.statistics));
   if (report.statisticsWithheld !== null) facts.push(['Statistics', report.statisticsWithheld]);
-  facts.push(...proofFacts(report));
+  facts.push(...proofFacts(report), ...tagFacts(report));
   if (report.resultRoot !== '') {
     if (report.accuracy !== null) facts.push(['Accuracy', accuracyOf(report)]);
     facts.push(['Result', report.resultRoot]);

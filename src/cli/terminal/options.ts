@@ -9,6 +9,7 @@ import {
   VOTE_ROUTES,
 } from '../../protocol/consortium/parameters.js';
 import { PROOFS_MODES } from '../../protocol/consortium/proof-terms.js';
+import { GUESSING_MODES } from '../../protocol/tag-key/terms.js';
 
 /** The choices of `--protocol`. */
 export const PROTOCOLS = ['concordat', 'naive'] as const;
@@ -184,3 +185,23 @@ export const whereOption = (): Option =>
     if (parseCondition(text) === null) throw new InvalidArgumentError(`It is not ${CONDITION_FORM}.`);
     return [...earlier, text];
   });
+
+/** `--guessing`, of a run in one process. */
+export const guessingOption = (): Option =>
+  new Option(
+    '--guessing <mode>',
+    'open; or quorum: no guess of a record can be tested offline (default: open)',
+  ).argParser(oneOf(GUESSING_MODES));
+
+/** `--tag-budget`, of the same. */
+export const tagBudgetOption = (): Option =>
+  new Option(
+    '--tag-budget <n>',
+    'evaluations that each bank grants each in an epoch; a record takes two (default: what changes take, 16 at least)',
+  ).argParser(wholeNumber(1, 2 ** 32 - 1));
+
+/** `--tag-allowance`, of the same. */
+export const tagAllowanceOption = (): Option =>
+  new Option('--tag-allowance <n>', 'more of them, once (default: what the largest book takes)').argParser(
+    wholeNumber(0, 2 ** 32 - 1),
+  );

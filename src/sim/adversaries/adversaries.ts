@@ -30,6 +30,15 @@ import { selectiveSend } from './messages/selective-send.js';
 import { certificateEcho, privateVote, splitVote } from './messages/votes.js';
 import { heavyProof, heavySlices, longSketch, paddedAmendment, straggler } from './messages/weight.js';
 import type { Adversary, AdversaryError } from './strategy/adversary.js';
+import { badServer } from './tags/bad-server.js';
+import { budgetThief } from './tags/budget-thief.js';
+import { falseWitness, oldKey } from './tags/false-tags.js';
+import { bookOfGuesses, greedyGuesser } from './tags/guessers.js';
+
+const OF_TAGS = [greedyGuesser, bookOfGuesses, badServer, budgetThief, oldKey, falseWitness];
+
+/** Names of the strategies that act only where guessing takes a quorum. */
+export const TAG_STRATEGIES: readonly string[] = OF_TAGS.map(({ name }) => name);
 
 /** The built-in strategies by name. */
 export const adversaries: Readonly<Record<string, Adversary>> = Object.freeze(
@@ -93,6 +102,7 @@ export const adversaries: Readonly<Record<string, Adversary>> = Object.freeze(
       forgeProof,
       falseRowCommitment,
       withholdProof,
+      ...OF_TAGS,
     ].map((adversary) => [adversary.name, adversary]),
   ),
 );

@@ -13,6 +13,7 @@ import { Random } from '../network/random.js';
 import { Simulation, type SimulationOptions } from '../nodes/simulation.js';
 import type { EpochRecord } from '../report/epoch-record.js';
 import { methodsOf } from '../report/suite.js';
+import type { TagRecord } from '../report/tags-report.js';
 import { booksOf, Change, idsOf, parametersOf, type Term } from './campaign-change.js';
 import { costOf, overspent } from './campaign-costs.js';
 import { networkOf, startsOf } from './scenarios/campaign-scenario.js';
@@ -36,6 +37,8 @@ export interface Verdict {
   readonly succeeded: boolean;
   /** Whether keys were disputed. */
   readonly disputed: boolean;
+  /** The rounds of tags, where guessing takes a quorum. */
+  readonly tags: readonly TagRecord[];
   /** Strategies that were there, and of these the ones that did something which their bank's core would not have. */
   readonly strategies: ReadonlySet<string>;
   readonly acted: ReadonlySet<string>;
@@ -82,6 +85,7 @@ export class Campaign {
       lost: records.reduce((sum, { lost }) => sum + lost, 0),
       caughtUp: new Set(records.flatMap(({ caughtUp }) => [...caughtUp])).size,
       disputed: sealed.some(({ seal }) => seal.totals.disputed > 0),
+      tags: records.flatMap(({ tags }) => tags ?? []),
       succeeded: this.#succeeded,
       strategies: new Set(scenario.byzantine.flatMap(({ strategies }) => strategies)),
       acted,
@@ -233,7 +237,7 @@ export function strategyOf(
 }
 
 /** The strategy, and `note` is called when it does something. */
-function noted({ records, core, hears, attack, ...rest }: Adversary, note: () => void): Adversary {
+function noted({ records, core, hears, attack, tags, ...rest }: Adversary, note: () => void): Adversary {
   const noteIf = <T>(isNews: boolean, result: T): T => {
     if (isNews) note();
     return result;
@@ -246,6 +250,16 @@ function noted({ records, core, hears, attack, ...rest }: Adversary, note: () =>
         return noteIf(altered !== dataset, altered);
       },
     }),
+    ...(tags && {
+      tags: (outgoing, context) => {
+        const sent = tags(outgoing, {
+          ...context,
+          later: (deltas, action) => noteIf(true, context.later(deltas, action)),
+          pretend: (digest, witness) => noteIf(true, context.pretend(digest, witness)),
+        });
+        return noteIf(!areSame(sent, outgoing), sent);
+      },
+    }),
     ...(core && { core: (context) => noteIf(true, core(context)) }),
     ...(hears && {
       hears: (context) => {
@@ -256,12 +270,14 @@ function noted({ records, core, hears, attack, ...rest }: Adversary, note: () =>
     ...(attack && {
       attack: (outgoing, context) => {
         const sent = attack(outgoing, context);
-        const same = sent.length === outgoing.length && sent.every((send, i) => isSame(send, outgoing[i]!));
-        return noteIf(!same, sent);
+        return noteIf(!areSame(sent, outgoing), sent);
       },
     }),
   };
 }
+
+const areSame = (sent: readonly AdversarialSend[], outgoing: readonly AdversarialSend[]): boolean =>
+  sent.length === outgoing.length && sent.every((send, i) => isSame(send, outgoing[i]!));
 
 const isSame = (a: AdversarialSend, b: AdversarialSend): boolean =>
   a === b || (a.to === b.to && !a.after && equalBytes(a.bytes, b.bytes));

@@ -44,6 +44,9 @@ export function* smallerScenarios(scenario: Scenario): Generator<Scenario> {
   if (scenario.outages) yield without(scenario, 'outages');
   else if (scenario.epochs > 1) yield { ...scenario, epochs: 1 };
   if (scenario.firstLeader !== undefined) yield without(scenario, 'firstLeader');
+  if (scenario.guessing) yield without(scenario, 'guessing');
+  if (scenario.guessing?.crashes?.length)
+    yield { ...scenario, guessing: { ...scenario.guessing, crashes: [] } };
   if (scenario.farLinks) yield without(scenario, 'farLinks');
   if (scenario.compared) yield without(scenario, 'compared');
   for (const [i, each] of byzantine.entries())
@@ -85,7 +88,15 @@ const withoutAt = <T>(list: readonly T[], at: number): T[] => list.filter((_, i)
 /** The scenario without what need not be in it. */
 function without(
   scenario: Scenario,
-  part: 'succession' | 'outages' | 'firstLeader' | 'farLinks' | 'compared' | 'room' | 'sketchSymbols',
+  part:
+    | 'succession'
+    | 'outages'
+    | 'firstLeader'
+    | 'farLinks'
+    | 'compared'
+    | 'room'
+    | 'guessing'
+    | 'sketchSymbols',
 ): Scenario {
   const { [part]: _, ...rest } = scenario;
   return rest;

@@ -16,6 +16,8 @@ export interface TagRecord {
   /** Rounds under this manifest, with this one. */
   readonly rounds: number;
   /** Tags that liars have bought in all of them, for their books or as guesses, as the oracle counts. */
+  readonly bought: number;
+  /** The most that they could have made of the evaluations on the wire. */
   readonly guesses: number;
   /** Servers against which an honest bank has evidence from any of them, and what it proves. */
   readonly proven: ReadonlyMap<number, string>;
@@ -50,7 +52,7 @@ export interface TagsReport {
 export function tagsReport(
   { banks, faults }: Pick<Manifest, 'banks' | 'faults'>,
   { budget, allowance }: GuessingLimits,
-  { asked, got, traffic, guesses, rounds }: TagRecord,
+  { asked, got, traffic, bought, rounds }: TagRecord,
   datasets: readonly Dataset[],
 ): TagsReport {
   return {
@@ -61,7 +63,7 @@ export function tagsReport(
       perEpoch: guessesBought(banks.length, faults, budget),
       soFar: guessesBought(banks.length, faults, allowance + rounds * budget),
     },
-    boughtByLiars: guesses,
+    boughtByLiars: bought,
     ...traffic.total,
     perBank: banks.map(({ id }, i) => ({
       bank: id,

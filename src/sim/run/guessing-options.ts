@@ -17,7 +17,7 @@ export interface GuessingOptions {
 }
 
 /** The largest budget or allowance that a manifest can state. */
-export const MAX_EVALUATIONS = 2 ** 32 - 1;
+const MAX_EVALUATIONS = 2 ** 32 - 1;
 const LEAST_DEFAULT_BUDGET = 16;
 
 /** Evaluations that a book takes after another. */

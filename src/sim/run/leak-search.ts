@@ -2,6 +2,7 @@ import { equalBytes, toHex, utf8 } from '../../crypto/encoding/bytes.js';
 import { encode } from '../../crypto/encoding/encoding.js';
 import type { Dataset, Entry } from '../../data/records/dataset.js';
 import { integerCodec } from '../../data/schema/integer.js';
+import { WITNESS } from '../../data/tags/witnessed.js';
 
 /** Bytes that give something of a record away to whoever finds them. */
 export interface Secret {
@@ -17,10 +18,16 @@ export const LEAST_SECRET = 8;
 
 /**
  * What gives a record away: its canonical bytes; its unsalted digest and that of its key, against which guesses can be
- * tested; and every value of it that is long enough to be told from chance, as text and as canonical bytes.
+ * tested, or its tags and their witnesses;
+ * and every value of it that is long enough to be told from chance, as text and as canonical bytes.
  */
-export function secretsOf({ bytes, keyDigest, digest, values }: Entry): Secret[] {
+export function secretsOf({ bytes, keyDigest, digest, values, witnesses }: Entry): Secret[] {
   const secrets = [secret('record', bytes), secret('key digest', keyDigest), secret('record digest', digest)];
+  if (witnesses)
+    secrets.push(
+      secret('key witness', witnesses.subarray(0, WITNESS)),
+      secret('record witness', witnesses.subarray(WITNESS)),
+    );
   for (const value of values) {
     if (typeof value === 'string') secrets.push(secret('text', utf8(value)));
     if (typeof value !== 'bigint') continue;
@@ -31,11 +38,14 @@ export function secretsOf({ bytes, keyDigest, digest, values }: Entry): Secret[]
 
 const secret = (what: string, bytes: Uint8Array): Secret => ({ name: toHex(bytes), what, bytes });
 
-/** All that gives records of these books away, by name. */
-export function secretsIn(books: Iterable<Pick<Dataset, 'entries'>>): Map<string, Secret> {
+/** All that gives records of these books away, by name; of a tagged book also the plain digests, and what it left out. */
+export function secretsIn(
+  books: Iterable<Pick<Dataset, 'entries'> & Partial<Pick<Dataset, 'tagging'>>>,
+): Map<string, Secret> {
   const secrets = new Map<string, Secret>();
-  for (const { entries } of books)
-    for (const entry of entries) for (const each of secretsOf(entry)) secrets.set(each.name, each);
+  for (const { entries, tagging } of books)
+    for (const entry of [...entries, ...(tagging?.plain.entries ?? [])])
+      for (const each of secretsOf(entry)) secrets.set(each.name, each);
   return secrets;
 }
 

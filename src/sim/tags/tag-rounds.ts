@@ -116,10 +116,11 @@ export class TagRounds {
     });
     this.#watch.judgeLiars();
     const crashes = nodes.reduce((sum, node) => sum + (node?.crashes ?? 0), 0);
-    const [guesses, proven] = [this.#watch.guesses, new Map(this.#proven)];
+    const { guesses, bought } = this.#watch;
+    const proven = new Map(this.#proven);
     return {
       datasets,
-      tags: { asked, got, traffic, crashes, guesses, proven, rounds: epoch - this.options.epoch + 1 },
+      tags: { asked, got, traffic, crashes, guesses, bought, proven, rounds: epoch - this.options.epoch + 1 },
     };
   }
 

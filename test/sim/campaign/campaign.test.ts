@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { loadBls } from '../../../src/crypto/bls/bls-load.js';
 import { defaultSuite } from '../../../src/protocol/statements/default-suite.js';
-import { adversaries } from '../../../src/sim/adversaries/adversaries.js';
+import { adversaries, TAG_STRATEGIES } from '../../../src/sim/adversaries/adversaries.js';
 import { Campaign } from '../../../src/sim/campaign/campaign-run.js';
 import {
   guaranteeOf,
@@ -59,7 +59,7 @@ describe('the scenarios of seeds', () => {
 
   it('have every strategy, mixes, triggers and kinds of fault in them', () => {
     const used = new Set(drawn.flatMap(({ byzantine }) => byzantine.flatMap(({ strategies }) => strategies)));
-    expect([...used].sort()).toEqual(Object.keys(adversaries).sort());
+    expect([...used, ...TAG_STRATEGIES].sort()).toEqual(Object.keys(adversaries).sort());
     expect(
       share(drawn, ({ byzantine }) => byzantine.some(({ strategies }) => strategies.length > 1)),
     ).toBeGreaterThan(0.2);

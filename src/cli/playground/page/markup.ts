@@ -7,7 +7,7 @@ import { BOUNDS, CALM, type Choice, fragmentOf } from '../play/scenario.js';
 type Option = readonly [value: string, label: string, hint?: string];
 
 const STRATEGIES = Object.values(adversaries)
-  .filter(({ description }) => !description?.startsWith('with proofs'))
+  .filter(({ description = '' }) => !/^with (proofs|tags)/.test(description))
   .map(({ name, description = '' }): Option => [name, name, description]);
 
 /** What can be chosen, in the form and by a link. */

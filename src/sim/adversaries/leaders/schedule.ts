@@ -7,6 +7,7 @@ import {
   type Draft,
   draftSalt,
   isThin,
+  leftOutUnder,
   symbolsDigest,
   tableRule,
 } from '../../../protocol/drafts/draft.js';
@@ -46,8 +47,10 @@ export function draftWithoutLeader(draft: Draft, context: AttackContext): Draft 
   const { sketchSymbols } = manifest.parameters;
   const common = commonSketch({ own: ownData(context) } as EpochContext, read);
   const symbols = isThin(manifest, inputs) ? common.symbols(0, sketchSymbols) : new Uint8Array(0);
+  const { leftOut: _, ...kept } = draft.header;
   const header = {
-    ...draft.header,
+    ...kept,
+    ...leftOutUnder(commitments),
     inputs,
     amended: draft.header.amended.filter((bank) => bank !== index),
     commitments: commitmentsDigest(commitments),

@@ -26,7 +26,8 @@ export function drawRecovery(scenario: Scenario, delta: number, random: Random):
   return isLoss ? withLostDisk(scenario, delta, random) : withOutage(scenario, delta, random);
 }
 
-function drawSuccession({ banks, byzantine }: Scenario, random: Random): SuccessionPlan {
+/** Who joins, leaves, changes keys, and hears of it late. */
+export function drawSuccession({ banks, byzantine }: Scenario, random: Random): SuccessionPlan {
   const joining = random.int(3);
   const places = random.shuffle([...Array(banks).keys()]);
   const honest = random.shuffle(honestOf(banks, byzantine));

@@ -1,7 +1,7 @@
 import { STATISTICS_MODES } from '../../../protocol/consortium/parameters.js';
 import { PROOF_PARAMETERS } from '../../../protocol/consortium/proof-terms.js';
 import { maxFaults } from '../../../protocol/consortium/quorum.js';
-import { adversaries } from '../../adversaries/adversaries.js';
+import { adversaries, TAG_STRATEGIES } from '../../adversaries/adversaries.js';
 import type { Trigger } from '../../adversaries/strategy/triggers.js';
 import { farNetwork } from '../../network/far-links.js';
 import type { Instability, NetworkModel, Partition } from '../../network/network.js';
@@ -42,9 +42,12 @@ const PROVING = ['forge-proof', 'false-row-commitment', 'withhold-proof'];
 const LOSSES_IN_DELTA = 3;
 
 /** The scenario of a seed: size, liars, network, crashes, books and parameters are all drawn from it. */
-export function drawScenario(seed: number): Scenario {
+export const drawScenario = (seed: number): Scenario => drawAmong(SIZES, seed);
+
+/** The same, with one of these numbers of banks. */
+export function drawAmong(sizes: readonly number[], seed: number): Scenario {
   const random = new Random(seed).fork('scenario');
-  const banks = random.pick(SIZES);
+  const banks = random.pick(sizes);
   const faults = random.chance(0.9) ? maxFaults(banks) : random.int(maxFaults(banks) + 1);
   const latencyMs = random.pick([5, 20, 50]);
   // A third runs within Δ, where inclusion and termination in time are promised as well.
@@ -127,7 +130,11 @@ function drawByzantine(banks: number, faults: number, delta: number, random: Ran
     .map((bank) => {
       const several = random.chance(0.3) ? 2 + random.int(2) : 1;
       const strategies = random
-        .shuffle(Object.keys(adversaries).filter((name) => !PROVING.includes(name)))
+        .shuffle(
+          Object.keys(adversaries).filter(
+            (name) => !PROVING.includes(name) && !TAG_STRATEGIES.includes(name),
+          ),
+        )
         .slice(0, several);
       const ordered = [
         ...strategies.filter((name) => !NOISY.has(name)),

@@ -3,7 +3,7 @@ import { decode } from '../../../crypto/encoding/encoding.js';
 import { unlessRefused } from '../../../crypto/encoding/error.js';
 import { hash } from '../../../crypto/hashes/hash.js';
 import { lagrange } from '../../../crypto/oprf/interpolation.js';
-import { decodeScalar, ORDER, type Ristretto, unpack } from '../../../crypto/oprf/ristretto.js';
+import { decodeScalar, ORDER, type Ristretto } from '../../../crypto/oprf/ristretto.js';
 import { hashToGroup, tagOf, witnessOf } from '../../../crypto/oprf/voprf.js';
 import type { Dataset, Entry } from '../../../data/records/dataset.js';
 import { keyDigest, recordDigest } from '../../../data/records/record.js';
@@ -30,13 +30,14 @@ class Tally {
   readonly batches = new Map<string, number>();
   readonly #epochs = new Map<number, number>();
 
-  add(epoch: number, blinded: Uint8Array, count: number): void {
+  add(epoch: number, blinded: Uint8Array, count: number): number {
     const batch = toHex(hash('simulation', blinded));
     const known = this.batches.get(batch) ?? 0;
-    if (count <= known) return;
+    if (count <= known) return 0;
     this.batches.set(batch, count);
     this.#epochs.set(epoch, (this.#epochs.get(epoch) ?? 0) + count - known);
     this.total += count - known;
+    return count - known;
   }
 
   /** What no epoch's budget covers. */
@@ -70,8 +71,8 @@ export class TagWatch {
   /** Requests that honest banks sent. */
   readonly #genuine = new Set<string>();
   readonly #lost = new Set<number>();
-  /** By element, the honest servers that evaluated it for a liar. */
-  readonly #evaluators = new Map<string, Set<number>>();
+  /** By honest server, its evaluations for liars under this manifest. */
+  readonly #forLiars = new Map<number, number>();
   /** Digests whose true witnesses liars have made. */
   readonly #confirmed = new Set<string>();
   /** By honest bank in this round: how many tags it wants and must get, and what it has asked for. */
@@ -103,12 +104,21 @@ export class TagWatch {
         alarm('guessing', `${id} has left with a share of the key`);
   }
 
-  /** Under this manifest: elements that enough honest servers evaluated for the liars, or witnesses that these have, if more. */
+  /** The most guesses that the evaluations for liars can have tested, however they were blinded: no server serves twice for one. */
   get guesses(): number {
     const { manifest, honest } = this.facts;
-    const needed = 2 * manifest.faults + 1 - (manifest.size - honest.length);
-    const evaluated = [...this.#evaluators.values()].filter(({ size }) => size >= needed);
-    return Math.max(evaluated.length, this.#confirmed.size);
+    const needed = Math.max(1, 2 * manifest.faults + 1 - (manifest.size - honest.length));
+    const counts = [...this.#forLiars.values()];
+    const isEnough = (guesses: number) =>
+      counts.reduce((sum, count) => sum + Math.min(count, guesses), 0) >= needed * guesses;
+    let most = 0;
+    while (isEnough(most + 1)) most++;
+    return most;
+  }
+
+  /** The true tags that liars have made of them. */
+  get bought(): number {
+    return this.#confirmed.size;
   }
 
   /** Banks begin to ask. @param wanted by bank, the digests that it lacks, joined; null for one that is down */
@@ -212,8 +222,9 @@ export class TagWatch {
     const { size, faults } = this.facts.manifest;
     const credit = this.#terms.allowance + this.#rounds * this.#terms.budget;
     const most = Math.floor((faults * (size - faults) * credit) / (faults + 1));
-    if (this.guesses > most)
-      this.alarm('guessing', `liars have tested ${this.guesses} guesses, where ${most} is the bound`);
+    const guesses = Math.max(this.guesses, this.bought);
+    if (guesses > most)
+      this.alarm('guessing', `liars can test ${guesses} guesses, where ${most} is the bound`);
   }
 
   #onAnswer(server: number, client: number, count: number): void {
@@ -231,10 +242,9 @@ export class TagWatch {
     if (request.version !== version) wrong('what was asked under another key');
     if (Math.abs(request.epoch - epoch) > 1) wrong('what was asked in another epoch');
     const { granted } = this.#between(server, client);
-    granted.add(epoch, request.blinded, count);
+    const fresh = granted.add(epoch, request.blinded, count);
     if (granted.beyond(budget) > allowance) wrong('more than budget and allowance');
-    for (const element of isHonest ? [] : unpack(request.blinded, 'blinded').slice(0, count).map(toHex))
-      this.#evaluators.set(element, (this.#evaluators.get(element) ?? new Set<number>()).add(server));
+    if (!isHonest) this.#forLiars.set(server, (this.#forLiars.get(server) ?? 0) + fresh);
   }
 
   #witness(digest: Uint8Array): Uint8Array {

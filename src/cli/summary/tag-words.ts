@@ -1,0 +1,37 @@
+import type { Report } from '../../sim/report/report.js';
+import { byteSize, counted, grouped } from '../terminal/amount.js';
+
+/** What tags cost and what they bound, as labelled lines; none where guessing is open. */
+export function tagFacts({ tags, bytes, faults }: Report): [string, string][] {
+  if (!tags) return [];
+  const { threshold, budget, allowance, bound, boughtByLiars, perBank } = tags;
+  const sum = (figure: 'asked' | 'got') => grouped(perBank.reduce((total, each) => total + each[figure], 0));
+  const bought = boughtByLiars > 0 ? `; liars bought ${counted(boughtByLiars, 'tag')}` : '';
+  const facts: [string, string][] = [
+    ['Tags', `${sum('asked')} asked for and ${sum('got')} got, each from ${counted(threshold, 'bank')}`],
+    [
+      '',
+      `${byteSize(tags.bytes)} in ${counted(tags.messages, 'message')} ahead of the epoch, beside its own ${byteSize(bytes.total)}`,
+    ],
+    [
+      'Budget',
+      `${counted(budget, 'evaluation')} an epoch and ${grouped(allowance)} once, from each bank for each`,
+    ],
+    [
+      'Guesses',
+      faults === 0
+        ? 'no bound: where no lying bank is tolerated, every bank has the whole key'
+        : `${counted(faults, 'lying bank')} can test ${grouped(bound.perEpoch)} an epoch, ${grouped(bound.soFar)} in all so far${bought}`,
+    ],
+  ];
+  const short = perBank.flatMap(({ bank, leftOut }) =>
+    leftOut > 0 ? [`${counted(leftOut, 'record')} of ${bank}`] : [],
+  );
+  return short.length === 0 ? facts : [...facts, ['Left out', `for want of tags: ${short.join(', ')}`]];
+}
+
+/** The records that banks left out for want of tags, in words; null for none. */
+export function untaggedInWords({ tags }: Pick<Report, 'tags'>): string | null {
+  const records = tags?.perBank.reduce((sum, { leftOut }) => sum + leftOut, 0);
+  return records ? `${counted(records, 'record')} without tags` : null;
+}
