@@ -36,7 +36,9 @@ const now = await load(resolve(import.meta.dirname, '..'));
 const then = before && (await load(resolve(before)));
 if (then) Object.assign(then.strategies, await strategiesBefore(resolve(before)));
 
-const names = only ? only.split(',') : Object.keys(now.strategies);
+const names = only
+  ? only.split(',')
+  : Object.keys(now.strategies).filter((name) => !now.strategies[name].description?.startsWith('with tags'));
 const columns = then ? ['follows, before', 'after', 'leads, before', 'after'] : ['follows', 'leads'];
 console.log(`| strategy | ${columns.join(' | ')} | views | time | kept of the liar, bytes |`);
 console.log(`|---|${columns.map(() => '---|').join('')}---|---|---|`);

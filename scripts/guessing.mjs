@@ -1,41 +1,24 @@
 // What each party recovers of a book whose records can be guessed: the table of docs/privacy.md.
 //
-//   npm run build && node scripts/guessing.mjs [--dist FOLDER]
+//   npm run build && node scripts/guessing.mjs
 //
 // Seven banks, two of which may lie, hold accounts with balances. Everybody has a list of all accounts and balances that there
-// may be, and tests each pair against what it sees. Counted are records that one honest bank alone holds. With --dist it
-// runs on another build of the sources, such as an earlier commit's.
-import { existsSync } from 'node:fs';
-import { join, resolve } from 'node:path';
-import { pathToFileURL } from 'node:url';
-import { parseArgs } from 'node:util';
-
-const { dist } = parseArgs({ options: { dist: { type: 'string' } } }).values;
-const folder = resolve(dist ?? join(import.meta.dirname, '../dist'));
-/** Earlier commits have fewer folders. */
-const fileOf = (path) => {
-  const [layer, ...rest] = path.split('/');
-  const places = [path, `${layer}/${rest.at(-1)}`, `${layer}/adversaries/${rest.at(-1)}`];
-  return places.map((place) => join(folder, `${place}.js`)).find((file) => existsSync(file));
-};
-const load = async (...paths) =>
-  Object.assign({}, ...(await Promise.all(paths.map((path) => import(pathToFileURL(fileOf(path)).href)))));
-const library = await load(
-  'crypto/bls/bls-load',
-  'crypto/encoding/bytes',
-  'crypto/encoding/encoding',
-  'crypto/merkle/merkle',
-  'data/index',
-  'protocol/drafts/attestations',
-  'protocol/statements/default-suite',
-  'protocol/drafts/draft',
-  'protocol/wire/message-codec',
-  'sim/index',
-  'sim/adversaries/strategy/forged-ballot',
-  'sim/adversaries/strategy/lying-draft',
-  'sim/adversaries/strategy/redealing',
-);
-const { Dataset, SketchDecoder, toHex } = library;
+// may be, and tests each pair against what it sees: where guessing is open, where it takes a quorum, and there once more with
+// 2f + 1 shares, which shows that the search would find what there is. Counted are records that one honest bank alone holds.
+// Exits 1 if anybody recovers what it has not paid for, or a search that has to succeed does not.
+import { loadBls } from '../dist/crypto/bls/bls-load.js';
+import { toHex } from '../dist/crypto/encoding/bytes.js';
+import { entriesRoot } from '../dist/data/records/records-root.js';
+import { Dataset, defineSchema } from '../dist/index.js';
+import { genesisChain } from '../dist/protocol/consortium/chain.js';
+import { draftSalt, saltedRoot } from '../dist/protocol/drafts/draft.js';
+import { defaultSuite } from '../dist/protocol/statements/default-suite.js';
+import { guessesBought } from '../dist/protocol/tag-key/terms.js';
+import { tagCost } from '../dist/protocol/tags/messages.js';
+import { guessing } from '../dist/sim/adversaries/tags/guessers.js';
+import { adversaries, createConsortium, networkPreset, Random, Simulation } from '../dist/sim/index.js';
+import { messageReader } from '../dist/sim/network/message-reader.js';
+import { GuessSearch } from '../dist/sim/run/guess-search.js';
 
 const BANKS = 7;
 const FAULTS = 2;
@@ -43,7 +26,7 @@ const FAULTS = 2;
 const [COMMON, DISPUTED, PRIVATE] = [150, 40, 20];
 const BALANCES = 50;
 const ACCOUNTS = COMMON + DISPUTED + BANKS * PRIVATE;
-const schema = library.defineSchema({
+const schema = defineSchema({
   name: 'accounts',
   version: 1,
   absence: 'abstain',
@@ -73,36 +56,28 @@ const candidates = Array.from({ length: BALANCES }, (_, balance) =>
   datasetOf(Array.from({ length: ACCOUNTS }, (__, account) => [account, balance])),
 ).flatMap(({ entries }) => entries);
 
-const suite = library.defaultSuite(await library.loadBls());
+const search = new GuessSearch(candidates);
+const suite = defaultSuite(await loadBls());
+const network = networkPreset('synchronous', { banks: BANKS });
+const ALL = [...books.keys()];
+const QUORUM = ALL.slice(0, 2 * FAULTS + 1);
+/** The allowance is what a book takes; with the budget a bank can claim every account there may be. */
+const LIMITS = { allowance: tagCost(2 * books[0].size), budget: 250 };
 
-/** Runs an epoch; `liars` by bank. Gives all that was sent, and what the banks reported. */
-function run(liars = {}) {
-  const codec = library.messageCodec(BANKS);
-  const [sent, reported] = [[], []];
-  const simulation = new library.Simulation({
-    schema,
-    banks: books.map((dataset, i) => ({ id: `bank-${i}`, dataset })),
-    faults: FAULTS,
-    adversaries: new Map(Object.entries(liars).map(([bank, liar]) => [Number(bank), liar])),
-    network: library.networkPreset('synchronous', { banks: BANKS }),
-    suite,
-    seed: 1,
-    parameters: { statistics: 'none' },
-    onSend: (from, to, bytes) => sent.push({ from, to, message: library.decode(codec, bytes) }),
-    onOutput: (bank, output) => reported.push({ bank, output }),
+/** Runs an epoch; `liars` by bank. Honest banks that have their tags from a run `before` do not buy them again. */
+function run(consortium, liars = [], before = null) {
+  const [sent, adversaries] = [[], new Map(liars)];
+  const simulation = new Simulation({
+    ...{ schema, faults: FAULTS, adversaries, network, suite, consortium, seed: 1 },
+    banks: books.map((book, i) => ({
+      id: `bank-${i}`,
+      dataset: before && !adversaries.has(i) ? before.record.datasets[i] : book,
+    })),
+    onSend: (from, to, bytes) => sent.push({ from, to, bytes }),
   });
-  const context = { manifest: simulation.consortium.manifest, suite, bank: { chain: simulation.chainOf(0) } };
   const record = simulation.runEpoch();
-  if (!record.complete) throw new Error('the epoch did not end');
-  const { seal } = record.sealed.find((sealed, bank) => sealed && !liars[bank]);
-  return {
-    context,
-    sent,
-    reported,
-    seal,
-    leader: seal.header.schedule[0],
-    liars: Object.keys(liars).map(Number),
-  };
+  if (simulation.oracle.violations.length > 0) throw new Error(simulation.oracle.violations[0]);
+  return { consortium, suite, record, sent, liars: [...adversaries.keys()] };
 }
 
 /** Digests of records that one bank alone holds, none of these. */
@@ -115,119 +90,53 @@ function secretsOf(others) {
   );
 }
 
-/** What these banks recover together: of how many records, how many in all, and how many of them they were given in clear. */
-function recovered({ context, sent, reported, liars }, watching) {
-  const [found, clear] = [new Set(), new Set()];
-  const drafts = sent.filter(({ to, message }) => message.type === 'draft' && watching.includes(to));
-  const own = sent.filter(({ from, message }) => message.type === 'draft' && watching.includes(from));
-  for (const { from, message } of [...drafts, ...own]) {
-    const read = library.readAs(context, message.draft);
-    if (!read) continue;
-    const key = new library.SketchKey(read.opened.key);
-    const seen = new Set(
-      read.table.rows.flatMap(({ id, digests }) =>
-        digests.flatMap((digest) => (digest ? [toHex(id) + toHex(digest)] : [])),
-      ),
-    );
-    if (watching.includes(from)) {
-      // A leader has their sketches beside it.
-      const items = library.SketchItems.fromRecords(key, books[from].entries);
-      const parts = sent.filter(
-        ({ to, message: { type } }) => to === from && /^(commitment|sketch)$/.test(type),
-      );
-      for (const bank of books.keys()) {
-        const decoder = new SketchDecoder(new library.Sketch(items));
-        for (const { from: sender, message: part } of parts)
-          if (sender === bank) decoder.add((part.sketch ?? part).symbols);
-        for (const item of decoder.remoteOnly) seen.add(toHex(item));
-      }
-    }
-    for (const { keyDigest, digest } of candidates)
-      if (seen.has(toHex(key.item(keyDigest, digest)))) found.add(toHex(digest));
-  }
-  for (const { bank, output } of reported)
-    if (output.type === 'reconcile' && watching.includes(bank))
-      for (const entries of output.request.versions.values())
-        for (const entry of entries) if (entry) clear.add(toHex(entry.digest));
-  const secrets = [...secretsOf([...watching, ...liars])];
-  const given = secrets.filter((digest) => clear.has(digest)).length;
-  const all = secrets.filter((digest) => clear.has(digest) || found.has(digest)).length;
-  return [`${all} of ${secrets.length}`, given];
-}
-
-/** How many common records an outsider finds by seal and manifest, who knows all others but the one it looks for. */
-function recoveredOutside({ seal }, tries = 20) {
-  const common = datasetOf(rowsOf(0).filter(([account]) => account < COMMON)).entries;
-  const leaves = common.map(({ digest }) => library.leafHash(digest));
-  let found = 0;
-  for (let i = 0; i < tries; i++) {
-    const place = Math.floor((i * common.length) / tries);
-    const guesses = candidates.filter(({ keyDigest }) => toHex(keyDigest) === toHex(common[place].keyDigest));
-    const hits = guesses.filter(({ digest }) => {
-      const root = library.root(leaves.with(place, library.leafHash(digest)));
-      return toHex(root) === toHex(seal.header.commonRoot);
-    });
-    if (hits.length === 1) found++;
-  }
-  return [`${found} of ${tries}`, 0];
-}
-
-/** A leader that lists made-up versions of all keys that it was shown, under its own name and its accomplice's. */
-function greedy() {
-  const forged = new Map();
-  const attack = (outgoing, context) => {
-    const { index, accomplices, manifest, heard, input, bank, random, encode, decode } = context;
-    const others = [...manifest.banks.keys()].filter((to) => to !== index);
-    const say = (message) => others.map((to) => ({ to, bytes: encode(message) }));
-    if (heard?.type === 'draft' && accomplices.includes(input.from))
-      return [{ to: input.from, bytes: encode(library.blindVote(heard.draft, context)) }];
-    if (heard?.type === 'commitment') {
-      const sketches = context.memory.get('seen') ?? new Map();
-      context.memory.set('seen', sketches.set(input.from, heard.sketch.symbols));
-    }
-    const drafted = outgoing.map(({ bytes }) => decode(bytes)).find(({ type }) => type === 'draft');
-    if (drafted && !forged.has(index)) {
-      const { draft } = drafted;
-      const { inputs } = draft.header;
-      const read = library.readAs(context, draft);
-      const own = library.ownData(context).keyed(read.opened.key);
-      const versions = [...context.memory.get('seen')].map(([sender, symbols]) => {
-        const decoder = new SketchDecoder(own.sketch);
-        decoder.add(symbols);
-        return [sender, new Map(decoder.remoteOnly.map((i) => [toHex(i.subarray(0, 8)), i.subarray(8)]))];
-      });
-      const seen = new Map(versions);
-      const holdings = read.table.rows.map(({ id, column }) => {
-        const name = toHex(id);
-        const held = inputs.map((input, i) =>
-          column[i] === 0 ? null : (seen.get(input)?.get(name) ?? own.find(name)?.version),
-        );
-        const claims = (i) => accomplices.includes(inputs[i]) && held[i] === null;
-        return [id, held.map((digest, i) => (claims(i) ? random.bytes(16) : digest))];
-      });
-      const rule = library.tableRule?.(manifest, bank.chain, draft.header) ?? library.classRule(manifest);
-      const table = library.buildConflictTable(inputs.length, holdings, rule);
-      const lie = library.withTable(draft, table, rule);
-      const tally = new library.AttestationTally(manifest, suite, lie.header);
-      forged.set(index, { view: lie.header.slot.view, header: lie.header, tally });
-      tally.add(index, library.blindVote(lie, context));
-      return say(library.signedDraft(lie, context));
-    }
-    const ballot = forged.get(index);
-    if (!ballot) return outgoing;
-    const answer =
-      heard?.type === 'vote' && heard.slot.view === ballot.view
-        ? library.ballotOn(ballot, input.from, heard, context)
-        : null;
-    const ofCore = /^(draft|forward|certificate|slices|proposal|notice)$/;
-    const kept = outgoing.filter(({ bytes }) => !ofCore.test(decode(bytes).type));
-    return [...kept, ...(answer ? say(answer) : [])];
+/** Of how many records a party recovers how many: in all, in clear, by a guess that it bought, and if it had the key. */
+function recovered(epoch, guesser) {
+  const secrets = [...secretsOf([...guesser.banks, ...epoch.liars])];
+  const among = ({ clear, found }) => secrets.filter((digest) => clear.has(digest) || found.has(digest));
+  const got = search.recover(epoch, guesser);
+  const guessed = among(got).filter((digest) => !got.clear.has(digest));
+  return {
+    of: secrets.length,
+    all: among(got).length,
+    clear: among(got).length - guessed.length,
+    paid: guessed.filter((digest) => guesser.bought?.has(digest)).length,
+    tags: guesser.banks.some((bank) => epoch.liars.includes(bank)) ? epoch.record.tags?.bought : null,
+    withKey: epoch.record.tags && among(search.recover(epoch, { ...guesser, shares: QUORUM })).length,
   };
-  return library.defineAdversary({ name: 'greedy', attack });
+}
+
+/** The same of common records and an outsider with the seal, who knows all but the one it looks for, with their tags. */
+function recoveredOutside({ consortium, record }, salt, tries = 20) {
+  const { common } = record.requests[0];
+  const { commonRoot } = record.sealed[0].seal.header;
+  const fits = (root) => [root, saltedRoot(salt, root)].map(toHex).includes(toHex(commonRoot));
+  const count = (holders) =>
+    common.slice(0, tries).filter(({ values: [account] }, place) =>
+      candidates
+        .filter(({ values }) => values[0] === account)
+        .flatMap((guess) => search.offline(consortium, holders).map((naming) => naming(guess)))
+        .some((named) => fits(entriesRoot(common.with(place, named)))),
+    ).length;
+  return { of: tries, all: count([]), clear: 0, paid: 0, withKey: record.tags && count(QUORUM) };
+}
+
+/** Guessers that buy the tags of these banks' books, and then all balances of one account after another, the disputed first. */
+function buyers(banks, strategy) {
+  const bought = new Map();
+  const wanted = candidates
+    .filter(({ values }) => values[0] >= COMMON)
+    .sort((a, b) => Number(a.values[0] - b.values[0]));
+  const entries = [...banks.flatMap((bank) => books[bank].entries), ...wanted];
+  const tags = guessing({
+    guesses: () => entries.flatMap(({ keyDigest, digest }) => [keyDigest, digest]),
+    onBought: (digest, witness) => bought.set(toHex(digest), witness),
+  });
+  return { banks, bought, liars: banks.map((bank) => [bank, { ...strategy, tags }]) };
 }
 
 /** A liar that commits to a made-up balance of every account that there may be. */
-const knowsAll = library.defineAdversary({
+const knowsAll = {
   name: 'knows-all',
   records: (dataset, { index }) => {
     const held = new Set(dataset.entries.map(({ values }) => Number(values[0])));
@@ -235,32 +144,66 @@ const knowsAll = library.defineAdversary({
     const rows = dataset.entries.map(({ values }) => values.map(Number));
     return datasetOf([...rows, ...made.map((account) => [account, BALANCES + index])]);
   },
-});
+};
 
-const honest = run();
-const { leader } = honest;
-const followers = [...books.keys()].filter((bank) => bank !== leader);
-const [first, second] = followers;
-const strategy = greedy();
-const underGreedy = run({ [leader]: strategy, [first]: strategy });
-const drafted = new Set(
-  underGreedy.sent.flatMap(({ from, message }) => (message.type === 'draft' ? [from] : [])),
+/** Every party's figures under these limits, or none. */
+function parties(limits) {
+  const consortium = createConsortium({
+    ...{
+      name: 'guessing',
+      ids: ALL.map((i) => `bank-${i}`),
+      faults: FAULTS,
+      schema,
+      suite,
+      random: new Random(1),
+    },
+    parameters: { statistics: 'none', delta: network.deltaMs, sketchSymbols: 512 },
+    guessing: limits,
+  });
+  // Those who lead last: they see no sketches.
+  const { schedule } = genesisChain(consortium.manifest);
+  const [leader, first, second] = [schedule[0], schedule.at(-1), schedule.at(-2)];
+  const honest = run(consortium);
+  const curious = buyers([leader], { name: 'curious' });
+  const greedy = buyers([leader, first], adversaries.claimant);
+  const underGreedy = run(consortium, greedy.liars, honest);
+  const claiming = run(
+    consortium,
+    [first, second].map((bank) => [bank, knowsAll]),
+    honest,
+  );
+  const open = messageReader(BANKS)(honest.sent.find(({ from }) => from === leader).bytes);
+  return Object.entries({
+    'a curious leader that follows the protocol': recovered(honest, { banks: [leader] }),
+    'a leader that spends its budget on guesses': recovered(run(consortium, curious.liars, honest), curious),
+    'f banks that do, lead, and claim keys that they are shown': recovered(underGreedy, greedy),
+    'another bank in that epoch, which does not lead': recovered(underGreedy, { banks: [second] }),
+    'a bank that follows the protocol, where all do': recovered(honest, { banks: [first] }),
+    'f banks that claim every key there may be': recovered(claiming, { banks: [first, second] }),
+    'a keeper of all messages, who is no bank': recovered(honest, { banks: [], reads: ALL }),
+    'an outsider with seal and manifest, who knows all common records but one': {
+      ...recoveredOutside(honest, draftSalt(open.proof)),
+      lacksSalt: true,
+    },
+    'the same, told the salt of the draft': recoveredOutside(honest, draftSalt(open.saltProof)),
+  });
+}
+
+const [open, quorum] = [parties(undefined), parties(LIMITS)];
+console.log(
+  '| who | of | `open` | in clear | `quorum` | in clear | by bought guesses | beyond these | tags bought | with 2f + 1 shares |',
 );
-/** Whoever led after them has seen sketches itself. */
-const beside = followers.find((bank) => bank !== first && !drafted.has(bank));
-const rows = [
-  ['a curious leader that follows the protocol', recovered(honest, [leader])],
-  [
-    'a greedy leader and an accomplice, who claim every key that they are shown',
-    recovered(underGreedy, [leader, first]),
-  ],
-  ['another bank in that epoch, which does not lead', recovered(underGreedy, [beside])],
-  ['a bank that follows the protocol, where all do', recovered(honest, [first])],
-  [
-    'f banks that claim every key there may be',
-    recovered(run({ [first]: knowsAll, [second]: knowsAll }), [first, second]),
-  ],
-  ['an outsider with seal and manifest, who knows all common records but one', recoveredOutside(honest)],
-];
-console.log('| who | recovers | in clear |\n|---|---|---|');
-for (const cells of rows) console.log(`| ${cells.flat().join(' | ')} |`);
+console.log(`${'|---'.repeat(10)}|`);
+for (const [i, [who, { of, all, clear, paid, tags, withKey, lacksSalt }]] of quorum.entries()) {
+  const [before, beyond] = [open[i][1], all - clear - paid];
+  console.log(
+    `| ${[who, of, before.all, before.clear, all, clear, paid, beyond, tags ?? '', withKey].join(' | ')} |`,
+  );
+  const guessesWell = before.all > before.clear;
+  if (beyond > 0 || (before.all === 0) !== Boolean(lacksSalt) || (guessesWell && withKey <= all))
+    process.exitCode = 1;
+}
+const { budget, allowance } = LIMITS;
+console.log(
+  `\nBudget ${budget}, allowance ${allowance}: f banks buy at most ${guessesBought(BANKS, FAULTS, budget + allowance)} tags.`,
+);

@@ -8,6 +8,7 @@ import { decisions } from './mistakes/decisions.mjs';
 import { disclosure } from './mistakes/disclosure.mjs';
 import { drafts } from './mistakes/drafts.mjs';
 import { evidence } from './mistakes/evidence.mjs';
+import { guessing } from './mistakes/guessing.mjs';
 import { inclusion } from './mistakes/inclusion.mjs';
 import { linear } from './mistakes/linear.mjs';
 import { overrides } from './mistakes/overrides.mjs';
@@ -51,6 +52,7 @@ export const mistakes = [
   ...overrides,
   ...decisions,
   ...proofs,
+  ...guessing,
   ...asking,
   ...linear,
   ...pbft,

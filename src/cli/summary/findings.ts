@@ -8,7 +8,7 @@ import { excessInWords } from './verdict.js';
 
 /** What a run is judged by. */
 export interface Judged
-  extends Pick<Report, 'agreement' | 'violations' | 'faults' | 'keys' | 'tooDifferent'> {
+  extends Pick<Report, 'agreement' | 'violations' | 'faults' | 'keys' | 'tooDifferent' | 'tags'> {
   readonly perBank: readonly Pick<BankReport, 'id' | 'state' | 'adversary'>[];
 }
 

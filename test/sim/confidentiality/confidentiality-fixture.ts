@@ -65,6 +65,10 @@ export function transcriptOf(
   let afterCommit = false;
   const { simulation, record, outputs } = run(books, {
     ...setup,
+    guessing: setup.guessing && {
+      ...setup.guessing,
+      onSend: (from, to, bytes) => sent.push({ from, to, bytes, message: null, afterCommit }),
+    },
     onSend: (from, to, bytes) => sent.push({ from, to, bytes, message: read(bytes), afterCommit }),
     onOutput: (_, output) => {
       if (output.type === 'agreed') afterCommit = true;

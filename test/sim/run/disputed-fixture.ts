@@ -10,6 +10,7 @@ import type { Adversary } from '../../../src/sim/adversaries/strategy/adversary.
 import type { NetworkModel } from '../../../src/sim/network/network.js';
 import { networkPreset } from '../../../src/sim/network/presets.js';
 import type { EpochRecord } from '../../../src/sim/report/epoch-record.js';
+import type { SimulatedGuessing } from '../../../src/sim/tags/tag-options.js';
 import { loadRememberingBls, Simulation } from '../remembered.js';
 
 export const suite = defaultSuite(await loadRememberingBls());
@@ -64,6 +65,7 @@ export interface Setup {
   readonly parameters?: Partial<Parameters>;
   readonly network?: NetworkModel;
   readonly patience?: number;
+  readonly guessing?: SimulatedGuessing | undefined;
   readonly onSend?: (from: number, to: number, bytes: Uint8Array) => void;
   readonly onOutput?: (bank: number, output: Output) => void;
 }
@@ -86,6 +88,7 @@ export function simulationOf(books: readonly Dataset[], setup: Setup = {}): Inst
     suite,
     seed,
     parameters: { disclosureQuota: 1 << 14, ...parameters },
+    guessing: setup.guessing,
     ...(setup.patience && { patience: setup.patience }),
     ...(onSend && { onSend }),
     ...(onOutput && { onOutput }),

@@ -52,6 +52,13 @@ interface Dealings {
   readonly granted: Tally;
 }
 
+/** What the shares of these banks make: the key, if they are enough. */
+export const keyOfShares = (shares: readonly Uint8Array[], holders: readonly number[]): bigint =>
+  lagrange(holders).reduce(
+    (sum, weight, i) => (sum + weight * decodeScalar(shares[holders[i]!]!)) % ORDER,
+    0n,
+  );
+
 /** Bytes of an element. */
 const ELEMENT = 32;
 
@@ -86,11 +93,7 @@ export class TagWatch {
     before?: TagWatch,
   ) {
     const { manifest, shares, group } = facts;
-    const keyOf = (count: number): bigint =>
-      lagrange([...Array(count).keys()]).reduce(
-        (sum, weight, i) => (sum + weight * decodeScalar(shares[i]!)) % ORDER,
-        0n,
-      );
+    const keyOf = (count: number): bigint => keyOfShares(shares, [...Array(count).keys()]);
     this.#terms = manifest.guessing!;
     this.#key = keyOf(manifest.size);
     const isKept = before && before.#key === this.#key;

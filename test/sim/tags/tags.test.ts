@@ -1,0 +1,350 @@
+import { describe, expect, it } from 'vitest';
+import { tagsTable } from '../../../src/cli/page/report-tables.js';
+import type { Differences } from '../../../src/cli/summary/differences.js';
+import { NO_FINDINGS, verdictOf } from '../../../src/cli/summary/findings.js';
+import { beyond } from '../../../src/cli/summary/limits.js';
+import { concatBytes, toHex } from '../../../src/crypto/encoding/bytes.js';
+import { builtInRistretto } from '../../../src/crypto/oprf/ristretto-load.js';
+import { Dataset } from '../../../src/data/records/dataset.js';
+import { guessesBought } from '../../../src/protocol/tag-key/terms.js';
+import type { TagBody } from '../../../src/protocol/tags/messages.js';
+import { serving } from '../../../src/sim/adversaries/tags/bad-server.js';
+import { guessing } from '../../../src/sim/adversaries/tags/guessers.js';
+import { keysFrom } from '../../../src/sim/books/consortium.js';
+import { Campaign } from '../../../src/sim/campaign/campaign-run.js';
+import { drawTagScenario } from '../../../src/sim/campaign/scenarios/campaign-tags.js';
+import {
+  type Adversary,
+  adversaries,
+  adversaryNamed,
+  type Consortium,
+  createConsortium,
+  type EpochRecord,
+  networkPreset,
+  Random,
+  type SimulateOptions,
+  Simulation,
+  simulate,
+} from '../../../src/sim/index.js';
+import { tagBodyOf } from '../../../src/sim/network/message-reader.js';
+import { TagWatch } from '../../../src/sim/oracle/watches/oracle-tags.js';
+import { type Guesser, GuessSearch, type Overheard } from '../../../src/sim/run/guess-search.js';
+import { TagRounds } from '../../../src/sim/tags/tag-rounds.js';
+import { CoalitionSearch, transcriptOf } from '../confidentiality/confidentiality-fixture.js';
+import { AMOUNT, booksOf, POSITIONS, run, simulationOf, suite, truthOf } from '../run/disputed-fixture.js';
+
+const alike = (banks: number, records: number) => booksOf(banks, records, (truth) => truth);
+const AMPLE = { budget: 4, allowance: 40 };
+
+describe('tags ahead of an epoch', () => {
+  it('leave agreement its delays, its messages and its result, and are asked again only for what changed', () => {
+    const books = (raised: bigint) =>
+      booksOf(4, 4, (truth, i, bank) =>
+        i < 2 ? truth.with(AMOUNT, i === 0 ? BigInt(100 * bank) : raised) : truth,
+      );
+    // With one latency the chain of messages does not depend on who leads.
+    const network = {
+      ...networkPreset('synchronous', { banks: 4 }),
+      latencyMs: { min: 9, max: 9 },
+      jitterMs: 0,
+    };
+    const [open, quorum] = [undefined, AMPLE].map((guessing) => {
+      const { simulation, record } = run(books(1n), { guessing, network });
+      const records = [record, simulation.runEpoch(books(2n))];
+      expect(simulation.oracle.violations).toEqual([]);
+      return records;
+    });
+    const figures = ({ delays, sealDelays, tookMs, traffic, sealed }: EpochRecord) => ({
+      delays: [delays.toSorted(), sealDelays.toSorted(), tookMs],
+      messages: traffic.total.messages,
+      rows: sealed[0]!.outcome!.rows.map(({ values }) => values.join()).sort(),
+    });
+    expect(quorum!.map(figures)).toEqual(open!.map(figures));
+    expect(quorum!.map(({ tags }) => tags!.asked.join())).toEqual(['8,8,8,8', '1,1,1,1']);
+  });
+
+  it('are paid once through crashes and a partition; what a budget does not cover waits for the next', () => {
+    const crashes = [0, 1, 2].map((bank) => ({ bank, step: 2 + bank, share: 0.5, downMs: 300 }));
+    const { simulation, record } = run(alike(4, 3), {
+      guessing: { budget: 3, allowance: 3, batchSize: 2, crashes },
+      network: networkPreset('partition', { banks: 4 }),
+    });
+    expect(record.tags).toMatchObject({ crashes: 3, got: [4, 4, 4, 4] });
+    const rows = [record, simulation.runEpoch(alike(4, 3))].map(
+      ({ sealed }) => sealed[0]!.outcome!.rows.length,
+    );
+    expect([rows, simulation.oracle.violations]).toEqual([[2, 3], []]);
+  });
+
+  it.each([
+    [false, 0],
+    [true, 4],
+  ])(
+    'under a successor (new key: %s) are asked again %i times, and a former share makes none',
+    (newKey, asked) => {
+      const books = alike(4, 2);
+      const first = simulationOf(books, { guessing: AMPLE });
+      const { manifest, secrets } = first.consortium;
+      const ids = manifest.banks.map(({ id }) => id);
+      const same = { schema: manifest.schema, faults: 1, suite, guessing: AMPLE };
+      const keys = secrets.map((each) => keysFrom(suite.bls, each));
+      const next = new Simulation(
+        {
+          ...same,
+          consortium: createConsortium({
+            ...same,
+            name: 'next',
+            ids,
+            keys,
+            random: new Random(2),
+            before: first.consortium,
+            newKey,
+          }),
+          banks: alike(4, 3).map((dataset, i) => ({ id: ids[i]!, dataset })),
+          adversaries: new Map([[3, adversaryNamed('old-key')]]),
+          network: networkPreset('synchronous', { banks: 4 }),
+          seed: 1,
+        },
+        first,
+      );
+      const { tags } = next.runEpoch();
+      expect([tags!.got[0], [...tags!.proven], next.oracle.violations]).toEqual([
+        2 + asked,
+        [[3, 'wrong-evaluation']],
+        [],
+      ]);
+    },
+  );
+});
+
+describe('liars about tags', () => {
+  /** Rounds without their epochs, in which the last banks lie. */
+  function rounds(banks: number, liars: number, adversary: Adversary, epochs = 1) {
+    const [violations, sent]: [string[], TagBody[]] = [[], []];
+    const tagging = new TagRounds({
+      consortium: consortiumOf(banks),
+      guessing: { ...TIGHT, onSend: (_, __, bytes) => sent.push(tagBodyOf(bytes)!) },
+      adversaries: new Map(Array.from({ length: liars }, (_, i) => [banks - 1 - i, adversary])),
+      network: networkPreset('synchronous', { banks }),
+      ...{ suite, violations, random: new Random(1), epoch: 0, before: null, onTrace: () => {} },
+    });
+    const tags = Array.from(
+      { length: epochs },
+      (_, epoch) => tagging.run(epoch, alike(banks, 1), () => false).tags,
+    );
+    return { ...tags.at(-1)!, violations, sent };
+  }
+  const TIGHT = { budget: 3, allowance: 1 };
+  const made = new Map<number, Consortium>();
+  function consortiumOf(banks: number): Consortium {
+    const ids = Array.from({ length: banks }, (_, i) => `bank-${i}`);
+    const options = {
+      name: 'tags',
+      ids,
+      faults: (banks - 1) / 3,
+      schema: POSITIONS,
+      suite,
+      parameters: { delta: 101 },
+    };
+    if (!made.has(banks))
+      made.set(banks, createConsortium({ ...options, random: new Random(1), guessing: TIGHT }));
+    return made.get(banks)!;
+  }
+
+  it.each([
+    [4, 1, 2, 10],
+    [7, 2, 1, 13],
+  ])(
+    'of %i banks %i greedy guessers buy in %i epochs exactly the bound of %i',
+    (banks, faults, epochs, bound) => {
+      expect(guessesBought(banks, faults, TIGHT.allowance + epochs * TIGHT.budget)).toBe(bound);
+      expect(rounds(banks, faults, adversaryNamed('greedy-guesser'), epochs)).toMatchObject({
+        bought: bound,
+        guesses: bound,
+        violations: [],
+      });
+    },
+  );
+
+  it('ring the alarm when they are one more than f', () => {
+    expect(rounds(4, 2, adversaryNamed('greedy-guesser')).violations).toEqual([
+      'guessing: epoch 0: liars can test 16 guesses, where 6 is the bound',
+    ]);
+    expect(rounds(4, 2, adversaryNamed('silent'))).toMatchObject({ got: [0, 0, 0, 0] });
+  });
+
+  it('are not judged by shares that are not the key’s', () => {
+    const { manifest, shares } = consortiumOf(4);
+    const alarms: string[] = [];
+    const facts = {
+      manifest,
+      shares: shares!.toReversed(),
+      honest: [],
+      group: builtInRistretto(),
+      batchSize: 1,
+    };
+    new TagWatch(facts, (_, what) => alarms.push(what));
+    expect(alarms).toEqual(['the shares are not those of the key']);
+  });
+
+  it.each([
+    ['wrong evaluation', ['wrong-evaluation']],
+    ['another key', ['wrong-evaluation']],
+    ['no proof', ['no-proof']],
+    ['slow', []],
+    ['stingy', []],
+    ['refusal', []],
+  ] as const)('a bad server (%s) keeps no tag from anybody, and is proven of %j', (lie, faults) => {
+    const { got, proven, violations } = rounds(4, 1, { name: lie, tags: serving([lie]) });
+    expect([got, [...proven.values()], violations]).toEqual([[2, 2, 2, 2], faults, []]);
+  });
+
+  it('a thief has requests answered again, and none charged', () => {
+    const { sent, violations } = rounds(4, 1, adversaryNamed('budget-thief'), 2);
+    const left = sent.flatMap((body) => (body.type === 'answer' && body.epoch === 1 ? [body.left] : []));
+    expect([new Set(left), violations]).toEqual([new Set([TIGHT.budget + TIGHT.allowance]), []]);
+  });
+
+  it.each(['book-of-guesses', 'false-witness'])(
+    '%s gets no more than its budget, and changes no row',
+    (name) => {
+      const { simulation, record } = run(alike(4, 5), {
+        guessing: { budget: 12, allowance: 0 },
+        liars: { 3: name },
+      });
+      const { rows, breaks } = record.sealed[0]!.outcome!;
+      expect(record.tags!.bought).toBe(name === 'false-witness' ? 10 : 12);
+      expect(new Set(breaks.flatMap(({ dissenters }) => dissenters))).toEqual(new Set(['bank-3']));
+      expect(rows.map(({ values }) => values)).toEqual(
+        record.datasets[0]!.entries.map(({ values }) => values),
+      );
+      expect(simulation.oracle.violations).toEqual([]);
+    },
+  );
+
+  it('are drawn by their campaign beside all others', () => {
+    const drawn = Array.from({ length: 1000 }, (_, seed) => drawTagScenario(seed).byzantine).flat();
+    expect(new Set(drawn.flatMap(({ strategies }) => strategies))).toEqual(new Set(Object.keys(adversaries)));
+    expect(new Campaign(suite).run(drawTagScenario(4))).toMatchObject({
+      violations: [],
+      tags: [{ rounds: 1 }],
+    });
+  });
+});
+
+describe('a leader with a share and all the hashing it wants', () => {
+  // Each bank alone holds three accounts, with one of four amounts.
+  const books = booksOf(4, 12, (truth, i, bank) =>
+    i % 4 === bank ? truth.with(AMOUNT, BigInt(i % 3)) : null,
+  );
+  const candidates = Array.from(
+    { length: 48 },
+    (_, i) => Dataset.fromRecords(POSITIONS, [truthOf(i >> 2).with(AMOUNT, BigInt(i % 4))]).entries[0]!,
+  );
+  const search = new GuessSearch(candidates);
+
+  function attack(limits?: typeof AMPLE) {
+    const leader = simulationOf(books).chainOf(0).schedule[0]!;
+    const bought = new Map<string, Uint8Array>();
+    const tags = guessing({
+      guesses: () =>
+        [...books[leader]!.entries, ...candidates].flatMap(({ keyDigest, digest }) => [keyDigest, digest]),
+      onBought: (digest, witness) => bought.set(toHex(digest), witness),
+    });
+    const sent: Overheard['sent'][number][] = [];
+    const { simulation, record } = run(books, {
+      guessing: limits,
+      liars: { [leader]: { name: 'curious', tags } },
+      onSend: (from, to, bytes) => sent.push({ from, to, bytes }),
+    });
+    expect(simulation.oracle.violations).toEqual([]);
+    const secrets = books
+      .toSpliced(leader, 1)
+      .flatMap(({ entries }) => entries.map(({ digest }) => toHex(digest)));
+    const recovered = (means: Partial<Guesser>) => {
+      const { found, clear } = search.recover(
+        { consortium: simulation.consortium, suite, record, sent },
+        { banks: [leader], ...means },
+      );
+      return secrets.filter((digest) => found.has(digest) || clear.has(digest));
+    };
+    return { secrets, bought, recovered };
+  }
+
+  it('recovers every private record where guessing is open', () => {
+    const { secrets, recovered } = attack();
+    expect([secrets.length, recovered({})]).toEqual([9, secrets]);
+  });
+
+  it('recovers exactly what it bought where guessing takes a quorum, and all only with 2f + 1 shares', () => {
+    const { secrets, bought, recovered } = attack({ budget: 9, allowance: 7 });
+    const paid = secrets.filter((digest) => bought.has(digest));
+    expect([bought.size, paid.length]).toEqual([guessesBought(4, 1, 16), 3]);
+    expect(recovered({ bought })).toEqual(paid);
+    expect(recovered({ reads: [0, 1, 2, 3], shares: [0, 1] })).toEqual([]);
+    expect(recovered({ shares: [0, 1, 2] })).toEqual(secrets);
+  });
+});
+
+describe('the search for leaks under tags', () => {
+  it('finds no plain digest and no witness beyond what is opened, and would', () => {
+    const books = booksOf(4, 6, (truth, i, bank) =>
+      i < 4 ? (i === bank ? truth : null) : truth.with(AMOUNT, BigInt(i === 4 ? 99 * bank : 1)),
+    );
+    const transcript = transcriptOf(books, { guessing: AMPLE });
+    const search = new CoalitionSearch(transcript);
+    expect([0, 1, 2, 3].flatMap((bank) => search.leaksTo([bank]))).toEqual([]);
+    const plain = books[0]!.entries.find(({ keyDigest }) => !books[1]!.get(keyDigest))!;
+    const bytes = concatBytes(plain.digest, transcript.books[0]!.tagging!.find(plain.keyDigest)!.witnesses!);
+    const leaky = new CoalitionSearch({
+      ...transcript,
+      sent: [{ from: 0, to: 1, bytes, message: null, afterCommit: true }],
+    });
+    expect(leaky.leaksTo([1]).map(({ what }) => what)).toEqual([
+      'record digest',
+      'key witness',
+      'record witness',
+    ]);
+  });
+});
+
+describe('a report of tags', () => {
+  it('has budgets, bound and bytes, and calls no run good that left records out', async () => {
+    const report = await simulate({
+      banks: 4,
+      records: 4,
+      divergence: 0,
+      guessing: 'quorum',
+      tagBudget: 4,
+      tagAllowance: 2,
+    });
+    expect(report).toMatchObject({
+      violations: [],
+      accuracy: 0.75,
+      tags: { messages: 24, bound: { perEpoch: 6, soFar: 9 } },
+    });
+    expect(report.tags!.perBank[0]).toEqual({ bank: 'bank-1', asked: 8, got: 6, leftOut: 1 });
+    expect(verdictOf(report, NO_FINDINGS).text).toBe('agreed, 4 records without tags');
+    expect(
+      beyond(
+        { failOn: ['skipped'] },
+        report,
+        { unresolved: 0, unvouched: 0, divergent: 0 } as Differences,
+        0,
+      ),
+    ).toEqual(['--fail-on skipped: 4 records without tags']);
+    expect(JSON.stringify(tagsTable(report))).toContain('1 lying bank can test 6 an epoch, 9 in all so far');
+  });
+
+  it.each([
+    { guessing: 'closed' },
+    { tagBudget: 5 },
+    { guessing: 'quorum', tagBudget: 0 },
+    { guessing: 'quorum', tagAllowance: -1 },
+    { guessing: 'quorum', protocol: 'naive' },
+  ])('is refused for %j', async (options) => {
+    await expect(simulate({ records: 1, ...(options as SimulateOptions) })).rejects.toMatchObject({
+      code: 'OPTION_INVALID',
+    });
+  });
+});
