@@ -59,8 +59,6 @@ const FAULTS: Readonly<Record<string, string>> = {
   'no-proof': 'signed an evaluation for tags without a proof',
   'contrary-vote': 'voted against a certificate that has its own vote',
   'false-proof': 'signed a proof of its statistics that does not verify',
-  'wrong-evaluation': 'signed an evaluation of tags whose proof does not hold',
-  'no-proof': 'signed an evaluation of tags without a proof',
   'bad-proof': 'signed a VRF proof that does not hold',
   'bad-shares': 'dealt shares that do not fit what it committed to',
   'bad-slices': 'dealt slices that do not open to what it committed to',

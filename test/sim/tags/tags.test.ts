@@ -101,8 +101,13 @@ describe('tags ahead of an epoch', () => {
             newKey,
           }),
           banks: alike(4, 3).map((dataset, i) => ({ id: ids[i]!, dataset })),
-          adversaries: new Map([[3, adversaryNamed('old-key')]]),
-          network: networkPreset('synchronous', { banks: 4 }),
+          adversaries: new Map([[1, adversaryNamed('old-key')]]),
+          // Its answers come before others: one that is not needed is not examined.
+          network: {
+            ...networkPreset('synchronous', { banks: 4 }),
+            latencyMs: { min: 9, max: 9 },
+            jitterMs: 0,
+          },
           seed: 1,
         },
         first,
@@ -110,7 +115,7 @@ describe('tags ahead of an epoch', () => {
       const { tags } = next.runEpoch();
       expect([tags!.got[0], [...tags!.proven], next.oracle.violations]).toEqual([
         2 + asked,
-        [[3, 'wrong-evaluation']],
+        [[1, 'wrong-evaluation']],
         [],
       ]);
     },
