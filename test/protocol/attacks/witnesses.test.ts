@@ -3,9 +3,14 @@ import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { writeOutcome } from '../../../src/cli/outcome/outcome-files.js';
 import { issue, sealedTable, toldReceipt } from '../../../src/cli/receipt/actions.js';
 import { signaturesJson } from '../../../src/cli/receipt/result-files.js';
+import { badSlices } from '../../../src/protocol/evidence/slice-evidence.js';
+import { dealSlices } from '../../../src/protocol/slices/dealer.js';
+import { OwnData, placeIn } from '../../../src/protocol/slices/own-data.js';
+import { type AcceptedSlices, acceptSlices } from '../../../src/protocol/slices/slice-check.js';
+import { slicesStatement } from '../../../src/protocol/slices/slice-header.js';
+import { simulate } from '../../../src/sim/run/simulate.js';
 import { Folder } from '../../cli/folder.js';
 import { consortium, Net } from '../fixtures/network.js';
-import { proving } from '../proving/proving-fixture.js';
 
 const load = (path: string) => import(/* @vite-ignore */ resolve(import.meta.dirname, '../../..', path));
 const source = (path: string) => load(`src/${path}.ts`);
@@ -40,9 +45,60 @@ describe('an epoch under tags', () => {
   });
 
   it('has the statistics of every bank proven', async () => {
-    const fixture = await proving({}, { guessing: manifest.guessing });
-    const net = new Net(fixture, { datasets: fixture.datasets.map((book) => tagged(book)) }).start().run();
-    expect(net.output(0, 'sealed')[0]!.proofs!.map(({ state }) => state)).toEqual(Array(4).fill('proven'));
+    const { proofs } = await simulate({
+      banks: 4,
+      actualFaults: 0,
+      records: 12,
+      disputed: 0.3,
+      guessing: 'quorum',
+      proofs: 'required',
+      prover: 'stand-in',
+    });
+    expect(proofs!.map(({ state }) => state)).toEqual(Array(4).fill('proven'));
+  });
+
+  it('has evidence against a dealer of other witnesses than it claims, and none against an honest one', async () => {
+    const fixture = await consortium(4, 1, {
+      guessing: manifest.guessing,
+      parameters: { statistics: 'none' },
+    });
+    const { manifest: terms, sign } = fixture;
+    const key = new Uint8Array(32);
+    const own = new OwnData(tagged(fixture.datasets[0]), key, placeIn(terms, 0, 0));
+    const said = {
+      bank: 0,
+      epoch: 0,
+      dataRoot: own.dataRoot(),
+      records: own.dataset.size,
+      statistics: own.statisticsCommitment('none'),
+      leftOut: 2,
+    };
+    const commitment = { ...said, signature: sign(0, c.commitmentStatement(said)) };
+    const ids = [c.fromHex(own.keyed(key).ids[0])];
+    const evidence = () => {
+      const { header, claims, parcels } = dealSlices({
+        manifest: terms,
+        own,
+        commitment,
+        draft: key,
+        slot: { view: 0, index: 0 },
+        key,
+        ids,
+      });
+      const accepted = acceptSlices(terms, suite, header, commitment) as AcceptedSlices;
+      return badSlices(
+        accepted,
+        sign(0, slicesStatement(header)),
+        claims,
+        parcels.map(({ slice }) => slice!),
+      );
+    };
+    expect(evidence()).toBeNull();
+    const openings = own.openings(key, ids);
+    openings.records[0]!.record.fill(9, -32);
+    own.openings = () => openings;
+    expect(evidence()).toMatchObject({ accused: 0 });
+    c.verifyEvidence(terms, evidence(), suite);
   });
 
   it('leaves files that verify, and receipts that tell of what was left out', async () => {
@@ -65,6 +121,8 @@ describe('an epoch under tags', () => {
     const verified = () => sealedTable(manifest, seal, folder.at('o/reconciled.csv'));
     expect(verified().rows).toBe(4);
     expect(JSON.parse(folder.text('o/seal.json')).leftOut).toEqual([{ bank: 'b', records: 1 }]);
+
+    expect(folder.text('o/report.html')).toContain('b left out 1 ');
 
     const out = folder.at('receipt.json');
     const said = async (key: string, flags = {}) => {
