@@ -1,9 +1,11 @@
 // One bank's process, through all its lives.
-import { execFileSync, spawn } from 'node:child_process';
+
+import { execFile, execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { appendFileSync, existsSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { createInterface } from 'node:readline';
+import { promisify } from 'node:util';
 
 const MAIN = resolve(import.meta.dirname, '../../dist/cli/main.js');
 const PROBE = new URL('./probe.mjs', import.meta.url).href;
@@ -48,7 +50,7 @@ export class Member {
     for (const input of [child.stdout, child.stderr])
       createInterface({ input }).on('line', (line) => this.#onLine(line));
     createInterface({ input: child.stdio[4] }).on('line', (line) => {
-      if (line === 'crash') crash = this.crashes.shift() ?? { downMs: 0 };
+      if (line === 'crash') crash = this.crashes.shift() ?? { downMs: 0, during: 'its work' };
       else this.stage.onSent(this.index, new Uint8Array(Buffer.from(line.slice(1), 'base64')));
     });
     child.on('message', ({ id, answer }) => this.#asked.get(id)(answer));
@@ -105,6 +107,12 @@ export class Member {
       } catch (error) {
         if (error.code !== 'ENOSPC') throw error;
       }
+  }
+
+  /** Runs another command in its folder. @returns what that prints */
+  async command(...words) {
+    const [command, ...args] = [...this.stage.network.at(this.index), process.execPath, MAIN, ...words];
+    return (await promisify(execFile)(command, args, { cwd: this.folder })).stdout;
   }
 
   said(msg) {

@@ -1,6 +1,8 @@
 // What the harness can do to a consortium. Each run also checks that its faults happened.
 
+import { existsSync, readFileSync } from 'node:fs';
 import { connect } from 'node:net';
+import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { loadLinks } from '../../dist/cli/service/engine.js';
 import { toHex } from '../../dist/crypto/encoding/bytes.js';
@@ -170,6 +172,14 @@ export async function tags(stage, options) {
       `an epoch was harmed at ${member.id}`,
     );
   }
+  const [folder, manifest] = ['disk/results/000001', '--manifest=manifest.json'];
+  const signers = join(killed.folder, `${folder}.signers.json`);
+  await stage.until(
+    'signatures',
+    () => existsSync(signers) && JSON.parse(readFileSync(signers)).signatures.length > 1,
+  );
+  await killed.command('receipt', folder, manifest, '--key=7', '--absent', '--node=node.json');
+  stage.note((await killed.command('verify', '--receipt', 'receipt.json', manifest)).trim().split('\n')[0]);
   await stage.judge();
 }
 

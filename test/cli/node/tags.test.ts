@@ -7,10 +7,12 @@ import { tagsSection } from '../../../src/cli/operator/present.js';
 import { serveOperator } from '../../../src/cli/operator/server.js';
 import { askNodeForTag } from '../../../src/cli/receipt/ask-node.js';
 import { inspect } from '../../../src/cli/service/inspect.js';
+import { Patience, RollCall } from '../../../src/cli/service/roll-call.js';
 import { TagDesk } from '../../../src/cli/tags/desk.js';
 import { encode } from '../../../src/crypto/encoding/encoding.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
 import type { NodeTags } from '../../../src/node/tags/contract.js';
+import { TagHost } from '../../../src/node/tags/tag-host.js';
 import { manifestDocument } from '../../../src/protocol/seal/documents.js';
 import { tagEvidenceCodec } from '../../../src/protocol/tags/evidence.js';
 import { batchId, signTagMessage } from '../../../src/protocol/tags/messages.js';
@@ -37,6 +39,7 @@ beforeEach(() => {
 });
 afterEach(async ({ task }) => {
   await world.halt();
+  vi.restoreAllMocks();
   world.remove();
   if (task.result?.state === 'fail') console.log(world.lines.map((line) => JSON.stringify(line)).join('\n'));
 });
@@ -57,8 +60,8 @@ const desk = (tagAhead?: 'always') =>
   });
 
 describe('nodes where guessing takes a quorum', () => {
-  it('tag ahead, say what they leave out, and take a new key without a stop', async () => {
-    await world.configure({ tagThreads: 0, epochs: { gatherMs: 600_000 } });
+  it('tag ahead, wait for one that tags, say what they leave out, and take a new key without a stop', async () => {
+    await world.configure({ tagThreads: 0, epochs: { gatherMs: 0 } });
     world.write('a/manifest.json', manifestDocument(manifest));
     const { mistakes } = await inspect(world.at('a/node.json'), { log: 'new', thorough: true });
     expect(mistakes.map(({ reason }) => reason)).toEqual([
@@ -72,7 +75,20 @@ describe('nodes where guessing takes a quorum', () => {
 
     // Three evaluations are left, and two records more take four.
     world.write('a/data.csv', 'k,v\n1,confidential\n2,x\n3,x\n');
+    // All tag until all know that; bank a until the others, a quorum with no time to spare, have decided whether to wait.
+    const rolls = vi.spyOn(RollCall.prototype, 'isWanted').mock.contexts as RollCall[];
+    const waits = vi.spyOn(Patience.prototype, 'isOver').mock;
+    const known = until(() => new Set(rolls.filter((roll) => roll.at(0, 'tagging').length === 4)).size === 4);
+    const decided = until(() => new Set(waits.contexts).size >= 3).then(() =>
+      waits.results.some(({ value }) => value),
+    );
+    const { buy } = TagHost.prototype;
+    vi.spyOn(TagHost.prototype, 'buy').mockImplementation(async function (this: TagHost, book) {
+      await (book.size > 1 ? decided : known);
+      return buy.call(this, book);
+    });
     world.request(BANKS);
+    expect(await decided).toBe(false);
     await world.sealed(BANKS, 0);
     const lines = world.lines.filter(
       ({ bank, msg }) => bank === 'a' && /^(tagged|epoch begun|records left out)$/.test(`${msg}`),
