@@ -98,7 +98,7 @@ export function tagsSection(monitor: Monitor): Html {
     ],
   }));
   const how = backend ? ` Arithmetic: ${backend}, ${counted(Math.max(1, threads), 'thread')}.` : '';
-  return html`${troubles}<p>${now}</p>${table('Evaluations that this node has granted', ['Granted to', ['Of the budget'], ['Of the allowance'], ['Left now'], ['Under this key'], ['Requests refused']], rows)}${remark(`Key ${guessing.version}. Each bank has a budget of ${grouped(guessing.budget)} evaluations an epoch, and an allowance of ${grouped(guessing.allowance)} once. Any of them may be a guess.${how}`)}`;
+  return html`<p>${now}</p>${table('Evaluations that this node has granted', ['Granted to', ['Of the budget'], ['Of the allowance'], ['Left now'], ['Under this key'], ['Requests refused']], rows)}${remark(`Key ${guessing.version}. Each bank has a budget of ${grouped(guessing.budget)} evaluations an epoch, and an allowance of ${grouped(guessing.allowance)} once. Any of them may be a guess.${how}`)}${troubles}`;
 }
 
 const LEVELS = { info: state('soft', 'note'), warn: state('odd', 'warning'), error: state('bad', 'error') };

@@ -15,6 +15,8 @@ interface Saved {
   version: number;
   /** Written before the log comes to this epoch: counts that are behind the log are an old copy. */
   reached: number;
+  /** Their sum, which a bank without its share could not read from the counts. */
+  granted: number;
   wereLost: boolean;
   /** Null before any were made. After a loss that is until it is known in which epochs the server may have served. */
   counts: Uint8Array | null;
@@ -23,6 +25,7 @@ interface Saved {
 const codec = struct<Saved>({
   version: u32,
   reached: u53,
+  granted: u53,
   wereLost: bool,
   counts: nullable(bytes(1 << 20, 'counts')),
 });
@@ -52,6 +55,7 @@ export class Serving {
     this.#saved = {
       version: termsOf(party.manifest).version,
       reached: party.epoch,
+      granted: 0,
       wereLost: false,
       counts: null,
     };
@@ -130,7 +134,7 @@ export class Serving {
   }
 
   #lose(reason: Extract<TagEvent, { type: 'counts-lost' }>['reason']): void {
-    this.#saved = { ...this.#saved, wereLost: true, counts: null };
+    this.#saved = { ...this.#saved, granted: 0, wereLost: true, counts: null };
     this.context.tell({ type: 'counts-lost', reason });
   }
 
@@ -145,11 +149,12 @@ export class Serving {
   }
 
   async #save(): Promise<void> {
+    if (this.#server) this.#saved.granted = this.meters.reduce((sum, { total }) => sum + total, 0);
     const file = await LogFile.overwrite(this.context.fs, this.#path, this.#identity, [
       encode(codec, this.#saved),
     ]);
     await file.close();
-    this.granted = this.meters.reduce((sum, { total }) => sum + total, 0);
+    this.granted = this.#saved.granted;
   }
 
   async #carryOut(client: number, effects: readonly TagEffect[]): Promise<void> {

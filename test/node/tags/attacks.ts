@@ -26,6 +26,8 @@ export const ATTACKS: Record<string, (rig: Rig) => Promise<void>> = {
   async 'a power cut refills nothing, and a full disk lets no answer out'(rig) {
     await rig.openAll();
     same(await rig.buy(book(3)), { end: 'done', bought: 6, leftOut: 0 }, 'service: no tags');
+    await rig.open(1, { share: null });
+    same(rig.hosts[1]!.granted, 7, 'service: without its share a signer would take its counts for old');
     await rig.open(1);
     same(await rig.left(), 13, 'budget: a restart refilled it');
     const senders = new Set<number>();
