@@ -229,6 +229,12 @@ export async function keyAttacks(load) {
       ),
     'made-up newcomers': () =>
       refused('TAG_KEY_PLAN_INVALID', () => planned([...holders(), all[4], all[5]], old())),
+    'a liar in three places': () =>
+      refused('TAG_KEY_PLAN_INVALID', () => planned([...holders(), four[3], four[3]], old())),
+    'too few honest receivers': () =>
+      [2, -1, 0.5].flatMap((faults) =>
+        refused('TAG_KEY_PLAN_INVALID', () => planned(all.slice(1), null, { faults })),
+      ),
     'a threshold of one': () =>
       refused('TAG_KEY_PLAN_INVALID', () => planned(holders(), old(), { faults: 0 })),
     'too few holders': () =>
@@ -285,6 +291,25 @@ export async function keyAttacks(load) {
       );
       own.receive({ banks: four, guessing: made }, made);
       return unless(readdirSync(folder).length === 1, 'the one-time secret is still there');
+    }),
+    // The liar hands in its signature of one successor only when all have dealt for another.
+    'a thief after an abandoned attempt': onDisk(({ folder, own }) => {
+      const filesAfter = (guessing) => {
+        own.offer(old({ guessing }), true);
+        c.eraseShare(folder, terms(), 'a', changedAt(1));
+        return readdirSync(folder).length;
+      };
+      return [
+        ...unless(filesAfter(terms()) === 0, 'a one-time secret outlives the share that it opens'),
+        ...unless(filesAfter(changedAt(1)) === 1, 'the next ceremony has lost its one-time secret'),
+      ];
+    }),
+    'a thief after two abandoned steps': onDisk(({ folder, own }) => {
+      c.writeShare(folder, changedAt(2), 'a', filled(1), four[0].secrets, terms());
+      c.writeShare(folder, changedAt(0), 'a', filled(1), four[0].secrets, changedAt(2));
+      own.offer(old({ guessing: changedAt(0) }), true);
+      c.eraseShare(folder, terms(), 'a', changedAt(1));
+      return unless(readdirSync(folder).length === 0, 'a share of no manifest stays for ever');
     }),
     'another user of the machine': onDisk(({ folder, generation, deal }) => {
       chmodSync(join(folder, 'a.one-time.json'), 0o644);

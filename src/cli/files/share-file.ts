@@ -40,6 +40,9 @@ const sharingName = ({ commitments }: GuessingTerms): string =>
 export const shareFile = (folder: string, terms: GuessingTerms, bank: string): string =>
   fileOfBank(folder, bank, `${sharingName(terms)}.share`);
 
+/** Where a bank's one-time secret is, from its offer until it has its share. */
+export const oneTimeFile = (folder: string, bank: string): string => fileOfBank(folder, bank, 'one-time');
+
 /** The salt makes a key for one file, so the nonce can be zero. */
 const cipherOf = (secrets: BankSecrets, salt: Uint8Array) =>
   chacha20poly1305(
@@ -47,13 +50,18 @@ const cipherOf = (secrets: BankSecrets, salt: Uint8Array) =>
     new Uint8Array(12),
   );
 
-/** Creates a file, durably and for its owner alone, with 32 bytes encrypted under the bank's vault key. @throws `OUTPUT_FAILED` */
+/**
+ * Creates a file, durably and for its owner alone, with 32 bytes encrypted under the bank's vault key.
+ * @param succeeded the terms in force, where the secret is for a successor of them
+ * @throws `OUTPUT_FAILED`
+ */
 export function writeSecret(
   path: string,
   secret: Uint8Array,
   secrets: BankSecrets,
-  after: string | null = null,
+  succeeded?: GuessingTerms,
 ): void {
+  const after = succeeded ? sharingName(succeeded) : null;
   const salt = randomBytes(32);
   const encrypted = toHex(cipherOf(secrets, salt).encrypt(secret));
   asOutput(dirname(path), () => mkdirSync(dirname(path), { recursive: true, mode: 0o700 }));
@@ -93,7 +101,7 @@ export function writeShare(
   secrets: BankSecrets,
   after?: GuessingTerms,
 ): void {
-  writeSecret(shareFile(folder, terms, bank), share, secrets, after && sharingName(after));
+  writeSecret(shareFile(folder, terms, bank), share, secrets, after);
 }
 
 /** A bank's share under a manifest, 32 bytes, checked against its commitments. @throws `INPUT_UNREADABLE` */
@@ -123,23 +131,37 @@ export function readShare(
 }
 
 /**
- * Erases a bank's share under `old`, and its shares of successors that were signed and never came into force: those are shares of
- * the key too. Safe only once `inForce` is in force; nothing is erased where it has the same sharing.
+ * Erases a bank's share under `old`, and what it has of successors that never came into force, and of theirs: those are shares of
+ * the key too, and a one-time secret opens them in the public dealings. Safe only once `inForce` is in force; nothing is erased
+ * where it has the same sharing.
+ * @returns the files that are gone
  * @throws `OUTPUT_FAILED`
  */
-export function eraseShare(folder: string, old: GuessingTerms, bank: string, inForce: GuessingTerms): void {
+export function eraseShare(
+  folder: string,
+  old: GuessingTerms,
+  bank: string,
+  inForce: GuessingTerms,
+): string[] {
   const [gone, kept] = [sharingName(old), sharingName(inForce)];
-  if (gone === kept || !existsSync(folder)) return;
-  for (const file of readdirSync(folder)) {
+  if (gone === kept || !existsSync(folder)) return [];
+  const files = readdirSync(folder).flatMap((file) => {
     const name = /\.([0-9a-f]{32})\.share\.json$/.exec(file)?.[1];
     const path = join(folder, file);
-    if (name === kept || path !== fileOfBank(folder, bank, `${name}.share`)) continue;
+    const own = name ? fileOfBank(folder, bank, `${name}.share`) : oneTimeFile(folder, bank);
+    if (name === kept || path !== own) return [];
     const parsed = v.safeParse(
       shape,
       unlessRefused(() => readJson(path)),
     );
-    if (name === gone || (parsed.success && parsed.output.after === gone)) eraseSecret(path);
-  }
+    return [{ path, name, after: parsed.success ? parsed.output.after : null }];
+  });
+  const dead = new Set(files.filter(({ name, after }) => name === gone || after === gone));
+  for (const { name } of dead) for (const file of files) if (file.after === name) dead.add(file);
+  // The latest first: after a crash each is still found by way of the one before it.
+  const paths = [...dead].map(({ path }) => path).reverse();
+  for (const path of paths) eraseSecret(path);
+  return paths;
 }
 
 function asOutput(path: string, act: () => void): void {

@@ -10,18 +10,20 @@ export function addRotate(program: Command): void {
     .command('rotate')
     .description('Give one bank new keys, or all new shares, while the nodes go on.')
     .addHelpText('after', '\nRun in the folder of the node. docs/guides/rotate-keys.md has the steps.');
+  const inFolder = (name: string, description: string): Command =>
+    rotate
+      .command(name)
+      .description(description)
+      .option('--manifest <file>', 'the manifest of the founding', 'manifest.json')
+      .option('--successors <folder>', 'the node’s folder of successors', 'successors')
+      .option('--shares <folder>', 'the node’s shares of the key of tags', 'shares');
   const step = (
     name: 'start' | 'approve' | 'refresh' | 'deal' | 'sign' | 'install',
     description: string,
   ): Command =>
-    rotate
-      .command(name)
-      .description(description)
+    inFolder(name, description)
       .argument('<folder>', 'the public files of this rotation')
       .requiredOption('--keystore <file>', 'the keys that this bank will have afterwards')
-      .option('--manifest <file>', 'the manifest of the founding', 'manifest.json')
-      .option('--successors <folder>', 'the node’s folder of successors', 'successors')
-      .option('--shares <folder>', 'the node’s shares of the key of tags', 'shares')
       .option('--password-file <file>', 'the password is in this file')
       .addOption(maxKdfCostOption())
       .option('--json', 'print what was done as JSON')
@@ -48,4 +50,7 @@ export function addRotate(program: Command): void {
     'its first epoch: the same at all, and not begun',
     wholeNumber(1, 10 ** 15 - 1),
   );
+  inFolder('erase', 'A bank with a signer erases its old shares afterwards.')
+    .requiredOption('--bank <name>', 'its name', bankName)
+    .action(async (flags) => (await import('./steps.js')).erase(flags));
 }

@@ -19,6 +19,7 @@ import { readJson } from '../files/input.js';
 import { PUBLIC_FILE, SECRET_FILE, writeNewFiles } from '../files/new-files.js';
 import { readPassword } from '../files/secret-input.js';
 import { fileOfBank, readShare } from '../files/share-file.js';
+import { eraseFormerShares } from '../service/keyring.js';
 import { firstEra, latestEra, manifestIn } from '../service/succession.js';
 import { guessingFacts } from '../summary/consortium-lines.js';
 import { label } from '../summary/summary.js';
@@ -27,6 +28,7 @@ import { KeyFolder } from '../tag-key/key-folder.js';
 import { inputError, outputError, usageError } from '../terminal/cli-error.js';
 import { paintFor } from '../terminal/paint.js';
 import { clipped } from '../terminal/printable.js';
+import { say } from '../terminal/say.js';
 import { systemReason } from '../terminal/system-reason.js';
 
 interface Flags extends OpeningFlags {
@@ -191,7 +193,18 @@ export async function install(folder: string, flags: Flags & { epoch: number }):
   );
 }
 
-async function inForce({ manifest, successors, newKey, lostShare }: Flags) {
+/** Erases what a node with a keystore erases by itself. Only a succession that a quorum has signed makes a share an old one. */
+export async function erase(flags: Omit<Flags, 'keystore'> & { bank: string }): Promise<void> {
+  const { shares, bank, successors } = flags;
+  const era = await inForce(flags);
+  if (!era.previous?.manifest.guessing)
+    inputError(successors, 'it has no succession of a manifest with a key of tags: no share is old yet');
+  const files = eraseFormerShares(shares, bank, era);
+  for (const file of files) say(`erased: ${file}`);
+  if (files.length === 0) say(`${shares} has no share of ${bank} from before epoch ${era.chain.epoch}`);
+}
+
+async function inForce({ manifest, successors, newKey, lostShare }: Omit<Flags, 'keystore'>) {
   const suite = defaultSuite(await loadBls());
   const era = latestEra(firstEra(manifestIn(manifest, suite)), successors, suite);
   if ((newKey || lostShare) && !era.manifest.guessing)

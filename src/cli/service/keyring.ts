@@ -46,10 +46,9 @@ export class Keyring {
   }
 
   /** Erases the files of shares from before an era that is in force. @throws `OUTPUT_FAILED` */
-  eraseSharesBefore({ manifest: { guessing }, previous }: Era): void {
+  eraseSharesBefore(era: Era): void {
     const { bank, keys } = this.config;
-    for (let era = previous; keys.keystore && guessing && era?.manifest.guessing; era = era.previous)
-      eraseShare(sharesBeside(keys.keystore), era.manifest.guessing, bank, guessing);
+    if (keys.keystore) eraseFormerShares(sharesBeside(keys.keystore), bank, era);
   }
 
   /** Overwrites all keys, or all but those of an era. */
@@ -67,4 +66,16 @@ export class Keyring {
     if (!passwordFile) this.#typed = password;
     return openKeystore(file, { password, ...(maxKdfCost && { maxKdfCost }) }, this.suite.bls);
   }
+}
+
+/** Erases what a bank has of the sharings before an era that is in force, and names the files. @throws `OUTPUT_FAILED` */
+export function eraseFormerShares(
+  folder: string,
+  bank: string,
+  { manifest: { guessing }, previous }: Era,
+): string[] {
+  const files: string[] = [];
+  for (let era = previous; guessing && era?.manifest.guessing; era = era.previous)
+    files.push(...eraseShare(folder, era.manifest.guessing, bank, guessing));
+  return files;
 }

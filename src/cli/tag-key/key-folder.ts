@@ -15,6 +15,7 @@ import { writeOnce } from '../files/bank-files.js';
 import {
   eraseSecret,
   fileOfBank,
+  oneTimeFile,
   readSecret,
   readShare,
   shareFile,
@@ -34,7 +35,7 @@ export class KeyFolder {
     private readonly bank: string,
     private readonly secrets: BankSecrets,
   ) {
-    this.#oneTime = fileOfBank(folder, bank, 'one-time');
+    this.#oneTime = oneTimeFile(folder, bank);
     this.#dealt = fileOfBank(folder, bank, 'dealt');
   }
 
@@ -51,7 +52,7 @@ export class KeyFolder {
     const share = holds ? readShare(folder, predecessor, id, secrets) : null;
     const oneTime = randomBytes(32);
     this.#forget();
-    writeSecret(this.#oneTime, oneTime, secrets);
+    writeSecret(this.#oneTime, oneTime, secrets, predecessor?.guessing);
     return keyOffer(id, { oneTime, share }, predecessor, secrets, identity);
   }
 

@@ -27,7 +27,7 @@ import {
   readOffer,
   receiverSecret,
 } from './offer.js';
-import { areEnoughDealers, formerPlace, type KeyHolders, keyVersionFault } from './rules.js';
+import { areEnoughDealers, formerPlace, holdersFault, type KeyHolders, keyVersionFault } from './rules.js';
 import { derived, labelled, proveLogarithm, provesLogarithm, scalarOrNull } from './same-logarithm.js';
 import { type GuessingTerms, guessingTermsFault, tagThreshold } from './terms.js';
 
@@ -103,6 +103,7 @@ export class KeyGeneration {
     );
     const fault =
       (predecessor && guessingTermsFault(predecessor.guessing, predecessor.faults)) ??
+      holdersFault(plan) ??
       keyVersionFault(predecessor ?? undefined, plan, version);
     if (fault) tagKeyError({ code: 'TAG_KEY_PLAN_INVALID' }, fault);
     const kept = predecessor?.guessing.version === version ? predecessor : null;

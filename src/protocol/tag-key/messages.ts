@@ -91,7 +91,7 @@ export const DEALING_FAULTS: Readonly<Record<KeyDealingFault, string>> = {
 
 /** Why the key of tags was not made or not shared anew. */
 export type TagKeyError =
-  /** The version cannot follow, or too few banks have a share. */
+  /** A bank is named twice, n < 3f + 1, the version cannot follow, or too few banks have a share. */
   | { readonly code: 'TAG_KEY_PLAN_INVALID' }
   /** The bank's offer is missing, malformed, not signed by it, or for another predecessor. */
   | { readonly code: 'TAG_KEY_OFFER_INVALID'; readonly bank: string }

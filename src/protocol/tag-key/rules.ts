@@ -20,6 +20,16 @@ type Keyed = KeyHolders & { readonly guessing?: GuessingTerms | undefined };
 export const formerPlace = (before: KeyHolders, { id, identity }: KeyHolders['banks'][number]): number =>
   before.banks.findIndex((bank) => bank.id === id && equalBytes(bank.identity, identity));
 
+/** Why no key is dealt to these banks, or null. */
+export function holdersFault({ banks, faults }: KeyHolders): string | null {
+  // It would be dealt a share for each place, and be a newcomer in none.
+  const twice = banks.find(({ id }, i) => banks.findIndex((bank) => bank.id === id) < i);
+  if (twice) return `${twice.id} is named twice`;
+  // The values of the honest banks alone must fix a dealer's polynomial.
+  const isBorne = Number.isInteger(faults) && faults >= 0 && banks.length - faults >= tagThreshold(faults);
+  return isBorne ? null : `${banks.length} banks share no key against ${faults} lying ones`;
+}
+
 /** Why the key of tags cannot be handed from these banks to those, in words; null where it can. */
 export function newKeyReason(before: KeyHolders, after: KeyHolders): string | null {
   // Nobody can make it erase its share, and it is no longer counted among the f.

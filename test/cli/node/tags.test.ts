@@ -70,6 +70,11 @@ describe('nodes where guessing takes a quorum', () => {
     const second = found(first, true);
     install(first, 'manifest.json');
     install(second, 'successors/1.manifest.json');
+    // As a signer has them, out of the node's reach.
+    for (const each of [first, second])
+      writeShare(world.at('a/apart'), each.manifest.guessing!, 'a', each.shares![0]!, each.secrets[0]!);
+    const erase = () => concordat(world.at('a'), 'rotate', 'erase', '--bank', 'a', '--shares', 'apart');
+    expect((await erase()).stderr).toContain('no share is old yet');
     await world.start(BANKS, { log: 'new' });
     await world.said(BANKS, 'tagged');
 
@@ -107,6 +112,8 @@ describe('nodes where guessing takes a quorum', () => {
     const { monitor } = service;
     await until(() => /concordat_tag_key_version 2.*concordat_tags_kept 2/s.test(metricsText(monitor, null)));
     expect(readdirSync(world.at('a/shares'))).toHaveLength(1);
+    expect((await erase()).stdout).toMatch(/^erased: .*\n$/);
+    expect(readdirSync(world.at('a/apart'))).toEqual(readdirSync(world.at('a/shares')));
     expect(statSync(world.at('a/state/tags/witnesses')).mode & 0o077).toBe(0);
 
     const token = 'a1'.repeat(32);

@@ -36,6 +36,7 @@ describe('help', () => {
     [['rotate']],
     [['rotate', 'start']],
     [['rotate', 'refresh']],
+    [['rotate', 'erase']],
     [['sign']],
     [['signer', 'run']],
     [['signer', 'enrol']],
