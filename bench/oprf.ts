@@ -1,7 +1,8 @@
 import { ristretto255_oprf } from '@noble/curves/ed25519.js';
+import { bytesToNumberLE } from '@noble/curves/utils.js';
 import { joinBytes } from '../src/crypto/encoding/bytes.js';
 import { blindEvaluate, verifyEvaluation } from '../src/crypto/oprf/proof.js';
-import { ORDER, type Ristretto, scalarFromUniform } from '../src/crypto/oprf/ristretto.js';
+import { ORDER, type Ristretto, scalarFromUniform, unpack } from '../src/crypto/oprf/ristretto.js';
 import { builtInRistretto, loadRistretto } from '../src/crypto/oprf/ristretto-load.js';
 import { blind } from '../src/crypto/oprf/threshold.js';
 import { runTagJob } from '../src/protocol/tags/jobs.js';
@@ -35,6 +36,8 @@ export async function measureOprf(): Promise<Table[]> {
   const { voprf } = ristretto255_oprf;
   const { secretKey, publicKey } = voprf.generateKeyPair();
   const few = Array.from({ length: 16 }, (_, i) => blinded.slice(32 * i, 32 * (i + 1)));
+  const elements = unpack(blinded, 'blinded');
+  const weights = elements.map((_, i) => randomBytes('weight', i, 16));
   const rows = [
     ...(await timedRows(
       'hash and blind',
@@ -50,6 +53,13 @@ export async function measureOprf(): Promise<Table[]> {
       "verify one server's proof",
       onEach((on) => verifyEvaluation(on, on.multiplyBase(keys[0]!), blinded, answers[0]!)),
     )),
+    ...(await timedRows('one sum of the check', [
+      { by: 'ours, in constant steps', run: () => group.weigh(weights, elements) },
+      {
+        by: 'ours, as if the weights were public',
+        run: () => group.sum(weights.map(bytesToNumberLE), elements),
+      },
+    ])),
     ...(await timedRows('evaluate and prove 16 only', [
       ...onEach((on) => blindEvaluate(on, keys[0]!, joinBytes(few))),
       { by: '@noble/curves', run: () => voprf.blindEvaluateBatch(secretKey, publicKey, few) },

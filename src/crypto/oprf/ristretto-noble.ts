@@ -1,7 +1,8 @@
 import { ristretto255, ristretto255_hasher } from '@noble/curves/ed25519.js';
+import { bytesToNumberLE } from '@noble/curves/utils.js';
 import { expectBytes } from '../encoding/bytes.js';
 import { unlessRefused } from '../encoding/error.js';
-import { expectScalar, expectTerms, type Ristretto, refuse } from './ristretto.js';
+import { expectScalar, expectTerms, expectWeights, type Ristretto, refuse } from './ristretto.js';
 
 const { Point } = ristretto255;
 type Point = typeof Point.BASE;
@@ -29,6 +30,12 @@ export const nobleRistretto: Ristretto = {
     const point = decode(base);
     if (scalars.length > 8) point.precompute(4);
     return scalars.map((scalar, i) => decode(elements[i]!).add(times(scalar, point)).toBytes());
+  },
+  weigh(weights, elements) {
+    expectWeights(weights, elements);
+    return weights
+      .reduce((sum, weight, i) => sum.add(times(bytesToNumberLE(weight), decode(elements[i]!))), Point.ZERO)
+      .toBytes();
   },
   sum(scalars, elements) {
     expectTerms(scalars, elements);

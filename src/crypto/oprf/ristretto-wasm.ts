@@ -5,11 +5,13 @@ import {
   ELEMENT_LENGTH,
   encodeScalar,
   expectTerms,
+  expectWeights,
   GENERATOR,
   isIdentity,
   ORDER,
   type Ristretto,
   refuse,
+  WEIGHT_LENGTH,
 } from './ristretto.js';
 
 /** The multiples 0 to 15 of a point. */
@@ -37,7 +39,8 @@ export function wasmRistretto(): Ristretto {
   const field = new Field();
   const { clear, plus, double, negate, decode, encode, map } = pointsOver(field);
   const reserve = (points: number) => field.reserve(points * POINT);
-  const [total, term, table, terms, buckets] = [
+  const [total, term, weighed, table, terms, buckets] = [
+    reserve(1),
     reserve(1),
     reserve(1),
     reserve(16),
@@ -124,6 +127,23 @@ export function wasmRistretto(): Ristretto {
     return encode(total);
   }
 
+  /** Makes the total the weighted sum: a table for each term, and the doublings in common (Straus 1964). */
+  function weighAtOnce(weights: readonly Uint8Array[], elements: readonly Uint8Array[]): void {
+    for (const [i, element] of elements.entries()) {
+      read(term, element);
+      fill(terms + TABLE * i);
+    }
+    clear(total);
+    for (let bit = 8 * WEIGHT_LENGTH - 4; bit >= 0; bit -= 4) {
+      double(total, 4);
+      for (let i = 0; i < weights.length; i++) {
+        field.module.choose(term, terms + TABLE * i, (weights[i]![bit >> 3]! >> (bit & 4)) & 15);
+        plus(total, total, term);
+      }
+    }
+    clear(term);
+  }
+
   function add(a: Uint8Array, b: Uint8Array): Uint8Array {
     read(total, a);
     read(term, b);
@@ -159,6 +179,16 @@ export function wasmRistretto(): Ristretto {
         read(total, elements[i]!);
         return gather(scalar, tables);
       });
+    },
+    weigh(weights, elements) {
+      expectWeights(weights, elements);
+      const step = (AT_ONCE * POINT) / TABLE;
+      clear(weighed);
+      for (let from = 0; from < weights.length; from += step) {
+        weighAtOnce(weights.slice(from, from + step), elements.slice(from, from + step));
+        plus(weighed, weighed, total);
+      }
+      return encode(weighed);
     },
     sum(scalars, elements) {
       expectTerms(scalars, elements);

@@ -1,5 +1,5 @@
 import { ristretto255 } from '@noble/curves/ed25519.js';
-import { bytesToNumberLE, numberToBytesLE } from '@noble/curves/utils.js';
+import { bytesToNumberLE } from '@noble/curves/utils.js';
 import { expectList } from '../encoding/argument.js';
 import { expectAnyBytes, expectBytes, fromHex } from '../encoding/bytes.js';
 import { ConcordatError, messageOf } from '../encoding/error.js';
@@ -20,6 +20,8 @@ export function refuse(detail: OprfError): never {
 
 /** Bytes of an element, and of a scalar. */
 export const ELEMENT_LENGTH = 32;
+/** Bytes of a weight. */
+export const WEIGHT_LENGTH = 16;
 /** Elements that are taken together at most: RFC 9497 numbers those of a proof in two bytes. */
 export const MAX_ELEMENTS = 0xffff;
 /** The field of scalars. */
@@ -52,6 +54,8 @@ export interface Ristretto {
   add(a: Uint8Array, b: Uint8Array): Uint8Array;
   /** Σ scalars[i]·elements[i], in a time that depends on the scalars: short for small ones and their negatives. */
   sum(scalars: readonly bigint[], elements: readonly Uint8Array[]): Uint8Array;
+  /** Σ weights[i]·elements[i], for weights of 16 bytes each, little-endian. They may be secret. */
+  weigh(weights: readonly Uint8Array[], elements: readonly Uint8Array[]): Uint8Array;
   /** elements[i] + scalars[i]·base for each i, from one table of the base's multiples. The scalars may be secret. */
   shift(elements: readonly Uint8Array[], scalars: readonly bigint[], base: Uint8Array): Uint8Array[];
 }
@@ -69,6 +73,13 @@ export function expectTerms(scalars: readonly bigint[], elements: readonly Uint8
   for (const scalar of scalars) expectScalar(scalar);
 }
 
+/** Refuses anything but as many weights as elements. */
+export function expectWeights(weights: readonly Uint8Array[], elements: readonly Uint8Array[]): void {
+  if (expectList(weights, 'weights', MAX_ELEMENTS).length !== expectList(elements, 'elements').length)
+    refuse({ code: 'OPRF_BAD_SHAPE', argument: 'weights' });
+  for (const weight of weights) expectBytes(weight, WEIGHT_LENGTH, 'weight');
+}
+
 /** Whether 32 bytes are the identity's. */
 export const isIdentity = (element: Uint8Array): boolean => element.every((byte) => byte === 0);
 
@@ -76,8 +87,13 @@ export const isIdentity = (element: Uint8Array): boolean => element.every((byte)
  * The 32 bytes of a scalar, little-endian.
  * @throws {@link OprfError} `OPRF_BAD_SCALAR`
  */
-export const encodeScalar = (scalar: bigint): Uint8Array =>
-  numberToBytesLE(expectScalar(scalar), ELEMENT_LENGTH);
+export function encodeScalar(scalar: bigint): Uint8Array {
+  expectScalar(scalar);
+  // Not by way of hexadecimal text, whose reading branches on each digit: a share comes here once for every element.
+  const view = new DataView(new ArrayBuffer(ELEMENT_LENGTH));
+  for (let at = 0; at < ELEMENT_LENGTH; at += 8) view.setBigUint64(at, scalar >> BigInt(8 * at), true);
+  return new Uint8Array(view.buffer);
+}
 
 /**
  * The scalar of these 32 bytes.

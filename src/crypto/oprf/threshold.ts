@@ -1,5 +1,4 @@
 import { chacha20 } from '@noble/ciphers/chacha.js';
-import { bytesToNumberLE } from '@noble/curves/utils.js';
 import { expectList, expectObject } from '../encoding/argument.js';
 import { equalBytes, eraseBytes, expectAnyBytes, expectBytes, joinBytes } from '../encoding/bytes.js';
 import { unlessRefused } from '../encoding/error.js';
@@ -14,6 +13,7 @@ import {
   Scalars,
   scalarFromUniform,
   unpack,
+  WEIGHT_LENGTH,
 } from './ristretto.js';
 import { expectGroup, expectNoIdentity, hashToGroup } from './voprf.js';
 
@@ -42,21 +42,25 @@ export interface Combination {
 /** Elements that so many inputs are blinded to: one more, the check, unless there is a single input. */
 export const blindedCount = (inputs: number): number => (inputs > 1 ? inputs + 1 : inputs);
 
-/** Bytes from which a blind is drawn, and bytes of a weight. */
-const [WIDE, WEIGHT] = [64, 16];
+/** Bytes from which a blind is drawn. */
+const WIDE = 64;
 
 /** A blind and a weight for each input, and the blind of the check. */
-function secretsOf(batch: Batch): { blinds: bigint[]; weights: bigint[]; mask: bigint } {
+function secretsOf(batch: Batch): { blinds: bigint[]; weights: Uint8Array[]; mask: bigint } {
   const inputs = unpack(expectObject(batch, 'batch').inputs, 'inputs');
   const key = keyedHash('tag-blinds', expectBytes(batch.seed, 32, 'seed'), batch.inputs);
-  const stream = chacha20(key, new Uint8Array(12), new Uint8Array(WIDE + (WIDE + WEIGHT) * inputs.length));
+  const stream = chacha20(
+    key,
+    new Uint8Array(12),
+    new Uint8Array(WIDE + (WIDE + WEIGHT_LENGTH) * inputs.length),
+  );
   let at = 0;
   const take = (length: number): Uint8Array => {
     at += length;
     return stream.subarray(at - length, at);
   };
   const blinds = inputs.map(() => scalarFromUniform(take(WIDE)));
-  const weights = inputs.map(() => bytesToNumberLE(take(WEIGHT)));
+  const weights = inputs.map(() => take(WEIGHT_LENGTH).slice());
   const mask = scalarFromUniform(take(WIDE));
   eraseBytes(key, stream);
   return { blinds, weights, mask };
@@ -72,7 +76,7 @@ export function blind(group: Ristretto, batch: Batch): Uint8Array {
   const { blinds, weights, mask } = secretsOf(batch);
   const hashed = unpack(batch.inputs, 'inputs').map((input) => hashToGroup(group, input));
   const elements = group.shift(hashed, blinds, GENERATOR);
-  if (elements.length > 1) elements.push(group.add(group.multiplyBase(mask), group.sum(weights, elements)));
+  if (elements.length > 1) elements.push(group.add(group.multiplyBase(mask), group.weigh(weights, elements)));
   return joinBytes(elements);
 }
 
@@ -144,7 +148,7 @@ export function combine(
     const elements = unlessRefused(() => interpolate(group, shares, blinds.length + 1));
     if (elements) {
       const check = elements.pop()!;
-      const expected = group.add(group.multiply(mask, publicKey), group.sum(weights, elements));
+      const expected = group.add(group.multiply(mask, publicKey), group.weigh(weights, elements));
       if (equalBytes(check, expected)) return unblind(elements);
     }
   }

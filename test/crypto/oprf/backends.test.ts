@@ -1,7 +1,10 @@
-import { numberToBytesLE } from '@noble/curves/utils.js';
+import { readFileSync } from 'node:fs';
+import { bytesToNumberLE, numberToBytesLE } from '@noble/curves/utils.js';
 import { describe, expect, it, vi } from 'vitest';
-import { joinBytes } from '../../../src/crypto/encoding/bytes.js';
+import { fromHex, joinBytes } from '../../../src/crypto/encoding/bytes.js';
 import { isConcordatError } from '../../../src/crypto/encoding/error.js';
+import { limbsOf } from '../../../src/crypto/hashes/field-module.js';
+import { Field, NUMBER } from '../../../src/crypto/oprf/field.js';
 import { GENERATOR, ORDER, type Ristretto, scalarFromUniform } from '../../../src/crypto/oprf/ristretto.js';
 import { builtInRistretto, loadRistretto, sodiumOrBuiltIn } from '../../../src/crypto/oprf/ristretto-load.js';
 import { nobleRistretto } from '../../../src/crypto/oprf/ristretto-noble.js';
@@ -90,6 +93,59 @@ describe('the backends of ristretto255', () => {
       const weights = Array.from({ length }, (_, i) => scalar(-i));
       const total = weights.reduce((sum, weight, i) => (sum + weight * logarithms[i]!) % ORDER, 0n);
       expect(wasm.sum(weights, elements.slice(0, length))).toEqual(nobleRistretto.multiplyBase(total));
+    }
+  });
+
+  it('weigh as they sum', () => {
+    for (const length of [0, 1, 3, 32, 33, 70]) {
+      const elements = Array.from({ length }, (_, i) => wasm.multiplyBase(scalar(i)));
+      const weights = elements.map((_, i) =>
+        i < 2 ? new Uint8Array(16).fill(i - 1) : randomness(`weight ${i}`, 16),
+      );
+      for (const group of length < 32 ? [wasm, nobleRistretto] : [wasm])
+        expect(group.weigh(weights, elements)).toEqual(wasm.sum(weights.map(bytesToNumberLE), elements));
+    }
+    for (const weights of [[], [GENERATOR], [null as never]])
+      expectAlike((group) => group.weigh(weights, [GENERATOR]));
+  });
+
+  it("refuse RFC 9496's invalid encodings", () => {
+    const text = readFileSync(
+      new URL('../../vectors/rfc-9496/invalid-encodings.txt', import.meta.url),
+      'utf8',
+    );
+    const invalid = text.match(/^\w{64}$/gm)!.map((hex) => fromHex(hex));
+    expect(invalid).toHaveLength(29);
+    for (const group of [nobleRistretto, wasm, sodium]) {
+      expect(invalid.filter(group.isElement)).toEqual([]);
+      for (const bytes of invalid)
+        expect(() => group.multiply(3n, bytes)).toThrow(
+          expect.objectContaining({ code: 'OPRF_BAD_ELEMENT' }),
+        );
+    }
+  });
+
+  it('rest on a field that is right at the ends of its limbs, and up to 8p', () => {
+    const field = new Field();
+    const [x, y, z] = [field.reserve(NUMBER), field.reserve(NUMBER), field.reserve(NUMBER)];
+    const read = () =>
+      field.words
+        .subarray(z / 4, (z + NUMBER) / 4)
+        .reduceRight((sum, limb) => (sum << 29n) + BigInt(limb), 0n);
+    const ends = [1n, 2n, 3n, 4n, 5n, 6n, 7n, 8n].flatMap((i) => [i * P, 2n ** (29n * i)]);
+    const values = [1n, ...ends].flatMap((end) => [end - 1n, end]);
+    const isProduct = (of: bigint) => read() < 2n * P && ((read() << 261n) - of) % P === 0n;
+    for (const a of values) {
+      field.words.set(limbsOf(a), x / 4);
+      const canonical = bytesToNumberLE(field.bytes(x));
+      field.module.square(z, x);
+      expect([isProduct(a * a), canonical < P, ((canonical << 261n) - a) % P]).toEqual([true, true, 0n]);
+      for (const b of values) {
+        field.words.set(limbsOf(b), y / 4);
+        field.module.mul(z, x, y);
+        expect(isProduct(a * b)).toBe(true);
+        if (b <= 2n * P) expect(field.equals(x, y)).toBe(Number((a - b) % P === 0n));
+      }
     }
   });
 

@@ -250,7 +250,14 @@ export const asking = [
       'true',
       /^a tag is/,
     ],
-    ['weights-equal', 'checks the plain sum', THRESHOLD, 'bytesToNumberLE(take(WEIGHT))', '1n', /^a tag is/],
+    [
+      'weights-equal',
+      'checks the plain sum',
+      THRESHOLD,
+      'take(WEIGHT_LENGTH).slice()',
+      'new Uint8Array(16).fill(1)',
+      /^a tag is/,
+    ],
     [
       'check-unmasked',
       'does not tie the check to the public key',

@@ -113,7 +113,7 @@ export const guessing = [
     'weights-equal',
     'checks the plain sum of a batch',
     BAD,
-    [THRESHOLD, 'bytesToNumberLE(take(WEIGHT))', '1n'],
+    [THRESHOLD, 'take(WEIGHT_LENGTH).slice()', 'new Uint8Array(16).fill(1)'],
     /^tags: .*false witness/,
   ),
   mistake(
