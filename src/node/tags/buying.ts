@@ -14,7 +14,7 @@ interface Errand {
   total: number;
   bought: number;
   transcript: Uint8Array | null;
-  /** Since the last tag; and how much of that with replies of n − f servers. */
+  /** Since a batch was last completed; and how much of that with replies of n − f servers. */
   quietMs: number;
   refusedMs: number;
 }
@@ -191,8 +191,10 @@ export class Buying {
       errand.bought += await this.file.add(
         piecesOf(effect.inputs).map((digest, i) => ({ digest, witness: witnesses[i]!, tag: tags[i]! })),
       );
-      [errand.quietMs, errand.refusedMs] = [0, 0];
-      this.#arm(errand);
+      if (!effect.isPart) {
+        [errand.quietMs, errand.refusedMs] = [0, 0];
+        this.#arm(errand);
+      }
       tell({ type: 'progress', done: Math.min(errand.bought, errand.total), total: errand.total });
     }
   }

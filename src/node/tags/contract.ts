@@ -41,7 +41,7 @@ export type TagEvent =
 /** How the buying for one book ended. */
 export interface TagReport {
   /**
-   * `exhausted`: the budget is used up. `stalled`: n − f servers reply, and for `patienceMs` too few have granted anything.
+   * `exhausted`: the budget is used up. `stalled`: n − f servers reply, and for `patienceMs` too few have granted a whole batch.
    * `superseded`: another book was given.
    */
   readonly end: 'done' | 'exhausted' | 'stalled' | 'superseded';

@@ -227,7 +227,8 @@ export class TagClient {
   ): void {
     const fresh = (row: Uint8Array) => row.slice(ELEMENT_LENGTH * order.delivered, tags.length);
     const inputs = fresh(order.batch.inputs);
-    this.#effects.push({ type: 'tags', inputs, witnesses: fresh(witnesses), tags: fresh(tags) });
+    const isPart = tags.length < order.batch.inputs.length;
+    this.#effects.push({ type: 'tags', inputs, witnesses: fresh(witnesses), tags: fresh(tags), isPart });
     order.delivered = tags.length / ELEMENT_LENGTH;
     if (!order.wantsTranscript) return;
     const { commitments } = this.#terms;

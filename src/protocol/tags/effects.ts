@@ -17,6 +17,8 @@ export type TagEffect =
       readonly inputs: Uint8Array;
       readonly witnesses: Uint8Array;
       readonly tags: Uint8Array;
+      /** Their batch still lacks some. That is no reason to wait longer: a liar can lengthen its answer one by one. */
+      readonly isPart: boolean;
     }
   /** What `askTranscript` asked for, as `verifyTagTranscript` takes it. */
   | { readonly type: 'transcript'; readonly input: Uint8Array; readonly transcript: Uint8Array }

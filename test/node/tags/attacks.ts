@@ -2,6 +2,9 @@
 
 import { isDeepStrictEqual } from 'node:util';
 import { Patience } from '../../../src/cli/service/roll-call.js';
+import { blindEvaluate } from '../../../src/crypto/oprf/proof.js';
+import { decodeScalar } from '../../../src/crypto/oprf/ristretto.js';
+import { builtInRistretto } from '../../../src/crypto/oprf/ristretto-load.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
 import { defineSchema } from '../../../src/data/schema/schema-json.js';
 import { KeylessNode } from '../../../src/node/host/keyless-node.js';
@@ -9,6 +12,7 @@ import { Node } from '../../../src/node/host/node.js';
 import { LocalSigner } from '../../../src/node/signer/local-signer.js';
 import { MAX_TAG_MESSAGES, TAG_MARK, TagHost } from '../../../src/node/tags/tag-host.js';
 import { piecesOf, WitnessFile } from '../../../src/node/tags/witness-file.js';
+import { batchId, openTagMessage, signTagMessage } from '../../../src/protocol/tags/messages.js';
 import { verifyTagTranscript } from '../../../src/protocol/tags/transcript.js';
 import { systemError } from '../log/disk.js';
 import { endOf } from '../signer/world.js';
@@ -157,6 +161,28 @@ export const ATTACKS: Record<string, (rig: Rig) => Promise<void>> = {
       undefined,
       'inclusion: it waits again when the epoch begins',
     );
+  },
+
+  async 'a liar that grants one more tag each time buys no time'(rig) {
+    await rig.openAll();
+    await rig.remove(1, COUNTS);
+    await rig.open(1);
+    const { manifest, secrets, transport, tags } = rig.machine(3);
+    let granted = 0;
+    transport.start((from, bytes) => {
+      const request = openTagMessage(manifest, suite.identity, bytes.subarray(TAG_MARK.length));
+      if (request?.type !== 'request') return;
+      const part = request.blinded.subarray(0, 32 * ++granted);
+      const evaluation = blindEvaluate(builtInRistretto(), decodeScalar(tags.share!), part);
+      const answer = signTagMessage(
+        { manifest, secrets, identity: suite.identity },
+        { ...request, ...evaluation, type: 'answer', batch: batchId(request.blinded), left: 1 },
+      );
+      transport.send(from, Buffer.concat([TAG_MARK, answer]));
+    });
+    const report = await rig.buy(book(9), 12_000);
+    same(report?.end, 'stalled', 'termination: a liar holds it up tag by tag');
+    same(report!.bought > 1, true, 'waste: what the liar granted is not kept');
   },
 
   async 'a flood is bounded, and holds no other bank up'(rig) {

@@ -10,6 +10,15 @@ export const tagHost = [
     rings: /^budget:/,
   },
   {
+    name: 'tag-host-drip-fed',
+    does: 'waits anew after every part of a batch',
+    breaks: 'a liar holds a bank up tag by tag',
+    campaign: 'tag-host',
+    settings: { attack: 'a liar that grants' },
+    edits: [{ file: 'node/tags/buying.ts', find: '!effect.isPart', replace: 'true' }],
+    rings: /^termination:/,
+  },
+  {
     name: 'tag-host-answers-first',
     does: 'evaluates without waiting for its counts to be durable',
     breaks: 'with a full disk it answers uncounted',
