@@ -13,7 +13,7 @@ vi.mock('../../../src/crypto/hashes/field-module.js', async (original) => {
     const module = { ...actual.fieldModule(...all) };
     for (const [code, name] of (['mul', 'square', 'add', 'sub', 'choose'] as const).entries()) {
       const run = module[name];
-      module[name] = (result: number, a: number, b = 0) => {
+      module[name] = (result: number, a: number, b: number = 0) => {
         for (const word of [code, result, a, name === 'choose' ? 0 : b])
           watch.trace = Math.imul(watch.trace ^ word, 0x01000193);
         run(result, a, b);
