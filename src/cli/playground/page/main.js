@@ -17,8 +17,10 @@ let isBusy = false;
 const radioOf = (protocol) => $(`#protocols [value=${protocol}]`);
 const hintOf = (select) => select.selectedOptions[0].dataset.hint;
 // A browser takes 1e2 and 7.0 for whole numbers; a link has digits alone.
-const settingOf = (name) => (fields[name].type === 'number' ? fields[name].valueAsNumber : fields[name].value);
-const chosen = () => `#${fragmentOf(Object.fromEntries(Object.keys(CALM).map((name) => [name, settingOf(name)])))}`;
+const settingOf = (name) =>
+  fields[name].type === 'number' ? fields[name].valueAsNumber : fields[name].value;
+const chosen = () =>
+  `#${fragmentOf(Object.fromEntries(Object.keys(CALM).map((name) => [name, settingOf(name)])))}`;
 const read = (fragment) =>
   readScenario(fragment, (name) => [...fields[name].options].map(({ value }) => value));
 
