@@ -10,6 +10,7 @@ import { type JoiningDocument, proposalDocument } from '../../protocol/consortiu
 import type { Manifest } from '../../protocol/consortium/manifest.js';
 import {
   DEFAULT_PARAMETERS,
+  defaultStatistics,
   type OpeningsMode,
   type Parameters,
   type StatisticsMode,
@@ -245,8 +246,10 @@ async function proposalOf(
     const { faults = maxFaults(keys.length), name = schema.name } = flags;
     const problem = labelProblem(name, 256);
     if (problem) usageError(`--name ${problem}`);
+    const terms = proposedGuessing({ banks: keys, faults }, flags, bls);
     const parameters = {
       ...DEFAULT_PARAMETERS,
+      statistics: defaultStatistics({ tags: Boolean(terms.guessing) }),
       ...(flags.proofs === 'required' && PROOF_PARAMETERS),
       ...chosen(flags),
     };
@@ -257,7 +260,6 @@ async function proposalOf(
       );
     const roles = flags.roles === undefined ? {} : { roles: readRolesFile(flags.roles, keys) };
     const proposal = { name, faults, schema, parameters, banks: keys, ...roles };
-    const terms = proposedGuessing(proposal, flags, bls);
     const odd = keys.find(({ keyOffer }) => !keyOffer !== !terms.guessing);
     if (odd)
       usageError(

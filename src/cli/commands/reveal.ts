@@ -21,7 +21,7 @@ import {
 } from '../files/bank-files.js';
 import { PASSWORD_HELP } from '../files/secret-input.js';
 import { sharesBeside } from '../files/share-file.js';
-import { consortiumLines } from '../summary/consortium-lines.js';
+import { consortiumLines, warnOfStatistics } from '../summary/consortium-lines.js';
 import { label } from '../summary/summary.js';
 import { KeyFolder } from '../tag-key/key-folder.js';
 import { sharesOption } from '../tag-key/options.js';
@@ -69,6 +69,7 @@ async function run(proposalFile: string, flags: RevealFlags): Promise<void> {
   const digest = proposalDigest(proposal);
   if (existsSync(files.reveal) && !equalBytes(readOneOf(files.reveal, ['reveal']).reveal.proposal, digest))
     outputError(files.reveal, REVEALED_OTHER);
+  warnOfStatistics(proposal);
   const secrets = await openKeystore(flags.keystore, flags, bls);
   const open = (contribution?: KeyContribution) => revealShare(proposal, keys, bls, secrets, contribution);
   const generation = generationOf(proposal);

@@ -21,7 +21,7 @@ import {
 import { expectCeremony } from '../files/proof-keys.js';
 import { PASSWORD_HELP } from '../files/secret-input.js';
 import { sharesBeside } from '../files/share-file.js';
-import { consortiumLines } from '../summary/consortium-lines.js';
+import { consortiumLines, warnOfStatistics } from '../summary/consortium-lines.js';
 import { label } from '../summary/summary.js';
 import { complaining } from '../tag-key/complaint.js';
 import { KeyFolder } from '../tag-key/key-folder.js';
@@ -69,6 +69,7 @@ async function run(given: readonly string[], flags: SignFlags): Promise<void> {
   const proposal = propose(proposed, suite.bls);
   const body = openProposal(proposal, [own, ...reveals]);
   await expectCeremony(proposal, flags.ceremony);
+  warnOfStatistics(proposal);
   const secrets = await openKeystore(flags.keystore, flags, suite.bls);
   const sharing = keySharingOf(proposal, [own, ...reveals]);
   const shares = new KeyFolder(flags.shares ?? sharesBeside(flags.keystore), own.id, secrets);

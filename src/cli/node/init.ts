@@ -24,7 +24,7 @@ import {
   signatureDocument,
 } from '../../protocol/consortium/joining-documents.js';
 import type { Manifest } from '../../protocol/consortium/manifest.js';
-import { DEFAULT_PARAMETERS } from '../../protocol/consortium/parameters.js';
+import { DEFAULT_PARAMETERS, defaultStatistics } from '../../protocol/consortium/parameters.js';
 import type { Proposal } from '../../protocol/consortium/proposal.js';
 import { generationOf, keySharingOf } from '../../protocol/consortium/proposal.js';
 import { maxFaults } from '../../protocol/consortium/quorum.js';
@@ -130,7 +130,11 @@ export async function initNode(file: string, flags: InitFlags): Promise<void> {
     name: schema.name,
     schema,
     faults: maxFaults(ids.length),
-    parameters: { ...DEFAULT_PARAMETERS, delta: terms.delta },
+    parameters: {
+      ...DEFAULT_PARAMETERS,
+      statistics: defaultStatistics({ tags: Boolean(guessing) }),
+      delta: terms.delta,
+    },
     ...(guessing && { guessing }),
   };
   const manifest = await complaining(exchange, () =>

@@ -1,4 +1,5 @@
 import { toHex } from '../../crypto/encoding/bytes.js';
+import { statisticsFields } from '../../data/records/statistics.js';
 import { listedNames } from '../../data/resolve/names.js';
 import { takesHeadStart } from '../../protocol/consortium/head-start.js';
 import { voteRoute } from '../../protocol/consortium/parameters.js';
@@ -10,6 +11,7 @@ import { counted, grouped } from '../terminal/amount.js';
 import type { Paint } from '../terminal/paint.js';
 import { proofKeyFacts } from './proof-words.js';
 import { label } from './summary.js';
+import { STATISTICS_LEAK } from './tag-words.js';
 import { toleranceInWords } from './verdict.js';
 
 /** What a quota comes to that no number fixes. */
@@ -48,7 +50,18 @@ export function consortiumLines(
     ...[...proofKeyFacts(proofs), ...guessingFacts({ banks, faults, guessing })].flatMap(([name, text]) =>
       label(name, text, paint),
     ),
+    ...(opensGuesses({ schema, parameters, guessing }) ? label('Warning', STATISTICS_LEAK, paint) : []),
   ];
+}
+
+type Disclosing = Pick<Proposal, 'schema' | 'parameters' | 'guessing'>;
+
+const opensGuesses = ({ schema, parameters, guessing }: Disclosing): boolean =>
+  Boolean(guessing) && parameters.statistics !== 'none' && statisticsFields(schema).length > 0;
+
+/** Warns of statistics beside tags on standard error: before a password is asked for, and also with `--json`. */
+export function warnOfStatistics(terms: Disclosing): void {
+  if (opensGuesses(terms)) process.stderr.write(`concordat: ${STATISTICS_LEAK}\n`);
 }
 
 /** What a bank agrees to where guessing takes a quorum, above all what liars can still buy. */

@@ -1,8 +1,12 @@
 import type { Report } from '../../sim/report/report.js';
 import { byteSize, counted, grouped } from '../terminal/amount.js';
 
+/** What statistics take from tags. */
+export const STATISTICS_LEAK =
+  'statistics are opened: whoever knows the other records, or the other changes, can test guesses against them offline, whatever the budget; --statistics none closes that';
+
 /** What tags cost and what they bound, as labelled lines; none where guessing is open. */
-export function tagFacts({ tags, bytes, faults }: Report): [string, string][] {
+export function tagFacts({ tags, bytes, faults, statistics }: Report): [string, string][] {
   if (!tags) return [];
   const { threshold, budget, allowance, bound, boughtByLiars, perBank } = tags;
   const sum = (figure: 'asked' | 'got') => grouped(perBank.reduce((total, each) => total + each[figure], 0));
@@ -24,6 +28,7 @@ export function tagFacts({ tags, bytes, faults }: Report): [string, string][] {
         : `${counted(faults, 'lying bank')} can test ${grouped(bound.perEpoch)} an epoch, ${grouped(bound.soFar)} in all so far${bought}`,
     ],
   ];
+  if (statistics) facts.push(['Warning', STATISTICS_LEAK]);
   const short = perBank.flatMap(({ bank, leftOut }) =>
     leftOut > 0 ? [`${counted(leftOut, 'record')} of ${bank}`] : [],
   );

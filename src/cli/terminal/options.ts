@@ -59,7 +59,7 @@ export function choice(flags: string, description: string, choices: readonly str
 export const statisticsOption = (): Option =>
   new Option(
     '--statistics <mode>',
-    'column statistics (count, sum, sum of squares): none; aggregate, opened in sum only; open, bank by bank (default: aggregate)',
+    'column statistics (count, sum, sum of squares): none; aggregate, opened in sum only; open, bank by bank (default: aggregate; with --guessing quorum none, since guesses can be tested against them)',
   ).argParser(oneOf(STATISTICS_MODES));
 
 /** `--proofs`. */

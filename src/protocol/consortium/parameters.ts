@@ -75,7 +75,10 @@ export interface Parameters {
 /** Above this, four symbols a difference, the most a leader takes, would exceed what a sketch can give. */
 const MAX_DIFFERENCES = 1 << 18;
 
-/** Parameters that suit a wide-area network. */
+/**
+ * Parameters that suit a wide-area network. Where guessing takes a quorum set `statistics` to `none`, as the commands do: guesses
+ * can be tested against opened ones.
+ */
 export const DEFAULT_PARAMETERS: Parameters = {
   delta: 1000,
   statistics: 'aggregate',
@@ -87,6 +90,12 @@ export const DEFAULT_PARAMETERS: Parameters = {
   totals: 'masked',
   openings: 'proven',
 };
+
+/** The mode where none is named. Sums of plain values are a test of guesses, so tags go without; proofs of statistics ask for them. */
+export const defaultStatistics = (has: {
+  readonly tags: boolean;
+  readonly proofs?: boolean;
+}): StatisticsMode => (has.tags && !has.proofs ? 'none' : DEFAULT_PARAMETERS.statistics);
 
 /** Encoding of {@link Parameters}. */
 export const parametersCodec: Codec<Parameters> = struct<Parameters>({

@@ -9,7 +9,11 @@ import {
   type ManifestBody,
   manifestDigest,
 } from '../../protocol/consortium/manifest.js';
-import { DEFAULT_PARAMETERS, type Parameters } from '../../protocol/consortium/parameters.js';
+import {
+  DEFAULT_PARAMETERS,
+  defaultStatistics,
+  type Parameters,
+} from '../../protocol/consortium/parameters.js';
 import { PROOF_PARAMETERS, type ProofTerms } from '../../protocol/consortium/proof-terms.js';
 import type { Suite } from '../../protocol/statements/suite.js';
 import { generateTagKey } from '../../protocol/tag-key/in-process.js';
@@ -106,7 +110,7 @@ export function createConsortium(options: {
   readonly proofs?: ProofTerms | undefined;
   /** Of each bank, when they were made before: making them takes longer than an epoch. */
   readonly keys?: readonly BankKeys[] | undefined;
-  /** Where guessing is to take a quorum: the banks then generate a key of tags. */
+  /** Where guessing is to take a quorum: the banks then generate a key of tags, and `statistics` is `none` by default. */
   readonly guessing?: GuessingLimits | undefined;
   /** The consortium that this one succeeds. Its key of tags is shared anew where the rules allow that. */
   readonly before?: Consortium | undefined;
@@ -137,7 +141,12 @@ export function createConsortium(options: {
     name: options.name,
     faults,
     schema,
-    parameters: { ...DEFAULT_PARAMETERS, ...(options.proofs && PROOF_PARAMETERS), ...options.parameters },
+    parameters: {
+      ...DEFAULT_PARAMETERS,
+      statistics: defaultStatistics({ tags: Boolean(guessing) }),
+      ...(options.proofs && PROOF_PARAMETERS),
+      ...options.parameters,
+    },
     ...(options.proofs && { proofs: options.proofs }),
     ...(tagKey && { guessing: tagKey.terms }),
     rehearsal: true,

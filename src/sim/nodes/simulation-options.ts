@@ -29,7 +29,7 @@ export interface SimulationOptions extends ResultRules {
   readonly suite: Suite;
   /** Decides keys, network and every choice of an adversary: a whole number from 0, or bytes. */
   readonly seed: number | Uint8Array;
-  /** Of the manifest; left out, they are `DEFAULT_PARAMETERS` with the Δ of the network. */
+  /** Of the manifest; left out, they are `DEFAULT_PARAMETERS` with the Δ of the network, and under tags without statistics. */
   readonly parameters?: Partial<Parameters>;
   /** Where statistics are to be proven. */
   readonly proofs?: SimulatedProofs | undefined;

@@ -4,6 +4,7 @@ import type { TreeOpening } from '../../data/outcome/result-tree.js';
 import { Dataset } from '../../data/records/dataset.js';
 import type { Schema } from '../../data/schema/schema.js';
 import {
+  defaultStatistics,
   OPENINGS_MODES,
   type OpeningsMode,
   STATISTICS_MODES,
@@ -44,7 +45,7 @@ export interface ReconcileOptions extends ResultRules, ProofOptions, GuessingOpt
   readonly faults?: number;
   /** Banks that are made to misbehave, by name: what the others make of it is the point of a rehearsal. */
   readonly adversaries?: Readonly<Record<string, string | Adversary>>;
-  /** What becomes of the column statistics; `aggregate` by default. */
+  /** What becomes of the column statistics; `aggregate` by default, but `none` where guessing takes a quorum and no proofs are required. */
   readonly statistics?: StatisticsMode;
   /**
    * Raw records of disputed keys, and of settled ones with fewer than 2f + 1 supporters, that one bank can be made to
@@ -138,7 +139,13 @@ export interface ReconcileOutcome extends OutcomeDetails {
  */
 export async function reconcile(options: ReconcileOptions): Promise<ReconcileOutcome> {
   expectNames(options, OPTIONS);
-  const { schema, datasets = {}, statistics = 'aggregate', openings = 'proven', seed = null } = options;
+  const { schema, datasets = {}, openings = 'proven', seed = null } = options;
+  const {
+    statistics = defaultStatistics({
+      tags: options.guessing === 'quorum',
+      proofs: options.proofs === 'required',
+    }),
+  } = options;
   const banks = Array.isArray(datasets)
     ? [...(datasets as readonly { id: string; dataset: Dataset }[])]
     : Object.entries(datasets as Readonly<Record<string, Dataset>>).map(([id, dataset]) => ({ id, dataset }));

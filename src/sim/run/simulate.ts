@@ -1,6 +1,7 @@
 import { loadBls } from '../../crypto/bls/bls-load.js';
 import { MAX_BANKS } from '../../protocol/consortium/manifest.js';
 import {
+  defaultStatistics,
   OPENINGS_MODES,
   type OpeningsMode,
   STATISTICS_MODES,
@@ -68,7 +69,7 @@ export interface SimulateOptions extends Omit<ResultRules, 'functions'>, ProofOp
   readonly network?: NetworkPreset;
   /** Longest one-way latency of the network, in milliseconds. */
   readonly latencyMs?: number;
-  /** What becomes of the column statistics; `aggregate` by default. */
+  /** What becomes of the column statistics; `aggregate` by default, but `none` where guessing takes a quorum and no proofs are required. */
   readonly statistics?: StatisticsMode;
   /** How they are added up after the first epoch; `shared` by default. */
   readonly totals?: TotalsMode;
@@ -167,7 +168,12 @@ export async function simulate(options: SimulateOptions = {}): Promise<Report> {
       : { openings: oneOf('openings', options.openings, OPENINGS_MODES) }),
     ...(options.votes === undefined ? {} : { votes: oneOf('votes', options.votes, VOTE_ROUTES) }),
   };
-  const statistics = oneOf('statistics', options.statistics ?? 'aggregate', STATISTICS_MODES);
+  const statistics = oneOf(
+    'statistics',
+    options.statistics ??
+      defaultStatistics({ tags: options.guessing === 'quorum', proofs: options.proofs === 'required' }),
+    STATISTICS_MODES,
+  );
   const manifestParameters = {
     statistics,
     ...routes,

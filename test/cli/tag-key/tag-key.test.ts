@@ -117,6 +117,20 @@ describe('the founding of the guide', () => {
     [FOUNDING[2], 'signed already'],
   ])('refuses %s', async (line, reason) => expect(refusal(await run(line), 2)).toContain(reason));
 
+  it('opens no statistics unless asked, and then warns whoever reveals or signs', async () => {
+    expect(manifestAt().parameters.statistics).toBe('none');
+    moveAway();
+    folder.write('schema.json', { ...schema, fields: { ...schema.fields, sum: { type: 'integer' } } });
+    await all(FOUNDING[0], ['x']);
+    expect(await all(FOUNDING[1])).not.toContain('Warning');
+    expect(await all(`${FOUNDING[1]} --statistics aggregate`)).toContain('Warning statistics are opened');
+    for (const line of FOUNDING.slice(2, 4))
+      expect(await run(`${line} --json`, 'x')).toMatchObject({
+        code: 0,
+        stderr: expect.stringContaining('statistics are opened'),
+      });
+  });
+
   it('ends at a bad dealing with evidence, and at a damaged one without', async () => {
     folder = copyOf(revealed);
     const [reveal, complaint] = ['bank-d.reveal.json', 'against-bank-d.complaint.json'];
@@ -146,6 +160,7 @@ describe('the founding of the guide', () => {
     folder.write('consortium.json', { schema: 'schema.json', banks: { x: '127.0.0.1:1' }, guessing });
     const line = 'node init consortium.json --bank x --data schema.json --kdf-cost 10';
     const first = await run(line);
+    expect(manifestAt('x/manifest.json').parameters.statistics).toBe('none');
     expect(first.stderr).toContain('every bank has the whole key');
     for (const name of ['node.json', 'manifest.json', 'state'])
       rmSync(folder.at(`x/${name}`), { recursive: true });
@@ -203,6 +218,7 @@ describe('a successor', { timeout: 240_000 }, () => {
     );
     for (const line of SUCCESSION.slice(2)) await all(line, [...banks, 'bank-0']);
     expect(versionOf('next.json')).toBe(1);
+    expect(manifestAt('next.json').parameters.statistics).toBe('none');
   });
 
   it('in force erases the old share and abandoned ones, and none that is or will be needed', async () => {

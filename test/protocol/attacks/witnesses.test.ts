@@ -3,11 +3,13 @@ import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { writeOutcome } from '../../../src/cli/outcome/outcome-files.js';
 import { issue, sealedTable, toldReceipt } from '../../../src/cli/receipt/actions.js';
 import { signaturesJson } from '../../../src/cli/receipt/result-files.js';
+import { tagFacts } from '../../../src/cli/summary/tag-words.js';
 import { badSlices } from '../../../src/protocol/evidence/slice-evidence.js';
 import { dealSlices } from '../../../src/protocol/slices/dealer.js';
 import { OwnData, placeIn } from '../../../src/protocol/slices/own-data.js';
 import { type AcceptedSlices, acceptSlices } from '../../../src/protocol/slices/slice-check.js';
 import { slicesStatement } from '../../../src/protocol/slices/slice-header.js';
+import { reconcile } from '../../../src/sim/run/reconcile.js';
 import { simulate } from '../../../src/sim/run/simulate.js';
 import { Folder } from '../../cli/folder.js';
 import { consortium, Net } from '../fixtures/network.js';
@@ -17,9 +19,9 @@ const source = (path: string) => load(`src/${path}.ts`);
 const attacks: Record<string, () => string[]> = await (
   await load('test/planted/witnessing.mjs')
 ).witnessAttacks(source);
-const { c, suite, secrets, plain, under } = await (await load('test/planted/tagged-world.mjs')).taggedWorlds(
-  source,
-);
+const { c, suite, schema, secrets, plain, booksOf, under } = await (
+  await load('test/planted/tagged-world.mjs')
+).taggedWorlds(source);
 const { manifest, run, tagged, transcript } = under(5n);
 const askNodeForTag = vi.hoisted(() => vi.fn());
 vi.mock('../../../src/cli/receipt/ask-node.js', () => ({ askNodeForTag }));
@@ -45,7 +47,7 @@ describe('an epoch under tags', () => {
   });
 
   it('has the statistics of every bank proven', async () => {
-    const { proofs } = await simulate({
+    const report = await simulate({
       banks: 4,
       actualFaults: 0,
       records: 12,
@@ -54,7 +56,27 @@ describe('an epoch under tags', () => {
       proofs: 'required',
       prover: 'stand-in',
     });
-    expect(proofs!.map(({ state }) => state)).toEqual(Array(4).fill('proven'));
+    expect(report.proofs!.map(({ state }) => state)).toEqual(Array(4).fill('proven'));
+    expect(tagFacts(report).join()).toContain('statistics are opened');
+  });
+
+  it('opens no statistics that nobody asked for', async () => {
+    const alone = { schema, datasets: { a: booksOf(['1111'])[0] }, guessing: 'quorum', seed: 1 } as const;
+    const made = [
+      await simulate({ banks: 1, records: 1, guessing: 'quorum' }),
+      (await reconcile(alone)).report,
+      c.createConsortium({
+        name: 'x',
+        ids: ['a'],
+        faults: 0,
+        schema,
+        suite,
+        random: new c.Random(1),
+        guessing: { budget: 1, allowance: 0 },
+      }).manifest,
+      (await reconcile({ ...alone, statistics: 'open' })).report,
+    ];
+    expect(made.map(({ parameters }) => parameters.statistics)).toEqual(['none', 'none', 'none', 'open']);
   });
 
   it('has evidence against a dealer of other witnesses than it claims, and none against an honest one', async () => {
