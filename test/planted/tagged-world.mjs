@@ -1,4 +1,7 @@
 // Four real banks whose manifest has `guessing: quorum`, under a key that is known here, so that books are tagged without asking.
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { ristretto255 } from '@noble/curves/ed25519.js';
 
 const MODULES =
@@ -8,10 +11,18 @@ const MODULES =
   protocol/consortium/manifest protocol/wire/message-codec protocol/statements/statement protocol/slices/own-data
   protocol/slices/slice-payload protocol/proving/rows protocol/tags/client protocol/tags/server protocol/tags/jobs
   cli/ledger/sightings cli/ledger/promises cli/ledger/following
-  cli/ledger/key-witnesses`.split(/\s+/);
+  cli/ledger/key-witnesses sim/oracle/facts/oracle-keys sim/oracle/oracle-result`.split(/\s+/);
 
-/** @param load imports a module by its path under `src`, without its ending */
-export async function taggedWorlds(load) {
+export function once(make) {
+  let made;
+  return () => (made ??= make());
+}
+
+/**
+ * @param load imports a module by its path under `src`, without its ending
+ * @param changes to the schema
+ */
+export async function taggedWorlds(load, changes = {}) {
   const c = Object.assign({}, ...(await Promise.all(MODULES.map(load))));
   const suite = c.memoisedSuite(c.defaultSuite(await c.loadBls()));
   const group = c.builtInRistretto();
@@ -22,6 +33,7 @@ export async function taggedWorlds(load) {
     absence: 'vote',
     key: ['k'],
     fields: { k: { type: 'integer' }, v: { type: 'integer' } },
+    ...changes,
   });
   const { manifest: open, secrets } = c.createConsortium({
     name: 'x',
@@ -48,7 +60,7 @@ export async function taggedWorlds(load) {
   function epoch(manifest, datasets, { registers, carry = (message) => message } = {}) {
     const banks = secrets.map((own, index) => new c.Bank({ manifest, index, secrets: own, suite }));
     const queue = datasets.map((dataset, bank) => [bank, { type: 'start', dataset, registers }]);
-    const [seen, timers] = [{ manifest, sealed: [], requests: [], wire: [] }, new Map()];
+    const [seen, timers] = [{ manifest, datasets, sealed: [], requests: [], wire: [] }, new Map()];
     let now = 0;
     const step = (from, input) => {
       const effects = banks[from].step(input);
@@ -136,5 +148,16 @@ export async function taggedWorlds(load) {
     return { manifest, witness, tagged, transcript, run };
   }
 
-  return { c, suite, schema, open, secrets, pen, plain, booksOf, epoch, under };
+  /** What the ledger of a bank has of an epoch. */
+  function filed({ manifest, sealed }, bank, use) {
+    const folder = mkdtempSync(join(tmpdir(), 'concordat-'));
+    try {
+      for (const [name, text] of c.ledgerFiles(manifest, 'abcd'[bank], sealed[bank]))
+        writeFileSync(join(folder, name), text);
+      return use(new Map([[0, { folder, manifest, seal: sealed[bank].seal, owed: [0, 0, 0, 0] }]]));
+    } finally {
+      rmSync(folder, { recursive: true });
+    }
+  }
+  return { c, filed, suite, schema, open, secrets, pen, plain, booksOf, epoch, under };
 }

@@ -1,23 +1,16 @@
 // Attacks on an epoch under tags. Each asserts what must hold for honest banks.
 import assert from 'node:assert/strict';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { taggedWorlds } from './tagged-world.mjs';
+import { leavingOutAttacks } from './leaving-out.mjs';
+import { once, taggedWorlds } from './tagged-world.mjs';
 
 /** Keys 0 to 2 unanimous, 3 settled, 4 and 5 disputed, 6 voted out, 7 and 8 open as to their existence. */
 const ROWS = ['1111', '2222', '3333', '1112', '1122', '1121', '1---', '11--', '11--'];
 const MADE_UP = new Uint8Array(32).fill(9);
 
-function once(make) {
-  let made;
-  return () => (made ??= make());
-}
-
 /** Each gives what went wrong: nothing, where the rules hold. @param load as `taggedWorlds` takes it */
 export async function witnessAttacks(load) {
   const worlds = await taggedWorlds(load);
-  const { c, suite, schema, open, secrets, pen, plain, booksOf, under } = worlds;
+  const { c, suite, schema, open, secrets, pen, plain, booksOf, under, filed } = worlds;
   const { manifest, witness, tagged, transcript, run } = under(5n);
   const other = under(6n, { openings: 'lean' });
   const keyOf = (k) => plain(k).keyDigest;
@@ -86,17 +79,6 @@ export async function witnessAttacks(load) {
     };
   }
 
-  /** What the ledger of a bank has of an epoch. */
-  function filed({ manifest, sealed }, bank, use) {
-    const folder = mkdtempSync(join(tmpdir(), 'concordat-'));
-    try {
-      for (const [name, text] of c.ledgerFiles(manifest, 'abcd'[bank], sealed[bank]))
-        writeFileSync(join(folder, name), text);
-      return use(new Map([[0, { folder, manifest, seal: sealed[bank].seal, owed: [0, 0, 0, 0] }]]));
-    } finally {
-      rmSync(folder, { recursive: true });
-    }
-  }
   const verdict = (seen, bank, k) =>
     filed(
       seen,
@@ -117,6 +99,7 @@ export async function witnessAttacks(load) {
     ]);
 
   const attacks = {
+    ...(await leavingOutAttacks(load, worlds)),
     'none: rows, totals and messages are those of open guessing'() {
       const before = worlds.epoch(open, booksOf(ROWS));
       for (const seen of [honest(), lean()]) {

@@ -174,7 +174,10 @@ async function signEdition(
   const { manifest, registers } = ledger;
   const last = registers.last();
   const unsigned = make(ledger, last);
-  expectTrueWitnesses(ledger, changeIn(last, unsigned).add);
+  for (const number of expectTrueWitnesses(ledger, changeIn(last, unsigned).add))
+    process.stderr.write(
+      `concordat: override ${number}: this bank's last breaks do not name its key, so its witness is not checked\n`,
+    );
   if (unsigned.edition.until <= ledger.epoch)
     refused(`the edition had to be sealed by epoch ${unsigned.edition.until}`);
   const register = await asBank((pen, index) => signRegister(manifest, last, unsigned, index, pen));

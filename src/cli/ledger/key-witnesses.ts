@@ -34,13 +34,17 @@ export function withWitness(ledger: Epochs, override: Proposed): Proposed {
   return { ...override, witness: fromHex(witness) };
 }
 
-/** Under a false witness an override would find no row. @throws `LEDGER_REFUSED` where this bank knows another one */
-export function expectTrueWitnesses(ledger: Epochs, overrides: readonly Override[]): void {
-  if (!ledger.manifest.guessing) return;
+/**
+ * Under a false witness an override would find no row. Returns the numbers of those that this bank cannot check.
+ * @throws `LEDGER_REFUSED` where it knows another one
+ */
+export function expectTrueWitnesses(ledger: Epochs, overrides: readonly Override[]): number[] {
+  if (!ledger.manifest.guessing) return [];
   const find = witnessesIn(ledger);
   for (const each of overrides) {
     const known = find(each);
     if (known && each.witness && known !== toHex(each.witness))
       refused(`override ${each.number} has a false witness of its key`);
   }
+  return overrides.filter((each) => !find(each)).map(({ number }) => number);
 }

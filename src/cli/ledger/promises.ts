@@ -5,7 +5,7 @@ import { equalBytes, equalOrAbsent, fromHex, toHex } from '../../crypto/encoding
 import { decode } from '../../crypto/encoding/encoding.js';
 import { unlessRefused } from '../../crypto/encoding/error.js';
 import { conflictTableCodec } from '../../data/conflict/conflict.js';
-import { isAbsenceInDoubt } from '../../data/conflict/left-out.js';
+import { isAbsenceInDoubt, isValueInDoubt, unheardIn } from '../../data/conflict/left-out.js';
 import { SketchKey } from '../../data/sketch/sketch-item.js';
 import type { Manifest } from '../../protocol/consortium/manifest.js';
 import { sketchKeyOf } from '../../protocol/drafts/commitment.js';
@@ -102,6 +102,12 @@ function byTable(
   const { standing } = row;
   if (isAbsenceInDoubt(row, { ...header, faults: manifest.faults }))
     return ['unproven', 'it is open whether the key exists'];
+  const mayBeVouched =
+    standing.exists === null &&
+    standing.class === 'unvouched' &&
+    standing.held + unheardIn(row, header).length > manifest.faults;
+  if (mayBeVouched || isValueInDoubt(row, { ...header, faults: manifest.faults }))
+    return ['unproven', 'others may have left the record out for want of tags'];
   const version = row.column[place]!;
   if (version === 0) {
     if (standing.exists === false) return ['kept', 'it lacks the key, as agreed'];

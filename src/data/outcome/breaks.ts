@@ -2,7 +2,7 @@ import { equalBytes, toHex } from '../../crypto/encoding/bytes.js';
 import type { ConflictRow } from '../conflict/conflict.js';
 import { existenceBound, settledBound } from '../conflict/key-class.js';
 import { anyRecord, knownRecord } from '../conflict/known-records.js';
-import { isAbsenceInDoubt } from '../conflict/left-out.js';
+import { isAbsenceInDoubt, isValueInDoubt, unheardIn } from '../conflict/left-out.js';
 import type { ReconcileRequest } from '../conflict/reconcile-request.js';
 import type { Entry } from '../records/dataset.js';
 import { agree } from '../resolve/claims.js';
@@ -137,6 +137,7 @@ function openBreak(request: ReconcileRequest, row: ConflictRow): Break {
   const voices = `best version has ${standing.support} of ${standing.holders} voices`;
   if (request.closed.has(row))
     return { ...whole, reason: `${voices}; it stays closed: the quota of forced disclosures is used up` };
+  if (isValueInDoubt(row, request)) return { ...whole, reason: `${voices}${perhapsLeftOut(request, row)}` };
   if (isAbsenceInDoubt(row, request))
     return {
       ...whole,
@@ -161,8 +162,8 @@ function openBreak(request: ReconcileRequest, row: ConflictRow): Break {
 }
 
 /** The end of a reason, where some who show no record of the key have not shown all that they have. */
-function perhapsLeftOut({ banks, leftOut }: ReconcileRequest, row: ConflictRow): string {
-  const names = banks.filter((_, input) => leftOut?.[input] && row.column[input] === 0);
+function perhapsLeftOut(request: ReconcileRequest, row: ConflictRow): string {
+  const names = unheardIn(row, request).map((input) => request.banks[input]!);
   return names.length === 0 ? '' : `; ${listedNames(names)} may have left it out for want of tags`;
 }
 

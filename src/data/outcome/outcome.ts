@@ -5,7 +5,7 @@ import { rootOfLeaves } from '../../crypto/merkle/merkle-layers.js';
 import type { ConflictRow } from '../conflict/conflict.js';
 import { isOpened, type KeyClass, settledBound } from '../conflict/key-class.js';
 import { knownRecord } from '../conflict/known-records.js';
-import { isAbsenceInDoubt, type LeftOut, namedLeftOut } from '../conflict/left-out.js';
+import { isAbsenceInDoubt, isValueInDoubt, type LeftOut, namedLeftOut } from '../conflict/left-out.js';
 import type { ReconcileRequest } from '../conflict/reconcile-request.js';
 import type { Entry } from '../records/dataset.js';
 import { recordDigest } from '../records/record.js';
@@ -149,7 +149,9 @@ export function reconcileOutcome(request: ReconcileRequest, rules: ReconcileRule
   for (const entry of request.common) addRecord(entry);
   for (const row of table.rows) {
     const keyClass =
-      request.closed.has(row) || isAbsenceInDoubt(row, request) ? 'disputed' : row.standing.class;
+      request.closed.has(row) || isAbsenceInDoubt(row, request) || isValueInDoubt(row, request)
+        ? 'disputed'
+        : row.standing.class;
     const ruled = decideRow(request, row, host);
     const result = overridden(request, row, ruled);
     decisions.set(row, result);
@@ -220,6 +222,7 @@ function decideRow(request: ReconcileRequest, row: ConflictRow, host: HostRules)
   const { standing } = row;
   if (request.closed.has(row)) return { type: 'open' };
   if (standing.exists === false) return { type: isAbsenceInDoubt(row, request) ? 'open' : 'absent' };
+  if (isValueInDoubt(row, request)) return { type: 'open' };
   const versions = request.versions.get(row) ?? [];
   if (standing.class === 'settled') {
     const winner = versions[standing.winner! - 1];

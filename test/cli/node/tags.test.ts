@@ -136,6 +136,31 @@ describe('nodes where guessing takes a quorum', () => {
     expect(JSON.stringify(world.lines)).not.toMatch(/confidential|"evidence"|counts of tags|INTERNAL/);
   });
 
+  it('take an override from the commands, which say who could not check its witness', async () => {
+    await world.configure({ tagThreads: 0, epochs: { gatherMs: 600_000 } });
+    install(first, 'manifest.json');
+    for (const bank of BANKS)
+      world.write(`${bank}/data.csv`, `k,v\n1,${bank}\n${bank === 'a' ? '2,x\n' : ''}`);
+    await world.start(BANKS, { log: 'new' });
+    const table = async (epoch: number) => {
+      world.request(BANKS);
+      await world.sealed(BANKS, epoch);
+      return world.text(`c/results/00000${epoch}/reconciled.csv`);
+    };
+    const breaks = (bank: string, line: string) =>
+      concordat(world.path, 'breaks', ...line.split(' '), '--config', `${bank}/node.json`);
+    const override = (k: number) => breaks('a', `override k=${k} v=z --reason other --out one.json`);
+    expect(await table(0)).toBe('k,v\n1,\n');
+    expect((await override(3)).stderr).toContain('only for keys that its last breaks name');
+    for (const k of [1, 2]) expect(await override(k)).toMatchObject({ code: 0, stderr: '' });
+    expect(await breaks('d', 'cosign one.json')).toMatchObject({
+      code: 0,
+      stderr: expect.stringMatching(/^concordat: override 2: .* not checked\n$/),
+    });
+    expect(await table(1)).toBe('k,v\n1,z\n');
+    expect((await breaks('c', 'verify')).stdout).toContain('standing: 1, 2');
+  });
+
   it('spend nothing on later exports ahead of an epoch, unless told to', async () => {
     const buy = vi.fn(() => new Promise(() => {}));
     const tags = { buy, standing: async () => ({ isFirst: false }) } as unknown as NodeTags;

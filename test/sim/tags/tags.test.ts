@@ -49,7 +49,11 @@ describe('tags ahead of an epoch', () => {
       jitterMs: 0,
     };
     const [open, quorum] = [undefined, AMPLE].map((guessing) => {
-      const { simulation, record } = run(books(1n), { guessing, network });
+      const { simulation, record } = run(books(1n), {
+        guessing,
+        network,
+        parameters: { statistics: 'aggregate' },
+      });
       const records = [record, simulation.runEpoch(books(2n))];
       expect(simulation.oracle.violations).toEqual([]);
       return records;

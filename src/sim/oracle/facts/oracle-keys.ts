@@ -29,6 +29,8 @@ export interface TrueKey extends Standing {
   readonly row: ConflictRow | null;
   /** Whether the quota of forced disclosures keeps it shut. */
   readonly closed: boolean;
+  /** Whether more than f inputs may have left it out, and no version would be settled against them: it must have no row. */
+  readonly waits?: boolean;
 }
 
 /** What the oracle knows of an epoch when it ends. */
@@ -69,6 +71,7 @@ export class Keys {
     const { inputs, datasets, requests } = epoch;
     const table = [...requests.values()][0]?.table ?? null;
     const common = [...requests.values()][0]?.common.length ?? 0;
+    const leftOut = [...requests.values()][0]?.leftOut;
     const wrong: string[] = [];
     const rows = new Map(table?.rows.map((row) => [toHex(row.id), row]));
     this.keyOfRow = keysOfRows([...requests.values()]);
@@ -80,8 +83,8 @@ export class Keys {
     const isTrusted = inputs.map((bank) => honest.includes(bank));
     for (const [place, bank] of inputs.entries()) {
       const { size, tagging } = datasets[bank]!;
-      const isTold = ({ leftOut }: ReconcileRequest) =>
-        size + (leftOut?.[place] ?? 0) === tagging?.plain.size;
+      const isTold = (request: ReconcileRequest) =>
+        size + (request.leftOut?.[place] ?? 0) === tagging?.plain.size;
       if (tagging && isTrusted[place] && ![...requests.values()].every(isTold))
         wrong.push(`banks are not told how many records ${facts.ids[bank]} left out`);
     }
@@ -104,7 +107,12 @@ export class Keys {
       const closed = row !== null && this.closed.has(toHex(row.id));
       if (closed && standing.class === 'settled' && standing.support > 2 * facts.faults)
         wrong.push(`the table closes ${nameKey(key)}, which is settled`);
-      keys.set(key, { ...standing, held: claimed, entries, row, closed });
+      const unheard = claimed.filter((version, place) => version === null && leftOut?.[place]).length;
+      const heard = claimed.filter((version) => version !== null);
+      const prevails = (version: string) =>
+        2 * heard.filter((each) => each === version).length > heard.length + unheard + facts.faults;
+      const waits = unheard > facts.faults && !heard.some(prevails);
+      keys.set(key, { ...standing, held: claimed, entries, row, closed, waits });
     }
     this.keys = keys;
     this.faults = wrong;
