@@ -8,7 +8,7 @@
  */
 export { ConcordatError, isConcordatError } from './crypto/encoding/error.js';
 export type { DecideKey } from './data/outcome/decide-key.js';
-export { Dataset } from './data/records/dataset.js';
+export { Dataset, type DatasetError } from './data/records/dataset.js';
 export type { Resolver } from './data/resolve/resolve.js';
 export { partition } from './data/schema/partition.js';
 export type { Schema, SchemaError } from './data/schema/schema.js';
