@@ -67,8 +67,10 @@ export const epochsSchema = section({
   follow: v.optional(v.array(text, 'must be a list of banks'), []),
   /** How long a quorum that has read its records waits for the other banks; 2Δ by default. */
   gatherMs: v.optional(whole(0)),
-  /** How much longer it waits for banks that say they are buying tags. */
+  /** How much longer it waits for banks that are buying tags, at most. */
   taggingMs: v.optional(whole(0)),
+  /** And for each evaluation that it has granted one of them; 5 times the number of banks by default. */
+  evaluationMs: v.optional(whole(0)),
   /** Which exports are tagged before an epoch is wanted: the `first` under a key, by default; `always`; `never`. */
   tagAhead: v.optional(oneOf(['first', 'always', 'never'])),
 });

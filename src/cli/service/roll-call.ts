@@ -105,9 +105,9 @@ export class RollCall {
     return this.at(epoch, 'ready').length >= this.terms.quorum;
   }
 
-  /** Whether one of these banks says that it buys tags for the epoch. */
-  isTagging(epoch: number, banks: readonly number[]): boolean {
-    return banks.some(
+  /** Those of these banks that say that they buy tags for the epoch. */
+  tagging(epoch: number, banks: readonly number[]): number[] {
+    return banks.filter(
       (bank) => this.calls.get(bank)?.epoch === epoch && this.calls.get(bank)!.stage === 'tagging',
     );
   }
@@ -136,7 +136,7 @@ export class RollCall {
   }
 }
 
-/** How long a quorum waits for the rest: `gatherMs`, counted anew while one of them is tagging, but for `taggingMs` at most. */
+/** How long a quorum waits for the rest: `gatherMs`, counted anew while one of them has tags to buy, but for `taggingMs` at most. */
 export class Patience {
   #from: number;
 
@@ -149,9 +149,10 @@ export class Patience {
     this.#from = since;
   }
 
-  isOver(now: number, isAnyTagging: boolean): boolean {
-    const limit = this.since + this.taggingMs;
-    if (isAnyTagging) this.#from = Math.min(now, limit);
-    return !(isAnyTagging && now < limit) && now - this.#from >= this.gatherMs;
+  /** @param earnedMs how long the tagging that is under way may take; 0 for none */
+  isOver(now: number, earnedMs: number): boolean {
+    const limit = this.since + Math.min(earnedMs, this.taggingMs);
+    this.#from = Math.max(this.#from, Math.min(now, limit));
+    return now >= limit && now - this.#from >= this.gatherMs;
   }
 }

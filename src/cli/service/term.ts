@@ -203,7 +203,9 @@ export class Term {
     schedule.due(Date.now(), roll.served);
     const own = schedule.due(Date.now(), results.progress.served);
     // A quorum may take days to come. Until then records are read anew for a later scheduled time, or when the export is out of date.
-    const isStale = !approach.patience && (own > approach.due || !approach.isCurrent?.());
+    // A scheduled time does not break a tagging off, or one that takes longer than the schedule's period would never end.
+    const isLater = own > approach.due && !this.tags?.isBuying;
+    const isStale = !approach.patience && (isLater || !approach.isCurrent?.());
     if (approach.stage === 'idle' || approach.stage === 'asks' || isStale) {
       approach.stage = own > 0 || this.around.asks(epoch) || roll.isLed(epoch) ? 'asks' : 'idle';
       approach.due = own;
@@ -216,13 +218,13 @@ export class Term {
     }
     approach.stage =
       !engine.tags || this.tags!.isTagged(engine.tags, approach.dataset!) ? 'ready' : 'tagging';
-    approach.due = Math.max(own, approach.due, roll.due(epoch));
+    if (approach.stage === 'ready') approach.due = Math.max(own, approach.due, roll.due(epoch));
     this.#say(engine);
     if (approach.stage === 'tagging') return;
     const { gatherMs = 2 * parameters.delta, taggingMs } = config.epochs;
     if (roll.hasQuorum(epoch)) approach.patience ??= new Patience(performance.now(), gatherMs, taggingMs);
-    const isAnyTagging = this.tags !== null && roll.isTagging(epoch, engine.linked());
-    if (!roll.isGathered(epoch) && !approach.patience?.isOver(performance.now(), isAnyTagging)) {
+    const earnedMs = this.tags?.earnedMs(roll.tagging(epoch, engine.linked())) ?? 0;
+    if (!roll.isGathered(epoch) && !approach.patience?.isOver(performance.now(), earnedMs)) {
       const ready = roll.at(epoch, 'ready');
       log.seldom('info', 'waiting', {
         epoch,
@@ -250,7 +252,7 @@ export class Term {
     try {
       const due = Math.max(approach.due, this.roll.due(epoch));
       const { dataset, isCurrent, ...how } = await this.#records(epoch, due);
-      approach.dataset = dataset;
+      if (!this.#isTaggedAs(approach.dataset, dataset)) approach.dataset = dataset;
       approach.isCurrent = isCurrent;
       approach.taking = { scheduled: null, records: dataset.size, ...how };
       delete approach.unreadable;
@@ -267,6 +269,12 @@ export class Term {
       });
       return false;
     }
+  }
+
+  /** Records that were read again, and are the same, keep their tagging, however far it has come. */
+  #isTaggedAs(before: Dataset | undefined, now: Dataset): boolean {
+    if (!this.tags || before?.size !== now.size) return false;
+    return now.rows.every((row, i) => equalBytes(now.store.bytes(row), before.store.bytes(before.rows[i]!)));
   }
 
   #begin(engine: Engine, approach: Approach): void {
@@ -327,6 +335,7 @@ export class Term {
     if (next > this.epoch) {
       if (this.handover) this.around.log.trouble('error', 'successor passed over', { epoch: this.epoch });
       this.epoch = next;
+      this.tags?.enter();
       this.#approach = { stage: 'idle', due: 0 };
       this.handover = null;
     }

@@ -15,7 +15,7 @@ import { defaultSuite } from '../../protocol/statements/default-suite.js';
 import type { Suite } from '../../protocol/statements/suite.js';
 import { jsonText } from '../files/artifacts.js';
 import { type OpeningFlags, openKeystore } from '../files/bank-files.js';
-import { readJson } from '../files/input.js';
+import { expectGuarded, readJson } from '../files/input.js';
 import { expectNew, SECRET_FILE, writeNewFiles } from '../files/new-files.js';
 import { readPassword } from '../files/secret-input.js';
 import { heldShare, sharesBeside } from '../files/share-file.js';
@@ -126,6 +126,7 @@ async function serve(
 function tagsOf(flags: RunFlags, manifest: Manifest, secrets: BankSecrets): TagOptions {
   const { bank, tags: directory, shares = sharesBeside(flags.keystore ?? flags.wrapped!) } = flags;
   if (!directory) usageError('guessing takes a quorum under this manifest: --tags is needed');
+  expectGuarded(directory, 'secret');
   const share = heldShare(shares, manifest, bank, secrets, (reason) => say(`no tags served: ${reason}`));
   secrets.alsoErase({ erase: () => void share?.fill(0) });
   const onEvent: TagOptions['onEvent'] = (event) => {

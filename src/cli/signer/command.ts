@@ -42,6 +42,7 @@ export function addSigner(program: Command): void {
     .option('--tags <folder>', 'counts and tags; one folder for all manifests')
     .option('--shares <folder>', 'of the key of tags (default: beside the keys)')
     .option('--first-share', 'the bank has had no share of this key before')
+    .option('--no-first-share', 'it has, and missing counts are lost')
     .option('--services <module>', 'its default export lists the services; epochs alone without');
   withKeys(run).action(async (flags) => (await import('./actions.js')).runSigner(flags));
   const enrol = signer

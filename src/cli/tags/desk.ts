@@ -5,8 +5,10 @@ import { isConcordatError } from '../../crypto/encoding/error.js';
 import type { Dataset } from '../../data/records/dataset.js';
 import type { NodeTags, TagEvent, TagStanding } from '../../node/tags/contract.js';
 import type { Manifest } from '../../protocol/consortium/manifest.js';
+import { TAG_BATCH } from '../../protocol/tags/messages.js';
 import { readJson } from '../files/input.js';
 import { replaceFile } from '../files/output.js';
+import { counted } from '../terminal/amount.js';
 import { failureLine } from '../terminal/cli-error.js';
 import { checkTagEvidence, leftOutCsv, tagEvidenceText } from './documents.js';
 
@@ -16,7 +18,10 @@ type Say<Level> = (level: Level, event: string, facts: Record<string, string | n
 interface Surroundings {
   readonly config: {
     readonly results: string;
-    readonly epochs: { readonly tagAhead?: 'first' | 'always' | 'never' | undefined };
+    readonly epochs: {
+      readonly tagAhead?: 'first' | 'always' | 'never' | undefined;
+      readonly evaluationMs?: number | undefined;
+    };
   };
   readonly log: { say: Say<'info'>; seldom: Say<'info'>; trouble: Say<'warn' | 'error'> };
   wake(): void;
@@ -49,6 +54,8 @@ export class TagDesk {
   readonly #unwritten = new Map<number, Uint8Array>();
   #buying: { readonly dataset: WeakRef<Dataset>; isOver: boolean } | null = null;
   #ahead: { readonly epoch: number; isCurrent(): boolean } | null = null;
+  /** What each bank had been granted before this epoch. */
+  #before: readonly number[] | undefined;
   #lookAt = 0;
   #readAt = 0;
 
@@ -57,6 +64,29 @@ export class TagDesk {
     private readonly around: Surroundings,
   ) {
     for (const server of manifest.banks.keys()) if (existsSync(this.#fileOf(server))) this.#file(server);
+  }
+
+  get isBuying(): boolean {
+    return this.#buying?.isOver === false;
+  }
+
+  /**
+   * How long to wait for these banks, which say that they are tagging: for one batch, and for what this node has granted the busiest
+   * of them since the last seal. A node that cannot grant as others do cannot tell, and leaves it to f + 1 that can.
+   */
+  earnedMs(banks: readonly number[]): number {
+    if (banks.length === 0) return 0;
+    if (!this.standing?.meters.length || this.standing.countsLost) return Number.POSITIVE_INFINITY;
+    const { meters } = this.standing;
+    // A node's threads work for all n banks.
+    const { evaluationMs = 5 * this.manifest.size } = this.around.config.epochs;
+    const granted = banks.map((bank) => meters[bank]!.total - this.#before![bank]!);
+    return evaluationMs * (TAG_BATCH + 1 + Math.max(...granted));
+  }
+
+  /** An epoch is sealed: what was granted so far earns no time in the next. */
+  enter(): void {
+    this.#before = this.standing?.meters.map(({ total }) => total);
   }
 
   /** Whether all was tried to get the tags of this book. The first call begins to buy them. */
@@ -72,7 +102,7 @@ export class TagDesk {
         log.say('info', 'tagged', { ...report, durationMs: Math.round(performance.now() - start) });
         const why = report.end === 'exhausted' ? 'the budget is used up' : 'too few banks grant any';
         if (report.leftOut > 0)
-          log.trouble('warn', 'tags lacking', { reason: `for ${report.leftOut} records: ${why}` });
+          log.trouble('warn', 'tags lacking', { reason: `for ${counted(report.leftOut, 'record')}: ${why}` });
         wake();
       },
       (error) => {
@@ -106,6 +136,7 @@ export class TagDesk {
     if (performance.now() < this.#lookAt) return;
     this.#lookAt = performance.now() + LOOK_MS;
     this.standing = await tags.standing();
+    this.#before ??= this.standing.meters.map(({ total, used }) => total - used);
     for (const server of this.#unwritten.keys()) this.#file(server);
   }
 
@@ -127,7 +158,7 @@ export class TagDesk {
       case 'left-out': {
         const { epoch, places } = event;
         [this.leftOut, this.progress] = [places, null];
-        const reason = `${places.length} have no tags in epoch ${epoch}; its left-out.csv names them`;
+        const reason = `no tags for ${counted(places.length, 'record')} in epoch ${epoch}; see its left-out.csv`;
         log.trouble('warn', 'records left out', { epoch, records: places.length, reason });
         break;
       }

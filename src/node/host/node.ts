@@ -126,7 +126,12 @@ export class Node {
 
   /** @internal Grows with all that its log makes durable: a signer knows an older copy by it. */
   get position(): number {
-    return this.store.chain.epoch * 2 ** 24 + this.store.entries.length + (this.#tags?.granted ?? 0);
+    return this.store.chain.epoch * 2 ** 24 + this.store.entries.length;
+  }
+
+  /** @internal Evaluations in its counts on disk: the same for those. */
+  get granted(): number {
+    return this.#tags?.granted ?? 0;
   }
 
   /** Why the node stopped by itself; null while it has not. */

@@ -44,7 +44,7 @@ export function epochService({ successors = [], ...options }: EpochServiceOption
         },
       });
       try {
-        context.resume(node.position);
+        context.resume(node.position, node.granted);
       } catch (error) {
         await node.close();
         throw error;
@@ -103,6 +103,7 @@ export function epochService({ successors = [], ...options }: EpochServiceOption
       return {
         call,
         position: () => node.position,
+        ...(node.tags && { granted: () => node.granted }),
         settled: () => node.settled(),
         close: () => node.close().finally(() => cosigner.close()),
       };

@@ -22,6 +22,8 @@ const DAY = 86_400_000;
 /** What requests that have no answer yet may count for together, and each besides its bytes. */
 const MAX_CALLS = 1 << 29;
 const CALL_COST = 1 << 19;
+/** Counts of tags among the positions, under no service's name. In a sum, a log that is ahead of the record would hide older counts. */
+const GRANTED = 'tags-granted';
 
 /** What a service said, until the record has it. */
 interface Held {
@@ -216,7 +218,8 @@ export class LocalSigner implements Signer {
         send: (to, bytes) =>
           this.#hold(bytes.length, (_, stamp) => this.#send(to, { type: 'message', stamp, service, bytes })),
       },
-      resume: (position) => {
+      resume: (position, granted = Number.POSITIVE_INFINITY) => {
+        if (granted < (this.record.positions.get(GRANTED) ?? 0)) throw rolledBack('log');
         if (position < (recorded ?? 0)) throw rolledBack('log');
       },
       tell: (event) => this.#hold(0, (listener) => listener.event(service, event)),
@@ -275,10 +278,13 @@ export class LocalSigner implements Signer {
   /** @returns whether a log has grown */
   #notePositions(): boolean {
     let grown = false;
-    for (const [name, service] of this.#services) {
-      const position = service.position();
+    const note = (name: string, position: number): void => {
       grown ||= position !== this.record.positions.get(name);
       this.record.positions.set(name, position);
+    };
+    for (const [name, service] of this.#services) {
+      note(name, service.position());
+      if (service.granted) note(GRANTED, service.granted());
     }
     return grown;
   }

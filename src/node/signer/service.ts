@@ -32,8 +32,8 @@ export interface ServiceContext {
   readonly transport: Transport;
   /** Whether the service may have signed what its log does not have. */
   readonly lost: boolean;
-  /** To be told the position of the log as it was found, before anything is added. @throws `SIGNER_ROLLED_BACK` */
-  resume(position: number): void;
+  /** To be told the position of the log as it was found, and what was `granted`, before anything is added. @throws `SIGNER_ROLLED_BACK` */
+  resume(position: number, granted?: number): void;
   /** Tells the host what happened: plain data without secrets. */
   tell(event: unknown): void;
   /** Stops the signer. */
@@ -52,6 +52,8 @@ export interface SignerService {
 export interface RunningService {
   /** A durable number that has grown if its log has. */
   position(): number;
+  /** Of the one service that serves tags: the evaluations in its durable counts. */
+  granted?(): number;
   /** Answers the host with plain data. Anything may be in `request`. */
   call(request: Uint8Array): Promise<unknown>;
   /** Waits until what has reached it was handled. */

@@ -65,6 +65,7 @@ export class Buying {
   async transcript(digest: Uint8Array): Promise<Uint8Array> {
     const { end, transcript } = await this.#begin(null, () => this.#client.askTranscript(digest));
     if (transcript) return transcript;
+    if (end === 'superseded') throw tagHostError('TAGS_UNAVAILABLE', 'other tags are being bought');
     const why =
       end === 'exhausted' ? 'the budget of this epoch is used up' : 'no quorum has answered in time';
     throw tagHostError('TAGS_UNAVAILABLE', why);

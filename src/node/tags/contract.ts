@@ -10,7 +10,8 @@ export interface TagOptions {
   readonly directory: string;
   /**
    * That the bank had no share of this key under an earlier manifest, so that there are no counts to be found when this store is
-   * first opened. True by default at a founding alone. Said wrongly, and with the counts gone, it grants all allowances again.
+   * first opened. True by default at a founding; under a successor it has to be said if there are none. False takes them for lost.
+   * Said wrongly, and with the counts gone, it grants all allowances again.
    */
   readonly isFirstShare?: boolean | undefined;
   /** Most threads for arithmetic; as many as there are cores by default. With 0 it holds up the thread of epochs. */

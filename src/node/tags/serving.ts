@@ -6,7 +6,7 @@ import { type TagMeter, TagServer } from '../../protocol/tags/server.js';
 import { attempt } from '../log/log-error.js';
 import { LogFile, type LogIdentity } from '../log/log-file.js';
 import type { BankStanding, TagContext, Work } from './context.js';
-import type { TagEvent } from './contract.js';
+import { type TagEvent, tagHostError } from './contract.js';
 import { openKept } from './files.js';
 
 /** The one record of `counts`. The file is replaced whole, so that none that is cut short reads as an earlier one. */
@@ -72,7 +72,7 @@ export class Serving {
   /** @param store the folder of the bank's log, where an empty file says that there have been counts beside it */
   async open(store: string, bank: BankStanding): Promise<void> {
     const { fs, options } = this.context;
-    const { isFirstShare = this.#epoch === 0 } = options;
+    const { isFirstShare = this.#epoch === 0 ? true : null } = options;
     const { version } = this.#saved;
     const mark = join(store, 'counted');
     const hasServed = await attempt(mark, 'look', () => fs.exists(mark));
@@ -86,6 +86,12 @@ export class Serving {
       taggingError('TAGGING_COUNTS_UNUSABLE', `${this.#path} is of a later key than the manifest's`);
     if (bank.forgotten) this.#lose('log-lost');
     else if (!found) {
+      // Guessed one way it refills allowances. Guessed the other way, at f + 1 banks alike, it ends them for all.
+      if (!hasServed && isFirstShare === null && file === 'missing')
+        throw tagHostError(
+          'TAGS_UNFIT',
+          `${options.directory} has no counts: name the folder of the manifest before, or say whether this is the bank's first share of the key`,
+        );
       if (hasServed || !isFirstShare) this.#lose(file === 'missing' ? file : 'damaged');
     } else if (hasServed && (found.version < version || found.reached < this.#epoch)) this.#lose('old');
     else if (found.version === version)

@@ -1,4 +1,4 @@
-import { readdirSync, readFileSync, statSync } from 'node:fs';
+import { readdirSync, readFileSync, statSync, utimesSync } from 'node:fs';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { writeShare } from '../../../src/cli/files/share-file.js';
 import { metricsText } from '../../../src/cli/operator/metrics.js';
@@ -7,12 +7,15 @@ import { tagsSection } from '../../../src/cli/operator/present.js';
 import { serveOperator } from '../../../src/cli/operator/server.js';
 import { askNodeForTag } from '../../../src/cli/receipt/ask-node.js';
 import { inspect } from '../../../src/cli/service/inspect.js';
+import type { Engine, Surroundings } from '../../../src/cli/service/parts.js';
 import { Patience, RollCall } from '../../../src/cli/service/roll-call.js';
+import { Term } from '../../../src/cli/service/term.js';
 import { TagDesk } from '../../../src/cli/tags/desk.js';
 import { encode } from '../../../src/crypto/encoding/encoding.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
 import type { NodeTags } from '../../../src/node/tags/contract.js';
 import { TagHost } from '../../../src/node/tags/tag-host.js';
+import { genesisChain } from '../../../src/protocol/consortium/chain.js';
 import { manifestDocument } from '../../../src/protocol/seal/documents.js';
 import { tagEvidenceCodec } from '../../../src/protocol/tags/evidence.js';
 import { batchId, signTagMessage } from '../../../src/protocol/tags/messages.js';
@@ -61,7 +64,7 @@ const desk = (tagAhead?: 'always') =>
 
 describe('nodes where guessing takes a quorum', () => {
   it('tag ahead, wait for one that tags, say what they leave out, and take a new key without a stop', async () => {
-    await world.configure({ tagThreads: 0, epochs: { gatherMs: 0 } });
+    await world.configure({ tagThreads: 0, epochs: { gatherMs: 0, evaluationMs: 900_000 } });
     world.write('a/manifest.json', manifestDocument(manifest));
     const { mistakes } = await inspect(world.at('a/node.json'), { log: 'new', thorough: true });
     expect(mistakes.map(({ reason }) => reason)).toEqual([
@@ -163,7 +166,7 @@ describe('nodes where guessing takes a quorum', () => {
 
   it('spend nothing on later exports ahead of an epoch, unless told to', async () => {
     const buy = vi.fn(() => new Promise(() => {}));
-    const tags = { buy, standing: async () => ({ isFirst: false }) } as unknown as NodeTags;
+    const tags = { buy, standing: async () => ({ isFirst: false, meters: [] }) } as unknown as NodeTags;
     const read = async () => ({ dataset: Dataset.fromRecords(manifest.schema, []), isCurrent: () => true });
     for (const [times, each] of [desk(), desk('always')].entries()) {
       await each.look(tags);
@@ -192,5 +195,81 @@ describe('nodes where guessing takes a quorum', () => {
       );
     expect(await verify(manifest)).toMatchObject({ code: 0, stdout: expect.stringMatching(/^Proven: d /) });
     expect((await verify(MANIFEST)).code).toBe(1);
+  });
+});
+
+describe('the way to an epoch under tags', () => {
+  /** Bank a, on a clock that the test sets. Banks b and c are ready, and d says that it is tagging. */
+  function approach() {
+    const at = { now: 0, due: 1, granted: 5000, countsLost: false };
+    vi.spyOn(performance, 'now').mockImplementation(() => at.now);
+    const data = { source: world.write('data.csv', 'k,v\n1,x\n') };
+    const term = new Term({ manifest, chain: genesisChain(manifest), earlier: [] }, {
+      config: { bank: 'a', data, directory: world.path, results: world.path, epochs: { follow: [] } },
+      log: { say() {}, seldom() {}, trouble() {} },
+      monitor: { phase() {}, output() {}, notice() {} },
+      results: { progress: { served: 0 } },
+      schedule: { due: () => at.due },
+      wake() {},
+    } as unknown as Surroundings);
+    const buy = vi.fn(async () => ({ leftOut: 0 }));
+    const standing = async () => ({
+      ...at,
+      meters: [0, 1e6, 0, at.granted].map((total) => ({ total, used: 0 })),
+    });
+    const engine = { tags: { buy, standing }, status: async () => ({}), linked: () => [1, 2, 3], call() {} };
+    const stageAt = async (now: number) => {
+      at.now = now;
+      for (const [i, stage] of (['ready', 'ready', 'tagging'] as const).entries())
+        term.roll.calls.set(i + 1, { epoch: term.epoch, stage, due: 0, served: 0, consent: null });
+      for (let turn = 0; turn < 2; turn++) await term.turn(engine as unknown as Engine, true);
+      return term.roll.calls.get(0)!.stage;
+    };
+    return { at, term, buy, stageAt };
+  }
+
+  it('waits for what a bank was granted since the last seal, and not for what it says', async () => {
+    const { at, term, stageAt } = approach();
+    const waits = async (granted: number, milliseconds: number) => {
+      const from = at.now;
+      await stageAt(from);
+      at.granted += granted;
+      expect([await stageAt(from + milliseconds - 1), await stageAt(from + milliseconds)]).toEqual([
+        'ready',
+        'go',
+      ]);
+      term.onOutput({
+        type: 'skipped',
+        since: 0,
+        chain: { ...term.era.chain, epoch: term.epoch + 1 },
+      } as never);
+    };
+    await waits(2500, 2000 + 60_240);
+    await waits(0, 2000 + 10_240);
+    await waits(200_000, 2000 + 900_000);
+    at.countsLost = true;
+    await waits(0, 2000 + 900_000);
+  });
+
+  it('begins a tagging anew for other records, and never for the schedule', async () => {
+    const { at, buy, stageAt } = approach();
+    let end = (): void => {};
+    buy.mockImplementation(
+      () =>
+        new Promise((resolve) => {
+          end = () => resolve({ leftOut: 0 });
+        }),
+    );
+    /** As a database changes: without a sign. */
+    const change = (value: string) => utimesSync(world.write('data.csv', `k,v\n1,${value}\n`), 1, 1);
+    const later = async () => [await stageAt(at.due++), buy.mock.calls.length];
+    change('x');
+    await later();
+    change('y');
+    expect(await later()).toEqual(['tagging', 1]);
+    end();
+    expect([await stageAt(at.now), buy.mock.calls.length]).toEqual(['tagging', 2]);
+    end();
+    expect(await later()).toEqual(['ready', 2]);
   });
 });

@@ -98,6 +98,8 @@ export const ATTACKS: Record<string, (rig: Rig) => Promise<void>> = {
     const twin = new TagHost(rig.machine(1), rig.banks[1]!, () => {});
     same(await endOf(twin.open()), 'LOG_LOCKED', 'budget: two servers grant it side by side');
     await rig.remove(2, COUNTS);
+    same(await endOf(rig.open(2)), 'TAGS_UNFIT', 'budget: it guesses whether it has had counts');
+    await rig.open(2, { isFirstShare: false });
     await rig.openAll();
     same([await rig.left(), (await rig.buy(book(7)))?.bought], [15, 0], 'budget: a refresh refilled it');
     same(rig.told(2, 'counts-lost').length, 1, 'budget: a successor without counts began anew');
@@ -259,13 +261,14 @@ export const ATTACKS: Record<string, (rig: Rig) => Promise<void>> = {
   },
 
   async 'a signer holds its host to the budget, and refuses older counts'(rig) {
-    const open = async (bank: number, record: 'new' | 'existing' = 'new') => {
+    const open = async (bank: number, record: 'new' | 'existing' | 'lost' = 'new') => {
       const machine = rig.machine(bank, { onEvent: () => {} });
       const signer = await LocalSigner.open({ ...machine, record, anchor: 'anchor' });
       rig.working.push(signer);
       return KeylessNode.open({ ...machine, signer, onTags: (event) => rig.events[bank]!.push(event) });
     };
     const hosts = await Promise.all(ALL.map((bank) => open(bank)));
+    await rig.within(Promise.all(hosts.map((host) => host.reconcile(book(0)))));
     const [tags, old, key] = [hosts[0]!.tags!, rig.disks[1]!.content(COUNTS), new Uint8Array(32)];
     const transcript = await rig.within(tags.transcript(key));
     same(verifyTagTranscript(FOUNDED.manifest, transcript!).input, key, 'service: no transcript');
@@ -280,6 +283,8 @@ export const ATTACKS: Record<string, (rig: Rig) => Promise<void>> = {
       'TAGS_UNAVAILABLE',
       'budget: a transcript is free',
     );
+    // A clean stop takes the log into the next epoch, ahead of the record.
+    await (rig.working[1] as LocalSigner).close();
     rig.cutPower(1);
     rig.disks[1]!.put(COUNTS, old);
     same(
@@ -287,13 +292,15 @@ export const ATTACKS: Record<string, (rig: Rig) => Promise<void>> = {
       'SIGNER_ROLLED_BACK log',
       'budget: a signer ran with older counts',
     );
+    await open(1, 'lost');
   },
 
   async 'the roll call waits for a bank that tags, and not for ever'() {
     const [honest, liar] = [new Patience(0, 10, 100), new Patience(0, 10, 100)];
-    const waits = [honest.isOver(50, true), honest.isOver(59, false), honest.isOver(60, false)];
+    const waits = [honest.isOver(50, 70), honest.isOver(59, 0), honest.isOver(60, 0)];
     same(waits, [false, false, true], 'inclusion: a bank that tags is left behind');
-    same(liar.isOver(110, true), true, 'termination: a bank that says it tags holds all up');
+    same(liar.isOver(30, 20), true, 'termination: it waits for a word alone');
+    same(liar.isOver(110, 1000), true, 'termination: a bank that says it tags holds all up');
   },
 };
 

@@ -132,7 +132,7 @@ export const tagHost = [
     breaks: 'a backup refills a signer',
     campaign: 'tag-host',
     settings: { attack: 'a signer' },
-    edits: [{ file: 'node/host/node.ts', find: '(this.#tags?.granted ?? 0)', replace: '0' }],
+    edits: [{ file: 'node/host/node.ts', find: 'this.#tags?.granted ?? 0', replace: '0' }],
     rings: /^budget:/,
   },
   {
@@ -264,7 +264,24 @@ export const tagHost = [
     breaks: 'one liar stops all epochs',
     campaign: 'tag-host',
     settings: { attack: 'the roll' },
-    edits: [{ file: 'cli/service/roll-call.ts', find: 'this.since + this.taggingMs', replace: 'Infinity' }],
+    edits: [
+      { file: 'cli/service/roll-call.ts', find: 'Math.min(earnedMs, this.taggingMs)', replace: 'earnedMs' },
+    ],
+    rings: /^termination:/,
+  },
+  {
+    name: 'tag-host-roll-call-unearned',
+    does: 'waits the longest time for a bank that buys nothing',
+    breaks: 'one liar delays every epoch by a quarter of an hour',
+    campaign: 'tag-host',
+    settings: { attack: 'the roll' },
+    edits: [
+      {
+        file: 'cli/service/roll-call.ts',
+        find: 'Math.min(earnedMs, this.taggingMs)',
+        replace: '(earnedMs && this.taggingMs)',
+      },
+    ],
     rings: /^termination:/,
   },
 ];
