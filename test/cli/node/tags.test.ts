@@ -1,4 +1,4 @@
-import { readdirSync, readFileSync, statSync, utimesSync } from 'node:fs';
+import { chmodSync, readdirSync, readFileSync, statSync, utimesSync } from 'node:fs';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { writeShare } from '../../../src/cli/files/share-file.js';
 import { metricsText } from '../../../src/cli/operator/metrics.js';
@@ -162,6 +162,16 @@ describe('nodes where guessing takes a quorum', () => {
     });
     expect(await table(1)).toBe('k,v\n1,z\n');
     expect((await breaks('c', 'verify')).stdout).toContain('standing: 1, 2');
+  });
+
+  it.skipIf(process.platform === 'win32')('keep no tags of a signer where others have access', async () => {
+    await world.configure();
+    install(first, 'manifest.json');
+    chmodSync(world.at('a/state'), 0o755);
+    const flags =
+      '--manifest manifest.json --bank a --keystore keystore.json --password-file ../password --directory signer --no-anchor --socket s --tags state';
+    const { stderr } = await concordat(world.at('a'), 'signer', 'run', ...flags.split(' '));
+    expect(stderr).toContain('state: its mode is 755');
   });
 
   it('spend nothing on later exports ahead of an epoch, unless told to', async () => {
