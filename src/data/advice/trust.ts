@@ -1,6 +1,6 @@
 import { toHex } from '../../crypto/encoding/bytes.js';
 import type { Break, Outcome } from '../outcome/outcome.js';
-import { agree, type Claim, canonicalClaims, supportersOf } from '../resolve/claims.js';
+import { type Claim, canonicalClaims, supportersOf } from '../resolve/claims.js';
 import { isAbstention, mayAbstain } from '../schema/field.js';
 import type { Schema } from '../schema/schema.js';
 import type { Value } from '../schema/value.js';
@@ -31,8 +31,9 @@ const MAX_PAIRS = 1 << 24;
 
 /**
  * Advice for the unresolved fields of opened keys, and for nothing else: the value with the most votes when banks count by
- * their accuracy, and those that share their errors count as little more than one (AccuCopy: Dong, Berti-Equille and
+ * their accuracy, and those that share their errors count as little more than one (after AccuCopy: Dong, Berti-Equille and
  * Srivastava, PVLDB 2009). Both are learned from the breaks of this outcome. Where two values weigh the same there is none.
+ * Values count as they are written: numbers within a tolerance of each other do not pool their votes.
  *
  * No guarantee of the protocol holds for it: one liar that is right elsewhere can have its value advised. It uses floating
  * point and what this bank knows, so it may differ between banks, and must not be used in a reconcile function.
@@ -64,10 +65,17 @@ export function trust(
     // Of a settled key a bank sees its own wrong fields and nobody else's. All see who holds which version, which says who
     // errs unless versions can differ without an error.
     if (keyClass === 'settled' && isExact)
-      return [row.sides.filter(({ holds }) => holds !== 'none').map(({ banks }) => placed(banks))];
+      return [
+        {
+          field: null,
+          answers: row.sides.filter(({ holds }) => holds !== 'none').map(({ banks }) => placed(banks)),
+        },
+      ];
     if (keyClass !== 'disputed') return [];
-    return schema.fields.flatMap(({ tolerance }, f) =>
-      schema.keyIndexes.includes(f) ? [] : [buckets(claimsOf(row, f), tolerance).map(({ banks }) => banks)],
+    return schema.fields.flatMap((_, f) =>
+      schema.keyIndexes.includes(f)
+        ? []
+        : [{ field: f, answers: claimsOf(row, f).map(({ banks }) => banks) }],
     );
   };
   const rows = [...new Map(breaks.map((each) => [toHex(each.id), each])).values()];
@@ -75,15 +83,15 @@ export function trust(
   const items = rows.filter((_, i) => i % stride === 0).flatMap(itemsOf);
   const model = new AccuCopy(
     names.length,
-    items.filter((item) => item.length > 0),
+    items.filter((item) => item.answers.length > 0),
   );
 
   return open.flatMap((each): AdvisedCell[] => {
     const f = schema.fields.findIndex(({ name }) => name === each.field);
     const { name: field, tolerance } = schema.fields[f]!;
     const claims = claimsOf(each, f);
-    const [best, second] = buckets(claims, tolerance)
-      .map(({ value, banks }) => ({ value, votes: model.votes(banks) }))
+    const [best, second] = claims
+      .map(({ value, banks }) => ({ value, votes: model.votes(f, banks) }))
       .sort((a, b) => b.votes - a.votes);
     if (!best || best.votes - (second?.votes ?? 0) < 1e-6) return [];
     const { value } = best;
@@ -99,16 +107,4 @@ export function trust(
       },
     ];
   });
-}
-
-/** Claims within the tolerance of a more common one count as that one. */
-function buckets(claims: readonly Claim[], tolerance: bigint | null): readonly Claim[] {
-  if (tolerance === null) return claims;
-  const found: { value: Value; banks: number[] }[] = [];
-  for (const { value, banks } of [...claims].sort((a, b) => b.banks.length - a.banks.length)) {
-    const near = found.find((each) => agree(each.value, value, tolerance));
-    if (near) near.banks.push(...banks);
-    else found.push({ value, banks: [...banks] });
-  }
-  return found;
 }

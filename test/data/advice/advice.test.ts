@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { AccuCopy } from '../../../src/data/advice/accu-copy.js';
 import {
   breakPatterns,
   defineSchema,
@@ -92,6 +93,23 @@ describe('trust', () => {
     const given = (...errors: string[]) => advised([...times(8, [...errors, ...apart]).flat(), 'pppqqrst']);
     expect(given('xxxaaaaa')).toMatchObject([{ value: 'q' }]);
     expect(given('xaaaaaaa', 'axaaaaaa', 'aaxaaaaa')).toMatchObject([{ value: 'p' }]);
+  });
+
+  it('discounts a pair in the field where it shares its errors, and not in another', () => {
+    const model = new AccuCopy(7, [
+      ...times(30, {
+        field: 0,
+        answers: [
+          [0, 1],
+          [2, 3, 4, 5, 6],
+        ],
+      }),
+      ...times(30, { field: 1, answers: [[0], [1], [2, 3, 4, 5, 6]] }),
+      ...times(30, { field: 1, answers: [[0, 1, 2, 3, 4, 5, 6]] }),
+    ]);
+    const voices = (field: number) => model.votes(field, [0, 1]) / model.votes(field, [0]);
+    expect(voices(0)).toBeLessThan(1.1);
+    expect(voices(1)).toBeCloseTo(2);
   });
 
   it('can be steered by one bank, and then says that nobody vouches', () =>
