@@ -59,7 +59,9 @@ export function areAmendmentsBounded(
   amendments: readonly Amendment[],
 ): boolean {
   const { amended, commonRecords } = draft.header;
-  const bytes = MAX_SYMBOL_LENGTH * symbolsAllowed(manifest, rows.size);
+  // Neither the sender's book nor the common records of the draft that it amended have a key that this draft lacks.
+  const forBothBooks = symbolsWithin(2 * (commonRecords + rows.size));
+  const bytes = MAX_SYMBOL_LENGTH * Math.min(symbolsAllowed(manifest, rows.size), forBothBooks);
   return (
     amendments.length === amended.length &&
     amendments.every((each) => each.symbols.length <= bytes && each.rows.length <= commonRecords + rows.size)

@@ -110,6 +110,8 @@ export function readAmendment(
   }
   if (differences.size > differenceLimit(manifest)) return null;
   if (decoder.received > symbolsAllowed(manifest, differences.size)) return null;
+  // An estimate from few symbols allows far more than would list both books whole, where an honest bank stops.
+  if (decoder.received > symbolsWithin(decoder.remoteCount + read.draft.header.commonRecords)) return null;
   // Keys of the table are not under U: what the sender does not name of them, it lacks.
   for (const [id, version] of differencesInRows(context, read, claimed)) differences.set(id, version);
   return equalBytes(keyed.digest.of(differences).digest, records) ? differences : null;

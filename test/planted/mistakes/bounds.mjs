@@ -116,6 +116,11 @@ export const bounds = [
         find: '  if (decoder.received > symbolsAllowed(manifest, differences.size)) return null;\n',
         replace: '  void symbolsAllowed;\n',
       },
+      {
+        file: 'protocol/inclusion/amendment.ts',
+        find: 'decoder.received > symbolsWithin(decoder.remoteCount + read.draft.header.commonRecords)',
+        replace: 'false',
+      },
     ],
     rings: /^bytes: .*amendment/,
   }),

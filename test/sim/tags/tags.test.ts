@@ -231,6 +231,13 @@ describe('liars about tags', () => {
     },
   );
 
+  it('cannot have a padded amendment passed on where few symbols make every estimate loose', () => {
+    const scenario = drawTagScenario(56);
+    expect(scenario.sketchSymbols).toBe(8);
+    expect(scenario.byzantine.flatMap(({ strategies }) => strategies)).toContain('padded-amendment');
+    expect(new Campaign(suite).run(scenario).violations).toEqual([]);
+  });
+
   it('are drawn by their campaign beside all others', () => {
     const drawn = Array.from({ length: 1000 }, (_, seed) => drawTagScenario(seed).byzantine).flat();
     expect(new Set(drawn.flatMap(({ strategies }) => strategies))).toEqual(new Set(Object.keys(adversaries)));
