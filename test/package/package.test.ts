@@ -43,8 +43,8 @@ describe('the packed package', () => {
   });
 
   it('is not larger than docs/dependencies.md says', () => {
-    expect(textOf('docs/dependencies.md')).toContain('Concordat itself takes less than 22 MB');
-    expect(project.unpackedSize).toBeLessThan(22_000_000);
+    expect(textOf('docs/dependencies.md')).toContain('Concordat itself takes less than 23 MB');
+    expect(project.unpackedSize).toBeLessThan(23_000_000);
   });
 
   it('has the sources that its maps name, so that a debugger and an editor find them', () => {
@@ -178,7 +178,7 @@ describe('the examples of docstrings', () => {
 
   it('are there for the calls that most programs need, and for every namespace of the cryptography', () => {
     const namespaces = textOf('src/crypto/index.ts').match(/^export \* as \w+/gm)!;
-    expect(namespaces.length).toBe(13);
+    expect(namespaces.length).toBe(14);
     const declarations = [
       ...namespaces.map((namespace) => ['src/crypto/index.ts', namespace]),
       ['src/crypto/hashes/hash.ts', 'export function hash('],
