@@ -1,5 +1,4 @@
 import { ok, strictEqual } from 'node:assert';
-import { once } from 'node:events';
 import type { Socket } from 'node:net';
 import type { Manifest } from '../../protocol/consortium/manifest.js';
 import type { LinkOptions } from '../links/contract.js';
@@ -105,8 +104,12 @@ export const ADMISSION: Cases = {
     const sockets: Socket[] = [];
     for (const _ of upTo(20)) {
       sockets.push(...upTo(50).map(() => rig.socket(b)));
-      await Promise.allSettled(sockets.slice(-50).map((socket) => once(socket, 'connect')));
-      ok(b.transport.status().handshakes <= 50, 'callers are over their bound');
+      // A caller is connected as soon as the system has queued it, which may be long before the transport sees it.
+      await rig.until('each caller waits or was refused', () => {
+        const { handshakes, refusals } = b.transport.status();
+        ok(handshakes <= 50, 'callers are over their bound');
+        return handshakes + refusals.crowded >= sockets.length;
+      });
     }
     await rig.refuses(b, 'crowded', 950);
     await rig.until('they are closed', () => sockets.filter(({ destroyed }) => !destroyed).length <= 50);

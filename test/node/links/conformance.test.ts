@@ -1,7 +1,8 @@
 import { once } from 'node:events';
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { cast } from '../../../src/node/conformance/cast.js';
+import { Rig } from '../../../src/node/conformance/rig.js';
 import {
   type LinkLimits,
   type LinkOptions,
@@ -105,7 +106,13 @@ describe('the suite fails a transport that', () => {
       'in vain until "handshake"',
     ],
   ])('%s', async (_, create, property, failure) => {
-    const cases = transportConformance(create, failure.startsWith('in vain') ? 700 : undefined);
+    // Only the wait that must be in vain is cut short: on a busy machine one before it would otherwise fail first.
+    const { until } = Rig.prototype;
+    const spy = vi.spyOn(Rig.prototype, 'until').mockImplementation(function (this: Rig, what, holds) {
+      return until.call(this, what, holds, `in vain until ${what}`.includes(failure) ? 0 : 30_000);
+    });
+    onTestFinished(() => spy.mockRestore());
+    const cases = transportConformance(create, 700);
     await expect(cases.find(({ name }) => name.includes(property))!.run()).rejects.toThrow(failure);
   });
 });
