@@ -236,9 +236,12 @@ async function round<K extends 'keys' | 'reveal' | 'signature', T extends { read
         missing.push(existsSync(fileOf(id)) ? failureLine(error) : fileOf(id));
       }
     }
+    const send = `send ${fileOf(bank)} to all`;
+    const line = printable(missing.length > 0 ? `${send}; waiting for ${missing.join(', ')}` : send);
+    // The last bank of a round waits for nobody, and all wait for its file.
+    const isNews = missing.length > 0 ? line !== said : said === '' && ids.length > 1;
+    if (isNews) process.stderr.write(`concordat: ${line}\n`);
     if (missing.length === 0) return ids.map((id) => taken.get(id)!);
-    const line = printable(`send ${fileOf(bank)} to all; waiting for ${missing.join(', ')}`);
-    if (line !== said) process.stderr.write(`concordat: ${line}\n`);
     said = line;
   }
 }
