@@ -209,6 +209,8 @@ function identityOf(name: string): string | null {
 export interface Skipping {
   /** Whether rows that cannot be read may be left out at all. */
   readonly skipBadRows: boolean;
+  /** What the user sets for that, if it is not `--skip-bad-rows`. */
+  readonly setting?: string;
   /** Whether they are too many: given how many are bad of how many rows in all. */
   readonly isTooMany: (bad: number, rows: number) => boolean;
 }
@@ -216,7 +218,7 @@ export interface Skipping {
 /**
  * The tables of a run, of files that were all read.
  *
- * @param check the command that lists everything that is wrong with these files
+ * @param check the command that lists everything that is wrong with these files; null where that is the one that runs
  * @throws the first fault, which says how many more there are: a file that is no table, or a row that cannot be read unless
  * such rows are to be left out. Under `"absence": "vote"` they never are: a row that is left out would say that its key does
  * not exist, against the banks that have it.
@@ -225,7 +227,7 @@ export function tablesOf(
   schema: Schema,
   readings: readonly FileReading[],
   skipping: Skipping,
-  check: string,
+  check: string | null,
 ): Tables {
   const bad = readings.flatMap(({ table }) => table?.badRows ?? []);
   const failed = readings.filter(({ table }) => table === null);
@@ -233,7 +235,8 @@ export function tablesOf(
   const faults = failed.length + (mayStay ? 0 : bad.length);
   if (faults > 0) {
     const first = failed[0];
-    const more = faults === 1 ? '' : `; ${counted(faults - 1, 'more fault')}, which ${check} lists`;
+    const listed = check === null ? '' : `, which ${check} lists`;
+    const more = faults === 1 ? '' : `; ${counted(faults - 1, 'more fault')}${listed}`;
     if (first) refuseFirst(first, more);
     const { file, line, column, reason } = bad[0]!;
     return unreadable(
@@ -245,7 +248,7 @@ export function tablesOf(
   const rows = readings.reduce((sum, { table }) => sum + table!.dataset.size, bad.length);
   if (skipping.isTooMany(bad.length, rows))
     usageError(
-      `${counted(bad.length, 'row')} of ${rows} cannot be read, more than --max-bad-rows allows; ${check} lists them`,
+      `${counted(bad.length, 'row')} of ${rows} cannot be read, more than --max-bad-rows allows${check === null ? '' : `; ${check} lists them`}`,
     );
   return {
     datasets: readings.map(({ bank, table }) => ({ id: bank, dataset: table!.dataset })),
@@ -262,10 +265,10 @@ export function tablesOf(
   };
 }
 
-function adviceFor({ absence }: Schema, { skipBadRows }: Skipping): string {
+function adviceFor({ absence }: Schema, { skipBadRows, setting = '--skip-bad-rows' }: Skipping): string {
   if (skipBadRows)
-    return '; --skip-bad-rows is refused under "absence": "vote", where a row left out says that its key does not exist';
-  return absence === 'vote' ? '' : '; --skip-bad-rows leaves such rows out, as if the bank did not know them';
+    return `; ${setting} is refused under "absence": "vote", where a row left out says that its key does not exist`;
+  return absence === 'vote' ? '' : `; ${setting} leaves such rows out, as if the bank did not know them`;
 }
 
 function refuseFirst({ file, failure }: FileReading, more: string): never {

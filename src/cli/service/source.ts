@@ -63,8 +63,9 @@ export async function readRecords(
   );
   if (written() !== before) inputError(file, 'it changed while it was read');
   for (const row of readings[0]!.table?.badRows ?? []) onBadRow?.(row);
-  const skipping = { skipBadRows: data.skipBadRows, isTooMany: () => false };
-  const { datasets, notices, badRows } = tablesOf(schema, readings, skipping, '`concordat node check`');
+  const skipping = { skipBadRows: data.skipBadRows, setting: 'data.skipBadRows', isTooMany: () => false };
+  const check = onBadRow ? null : '`concordat node check`';
+  const { datasets, notices, badRows } = tablesOf(schema, readings, skipping, check);
   const { dataset } = datasets[0]!;
   expectProvable(manifest, dataset);
   const isCurrent = (): boolean =>

@@ -1,0 +1,36 @@
+import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { defineSchema } from '../../../src/data/schema/schema-json.js';
+import { manifestDocument } from '../../../src/protocol/seal/documents.js';
+import { concordat } from '../built.js';
+import { founded, KEYS, World } from './world.js';
+
+let world: World;
+beforeEach(() => {
+  world = new World();
+});
+afterEach(() => world.remove());
+
+async function told(): Promise<string> {
+  world.write('a/data.csv', 'k,v\nx,1\ny,2\n');
+  const { code, stderr } = await concordat(world.at('a'), 'node', 'check');
+  expect(code).toBe(2);
+  return stderr;
+}
+
+describe('node check, of rows that cannot be read,', () => {
+  it('advises a member of the configuration, and neither a flag that it lacks nor itself', async () => {
+    await world.configure();
+    const text = await told();
+    expect(text).toContain('; data.skipBadRows leaves such rows out');
+    expect(text).toContain('; 1 more fault\n');
+    expect(text).not.toMatch(/--skip-bad-rows|node check/);
+  });
+
+  it('names that member where absence is a vote, and refuses it', async () => {
+    await world.configure({ data: { source: 'data.csv', skipBadRows: true } });
+    const fields = { k: { type: 'integer' }, v: { type: 'string' } } as const;
+    const schema = defineSchema({ name: 'x', version: 1, absence: 'vote', key: ['k'], fields });
+    world.write('a/manifest.json', manifestDocument(founded(KEYS, schema)));
+    expect(await told()).toContain('; data.skipBadRows is refused');
+  });
+});
