@@ -1,6 +1,7 @@
 import { absence } from './mistakes/absence.mjs';
 import { agreement } from './mistakes/agreement.mjs';
 import { asking } from './mistakes/asking.mjs';
+import { askingClients } from './mistakes/asking-clients.mjs';
 import { bounds } from './mistakes/bounds.mjs';
 import { certificates } from './mistakes/certificates.mjs';
 import { closing } from './mistakes/closing.mjs';
@@ -54,6 +55,7 @@ export const mistakes = [
   ...proofs,
   ...guessing,
   ...asking,
+  ...askingClients,
   ...linear,
   ...pbft,
   ...replication,

@@ -106,6 +106,9 @@ export class Counts {
         account.floor = 0;
         for (const purchase of account.recent) purchase.sequence = 0;
       }
+    // Elements can be chosen so that the same ones interpolate to other witnesses at other places: those would be had for nothing.
+    const haveMoved = before?.accounts.some(({ name }, place) => manifest.banks[place]?.id !== name);
+    if (haveMoved) for (const { recent } of accounts) recent.length = 0;
     const { version, commitments } = this.#terms;
     this.#saved = {
       version,

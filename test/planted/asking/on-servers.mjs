@@ -40,6 +40,19 @@ export const onServers = {
     want([rekeyed.buy(1, { version: 1 }), rekeyed.buy(9)], ['key', 7], 'granted under a new key');
   },
 
+  'a repetition is free only while banks keep their places'({ world, want }) {
+    const w = world(SMALL);
+    const elements = w.elements(5);
+    w.serve(w.request(elements));
+    const again = (terms, client) => {
+      const next = world({ ...SMALL, sharing: 1, ...terms });
+      next.restart(1, { counts: w.disks[1] });
+      return next.serve(next.request(elements, { client }), client);
+    };
+    want(again({}, 0), 5, 'repeated after a refresh');
+    want(again({ isReversed: true }, 3), 2, 'repeated at other places');
+  },
+
   'a server without its own counts and share fails safe'({ world, want, refusal, lib }) {
     const w = world(SMALL);
     const counts = w.servers[1].counts();
