@@ -111,7 +111,8 @@ export async function initNode(file: string, flags: InitFlags): Promise<void> {
     allowance: terms.guessing.allowance,
   };
   // Before the password: what follows signs without asking.
-  if (guessing) process.stderr.write(`concordat: ${exposure(ids.length, maxFaults(ids.length), guessing)}\n`);
+  if (guessing)
+    process.stderr.write(`concordat: ${exposure(ids.length, maxFaults(ids.length), schema, guessing)}\n`);
   const suite = defaultSuite(await loadBls());
   const files = bankFiles(join(out, `${bank}.keystore.json`));
   const limit = kdfCost > DEFAULT_KEYSTORE_COST ? { maxKdfCost: kdfCost } : {};

@@ -333,7 +333,7 @@ function tell(
   const guessing = predecessor ? { ...predecessor.guessing, version, predecessor } : undefined;
   const facts = {
     'New keys': bank && `of ${bank}`,
-    ...Object.fromEntries(guessingFacts({ banks, faults: inForce.faults, guessing })),
+    ...Object.fromEntries(guessingFacts({ banks, faults: inForce.faults, schema: inForce.schema, guessing })),
     Fingerprint: fingerprint,
     Successor: made.consortiumId,
     Written: made.files.join(', '),

@@ -47,8 +47,8 @@ export function consortiumLines(
       paint,
     ),
     ...(scheme ? label('Co-signed', `with ${scheme}, by ${faults + 1} executors at least`, paint) : []),
-    ...[...proofKeyFacts(proofs), ...guessingFacts({ banks, faults, guessing })].flatMap(([name, text]) =>
-      label(name, text, paint),
+    ...[...proofKeyFacts(proofs), ...guessingFacts({ banks, faults, schema, guessing })].flatMap(
+      ([name, text]) => label(name, text, paint),
     ),
     ...(opensGuesses({ schema, parameters, guessing }) ? label('Warning', STATISTICS_LEAK, paint) : []),
   ];
@@ -65,8 +65,8 @@ export function warnOfStatistics(terms: Disclosing): void {
 }
 
 /** What a bank agrees to where guessing takes a quorum, above all what liars can still buy. */
-export function guessingFacts(terms: KeyHolders & Pick<Proposal, 'guessing'>): [string, string][] {
-  const { banks, faults, guessing } = terms;
+export function guessingFacts(terms: KeyHolders & Pick<Proposal, 'schema' | 'guessing'>): [string, string][] {
+  const { banks, faults, schema, guessing } = terms;
   if (!guessing) return [];
   const { version, budget, allowance, predecessor } = guessing;
   const fate = !predecessor
@@ -79,15 +79,22 @@ export function guessingFacts(terms: KeyHolders & Pick<Proposal, 'guessing'>): [
       'Guessing',
       `takes ${tagThreshold(faults)} of ${banks.length} banks; each grants each ${grouped(budget)} evaluations an epoch, and ${grouped(allowance)} once`,
     ],
-    ['Exposure', exposure(banks.length, faults, guessing)],
+    ['Exposure', exposure(banks.length, faults, schema, guessing)],
     ['Key of tags', `version ${version}${fate}`],
   ];
 }
 
-/** What f of n banks can buy, in words. */
-export function exposure(banks: number, faults: number, { budget, allowance }: GuessingLimits): string {
-  const bought = (evaluations: number) => grouped(guessesBought(banks, faults, evaluations));
+/** What f of n banks can buy, in words. Partitions have one key and count apart, so what all grant can be spent on one. */
+export function exposure(
+  banks: number,
+  faults: number,
+  { partition }: Proposal['schema'],
+  { budget, allowance }: GuessingLimits,
+): string {
+  const parts = partition?.count ?? 1;
+  const bought = (evaluations: number) => grouped(guessesBought(banks, faults, parts * evaluations));
+  const where = parts > 1 ? `, in all ${grouped(parts)} partitions together` : '';
   return faults === 0
     ? 'every bank has the whole key, and can test guesses without limit'
-    : `${counted(faults, 'lying bank')} can test ${bought(budget)} guesses an epoch, and ${bought(allowance)} once, also against messages of earlier epochs`;
+    : `${counted(faults, 'lying bank')} can test ${bought(budget)} guesses an epoch, and ${bought(allowance)} once${where}, also against messages of earlier epochs`;
 }

@@ -131,6 +131,15 @@ describe('the founding of the guide', () => {
       });
   });
 
+  it('tells what liars can buy in all partitions, which have one key', async () => {
+    folder = copyOf(revealed);
+    folder.write('schema.json', { ...schema, partition: { index: 0, count: 8, bounds: [] } });
+    rmSync(folder.at('manifest.proposal.json'));
+    expect(await all(FOUNDING[1])).toContain(
+      'can test 24,000 guesses an epoch, and 2,400,000 once, in all 8 partitions together',
+    );
+  });
+
   it('ends at a bad dealing with evidence, and at a damaged one without', async () => {
     folder = copyOf(revealed);
     const [reveal, complaint] = ['bank-d.reveal.json', 'against-bank-d.complaint.json'];
