@@ -86,6 +86,8 @@ function restore(bytes: Uint8Array, terms: GuessingTerms): Saved | null {
 
 /** A server's book of what it has granted. It goes by the key and by banks' names, so that no succession refills it. */
 export class Counts {
+  /** By the banks' indices. */
+  readonly accounts: readonly Readonly<Account>[];
   readonly #terms: GuessingTerms;
   readonly #saved: Saved;
 
@@ -100,15 +102,16 @@ export class Counts {
       ({ id }): Account =>
         known.get(id) ?? { name: id, used: 0, drawn: opens > 0 ? ALL : 0, total: 0, floor: 0, recent: [] },
     );
-    // No request of another manifest verifies; and a stolen key must not use up the numbers of the key that replaces it.
+    // Counts of a later manifest name banks that this one lacks. Dropped, they would come back with a whole allowance.
+    const absent = before?.accounts.filter(({ name }) => manifest.indexOf(name) < 0) ?? [];
+    // Elements can be chosen so that the same ones give other witnesses at other places or under another threshold, so nothing
+    // is repeated for free under another manifest. And a stolen key must not use up the numbers of the key that replaces it.
     if (before && !equalBytes(before.consortiumId, consortiumId))
       for (const account of accounts) {
         account.floor = 0;
-        for (const purchase of account.recent) purchase.sequence = 0;
+        account.recent.length = 0;
       }
-    // Elements can be chosen so that the same ones interpolate to other witnesses at other places: those would be had for nothing.
-    const haveMoved = before?.accounts.some(({ name }, place) => manifest.banks[place]?.id !== name);
-    if (haveMoved) for (const { recent } of accounts) recent.length = 0;
+    this.accounts = accounts;
     const { version, commitments } = this.#terms;
     this.#saved = {
       version,
@@ -116,17 +119,12 @@ export class Counts {
       consortiumId,
       epoch: before?.epoch ?? 0,
       opens,
-      accounts,
+      accounts: [...accounts, ...absent],
     };
   }
 
   get epoch(): number {
     return this.#saved.epoch;
-  }
-
-  /** By the banks' indices. */
-  get accounts(): readonly Readonly<Account>[] {
-    return this.#saved.accounts;
   }
 
   /** Only a later epoch brings a new budget. */

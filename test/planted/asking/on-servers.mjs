@@ -40,17 +40,27 @@ export const onServers = {
     want([rekeyed.buy(1, { version: 1 }), rekeyed.buy(9)], ['key', 7], 'granted under a new key');
   },
 
-  'a repetition is free only while banks keep their places'({ world, want }) {
+  'a repetition is free only under the same manifest'({ world, want }) {
     const w = world(SMALL);
     const elements = w.elements(5);
     w.serve(w.request(elements));
     const again = (terms, client) => {
-      const next = world({ ...SMALL, sharing: 1, ...terms });
+      const next = world({ ...SMALL, ...terms });
       next.restart(1, { counts: w.disks[1] });
       return next.serve(next.request(elements, { client }), client);
     };
-    want(again({}, 0), 5, 'repeated after a refresh');
-    want(again({ isReversed: true }, 3), 2, 'repeated at other places');
+    want(again({}, 0), 5, 'repeated after a restart');
+    want(again({ sharing: 1, isReversed: true }, 3), 2, 'repeated at other places');
+    want(again({ faults: 2 }, 0), 2, 'repeated under another threshold');
+    want(again({ sharing: 1 }, 0), 2, 'repeated after a refresh');
+  },
+
+  'a start under an earlier manifest does not refill a newcomer'({ world, want }) {
+    const [later, earlier] = [world({ ...SMALL, faults: 2 }), world(SMALL)];
+    later.buy(6, { client: 6 });
+    earlier.restart(1, { counts: later.disks[1] });
+    later.restart(1, { counts: earlier.servers[1].counts() });
+    want(later.servers[1].meters()[6].left, 1, 'left to the newcomer');
   },
 
   'a server without its own counts and share fails safe'({ world, want, refusal, lib }) {

@@ -105,9 +105,19 @@ export const asking = [
       'free-at-other-places',
       'repeats without charge after banks have changed places',
       COUNTS,
-      'if (haveMoved)',
-      'if (false)',
+      'account.recent.length = 0;',
+      '',
       /^repeated at other/,
+    ],
+  ]),
+  ...foundBy('a start under an earlier', 'the bound on guesses', [
+    [
+      'newcomer-dropped',
+      'forgets banks that its manifest lacks',
+      COUNTS,
+      ', ...absent]',
+      ']',
+      /^left to the/,
     ],
   ]),
   ...foundBy('a server without', 'failing safe', [
