@@ -1,4 +1,4 @@
-// Gives mutated inputs to everything that reads what others made, and to banks in the middle of an epoch: nothing may
+// Gives mutated inputs to the readers of epochs, tags and their documents, and to banks in the middle of an epoch: nothing may
 // throw but a typed refusal, take a second, or keep memory.
 //
 //   node scripts/fuzz.mjs [--decoders N] [--steps N] [--seed N]

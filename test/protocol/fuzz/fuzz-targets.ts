@@ -1,6 +1,5 @@
-import { equalBytes, toHex, utf8 } from '../../../src/crypto/encoding/bytes.js';
-import { type Codec, decode, encode } from '../../../src/crypto/encoding/encoding.js';
-import { ConcordatError } from '../../../src/crypto/encoding/error.js';
+import { equalBytes, utf8 } from '../../../src/crypto/encoding/bytes.js';
+import { encode } from '../../../src/crypto/encoding/encoding.js';
 import { createBankKeystore, openBankKeystore } from '../../../src/crypto/keys/bank-keystore.js';
 import { deriveSecrets, generateMnemonic } from '../../../src/crypto/keys/keys.js';
 import { sliceCodec } from '../../../src/crypto/slices/slices.js';
@@ -56,31 +55,13 @@ import { payloadCodec } from '../../../src/protocol/slices/slice-payload.js';
 import type { Suite } from '../../../src/protocol/statements/suite.js';
 import { logEntryCodec } from '../../../src/protocol/wire/journal.js';
 import type { Message, MessageType } from '../../../src/protocol/wire/messages.js';
-import type { Random } from '../../../src/sim/network/random.js';
 import { everyType, everyTypeJson } from '../../data/schema/schemas.js';
 import type { Corpus } from './hostile.js';
-import { mutate, mutateBytes } from './mutation.js';
+import { mutate } from './mutation.js';
+import { tagTargets } from './tag-targets.js';
+import { bytewise, CHEAP, coded, json, SCRYPT, SIGNED, type Target } from './target.js';
 
-/** A reader of bytes that anybody may have made. */
-export interface Target {
-  readonly name: string;
-  /** How many of the inputs it gets, against others. Readers that check signatures take a thousand times as long. */
-  readonly weight: number;
-  /** What it takes as it is. */
-  readonly samples: readonly Uint8Array[];
-  /** @throws what the reader does; a plain `Error` when it took what it must not */
-  read(bytes: Uint8Array): void;
-  /** A mutated sample. */
-  mutant(random: Random): Uint8Array;
-}
-
-type TargetBody = Omit<Target, 'mutant'>;
-
-const CHEAP = 60;
-const SIGNED = 2;
-const SCRYPT = 1;
-
-/** Every reader of what comes from a peer, a file or the network. */
+/** The readers of what comes to a reconciling bank from a peer, a file or the network. */
 export function fuzzTargets(corpus: Corpus, suite: Suite): readonly Target[] {
   const { fixture } = corpus;
   const banks = fixture.manifest.size;
@@ -94,68 +75,8 @@ export function fuzzTargets(corpus: Corpus, suite: Suite): readonly Target[] {
     ...manifests(corpus, suite),
     ...tables(),
     keystore(suite),
+    ...tagTargets(fixture.manifest.schema, suite),
   ];
-}
-
-/** Bytes under a strict codec: what it takes, it gives back byte for byte. */
-function coded<T>(
-  name: string,
-  codec: Codec<T>,
-  samples: readonly Uint8Array[],
-  { check, weight = CHEAP }: { check?: (value: T) => unknown; weight?: number } = {},
-): Target {
-  return bytewise({
-    name,
-    weight,
-    samples,
-    read: (bytes) => {
-      const value = decode(codec, bytes);
-      if (!equalBytes(encode(codec, value), bytes)) throw new Error(`${name}: two encodings of one value`);
-      check?.(value);
-    },
-  });
-}
-
-function bytewise(target: TargetBody): Target {
-  const { samples } = target;
-  return {
-    ...target,
-    mutant: (random) => mutateBytes(random.pick(samples), random.pick(samples), random),
-  };
-}
-
-/** A reader of parsed JSON. Text that is not JSON never gets to it. */
-function json(
-  name: string,
-  documents: readonly unknown[],
-  read: (document: unknown) => unknown,
-  weight = CHEAP,
-): Target {
-  const samples = documents.map((document) => utf8(JSON.stringify(document)));
-  const target = bytewise({
-    name,
-    weight,
-    samples,
-    read: (bytes) => {
-      let document: unknown;
-      try {
-        document = JSON.parse(new TextDecoder().decode(bytes));
-      } catch {
-        throw new ConcordatError({ code: 'NOT_JSON' }, 'not JSON');
-      }
-      read(document);
-    },
-  });
-  return {
-    ...target,
-    mutant: (random) => {
-      if (random.chance(0.3)) return target.mutant(random);
-      let document = random.pick(documents);
-      for (let times = 1 + random.int(3); times > 0; times--)
-        document = mutate(document, () => random.int(1_000_000));
-      return utf8(JSON.stringify(document));
-    },
-  };
 }
 
 /** So many of the items, from all over the list. */
@@ -370,7 +291,3 @@ function keystore({ bls }: Suite): Target {
   const document = createBankKeystore(words, bls, { password: 'correct horse', random, cost: 10 });
   return json('keystore', [document], (given) => openBankKeystore(given, 'correct horse', bls), SCRYPT);
 }
-
-/** For a report: what identifies an input. */
-export const reproduction = (target: Target, bytes: Uint8Array): string =>
-  `--target '${target.name}' --hex ${toHex(bytes)}`;

@@ -3,8 +3,9 @@ import { loadBls } from '../../../src/crypto/bls/bls-load.js';
 import { defaultSuite } from '../../../src/protocol/statements/default-suite.js';
 import type { Suite } from '../../../src/protocol/statements/suite.js';
 import { BankFuzzer, DecoderFuzzer, problemOf } from './fuzz.js';
-import { fuzzTargets, type Target } from './fuzz-targets.js';
+import { fuzzTargets } from './fuzz-targets.js';
 import { type Corpus, makeCorpus } from './hostile.js';
+import type { Target } from './target.js';
 
 let corpus: Corpus;
 let suite: Suite;

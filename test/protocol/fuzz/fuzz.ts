@@ -6,9 +6,9 @@ import type { Effects, Input } from '../../../src/protocol/wire/effects.js';
 import type { Message } from '../../../src/protocol/wire/messages.js';
 import { Random } from '../../../src/sim/network/random.js';
 import { memoisedSuite } from '../../../src/sim/report/suite.js';
-import { reproduction, type Target } from './fuzz-targets.js';
 import { type Corpus, INCARNATION, type Life, resigned } from './hostile.js';
 import { mutate, mutateBytes } from './mutation.js';
+import { reproduction, type Target } from './target.js';
 
 /** Milliseconds of the processor that anything may take, whatever it is given. A clock would count others' work. */
 export const MOST_MS = 1000;

@@ -1,0 +1,178 @@
+import { equalBytes, joinBytes } from '../../../src/crypto/encoding/bytes.js';
+import { decode } from '../../../src/crypto/encoding/encoding.js';
+import { ConcordatError, isConcordatError } from '../../../src/crypto/encoding/error.js';
+import { builtInRistretto } from '../../../src/crypto/oprf/ristretto-load.js';
+import type { Schema } from '../../../src/data/schema/schema.js';
+import { generationOf } from '../../../src/protocol/consortium/proposal.js';
+import * as protocol from '../../../src/protocol/index.js';
+import { signTagMessage, type TagBody, tagMessageCodec } from '../../../src/protocol/tags/messages.js';
+import { rehearsalSecrets } from '../../../src/sim/books/rehearsal-secrets.js';
+import { bytewise, CHEAP, coded, SIGNED, type Target } from './target.js';
+
+const filled = (byte: number): Uint8Array => new Uint8Array(32).fill(byte);
+const INPUT = filled(77);
+const [CLIENT, LIAR] = [0, 3];
+
+/** Four banks that have made a key of tags. */
+function found(schema: Schema, suite: protocol.Suite) {
+  const members = [...'abcd'].map((id, i) => ({
+    id,
+    secrets: rehearsalSecrets(filled(i)),
+    oneTime: filled(100 + i),
+    share: null,
+  }));
+  const banks = members.map((member) => ({
+    ...protocol.joiningKeys(suite.bls, member.secrets, member.id, filled(0)),
+    keyOffer: protocol.keyOffer(member.id, member, null, member.secrets, suite.identity),
+  }));
+  const guessing = { version: 1, budget: 10, allowance: 0 };
+  const parameters = protocol.DEFAULT_PARAMETERS;
+  const proposal = protocol.propose(
+    { name: 'tags', faults: 1, schema, parameters, banks, guessing },
+    suite.bls,
+  );
+  const reveals = members.map((member, i) =>
+    protocol.revealShare(proposal, banks[i]!, suite.bls, member.secrets, member),
+  );
+  const body = protocol.openProposal(proposal, reveals);
+  const sharing = protocol.keySharingOf(proposal, reveals)!;
+  const shares = members.map(({ oneTime }, i) => sharing.receive(i, oneTime));
+  const signatures = members.map(({ secrets }, i) =>
+    protocol.signManifest(body, reveals[i]!, secrets, suite, shares[i]),
+  );
+  return { members, proposal, reveals, shares, manifest: protocol.joinManifest(body, signatures, suite) };
+}
+
+type Founded = ReturnType<typeof found>;
+
+/** Readers of tags and of their key. A liar signs its mutants, so that they get past the signature. */
+export function tagTargets(schema: Schema, suite: protocol.Suite): Target[] {
+  const founded = found(schema, suite);
+  return [...asking(founded, suite), ...dealing(founded, suite)];
+}
+
+/** These effects, and those of the jobs among them. */
+function worked(machine: protocol.TagServer | protocol.TagClient, effects: protocol.TagEffect[]) {
+  for (const effect of effects)
+    if (effect.type === 'job')
+      effects.push(...machine.finish(effect.id, protocol.runTagJob(builtInRistretto(), effect.job)));
+  return effects;
+}
+
+/** For what must succeed whatever the liar sent: not even a typed refusal may leave it. */
+function unthrowing<T>(step: () => T): T {
+  try {
+    return step();
+  } catch (error) {
+    throw new Error(`it threw ${String(error)}`);
+  }
+}
+
+function asking({ manifest, members, shares }: Founded, { identity }: protocol.Suite): Target[] {
+  const party = (bank: number) => ({ manifest, bank, secrets: members[bank]!.secrets, identity, epoch: 0 });
+  const sent = (effects: readonly protocol.TagEffect[]) => effects.filter((effect) => effect.type === 'send');
+  const serve = (bank: number, request: Uint8Array) => {
+    const server = new protocol.TagServer({ ...party(bank), share: shares[bank]!, counts: 'new' });
+    return sent(worked(server, server.receive(CLIENT, request)));
+  };
+  const ask = () => {
+    const client = new protocol.TagClient(party(CLIENT));
+    return { client, requests: sent(worked(client, client.askTranscript(INPUT))) };
+  };
+  const requests = ask().requests.sort((a, b) => a.to - b.to);
+  const answers = requests.map(({ to, bytes }) => serve(to, bytes)[0]!.bytes);
+  const bodyOf = (message: Uint8Array): TagBody => decode(tagMessageCodec, message).body;
+  /** What the client makes of the liar's reply, which comes first, and the answers of all others. */
+  const hear = (reply: TagBody) => {
+    const { client } = ask();
+    const replies = answers.with(LIAR, signTagMessage(party(LIAR), reply));
+    const effects = [LIAR, 0, 1, 2].flatMap((from) => worked(client, client.receive(from, replies[from]!)));
+    return {
+      transcript: effects.find((effect) => effect.type === 'transcript')?.transcript,
+      evidence: effects.filter((effect) => effect.type === 'evidence'),
+    };
+  };
+  const right = bodyOf(answers[LIAR]!) as TagBody & { type: 'answer' };
+  const transcript = hear(right).transcript!;
+  const { tag } = protocol.verifyTagTranscript(manifest, transcript);
+  const lies = [{ proof: new Uint8Array() }, { evaluated: manifest.guessing!.commitments[0]! }];
+  const refusal = { ...right, type: 'refusal', reason: 'stale', sequence: 7 } as const;
+  return [
+    coded('tag message', tagMessageCodec, [requests[0]!.bytes, ...answers], { weight: CHEAP }),
+    coded('tag request, served', tagMessageCodec, [requests[1]!.bytes], {
+      weight: SIGNED,
+      check: ({ body }) => unthrowing(() => serve(1, signTagMessage(party(CLIENT), body))),
+    }),
+    coded('tag reply, heard', tagMessageCodec, [answers[LIAR]!, signTagMessage(party(LIAR), refusal)], {
+      weight: SIGNED,
+      check: ({ body }) =>
+        unthrowing(() => {
+          const heard = hear(body);
+          if (!equalBytes(protocol.verifyTagTranscript(manifest, heard.transcript!).tag, tag))
+            throw new Error('another tag');
+          for (const { evidence } of heard.evidence)
+            if (protocol.verifyTagEvidence(manifest, evidence).server !== LIAR) throw new Error('slander');
+        }),
+    }),
+    bytewise({
+      name: 'tag evidence',
+      weight: SIGNED,
+      samples: lies.map((lie) => hear({ ...right, ...lie }).evidence[0]!.evidence),
+      read: (bytes) => {
+        if (protocol.verifyTagEvidence(manifest, bytes).server !== LIAR) throw new Error('slander');
+      },
+    }),
+    bytewise({
+      name: 'tag transcript',
+      weight: SIGNED,
+      samples: [transcript],
+      read: (bytes) => {
+        const proven = protocol.verifyTagTranscript(manifest, bytes);
+        if (!equalBytes(proven.input, INPUT) || !equalBytes(proven.tag, tag)) throw new Error('a forged tag');
+      },
+    }),
+  ];
+}
+
+function dealing({ members, proposal, reveals }: Founded, { identity }: protocol.Suite): Target[] {
+  const generation = generationOf(proposal)!;
+  const dealings = reveals.map((reveal) => reveal.dealing!);
+  const honest = dealings[LIAR]!.subarray(0, -64);
+  const judge = (evidence: Uint8Array): void => {
+    if (protocol.KeyGeneration.judge(evidence, proposal.banks, identity).accused !== members[LIAR]!.id)
+      throw new Error('slander');
+  };
+  /** The evidence against a dealing, if an honest bank finds any. */
+  const complaintOf = (body: Uint8Array): Uint8Array | null => {
+    const digest = generation.dealingDigest(LIAR, body);
+    const signature = members[LIAR]!.secrets.use('identity', (key) => identity.sign(key, digest));
+    try {
+      const sharing = generation.combine(dealings.with(LIAR, joinBytes([body, signature])));
+      for (const bank of [0, 1, 2]) sharing.receive(bank, members[bank]!.oneTime);
+      return null;
+    } catch (error) {
+      if (!isConcordatError(error, 'TAG_KEY_DEALING_BAD')) throw error;
+      return (error as ConcordatError<protocol.TagKeyError & { evidence: Uint8Array }>).detail.evidence;
+    }
+  };
+  const wrongShare = honest.with(-64, honest.at(-64)! ^ 1);
+  return [
+    bytewise({
+      name: 'dealing of a key',
+      weight: SIGNED,
+      samples: [honest],
+      read: (bytes) => {
+        const evidence = complaintOf(bytes);
+        if (!evidence) return;
+        unthrowing(() => judge(evidence));
+        throw new ConcordatError({ code: 'CONVICTED' }, 'the dealer is convicted');
+      },
+    }),
+    bytewise({
+      name: 'complaint',
+      weight: SIGNED,
+      samples: [wrongShare, honest.subarray(1)].map((body) => complaintOf(body)!),
+      read: judge,
+    }),
+  ];
+}
