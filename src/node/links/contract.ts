@@ -72,7 +72,7 @@ export const LINK_REFUSALS = {
   /** Only with a signer. */
   expired: 'the endorsement of its key has expired, or a clock is wrong',
   /** Of a dial. */
-  unreachable: 'no encrypted connection came about',
+  unreachable: 'it is down, cannot be reached, or does not speak this transport',
   /** Of a dial. */
   rejected: 'it hung up on our greeting; its log says why',
   /** Of a bank that was let in. */
