@@ -10,7 +10,7 @@ import { EngineRuns, LATENCY_MS, UPLINK_BYTES_PER_MS } from './engine-run.js';
 import { FAULTS } from './faults.js';
 import type { Comparison, ComparisonRow, OperationsRow } from './rows.js';
 import { engineTextbook, reconciliationTextbook } from './textbook.js';
-import { rehearsedBanks } from './workload.js';
+import { forEachClient, rehearsedBanks } from './workload.js';
 
 /** Options of {@link compare}. */
 export interface CompareOptions {
@@ -56,6 +56,8 @@ export async function compare(options: CompareOptions = {}): Promise<Comparison>
     latencyMs: LATENCY_MS,
     uplinkBytesPerMs: UPLINK_BYTES_PER_MS,
   };
+  // One batch has no two orders, and no second bank to pass over: a liar would have nothing to do, and Raft would seem to bear it.
+  const shared = forEachClient(parameters);
   const [reconciliation, operations]: [ComparisonRow[], OperationsRow[]] = [[], []];
   for (const banks of sizes) {
     const among = (faults: readonly string[]) => (banks <= parameters.faultsUpTo ? faults : ['none']);
@@ -63,9 +65,10 @@ export async function compare(options: CompareOptions = {}): Promise<Comparison>
     const consortium = rehearsedBanks(banks, suite);
     for (const name of ENGINE_NAMES) {
       const runs = new EngineRuns(name, consortium, suite, parameters);
+      const underLies = shared === parameters ? runs : new EngineRuns(name, consortium, suite, shared);
       for (const fault of among(Object.keys(FAULTS))) {
         onProgress?.(`${banks} banks, ${name}, fault: ${fault}`);
-        const row = runs.run(fault);
+        const row = (FAULTS[fault]!.lie ? underLies : runs).run(fault);
         operations.push({ ...row, textbook: fault === 'none' ? engineTextbook(row) : {} });
       }
     }

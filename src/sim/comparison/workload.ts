@@ -44,6 +44,14 @@ export interface Workload {
 
 /** Banks that submit, in turn. */
 export const CLIENTS = 2;
+
+/** The workload itself where every client gets a batch of it; else divided among them, and one operation for each at least. */
+export function forEachClient(workload: Workload): Workload {
+  if (workload.operations > (CLIENTS - 1) * workload.batch) return workload;
+  const operations = Math.max(CLIENTS, workload.operations);
+  return { operations, batch: Math.floor(operations / CLIENTS) };
+}
+
 /** Batches that each has under way. */
 const UNDER_WAY = 16;
 

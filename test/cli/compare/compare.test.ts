@@ -1,6 +1,7 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { comparisonLines } from '../../../src/cli/compare/lines.js';
 import { paintFor } from '../../../src/cli/terminal/paint.js';
+import { compare } from '../../../src/sim/comparison/compare.js';
 import type { Comparison } from '../../../src/sim/comparison/rows.js';
 import { concordat, refusal } from '../built.js';
 import { Folder } from '../folder.js';
@@ -39,6 +40,17 @@ describe('concordat compare', () => {
       ['raft', 'censorship', true, 'termination'],
       ['raft', 'forgery', true, 'validity'],
       ['raft', 'false-replies', true, 'acknowledged'],
+    ]);
+  });
+
+  it('does not let Raft pass for bearing a lie because one batch gave no occasion for it', async () => {
+    const { operations } = await compare({ banks: [4], operations: 1, records: 0 });
+    expect(
+      operations.filter(({ promised }) => !promised).map(({ violations }) => violations.length > 0),
+    ).toEqual([true, true, true, true]);
+    expect(operations.filter(({ promised }) => promised).flatMap(({ violations }) => violations)).toEqual([]);
+    expect(operations.filter(({ fault }) => fault === 'none').map(({ entries }) => entries)).toEqual([
+      1, 1, 1,
     ]);
   });
 
