@@ -42,6 +42,7 @@ export {
   ReplicaHost,
   type ReplicaHostError,
   type ReplicaHostOptions,
+  type ReplicaHostStatus,
 } from './replication/replica-host.js';
 export { connectSigner } from './signer/connect.js';
 export { type DecisionServiceOptions, decisionService } from './signer/decision-service.js';

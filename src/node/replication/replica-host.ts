@@ -40,6 +40,12 @@ export interface ReplicaHostOptions extends Omit<ReplicaOptions, 'log' | 'execut
   readonly onFailure?: (failure: unknown) => void;
 }
 
+/** Where a replica stands, and what its host knows of the store. */
+export interface ReplicaHostStatus extends ReplicaStatus {
+  /** False once state or audit log were found altered, which stops the replica; `inspected` says how much was looked at. */
+  readonly intact: boolean;
+}
+
 /** Why operations were not done. */
 export type ReplicaHostError =
   /** No replica takes them, for this reason. */
@@ -124,8 +130,8 @@ export class ReplicaHost {
   }
 
   /** Where the replica stands. */
-  get status(): ReplicaStatus {
-    return this.#replica.status;
+  get status(): ReplicaHostStatus {
+    return { ...this.#replica.status, intact: this.#intact };
   }
 
   /** How well it is, and what is least so. */

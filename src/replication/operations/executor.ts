@@ -19,7 +19,7 @@ import {
 import { DONE } from '../state/node.js';
 import { partsOf } from '../state/parts.js';
 import type { OperationStore } from '../state/store.js';
-import { storeForeign } from '../state/store-error.js';
+import { decodeOwn, storeForeign } from '../state/store-error.js';
 import { type Root, StateTree } from '../state/tree.js';
 import { knows } from './admission.js';
 import { auditHead, emptyAudit, encodeAudit } from './audit.js';
@@ -113,7 +113,7 @@ export class Executor implements StateReader {
   /** The checkpoints that are kept, oldest first: the engine is told of them again after a restart. */
   get checkpoints(): readonly Omit<Checkpoint, 'proof'>[] {
     return this.#store.names('checkpoint/', `checkpoint/${END}`, 1 << 20).map((name) => {
-      const { header } = decode(storedHeaderCodec, this.#store.get(name)!);
+      const { header } = decodeOwn(storedHeaderCodec, name, this.#store.get(name)!);
       return { index: header.index, root: headerRoot(header) };
     });
   }
@@ -186,7 +186,9 @@ export class Executor implements StateReader {
         return this.#release(task.index, task.stable);
       case 'read': {
         const stored = this.#store.get(checkpointName(task.index));
-        const parts = stored && partsOf(this.#store, decode(storedHeaderCodec, stored), task.places);
+        const parts =
+          stored &&
+          partsOf(this.#store, decodeOwn(storedHeaderCodec, checkpointName(task.index), stored), task.places);
         return { type: 'read', to: task.to, question: task.question, parts };
       }
       case 'fetch':
@@ -282,7 +284,7 @@ export class Executor implements StateReader {
   #release(index: number, stable: Checkpoint | undefined): Answer {
     const garbage = this.#store.names('garbage/', garbageName(index + 1), MAX_RELEASED);
     const old = this.#store.names('checkpoint/', checkpointName(index), MAX_RELEASED);
-    const nodes = garbage.flatMap((name) => decode(garbageCodec, this.#store.get(name)!));
+    const nodes = garbage.flatMap((name) => decodeOwn(garbageCodec, name, this.#store.get(name)!));
     const changes = new Map<string, Uint8Array | null>(
       [...garbage, ...old, ...nodes].map((name) => [name, null]),
     );
@@ -317,7 +319,9 @@ export class Executor implements StateReader {
   #read(): [StoredHeader, StateTree] {
     this.#installation = null;
     const stored = this.#store.get(APPLIED);
-    const applied = stored ? decode(storedHeaderCodec, stored) : emptyHeader(this.options.consortium);
+    const applied = stored
+      ? decodeOwn(storedHeaderCodec, APPLIED, stored)
+      : emptyHeader(this.options.consortium);
     for (;;) {
       const orphans = this.#store.names(nodeName(applied.header.index + 1, ''), `node/${END}`, 1000);
       if (orphans.length === 0) break;

@@ -1,9 +1,10 @@
 import { equalBytes } from '../../crypto/encoding/bytes.js';
-import { bytes, type Codec, decode, encode, struct } from '../../crypto/encoding/encoding.js';
+import { bytes, type Codec, encode, struct } from '../../crypto/encoding/encoding.js';
 import { type Checkpoint, MAX_MESSAGE } from '../engine/engine.js';
 import { type Header, headerCodec, headerRoot, storedHeaderCodec } from './header.js';
 import { ANCHOR, checkpointName } from './names.js';
 import type { OperationStore } from './store.js';
+import { decodeOwn } from './store-error.js';
 
 /** A stable checkpoint, opened: what its root binds, and why it may be believed. */
 export interface Anchor {
@@ -26,7 +27,7 @@ export const checkpointOf = ({ header, proof }: Anchor): Checkpoint => ({
 /** The last one that a store has kept, null for none. */
 export function anchorOf(store: OperationStore): Anchor | null {
   const stored = store.get(ANCHOR);
-  return stored && decode(anchorCodec, stored);
+  return stored && decodeOwn(anchorCodec, ANCHOR, stored);
 }
 
 /** Adds a stable checkpoint to a transaction. Where the store does not have that state, the earlier anchor stays. */
@@ -36,7 +37,7 @@ export function keepAnchor(
   changes: Map<string, Uint8Array | null>,
 ): void {
   const stored = store.get(checkpointName(index));
-  const header = stored && decode(storedHeaderCodec, stored).header;
+  const header = stored && decodeOwn(storedHeaderCodec, checkpointName(index), stored).header;
   if (header && equalBytes(headerRoot(header), root))
     changes.set(ANCHOR, encode(anchorCodec, { header, proof }));
 }

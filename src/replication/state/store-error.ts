@@ -1,4 +1,5 @@
-import { ConcordatError } from '../../crypto/encoding/error.js';
+import { type Codec, decode } from '../../crypto/encoding/encoding.js';
+import { ConcordatError, isConcordatError } from '../../crypto/encoding/error.js';
 
 /** Why a store cannot be used. */
 export type StoreError =
@@ -13,6 +14,19 @@ export function storeCorrupt(name: string, reason: string): never {
     { code: 'STORE_CORRUPT', name, reason },
     `the store has something else under "${name}" than was written there: ${reason}`,
   );
+}
+
+/**
+ * Decodes what a store has under `name`. The replica wrote that itself, so what does not decode was altered.
+ * @throws {@link StoreError} `STORE_CORRUPT`
+ */
+export function decodeOwn<T>(codec: Codec<T>, name: string, stored: Uint8Array): T {
+  try {
+    return decode(codec, stored);
+  } catch (error) {
+    if (!isConcordatError(error)) throw error;
+    return storeCorrupt(name, error.code);
+  }
 }
 
 /** @throws {@link StoreError} `STORE_FOREIGN` */

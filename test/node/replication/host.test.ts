@@ -126,3 +126,32 @@ describe.each(ENGINE_NAMES)('hosts on %s', (engine) => {
     ]);
   });
 });
+
+it('a host whose store was altered stops, and says so in status, health and metrics', async () => {
+  const store = new MemoryStore();
+  const setup = replicaSetup('raft', { manifest, suite, index: 0, secrets: secrets[0]!, pace: 0.01 });
+  const onFailure = vi.fn();
+  const [transport] = localTransports(1);
+  const host = await ReplicaHost.open({
+    ...setup,
+    replicas: 1,
+    machine: LEDGER,
+    store,
+    transport: transport!,
+    interval: 1,
+    onFailure,
+  });
+  await host.submit([tally('a')]);
+  expect(host.status.intact).toBe(true);
+  const get = store.get.bind(store);
+  store.get = (name) => get(name)?.map((byte) => byte ^ 1) ?? null;
+  const goOn = async () => {
+    for (let i = 0; i < 100; i++) await host.submit([tally(`${i}`)]);
+  };
+  await expect(goOn()).rejects.toThrow();
+  expect(onFailure.mock.calls).toMatchObject([[{ code: 'STORE_CORRUPT' }]]);
+  expect(host.status.intact).toBe(false);
+  expect(host.health).toMatchObject({ score: 0, lowest: 'state' });
+  expect(host.metrics()).toContain('store_intact 0');
+  await host.close();
+});
