@@ -80,6 +80,13 @@ describe('the metrics of a replica', () => {
     expect(text).not.toContain('signatures_total');
   });
 
+  it('count a batch that is ordered again by its operations, as one that is executed', () => {
+    const metrics = new ReplicationMetrics();
+    const first = executed(1, false) as Extract<ReplicaOutput, { type: 'executed' }>;
+    metrics.observe(0, [{ ...first, fates: [{ ...first.fates[0]!, fate: 'repeated' }] }]);
+    expect(metrics.text(STATUS)).toContain('operations_total{outcome="repeated"} 2\n');
+  });
+
   it('are text that Prometheus reads: each name explained once, before its samples', () => {
     const text = new ReplicationMetrics().text(STATUS, { signatures: 1, verifications: 2 });
     const known = new Set<string>();

@@ -124,7 +124,7 @@ export class ReplicationMetrics {
 
   #count({ fate, outcomes }: Fate): void {
     if (fate !== 'executed') {
-      this.#outcomes.add(fate);
+      this.#outcomes.add(fate, outcomes?.length ?? 1);
       return;
     }
     for (const outcome of outcomes!) {
@@ -162,7 +162,7 @@ export class ReplicationMetrics {
       },
       counter(
         'operations_total',
-        'Operations that were taken from the order, by what became of them.',
+        'Operations that were taken from the order, by what became of them; of those that have expired, batches.',
         'outcome',
         this.#outcomes,
       ),
