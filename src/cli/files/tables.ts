@@ -167,7 +167,8 @@ export async function readFiles(
       });
       readings.push({ ...each, table, failure: null });
     } catch (failure) {
-      if (!isConcordatError(failure)) throw failure;
+      // A disk that keeps no records is no fault of this file: the next would fare alike, and `check` knows no state folder.
+      if (!isConcordatError(failure) || isConcordatError(failure, 'STORAGE_FAILED')) throw failure;
       readings.push({ ...each, table: null, failure });
     }
   }

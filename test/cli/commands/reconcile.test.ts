@@ -51,6 +51,12 @@ describe('reconcile', () => {
     expect(read('out/seal.json')).toBe(readFileSync(join(earlier, 'out/seal.json'), 'utf8'));
   });
 
+  it('tells of a state folder that cannot be made once, and blames no file of a bank', async () => {
+    put('no-folder', '');
+    const { code, stderr } = await run('--state', 'no-folder');
+    expect([code, stderr]).toEqual([2, 'concordat: no-folder: records cannot be kept there (EEXIST)\n']);
+  });
+
   it('writes all files, which agree with one another', async () => {
     const { code, stdout, stderr } = await run();
     expect([code, stderr]).toEqual([0, '']);
