@@ -52,5 +52,6 @@ export function addRotate(program: Command): void {
   );
   inFolder('erase', 'A bank with a signer erases its old shares afterwards.')
     .requiredOption('--bank <name>', 'its name', bankName)
+    .option('--json', 'print the files that were erased as JSON')
     .action(async (flags) => (await import('./steps.js')).erase(flags));
 }

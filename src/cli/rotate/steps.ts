@@ -28,7 +28,7 @@ import { KeyFolder } from '../tag-key/key-folder.js';
 import { inputError, outputError, usageError } from '../terminal/cli-error.js';
 import { paintFor } from '../terminal/paint.js';
 import { clipped } from '../terminal/printable.js';
-import { say } from '../terminal/say.js';
+import { sayBeside } from '../terminal/say.js';
 import { systemReason } from '../terminal/system-reason.js';
 
 interface Flags extends OpeningFlags {
@@ -200,6 +200,8 @@ export async function erase(flags: Omit<Flags, 'keystore'> & { bank: string }): 
   if (!era.previous?.manifest.guessing)
     inputError(successors, 'it has no succession of a manifest with a key of tags: no share is old yet');
   const files = eraseFormerShares(shares, bank, era);
+  const say = sayBeside(flags);
+  if (flags.json) process.stdout.write(jsonText({ bank, erased: files }));
   for (const file of files) say(`erased: ${file}`);
   if (files.length === 0) say(`${shares} has no share of ${bank} from before epoch ${era.chain.epoch}`);
 }

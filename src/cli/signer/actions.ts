@@ -20,7 +20,7 @@ import { expectNew, SECRET_FILE, writeNewFiles } from '../files/new-files.js';
 import { readPassword } from '../files/secret-input.js';
 import { heldShare, sharesBeside } from '../files/share-file.js';
 import { failureLine, inputError, usageError } from '../terminal/cli-error.js';
-import { say } from '../terminal/say.js';
+import { sayBeside } from '../terminal/say.js';
 import { STOP_SIGNALS } from '../terminal/signals.js';
 
 const FORMAT = 'concordat-wrapped-keys';
@@ -31,6 +31,7 @@ interface KeyFlags extends OpeningFlags {
   readonly token?: string;
   readonly pinFile?: string;
   readonly wrapped?: string;
+  readonly json?: boolean;
 }
 
 interface RunFlags extends KeyFlags {
@@ -61,7 +62,8 @@ export async function enrol(flags: KeyFlags): Promise<void> {
       secrets.erase();
     }
   });
-  say(`written: ${path}; keep the keystore, which still has every key, off this machine`);
+  sayBeside(flags)(`written: ${path}; keep the keystore, which still has every key, off this machine`);
+  if (flags.json) process.stdout.write(jsonText({ version: 1, written: path }));
 }
 
 /** `concordat signer run`: until a signal asks it to stop, or it fails. */
@@ -84,6 +86,7 @@ async function serve(
   keys: { secrets: BankSecrets; suite: Suite },
 ): Promise<void> {
   const { bank, directory, record, socket } = flags;
+  const say = sayBeside(flags);
   let end: (failure: unknown) => void = () => {};
   const ended = new Promise((resolve) => {
     end = resolve;
@@ -113,6 +116,7 @@ async function serve(
     say(
       `listening: ${socket}, for ${bank}; silent until ${manifest.size - manifest.faults - 1} other banks confirm the record`,
     );
+    if (flags.json) process.stdout.write(jsonText({ version: 1, bank, socket }));
     const failure = await ended;
     await stop();
     if (failure) throw failure;
@@ -127,6 +131,7 @@ function tagsOf(flags: RunFlags, manifest: Manifest, secrets: BankSecrets): TagO
   const { bank, tags: directory, shares = sharesBeside(flags.keystore ?? flags.wrapped!) } = flags;
   if (!directory) usageError('guessing takes a quorum under this manifest: --tags is needed');
   expectGuarded(directory, 'secret');
+  const say = sayBeside(flags);
   const share = heldShare(shares, manifest, bank, secrets, (reason) => say(`no tags served: ${reason}`));
   secrets.alsoErase({ erase: () => void share?.fill(0) });
   const onEvent: TagOptions['onEvent'] = (event) => {

@@ -43,10 +43,12 @@ export function addSigner(program: Command): void {
     .option('--shares <folder>', 'of the key of tags (default: beside the keys)')
     .option('--first-share', 'the bank has had no share of this key before')
     .option('--no-first-share', 'it has, and missing counts are lost')
-    .option('--services <module>', 'its default export lists the services; epochs alone without');
+    .option('--services <module>', 'its default export lists the services; epochs alone without')
+    .option('--json', 'print the socket as JSON once it listens');
   withKeys(run).action(async (flags) => (await import('./actions.js')).runSigner(flags));
   const enrol = signer
     .command('enrol')
-    .description('Put the keys of a keystore into a token, and write --wrapped.');
+    .description('Put the keys of a keystore into a token, and write --wrapped.')
+    .option('--json', 'print what was written as JSON');
   withKeys(enrol).action(async (flags) => (await import('./actions.js')).enrol(flags));
 }

@@ -9,7 +9,7 @@ import { mistakeLine } from '../service/config.js';
 import { loadLinks } from '../service/engine.js';
 import { inspect } from '../service/inspect.js';
 import { usageError } from '../terminal/cli-error.js';
-import { say } from '../terminal/say.js';
+import { sayBeside } from '../terminal/say.js';
 import { STOP_SIGNALS } from '../terminal/signals.js';
 import { Bout } from './bout.js';
 
@@ -22,6 +22,7 @@ interface SparFlags {
   readonly accomplices?: readonly string[];
   readonly trigger?: string;
   readonly report: string;
+  readonly json?: boolean;
 }
 
 const isType = (name: unknown): boolean =>
@@ -46,6 +47,7 @@ const triggerSchema = v.pipe(
 export async function spar(strategies: readonly string[], flags: SparFlags): Promise<void> {
   const trigger = v.safeParse(triggerSchema, flags.trigger ?? '{"kind":"always"}');
   if (!trigger.success) usageError(`--trigger: ${trigger.issues[0].message}`);
+  const say = sayBeside(flags);
   const acted = new Set<string>();
   const adversary = strategyOf({ strategies, trigger: trigger.output }, acted);
   expectFile(flags.report);
@@ -90,6 +92,7 @@ export async function spar(strategies: readonly string[], flags: SparFlags): Pro
       ...found,
     };
     replaceFile(flags.report, jsonText(report));
+    if (flags.json) process.stdout.write(jsonText(report));
     for (const name of strategies)
       if (!acted.has(name)) say(`${name} found no occasion to act: nothing is shown of it`);
     for (const violation of found.violations) say(`violated: ${violation}`);

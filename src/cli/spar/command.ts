@@ -20,6 +20,7 @@ export function addSpar(program: Command): void {
     .option('--accomplices <bank...>', 'other members that spar, with the same seed')
     .option('--trigger <json>', 'when it attacks, as in a scenario of the campaign')
     .option('--report <file>', 'where the report goes', 'spar.json')
+    .option('--json', 'print the report too')
     .addHelpText('after', HELP)
     .action(async (strategies, flags) => (await import('./actions.js')).spar(strategies, flags));
 }

@@ -76,7 +76,8 @@ describe('nodes where guessing takes a quorum', () => {
     // As a signer has them, out of the node's reach.
     for (const each of [first, second])
       writeShare(world.at('a/apart'), each.manifest.guessing!, 'a', each.shares![0]!, each.secrets[0]!);
-    const erase = () => concordat(world.at('a'), 'rotate', 'erase', '--bank', 'a', '--shares', 'apart');
+    const erase = (...flags: string[]) =>
+      concordat(world.at('a'), 'rotate', 'erase', '--bank', 'a', '--shares', 'apart', ...flags);
     expect((await erase()).stderr).toContain('no share is old yet');
     await world.start(BANKS, { log: 'new' });
     await world.said(BANKS, 'tagged');
@@ -116,6 +117,7 @@ describe('nodes where guessing takes a quorum', () => {
     await until(() => /concordat_tag_key_version 2.*concordat_tags_kept 2/s.test(metricsText(monitor, null)));
     expect(readdirSync(world.at('a/shares'))).toHaveLength(1);
     expect((await erase()).stdout).toMatch(/^erased: .*\n$/);
+    expect(JSON.parse((await erase('--json')).stdout)).toEqual({ bank: 'a', erased: [] });
     expect(readdirSync(world.at('a/apart'))).toEqual(readdirSync(world.at('a/shares')));
     expect(statSync(world.at('a/state/tags/witnesses')).mode & 0o077).toBe(0);
 

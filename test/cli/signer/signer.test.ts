@@ -2,6 +2,7 @@ import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, mkdirSync, readFileSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
+import { text } from 'node:stream/consumers';
 import { afterEach, beforeAll, describe, expect, it, vi } from 'vitest';
 import { fromHex } from '../../../src/crypto/encoding/bytes.js';
 import { createBankKeystore } from '../../../src/crypto/keys/bank-keystore.js';
@@ -120,6 +121,18 @@ describe('concordat signer', () => {
       expectOneWord(world, 0);
       expect(await stop('SIGTERM')).toBe(0);
       expect(existsSync(world.folder.at('socket'))).toBe(false);
+    }));
+
+  it('prints one document with --json, and its lines on stderr', () =>
+    inWorld(fixture, async (world) => {
+      await prepare(world);
+      const args = [join(ROOT, 'dist/cli/main.js'), ...RUN, ...KEYSTORE, '--record', 'new', '--json'];
+      child = spawn(process.execPath, args, { cwd: world.folder.path });
+      const [stdout, stderr] = [text(child.stdout!), text(child.stderr!)];
+      await once(child.stdout!, 'readable');
+      expect(await stop('SIGTERM')).toBe(0);
+      expect(JSON.parse(await stdout)).toEqual({ version: 1, bank: 'a', socket: 'socket' });
+      expect(await stderr).toMatch(/^listening/);
     }));
 
   it.skipIf(!hasSqlite)('runs the services of the guide, as they stand there', () =>
