@@ -134,8 +134,8 @@ export class KeylessNode {
     return this.#replica({ type: 'get', key });
   }
 
-  /** Where the replica stands. */
-  replicaStatus(): Promise<ReplicaStatus> {
+  /** As `ReplicaHost.status`. */
+  replicaStatus(): Promise<ReplicaStatus & Readonly<Record<'intact', boolean>>> {
     return this.#replica({ type: 'status' });
   }
 
