@@ -1,19 +1,42 @@
-import { expect } from 'vitest';
+import { expect, vi } from 'vitest';
 import { ProvenKey } from '../src/crypto/bls/bls.js';
+import type * as core from '../src/crypto/bls/bls-core.js';
+import type * as keys from '../src/crypto/keys/keys.js';
 
-// Every command that reads a manifest checks each bank's proof of possession, by a pairing in JavaScript. A process of tests checks
-// the same bytes once. Refusals are not remembered, and nothing is in the tests of the cryptography.
+// Every command that opens a keystore derives its keys and proves their possession, and every one that reads a manifest checks
+// those proofs, all in JavaScript. A process of tests does each once for the same arguments. Refusals are not remembered, and
+// nothing is in the tests of the cryptography.
 
-function once<A extends Uint8Array[]>(make: (...args: A) => ProvenKey) {
-  const known = new Map<string, ProvenKey>();
-  return function remembered(...args: A): ProvenKey {
+function once<A extends (Uint8Array | string | undefined)[], T>(
+  make: (...args: A) => T,
+  copy = (made: T) => made,
+) {
+  const known = new Map<string, T>();
+  return function remembered(...args: A): T {
     const isCrypto = /test[\\/]crypto[\\/]/.test(expect.getState().testPath ?? '');
-    if (isCrypto || !args.every((each) => each instanceof Uint8Array)) return make(...args);
-    const name = args.join(' ');
+    const isPlain = args.every(
+      (each) => each instanceof Uint8Array || typeof each === 'string' || each === undefined,
+    );
+    if (isCrypto || !isPlain) return make(...args);
+    const name = JSON.stringify(args.map((each) => (each instanceof Uint8Array ? [...each] : each)));
     if (!known.has(name)) known.set(name, make(...args));
-    return known.get(name)!;
+    return copy(known.get(name)!);
   };
 }
+
+vi.mock('../src/crypto/bls/bls-core.js', async (original) => {
+  const actual = await original<typeof core>();
+  return { ...actual, provePossession: once(actual.provePossession, (proof) => proof.slice()) };
+});
+
+vi.mock('../src/crypto/keys/keys.js', async (original) => {
+  const actual = await original<typeof keys>();
+  // Whoever asked for them may erase them.
+  return {
+    ...actual,
+    deriveSecrets: once(actual.deriveSecrets, (secrets) => new actual.BankSecrets(secrets)),
+  };
+});
 
 // This file is run again before each file of tests.
 if (ProvenKey.prove.name !== 'remembered') {
