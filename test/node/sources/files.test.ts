@@ -175,6 +175,11 @@ describe('a workbook', () => {
     expect(numberCell(stored, shownBy(164, format), false)).toHaveProperty('fault');
   });
 
+  it.each(['"RM"#,##0.00', '\\R\\M#,##0.00', '#,##0.00\\ \\K\\s\\h', '[$Ksh-441]#,##0.00'])(
+    'takes the letters of a currency in %s for no date',
+    (format) => expect(numberCell('1234.5', shownBy(164, format), false)).toBe('1234.5'),
+  );
+
   const one = sheetOf([['<c><v>777</v></c>']]);
   it.each([
     [/DOCTYPE/, `<!DOCTYPE worksheet>${one}`],
