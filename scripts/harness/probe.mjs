@@ -4,6 +4,7 @@
 import { readFileSync, writeSync } from 'node:fs';
 import { request } from 'node:http';
 import { text } from 'node:stream/consumers';
+import { isGathered } from '../../dist/cli/cosigning/gathering.js';
 import { isCall } from '../../dist/cli/service/roll-call.js';
 import { FrameReader, frameHeader } from '../../dist/node/links/frames.js';
 import { Link } from '../../dist/node/links/link.js';
@@ -59,7 +60,7 @@ Link.prototype.write = function (chunk) {
   const state = readers.get(this);
   const frames = [...state.reader.read(chunk)].map(({ kind, value, body }) => {
     let what = 'other';
-    if (kind === 'message') what = isCall(body) ? 'roll call' : 'messages';
+    if (kind === 'message') what = isCall(body) ? 'roll call' : isGathered(body) ? 'receipts' : 'messages';
     if (kind === 'ack')
       [what, state.acknowledged] = [value === state.acknowledged ? 'heartbeats' : 'acknowledgements', value];
     book(what, { count: 1, bytes: body.length, frames: frameHeader(kind, value).length });
