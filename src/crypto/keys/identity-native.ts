@@ -1,22 +1,36 @@
 import { ed25519 } from '@noble/curves/ed25519.js';
-import { concatBytes, equalBytes, fromHex, toHex } from '../encoding/bytes.js';
+import { concatBytes, equalBytes, eraseBytes, fromHex, toHex } from '../encoding/bytes.js';
 import { type NodeCrypto, type NodeKey, nodeCrypto } from './node-crypto.js';
 
 /** What stands before the 32 bytes of a public key in DER: RFC 8410 §4. */
 const SPKI = fromHex('302a300506032b6570032100');
+/** And before those of a secret key: §7. */
+const PKCS8 = fromHex('302e020100300506032b657004220420');
+
+type ImportSecret = (node: NodeCrypto, secretKey: Uint8Array) => NodeKey;
 
 /**
- * A secret key as RFC 8037 has it. OpenSSL takes ten times as long to read it in DER, longer than to sign. The text cannot be
+ * A secret key as RFC 8037 has it. The OpenSSL of Node 20 takes longer to read it in DER than to sign. The text cannot be
  * overwritten, as the integer cannot that JavaScript would sign with.
  *
  * The public half `x` must be there and is none: the host makes its own from the secret. One that signed for the half it was
  * given would give the secret away, and fails the self-test, whose secret nobody has a use for.
  */
-function jwkOf(secretKey: Uint8Array): Readonly<Record<string, string>> {
+const asJwk: ImportSecret = (node, secretKey) => {
   const base64 = btoa(String.fromCharCode(...secretKey));
   const d = base64.replaceAll('+', '-').replaceAll('/', '_').replaceAll('=', '');
-  return { kty: 'OKP', crv: 'Ed25519', d, x: 'A'.repeat(43) };
-}
+  return node.createPrivateKey({ key: { kty: 'OKP', crv: 'Ed25519', d, x: 'A'.repeat(43) }, format: 'jwk' });
+};
+
+/** For a host that holds `x` against the secret, as Node 24 does. */
+const asDer: ImportSecret = (node, secretKey) => {
+  const key = concatBytes(PKCS8, secretKey);
+  try {
+    return node.createPrivateKey({ key, format: 'der', type: 'pkcs8' });
+  } finally {
+    eraseBytes(key);
+  }
+};
 
 /** Public keys that are kept in OpenSSL's form; a consortium has 256 banks at most. */
 const MOST_KEYS = 1024;
@@ -45,7 +59,7 @@ function isSound(publicKey: Uint8Array): boolean {
   }
 }
 
-function over(node: NodeCrypto): NativeEd25519 {
+function over(node: NodeCrypto, importSecret: ImportSecret): NativeEd25519 {
   /** By hex; null for one under which noble takes nothing. */
   const keys = new Map<string, NodeKey | null>();
   const keyOf = (publicKey: Uint8Array): NodeKey | null => {
@@ -59,10 +73,7 @@ function over(node: NodeCrypto): NativeEd25519 {
     return key;
   };
   return {
-    sign(secretKey, message) {
-      const key = node.createPrivateKey({ key: jwkOf(secretKey), format: 'jwk' });
-      return Uint8Array.from(node.sign(null, message, key));
-    },
+    sign: (secretKey, message) => Uint8Array.from(node.sign(null, message, importSecret(node, secretKey))),
     accepts(publicKey, message, signature) {
       const isFormed = [publicKey, message, signature].every((bytes) => bytes instanceof Uint8Array);
       if (!isFormed || publicKey.length !== 32 || signature.length !== 64) return false;
@@ -98,20 +109,21 @@ function answersRight(native: NativeEd25519): boolean {
   );
 }
 
+function tested(importSecret: ImportSecret): NativeEd25519 | null {
+  try {
+    const node = nodeCrypto();
+    const native = node && over(node, importSecret);
+    return native && answersRight(native) ? native : null;
+  } catch {
+    return null; // a host that has the module, and not the curve or this form of a key
+  }
+}
+
 /** Chosen once; null where noble does all. */
 let chosen: NativeEd25519 | null | undefined;
 
 /** The host's Ed25519 where it has one that passes a self-test, else null. */
 export function nativeEd25519(): NativeEd25519 | null {
-  if (chosen === undefined) {
-    chosen = null;
-    try {
-      const node = nodeCrypto();
-      const native = node && over(node);
-      if (native && answersRight(native)) chosen = native;
-    } catch {
-      // A host that has the module and not the curve.
-    }
-  }
+  if (chosen === undefined) chosen = tested(asJwk) ?? tested(asDer);
   return chosen;
 }

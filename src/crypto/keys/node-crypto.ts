@@ -7,6 +7,11 @@ export interface NodeCrypto {
   hkdfSync(hash: 'sha256', key: Uint8Array, salt: Uint8Array, info: '', length: number): ArrayBuffer;
   createPublicKey(key: { readonly key: Uint8Array; readonly format: 'der'; readonly type: 'spki' }): NodeKey;
   createPrivateKey(key: { readonly key: Readonly<Record<string, string>>; readonly format: 'jwk' }): NodeKey;
+  createPrivateKey(key: {
+    readonly key: Uint8Array;
+    readonly format: 'der';
+    readonly type: 'pkcs8';
+  }): NodeKey;
   sign(algorithm: null, message: Uint8Array, key: NodeKey): Uint8Array;
   verify(algorithm: null, message: Uint8Array, key: NodeKey, signature: Uint8Array): boolean;
 }

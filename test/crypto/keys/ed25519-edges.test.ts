@@ -75,10 +75,17 @@ describe('published edge cases of Ed25519', () => {
     }
   });
 
-  it('tell OpenSSL and noble apart both ways: neither could stand for the other', () => {
-    expect(speccheck.some((each) => byOpenssl(each) && !byNoble(each))).toBe(true);
+  it('have some that OpenSSL refuses and noble accepts: it cannot have the last word', () => {
     expect(speccheck.some((each) => !byOpenssl(each) && byNoble(each))).toBe(true);
   });
+
+  // Node 24 refuses points of small order by itself.
+  it.runIf(process.versions.node.startsWith('20.'))(
+    'have some that OpenSSL alone accepts: keys must be checked',
+    () => {
+      expect(speccheck.some((each) => byOpenssl(each) && !byNoble(each))).toBe(true);
+    },
+  );
 });
 
 describe('keys and nonces with a part of small order', () => {
