@@ -3,14 +3,13 @@ import type * as bip39 from '@scure/bip39';
 import { vi } from 'vitest';
 import type { Bls } from '../../src/crypto/bls/bls.js';
 import type { loadBls } from '../../src/crypto/bls/bls-load.js';
-import type * as keys from '../../src/crypto/keys/keys.js';
 import type { Suite } from '../../src/protocol/statements/suite.js';
 import type * as rehearsal from '../../src/sim/books/rehearsal-secrets.js';
 import type * as suites from '../../src/sim/report/suite.js';
 
 // Most of a small simulation is spent on making keys, proving their possession, signing and verifying. The same seed
 // makes the same keys, and each of these is a function of its arguments, so a file that simulates a hundred times has
-// each computed once. Nothing else is remembered.
+// each computed once. Keys from a mnemonic and their proofs are remembered by ../proven-once.ts, and nothing else is.
 
 /** `compute`, called once for each name. */
 function remember<T>(known: Map<string, unknown>, name: string, compute: () => T): T {
@@ -28,23 +27,6 @@ vi.mock('@scure/bip39', async (original) => ({
       pbkdf2Sync(mnemonic.normalize('NFKD'), `mnemonic${passphrase.normalize('NFKD')}`, 2048, 64, 'sha512'),
     ),
 }));
-
-vi.mock('../../src/crypto/keys/keys.js', async (original) => {
-  const actual = await original<typeof keys>();
-  const known = new Map<string, unknown>();
-  return {
-    ...actual,
-    // A copy each time: whoever asked for them may erase them.
-    deriveSecrets: (mnemonic: string, passphrase = '') =>
-      new actual.BankSecrets(
-        remember(known, `secrets ${mnemonic} ${passphrase}`, () =>
-          actual.deriveSecrets(mnemonic, passphrase),
-        ),
-      ),
-    publicKeys: (bls: Bls, secrets: keys.SecretBytes) =>
-      remember(known, `public ${hex(secrets.bls)}`, () => actual.publicKeys(bls, secrets)),
-  };
-});
 
 vi.mock('../../src/sim/books/rehearsal-secrets.js', async (original) => {
   const actual = await original<typeof rehearsal>();
