@@ -91,8 +91,9 @@ export async function spar(strategies: readonly string[], flags: SparFlags): Pro
       held,
       ...found,
     };
-    replaceFile(flags.report, jsonText(report));
-    if (flags.json) process.stdout.write(jsonText(report));
+    const text = jsonText(report);
+    replaceFile(flags.report, text);
+    if (flags.json) process.stdout.write(text);
     for (const name of strategies)
       if (!acted.has(name)) say(`${name} found no occasion to act: nothing is shown of it`);
     for (const violation of found.violations) say(`violated: ${violation}`);
