@@ -8,6 +8,7 @@ import {
   encode,
   fixed,
   list,
+  nullable,
   struct,
   text,
   u16,
@@ -19,20 +20,20 @@ import { statisticsFields } from '../../data/records/statistics.js';
 import { type Schema, schemaCodec } from '../../data/schema/schema.js';
 import { PROTOCOL_VERSION } from '../statements/statement.js';
 import type { IdentityScheme } from '../statements/suite.js';
-import { type GuessingTerms, guessingTermsFault } from '../tag-key/terms.js';
-import { extensionsCodec } from './extensions.js';
+import { type GuessingTerms, guessingTermsCodec, guessingTermsFault } from '../tag-key/terms.js';
 import {
   type Parameters,
+  type Profile,
   parameterFault,
   parametersCodec,
   type StatisticsMode,
   type VoteRoute,
   voteRoute,
 } from './parameters.js';
-import { type PostQuantumKey, postQuantumFault } from './post-quantum-keys.js';
-import { type ProofTerms, proofTermsFault } from './proof-terms.js';
+import { type PostQuantumKey, postQuantumFault, postQuantumKeyCodec } from './post-quantum-keys.js';
+import { type ProofTerms, proofTermsCodec, proofTermsFault } from './proof-terms.js';
 import { executorCount, expectTolerance, quorum, sealQuorum } from './quorum.js';
-import type { Role } from './roles.js';
+import { type Role, rolesCodec } from './roles.js';
 
 /** Why a manifest was refused. */
 export type ManifestError =
@@ -110,7 +111,16 @@ type SignedBody = ManifestBody & { readonly protocol: number; readonly rehearsal
 /** Largest consortium: slices are dealt to at most so many banks. */
 export const MAX_BANKS = 256;
 
-const bankCodec: Codec<BankEntry> = struct<BankEntry>({
+/** A nullable field on the wire whose absence is `undefined` in memory. */
+function optional<T>(item: Codec<T>): Codec<T | undefined> {
+  const codec = nullable(item);
+  return {
+    write: (writer, value) => codec.write(writer, value ?? null),
+    read: (reader) => codec.read(reader) ?? undefined,
+  };
+}
+
+const bankCodec: Codec<BankEntry> = struct<Required<BankEntry>>({
   id: text(64, 'bank id'),
   bls: fixed(48, 'bls'),
   possession: fixed(96, 'possession'),
@@ -119,9 +129,10 @@ const bankCodec: Codec<BankEntry> = struct<BankEntry>({
   x25519: fixed(32, 'x25519'),
   genesisCommitment: fixed(32, 'genesis commitment'),
   genesisShare: fixed(32, 'genesis share'),
-});
+  postQuantum: optional(postQuantumKeyCodec),
+}) as Codec<BankEntry>;
 
-const baseCodec = struct<Omit<SignedBody, 'roles' | 'proofs' | 'guessing'>>({
+const bodyCodec = struct<Required<SignedBody>>({
   protocol: u16,
   name: text(256, 'name'),
   faults: u16,
@@ -129,21 +140,10 @@ const baseCodec = struct<Omit<SignedBody, 'roles' | 'proofs' | 'guessing'>>({
   parameters: parametersCodec,
   rehearsal: bool,
   banks: list(bankCodec, MAX_BANKS, 'banks') as Codec<readonly BankEntry[]>,
-});
-
-const bodyCodec: Codec<SignedBody> = {
-  write: (writer, body) => {
-    baseCodec.write(writer, body);
-    const postQuantum = body.banks.flatMap((bank) => bank.postQuantum ?? []);
-    extensionsCodec(body.banks.length).write(writer, { ...body, postQuantum });
-  },
-  read: (reader) => {
-    const base = baseCodec.read(reader);
-    const { postQuantum: keys = [], ...more } = extensionsCodec(base.banks.length).read(reader);
-    const banks = base.banks.map((bank, i) => (keys[i] ? { ...bank, postQuantum: keys[i] } : bank));
-    return { ...base, ...more, banks };
-  },
-};
+  roles: optional(rolesCodec),
+  proofs: optional(proofTermsCodec),
+  guessing: optional(guessingTermsCodec),
+}) as Codec<SignedBody>;
 
 const signedCodec = struct<{ body: Uint8Array; signatures: Uint8Array[] }>({
   body: bytes(1 << 22, 'manifest body'),
@@ -250,6 +250,8 @@ export class Manifest {
       if (!equalBytes(genesisCommitment(bank.id, bank.genesisShare), bank.genesisCommitment))
         refuse({ code: 'MANIFEST_REVEAL_MISMATCH', bank: bank.id });
     }
+    if (body.roles?.length === 0)
+      refuse({ code: 'MANIFEST_MALFORMED', reason: 'its list of roles is empty: leave the list out' });
     if (body.roles?.some(({ banks }) => banks.some((bank) => bank >= body.banks.length)))
       refuse({ code: 'MANIFEST_MALFORMED', reason: 'a role of a bank that there is not' });
     const digest = manifestDigest(body);
@@ -308,6 +310,11 @@ export class Manifest {
   /** The key of tags and their budgets; null for `guessing: open`. */
   get guessing(): GuessingTerms | null {
     return this.body.guessing ?? null;
+  }
+
+  /** The privacy profile: `private` if the manifest has an OPRF key, otherwise `shared`. */
+  get profile(): Profile {
+    return this.body.guessing ? 'private' : 'shared';
   }
 
   /** Who gets a bank's votes in effect. */

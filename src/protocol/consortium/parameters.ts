@@ -1,5 +1,14 @@
-import { bool, type Codec, nullable, oneOf, struct, u32 } from '../../crypto/encoding/encoding.js';
+import { type Codec, nullable, oneOf, struct, u32 } from '../../crypto/encoding/encoding.js';
 import { FIRST_SYMBOLS } from '../../data/sketch/sketch-estimate.js';
+
+/** The names of the privacy profiles. */
+export const PROFILES = ['shared', 'private'] as const;
+/**
+ * A privacy profile, which decides what the members of a consortium can learn about each other's records.
+ * - `shared`: digests are plain hashes, and a Byzantine member can obtain any record. It suits reference data.
+ * - `private`: digests are outputs of a threshold OPRF, and a record leaves a bank only if 2f + 1 banks hold its key.
+ */
+export type Profile = (typeof PROFILES)[number];
 
 /** The values of {@link Parameters.statistics}. */
 export const STATISTICS_MODES = ['none', 'aggregate', 'open'] as const;
@@ -97,18 +106,20 @@ export const defaultStatistics = (has: {
   readonly proofs?: boolean;
 }): StatisticsMode => (has.tags && !has.proofs ? 'none' : DEFAULT_PARAMETERS.statistics);
 
-/** Encoding of {@link Parameters}. */
-export const parametersCodec: Codec<Parameters> = struct<Parameters>({
+const signedParameters = struct<
+  Pick<Parameters, 'delta' | 'statistics' | 'maxDifferences' | 'disclosureQuota'>
+>({
   delta: u32,
   statistics: oneOf(STATISTICS_MODES),
-  sketchSymbols: u32,
   maxDifferences: u32,
   disclosureQuota: nullable(u32),
-  headStart: nullable(bool),
-  votes: nullable(oneOf(VOTE_ROUTES)),
-  totals: oneOf(TOTALS_MODES),
-  openings: oneOf(OPENINGS_MODES),
 });
+
+/** Encoding of {@link Parameters}. Protocol version 4 has no bytes for the other members. */
+export const parametersCodec: Codec<Parameters> = {
+  write: (writer, parameters) => signedParameters.write(writer, parameters),
+  read: (reader) => ({ ...DEFAULT_PARAMETERS, totals: 'shared', ...signedParameters.read(reader) }),
+};
 
 /** Who gets a bank's votes in effect, among so many banks. */
 export const voteRoute = ({ votes }: Parameters, banks: number): VoteRoute =>

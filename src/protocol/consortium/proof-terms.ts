@@ -1,4 +1,5 @@
 import { equalBytes, fromHex, toHex } from '../../crypto/encoding/bytes.js';
+import { bytes, type Codec, fixed, list, nullable, struct, u32 } from '../../crypto/encoding/encoding.js';
 import { unlessRefused } from '../../crypto/encoding/error.js';
 import {
   CHUNK_ROWS,
@@ -10,11 +11,12 @@ import {
 } from '../../crypto/proofs/chunk.js';
 import { CIRCUIT_DIGEST } from '../../crypto/proofs/circuit-constants.js';
 import { developmentKey, isDevelopmentKey } from '../../crypto/proofs/development-key.js';
-import { VerificationKey } from '../../crypto/proofs/groth16.js';
+import { MAX_KEY_LENGTH, VerificationKey } from '../../crypto/proofs/groth16.js';
 import { chunkCount } from '../../crypto/proofs/statistics-proof.js';
 import { statisticsFields } from '../../data/records/statistics.js';
 import type { Schema } from '../../data/schema/schema.js';
 import type { Parameters } from './parameters.js';
+import { ascending, labelCodec } from './roles.js';
 
 /** Whether statistics count only with a proof. */
 export const PROOFS_MODES = ['none', 'required'] as const;
@@ -40,6 +42,18 @@ export interface ProofTerms {
   /** For each of its two phases the banks that contributed, ascending. The manifest's signers vouch for it; the transcript shows it. */
   readonly contributors: readonly (readonly string[])[];
 }
+
+/** The encoding of {@link ProofTerms} in a manifest. */
+export const proofTermsCodec = struct<ProofTerms>({
+  provingTime: u32,
+  maxRows: u32,
+  circuit: fixed(32, 'circuit'),
+  key: bytes(MAX_KEY_LENGTH, 'verification key'),
+  transcript: nullable(fixed(32, 'transcript')),
+  contributors: list(ascending(labelCodec, 256, 'contributors'), 2, 'phases') as Codec<
+    ProofTerms['contributors']
+  >,
+});
 
 /** The greatest {@link ProofTerms.maxRows}. */
 export const MAX_PROVEN_ROWS = 1 << 14;

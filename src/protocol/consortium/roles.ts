@@ -96,10 +96,6 @@ export const rolesCodec: Codec<readonly Role[]> = ascending(
   ({ name }) => name,
 );
 
-/** These roles. @throws `EncodingError` where there is none: that is said by leaving them out. */
-export const someRoles = (roles: readonly Role[]): readonly Role[] =>
-  roles.length > 0 ? roles : encodingError({ code: 'ENCODING_OUT_OF_RANGE', what: 'roles' });
-
 /**
  * Why a bank may not submit an operation with these demands, or null when it may. One of its roles has to cover kind,
  * classification and regimes alone: two halves of two roles do not make one that was granted.

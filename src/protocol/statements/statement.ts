@@ -4,7 +4,7 @@ import { hash } from '../../crypto/hashes/hash.js';
 import { type Slot, slotCodec } from './slot.js';
 
 /** The version that stands in every signed statement; a bank of another version verifies nothing of ours. */
-export const PROTOCOL_VERSION = 3;
+export const PROTOCOL_VERSION = 4;
 
 /** Everything a bank ever signs within an epoch. */
 export const STATEMENT_TYPES = [

@@ -2,19 +2,17 @@ import { existsSync, rmSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { Gathering } from '../../../src/cli/cosigning/gathering.js';
 import { readOneOf } from '../../../src/cli/files/bank-files.js';
-import { bytes, decode, encode, u53 } from '../../../src/crypto/encoding/encoding.js';
+import { bytes, encode, u53 } from '../../../src/crypto/encoding/encoding.js';
 import { BankSecrets, type SecretBytes } from '../../../src/crypto/keys/keys.js';
 import { type PostQuantumName, postQuantumSeed } from '../../../src/crypto/keys/post-quantum.js';
 import { epochRequestCodec } from '../../../src/node/host/signer-requests.js';
 import { loadPostQuantum } from '../../../src/node/post-quantum/schemes.js';
 import { LocalSigner } from '../../../src/node/signer/local-signer.js';
 import { serveSigner } from '../../../src/node/signer/serve.js';
-import { extensionsCodec } from '../../../src/protocol/consortium/extensions.js';
 import { openProposal, revealShare, signManifest } from '../../../src/protocol/consortium/joining.js';
 import { revealDocument, signatureDocument } from '../../../src/protocol/consortium/joining-documents.js';
 import { Manifest } from '../../../src/protocol/consortium/manifest.js';
 import { checkCrossSignatures } from '../../../src/protocol/consortium/post-quantum-keys.js';
-import { developmentTerms } from '../../../src/protocol/consortium/proof-terms.js';
 import { Rotation, rotationRequest } from '../../../src/protocol/rotation/rotation.js';
 import { checkCosignatures } from '../../../src/protocol/seal/cosignatures.js';
 import { readManifest, readSeal, sealDocument } from '../../../src/protocol/seal/documents.js';
@@ -105,14 +103,8 @@ describe('post-quantum keys', () => {
     );
   });
 
-  it('stand between roles and terms of proofs, one a bank', () => {
-    const postQuantum = manifest.banks.map((bank) => bank.postQuantum!);
-    const roles = [{ name: 'r', banks: [0], kinds: null, clearance: 'public' as const, compliance: [] }];
-    const given = { roles, postQuantum, proofs: developmentTerms() };
-    const bytes = encode(extensionsCodec(4), given);
-    expect(decode(extensionsCodec(4), bytes)).toEqual(given);
-    expect(codeOf(() => decode(extensionsCodec(5), bytes))).toBe('ENCODING_OUT_OF_RANGE');
-    expect(encode(extensionsCodec(4), { postQuantum: [] })).toHaveLength(0);
+  it('survive the encoding of a manifest', () => {
+    expect(Manifest.decode(manifest.encode(), suite).banks).toEqual(manifest.banks);
   });
 
   it.each(['id', 'bls', 'identity', 'vrf', 'x25519', 'postQuantum'] as const)(

@@ -1,15 +1,11 @@
 import { expect, it } from 'vitest';
-import { decode, encode } from '../../../src/crypto/encoding/encoding.js';
 import { developmentKey } from '../../../src/crypto/proofs/development-key.js';
-import { extensionsCodec } from '../../../src/protocol/consortium/extensions.js';
 import { Manifest } from '../../../src/protocol/consortium/manifest.js';
 import {
   defaultProvingTime,
-  developmentTerms,
   PROOF_PARAMETERS,
   type ProofTerms,
 } from '../../../src/protocol/consortium/proof-terms.js';
-import { rolesCodec } from '../../../src/protocol/consortium/roles.js';
 import { manifestDocument, readManifest } from '../../../src/protocol/seal/documents.js';
 import { spoiltTotals } from '../../../src/sim/report/proofs-report.js';
 import { simulate } from '../../../src/sim/run/simulate.js';
@@ -34,13 +30,11 @@ it('terms of proofs are signed with the manifest, and read back', async () => {
     );
 });
 
-it('roles and terms have one encoding, and none where there are neither', () => {
-  const roles = [{ name: 'a', banks: [0], kinds: null, clearance: 'public' as const, compliance: [] }];
-  const proofs = developmentTerms();
-  for (const each of [{}, { roles }, { proofs }, { roles, proofs }])
-    expect(decode(extensionsCodec(4), encode(extensionsCodec(4), each))).toEqual(each);
-  expect(encode(extensionsCodec(4), {})).toHaveLength(0);
-  expect(() => decode(extensionsCodec(4), encode(rolesCodec, []))).toThrow(/roles/);
+it('a manifest without roles has one encoding: an empty list is refused', async () => {
+  const { manifest, suite } = await proving(founded, { rehearsal: false });
+  expect(() => Manifest.assemble({ ...manifest.body, roles: [] }, manifest.signatures, suite)).toThrow(
+    /roles/,
+  );
 });
 
 it.each<[RegExp, Partial<ProofTerms>]>([

@@ -58,7 +58,7 @@ describe('what is signed for a statement', () => {
     );
   });
 
-  it('is these bytes in protocol version 3', () => {
+  it('is these bytes in protocol version 4', () => {
     expect(digest(base)).toMatchInlineSnapshot(
       `"67b25a12642157541424611c9cc7d6aef25555623183a38728e9ebeeffe515f2"`,
     );

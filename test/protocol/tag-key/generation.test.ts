@@ -2,14 +2,10 @@ import { resolve } from 'node:path';
 import { ristretto255 } from '@noble/curves/ed25519.js';
 import { describe, expect, it } from 'vitest';
 import { loadBls } from '../../../src/crypto/bls/bls-load.js';
-import { equalBytes, joinBytes } from '../../../src/crypto/encoding/bytes.js';
-import { decode, encode } from '../../../src/crypto/encoding/encoding.js';
+import { equalBytes } from '../../../src/crypto/encoding/bytes.js';
 import { BankSecrets } from '../../../src/crypto/keys/keys.js';
 import { lagrange } from '../../../src/crypto/oprf/interpolation.js';
-import { extensionsCodec } from '../../../src/protocol/consortium/extensions.js';
-import { rolesCodec } from '../../../src/protocol/consortium/roles.js';
 import * as protocol from '../../../src/protocol/index.js';
-import { codeOf } from '../../code-of.js';
 import { LEDGER } from '../fixtures/network.js';
 
 const load = (path: string) => import(/* @vite-ignore */ resolve(import.meta.dirname, '../../..', path));
@@ -108,23 +104,9 @@ describe('the key of tags', () => {
     },
   );
 
-  it('stands once in a manifest, also beside its other extensions', () => {
-    const [codec, own] = [extensionsCodec(1), { guessing: body.guessing }];
-    const postQuantum = [
-      { scheme: 'ml-dsa-65' as const, key: new Uint8Array(1952), crossSignature: new Uint8Array(3309) },
-    ];
-    const proofs = {
-      provingTime: 1,
-      maxRows: 1,
-      circuit: filled(1),
-      key: filled(2),
-      transcript: null,
-      contributors: [],
-    };
-    for (const more of [{}, { proofs }, { postQuantum }, { postQuantum, proofs }])
-      expect(decode(codec, encode(codec, { ...own, ...more }))).toEqual({ ...own, ...more });
-    const bytes = encode(codec, own);
-    const twice = joinBytes([bytes, bytes.subarray(encode(rolesCodec, []).length)]);
-    expect(codeOf(() => decode(codec, twice))).toBe('ENCODING_OUT_OF_RANGE');
+  it('survives the encoding of a manifest, whose profile is then private', () => {
+    const decoded = protocol.Manifest.decode(manifest.encode(), suite);
+    expect(decoded.guessing).toEqual(body.guessing);
+    expect(decoded.profile).toBe('private');
   });
 });
