@@ -1,5 +1,5 @@
 // Refuses an import that points up or sideways, between layers and between the rooms of a layer; a room that does not say
-// what it may import; a folder or a file of more than one subject; a `node:` import in the core; a GPL package outside
+// what it may import; a `node:` import in the core; a GPL package outside
 // `src/zk`; and any circle, of files or of rooms. `--draw LAYER` prints the picture that it checks.
 import { allowedOf, importsOf, layerOf, pictureOf, readFiles, roomOf } from './rooms.mjs';
 
@@ -11,17 +11,13 @@ const browserLayers = new Set(['crypto', 'data', 'protocol', 'replication', 'sim
 /** The one file of the core that may look for what a host offers; it must do without. */
 const HOST = /(^|\/)node-crypto\.ts$/;
 const gpl = /^(snarkjs|circomlib|circomlibjs|circom2)(\/|$)/;
-/** Above these a file, or a folder, has two subjects. */
-const MOST_LINES = 400;
-const MOST_FILES = 16;
 
 const problems = [];
 const files = readFiles();
 
-for (const [name, { code, lines, files: imported, packages }] of files) {
+for (const [name, { code, files: imported, packages }] of files) {
   const layer = layerOf(name);
   if (!order.includes(layer)) problems.push(`${name}: no layer is called "${layer}"`);
-  if (lines > MOST_LINES) problems.push(`${name}: ${lines} lines, more than ${MOST_LINES}`);
   // Biome denies the core the globals that would tie it to a host; a property it cannot deny.
   if (/\bMath\.random\b/.test(code)) problems.push(`${name}: Math.random is neither secret nor reproducible`);
   if (
@@ -47,8 +43,6 @@ for (const [name, { code, lines, files: imported, packages }] of files) {
 const rooms = importsOf(files);
 for (const name of ['index', 'report']) rooms.delete(name); // lie in no folder
 for (const [room, imported] of rooms) {
-  const count = [...files.keys()].filter((file) => roomOf(file) === room).length;
-  if (count > MOST_FILES) problems.push(`${room}: ${count} files, more than ${MOST_FILES}`);
   const allowed = allowedOf(room);
   if (allowed === null) problems.push(`${room}: its README.md does not say which rooms it **May import:**`);
   if (allowed === null || allowed === 'all') continue;

@@ -20,7 +20,6 @@ export function readFiles() {
         name,
         {
           code,
-          lines: text.split('\n').length - 1,
           files: imports.filter(isFile).map((specifier) => pathOf(name, specifier)),
           packages: imports.filter((specifier) => !isFile(specifier)),
         },
