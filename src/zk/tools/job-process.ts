@@ -4,7 +4,6 @@ import { randomBytes } from 'node:crypto';
 import { buffer } from 'node:stream/consumers';
 import { deserialize } from 'node:v8';
 import type { Job } from './jobs.js';
-import { multiExpOf } from './multi-exp.js';
 import { loadSnarkjs } from './snarkjs.js';
 
 const parent = process.ppid;
@@ -15,18 +14,12 @@ console.log = console.error;
 const { curves, groth16, powersOfTau, wtns, zKey } = await loadSnarkjs();
 const phases = { 1: powersOfTau, 2: zKey };
 
-async function provingCurve(singleThread: boolean): Promise<object> {
-  const curve = await curves.getCurveFromName('bn128', { singleThread });
-  for (const group of ['G1', 'G2'] as const) curve[group].multiExpAffine = multiExpOf(curve, group);
-  return curve;
-}
-
 async function answer(job: Job): Promise<unknown> {
   switch (job.kind) {
     case 'prove': {
       // Where snarkjs keeps its curve. Asked for one thread in each call, it would build a new one for every proof.
       const kept = globalThis as { curve_bn128?: object };
-      kept.curve_bn128 ??= await provingCurve(job.alone);
+      kept.curve_bn128 ??= await curves.getCurveFromName('bn128', { singleThread: job.alone });
       const witness = { type: 'mem' } as const;
       await wtns.calculate(job.input, job.wasm, witness, { memorySize: 0 });
       return (await groth16.prove(job.zkey, witness)).proof;

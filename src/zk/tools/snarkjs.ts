@@ -1,5 +1,4 @@
 import type { SnarkjsProof } from './formats.js';
-import type { Curve } from './multi-exp.js';
 
 /** A file that snarkjs keeps in memory. */
 interface InMemory {
@@ -15,7 +14,7 @@ interface Phase {
 /** As much of snarkjs as is used, here and by what compares with it. */
 export interface Snarkjs {
   readonly curves: {
-    getCurveFromName(name: 'bn128', options?: object): Promise<Curve>;
+    getCurveFromName(name: 'bn128', options?: object): Promise<{ terminate(): Promise<void> }>;
   };
   readonly wtns: { calculate(input: object, wasm: string, to: InMemory, options: object): Promise<void> };
   readonly groth16: {
