@@ -258,6 +258,7 @@ export type { KeyDealingFault, KeyPlan, TagKeyError } from './tag-key/messages.j
 export { type KeyContribution, type KeyPredecessor, keyOffer, keyPredecessor } from './tag-key/offer.js';
 export { type KeyHolders, newKeyReason } from './tag-key/rules.js';
 export {
+  DEFAULT_BUDGET_PERIOD,
   GUESSING_MODES,
   type GuessingLimits,
   type GuessingMode,

@@ -73,6 +73,7 @@ export async function keyAttacks(load) {
     version: 1,
     budget: 1,
     allowance: 0,
+    period: 86_400,
     commitments: sharing().commitments,
     ...more,
   });

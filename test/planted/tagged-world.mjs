@@ -92,7 +92,7 @@ export async function taggedWorlds(load, changes = {}) {
     const body = {
       ...open.body,
       parameters: { ...open.body.parameters, ...parameters },
-      guessing: { version: 1, budget: 9, allowance: 0, commitments },
+      guessing: { version: 1, budget: 9, allowance: 0, period: 86_400, commitments },
     };
     const manifest = c.Manifest.assemble(
       body,

@@ -94,6 +94,7 @@ export function proposedGuessing(
       version: nextKeyVersion(predecessor ?? undefined, holders, flags.newKey),
       budget,
       allowance,
+      period: predecessor?.guessing.period,
       predecessor,
     },
   };

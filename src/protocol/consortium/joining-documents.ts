@@ -99,6 +99,7 @@ const shapes = {
         version: whole(1, 2 ** 32 - 1),
         budget: whole(1, 2 ** 32 - 1),
         allowance: whole(0, 2 ** 32 - 1),
+        period: v.optional(whole(1, 2 ** 32 - 1)),
         predecessor: v.optional(
           v.pipe(
             hexUpTo(1 << 16),

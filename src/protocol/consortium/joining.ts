@@ -7,6 +7,7 @@ import type { Suite } from '../statements/suite.js';
 import { isShareOf } from '../tag-key/generation.js';
 import { tagKeyError } from '../tag-key/messages.js';
 import type { KeyContribution } from '../tag-key/offer.js';
+import { DEFAULT_BUDGET_PERIOD } from '../tag-key/terms.js';
 import {
   cancellingKeys,
   type EdwardsKeyName,
@@ -299,10 +300,16 @@ export function openProposal(proposal: Proposal, reveals: readonly Reveal[]): Ma
   // Each bank keeps its own keys: that is what the mark is not for.
   const body = { ...rest, rehearsal: false, banks };
   if (!guessing) return body;
-  const { version, budget, allowance } = guessing;
+  const { version, budget, allowance, period = DEFAULT_BUDGET_PERIOD } = guessing;
   return {
     ...body,
-    guessing: { version, budget, allowance, commitments: keySharingOf(proposal, reveals)!.commitments },
+    guessing: {
+      version,
+      budget,
+      allowance,
+      period,
+      commitments: keySharingOf(proposal, reveals)!.commitments,
+    },
   };
 }
 

@@ -6,7 +6,7 @@ import { KeyGeneration, type KeySharing } from '../tag-key/generation.js';
 import { tagKeyError } from '../tag-key/messages.js';
 import { type KeyPredecessor, predecessorCodec } from '../tag-key/offer.js';
 import { labelled } from '../tag-key/same-logarithm.js';
-import { type GuessingLimits, guessingNumbersFault } from '../tag-key/terms.js';
+import { DEFAULT_BUDGET_PERIOD, type GuessingLimits, guessingNumbersFault } from '../tag-key/terms.js';
 import { type BankEntry, type ManifestBody, manifestDigest } from './manifest.js';
 
 /** A bank as all may know it before shares of the genesis seed are opened. */
@@ -48,11 +48,11 @@ export function proposalDigest({ guessing, ...proposal }: Proposal): Uint8Array 
   const banks = proposal.banks.map((bank) => ({ ...bank, genesisShare: new Uint8Array(32) }));
   const digest = hash('proposal', manifestDigest({ ...proposal, rehearsal: false, banks }));
   if (!guessing) return digest;
-  const { version, budget, allowance, predecessor = null } = guessing;
+  const { version, budget, allowance, period = DEFAULT_BUDGET_PERIOD, predecessor = null } = guessing;
   return labelled(
     'proposal',
     digest,
-    ...[version, budget, allowance].map(uint64),
+    ...[version, budget, allowance, period].map(uint64),
     encode(predecessorCodec, predecessor),
     ...offersOf(banks),
   );
@@ -69,7 +69,7 @@ export function generationOf(proposal: Proposal): KeyGeneration | null {
       `${bank} wants guessing to take a quorum, and the proposal leaves it open`,
     );
   }
-  const fault = guessingNumbersFault(guessing);
+  const fault = guessingNumbersFault({ ...guessing, period: guessing.period ?? DEFAULT_BUDGET_PERIOD });
   if (fault) tagKeyError({ code: 'TAG_KEY_PLAN_INVALID' }, fault);
   const { version, predecessor = null } = guessing;
   return new KeyGeneration(

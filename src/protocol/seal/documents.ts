@@ -54,7 +54,7 @@ export interface ManifestDocument {
   readonly rehearsal: boolean;
   /** On what keys proofs of statistics rest; left out where none are required. */
   readonly proofs?: ProofTermsSummary;
-  /** `version`, `budget`, `allowance` and the hexadecimal `publicKey` of tags; left out where guessing is open. */
+  /** `version`, `budget`, `allowance`, `period` and the hexadecimal `publicKey` of tags; left out where guessing is open. */
   readonly guessing?: Readonly<Record<string, number | string>>;
   /** The scheme in which executors co-sign seals; left out where they do not. The keys are in `canonical`. */
   readonly postQuantum?: string;
@@ -130,6 +130,7 @@ export function manifestDocument(manifest: Manifest): ManifestDocument {
         version: guessing.version,
         budget: guessing.budget,
         allowance: guessing.allowance,
+        period: guessing.period,
         publicKey: toHex(guessing.commitments[0]!),
       },
     }),

@@ -7,7 +7,7 @@ import { KeyGeneration } from './generation.js';
 import { keyOffer, keyPredecessor, predecessorCodec } from './offer.js';
 import { formerPlace, nextKeyVersion } from './rules.js';
 import { labelled } from './same-logarithm.js';
-import type { GuessingLimits, GuessingTerms } from './terms.js';
+import { DEFAULT_BUDGET_PERIOD, type GuessingLimits, type GuessingTerms } from './terms.js';
 
 /** A generation in which one process plays every bank. */
 export interface TagKeyOptions extends GuessingLimits {
@@ -48,7 +48,7 @@ export interface GeneratedTagKey {
  * @throws {@link TagKeyError} `TAG_KEY_PLAN_INVALID` where the key is to stay and too many shares are lost
  */
 export function generateTagKey(options: TagKeyOptions, scheme: IdentityScheme): GeneratedTagKey {
-  const { faults, budget, allowance, entropy, before, newKey } = options;
+  const { faults, budget, allowance, period = DEFAULT_BUDGET_PERIOD, entropy, before, newKey } = options;
   const predecessor = before ? keyPredecessor(before.manifest) : null;
   const context = labelled('rehearsal', encode(predecessorCodec, predecessor));
   const banks = options.banks.map(({ id, secrets }) => {
@@ -63,7 +63,7 @@ export function generateTagKey(options: TagKeyOptions, scheme: IdentityScheme): 
     banks.map((bank, i) => generation.deal(i, bank, bank.secrets)),
   );
   return {
-    terms: { version, budget, allowance, commitments },
+    terms: { version, budget, allowance, period, commitments },
     shares: banks.map(({ oneTime }, i) => receive(i, oneTime)),
   };
 }

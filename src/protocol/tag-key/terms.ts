@@ -7,18 +7,25 @@ export const GUESSING_MODES = ['open', 'quorum'] as const;
 /** One of {@link GUESSING_MODES}. */
 export type GuessingMode = (typeof GUESSING_MODES)[number];
 
+/** The default renewal period of OPRF budgets, in seconds: one day. */
+export const DEFAULT_BUDGET_PERIOD = 86_400;
+
 /** How many evaluations a server grants each bank. A record takes two, a changed one takes one. */
 export interface GuessingLimits {
-  /** In one epoch, not saved up; 1 to 2^32 − 1. */
+  /** In one period, not saved up; 1 to 2^32 − 1. */
   readonly budget: number;
   /** More, once for each key, for the first tagging of a book, and drawn on until it is used; 0 to 2^32 − 1. */
   readonly allowance: number;
+  /** Seconds after which a server renews the budget, by its own clock; 1 to 2^32 − 1. One day when left out. */
+  readonly period?: number | undefined;
 }
 
 /** What a manifest with `guessing: quorum` says. */
 export interface GuessingTerms extends GuessingLimits {
   /** Of the key, from 1. It stays when the key is shared anew, and so do all tags. */
   readonly version: number;
+  /** Seconds after which a server renews the budget, by its own clock; 1 to 2^32 − 1. */
+  readonly period: number;
   /**
    * Feldman's commitments to the sharing: 2f + 1 elements of ristretto255, 32 bytes each, the public key first. The bank of
    * index i has the value at i + 1.
@@ -46,6 +53,7 @@ export const guessingTermsCodec = struct<GuessingTerms>({
   version: u32,
   budget: u32,
   allowance: u32,
+  period: u32,
   commitments: commitmentsCodec,
 });
 
@@ -55,6 +63,7 @@ export function guessingNumbersFault(terms: Omit<GuessingTerms, 'commitments'>):
     ['version', 1],
     ['budget', 1],
     ['allowance', 0],
+    ['period', 1],
   ] as const)
     if (!Number.isInteger(terms[name]) || terms[name] < least || terms[name] >= 2 ** 32)
       return `the ${name} of guessing is ${terms[name]}, not from ${least} to 2^32 − 1`;
