@@ -67,6 +67,8 @@ export {
   OPENINGS_MODES,
   type OpeningsMode,
   type Parameters,
+  PROFILES,
+  type Profile,
   STATISTICS_MODES,
   type StatisticsMode,
   TOTALS_MODES,

@@ -82,7 +82,7 @@ export type {
 export { memoisedSuite, type Work } from './report/suite.js';
 export type { TagRecord, TagsReport } from './report/tags-report.js';
 export type { Flow, Timeline } from './report/timeline.js';
-export type { GuessingOptions } from './run/guessing-options.js';
+export type { ProfileOptions } from './run/guessing-options.js';
 export type {
   Distance,
   NamedBreak,

@@ -5,7 +5,7 @@ import { listedNames } from '../../data/resolve/names.js';
 import { type ReconcileOutcome, reconcile } from '../../index.js';
 import type { OpeningsMode, StatisticsMode } from '../../protocol/consortium/parameters.js';
 import type { ProofsMode } from '../../protocol/consortium/proof-terms.js';
-import type { GuessingOptions } from '../../sim/run/guessing-options.js';
+import type { ProfileOptions } from '../../sim/run/guessing-options.js';
 import { MAX_QUOTA } from '../../sim/run/run.js';
 import { explainJsonl, jsonText, reconciledCsv, rejectsCsv } from '../files/artifacts.js';
 import { breaksCsv } from '../files/breaks-csv.js';
@@ -46,8 +46,8 @@ import {
   bankName,
   choice,
   compressOption,
-  guessingOption,
   openingsOption,
+  profileOption,
   proofsOption,
   type ShareLimit,
   shareLimit,
@@ -62,7 +62,7 @@ import { type Paint, paintFor } from '../terminal/paint.js';
 import { printable } from '../terminal/printable.js';
 import { progressOn } from '../terminal/progress.js';
 
-interface ReconcileFlags extends Selection, GuessingOptions {
+interface ReconcileFlags extends Selection, ProfileOptions {
   readonly schema: string;
   readonly out: string;
   readonly state?: string;
@@ -112,7 +112,7 @@ export function addReconcile(program: Command): void {
     .addOption(statisticsOption())
     .addOption(openingsOption())
     .addOption(proofsOption())
-    .addOption(guessingOption())
+    .addOption(profileOption())
     .addOption(tagBudgetOption())
     .addOption(tagAllowanceOption())
     .option(
@@ -192,7 +192,7 @@ async function run(bankFiles: readonly string[], flags: ReconcileFlags): Promise
       ...(flags.quota === undefined ? {} : { quota: flags.quota }),
       ...(await rehearsedProofs(flags.proofs, progress.show)),
       ...(flags.openings && { openings: flags.openings }),
-      ...(flags.guessing && { guessing: flags.guessing }),
+      ...(flags.profile && { profile: flags.profile }),
       ...(flags.tagBudget && { tagBudget: flags.tagBudget }),
       ...(flags.tagAllowance === undefined ? {} : { tagAllowance: flags.tagAllowance }),
       ...(flags.compress && { compress: true }),

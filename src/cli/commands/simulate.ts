@@ -10,7 +10,7 @@ import type {
 } from '../../protocol/consortium/parameters.js';
 import type { ProofsMode } from '../../protocol/consortium/proof-terms.js';
 import { MAX_LATENCY_MS, NETWORK_PRESETS, type NetworkPreset } from '../../sim/network/presets.js';
-import type { GuessingOptions } from '../../sim/run/guessing-options.js';
+import type { ProfileOptions } from '../../sim/run/guessing-options.js';
 import { MAX_QUOTA } from '../../sim/run/run.js';
 import { jsonText } from '../files/artifacts.js';
 import { breaksCsv } from '../files/breaks-csv.js';
@@ -28,10 +28,10 @@ import {
   choice,
   compressOption,
   decimalNumber,
-  guessingOption,
   names,
   openingsOption,
   PROTOCOLS,
+  profileOption,
   proofsOption,
   statisticsOption,
   tagAllowanceOption,
@@ -43,7 +43,7 @@ import {
 import { paintFor } from '../terminal/paint.js';
 import { progressOn } from '../terminal/progress.js';
 
-interface SimulateFlags extends GuessingOptions {
+interface SimulateFlags extends ProfileOptions {
   readonly banks: number;
   readonly faults?: number;
   readonly actualFaults?: number;
@@ -112,7 +112,7 @@ export function addSimulate(program: Command): void {
     .addOption(totalsOption())
     .addOption(openingsOption())
     .addOption(proofsOption())
-    .addOption(guessingOption())
+    .addOption(profileOption())
     .addOption(tagBudgetOption())
     .addOption(tagAllowanceOption())
     .addOption(votesOption())

@@ -4,12 +4,12 @@ import { parseDay } from '../../data/schema/date.js';
 import {
   MOST_VOTING_TO_ALL,
   OPENINGS_MODES,
+  PROFILES,
   STATISTICS_MODES,
   TOTALS_MODES,
   VOTE_ROUTES,
 } from '../../protocol/consortium/parameters.js';
 import { PROOFS_MODES } from '../../protocol/consortium/proof-terms.js';
-import { GUESSING_MODES } from '../../protocol/tag-key/terms.js';
 
 /** The choices of `--protocol`. */
 export const PROTOCOLS = ['concordat', 'naive'] as const;
@@ -59,7 +59,7 @@ export function choice(flags: string, description: string, choices: readonly str
 export const statisticsOption = (): Option =>
   new Option(
     '--statistics <mode>',
-    'column statistics (count, sum, sum of squares): none; aggregate, opened in sum only; open, bank by bank (default: aggregate; with --guessing quorum none, since guesses can be tested against them)',
+    'column statistics (count, sum, sum of squares): none; aggregate, opened in sum only; open, bank by bank (default: aggregate under --profile shared; none under private, because totals can reveal a single balance)',
   ).argParser(oneOf(STATISTICS_MODES));
 
 /** `--proofs`. */
@@ -186,12 +186,12 @@ export const whereOption = (): Option =>
     return [...earlier, text];
   });
 
-/** `--guessing`, of a run in one process. */
-export const guessingOption = (): Option =>
+/** `--profile`, with the default that the command has, in words. */
+export const profileOption = (defaultProfile = 'shared'): Option =>
   new Option(
-    '--guessing <mode>',
-    'open; or quorum: no guess of a record can be tested offline (default: open)',
-  ).argParser(oneOf(GUESSING_MODES));
+    '--profile <name>',
+    `shared: any member can run a dictionary attack, and Byzantine members can obtain any record; private: guesses cost a limited budget, and only keys that f + 1 honest banks hold can be disclosed (default: ${defaultProfile})`,
+  ).argParser(oneOf(PROFILES));
 
 /** `--tag-budget`, of the same. */
 export const tagBudgetOption = (): Option =>

@@ -4,6 +4,7 @@ import { ConcordatError } from '../../crypto/encoding/error.js';
 import { type LeftOut, namedLeftOut } from '../../data/conflict/left-out.js';
 import type { Partition } from '../../data/schema/key-range.js';
 import { Manifest } from '../consortium/manifest.js';
+import type { Profile } from '../consortium/parameters.js';
 import { schemeOf } from '../consortium/post-quantum-keys.js';
 import { type ProofTermsSummary, proofTermsSummary } from '../consortium/proof-terms.js';
 import { draftDigest } from '../drafts/draft.js';
@@ -44,6 +45,8 @@ export interface ManifestDocument {
   readonly faults: number;
   /** q = ⌈(n + f + 1)/2⌉. */
   readonly quorum: number;
+  /** The privacy profile. */
+  readonly profile: Profile;
   /** Name, version and digest (64 hexadecimal digits) of the schema. */
   readonly schema: { readonly name: string; readonly version: number; readonly digest: string };
   /** The range of keys that its seals are about; left out for a whole table. */
@@ -54,7 +57,7 @@ export interface ManifestDocument {
   readonly rehearsal: boolean;
   /** On what keys proofs of statistics rest; left out where none are required. */
   readonly proofs?: ProofTermsSummary;
-  /** `version`, `budget`, `allowance`, `period` and the hexadecimal `publicKey` of tags; left out where guessing is open. */
+  /** `version`, `budget`, `allowance`, `period` and the hexadecimal `publicKey` of tags; left out under the `shared` profile. */
   readonly guessing?: Readonly<Record<string, number | string>>;
   /** The scheme in which executors co-sign seals; left out where they do not. The keys are in `canonical`. */
   readonly postQuantum?: string;
@@ -116,6 +119,7 @@ export function manifestDocument(manifest: Manifest): ManifestDocument {
     consortiumId: toHex(manifest.consortiumId),
     faults: manifest.faults,
     quorum: manifest.quorum,
+    profile: manifest.profile,
     schema: {
       name: manifest.schema.name,
       version: manifest.schema.version,

@@ -1,5 +1,5 @@
 import type { OutlierFigure } from '../../data/records/outliers.js';
-import type { StatisticsMode } from '../../protocol/consortium/parameters.js';
+import type { Profile, StatisticsMode } from '../../protocol/consortium/parameters.js';
 import type { ProofReport } from './proofs-report.js';
 import type { TagsReport } from './tags-report.js';
 
@@ -145,7 +145,7 @@ export interface EpochReport {
   readonly statisticsWithheld: string | null;
   /** What each input proved; left out unless proofs are required and an honest bank has the result. */
   readonly proofs?: readonly ProofReport[];
-  /** Left out unless guessing takes a quorum. */
+  /** Left out unless the profile is `private`. */
   readonly tags?: TagsReport;
   /** By bank, then reason. */
   readonly suspicions: readonly SuspicionReport[];
@@ -180,6 +180,8 @@ export interface Report extends Omit<EpochReport, 'epoch'> {
   readonly faults: number;
   /** q = ⌈(n + f + 1)/2⌉, the banks that a certificate needs. */
   readonly quorum: number;
+  /** The privacy profile of the run. Naive broadcast counts as `shared`. */
+  readonly profile: Profile;
   /**
    * Raw records of disputed keys, and of settled ones with fewer than 2f + 1 supporters, that one bank can be made to
    * disclose in an epoch, at most; null where nothing bounds them.

@@ -1,15 +1,16 @@
 import { equalBytes } from '../../crypto/encoding/bytes.js';
 import { loadRistretto } from '../../crypto/oprf/ristretto-load.js';
 import type { Dataset } from '../../data/records/dataset.js';
-import { GUESSING_MODES, type GuessingLimits, type GuessingMode } from '../../protocol/tag-key/terms.js';
+import { PROFILES, type Profile } from '../../protocol/consortium/parameters.js';
+import type { GuessingLimits } from '../../protocol/tag-key/terms.js';
 import { tagCost } from '../../protocol/tags/messages.js';
 import { integer, optionError } from '../nodes/option-error.js';
 import type { SimulatedGuessing } from '../tags/tag-options.js';
 
-/** Who can test a guess of a record in a run, and how often. */
-export interface GuessingOptions {
-  /** `open` by default. With `quorum` banks generate a key, and buy two tags for each record from one another. */
-  readonly guessing?: GuessingMode;
+/** The privacy profile of a dry run, and its OPRF limits under `private`. */
+export interface ProfileOptions {
+  /** The privacy profile; `shared` by default. Under `private` the banks generate an OPRF key and tag their records first. */
+  readonly profile?: Profile;
   /** Evaluations that a server grants each bank in an epoch; by default what the changes of any book take, and 16 at least. */
   readonly tagBudget?: number;
   /** And once, for the first tagging; by default what the largest book takes. */
@@ -31,18 +32,18 @@ function costAfter(before: Dataset, book: Dataset): number {
 }
 
 /**
- * How a run gets its tags; undefined where guessing is open.
+ * How a run gets its tags; undefined under the `shared` profile.
  * @param epochs the books of each epoch
  * @throws `OPTION_INVALID`
  */
 export async function guessingOf(
-  { guessing = 'open', tagBudget, tagAllowance }: GuessingOptions,
+  { profile = 'shared', tagBudget, tagAllowance }: ProfileOptions,
   epochs: readonly (readonly Dataset[])[],
 ): Promise<SimulatedGuessing | undefined> {
-  if (!GUESSING_MODES.includes(guessing)) optionError('guessing', 'is neither open nor quorum');
-  if (guessing === 'open') {
+  if (!PROFILES.includes(profile)) optionError('profile', 'is neither shared nor private');
+  if (profile === 'shared') {
     for (const [option, value] of Object.entries({ tagBudget, tagAllowance }))
-      if (value !== undefined) optionError(option, 'has no effect unless guessing takes a quorum');
+      if (value !== undefined) optionError(option, 'has no effect unless the profile is private');
     return undefined;
   }
   const changes = epochs
@@ -56,6 +57,8 @@ export async function guessingOf(
   };
 }
 
-/** What a report's parameters say of guessing. */
+/** What a report's parameters say of the profile. */
 export const describeGuessing = (limits: GuessingLimits | undefined): Record<string, string | number> =>
-  limits ? { guessing: 'quorum', tagBudget: limits.budget, tagAllowance: limits.allowance } : {};
+  limits
+    ? { profile: 'private', tagBudget: limits.budget, tagAllowance: limits.allowance }
+    : { profile: 'shared' };

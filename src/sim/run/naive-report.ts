@@ -87,6 +87,7 @@ export function naiveReport(options: RunOptions): Report {
     banks: banks.length,
     faults,
     quorum: quorum(banks.length, faults),
+    profile: 'shared',
     quota: null,
     ...last,
     violations: [],

@@ -25,7 +25,7 @@ import { networkPreset } from '../network/presets.js';
 import { expectNames, optionError } from '../nodes/option-error.js';
 import { describeRules, expectFunctions, type ResultRules, resultRules } from '../nodes/result-rules.js';
 import type { Report } from '../report/report.js';
-import { type GuessingOptions, guessingOf } from './guessing-options.js';
+import { guessingOf, type ProfileOptions } from './guessing-options.js';
 import { type OutcomeDetails, outcomeDetails } from './outcome-details.js';
 import { type ProofOptions, proverOf } from './proof-options.js';
 import { compressOption, quotaParameter, type RunOptions, runConsortium } from './run.js';
@@ -34,7 +34,7 @@ import { compressOption, quotaParameter, type RunOptions, runConsortium } from '
 const REHEARSED_QUOTA = 1 << 14;
 
 /** Options of {@link reconcile}. */
-export interface ReconcileOptions extends ResultRules, ProofOptions, GuessingOptions {
+export interface ReconcileOptions extends ResultRules, ProofOptions, ProfileOptions {
   /** The schema of every data set: another digest is refused. */
   readonly schema: Schema;
   /** Each bank's records by its name. Insertion order is the order of the banks. */
@@ -45,7 +45,7 @@ export interface ReconcileOptions extends ResultRules, ProofOptions, GuessingOpt
   readonly faults?: number;
   /** Banks that are made to misbehave, by name: what the others make of it is the point of a rehearsal. */
   readonly adversaries?: Readonly<Record<string, string | Adversary>>;
-  /** What becomes of the column statistics; `aggregate` by default, but `none` where guessing takes a quorum and no proofs are required. */
+  /** What becomes of the column statistics; `aggregate` by default, but `none` under the `private` profile unless proofs are required. */
   readonly statistics?: StatisticsMode;
   /**
    * Raw records of disputed keys, and of settled ones with fewer than 2f + 1 supporters, that one bank can be made to
@@ -84,7 +84,7 @@ const OPTIONS: Readonly<Record<keyof ReconcileOptions, true>> = {
   openings: true,
   proofs: true,
   prover: true,
-  guessing: true,
+  profile: true,
   tagBudget: true,
   tagAllowance: true,
   seed: true,
@@ -142,7 +142,7 @@ export async function reconcile(options: ReconcileOptions): Promise<ReconcileOut
   const { schema, datasets = {}, openings = 'proven', seed = null } = options;
   const {
     statistics = defaultStatistics({
-      tags: options.guessing === 'quorum',
+      tags: options.profile === 'private',
       proofs: options.proofs === 'required',
     }),
   } = options;

@@ -171,6 +171,7 @@ export function runConsortium(options: RunOptions): Run {
     banks: banks.length,
     faults,
     quorum: quorum(banks.length, faults),
+    profile: simulation.consortium.manifest.profile,
     quota: simulation.consortium.manifest.parameters.disclosureQuota ?? largestQuota(last!.datasets),
     ...figures,
     violations: [...simulation.oracle.violations],

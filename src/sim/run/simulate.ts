@@ -21,7 +21,7 @@ import { Random } from '../network/random.js';
 import { expectNames, integer, optionError } from '../nodes/option-error.js';
 import { describeRules, type ResultRules, resultRules } from '../nodes/result-rules.js';
 import type { Report } from '../report/report.js';
-import { type GuessingOptions, guessingOf } from './guessing-options.js';
+import { guessingOf, type ProfileOptions } from './guessing-options.js';
 import { naiveReport } from './naive-report.js';
 import { type OutcomeDetails, outcomeDetails } from './outcome-details.js';
 import { type ProofOptions, proverOf } from './proof-options.js';
@@ -31,7 +31,7 @@ import { compressOption, quotaParameter, type RunOptions, runConsortium } from '
  * Options of {@link simulate}; every one has a default. `decide` and `reconcile` are as in {@link ResultRules}; the
  * generated schema names no function, so there are none to give.
  */
-export interface SimulateOptions extends Omit<ResultRules, 'functions'>, ProofOptions, GuessingOptions {
+export interface SimulateOptions extends Omit<ResultRules, 'functions'>, ProofOptions, ProfileOptions {
   /** n, 1 to 256; 7 by default. */
   readonly banks?: number;
   /** f, the faults to bear; ⌊(n − 1)/3⌋ by default. */
@@ -69,7 +69,7 @@ export interface SimulateOptions extends Omit<ResultRules, 'functions'>, ProofOp
   readonly network?: NetworkPreset;
   /** Longest one-way latency of the network, in milliseconds. */
   readonly latencyMs?: number;
-  /** What becomes of the column statistics; `aggregate` by default, but `none` where guessing takes a quorum and no proofs are required. */
+  /** What becomes of the column statistics; `aggregate` by default, but `none` under the `private` profile unless proofs are required. */
   readonly statistics?: StatisticsMode;
   /** How they are added up after the first epoch; `shared` by default. */
   readonly totals?: TotalsMode;
@@ -110,7 +110,7 @@ const OPTIONS: Readonly<Record<keyof SimulateOptions, true>> = {
   openings: true,
   proofs: true,
   prover: true,
-  guessing: true,
+  profile: true,
   tagBudget: true,
   tagAllowance: true,
   votes: true,
@@ -171,7 +171,7 @@ export async function simulate(options: SimulateOptions = {}): Promise<Report> {
   const statistics = oneOf(
     'statistics',
     options.statistics ??
-      defaultStatistics({ tags: options.guessing === 'quorum', proofs: options.proofs === 'required' }),
+      defaultStatistics({ tags: options.profile === 'private', proofs: options.proofs === 'required' }),
     STATISTICS_MODES,
   );
   const manifestParameters = {
@@ -244,7 +244,7 @@ export async function simulate(options: SimulateOptions = {}): Promise<Report> {
   };
   if (protocol === 'naive' && run.prover) optionError('proofs', 'cannot go with naive broadcast');
   if (protocol === 'naive' && run.guessing)
-    optionError('guessing', 'cannot take a quorum in naive broadcast');
+    optionError('profile', 'cannot be private in naive broadcast, which sends every record to all');
   if (protocol === 'naive') return naiveReport(run);
   const finished = runConsortium(run);
   options.onDetails?.(outcomeDetails(finished, run));

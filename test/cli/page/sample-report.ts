@@ -74,6 +74,7 @@ export function sampleReport(changes: Partial<Report> = {}): Report {
     banks: 4,
     faults: 1,
     quorum: 3,
+    profile: 'shared',
     quota: 16_384,
     ...epoch,
     violations: [],

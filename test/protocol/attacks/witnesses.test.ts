@@ -52,7 +52,7 @@ describe('an epoch under tags', () => {
       actualFaults: 0,
       records: 12,
       disputed: 0.3,
-      guessing: 'quorum',
+      profile: 'private',
       proofs: 'required',
       prover: 'stand-in',
     });
@@ -61,9 +61,9 @@ describe('an epoch under tags', () => {
   });
 
   it('opens no statistics that nobody asked for', async () => {
-    const alone = { schema, datasets: { a: booksOf(['1111'])[0] }, guessing: 'quorum', seed: 1 } as const;
+    const alone = { schema, datasets: { a: booksOf(['1111'])[0] }, profile: 'private', seed: 1 } as const;
     const made = [
-      await simulate({ banks: 1, records: 1, guessing: 'quorum' }),
+      await simulate({ banks: 1, records: 1, profile: 'private' }),
       (await reconcile(alone)).report,
       c.createConsortium({
         name: 'x',

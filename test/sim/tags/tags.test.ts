@@ -330,7 +330,7 @@ describe('a report of tags', () => {
       banks: 4,
       records: 4,
       divergence: 0,
-      guessing: 'quorum',
+      profile: 'private',
       tagBudget: 4,
       tagAllowance: 2,
     });
@@ -353,11 +353,11 @@ describe('a report of tags', () => {
   });
 
   it.each([
-    { guessing: 'closed' },
+    { profile: 'closed' },
     { tagBudget: 5 },
-    { guessing: 'quorum', tagBudget: 0 },
-    { guessing: 'quorum', tagAllowance: -1 },
-    { guessing: 'quorum', protocol: 'naive' },
+    { profile: 'private', tagBudget: 0 },
+    { profile: 'private', tagAllowance: -1 },
+    { profile: 'private', protocol: 'naive' },
   ])('is refused for %j', async (options) => {
     await expect(simulate({ records: 1, ...(options as SimulateOptions) })).rejects.toMatchObject({
       code: 'OPTION_INVALID',
