@@ -15,7 +15,6 @@ import { World } from './engine/world.js';
 import { PairWorld } from './inclusion/pair.js';
 import { CHANGES, RULES } from './inclusion/rules.js';
 import { search } from './inclusion/search.js';
-import { checkClaims } from './slices/claims.js';
 import { checkFinal, checkLists } from './slices/lists.js';
 import { searchShares, WEAKENINGS } from './tag-key/shares.js';
 import { withChange, withoutRule } from './traces.js';
@@ -128,14 +127,6 @@ const parts: Record<string, () => void> = {
           counts: [...run, found ?? 'nothing found'].join('; '),
           wrong: found === expected ? null : 'not as expected',
         };
-      });
-  },
-
-  claims() {
-    for (const faults of [1, 2, 3, 4])
-      report(`claims under an inherited key: n = ${3 * faults + 1}`, () => {
-        const { cases, found } = checkClaims(3 * faults + 1, faults);
-        return { counts: `${cases} cases`, wrong: found };
       });
   },
 

@@ -29,7 +29,6 @@ export {
 export { Bank } from './bank.js';
 export type { BankOptions } from './bank-options.js';
 export { type ChainLink, type ChainState, chainCodec, genesisChain, nextChain } from './consortium/chain.js';
-export type { HeadStart } from './consortium/head-start.js';
 export {
   type JoiningError,
   type JoiningKeys,

@@ -1,5 +1,4 @@
 import { describe, expect, it } from 'vitest';
-import { checkClaims } from '../../model/slices/claims.js';
 import { checkFinal, checkLists } from '../../model/slices/lists.js';
 import { quorum } from '../../src/protocol/consortium/quorum.js';
 
@@ -17,11 +16,4 @@ describe('whatever lists a liar shows', () => {
     const fewer = (banks: number, faults: number): number => quorum(banks, faults) - 1;
     expect(checkLists(4, 1, 3, true, fewer).found).toMatch(/^dealer \d is in W/);
   });
-});
-
-it('under an inherited key no claims disclose what one honest bank alone holds, unless those of the leader count', () => {
-  expect([1, 2, 3].map((faults) => checkClaims(3 * faults + 1, faults))).toEqual(
-    [32, 384, 4096].map((cases) => ({ cases, found: null })),
-  );
-  expect(checkClaims(4, 1, false).found).toBe('abstain: disclosed for 1 1 0');
 });

@@ -71,7 +71,6 @@ interface ManifestFlags extends GuessingTermsFlags {
   readonly provingTime?: number;
   readonly provenRows?: number;
   readonly votes?: VoteRoute;
-  readonly headStart?: boolean;
   readonly sketchSymbols?: number;
   readonly maxDifferences?: number;
   readonly quota?: number;
@@ -125,11 +124,6 @@ export function addManifest(program: Command): void {
     .addOption(succeedsOption())
     .addOption(newKeyOption())
     .addOption(votesOption())
-    .option(
-      '--head-start',
-      'send sketches before the leader opens: a delay fewer (default where absence is a vote)',
-    )
-    .option('--no-head-start', 'always wait for a fresh key from the leader')
     .option('--sketch-symbols <n>', 'symbols that travel with a commitment', wholeNumber(8, 2 ** 32 - 1))
     .option(
       '--max-differences <n>',
@@ -185,7 +179,6 @@ const FIXED = [
   ['totals', 'totals'],
   ['openings', 'openings'],
   ['votes', 'votes'],
-  ['headStart', 'head-start'],
   ['sketchSymbols', 'sketch-symbols'],
   ['maxDifferences', 'max-differences'],
   ['quota', 'quota'],
@@ -208,7 +201,6 @@ function chosen({
   totals,
   openings,
   votes,
-  headStart,
   sketchSymbols,
   maxDifferences,
   quota,
@@ -219,7 +211,6 @@ function chosen({
     ...(totals === undefined ? {} : { totals }),
     ...(openings === undefined ? {} : { openings }),
     ...(votes === undefined ? {} : { votes }),
-    ...(headStart === undefined ? {} : { headStart }),
     ...(sketchSymbols === undefined ? {} : { sketchSymbols }),
     ...(maxDifferences === undefined ? {} : { maxDifferences }),
     ...(quota === undefined ? {} : { disclosureQuota: quota }),

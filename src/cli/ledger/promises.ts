@@ -86,14 +86,12 @@ function byTable(
   const { header } = seal;
   if (!isWhole(draft) || !equalBytes(draftDigest(draft.header), draftDigest(header)))
     refused(`${file} is not the draft that was sealed`);
-  const rule = tableRule(manifest, { owed, schedule: header.schedule }, header);
+  const rule = tableRule(manifest, { owed }, header);
   const table = unlessRefused(() =>
     decode(conflictTableCodec(header.inputs.length, rule, maxTableRows(manifest)), draft.table),
   );
   if (!table) return ['unproven', 'the table cannot be read without the seals before it'];
-  const key = new SketchKey(
-    draft.inheritedKey ?? sketchKeyOf(manifest, suite.vrf.proofToHash(draft.saltProof)),
-  );
+  const key = new SketchKey(sketchKeyOf(manifest, suite.vrf.proofToHash(draft.saltProof)));
   const id = key.keyId(fromHex(pledge.key));
   const row = table.rows.find((each) => equalBytes(each.id, id));
   if (header.leftOut?.[place] && !row?.column[place])

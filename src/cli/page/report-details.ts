@@ -1,5 +1,4 @@
 import { toHex } from '../../crypto/encoding/bytes.js';
-import { takesHeadStart } from '../../protocol/consortium/head-start.js';
 import { MOST_VOTING_TO_ALL } from '../../protocol/consortium/parameters.js';
 import type { OutcomeDetails } from '../../sim/run/outcome-details.js';
 import { contested } from '../files/artifacts.js';
@@ -32,7 +31,6 @@ export function pageDetails(
     parameters: {
       ...chosen,
       ...parameters,
-      headStart: String(takesHeadStart({ parameters, schema })),
       votes: parameters.votes ?? `to all up to ${MOST_VOTING_TO_ALL} banks`,
       disclosureQuota: parameters.disclosureQuota ?? 'a hundredth of each book, 16 at least',
       schema: `${schema.name} ${schema.version}`,

@@ -1,7 +1,6 @@
 import { toHex } from '../../crypto/encoding/bytes.js';
 import { statisticsFields } from '../../data/records/statistics.js';
 import { listedNames } from '../../data/resolve/names.js';
-import { takesHeadStart } from '../../protocol/consortium/head-start.js';
 import { voteRoute } from '../../protocol/consortium/parameters.js';
 import { schemeOf } from '../../protocol/consortium/post-quantum-keys.js';
 import type { Proposal } from '../../protocol/consortium/proposal.js';
@@ -39,7 +38,6 @@ export function consortiumLines(
       'Parameters',
       Object.entries({
         ...parameters,
-        headStart: takesHeadStart({ parameters, schema }),
         votes: voteRoute(parameters, banks.length),
       })
         .map(([key, value]) => `${key} ${value ?? BOOK_QUOTA}`)

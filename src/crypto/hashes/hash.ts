@@ -48,9 +48,7 @@ export const HASH_DOMAINS = [
   /** A draft's salt and the sorted key ids of a leader's records: what an Open binds it to. */
   'opened-book',
   /** A key that an epoch leaves to the next: what stands for it in headers. */
-  'inherited-key',
   /** Consortium and VRF output of an Open's second proof: that key. */
-  'next-key',
   /** Draft digest, W and the summed dealers: what is agreed. */
   'value',
   /** Epoch, value and result root: the link of the next epoch to it. */

@@ -2,7 +2,6 @@ import { compareBytes, uint64 } from '../../crypto/encoding/bytes.js';
 import { type Codec, fixed, list, struct, u16, u53 } from '../../crypto/encoding/encoding.js';
 import { extended } from '../../crypto/encoding/extended.js';
 import { hash } from '../../crypto/hashes/hash.js';
-import { type HeadStart, headStartCodec, NO_HEAD_START, nextHeadStart } from './head-start.js';
 import { MAX_BANKS, type Manifest } from './manifest.js';
 import { type Masking, maskingCodec, NO_MASKING, nextMasking, type Summing } from './masking.js';
 import { type EditionMark, markCodec } from './register.js';
@@ -25,8 +24,6 @@ export interface ChainState {
    * ones that never opened.
    */
   readonly owed: readonly number[];
-  /** Whether sketches may leave before the first Open, and under which key. */
-  readonly headStart: HeadStart;
   /** Whether column statistics are added up under masks, where the manifest allows it. */
   readonly masking: Masking;
   /** The edition of the register of overrides that was sealed last: no earlier one holds again. Left out before the first. */
@@ -41,7 +38,6 @@ export const chainCodec: Codec<ChainState> = extended<ChainState, 'overrides'>(
     epoch: u53,
     parent: fixed(32, 'parent'),
     seed: fixed(32, 'seed'),
-    headStart: headStartCodec,
     schedule: list(u16, MAX_BANKS, 'schedule') as Codec<readonly number[]>,
     owed: list(u53, MAX_BANKS, 'owed') as Codec<readonly number[]>,
     masking: maskingCodec,
@@ -61,7 +57,6 @@ export function genesisChain(manifest: Manifest): ChainState {
     epoch: 0,
     parent: manifest.consortiumId,
     seed: genesisSeed,
-    headStart: NO_HEAD_START,
     schedule: ordered(manifest.banks.map((bank) => hash('ticket', genesisSeed, bank.vrf))),
     owed: manifest.banks.map(() => 0),
     masking: NO_MASKING,
@@ -81,8 +76,6 @@ export interface ChainLink {
   readonly leaderOutput: Uint8Array;
   /** The view that the agreed draft was made in, which is not always the one that decided. */
   readonly view: number;
-  /** Digest of the key that the agreed draft leaves to the next epoch, if it is the first view's first and has all banks. */
-  readonly nextKey?: Uint8Array | null;
   /** The banks whose data is in the result, ascending. */
   readonly inputs: readonly number[];
   /** For each of them, how many versions it claimed that were to be opened and never were. */
@@ -115,7 +108,6 @@ export function nextChain(chain: ChainState, link: ChainLink): ChainState {
     epoch,
     parent: parentOf(chain.epoch, link.value, link.resultRoot),
     seed,
-    headStart: nextHeadStart(chain.headStart, link.nextKey ?? null),
     schedule: [...drawn.filter((bank) => !failed.has(bank)), ...drawn.filter((bank) => failed.has(bank))],
     owed: chain.owed.map((owed, bank) => left(owed) + (unopened.get(bank) ?? 0)),
     masking: nextMasking(chain.masking, link.summing ?? 'dealt'),

@@ -54,13 +54,6 @@ export interface Parameters {
    */
   readonly disclosureQuota: number | null;
   /**
-   * Whether an epoch after one that went well sends its sketches at once, under a key of the epoch before: one message delay
-   * fewer. Its first leader then sees them before it is bound to its own records, so what it claims is no reason to open a row: a
-   * key with just f + 1 holders, that leader among them, stays closed in this epoch. Null, the default, for yes where the
-   * schema's `absence` is `vote`, in which so few holders do not make a key exist while all banks are inputs.
-   */
-  readonly headStart: boolean | null;
-  /**
    * Who gets a bank's votes: `all`, which saves two message delays for 270 bytes from every bank to every other; or the `leader`
    * alone, so that agreement takes messages linear in n. Null, the default, for `all` up to 32 banks.
    */
@@ -94,7 +87,6 @@ export const DEFAULT_PARAMETERS: Parameters = {
   sketchSymbols: FIRST_SYMBOLS,
   maxDifferences: 1 << 16,
   disclosureQuota: null,
-  headStart: null,
   votes: null,
   totals: 'masked',
   openings: 'proven',

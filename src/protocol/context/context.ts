@@ -4,7 +4,6 @@ import type { Certificate } from '../agreement/certificate.js';
 import type { ChainState } from '../consortium/chain.js';
 import type { Manifest } from '../consortium/manifest.js';
 import type { Draft } from '../drafts/draft.js';
-import type { Opened } from '../drafts/opening.js';
 import type { Brought } from '../drafts/overrides.js';
 import type { Evidence } from '../evidence/evidence.js';
 import type { OwnData } from '../slices/own-data.js';
@@ -41,7 +40,6 @@ export interface EpochContext extends BankContext {
     | {
         readonly draft: Draft;
         readonly table: ConflictTable;
-        readonly opened: Opened;
       }
     | undefined;
   /**

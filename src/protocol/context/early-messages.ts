@@ -6,7 +6,6 @@ import { type EpochMessage, epochOf, type MessageType, viewOf } from '../wire/me
 /** Messages that are kept when they come before their time. All others are answers to something, or sent again. */
 const KEPT_EARLY: ReadonlySet<MessageType> = new Set([
   'open',
-  'commitment',
   'symbols',
   'draft',
   'slices',
@@ -169,8 +168,6 @@ function isKept(
   current: Progress | null,
 ): boolean {
   if (epoch > chain.epoch + 1 || !KEPT_EARLY.has(type)) return false;
-  // Only in view 0 does a Commitment leave before its leader has spoken.
-  if (type === 'commitment') return view === 0;
   if (!LEADERS_ONLY.has(type)) return true;
   return epoch === chain.epoch && view! <= (current?.view ?? -1) + 1 && from === leaderOf(chain, view!);
 }

@@ -1,12 +1,11 @@
 import { bitmapCodec } from '../../crypto/encoding/bitmap.js';
-import { concatBytes, equalBytes, equalOrAbsent, joinBytes, utf8 } from '../../crypto/encoding/bytes.js';
+import { concatBytes, equalBytes, joinBytes, utf8 } from '../../crypto/encoding/bytes.js';
 import {
   bytes,
   type Codec,
   encode,
   fixed,
   list,
-  nullable,
   oneOf,
   struct,
   u16,
@@ -21,7 +20,6 @@ import type { ClassRule } from '../../data/conflict/key-class.js';
 import type { Entry } from '../../data/records/dataset.js';
 import { mayAbstain } from '../../data/schema/field.js';
 import type { ChainState } from '../consortium/chain.js';
-import { inheritedKeyDigest } from '../consortium/head-start.js';
 import { MAX_BANKS, type Manifest } from '../consortium/manifest.js';
 import { SUMMINGS, type Summing } from '../consortium/masking.js';
 import { type Edition, editionCodec } from '../consortium/register.js';
@@ -45,10 +43,6 @@ export interface DraftHeader {
   readonly schedule: readonly number[];
   /** VRF proof of the leader's Open: the seed of a later epoch comes of it. Tells nothing of the key of the table's ids. */
   readonly opening: Uint8Array;
-  /** Digest of {@link Draft.inheritedKey}, 32 bytes; null where the view has a key of its own. */
-  readonly inherited: Uint8Array | null;
-  /** Digest of the key that the first view of the next epoch may inherit, 32 bytes. */
-  readonly nextKey: Uint8Array;
   /** C, the banks whose data is an input, ascending. */
   readonly inputs: readonly number[];
   /**
@@ -83,8 +77,6 @@ export interface Draft {
    * header and of the result root. Banks know it, whoever is shown a seal does not: it would let him test guesses of records.
    */
   readonly saltProof: Uint8Array;
-  /** The key of the table's ids, 32 bytes, where it is the one that the epoch before left; else null. */
-  readonly inheritedKey: Uint8Array | null;
   /** Signed commitments of the inputs, in the order of `header.inputs`. */
   readonly commitments: readonly SignedCommitment[];
   /** The conflict table's bytes; in a `draft` message perhaps abridged for its receiver, and then not whole. */
@@ -130,8 +122,6 @@ export function draftHeaderCodec(banks: number): Codec<DraftHeader> {
     parent: fixed(32, 'parent'),
     schedule: list(u16, MAX_BANKS, 'schedule') as Codec<readonly number[]>,
     opening: fixed(80, 'opening'),
-    inherited: nullable(fixed(32, 'inherited key digest')),
-    nextKey: fixed(32, 'next key digest'),
     inputs: bitmapCodec(banks) as Codec<readonly number[]>,
     amended: bitmapCodec(banks) as Codec<readonly number[]>,
     commonRoot: fixed(32, 'common root'),
@@ -159,7 +149,6 @@ export function draftCodec(banks: number): Codec<Draft> {
   return struct<Draft>({
     header: draftHeaderCodec(banks),
     saltProof: fixed(80, 'salt proof'),
-    inheritedKey: nullable(fixed(32, 'inherited key')),
     commitments: commitmentsCodec as Codec<readonly SignedCommitment[]>,
     table: bytes(MAX_TABLE_BYTES, 'conflict table'),
     symbols: bytes(MAX_SKETCH_BYTES, 'symbols'),
@@ -267,7 +256,6 @@ export function isWhole(draft: Draft): boolean {
   const { header, commitments, table } = draft;
   const salt = draftSalt(draft.saltProof);
   return (
-    equalOrAbsent(draft.inheritedKey && inheritedKeyDigest(draft.inheritedKey), header.inherited) &&
     commitments.length === header.inputs.length &&
     commitments.every((commitment, i) => commitment.bank === header.inputs[i]) &&
     leftOutUnder(commitments).leftOut?.join() === header.leftOut?.join() &&
@@ -287,24 +275,18 @@ export function proposalStatement(epoch: number, slot: Slot, subject: Uint8Array
 
 /**
  * The rule by which a draft's table shows what it shows: who has which quota left follows from the epochs before, who spoke
- * late from the draft. Under an inherited key the leader did: its Open may have waited for the sketches.
+ * late from the draft.
  */
 export function tableRule(
   manifest: Manifest,
-  { owed, schedule }: Pick<ChainState, 'owed' | 'schedule'>,
-  {
-    inputs,
-    amended,
-    commonRecords,
-    inherited,
-  }: Pick<DraftHeader, 'inputs' | 'amended' | 'commonRecords' | 'inherited'>,
+  { owed }: Pick<ChainState, 'owed'>,
+  { inputs, amended, commonRecords }: Pick<DraftHeader, 'inputs' | 'amended' | 'commonRecords'>,
 ): TableRule & Required<Pick<TableRule, 'disclosure'>> {
-  const unbound = inherited && manifest.faults > 0 ? schedule[0] : null;
   const disclosure = {
     quota: manifest.parameters.disclosureQuota,
     common: commonRecords,
     owed: inputs.map((bank) => owed[bank]!),
-    late: inputs.flatMap((bank, place) => (bank === unbound || amended.includes(bank) ? [place] : [])),
+    late: inputs.flatMap((bank, place) => (amended.includes(bank) ? [place] : [])),
   };
   return { ...classRule(manifest), disclosure };
 }

@@ -36,8 +36,6 @@ export interface SketchedPart {
   readonly epoch: number;
   readonly view: number;
   readonly part: number;
-  /** Whether it is under the key that the epoch before left. */
-  readonly inherited: boolean;
   /** Digest of its symbols, 32 bytes. */
   readonly symbols: Uint8Array;
   /** Digest of all records of the bank; null but in part 0. */
@@ -45,32 +43,22 @@ export interface SketchedPart {
 }
 
 /** What a bank signs with a part of its sketch: whoever is shown later that it signed for its records need not see the symbols. */
-export function sketchedStatement({
-  epoch,
-  view,
-  part,
-  inherited,
-  symbols,
-  records,
-}: SketchedPart): Statement {
+export function sketchedStatement({ epoch, view, part, symbols, records }: SketchedPart): Statement {
   const body = records ? hash('statement', symbols, records) : symbols;
-  // A place of its own: the leader may open the view with a fresh key after all, and is then given another first part.
-  const slot = inherited && part === 0 ? null : { view, index: part };
-  return { type: 'sketch', epoch, slot, body };
+  return { type: 'sketch', epoch, slot: { view, index: part }, body };
 }
 
 /** Whether a bank signed for these records in the view of the draft. */
 export function isSignedFor(
   manifest: Manifest,
   suite: Suite,
-  { epoch, slot, inherited }: DraftHeader,
+  { epoch, slot }: DraftHeader,
   { bank, records, symbols, signature }: SilentInput,
 ): boolean {
   const statement = sketchedStatement({
     epoch,
     view: slot.view,
     part: 0,
-    inherited: inherited !== null,
     symbols,
     records,
   });

@@ -17,7 +17,6 @@ import {
   tableRule,
 } from '../drafts/draft.js';
 import type { Opened } from '../drafts/opening.js';
-import { keysInHeader } from '../drafts/opening.js';
 import { registerIn, withOneRegister } from '../drafts/overrides.js';
 import { commonSketch } from '../inclusion/amendment.js';
 import type { Claimed } from '../inclusion/inclusion.js';
@@ -77,7 +76,6 @@ export class Drafting {
       ? commonSketch(this.context, { opened: this.opened, rows }).symbols(0, sketchSymbols)
       : new Uint8Array(0);
     const { saltProof } = this.opened;
-    const inheritedKey = this.opened.inherited ? this.opened.key : null;
     const salt = draftSalt(saltProof);
     const header: DraftHeader = {
       epoch: chain.epoch,
@@ -85,7 +83,6 @@ export class Drafting {
       parent: chain.parent,
       schedule: chain.schedule,
       opening: this.opened.proof,
-      ...keysInHeader(this.opened),
       inputs,
       amended,
       commonRoot: saltedRoot(salt, common.root),
@@ -98,7 +95,7 @@ export class Drafting {
       ...(register && { overrides: register.edition }),
     };
     return {
-      draft: { header, saltProof, inheritedKey, commitments, table: encodedTable, symbols },
+      draft: { header, saltProof, commitments, table: encodedTable, symbols },
       amendments: amended.map((bank) => this.#amended.get(bank)!),
       rows: table.rows,
     };
@@ -113,7 +110,7 @@ export class Drafting {
     for (let inputs = candidates; ; ) {
       const amended = inputs.filter((bank) => this.#amended.has(bank));
       const table = this.collection.table(inputs, (commonRecords) =>
-        tableRule(manifest, chain, { inputs, amended, commonRecords, ...keysInHeader(this.opened) }),
+        tableRule(manifest, chain, { inputs, amended, commonRecords }),
       );
       const encodedTable = encodeConflictTable(table, classRule(manifest));
       const fits = table.rows.length <= maxTableRows(manifest) && encodedTable.length <= MAX_TABLE_BYTES;

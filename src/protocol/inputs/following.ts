@@ -7,7 +7,7 @@ import { authentic, type EpochContext } from '../context/context.js';
 import type { ReadDraft } from '../context/reading.js';
 import { commitmentStatement, type SignedCommitment, verifyCommitment } from '../drafts/commitment.js';
 import { draftSalt, electorateOf, isThin, isWhole, saltedRoot } from '../drafts/draft.js';
-import { isMadeUnder, mayInherit, type OpenedView, openedBy, type ViewKey } from '../drafts/opening.js';
+import { isMadeUnder, type Opened, type OpenedView, openedBy } from '../drafts/opening.js';
 import { hasRightOverrides } from '../drafts/overrides.js';
 import { badProof } from '../evidence/proof-evidence.js';
 import { areAmendmentsBounded } from '../inclusion/amendment-size.js';
@@ -35,16 +35,10 @@ export function makeCommitment(context: EpochContext): SignedCommitment {
   return { ...commitment, signature: journal.sign(commitmentStatement(commitment)) };
 }
 
-/** The key that a view may inherit, if this bank knows it and no two of its records have one id under it. */
-export function inheritableKey(context: EpochContext, view: number): Uint8Array | null {
-  const key = context.lastAgreed?.opened.nextKey;
-  return key && mayInherit(context, view, key) && context.own.keyed(key).aside.length === 0 ? key : null;
-}
-
 /** A part of this bank's sketch under a view's key: so many symbols, or the list of all its items. */
 export function sketchPart(
   context: EpochContext,
-  opened: ViewKey,
+  opened: Opened,
   part: number,
   from: number,
   count: number | 'list',
@@ -52,14 +46,7 @@ export function sketchPart(
   const { sketch, digest } = context.own.keyed(opened.key);
   const symbols = count === 'list' ? sketch.items.list() : sketch.symbols(from, count);
   const records = part === 0 ? digest.of().digest : null;
-  return {
-    epoch: context.chain.epoch,
-    view: opened.view,
-    part,
-    inherited: opened.inherited,
-    symbols,
-    records,
-  };
+  return { epoch: context.chain.epoch, view: opened.view, part, symbols, records };
 }
 
 /** The same, signed. */
@@ -73,8 +60,7 @@ export function checkOpen(context: EpochContext, from: number, open: MessageOf<'
   const statement = openStatement(open);
   if (!equalBytes(open.seed, context.chain.seed)) return null;
   if (!authentic(context, from, statement, open.signature)) return null;
-  if (open.inheritedKey && !mayInherit(context, open.view, open.inheritedKey)) return null;
-  const opened = openedBy(context, open.view, open.proof, open.saltProof, open.inheritedKey);
+  const opened = openedBy(context, open.view, open.proof, open.saltProof);
   if (!opened) context.accuse(badProof(from, { statement, signature: open.signature }));
   return opened && { ...opened, book: open.book };
 }

@@ -27,10 +27,10 @@ import { agreedValue } from '../drafts/value.js';
 import type { Claimed } from '../inclusion/inclusion.js';
 import { compareSlots, LAST_DRAFT_INDEX, lastSlotIndex, type Slot } from '../statements/slot.js';
 import type { MessageOf } from '../wire/messages.js';
-import { inheritedKeyIn, openStatement, sketchStatement, symbolsStatement } from '../wire/requests.js';
+import { openStatement, sketchStatement, symbolsStatement } from '../wire/requests.js';
 import { Collection, type SketchProgress } from './collection.js';
 import { Drafting } from './drafting.js';
-import { inheritableKey, makeSketchPart } from './following.js';
+import { makeSketchPart } from './following.js';
 import { MAX_PARTS } from './further-symbols.js';
 import { bookDigest } from './opened-book.js';
 
@@ -107,10 +107,7 @@ export class Leading {
     const proof = prove(openInput(manifest, chain, view));
     const saltProof = prove(saltInput(manifest, chain, view));
     this.#slot = { view, index: 0 };
-    // After a restart the epoch before is forgotten, and the Open has to be the same.
-    const said = journal.signed({ type: 'open', epoch: chain.epoch, slot: this.#slot });
-    const inheritedKey = said ? inheritedKeyIn(said) : inheritableKey(context, view);
-    this.#opened = openedBy(context, view, proof, saltProof, inheritedKey)!;
+    this.#opened = openedBy(context, view, proof, saltProof)!;
     const keyed = own.keyed(this.#opened.key);
     this.#delta = deltaIn(paceOf(manifest), view);
     this.#collection = new Collection({
@@ -122,7 +119,7 @@ export class Leading {
     this.#collection.addOwn(commitment);
     this.#drafting = new Drafting(context, this.#opened, this.#collection);
     const book = bookDigest(draftSalt(saltProof), [], keyed.idsWithout([]));
-    const open = { epoch: chain.epoch, view, seed: chain.seed, proof, saltProof, book, inheritedKey };
+    const open = { epoch: chain.epoch, view, seed: chain.seed, proof, saltProof, book };
     courier.broadcast({ type: 'open', ...open, justification, signature: journal.sign(openStatement(open)) });
     if (!justification?.certificate) context.outbox.timer(COLLECT_TIMER, 2 * this.#delta);
   }
@@ -136,8 +133,6 @@ export class Leading {
     this.context.observe(from, commitmentStatement(commitment), commitment.signature, true);
     if (!isBacked(this.context, commitment)) return false;
     if (!authentic(this.context, from, sketchStatement(sketch), sketch.signature)) return false;
-    // Sent ahead, under a key that this bank did not take: another follows on the Open.
-    if (sketch.inherited !== this.#opened.inherited) return true;
     // Banks that a liar showed another justification commit in a view that repeats: a draft would take the repetition's slot.
     if (this.justification?.certificate) return true;
     if (this.#drafted || this.#collection.commitment(from)) return true;

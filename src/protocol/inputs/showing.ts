@@ -4,7 +4,7 @@ import { symbolsWithin } from '../../data/sketch/sketch-estimate.js';
 import { leaderOf } from '../consortium/chain.js';
 import type { EpochContext } from '../context/context.js';
 import { differenceLimit } from '../drafts/draft.js';
-import type { ViewKey } from '../drafts/opening.js';
+import type { Opened } from '../drafts/opening.js';
 import type { MessageOf } from '../wire/messages.js';
 import { sketchStatement } from '../wire/requests.js';
 import type { SketchPart } from '../wire/view-messages.js';
@@ -33,7 +33,7 @@ export class Showing {
 
   constructor(
     private readonly context: EpochContext,
-    private readonly opened: ViewKey,
+    private readonly opened: Opened,
   ) {
     const { manifest, own } = context;
     this.#decoder = new SketchDecoder(own.keyed(opened.key).sketch, symbolsWithin(differenceLimit(manifest)));

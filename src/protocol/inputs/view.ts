@@ -1,4 +1,4 @@
-import { equalBytes, equalOrAbsent } from '../../crypto/encoding/bytes.js';
+import { equalBytes } from '../../crypto/encoding/bytes.js';
 import { isAbridged } from '../../data/conflict/abridged.js';
 import type { Certificate, TimeoutCertificate } from '../agreement/certificate.js';
 import { leaderOf } from '../consortium/chain.js';
@@ -9,7 +9,7 @@ import type { SliceStore } from '../dispersal/slice-store.js';
 import type { EpochAgreement } from '../drafts/attestations.js';
 import type { SignedCommitment } from '../drafts/commitment.js';
 import { type Contents, type DraftHeader, dealingTerms, draftDigest, isWhole } from '../drafts/draft.js';
-import type { OpenedView, ViewKey } from '../drafts/opening.js';
+import type { OpenedView } from '../drafts/opening.js';
 import { agreedAlike, agreedValue } from '../drafts/value.js';
 import { compareSlots, lastSlotIndex, type Slot } from '../statements/slot.js';
 import type { MessageOf } from '../wire/messages.js';
@@ -17,7 +17,7 @@ import type { ProofAnswer } from '../wire/proof-messages.js';
 import { symbolsStatement } from '../wire/requests.js';
 import { Attesting, SLICES_TIMER, THIN_TIMER } from './attesting.js';
 import type { DraftStore } from './drafts.js';
-import { checkDraft, checkOpen, inheritableKey } from './following.js';
+import { checkDraft, checkOpen } from './following.js';
 import { ATTEST_TIMER, COLLECT_TIMER, Leading } from './leading.js';
 import type { Proposals } from './proposals.js';
 import { Showing } from './showing.js';
@@ -67,8 +67,8 @@ export class View {
   #leading: Leading | null = null;
   /** What the leader is shown of this bank's records; null for the leader, and where nothing is collected. */
   #showing: Showing | null = null;
-  /** The key that this bank last made its first symbols under, whether it might sign them or not. */
-  #sketched: Uint8Array | null = null;
+  /** Whether this bank has made its first symbols, even if it was not allowed to sign them. */
+  #sketched = false;
   /** The leader's last repetition of a value that the justification at hand does not name: it may have overtaken its Open. */
   #unjustified: MessageOf<'repeat'> | null = null;
 
@@ -92,13 +92,9 @@ export class View {
     return this.#leader === this.context.self;
   }
 
-  /** Begins to lead, if this bank is the leader; else sends its sketch at once, where it knows a key for it. */
+  /** Begins to lead, if this bank is the leader. */
   begin(): void {
-    if (!this.leads) {
-      const key = this.context.isProven(this.#leader) ? null : inheritableKey(this.context, this.number);
-      if (key) this.#show({ view: this.number, key, inherited: true });
-      return;
-    }
+    if (!this.leads) return;
     const host = {
       propose: this.parts.agreement.propose.bind(this.parts.agreement),
       proposeValue: this.parts.agreement.proposeValue.bind(this.parts.agreement),
@@ -151,11 +147,10 @@ export class View {
   onOpen(message: MessageOf<'open'>): string | null {
     if (this.#opened) {
       // The other half of an equivocation, if the leader signed it: banks shown two Opens could not agree on a draft.
-      const { proof, saltProof, book, inherited, key } = this.#opened;
+      const { proof, saltProof, book } = this.#opened;
       const isSame =
         equalBytes(message.proof, proof) &&
         equalBytes(message.saltProof, saltProof) &&
-        equalOrAbsent(message.inheritedKey, inherited ? key : null) &&
         equalBytes(message.book, book);
       if (isSame) this.#onJustified(this.#opened);
       else checkOpen(this.context, this.#leader, message);
@@ -186,12 +181,12 @@ export class View {
     if (!this.parts.agreement.justification?.certificate && !this.leads) this.#show(opened);
   }
 
-  /** Sends the leader this bank's Commitment with the first symbols under a key, once. */
-  #show(under: ViewKey): void {
-    if (equalOrAbsent(this.#sketched, under.key)) return;
-    this.#sketched = under.key;
+  /** Sends the leader this bank's Commitment with the first symbols, once. */
+  #show(opened: OpenedView): void {
+    if (this.#sketched) return;
+    this.#sketched = true;
     const { commitment } = this.parts;
-    const showing = new Showing(this.context, under);
+    const showing = new Showing(this.context, opened);
     const sketch = showing.first();
     this.#showing = sketch && showing;
     if (!sketch) return;

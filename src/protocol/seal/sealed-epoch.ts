@@ -57,12 +57,10 @@ export function misplaced(chain: ChainState, { header }: Seal): 'epoch' | 'paren
  */
 export function chainAfter(chain: ChainState, { seal }: SealedEpoch, leaderOutput: Uint8Array): ChainState {
   const { view } = seal.header.slot;
-  const { inputs, amended, schedule } = seal.header;
-  const wentWell = view === 0 && inputs.length === schedule.length && amended.length === 0;
-  const nextKey = wentWell ? seal.header.nextKey : null;
+  const { inputs } = seal.header;
   const overrides = seal.header.overrides && editionMark(seal.consortiumId, seal.header.overrides);
   const sealed = { overrides, value: seal.commit.value, resultRoot: seal.root, unopened: seal.unopened };
-  return nextChain(chain, { ...sealed, leaderOutput, view, nextKey, inputs, summing: seal.header.summing });
+  return nextChain(chain, { ...sealed, leaderOutput, view, inputs, summing: seal.header.summing });
 }
 
 /**

@@ -139,7 +139,6 @@ export function messageCodec(banks: number): Codec<Message> {
     part: u16,
     symbols: bytes(MAX_SKETCH_BYTES, 'symbols'),
     records: nullable(fixed(32, 'records')),
-    inherited: bool,
     signature: signature64,
   });
   const notice = struct<ProposalNotice>({
@@ -155,7 +154,6 @@ export function messageCodec(banks: number): Codec<Message> {
     proof: fixed(80, 'proof'),
     saltProof: fixed(80, 'salt proof'),
     book: fixed(32, 'book'),
-    inheritedKey: nullable(fixed(32, 'inherited key')),
     justification: nullable(timeoutCertificateCodec(banks)),
     signature: signature64,
   });

@@ -26,15 +26,10 @@ export function openStatement({
   proof,
   saltProof,
   book,
-  inheritedKey,
 }: Omit<OpenMessage, 'justification' | 'signature'>): Statement {
-  const body = concatBytes(seed, proof, saltProof, book, inheritedKey ?? new Uint8Array(0));
+  const body = concatBytes(seed, proof, saltProof, book);
   return { type: 'open', epoch, slot: { view, index: 0 }, body };
 }
-
-/** The inherited key in the body of an {@link openStatement}, after seed, two proofs and book. */
-export const inheritedKeyIn = (body: Uint8Array): Uint8Array | null =>
-  body.length > 224 ? body.slice(224) : null;
 
 /** What a bank signs with each part of its sketch: one for each view and part. */
 export function sketchStatement(part: Omit<SketchPart, 'signature'>): Statement {

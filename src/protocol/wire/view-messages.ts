@@ -23,11 +23,9 @@ export interface OpenMessage {
    * cannot claim keys that it learns of by them.
    */
   readonly book: Uint8Array;
-  /** The view's key, 32 bytes, where it is the one that the epoch before left; null where it follows from the salt proof. */
-  readonly inheritedKey: Uint8Array | null;
   /** A quorum's timeouts of the view before; null in view 0 only. */
   readonly justification: TimeoutCertificate | null;
-  /** The leader's Ed25519 signature over seed, proofs, book and inherited key, 64 bytes. */
+  /** The leader's Ed25519 signature over seed, proofs and book, 64 bytes. */
   readonly signature: Uint8Array;
 }
 
@@ -39,8 +37,6 @@ export interface SketchPart {
   readonly view: number;
   /** 0 for the symbols sent with the commitment, above it the part that was asked for. */
   readonly part: number;
-  /** Whether that key is the one that the epoch before left: then part 0 may be sent before the Open has come. */
-  readonly inherited: boolean;
   /** The symbols' bytes, one after the other; or all its items, where further symbols would be more than its records. */
   readonly symbols: Uint8Array;
   /**

@@ -11,7 +11,6 @@ import { falseMask, forgeStats } from './data/statistics.js';
 import { falseAbridgement } from './leaders/false-abridgement.js';
 import { forkSchedule } from './leaders/fork-schedule.js';
 import { greedyLeader } from './leaders/greedy-leader.js';
-import { rushingLeader } from './leaders/rushing-leader.js';
 import { grindSchedule } from './leaders/schedule.js';
 import { slowLeader } from './leaders/slow-leader.js';
 import { staleCertificate } from './leaders/stale-certificate.js';
@@ -93,7 +92,6 @@ export const adversaries: Readonly<Record<string, Adversary>> = Object.freeze(
       longSketch,
       straggler,
       swapJustification,
-      rushingLeader,
       splitVote,
       privateVote,
       certificateEcho,

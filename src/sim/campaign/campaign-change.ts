@@ -46,7 +46,6 @@ export const parametersOf = (scenario: Scenario): Pick<Parameters, 'statistics'>
   ...(scenario.totals && { totals: scenario.totals }),
   ...(scenario.openings && { openings: scenario.openings }),
   ...(scenario.votes && { votes: scenario.votes }),
-  ...(scenario.headStart !== undefined && { headStart: scenario.headStart }),
   ...(scenario.quota === null ? {} : { disclosureQuota: scenario.quota }),
   ...(scenario.sketchSymbols === undefined ? {} : { sketchSymbols: scenario.sketchSymbols }),
   ...(scenario.room === undefined ? {} : { maxDifferences: boundOf(scenario, scenario.room) }),

@@ -6,7 +6,7 @@ import type { Seal } from '../../protocol/seal/seal.js';
 import type { Output } from '../../protocol/wire/effects.js';
 import { type EpochMessage, epochOf, type Message } from '../../protocol/wire/messages.js';
 import { nameKey, type OracleFacts } from './facts/oracle-facts.js';
-import { type EpochFacts, Keys, spokeLate } from './facts/oracle-keys.js';
+import { type EpochFacts, Keys } from './facts/oracle-keys.js';
 import { DistinctRows } from './facts/oracle-rows.js';
 import { AccountabilityWatch } from './oracle-accountability.js';
 import { faultsOfBreaks } from './oracle-breaks.js';
@@ -211,7 +211,7 @@ export class Oracle {
       datasets: this.#datasets,
       inputs: this.#inputs,
       requests: this.#requests,
-      amended: seal ? spokeLate(seal.header, this.facts.faults) : [],
+      amended: seal?.header.amended ?? [],
       owed: owedIn(this.facts, this.#seals, this.#epoch),
     };
     if (seal) {

@@ -49,7 +49,7 @@ describe('what a proposal lays down', () => {
 
   it('is every parameter that an option sets', async () => {
     const options =
-      '--delta 250 --statistics open --sketch-symbols 64 --max-differences 1000 --quota 0 --votes leader --totals shared --openings lean --no-head-start';
+      '--delta 250 --statistics open --sketch-symbols 64 --max-differences 1000 --quota 0 --votes leader --totals shared --openings lean';
     const { parameters, stdout } = await parametersWith(...options.split(' '));
     expect(parameters).toEqual({
       delta: 250,
@@ -60,7 +60,6 @@ describe('what a proposal lays down', () => {
       votes: 'leader',
       totals: 'shared',
       openings: 'lean',
-      headStart: false,
     });
     expect(stdout).toContain('disclosureQuota 0');
   });

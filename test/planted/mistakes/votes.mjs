@@ -62,37 +62,4 @@ export const votes = [
     ],
     rings: /^integrity:/,
   }),
-  epochs({
-    name: 'rushing-leader-heard',
-    does: 'counts the claims of a leader that was sent sketches unasked as a reason to open a row',
-    breaks:
-      'confidentiality: it opens the view with the ids that it has seen, and has the records under them opened',
-    settings: {
-      banks: 4,
-      epochs: 5,
-      headStart: true,
-      liars: ['rushing-leader'],
-      divergence: 0.3,
-      disputed: 0,
-      absence: 'abstain',
-    },
-    edits: [
-      {
-        file: 'protocol/drafts/draft.ts',
-        find: 'inherited && manifest.faults > 0',
-        replace: 'inherited && manifest.faults < 0',
-      },
-    ],
-    rings: /^confidentiality:/,
-  }),
-  epochs({
-    name: 'early-sketches-dropped',
-    does: 'drops a Commitment that comes before the leader has begun its epoch',
-    breaks: 'termination: nobody sends it again, and an honest leader has too few to draft',
-    settings: { banks: 4, epochs: 3, headStart: true, liars: [], farLinks: true },
-    edits: [
-      { file: 'protocol/context/early-messages.ts', find: 'return view === 0;', replace: 'return false;' },
-    ],
-    rings: /^(termination|inclusion):/,
-  }),
 ];

@@ -23,7 +23,6 @@ import {
   symbolsDigest,
   tableDigest,
 } from '../../../src/protocol/drafts/draft.js';
-import { keysInHeader, openedBy } from '../../../src/protocol/drafts/opening.js';
 import { agreedAlike, agreedValue } from '../../../src/protocol/drafts/value.js';
 import { recordsIn } from '../../../src/protocol/inclusion/amendment.js';
 import { symbolsAllowed } from '../../../src/protocol/inclusion/amendment-size.js';
@@ -77,7 +76,7 @@ function scripted(twoOpens = false, late = false) {
     suite.vrf.verify(manifest.banks[leader]!.vrf, saltInput(manifest, chain, 0), saltProof)!,
   );
   const book = bookDigest(salt, own.keyed(key).ids);
-  const unsigned = { epoch: 0, view: 0, seed: chain.seed, proof, saltProof, book, inheritedKey: null };
+  const unsigned = { epoch: 0, view: 0, seed: chain.seed, proof, saltProof, book };
   const open: MessageOf<'open'> = {
     type: 'open',
     ...unsigned,
@@ -109,7 +108,6 @@ function scripted(twoOpens = false, late = false) {
       seed: chain.seed,
       proof: otherProof(secrets[leader]!.vrf, openInput(manifest, chain, 0)),
       saltProof,
-      inheritedKey: null,
       book,
     };
     const signature = fixture.sign(leader, openStatement(second));
@@ -151,7 +149,6 @@ function scripted(twoOpens = false, late = false) {
         parent: chain.parent,
         schedule: chain.schedule,
         opening: proof,
-        ...keysInHeader(openedBy({ manifest, suite, chain }, 0, proof, saltProof)!),
         inputs: sorted,
         amended: [],
         commonRoot: saltedRoot(salt, common.root),
@@ -162,7 +159,6 @@ function scripted(twoOpens = false, late = false) {
         summing: 'dealt',
       },
       saltProof,
-      inheritedKey: null,
       commitments: signed,
       table,
       symbols,

@@ -14,7 +14,6 @@ import {
   symbolsDigest,
   tableDigest,
 } from '../../../src/protocol/drafts/draft.js';
-import { keysInHeader, openedBy } from '../../../src/protocol/drafts/opening.js';
 import { OwnData } from '../../../src/protocol/slices/own-data.js';
 import type { MessageOf } from '../../../src/protocol/wire/messages.js';
 import { consortium, ledger, Net, others } from '../fixtures/network.js';
@@ -71,7 +70,6 @@ it('what a bank dealt to others before they had the Open is not lost, whatever e
         parent: chain.parent,
         schedule: chain.schedule,
         opening: proof,
-        ...keysInHeader(openedBy({ manifest, suite, chain }, 1, proof, saltProof)!),
         inputs,
         amended: [],
         commonRoot: saltedRoot(salt, common.root),
@@ -82,7 +80,6 @@ it('what a bank dealt to others before they had the Open is not lost, whatever e
         summing: 'dealt',
       },
       saltProof,
-      inheritedKey: null,
       commitments: signed,
       table,
       symbols,

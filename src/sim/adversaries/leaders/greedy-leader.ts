@@ -32,13 +32,7 @@ function pretended(view: number, context: AttackContext): Sketch | null {
   const open = memory.get(`${name}/open`) as MessageOf<'open'> | undefined;
   if (made || !open) return made ?? null;
   const pretence = random.pick(PRETENCES);
-  const opened = openedBy(
-    { manifest, suite, chain: bank.chain },
-    view,
-    open.proof,
-    open.saltProof,
-    open.inheritedKey,
-  );
+  const opened = openedBy({ manifest, suite, chain: bank.chain }, view, open.proof, open.saltProof);
   if (!opened) return null;
   const count = { own: 0, none: 0, foreign: dataset.size, inflated: 4 * dataset.size + INVENTED }[pretence];
   const items = Array.from({ length: count }, () => random.bytes(24));

@@ -105,7 +105,7 @@ export const longSketch = defineAdversary({
     const { heard, manifest, suite, bank } = context;
     if (heard?.type !== 'open') return outgoing;
     const place = { manifest, suite, chain: bank.chain };
-    const opened = openedBy(place, heard.view, heard.proof, heard.saltProof, heard.inheritedKey);
+    const opened = openedBy(place, heard.view, heard.proof, heard.saltProof);
     return outgoing.map((send) => {
       const message = context.decode(send.bytes);
       if (message.type !== 'commitment' || !opened) return send;

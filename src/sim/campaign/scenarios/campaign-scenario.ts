@@ -78,12 +78,6 @@ export function drawAmong(sizes: readonly number[], seed: number): Scenario {
     healsAtMs,
     absence: random.fork('absence').pick(['vote', 'vote', 'abstain'] as const),
     ...(random.fork('votes').chance(0.3) && { votes: 'leader' as const }),
-    ...(random.fork('head start').chance(0.5) && { headStart: true }),
-    // No first epoch inherits a key.
-    ...(byzantine.some(({ strategies }) => strategies.includes('rushing-leader')) && {
-      epochs: 4,
-      headStart: true,
-    }),
     ...(random.fork('links').chance(0.6) && { farLinks: true }),
     ...(timely && byzantine.length > 0 && random.fork('compared').chance(0.5) && { compared: true }),
   };

@@ -66,8 +66,6 @@ export interface Scenario {
   readonly guessing?: Omit<SimulatedGuessing, 'group' | 'onSend'>;
   /** Who gets a bank's votes; the default of a manifest when left out. */
   readonly votes?: VoteRoute;
-  /** Whether sketches leave before the Open; as the schema suggests when left out. */
-  readonly headStart?: boolean;
   /** What it means that a bank lacks a record; a vote when left out. */
   readonly absence?: Schema['absence'];
   /** Honest banks that are down through epochs. */

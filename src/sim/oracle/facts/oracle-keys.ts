@@ -2,7 +2,6 @@ import { toHex } from '../../../crypto/encoding/bytes.js';
 import type { ConflictRow, ConflictTable } from '../../../data/conflict/conflict.js';
 import type { ReconcileRequest } from '../../../data/conflict/reconcile-request.js';
 import type { Dataset, Entry } from '../../../data/records/dataset.js';
-import type { DraftHeader } from '../../../protocol/drafts/draft.js';
 import { nameKey, type OracleFacts } from './oracle-facts.js';
 
 /** What the inputs make of a key: the same classes as the protocol's, worked out anew. */
@@ -273,9 +272,3 @@ function claimOf(
   const honest = row.column.findIndex((other, i) => isTrusted[i] && other === version);
   return honest < 0 ? `liars/${version}` : held[honest]!;
 }
-
-/** Who could have seen the ids of others before it said what it holds: those taken in, and a leader that was sent sketches unasked. */
-export const spokeLate = (
-  { amended, inherited, schedule }: DraftHeader,
-  faults: number,
-): readonly number[] => (inherited && faults > 0 ? [...amended, schedule[0]!] : amended);

@@ -54,12 +54,7 @@ export function saidIn(message: Message): Said[] {
       const { sketch, commitment } = message;
       return [
         said(commitment.epoch, 'commitment', '', commitment.signature),
-        said(
-          sketch.epoch,
-          'sketch',
-          sketch.inherited ? 'inherited' : `${sketch.view}.${sketch.part}`,
-          sketch.signature,
-        ),
+        said(sketch.epoch, 'sketch', `${sketch.view}.${sketch.part}`, sketch.signature),
       ];
     }
     case 'sketch':

@@ -21,8 +21,6 @@ interface Passed {
   counts: number[];
   /** Of these, the ones that travelled with its Commitment. */
   first: number;
-  /** Whether they are under the key that the epoch before left: the leader may take another, and they begin again. */
-  inherited?: boolean;
   /** Counts that the leader may have shown, for each part that it asked for: more than one way, if it sent two of a part. */
   readings: { readonly parts: number; readonly counts: readonly number[] }[];
 }
@@ -46,8 +44,7 @@ export class SymbolWatch {
     if (!this.facts.honest.includes(from)) return;
     if (message.type === 'commitment') {
       const passed = this.#between(to, from, message.sketch.view);
-      if (passed.inherited === message.sketch.inherited) return; // said again after a restart
-      passed.inherited = message.sketch.inherited;
+      if (passed.first > 0) return; // said again after a restart
       passed.counts = [...(symbolCounts(message.sketch.symbols, true) ?? [])];
       passed.first = passed.counts.length;
     }
