@@ -15,6 +15,7 @@ import { World } from './engine/world.js';
 import { PairWorld } from './inclusion/pair.js';
 import { CHANGES, RULES } from './inclusion/rules.js';
 import { search } from './inclusion/search.js';
+import { checkClaims } from './slices/claims.js';
 import { checkFinal, checkLists } from './slices/lists.js';
 import { searchShares, WEAKENINGS } from './tag-key/shares.js';
 import { withChange, withoutRule } from './traces.js';
@@ -127,6 +128,14 @@ const parts: Record<string, () => void> = {
           counts: [...run, found ?? 'nothing found'].join('; '),
           wrong: found === expected ? null : 'not as expected',
         };
+      });
+  },
+
+  claims() {
+    for (const faults of [1, 2, 3, 4])
+      report(`the holder threshold: n = ${3 * faults + 1}`, () => {
+        const { cases, found } = checkClaims(3 * faults + 1, faults, 'private');
+        return { counts: `${cases} cases`, wrong: found };
       });
   },
 

@@ -67,7 +67,7 @@ async function flights(
     dataset: data.Dataset.fromObjects(schema, rows.values()),
   }));
   const cost = meter();
-  const { report } = await sim.reconcile({ schema, datasets, seed: 1, quota: 1 << 14, ...more });
+  const { report } = await sim.reconcile({ schema, datasets, seed: 1, ...more });
   return figuresOf(report, cost());
 }
 

@@ -109,7 +109,7 @@ const disputedRow = (more: Openings): Row => ({
   goal: atMost(8e3),
   measure: async (run) => {
     const calm = (await twoEpochs(run, [10, 1000])).epochs;
-    const { epochs } = await twoEpochs(run, [10, 1000], { disputed: 0.05, quota: 1000, ...more });
+    const { epochs } = await twoEpochs(run, [10, 1000], { disputed: 0.05, ...more });
     const [first, second] = epochs.map(
       ({ bytes, disputed }, i) => (bytes - calm[i]!.bytes) / (disputed - calm[i]!.disputed),
     );
@@ -138,7 +138,7 @@ const bytes: Section = {
   title: 'Epochs: bytes',
   about: `Banks × records: bytes on the wire in the second epoch of two, with the first beside it. Seed 1, divergence 1%, statistics in
 aggregate and no liar, unless said. Between the epochs 1% of the records change; a build without \`--change\` draws all anew.
-A disputed key costs what the run takes beyond the one without disputes, over their number, with quota for all. The flights
+A disputed key costs what the run takes beyond the one without disputes, over their number. The flights
 (Li, Dong, Lyons, Meng and Srivastava, PVLDB 2013) are one epoch among their sources, every claim as the text that was given.`,
   rows: [
     {

@@ -22,7 +22,7 @@ const calm = ({ seed, rows, divergence = 0.01 }, records) => ({
   divergence,
   disputed: 0,
   noise: 0,
-  quota: null,
+  rateLimit: null,
   statistics: 'aggregate',
   byzantine: [],
 });

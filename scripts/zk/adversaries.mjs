@@ -75,7 +75,7 @@ if (values.drawn) {
     divergence: 0.2,
     disputed: 0.3,
     noise: 0,
-    quota: null,
+    rateLimit: null,
     statistics: 'aggregate',
   };
   for (const name of values.only?.split(',') ?? Object.keys(adversaries))

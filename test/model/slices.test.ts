@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { checkClaims } from '../../model/slices/claims.js';
 import { checkFinal, checkLists } from '../../model/slices/lists.js';
 import { quorum } from '../../src/protocol/consortium/quorum.js';
 
@@ -16,4 +17,11 @@ describe('whatever lists a liar shows', () => {
     const fewer = (banks: number, faults: number): number => quorum(banks, faults) - 1;
     expect(checkLists(4, 1, 3, true, fewer).found).toMatch(/^dealer \d is in W/);
   });
+});
+
+it('no claims disclose a key of f honest banks under the private profile, and some do under the shared one', () => {
+  expect([1, 2, 3].map((faults) => checkClaims(3 * faults + 1, faults, 'private'))).toEqual(
+    [48, 864, 13_824].map((cases) => ({ cases, found: null })),
+  );
+  expect(checkClaims(4, 1, 'shared').found).toBe('abstain: disclosed for 1 1 0');
 });

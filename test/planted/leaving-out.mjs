@@ -25,7 +25,7 @@ export async function leavingOutAttacks(load, voting) {
 
       const { datasets, requests } = short();
       const inputs = [0, 1, 2, 3];
-      const facts = { schema: manifest.schema, faults: 1, ids: [...'abcd'], honest: inputs, quota: 16 };
+      const facts = { schema: manifest.schema, faults: 1, ids: [...'abcd'], honest: inputs, rateLimit: 16 };
       const { keys } = new c.Keys(facts, { datasets, inputs, requests: new Map(requests.entries()) });
       const alarms = (request) => c.faultsOfRows(facts, keys, inputs, c.reconcileOutcome(request).rows, true);
       assert.deepEqual(alarms(requests[2]), []);

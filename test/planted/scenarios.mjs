@@ -7,7 +7,7 @@ const CALM = {
   divergence: 0.1,
   disputed: 0.2,
   noise: 0,
-  quota: null,
+  rateLimit: null,
   statistics: 'none',
   // Most attacks need a leader that alone has the certificates.
   votes: 'leader',

@@ -50,6 +50,7 @@ import { usageError } from '../terminal/cli-error.js';
 import {
   openingsOption,
   proofsOption,
+  rateLimitOption,
   statisticsOption,
   totalsOption,
   votesOption,
@@ -73,7 +74,7 @@ interface ManifestFlags extends GuessingTermsFlags {
   readonly votes?: VoteRoute;
   readonly sketchSymbols?: number;
   readonly maxDifferences?: number;
-  readonly quota?: number;
+  readonly disclosureRateLimit?: number;
   readonly roles?: string;
   readonly out: string;
   readonly json?: boolean;
@@ -130,11 +131,7 @@ export function addManifest(program: Command): void {
       'keys on which a bank may differ from the leader and still be an input',
       wholeNumber(8, 2 ** 18),
     )
-    .option(
-      '--quota <n>',
-      'disputed records that one bank can be made to open (default: a hundredth of its own, 16 at least)',
-      wholeNumber(0, 2 ** 32 - 1),
-    )
+    .addOption(rateLimitOption())
     .option('--roles <roles.json>', 'who may submit which replicated operations (default: all may, all)')
     .option('--out <manifest.json>', 'where the manifest is written', 'manifest.json')
     .option('--json', 'print what was made as JSON')
@@ -181,7 +178,7 @@ const FIXED = [
   ['votes', 'votes'],
   ['sketchSymbols', 'sketch-symbols'],
   ['maxDifferences', 'max-differences'],
-  ['quota', 'quota'],
+  ['disclosureRateLimit', 'disclosure-rate-limit'],
   ['roles', 'roles'],
   ['proofs', 'proofs'],
   ['ceremony', 'ceremony'],
@@ -203,7 +200,7 @@ function chosen({
   votes,
   sketchSymbols,
   maxDifferences,
-  quota,
+  disclosureRateLimit,
 }: ManifestFlags): Partial<Parameters> {
   return {
     ...(delta === undefined ? {} : { delta }),
@@ -213,7 +210,7 @@ function chosen({
     ...(votes === undefined ? {} : { votes }),
     ...(sketchSymbols === undefined ? {} : { sketchSymbols }),
     ...(maxDifferences === undefined ? {} : { maxDifferences }),
-    ...(quota === undefined ? {} : { disclosureQuota: quota }),
+    ...(disclosureRateLimit === undefined ? {} : { disclosureRateLimit }),
   };
 }
 

@@ -6,7 +6,6 @@ import { type ReconcileOutcome, reconcile } from '../../index.js';
 import type { OpeningsMode, StatisticsMode } from '../../protocol/consortium/parameters.js';
 import type { ProofsMode } from '../../protocol/consortium/proof-terms.js';
 import type { ProfileOptions } from '../../sim/run/guessing-options.js';
-import { MAX_QUOTA } from '../../sim/run/run.js';
 import { explainJsonl, jsonText, reconciledCsv, rejectsCsv } from '../files/artifacts.js';
 import { breaksCsv } from '../files/breaks-csv.js';
 import { expectNoFounding } from '../files/founding.js';
@@ -49,6 +48,7 @@ import {
   openingsOption,
   profileOption,
   proofsOption,
+  rateLimitOption,
   type ShareLimit,
   shareLimit,
   someOf,
@@ -68,7 +68,7 @@ interface ReconcileFlags extends Selection, ProfileOptions {
   readonly state?: string;
   readonly faults?: number;
   readonly statistics?: StatisticsMode;
-  readonly quota?: number;
+  readonly disclosureRateLimit?: number;
   readonly openings?: OpeningsMode;
   readonly proofs?: ProofsMode;
   readonly compress?: boolean;
@@ -115,11 +115,7 @@ export function addReconcile(program: Command): void {
     .addOption(profileOption())
     .addOption(tagBudgetOption())
     .addOption(tagAllowanceOption())
-    .option(
-      '--quota <n>',
-      'disputed records that one bank can be made to open (default: 16384)',
-      wholeNumber(0, MAX_QUOTA),
-    )
+    .addOption(rateLimitOption())
     .addOption(compressOption())
     .option('--adversary <bank=name>', 'make a bank lie; may be repeated', assignments)
     .option(
@@ -189,7 +185,7 @@ async function run(bankFiles: readonly string[], flags: ReconcileFlags): Promise
       onProgress: progress.show,
       ...(flags.faults === undefined ? {} : { faults: flags.faults }),
       ...(flags.statistics === undefined ? {} : { statistics: flags.statistics }),
-      ...(flags.quota === undefined ? {} : { quota: flags.quota }),
+      ...(flags.disclosureRateLimit === undefined ? {} : { disclosureRateLimit: flags.disclosureRateLimit }),
       ...(await rehearsedProofs(flags.proofs, progress.show)),
       ...(flags.openings && { openings: flags.openings }),
       ...(flags.profile && { profile: flags.profile }),

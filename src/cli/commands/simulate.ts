@@ -11,7 +11,6 @@ import type {
 import type { ProofsMode } from '../../protocol/consortium/proof-terms.js';
 import { MAX_LATENCY_MS, NETWORK_PRESETS, type NetworkPreset } from '../../sim/network/presets.js';
 import type { ProfileOptions } from '../../sim/run/guessing-options.js';
-import { MAX_QUOTA } from '../../sim/run/run.js';
 import { jsonText } from '../files/artifacts.js';
 import { breaksCsv } from '../files/breaks-csv.js';
 import { expectFile, writeFile } from '../files/output.js';
@@ -33,6 +32,7 @@ import {
   PROTOCOLS,
   profileOption,
   proofsOption,
+  rateLimitOption,
   statisticsOption,
   tagAllowanceOption,
   tagBudgetOption,
@@ -62,7 +62,7 @@ interface SimulateFlags extends ProfileOptions {
   readonly openings?: OpeningsMode;
   readonly proofs?: ProofsMode;
   readonly votes?: VoteRoute;
-  readonly quota?: number;
+  readonly disclosureRateLimit?: number;
   readonly protocol: (typeof PROTOCOLS)[number];
   readonly compress?: boolean;
   readonly report?: string;
@@ -116,11 +116,7 @@ export function addSimulate(program: Command): void {
     .addOption(tagBudgetOption())
     .addOption(tagAllowanceOption())
     .addOption(votesOption())
-    .option(
-      '--quota <n>',
-      'disputed records that one bank can be made to open (default: a hundredth of its own, 16 at least)',
-      wholeNumber(0, MAX_QUOTA),
-    )
+    .addOption(rateLimitOption())
     .addOption(choice('--protocol <name>', 'protocol to run', PROTOCOLS).default('concordat'))
     .addOption(compressOption())
     .option('--report <file.html>', 'write a page with plots')

@@ -20,7 +20,7 @@ export interface FiledEpoch {
   readonly folder: string;
   readonly manifest: Manifest;
   readonly seal: Seal;
-  /** Debts of quota as it began, by the seals before: the form of its table depends on them. */
+  /** Each bank's debt against its disclosure rate limit as the epoch began, by the seals before: the form of its table depends on them. */
   readonly owed: readonly number[];
 }
 

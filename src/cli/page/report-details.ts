@@ -1,5 +1,6 @@
 import { toHex } from '../../crypto/encoding/bytes.js';
 import { MOST_VOTING_TO_ALL } from '../../protocol/consortium/parameters.js';
+import { defaultDisclosureRateLimit } from '../../protocol/consortium/payload-size.js';
 import type { OutcomeDetails } from '../../sim/run/outcome-details.js';
 import { contested } from '../files/artifacts.js';
 import { shownKey, sortedBreaks } from '../files/breaks-csv.js';
@@ -32,7 +33,7 @@ export function pageDetails(
       ...chosen,
       ...parameters,
       votes: parameters.votes ?? `to all up to ${MOST_VOTING_TO_ALL} banks`,
-      disclosureQuota: parameters.disclosureQuota ?? 'a hundredth of each book, 16 at least',
+      disclosureRateLimit: parameters.disclosureRateLimit ?? defaultDisclosureRateLimit(schema),
       schema: `${schema.name} ${schema.version}`,
       schemaDigest: toHex(schema.digest),
       absence: schema.absence,

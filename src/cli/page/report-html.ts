@@ -201,7 +201,7 @@ function ownParameters(report: Report): Record<string, string | number> {
     banks,
     faults,
     quorum,
-    quota: quota ?? 'none',
+    disclosureRateLimit: quota ?? 'none',
     epochs,
     seed: seed ?? 'random',
     bls: cryptography.bls,

@@ -2,6 +2,7 @@ import { toHex } from '../../crypto/encoding/bytes.js';
 import { statisticsFields } from '../../data/records/statistics.js';
 import { listedNames } from '../../data/resolve/names.js';
 import { voteRoute } from '../../protocol/consortium/parameters.js';
+import { defaultDisclosureRateLimit } from '../../protocol/consortium/payload-size.js';
 import { schemeOf } from '../../protocol/consortium/post-quantum-keys.js';
 import type { Proposal } from '../../protocol/consortium/proposal.js';
 import { type KeyHolders, newKeyReason } from '../../protocol/tag-key/rules.js';
@@ -12,9 +13,6 @@ import { proofKeyFacts } from './proof-words.js';
 import { label } from './summary.js';
 import { STATISTICS_LEAK } from './tag-words.js';
 import { toleranceInWords } from './verdict.js';
-
-/** What a quota comes to that no number fixes. */
-const BOOK_QUOTA = 'of a hundredth of each book, 16 at least';
 
 /** What a person has to know of a consortium before the bank joins it. */
 export function consortiumLines(
@@ -38,9 +36,10 @@ export function consortiumLines(
       'Parameters',
       Object.entries({
         ...parameters,
+        disclosureRateLimit: parameters.disclosureRateLimit ?? defaultDisclosureRateLimit(schema),
         votes: voteRoute(parameters, banks.length),
       })
-        .map(([key, value]) => `${key} ${value ?? BOOK_QUOTA}`)
+        .map(([key, value]) => `${key} ${value}`)
         .join(', '),
       paint,
     ),

@@ -205,3 +205,10 @@ export const tagAllowanceOption = (): Option =>
   new Option('--tag-allowance <n>', 'more of them, once (default: what the largest book takes)').argParser(
     wholeNumber(0, 2 ** 32 - 1),
   );
+
+/** The option for the manifest parameter `disclosureRateLimit`. */
+export const rateLimitOption = (): Option =>
+  new Option(
+    '--quota, --disclosure-rate-limit <n>',
+    'disputed records that one bank can be made to open in each epoch; it limits work and is no privacy bound (default: as many as always fit into 16 MiB)',
+  ).argParser(wholeNumber(0, 2 ** 32 - 1));

@@ -14,7 +14,7 @@ export interface ConflictRow {
   /**
    * The keyed digest (16 bytes) of version v at `v − 1`, or null where the table withholds it, so that nobody can test a
    * guess against it: of keys that are unvouched or not agreed to exist, of the minority versions of settled keys, and of
-   * versions that stay closed for the quota.
+   * versions that stay closed.
    */
   readonly digests: readonly (Uint8Array | null)[];
   /** What is shown of withheld digests all the same; null where that is nothing. */

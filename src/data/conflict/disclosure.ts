@@ -1,12 +1,19 @@
 import type { ConflictRow, ConflictTable } from './conflict-row.js';
-import { isOpened } from './key-class.js';
+import { isOpened, type Standing } from './key-class.js';
 
-/** Which raw records leave their banks, as the conflict table alone decides: every bank computes the same. */
+/**
+ * The reason why a row that would otherwise be disclosed stays closed.
+ * - `too-few-holders`: fewer inputs hold its key than {@link DisclosureTerms.minHolders} demands.
+ * - `rate-limit`: too many of its holders have reached their {@link DisclosureTerms.rateLimit} in this epoch.
+ */
+export type ClosedReason = 'too-few-holders' | 'rate-limit';
+
+/** The raw records that leave their banks. The plan follows from the conflict table alone, so every bank computes the same. */
 export interface DisclosurePlan {
   /**
    * For each disputed row that is opened, the dealers of each version (at `version − 1`), as places among the inputs,
-   * ascending: its supporters that have quota left, of which no more than the first f + 1 are needed for one of them to be
-   * honest. None of a version whose supporters have none left: it stays closed, and counts as withheld.
+   * ascending: its supporters that are below their rate limit, of which no more than the first f + 1 are needed for one of them to be
+   * honest. None of a version whose supporters have all reached it: it stays closed, and counts as withheld.
    */
   readonly dealers: ReadonlyMap<ConflictRow, readonly (readonly number[])[]>;
   /**
@@ -19,42 +26,31 @@ export interface DisclosurePlan {
    * `version − 1`): f + 1, and then it has no dealers, or none.
    */
   readonly handed?: ReadonlyMap<ConflictRow, readonly (readonly number[])[]>;
-  /** Rows for which too few have quota left: they stay closed, and unresolved, for everyone. */
-  readonly beyondQuota: ReadonlySet<ConflictRow>;
+  /** The rows that stay closed, and so unresolved for every bank, each with the reason. */
+  readonly closed: ReadonlyMap<ConflictRow, ClosedReason>;
 }
 
-/** What bounds the records that a table may force banks to disclose, beside f. */
+/** The limits on the records that a conflict table can make banks disclose. */
 export interface DisclosureTerms {
-  /** Records that one bank may be made to disclose in an epoch, at most; null for {@link quotaOfBook}. */
-  readonly quota: number | null;
-  /** Records that all inputs hold alike, and that are in no row; 0 when left out. Only the quota of a book needs it. */
-  readonly common?: number;
   /**
-   * For each input, by how much its quota is lowered: it claimed versions in earlier epochs that never opened. Nothing when
-   * left out.
+   * The holder threshold: the number of inputs that must hold a key, in any version, before a record under it leaves a bank.
+   * It is 2f + 1 under the `private` profile. When it is left out, the classes of keys alone decide, which takes f + 1 holders.
+   */
+  readonly minHolders?: number;
+  /** The most records that one bank is charged for in an epoch. It bounds work, not what others learn over time. */
+  readonly rateLimit: number;
+  /**
+   * For each input, the number of records by which its rate limit is lowered because it claimed versions in earlier epochs
+   * that never opened. All are zero when it is left out.
    */
   readonly owed?: readonly number[];
-  /**
-   * Places of inputs that said what they hold when they could have seen a table of this view already. What they claim is
-   * heard, but is no reason to open a row. None when left out.
-   */
-  readonly late?: readonly number[];
 }
 
-/** Bounds of what a table may force banks to disclose. */
+/** The limits on disclosure, together with the fault tolerance. */
 export interface DisclosureRule extends DisclosureTerms {
   /** f. */
   readonly faults: number;
 }
-
-/** Records that any bank may be made to disclose where the quota follows the book: this many, however small it is. */
-const LEAST_QUOTA = 16;
-
-/**
- * The quota of a bank whose book has this many records, where none is fixed: a hundredth of them, rounded up, and 16 at
- * least. A fixed number exceeds most books: liars who learn a bank's ids could then have all of it opened.
- */
-export const quotaOfBook = (records: number): number => Math.max(LEAST_QUOTA, Math.ceil(records / 100));
 
 /** What one input has to deal of one row. */
 export interface DealtVersion {
@@ -65,67 +61,61 @@ export interface DealtVersion {
 }
 
 /**
- * Decides what is disclosed, in order of key id.
+ * Decides which records are disclosed. The candidates are the versions of disputed keys that are agreed to exist, and the
+ * winners of settled keys. Two rules can close such a row.
  *
- * A disputed row charges the dealers of its versions, one record each. A settled row whose winner has fewer than 2f + 1
- * supporters charges those who hand it out: with f liars among so few supporters, lies may have settled the key, while
- * 2f + 1 include f + 1 honest banks and nobody was tricked. Nothing else is charged: an unvouched record never leaves its
- * bank, nor does one whose key is not agreed to exist, and absence discloses nothing.
+ * **The holder threshold** is the privacy rule. Among 2f + 1 holders at least f + 1 are honest, whatever Byzantine banks claim
+ * and whenever they claim it.
  *
- * Who has used up its quota is left out. A row is opened, or handed out, only if more than f of those who vouch for it are
- * left, an honest bank among them: so liars who have none left open nothing by their claims, nor close what others dispute.
- * Of a disputed row those whose versions stay closed are f at most, as many as may withhold theirs anyway.
+ * **The rate limit** bounds the work that Byzantine banks can cause. Rows are charged in order of key id. A disputed row charges
+ * the dealers of its versions, one record each. A settled row charges the holders of its winner only if they are fewer than
+ * 2f + 1, because false claims may then have settled it. A bank that has reached its limit is passed over. The row is disclosed
+ * only if more than f holders remain, so that one is honest, and the versions that nobody remains to open have at most f holders.
  *
- * The quota is what stops liars who can name keys of a bank, or a leader who copies its ids into their columns, from
- * making it open its book. Not guaranteed: that honest disputes are served first. Liars can use a quota up with disputes
- * of their own making, and key ids, hence the order, change with every view. What a bank's book has is reckoned from the
- * table, which the bank itself has checked: nobody else can raise its quota.
+ * Not guaranteed: the rate limit is renewed in every epoch, so it keeps no record secret. Honest disputes are not served first.
  */
 export function planDisclosures(table: ConflictTable, rule: DisclosureRule): DisclosurePlan {
-  const { faults, quota, common = 0, owed = [], late = [] } = rule;
+  const { faults, minHolders = 0, rateLimit, owed = [] } = rule;
   const dealers = new Map<ConflictRow, readonly (readonly number[])[]>();
   const servers = new Map<ConflictRow, readonly number[]>();
-  const beyondQuota = new Set<ConflictRow>();
-  const left = Array.from({ length: table.inputs }, (_, input) => {
-    const allowed = quota ?? quotaOfBook(recordsOf(table, input) + common);
-    return Math.max(0, allowed - (owed[input] ?? 0));
-  });
-  const isLate = left.map((_, input) => late.includes(input));
-  /** Holders of each version that have quota left, by version − 1. */
+  const closed = new Map<ConflictRow, ClosedReason>();
+  const left = Array.from({ length: table.inputs }, (_, input) => rateLimit - (owed[input] ?? 0));
+  /** The holders of each version that are below their rate limit, by version − 1. */
   const ableOf = ({ column, digests }: ConflictRow): number[][] => {
     const able: number[][] = digests.map(() => []);
     for (const [input, version] of column.entries())
       if (version > 0 && left[input]! > 0) able[version - 1]!.push(input);
     return able;
   };
-  const isVouched = (able: readonly number[]): boolean =>
-    able.filter((input) => !isLate[input]).length > faults;
   const charge = (inputs: readonly number[]): void => {
     for (const input of inputs) left[input]!--;
   };
   for (const row of table.rows) {
     const { standing, column } = row;
-    if (isOpened(standing)) {
+    if (!isOpened(standing) && !hasWinner(standing)) continue;
+    if (standing.held < minHolders) {
+      closed.set(row, 'too-few-holders');
+    } else if (isOpened(standing)) {
       const able = ableOf(row);
-      const closed = column.filter((version) => version > 0 && able[version - 1]!.length === 0).length;
-      if (closed > faults || !isVouched(able.flat())) {
-        beyondQuota.add(row);
+      const withheld = column.filter((version) => version > 0 && able[version - 1]!.length === 0).length;
+      if (withheld > faults || able.flat().length <= faults) {
+        closed.set(row, 'rate-limit');
         continue;
       }
       const dealing = able.map((supporters) => supporters.slice(0, faults + 1));
       dealers.set(row, dealing);
       charge(dealing.flat());
-    } else if (isCharged(row, faults)) {
+    } else if (standing.support < 2 * faults + 1) {
       const serving = ableOf(row)[standing.winner! - 1]!;
-      if (!isVouched(serving)) {
-        beyondQuota.add(row);
+      if (serving.length <= faults) {
+        closed.set(row, 'rate-limit');
         continue;
       }
       servers.set(row, serving);
       charge(serving);
     }
   }
-  return { dealers, servers, beyondQuota };
+  return { dealers, servers, closed };
 }
 
 /**
@@ -145,13 +135,8 @@ export function leanPlan(plan: DisclosurePlan, faults: number): DisclosurePlan {
   return { ...plan, dealers: those(false), handed: those(true) };
 }
 
-/** Whether a row is settled by a version that so few hold that lies may have settled it. */
-const isCharged = ({ standing }: ConflictRow, faults: number): boolean =>
-  standing.class === 'settled' && standing.winner! > 0 && standing.support < 2 * faults + 1;
-
-/** How many rows of a table an input holds a record under. */
-const recordsOf = ({ rows }: ConflictTable, input: number): number =>
-  rows.reduce((count, { column }) => count + (column[input] === 0 ? 0 : 1), 0);
+/** Whether a key is settled by a record, not by absence. */
+const hasWinner = (standing: Standing): boolean => standing.class === 'settled' && standing.winner! > 0;
 
 /** What input `input` deals under a plan of this table, in the order of the rows. */
 export function dealtBy(table: ConflictTable, plan: DisclosurePlan, input: number): DealtVersion[] {

@@ -2,6 +2,7 @@ import type { Entry } from '../records/dataset.js';
 import type { OpenedStatistics } from '../records/statistics.js';
 import type { Schema } from '../schema/schema.js';
 import type { ConflictRow, ConflictTable } from './conflict.js';
+import type { ClosedReason } from './disclosure.js';
 import type { Override } from './override.js';
 
 /** Everything an executor computes the result from. All of it hangs under the agreed value. */
@@ -16,8 +17,8 @@ export interface ReconcileRequest {
   readonly common: readonly Entry[];
   /** The agreed conflict table. */
   readonly table: ConflictTable;
-  /** Rows of the table beyond the quota of forced disclosures: undecided for everybody, even those that are settled. */
-  readonly closed: ReadonlySet<ConflictRow>;
+  /** The rows that stay closed, each with the reason. They are undecided for every bank, even if they are settled. */
+  readonly closed: ReadonlyMap<ConflictRow, ClosedReason>;
   /**
    * The agreed versions of each row, in the order of the row's versions; null for one that was not opened to all. The
    * winner of every settled row that is not closed is there. The same for every executor.

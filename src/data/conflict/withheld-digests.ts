@@ -8,7 +8,7 @@ const DIGEST_BITS = 8 * VERSION_DIGEST_LENGTH;
 
 /**
  * Which versions of a row the table shows a digest of: those that are opened of a disputed key, the winner of a settled one
- * that is handed out. Of a row that the quota closed, none.
+ * that is handed out. A closed row shows none.
  *
  * @param plan null where nothing is closed
  */
@@ -17,7 +17,7 @@ export function shownVersions(
   plan: DisclosurePlan | null,
 ): boolean[] {
   const { class: keyClass, winner }: Standing = row.standing;
-  if (plan?.beyondQuota.has(row as ConflictRow)) return row.digests.map(() => false);
+  if (plan?.closed.has(row as ConflictRow)) return row.digests.map(() => false);
   if (isOpened(row.standing)) {
     const dealers = plan?.dealers.get(row as ConflictRow);
     return row.digests.map((_, v) => !dealers || dealers[v]!.length > 0);
@@ -34,8 +34,8 @@ export function firstBits(digest: Uint8Array, bits: number): Uint8Array {
 }
 
 /**
- * Whether versions that show no digest, and of which those with equal names may be one, could be a settled key that charges
- * no quota. Who holds the same record as another bank and is listed in another version cannot tell, where neither shows a
+ * Whether versions that show no digest, and of which those with equal names may be one, could be a settled key that is not
+ * charged to the rate limit. Who holds the same record as another bank and is listed in another version cannot tell, where neither shows a
  * digest: so a leader could take any settled key apart, and have it closed as one in dispute.
  */
 function mayHideSettled(

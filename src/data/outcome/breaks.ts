@@ -135,8 +135,17 @@ function openBreak(request: ReconcileRequest, row: ConflictRow): Break {
   };
   const whole = { ...common, about: 'record' as const, state: 'unresolved' as const };
   const voices = `best version has ${standing.support} of ${standing.holders} voices`;
-  if (request.closed.has(row))
-    return { ...whole, reason: `${voices}; it stays closed: the quota of forced disclosures is used up` };
+  const closed = request.closed.get(row);
+  if (closed === 'too-few-holders')
+    return {
+      ...whole,
+      reason: `held by too few: ${standing.held} of ${banks.length} hold it, and the private profile discloses a key only if ${2 * faults + 1} do`,
+    };
+  if (closed === 'rate-limit')
+    return {
+      ...whole,
+      reason: `${voices}; it stays closed in this epoch: its holders reached the disclosure rate limit`,
+    };
   if (isValueInDoubt(row, request)) return { ...whole, reason: `${voices}${perhapsLeftOut(request, row)}` };
   if (isAbsenceInDoubt(row, request))
     return {

@@ -29,7 +29,7 @@ export interface Totals {
   readonly unanimous: number;
   /** One version, or absence, has the support that settles a key. */
   readonly settled: number;
-  /** Held by more than f banks and not settled, closed for the quota of forced disclosures, or perhaps only left out. */
+  /** Held by more than f banks and not settled, closed by the holder threshold or the rate limit, or perhaps only left out. */
   readonly disputed: number;
   /** Held by f banks or fewer. */
   readonly unvouched: number;
@@ -99,7 +99,7 @@ export interface Outcome {
   /** Numbers that are not the agreed ones and within their field's tolerance of them: no breaks, and counted apart. */
   readonly tolerated?: readonly Tolerated[];
   /**
-   * Whose versions of disputed keys, which were to be opened, no bank could open, in the order of the inputs. Their quota of
+   * Whose versions of disputed keys, which were to be opened, no bank could open, in the order of the inputs. Their rate limit in
    * the next epochs is lowered by them. No proof of a fault: slices of an honest bank stay out of W too where the network is
    * late.
    */

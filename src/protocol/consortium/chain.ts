@@ -20,7 +20,7 @@ export interface ChainState {
   /** Bank indices, first leader first. */
   readonly schedule: readonly number[];
   /**
-   * For each bank, by how many records its quota of forced disclosures is lowered in this epoch: it claimed versions in earlier
+   * For each bank, by how many records its disclosure rate limit is lowered in this epoch: it claimed versions in earlier
    * ones that never opened.
    */
   readonly owed: readonly number[];
@@ -93,7 +93,7 @@ const left = (owed: number): number => owed - Math.ceil(owed / 8);
  * The state of the epoch after a sealed one. Its leaders come in an order drawn from its seed; who led a view below the
  * agreed draft's comes after all others, as its view came to nothing.
  *
- * Who claimed versions that never opened owes as many records of its quota, and an eighth less with each epoch: a liar that
+ * Who claimed versions that never opened owes as many records of its rate limit, and an eighth less with each epoch: a liar that
  * makes others open theirs by such claims can do so once, and then as seldom as it pays. An honest bank owes where the network
  * was too late for its slices.
  */

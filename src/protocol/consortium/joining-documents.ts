@@ -86,7 +86,10 @@ const shapes = {
       sketchSymbols: whole(8, 2 ** 32 - 1),
       maxDifferences: whole(8, 2 ** 32 - 1),
       // Proposals are older than these parameters.
-      disclosureQuota: v.optional(v.nullable(whole(0, 2 ** 32 - 1)), DEFAULT_PARAMETERS.disclosureQuota),
+      disclosureRateLimit: v.optional(
+        v.nullable(whole(0, 2 ** 32 - 1)),
+        DEFAULT_PARAMETERS.disclosureRateLimit,
+      ),
       votes: v.optional(v.nullable(v.picklist(VOTE_ROUTES)), DEFAULT_PARAMETERS.votes),
       totals: v.optional(v.picklist(TOTALS_MODES), DEFAULT_PARAMETERS.totals),
       openings: v.optional(v.picklist(OPENINGS_MODES), DEFAULT_PARAMETERS.openings),

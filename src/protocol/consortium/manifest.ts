@@ -30,6 +30,7 @@ import {
   type VoteRoute,
   voteRoute,
 } from './parameters.js';
+import { defaultDisclosureRateLimit } from './payload-size.js';
 import { type PostQuantumKey, postQuantumFault, postQuantumKeyCodec } from './post-quantum-keys.js';
 import { type ProofTerms, proofTermsCodec, proofTermsFault } from './proof-terms.js';
 import { executorCount, expectTolerance, quorum, sealQuorum } from './quorum.js';
@@ -310,6 +311,11 @@ export class Manifest {
   /** The key of tags and their budgets; null for `guessing: open`. */
   get guessing(): GuessingTerms | null {
     return this.body.guessing ?? null;
+  }
+
+  /** The disclosure rate limit in effect, in records for each bank and epoch: see {@link Parameters.disclosureRateLimit}. */
+  get disclosureRateLimit(): number {
+    return this.parameters.disclosureRateLimit ?? defaultDisclosureRateLimit(this.schema);
   }
 
   /** The privacy profile: `private` if the manifest has an OPRF key, otherwise `shared`. */

@@ -49,10 +49,12 @@ export interface Parameters {
    */
   readonly maxDifferences: number;
   /**
-   * Raw records that one bank can be made to disclose in an epoch, at most: see `planDisclosures`. Null, the default, for a
-   * hundredth of the bank's records in that epoch, and 16 at least.
+   * The most records of disputed or narrowly settled keys that one bank can be made to disclose in an epoch. It bounds the work
+   * that Byzantine banks can cause. It is renewed in every epoch, so it is not a privacy bound. Null, the default, stands for as
+   * many records of the schema as always fit into one payload of 16 MiB. With a higher limit, a bank whose records do not fit
+   * opens none of them.
    */
-  readonly disclosureQuota: number | null;
+  readonly disclosureRateLimit: number | null;
   /**
    * Who gets a bank's votes: `all`, which saves two message delays for 270 bytes from every bank to every other; or the `leader`
    * alone, so that agreement takes messages linear in n. Null, the default, for `all` up to 32 banks.
@@ -86,7 +88,7 @@ export const DEFAULT_PARAMETERS: Parameters = {
   statistics: 'aggregate',
   sketchSymbols: FIRST_SYMBOLS,
   maxDifferences: 1 << 16,
-  disclosureQuota: null,
+  disclosureRateLimit: null,
   votes: null,
   totals: 'masked',
   openings: 'proven',
@@ -99,12 +101,12 @@ export const defaultStatistics = (has: {
 }): StatisticsMode => (has.tags && !has.proofs ? 'none' : DEFAULT_PARAMETERS.statistics);
 
 const signedParameters = struct<
-  Pick<Parameters, 'delta' | 'statistics' | 'maxDifferences' | 'disclosureQuota'>
+  Pick<Parameters, 'delta' | 'statistics' | 'maxDifferences' | 'disclosureRateLimit'>
 >({
   delta: u32,
   statistics: oneOf(STATISTICS_MODES),
   maxDifferences: u32,
-  disclosureQuota: nullable(u32),
+  disclosureRateLimit: nullable(u32),
 });
 
 /** Encoding of {@link Parameters}. Protocol version 4 has no bytes for the other members. */

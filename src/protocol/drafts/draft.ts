@@ -273,20 +273,17 @@ export function proposalStatement(epoch: number, slot: Slot, subject: Uint8Array
   return { type: 'proposal', epoch, slot, body: subject };
 }
 
-/**
- * The rule by which a draft's table shows what it shows: who has which quota left follows from the epochs before, who spoke
- * late from the draft.
- */
+/** The rule that decides which rows of a draft's conflict table are closed, and so which digests the table shows. */
 export function tableRule(
   manifest: Manifest,
   { owed }: Pick<ChainState, 'owed'>,
-  { inputs, amended, commonRecords }: Pick<DraftHeader, 'inputs' | 'amended' | 'commonRecords'>,
+  { inputs }: Pick<DraftHeader, 'inputs'>,
 ): TableRule & Required<Pick<TableRule, 'disclosure'>> {
+  const { faults, profile } = manifest;
   const disclosure = {
-    quota: manifest.parameters.disclosureQuota,
-    common: commonRecords,
+    minHolders: profile === 'private' ? 2 * faults + 1 : faults + 1,
+    rateLimit: manifest.disclosureRateLimit,
     owed: inputs.map((bank) => owed[bank]!),
-    late: inputs.flatMap((bank, place) => (amended.includes(bank) ? [place] : [])),
   };
   return { ...classRule(manifest), disclosure };
 }

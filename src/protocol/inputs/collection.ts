@@ -5,7 +5,6 @@ import {
   type ConflictRow,
   type ConflictTable,
   type Holdings,
-  isUnanimous,
   type TableRule,
 } from '../../data/conflict/conflict.js';
 import { SketchDecoder } from '../../data/sketch/sketch-decoder.js';
@@ -232,24 +231,20 @@ export class Collection {
   /**
    * The conflict table of these inputs, each of which must be decoded. Any bank's version under a key is the leader's
    * own unless its differences say otherwise.
-   * @param ruleOf by the number of records that all of them hold alike
    */
-  table(inputs: readonly number[], ruleOf: (commonRecords: number) => TableRule): ConflictTable {
+  table(inputs: readonly number[], rule: TableRule): ConflictTable {
     const ids = new Set<string>();
     for (const bank of inputs) for (const id of this.#answers.get(bank)!.differences!.keys()) ids.add(id);
     const holdings: [Uint8Array, Holdings][] = [];
-    let common = this.options.own.size;
     for (const id of ids) {
       const own = this.options.own.find(id)?.version ?? null;
       const held = inputs.map((bank) => {
         const difference = this.#answers.get(bank)!.differences!.get(id);
         return difference === undefined ? own : difference;
       });
-      if (isUnanimous(held)) continue;
       holdings.push([fromHex(id), held]);
-      if (own) common--;
     }
-    return buildConflictTable(inputs.length, holdings, ruleOf(common));
+    return buildConflictTable(inputs.length, holdings, rule);
   }
 }
 

@@ -108,10 +108,7 @@ export class Drafting {
   #tableOf(candidates: readonly number[]) {
     const { manifest, chain } = this.context;
     for (let inputs = candidates; ; ) {
-      const amended = inputs.filter((bank) => this.#amended.has(bank));
-      const table = this.collection.table(inputs, (commonRecords) =>
-        tableRule(manifest, chain, { inputs, amended, commonRecords }),
-      );
+      const table = this.collection.table(inputs, tableRule(manifest, chain, { inputs }));
       const encodedTable = encodeConflictTable(table, classRule(manifest));
       const fits = table.rows.length <= maxTableRows(manifest) && encodedTable.length <= MAX_TABLE_BYTES;
       if (fits || inputs.length <= manifest.quorum) return { inputs, table, encodedTable };

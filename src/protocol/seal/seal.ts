@@ -65,7 +65,7 @@ export interface Seal {
   readonly totals: Totals;
   /**
    * For each input, in the order of the header, how many versions it claimed that were to be opened and never were; under
-   * the executors' signature. Its quota of the next epochs is lowered by them.
+   * the executors' signature. Its disclosure rate limit in the next epochs is lowered by them.
    */
   readonly unopened: readonly number[];
   /** The 2f + 1 or more executors whose votes are in `signature`, ascending bank indices. */

@@ -318,7 +318,7 @@ export class Closing {
       banks: read.draft.header.inputs.map((bank) => manifest.banks[bank]!.id),
       common,
       table: read.table,
-      closed: read.plan.beyondQuota,
+      closed: read.plan.closed,
       versions,
       unopened: unopenedBy(read, versions),
       statistics: isSpoilt ? null : releasing.statistics(),

@@ -214,7 +214,7 @@ const nextAfter = (bank: number, holders: readonly number[]): number | undefined
   holders.find((holder) => holder > bank) ?? holders[0];
 
 /**
- * The winners of settled rows, handed out by all that hold them, or of few by those that have quota left; and disputed versions
+ * The winners of settled rows, handed out by all that hold them, or of few by those below their rate limit; and disputed versions
  * that are not dealt.
  */
 function handedUnder({ table, plan, draft }: ReadDraft): Handed[] {
@@ -227,7 +227,7 @@ function handedUnder({ table, plan, draft }: ReadDraft): Handed[] {
         places.length > 0 ? [{ row, version: v + 1, servers: banksAt(places) }] : [],
       );
     const version = row.standing.winner;
-    // A row that the quota closed has no digest: nobody asks for it, and nobody hands it out.
+    // A closed row has no digest: nobody asks for it, and nobody hands it out.
     if (!version || !row.digests[version - 1]) return [];
     const serving = plan.servers.get(row);
     const servers = serving ? banksAt(serving) : inputs.filter((_, i) => row.column[i] === version);

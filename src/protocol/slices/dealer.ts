@@ -11,9 +11,9 @@ import {
 import { deal } from '../../crypto/slices/slices.js';
 import type { Manifest } from '../consortium/manifest.js';
 import { statisticsTag } from '../consortium/masking.js';
+import { MAX_PAYLOAD } from '../consortium/payload-size.js';
 import type { Commitment } from '../drafts/commitment.js';
 import type { Slot } from '../statements/slot.js';
-import { MAX_PAYLOAD } from './fragment-limit.js';
 import type { Openings, OwnData } from './own-data.js';
 import { dealingShape } from './slice-check.js';
 import {

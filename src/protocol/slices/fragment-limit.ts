@@ -1,12 +1,7 @@
 import { TAG_LENGTH } from '../../crypto/slices/dealing.js';
 import { fragmentLength } from '../../crypto/slices/erasure.js';
+import { MAX_PAYLOAD } from '../consortium/payload-size.js';
 import { maxFaults, quorum } from '../consortium/quorum.js';
-
-/**
- * Most bytes of a payload: what a dealer can make every receiver allocate, three times over in coded form, and what a
- * proof against it can weigh. A dealer whose records would take more cannot deal.
- */
-export const MAX_PAYLOAD = 1 << 24;
 
 /** Most bytes of a fragment anywhere: of a payload that is not divided. */
 export const MAX_FRAGMENT: number = fragmentLength(MAX_PAYLOAD + TAG_LENGTH, 1, 1);

@@ -5,6 +5,7 @@ import type { Dealing, DealingShape, Slice } from '../../crypto/slices/dealing.j
 import { checkSliceDigest, open } from '../../crypto/slices/slices.js';
 import type { Manifest } from '../consortium/manifest.js';
 import { mayMask } from '../consortium/masking.js';
+import { statisticsWidth } from '../consortium/payload-size.js';
 import type { SignedCommitment } from '../drafts/commitment.js';
 import type { Suite } from '../statements/suite.js';
 import {
@@ -17,13 +18,7 @@ import {
   type SlicesName,
   slicesRoot,
 } from './slice-header.js';
-import {
-  checkPayload,
-  type OpenedPayload,
-  type PayloadFault,
-  payloadLimit,
-  statisticsWidth,
-} from './slice-payload.js';
+import { checkPayload, type OpenedPayload, type PayloadFault, payloadLimit } from './slice-payload.js';
 
 /** A header whose shape and points were checked: envelopes are checked and slices opened with it. */
 export interface AcceptedSlices extends SlicesName {

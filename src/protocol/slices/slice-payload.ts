@@ -14,14 +14,19 @@ import { scalar } from '../../crypto/groups/group-codec.js';
 import { HASH_LENGTH, leafHash, verifyMultiproof } from '../../crypto/merkle/merkle.js';
 import * as pedersen from '../../crypto/sharing/pedersen.js';
 import type { Entry } from '../../data/records/dataset.js';
-import { longestRecord } from '../../data/records/record.js';
-import { scalarsToStatistics, statisticsFields } from '../../data/records/statistics.js';
-import type { Schema } from '../../data/schema/schema.js';
+import { scalarsToStatistics } from '../../data/records/statistics.js';
 import { SketchKey } from '../../data/sketch/sketch-item.js';
 import { bareRecord, MAX_CARRIED_BYTES, readCarried, witnessBytes } from '../../data/tags/witnessed.js';
 import type { Manifest } from '../consortium/manifest.js';
+import {
+  longestOpening,
+  MAX_DEPTH,
+  MAX_PAYLOAD,
+  openedStatisticsLength,
+  PAYLOAD_OVERHEAD,
+  statisticsWidth,
+} from '../consortium/payload-size.js';
 import type { Commitment } from '../drafts/commitment.js';
-import { MAX_PAYLOAD } from './fragment-limit.js';
 import type { Claims } from './slice-header.js';
 
 /** One record as its bank opens it. */
@@ -50,9 +55,6 @@ export interface Payload {
   /** In mode `open` only. */
   readonly statistics: StatisticsOpening | null;
 }
-
-/** Hashes of a multiproof for each leaf it proves, at most: a path from a leaf is as long in a tree of 2^53. */
-const MAX_DEPTH = 53;
 
 const recordCodec = struct<OpenedRecord>({
   index: varint,
@@ -88,30 +90,18 @@ export function leanPayloadCodec(records: number): Codec<LeanPayload> {
   });
 }
 
-/** Bytes of a record's place and salt, and of the lengths beside it. */
-const RECORD_PARTS = 9 + 32 + 9;
-
 /**
  * Most bytes of a payload with so many records: a longer one has something else in it. What a dealer of one record can make
  * its receivers hold and show one another is so much and no more.
  */
 export function payloadLimit(
-  {
-    schema,
-    statistics,
-    parameters,
-    guessing,
-  }: Pick<Manifest, 'schema' | 'guessing' | 'statistics' | 'parameters'>,
+  { schema, statistics, guessing }: Pick<Manifest, 'schema' | 'guessing' | 'statistics'>,
   records: number,
 ): number {
-  const proof = parameters.openings === 'lean' ? 0 : HASH_LENGTH * MAX_DEPTH;
-  const each = RECORD_PARTS + longestRecord(schema) + witnessBytes({ guessing }) + proof;
-  const opened = statistics === 'open' ? 32 * (statisticsWidth(schema) + 1) : 0;
-  return Math.min(MAX_PAYLOAD, 32 + records * each + opened);
+  const each = longestOpening(schema) + witnessBytes({ guessing });
+  const opened = statistics === 'open' ? openedStatisticsLength(schema) : 0;
+  return Math.min(MAX_PAYLOAD, PAYLOAD_OVERHEAD + records * each + opened);
 }
-
-/** How many numbers the statistics of a schema's columns are: count, sum and sum of squares of each. */
-export const statisticsWidth = (schema: Schema): number => 3 * statisticsFields(schema).length;
 
 /** The leaf of a record in its bank's data tree: salted, since records are guessable and a proof shows its neighbours. */
 export const recordLeaf = ({ salt, record }: Pick<OpenedRecord, 'salt' | 'record'>): Uint8Array =>

@@ -46,7 +46,7 @@ export const parametersOf = (scenario: Scenario): Pick<Parameters, 'statistics'>
   ...(scenario.totals && { totals: scenario.totals }),
   ...(scenario.openings && { openings: scenario.openings }),
   ...(scenario.votes && { votes: scenario.votes }),
-  ...(scenario.quota === null ? {} : { disclosureQuota: scenario.quota }),
+  ...(scenario.rateLimit === null ? {} : { disclosureRateLimit: scenario.rateLimit }),
   ...(scenario.sketchSymbols === undefined ? {} : { sketchSymbols: scenario.sketchSymbols }),
   ...(scenario.room === undefined ? {} : { maxDifferences: boundOf(scenario, scenario.room) }),
 });

@@ -61,7 +61,7 @@ export function* smallerScenarios(scenario: Scenario): Generator<Scenario> {
     if (scenario[chance] > 0) yield { ...scenario, [chance]: 0 };
   if (scenario.room !== undefined) yield without(scenario, 'room');
   if (scenario.sketchSymbols !== undefined) yield without(scenario, 'sketchSymbols');
-  if (scenario.quota !== null) yield { ...scenario, quota: null };
+  if (scenario.rateLimit !== null) yield { ...scenario, rateLimit: null };
   if (scenario.statistics !== 'none') yield { ...scenario, statistics: 'none' };
   if (!scenario.succession && !scenario.outages && scenario.firstLeader === undefined)
     yield* withFewerBanks(scenario);

@@ -31,7 +31,7 @@ export function checkInputs(
 }
 
 /**
- * What an honest bank is given to reconcile must have every version that an honest input has to open within its quota,
+ * What an honest bank is given to reconcile must have every version that an honest input has to open within its rate limit,
  * as long as Δ holds; and at any time what stands for a version of an honest input must be that version.
  *
  * @returns whether all of them are there
@@ -45,16 +45,16 @@ export function checkVersions(
 ): boolean {
   const name = facts.ids[bank];
   let whole = true;
-  const closed = new Set([...request.closed].map((row) => toHex(row.id)));
+  const closed = new Set([...request.closed.keys()].map((row) => toHex(row.id)));
   if (closed.size !== truth.closed.size || [...closed].some((id) => !truth.closed.has(id)))
-    alarm('result', `${name} shuts other rows than the quota does`);
+    alarm('result', `${name} shuts other rows than the disclosure rules do`);
   const honest = new Set(facts.honest.map((each) => facts.ids[each]));
   const isHonest = (place: number): boolean => honest.has(request.banks[place]);
   const given = new Map([...request.versions].map(([row, entries]) => [toHex(row.id), entries]));
   for (const [key, truthOfKey] of truth.keys) {
     const { row, held, entries, closed: shut } = truthOfKey;
     if (!row || !isOpenable(truthOfKey) || shut) continue;
-    // What only a liar has to open, since the honest holders' quotas are used up, may stay shut.
+    // What only a liar has to open, since the honest holders have reached their rate limit, may stay shut.
     const opening = new Set(
       truth.disclosing.get(toHex(row.id))?.flatMap((place) => (isHonest(place) ? row.column[place]! : [])),
     );

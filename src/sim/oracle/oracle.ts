@@ -211,7 +211,6 @@ export class Oracle {
       datasets: this.#datasets,
       inputs: this.#inputs,
       requests: this.#requests,
-      amended: seal?.header.amended ?? [],
       owed: owedIn(this.facts, this.#seals, this.#epoch),
     };
     if (seal) {

@@ -183,8 +183,7 @@ export interface Report extends Omit<EpochReport, 'epoch'> {
   /** The privacy profile of the run. Naive broadcast counts as `shared`. */
   readonly profile: Profile;
   /**
-   * Raw records of disputed keys, and of settled ones with fewer than 2f + 1 supporters, that one bank can be made to
-   * disclose in an epoch, at most; null where nothing bounds them.
+   * The disclosure rate limit in effect, in records for each bank and epoch; null for a protocol that has none.
    */
   readonly quota: number | null;
   /** What the oracle found broken; empty when all guarantees held. */

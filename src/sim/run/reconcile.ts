@@ -28,10 +28,7 @@ import type { Report } from '../report/report.js';
 import { guessingOf, type ProfileOptions } from './guessing-options.js';
 import { type OutcomeDetails, outcomeDetails } from './outcome-details.js';
 import { type ProofOptions, proverOf } from './proof-options.js';
-import { compressOption, quotaParameter, type RunOptions, runConsortium } from './run.js';
-
-/** Records that one bank can be made to open where all books are in one process, which could read them anyway. */
-const REHEARSED_QUOTA = 1 << 14;
+import { compressOption, type RunOptions, rateLimitParameter, runConsortium } from './run.js';
 
 /** Options of {@link reconcile}. */
 export interface ReconcileOptions extends ResultRules, ProofOptions, ProfileOptions {
@@ -48,10 +45,10 @@ export interface ReconcileOptions extends ResultRules, ProofOptions, ProfileOpti
   /** What becomes of the column statistics; `aggregate` by default, but `none` under the `private` profile unless proofs are required. */
   readonly statistics?: StatisticsMode;
   /**
-   * Raw records of disputed keys, and of settled ones with fewer than 2f + 1 supporters, that one bank can be made to
-   * disclose in an epoch, at most; 16 384 by default. Keys beyond it stay open.
+   * The most records of disputed or narrowly settled keys that one bank can be made to disclose in an epoch. Keys beyond it stay
+   * unresolved. The default is that of a real node: as many records as always fit into one payload.
    */
-  readonly quota?: number;
+  readonly disclosureRateLimit?: number;
   /** How versions of disputed keys are opened; `proven` by default. */
   readonly openings?: OpeningsMode;
   /**
@@ -80,7 +77,7 @@ const OPTIONS: Readonly<Record<keyof ReconcileOptions, true>> = {
   faults: true,
   adversaries: true,
   statistics: true,
-  quota: true,
+  disclosureRateLimit: true,
   openings: true,
   proofs: true,
   prover: true,
@@ -192,7 +189,7 @@ export async function reconcile(options: ReconcileOptions): Promise<ReconcileOut
     manifestParameters: {
       statistics,
       openings,
-      ...quotaParameter(options.quota ?? REHEARSED_QUOTA),
+      ...rateLimitParameter(options.disclosureRateLimit),
     },
     prover: proverOf(options, schema, { statistics, openings }),
     guessing: await guessingOf(options, [banks.map(({ dataset }) => dataset)]),
@@ -207,7 +204,7 @@ export async function reconcile(options: ReconcileOptions): Promise<ReconcileOut
       adversaries:
         [...adversaries].map(([bank, { name }]) => `${banks[bank]!.id}=${name}`).join(',') || 'none',
       statistics,
-      ...(options.quota === undefined ? {} : { quota: options.quota }),
+      ...(options.disclosureRateLimit === undefined ? {} : { quota: options.disclosureRateLimit }),
       ...(options.openings && { openings }),
       ...describeRules(options),
       seed: seed ?? 'random',

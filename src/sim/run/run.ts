@@ -1,4 +1,3 @@
-import { quotaOfBook } from '../../data/conflict/disclosure.js';
 import type { Dataset } from '../../data/records/dataset.js';
 import type { Schema } from '../../data/schema/schema.js';
 import type { Parameters } from '../../protocol/consortium/parameters.js';
@@ -63,18 +62,18 @@ export interface Run {
   readonly timeline: Timeline;
 }
 
-/** The largest quota that a manifest can state. */
-export const MAX_QUOTA = 2 ** 32 - 1;
+/** The largest disclosure rate limit that a manifest can state. */
+const MAX_RATE_LIMIT = 2 ** 32 - 1;
 
 /**
- * The manifest's parameter for an asked quota, none for none.
+ * The manifest's parameter for the option `disclosureRateLimit`; empty if the option is left out.
  * @throws `OPTION_INVALID`
  */
-export function quotaParameter(quota: number | undefined): Partial<Parameters> {
-  if (quota === undefined) return {};
-  if (!Number.isSafeInteger(quota) || quota < 0 || quota > MAX_QUOTA)
-    optionError('quota', `is ${quota}, not a whole number from 0 to ${MAX_QUOTA}`);
-  return { disclosureQuota: quota };
+export function rateLimitParameter(limit: number | undefined): Partial<Parameters> {
+  if (limit === undefined) return {};
+  if (!Number.isSafeInteger(limit) || limit < 0 || limit > MAX_RATE_LIMIT)
+    optionError('disclosureRateLimit', `is ${limit}, not a whole number from 0 to ${MAX_RATE_LIMIT}`);
+  return { disclosureRateLimit: limit };
 }
 
 /**
@@ -86,10 +85,6 @@ export function compressOption(compress: boolean | undefined): boolean | undefin
     optionError('compress', 'is neither true nor false');
   return compress;
 }
-
-/** What any of these books lets be disclosed, at most, where the quota follows the book. */
-const largestQuota = (books: readonly Dataset[]): number =>
-  quotaOfBook(Math.max(...books.map(({ size }) => size)));
 
 /** Deliveries between two reports of progress. */
 const PROGRESS_EVERY = 25;
@@ -172,7 +167,7 @@ export function runConsortium(options: RunOptions): Run {
     faults,
     quorum: quorum(banks.length, faults),
     profile: simulation.consortium.manifest.profile,
-    quota: simulation.consortium.manifest.parameters.disclosureQuota ?? largestQuota(last!.datasets),
+    quota: simulation.consortium.manifest.disclosureRateLimit,
     ...figures,
     violations: [...simulation.oracle.violations],
     naive: { messages: naive.messages, bytes: naive.bytes, compressedBytes },

@@ -25,7 +25,7 @@ import { guessingOf, type ProfileOptions } from './guessing-options.js';
 import { naiveReport } from './naive-report.js';
 import { type OutcomeDetails, outcomeDetails } from './outcome-details.js';
 import { type ProofOptions, proverOf } from './proof-options.js';
-import { compressOption, quotaParameter, type RunOptions, runConsortium } from './run.js';
+import { compressOption, type RunOptions, rateLimitParameter, runConsortium } from './run.js';
 
 /**
  * Options of {@link simulate}; every one has a default. `decide` and `reconcile` are as in {@link ResultRules}; the
@@ -50,10 +50,10 @@ export interface SimulateOptions extends Omit<ResultRules, 'functions'>, ProofOp
   /** Share of the keys on which every honest bank's amount is off by up to five cents; 0 by default. */
   readonly noise?: number;
   /**
-   * Raw records of disputed keys, and of settled ones with fewer than 2f + 1 supporters, that one bank can be made to
-   * disclose in an epoch, at most; by default a hundredth of its records, and 16 at least. Keys beyond it stay open.
+   * The most records of disputed or narrowly settled keys that one bank can be made to disclose in an epoch. Keys beyond it stay
+   * unresolved. The default is that of a real node: as many records as always fit into one payload.
    */
-  readonly quota?: number;
+  readonly disclosureRateLimit?: number;
   /** Strategies of the Byzantine banks, in turn: names of built-in ones, or your own. */
   readonly adversaries?: readonly (string | Adversary)[];
   /** Decides everything; 1 by default. */
@@ -98,7 +98,7 @@ const OPTIONS: Readonly<Record<keyof SimulateOptions, true>> = {
   divergence: true,
   disputed: true,
   noise: true,
-  quota: true,
+  disclosureRateLimit: true,
   adversaries: true,
   seed: true,
   epochs: true,
@@ -177,7 +177,7 @@ export async function simulate(options: SimulateOptions = {}): Promise<Report> {
   const manifestParameters = {
     statistics,
     ...routes,
-    ...quotaParameter(options.quota),
+    ...rateLimitParameter(options.disclosureRateLimit),
   };
   const preset = oneOf('network', options.network ?? 'synchronous', NETWORK_PRESETS);
   const protocol = options.protocol ?? 'concordat';
@@ -233,7 +233,7 @@ export async function simulate(options: SimulateOptions = {}): Promise<Report> {
       adversaries: named.map(({ name }) => name).join(',') || 'none',
       statistics,
       ...routes,
-      ...(options.quota === undefined ? {} : { quota: options.quota }),
+      ...(options.disclosureRateLimit === undefined ? {} : { quota: options.disclosureRateLimit }),
       ...describeRules(options),
       seed,
       epochs,

@@ -41,27 +41,27 @@ describe('what a proposal lays down', () => {
     return { parameters: folder.json('new.proposal.json').parameters, stdout: made.stdout };
   };
 
-  it('are the defaults, the quota that follows the book among them, unless options say otherwise', async () => {
+  it('are the defaults, the rate limit that follows the schema among them, unless options say otherwise', async () => {
     const { parameters, stdout } = await parametersWith();
     expect(parameters).toEqual(DEFAULT_PARAMETERS);
-    expect(stdout.replace(/\s+/g, ' ')).toContain('disclosureQuota of a hundredth of each book, 16 at least');
+    expect(stdout.replace(/\s+/g, ' ')).toMatch(/disclosureRateLimit \d{4}/);
   });
 
   it('is every parameter that an option sets', async () => {
     const options =
-      '--delta 250 --statistics open --sketch-symbols 64 --max-differences 1000 --quota 0 --votes leader --totals shared --openings lean';
+      '--delta 250 --statistics open --sketch-symbols 64 --max-differences 1000 --disclosure-rate-limit 0 --votes leader --totals shared --openings lean';
     const { parameters, stdout } = await parametersWith(...options.split(' '));
     expect(parameters).toEqual({
       delta: 250,
       statistics: 'open',
       sketchSymbols: 64,
       maxDifferences: 1000,
-      disclosureQuota: 0,
+      disclosureRateLimit: 0,
       votes: 'leader',
       totals: 'shared',
       openings: 'lean',
     });
-    expect(stdout).toContain('disclosureQuota 0');
+    expect(stdout).toContain('disclosureRateLimit 0');
   });
 
   it('takes roles by the names of banks, and refuses those of banks that there are not', async () => {
@@ -76,7 +76,7 @@ describe('what a proposal lays down', () => {
     expectRefusal(await wrong('--statistics', 'some'), 2, /--statistics/);
     expectRefusal(await wrong('--sketch-symbols', '7'), 2, /--sketch-symbols.*from 8/);
     expectRefusal(await wrong('--max-differences', '262145'), 2, /--max-differences.*to 262144/);
-    expectRefusal(await wrong('--quota', '-1'), 2, /--quota.*from 0/);
+    expectRefusal(await wrong('--disclosure-rate-limit', '-1'), 2, /--disclosure-rate-limit.*from 0/);
     expectRefusal(
       await wrong('--max-differences', '100'),
       2,
@@ -331,7 +331,7 @@ describe('a manifest is refused', () => {
       ['--statistics', 'open'],
       ['--sketch-symbols', '64'],
       ['--max-differences', '1000'],
-      ['--quota', '3'],
+      ['--disclosure-rate-limit', '3'],
       ['--roles', 'roles.json'],
     ] as const)
       expectRefusal(

@@ -169,7 +169,7 @@ describe('reconcile', () => {
     expect(read('out/reconciled.csv')).toContain('\n3,Owner 3,3.10\n');
     expect(read('out/breaks.csv')).not.toContain('unresolved');
     expect((await run('--quota', '0')).code).toBe(0);
-    expect(read('out/breaks.csv')).toContain('the quota of forced disclosures is used up');
+    expect(read('out/breaks.csv')).toContain('its holders reached the disclosure rate limit');
   });
 
   it('opens statistics as it is told', async () => {

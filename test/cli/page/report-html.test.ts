@@ -88,7 +88,7 @@ describe('the page', () => {
       expect(markup).toContain(text);
   });
 
-  it('shows statistics, outliers, suspicions, the quota and how disputed fields were decided', () => {
+  it('shows statistics, outliers, suspicions, the rate limit and how disputed fields were decided', () => {
     const markup = page(
       sampleReport({ statistics, suspicions: [{ bank: 'c', reason: 'false share', by: ['a'] }] }),
       { decided: [aDecision] },
@@ -99,7 +99,7 @@ describe('the page', () => {
       'opened bank by bank',
       'c: false share, say a; this is no proof',
       'Disputed fields, decided (1)',
-      '<td>quota</td><td><code>16384</code></td>',
+      '<td>disclosureRateLimit</td><td><code>16384</code></td>',
     ])
       expect(markup).toContain(text);
   });

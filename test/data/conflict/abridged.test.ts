@@ -6,9 +6,9 @@ import { abridgeTable, isAbridged, restoreTable } from '../../../src/data/confli
 import { buildConflictTable, encodeConflictTable } from '../../../src/data/conflict/conflict.js';
 import { Random } from '../../../src/sim/index.js';
 
-function tableOf(inputs: number, count: number, versions: number, quota: number, seed = 1) {
+function tableOf(inputs: number, count: number, versions: number, rateLimit: number, seed = 1) {
   const random = new Random(seed);
-  const disclosure = { quota, common: 0, owed: new Array<number>(inputs).fill(0), late: [] };
+  const disclosure = { rateLimit, owed: new Array<number>(inputs).fill(0) };
   const rule = { faults: Math.floor((inputs - 1) / 3), absence: 'vote', disclosure } as const;
   const rows = Array.from({ length: count }, (_, i) => {
     const digests = [null, ...Array.from({ length: versions }, () => random.bytes(16))];

@@ -5,7 +5,7 @@ import {
   type ConflictTable,
   type Holdings,
 } from '../../../src/data/conflict/conflict.js';
-import { dealtBy, planDisclosures, quotaOfBook } from '../../../src/data/conflict/disclosure.js';
+import { dealtBy, planDisclosures } from '../../../src/data/conflict/disclosure.js';
 import type { Absence } from '../../../src/data/schema/schema.js';
 
 /** A table of rows given as columns; row i has the key id i, and equal numbers from 1 are equal versions. */
@@ -24,9 +24,9 @@ function tableOf(
 }
 
 const PLENTY = 1000;
-const dealersOf = (faults: number, column: readonly number[], quota = PLENTY) => {
+const dealersOf = (faults: number, column: readonly number[], rateLimit = PLENTY) => {
   const table = tableOf(faults, [column]);
-  return planDisclosures(table, { faults, quota }).dealers.get(table.rows[0]!);
+  return planDisclosures(table, { faults, rateLimit }).dealers.get(table.rows[0]!);
 };
 
 describe('a disputed row', () => {
@@ -45,7 +45,7 @@ describe('a disputed row', () => {
 
   it('is never dealt by those who lack it', () => {
     const table = tableOf(1, [[1, 0, 2, 0, 1, 2, 0]]);
-    const plan = planDisclosures(table, { faults: 1, quota: PLENTY });
+    const plan = planDisclosures(table, { faults: 1, rateLimit: PLENTY });
     for (const absent of [1, 3, 6]) expect(dealtBy(table, plan, absent)).toEqual([]);
   });
 });
@@ -58,7 +58,7 @@ describe('what is dealt by an input', () => {
       [2, 1, 1, 2],
       [2, 2, 3, 3],
     ]);
-    const plan = planDisclosures(table, { faults: 1, quota: PLENTY });
+    const plan = planDisclosures(table, { faults: 1, rateLimit: PLENTY });
     expect(dealtBy(table, plan, 3)).toEqual([
       { row: table.rows[0], version: 1 },
       { row: table.rows[2], version: 1 },
@@ -68,19 +68,19 @@ describe('what is dealt by an input', () => {
 
   it('is nothing for a bank that is no input', () => {
     const table = tableOf(1, [[1, 2, 3, 1]]);
-    const plan = planDisclosures(table, { faults: 1, quota: PLENTY });
+    const plan = planDisclosures(table, { faults: 1, rateLimit: PLENTY });
     expect(dealtBy(table, plan, 4)).toEqual([]);
     expect(dealtBy(table, plan, -1)).toEqual([]);
   });
 });
 
-describe('the quota', () => {
+describe('the rate limit', () => {
   const disputed = [1, 2, 3, 1];
-  const beyond = (columns: readonly (readonly number[])[], quota: number, absence: Absence = 'vote') => {
+  const beyond = (columns: readonly (readonly number[])[], rateLimit: number, absence: Absence = 'vote') => {
     const table = tableOf(1, columns, absence);
-    const plan = planDisclosures(table, { faults: 1, quota });
-    expect([...plan.dealers.keys()].some((row) => plan.beyondQuota.has(row))).toBe(false);
-    return table.rows.map((row) => plan.beyondQuota.has(row));
+    const plan = planDisclosures(table, { faults: 1, rateLimit });
+    expect([...plan.dealers.keys()].some((row) => plan.closed.has(row))).toBe(false);
+    return table.rows.map((row) => plan.closed.has(row));
   };
 
   it('closes every row that discloses anything when it is zero', () => {
@@ -117,9 +117,9 @@ describe('the quota', () => {
     const settled = [1, 1, 1, 1, 2, 0, 0];
     const others = [0, 0, 0, 0, 1, 2, 2];
     const table = tableOf(2, [settled, others, settled], 'abstain');
-    const { beyondQuota } = planDisclosures(table, { faults: 2, quota: 1 });
+    const { closed } = planDisclosures(table, { faults: 2, rateLimit: 1 });
     expect(table.rows.map(({ standing }) => standing.class)).toEqual(['settled', 'disputed', 'settled']);
-    expect(table.rows.map((row) => beyondQuota.has(row))).toEqual([false, false, true]);
+    expect(table.rows.map((row) => closed.has(row))).toEqual([false, false, true]);
   });
 
   it('is not charged for a winner with 2f + 1 supporters, for absence, nor for an unvouched record', () => {
@@ -132,18 +132,18 @@ describe('the quota', () => {
     const of = (support: number) => Array.from({ length: 9 }, (_, i) => (i < support ? 1 : 0));
     const table = tableOf(2, [of(4), of(5)], 'abstain');
     expect(table.rows.map(({ standing }) => standing.class)).toEqual(['settled', 'settled']);
-    const { beyondQuota } = planDisclosures(table, { faults: 2, quota: 0 });
-    expect(table.rows.map((row) => beyondQuota.has(row))).toEqual([true, false]);
+    const { closed } = planDisclosures(table, { faults: 2, rateLimit: 0 });
+    expect(table.rows.map((row) => closed.has(row))).toEqual([true, false]);
   });
 });
 
-/** Tables of 4 to 13 inputs, with a quota. */
+/** Tables of 4 to 13 inputs, with a rate limit. */
 const anyTable = fc
-  .record({ faults: fc.integer({ min: 1, max: 4 }), extra: fc.nat(2), quota: fc.nat(6) })
-  .chain(({ faults, extra, quota }) =>
+  .record({ faults: fc.integer({ min: 1, max: 4 }), extra: fc.nat(2), rateLimit: fc.nat(6) })
+  .chain(({ faults, extra, rateLimit }) =>
     fc.record({
       faults: fc.constant(faults),
-      quota: fc.constant(quota),
+      rateLimit: fc.constant(rateLimit),
       absence: fc.constantFrom('vote' as const, 'abstain' as const),
       liars: fc.uniqueArray(fc.nat(3 * faults + extra), { minLength: faults, maxLength: faults }),
       columns: fc.array(
@@ -156,22 +156,22 @@ const anyTable = fc
 describe('a plan', () => {
   it('is the same for whoever makes it from the same table', () => {
     fc.assert(
-      fc.property(anyTable, ({ faults, quota, absence, columns }) => {
+      fc.property(anyTable, ({ faults, rateLimit, absence, columns }) => {
         const [one, other] = [1, 2].map(() => {
           const table = tableOf(faults, columns, absence);
-          const { dealers, beyondQuota } = planDisclosures(table, { faults, quota });
-          return table.rows.map((row) => [dealers.get(row), beyondQuota.has(row)]);
+          const { dealers, closed } = planDisclosures(table, { faults, rateLimit });
+          return table.rows.map((row) => [dealers.get(row), closed.has(row)]);
         });
         expect(one).toEqual(other);
       }),
     );
   });
 
-  it('never makes a bank disclose more than its quota, dealt and fetched', () => {
+  it('never makes a bank disclose more than its rate limit, dealt and fetched', () => {
     fc.assert(
-      fc.property(anyTable, ({ faults, quota, absence, columns }) => {
+      fc.property(anyTable, ({ faults, rateLimit, absence, columns }) => {
         const table = tableOf(faults, columns, absence);
-        const plan = planDisclosures(table, { faults, quota });
+        const plan = planDisclosures(table, { faults, rateLimit });
         for (let input = 0; input < table.inputs; input++) {
           const fetched = table.rows.filter(
             (row) =>
@@ -179,10 +179,10 @@ describe('a plan', () => {
               row.standing.winner! > 0 &&
               row.standing.support <= 2 * faults &&
               row.column[input] === row.standing.winner &&
-              !plan.beyondQuota.has(row),
+              !plan.closed.has(row),
           );
           const dealt = dealtBy(table, plan, input);
-          expect(dealt.length + fetched.length).toBeLessThanOrEqual(quota);
+          expect(dealt.length + fetched.length).toBeLessThanOrEqual(rateLimit);
         }
       }),
       { numRuns: 200 },
@@ -191,12 +191,12 @@ describe('a plan', () => {
 
   it('opens disputed rows of keys that exist and no others, each but for the versions of f holders at most', () => {
     fc.assert(
-      fc.property(anyTable, ({ faults, quota, absence, columns }) => {
+      fc.property(anyTable, ({ faults, rateLimit, absence, columns }) => {
         const table = tableOf(faults, columns, absence);
-        const plan = planDisclosures(table, { faults, quota });
+        const plan = planDisclosures(table, { faults, rateLimit });
         for (const row of table.rows) {
           const disputed = row.standing.class === 'disputed' && row.standing.exists === true;
-          expect(plan.dealers.has(row)).toBe(disputed && !plan.beyondQuota.has(row));
+          expect(plan.dealers.has(row)).toBe(disputed && !plan.closed.has(row));
           const dealers = plan.dealers.get(row);
           const left = row.column.filter((version) => version > 0 && dealers?.[version - 1]?.length === 0);
           expect(left.length).toBeLessThanOrEqual(faults);
@@ -210,7 +210,7 @@ describe('a plan', () => {
     fc.assert(
       fc.property(anyTable, ({ faults, absence, columns, liars }) => {
         const table = tableOf(faults, columns, absence);
-        const plan = planDisclosures(table, { faults, quota: PLENTY });
+        const plan = planDisclosures(table, { faults, rateLimit: PLENTY });
         for (const [row, versions] of plan.dealers)
           versions.forEach((dealers, v) => {
             const supporters = row.column.flatMap((version, input) => (version === v + 1 ? [input] : []));
@@ -225,9 +225,9 @@ describe('a plan', () => {
 
   it('agrees with what each input deals', () => {
     fc.assert(
-      fc.property(anyTable, ({ faults, quota, absence, columns }) => {
+      fc.property(anyTable, ({ faults, rateLimit, absence, columns }) => {
         const table = tableOf(faults, columns, absence);
-        const plan = planDisclosures(table, { faults, quota });
+        const plan = planDisclosures(table, { faults, rateLimit });
         const dealt = new Map(table.rows.map((row) => [row, row.digests.map((): number[] => [])]));
         for (let input = 0; input < table.inputs; input++)
           for (const { row, version } of dealtBy(table, plan, input))
@@ -240,55 +240,16 @@ describe('a plan', () => {
   });
 });
 
-describe('the quota of a book, where none is fixed', () => {
-  it('is a hundredth of its records, and never below sixteen', () => {
-    expect([0, 1, 1600, 1601, 1700, 1701, 1_000_000].map(quotaOfBook)).toEqual([
-      16, 16, 16, 17, 17, 18, 10_000,
-    ]);
-  });
-
-  it('is reckoned for each bank from what it holds in the table and beside it, and closes what passes it', () => {
-    // The first bank holds every row, alone against the second; the third and the fourth hold few.
-    const columns = Array.from({ length: 40 }, () => [1, 2, 1, 2]);
-    const table = tableOf(1, columns);
-    const shut = (common: number) =>
-      planDisclosures(table, { faults: 1, quota: null, common }).beyondQuota.size;
-    expect(shut(0)).toBe(24);
-    expect(shut(1560)).toBe(24);
-    expect(shut(1561)).toBe(23);
-    expect(shut(3960)).toBe(0);
-  });
-
-  it('of one bank is not raised by what others claim', () => {
-    const honest = Array.from({ length: 30 }, () => [1, 2, 1, 2]);
-    const claimed = Array.from({ length: 3000 }, () => [0, 0, 0, 1]);
-    const table = tableOf(1, [...honest, ...claimed]);
-    const { beyondQuota } = planDisclosures(table, { faults: 1, quota: null, common: 100 });
-    expect(beyondQuota.size).toBe(14);
-  });
-
-  it('gives way to a number that the manifest fixes, larger or smaller', () => {
-    const table = tableOf(
-      1,
-      Array.from({ length: 40 }, () => [1, 2, 1, 2]),
-    );
-    for (const quota of [0, 5, 40])
-      expect(planDisclosures(table, { faults: 1, quota, common: 1_000 }).dealers.size).toBe(quota);
-  });
-});
-
-describe('a bank that has used up its quota', () => {
-  /** What comes of rows under a quota of one record, of which these inputs owe it. */
+describe('a bank that has used up its rate limit', () => {
+  /** What comes of rows under a rate limit of one record, of which these inputs owe it. */
   const planOf = (
     columns: readonly (readonly number[])[],
     owed: readonly number[],
     absence: Absence = 'vote',
   ) => {
     const table = tableOf(1, columns, absence);
-    const { dealers, servers, beyondQuota } = planDisclosures(table, { faults: 1, quota: 1, owed });
-    return table.rows.map((row) =>
-      beyondQuota.has(row) ? 'closed' : (dealers.get(row) ?? servers.get(row)),
-    );
+    const { dealers, servers, closed } = planDisclosures(table, { faults: 1, rateLimit: 1, owed });
+    return table.rows.map((row) => (closed.has(row) ? 'closed' : (dealers.get(row) ?? servers.get(row))));
   };
 
   it('closes nothing that others dispute, and opens nothing that they do not', () => {
@@ -304,7 +265,7 @@ describe('a bank that has used up its quota', () => {
     expect(planOf(two, [0, 0], 'abstain')).toEqual([[0, 1]]);
     expect(planOf(two, [1, 0], 'abstain')).toEqual(['closed']);
     const table = tableOf(2, [[1, 1, 1, 1, 0, 0, 0]], 'abstain');
-    const plan = planDisclosures(table, { faults: 2, quota: 1, owed: [0, 1] });
+    const plan = planDisclosures(table, { faults: 2, rateLimit: 1, owed: [0, 1] });
     expect([...plan.servers.values()]).toEqual([[0, 2, 3]]);
   });
 
@@ -323,28 +284,42 @@ describe('a bank that has used up its quota', () => {
   });
 });
 
-describe('a record that one honest bank holds, and a key that nobody else can name', () => {
-  // Of f liars one at least had to say what it holds before it could know the id, and the others may have been late.
-  it('is opened whatever liars claim only if all f could name it in time and have quota left', () => {
-    fc.assert(
-      fc.property(
-        fc.integer({ min: 1, max: 4 }),
-        fc.array(fc.constantFrom('in time', 'late', 'spent', 'silent'), { minLength: 4, maxLength: 4 }),
-        fc.array(fc.integer({ min: 1, max: 5 }), { minLength: 4, maxLength: 4 }),
-        (faults, said, versions) => {
-          const liars = said.slice(0, faults);
-          const column = Array.from({ length: 3 * faults + 1 }, (_, input) =>
-            input === 0 ? 1 : (liars[input - 1] ?? 'silent') === 'silent' ? 0 : versions[input - 1]!,
-          );
-          const places = (what: string) => liars.flatMap((each, i) => (each === what ? [i + 1] : []));
-          const owed = column.map((_, input) => (places('spent').includes(input) ? PLENTY : 0));
-          const table = tableOf(faults, [column], 'abstain');
-          const rule = { faults, quota: PLENTY, owed, late: places('late') };
-          const { dealers, servers } = planDisclosures(table, rule);
-          const isOut = dealers.size + servers.size > 0;
-          expect(isOut).toBe(liars.every((each) => each === 'in time'));
-        },
-      ),
+describe('the holder threshold', () => {
+  const closedIn = (column: readonly number[], absence: Absence, rateLimit = PLENTY) => {
+    const table = tableOf(1, [column], absence);
+    const { closed, dealers, servers } = planDisclosures(table, { faults: 1, minHolders: 3, rateLimit });
+    if (closed.size > 0) expect(dealers.size + servers.size).toBe(0);
+    return closed.get(table.rows[0]!);
+  };
+
+  it('closes a settled or disputed key with fewer holders, and gives that as the reason', () => {
+    expect(closedIn([1, 1, 0, 0], 'abstain')).toBe('too-few-holders');
+    expect(closedIn([1, 2, 0, 0], 'abstain')).toBe('too-few-holders');
+    expect(closedIn([1, 2, 0], 'vote')).toBe('too-few-holders');
+    expect(closedIn([1, 1, 0, 0], 'abstain', 0)).toBe('too-few-holders');
+  });
+
+  it('counts the holders of every version', () => {
+    expect(closedIn([1, 2, 3, 0], 'abstain')).toBeUndefined();
+    expect(closedIn([1, 1, 1, 0], 'vote')).toBeUndefined();
+    expect(closedIn([1, 2, 3, 0], 'abstain', 0)).toBe('rate-limit');
+  });
+
+  it('leaves alone the keys of which nothing would be disclosed anyway', () => {
+    expect(closedIn([1, 0, 0, 0], 'vote')).toBeUndefined();
+    expect(closedIn([1, 0, 0, 0], 'abstain')).toBeUndefined();
+  });
+
+  it('charges nobody for the rows that it closes', () => {
+    const table = tableOf(
+      1,
+      [
+        [1, 2, 0, 0],
+        [1, 2, 3, 0],
+      ],
+      'abstain',
     );
+    const plan = planDisclosures(table, { faults: 1, minHolders: 3, rateLimit: 1 });
+    expect([...plan.dealers.keys()]).toEqual([table.rows[1]]);
   });
 });

@@ -137,7 +137,7 @@ describe('where absence is a vote, existence', () => {
     const table = buildConflictTable(7, [[new Uint8Array(8), held]], rule);
     expect(table.rows[0]!.standing).toMatchObject({ class: 'disputed', exists: false });
     expect(table.rows[0]!.digests).toEqual([null]);
-    expect(planDisclosures(table, { faults: 2, quota: 9 }).dealers.size).toBe(0);
+    expect(planDisclosures(table, { faults: 2, rateLimit: 9 }).dealers.size).toBe(0);
   });
 });
 

@@ -16,7 +16,7 @@ import { SketchKey } from '../../../src/data/sketch/sketch-item.js';
 import { digest } from '../sketch/sketch-fixture.js';
 
 /** Nothing may be disclosed, so every row that would disclose anything is closed. */
-const SHUT = { quota: 0 };
+const SHUT = { rateLimit: 0 };
 const ruleOf = (faults: number, absence: Absence = 'vote'): TableRule => ({
   faults,
   absence,
@@ -52,7 +52,7 @@ function isAttested(
   return by.every((input) => checkColumn(table, input, () => own[input]!) === null);
 }
 
-describe('a row that the quota closed', () => {
+describe('a row that the rate limit closed', () => {
   it('shows no digest, of a disputed key or a settled one', () => {
     const rows = [
       [1, 1, 2, 3],
@@ -99,8 +99,8 @@ describe('a row that the quota closed', () => {
         rows,
         fc.constantFrom('vote' as const, 'abstain' as const),
         fc.nat(2),
-        (columns, absence, quota) => {
-          const rule = { faults: 2, absence, disclosure: { quota } };
+        (columns, absence, rateLimit) => {
+          const rule = { faults: 2, absence, disclosure: { rateLimit } };
           const table = tableOf(rule, ...columns);
           const codec = conflictTableCodec(7, rule, 10);
           const bytes = encodeConflictTable(table, rule);

@@ -163,7 +163,7 @@ describe('a function of the host over disputed keys', () => {
     decide(unasked, request);
     decide(unasked, requestFor(split, { opened: () => false }));
     const open = requestFor(split);
-    decide(unasked, { ...open, closed: new Set(open.table.rows) });
+    decide(unasked, { ...open, closed: new Map(open.table.rows.map((row) => [row, 'rate-limit'])) });
     expect(asked).toBe(0);
     decide(unasked, open);
     expect(asked).toBe(1);

@@ -250,7 +250,8 @@ describe('a closed key', () => {
       {
         field: null,
         state: 'unresolved',
-        reason: 'best version has 3 of 4 voices; it stays closed: the quota of forced disclosures is used up',
+        reason:
+          'best version has 3 of 4 voices; it stays closed in this epoch: its holders reached the disclosure rate limit',
         holders: ['bank-0', 'bank-1', 'bank-2', 'bank-3'],
         dissenters: [],
         support: 3,
@@ -274,7 +275,7 @@ describe('a closed key', () => {
     const one = requestOf(VOTE, 1, both);
     const [first, second] = one.table.rows;
     for (const row of [first!, second!]) {
-      const outcome = reconcileOutcome({ ...one, closed: new Set([row]) });
+      const outcome = reconcileOutcome({ ...one, closed: new Map([[row, 'rate-limit']]) });
       expect(outcome.totals).toEqual({ unanimous: 3, settled: 1, disputed: 1, unvouched: 0, unresolved: 1 });
       expect(outcome.rows).toHaveLength(4);
       expect(root(outcome)).not.toBe(root(reconcileOutcome(one)));

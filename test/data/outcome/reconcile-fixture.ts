@@ -66,7 +66,7 @@ export function requestOf(
     banks: tables.map((_, i) => `bank-${i}`),
     common: datasets[self]!.entries.filter(({ keyDigest }) => !conflicts.has(toHex(keyDigest))),
     table,
-    closed: new Set(table.rows.filter(closed)),
+    closed: new Map(table.rows.filter(closed).map((row) => [row, 'rate-limit'])),
     versions,
     statistics,
     local,

@@ -93,7 +93,7 @@ export const certificates = [
     does: 'leaves the consortium out of what is signed',
     breaks: 'agreement: the certificate of a consortium decides in another one of the same banks',
     settings: { liars: ['importing'] },
-    rehearsal: { liars: ['importing'], quota: 5 },
+    rehearsal: { liars: ['importing'], rateLimit: 5 },
     edits: [
       {
         file: 'protocol/statements/statement.ts',

@@ -153,7 +153,7 @@ export const closing = [
     settings: {
       banks: 7,
       records: 200,
-      quota: 200,
+      rateLimit: 200,
       openings: 'lean',
       disputed: 0.9,
       byzantine: [{ bank: 0, strategies: ['false-attestation'], trigger: { kind: 'always' } }],

@@ -58,10 +58,10 @@ export const disclosure = [
     ],
   }),
   epochs({
-    name: 'quota-ignored',
-    does: 'opens rows beyond the quota of forced disclosures',
+    name: 'rate-limit-ignored',
+    does: 'opens rows beyond the rate limit',
     breaks: 'confidentiality: liars have a bank open its book',
-    settings: { disputed: 0.5, quota: 2 },
+    settings: { disputed: 0.5, rateLimit: 2 },
     edits: [
       {
         file: 'data/conflict/disclosure.ts',
@@ -71,41 +71,15 @@ export const disclosure = [
     ],
   }),
   epochs({
-    name: 'quota-one-too-many',
-    does: 'opens one record more than the quota of a bank',
+    name: 'rate-limit-one-too-many',
+    does: 'opens one record more than the rate limit of a bank',
     breaks: 'confidentiality: liars have a bank open more than it allows',
-    settings: { disputed: 0.5, quota: 2 },
+    settings: { disputed: 0.5, rateLimit: 2 },
     edits: [
       {
         file: 'data/conflict/disclosure.ts',
         find: 'if (version > 0 && left[input]! > 0) able[version - 1]!.push(input);',
         replace: 'if (version > 0 && left[input]! >= 0) able[version - 1]!.push(input);',
-      },
-    ],
-  }),
-  epochs({
-    name: 'quota-for-all-books',
-    does: 'allows every bank 2^14 records where the manifest fixes no quota, however small its book is',
-    breaks: 'confidentiality: liars have a small bank open its whole book',
-    settings: { disputed: 0.5, records: 60 },
-    edits: [
-      {
-        file: 'data/conflict/disclosure.ts',
-        find: 'Math.max(LEAST_QUOTA, Math.ceil(records / 100))',
-        replace: 'records * 0 + 16_384',
-      },
-    ],
-  }),
-  epochs({
-    name: 'quota-of-a-tenth',
-    does: 'reckons the quota of a book in tenths',
-    breaks: 'confidentiality: liars have a bank open ten times what it allows',
-    settings: { disputed: 0.5, records: 300 },
-    edits: [
-      {
-        file: 'data/conflict/disclosure.ts',
-        find: 'Math.ceil(records / 100)',
-        replace: 'Math.ceil(records / 10)',
       },
     ],
   }),
@@ -155,23 +129,23 @@ export const disclosure = [
   }),
   epochs({
     name: 'closed-versions-shown',
-    does: 'shows the digests of versions that the quota closed, and so has them asked for and handed out',
+    does: 'shows the digests of versions that the rate limit closed, and so has them asked for and handed out',
     breaks: 'confidentiality: whoever has a list of likely records finds which one it is',
-    settings: { disputed: 0.5, quota: 2 },
+    settings: { disputed: 0.5, rateLimit: 2 },
     rings: /^result: .*shows versions that stay shut/,
     edits: [
       {
         file: 'data/conflict/withheld-digests.ts',
-        find: 'if (plan?.beyondQuota.has(row as ConflictRow)) return row.digests.map(() => false);',
-        replace: 'if (plan?.beyondQuota.has(row as ConflictRow)) return row.digests.map(() => true);',
+        find: 'if (plan?.closed.has(row as ConflictRow)) return row.digests.map(() => false);',
+        replace: 'if (plan?.closed.has(row as ConflictRow)) return row.digests.map(() => true);',
       },
     ],
   }),
   epochs({
     name: 'closed-versions-hidden-whole',
-    does: 'shows nothing at all of versions that the quota closed',
+    does: 'shows nothing at all of versions that the rate limit closed',
     breaks: 'result: a leader lists banks that agree in several versions, and has settled keys closed',
-    settings: { liars: ['falsify', 'key-splitter'], leads: true, disputed: 0, quota: 0 },
+    settings: { liars: ['falsify', 'key-splitter'], leads: true, disputed: 0, rateLimit: 0 },
     rings: /^result: .*which is settled/,
     edits: [
       {
@@ -195,24 +169,10 @@ export const disclosure = [
     ],
   }),
   epochs({
-    name: 'late-claims-heard',
-    does: 'counts the claims of banks that had seen a table as a reason to open a row',
-    breaks:
-      'confidentiality: who is taken in late names the ids that it has seen, and has the records under them opened',
-    settings: { liars: ['late-claimant'], divergence: 0.3, disputed: 0, absence: 'abstain' },
-    edits: [
-      {
-        file: 'data/conflict/disclosure.ts',
-        find: 'const isLate = left.map((_, input) => late.includes(input));',
-        replace: 'const isLate = left.map((_, input) => late.includes(input - table.inputs));',
-      },
-    ],
-  }),
-  epochs({
     name: 'debts-forgotten',
-    does: 'lets every bank begin each epoch with its whole quota, whatever it claimed and did not open',
+    does: 'lets every bank begin each epoch with its whole rate limit, whatever it claimed and did not open',
     breaks: 'confidentiality: a liar has records of others opened in every epoch anew',
-    settings: { liars: ['false-attestation'], epochs: 2, records: 60, disputed: 0.7, quota: 4 },
+    settings: { liars: ['false-attestation'], epochs: 2, records: 60, disputed: 0.7, rateLimit: 4 },
     rings: /^(confidentiality|result):/,
     edits: [
       {

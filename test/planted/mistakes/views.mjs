@@ -77,7 +77,7 @@ export const views = [
     name: 'altered-key-one-item',
     does: 'holds an estimate of items against the limit of keys, though a key in two versions is two items',
     breaks: 'termination: honest banks that differ within the bound never agree',
-    settings: { records: 400, divergence: 0, disputed: 1, quota: 0, room: 0 },
+    settings: { records: 400, divergence: 0, disputed: 1, rateLimit: 0, room: 0 },
     edits: [
       {
         file: 'protocol/inputs/further-symbols.ts',

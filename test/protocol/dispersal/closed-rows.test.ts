@@ -13,9 +13,9 @@ const schema = defineSchema({
   fields: { id: { type: 'integer' }, amount: { type: 'integer' } },
 });
 
-it('the winner of a settled row that the quota closed is neither asked for nor handed out, to whoever asks', async () => {
-  for (const disclosureQuota of [0, 5]) {
-    const parameters = { disclosureQuota, statistics: 'none' } as const;
+it('the winner of a settled row that the rate limit closed is neither asked for nor handed out, to whoever asks', async () => {
+  for (const disclosureRateLimit of [0, 5]) {
+    const parameters = { disclosureRateLimit, statistics: 'none' } as const;
     const fixture = await consortium(4, 1, { parameters, schema });
     const book = (ids: readonly number[]): Dataset =>
       Dataset.fromRecords(
@@ -26,7 +26,7 @@ it('the winner of a settled row that the quota closed is neither asked for nor h
     const net = new Net(fixture, { datasets }).start().run();
     const { rows } = net.output(0, 'sealed')[0]!.table!;
     expect(rows.map(({ standing }) => [standing.class, standing.support])).toEqual([['settled', 2]]);
-    const shut = disclosureQuota === 0;
+    const shut = disclosureRateLimit === 0;
     expect(net.letters('fetch')).toEqual([]);
     expect(net.letters('records').length > 0).toBe(!shut);
     expect(net.sealed(others(fixture))).toBe(true);

@@ -39,7 +39,7 @@ describe('lean openings', () => {
   });
 
   it('hand out nothing beyond the quota', async () => {
-    const net = new Net(await among({ disclosureQuota: 0 }), { datasets }).start().run();
+    const net = new Net(await among({ disclosureRateLimit: 0 }), { datasets }).start().run();
     expect(net.sealed(others(net.fixture))).toBe(true);
     expect([...net.letters('records'), ...net.letters('slices')]).toEqual([]);
   });

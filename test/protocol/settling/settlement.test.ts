@@ -157,31 +157,31 @@ describe('a record that leaves its bank', () => {
   });
 });
 
-describe('the quota of what a bank can be made to disclose', () => {
+describe('the rate limit on what a bank can be made to disclose', () => {
   // Two banks against three: records 20, 21 and 22 are disputed, and a majority decides them.
   const books = (): Dataset[] =>
     [0, 1, 2, 3, 4].map((i) => ledger({ [i]: 7, 20: i < 2 ? 1 : 2, 21: i < 2 ? 1 : 2, 22: i < 2 ? 1 : 2 }));
-  async function epoch(disclosureQuota: number): Promise<Net> {
-    const bounded = await consortium(5, 1, { parameters: { disclosureQuota } });
+  async function epoch(disclosureRateLimit: number): Promise<Net> {
+    const bounded = await consortium(5, 1, { parameters: { disclosureRateLimit } });
     return new Net(bounded, { datasets: books() }).start().run();
   }
 
   it('closes disputed keys beyond it, the same for everybody, and leaves them unresolved', async () => {
-    for (const [quota, open] of [
+    for (const [rateLimit, open] of [
       [0, 0],
       [1, 1],
       [2, 2],
       [3, 3],
     ] as const) {
-      const net = await epoch(quota);
+      const net = await epoch(rateLimit);
       const roots = new Set<string>();
       for (const bank of others(net.fixture)) {
         const { request } = net.output(bank, 'reconcile')[0]!;
         expect(request.closed.size).toBe(3 - open);
-        for (const row of request.closed)
+        for (const row of request.closed.keys())
           expect(request.versions.get(row)!.every((version) => version === null)).toBe(true);
         expect(net.output(bank, 'disclosed').filter(({ to }) => to === null).length).toBeLessThanOrEqual(
-          quota,
+          rateLimit,
         );
         const { outcome } = net.output(bank, 'sealed')[0]!;
         expect(outcome!.totals.unresolved).toBe(3 - open);

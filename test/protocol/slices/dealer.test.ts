@@ -5,8 +5,8 @@ import { SharingCommitments } from '../../../src/crypto/sharing/verifiable-shari
 import { MAX_RECORD_BYTES } from '../../../src/data/records/record.js';
 import { columnStatistics, scalarsToStatistics } from '../../../src/data/records/statistics.js';
 import { STATISTICS_MODES } from '../../../src/protocol/consortium/parameters.js';
+import { MAX_PAYLOAD } from '../../../src/protocol/consortium/payload-size.js';
 import { dealSlices } from '../../../src/protocol/slices/dealer.js';
-import { MAX_PAYLOAD } from '../../../src/protocol/slices/fragment-limit.js';
 import { type Openings, OwnData } from '../../../src/protocol/slices/own-data.js';
 import { acceptSlices, dealingShape, openSlices } from '../../../src/protocol/slices/slice-check.js';
 import {

@@ -1,9 +1,10 @@
 import { expect, it } from 'vitest';
 import { fragmentLength } from '../../../src/crypto/slices/erasure.js';
 import { leaderOf } from '../../../src/protocol/consortium/chain.js';
+import { MAX_PAYLOAD } from '../../../src/protocol/consortium/payload-size.js';
 import { quorum } from '../../../src/protocol/consortium/quorum.js';
 import { MAX_EARLY_BYTES } from '../../../src/protocol/context/early-messages.js';
-import { MAX_FRAGMENT, MAX_PAYLOAD, maxFragment } from '../../../src/protocol/slices/fragment-limit.js';
+import { MAX_FRAGMENT, maxFragment } from '../../../src/protocol/slices/fragment-limit.js';
 import type { MessageOf } from '../../../src/protocol/wire/messages.js';
 import { codeOf } from '../../code-of.js';
 import { consortium, Net, others } from '../fixtures/network.js';

@@ -7,7 +7,7 @@ import type { Slice } from '../../../src/crypto/slices/slices.js';
 import { type Entry, entryOf } from '../../../src/data/records/dataset.js';
 import { encodeRecord } from '../../../src/data/records/record.js';
 import { SketchKey } from '../../../src/data/sketch/sketch-item.js';
-import { MAX_PAYLOAD } from '../../../src/protocol/slices/fragment-limit.js';
+import { MAX_PAYLOAD } from '../../../src/protocol/consortium/payload-size.js';
 import { acceptSlices, dealingShape, openSlices } from '../../../src/protocol/slices/slice-check.js';
 import { dealingContext, NO_CLAIMS, type SlicesHeader } from '../../../src/protocol/slices/slice-header.js';
 import {

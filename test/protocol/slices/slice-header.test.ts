@@ -6,8 +6,8 @@ import { ORDER } from '../../../src/crypto/sharing/pedersen.js';
 import { TAG_LENGTH } from '../../../src/crypto/slices/dealing.js';
 import { fragmentLength } from '../../../src/crypto/slices/erasure.js';
 import { statisticsFields } from '../../../src/data/records/statistics.js';
+import { MAX_PAYLOAD } from '../../../src/protocol/consortium/payload-size.js';
 import { maxFaults, quorum } from '../../../src/protocol/consortium/quorum.js';
-import { MAX_PAYLOAD } from '../../../src/protocol/slices/fragment-limit.js';
 import {
   claimsCodec,
   claimsDigest,

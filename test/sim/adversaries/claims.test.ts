@@ -66,22 +66,12 @@ describe('liars that claim keys of which they have seen the ids', () => {
       }
     expect([...codes]).toContain('leader-book-wrong');
   });
-
-  it('have nothing opened as banks that were left out and have seen the table', () => {
-    const { opened, table, seal, liars } = claimed(4, 'late-claimant', false);
-    expect(seal.header.amended).toEqual(liars);
-    // They are heard, so that the keys are in dispute: and stay closed.
-    expect(table.rows.filter(({ standing }) => standing.class === 'disputed').length).toBeGreaterThan(
-      PRIVATE,
-    );
-    expect(opened).toEqual([]);
-  });
 });
 
 describe('a leader that lists one record as several', () => {
-  it('gets no settled key closed, though the quota would close any that is in dispute', () => {
+  it('gets no settled key closed, though the rate limit would close any that is in dispute', () => {
     const alike = booksOf(4, 20, (truth) => truth);
-    const parameters = { statistics: 'none', disclosureQuota: 0 } as const;
+    const parameters = { statistics: 'none', disclosureRateLimit: 0 } as const;
     const leader = run(alike, { parameters }).record.sealed[0]!.seal.header.schedule[0]!;
     const erring = alike.with(
       leader,
@@ -104,12 +94,12 @@ describe('a leader that lists one record as several', () => {
 });
 
 describe('a bank whose versions never open', () => {
-  it('is named, and has so much less of its quota in the epochs after', () => {
+  it('is named, and has so much less of its rate limit in the epochs after', () => {
     const disputed = booksOf(4, 60, (truth, i, bank) =>
       i < 30 ? truth.with(AMOUNT, BigInt(100 * i + 7 * bank)) : truth,
     );
     const liars = { 3: 'false-attestation' };
-    const parameters = { statistics: 'none', disclosureQuota: 8 } as const;
+    const parameters = { statistics: 'none', disclosureRateLimit: 8 } as const;
     const simulation = simulationOf(disputed, { liars, parameters });
     const epochs = [null, disputed, disputed].map((books) => {
       const { sealed } = books ? simulation.runEpoch(books) : simulation.runEpoch();

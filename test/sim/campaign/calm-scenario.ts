@@ -10,7 +10,7 @@ export const calm: Scenario = {
   divergence: 0.1,
   disputed: 0,
   noise: 0,
-  quota: null,
+  rateLimit: null,
   statistics: 'none',
   latencyMs: 20,
   loss: 0,

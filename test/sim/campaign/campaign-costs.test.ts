@@ -40,7 +40,7 @@ describe('what liars cost the others', () => {
         divergence: 0.1,
         disputed: 0.2,
         noise: 0,
-        quota: null,
+        rateLimit: null,
       },
       ...{
         statistics: 'none',

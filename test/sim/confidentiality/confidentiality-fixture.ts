@@ -249,13 +249,13 @@ function dealingsOf({ manifest, sent, books }: Transcript): Dealing[] {
   return [...dealings.values()];
 }
 
-/** Names of all that the agreed table lets out: winners of settled keys, and versions of disputed ones, within the quota. */
+/** Names of all that the agreed table lets out: winners of settled keys, and versions of disputed ones, within the rate limit. */
 function disclosedIn({ manifest, books, inputs, requests, trusted }: Transcript): Set<string> {
   const facts = {
     ids: manifest.banks.map(({ id }) => id),
     faults: manifest.faults,
     schema: manifest.schema,
-    quota: manifest.parameters.disclosureQuota,
+    rateLimit: manifest.disclosureRateLimit,
     honest: trusted,
     timely: true,
   };

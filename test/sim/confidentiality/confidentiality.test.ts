@@ -103,8 +103,8 @@ describe('what any f banks can read', () => {
     },
   );
 
-  it('stays shut beyond the quota', () => {
-    const transcript = transcriptOf(booksFor(4), { parameters: { disclosureQuota: 3 } });
+  it('stays shut beyond the rate limit', () => {
+    const transcript = transcriptOf(booksFor(4), { parameters: { disclosureRateLimit: 3 } });
     expect(transcript.violations).toEqual([]);
     expect(leaksOf(transcript)).toEqual([]);
   });

@@ -79,7 +79,7 @@ describe('sources that each know a part', () => {
 
 describe('the oracle', () => {
   const ids = ['a', 'b', 'c', 'd', 'e', 'f', 'g'];
-  const facts = { ids, faults: 1, schema, quota: 100, honest: [0, 1, 2, 3, 4, 5], timely: true };
+  const facts = { ids, faults: 1, schema, rateLimit: 100, honest: [0, 1, 2, 3, 4, 5], timely: true };
   /** What the oracle says of a decided phone, where these are the phones of six honest banks and a liar's is unknown. */
   const judged = (phones: readonly (string | null)[], phone: Value | undefined): string[] => {
     const entries = Dataset.fromRecords(

@@ -140,28 +140,30 @@ describe('the versions of a disputed key', () => {
     );
   });
 
-  it('stay shut beyond the quota, for everybody', () => {
+  it('stay shut beyond the rate limit, for everybody', () => {
     const rows = () => [UNANIMOUS];
-    expect(judge({ rows, facts: { quota: 0 } })).toEqual([]);
-    expect(judge({ facts: { quota: 0 } })).toContainEqual(
+    expect(judge({ rows, facts: { rateLimit: 0 } })).toEqual([]);
+    expect(judge({ facts: { rateLimit: 0 } })).toContainEqual(
       expect.stringMatching(/^result: epoch 0: north decided key [0-9a-f]{8} that the inputs leave open$/),
     );
     const opened = versionsOf(() => [entry(0, 2n)]);
-    expect(judge({ rows, facts: { quota: 0 }, request: opened })).toContain(
+    expect(judge({ rows, facts: { rateLimit: 0 }, request: opened })).toContain(
       'confidentiality: epoch 0: north was given versions of a row that stays shut',
     );
-    const unshut = (right: ReconcileRequest): ReconcileRequest => ({ ...right, closed: new Set() });
-    expect(judge({ rows, facts: { quota: 0 }, request: unshut })).toContain(
-      'result: epoch 0: north shuts other rows than the quota does',
+    const unshut = (right: ReconcileRequest): ReconcileRequest => ({ ...right, closed: new Map() });
+    expect(judge({ rows, facts: { rateLimit: 0 }, request: unshut })).toContain(
+      'result: epoch 0: north shuts other rows than the disclosure rules do',
     );
   });
 
   it('are not shut before it', () => {
     const shut = (right: ReconcileRequest): ReconcileRequest => ({
       ...right,
-      closed: new Set(right.table.rows),
+      closed: new Map(right.table.rows.map((row) => [row, 'rate-limit'])),
     });
-    expect(judge({ request: shut })).toContain('result: epoch 0: north shuts other rows than the quota does');
+    expect(judge({ request: shut })).toContain(
+      'result: epoch 0: north shuts other rows than the disclosure rules do',
+    );
   });
 });
 
@@ -240,11 +242,11 @@ describe('opening', () => {
     ]);
   });
 
-  it('is a leak of what is not disputed, or beyond the quota', () => {
+  it('is a leak of what is not disputed, or beyond the rate limit', () => {
     const leak = 'confidentiality: epoch 0: north opened a record that nobody may demand';
     expect(judge({ late: (oracle) => oracle.onOutput(0, disclosed(0, 1n)) })).toEqual([leak]);
     const late = (oracle: Oracle) => oracle.onOutput(0, disclosed(0, 2n));
-    expect(judge({ late, rows: () => [UNANIMOUS], facts: { quota: 0 } })).toEqual([leak]);
+    expect(judge({ late, rows: () => [UNANIMOUS], facts: { rateLimit: 0 } })).toEqual([leak]);
   });
 
   it('is a leak by the third holder of a version, where two suffice', () => {

@@ -31,7 +31,7 @@ export const FACTS: OracleFacts = {
   ids: ['north', 'east', 'south', 'west'],
   faults: 1,
   schema,
-  quota: 100,
+  rateLimit: 100,
   honest: [0, 1, 2],
   timely: true,
 };

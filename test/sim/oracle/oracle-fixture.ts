@@ -31,14 +31,14 @@ export const FACTS: OracleFacts = {
   ids: ['north', 'east', 'south', 'west'],
   faults: 1,
   schema: LEDGER,
-  quota: 100,
+  rateLimit: 100,
   honest: [0, 1, 2],
   timely: true,
 };
 
 /** What bank `bank` is to reconcile, had all of these books been inputs of a draft under which everything opens. */
 export function requestOf(facts: OracleFacts, books: readonly Dataset[], bank: number): ReconcileRequest {
-  const { faults, quota, ids, schema } = facts;
+  const { faults, rateLimit, ids, schema } = facts;
   const keys = new Map<string, Entry>();
   for (const { entries } of books) for (const entry of entries) keys.set(toHex(entry.keyDigest), entry);
   const held = (entry: Entry) => books.map((book) => book.get(entry.keyDigest));
@@ -51,9 +51,9 @@ export function requestOf(facts: OracleFacts, books: readonly Dataset[], bank: n
       entry.keyDigest.subarray(0, 8),
       held(entry).map((own) => own?.digest.subarray(0, 16) ?? null),
     ]),
-    { faults, absence: schema.absence, disclosure: { quota } },
+    { faults, absence: schema.absence, disclosure: { rateLimit } },
   );
-  const plan = planDisclosures(table, { faults, quota });
+  const plan = planDisclosures(table, { faults, rateLimit });
   const versions = new Map<(typeof table.rows)[number], (Entry | null)[]>();
   const local = new Map<(typeof table.rows)[number], Entry>();
   for (const row of table.rows) {
@@ -75,7 +75,7 @@ export function requestOf(facts: OracleFacts, books: readonly Dataset[], bank: n
     banks: ids,
     common: [...keys.values()].filter(alike),
     table,
-    closed: plan.beyondQuota,
+    closed: plan.closed,
     versions,
     statistics: null,
     local,

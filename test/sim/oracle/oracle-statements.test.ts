@@ -20,7 +20,7 @@ const vote = (signature: number, changes: object = {}): Message =>
 function heard(...said: readonly (readonly [number, Message])[]): string[] {
   const alarms: string[] = [];
   const ids = ['a', 'b'];
-  const facts = { ids, faults: 0, schema: PAYMENTS, quota: 0, honest: [0, 1], timely: true };
+  const facts = { ids, faults: 0, schema: PAYMENTS, rateLimit: 0, honest: [0, 1], timely: true };
   const watch = new StatementWatch(facts, (guarantee, what) => alarms.push(`${guarantee}: ${what}`));
   for (const [from, message] of said) watch.onMessage(from, message);
   return alarms;

@@ -19,7 +19,7 @@ const books = [10, 20].map((size) =>
 
 function alarmsAt(messages: readonly Message[]): string[] {
   const alarms: string[] = [];
-  const facts = { ids: ['a', 'b'], faults: 0, schema, quota: null, honest: [0, 1], timely: true };
+  const facts = { ids: ['a', 'b'], faults: 0, schema, rateLimit: 16, honest: [0, 1], timely: true };
   const watch = new WeightWatch(facts, books, (guarantee, what) => alarms.push(`${guarantee}: ${what}`));
   for (const message of messages) watch.onMessage(0, 1, message);
   return alarms;

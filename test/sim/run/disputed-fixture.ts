@@ -87,7 +87,7 @@ export function simulationOf(books: readonly Dataset[], setup: Setup = {}): Inst
     network: network ?? networkPreset('synchronous', { banks: books.length }),
     suite,
     seed,
-    parameters: { disclosureQuota: 1 << 14, ...parameters },
+    parameters: { disclosureRateLimit: 1 << 14, ...parameters },
     guessing: setup.guessing,
     ...(setup.patience && { patience: setup.patience }),
     ...(onSend && { onSend }),

@@ -137,15 +137,15 @@ describe('two hundred and forty disputed keys', () => {
   });
 
   it('stay shut when nobody may be made to disclose', () => {
-    const ran = run(split(4, RECORDS), { parameters: { disclosureQuota: 0 } });
+    const ran = run(split(4, RECORDS), { parameters: { disclosureRateLimit: 0 } });
     expect(ran.simulation.oracle.violations).toEqual([]);
     expect(ran.record.sealed[0]!.outcome!.totals).toMatchObject({ disputed: RECORDS, unresolved: RECORDS });
     expect(accuracy(ran, RECORDS).decided).toEqual([0, 0, 0, 0]);
     expect(ran.record.disclosed.every((keys) => keys.size === 0)).toBe(true);
   });
 
-  it('are opened up to the quota, and no further', () => {
-    const ran = run(split(4, RECORDS), { parameters: { disclosureQuota: 50 } });
+  it('are opened up to the rate limit, and no further', () => {
+    const ran = run(split(4, RECORDS), { parameters: { disclosureRateLimit: 50 } });
     expect(ran.simulation.oracle.violations).toEqual([]);
     // Every bank deals its version of every key it opens: all run out together.
     expect(accuracy(ran, RECORDS).decided).toEqual([50, 0, 50, 50]);

@@ -149,19 +149,19 @@ describe('real disputed keys: the ten copies with the columns on which they diff
     expectAsCounted(await reconcile({ schema, datasets: copies, adversaries, seed: 1 }), countedByHand(nine));
   });
 
-  it('stay open as a whole, and undisclosed, where the quota is nothing', async () => {
+  it('stay open as a whole, and undisclosed, where the rate limit is zero', async () => {
     const { report, breaks } = await reconcile({
       schema,
       datasets: copies,
-      quota: 0,
+      disclosureRateLimit: 0,
       statistics: 'none',
       seed: 1,
     });
     expect([report.agreement, report.violations, report.quota]).toEqual([true, [], 0]);
     expect(report.keys.unresolved).toBeGreaterThanOrEqual(counted.disputed.size);
-    const quota = breaks.filter(({ reason }) =>
-      reason.includes('the quota of forced disclosures is used up'),
+    const limited = breaks.filter(({ reason }) =>
+      reason.includes('its holders reached the disclosure rate limit'),
     );
-    expect(quota).toHaveLength(report.keys.unresolved);
+    expect(limited).toHaveLength(report.keys.unresolved);
   });
 });

@@ -114,7 +114,13 @@ describe('a function that decides disputed keys', () => {
 
   it('decides in a simulation too', async () => {
     const decide: DecideKey = () => ({ currency: 'PLN' });
-    const options = { banks: 4, records: 40, divergence: 0, disputed: 0.5, quota: 100 } as const;
+    const options = {
+      banks: 4,
+      records: 40,
+      divergence: 0,
+      disputed: 0.5,
+      disclosureRateLimit: 100,
+    } as const;
     const [plain, decided] = [await simulate(options), await simulate({ ...options, decide })];
     expect([plain.accuracy, plain.violations]).toEqual([1, []]);
     expect([decided.agreement, decided.violations]).toEqual([true, []]);

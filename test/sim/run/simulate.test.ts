@@ -31,7 +31,13 @@ describe('a run without faults', () => {
 
   it('decides disputed keys field by field: every cell is right though hardly two banks agree', async () => {
     for (const banks of [4, 7]) {
-      const report = await simulate({ quota: 1000, banks, records: 60, divergence: 0, disputed: 0.5 });
+      const report = await simulate({
+        disclosureRateLimit: 1000,
+        banks,
+        records: 60,
+        divergence: 0,
+        disputed: 0.5,
+      });
       expectSound(report);
       expect(report.keys).toMatchObject({ unanimous: 30, disputed: 30, unresolved: 0 });
       expect(report.accuracy).toBe(1);
@@ -44,20 +50,26 @@ describe('a run without faults', () => {
   });
 
   it('decides numbers of which every bank’s is off a little, within the tolerance of the truth', async () => {
-    const report = await simulate({ ...small, divergence: 0, noise: 1, quota: 1000 });
+    const report = await simulate({ ...small, divergence: 0, noise: 1, disclosureRateLimit: 1000 });
     expectSound(report);
     expect(report.keys).toMatchObject({ unanimous: 0, unresolved: 0 });
     expect(report.keys.disputed).toBeGreaterThan(50);
     expect(report.accuracy).toBe(1);
   });
 
-  it('opens no more than the quota, and leaves the rest unresolved', async () => {
-    const report = await simulate({ ...small, divergence: 0, disputed: 0.5, quota: 4 });
+  it('opens no more than the rate limit, and leaves the rest unresolved', async () => {
+    const report = await simulate({ ...small, divergence: 0, disputed: 0.5, disclosureRateLimit: 4 });
     expect([report.agreement, report.violations, report.quota]).toEqual([true, [], 4]);
     for (const { disclosed } of report.perBank) expect(disclosed).toBeLessThanOrEqual(4);
     expect(report.keys.unresolved).toBeGreaterThan(15);
     expect(report.keys.unresolved).toBeLessThan(30);
-    const none = await simulate({ ...small, divergence: 0, disputed: 0.5, quota: 0, statistics: 'none' });
+    const none = await simulate({
+      ...small,
+      divergence: 0,
+      disputed: 0.5,
+      disclosureRateLimit: 0,
+      statistics: 'none',
+    });
     expect([none.agreement, none.violations, none.disclosed.rawRecords]).toEqual([true, [], 0]);
     expect(none.keys).toMatchObject({ disputed: 30, unresolved: 30 });
   });
@@ -305,7 +317,7 @@ describe('options that make no sense', () => {
     ['divergence', [-0.01, 1.01, Number.NaN, 'x']],
     ['disputed', [-0.01, 0.995, 1.01, Number.NaN, 'x']],
     ['noise', [-0.01, 1.01, Number.NaN, 'x']],
-    ['quota', [-1, 0.5, 2 ** 32, Number.NaN, '7']],
+    ['disclosureRateLimit', [-1, 0.5, 2 ** 32, Number.NaN, '7']],
     ['network', ['lan', '', 'toString', 7]],
     ['statistics', ['all', '']],
     ['protocol', ['pbft', '']],

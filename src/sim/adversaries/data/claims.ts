@@ -28,7 +28,7 @@ export const claimant = defineAdversary({
   }),
 });
 
-/** Makes a consortium leave open what it agrees on: a key in dispute stays shut once quotas are used up. */
+/** Makes a consortium leave open what it agrees on: a key in dispute stays shut once its holders reach their rate limit. */
 export const keySplitter = defineAdversary({
   name: 'key-splitter',
   description:

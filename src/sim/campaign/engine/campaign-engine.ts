@@ -108,7 +108,7 @@ class EngineRun {
       ids,
       faults: scenario.faults,
       schema: PAYMENTS,
-      quota: 0,
+      rateLimit: 0,
       honest: [...this.#honest],
       timely: false,
     };

@@ -65,7 +65,7 @@ export function drawAmong(sizes: readonly number[], seed: number): Scenario {
     divergence: random.pick([0, 0.05, 0.1, 0.3]),
     disputed: random.pick([0, 0, 0.1, 0.2, 0.5]),
     noise: random.pick([0, 0, 0.2]),
-    quota: random.chance(0.15) ? random.int(8) : null,
+    rateLimit: random.chance(0.15) ? random.int(8) : null,
     statistics: random.pick(STATISTICS_MODES),
     latencyMs,
     loss: timely ? 0 : random.pick([0, 0, 0.05, 0.3]),

@@ -33,7 +33,7 @@ export interface Scenario {
   readonly disputed: number;
   readonly noise: number;
   /** Null for the default of a manifest. */
-  readonly quota: number | null;
+  readonly rateLimit: number | null;
   readonly statistics: StatisticsMode;
   readonly latencyMs: number;
   /** Whether each link has a delay of its own, and each bank begins at its own time, both up to just below Δ. */

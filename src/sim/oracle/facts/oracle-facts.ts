@@ -1,4 +1,5 @@
 import type { Schema } from '../../../data/schema/schema.js';
+import type { Profile } from '../../../protocol/consortium/parameters.js';
 
 /** What the oracle is told of a consortium. It trusts nothing else. */
 export interface OracleFacts {
@@ -8,8 +9,10 @@ export interface OracleFacts {
   readonly faults: number;
   /** What the records are; whether absence is a vote stands in it. */
   readonly schema: Schema;
-  /** Records that one bank may be made to disclose in an epoch, at most; null for a hundredth of its own, and 16 at least. */
-  readonly quota: number | null;
+  /** The disclosure rate limit: the most records that one bank may be charged for in an epoch. */
+  readonly rateLimit: number;
+  /** The privacy profile; `shared` when left out. */
+  readonly profile?: Profile;
   /** Whether disputed versions that f + 1 banks are to open may travel as raw records; false when left out. */
   readonly lean?: boolean;
   /** Where proofs are required, the most rows that a bank proves. */

@@ -26,7 +26,7 @@ export interface TrueKey extends Standing {
   readonly entries: ReadonlyMap<string, Entry>;
   /** Its row in the table; null where the inputs are unanimous, or nobody told of a table. */
   readonly row: ConflictRow | null;
-  /** Whether the quota of forced disclosures keeps it shut. */
+  /** Whether the holder threshold or the rate limit keeps it closed. */
   readonly closed: boolean;
   /** Whether more than f inputs may have left it out, and no version would be settled against them: it must have no row. */
   readonly waits?: boolean;
@@ -40,9 +40,7 @@ export interface EpochFacts {
   readonly inputs: readonly number[];
   /** What honest banks were to reconcile, by index. */
   readonly requests: ReadonlyMap<number, ReconcileRequest>;
-  /** Inputs that were taken in after a table had been shown; none when left out. */
-  readonly amended?: readonly number[];
-  /** By index, by how many records a bank's quota is lowered; nobody's when left out. */
+  /** By index, by how many records a bank's rate limit is lowered; nobody's when left out. */
   readonly owed?: readonly number[];
 }
 
@@ -58,9 +56,9 @@ export class Keys {
   readonly keys: ReadonlyMap<string, TrueKey>;
   /** Key digests (hex) by row id (hex), as far as honest banks' records tell. */
   readonly keyOfRow: ReadonlyMap<string, string>;
-  /** Ids (hex) of the rows that the quota closes. */
+  /** Ids (hex) of the rows that stay closed. */
   readonly closed: ReadonlySet<string>;
-  /** By id (hex) of the rows that charge quotas and are not closed: the places of those who open their record, or hand it out. */
+  /** By id (hex) of the rows that are charged to the rate limit and are not closed: the places of those who open their record, or hand it out. */
   readonly disclosing: ReadonlyMap<string, readonly number[]>;
   /** What is wrong with the table. */
   readonly faults: readonly string[];
@@ -69,12 +67,11 @@ export class Keys {
     const { honest } = facts;
     const { inputs, datasets, requests } = epoch;
     const table = [...requests.values()][0]?.table ?? null;
-    const common = [...requests.values()][0]?.common.length ?? 0;
     const leftOut = [...requests.values()][0]?.leftOut;
     const wrong: string[] = [];
     const rows = new Map(table?.rows.map((row) => [toHex(row.id), row]));
     this.keyOfRow = keysOfRows([...requests.values()]);
-    this.disclosing = table ? disclosingIn(table, common, facts, epoch) : new Map();
+    this.disclosing = table ? disclosingIn(table, facts, epoch) : new Map();
     this.closed = new Set([...this.disclosing].flatMap(([id, places]) => (places.length === 0 ? [id] : [])));
     if (table?.rows.some((row) => showsShut(row, this.disclosing.get(toHex(row.id)))))
       wrong.push('the table shows versions that stay shut');
@@ -162,21 +159,17 @@ export const isOpenable = ({ class: keyClass, exists }: Standing): boolean =>
 
 /**
  * In order of key id, who opens a record of a disputed row, f + 1 at most of each version, or hands out the winner of one that
- * few settled. Who has nothing left of its quota is passed over; and nobody discloses anything unless more than f holders are
- * left that had not seen a table before they spoke, and the disputed versions of f at most stay shut.
+ * few settled. A bank that has reached its rate limit is passed over. Nobody discloses anything unless more than f holders
+ * are left, the disputed versions of at most f stay closed and, under the `private` profile, more than 2f inputs hold the key.
  */
 function disclosingIn(
   table: ConflictTable,
-  common: number,
   facts: OracleFacts,
-  { inputs, amended = [], owed = [] }: EpochFacts,
+  { inputs, owed = [] }: EpochFacts,
 ): Map<string, readonly number[]> {
   const { faults } = facts;
   const disclosing = new Map<string, readonly number[]>();
-  const allowance = inputs.map((bank, place) => {
-    const records = common + table.rows.filter(({ column }) => column[place]! > 0).length;
-    return (facts.quota ?? Math.max(16, Math.ceil(records * 0.01))) - (owed[bank] ?? 0);
-  });
+  const allowance = inputs.map((bank) => facts.rateLimit - (owed[bank] ?? 0));
   const ordered = table.rows
     .map((row) => ({ row, id: toHex(row.id) }))
     .sort((a, b) => (a.id < b.id ? -1 : 1));
@@ -190,8 +183,9 @@ function disclosingIn(
     );
     const able = relevant.filter((place) => allowance[place]! > 0);
     const shut = relevant.filter((place) => !able.some((other) => held[other] === held[place]));
-    const vouch = able.filter((place) => !amended.includes(inputs[place]!));
-    const isOut = vouch.length > faults && (narrow || shut.length <= faults);
+    const isProtected =
+      facts.profile === 'private' && held.filter((version) => version !== null).length <= 2 * faults;
+    const isOut = !isProtected && able.length > faults && (narrow || shut.length <= faults);
     const places = !isOut
       ? []
       : narrow

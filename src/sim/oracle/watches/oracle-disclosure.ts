@@ -18,7 +18,7 @@ interface Disclosure {
 /**
  * Watches in one epoch what honest banks let out. Raw records go to a bank that lacks them, when their version is settled or, with
  * lean openings, to be opened by f + 1 banks;
- * slices stay where they were dealt until the inputs are agreed, and hold nothing but what is disputed within the quota.
+ * slices stay where they were dealt until the inputs are agreed, and hold nothing but what is disputed within the rate limit.
  *
  * It reads messages as they are meant: what else a message may hide is for a search through all bytes to find.
  */
@@ -102,7 +102,7 @@ export class DisclosureWatch {
     // Whoever was left out may have all that the inputs agree on; an input holds that already.
     if (!isHanded && (stands !== 'unanimous' || place >= 0)) leak('that is not settled');
     if (place >= 0 && key?.held[place] === toHex(entry.digest)) leak('that it holds');
-    if (serving && !serving.includes(epoch.inputs.indexOf(from))) leak('beyond its quota');
+    if (serving && !serving.includes(epoch.inputs.indexOf(from))) leak('beyond its rate limit');
   }
 
   /** Whether the table makes a bank open its version of a key: it is disputed, agreed to exist, not shut, and the bank among those who are to. */

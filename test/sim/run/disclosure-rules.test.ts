@@ -1,0 +1,76 @@
+import { describe, expect, it } from 'vitest';
+import { Dataset } from '../../../src/data/records/dataset.js';
+import { defineSchema } from '../../../src/data/schema/schema-json.js';
+import { defaultDisclosureRateLimit, MAX_PAYLOAD } from '../../../src/protocol/consortium/payload-size.js';
+import { payloadLimit } from '../../../src/protocol/slices/slice-payload.js';
+import { reconcile } from '../../../src/sim/run/reconcile.js';
+
+const schema = defineSchema({
+  name: 'accounts',
+  version: 1,
+  absence: 'abstain',
+  key: ['id'],
+  fields: { id: { type: 'integer' }, balance: { type: 'integer' } },
+});
+const datasetOf = (ids: readonly number[], balanceOf = (_id: number) => 5) =>
+  Dataset.fromObjects(
+    schema,
+    ids.map((id) => ({ id, balance: balanceOf(id) })),
+  );
+
+describe('a key that two of four banks hold', () => {
+  // Three banks hold key 3, and two hold key 77.
+  const datasets = {
+    north: datasetOf([1, 2, 3, 77]),
+    south: datasetOf([1, 2, 3, 77]),
+    east: datasetOf([1, 2, 3]),
+    west: datasetOf([1, 2]),
+  };
+
+  it('stays closed under the private profile, and its break says why', async () => {
+    const { report, rows, breaks } = await reconcile({ schema, datasets, seed: 1, profile: 'private' });
+    expect([report.agreement, report.violations]).toEqual([true, []]);
+    expect(rows.map(({ values }) => values[0]).sort()).toEqual([1n, 2n, 3n]);
+    expect(breaks.map(({ reason }) => reason)).toEqual([
+      'held by too few: 2 of 4 hold it, and the private profile discloses a key only if 3 do',
+    ]);
+    expect(report.disclosed.rawRecords).toBe(1);
+  });
+
+  it('is disclosed under the shared profile, also if one holder is late', async () => {
+    const adversaries = { south: 'late-thin' };
+    const { report, rows, breaks } = await reconcile({ schema, datasets, seed: 1, adversaries });
+    expect([report.agreement, report.violations, breaks]).toEqual([true, [], []]);
+    expect(rows.map(({ values }) => values[0]).sort()).toEqual([1n, 2n, 3n, 77n]);
+  });
+});
+
+describe('the default rate limit', () => {
+  it('lets two parties with 1,000 rows see all of 50 differences in one epoch', async () => {
+    const ids = [...Array(1000).keys()];
+    const datasets = { north: datasetOf(ids), south: datasetOf(ids, (id) => (id < 50 ? 6 : 5)) };
+    const { report, breaks } = await reconcile({ schema, datasets, seed: 1 });
+    expect(report.quota).toBe(defaultDisclosureRateLimit(schema));
+    expect(report.disclosed.rawRecords).toBe(100);
+    expect(breaks.map(({ field }) => field)).toEqual(new Array(50).fill('balance'));
+  });
+
+  it.each([1, 1024, 60_000])(
+    'is the most that always fits one payload, with text of %i bytes',
+    (maxLength) => {
+      const wide = defineSchema({
+        name: 'notes',
+        version: 1,
+        absence: 'vote',
+        key: ['id'],
+        fields: { id: { type: 'integer' }, note: { type: 'string', maxLength }, amount: { type: 'integer' } },
+      });
+      const heaviest = { schema: wide, statistics: 'open', guessing: {} } as Parameters<
+        typeof payloadLimit
+      >[0];
+      const limit = defaultDisclosureRateLimit(wide);
+      expect(payloadLimit(heaviest, limit)).toBeLessThan(MAX_PAYLOAD);
+      expect(payloadLimit(heaviest, limit + 1)).toBe(MAX_PAYLOAD);
+    },
+  );
+});
