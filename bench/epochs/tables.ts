@@ -14,7 +14,7 @@ const size = (bytes: number): string => byteSize(Math.round(bytes));
 const CALM: CourseOptions = {
   banks: 10,
   records: 1000,
-  parameters: { statistics: 'aggregate', totals: 'shared' },
+  parameters: { statistics: 'aggregate' },
 };
 
 function delayRows(
@@ -51,7 +51,7 @@ const silentRow = (count: number, what: string, limit: number): Row => ({
 const delays: Section = {
   title: 'Epochs: delays',
   about: `Ten banks with 1,000 records, divergence 1%, on the synchronous network, in the epoch after a sealed one. Delays are the
-longest chain of messages from the first of the epoch to the last honest bank. Slices are those of shared totals. Lists differ where the bank that would lead
+longest chain of messages from the first of the epoch to the last honest bank. Slices are those of the statistics. Lists differ where the bank that would lead
 last deals its slices to every other bank only. Silent leaders cost simulated time to the commit certificate, beyond that of
 the same epoch without them.`,
   rows: [
@@ -60,9 +60,6 @@ the same epoch without them.`,
     ),
     ...delayRows('to-the-leader', 'the same, votes to the leader', [6, 10], (run) =>
       run('course', { ...CALM, parameters: { statistics: 'none', votes: 'leader' } }),
-    ),
-    ...delayRows('masked', 'totals under masks', [4, 8], (run) =>
-      run('course', { ...CALM, parameters: { statistics: 'aggregate', totals: 'masked' } }),
     ),
     ...delayRows('slices', 'with slices', [5, 8], (run) => run('course', CALM)),
     ...delayRows('lists-differ', 'lists differ', [6, 9], async (run) => {

@@ -182,10 +182,6 @@ export class Epoch implements Application {
       case 'compare':
       case 'common':
         return this.#closing.handle(from, message);
-      case 'summand':
-      case 'totals':
-        this.#closing.onTotals(from, message);
-        return null;
       case 'result':
         this.#closing.onResult(from, message);
         return null;

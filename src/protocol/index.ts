@@ -59,8 +59,6 @@ export {
   type ManifestError,
   manifestDigest,
 } from './consortium/manifest.js';
-export type { Masking, Summing } from './consortium/masking.js';
-export { SUMMINGS } from './consortium/masking.js';
 export {
   DEFAULT_PARAMETERS,
   OPENINGS_MODES,
@@ -70,8 +68,6 @@ export {
   type Profile,
   STATISTICS_MODES,
   type StatisticsMode,
-  TOTALS_MODES,
-  type TotalsMode,
   VOTE_ROUTES,
   type VoteRoute,
 } from './consortium/parameters.js';
@@ -320,8 +316,6 @@ export type {
   ResultMessage,
   SealMessage,
   SignedDealing,
-  SummandMessage,
-  TotalsMessage,
   WantMessage,
 } from './wire/settling-messages.js';
 export type {

@@ -14,7 +14,6 @@ import {
   type OpeningsMode,
   type Parameters,
   type StatisticsMode,
-  type TotalsMode,
   type VoteRoute,
 } from '../../protocol/consortium/parameters.js';
 import {
@@ -52,7 +51,6 @@ import {
   proofsOption,
   rateLimitOption,
   statisticsOption,
-  totalsOption,
   votesOption,
   wholeNumber,
 } from '../terminal/options.js';
@@ -65,7 +63,6 @@ interface ManifestFlags extends GuessingTermsFlags {
   readonly name?: string;
   readonly delta?: number;
   readonly statistics?: StatisticsMode;
-  readonly totals?: TotalsMode;
   readonly openings?: OpeningsMode;
   readonly proofs?: ProofsMode;
   readonly ceremony?: string;
@@ -97,7 +94,6 @@ export function addManifest(program: Command): void {
     .option('--name <name>', 'name of the consortium (default: the schema’s)')
     .option('--delta <ms>', 'bound on a message’s delay', wholeNumber(1, 2 ** 32 - 1))
     .addOption(statisticsOption())
-    .addOption(totalsOption())
     .addOption(openingsOption())
     .addOption(proofsOption())
     .option('--ceremony <folder>', 'with proofs: the finished ceremony that made their keys')
@@ -173,7 +169,6 @@ const FIXED = [
   ['name', 'name'],
   ['delta', 'delta'],
   ['statistics', 'statistics'],
-  ['totals', 'totals'],
   ['openings', 'openings'],
   ['votes', 'votes'],
   ['sketchSymbols', 'sketch-symbols'],
@@ -195,7 +190,6 @@ const FIXED = [
 function chosen({
   delta,
   statistics,
-  totals,
   openings,
   votes,
   sketchSymbols,
@@ -205,7 +199,6 @@ function chosen({
   return {
     ...(delta === undefined ? {} : { delta }),
     ...(statistics === undefined ? {} : { statistics }),
-    ...(totals === undefined ? {} : { totals }),
     ...(openings === undefined ? {} : { openings }),
     ...(votes === undefined ? {} : { votes }),
     ...(sketchSymbols === undefined ? {} : { sketchSymbols }),

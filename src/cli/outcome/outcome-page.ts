@@ -35,9 +35,8 @@ export function outcomePage({ manifest, bank, sealed, details }: NamedResult): s
   const differences = differencesOf(details);
   const told = judged(manifest, sealed);
   const figure = keysFigure(told.keys);
-  const opened = sealed.statistics ?? outcome.statistics;
-  const statistics = statisticsReport(manifest, opened);
-  const withheld = statisticsWithheld(manifest, { statistics: opened }, sealed.seal);
+  const statistics = statisticsReport(manifest, outcome.statistics);
+  const withheld = statisticsWithheld(manifest, outcome);
   const first = firstScreen({
     title: details.schema.name,
     report: told,

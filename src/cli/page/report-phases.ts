@@ -42,8 +42,6 @@ const STEPS: Readonly<Record<string, Step>> = {
   fetch: { phase: 'records', meaning: 'asks for settled records that a bank lacks' },
   records: { phase: 'records', meaning: 'raw records for a bank that lacks them' },
   proof: { phase: 'records', meaning: 'a bank proves that its statistics are those of its records' },
-  summand: { phase: 'records', meaning: 'a bank gives its column statistics under masks' },
-  totals: { phase: 'records', meaning: 'the sum of the statistics, in which the masks cancel' },
   compare: { phase: 'records', meaning: 'a bank that was left out asks what the others hold in common' },
   common: { phase: 'records', meaning: 'the sketch of what the inputs hold in common' },
   result: { phase: 'result', meaning: 'an executor’s vote for the root of the result' },

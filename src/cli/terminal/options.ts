@@ -6,7 +6,6 @@ import {
   OPENINGS_MODES,
   PROFILES,
   STATISTICS_MODES,
-  TOTALS_MODES,
   VOTE_ROUTES,
 } from '../../protocol/consortium/parameters.js';
 import { PROOFS_MODES } from '../../protocol/consortium/proof-terms.js';
@@ -75,13 +74,6 @@ export const openingsOption = (): Option =>
     '--openings <mode>',
     'how disputed records are opened: proven to be under their bank’s commitment; lean, far cheaper, checked against the agreed table alone (default: proven)',
   ).argParser(oneOf(OPENINGS_MODES));
-
-/** `--totals`, of the commands that lay down more than one epoch. */
-export const totalsOption = (): Option =>
-  new Option(
-    '--totals <mode>',
-    'how statistics are added up after the first epoch: shared, in spite of any f faulty banks; masked, far cheaper, but not under the seal, and one faulty bank can spoil them (default: masked)',
-  ).argParser(oneOf(TOTALS_MODES));
 
 /** `--votes`. */
 export const votesOption = (): Option =>

@@ -1,5 +1,5 @@
 import { bytesToNumberBE, numberToBytesBE } from '@noble/curves/utils.js';
-import { bytes, type Codec, decode, encode, encodingError } from '../encoding/encoding.js';
+import { type Codec, encodingError } from '../encoding/encoding.js';
 import { isScalar } from './polynomial.js';
 
 /** Bytes of an encoded scalar. */
@@ -16,24 +16,5 @@ export const scalar: Codec<bigint> = {
     const value = bytesToNumberBE(reader.bytes(SCALAR_LENGTH, 'scalar'));
     if (!isScalar(value)) encodingError({ code: 'ENCODING_NOT_CANONICAL', what: 'scalar', offset });
     return value;
-  },
-};
-
-const trimmed = bytes(32, 'scalar');
-
-/** A scalar without its high bytes of zero, for those that are mostly small. Strict. */
-export const shortScalar: Codec<bigint> = {
-  write: (writer, value) => {
-    const whole = encode(scalar, value);
-    const first = whole.findIndex((byte) => byte !== 0);
-    trimmed.write(writer, whole.subarray(first < 0 ? 32 : first));
-  },
-  read: (reader) => {
-    const { offset } = reader;
-    const low = trimmed.read(reader);
-    if (low[0] === 0) encodingError({ code: 'ENCODING_NOT_CANONICAL', what: 'scalar', offset });
-    const whole = new Uint8Array(32);
-    whole.set(low, 32 - low.length);
-    return decode(scalar, whole);
   },
 };

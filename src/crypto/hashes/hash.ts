@@ -89,8 +89,6 @@ export const HASH_DOMAINS = [
   'ticket',
   /** Keyed with a bank's secret of an epoch: mode and half, the blinding of its statistics commitment. */
   'blinding',
-  /** Consortium, epoch, parent, two banks and their X25519 secret: the key of their masks. Keyed with it: place and half, a mask. */
-  'totals-mask',
   /** A label first: what a dealer's proof is bound to, the salt of a row, the digest of named rows, a signed claim, a host's job. */
   'proving',
   /** Consortium, bank and what it says of the key of its links. No part: what a token signs to show that it has the key. */

@@ -30,7 +30,7 @@ export interface DisputedKey {
    * where it is none, they say nothing.
    */
   readonly lacking: readonly string[];
-  /** What was opened of the banks' column statistics, or null; null in every epoch of masks, so rules that read totals need `totals: shared`. */
+  /** What was opened of the banks' column statistics, or null. */
   readonly statistics: OpenedStatistics | null;
 }
 

@@ -85,7 +85,7 @@ export function scalarsToStatistics(scalars: readonly bigint[]): bigint[] {
 
 /**
  * Column statistics that were opened to every executor, the same for all of them. They are what the banks committed to
- * before they saw one another's data, unless the manifest says `totals: masked`; that a bank's commitment is true to its records is not guaranteed.
+ * before they saw one another's data; that a bank's commitment is true to its records is not guaranteed.
  */
 export interface OpenedStatistics {
   /** Names of the banks whose statistics are in, at most 1024. */

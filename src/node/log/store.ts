@@ -154,9 +154,7 @@ export class BankStore {
     for (const part of inRecords(disclosed))
       await this.history.file.append(encode(historyRecordCodec, { type: 'disclosed', entries: part }));
     const floor = encode(this.#entryCodec, { type: 'sealed', epoch: Math.max(0, chain.epoch - 1) });
-    const kept = decoded
-      .filter(({ entry }) => outlivesItsEpoch(entry, chain.epoch))
-      .map(({ bytes }) => bytes);
+    const kept = decoded.filter(({ entry }) => outlivesItsEpoch(entry)).map(({ bytes }) => bytes);
     const all = [floor, ...kept, ...entries];
     const checkpoints = checkpointsAt(chain, this.#checkpoints);
     await this.log.file.replace([

@@ -3,7 +3,6 @@ import { type Codec, fixed, list, struct, u16, u53 } from '../../crypto/encoding
 import { extended } from '../../crypto/encoding/extended.js';
 import { hash } from '../../crypto/hashes/hash.js';
 import { MAX_BANKS, type Manifest } from './manifest.js';
-import { type Masking, maskingCodec, NO_MASKING, nextMasking, type Summing } from './masking.js';
 import { type EditionMark, markCodec } from './register.js';
 
 /**
@@ -24,8 +23,6 @@ export interface ChainState {
    * ones that never opened.
    */
   readonly owed: readonly number[];
-  /** Whether column statistics are added up under masks, where the manifest allows it. */
-  readonly masking: Masking;
   /** The edition of the register of overrides that was sealed last: no earlier one holds again. Left out before the first. */
   readonly overrides?: EditionMark;
 }
@@ -40,7 +37,6 @@ export const chainCodec: Codec<ChainState> = extended<ChainState, 'overrides'>(
     seed: fixed(32, 'seed'),
     schedule: list(u16, MAX_BANKS, 'schedule') as Codec<readonly number[]>,
     owed: list(u53, MAX_BANKS, 'owed') as Codec<readonly number[]>,
-    masking: maskingCodec,
   }),
 );
 
@@ -59,7 +55,6 @@ export function genesisChain(manifest: Manifest): ChainState {
     seed: genesisSeed,
     schedule: ordered(manifest.banks.map((bank) => hash('ticket', genesisSeed, bank.vrf))),
     owed: manifest.banks.map(() => 0),
-    masking: NO_MASKING,
   };
 }
 
@@ -80,8 +75,6 @@ export interface ChainLink {
   readonly inputs: readonly number[];
   /** For each of them, how many versions it claimed that were to be opened and never were. */
   readonly unopened: readonly number[];
-  /** What the agreed draft said of column statistics; `dealt` when left out. */
-  readonly summing?: Summing;
   /** The edition of overrides in the agreed draft, if it had one. */
   readonly overrides?: EditionMark | undefined;
 }
@@ -110,7 +103,6 @@ export function nextChain(chain: ChainState, link: ChainLink): ChainState {
     seed,
     schedule: [...drawn.filter((bank) => !failed.has(bank)), ...drawn.filter((bank) => failed.has(bank))],
     owed: chain.owed.map((owed, bank) => left(owed) + (unopened.get(bank) ?? 0)),
-    masking: nextMasking(chain.masking, link.summing ?? 'dealt'),
     ...(overrides && { overrides }),
   };
 }

@@ -15,11 +15,6 @@ export const STATISTICS_MODES = ['none', 'aggregate', 'open'] as const;
 /** What becomes of column statistics. */
 export type StatisticsMode = (typeof STATISTICS_MODES)[number];
 
-/** The values of {@link Parameters.totals}. */
-export const TOTALS_MODES = ['shared', 'masked'] as const;
-/** How column statistics are added up. */
-export type TotalsMode = (typeof TOTALS_MODES)[number];
-
 /** The values of {@link Parameters.openings}. */
 export const OPENINGS_MODES = ['proven', 'lean'] as const;
 /** How versions of disputed keys are opened. */
@@ -61,13 +56,6 @@ export interface Parameters {
    */
   readonly votes: VoteRoute | null;
   /**
-   * How statistics are added up in mode `aggregate`. `shared`: by verifiable sharing, which f liars cannot keep from
-   * totals, for messages from every bank to every other. `masked`, the default: from the second epoch on under pairwise masks, after
-   * agreement, for two short messages a bank. Such totals come beside the result, not under its root nor to a host's `decide`; an
-   * input that falls silent or lies costs that epoch its totals, and later ones share.
-   */
-  readonly totals: TotalsMode;
-  /**
    * How versions of disputed keys are opened. `proven`, the default: up to f + 1 holders deal each, with proof that it is under their
    * data root. `lean`, for about a third of the bytes: records are checked against the agreed table alone, and a version that
    * f + 1 holders would deal is handed out by one, as a settled winner is. Then nothing shows that a liar had the record when it
@@ -90,7 +78,6 @@ export const DEFAULT_PARAMETERS: Parameters = {
   maxDifferences: 1 << 16,
   disclosureRateLimit: null,
   votes: null,
-  totals: 'masked',
   openings: 'proven',
 };
 
@@ -112,7 +99,7 @@ const signedParameters = struct<
 /** Encoding of {@link Parameters}. Protocol version 4 has no bytes for the other members. */
 export const parametersCodec: Codec<Parameters> = {
   write: (writer, parameters) => signedParameters.write(writer, parameters),
-  read: (reader) => ({ ...DEFAULT_PARAMETERS, totals: 'shared', ...signedParameters.read(reader) }),
+  read: (reader) => ({ ...DEFAULT_PARAMETERS, ...signedParameters.read(reader) }),
 };
 
 /** Who gets a bank's votes in effect, among so many banks. */

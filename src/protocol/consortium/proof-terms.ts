@@ -80,7 +80,7 @@ export const defaultProvingTime = (schema: Schema, maxRows: number): number =>
   );
 
 /** The parameters that proofs go with: a dealer is left out of a sum only where statistics are shared before agreement. */
-export const PROOF_PARAMETERS = { statistics: 'aggregate', totals: 'shared', openings: 'proven' } as const;
+export const PROOF_PARAMETERS = { statistics: 'aggregate', openings: 'proven' } as const;
 
 /** Terms with the keys under which anybody proves anything. Only the manifest of a rehearsal takes them. */
 export const developmentTerms = (): ProofTerms => ({

@@ -17,8 +17,6 @@ const KEPT_EARLY: ReadonlySet<MessageType> = new Set([
   'vote',
   'certificate',
   'timeout',
-  'summand',
-  'totals',
   'result',
   'seal',
 ]);

@@ -12,7 +12,7 @@ import { readOverride } from '../../data/conflict/override.js';
 import type { ReconcileRequest } from '../../data/conflict/reconcile-request.js';
 import type { Manifest } from '../consortium/manifest.js';
 import type { SignedCommitment } from '../drafts/commitment.js';
-import { type Draft, dealingTerms, draftDigest, maxTableRows, tableRule } from '../drafts/draft.js';
+import { type Draft, draftDigest, maxTableRows, tableRule } from '../drafts/draft.js';
 import type { Opened } from '../drafts/opening.js';
 import { registerIn } from '../drafts/overrides.js';
 import type { Claims } from '../slices/slice-header.js';
@@ -46,8 +46,7 @@ export function readDraft(context: EpochContext, draft: Draft, opened: Opened): 
   const planned = planDisclosures(table, { faults: manifest.faults, ...rule.disclosure });
   const plan = manifest.parameters.openings === 'lean' ? leanPlan(planned, manifest.faults) : planned;
   const dealing = new Set<number>();
-  if (dealingTerms(manifest, draft.header).statistics !== 'none')
-    for (const bank of inputs) dealing.add(bank);
+  if (manifest.statistics !== 'none') for (const bank of inputs) dealing.add(bank);
   for (const versions of plan.dealers.values())
     for (const places of versions) for (const place of places) dealing.add(inputs[place]!);
   return {

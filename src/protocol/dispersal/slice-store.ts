@@ -1,10 +1,8 @@
 import { toHex } from '../../crypto/encoding/bytes.js';
 import type { Slice } from '../../crypto/slices/dealing.js';
-import type { Manifest } from '../consortium/manifest.js';
 import { authentic, type EpochContext } from '../context/context.js';
 import { claimsOf, commitmentIn, type ReadDraft } from '../context/reading.js';
 import type { SignedCommitment } from '../drafts/commitment.js';
-import { dealingTerms } from '../drafts/draft.js';
 import type { Holding } from '../drafts/value.js';
 import { badShares } from '../evidence/slice-evidence.js';
 import { Proving } from '../proving/proving.js';
@@ -59,7 +57,7 @@ export class SliceStore {
     if (read.dealers.length === 0) return;
     const { slot } = read.draft.header;
     this.proving.begin(read);
-    this.#expected.set(slotName(slot), expectedUnder(this.context.manifest, read));
+    this.#expected.set(slotName(slot), expectedUnder(read));
     if (!this.#held.has(toHex(read.digest))) this.#held.set(toHex(read.digest), new Map());
     for (const [dealer, message] of this.#early.get(slotName(slot)) ?? []) this.#take(dealer, message);
     this.#early.delete(slotName(slot));
@@ -81,7 +79,6 @@ export class SliceStore {
       slot,
       key: read.opened.key,
       namedRows: ownNamedRows(manifest, own, read, self),
-      masked: read.draft.header.summing !== 'dealt',
       ids: claimsOf(read, self).items.map((item) => item.subarray(0, 8)),
     });
     const statement = slicesStatement(header);
@@ -174,7 +171,7 @@ export class SliceStore {
   }
 
   #take(from: number, { slot, dealing: part, envelope }: SlicesMessage): string | null {
-    const { draft, dealers, shares } = this.#expected.get(slotName(slot))!;
+    const { draft, dealers } = this.#expected.get(slotName(slot))!;
     const held = this.#held.get(toHex(draft))!;
     const dealer = dealers.get(from);
     if (!dealer) return 'slices-unasked';
@@ -192,7 +189,6 @@ export class SliceStore {
       this.context.accuse(badShares({ header, signature: part.signature }, commitment));
       return accepted;
     }
-    if (shares !== (statistics !== null)) return shares ? 'statistics-missing' : 'statistics-needless';
     const { slice, share, signature } = envelope;
     const parcel = digestParcel(envelope);
     const statement = envelopeStatement({ epoch: header.epoch, slot, root }, self, parcel);
@@ -227,21 +223,18 @@ export const sliceWeight = (slice: Slice | null): number =>
 interface Expected {
   /** The draft's digest. */
   readonly draft: Uint8Array;
-  /** Whether statistics are shared under it. */
-  readonly shares: boolean;
   readonly dealers: ReadonlyMap<
     number,
     { readonly claims: Uint8Array; readonly commitment: SignedCommitment }
   >;
 }
 
-function expectedUnder(manifest: Manifest, read: ReadDraft): Expected {
+function expectedUnder(read: ReadDraft): Expected {
   const dealers = read.dealers.map((dealer) => {
     const { key, items } = claimsOf(read, dealer);
     return [dealer, { claims: claimsDigest(key, items), commitment: commitmentIn(read, dealer) }] as const;
   });
-  const shares = dealingTerms(manifest, read.draft.header).statistics === 'aggregate';
-  return { draft: read.digest, shares, dealers: new Map(dealers) };
+  return { draft: read.digest, dealers: new Map(dealers) };
 }
 
 /** A dealer's whole header: what it sends of it, and what follows from the draft. */

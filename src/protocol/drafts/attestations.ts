@@ -23,7 +23,7 @@ import { compareSlots } from '../statements/slot.js';
 import { statementDigest } from '../statements/statement.js';
 import type { Suite } from '../statements/suite.js';
 import { type Acknowledgement, verifyAcknowledgement } from './acknowledgements.js';
-import { type DraftHeader, dealingTerms, draftDigest, electorateOf } from './draft.js';
+import { type DraftHeader, draftDigest, electorateOf } from './draft.js';
 import { isSignedFor, type SilentInput, silentInputCodec } from './silent-input.js';
 import {
   type Agreed,
@@ -113,7 +113,7 @@ export function attestationBallot(
   header: DraftHeader,
   holdings: readonly Holding[],
 ): Ballot {
-  const value = agreedValue(draftDigest(header), agreedAlike(dealingTerms(manifest, header), holdings));
+  const value = agreedValue(draftDigest(header), agreedAlike(manifest, holdings));
   const electorate = electorateOf(header);
   return { phase: 'prepare', epoch: header.epoch, slot: header.slot, value, electorate };
 }
@@ -182,7 +182,7 @@ export function verifyAttestations(
     if (!verifyAcknowledgement(manifest, suite, header, acknowledgement)) return null;
     held.set(bank, acknowledgement.holdings);
   }
-  return { agreed: agreedFrom(dealingTerms(manifest, header), held), lists: held };
+  return { agreed: agreedFrom(manifest, held), lists: held };
 }
 
 interface Attested {

@@ -27,7 +27,7 @@ export interface Commitment {
   readonly dataRoot: Uint8Array;
   /** How many records it has. */
   readonly records: number;
-  /** Pedersen vector commitment to its column statistics, a compressed Baby Jubjub point, 32 bytes; in an epoch of masks its hash. */
+  /** Pedersen vector commitment to its column statistics, a compressed Baby Jubjub point, 32 bytes. */
   readonly statistics: Uint8Array;
   /** The edition of the register of overrides that it brings; left out where it has none. */
   readonly overrides?: EditionMark;

@@ -6,7 +6,6 @@ import {
   encode,
   fixed,
   list,
-  oneOf,
   struct,
   u16,
   varint,
@@ -21,12 +20,11 @@ import type { Entry } from '../../data/records/dataset.js';
 import { mayAbstain } from '../../data/schema/field.js';
 import type { ChainState } from '../consortium/chain.js';
 import { MAX_BANKS, type Manifest } from '../consortium/manifest.js';
-import { SUMMINGS, type Summing } from '../consortium/masking.js';
 import { type Edition, editionCodec } from '../consortium/register.js';
 import { type Slot, shortSlotCodec } from '../statements/slot.js';
 import type { Statement } from '../statements/statement.js';
 import { type SignedCommitment, signedCommitmentCodec } from './commitment.js';
-import { type Agreed, agreedCodec, type DealingTerms } from './value.js';
+import { type Agreed, agreedCodec } from './value.js';
 
 /**
  * The part of a draft that is hashed into the agreed value; the commitments and the conflict table stand in it by
@@ -60,8 +58,6 @@ export interface DraftHeader {
   readonly commitments: Uint8Array;
   /** Salted digest of the common records' first symbols, of none unless the draft is thin. */
   readonly symbols: Uint8Array;
-  /** How the inputs' column statistics are added up. */
-  readonly summing: Summing;
   /** The edition of the register of overrides that holds in this epoch; left out where none does. */
   readonly overrides?: Edition;
   /** For each input the records that its Commitment leaves out for want of tags; not there where none does. */
@@ -88,7 +84,7 @@ export interface Draft {
   readonly symbols: Uint8Array;
 }
 
-/** Statistics as scalars with their blinding last, masked or added up; or none. */
+/** Statistics as scalars with their blinding last. */
 export const scalarsCodec = list(scalar, MAX_VALUES + 1, 'statistics') as Codec<readonly bigint[]>;
 
 /** Bytes of the symbols of one sketch in one message, at most. */
@@ -129,7 +125,6 @@ export function draftHeaderCodec(banks: number): Codec<DraftHeader> {
     table: fixed(32, 'table digest'),
     commitments: fixed(32, 'commitments digest'),
     symbols: fixed(32, 'symbols digest'),
-    summing: oneOf(SUMMINGS),
   });
   return extended<DraftHeader, 'leftOut'>(
     'leftOut',
@@ -238,17 +233,6 @@ export function electorateOf({
   amended,
 }: Pick<DraftHeader, 'inputs' | 'amended'>): readonly number[] {
   return inputs.filter((bank) => !amended.includes(bank));
-}
-
-/**
- * The terms on which slices are dealt under a draft. In an epoch of masks no statistics are, also where the masks did not add up:
- * a second total, over other banks, would give the figures of one away as the difference.
- */
-export function dealingTerms(
-  { quorum, faults, statistics }: Manifest,
-  { summing }: Pick<DraftHeader, 'summing'>,
-): DealingTerms {
-  return { quorum, faults, statistics: summing !== 'dealt' ? 'none' : statistics };
 }
 
 /** Whether a draft's parts are those its header names. */

@@ -30,7 +30,7 @@ export interface Agreed {
 
 export const agreedCodec: Codec<Agreed> = struct<Agreed>({ holdings: holdingsCodec, summed: dealersCodec });
 
-/** What of a manifest bears on the slices under one draft: see `dealingTerms`. */
+/** The members of a manifest that decide which dealings are agreed and summed. */
 export type DealingTerms = Pick<Manifest, 'quorum' | 'faults' | 'statistics'>;
 
 /** What is agreed when nothing was dealt. */

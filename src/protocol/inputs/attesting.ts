@@ -8,7 +8,7 @@ import type { ReadDraft } from '../context/reading.js';
 import type { SliceStore } from '../dispersal/slice-store.js';
 import { attestationBallot, verifyAttestations } from '../drafts/attestations.js';
 import type { SignedCommitment } from '../drafts/commitment.js';
-import { type DraftHeader, dealingTerms, draftDigest, electorateOf, isThin } from '../drafts/draft.js';
+import { type DraftHeader, draftDigest, electorateOf, isThin } from '../drafts/draft.js';
 import { type Agreed, agreedAlike, type Holding } from '../drafts/value.js';
 import { fitsColumn } from '../inclusion/column.js';
 import { Inclusion } from '../inclusion/inclusion.js';
@@ -279,7 +279,7 @@ export class Attesting {
     const { header } = read.draft;
     const holdings = this.slices.holdings(read.digest).filter(({ dealer }) => header.inputs.includes(dealer));
     const ballot = attestationBallot(manifest, header, holdings);
-    const agreed = agreedAlike(dealingTerms(manifest, header), holdings);
+    const agreed = agreedAlike(manifest, holdings);
     this.drafts.note(read.digest, agreed);
     // With q honest banks in the electorate no draft follows, and where these list the same, any W of the draft is that list.
     const final = !isThin(manifest, electorateOf(header));

@@ -21,7 +21,6 @@ import { registerIn, withOneRegister } from '../drafts/overrides.js';
 import { commonSketch } from '../inclusion/amendment.js';
 import type { Claimed } from '../inclusion/inclusion.js';
 import type { Slot } from '../statements/slot.js';
-import { summingOf } from '../totals/totals.js';
 import type { Amendment, DraftMessage } from '../wire/view-messages.js';
 import type { Collection } from './collection.js';
 
@@ -90,7 +89,6 @@ export class Drafting {
       table: tableDigest(salt, encodedTable),
       commitments: commitmentsDigest(commitments),
       symbols: symbolsDigest(salt, symbols),
-      summing: summingOf(this.context),
       ...leftOutUnder(commitments),
       ...(register && { overrides: register.edition }),
     };

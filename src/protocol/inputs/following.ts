@@ -2,7 +2,6 @@ import { equalBytes, toHex } from '../../crypto/encoding/bytes.js';
 import { checkColumn } from '../../data/conflict/conflict.js';
 import { MAX_SYMBOL_LENGTH } from '../../data/sketch/sketch-symbols.js';
 import { leaderOf } from '../consortium/chain.js';
-import { areMasksDue, statisticsTag } from '../consortium/masking.js';
 import { authentic, type EpochContext } from '../context/context.js';
 import type { ReadDraft } from '../context/reading.js';
 import { commitmentStatement, type SignedCommitment, verifyCommitment } from '../drafts/commitment.js';
@@ -21,14 +20,13 @@ import { isOpenedBook } from './opened-book.js';
 /** This bank's commitment of the epoch: one, the same in every view. */
 export function makeCommitment(context: EpochContext): SignedCommitment {
   const { manifest, chain, self, own, journal } = context;
-  const point = own.statisticsCommitment(manifest.statistics);
   const leftOut = own.dataset.tagging?.leftOut ?? 0;
   const commitment = {
     bank: self,
     epoch: chain.epoch,
     dataRoot: own.dataRoot(),
     records: own.dataset.size,
-    statistics: areMasksDue(manifest, chain) ? statisticsTag(self, point) : point,
+    statistics: own.statisticsCommitment(manifest.statistics),
     ...context.brought,
     ...(leftOut > 0 && { leftOut }),
   };
@@ -80,7 +78,6 @@ export type DraftRefusal =
   | 'common-root-wrong'
   | 'leader-book-wrong'
   | 'symbols-wrong'
-  | 'totals-wrong'
   | 'overrides-wrong'
   | 'amendment-wrong';
 
@@ -119,7 +116,6 @@ export function checkDraft(
   }
   if (!hasRightOverrides(context, draft)) return 'overrides-wrong';
   if (!read) return 'table-malformed';
-  if (areMasksDue(manifest, chain) === (header.summing === 'dealt')) return 'totals-wrong';
   const thin = isThin(manifest, header.inputs);
   const { sketchSymbols } = manifest.parameters;
   if (draft.symbols.length > (thin ? MAX_SYMBOL_LENGTH * sketchSymbols : 0)) return 'symbols-wrong';

@@ -8,7 +8,7 @@ import { readDraft } from '../context/reading.js';
 import type { SliceStore } from '../dispersal/slice-store.js';
 import type { EpochAgreement } from '../drafts/attestations.js';
 import type { SignedCommitment } from '../drafts/commitment.js';
-import { type Contents, type DraftHeader, dealingTerms, draftDigest, isWhole } from '../drafts/draft.js';
+import { type Contents, type DraftHeader, draftDigest, isWhole } from '../drafts/draft.js';
 import type { OpenedView } from '../drafts/opening.js';
 import { agreedAlike, agreedValue } from '../drafts/value.js';
 import { compareSlots, lastSlotIndex, type Slot } from '../statements/slot.js';
@@ -251,8 +251,7 @@ export class View {
     const read = this.#attesting?.read;
     if (!read || slot.view !== this.number || read.draft.header.slot.index !== slot.index) return;
     const { drafts, slices } = this.parts;
-    const terms = dealingTerms(this.context.manifest, read.draft.header);
-    const agreed = agreedAlike(terms, slices.holdings(read.digest));
+    const agreed = agreedAlike(this.context.manifest, slices.holdings(read.digest));
     if (equalBytes(agreedValue(read.digest, agreed), value)) drafts.note(read.digest, agreed);
   }
 

@@ -181,8 +181,6 @@ export function checkSeal(manifest: Manifest, seal: Seal, suite: Suite): Verifie
   const dealers = agreed.holdings.map(({ dealer }) => dealer);
   if (!areHoldings(agreed.holdings, header.inputs) || agreed.summed.some((bank) => !dealers.includes(bank)))
     refuse({ code: 'SEAL_HEADER_INVALID', reason: 'dealers' }, 'slices of banks that are no inputs');
-  if (header.summing !== 'dealt' && agreed.summed.length > 0)
-    refuse({ code: 'SEAL_HEADER_INVALID', reason: 'summed' }, 'totals both under masks and by shares');
   const { summed } = agreed;
   if (summed.length > 0 && summed.length < leastSummed(manifest))
     refuse({ code: 'SEAL_HEADER_INVALID', reason: 'summed' }, 'totals over fewer banks than may be added up');

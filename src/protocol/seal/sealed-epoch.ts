@@ -60,7 +60,7 @@ export function chainAfter(chain: ChainState, { seal }: SealedEpoch, leaderOutpu
   const { inputs } = seal.header;
   const overrides = seal.header.overrides && editionMark(seal.consortiumId, seal.header.overrides);
   const sealed = { overrides, value: seal.commit.value, resultRoot: seal.root, unopened: seal.unopened };
-  return nextChain(chain, { ...sealed, leaderOutput, view, inputs, summing: seal.header.summing });
+  return nextChain(chain, { ...sealed, leaderOutput, view, inputs });
 }
 
 /**

@@ -19,7 +19,6 @@ import { proofStandings } from '../proving/proof-check.js';
 import { resultStatement, type Seal } from '../seal/seal.js';
 import { chainAfter } from '../seal/sealed-epoch.js';
 import { invariant } from '../statements/invariant.js';
-import { MaskedTotals, TOTALS_TIMER } from '../totals/totals.js';
 import type { MessageOf } from '../wire/messages.js';
 import type { ProofStanding } from '../wire/proof-messages.js';
 import type { SignedDealing } from '../wire/settling-messages.js';
@@ -49,7 +48,6 @@ const TIMERS = [
   HOLDER_TIMER,
   COLLECTOR_TIMER,
   WANT_TIMER,
-  TOTALS_TIMER,
   ...AGREEMENT_TIMERS,
 ];
 
@@ -57,7 +55,6 @@ const TIMERS = [
 export class Closing {
   readonly #sealing: Sealing;
   readonly #early = new EarlyRecords();
-  readonly #totals: MaskedTotals;
   #decided: Decided | null = null;
   #reconciling = false;
   #outcome: Outcome | null = null;
@@ -76,7 +73,6 @@ export class Closing {
     evidence: () => readonly Evidence[],
   ) {
     this.#sealing = new Sealing(context, evidence);
-    this.#totals = new MaskedTotals(context);
   }
 
   /** The seal, once this bank has verified it. */
@@ -128,7 +124,6 @@ export class Closing {
       catchingUp: new CatchingUp(this.context, decision.value, read),
     };
     const { settlement, releasing, catchingUp } = this.#decided;
-    this.#totals.begin(draft);
     releasing.begin();
     for (const message of this.#early.take()) settlement.onRecords(message);
     settlement.begin();
@@ -141,10 +136,7 @@ export class Closing {
   /** A timer of this part ran out. */
   onTimer(id: string): void {
     if (id === COLLECTOR_TIMER) this.#sealing.onTimer();
-    else if (id === TOTALS_TIMER) {
-      this.#totals.onTimer();
-      this.#finish();
-    } else if (id === FETCH_TIMER) this.#decided?.settlement.request();
+    else if (id === FETCH_TIMER) this.#decided?.settlement.request();
     else if (id === MISSING_TIMER) this.#decided?.releasing.onTimer();
     else if (id === CATCH_UP_TIMER || id === HOLDER_TIMER) {
       this.#decided?.catchingUp.onTimer();
@@ -194,12 +186,6 @@ export class Closing {
     }
     this.#advance();
     return null;
-  }
-
-  /** A summand or the totals of an epoch of masks. */
-  onTotals(from: number, message: MessageOf<'summand' | 'totals'>): void {
-    this.#totals.handle(from, message);
-    this.#finish();
   }
 
   /** Headers of W came with a copy of the draft. */
@@ -337,18 +323,15 @@ export class Closing {
   #finish(): void {
     if (this.#finished || !this.#seal || !this.#decided) return;
     if (!this.#outcome && !this.#decided.catchingUp.gaveUp) return;
-    if (this.#totals.waiting) return;
     this.#finished = true;
     const { outbox, journal, chain } = this.context;
     for (const timer of TIMERS) outbox.timer(timer, null);
-    if (this.#totals.lost) journal.write({ type: 'unsummed', epoch: chain.epoch });
     journal.write({ type: 'sealed', epoch: chain.epoch });
     outbox.output({
       type: 'sealed',
       epoch: chain.epoch,
       seal: this.#seal,
       outcome: this.#outcome,
-      statistics: this.#totals.statistics ?? this.#outcome?.statistics ?? null,
       ...(this.#proofs && { proofs: this.#proofs }),
       table: this.#decided.read.table,
       draft: this.#decided.read.draft,

@@ -10,7 +10,6 @@ import {
 } from '../../crypto/sharing/verifiable-sharing.js';
 import { deal } from '../../crypto/slices/slices.js';
 import type { Manifest } from '../consortium/manifest.js';
-import { statisticsTag } from '../consortium/masking.js';
 import { MAX_PAYLOAD } from '../consortium/payload-size.js';
 import type { Commitment } from '../drafts/commitment.js';
 import type { Slot } from '../statements/slot.js';
@@ -46,8 +45,6 @@ export interface Deal {
   readonly key: Uint8Array;
   /** Key ids, 8 bytes each, of the versions that it has to open, in row order. */
   readonly ids: readonly Uint8Array[];
-  /** Whether the epoch is one of masks, in which no statistics are shared; false when left out. */
-  readonly masked?: boolean;
   /** Where proofs are required, the digest of its commitments to the rows that the table names, 32 bytes. */
   readonly namedRows?: Uint8Array | null;
 }
@@ -75,21 +72,10 @@ export interface Dealt {
  * @throws {@link DealerError}; `OWN_DATA_NO_RECORD` for an id that the bank does not hold; `DealingError`
  * `DEALING_BAD_SHAPE` among more than 256 banks.
  */
-export function dealSlices({
-  manifest,
-  own,
-  commitment,
-  draft,
-  slot,
-  key,
-  ids,
-  masked,
-  namedRows,
-}: Deal): Dealt {
+export function dealSlices({ manifest, own, commitment, draft, slot, key, ids, namedRows }: Deal): Dealt {
   const mode = manifest.statistics;
   const statistics = own.statisticsCommitment(mode);
-  const committed = masked ? statisticsTag(commitment.bank, statistics) : statistics;
-  if (!equalBytes(own.dataRoot(), commitment.dataRoot) || !equalBytes(committed, commitment.statistics))
+  if (!equalBytes(own.dataRoot(), commitment.dataRoot) || !equalBytes(statistics, commitment.statistics))
     throw new ConcordatError<DealerError>(
       { code: 'DEALER_OTHER_COMMITMENT' },
       'the Commitment is not to these records',
@@ -102,7 +88,7 @@ export function dealSlices({
 
   const opens = mode === 'open' || ids.length > 0;
   const dealt = opens ? dealPayload(manifest, own, openings, context) : null;
-  const shared = mode === 'aggregate' && !masked ? shareStatistics(manifest, own, statistics, context) : null;
+  const shared = mode === 'aggregate' ? shareStatistics(manifest, own, statistics, context) : null;
   const header: SlicesHeader = {
     ...place,
     dealing: dealt?.header ?? null,

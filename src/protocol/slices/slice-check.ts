@@ -4,7 +4,6 @@ import type { SharingCommitments } from '../../crypto/sharing/verifiable-sharing
 import type { Dealing, DealingShape, Slice } from '../../crypto/slices/dealing.js';
 import { checkSliceDigest, open } from '../../crypto/slices/slices.js';
 import type { Manifest } from '../consortium/manifest.js';
-import { mayMask } from '../consortium/masking.js';
 import { statisticsWidth } from '../consortium/payload-size.js';
 import type { SignedCommitment } from '../drafts/commitment.js';
 import type { Suite } from '../statements/suite.js';
@@ -38,8 +37,7 @@ export interface AcceptedSlices extends SlicesName {
  * - `dealing-missing`, `dealing-needless`: a dealing is there exactly when versions or, in mode `open`, statistics are
  *   opened;
  * - `dealing-invalid`: of another shape, longer than its claims can be, or with commitments that are no sharing of the right degree;
- * - `statistics-missing`, `statistics-needless`: they are shared in mode `aggregate` and in no other; where only the chain
- *   tells whether the epoch is one of masks, their lack proves nothing, and the caller has to look;
+ * - `statistics-missing`, `statistics-needless`: they are shared in mode `aggregate` and in no other;
  * - `statistics-invalid`: commitments that are no sharing of the right degree;
  * - `other-statistics`: a sharing of something else than the Commitment commits to.
  */
@@ -77,8 +75,7 @@ export function acceptSlices(
   const opens = mode === 'open' || !equalBytes(header.claims, NO_CLAIMS);
   if (opens !== (header.dealing !== null)) return opens ? 'dealing-missing' : 'dealing-needless';
   if (header.statistics && mode !== 'aggregate') return 'statistics-needless';
-  if (!header.statistics && mode === 'aggregate' && !mayMask(manifest, header.epoch))
-    return 'statistics-missing';
+  if (!header.statistics && mode === 'aggregate') return 'statistics-missing';
 
   const { epoch, slot, dealing } = header;
   const namedRows = manifest.proofs && header.statistics?.at(-1);

@@ -2,7 +2,6 @@ import type { ConflictTable } from '../../data/conflict/conflict.js';
 import type { ReconcileRequest } from '../../data/conflict/reconcile-request.js';
 import type { Outcome } from '../../data/outcome/outcome.js';
 import type { Dataset } from '../../data/records/dataset.js';
-import type { OpenedStatistics } from '../../data/records/statistics.js';
 import type { ChainState } from '../consortium/chain.js';
 import type { Manifest } from '../consortium/manifest.js';
 import type { Register } from '../consortium/register.js';
@@ -90,8 +89,6 @@ export type Output =
       /** The agreed draft, with its salts and the register of overrides: confidential. Left out where the bank was away. */
       readonly draft?: Draft;
       readonly outcome: Outcome | null;
-      /** What was opened of column statistics: those of `outcome`, or totals under masks, which stand beside it and which another bank may lack. */
-      readonly statistics?: OpenedStatistics | null;
       /** Of each input, where the manifest requires proofs and this bank has the result. */
       readonly proofs?: readonly ProofStanding[];
       readonly table: ConflictTable | null;

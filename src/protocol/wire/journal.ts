@@ -95,8 +95,6 @@ export function logEntryCodec(banks: number) {
     entered: { readonly proof: TimeoutCertificate };
     /** A seal of the chain has a proof against this bank: later ones need none. */
     published: { readonly accused: number };
-    /** Totals under masks were due and did not come: this bank says so if it leads the next epoch, in whichever process. */
-    unsummed: { readonly epoch: number };
   }>({
     signed: struct({ statement: statementCodec }),
     locked: struct({ certificate: certificateCodec(banks) }),
@@ -126,7 +124,6 @@ export function logEntryCodec(banks: number) {
       value: fixed(32, 'value'),
       ids: list(fixed(KEY_ID_LENGTH, 'key id'), MAX_FETCH, 'ids') as Codec<readonly Uint8Array[]>,
     }),
-    unsummed: struct({ epoch: u53 }),
   });
 }
 
@@ -138,12 +135,8 @@ export function logOfLost(banks: number): Uint8Array[] {
   return [encode(logEntryCodec(banks), { type: 'forgotten' })];
 }
 
-/**
- * Whether an entry still counts when a later epoch has begun: of the others nothing is signed or asked for any more.
- * @param begun that epoch; left out, the one after the entry's
- */
-export function outlivesItsEpoch(entry: LogEntry, begun = 0): boolean {
-  if (entry.type === 'unsummed') return begun <= entry.epoch + 1;
+/** Whether an entry still counts when a later epoch has begun: of the others nothing is signed or asked for any more. */
+export function outlivesItsEpoch(entry: LogEntry): boolean {
   if (entry.type === 'signed') return entry.statement.type === 'succession';
   return ['proven', 'published', 'forgotten', 'abstained'].includes(entry.type);
 }
@@ -165,8 +158,6 @@ export class Journal {
   #succession: number | null = null;
   /** In epochs up to this one an earlier log, now lost, may have had anything. */
   #abstained = -1;
-  /** The last epoch whose totals under masks did not come. */
-  #unsummed: number | null = null;
   readonly #codec: Codec<LogEntry>;
 
   constructor(
@@ -214,11 +205,6 @@ export class Journal {
   /** Whether nothing but requests is signed in an epoch, because what was signed in it is lost. */
   abstains(epoch: number): boolean {
     return this.#forgotten || epoch <= this.#abstained;
-  }
-
-  /** Whether this is the last epoch that ended here without the totals that were due under masks. */
-  isUnsummed(epoch: number): boolean {
-    return epoch === this.#unsummed;
   }
 
   /** Whether this could be a statement of this bank's own that its log does not know of. */
@@ -270,7 +256,6 @@ export class Journal {
 
   #note(entry: LogEntry): void {
     if (entry.type === 'sealed') this.#forget(entry.epoch);
-    if (entry.type === 'unsummed') this.#unsummed = entry.epoch;
     if (entry.type === 'forgotten') this.#forgotten = true;
     if (entry.type === 'abstained') {
       this.#forgotten = false;

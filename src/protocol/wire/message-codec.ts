@@ -13,8 +13,6 @@ import {
   union,
   varint,
 } from '../../crypto/encoding/encoding.js';
-import { shortScalar } from '../../crypto/groups/group-codec.js';
-import { MAX_VALUES } from '../../crypto/sharing/pedersen.js';
 import type { Slice } from '../../crypto/slices/slices.js';
 import { SKETCH_ITEM_LENGTH } from '../../data/sketch/sketch-item.js';
 import { MAX_CARRIED_BYTES } from '../../data/tags/witnessed.js';
@@ -62,8 +60,6 @@ import type {
   ResultMessage,
   SealMessage,
   SignedDealing,
-  SummandMessage,
-  TotalsMessage,
   WantMessage,
 } from './settling-messages.js';
 import type {
@@ -117,8 +113,6 @@ const TYPES = [
   'recall',
   'history',
   'cosigned',
-  'summand',
-  'totals',
   'proof',
   'pruned',
 ] as const satisfies readonly MessageType[];
@@ -308,12 +302,6 @@ export function messageCodec(banks: number): Codec<Message> {
       certificate,
       executors: bitmapCodec(banks) as Codec<readonly number[]>,
       signature: signature96,
-    }),
-    summand: struct<SummandMessage>({ epoch: varint, point: fixed(32, 'point'), scalars: scalarsCodec }),
-    totals: struct<TotalsMessage>({
-      epoch: varint,
-      points: list(fixed(32, 'point'), banks, 'points') as Codec<readonly Uint8Array[]>,
-      scalars: list(shortScalar, MAX_VALUES + 1, 'totals') as Codec<readonly bigint[]>,
     }),
     proof: proofMessageCodec,
     pruned: struct<PrunedMessage>({

@@ -21,8 +21,6 @@ import type {
   ReleaseMessage,
   ResultMessage,
   SealMessage,
-  SummandMessage,
-  TotalsMessage,
   WantMessage,
 } from './settling-messages.js';
 import type {
@@ -106,10 +104,6 @@ export type MessageTypes = {
   pruned: PrunedMessage;
   /** The collector to those whose votes are in its seal, in place of it. */
   cosigned: CosignedMessage;
-  /** An input to the leader of the agreed draft, after agreement in an epoch of masks. */
-  summand: SummandMessage;
-  /** That leader to all. */
-  totals: TotalsMessage;
   /** Every input to every input, under one draft, where proofs are required. */
   proof: ProofMessage;
 };

@@ -158,26 +158,6 @@ export interface CheckpointOffer {
 /** Answers a {@link RecallMessage}, which it repeats, for an epoch that was pruned. Proves nothing: f + 1 banks must say the same. */
 export interface PrunedMessage extends RecallMessage, CheckpointOffer {}
 
-/** An input's statistics under masks. Unsigned: only the sum of all can be checked, so that one proves nothing. */
-export interface SummandMessage {
-  /** The epoch whose inputs are agreed. */
-  readonly epoch: number;
-  /** Its statistics commitment, 32 bytes, of which its Commitment has the hash. */
-  readonly point: Uint8Array;
-  /** What opens its statistics commitment, the blinding last, each plus its masks. */
-  readonly scalars: readonly bigint[];
-}
-
-/** The sum of all inputs' summands. Unsigned: it is checked against their Commitments. */
-export interface TotalsMessage {
-  /** The epoch whose inputs are agreed. */
-  readonly epoch: number;
-  /** The statistics commitments of the inputs, in their order, 32 bytes each. */
-  readonly points: readonly Uint8Array[];
-  /** What opens the sum of their statistics commitments, the blinding last, unless one of them lied. */
-  readonly scalars: readonly bigint[];
-}
-
 /** A seal without evidence, for a bank whose result vote is in it: all the rest that bank has signed itself. */
 export interface CosignedMessage {
   /** The seal's commit certificate. */

@@ -7,7 +7,7 @@ import { censor, lateThin, reticent } from './data/inclusion.js';
 import { collude, falseAttestation, falsify, garbageSketch, lyingLeader } from './data/lies.js';
 import { falseRowCommitment, forgeProof, withholdProof } from './data/proofs.js';
 import { badShares, corruptSlices, evidenceBomb, splitSlices } from './data/slices.js';
-import { falseMask, forgeStats } from './data/statistics.js';
+import { forgeStats } from './data/statistics.js';
 import { falseAbridgement } from './leaders/false-abridgement.js';
 import { forkSchedule } from './leaders/fork-schedule.js';
 import { greedyLeader } from './leaders/greedy-leader.js';
@@ -95,7 +95,6 @@ export const adversaries: Readonly<Record<string, Adversary>> = Object.freeze(
       splitVote,
       privateVote,
       certificateEcho,
-      falseMask,
       falseAbridgement,
       forgeProof,
       falseRowCommitment,

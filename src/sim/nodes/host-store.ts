@@ -78,9 +78,7 @@ export class HostStore {
   #advance(chain: ChainState, persist: readonly Uint8Array[]): void {
     const codec = logEntryCodec(this.manifest.size);
     const floor = encode(codec, { type: 'sealed', epoch: Math.max(0, chain.epoch - 1) });
-    const kept = this.#log.entries.filter((entry) =>
-      outlivesItsEpoch(decode(codec, entry) as LogEntry, chain.epoch),
-    );
+    const kept = this.#log.entries.filter((entry) => outlivesItsEpoch(decode(codec, entry) as LogEntry));
     this.#log.replace([floor, ...kept, ...persist]);
     this.#chain = chain;
     this.#checkpoints = checkpointsAt(chain, this.#checkpoints);

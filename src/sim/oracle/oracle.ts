@@ -23,7 +23,6 @@ import { RecoveryWatch } from './watches/oracle-recovery.js';
 import { StatementWatch } from './watches/oracle-statements.js';
 import { SymbolWatch } from './watches/oracle-symbols.js';
 import { TimeWatch } from './watches/oracle-time.js';
-import { TotalsWatch } from './watches/oracle-totals.js';
 import { WeightWatch } from './watches/oracle-weights.js';
 
 export type { OracleFacts } from './facts/oracle-facts.js';
@@ -84,7 +83,6 @@ export class Oracle {
   readonly #accountability: AccountabilityWatch;
   readonly #evidence: EvidenceWatch;
   readonly #answers: AnswerWatch;
-  readonly #totals: TotalsWatch;
 
   /** An oracle that knows what no bank does: who is honest, and what the network does. */
   constructor(private readonly facts: OracleFacts) {
@@ -99,7 +97,6 @@ export class Oracle {
     this.#schedule = new ScheduleWatch(facts, this.#alarm);
     this.#accountability = new AccountabilityWatch(facts, this.#alarm);
     this.#evidence = new EvidenceWatch(facts, this.#alarm);
-    this.#totals = new TotalsWatch(facts, this.#alarm);
     this.#answers = new AnswerWatch(facts, this.#alarm);
   }
 
@@ -119,7 +116,6 @@ export class Oracle {
     this.#requests = new Map();
     this.#inputs = null;
     this.#views = 0;
-    this.#totals.beginEpoch(datasets);
     this.#disclosures = new DisclosureWatch(this.facts, datasets, this.#alarm);
     this.#slots = new SlotWatch(this.facts, this.#alarm);
     this.#symbols = new SymbolWatch(this.facts, this.#alarm);
@@ -163,7 +159,6 @@ export class Oracle {
     if (output.type === 'agreed') this.#onAgreed(bank, output);
     if (output.type === 'reconcile') this.#requests.set(bank, output.request);
     if (output.type === 'sealed') this.#onSealed(bank, output);
-    if (output.type === 'sealed') this.#totals.onSealed(bank, output);
     if (output.type === 'sealed')
       checkProven(this.facts, this.#datasets, this.#requests.get(bank), output, this.#alarm);
     if (output.type === 'disclosed' && output.to === null)
@@ -174,7 +169,6 @@ export class Oracle {
   onMessage(from: number, to: number, message: Message): void {
     if (isOfAnEpoch(message) && epochOf(message) === this.#epoch) {
       this.#symbols.onMessage(from, to, message);
-      this.#totals.onMessage(from, message, this.#values.has(from));
       this.#time.onMessage(from, to, message);
     }
     if (!this.#honest.has(from)) return;
@@ -215,7 +209,10 @@ export class Oracle {
     };
     if (seal) {
       checkDebts(this.facts, seal, (bank) => this.excuses(bank), this.#alarm);
-      this.#totals.judge(seal);
+      // Among fewer than f + 3, a curious bank and f Byzantine ones subtract their own figures and get those of one bank.
+      const summed = seal.agreed.summed.length;
+      if (summed > 0 && summed < this.facts.faults + 3)
+        this.#alarm('confidentiality', `totals over ${summed} banks tell what one of them has`);
     }
     const truth = epoch && new Keys(this.facts, epoch);
     if (epoch && truth) {

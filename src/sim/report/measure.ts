@@ -31,8 +31,6 @@ export function measureEpoch(record: EpochRecord, context: MeasureContext): Epoc
   const outcome = outcomeOf(record, honest);
   const roots = new Set(sealed.map(({ seal }) => toHex(seal.root)));
   const seal = sealed[0]?.seal;
-  const statistics =
-    outcome?.statistics ?? record.sealed.find((each) => each?.outcome === outcome)?.statistics ?? null;
   const totals = seal?.totals ?? { unanimous: 0, settled: 0, disputed: 0, unvouched: 0, unresolved: 0 };
   const total = totals.unanimous + totals.settled + totals.disputed + totals.unvouched;
   const delays = honest.flatMap((bank) => record.delays[bank] ?? []);
@@ -61,11 +59,10 @@ export function measureEpoch(record: EpochRecord, context: MeasureContext): Epoc
       rawRecords: record.disclosed.reduce((sum, keys) => sum + keys.size, 0),
       ofRecords: record.datasets.reduce((sum, dataset) => sum + dataset.size, 0),
     },
-    statistics: statisticsReport(manifest, statistics),
+    statistics: statisticsReport(manifest, outcome?.statistics ?? null),
     ...(proven && { proofs: proofReports(manifest, proven, record.proofCosts!) }),
     statisticsWithheld:
-      (proven && spoiltTotals(manifest, proven)) ??
-      statisticsWithheld(manifest, outcome ? { statistics } : null, record.sealed.find(Boolean)?.seal),
+      (proven && spoiltTotals(manifest, proven)) ?? statisticsWithheld(manifest, outcome ?? null),
     ...(record.tags && { tags: tagsReport(manifest, manifest.guessing!, record.tags, record.datasets) }),
     suspicions: suspicionsOf(record, honest, manifest),
     tooDifferent: tooDifferentOf(record, manifest),

@@ -37,9 +37,10 @@ export interface ProofReport extends Readonly<ProofCost>, Omit<ProofStanding, 'b
 /** The proofs of an epoch, as a bank that has its result tells them. */
 export function proofReports(
   { banks, schema }: Pick<Manifest, 'banks' | 'schema'>,
-  { proofs = [], statistics }: Extract<Output, { type: 'sealed' }>,
+  { proofs = [], outcome }: Extract<Output, { type: 'sealed' }>,
   costs: readonly ProofCost[],
 ): ProofReport[] {
+  const statistics = outcome?.statistics;
   return proofs.map((standing) => {
     const { id } = banks[standing.bank]!;
     const cost = costs[standing.bank]!;

@@ -6,21 +6,17 @@ import { masked } from '../../data/schema/sensitive.js';
 import { formatValue } from '../../data/schema/value.js';
 import type { Manifest } from '../../protocol/consortium/manifest.js';
 import { leastSummed } from '../../protocol/drafts/value.js';
-import type { Seal } from '../../protocol/seal/seal.js';
 import type { StatisticsReport } from './report.js';
 
 /** Why a sealed epoch has no totals where they were to be opened, as a sentence; null where it has, or was to have none. */
 export function statisticsWithheld(
   manifest: Pick<Manifest, 'parameters' | 'schema' | 'banks' | 'quorum' | 'faults'>,
   outcome: Pick<Outcome, 'statistics'> | null,
-  seal?: Pick<Seal, 'header'>,
 ): string | null {
   const { parameters, schema, banks } = manifest;
   const mode = statisticsFields(schema).length > 0 ? parameters.statistics : 'none';
   if (mode !== 'aggregate' || !outcome || outcome.statistics) return null;
   const least = leastSummed(manifest);
-  if (seal && seal.header.summing !== 'dealt' && seal.header.inputs.length >= least)
-    return 'no totals: masked figures did not come in time or did not add up; when the next leader says so, epochs without masks follow';
   return banks.length < least
     ? `no totals: of ${banks.length} banks they would tell what one of them has; they are opened over ${least} or more`
     : `no totals: the statistics of fewer than ${least} banks were there to add up, and would tell what one of them has`;

@@ -6,8 +6,6 @@ import {
   type OpeningsMode,
   STATISTICS_MODES,
   type StatisticsMode,
-  TOTALS_MODES,
-  type TotalsMode,
   VOTE_ROUTES,
   type VoteRoute,
 } from '../../protocol/consortium/parameters.js';
@@ -71,8 +69,6 @@ export interface SimulateOptions extends Omit<ResultRules, 'functions'>, ProofOp
   readonly latencyMs?: number;
   /** What becomes of the column statistics; `aggregate` by default, but `none` under the `private` profile unless proofs are required. */
   readonly statistics?: StatisticsMode;
-  /** How they are added up after the first epoch; `shared` by default. */
-  readonly totals?: TotalsMode;
   /** How versions of disputed keys are opened; `proven` by default. */
   readonly openings?: OpeningsMode;
   /** Who gets a bank's votes; by default `all` up to 32 banks, else the `leader`. */
@@ -106,7 +102,6 @@ const OPTIONS: Readonly<Record<keyof SimulateOptions, true>> = {
   network: true,
   latencyMs: true,
   statistics: true,
-  totals: true,
   openings: true,
   proofs: true,
   prover: true,
@@ -162,7 +157,6 @@ export async function simulate(options: SimulateOptions = {}): Promise<Report> {
   if (divergence + disputed > 1) optionError('disputed', 'and divergence are above 1 together');
   if (disputed > 0 && banks === 1) optionError('disputed', 'needs two banks that can differ');
   const routes = {
-    ...(options.totals === undefined ? {} : { totals: oneOf('totals', options.totals, TOTALS_MODES) }),
     ...(options.openings === undefined
       ? {}
       : { openings: oneOf('openings', options.openings, OPENINGS_MODES) }),

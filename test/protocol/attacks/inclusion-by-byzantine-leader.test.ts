@@ -156,7 +156,6 @@ function scripted(twoOpens = false, late = false) {
         table: tableDigest(salt, table),
         commitments: commitmentsDigest(signed),
         symbols: symbolsDigest(salt, symbols),
-        summing: 'dealt',
       },
       saltProof,
       commitments: signed,

@@ -77,7 +77,6 @@ it('what a bank dealt to others before they had the Open is not lost, whatever e
         table: tableDigest(salt, table),
         commitments: commitmentsDigest(signed),
         symbols: symbolsDigest(salt, symbols),
-        summing: 'dealt',
       },
       saltProof,
       commitments: signed,

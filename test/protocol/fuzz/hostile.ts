@@ -110,8 +110,6 @@ const EXPECTED: readonly MessageType[] = [
   'recall',
   'history',
   'cosigned',
-  'summand',
-  'totals',
   'proof',
   'pruned',
 ];
@@ -190,12 +188,6 @@ function history(fixture: Fixture, net: Net): Letter[] {
   const asked = { epoch: 0, incarnation: INCARNATION };
   return [
     { from: 0, to: 1, message: { type: 'recall', ...asked } },
-    { from: 1, to: 0, message: { type: 'summand', point: new Uint8Array(32), epoch: 0, scalars: [1n, 2n] } },
-    {
-      from: 1,
-      to: 0,
-      message: { type: 'totals', points: [new Uint8Array(32)], epoch: 0, scalars: [1n, 2n] },
-    },
     { from: 1, to: 0, message: { type: 'history', ...asked, epochs } },
     {
       from: 1,

@@ -69,19 +69,17 @@ it.each<[RegExp, Partial<ProofTerms>]>([
   expect(proving({ ...founded, ...terms }, { rehearsal: false })).rejects.toThrow(reason),
 );
 
-it.each([
-  { totals: 'masked' },
-  { openings: 'lean' },
-  { statistics: 'open' },
-  { statistics: 'none' },
-] as const)('proofs do not go with %j', async (other) => {
-  await expect(proving({}, { parameters: { ...PROOF_PARAMETERS, ...other } })).rejects.toThrow(
-    /cannot go with/,
-  );
-  await expect(
-    simulate({ records: 1, proofs: 'required', prover: 'stand-in', ...other }),
-  ).rejects.toMatchObject({ code: 'OPTION_INVALID' });
-});
+it.each([{ openings: 'lean' }, { statistics: 'open' }, { statistics: 'none' }] as const)(
+  'proofs do not go with %j',
+  async (other) => {
+    await expect(proving({}, { parameters: { ...PROOF_PARAMETERS, ...other } })).rejects.toThrow(
+      /cannot go with/,
+    );
+    await expect(
+      simulate({ records: 1, proofs: 'required', prover: 'stand-in', ...other }),
+    ).rejects.toMatchObject({ code: 'OPTION_INVALID' });
+  },
+);
 
 it('a simulation never takes the stand-in unasked', () =>
   expect(simulate({ records: 1, proofs: 'required' })).rejects.toThrow(/prover is needed/));

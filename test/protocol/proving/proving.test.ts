@@ -201,14 +201,18 @@ it('an epoch is not begun with a number that cannot be proven', () => {
 
 it('a table too long to prove costs the totals, and no dealer its place', async () => {
   const net = new Net(await proving({ maxRows: 3 })).start().run();
-  const { statistics, proofs, seal } = net.output(0, 'sealed')[0]!;
-  expect([statistics, proofs![0]!.state, seal.agreed.holdings.length]).toEqual([null, 'not-asked', 4]);
+  const { outcome, proofs, seal } = net.output(0, 'sealed')[0]!;
+  expect([outcome!.statistics, proofs![0]!.state, seal.agreed.holdings.length]).toEqual([
+    null,
+    'not-asked',
+    4,
+  ]);
   expect(net.letters('release').filter(({ message }) => message.share)).toEqual([]);
 });
 
 it('equal books are proven without any work of the host', () => {
   const net = new Net(fixture, { datasets: Array(4).fill(ledger()) }).start().run();
-  expect(net.output(0, 'sealed')[0]!.statistics?.banks).toHaveLength(4);
+  expect(net.output(0, 'sealed')[0]!.outcome!.statistics?.banks).toHaveLength(4);
 });
 
 it('a bank that restarts while it proves is asked for the same proof again, once it is shown the draft', () => {
@@ -251,7 +255,7 @@ describe('a node', () => {
     expect(sealed.proofs).toEqual(
       [0, 1, 2, 3].map((bank) => ({ bank, state: 'proven', rows: 4, unchecked: 1 })),
     );
-    expect(sealed.statistics?.totals.slice(0, 2)).toEqual([96n, 4n * 2760n - 60n + 28n]);
+    expect(sealed.outcome!.statistics?.totals.slice(0, 2)).toEqual([96n, 4n * 2760n - 60n + 28n]);
     expect(cluster.output(0, 'prove')).toEqual([]);
   });
 
@@ -262,7 +266,7 @@ describe('a node', () => {
       from: 0,
       code: 'NODE_PROVER_UNFIT',
     });
-    expect([sealed.proofs![0]!.state, sealed.statistics, sealed.seal.evidence]).toEqual([
+    expect([sealed.proofs![0]!.state, sealed.outcome!.statistics, sealed.seal.evidence]).toEqual([
       'unproven',
       null,
       [],

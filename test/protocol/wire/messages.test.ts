@@ -47,8 +47,6 @@ const TYPES: readonly MessageType[] = [
   'recall',
   'history',
   'cosigned',
-  'summand',
-  'totals',
   'proof',
   'pruned',
 ];
@@ -110,18 +108,14 @@ beforeAll(async () => {
   samples.push({ type: 'testimony', bank: 1, testimony: first64 });
   const recall = { epoch: 3, incarnation: new Uint8Array(16).fill(4) };
   samples.push({ type: 'recall', ...recall });
-  samples.push(
-    { type: 'summand', point: new Uint8Array(32), epoch: 1, scalars: [1n, 2n] },
-    { type: 'totals', points: [new Uint8Array(32)], epoch: 1, scalars: [] },
-    {
-      type: 'proof',
-      epoch: 0,
-      slot: { view: 0, index: 0 },
-      draft: new Uint8Array(32),
-      proof: new Uint8Array(4),
-      signatures: new Uint8Array(64),
-    },
-  );
+  samples.push({
+    type: 'proof',
+    epoch: 0,
+    slot: { view: 0, index: 0 },
+    draft: new Uint8Array(32),
+    proof: new Uint8Array(4),
+    signatures: new Uint8Array(64),
+  });
   samples.push({ type: 'history', ...recall, epochs: [new Uint8Array(0), new Uint8Array(300)] });
   samples.push({ type: 'pruned', ...recall, first: 9, checkpoints: [genesisChain(fixture.manifest)] });
   if (vote.type === 'vote') samples.push({ ...vote, electorate: null });

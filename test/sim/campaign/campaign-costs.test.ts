@@ -67,7 +67,6 @@ describe('a liar that leads first', () => {
     ['private-vote', { epochs: 2 }],
     ['swap-justification', {}],
     ['false-abridgement', {}],
-    ['false-mask', { statistics: 'aggregate', totals: 'masked', epochs: 3 }],
   ])('breaks nothing and stays within these bounds as %s', async (name, more) => {
     const byzantine = [{ bank: 1, strategies: [name], trigger: { kind: 'always' } as const }];
     const scenario = { ...quiet, byzantine, firstLeader: 1, compared: true, ...more };

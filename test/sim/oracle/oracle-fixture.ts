@@ -106,7 +106,6 @@ export interface Fabricated {
 /** What the order of the next leaders follows from. */
 export const HEADER = {
   commitments: new Uint8Array(32),
-  summing: 'dealt',
   epoch: 0,
   schedule: [0, 1, 2, 3],
   slot: { view: 0, index: 0 },

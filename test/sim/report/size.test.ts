@@ -39,10 +39,7 @@ describe('the size of messages', () => {
     expect(ratio(report)).toBeGreaterThan(10);
   });
 
-  it('an epoch that follows another takes 75 kB among ten banks with masks, and less than naive broadcast of 24 records among four', async () => {
-    expect((await simulate({ banks: 10, records: 1000, epochs: 2, change: 0.01 })).bytes.total).toBeLessThan(
-      75_000,
-    );
+  it('an epoch that follows another takes less than naive broadcast of 24 records among four banks', async () => {
     expect(ratio(await simulate({ banks: 4, records: 24, divergence: 0, epochs: 2 }))).toBeGreaterThan(1);
   });
 

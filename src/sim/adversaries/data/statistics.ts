@@ -53,16 +53,3 @@ export const forgeStats = defineAdversary({
     });
   },
 });
-
-/** Nobody can tell whose masked figures do not add up; a leader's false totals everybody can. */
-export const falseMask = defineAdversary({
-  name: 'false-mask',
-  description:
-    'in an epoch of masks sends other figures than it committed to, and as leader tells other totals',
-  attack: (outgoing, context) =>
-    outgoing.map((send) => {
-      const message = context.decode(send.bytes);
-      if (message.type !== 'summand' && message.type !== 'totals') return send;
-      return { ...send, bytes: context.encode({ ...message, scalars: message.scalars.map(alteredScalar) }) };
-    }),
-});

@@ -83,7 +83,6 @@ export function dealFrom(own: OwnData, read: ReadDraft, { manifest, index }: Att
     slot: read.draft.header.slot,
     key: read.opened.key,
     namedRows: ownNamedRows(manifest, own, read, index),
-    masked: read.draft.header.summing !== 'dealt',
     ids: claimsOf(read, index).items.map((item) => item.subarray(0, 8)),
   });
 }

@@ -33,8 +33,6 @@ const LEADING: ReadonlySet<string> = new Set([
   'false-abridgement',
   'two-faced',
 ]);
-/** Strategies that need an epoch of masks, which is never the first. */
-const MASKING: ReadonlySet<string> = new Set(['false-mask']);
 
 /** Strategies that act only where proofs are required, and are drawn only there. */
 const PROVING = ['forge-proof', 'false-row-commitment', 'withhold-proof'];
@@ -84,17 +82,14 @@ export function drawAmong(sizes: readonly number[], seed: number): Scenario {
   const leaders = byzantine.filter(({ strategies }) => strategies.some((name) => LEADING.has(name)));
   const first = leaders.length > 0 && random.fork('leader').chance(0.7) ? leaders[0] : undefined;
   const bounds = drawBounds(random.fork('bounds'));
-  const masks = byzantine.some(({ strategies }) => strategies.some((name) => MASKING.has(name)));
   const led = {
     ...drawn,
     ...bounds,
-    ...(masks && { epochs: 3, statistics: 'aggregate' as const }),
     ...(random.fork('openings').chance(0.3) && { openings: 'lean' as const }),
-    ...(!masks && !random.fork('totals').chance(0.7) && { totals: 'shared' as const }),
     ...(first && { firstLeader: first.bank }),
   };
   const scenario = drawRecovery(led, delta, random.fork('recovery'));
-  return !masks && random.fork('proofs').chance(0.08) ? withProofs(scenario) : scenario;
+  return random.fork('proofs').chance(0.08) ? withProofs(scenario) : scenario;
 }
 
 /** The scenario with proofs required, which half of its liars attack as well. */

@@ -1,10 +1,5 @@
 import type { Schema } from '../../../data/schema/schema.js';
-import type {
-  OpeningsMode,
-  StatisticsMode,
-  TotalsMode,
-  VoteRoute,
-} from '../../../protocol/consortium/parameters.js';
+import type { OpeningsMode, StatisticsMode, VoteRoute } from '../../../protocol/consortium/parameters.js';
 import type { Trigger } from '../../adversaries/strategy/triggers.js';
 import type { Instability, Partition } from '../../network/network.js';
 import type { CrashPoint, Outage } from '../../nodes/crash-point.js';
@@ -56,8 +51,6 @@ export interface Scenario {
   readonly room?: number;
   /** Symbols that travel with a Commitment; the default of a manifest when left out. */
   readonly sketchSymbols?: number;
-  /** How statistics are added up; the default of a manifest when left out. */
-  readonly totals?: TotalsMode;
   /** How versions of disputed keys are opened; `proven` by default. */
   readonly openings?: OpeningsMode;
   /** Requires proofs, by the stand-in prover, of at most so many rows. */

@@ -14,10 +14,11 @@ export function checkProven(
   { provenRows, schema, ids, honest, timely }: OracleFacts,
   books: readonly Dataset[],
   request: ReconcileRequest | undefined,
-  { statistics, proofs = [], inputs, outcome }: Extract<Output, { type: 'sealed' }>,
+  { proofs = [], inputs, outcome }: Extract<Output, { type: 'sealed' }>,
   alarm: Alarm,
 ): void {
   if (provenRows === undefined || !request || !outcome) return;
+  const { statistics } = outcome;
   const { rows } = request.table;
   const isDue = inputs.every((_, place) => rows.filter(({ column }) => column[place]).length <= provenRows);
   if (!isDue && statistics) alarm('proofs', 'totals, though nobody was to prove');
