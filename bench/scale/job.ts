@@ -4,7 +4,6 @@ import { toHex } from '../../src/crypto/encoding/bytes.js';
 import { defineSchema } from '../../src/data/schema/schema-json.js';
 import { readBook } from '../../src/node/books/book.js';
 import { openSource } from '../../src/node/sources/open.js';
-import { bookDigest } from '../../src/protocol/inputs/opened-book.js';
 import { OwnData } from '../../src/protocol/slices/own-data.js';
 import { type Cost, meter } from '../epochs/cost.js';
 import { FIELDS } from '../epochs/one-bank.js';
@@ -75,7 +74,6 @@ async function bank(): Promise<void> {
   await done('keyed items and common root', common.root);
   if (kind !== 'epoch') return;
   await done('statistics', own.statisticsCommitment('aggregate'));
-  await done('digest of key ids', bookDigest(key, [], keyed.idsWithout([])));
   await done('1,000 symbols of the sketch', keyed.sketch.symbols(0, 1000));
   await done('digest of items', keyed.digest.of().digest);
   await done('common records as objects, for the result', common.entries.length);

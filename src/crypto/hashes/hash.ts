@@ -46,7 +46,6 @@ export const HASH_DOMAINS = [
   /** One part: the second proof of an Open, the salt of drafts. Two, with a purpose: a salt of its own for that. Three: and tags. */
   'draft-salt',
   /** A draft's salt and the sorted key ids of a leader's records: what an Open binds it to. */
-  'opened-book',
   /** A key that an epoch leaves to the next: what stands for it in headers. */
   /** Consortium and VRF output of an Open's second proof: that key. */
   /** Draft digest, W and the summed dealers: what is agreed. */

@@ -39,18 +39,6 @@ export class KeyIds {
     return toHex(lanesToBytes(this.#lanes, ITEM_LANES * position, KEY_ID_LENGTH));
   }
 
-  /** The ids of the items at these positions, as big-endian numbers. */
-  numbers(positions: Uint32Array): BigUint64Array {
-    const numbers = new BigUint64Array(positions.length);
-    const id = new DataView(new ArrayBuffer(KEY_ID_LENGTH));
-    for (let i = 0; i < positions.length; i++) {
-      id.setUint32(0, this.#lanes[ITEM_LANES * positions[i]!]!, true);
-      id.setUint32(4, this.#lanes[ITEM_LANES * positions[i]! + 1]!, true);
-      numbers[i] = id.getBigUint64(0);
-    }
-    return numbers;
-  }
-
   /** The first four bytes of the id at a position, as a big-endian number. */
   beginning(position: number): number {
     const lane = this.#lanes[ITEM_LANES * position]!;

@@ -17,12 +17,6 @@ export interface Opened {
   readonly key: Uint8Array;
 }
 
-/** The Open of a view with what its leader said of its own records. */
-export interface OpenedView extends Opened {
-  /** `bookDigest` of them. */
-  readonly book: Uint8Array;
-}
-
 /** What a proof of an epoch's seed is checked with. */
 interface Chained {
   readonly manifest: Manifest;

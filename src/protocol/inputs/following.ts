@@ -1,12 +1,11 @@
 import { equalBytes, toHex } from '../../crypto/encoding/bytes.js';
 import { checkColumn } from '../../data/conflict/conflict.js';
 import { MAX_SYMBOL_LENGTH } from '../../data/sketch/sketch-symbols.js';
-import { leaderOf } from '../consortium/chain.js';
 import { authentic, type EpochContext } from '../context/context.js';
 import type { ReadDraft } from '../context/reading.js';
 import { commitmentStatement, type SignedCommitment, verifyCommitment } from '../drafts/commitment.js';
 import { draftSalt, electorateOf, isThin, isWhole, saltedRoot } from '../drafts/draft.js';
-import { isMadeUnder, type Opened, type OpenedView, openedBy } from '../drafts/opening.js';
+import { isMadeUnder, type Opened, openedBy } from '../drafts/opening.js';
 import { hasRightOverrides } from '../drafts/overrides.js';
 import { badProof } from '../evidence/proof-evidence.js';
 import { areAmendmentsBounded } from '../inclusion/amendment-size.js';
@@ -15,7 +14,6 @@ import { LAST_DRAFT_INDEX } from '../statements/slot.js';
 import type { MessageOf } from '../wire/messages.js';
 import { openStatement, sketchStatement } from '../wire/requests.js';
 import type { DraftMessage, SketchPart } from '../wire/view-messages.js';
-import { isOpenedBook } from './opened-book.js';
 
 /** This bank's commitment of the epoch: one, the same in every view. */
 export function makeCommitment(context: EpochContext): SignedCommitment {
@@ -54,13 +52,13 @@ export function makeSketchPart(...[context, ...which]: Parameters<typeof sketchP
 }
 
 /** Whether the leader of the view signed this Open and its proof holds. */
-export function checkOpen(context: EpochContext, from: number, open: MessageOf<'open'>): OpenedView | null {
+export function checkOpen(context: EpochContext, from: number, open: MessageOf<'open'>): Opened | null {
   const statement = openStatement(open);
   if (!equalBytes(open.seed, context.chain.seed)) return null;
   if (!authentic(context, from, statement, open.signature)) return null;
   const opened = openedBy(context, open.view, open.proof, open.saltProof);
   if (!opened) context.accuse(badProof(from, { statement, signature: open.signature }));
-  return opened && { ...opened, book: open.book };
+  return opened;
 }
 
 /** Why a draft was not attested. */
@@ -76,7 +74,6 @@ export type DraftRefusal =
   | 'table-malformed'
   | 'column-wrong'
   | 'common-root-wrong'
-  | 'leader-book-wrong'
   | 'symbols-wrong'
   | 'overrides-wrong'
   | 'amendment-wrong';
@@ -92,7 +89,7 @@ export type DraftRefusal =
 export function checkDraft(
   context: EpochContext,
   { draft, amendments }: Pick<DraftMessage, 'draft' | 'amendments'>,
-  opened: OpenedView,
+  opened: Opened,
   read: ReadDraft | null,
   commitment: SignedCommitment,
   inclusion: Pick<Inclusion, 'symbolsOf' | 'fits'>,
@@ -132,10 +129,6 @@ export function checkDraft(
   const root = saltedRoot(salt, common.root);
   if (common.size !== header.commonRecords || !equalBytes(root, header.commonRoot))
     return 'common-root-wrong';
-  // A leader that claims ids which it was shown has records of others opened.
-  const leader = leaderOf(chain, opened.view);
-  if (!isOpenedBook(header, leader, opened.book, { salt, own: keyed, rows: read.rows }))
-    return 'leader-book-wrong';
   if (thin && !equalBytes(inclusion.symbolsOf(root, read), draft.symbols)) return 'symbols-wrong';
   if (!inclusion.fits(read, amendments)) return 'amendment-wrong';
   return null;

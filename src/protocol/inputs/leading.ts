@@ -17,7 +17,6 @@ import {
   type DraftHeader,
   differenceLimit,
   draftDigest,
-  draftSalt,
   electorateOf,
   proposalStatement,
 } from '../drafts/draft.js';
@@ -32,7 +31,6 @@ import { Collection, type SketchProgress } from './collection.js';
 import { Drafting } from './drafting.js';
 import { makeSketchPart } from './following.js';
 import { MAX_PARTS } from './further-symbols.js';
-import { bookDigest } from './opened-book.js';
 
 /** Timers of the leader of a view. */
 export const COLLECT_TIMER = 'collect';
@@ -118,8 +116,7 @@ export class Leading {
     });
     this.#collection.addOwn(commitment);
     this.#drafting = new Drafting(context, this.#opened, this.#collection);
-    const book = bookDigest(draftSalt(saltProof), [], keyed.idsWithout([]));
-    const open = { epoch: chain.epoch, view, seed: chain.seed, proof, saltProof, book };
+    const open = { epoch: chain.epoch, view, seed: chain.seed, proof, saltProof };
     courier.broadcast({ type: 'open', ...open, justification, signature: journal.sign(openStatement(open)) });
     if (!justification?.certificate) context.outbox.timer(COLLECT_TIMER, 2 * this.#delta);
   }

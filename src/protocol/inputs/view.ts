@@ -9,7 +9,7 @@ import type { SliceStore } from '../dispersal/slice-store.js';
 import type { EpochAgreement } from '../drafts/attestations.js';
 import type { SignedCommitment } from '../drafts/commitment.js';
 import { type Contents, type DraftHeader, draftDigest, isWhole } from '../drafts/draft.js';
-import type { OpenedView } from '../drafts/opening.js';
+import type { Opened } from '../drafts/opening.js';
 import { agreedAlike, agreedValue } from '../drafts/value.js';
 import { compareSlots, lastSlotIndex, type Slot } from '../statements/slot.js';
 import type { MessageOf } from '../wire/messages.js';
@@ -62,7 +62,7 @@ export interface ViewParts {
  */
 export class View {
   readonly #leader: number;
-  #opened: OpenedView | null = null;
+  #opened: Opened | null = null;
   #attesting: Attesting | null = null;
   #leading: Leading | null = null;
   /** What the leader is shown of this bank's records; null for the leader, and where nothing is collected. */
@@ -147,11 +147,8 @@ export class View {
   onOpen(message: MessageOf<'open'>): string | null {
     if (this.#opened) {
       // The other half of an equivocation, if the leader signed it: banks shown two Opens could not agree on a draft.
-      const { proof, saltProof, book } = this.#opened;
-      const isSame =
-        equalBytes(message.proof, proof) &&
-        equalBytes(message.saltProof, saltProof) &&
-        equalBytes(message.book, book);
+      const { proof, saltProof } = this.#opened;
+      const isSame = equalBytes(message.proof, proof) && equalBytes(message.saltProof, saltProof);
       if (isSame) this.#onJustified(this.#opened);
       else checkOpen(this.context, this.#leader, message);
       return null;
@@ -176,13 +173,13 @@ export class View {
    * Does what the view's justification asks for. That is under no signature of the Open: a liar may have brought this bank here
    * with another one, before the leader's own came.
    */
-  #onJustified(opened: OpenedView): void {
+  #onJustified(opened: Opened): void {
     if (this.#unjustified) this.#onRepeat(this.#leader, this.#unjustified);
     if (!this.parts.agreement.justification?.certificate && !this.leads) this.#show(opened);
   }
 
   /** Sends the leader this bank's Commitment with the first symbols, once. */
-  #show(opened: OpenedView): void {
+  #show(opened: Opened): void {
     if (this.#sketched) return;
     this.#sketched = true;
     const { commitment } = this.parts;

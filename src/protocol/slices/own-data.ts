@@ -305,11 +305,6 @@ export class KeyedRecords {
     return rows;
   }
 
-  /** The key ids of the same records, as big-endian numbers: a million of them in hex take seconds. */
-  idsWithout(excluded: Iterable<string>): BigUint64Array {
-    return this.#keyIds.numbers(this.#positionsWithout(excluded));
-  }
-
   #positionsWithout(excluded: Iterable<string>): Uint32Array {
     const without = new Uint8Array(this.#rows.length);
     for (const id of excluded) {

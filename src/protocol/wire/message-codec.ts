@@ -147,7 +147,6 @@ export function messageCodec(banks: number): Codec<Message> {
     seed: fixed(32, 'seed'),
     proof: fixed(80, 'proof'),
     saltProof: fixed(80, 'salt proof'),
-    book: fixed(32, 'book'),
     justification: nullable(timeoutCertificateCodec(banks)),
     signature: signature64,
   });

@@ -25,9 +25,8 @@ export function openStatement({
   seed,
   proof,
   saltProof,
-  book,
 }: Omit<OpenMessage, 'justification' | 'signature'>): Statement {
-  const body = concatBytes(seed, proof, saltProof, book);
+  const body = concatBytes(seed, proof, saltProof);
   return { type: 'open', epoch, slot: { view, index: 0 }, body };
 }
 

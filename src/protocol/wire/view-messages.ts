@@ -18,14 +18,9 @@ export interface OpenMessage {
   readonly proof: Uint8Array;
   /** Another on the same, 80 bytes, that no header shows: the view's key and the salt of its drafts come of it. */
   readonly saltProof: Uint8Array;
-  /**
-   * `bookDigest` of the leader's own records under the view's key, 32 bytes: said before it sees those of others, so that it
-   * cannot claim keys that it learns of by them.
-   */
-  readonly book: Uint8Array;
   /** A quorum's timeouts of the view before; null in view 0 only. */
   readonly justification: TimeoutCertificate | null;
-  /** The leader's Ed25519 signature over seed, proofs and book, 64 bytes. */
+  /** The leader's Ed25519 signature over the seed and both proofs, 64 bytes. */
   readonly signature: Uint8Array;
 }
 

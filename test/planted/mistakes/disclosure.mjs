@@ -156,19 +156,6 @@ export const disclosure = [
     ],
   }),
   epochs({
-    name: 'leader-unbound',
-    does: 'does not hold a leader to the keys that it opened the view with',
-    breaks: 'confidentiality: a leader claims ids that it was shown, and has the records under them opened',
-    settings: { liars: ['claimant'], leads: true, divergence: 0.3, disputed: 0, absence: 'abstain' },
-    edits: [
-      {
-        file: 'protocol/inputs/opened-book.ts',
-        find: 'if (place < 0) return true;',
-        replace: 'if (place < rows.size + 256) return true;',
-      },
-    ],
-  }),
-  epochs({
     name: 'debts-forgotten',
     does: 'lets every bank begin each epoch with its whole rate limit, whatever it claimed and did not open',
     breaks: 'confidentiality: a liar has records of others opened in every epoch anew',

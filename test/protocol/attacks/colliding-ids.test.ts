@@ -118,7 +118,7 @@ describe('two records of one bank with one id', () => {
       const desks = books.map((each, bank) => deskOf(fixture, bank, each));
       const { read, forward } = draftOf(fixture, desks, BANKS);
       for (const { bank, context, commitment } of desks.slice(1)) {
-        const opened = { ...read.opened, book: forward.open.book };
+        const { opened } = read;
         const inclusion = new Inclusion(context);
         expect(checkDraft(context, forward.draft, opened, read, commitment, inclusion), `${bank}`).toBe(
           'ids-collide',
@@ -148,7 +148,7 @@ describe('two records of one bank with one id', () => {
       // It finds the draft right, and so deals and acknowledges.
       const { context, commitment } = victim;
       const inclusion = new Inclusion(context);
-      const opened = { ...again.opened, book: forward.open.book };
+      const { opened } = again;
       expect(checkDraft(context, forward.draft, opened, again, commitment, inclusion)).toBeNull();
     }
   });

@@ -1,8 +1,4 @@
-import { ed25519, ed25519_hasher } from '@noble/curves/ed25519.js';
-import { bytesToNumberLE, numberToBytesLE } from '@noble/curves/utils.js';
-import { sha512 } from '@noble/hashes/sha2.js';
 import { describe, expect, it } from 'vitest';
-import { concatBytes, utf8 } from '../../../src/crypto/encoding/bytes.js';
 import { buildConflictTable, encodeConflictTable } from '../../../src/data/conflict/conflict.js';
 import type { ReadDraft } from '../../../src/protocol/context/reading.js';
 import type { SignedCommitment } from '../../../src/protocol/drafts/commitment.js';
@@ -26,40 +22,18 @@ import {
 import { agreedAlike, agreedValue } from '../../../src/protocol/drafts/value.js';
 import { recordsIn } from '../../../src/protocol/inclusion/amendment.js';
 import { symbolsAllowed } from '../../../src/protocol/inclusion/amendment-size.js';
-import { bookDigest } from '../../../src/protocol/inputs/opened-book.js';
 import { OwnData } from '../../../src/protocol/slices/own-data.js';
 import type { Message, MessageOf } from '../../../src/protocol/wire/messages.js';
 import { amendmentStatement, openStatement } from '../../../src/protocol/wire/requests.js';
 import { consortium, type Fixture, ledger, Net } from '../fixtures/network.js';
+import { otherProof } from '../fixtures/other-proof.js';
 import { placeOf } from '../fixtures/slice-fixture.js';
 
 const fixture: Fixture = await consortium(4, 1, { parameters: { statistics: 'none' } });
 const { manifest, suite, secrets } = fixture;
 
 /** What a bank may refuse in these scripts: what they do on purpose. */
-const EXPECTED_REFUSALS = new Set(['leader-book-wrong', 'second-proposal', 'wrong-opening', 'column-wrong']);
-
-/** A second valid proof of the same VRF output: whoever holds the key may take any nonce. */
-function otherProof(secret: Uint8Array, alpha: Uint8Array): Uint8Array {
-  const { Point } = ed25519;
-  const { scalar: x, pointBytes } = ed25519.utils.getExtendedPublicKey(secret);
-  const DST = concatBytes(utf8('ECVRF_edwards25519_XMD:SHA-512_ELL2_NU_'), Uint8Array.of(0x04));
-  const h = ed25519_hasher.encodeToCurve(concatBytes(pointBytes, alpha), { DST }) as InstanceType<
-    typeof Point
-  >;
-  const gamma = h.multiply(x);
-  const k = 7n;
-  const points = [
-    pointBytes,
-    h.toBytes(),
-    gamma.toBytes(),
-    Point.BASE.multiply(k).toBytes(),
-    h.multiply(k).toBytes(),
-  ];
-  const c = sha512(concatBytes(Uint8Array.of(0x04, 0x02), ...points, Uint8Array.of(0x00))).slice(0, 16);
-  const s = Point.Fn.create(k + bytesToNumberLE(c) * x);
-  return concatBytes(gamma.toBytes(), c, numberToBytesLE(s, 32));
-}
+const EXPECTED_REFUSALS = new Set(['second-proposal', 'wrong-opening', 'column-wrong']);
 
 /** A leader that is a script: everybody has the same records, so every draft has an empty table. */
 function scripted(twoOpens = false, late = false) {
@@ -75,8 +49,7 @@ function scripted(twoOpens = false, late = false) {
     manifest,
     suite.vrf.verify(manifest.banks[leader]!.vrf, saltInput(manifest, chain, 0), saltProof)!,
   );
-  const book = bookDigest(salt, own.keyed(key).ids);
-  const unsigned = { epoch: 0, view: 0, seed: chain.seed, proof, saltProof, book };
+  const unsigned = { epoch: 0, view: 0, seed: chain.seed, proof, saltProof };
   const open: MessageOf<'open'> = {
     type: 'open',
     ...unsigned,
@@ -108,7 +81,6 @@ function scripted(twoOpens = false, late = false) {
       seed: chain.seed,
       proof: otherProof(secrets[leader]!.vrf, openInput(manifest, chain, 0)),
       saltProof,
-      book,
     };
     const signature = fixture.sign(leader, openStatement(second));
     post(honest.slice(2), { type: 'open', ...second, justification: null, signature });

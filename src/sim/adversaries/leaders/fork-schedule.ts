@@ -19,7 +19,7 @@ function usurped(view: number, context: AttackContext): AdversarialSend[] {
   const { chain } = bank;
   const proof = suite.vrf.prove(secrets.vrf, openInput(manifest, chain, view));
   const saltProof = suite.vrf.prove(secrets.vrf, saltInput(manifest, chain, view));
-  const said = { seed: chain.seed, proof, saltProof, book: new Uint8Array(32) };
+  const said = { seed: chain.seed, proof, saltProof };
   const open = { epoch: chain.epoch, view, ...said, justification: null };
   const bytes = encode({ type: 'open', ...open, signature: sign(openStatement(open)) });
   return [...manifest.banks.keys()].filter((to) => to !== index).map((to) => ({ to, bytes }));

@@ -142,7 +142,6 @@ export class EngineCore implements Application {
     const proofs = {
       proof: new Uint8Array(80),
       saltProof: new Uint8Array(80),
-      book: new Uint8Array(32),
     };
     const unproven = { seed: new Uint8Array(32), ...proofs, signature: new Uint8Array(64) };
     this.#courier.broadcast({ type: 'open', epoch: 0, view, justification, ...unproven });

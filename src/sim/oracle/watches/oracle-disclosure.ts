@@ -1,4 +1,4 @@
-import { equalBytes, fromHex, toHex } from '../../../crypto/encoding/bytes.js';
+import { equalBytes, toHex } from '../../../crypto/encoding/bytes.js';
 import { isConcordatError } from '../../../crypto/encoding/error.js';
 import type { Dataset, Entry } from '../../../data/records/dataset.js';
 import { decodeRecord, keyDigest } from '../../../data/records/record.js';
@@ -64,8 +64,6 @@ export class DisclosureWatch {
       for (const key of keys)
         if (!this.#mayOpen(bank, key, epoch, truth))
           this.#leak(bank, 'opened a record that nobody may demand');
-        else if (this.#isSecret(bank, key))
-          this.#leak(bank, 'opened a record under a key that no other bank can name');
     for (const [bank, { versions }] of epoch.requests)
       for (const [row, entries] of versions) {
         const id = toHex(row.id);
@@ -111,14 +109,6 @@ export class DisclosureWatch {
     if (requests.size === 0) return true; // nobody told of a table
     if (!key?.row || !isOpenable(key) || key.closed) return false;
     return truth.disclosing.get(toHex(key.row.id))?.includes(inputs.indexOf(bank)) === true;
-  }
-
-  /**
-   * Whether no other bank has a record under a key. Liars may have seen its id; but one of f had to say what it holds before it
-   * could, and without it they are too few.
-   */
-  #isSecret(bank: number, key: string): boolean {
-    return this.datasets.every((book, other) => other === bank || !book.get(fromHex(key)));
   }
 
   /** A bank's own record of these bytes; undefined when it has none. */
