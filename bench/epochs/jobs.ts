@@ -40,10 +40,7 @@ async function simulate(build: Build, options: SimulateOptions): Promise<Figures
 const CLAIMS = ['departs', 'departed', 'departureGate', 'arrives', 'arrived', 'arrivalGate'];
 
 /** Every source is a bank, and its claims are the text that it gave; of two rows on a flight the first counts. */
-async function flights(
-  { data, sim }: Build,
-  { folder, ...more }: { readonly folder: string } & Pick<SimulateOptions, 'openings'>,
-): Promise<Figures> {
+async function flights({ data, sim }: Build, { folder }: { readonly folder: string }): Promise<Figures> {
   const claims = Object.fromEntries(CLAIMS.map((name) => [name, { type: 'string', optional: true }]));
   const schema = data.defineSchema({
     name: 'flights',
@@ -67,7 +64,7 @@ async function flights(
     dataset: data.Dataset.fromObjects(schema, rows.values()),
   }));
   const cost = meter();
-  const { report } = await sim.reconcile({ schema, datasets, seed: 1, ...more });
+  const { report } = await sim.reconcile({ schema, datasets, seed: 1 });
   return figuresOf(report, cost());
 }
 

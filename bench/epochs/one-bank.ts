@@ -39,8 +39,6 @@ function row(place: number, isChanged: boolean): string {
 export interface Book {
   readonly records: number;
   readonly file: string;
-  /** Of the bank's consortium; `proven` if left out. */
-  readonly openings?: 'lean';
 }
 
 /** In pieces, so that writing does not raise the peak of memory. */
@@ -77,7 +75,7 @@ export async function oneBank(build: Build, book: Book): Promise<{ first: Cost; 
     key: ['payment'],
     fields: FIELDS,
   });
-  const attest = await attesting(build, schema, book);
+  const attest = await attesting(build, schema);
   const read = (): Dataset => data.readCsv(schema, readFileSync(book.file), { file: 'book.csv' }).dataset;
   writeTable(book, (place) => row(place, false));
   const firstCost = meter();
@@ -104,7 +102,6 @@ export async function oneBank(build: Build, book: Book): Promise<{ first: Cost; 
 async function attesting(
   { crypto, protocol, sim }: Build,
   schema: Schema,
-  { openings }: Book,
 ): Promise<(dataset: Dataset, epoch: number) => void> {
   const suite = protocol.defaultSuite(await crypto.bls.loadBls());
   const { manifest, secrets } = sim.createConsortium({
@@ -114,7 +111,7 @@ async function attesting(
     schema,
     suite,
     random: new sim.Random(1),
-    parameters: { statistics: 'none', ...(openings && { openings }) },
+    parameters: { statistics: 'none' },
   });
   const voted = new Error('the bank votes');
   const stop = (): never => {

@@ -97,39 +97,29 @@ function overNaive({ epochs, naiveBytes }: Figures): Figure {
   return { value: bytes / naiveBytes, note: `${size(bytes)}${first}` };
 }
 
-type Openings = Pick<SimulateOptions, 'openings'>;
-
-const disputedRow = (more: Openings): Row => ({
+const disputedRow: Row = {
   id: 'disputed',
   what: 'a disputed key, 10 banks, 50 of 1,000',
   format: size,
   goal: atMost(8e3),
   measure: async (run) => {
     const calm = (await twoEpochs(run, [10, 1000])).epochs;
-    const { epochs } = await twoEpochs(run, [10, 1000], { disputed: 0.05, ...more });
+    const { epochs } = await twoEpochs(run, [10, 1000], { disputed: 0.05 });
     const [first, second] = epochs.map(
       ({ bytes, disputed }, i) => (bytes - calm[i]!.bytes) / (disputed - calm[i]!.disputed),
     );
     return { value: second!, note: `first ${size(first!)}` };
   },
-});
+};
 
-const flightsRow = (more: Openings): Row => ({
+const flightsRow: Row = {
   id: 'flights',
   what: 'the flights of 2011-12-01, quota raised',
   format: ofNaive,
   goal: atMost(1.5),
   measure: async (run, { flights }) =>
-    flights ? overNaive(await run('flights', { folder: flights, ...more })) : null,
-});
-
-/** With proven openings, the default; and with lean ones, against the same run of the build before. */
-function withLeanOpenings(rowOf: (more: Openings) => Row): Row[] {
-  const [proven, lean] = [rowOf({}), rowOf({ openings: 'lean' })];
-  const measure: Row['measure'] = (run, context) =>
-    (run === context.now ? lean : proven).measure(run, context);
-  return [proven, { ...lean, what: `${lean.what}, now with \`openings: lean\``, measure }];
-}
+    flights ? overNaive(await run('flights', { folder: flights })) : null,
+};
 
 const bytes: Section = {
   title: 'Epochs: bytes',
@@ -154,8 +144,8 @@ A disputed key costs what the run takes beyond the one without disputes, over th
     },
     bytesRow([31, 1000], 600e3),
     bytesRow([100, 1000], 2.5e6),
-    ...withLeanOpenings(disputedRow),
-    ...withLeanOpenings(flightsRow),
+    disputedRow,
+    flightsRow,
   ],
 };
 
@@ -203,20 +193,6 @@ one SHA-256 a record. A simulation is one epoch, with its oracle and naive broad
       goal: atMost(0.05),
       measure: async (run, context) => {
         const { first, next } = await run('oneBank', million(context));
-        return { value: next.ms / first.ms, note: duration(next.ms) };
-      },
-    },
-    {
-      id: 'million-lean',
-      what: 'the same with lean openings, which need no tree',
-      format: (share) => `${(100 * share).toFixed(1)}%`,
-      measure: async (run, context) => {
-        const book = million(context);
-        // An earlier build has no such openings, and its run above stands for it.
-        const { first, next } = await run(
-          'oneBank',
-          run === context.now ? { ...book, openings: 'lean' } : book,
-        );
         return { value: next.ms / first.ms, note: duration(next.ms) };
       },
     },

@@ -51,7 +51,6 @@ async function resultOf(tables: readonly Value[][][]): Promise<ReturnType<typeof
     datasets,
     seed: 1,
     statistics: 'none',
-    openings: 'lean',
     compress: false,
     reportOf: datasets[0]!.id,
   });

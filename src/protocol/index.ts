@@ -61,8 +61,6 @@ export {
 } from './consortium/manifest.js';
 export {
   DEFAULT_PARAMETERS,
-  OPENINGS_MODES,
-  type OpeningsMode,
   type Parameters,
   PROFILES,
   type Profile,
@@ -81,7 +79,6 @@ export {
 export {
   DEFAULT_PROOF_LIMITS,
   developmentTerms,
-  PROOF_PARAMETERS,
   PROOFS_MODES,
   type ProofsMode,
   type ProofTerms,

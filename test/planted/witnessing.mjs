@@ -12,7 +12,7 @@ export async function witnessAttacks(load) {
   const worlds = await taggedWorlds(load);
   const { c, suite, schema, open, secrets, pen, plain, booksOf, under, filed } = worlds;
   const { manifest, witness, tagged, transcript, run } = under(5n);
-  const other = under(6n, { openings: 'lean' });
+  const other = under(6n);
   const keyOf = (k) => plain(k).keyDigest;
   const tagOf = (k) => c.tagOf(keyOf(k), witness(keyOf(k)));
   const rowsOf = ({ rows }) =>
@@ -44,7 +44,7 @@ export async function witnessAttacks(load) {
       ],
     }),
   );
-  const lean = once(() => other.run(ROWS));
+  const rekeyed = once(() => other.run(ROWS));
 
   function oneResult({ sealed }) {
     for (const each of sealed)
@@ -102,7 +102,7 @@ export async function witnessAttacks(load) {
     ...(await leavingOutAttacks(load, worlds)),
     'none: rows, totals and messages are those of open guessing'() {
       const before = worlds.epoch(open, booksOf(ROWS));
-      for (const seen of [honest(), lean()]) {
+      for (const seen of [honest(), rekeyed()]) {
         assert.equal(rowsOf(oneResult(seen)), rowsOf(oneResult(before)));
         assert.deepEqual(oneResult(seen).totals, oneResult(before).totals);
       }
@@ -159,33 +159,28 @@ export async function witnessAttacks(load) {
       assert.notDeepEqual(forged.digest, entry.digest);
     },
     'payloads with other witnesses, or none'() {
-      for (const [terms, form] of [
-        [manifest, c.payloadCodec(1)],
-        [other.manifest, c.leanPayloadCodec(1)],
-      ]) {
-        const own = new c.OwnData(tagged(booksOf(ROWS)[0]), MADE_UP, c.placeIn(terms, 0, 0));
-        const {
-          records: [opened],
-          items,
-          proof,
-        } = own.openings(MADE_UP, [own.keyed(MADE_UP).key.keyId(tagOf(4))]);
-        const judged = (record) =>
-          c.checkPayload(
-            terms,
-            { dataRoot: own.dataRoot(), records: ROWS.length },
-            { key: MADE_UP, items },
-            c.encode(form, { records: [{ ...opened, record }], proof, statistics: null }),
-          ).verdict;
-        const { record } = opened;
-        assert.equal(judged(record), 'opened');
-        for (const at of [-1, -64])
-          assert.equal(judged(record.with(at, record.at(at) ^ 1)), 'contradicts-claims');
-        for (const end of [0, -1, -64]) assert.notEqual(judged(record.slice(0, end)), 'opened');
-        assert(c.payloadLimit(terms, 100) >= 100 * (c.longestRecord(schema) + 64), 'no room for witnesses');
-      }
+      const own = new c.OwnData(tagged(booksOf(ROWS)[0]), MADE_UP, c.placeIn(manifest, 0, 0));
+      const {
+        records: [opened],
+        items,
+        proof,
+      } = own.openings(MADE_UP, [own.keyed(MADE_UP).key.keyId(tagOf(4))]);
+      const judged = (record) =>
+        c.checkPayload(
+          manifest,
+          { dataRoot: own.dataRoot(), records: ROWS.length },
+          { key: MADE_UP, items },
+          c.encode(c.payloadCodec(1), { records: [{ ...opened, record }], proof, statistics: null }),
+        ).verdict;
+      const { record } = opened;
+      assert.equal(judged(record), 'opened');
+      for (const at of [-1, -64])
+        assert.equal(judged(record.with(at, record.at(at) ^ 1)), 'contradicts-claims');
+      for (const end of [0, -1, -64]) assert.notEqual(judged(record.slice(0, end)), 'opened');
+      assert(c.payloadLimit(manifest, 100) >= 100 * (c.longestRecord(schema) + 64), 'no room for witnesses');
     },
     'handed records with other witnesses'() {
-      assert.deepEqual(oneResult(other.run(ROWS, { carry: spoilt(64) })).root, oneResult(lean()).root);
+      assert.deepEqual(oneResult(other.run(ROWS, { carry: spoilt(64) })).root, oneResult(rekeyed()).root);
     },
     'other witnesses for a bank that catches up'() {
       const late = c.genesisChain(manifest).schedule[3];
@@ -298,7 +293,7 @@ export async function witnessAttacks(load) {
         ['broken', 'kept', 'broken'],
       );
       assert.deepEqual(
-        [verdict(lean(), 'd', 3), verdict(troubled(), 'c', 99), verdict(troubled(), 'a', 6)],
+        [verdict(rekeyed(), 'd', 3), verdict(troubled(), 'c', 99), verdict(troubled(), 'a', 6)],
         ['unproven', 'unproven', 'unproven'],
       );
     },
@@ -306,7 +301,7 @@ export async function witnessAttacks(load) {
       const followed = new Map();
       const inputs = [0, 1, 2, 3];
       c.follow(followed, manifest, { epoch: 0, inputs }, sighted(honest()), 0);
-      c.follow(followed, manifest, { epoch: 1, inputs }, sighted(lean()), 1);
+      c.follow(followed, manifest, { epoch: 1, inputs }, sighted(rekeyed()), 1);
       c.follow(followed, manifest, { epoch: 2, inputs, leftOut: [1, 1, 1, 1] }, [], 2);
       assert.deepEqual(
         [...followed.values()].map(({ since, cleared, keys }) => [since, cleared, keys.length]),

@@ -11,7 +11,6 @@ import type { Manifest } from '../../protocol/consortium/manifest.js';
 import {
   DEFAULT_PARAMETERS,
   defaultStatistics,
-  type OpeningsMode,
   type Parameters,
   type StatisticsMode,
   type VoteRoute,
@@ -20,7 +19,6 @@ import {
   DEFAULT_PROOF_LIMITS,
   defaultProvingTime,
   MAX_PROVEN_ROWS,
-  PROOF_PARAMETERS,
   type ProofsMode,
   proofsConflict,
 } from '../../protocol/consortium/proof-terms.js';
@@ -47,7 +45,6 @@ import {
 } from '../tag-key/options.js';
 import { usageError } from '../terminal/cli-error.js';
 import {
-  openingsOption,
   proofsOption,
   rateLimitOption,
   statisticsOption,
@@ -63,7 +60,6 @@ interface ManifestFlags extends GuessingTermsFlags {
   readonly name?: string;
   readonly delta?: number;
   readonly statistics?: StatisticsMode;
-  readonly openings?: OpeningsMode;
   readonly proofs?: ProofsMode;
   readonly ceremony?: string;
   readonly provingTime?: number;
@@ -94,7 +90,6 @@ export function addManifest(program: Command): void {
     .option('--name <name>', 'name of the consortium (default: the schema’s)')
     .option('--delta <ms>', 'bound on a message’s delay', wholeNumber(1, 2 ** 32 - 1))
     .addOption(statisticsOption())
-    .addOption(openingsOption())
     .addOption(proofsOption())
     .option('--ceremony <folder>', 'with proofs: the finished ceremony that made their keys')
     .option(
@@ -169,7 +164,6 @@ const FIXED = [
   ['name', 'name'],
   ['delta', 'delta'],
   ['statistics', 'statistics'],
-  ['openings', 'openings'],
   ['votes', 'votes'],
   ['sketchSymbols', 'sketch-symbols'],
   ['maxDifferences', 'max-differences'],
@@ -190,7 +184,6 @@ const FIXED = [
 function chosen({
   delta,
   statistics,
-  openings,
   votes,
   sketchSymbols,
   maxDifferences,
@@ -199,7 +192,6 @@ function chosen({
   return {
     ...(delta === undefined ? {} : { delta }),
     ...(statistics === undefined ? {} : { statistics }),
-    ...(openings === undefined ? {} : { openings }),
     ...(votes === undefined ? {} : { votes }),
     ...(sketchSymbols === undefined ? {} : { sketchSymbols }),
     ...(maxDifferences === undefined ? {} : { maxDifferences }),
@@ -231,7 +223,7 @@ async function proposalOf(
     const parameters = {
       ...DEFAULT_PARAMETERS,
       statistics: defaultStatistics({ tags: Boolean(terms.guessing) }),
-      ...(flags.proofs === 'required' && PROOF_PARAMETERS),
+      ...(flags.proofs === 'required' && { statistics: 'aggregate' as const }),
       ...chosen(flags),
     };
     const { sketchSymbols, maxDifferences } = parameters;

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import type { Command } from 'commander';
 import { listedNames } from '../../data/resolve/names.js';
 import { type ReconcileOutcome, reconcile } from '../../index.js';
-import type { OpeningsMode, StatisticsMode } from '../../protocol/consortium/parameters.js';
+import type { StatisticsMode } from '../../protocol/consortium/parameters.js';
 import type { ProofsMode } from '../../protocol/consortium/proof-terms.js';
 import type { ProfileOptions } from '../../sim/run/guessing-options.js';
 import { explainJsonl, jsonText, reconciledCsv, rejectsCsv } from '../files/artifacts.js';
@@ -45,7 +45,6 @@ import {
   bankName,
   choice,
   compressOption,
-  openingsOption,
   profileOption,
   proofsOption,
   rateLimitOption,
@@ -69,7 +68,6 @@ interface ReconcileFlags extends Selection, ProfileOptions {
   readonly faults?: number;
   readonly statistics?: StatisticsMode;
   readonly disclosureRateLimit?: number;
-  readonly openings?: OpeningsMode;
   readonly proofs?: ProofsMode;
   readonly compress?: boolean;
   readonly adversary?: readonly Assignment[];
@@ -110,7 +108,6 @@ export function addReconcile(program: Command): void {
       wholeNumber(0),
     )
     .addOption(statisticsOption())
-    .addOption(openingsOption())
     .addOption(proofsOption())
     .addOption(profileOption())
     .addOption(tagBudgetOption())
@@ -187,7 +184,6 @@ async function run(bankFiles: readonly string[], flags: ReconcileFlags): Promise
       ...(flags.statistics === undefined ? {} : { statistics: flags.statistics }),
       ...(flags.disclosureRateLimit === undefined ? {} : { disclosureRateLimit: flags.disclosureRateLimit }),
       ...(await rehearsedProofs(flags.proofs, progress.show)),
-      ...(flags.openings && { openings: flags.openings }),
       ...(flags.profile && { profile: flags.profile }),
       ...(flags.tagBudget && { tagBudget: flags.tagBudget }),
       ...(flags.tagAllowance === undefined ? {} : { tagAllowance: flags.tagAllowance }),

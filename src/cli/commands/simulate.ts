@@ -2,7 +2,7 @@ import { resolve } from 'node:path';
 import type { Command } from 'commander';
 import { type OutcomeDetails, type SimulateOptions, simulate } from '../../index.js';
 import { MAX_BANKS } from '../../protocol/consortium/manifest.js';
-import type { OpeningsMode, StatisticsMode, VoteRoute } from '../../protocol/consortium/parameters.js';
+import type { StatisticsMode, VoteRoute } from '../../protocol/consortium/parameters.js';
 import type { ProofsMode } from '../../protocol/consortium/proof-terms.js';
 import { MAX_LATENCY_MS, NETWORK_PRESETS, type NetworkPreset } from '../../sim/network/presets.js';
 import type { ProfileOptions } from '../../sim/run/guessing-options.js';
@@ -23,7 +23,6 @@ import {
   compressOption,
   decimalNumber,
   names,
-  openingsOption,
   PROTOCOLS,
   profileOption,
   proofsOption,
@@ -52,7 +51,6 @@ interface SimulateFlags extends ProfileOptions {
   readonly network: NetworkPreset;
   readonly latency?: number;
   readonly statistics?: StatisticsMode;
-  readonly openings?: OpeningsMode;
   readonly proofs?: ProofsMode;
   readonly votes?: VoteRoute;
   readonly disclosureRateLimit?: number;
@@ -102,7 +100,6 @@ export function addSimulate(program: Command): void {
     .addOption(choice('--network <name>', 'model of the network', NETWORK_PRESETS).default('synchronous'))
     .option('--latency <ms>', 'delay of a message (default: the network’s)', wholeNumber(0, MAX_LATENCY_MS))
     .addOption(statisticsOption())
-    .addOption(openingsOption())
     .addOption(proofsOption())
     .addOption(profileOption())
     .addOption(tagBudgetOption())

@@ -3,7 +3,6 @@ import { CONDITION_FORM, parseCondition } from '../../data/dialects/condition.js
 import { parseDay } from '../../data/schema/date.js';
 import {
   MOST_VOTING_TO_ALL,
-  OPENINGS_MODES,
   PROFILES,
   STATISTICS_MODES,
   VOTE_ROUTES,
@@ -67,13 +66,6 @@ export const proofsOption = (): Option =>
     '--proofs <mode>',
     'none; or required: statistics are summed only with a zero-knowledge proof, which needs snarkjs and circom2 (default: none)',
   ).argParser(oneOf(PROOFS_MODES));
-
-/** `--openings`. */
-export const openingsOption = (): Option =>
-  new Option(
-    '--openings <mode>',
-    'how disputed records are opened: proven to be under their bank’s commitment; lean, far cheaper, checked against the agreed table alone (default: proven)',
-  ).argParser(oneOf(OPENINGS_MODES));
 
 /** `--votes`. */
 export const votesOption = (): Option =>

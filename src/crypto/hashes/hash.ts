@@ -20,8 +20,6 @@ export const HASH_DOMAINS = [
   'epoch-secret',
   /** Keyed with such a secret: nothing more, the key of the stream that salts the leaves under the data root. */
   'leaf-salt',
-  /** A secret salt, which is keyed in this domain too, and the root of records: the data root with lean openings. */
-  'data-root',
   /** Consortium and VRF output of an Open's second proof: the key of a view. */
   'sketch-key',
   /** The key of a view: the SipHash key of its key ids, of its version digests, of its checksums. */

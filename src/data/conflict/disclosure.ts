@@ -21,11 +21,6 @@ export interface DisclosurePlan {
    * row all holders of the winner do.
    */
   readonly servers: ReadonlyMap<ConflictRow, readonly number[]>;
-  /**
-   * Only after {@link leanPlan}: for each disputed row that is opened, the places of the inputs that hand each version out (at
-   * `version − 1`): f + 1, and then it has no dealers, or none.
-   */
-  readonly handed?: ReadonlyMap<ConflictRow, readonly (readonly number[])[]>;
   /** The rows that stay closed, and so unresolved for every bank, each with the reason. */
   readonly closed: ReadonlyMap<ConflictRow, ClosedReason>;
 }
@@ -116,23 +111,6 @@ export function planDisclosures(table: ConflictTable, rule: DisclosureRule): Dis
     }
   }
   return { dealers, servers, closed };
-}
-
-/**
- * The same plan, but that a disputed version with f + 1 dealers is handed out by them after the decision, and not dealt before it.
- * Dispersal is there so that a version reaches all banks or none; with an honest bank among those who hand it out, it reaches all.
- * What is disclosed, and who is charged for it, stays as it is.
- */
-export function leanPlan(plan: DisclosurePlan, faults: number): DisclosurePlan {
-  const isHanded = (places: readonly number[]): boolean => places.length > faults;
-  const those = (handed: boolean) =>
-    new Map(
-      [...plan.dealers].map(([row, versions]) => [
-        row,
-        versions.map((places) => (isHanded(places) === handed ? places : [])),
-      ]),
-    );
-  return { ...plan, dealers: those(false), handed: those(true) };
 }
 
 /** Whether a key is settled by a record, not by absence. */

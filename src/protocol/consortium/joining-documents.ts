@@ -10,7 +10,7 @@ import { OFFER_LENGTH, predecessorCodec } from '../tag-key/offer.js';
 import { header, hex, hexUpTo, postQuantumShape } from './document-shapes.js';
 import type { JoiningKeys, ManifestSignature } from './joining.js';
 import { MAX_BANKS } from './manifest.js';
-import { DEFAULT_PARAMETERS, OPENINGS_MODES, STATISTICS_MODES, VOTE_ROUTES } from './parameters.js';
+import { DEFAULT_PARAMETERS, STATISTICS_MODES, VOTE_ROUTES } from './parameters.js';
 import { MAX_PROVEN_ROWS } from './proof-terms.js';
 import type { Proposal, Reveal } from './proposal.js';
 import { proposalDigest } from './proposal.js';
@@ -85,7 +85,6 @@ const shapes = {
         DEFAULT_PARAMETERS.disclosureRateLimit,
       ),
       votes: v.optional(v.nullable(v.picklist(VOTE_ROUTES)), DEFAULT_PARAMETERS.votes),
-      openings: v.optional(v.picklist(OPENINGS_MODES), DEFAULT_PARAMETERS.openings),
     }),
     banks: v.pipe(v.array(v.strictObject(bank)), v.maxLength(MAX_BANKS)),
     roles: v.optional(rolesShape),

@@ -15,11 +15,6 @@ export const STATISTICS_MODES = ['none', 'aggregate', 'open'] as const;
 /** What becomes of column statistics. */
 export type StatisticsMode = (typeof STATISTICS_MODES)[number];
 
-/** The values of {@link Parameters.openings}. */
-export const OPENINGS_MODES = ['proven', 'lean'] as const;
-/** How versions of disputed keys are opened. */
-export type OpeningsMode = (typeof OPENINGS_MODES)[number];
-
 /** The values of {@link Parameters.votes}. */
 export const VOTE_ROUTES = ['all', 'leader'] as const;
 /** Who gets a bank's votes. */
@@ -55,13 +50,6 @@ export interface Parameters {
    * alone, so that agreement takes messages linear in n. Null, the default, for `all` up to 32 banks.
    */
   readonly votes: VoteRoute | null;
-  /**
-   * How versions of disputed keys are opened. `proven`, the default: up to f + 1 holders deal each, with proof that it is under their
-   * data root. `lean`, for about a third of the bytes: records are checked against the agreed table alone, and a version that
-   * f + 1 holders would deal is handed out by one, as a settled winner is. Then nothing shows that a liar had the record when it
-   * signed its Commitment, and one that falsely claims such a version is not proven faulty.
-   */
-  readonly openings: OpeningsMode;
 }
 
 /** Above this, four symbols a difference, the most a leader takes, would exceed what a sketch can give. */
@@ -78,7 +66,6 @@ export const DEFAULT_PARAMETERS: Parameters = {
   maxDifferences: 1 << 16,
   disclosureRateLimit: null,
   votes: null,
-  openings: 'proven',
 };
 
 /** The mode where none is named. Sums of plain values are a test of guesses, so tags go without; proofs of statistics ask for them. */

@@ -79,9 +79,6 @@ export const defaultProvingTime = (schema: Schema, maxRows: number): number =>
     chunkCount(maxRows, statisticsFields(schema).length) / chunkCount(DEFAULT_PROOF_LIMITS.maxRows, 2),
   );
 
-/** The parameters that proofs go with: a dealer is left out of a sum only where statistics are shared before agreement. */
-export const PROOF_PARAMETERS = { statistics: 'aggregate', openings: 'proven' } as const;
-
 /** Terms with the keys under which anybody proves anything. Only the manifest of a rehearsal takes them. */
 export const developmentTerms = (): ProofTerms => ({
   ...DEFAULT_PROOF_LIMITS,
@@ -100,11 +97,12 @@ export const provenColumns = (schema: Schema): Column[] =>
   }));
 
 /** Why proofs cannot go with this schema or these parameters, in words that follow "proofs"; null when they can. */
-export function proofsConflict(schema: Schema, parameters: Partial<Parameters>): string | null {
-  for (const [name, needed] of Object.entries(PROOF_PARAMETERS)) {
-    const given = parameters[name as keyof Parameters] ?? needed;
-    if (given !== needed) return `cannot go with ${name} ${given}, only with ${needed}`;
-  }
+export function proofsConflict(
+  schema: Schema,
+  { statistics = 'aggregate' }: Partial<Parameters>,
+): string | null {
+  // Only a sum of shared statistics can leave out a dealer whose proof fails.
+  if (statistics !== 'aggregate') return `cannot go with statistics ${statistics}, only with aggregate`;
   const fields = statisticsFields(schema);
   if (fields.length === 0) return 'would have nothing to prove: no field outside the key is a number';
   const wide = fields.find(({ min = 0n, max = 0n }) => !isValue(min) || !isValue(max));

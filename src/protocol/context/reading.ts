@@ -7,7 +7,7 @@ import {
   conflictTableCodec,
   type TableRule,
 } from '../../data/conflict/conflict.js';
-import { type DisclosurePlan, dealtBy, leanPlan, planDisclosures } from '../../data/conflict/disclosure.js';
+import { type DisclosurePlan, dealtBy, planDisclosures } from '../../data/conflict/disclosure.js';
 import { readOverride } from '../../data/conflict/override.js';
 import type { ReconcileRequest } from '../../data/conflict/reconcile-request.js';
 import type { Manifest } from '../consortium/manifest.js';
@@ -43,8 +43,7 @@ export function readDraft(context: EpochContext, draft: Draft, opened: Opened): 
   const rule = tableRule(manifest, chain, draft.header);
   const table = decodeTable(manifest, draft, rule);
   if (!table) return null;
-  const planned = planDisclosures(table, { faults: manifest.faults, ...rule.disclosure });
-  const plan = manifest.parameters.openings === 'lean' ? leanPlan(planned, manifest.faults) : planned;
+  const plan = planDisclosures(table, { faults: manifest.faults, ...rule.disclosure });
   const dealing = new Set<number>();
   if (manifest.statistics !== 'none') for (const bank of inputs) dealing.add(bank);
   for (const versions of plan.dealers.values())

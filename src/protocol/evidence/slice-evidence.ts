@@ -79,7 +79,7 @@ export interface BadSlices extends OpenedProof {
   readonly kind: 'bad-slices';
 }
 
-/** Slices that open to other records than the accused claimed to hold; unless openings are lean, to ones that it committed to. */
+/** Slices that open to records that the accused committed to, but other ones than it claimed to hold. */
 export interface FalseAttestation extends OpenedProof {
   /** Tells it from other `Evidence`. */
   readonly kind: 'false-attestation';

@@ -13,7 +13,7 @@ export const FETCH_TIMER = 'fetch';
 /** Raw record bytes in one answer, at most. */
 const ANSWER_BYTES = 1 << 20;
 
-/** A version that goes as a raw record to those who lack it. */
+/** The winning version of a settled row, which goes as a raw record to those who lack it. */
 interface Handed {
   readonly row: ConflictRow;
   /** Its number in the row, from 1. */
@@ -25,7 +25,7 @@ interface Handed {
 /**
  * From agreed inputs to data. An input that lacks the winning version of a settled key is sent it unasked by one holder, and
  * fetches it from the others when it does not come; a bank that was left out fetches at once. A bank hands out its own such
- * records to those who lack them, and to nobody else. With lean openings the same goes for disputed versions that f + 1 hand out.
+ * records to those who lack them, and to nobody else.
  */
 export class Settlement {
   /** By key id and version digest (hex), with the holders that have had their turn since all had. */
@@ -213,19 +213,11 @@ const weightOf = (entries: readonly Entry[]): number =>
 const nextAfter = (bank: number, holders: readonly number[]): number | undefined =>
   holders.find((holder) => holder > bank) ?? holders[0];
 
-/**
- * The winners of settled rows, handed out by all that hold them, or of few by those below their rate limit; and disputed versions
- * that are not dealt.
- */
+/** The winners of settled rows, each with the banks that hand it out. */
 function handedUnder({ table, plan, draft }: ReadDraft): Handed[] {
   const { inputs } = draft.header;
   const banksAt = (places: readonly number[]): number[] => places.map((place) => inputs[place]!);
   return table.rows.flatMap((row) => {
-    const disputed = plan.handed?.get(row);
-    if (disputed)
-      return disputed.flatMap((places, v) =>
-        places.length > 0 ? [{ row, version: v + 1, servers: banksAt(places) }] : [],
-      );
     const version = row.standing.winner;
     // A closed row has no digest: nobody asks for it, and nobody hands it out.
     if (!version || !row.digests[version - 1]) return [];

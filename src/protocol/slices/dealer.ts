@@ -23,7 +23,7 @@ import {
   type SlicesHeader,
   slicesRoot,
 } from './slice-header.js';
-import { leanPayloadCodec, payloadCodec } from './slice-payload.js';
+import { payloadCodec } from './slice-payload.js';
 
 /** Why a bank does not deal. To deal all the same would prove it faulty. */
 export type DealerError =
@@ -103,10 +103,7 @@ export function dealSlices({ manifest, own, commitment, draft, slot, key, ids, n
 
 function dealPayload(manifest: Manifest, own: OwnData, { records, proof }: Openings, context: Uint8Array) {
   const statistics = manifest.statistics === 'open' ? own.statistics('open') : null;
-  const payload =
-    manifest.parameters.openings === 'lean'
-      ? encode(leanPayloadCodec(records.length), { records, statistics })
-      : encode(payloadCodec(records.length), { records, proof, statistics });
+  const payload = encode(payloadCodec(records.length), { records, proof, statistics });
   if (payload.length > MAX_PAYLOAD)
     throw new ConcordatError<DealerError>(
       { code: 'DEALER_PAYLOAD_TOO_LONG', limit: MAX_PAYLOAD, got: payload.length },

@@ -2,7 +2,7 @@ import { chacha20 } from '@noble/ciphers/chacha.js';
 import { concatBytes, eraseBytes, toHex, uint64, utf8 } from '../../crypto/encoding/bytes.js';
 import { type Erasable, erasedError } from '../../crypto/encoding/erasable.js';
 import { ConcordatError } from '../../crypto/encoding/error.js';
-import { type HashDomain, hash, keyedHash } from '../../crypto/hashes/hash.js';
+import { type HashDomain, keyedHash } from '../../crypto/hashes/hash.js';
 import * as merkle from '../../crypto/merkle/merkle.js';
 import { leafHashes } from '../../crypto/merkle/merkle-layers.js';
 import * as pedersen from '../../crypto/sharing/pedersen.js';
@@ -16,7 +16,7 @@ import { SketchKey } from '../../data/sketch/sketch-item.js';
 import { SketchItems } from '../../data/sketch/sketch-items.js';
 import { carried } from '../../data/tags/witnessed.js';
 import type { Manifest } from '../consortium/manifest.js';
-import type { OpeningsMode, StatisticsMode } from '../consortium/parameters.js';
+import type { StatisticsMode } from '../consortium/parameters.js';
 import { RecordsDigest } from './records-digest.js';
 import type { OpenedRecord, StatisticsOpening } from './slice-payload.js';
 
@@ -35,7 +35,7 @@ export interface Openings {
   readonly records: readonly OpenedRecord[];
   /** Their items under the view's key, 24 bytes each, in the same order. */
   readonly items: readonly Uint8Array[];
-  /** Multiproof of their leaves, by ascending index; empty with lean openings. */
+  /** Multiproof of their leaves, by ascending index. */
   readonly proof: readonly Uint8Array[];
 }
 
@@ -46,13 +46,11 @@ export interface OwnDataPlace {
   /** The bank's index in that manifest. */
   readonly bank: number;
   readonly epoch: number;
-  /** That manifest's; `proven` if left out. */
-  readonly openings?: OpeningsMode;
 }
 
 /** The place of a bank under a manifest, in an epoch. */
-export function placeIn({ consortiumId, parameters }: Manifest, bank: number, epoch: number): OwnDataPlace {
-  return { consortiumId, bank, epoch, openings: parameters.openings };
+export function placeIn({ consortiumId }: Manifest, bank: number, epoch: number): OwnDataPlace {
+  return { consortiumId, bank, epoch };
 }
 
 /**
@@ -64,8 +62,6 @@ export function placeIn({ consortiumId, parameters }: Manifest, bank: number, ep
  */
 export class OwnData implements Erasable {
   readonly #secret: Uint8Array;
-  /** The data root where nothing is ever proven under it. */
-  readonly #leanRoot: Uint8Array | null;
   #isErased = false;
   #keyed: KeyedRecords | null = null;
   /** Made when first asked for. It keeps no leaves: a proof makes those of its bucket again. */
@@ -79,11 +75,10 @@ export class OwnData implements Erasable {
   constructor(
     readonly dataset: Dataset,
     vault: Uint8Array,
-    { consortiumId, bank, epoch, openings }: OwnDataPlace,
+    { consortiumId, bank, epoch }: OwnDataPlace,
   ) {
     const root = recordsRoot(dataset.store, dataset.rows);
     this.#secret = keyedHash('epoch-secret', vault, consortiumId, uint64(bank), uint64(epoch), root);
-    this.#leanRoot = openings === 'lean' ? hash('data-root', this.#derive('data-root'), root) : null;
   }
 
   /** Overwrites the secret. What needs it throws `KEYS_ERASED` from then on: of zeros anybody could compute the same. */
@@ -95,10 +90,9 @@ export class OwnData implements Erasable {
   /**
    * Merkle root over the records in key-digest order, each leaf under its own 256-bit salt: account numbers and
    * amounts are guessable, and unsalted leaves in an inclusion proof would confirm a guess.
-   * With lean openings no leaf is shown, and it is a hash of `recordsRoot` under one secret salt.
    */
   dataRoot(): Uint8Array {
-    return this.#leanRoot ?? this.#dataTree().root;
+    return this.#dataTree().root;
   }
 
   /**
@@ -119,7 +113,7 @@ export class OwnData implements Erasable {
         record: carried(entry),
       })),
       items: found.map(({ entry }) => keyed.key.item(entry.keyDigest, entry.digest)),
-      proof: indices.length === 0 || this.#leanRoot ? [] : this.#dataTree().multiproof(indices),
+      proof: indices.length === 0 ? [] : this.#dataTree().multiproof(indices),
     };
   }
 

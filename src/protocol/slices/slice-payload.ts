@@ -75,21 +75,6 @@ export function payloadCodec(records: number): Codec<Payload> {
   });
 }
 
-/** What is dealt with lean openings: records without their places, salts and proof. */
-export interface LeanPayload extends Pick<Payload, 'statistics'> {
-  /** One for each claim, in the same order. */
-  readonly records: readonly Pick<OpenedRecord, 'record'>[];
-}
-
-/** The canonical form of a lean payload of at most so many records. */
-export function leanPayloadCodec(records: number): Codec<LeanPayload> {
-  const bare = struct<Pick<OpenedRecord, 'record'>>({ record: bytes(MAX_CARRIED_BYTES, 'record') });
-  return struct<LeanPayload>({
-    records: list(bare, records, 'records') as Codec<LeanPayload['records']>,
-    statistics: nullable(statisticsCodec),
-  });
-}
-
 /**
  * Most bytes of a payload with so many records: a longer one has something else in it. What a dealer of one record can make
  * its receivers hold and show one another is so much and no more.
@@ -124,7 +109,7 @@ export interface OpenedPayload {
  * - `malformed`: the bytes are no payload, or do not hold one record for each claim, or statistics where the mode calls
  *   for none, or not as many as the schema's columns have;
  * - `not-under-root`: the records are not at distinct places under the data root, in a tree of the size that the
- *   Commitment states; never with lean openings, which show no such thing;
+ *   Commitment states;
  * - `malformed` again: a record under the root is none of this schema;
  * - `false-statistics`: they do not open the Commitment's;
  * - `contradicts-claims`: other records, or other witnesses, than those that it claimed to hold.
@@ -141,11 +126,9 @@ export function checkPayload(
   payload: Uint8Array,
 ): OpenedPayload | { readonly verdict: PayloadFault } {
   const count = claims.items.length;
-  const isLean = manifest.parameters.openings === 'lean';
-  const proven = isLean ? null : unlessRefused(() => decode(payloadCodec(count), payload));
-  const parts = isLean ? unlessRefused(() => decode(leanPayloadCodec(count), payload)) : proven;
+  const parts = unlessRefused(() => decode(payloadCodec(count), payload));
   if (!parts || !isComplete(manifest, claims, parts)) return { verdict: 'malformed' };
-  if (proven && !isUnderRoot(manifest, commitment, proven)) return { verdict: 'not-under-root' };
+  if (!isUnderRoot(manifest, commitment, parts)) return { verdict: 'not-under-root' };
   const entries = parts.records.map(({ record }) => readCarried(manifest, record));
   if (!entries.every((entry) => entry !== null)) return { verdict: 'malformed' };
   const { statistics } = parts;
@@ -159,11 +142,7 @@ export function checkPayload(
 }
 
 /** Whether the payload has the parts that its claims and the consortium's mode call for. */
-function isComplete(
-  { schema, statistics: mode }: Manifest,
-  { items }: Claims,
-  payload: LeanPayload,
-): boolean {
+function isComplete({ schema, statistics: mode }: Manifest, { items }: Claims, payload: Payload): boolean {
   const { records, statistics } = payload;
   const width = mode === 'open' ? statisticsWidth(schema) : undefined;
   return records.length === items.length && statistics?.values.length === width;

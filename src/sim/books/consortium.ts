@@ -14,7 +14,7 @@ import {
   defaultStatistics,
   type Parameters,
 } from '../../protocol/consortium/parameters.js';
-import { PROOF_PARAMETERS, type ProofTerms } from '../../protocol/consortium/proof-terms.js';
+import type { ProofTerms } from '../../protocol/consortium/proof-terms.js';
 import type { Suite } from '../../protocol/statements/suite.js';
 import { generateTagKey } from '../../protocol/tag-key/in-process.js';
 import type { GuessingLimits } from '../../protocol/tag-key/terms.js';
@@ -144,7 +144,7 @@ export function createConsortium(options: {
     parameters: {
       ...DEFAULT_PARAMETERS,
       statistics: defaultStatistics({ tags: Boolean(guessing) }),
-      ...(options.proofs && PROOF_PARAMETERS),
+      ...(options.proofs && { statistics: 'aggregate' as const }),
       ...options.parameters,
     },
     ...(options.proofs && { proofs: options.proofs }),

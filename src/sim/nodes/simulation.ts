@@ -105,7 +105,6 @@ export class Simulation {
       rateLimit: manifest.disclosureRateLimit,
       profile: manifest.profile,
       provenRows: manifest.proofs?.maxRows,
-      lean: manifest.parameters.openings === 'lean',
       maxDifferences: differenceLimit(manifest),
       sketchSymbols: manifest.parameters.sketchSymbols,
       decides: options.reconcile ? 'host' : options.decide || options.functions ? 'functions' : 'schema',

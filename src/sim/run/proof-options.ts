@@ -6,7 +6,7 @@ import type { SimulatedProver } from '../nodes/proof-host.js';
 
 /** Whether the banks of a run prove their statistics, and with what. */
 export interface ProofOptions {
-  /** `none` by default. `required` takes development keys, aggregate statistics and proven openings. */
+  /** `none` by default. `required` takes development keys and aggregate statistics. */
   readonly proofs?: ProofsMode;
   /** Needed with `proofs: 'required'`. Real proofs are random, so their bytes do not follow from the seed. */
   readonly prover?: SimulatedProver;

@@ -5,8 +5,6 @@ import { Dataset } from '../../data/records/dataset.js';
 import type { Schema } from '../../data/schema/schema.js';
 import {
   defaultStatistics,
-  OPENINGS_MODES,
-  type OpeningsMode,
   STATISTICS_MODES,
   type StatisticsMode,
 } from '../../protocol/consortium/parameters.js';
@@ -49,8 +47,6 @@ export interface ReconcileOptions extends ResultRules, ProofOptions, ProfileOpti
    * unresolved. The default is that of a real node: as many records as always fit into one payload.
    */
   readonly disclosureRateLimit?: number;
-  /** How versions of disputed keys are opened; `proven` by default. */
-  readonly openings?: OpeningsMode;
   /**
    * Decides keys, schedule and network, so that the run can be repeated, and its seal forged by whoever knows the seed. Left
    * out, they are drawn from the platform's cryptographic randomness, and no other run has them.
@@ -78,7 +74,6 @@ const OPTIONS: Readonly<Record<keyof ReconcileOptions, true>> = {
   adversaries: true,
   statistics: true,
   disclosureRateLimit: true,
-  openings: true,
   proofs: true,
   prover: true,
   profile: true,
@@ -136,7 +131,7 @@ export interface ReconcileOutcome extends OutcomeDetails {
  */
 export async function reconcile(options: ReconcileOptions): Promise<ReconcileOutcome> {
   expectNames(options, OPTIONS);
-  const { schema, datasets = {}, openings = 'proven', seed = null } = options;
+  const { schema, datasets = {}, seed = null } = options;
   const {
     statistics = defaultStatistics({
       tags: options.profile === 'private',
@@ -153,8 +148,6 @@ export async function reconcile(options: ReconcileOptions): Promise<ReconcileOut
       'statistics',
       `is ${JSON.stringify(options.statistics)}, not one of ${STATISTICS_MODES.join(', ')}`,
     );
-  if (!OPENINGS_MODES.includes(openings))
-    optionError('openings', `is ${JSON.stringify(openings)}, not one of ${OPENINGS_MODES.join(', ')}`);
   if (seed !== null && (!Number.isSafeInteger(seed) || seed < 0))
     optionError('seed', `is ${seed}, not a whole number from 0`);
   for (const { id, dataset } of banks) {
@@ -188,10 +181,9 @@ export async function reconcile(options: ReconcileOptions): Promise<ReconcileOut
     network: networkPreset('synchronous', { banks: banks.length }),
     manifestParameters: {
       statistics,
-      openings,
       ...rateLimitParameter(options.disclosureRateLimit),
     },
-    prover: proverOf(options, schema, { statistics, openings }),
+    prover: proverOf(options, schema, { statistics }),
     guessing: await guessingOf(options, [banks.map(({ dataset }) => dataset)]),
     rules: resultRules(options),
     suite: defaultSuite(await loadBls()),
@@ -205,7 +197,6 @@ export async function reconcile(options: ReconcileOptions): Promise<ReconcileOut
         [...adversaries].map(([bank, { name }]) => `${banks[bank]!.id}=${name}`).join(',') || 'none',
       statistics,
       ...(options.disclosureRateLimit === undefined ? {} : { quota: options.disclosureRateLimit }),
-      ...(options.openings && { openings }),
       ...describeRules(options),
       seed: seed ?? 'random',
     },

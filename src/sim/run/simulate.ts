@@ -2,8 +2,6 @@ import { loadBls } from '../../crypto/bls/bls-load.js';
 import { MAX_BANKS } from '../../protocol/consortium/manifest.js';
 import {
   defaultStatistics,
-  OPENINGS_MODES,
-  type OpeningsMode,
   STATISTICS_MODES,
   type StatisticsMode,
   VOTE_ROUTES,
@@ -69,8 +67,6 @@ export interface SimulateOptions extends Omit<ResultRules, 'functions'>, ProofOp
   readonly latencyMs?: number;
   /** What becomes of the column statistics; `aggregate` by default, but `none` under the `private` profile unless proofs are required. */
   readonly statistics?: StatisticsMode;
-  /** How versions of disputed keys are opened; `proven` by default. */
-  readonly openings?: OpeningsMode;
   /** Who gets a bank's votes; by default `all` up to 32 banks, else the `leader`. */
   readonly votes?: VoteRoute;
   /** What to run; `naive` is the baseline alone. */
@@ -102,7 +98,6 @@ const OPTIONS: Readonly<Record<keyof SimulateOptions, true>> = {
   network: true,
   latencyMs: true,
   statistics: true,
-  openings: true,
   proofs: true,
   prover: true,
   profile: true,
@@ -157,9 +152,6 @@ export async function simulate(options: SimulateOptions = {}): Promise<Report> {
   if (divergence + disputed > 1) optionError('disputed', 'and divergence are above 1 together');
   if (disputed > 0 && banks === 1) optionError('disputed', 'needs two banks that can differ');
   const routes = {
-    ...(options.openings === undefined
-      ? {}
-      : { openings: oneOf('openings', options.openings, OPENINGS_MODES) }),
     ...(options.votes === undefined ? {} : { votes: oneOf('votes', options.votes, VOTE_ROUTES) }),
   };
   const statistics = oneOf(

@@ -1,11 +1,7 @@
 import { expect, it } from 'vitest';
 import { developmentKey } from '../../../src/crypto/proofs/development-key.js';
 import { Manifest } from '../../../src/protocol/consortium/manifest.js';
-import {
-  defaultProvingTime,
-  PROOF_PARAMETERS,
-  type ProofTerms,
-} from '../../../src/protocol/consortium/proof-terms.js';
+import { defaultProvingTime, type ProofTerms } from '../../../src/protocol/consortium/proof-terms.js';
 import { manifestDocument, readManifest } from '../../../src/protocol/seal/documents.js';
 import { spoiltTotals } from '../../../src/sim/report/proofs-report.js';
 import { simulate } from '../../../src/sim/run/simulate.js';
@@ -69,12 +65,10 @@ it.each<[RegExp, Partial<ProofTerms>]>([
   expect(proving({ ...founded, ...terms }, { rehearsal: false })).rejects.toThrow(reason),
 );
 
-it.each([{ openings: 'lean' }, { statistics: 'open' }, { statistics: 'none' }] as const)(
+it.each([{ statistics: 'open' }, { statistics: 'none' }] as const)(
   'proofs do not go with %j',
   async (other) => {
-    await expect(proving({}, { parameters: { ...PROOF_PARAMETERS, ...other } })).rejects.toThrow(
-      /cannot go with/,
-    );
+    await expect(proving({}, { parameters: other })).rejects.toThrow(/cannot go with/);
     await expect(
       simulate({ records: 1, proofs: 'required', prover: 'stand-in', ...other }),
     ).rejects.toMatchObject({ code: 'OPTION_INVALID' });

@@ -2,17 +2,13 @@ import { bn254 } from '@noble/curves/bn254.js';
 import { joinBytes } from '../../../src/crypto/encoding/bytes.js';
 import { encodeG1, encodeG2 } from '../../../src/crypto/proofs/bn254-points.js';
 import { developmentKey } from '../../../src/crypto/proofs/development-key.js';
-import {
-  developmentTerms,
-  PROOF_PARAMETERS,
-  type ProofTerms,
-} from '../../../src/protocol/consortium/proof-terms.js';
+import { developmentTerms, type ProofTerms } from '../../../src/protocol/consortium/proof-terms.js';
 import { consortium } from '../fixtures/network.js';
 
 /** Four banks that require proofs, under development keys. */
 export const proving = (terms: Partial<ProofTerms> = {}, more: Parameters<typeof consortium>[2] = {}) =>
   consortium(4, 1, {
-    parameters: PROOF_PARAMETERS,
+    parameters: { statistics: 'aggregate' },
     rehearsal: true,
     proofs: { ...developmentTerms(), provingTime: 5000, ...terms },
     ...more,

@@ -147,15 +147,3 @@ describe('a record found by its key id', () => {
     expect(keyed.find('00')).toBeUndefined();
   });
 });
-
-it('a lean data root is the same after a restart, and does not tell that a book has stayed the same', () => {
-  const rootOf = (book: typeof dataset, key: Uint8Array, epoch: number) =>
-    String(new OwnData(book, key, { ...at({ epoch }), openings: 'lean' }).dataRoot());
-  const root = rootOf(dataset, vault, 1);
-  expect(rootOf(ledger({ 3: -5000 }, 50), vault, 1)).toBe(root);
-  expect([
-    rootOf(dataset, vault, 2),
-    rootOf(dataset, KEY, 1),
-    rootOf(ledger({}, 50), vault, 1),
-  ]).not.toContain(root);
-});

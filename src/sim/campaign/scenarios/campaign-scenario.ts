@@ -1,5 +1,4 @@
 import { STATISTICS_MODES } from '../../../protocol/consortium/parameters.js';
-import { PROOF_PARAMETERS } from '../../../protocol/consortium/proof-terms.js';
 import { maxFaults } from '../../../protocol/consortium/quorum.js';
 import { adversaries, TAG_STRATEGIES } from '../../adversaries/adversaries.js';
 import type { Trigger } from '../../adversaries/strategy/triggers.js';
@@ -85,7 +84,6 @@ export function drawAmong(sizes: readonly number[], seed: number): Scenario {
   const led = {
     ...drawn,
     ...bounds,
-    ...(random.fork('openings').chance(0.3) && { openings: 'lean' as const }),
     ...(first && { firstLeader: first.bank }),
   };
   const scenario = drawRecovery(led, delta, random.fork('recovery'));
@@ -101,7 +99,7 @@ export function withProofs(scenario: Scenario): Scenario {
       ? { ...liar, strategies: [random.pick(PROVING), ...liar.strategies] }
       : liar,
   );
-  return { ...scenario, ...PROOF_PARAMETERS, byzantine, provenRows: random.pick([4, 1024, 1024, 1024]) };
+  return { ...scenario, statistics: 'aggregate', byzantine, provenRows: random.pick([4, 1024, 1024, 1024]) };
 }
 
 /** How much honest banks may differ, and how little of a sketch travels unasked: mostly less than a manifest's defaults. */

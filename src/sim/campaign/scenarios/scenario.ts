@@ -1,5 +1,5 @@
 import type { Schema } from '../../../data/schema/schema.js';
-import type { OpeningsMode, StatisticsMode, VoteRoute } from '../../../protocol/consortium/parameters.js';
+import type { StatisticsMode, VoteRoute } from '../../../protocol/consortium/parameters.js';
 import type { Trigger } from '../../adversaries/strategy/triggers.js';
 import type { Instability, Partition } from '../../network/network.js';
 import type { CrashPoint, Outage } from '../../nodes/crash-point.js';
@@ -51,8 +51,6 @@ export interface Scenario {
   readonly room?: number;
   /** Symbols that travel with a Commitment; the default of a manifest when left out. */
   readonly sketchSymbols?: number;
-  /** How versions of disputed keys are opened; `proven` by default. */
-  readonly openings?: OpeningsMode;
   /** Requires proofs, by the stand-in prover, of at most so many rows. */
   readonly provenRows?: number;
   /** Guessing takes a quorum; the books of an epoch are then those of the one before, with changes. */

@@ -13,8 +13,6 @@ export interface OracleFacts {
   readonly rateLimit: number;
   /** The privacy profile; `shared` when left out. */
   readonly profile?: Profile;
-  /** Whether disputed versions that f + 1 banks are to open may travel as raw records; false when left out. */
-  readonly lean?: boolean;
   /** Where proofs are required, the most rows that a bank proves. */
   readonly provenRows?: number | undefined;
   /** Keys on which a bank may differ from others and still be promised anything; without bound when left out. */

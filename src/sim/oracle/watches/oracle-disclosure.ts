@@ -16,8 +16,7 @@ interface Disclosure {
 }
 
 /**
- * Watches in one epoch what honest banks let out. Raw records go to a bank that lacks them, when their version is settled or, with
- * lean openings, to be opened by f + 1 banks;
+ * Watches in one epoch what honest banks let out. Raw records go to a bank that lacks them, when their version is settled;
  * slices stay where they were dealt until the inputs are agreed, and hold nothing but what is disputed within the rate limit.
  *
  * It reads messages as they are meant: what else a message may hide is for a search through all bytes to find.
@@ -95,10 +94,8 @@ export class DisclosureWatch {
     const stands = key && !key.closed && key.winner === toHex(entry.digest) ? key.class : null;
     const place = epoch.inputs.indexOf(to);
     const serving = key?.row && truth.disclosing.get(toHex(key.row.id));
-    const alike = serving?.filter((other) => key?.held[other] === toHex(entry.digest)) ?? [];
-    const isHanded = stands === 'settled' || (this.facts.lean && alike.length > this.facts.faults);
     // Whoever was left out may have all that the inputs agree on; an input holds that already.
-    if (!isHanded && (stands !== 'unanimous' || place >= 0)) leak('that is not settled');
+    if (stands !== 'settled' && (stands !== 'unanimous' || place >= 0)) leak('that is not settled');
     if (place >= 0 && key?.held[place] === toHex(entry.digest)) leak('that it holds');
     if (serving && !serving.includes(epoch.inputs.indexOf(from))) leak('beyond its rate limit');
   }
