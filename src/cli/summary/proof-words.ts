@@ -53,7 +53,7 @@ export function proofKeyFacts(terms: ProofTerms | undefined): [string, string][]
   const facts: [string, string][] = [
     [
       'Proofs',
-      `required, of up to ${counted(maxRows, 'row')}; Δ in views is longer by ${duration(provingTime)}`,
+      `required, of up to ${counted(maxRows, 'row')}; a view waits up to ${duration(provingTime)} for them`,
     ],
     ['', keys === 'development' ? DEVELOPMENT : `keys of a ceremony: ${phases}`],
     ['Proof key', key],

@@ -19,6 +19,7 @@ import {
   lifeTimeout,
   openingTimeout,
   paceOf,
+  provingTimeIn,
   REPEAT_TIMER,
   repeatAfter,
   slotTimeout,
@@ -42,6 +43,10 @@ export class Agreement<V extends SignedBallot = SignedBallot, A = unknown> {
   #decision: Certificate | null = null;
   /** A prepare certificate of this view whose value the application does not hold yet. */
   #waiting: Certificate | null = null;
+  /** Milliseconds that the current view allows for proofs: none until it has a draft that requires them. */
+  #provingTime = 0;
+  /** Whether the limit of the current view has been postponed by that time. */
+  #limitPostponed = false;
   readonly #voting: Voting<V, A>;
   readonly #timeouts: TimeoutCollector;
 
@@ -120,11 +125,13 @@ export class Agreement<V extends SignedBallot = SignedBallot, A = unknown> {
   /**
    * Something new was proposed in the current view: it gets the time that a slot takes, but no more than a view may take
    * in all: a leader cannot keep it by proposing anew before each slot ends.
+   * @param requiresProofs whether it is a draft that requires proofs. From then on slots, and the view once, get `provingTime` more
    */
-  extend(): void {
+  extend(requiresProofs = false): void {
     const { manifest, timers, safety } = this.deps;
     if (this.#decision || safety.abandoned >= this.#view) return;
-    timers.timer(VIEW_TIMER, slotTimeout(paceOf(manifest), this.#view));
+    if (requiresProofs) this.#provingTime = provingTimeIn(manifest, this.#view);
+    timers.timer(VIEW_TIMER, slotTimeout(paceOf(manifest), this.#view) + this.#provingTime);
   }
 
   /** Votes for a proposal that the application has checked, if the safety rules allow it. */
@@ -166,7 +173,10 @@ export class Agreement<V extends SignedBallot = SignedBallot, A = unknown> {
 
   /** A timer of agreement ran out; false when it is somebody else's. */
   onTimer(id: string): boolean {
-    if (VIEW_TIMERS.includes(id)) this.abandon();
+    if (id === LIMIT_TIMER && this.#provingTime > 0 && !this.#limitPostponed) {
+      this.#limitPostponed = true;
+      this.deps.timers.timer(LIMIT_TIMER, this.#provingTime);
+    } else if (VIEW_TIMERS.includes(id)) this.abandon();
     else if (id === REPEAT_TIMER) this.#repeatTimeout();
     else return false;
     return true;
@@ -251,6 +261,8 @@ export class Agreement<V extends SignedBallot = SignedBallot, A = unknown> {
     this.#justification = justification;
     this.#voting.keep((round) => this.counts(round));
     this.#waiting = null;
+    this.#provingTime = 0;
+    this.#limitPostponed = false;
     const pace = paceOf(this.deps.manifest);
     this.deps.timers.timer(LIFE_TIMER, lifeTimeout(pace, view));
     this.deps.timers.timer(LIMIT_TIMER, viewLimit(pace, view));

@@ -34,9 +34,9 @@ export interface Pace {
   readonly delta: number;
 }
 
-/** Of a manifest. Δ bounds a message and the work on it, so the time for proofs is part of it. */
-export function paceOf({ faults, parameters, proofs }: Manifest): Pace {
-  return { faults, delta: parameters.delta + (proofs?.provingTime ?? 0) };
+/** The pace of a manifest. The time for proofs is no part of Δ: see {@link provingTimeIn}. */
+export function paceOf({ faults, parameters }: Manifest): Pace {
+  return { faults, delta: parameters.delta };
 }
 
 /**
@@ -47,6 +47,10 @@ export function paceOf({ faults, parameters, proofs }: Manifest): Pace {
 export function deltaIn({ faults, delta }: Pace, view: number): number {
   return delta * 2 ** Math.min(Math.max(view - faults, 0), MAX_DOUBLINGS);
 }
+
+/** Milliseconds that a view allows for making and verifying proofs. They double from view to view as Δ does. */
+export const provingTimeIn = ({ faults, proofs }: Manifest, view: number): number =>
+  deltaIn({ faults, delta: proofs?.provingTime ?? 0 }, view);
 
 /**
  * Milliseconds that a bank waits for the Open of a view, its leader's sign of life: for the leader to have entered the view (Δ),

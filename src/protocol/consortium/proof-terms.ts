@@ -27,8 +27,8 @@ export type ProofsMode = (typeof PROOFS_MODES)[number];
 /** What a consortium that requires proofs of statistics has agreed on. */
 export interface ProofTerms {
   /**
-   * Milliseconds in which every honest bank proves `maxRows` rows for two drafts and verifies the proofs of all others. It is
-   * added to Δ in the waits of a view, and relied on as Δ is.
+   * Milliseconds in which every honest bank proves `maxRows` rows for two drafts and verifies the proofs of all others. A view
+   * waits that long at most once, from a draft with rows to prove. Inclusion and termination rely on it as they do on Δ.
    */
   readonly provingTime: number;
   /** Most rows of the table that a bank proves, up to 2^14. Under a draft in which an input has more there are no totals. */

@@ -121,6 +121,11 @@ export class SliceStore {
     return read.dealers.filter((dealer) => !held.has(dealer));
   }
 
+  /** The missing dealers whose slices have not arrived at all. The others have the draft, and only their proof is missing. */
+  undelivered(read: Pick<ReadDraft, 'draft' | 'digest' | 'dealers'>): number[] {
+    return this.missing(read).filter((dealer) => !this.proving.hasDealt(read.draft.header.slot, dealer));
+  }
+
   /** What this bank holds under a draft, by dealer. */
   held(digest: Uint8Array): ReadonlyMap<number, HeldSlices> {
     return this.#held.get(toHex(digest)) ?? new Map();

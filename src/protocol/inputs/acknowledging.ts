@@ -4,6 +4,7 @@ import type { ReadDraft } from '../context/reading.js';
 import type { SliceStore } from '../dispersal/slice-store.js';
 import { acknowledgementStatement } from '../drafts/acknowledgements.js';
 import type { AcknowledgementMessage, OpenedDraft } from '../wire/view-messages.js';
+import type { ProofDeadlines } from './proof-deadlines.js';
 
 /** Prefix of the timers that run out when a bank has waited long enough for the slices that it acknowledges. */
 export const ACKNOWLEDGE_TIMER = 'acknowledge/';
@@ -13,6 +14,8 @@ interface Waiting {
   readonly read: Pick<ReadDraft, 'draft' | 'digest' | 'dealers'>;
   /** Who is told; null for all, where the draft takes this bank in. */
   readonly askers: Set<number> | null;
+  /** Whether the 2 Δ for slices are over. */
+  overdue: boolean;
 }
 
 /**
@@ -32,6 +35,7 @@ export class Acknowledging {
   constructor(
     private readonly context: EpochContext,
     private readonly slices: SliceStore,
+    private readonly deadlines: ProofDeadlines,
   ) {}
 
   /** A draft takes this bank in. */
@@ -58,24 +62,28 @@ export class Acknowledging {
     this.context.courier.send(to, { type: 'acknowledgement', ...said });
   }
 
-  /** Slices came: acknowledges what is complete now. */
+  /** Acknowledges each draft whose slices are complete, or overdue with no proof left to wait for. */
   retry(): void {
-    for (const [index, { read }] of this.#waiting)
-      if (this.slices.missing(read).length === 0) this.#say(index);
+    for (const [index, { read, overdue }] of this.#waiting) {
+      const isOver = overdue && !this.deadlines.awaitsProof(read);
+      if (isOver || this.slices.missing(read).length === 0) this.#say(index);
+    }
   }
 
   /** The time for a draft's slices is over. */
   onTimer(id: string): void {
-    this.#say(Number(id.slice(ACKNOWLEDGE_TIMER.length)));
+    const waiting = this.#waiting.get(Number(id.slice(ACKNOWLEDGE_TIMER.length)));
+    if (waiting) waiting.overdue = true;
+    this.retry();
   }
 
-  /** Waits 2 Δ at most: those who have seen the draft wait 4 Δ for the acknowledgement. */
+  /** Waits 2 Δ at most for slices: those who have seen the draft wait 4 Δ for the acknowledgement. */
   #begin(read: ReadDraft, forward: OpenedDraft, askers: Set<number> | null): void {
     const { manifest, outbox, courier } = this.context;
     if (read.dealers.length === 0) return;
     const { index, view } = read.draft.header.slot;
-    this.#waiting.set(index, { read, askers });
-    for (const bank of this.slices.missing(read))
+    this.#waiting.set(index, { read, askers, overdue: false });
+    for (const bank of this.slices.undelivered(read))
       courier.send(bank, { type: 'forward', ...forward, asks: false });
     outbox.timer(ACKNOWLEDGE_TIMER + index, 2 * deltaIn(paceOf(manifest), view));
     this.retry();

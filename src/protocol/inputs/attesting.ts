@@ -12,6 +12,7 @@ import { type DraftHeader, draftDigest, electorateOf, isThin } from '../drafts/d
 import { type Agreed, agreedAlike, type Holding } from '../drafts/value.js';
 import { fitsColumn } from '../inclusion/column.js';
 import { Inclusion } from '../inclusion/inclusion.js';
+import { requiresProving } from '../proving/rows.js';
 import { slicesStatement } from '../slices/slice-header.js';
 import { compareSlots, type Slot } from '../statements/slot.js';
 import type { MessageOf } from '../wire/messages.js';
@@ -27,6 +28,7 @@ import type {
 import { ACKNOWLEDGE_TIMER, Acknowledging } from './acknowledging.js';
 import { AWAIT_TIMER, Awaiting } from './awaiting.js';
 import type { DraftStore } from './drafts.js';
+import { PROOF_TIMER, ProofDeadlines } from './proof-deadlines.js';
 
 /** Runs out when slices are overdue: first, so that the draft is shown to who did not deal; then, for good. */
 export const SLICES_TIMER = 'slices';
@@ -75,6 +77,7 @@ interface PendingProposal {
 export class Attesting {
   readonly inclusion: Inclusion;
   readonly awaiting: Awaiting;
+  readonly deadlines: ProofDeadlines;
   readonly #acknowledging: Acknowledging;
   #shown: Shown | null = null;
   #pending: Pending | null = null;
@@ -88,8 +91,13 @@ export class Attesting {
     private readonly open: OpenMessage,
   ) {
     this.inclusion = new Inclusion(context);
-    this.awaiting = new Awaiting(context);
-    this.#acknowledging = new Acknowledging(context, slices);
+    this.deadlines = new ProofDeadlines(context, slices);
+    // The leader sent the draft to everybody at once, so honest acknowledgements reach it as early as attestations do.
+    const deadline = host.leader() === context.self ? 'attestations' : 'acknowledgements';
+    this.awaiting = new Awaiting(context, (header, bank) =>
+      this.deadlines.excusesAny(header, [bank], deadline),
+    );
+    this.#acknowledging = new Acknowledging(context, slices, this.deadlines);
   }
 
   /** The last fresh draft of the view that this bank found right, as far as it can tell. */
@@ -108,6 +116,7 @@ export class Attesting {
     if (header.inputs.includes(self)) {
       this.slices.expect(read);
       this.#deal(read, commitment);
+      if (requiresProving(manifest, read)) this.deadlines.begin(read, forward);
     }
     if (header.amended.includes(self)) this.#acknowledging.onDraft(read, forward);
     this.inclusion.show(read, forward);
@@ -227,7 +236,11 @@ export class Attesting {
     const pending = this.#pending;
     if (id.startsWith(ACKNOWLEDGE_TIMER)) this.#acknowledging.onTimer(id);
     else if (id.startsWith(AWAIT_TIMER)) this.awaiting.onTimer(id);
-    else if (id !== THIN_TIMER && id !== SLICES_TIMER) return false;
+    else if (id.startsWith(PROOF_TIMER)) {
+      this.deadlines.onTimer(id);
+      this.awaiting.expire();
+      this.#acknowledging.retry();
+    } else if (id !== THIN_TIMER && id !== SLICES_TIMER) return false;
     else if (id === THIN_TIMER) this.#conclude(pending);
     else if (pending?.waiting === 'slices') {
       this.#show(pending);
@@ -244,6 +257,7 @@ export class Attesting {
     if (!pending || pending.done || pending.thinWait) return;
     const { read } = pending;
     if (pending.waiting !== 'nothing' && this.slices.missing(read).length > 0) return;
+    if (this.deadlines.awaitsProof(read)) return;
     pending.done = true;
     this.#attest(read);
   }
@@ -324,6 +338,8 @@ export class Attesting {
   /** Shows the draft to the banks that have not dealt under it: perhaps the leader did not. */
   #show(pending: Pending): void {
     pending.waiting = 'dealers';
+    // A draft with proof deadlines is forwarded by their timer, at this same moment.
+    if (this.deadlines.isBefore(pending.read.draft.header, 'proofs')) return;
     for (const bank of this.slices.missing(pending.read))
       this.context.courier.send(bank, { type: 'forward', ...pending.forward, asks: false });
   }

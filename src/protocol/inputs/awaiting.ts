@@ -15,6 +15,8 @@ interface Wait {
   /** Banks that were asked, by the wait that began then. */
   readonly asked: (readonly number[])[];
   readonly held: Map<number, AcknowledgementMessage>;
+  /** Banks whose 4 Δ are over. */
+  readonly overdue: Set<number>;
   /** Banks whose acknowledgement had not come when their wait was over. */
   readonly late: Set<number>;
 }
@@ -31,7 +33,11 @@ export class Awaiting {
   /** Acknowledgements of other drafts: the first of each bank in a slot. */
   readonly #early = new Map<string, AcknowledgementMessage>();
 
-  constructor(private readonly context: EpochContext) {}
+  /** @param isExcused whether a bank may still be waiting for proofs, so that it is awaited beyond the 4 Δ */
+  constructor(
+    private readonly context: EpochContext,
+    private readonly isExcused: (header: DraftHeader, bank: number) => boolean,
+  ) {}
 
   /**
    * Begins to wait for these inputs, which have the draft now, or within Δ. Returns those that were not waited for before, and
@@ -39,7 +45,13 @@ export class Awaiting {
    */
   begin(header: DraftHeader, banks: readonly number[]): readonly number[] {
     const name = toHex(draftDigest(header));
-    const wait: Wait = this.#waits.get(name) ?? { header, asked: [], held: new Map(), late: new Set() };
+    const wait: Wait = this.#waits.get(name) ?? {
+      header,
+      asked: [],
+      held: new Map(),
+      overdue: new Set(),
+      late: new Set(),
+    };
     const asked = banks.filter((bank) => !wait.asked.flat().includes(bank));
     if (asked.length === 0) return [];
     this.#waits.set(name, wait);
@@ -58,7 +70,14 @@ export class Awaiting {
   onTimer(id: string): void {
     const [name, place] = id.slice(AWAIT_TIMER.length).split('/') as [string, string];
     const wait = this.#waits.get(name);
-    for (const bank of wait?.asked[Number(place)] ?? []) if (!wait!.held.has(bank)) wait!.late.add(bank);
+    for (const bank of wait?.asked[Number(place)] ?? []) wait!.overdue.add(bank);
+    this.expire();
+  }
+
+  /** Stops waiting for the overdue banks that proofs no longer excuse. */
+  expire(): void {
+    for (const { header, overdue, held, late } of this.#waits.values())
+      for (const bank of overdue) if (!held.has(bank) && !this.isExcused(header, bank)) late.add(bank);
   }
 
   /** An acknowledgement, from its bank or shown by another. Returns a word for why it was refused, or null. */

@@ -31,6 +31,7 @@ import { Collection, type SketchProgress } from './collection.js';
 import { Drafting } from './drafting.js';
 import { makeSketchPart } from './following.js';
 import { MAX_PARTS } from './further-symbols.js';
+import type { ProofDeadlines } from './proof-deadlines.js';
 
 /** Timers of the leader of a view. */
 export const COLLECT_TIMER = 'collect';
@@ -56,6 +57,8 @@ export interface LeadingHost {
   acknowledged(header: DraftHeader): readonly Acknowledgement[];
   /** Whether nobody else's acknowledgement of a draft is to be waited for, given those of these banks. */
   isAcknowledged(header: DraftHeader, by: readonly number[]): boolean;
+  /** The deadlines of this bank's drafts that require proofs. */
+  deadlines(): ProofDeadlines | undefined;
 }
 
 /** The leader's last draft. */
@@ -66,8 +69,8 @@ interface Drafted {
   readonly tally: AttestationTally;
   /** Banks that refuse it, because it leaves out one that amends it. */
   readonly refusing: Set<number>;
-  /** What it waits for: to hear whom it leaves out wrongly, for all attestations, or for no more than a quorum of them. */
-  waiting: 'objections' | 'attestations' | 'quorum';
+  /** What it waits for: to hear whom it leaves out wrongly, for all attestations, for those that proofs delay, or for no more than a quorum. */
+  waiting: 'objections' | 'attestations' | 'proofs' | 'quorum';
   /** Banks whose acknowledgement the last proposal of its W has; null while there is none. */
   proposed: readonly number[] | null;
   /** Whether honest banks may still refuse its W, all of them for what came within one wait: see `Awaiting`. */
@@ -176,7 +179,7 @@ export class Leading {
       this.#proceed(drafted);
       return;
     }
-    if (!drafted.refusable) return;
+    if (!drafted.refusable && !this.host.deadlines()?.isBefore(header, 'refusals')) return;
     const counted = (bank: number): boolean => proposed.includes(bank) || isAttester(header, tally, bank);
     if (this.host.acknowledged(header).some(({ bank }) => !counted(bank))) this.#proposeSlices(drafted);
   }
@@ -193,7 +196,7 @@ export class Leading {
       drafted.waiting = 'attestations';
       if (this.#draftAgain(drafted)) return;
       this.context.outbox.timer(ATTEST_TIMER, attestPatience(this.#delta) - OBJECTIONS * this.#delta);
-    } else drafted.waiting = 'quorum';
+    } else drafted.waiting = 'proofs';
     this.#proceed(drafted);
   }
 
@@ -249,8 +252,11 @@ export class Leading {
    * are due, or when too few attest it; or else to W. Liars that object later would cost the view time that it has not.
    */
   #proceed(drafted: Drafted): void {
-    const { header, tally, refusing, waiting } = drafted;
+    const { header, tally, refusing } = drafted;
     const { missing } = tally;
+    if (drafted.waiting === 'proofs' && !this.host.deadlines()?.excusesAny(header, missing, 'attestations'))
+      drafted.waiting = 'quorum';
+    const { waiting } = drafted;
     const isHeard = waiting === 'objections' && missing.every((bank) => refusing.has(bank));
     const isStuck =
       waiting === 'quorum' && electorateOf(header).length - missing.length < this.context.manifest.quorum;

@@ -11,6 +11,7 @@ import type { SignedCommitment } from '../drafts/commitment.js';
 import { type Contents, type DraftHeader, draftDigest, isWhole } from '../drafts/draft.js';
 import type { Opened } from '../drafts/opening.js';
 import { agreedAlike, agreedValue } from '../drafts/value.js';
+import { requiresProving } from '../proving/rows.js';
 import { compareSlots, lastSlotIndex, type Slot } from '../statements/slot.js';
 import type { MessageOf } from '../wire/messages.js';
 import type { ProofAnswer } from '../wire/proof-messages.js';
@@ -100,6 +101,7 @@ export class View {
       proposeValue: this.parts.agreement.proposeValue.bind(this.parts.agreement),
       isCertified: () => this.parts.agreement.certified,
       heard: this.parts.heard,
+      deadlines: () => this.#attesting?.deadlines,
       wronglyLeftOut: () => this.#attesting?.inclusion.wronglyLeftOut() ?? [],
       acknowledged: (header: DraftHeader) => this.#attesting?.awaiting.held(header) ?? [],
       isAcknowledged: (header: DraftHeader, by: readonly number[]) => {
@@ -118,6 +120,7 @@ export class View {
 
   /** Ends the view: nothing is led or attested in it any more, and nothing that leading signs is signed. */
   end(): void {
+    this.#attesting?.deadlines.close();
     this.#leading = null;
     this.#attesting = null;
     for (const timer of [COLLECT_TIMER, ATTEST_TIMER, SLICES_TIMER, THIN_TIMER])
@@ -298,7 +301,7 @@ export class View {
     if (wrong !== 'amendment-wrong') proposals.examine(slot);
     if (wrong || !read) return wrong;
     this.parts.drafts.keep(draft);
-    this.parts.agreement.extend();
+    this.parts.agreement.extend(requiresProving(this.context.manifest, read));
     attesting.onDraft(read, { draft, amendments: message.amendments, signature }, commitment);
     this.parts.gotDraft();
     return null;

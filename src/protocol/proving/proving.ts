@@ -14,7 +14,7 @@ import { authentic, type EpochContext } from '../context/context.js';
 import type { ReadDraft } from '../context/reading.js';
 import { claimStatement } from '../evidence/false-proof.js';
 import type { AcceptedSlices } from '../slices/slice-check.js';
-import { LAST_DRAFT_INDEX, slotName } from '../statements/slot.js';
+import { LAST_DRAFT_INDEX, type Slot, slotName } from '../statements/slot.js';
 import type { Statement } from '../statements/statement.js';
 import type { MessageOf } from '../wire/messages.js';
 import type { ProofAnswer, ProofMessage } from '../wire/proof-messages.js';
@@ -89,6 +89,11 @@ export class Proving {
       round.waiting.set(dealer, { namedRows, hold });
       this.#match(round, dealer);
     }
+  }
+
+  /** Whether valid slices of a dealer have arrived under a draft that requires proofs, with or without its proof. */
+  hasDealt(slot: Slot, dealer: number): boolean {
+    return this.#rounds.get(slotName(slot))?.waiting.has(dealer) ?? false;
   }
 
   /** A dealer's proof, of the current view. Returns a word for why it was refused, or null. */

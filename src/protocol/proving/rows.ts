@@ -40,6 +40,10 @@ export const areProofsDue = ({ proofs }: Manifest, read: ReadDraft): boolean =>
   proofs !== null &&
   read.draft.header.inputs.every((bank) => rowsHeldBy(read, bank).length <= proofs.maxRows);
 
+/** Whether the host of some input has to prove under a draft. Without rows a proof is made and checked at once, within Δ. */
+export const requiresProving = (manifest: Manifest, read: ReadDraft): boolean =>
+  areProofsDue(manifest, read) && read.draft.header.inputs.some((bank) => rowsHeldBy(read, bank).length > 0);
+
 /**
  * What a dealer's proof is about. The draft's digest covers epoch, slot, table, and its Commitment with the data root. Checking
  * the proof confirms a guess of the figures under U: so under tags it takes their unsalted root too, which only holders have.

@@ -8,6 +8,7 @@ import {
 import { makeAmendment } from '../../../src/protocol/inclusion/amendment.js';
 import { ACKNOWLEDGE_TIMER, Acknowledging } from '../../../src/protocol/inputs/acknowledging.js';
 import { AWAIT_TIMER, Awaiting } from '../../../src/protocol/inputs/awaiting.js';
+import { ProofDeadlines } from '../../../src/protocol/inputs/proof-deadlines.js';
 import { acknowledgement, attestation, type Desk, deskOf, draftOf } from '../fixtures/drafting.js';
 import { consortium, DELTA, type Fixture, ledger } from '../fixtures/network.js';
 
@@ -67,19 +68,24 @@ describe('a bundle of attestations', () => {
   });
 });
 
+function acknowledgingOf(context: Desk['context']): Acknowledging {
+  const slices = new SliceStore(context);
+  return new Acknowledging(context, slices, new ProofDeadlines(context, slices));
+}
+
 describe('the waits of a draft that takes a bank in', () => {
   it('are 2Δ for that bank, until it says which slices it holds', () => {
     const { context } = desks[TAKEN_IN]!;
     context.outbox.take();
     const { read, forward } = taking();
-    new Acknowledging(context, new SliceStore(context)).onDraft(read, forward);
+    acknowledgingOf(context).onDraft(read, forward);
     expect(context.outbox.take().timers).toEqual([{ id: `${ACKNOWLEDGE_TIMER}1`, after: 2 * DELTA }]);
   });
 
   it('are 4Δ for those who wait for its word: Δ to show the draft, its 2Δ, and Δ for the word to come', () => {
     const { context } = desks[1]!;
     context.outbox.take();
-    new Awaiting(context).begin(taking().read.draft.header, [TAKEN_IN]);
+    new Awaiting(context, () => false).begin(taking().read.draft.header, [TAKEN_IN]);
     const [timer, ...none] = context.outbox.take().timers;
     expect(none).toEqual([]);
     expect(timer!.id.startsWith(AWAIT_TIMER)).toBe(true);
@@ -89,14 +95,14 @@ describe('the waits of a draft that takes a bank in', () => {
   it('are none where nobody is asked', () => {
     const { context } = desks[1]!;
     context.outbox.take();
-    new Awaiting(context).begin(draftOf(fixture, desks, ALL, 0).read.draft.header, []);
+    new Awaiting(context, () => false).begin(draftOf(fixture, desks, ALL, 0).read.draft.header, []);
     expect(context.outbox.take().timers).toEqual([]);
   });
 
   it('do not begin anew when the draft is seen again, and lose no acknowledgement', () => {
     const { context } = desks[1]!;
     const { header } = taking().read.draft;
-    const awaiting = new Awaiting(context);
+    const awaiting = new Awaiting(context, () => false);
     awaiting.begin(header, [TAKEN_IN]);
     const said = acknowledgement(fixture, TAKEN_IN, header);
     expect(awaiting.add(said)).toBeNull();
@@ -111,7 +117,7 @@ describe('an acknowledgement', () => {
   it('stands as it was first said, whatever its bank says later', () => {
     const { context } = desks[1]!;
     const { header } = taking().read.draft;
-    const awaiting = new Awaiting(context);
+    const awaiting = new Awaiting(context, () => false);
     awaiting.begin(header, [TAKEN_IN]);
     const first = acknowledgement(fixture, TAKEN_IN, header);
     awaiting.add(first);
@@ -122,7 +128,7 @@ describe('an acknowledgement', () => {
   it('is said again to a bank that shows the draft, once, and to none before it was said', () => {
     const desk = deskOf(fixture, TAKEN_IN, ledger());
     const { read, forward } = taking();
-    const acknowledging = new Acknowledging(desk.context, new SliceStore(desk.context));
+    const acknowledging = acknowledgingOf(desk.context);
     const said = () =>
       desk.sent().flatMap(({ to, message }) => (message.type === 'acknowledgement' ? [to] : []));
     acknowledging.onDraft(read, forward);
