@@ -131,10 +131,7 @@ export class Campaign {
     const alone = [twin.runEpoch(), ...later.map((datasets) => twin.runEpoch(datasets))];
     const honest = honestOf(banks, byzantine);
     // Against the whole run: where the liar leads, what a leader sends falls to an honest bank in the next view.
-    const whole = costOf(alone, honestOf(banks, []));
-    // Waits allow for all of the time to prove, as for all of Δ, however little there is to prove.
-    const ms = whole.ms + whole.views * (twin.consortium.manifest.proofs?.provingTime ?? 0);
-    return overspent(costOf(records, honest), { ...whole, ms }, byzantine.length);
+    return overspent(costOf(records, honest), costOf(alone, honestOf(banks, [])), byzantine.length);
   }
 
   #optionsOf({ scenario, ids, keys, consortium, chain }: Term, acted: Set<string>): SimulationOptions {

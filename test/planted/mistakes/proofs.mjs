@@ -78,7 +78,23 @@ export const proofs = [
     does: 'waits for dealers as long as without proofs',
     breaks: 'inclusion: honest dealers are late',
     settings: { ...PROVEN },
-    edits: [{ file: 'protocol/agreement/pacemaker.ts', find: ' + (proofs?.provingTime ?? 0)', replace: '' }],
+    edits: [{ file: 'protocol/agreement/pacemaker.ts', find: 'proofs?.provingTime ?? 0', replace: '0' }],
     rings: /^proofs: .*honest .* is unproven/,
+  },
+  {
+    name: 'proving-time-in-every-wait',
+    campaign: 'epochs',
+    does: 'adds the time for proofs to Δ',
+    breaks: 'termination in time: a silent leader costs three times `provingTime`',
+    settings: { ...PROVEN, liars: ['silent'], leads: true },
+    edits: [
+      {
+        file: 'protocol/agreement/pacemaker.ts',
+        find: '{ faults, parameters }: Manifest): Pace {\n  return { faults, delta: parameters.delta };',
+        replace:
+          '{ faults, parameters, proofs }: Manifest): Pace {\n  return { faults, delta: parameters.delta + (proofs?.provingTime ?? 0) };',
+      },
+    ],
+    rings: /^termination: .*gave up on view 0/,
   },
 ];

@@ -27,7 +27,7 @@ export interface OracleFacts {
   readonly clock?: {
     /** Δ in milliseconds. */
     readonly deltaMs: number;
-    /** What the manifest allows for proofs: a part of Δ in views. */
+    /** The manifest's `provingTime`, which a view with a draft may take once. */
     readonly provingMs?: number;
     /** Milliseconds since the run began. */
     readonly now: () => number;

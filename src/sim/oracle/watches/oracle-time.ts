@@ -7,12 +7,15 @@ import type { Alarm, OracleFacts } from '../facts/oracle-facts.js';
  * A view lasts 28Δ at most and a change of view 2Δ; each liar leads one view at most before an honest bank does, and that one
  * needs 30Δ at most, whatever the liars do. After that a bank may lack its draft (11Δ), the records under U (12Δ for each of
  * f + 1 inputs), settled records (3Δ for each of f + 1 holders) and the seal (4Δ for each of f + 1 collectors), and some more.
+ * Where proofs are required, a view in which a draft was sent may take `provingTime` longer, once. Nothing else may.
  */
 export class TimeWatch {
   readonly #began: number;
   /** By bank and view: when an honest bank entered it, until it gives up on it; and whether anybody sent it an Open. */
   readonly #entered = new Map<string, number>();
   readonly #opened = new Set<string>();
+  /** The views in which anybody sent a draft. */
+  readonly #drafted = new Set<number>();
 
   /**
    * The epoch begins now.
@@ -35,12 +38,15 @@ export class TimeWatch {
   onMessage(from: number, to: number, message: Message): void {
     const open = message.type === 'open' ? message : message.type === 'forward' ? message.open : null;
     if (open) for (const bank of [from, to]) this.#opened.add(`${bank}/${open.view}`);
+    if (message.type === 'draft') this.#drafted.add(message.draft.header.slot.view);
+    if (message.type === 'forward') this.#drafted.add(message.open.view);
     if (message.type !== 'timeout') return;
     const { view } = message;
     const since = this.#entered.get(`${from}/${view}`);
     if (since === undefined) return;
     this.#entered.delete(`${from}/${view}`);
-    const bound = (this.#opened.has(`${from}/${view}`) ? 28 : 3) * 2 ** Math.max(0, view - this.facts.faults);
+    const deltas = this.#opened.has(`${from}/${view}`) ? 28 + this.#proving(view) : 3;
+    const bound = deltas * 2 ** Math.max(0, view - this.facts.faults);
     this.#expect(from, `gave up on view ${view}`, bound, since);
   }
 
@@ -60,8 +66,14 @@ export class TimeWatch {
     let bound = 0;
     // Views 0 to f are equally long, and then each is twice as long as the one before.
     for (let view = 0; view <= ids.length - honest.length + this.beyond; view++)
-      bound += 30 * 2 ** Math.max(0, view - faults);
+      bound += (30 + this.#proving(view)) * 2 ** Math.max(0, view - faults);
     return bound;
+  }
+
+  /** The time that a view may spend on proofs, in Δ. */
+  #proving(view: number): number {
+    const { clock } = this.facts;
+    return clock?.provingMs && this.#drafted.has(view) ? clock.provingMs / clock.deltaMs : 0;
   }
 
   /** In Δ. */
@@ -73,7 +85,7 @@ export class TimeWatch {
     const { clock, timely, ids } = this.facts;
     // A congested uplink breaks Δ on a network that would keep it.
     if (!clock || !timely || clock.slowestMs() >= clock.deltaMs) return;
-    const took = Math.floor(clock.now() - since) / (clock.deltaMs + (clock.provingMs ?? 0));
+    const took = Math.floor(clock.now() - since) / clock.deltaMs;
     if (took > bound)
       this.alarm('termination', `${ids[bank]} ${what} after ${took.toFixed(1)} Δ, where ${bound} suffice`);
   }
