@@ -76,29 +76,6 @@ export { HASH_DOMAINS, type HashDomain, hash, keyedHash } from './hashes/hash.js
  * ```
  */
 export * as vrf from './hashes/vrf.js';
-/**
- * An encrypted channel between two banks that know each other's X25519 keys, as from a manifest: the handshake KK of the
- * Noise Protocol Framework.
- *
- * @example
- * ```ts
- * import { bls, channel, keys } from 'concordat/crypto';
- *
- * const draw = () => crypto.getRandomValues(new Uint8Array(32));
- * const [north, south] = [draw(), draw()].map((entropy) => keys.deriveSecrets(keys.generateMnemonic(entropy)));
- * const backend = await bls.loadBls();
- * const keyOf = (secrets: keys.BankSecrets) => keys.publicKeys(backend, secrets).x25519; // a manifest has it
- * const context = draw(); // in practice the id of the consortium
- *
- * const atNorth = { secretKey: north!.x25519, peerKey: keyOf(south!), context, ephemeral: draw() };
- * const atSouth = { secretKey: south!.x25519, peerKey: keyOf(north!), context, ephemeral: draw() };
- * const begun = channel.initiate(atNorth);
- * const answered = channel.respond(atSouth, begun.hello);
- * const link = begun.finish(answered.reply).channel;
- * console.log(answered.channel.open(link.seal(Uint8Array.of(1, 2, 3)))); // Uint8Array(3) [ 1, 2, 3 ]
- * ```
- */
-export * as channel from './keys/channel.js';
 export { identity } from './keys/identity.js';
 /**
  * A bank's secrets from one mnemonic, and keystores that hold it encrypted.

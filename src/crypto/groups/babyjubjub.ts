@@ -5,7 +5,6 @@ import { wrongType } from '../encoding/argument.js';
 import { concatBytes, expectAnyBytes, uint64, utf8 } from '../encoding/bytes.js';
 import { ConcordatError } from '../encoding/error.js';
 import { hash } from '../hashes/hash.js';
-import { curvePoint } from './arithmetic.js';
 import { isInPrimeSubgroup } from './prime-subgroup.js';
 
 /** Why bytes are not a group element, or too few to make a scalar. */
@@ -49,6 +48,18 @@ export const WIDE_LENGTH = 48;
 export const encodePoint = (point: GroupPoint): Uint8Array =>
   isPoint(point) ? point.toBytes() : wrongType('point', 'a point of Baby Jubjub');
 
+/**
+ * Σ scalars[i]·points[i] for scalars that may be secret, by noble's constant-time multiplication. That refuses 0, so a zero
+ * is multiplied as 1 and its product dropped: skipping the term would show in the time which values are zero.
+ */
+export function secretSum(points: readonly GroupPoint[], scalars: readonly bigint[]): GroupPoint {
+  return points.reduce((sum, point, i) => {
+    const isZero = scalars[i] === 0n;
+    const product = point.multiply(isZero ? 1n : scalars[i]!);
+    return sum.add(isZero ? ZERO : product);
+  }, ZERO);
+}
+
 /** Whether `value` is a point as this library has them. Anything at all may be asked. */
 export const isPoint = (value: unknown): value is GroupPoint => value instanceof Point;
 
@@ -68,7 +79,7 @@ export function decodePoint(bytes: Uint8Array): GroupPoint {
   if (!(bytes instanceof Uint8Array) || bytes.length !== POINT_LENGTH) return refuse('not 32 bytes');
   let point: GroupPoint;
   try {
-    point = curvePoint(bytes);
+    point = Point.fromBytes(bytes, false);
   } catch {
     return refuse('not canonical, or not on the curve');
   }
@@ -105,7 +116,7 @@ export function hashToGroup(label: string): GroupPoint {
     const y = Fp.create(bytesToNumberBE(concatBytes(half(0), half(1))));
     let point: GroupPoint;
     try {
-      point = curvePoint(Fp.toBytes(y)).clearCofactor();
+      point = Point.fromBytes(Fp.toBytes(y), false).clearCofactor();
     } catch {
       continue;
     }

@@ -1,6 +1,5 @@
 import type { EdwardsPoint } from '@noble/curves/abstract/edwards.js';
 import { babyjubjub } from '@noble/curves/misc.js';
-import { arithmetic } from './arithmetic.js';
 
 const { Point } = babyjubjub;
 const { Fp } = Point;
@@ -63,5 +62,5 @@ export function isInPrimeSubgroup(point: EdwardsPoint): boolean {
     Fp.mul(complement, Fp.sqr(complement)),
   ].reduce((product, factor) => Fp.mul(product, factor));
   const value = Fp.mul(Fp.sqr(root), Fp.mul(complement, Fp.add(Z, Y)));
-  return Fp.eql(arithmetic().pow(value, EIGHTH), Fp.ONE);
+  return Fp.eql(Fp.pow(value, EIGHTH), Fp.ONE);
 }

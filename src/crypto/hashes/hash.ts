@@ -1,6 +1,6 @@
 import { type BytesError, eraseBytes, expectAnyBytes, joinBytes, utf8 } from '../encoding/bytes.js';
 import { ConcordatError } from '../encoding/error.js';
-import { DIGEST_LENGTH, sha256, sha256Each, sha256Written, type WriteMessage } from './sha256.js';
+import { hmacSha256, sha256Each, sha256Written, type WriteMessage } from './sha256.js';
 
 /**
  * Every domain a hash of this library is taken in, with what is hashed there. One list, so that no two purposes can share a
@@ -279,30 +279,9 @@ function framed(domain: HashDomain, parts: readonly Uint8Array[]): Uint8Array {
  * @throws `BytesError` `BYTES_NOT_BYTES`, as {@link hash} does, or for the key.
  */
 export function keyedHash(domain: HashDomain, key: Uint8Array, ...parts: Uint8Array[]): Uint8Array {
-  const prefix = prefixOf(domain, parts);
-  const [inner, outer] = paddedKeys(key);
-  const digest = sha256Written(BLOCK_LENGTH + framedLength(prefix, parts), (memory, at) => {
-    memory.set(inner, at);
-    writeFrame(prefix, parts, memory, at + BLOCK_LENGTH);
-  });
-  const tag = sha256Written(BLOCK_LENGTH + DIGEST_LENGTH, (memory, at) => {
-    memory.set(outer, at);
-    memory.set(digest, at + BLOCK_LENGTH);
-  });
-  eraseBytes(inner, outer, digest);
+  expectAnyBytes(key, 'key');
+  const message = framed(domain, parts);
+  const tag = hmacSha256(key, message);
+  eraseBytes(message);
   return tag;
-}
-
-/** Bytes of a block of SHA-256. */
-const BLOCK_LENGTH = 64;
-
-/** RFC 2104 §2: the key, filled up to a block, under the inner and the outer pad. */
-function paddedKeys(key: Uint8Array): [inner: Uint8Array, outer: Uint8Array] {
-  const short = expectAnyBytes(key, 'key').length > BLOCK_LENGTH ? sha256(key) : key;
-  const [inner, outer] = [new Uint8Array(BLOCK_LENGTH).fill(0x36), new Uint8Array(BLOCK_LENGTH).fill(0x5c)];
-  for (let i = 0; i < short.length; i++) {
-    inner[i]! ^= short[i]!;
-    outer[i]! ^= short[i]!;
-  }
-  return [inner, outer];
 }

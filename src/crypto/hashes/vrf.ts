@@ -1,10 +1,10 @@
+import { mulAddUnsafe } from '@noble/curves/abstract/curve.js';
 import type { EdwardsPoint } from '@noble/curves/abstract/edwards.js';
 import { ed25519, ed25519_hasher } from '@noble/curves/ed25519.js';
 import { bytesToNumberLE, numberToBytesLE } from '@noble/curves/utils.js';
 import { sha512 } from '@noble/hashes/sha2.js';
 import { concatBytes, equalBytes, eraseBytes, expectAnyBytes, expectBytes, utf8 } from '../encoding/bytes.js';
 import { ConcordatError } from '../encoding/error.js';
-import { edwards25519 } from './edwards.js';
 
 /** Bytes of a proof `pi`: Gamma (32), c (16), s (32). RFC 9381 §5.5, ptLen + cLen + qLen. */
 export const PROOF_LENGTH = 80;
@@ -30,8 +30,9 @@ export type VrfError =
  *
  * Not guaranteed: that there is only one proof (its holder can make many, of one output: compare outputs, never
  * proofs); unpredictability of the outputs of a key that was chosen after the input became known. And not constant
- * time: secrets are JavaScript bigints, and the multiplications by x and k are
- * not blinded. Whoever can time a prover closely may learn about its key. Nor that secrets leave the memory: what is
+ * time: x and k go through noble's constant-time multiplication, but they are JavaScript bigints, and noble blinds a
+ * scalar only for the base point, so x·H and k·H are not blinded. Whoever can time a prover closely may learn about
+ * its key. Nor that secrets leave the memory: what is
  * hashed from the key is overwritten when the proof is made, the bigints x and k cannot be.
  *
  * Never sign with Ed25519 under the same secret key: a signature over the 32 bytes of the point an input is encoded to
@@ -132,11 +133,10 @@ function ecvrf(suite: string, suiteString: number, encodeToCurve: EncodeToCurve)
         'no curve point for this input',
       );
     const hString = h.toBytes();
-    const curve = edwards25519();
-    const gamma = curve.sum([h], [x]);
+    const gamma = h.multiply(x);
     const k = nonce(prefix, hString);
-    const u = curve.sum([Point.BASE], [k]).toBytes();
-    const v = curve.sum([h], [k]).toBytes();
+    const u = Point.BASE.multiply(k).toBytes();
+    const v = h.multiply(k).toBytes();
     const cString = challenge(publicKey, hString, gamma.toBytes(), u, v);
     const s = Fn.create(k + bytesToNumberLE(cString) * x);
     return concatBytes(gamma.toBytes(), cString, numberToBytesLE(s, 32));
@@ -170,8 +170,9 @@ function ecvrf(suite: string, suiteString: number, encodeToCurve: EncodeToCurve)
       const { gamma, c, s } = proof;
       const h = encodeToCurve(publicKey, alpha);
       if (!h) return null;
-      const u = edwards25519().sum([Point.BASE, y.negate()], [s, c]);
-      const v = edwards25519().sum([h, gamma.negate()], [s, c]);
+      // All scalars here are public, so the faster variable-time multiplications are safe.
+      const u = Point.BASE.multiplyUnsafe(s).subtract(y.multiplyUnsafe(c));
+      const v = mulAddUnsafe(Point, [h, gamma.negate()], [s, c]);
       const expected = challenge(publicKey, h.toBytes(), gamma.toBytes(), u.toBytes(), v.toBytes());
       return equalBytes(expected, pi.subarray(32, 48)) ? output(gamma) : null;
     },

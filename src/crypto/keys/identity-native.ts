@@ -1,6 +1,6 @@
 import { ed25519 } from '@noble/curves/ed25519.js';
 import { concatBytes, equalBytes, eraseBytes, fromHex, toHex } from '../encoding/bytes.js';
-import { type NodeCrypto, type NodeKey, nodeCrypto } from './node-crypto.js';
+import { type NodeCrypto, type NodeKey, nodeCrypto } from '../hashes/node-crypto.js';
 
 /** What stands before the 32 bytes of a public key in DER: RFC 8410 §4. */
 const SPKI = fromHex('302a300506032b6570032100');

@@ -86,7 +86,7 @@ export class BankSecrets implements SecretBytes {
   }
 
   /**
-   * Has something that was made of these secrets erased with them, as long as it lives: an open channel, for instance.
+   * Has something that was made of these secrets erased with them, as long as it lives: a derived key, for instance.
    * @throws {@link KeysError} `KEYS_ERASED`, `ArgumentError`
    */
   alsoErase(made: Erasable): void {

@@ -1,7 +1,6 @@
 import type { EdwardsPoint } from '@noble/curves/abstract/edwards.js';
 import { ed25519 } from '@noble/curves/ed25519.js';
 import { bytesToNumberLE, numberToBytesLE } from '@noble/curves/utils.js';
-import { edwards25519 } from '../hashes/edwards.js';
 
 const { Point } = ed25519;
 const { Fp } = Point;
@@ -28,10 +27,7 @@ export function edwardsKeyFault(key: Uint8Array): KeyFault | null {
     return 'encoding';
   }
   if (point.isSmallOrder()) return 'small-order';
-  const timesOrder = edwards25519()
-    .sum([point], [Point.Fn.ORDER - 1n])
-    .add(point);
-  return timesOrder.is0() ? null : 'mixed-order';
+  return point.isTorsionFree() ? null : 'mixed-order';
 }
 
 /**

@@ -1,7 +1,6 @@
 import { expectList } from '../encoding/argument.js';
 import { equalBytes } from '../encoding/bytes.js';
 import { ConcordatError } from '../encoding/error.js';
-import { arithmetic } from '../groups/arithmetic.js';
 import {
   decodePoint,
   encodePoint,
@@ -9,6 +8,7 @@ import {
   hashToGroup,
   ORDER,
   scalarFromBytes,
+  secretSum,
 } from '../groups/babyjubjub.js';
 import { isScalar } from '../groups/polynomial.js';
 
@@ -28,6 +28,11 @@ export const MAX_VALUES = 4096;
 
 const BLINDING_LABEL = 'concordat/1/pedersen/blinding';
 const valueLabel = (index: number): string => `concordat/1/pedersen/value/${index}`;
+
+/** The first so many value generators keep a table of their multiples, which noble builds at their first multiplication. */
+const TABLES = 64;
+/** Bits of a scalar per addition with such a table. A wider window takes longer to build and is no faster to use. */
+const WINDOW = 6;
 
 /** Made when first used, and kept: hashing to the group takes milliseconds. */
 let blindingGenerator: GroupPoint | undefined;
@@ -54,9 +59,11 @@ export function generators(count: number): Generators {
       { code: 'PEDERSEN_TOO_MANY_VALUES', limit: MAX_VALUES, got: count },
       `a commitment takes 0 to ${MAX_VALUES} values`,
     );
-  blindingGenerator ??= arithmetic().keep(hashToGroup(BLINDING_LABEL));
-  while (valueGenerators.length < count)
-    valueGenerators.push(arithmetic().keep(hashToGroup(valueLabel(valueGenerators.length))));
+  blindingGenerator ??= hashToGroup(BLINDING_LABEL).precompute(WINDOW);
+  for (let index = valueGenerators.length; index < count; index++) {
+    const generator = hashToGroup(valueLabel(index));
+    valueGenerators.push(index < TABLES ? generator.precompute(WINDOW) : generator);
+  }
   return { blinding: blindingGenerator, values: valueGenerators.slice(0, count) };
 }
 
@@ -67,8 +74,8 @@ export function generators(count: number): Generators {
  * hard; the commitments of two vectors add up to that of their sum modulo {@link ORDER}.
  *
  * Not guaranteed: the number of values is not bound, a trailing zero changes nothing, so both sides must know it; the
- * sum of two values may wrap modulo the order, so callers bound them; secrets are JavaScript
- * bigints, and without WebAssembly zero values are skipped, so this does not take constant time.
+ * sum of two values may wrap modulo the order, so callers bound them; constant time, since noble's
+ * multiplication takes the same steps for all scalars but computes with JavaScript bigints.
  *
  * @param values integers from 0 below {@link ORDER}
  * @param blinding likewise, as the function `blinding` gives
@@ -88,7 +95,7 @@ export function commit(values: readonly bigint[], blinding: bigint): Uint8Array 
       { code: 'PEDERSEN_BLINDING_OUT_OF_RANGE' },
       'the blinding is not from 0 below the group order',
     );
-  return encodePoint(arithmetic().sum([h, ...g], [blinding, ...values]));
+  return encodePoint(secretSum([h, ...g], [blinding, ...values]));
 }
 
 /**

@@ -1,7 +1,6 @@
 import { expectList, expectObject, wrongType } from '../encoding/argument.js';
 import { expectBytes } from '../encoding/bytes.js';
 import { ConcordatError, messageOf } from '../encoding/error.js';
-import { arithmetic } from '../groups/arithmetic.js';
 import { decodePoint, encodePoint, type GroupPoint, isPoint, WIDE_LENGTH } from '../groups/babyjubjub.js';
 import { addScalars, evaluate, Interpolation, isScalar, weightedSum } from '../groups/polynomial.js';
 import { MAX_VALUES } from './pedersen.js';
@@ -231,7 +230,9 @@ export class SharingCommitments {
   }
 
   #fits(share: VectorShare): boolean {
-    const value = arithmetic().evaluate(this.#points, share.x);
+    // Horner's rule on the commitments. The place x is public.
+    const x = BigInt(share.x);
+    const value = this.#points.reduceRight((sum, point) => sum.multiplyUnsafe(x).add(point));
     return combination(this.basis, share.ys).equals(value);
   }
 

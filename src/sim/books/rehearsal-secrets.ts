@@ -2,9 +2,9 @@ import { hmac } from '@noble/hashes/hmac.js';
 import { sha512 } from '@noble/hashes/sha2.js';
 import { hkdfModR } from 'micro-key-producer/bls.js';
 import { concatBytes, uint64, utf8 } from '../../crypto/encoding/bytes.js';
+import { type NodeCrypto, nodeCrypto } from '../../crypto/hashes/node-crypto.js';
 import { sha256 } from '../../crypto/hashes/sha256.js';
 import { BankSecrets, deriveSecrets, generateMnemonic, KEY_PATHS } from '../../crypto/keys/keys.js';
-import { type NodeCrypto, nodeCrypto } from '../../crypto/keys/node-crypto.js';
 
 /** The indices of a path, 4 bytes each. */
 const stepsOf = (path: string): Uint8Array[] =>

@@ -1,4 +1,4 @@
-import { type NodeZlib, nodeZlib } from '../../crypto/keys/node-crypto.js';
+import { type NodeZlib, nodeZlib } from '../../crypto/hashes/node-crypto.js';
 import { type NaiveOptions, runNaive } from './naive.js';
 
 const QUALITY = 9;

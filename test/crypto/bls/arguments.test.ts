@@ -10,7 +10,6 @@ import { randomness } from '../fixtures/sharing-fixture.js';
 
 const {
   bls,
-  channel,
   encoding,
   erasure,
   group,
@@ -97,9 +96,6 @@ const shared = sharing.deal(sharing.feldman(), [5n], sharingOptions);
 const commitments = sharing.SharingCommitments.decode(sharing.feldman(), 2, shared.commitments);
 const shares = shamir.split(5n, sharingOptions);
 const proof = vrf.ell2.prove(secret, bytes(3));
-const { x25519 } = keys.publicKeys(nobleBls, plain);
-const ends = () => ({ secretKey: secret, peerKey: x25519, context: bytes(3), ephemeral: bytes(32) });
-const { hello } = channel.initiate(ends());
 const { u8, list } = encoding;
 const subject = { binding: secret, columns: [{ mandatory: true, min: 0n, max: 9n }] };
 const numbers = { salt: secret, values: [1n] };
@@ -179,8 +175,6 @@ const ROWS: Readonly<Record<string, Row>> = {
 
   'bls.inNamespace': row(bls.inNamespace, backend, 'votes'),
   'bls.hashToG2': slow(bls.hashToG2, bytes(3), 'a domain'),
-  'channel.initiate': slow(channel.initiate, ends(), bytes(3)),
-  'channel.respond': slow(channel.respond, ends(), hello, bytes(3)),
   'bls.findInvalid': row(bls.findInvalid, backend, [{ key: proven, message: bytes(3), signature }]),
   'bls.certificateCodec': row(bls.certificateCodec, 4),
   'bls.verifyCertificate': row(bls.verifyCertificate, backend, [proven], 1, bytes(3), {

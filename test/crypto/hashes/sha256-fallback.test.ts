@@ -1,15 +1,22 @@
-import { createHash } from 'node:crypto';
+import { createHash, createHmac } from 'node:crypto';
 import { expect, it, vi } from 'vitest';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
 
 const message = (length: number): Uint8Array => Uint8Array.from({ length }, (_, i) => (31 * i) & 0xff);
 const expected = (length: number): string => createHash('sha256').update(message(length)).digest('hex');
 
-it('gives a host that compiles no WebAssembly the same digests', async () => {
-  vi.stubGlobal('WebAssembly', undefined);
-  const { sha256, sha256Each, sha256Pairs, sha256Written } = await import(
+it('gives the same digests and HMACs in a runtime without node:crypto', async () => {
+  vi.resetModules();
+  const asked = vi.spyOn(process, 'getBuiltinModule').mockReturnValue(undefined);
+  const { hmacSha256, sha256, sha256Each, sha256Pairs, sha256Written } = await import(
     '../../../src/crypto/hashes/sha256.js'
   );
+  expect(asked).toHaveBeenCalledWith('node:crypto');
+  asked.mockRestore();
+  for (const key of [0, 32, 64, 65].map(message))
+    expect(toHex(hmacSha256(key, message(99)))).toBe(
+      createHmac('sha256', key).update(message(99)).digest('hex'),
+    );
   expect(toHex(sha256(message(99)))).toBe(expected(99));
   expect(toHex(sha256Written(99, (memory, at) => memory.set(message(99), at)))).toBe(expected(99));
   const lengths = [5, 70, 3000];

@@ -1,4 +1,4 @@
-import { createHash } from 'node:crypto';
+import { sha256 as nobleSha256 } from '@noble/hashes/sha2.js';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
@@ -12,7 +12,7 @@ import {
   type WriteMessage,
 } from '../../../src/crypto/hashes/sha256.js';
 
-const expected = (message: Uint8Array): string => createHash('sha256').update(message).digest('hex');
+const expected = (message: Uint8Array): string => toHex(nobleSha256(message));
 const pattern = (length: number, seed = 1): Uint8Array =>
   Uint8Array.from({ length }, (_, i) => (i * 31 + seed * 101 + (i >>> 8)) & 0xff);
 const writing =
@@ -40,7 +40,7 @@ describe('sha256', () => {
   });
 
   it('is that of another implementation at every length up to four blocks, and beyond its memory', () => {
-    for (const length of [...Array(257).keys(), MAX_WRITTEN, 523_700, 523_712, 523_777, 1_100_003]) {
+    for (const length of [...Array(257).keys(), MAX_WRITTEN, MAX_WRITTEN + 1, 1_100_003]) {
       const message = pattern(length, length);
       expect(toHex(sha256(message))).toBe(expected(message));
       expect(toHex(sha256Written(length, (memory, at) => memory.set(message, at)))).toBe(expected(message));
@@ -68,14 +68,21 @@ function memoryOf(run: (write: WriteMessage) => void): Uint8Array {
 }
 
 describe('the memory that hashes are taken in', () => {
-  it('has nothing left of a message, its digest or its state', () => {
-    const constants = memoryOf((write) => sha256Written(1000, (memory, at) => write(0, memory, at)));
-    expect(constants.length).toBeGreaterThan(MAX_WRITTEN);
-    expect(constants.subarray(256).every((byte) => byte === 0)).toBe(true);
-    const each = memoryOf((write) => sha256Each(900, write, new Uint8Array(32 * 900)));
-    expect(each.subarray(256).every((byte) => byte === 0)).toBe(true);
-    sha256(new Uint8Array(600_000).fill(0x5e));
-    expect(each.subarray(256).every((byte) => byte === 0)).toBe(true);
+  it('has nothing left of a message, also when the writer throws', () => {
+    const isErased = (memory: Uint8Array) => memory.length >= 1000 && memory.every((byte) => byte === 0);
+    const out = new Uint8Array(32 * 900);
+    expect(isErased(memoryOf((write) => sha256Written(1000, (memory, at) => write(0, memory, at))))).toBe(
+      true,
+    );
+    expect(isErased(memoryOf((write) => sha256Each(900, write, out)))).toBe(true);
+    const afterFailure = memoryOf((write) => {
+      const failing: WriteMessage = (index, memory, at) => {
+        write(index, memory, at);
+        throw new Error('no message');
+      };
+      expect(() => sha256Each(1, failing, out)).toThrow('no message');
+    });
+    expect(isErased(afterFailure)).toBe(true);
   });
 });
 
