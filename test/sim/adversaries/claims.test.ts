@@ -31,7 +31,7 @@ describe('a bank whose versions never open', () => {
     const disputed = booksOf(4, 60, (truth, i, bank) =>
       i < 30 ? truth.with(AMOUNT, BigInt(100 * i + 7 * bank)) : truth,
     );
-    const liars = { 3: 'false-attestation' };
+    const liars = { 3: 'corrupt-slices' };
     const parameters = { statistics: 'none', disclosureRateLimit: 8 } as const;
     const simulation = simulationOf(disputed, { liars, parameters });
     const epochs = [null, disputed, disputed].map((books) => {

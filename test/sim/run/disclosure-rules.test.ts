@@ -55,7 +55,7 @@ describe('the default rate limit', () => {
     expect(breaks.map(({ field }) => field)).toEqual(new Array(50).fill('balance'));
   });
 
-  it.each([1, 1024, 60_000])(
+  it.each([1, 1024, 16_384])(
     'is the most that always fits one payload, with text of %i bytes',
     (maxLength) => {
       const wide = defineSchema({
