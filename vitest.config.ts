@@ -1,22 +1,29 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join, sep } from 'node:path';
 import { defineConfig } from 'vitest/config';
+import { SLOW_FILES } from './test/slow-files.js';
 
 const TESTS = ['test/**/*.test.ts'];
+const FILES = readdirSync(join(import.meta.dirname, 'test'), { recursive: true, encoding: 'utf8' })
+  .map((name) => `test/${name.replaceAll(sep, '/')}`)
+  .filter((file) => file.endsWith('.test.ts'));
+/** The files that each npm script leaves to the other. Any other way to start vitest finds all files. */
+const LEFT_OUT_BY: Readonly<Record<string, readonly string[]>> = {
+  test: SLOW_FILES,
+  'test:slow': FILES.filter((file) => !SLOW_FILES.includes(file)),
+};
+const LEFT_OUT = LEFT_OUT_BY[process.env.npm_lifecycle_event ?? ''] ?? [];
 /** Run with `test/sim/remembered.ts`, which computes keys and signatures once. */
 const RUNS = [
   'test/sim/**/*.test.ts',
   'test/cli/**/{check,limits,manifest,readme,reconcile,reconcile-unreadable,reveal-sign,simulate,told,verify}.test.ts',
 ];
 /** In a shared process a replacement comes too late, or stays, by which file happened to run there before. */
-const REPLACING = readdirSync(join(import.meta.dirname, 'test'), { recursive: true, encoding: 'utf8' })
-  .map((name) => `test/${name.replaceAll(sep, '/')}`)
-  .filter((file) => file.endsWith('.test.ts'))
-  .filter((file) =>
-    /\bvi\.(mock|doMock|resetModules|stubGlobal|useFakeTimers)\(/.test(
-      readFileSync(join(import.meta.dirname, file), 'utf8'),
-    ),
-  );
+const REPLACING = FILES.filter((file) =>
+  /\bvi\.(mock|doMock|resetModules|stubGlobal|useFakeTimers)\(/.test(
+    readFileSync(join(import.meta.dirname, file), 'utf8'),
+  ),
+);
 /** Replace modules, or watch what a module does when it is first loaded: each needs a process of its own. */
 const ALONE = [
   ...REPLACING,
@@ -39,7 +46,7 @@ export default defineConfig({
         test: {
           name: 'shared',
           include: TESTS,
-          exclude: [...ALONE, ...RUNS],
+          exclude: [...LEFT_OUT, ...ALONE, ...RUNS],
           isolate: false,
           setupFiles: ['test/proven-once.ts'],
         },
@@ -49,12 +56,12 @@ export default defineConfig({
         test: {
           name: 'sim',
           include: RUNS,
-          exclude: ALONE,
+          exclude: [...LEFT_OUT, ...ALONE],
           isolate: false,
           setupFiles: ['test/proven-once.ts', 'test/sim/remembered.ts'],
         },
       },
-      { extends: true, test: { name: 'alone', include: ALONE } },
+      { extends: true, test: { name: 'alone', include: ALONE, exclude: [...LEFT_OUT] } },
     ],
     // Only with --coverage: `npm run coverage` runs the tests of the cryptography.
     coverage: {
