@@ -58,9 +58,6 @@ the same epoch without them.`,
     ...delayRows('nothing-dealt', 'nothing is dealt', [4, 8], (run) =>
       run('course', { ...CALM, parameters: { statistics: 'none' } }),
     ),
-    ...delayRows('to-the-leader', 'the same, votes to the leader', [6, 10], (run) =>
-      run('course', { ...CALM, parameters: { statistics: 'none', votes: 'leader' } }),
-    ),
     ...delayRows('slices', 'with slices', [5, 8], (run) => run('course', CALM)),
     ...delayRows('lists-differ', 'lists differ', [6, 9], async (run) => {
       const { schedule } = await run('course', CALM);

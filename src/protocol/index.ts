@@ -66,7 +66,6 @@ export {
   type Profile,
   STATISTICS_MODES,
   type StatisticsMode,
-  VOTE_ROUTES,
   type VoteRoute,
 } from './consortium/parameters.js';
 export {

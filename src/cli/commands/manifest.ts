@@ -13,7 +13,6 @@ import {
   defaultStatistics,
   type Parameters,
   type StatisticsMode,
-  type VoteRoute,
 } from '../../protocol/consortium/parameters.js';
 import {
   DEFAULT_PROOF_LIMITS,
@@ -44,13 +43,7 @@ import {
   succeedsOption,
 } from '../tag-key/options.js';
 import { usageError } from '../terminal/cli-error.js';
-import {
-  proofsOption,
-  rateLimitOption,
-  statisticsOption,
-  votesOption,
-  wholeNumber,
-} from '../terminal/options.js';
+import { proofsOption, rateLimitOption, statisticsOption, wholeNumber } from '../terminal/options.js';
 import { paintFor } from '../terminal/paint.js';
 import { progressOn } from '../terminal/progress.js';
 
@@ -64,7 +57,6 @@ interface ManifestFlags extends GuessingTermsFlags {
   readonly ceremony?: string;
   readonly provingTime?: number;
   readonly provenRows?: number;
-  readonly votes?: VoteRoute;
   readonly sketchSymbols?: number;
   readonly maxDifferences?: number;
   readonly disclosureRateLimit?: number;
@@ -115,7 +107,6 @@ export function addManifest(program: Command): void {
     )
     .addOption(succeedsOption())
     .addOption(newKeyOption())
-    .addOption(votesOption())
     .option('--sketch-symbols <n>', 'symbols that travel with a commitment', wholeNumber(8, 2 ** 32 - 1))
     .option(
       '--max-differences <n>',
@@ -164,7 +155,6 @@ const FIXED = [
   ['name', 'name'],
   ['delta', 'delta'],
   ['statistics', 'statistics'],
-  ['votes', 'votes'],
   ['sketchSymbols', 'sketch-symbols'],
   ['maxDifferences', 'max-differences'],
   ['disclosureRateLimit', 'disclosure-rate-limit'],
@@ -184,7 +174,6 @@ const FIXED = [
 function chosen({
   delta,
   statistics,
-  votes,
   sketchSymbols,
   maxDifferences,
   disclosureRateLimit,
@@ -192,7 +181,6 @@ function chosen({
   return {
     ...(delta === undefined ? {} : { delta }),
     ...(statistics === undefined ? {} : { statistics }),
-    ...(votes === undefined ? {} : { votes }),
     ...(sketchSymbols === undefined ? {} : { sketchSymbols }),
     ...(maxDifferences === undefined ? {} : { maxDifferences }),
     ...(disclosureRateLimit === undefined ? {} : { disclosureRateLimit }),

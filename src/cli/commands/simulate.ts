@@ -2,7 +2,7 @@ import { resolve } from 'node:path';
 import type { Command } from 'commander';
 import { type OutcomeDetails, type SimulateOptions, simulate } from '../../index.js';
 import { MAX_BANKS } from '../../protocol/consortium/manifest.js';
-import type { StatisticsMode, VoteRoute } from '../../protocol/consortium/parameters.js';
+import type { StatisticsMode } from '../../protocol/consortium/parameters.js';
 import type { ProofsMode } from '../../protocol/consortium/proof-terms.js';
 import { MAX_LATENCY_MS, NETWORK_PRESETS, type NetworkPreset } from '../../sim/network/presets.js';
 import type { ProfileOptions } from '../../sim/run/guessing-options.js';
@@ -30,7 +30,6 @@ import {
   statisticsOption,
   tagAllowanceOption,
   tagBudgetOption,
-  votesOption,
   wholeNumber,
 } from '../terminal/options.js';
 import { paintFor } from '../terminal/paint.js';
@@ -52,7 +51,6 @@ interface SimulateFlags extends ProfileOptions {
   readonly latency?: number;
   readonly statistics?: StatisticsMode;
   readonly proofs?: ProofsMode;
-  readonly votes?: VoteRoute;
   readonly disclosureRateLimit?: number;
   readonly protocol: (typeof PROTOCOLS)[number];
   readonly compress?: boolean;
@@ -104,7 +102,6 @@ export function addSimulate(program: Command): void {
     .addOption(profileOption())
     .addOption(tagBudgetOption())
     .addOption(tagAllowanceOption())
-    .addOption(votesOption())
     .addOption(rateLimitOption())
     .addOption(choice('--protocol <name>', 'protocol to run', PROTOCOLS).default('concordat'))
     .addOption(compressOption())

@@ -1,5 +1,4 @@
 import { toHex } from '../../crypto/encoding/bytes.js';
-import { MOST_VOTING_TO_ALL } from '../../protocol/consortium/parameters.js';
 import { defaultDisclosureRateLimit } from '../../protocol/consortium/payload-size.js';
 import type { OutcomeDetails } from '../../sim/run/outcome-details.js';
 import { contested } from '../files/artifacts.js';
@@ -32,7 +31,6 @@ export function pageDetails(
     parameters: {
       ...chosen,
       ...parameters,
-      votes: parameters.votes ?? `to all up to ${MOST_VOTING_TO_ALL} banks`,
       disclosureRateLimit: parameters.disclosureRateLimit ?? defaultDisclosureRateLimit(schema),
       schema: `${schema.name} ${schema.version}`,
       schemaDigest: toHex(schema.digest),

@@ -1,7 +1,6 @@
 import { toHex } from '../../crypto/encoding/bytes.js';
 import { statisticsFields } from '../../data/records/statistics.js';
 import { listedNames } from '../../data/resolve/names.js';
-import { voteRoute } from '../../protocol/consortium/parameters.js';
 import { defaultDisclosureRateLimit } from '../../protocol/consortium/payload-size.js';
 import { schemeOf } from '../../protocol/consortium/post-quantum-keys.js';
 import type { Proposal } from '../../protocol/consortium/proposal.js';
@@ -37,7 +36,6 @@ export function consortiumLines(
       Object.entries({
         ...parameters,
         disclosureRateLimit: parameters.disclosureRateLimit ?? defaultDisclosureRateLimit(schema),
-        votes: voteRoute(parameters, banks.length),
       })
         .map(([key, value]) => `${key} ${value}`)
         .join(', '),

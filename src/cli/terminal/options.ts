@@ -1,12 +1,7 @@
 import { InvalidArgumentError, Option } from 'commander';
 import { CONDITION_FORM, parseCondition } from '../../data/dialects/condition.js';
 import { parseDay } from '../../data/schema/date.js';
-import {
-  MOST_VOTING_TO_ALL,
-  PROFILES,
-  STATISTICS_MODES,
-  VOTE_ROUTES,
-} from '../../protocol/consortium/parameters.js';
+import { PROFILES, STATISTICS_MODES } from '../../protocol/consortium/parameters.js';
 import { PROOFS_MODES } from '../../protocol/consortium/proof-terms.js';
 
 /** The choices of `--protocol`. */
@@ -66,13 +61,6 @@ export const proofsOption = (): Option =>
     '--proofs <mode>',
     'none; or required: statistics are summed only with a zero-knowledge proof, which needs snarkjs and circom2 (default: none)',
   ).argParser(oneOf(PROOFS_MODES));
-
-/** `--votes`. */
-export const votesOption = (): Option =>
-  new Option(
-    '--votes <to>',
-    `who gets the votes: all, two delays fewer; leader, fewer messages (default: all up to ${MOST_VOTING_TO_ALL} banks)`,
-  ).argParser(oneOf(VOTE_ROUTES));
 
 /** Whether `count` of `total` is more than a limit; `text` is the limit as it was given. */
 export type ShareLimit = ((count: number, total: number) => boolean) & { readonly text: string };

@@ -10,7 +10,7 @@ import { type Tally, VoteCollector } from './votes.js';
  * Where votes go, who counts them, and who is told of a certificate. Nothing here bears on safety: a certificate is the same
  * whoever aggregates it.
  *
- * The leader always gets every vote and tells all of its certificates. With `votes: all` every bank also gets the votes that are
+ * The leader always gets every vote and tells all of its certificates. Among up to 32 banks every bank also gets the votes that are
  * *final*, those after which an honest leader proposes no other value in the view, and need not wait for the leader.
  */
 export class Voting<V extends SignedBallot, A> {

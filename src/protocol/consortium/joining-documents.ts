@@ -10,7 +10,7 @@ import { OFFER_LENGTH, predecessorCodec } from '../tag-key/offer.js';
 import { header, hex, hexUpTo, postQuantumShape } from './document-shapes.js';
 import type { JoiningKeys, ManifestSignature } from './joining.js';
 import { MAX_BANKS } from './manifest.js';
-import { DEFAULT_PARAMETERS, STATISTICS_MODES, VOTE_ROUTES } from './parameters.js';
+import { DEFAULT_PARAMETERS, STATISTICS_MODES } from './parameters.js';
 import { MAX_PROVEN_ROWS } from './proof-terms.js';
 import type { Proposal, Reveal } from './proposal.js';
 import { proposalDigest } from './proposal.js';
@@ -84,7 +84,6 @@ const shapes = {
         v.nullable(whole(0, 2 ** 32 - 1)),
         DEFAULT_PARAMETERS.disclosureRateLimit,
       ),
-      votes: v.optional(v.nullable(v.picklist(VOTE_ROUTES)), DEFAULT_PARAMETERS.votes),
     }),
     banks: v.pipe(v.array(v.strictObject(bank)), v.maxLength(MAX_BANKS)),
     roles: v.optional(rolesShape),

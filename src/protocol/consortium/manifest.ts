@@ -22,13 +22,13 @@ import { PROTOCOL_VERSION } from '../statements/statement.js';
 import type { IdentityScheme } from '../statements/suite.js';
 import { type GuessingTerms, guessingTermsCodec, guessingTermsFault } from '../tag-key/terms.js';
 import {
+  MOST_VOTING_TO_ALL,
   type Parameters,
   type Profile,
   parameterFault,
   parametersCodec,
   type StatisticsMode,
   type VoteRoute,
-  voteRoute,
 } from './parameters.js';
 import { defaultDisclosureRateLimit } from './payload-size.js';
 import { type PostQuantumKey, postQuantumFault, postQuantumKeyCodec } from './post-quantum-keys.js';
@@ -323,9 +323,9 @@ export class Manifest {
     return this.body.guessing ? 'private' : 'shared';
   }
 
-  /** Who gets a bank's votes in effect. */
+  /** The recipients of a bank's final votes: all banks in a consortium of up to 32, otherwise only the leader. */
   get votes(): VoteRoute {
-    return voteRoute(this.parameters, this.size);
+    return this.size <= MOST_VOTING_TO_ALL ? 'all' : 'leader';
   }
 
   /** The index of the bank with this name, or −1. */

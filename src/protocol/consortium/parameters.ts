@@ -15,11 +15,12 @@ export const STATISTICS_MODES = ['none', 'aggregate', 'open'] as const;
 /** What becomes of column statistics. */
 export type StatisticsMode = (typeof STATISTICS_MODES)[number];
 
-/** The values of {@link Parameters.votes}. */
-export const VOTE_ROUTES = ['all', 'leader'] as const;
-/** Who gets a bank's votes. */
-export type VoteRoute = (typeof VOTE_ROUTES)[number];
-/** Banks among which votes go to all, at most, where the manifest does not say: from here on they are most of an epoch's bytes. */
+/** The recipients of a bank's final votes: `all` banks, or only the `leader`. */
+export type VoteRoute = 'all' | 'leader';
+/**
+ * The largest consortium in which votes go to all banks. That saves two message delays and costs 270 bytes from every bank to
+ * every other. In a larger one they go to the leader, so that agreement takes messages linear in n.
+ */
 export const MOST_VOTING_TO_ALL = 32;
 
 /** Protocol parameters, equal for all banks because they are signed by all. */
@@ -45,11 +46,6 @@ export interface Parameters {
    * opens none of them.
    */
   readonly disclosureRateLimit: number | null;
-  /**
-   * Who gets a bank's votes: `all`, which saves two message delays for 270 bytes from every bank to every other; or the `leader`
-   * alone, so that agreement takes messages linear in n. Null, the default, for `all` up to 32 banks.
-   */
-  readonly votes: VoteRoute | null;
 }
 
 /** Above this, four symbols a difference, the most a leader takes, would exceed what a sketch can give. */
@@ -65,7 +61,6 @@ export const DEFAULT_PARAMETERS: Parameters = {
   sketchSymbols: FIRST_SYMBOLS,
   maxDifferences: 1 << 16,
   disclosureRateLimit: null,
-  votes: null,
 };
 
 /** The mode where none is named. Sums of plain values are a test of guesses, so tags go without; proofs of statistics ask for them. */
@@ -88,10 +83,6 @@ export const parametersCodec: Codec<Parameters> = {
   write: (writer, parameters) => signedParameters.write(writer, parameters),
   read: (reader) => ({ ...DEFAULT_PARAMETERS, ...signedParameters.read(reader) }),
 };
-
-/** Who gets a bank's votes in effect, among so many banks. */
-export const voteRoute = ({ votes }: Parameters, banks: number): VoteRoute =>
-  votes ?? (banks <= MOST_VOTING_TO_ALL ? 'all' : 'leader');
 
 /** Which parameter cannot be, in words; null when all can. */
 export function parameterFault({ delta, sketchSymbols, maxDifferences }: Parameters): string | null {

@@ -68,7 +68,7 @@ export type MessageTypes = {
   notice: ProposalNotice;
   /** A bank to all others, one of which may hold a contradiction to it. */
   testimony: TestimonyMessage;
-  /** A bank to the leader, in either phase; with `votes: all` to the others as well. */
+  /** A bank to the leader, in either phase; among up to 32 banks to the others as well. */
   vote: VoteMessage;
   /** Whoever has one to all, and to a bank that is behind. */
   certificate: CertificateMessage;

@@ -43,7 +43,6 @@ export const idsOf = (banks: number): string[] => Array.from({ length: banks }, 
 /** What the manifests of a scenario have beside the defaults. */
 export const parametersOf = (scenario: Scenario): Pick<Parameters, 'statistics'> & Partial<Parameters> => ({
   statistics: scenario.statistics,
-  ...(scenario.votes && { votes: scenario.votes }),
   ...(scenario.rateLimit === null ? {} : { disclosureRateLimit: scenario.rateLimit }),
   ...(scenario.sketchSymbols === undefined ? {} : { sketchSymbols: scenario.sketchSymbols }),
   ...(scenario.room === undefined ? {} : { maxDifferences: boundOf(scenario, scenario.room) }),

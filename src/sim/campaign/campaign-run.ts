@@ -149,6 +149,7 @@ export class Campaign {
       ...(consortium && { consortium }),
       ...(chain && { chain }),
       parameters: parametersOf(scenario),
+      voteRoute: scenario.votes,
       proofs: scenario.provenRows ? { prover: 'stand-in', maxRows: scenario.provenRows } : undefined,
       guessing: scenario.guessing,
       crashes: scenario.crashes,

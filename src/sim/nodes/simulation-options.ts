@@ -1,7 +1,7 @@
 import type { Dataset } from '../../data/records/dataset.js';
 import type { Schema } from '../../data/schema/schema.js';
 import type { ChainState } from '../../protocol/consortium/chain.js';
-import type { Parameters } from '../../protocol/consortium/parameters.js';
+import type { Parameters, VoteRoute } from '../../protocol/consortium/parameters.js';
 import type { Suite } from '../../protocol/statements/suite.js';
 import type { Output } from '../../protocol/wire/effects.js';
 import type { Adversary } from '../adversaries/strategy/adversary.js';
@@ -31,6 +31,8 @@ export interface SimulationOptions extends ResultRules {
   readonly seed: number | Uint8Array;
   /** Of the manifest; left out, they are `DEFAULT_PARAMETERS` with the Δ of the network, and under tags without statistics. */
   readonly parameters?: Partial<Parameters>;
+  /** @internal Replaces the route of votes that follows from the number of banks, for campaigns and tests. */
+  readonly voteRoute?: VoteRoute | undefined;
   /** Where statistics are to be proven. */
   readonly proofs?: SimulatedProofs | undefined;
   /** Where guessing is to take a quorum. Books are given plain, and banks buy their tags ahead of each epoch. */

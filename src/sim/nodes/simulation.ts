@@ -13,6 +13,7 @@ import type { Message, MessageType } from '../../protocol/wire/messages.js';
 import { INCARNATION_LENGTH } from '../../protocol/wire/requests.js';
 import { attackTools } from '../adversaries/strategy/adversary.js';
 import { type Consortium, createConsortium } from '../books/consortium.js';
+import { withVoteRoute } from '../books/vote-route.js';
 import { messageReader } from '../network/message-reader.js';
 import { healedAtMs, isTimely } from '../network/network.js';
 import { Random } from '../network/random.js';
@@ -80,7 +81,7 @@ export class Simulation {
     const { schema, banks, faults, adversaries, network, seed } = options;
     this.#random = new Random(seed);
     const suite = memoisedSuite(options.suite);
-    this.consortium =
+    const consortium =
       options.consortium ??
       createConsortium({
         name: schema.name,
@@ -94,6 +95,7 @@ export class Simulation {
         guessing: options.guessing,
         proofs: options.proofs && simulatedTerms(options.proofs, schema, network.deltaMs),
       });
+    this.consortium = { ...consortium, manifest: withVoteRoute(consortium.manifest, options.voteRoute) };
     const { manifest, secrets } = this.consortium;
     const chain = options.chain ?? genesisChain(manifest);
     this.#first = chain.epoch;

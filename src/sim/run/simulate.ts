@@ -4,8 +4,6 @@ import {
   defaultStatistics,
   STATISTICS_MODES,
   type StatisticsMode,
-  VOTE_ROUTES,
-  type VoteRoute,
 } from '../../protocol/consortium/parameters.js';
 import { expectTolerance, maxFaults } from '../../protocol/consortium/quorum.js';
 import { defaultSuite } from '../../protocol/statements/default-suite.js';
@@ -67,8 +65,6 @@ export interface SimulateOptions extends Omit<ResultRules, 'functions'>, ProofOp
   readonly latencyMs?: number;
   /** What becomes of the column statistics; `aggregate` by default, but `none` under the `private` profile unless proofs are required. */
   readonly statistics?: StatisticsMode;
-  /** Who gets a bank's votes; by default `all` up to 32 banks, else the `leader`. */
-  readonly votes?: VoteRoute;
   /** What to run; `naive` is the baseline alone. */
   readonly protocol?: 'concordat' | 'naive';
   /**
@@ -103,7 +99,6 @@ const OPTIONS: Readonly<Record<keyof SimulateOptions, true>> = {
   profile: true,
   tagBudget: true,
   tagAllowance: true,
-  votes: true,
   protocol: true,
   decide: true,
   reconcile: true,
@@ -151,9 +146,6 @@ export async function simulate(options: SimulateOptions = {}): Promise<Report> {
   const changing = options.change === undefined ? {} : { change: share('change', options.change) };
   if (divergence + disputed > 1) optionError('disputed', 'and divergence are above 1 together');
   if (disputed > 0 && banks === 1) optionError('disputed', 'needs two banks that can differ');
-  const routes = {
-    ...(options.votes === undefined ? {} : { votes: oneOf('votes', options.votes, VOTE_ROUTES) }),
-  };
   const statistics = oneOf(
     'statistics',
     options.statistics ??
@@ -162,7 +154,6 @@ export async function simulate(options: SimulateOptions = {}): Promise<Report> {
   );
   const manifestParameters = {
     statistics,
-    ...routes,
     ...rateLimitParameter(options.disclosureRateLimit),
   };
   const preset = oneOf('network', options.network ?? 'synchronous', NETWORK_PRESETS);
@@ -218,7 +209,6 @@ export async function simulate(options: SimulateOptions = {}): Promise<Report> {
       ...(options.noise === undefined ? {} : { noise }),
       adversaries: named.map(({ name }) => name).join(',') || 'none',
       statistics,
-      ...routes,
       ...(options.disclosureRateLimit === undefined ? {} : { quota: options.disclosureRateLimit }),
       ...describeRules(options),
       seed,

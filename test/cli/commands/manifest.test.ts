@@ -49,7 +49,7 @@ describe('what a proposal lays down', () => {
 
   it('is every parameter that an option sets', async () => {
     const options =
-      '--delta 250 --statistics open --sketch-symbols 64 --max-differences 1000 --disclosure-rate-limit 0 --votes leader';
+      '--delta 250 --statistics open --sketch-symbols 64 --max-differences 1000 --disclosure-rate-limit 0';
     const { parameters, stdout } = await parametersWith(...options.split(' '));
     expect(parameters).toEqual({
       delta: 250,
@@ -57,7 +57,6 @@ describe('what a proposal lays down', () => {
       sketchSymbols: 64,
       maxDifferences: 1000,
       disclosureRateLimit: 0,
-      votes: 'leader',
     });
     expect(stdout).toContain('disclosureRateLimit 0');
   });

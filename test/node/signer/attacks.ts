@@ -9,7 +9,7 @@ import { saidIn } from '../../../src/sim/oracle/watches/oracle-statements.js';
 import { consortium, ledger } from '../../protocol/fixtures/network.js';
 import { type Carried, endOf, inWorld, type World } from './world.js';
 
-export const fixture = await consortium(4, 1, { parameters: { votes: 'leader' } });
+export const fixture = await consortium(4, 1, { votes: 'leader' });
 const [FIRST, SECOND, VICTIM, OTHER] = genesisChain(fixture.manifest).schedule as [
   number,
   number,

@@ -5,7 +5,7 @@ import type { MessageOf } from '../../../src/protocol/wire/messages.js';
 import { consortium, Net, others } from '../fixtures/network.js';
 
 it('nobody but the leader of a view says what justifies it', async () => {
-  const fixture = await consortium(4, 1, { parameters: { statistics: 'none', votes: 'leader' } });
+  const fixture = await consortium(4, 1, { parameters: { statistics: 'none' }, votes: 'leader' });
   const { manifest, suite } = fixture;
   const liar = new Net(fixture).leader(0);
   const leader = new Net(fixture).leader(1);
@@ -64,7 +64,7 @@ it('nobody but the leader of a view says what justifies it', async () => {
  * @param known whether the next leader knows of the certificate; the liar's timeouts say the opposite
  */
 async function overtaken(known: boolean) {
-  const fixture = await consortium(4, 1, { parameters: { statistics: 'none', votes: 'leader' } });
+  const fixture = await consortium(4, 1, { parameters: { statistics: 'none' }, votes: 'leader' });
   const [liar, leader, victim] = [0, 1, 2].map((view) => new Net(fixture).leader(view)) as [
     number,
     number,

@@ -43,12 +43,10 @@ describe('the size of messages', () => {
     expect(ratio(await simulate({ banks: 4, records: 24, divergence: 0, epochs: 2 }))).toBeGreaterThan(1);
   });
 
-  it('with votes to the leader messages grow with the banks where nothing is sliced, and by two for each pair where something is', async () => {
-    const messages = async (banks: number, statistics: 'none' | 'aggregate'): Promise<number> =>
-      (await simulate({ banks, records: 20, divergence: 0, statistics, votes: 'leader' })).messages.total;
-    for (const banks of [10, 31]) expect(await messages(banks, 'none')).toBeLessThanOrEqual(12 * banks);
-    for (const banks of [5, 10])
-      expect(await messages(banks, 'aggregate')).toBeLessThanOrEqual(12 * banks + 2 * banks * (banks - 1));
+  it('above 32 banks votes go to the leader, so messages are linear in the banks where nothing is sliced', async () => {
+    const report = await simulate({ banks: 33, records: 20, divergence: 0, statistics: 'none' });
+    expectSound(report);
+    expect(report.messages.total).toBeLessThanOrEqual(12 * 33);
   });
 
   it('where nobody differs the bytes hardly grow with the records', async () => {

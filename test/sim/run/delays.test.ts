@@ -53,7 +53,8 @@ function epoch(
     network: networkPreset('synchronous', { banks }),
     suite,
     seed: 1,
-    parameters: { statistics, votes },
+    parameters: { statistics },
+    voteRoute: votes,
   });
   const { delays, views, slots, complete, sealed } = simulation.runEpoch();
   expect([complete, simulation.oracle.violations]).toEqual([true, []]);

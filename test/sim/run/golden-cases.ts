@@ -1,4 +1,4 @@
-import type { Parameters } from '../../../src/protocol/consortium/parameters.js';
+import type { Parameters, VoteRoute } from '../../../src/protocol/consortium/parameters.js';
 import { verifyAttestations } from '../../../src/protocol/drafts/attestations.js';
 import { draftDigest, proposalStatement } from '../../../src/protocol/drafts/draft.js';
 import { agreedValue } from '../../../src/protocol/drafts/value.js';
@@ -29,6 +29,8 @@ interface Script {
   readonly interesting: string;
   readonly banks?: number;
   readonly parameters?: Partial<Parameters>;
+  /** `leader` when left out: the traces are shorter. */
+  readonly votes?: VoteRoute;
   /** Records by place; nobody has any when left out. */
   readonly books?: (place: number) => ReturnType<typeof ledger>;
   readonly options?: (cast: Cast) => Omit<NetOptions, 'onStep' | 'datasets'>;
@@ -62,7 +64,8 @@ bank, and the results.`,
     happens: 'All banks are honest, their books are the same, statistics are off. Votes go to all.',
     interesting: `Every bank makes both certificates itself: five delays. A's certificates come too late to matter, and are for
 whoever missed a vote; each tells A of its decision, since a liar might have voted to it alone.`,
-    parameters: { ...NONE, votes: 'all' },
+    parameters: NONE,
+    votes: 'all',
   },
   {
     name: 'fault-free-with-slices',
@@ -246,11 +249,9 @@ function withoutAcknowledgements({ fixture, bank }: Cast, message: Message): Mes
 const fixtures = new Map<string, Promise<Fixture>>();
 
 /** Making keys takes longer than an epoch: consortia are made once. */
-function fixtureOf(banks: number, parameters: Partial<Parameters>): Promise<Fixture> {
-  const name = JSON.stringify([banks, parameters]);
-  const made =
-    fixtures.get(name) ??
-    consortium(banks, Math.floor((banks - 1) / 3), { parameters: { votes: 'leader', ...parameters } });
+function fixtureOf({ banks = 4, parameters = {}, votes = 'leader' }: Script): Promise<Fixture> {
+  const name = JSON.stringify([banks, parameters, votes]);
+  const made = fixtures.get(name) ?? consortium(banks, Math.floor((banks - 1) / 3), { parameters, votes });
   fixtures.set(name, made);
   return made;
 }
@@ -261,8 +262,8 @@ export const goldenCases: readonly GoldenCase[] = SCRIPTS.map((script) => ({
   happens: script.happens,
   interesting: script.interesting,
   run: async () => {
-    const { banks = 4, parameters = {}, books = () => ledger({}, 0), play } = script;
-    const fixture = await fixtureOf(banks, parameters);
+    const { books = () => ledger({}, 0), play } = script;
+    const fixture = await fixtureOf(script);
     const { schedule } = new GoldenTrace(fixture, {}).net.banks[0]!.chain;
     const cast: Cast = {
       fixture,

@@ -9,6 +9,7 @@ import {
 } from '../../../protocol/consortium/manifest.js';
 import { DEFAULT_PARAMETERS, type VoteRoute } from '../../../protocol/consortium/parameters.js';
 import { PAYMENTS } from '../../books/generate.js';
+import { withVoteRoute } from '../../books/vote-route.js';
 import { Random } from '../../network/random.js';
 import type { simulatedSuite } from './campaign-signatures.js';
 
@@ -25,7 +26,7 @@ export function engineConsortium(
   banks: number,
   faults: number,
   delta: number,
-  votes: VoteRoute | null = null,
+  votes?: VoteRoute,
 ): EngineConsortium {
   const random = new Random(`engine/${banks}`);
   const secrets = Array.from({ length: banks }, () => {
@@ -37,7 +38,7 @@ export function engineConsortium(
     name: 'engine',
     faults,
     schema: PAYMENTS,
-    parameters: { ...DEFAULT_PARAMETERS, delta, votes },
+    parameters: { ...DEFAULT_PARAMETERS, delta },
     rehearsal: true,
     banks: secrets.map((secret, i) => {
       const share = hash('simulation', uint64(i));
@@ -56,5 +57,5 @@ export function engineConsortium(
   };
   const digest = manifestDigest(body);
   const signatures = secrets.map(({ identity }) => suite.identity.sign(identity, digest));
-  return { manifest: Manifest.assemble(body, signatures, suite), secrets, suite };
+  return { manifest: withVoteRoute(Manifest.assemble(body, signatures, suite), votes), secrets, suite };
 }

@@ -24,7 +24,7 @@ export interface EngineScenario {
   readonly latencyMs: number;
   /** Whether each link has a delay of its own, up to just below Δ. */
   readonly farLinks?: boolean;
-  /** Who gets a bank's votes; the default of a manifest when left out. */
+  /** The route of votes; when left out, it follows from the number of banks. */
   readonly votes?: VoteRoute;
   readonly loss: number;
   readonly duplicate: number;

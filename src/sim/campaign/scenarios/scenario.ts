@@ -55,7 +55,7 @@ export interface Scenario {
   readonly provenRows?: number;
   /** Guessing takes a quorum; the books of an epoch are then those of the one before, with changes. */
   readonly guessing?: Omit<SimulatedGuessing, 'group' | 'onSend'>;
-  /** Who gets a bank's votes; the default of a manifest when left out. */
+  /** The route of votes; when left out, it follows from the number of banks. */
   readonly votes?: VoteRoute;
   /** What it means that a bank lacks a record; a vote when left out. */
   readonly absence?: Schema['absence'];
