@@ -10,7 +10,6 @@ export { type Advice, type AdvisedCell, trust } from './advice/trust.js';
 export * from './conflict/conflict.js';
 export * from './conflict/disclosure.js';
 export * from './conflict/key-class.js';
-export type { LeftOut } from './conflict/left-out.js';
 export type { Override } from './conflict/override.js';
 export type { ReconcileRequest } from './conflict/reconcile-request.js';
 export type { DebitMarks, Debits } from './dialects/debits.js';

@@ -11,7 +11,7 @@ const MODULES =
   protocol/consortium/manifest protocol/wire/message-codec protocol/statements/statement protocol/slices/own-data
   protocol/slices/slice-payload protocol/proving/rows protocol/tags/client protocol/tags/server protocol/tags/jobs
   cli/ledger/sightings cli/ledger/promises cli/ledger/following
-  cli/ledger/key-witnesses sim/oracle/facts/oracle-keys sim/oracle/oracle-result`.split(/\s+/);
+  cli/ledger/key-witnesses`.split(/\s+/);
 
 export function once(make) {
   let made;
@@ -101,12 +101,12 @@ export async function taggedWorlds(load, changes = {}) {
     );
     const witness = (digest) => c.witnessOf(group, key, digest);
 
-    /** @param instead pairs of a digest and the witness that this bank has for it, or null */
+    /** @param instead pairs of a digest and the witness that this bank has for it */
     function tagged(book, instead = []) {
       const cache = new c.WitnessCache(commitments[0]);
       for (const digest of book.entries.flatMap((entry) => [entry.keyDigest, entry.digest])) {
         const [, has] = instead.find(([other]) => c.equalBytes(other, digest)) ?? [digest, witness(digest)];
-        if (has) cache.add(digest, has);
+        cache.add(digest, has);
       }
       return cache.tagged(book);
     }

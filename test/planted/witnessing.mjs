@@ -1,6 +1,5 @@
 // Attacks on an epoch under tags. Each asserts what must hold for honest banks.
 import assert from 'node:assert/strict';
-import { leavingOutAttacks } from './leaving-out.mjs';
 import { once, taggedWorlds } from './tagged-world.mjs';
 
 /** Keys 0 to 2 unanimous, 3 settled, 4 and 5 disputed, 6 voted out, 7 and 8 open as to their existence. */
@@ -26,11 +25,10 @@ export async function witnessAttacks(load) {
   const registerOf = (add, terms = manifest) => c.nextRegister(terms, null, { add, until: 9, salt: MADE_UP });
 
   const honest = once(() => run(ROWS));
-  /** d has key 0 and its record of key 5 under made-up witnesses; c has no tag for its record of key 6; 8 is overridden. */
+  /** d has key 0 and its record of key 5 under made-up witnesses; 8 is overridden. */
   const troubled = once(() =>
-    run(ROWS.with(6, '1-1-'), {
+    run(ROWS, {
       instead: {
-        2: [[plain(6).digest, null]],
         3: [
           [keyOf(0), MADE_UP],
           [plain(5).digest, MADE_UP],
@@ -99,7 +97,6 @@ export async function witnessAttacks(load) {
     ]);
 
   const attacks = {
-    ...(await leavingOutAttacks(load, worlds)),
     'none: rows, totals and messages are those of open guessing'() {
       const before = worlds.epoch(open, booksOf(ROWS));
       for (const seen of [honest(), rekeyed()]) {
@@ -212,31 +209,6 @@ export async function witnessAttacks(load) {
       );
       assert.equal(rowsOf(c.reconcileOutcome({ ...request, versions })), '0=1 1=2 2=3 3=1 4= 8=5');
     },
-    'a record left out, taken for a vote'() {
-      const stateOf = (seen) => oneResult(seen).breaks.find(({ entry }) => entry?.values[0] === 6n).state;
-      assert.deepEqual([honest(), troubled()].map(stateOf), ['divergent', 'unresolved']);
-      assert.deepEqual(c.checkSeal(manifest, troubled().sealed[0].seal, suite).leftOut, [
-        { bank: 'c', records: 1 },
-      ]);
-      assert.equal(c.checkReceipt(manifest, absent(), suite).incompleteInputs, 1);
-    },
-    'a header that hides or invents what is left out'() {
-      const isWhole = ({ sealed: [{ draft }] }, leftOut) =>
-        c.isWhole({ ...draft, header: { ...draft.header, leftOut } });
-      assert(isWhole(troubled(), [0, 0, 1, 0]));
-      for (const lie of [undefined, [], [0, 1, 0, 0]]) assert(!isWhole(troubled(), lie));
-      for (const lie of [[], [0, 0, 0, 0], [0, 1, 0, 0]]) assert(!isWhole(honest(), lie));
-    },
-    'records left out where there are no tags'() {
-      const said = troubled().sealed[0].draft.commitments[2];
-      const holds = (terms) =>
-        c.verifyCommitment(terms, suite, {
-          ...said,
-          signature: pen(2)(c.statementDigest(terms.consortiumId, c.commitmentStatement(said))),
-        });
-      assert.deepEqual([manifest, open].map(holds), [true, false]);
-      assert(!c.verifyCommitment(manifest, suite, { ...said, leftOut: undefined }));
-    },
     'an override without the witness of its key, or twice under two'() {
       const [one, two] = [MADE_UP, witness(keyOf(8))].map((each) => ({ ...override, witness: each }));
       for (const how of [[[override]], [[one], open], [[one, two]]])
@@ -287,22 +259,18 @@ export async function witnessAttacks(load) {
       ])
         refuses('RECEIPT_NOT_PROVEN', () => c.checkReceipt(manifest, altered, suite));
     },
-    'a promise kept by a new key, or by leaving out'() {
+    'a promise kept by a new key'() {
       assert.deepEqual(
         [verdict(honest(), 'd', 3), verdict(honest(), 'c', 99), verdict(honest(), 'a', 6)],
         ['broken', 'kept', 'broken'],
       );
-      assert.deepEqual(
-        [verdict(rekeyed(), 'd', 3), verdict(troubled(), 'c', 99), verdict(troubled(), 'a', 6)],
-        ['unproven', 'unproven', 'unproven'],
-      );
+      assert.equal(verdict(rekeyed(), 'd', 3), 'unproven');
     },
-    'a break cleared by a new key, or by leaving out'() {
+    'a break cleared by a new key'() {
       const followed = new Map();
       const inputs = [0, 1, 2, 3];
       c.follow(followed, manifest, { epoch: 0, inputs }, sighted(honest()), 0);
       c.follow(followed, manifest, { epoch: 1, inputs }, sighted(rekeyed()), 1);
-      c.follow(followed, manifest, { epoch: 2, inputs, leftOut: [1, 1, 1, 1] }, [], 2);
       assert.deepEqual(
         [...followed.values()].map(({ since, cleared, keys }) => [since, cleared, keys.length]),
         Array(6).fill([0, null, 2]),

@@ -261,12 +261,6 @@ const overrideFacts = ({ overrides }: VerifiedSeal, where = ''): [string, string
       ]
     : [];
 
-const leftOutFacts = ({ leftOut = [] }: VerifiedSeal, where = ''): [string, string][] =>
-  leftOut.map(({ bank, records }) => [
-    'Left out',
-    `${grouped(records)} of the records of ${bank}, for want of tags${where}`,
-  ]);
-
 function wholeJson(manifest: Manifest, { seals, ...whole }: VerifiedPartitions): object {
   const partitions = partitionBodies(manifest).map((body, i) => ({
     ...asJson(manifest, seals[i]!),
@@ -289,7 +283,6 @@ function wholeLines(manifest: Manifest, whole: VerifiedPartitions, paint: Paint)
     ['Root', whole.root],
     ['Keys', keysInWords(whole)],
     ['Inputs', `of every partition: ${listedNames(whole.inputs) || 'none'}`],
-    ...whole.seals.flatMap((seal, i) => leftOutFacts(seal, ` (partition ${i})`)),
     ...whole.seals.flatMap((seal, i) => overrideFacts(seal, ` (partition ${i})`)),
     ['Evidence', accused.join('; ') || 'none'],
     ...proofKeyFacts(manifest.body.proofs),
@@ -318,7 +311,6 @@ function asJson(manifest: Manifest, seal: VerifiedSeal): object {
     inputs: seal.inputs,
     signers: seal.signers,
     executors: seal.executors,
-    ...(seal.leftOut && { leftOut: seal.leftOut }),
     ...(seal.overrides && { overrides: seal.overrides }),
     evidence: accusations(manifest, seal),
     ...(manifest.proofs && { proofs: { ...proofTermsSummary(manifest.proofs), trusts: TRUSTED } }),
@@ -344,7 +336,6 @@ function lines(
     ['Decided by', listedNames(seal.signers)],
     ['Computed by', listedNames(seal.executors)],
     ...overrideFacts(seal),
-    ...leftOutFacts(seal),
     ...held.facts,
     ['Evidence', evidence.join('; ') || 'none'],
     ...proofKeyFacts(manifest.body.proofs),

@@ -1,8 +1,6 @@
-import { fromHex, toHex } from '../../crypto/encoding/bytes.js';
-import { keyIdUnder } from '../../data/sketch/sketch-item.js';
 import type { Manifest } from '../../protocol/consortium/manifest.js';
 import type { DraftHeader } from '../../protocol/drafts/draft.js';
-import type { Sighting, Waiting } from './sightings.js';
+import type { Sighting } from './sightings.js';
 
 /** A break over epochs. */
 export interface Followed {
@@ -23,11 +21,10 @@ export interface Followed {
  */
 export function follow(
   followed: Map<string, Followed>,
-  { banks, faults }: Manifest,
-  { epoch, inputs, leftOut }: DraftHeader,
+  { banks }: Manifest,
+  { epoch, inputs }: DraftHeader,
   sighted: readonly (readonly [string, Sighting])[],
   begins: number,
-  waiting?: Waiting,
 ): void {
   for (const [id, seen] of sighted) {
     const old = followed.get(id);
@@ -42,16 +39,10 @@ export function follow(
       cleared: null,
     });
   }
-  // A bank that differed and stays away, or leaves records out, may have mended nothing.
-  const whole = inputs.filter((_, place) => !leftOut?.[place]);
-  // So many may be all who held a key that another lacks: nothing would show of it.
-  if (inputs.length - whole.length > faults) return;
-  const ids = new Set(waiting?.ids);
-  const waits = ({ secret }: Sighting) =>
-    waiting && ids.has(toHex(keyIdUnder(fromHex(waiting.idKey), fromHex(secret.key))));
-  const away = banks.flatMap(({ id }, bank) => (whole.includes(bank) ? [] : [id]));
+  // A bank that differed and is no input may have fixed nothing.
+  const away = banks.flatMap(({ id }, bank) => (inputs.includes(bank) ? [] : [id]));
   const isUnheard = (side: Sighting['sides'][number]): boolean =>
     side.holds !== 'agreed' && side.banks.some((bank) => away.includes(bank));
   for (const each of followed.values())
-    if (each.last < epoch && !each.seen.sides.some(isUnheard) && !waits(each.seen)) each.cleared ??= epoch;
+    if (each.last < epoch && !each.seen.sides.some(isUnheard)) each.cleared ??= epoch;
 }

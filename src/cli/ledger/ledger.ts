@@ -117,10 +117,10 @@ export class Ledger {
     this.#ownSecret();
     const file = join(folder, 'sightings.json');
     if (existsSync(file)) {
-      const { breaks, unnamed, waiting } = readShaped(sightingsShape, file);
+      const { breaks, unnamed } = readShaped(sightingsShape, file);
       const sighted = breaks.map((seen) => [this.#tag(seen.secret.identity), seen] as const);
       // Where older folders were moved away, what was resolved in their time stays so.
-      follow(this.#followed, manifest, seal.header, sighted, this.epoch < 0 ? 0 : epoch, waiting);
+      follow(this.#followed, manifest, seal.header, sighted, this.epoch < 0 ? 0 : epoch);
       this.unnamed = unnamed;
     }
     const earlier = this.epochs.get(this.epoch)?.seal;

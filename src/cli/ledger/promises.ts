@@ -5,7 +5,6 @@ import { equalBytes, equalOrAbsent, fromHex, toHex } from '../../crypto/encoding
 import { decode } from '../../crypto/encoding/encoding.js';
 import { unlessRefused } from '../../crypto/encoding/error.js';
 import { conflictTableCodec } from '../../data/conflict/conflict.js';
-import { isAbsenceInDoubt, isValueInDoubt, unheardIn } from '../../data/conflict/left-out.js';
 import { SketchKey } from '../../data/sketch/sketch-item.js';
 import type { Manifest } from '../../protocol/consortium/manifest.js';
 import { sketchKeyOf } from '../../protocol/drafts/commitment.js';
@@ -94,18 +93,8 @@ function byTable(
   const key = new SketchKey(sketchKeyOf(manifest, suite.vrf.proofToHash(draft.saltProof)));
   const id = key.keyId(fromHex(pledge.key));
   const row = table.rows.find((each) => equalBytes(each.id, id));
-  if (header.leftOut?.[place] && !row?.column[place])
-    return ['unproven', 'it may have left the record out for want of tags'];
   if (!row) return ['kept', 'no two banks differ on the key'];
   const { standing } = row;
-  if (isAbsenceInDoubt(row, { ...header, faults: manifest.faults }))
-    return ['unproven', 'it is open whether the key exists'];
-  const mayBeVouched =
-    standing.exists === null &&
-    standing.class === 'unvouched' &&
-    standing.held + unheardIn(row, header).length > manifest.faults;
-  if (mayBeVouched || isValueInDoubt(row, { ...header, faults: manifest.faults }))
-    return ['unproven', 'others may have left the record out for want of tags'];
   const version = row.column[place]!;
   if (version === 0) {
     if (standing.exists === false) return ['kept', 'it lacks the key, as agreed'];

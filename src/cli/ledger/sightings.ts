@@ -2,11 +2,9 @@ import { createHash } from 'node:crypto';
 import * as v from 'valibot';
 import { toHex } from '../../crypto/encoding/bytes.js';
 import { encode } from '../../crypto/encoding/encoding.js';
-import { unheardIn } from '../../data/conflict/left-out.js';
 import { keyDigest } from '../../data/records/record.js';
 import { keyWitness } from '../../data/tags/witnessed.js';
 import type { SealedOutput } from '../../node/log/store.js';
-import { hexOf } from '../../protocol/consortium/document-shapes.js';
 import type { Manifest } from '../../protocol/consortium/manifest.js';
 import { draftCodec } from '../../protocol/drafts/draft.js';
 import { registerIn } from '../../protocol/drafts/overrides.js';
@@ -38,16 +36,11 @@ const sighting = v.object({
   sides: v.array(v.object({ banks: v.array(v.string()), holds: v.string(), value: v.nullable(v.string()) })),
 });
 
-const waitingShape = v.object({ idKey: hexOf(16), ids: v.array(hexOf(8)) });
-/** The rows that stayed open while some inputs may have left them out: a bank without the record cannot name these. */
-export type Waiting = v.InferOutput<typeof waitingShape>;
-
 /** `sightings.json`. `unnamed` counts breaks whose key this bank may not know: their ids change with each epoch. */
 export const sightingsShape = v.object({
   version: v.literal(1),
   unnamed: whole,
   breaks: v.array(sighting),
-  waiting: v.optional(waitingShape),
 });
 
 /** A break in one epoch. */
@@ -103,12 +96,8 @@ export function ledgerFiles(
       },
     ];
   });
-  const ids = [...(outcome.decisions ?? [])].flatMap(([row, { type }]) =>
-    type === 'open' && unheardIn(row, seal.header).length > 0 ? [toHex(row.id)] : [],
-  );
-  const waiting = ids.length > 0 && outcome.tree ? { idKey: toHex(outcome.tree.idKey), ids } : undefined;
   return files.set(
     'sightings.json',
-    `${JSON.stringify({ version: 1, unnamed: outcome.breaks.length - breaks.length, breaks, waiting })}\n`,
+    `${JSON.stringify({ version: 1, unnamed: outcome.breaks.length - breaks.length, breaks })}\n`,
   );
 }

@@ -40,7 +40,7 @@ export function outcomePage({ manifest, bank, sealed, details }: NamedResult): s
   const first = firstScreen({
     title: details.schema.name,
     report: told,
-    about: (manifest.body.rehearsal ? REHEARSAL : aboutSeal(bank, epoch)) + aboutLeftOut(outcome),
+    about: manifest.body.rehearsal ? REHEARSAL : aboutSeal(bank, epoch),
     held: `sealed in epoch ${epoch}`,
     differences,
     hasFiles: true,
@@ -73,11 +73,6 @@ export function outcomePage({ manifest, bank, sealed, details }: NamedResult): s
 
 const aboutSeal = (bank: string, epoch: number): string =>
   `The result of epoch ${epoch}, as ${bank} holds it. seal.json proves its root to whoever has the manifest.`;
-
-function aboutLeftOut({ leftOut }: Outcome): string {
-  const each = leftOut?.map(({ bank, records }) => `${bank} left out ${records} of its records`);
-  return each ? ` For want of tags ${each.join(', ')}: a key that is not here may be among them.` : '';
-}
 
 /** What the seal says of the banks, in the words in which a run is judged. */
 function judged(manifest: Manifest, { seal, inputs }: Pick<SealedOutput, 'seal' | 'inputs'>): Told {

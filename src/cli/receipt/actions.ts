@@ -65,7 +65,7 @@ export async function issue(folder: string, flags: ReceiptFlags): Promise<void> 
     () => new ReceiptIssuer({ manifest, seal, ...result }, signatures, suite),
   );
   const receipt = await receiptFor(issuer, flags, flags.tag ? transcriptIn(flags.tag) : undefined);
-  const { json, caveat } = toldReceipt(manifest, receipt, suite);
+  const { json } = toldReceipt(manifest, receipt, suite);
   writeFile(out, jsonText(receipt));
   const shows = {
     present: 'It shows all values of that row, and nothing of other rows.',
@@ -79,7 +79,7 @@ export async function issue(folder: string, flags: ReceiptFlags): Promise<void> 
   process.stdout.write(
     flags.json
       ? jsonText({ ...json, file: out })
-      : `${printable(out)}: the key is ${receipt.claim.state} in epoch ${receipt.epoch}${caveat}.\n${shows}\n`,
+      : `${printable(out)}: the key is ${receipt.claim.state} in epoch ${receipt.epoch}.\n${shows}\n`,
   );
 }
 
@@ -116,7 +116,7 @@ export function toldReceipt(
   manifest: Manifest,
   document: unknown,
   suite: Suite,
-): { json: object; verdict: string; caveat: string; facts: [string, string][] } {
+): { json: object; verdict: string; facts: [string, string][] } {
   const verified = checkReceipt(manifest, document, suite);
   const { fields, keyIndexes } = manifest.schema;
   const { claim, undecidedFields } = verified;
@@ -146,14 +146,10 @@ export function toldReceipt(
       `made ${verified.absentByOverride} of this epoch’s keys absent; this may be one`,
     ]);
   if (verified.rehearsal) facts.unshift(REHEARSAL_FACT);
-  const caveat = verified.incompleteInputs
-    ? `, but ${verified.incompleteInputs} of the inputs left records out for want of tags, and may hold it`
-    : '';
   const told = claim.state === 'present' ? { ...claim, row: Object.fromEntries(cells) } : claim;
   return {
     json: { valid: true, ...verified, key, claim: told },
-    verdict: `✔ the receipt is valid: its key is ${claim.state}${caveat}`,
-    caveat,
+    verdict: `✔ the receipt is valid: its key is ${claim.state}`,
     facts,
   };
 }

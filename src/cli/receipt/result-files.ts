@@ -40,7 +40,6 @@ const treeShape = v.strictObject({
   statisticsRoot: hex(32),
   undecided: v.array(v.strictObject({ id: hex(8), unvouched: v.boolean() })),
   overridden: v.exactOptional(v.strictObject({ rows: v.array(v.tuple([whole, whole])), absent: whole })),
-  incomplete: v.exactOptional(whole),
   /** Of the keys, in the order of the table's lines. */
   witnesses: v.exactOptional(v.array(hex(32))),
   neutralised: v.boolean(),
@@ -89,7 +88,6 @@ export function treeJson(schema: Schema, rows: Rows, tree: TreeOpening, { isNeut
     statisticsRoot: toHex(tree.statisticsRoot),
     undecided: tree.undecided.map(({ id, unvouched }) => ({ id: toHex(id), unvouched })),
     ...(tree.overridden && { overridden: tree.overridden }),
-    ...(tree.incomplete && { incomplete: tree.incomplete }),
     ...(rows[0]?.witness && { witnesses: inOrder().map(({ witness }) => toHex(witness!)) }),
     neutralised: isNeutral,
     cells,

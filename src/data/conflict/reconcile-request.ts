@@ -29,8 +29,6 @@ export interface ReconcileRequest {
    * counted.
    */
   readonly unopened?: readonly number[];
-  /** For each input, how many records it says that it left out for want of tags; not there where none does. */
-  readonly leftOut?: readonly number[];
   /** What was opened of the banks' column statistics, the same for every executor; null when nothing was. */
   readonly statistics: OpenedStatistics | null;
   /** The agreed overrides, by the row that has their key's id; left out where there are none. */

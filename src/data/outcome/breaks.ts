@@ -2,7 +2,6 @@ import { equalBytes, toHex } from '../../crypto/encoding/bytes.js';
 import type { ConflictRow } from '../conflict/conflict.js';
 import { existenceBound, settledBound } from '../conflict/key-class.js';
 import { anyRecord, knownRecord } from '../conflict/known-records.js';
-import { isAbsenceInDoubt, isValueInDoubt, unheardIn } from '../conflict/left-out.js';
 import type { ReconcileRequest } from '../conflict/reconcile-request.js';
 import type { Entry } from '../records/dataset.js';
 import { agree } from '../resolve/claims.js';
@@ -146,34 +145,21 @@ function openBreak(request: ReconcileRequest, row: ConflictRow): Break {
       ...whole,
       reason: `${voices}; it stays closed in this epoch: its holders reached the disclosure rate limit`,
     };
-  if (isValueInDoubt(row, request)) return { ...whole, reason: `${voices}${perhapsLeftOut(request, row)}` };
-  if (isAbsenceInDoubt(row, request))
-    return {
-      ...whole,
-      about: 'existence',
-      reason: `${standing.held} of ${banks.length} hold it, and too few are sure to lack it${perhapsLeftOut(request, row)}`,
-    };
   if (standing.class === 'unvouched')
     return {
       ...common,
       about: 'existence',
       state: 'unvouched',
-      reason: `held by ${standing.held} of ${banks.length} banks; ${faults + 1} must hold it before an honest one is sure to${perhapsLeftOut(request, row)}`,
+      reason: `held by ${standing.held} of ${banks.length} banks; ${faults + 1} must hold it before an honest one is sure to`,
     };
   if (standing.exists === null)
     return {
       ...whole,
       about: 'existence',
-      reason: `${standing.held} of ${banks.length} hold it, ${banks.length - standing.held} do not; ${existenceBound(banks.length, faults)} decide whether it exists${perhapsLeftOut(request, row)}`,
+      reason: `${standing.held} of ${banks.length} hold it, ${banks.length - standing.held} do not; ${existenceBound(banks.length, faults)} decide whether it exists`,
     };
   const bound = settledBound(standing.holders, faults);
   return { ...whole, reason: `${voices}, ${bound} settle it; its versions were not opened` };
-}
-
-/** The end of a reason, where some who show no record of the key have not shown all that they have. */
-function perhapsLeftOut(request: ReconcileRequest, row: ConflictRow): string {
-  const names = unheardIn(row, request).map((input) => request.banks[input]!);
-  return names.length === 0 ? '' : `; ${listedNames(names)} may have left it out for want of tags`;
 }
 
 /** The break of a key that was agreed not to exist: its holders differ. */
@@ -340,7 +326,7 @@ class RowDifferences {
       field: null,
       about: 'existence',
       state: 'divergent',
-      reason: `${row.standing.held} of ${request.banks.length} hold it; ${verb(lacking, 'lacks', 'lack')} it${perhapsLeftOut(request, row)}`,
+      reason: `${row.standing.held} of ${request.banks.length} hold it; ${verb(lacking, 'lacks', 'lack')} it`,
       dissenters: lacking,
       sides: sidesOf(request, row, (version) => (version === 0 ? 'none' : 'agreed')),
     });

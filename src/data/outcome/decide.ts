@@ -1,7 +1,6 @@
 import { toHex } from '../../crypto/encoding/bytes.js';
 import { isConcordatError } from '../../crypto/encoding/error.js';
 import type { ConflictRow } from '../conflict/conflict.js';
-import { unheardIn } from '../conflict/left-out.js';
 import type { ReconcileRequest } from '../conflict/reconcile-request.js';
 import type { Entry } from '../records/dataset.js';
 import { canonicalClaims, decided, unresolved } from '../resolve/claims.js';
@@ -152,7 +151,6 @@ function resolve(dispute: Dispute, f: number, answer: HostAnswer | undefined): R
     bankIds: request.banks,
     withheld,
     withholds,
-    ...(request.leftOut && { unheard: unheardIn(row, request) }),
     lacking: row.column.flatMap((version, input) => (version === 0 ? [input] : [])),
     instants: (name) => {
       const at = request.schema.fields.findIndex((other) => other.name === name);

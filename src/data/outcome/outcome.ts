@@ -5,7 +5,6 @@ import { rootOfLeaves } from '../../crypto/merkle/merkle-layers.js';
 import type { ConflictRow } from '../conflict/conflict.js';
 import { isOpened, type KeyClass, settledBound } from '../conflict/key-class.js';
 import { knownRecord } from '../conflict/known-records.js';
-import { isAbsenceInDoubt, isValueInDoubt, type LeftOut, namedLeftOut } from '../conflict/left-out.js';
 import type { ReconcileRequest } from '../conflict/reconcile-request.js';
 import type { Entry } from '../records/dataset.js';
 import { recordDigest } from '../records/record.js';
@@ -104,8 +103,6 @@ export interface Outcome {
    * late.
    */
   readonly unopened?: readonly Unopened[];
-  /** Inputs that left records out for want of tags, if any did: a key without a row may be among these records. */
-  readonly leftOut?: readonly LeftOut[];
   /** Witnesses that this bank need not buy when it takes over what others hold, if there are any. */
   readonly learnt?: readonly Learnt[];
   /** What became of each row of the table: what breaks are told from. */
@@ -148,10 +145,7 @@ export function reconcileOutcome(request: ReconcileRequest, rules: ReconcileRule
 
   for (const entry of request.common) addRecord(entry);
   for (const row of table.rows) {
-    const keyClass =
-      request.closed.has(row) || isAbsenceInDoubt(row, request) || isValueInDoubt(row, request)
-        ? 'disputed'
-        : row.standing.class;
+    const keyClass = request.closed.has(row) ? 'disputed' : row.standing.class;
     const ruled = decideRow(request, row, host);
     const result = overridden(request, row, ruled);
     decisions.set(row, result);
@@ -172,10 +166,8 @@ export function reconcileOutcome(request: ReconcileRequest, rules: ReconcileRule
   if (request.overrides)
     for (const [place, { override }] of leaves.entries())
       if (override) byOverride.rows.push([place, override]);
-  const { leftOut } = namedLeftOut(request.banks, request.leftOut);
   const learnt = learntIn(request);
   const tree: TreeOpening = {
-    ...(leftOut && { incomplete: leftOut.length }),
     ...(byOverride.rows.length + byOverride.absent > 0 && { overridden: byOverride }),
     secret: hash('result-salt', request.salt),
     idKey: request.idKey,
@@ -190,7 +182,6 @@ export function reconcileOutcome(request: ReconcileRequest, rules: ReconcileRule
     statistics,
     rows,
     decisions,
-    ...(leftOut && { leftOut }),
     ...(learnt.length > 0 && { learnt }),
     unopened: (request.unopened ?? []).flatMap((keys, input) =>
       keys > 0 ? [{ bank: request.banks[input]!, keys }] : [],
@@ -221,8 +212,7 @@ export function tellOutcome(
 function decideRow(request: ReconcileRequest, row: ConflictRow, host: HostRules): RowDecision {
   const { standing } = row;
   if (request.closed.has(row)) return { type: 'open' };
-  if (standing.exists === false) return { type: isAbsenceInDoubt(row, request) ? 'open' : 'absent' };
-  if (isValueInDoubt(row, request)) return { type: 'open' };
+  if (standing.exists === false) return { type: 'absent' };
   const versions = request.versions.get(row) ?? [];
   if (standing.class === 'settled') {
     const winner = versions[standing.winner! - 1];

@@ -1,6 +1,5 @@
 import { equalBytes } from '../../crypto/encoding/bytes.js';
 import type { ConflictRow } from '../conflict/conflict.js';
-import { isAbsenceInDoubt } from '../conflict/left-out.js';
 import { readOverride } from '../conflict/override.js';
 import type { ReconcileRequest } from '../conflict/reconcile-request.js';
 import type { Break, RowDecision } from './breaks.js';
@@ -14,8 +13,6 @@ const RULE = 'override';
  */
 export function overridden(request: ReconcileRequest, row: ConflictRow, ruled: RowDecision): RowDecision {
   const override = request.overrides?.get(row);
-  // Never into a row: such a key may be one that only liars hold, under a made-up tag.
-  if (override?.exists === false && isAbsenceInDoubt(row, request)) return { type: 'absent' };
   if (!override || row.standing.class !== 'disputed' || row.standing.exists === false) return ruled;
   if (!override.exists) return row.standing.exists === null ? { type: 'absent' } : ruled;
   const { schema, banks } = request;
@@ -72,7 +69,7 @@ export function withOverride(
   if (override === undefined) return found;
   const decides =
     found.about === 'existence'
-      ? (row.standing.exists === null || isAbsenceInDoubt(row, request)) && result.type !== 'open'
+      ? row.standing.exists === null && result.type !== 'open'
       : result.type === 'decided' &&
         result.decision.fields.some(({ field, rule }) => rule === RULE && field === (found.field ?? field));
   return decides ? { ...found, override, reason: `decided by override ${override}; ${found.reason}` } : found;

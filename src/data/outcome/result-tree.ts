@@ -24,8 +24,6 @@ export interface TreeOpening {
   readonly undecided: readonly UndecidedKey[];
   /** Totals and opened statistics, under a salt that does not follow from `secret`; 32 bytes. */
   readonly statisticsRoot: Uint8Array;
-  /** How many inputs left records out for want of tags, if any did. */
-  readonly incomplete?: number;
   /** What overrides decided; left out where they decided nothing. */
   readonly overridden?: {
     /** Of each such row its place among the rows, from 0, and the number of its override. */
@@ -49,7 +47,7 @@ export interface TreeEntry {
   readonly kind: number;
   readonly index: number;
   readonly size: number;
-  /** 32 bytes, filled with zeros: a key digest; an id; of the head the key of ids, and the numbers of rows, of keys which overrides made absent, and of incomplete inputs. */
+  /** 32 bytes, filled with zeros: a key digest; an id; of the head the key of ids, and the numbers of rows and of keys which overrides made absent. */
   readonly name: Uint8Array;
   /** To the content, under the leaf's own salt. It makes the hash of the leaf unguessable too. */
   readonly commitment: Uint8Array;
@@ -76,13 +74,10 @@ export const readEntry = (bytes: Uint8Array): TreeEntry => ({
 });
 
 /** What the head says. */
-export const readHead = ({
-  name,
-}: TreeEntry): { idKey: Uint8Array; rows: number; absent: number; incomplete: number } => ({
+export const readHead = ({ name }: TreeEntry): { idKey: Uint8Array; rows: number; absent: number } => ({
   idKey: name.subarray(0, 16),
   rows: numberAt(name, 16),
   absent: numberAt(name, 20),
-  incomplete: numberAt(name, 24),
 });
 
 /** The commitment in an entry. @param salt 32 bytes: the caller has measured them */
@@ -174,7 +169,6 @@ export class ResultLeaves {
       const name = concatBytes(opening.idKey, new Uint8Array(12));
       writeNumber(rows.length, name, 16);
       writeNumber(opening.overridden?.absent ?? 0, name, 20);
-      writeNumber(opening.incomplete ?? 0, name, 24);
       return { kind: LEAF.head, name, content: NOTHING };
     }
     const row = rows[index - 1];

@@ -10,8 +10,7 @@ import { listedNames } from './names.js';
  *
  * A listed bank whose version is withheld holds the word, and nobody knows what it says: the field is unresolved unless a
  * bank before it in the list claims a value. Were the word passed on, whoever keeps a version back would choose which
- * bank is believed. So a bank that is trusted can leave the field open; it could as well have decided it. The same goes for
- * one that may have left the record out for want of tags.
+ * bank is believed. So a bank that is trusted can leave the field open; it could as well have decided it.
  *
  * @param banks names, most trusted first
  * @returns a rule with margin 0: it counts no voices
@@ -24,8 +23,6 @@ export function authority(banks: readonly string[]): Resolver {
       if (claim) return decided(`authority: ${name}`, claim.value, 0, claims, context);
       if (context.withholds?.(context.bankIds.indexOf(name)))
         return unresolved(`${name} holds it, and what it says is withheld`);
-      if (context.unheard?.includes(context.bankIds.indexOf(name)))
-        return unresolved(`${name} may have left it out for want of tags`);
     }
     return unresolved(`none of ${listedNames(banks)} holds it`);
   };

@@ -31,8 +31,6 @@ export interface ResolveContext {
    * where it is none they say nothing; in neither case do they claim anything of a field.
    */
   readonly lacking?: readonly number[];
-  /** Those of them that left records out for want of tags, and so may hold it. */
-  readonly unheard?: readonly number[];
 }
 
 /** What a rule makes of the claims of one field. */

@@ -51,7 +51,6 @@ export function resolveByHost(
         ...context,
         bankIds: [...context.bankIds],
         lacking: [...(context.lacking ?? [])],
-        ...(context.unheard && { unheard: [...context.unheard] }),
       });
       return readResolution(answer, inputs) ?? unresolved(`${title} returned no resolution`);
     },

@@ -20,8 +20,6 @@ export interface ResolveEnvironment {
   readonly withholds?: (bank: number) => boolean;
   /** Places of the inputs that lack the key; none when it is left out. */
   readonly lacking?: readonly number[];
-  /** Those of them that left records out for want of tags, and so may hold it. */
-  readonly unheard?: readonly number[];
   /** Names of the inputs, by place. */
   readonly bankIds: readonly string[];
   /** For a field that dates records, when each bank dates its own; null when it does not. */
@@ -46,7 +44,7 @@ export function resolveField(
   environment: ResolveEnvironment,
 ): Resolution {
   const { resolve, tolerance } = field;
-  const { faults, bankIds, withheld, withholds, lacking, unheard } = environment;
+  const { faults, bankIds, withheld, withholds, lacking } = environment;
   const context: ResolveContext = {
     faults,
     bankIds,
@@ -54,7 +52,6 @@ export function resolveField(
     tolerance,
     ...(withholds && { withholds }),
     ...(lacking && { lacking }),
-    ...(unheard && { unheard }),
   };
   if (resolve === 'majority') return majority(claims, context);
   if (resolve === 'median') return median(claims, context);

@@ -1,14 +1,5 @@
 import { concatBytes, uint64, utf8 } from '../../crypto/encoding/bytes.js';
-import {
-  type Codec,
-  encode,
-  fixed,
-  nullable,
-  struct,
-  u16,
-  u32,
-  varint,
-} from '../../crypto/encoding/encoding.js';
+import { type Codec, encode, fixed, nullable, struct, u16, varint } from '../../crypto/encoding/encoding.js';
 import { extended } from '../../crypto/encoding/extended.js';
 import { hash } from '../../crypto/hashes/hash.js';
 import type { ChainState } from '../consortium/chain.js';
@@ -31,8 +22,6 @@ export interface Commitment {
   readonly statistics: Uint8Array;
   /** The edition of the register of overrides that it brings; left out where it has none. */
   readonly overrides?: EditionMark;
-  /** How many more records it has, which it leaves out for want of tags: 1 to 2^32, and not there for none. */
-  readonly leftOut?: number;
 }
 
 /** A commitment with the bank's Ed25519 signature, 64 bytes. */
@@ -50,20 +39,10 @@ const fields = {
   records: varint,
   statistics: fixed(32, 'statistics'),
 };
-/** Less one, so that none has no second encoding. */
-const leftOutCodec: Codec<number> = {
-  write: (writer, count) => u32.write(writer, count - 1),
-  read: (reader) => u32.read(reader) + 1,
-};
-export const commitmentCodec = extended<Commitment, 'leftOut'>(
-  'leftOut',
-  leftOutCodec,
-  extended<Commitment, 'overrides'>(
-    'overrides',
-    markCodec,
-    struct<Omit<Commitment, 'overrides' | 'leftOut'>>(fields),
-  ),
-  1,
+export const commitmentCodec = extended<Commitment, 'overrides'>(
+  'overrides',
+  markCodec,
+  struct<Omit<Commitment, 'overrides'>>(fields),
 );
 const signatureCodec = fixed(64, 'signature');
 const attachedCodec = nullable(registerCodec);
@@ -114,10 +93,10 @@ export function sketchKeyOf(manifest: Manifest, output: Uint8Array): Uint8Array 
   return hash('sketch-key', manifest.consortiumId, output);
 }
 
-/** Whether the commitment is signed by its bank, and leaves records out only where there are tags to lack. */
+/** Whether the commitment is signed by its bank. */
 export function verifyCommitment(manifest: Manifest, suite: Suite, commitment: SignedCommitment): boolean {
   const bank = manifest.banks[commitment.bank];
-  if (!bank || (commitment.leftOut && !manifest.guessing)) return false;
+  if (!bank) return false;
   const digest = statementDigest(manifest.consortiumId, commitmentStatement(commitment));
   return suite.identity.verify(bank.identity, digest, commitment.signature);
 }

@@ -60,8 +60,6 @@ export interface DraftHeader {
   readonly symbols: Uint8Array;
   /** The edition of the register of overrides that holds in this epoch; left out where none does. */
   readonly overrides?: Edition;
-  /** For each input the records that its Commitment leaves out for want of tags; not there where none does. */
-  readonly leftOut?: readonly number[];
 }
 
 /** A leader's draft of the inputs. */
@@ -112,7 +110,7 @@ export function maxTableRows(manifest: Pick<Manifest, 'faults' | 'parameters'>):
 }
 
 export function draftHeaderCodec(banks: number): Codec<DraftHeader> {
-  const plain = struct<Omit<DraftHeader, 'overrides' | 'leftOut'>>({
+  const plain = struct<Omit<DraftHeader, 'overrides'>>({
     epoch: varint,
     slot: shortSlotCodec,
     parent: fixed(32, 'parent'),
@@ -126,19 +124,8 @@ export function draftHeaderCodec(banks: number): Codec<DraftHeader> {
     commitments: fixed(32, 'commitments digest'),
     symbols: fixed(32, 'symbols digest'),
   });
-  return extended<DraftHeader, 'leftOut'>(
-    'leftOut',
-    list(varint, banks, 'records left out') as Codec<readonly number[]>,
-    extended<DraftHeader, 'overrides'>('overrides', editionCodec, plain),
-    1,
-  );
+  return extended<DraftHeader, 'overrides'>('overrides', editionCodec, plain);
 }
-
-/** What a header says of the records that these Commitments leave out. */
-export const leftOutUnder = (commitments: readonly SignedCommitment[]): Pick<DraftHeader, 'leftOut'> =>
-  commitments.some(({ leftOut }) => leftOut)
-    ? { leftOut: commitments.map(({ leftOut = 0 }) => leftOut) }
-    : {};
 
 export function draftCodec(banks: number): Codec<Draft> {
   return struct<Draft>({
@@ -242,7 +229,6 @@ export function isWhole(draft: Draft): boolean {
   return (
     commitments.length === header.inputs.length &&
     commitments.every((commitment, i) => commitment.bank === header.inputs[i]) &&
-    leftOutUnder(commitments).leftOut?.join() === header.leftOut?.join() &&
     equalBytes(tableDigest(salt, table), header.table) &&
     equalBytes(commitmentsDigest(commitments), header.commitments) &&
     equalBytes(symbolsDigest(salt, draft.symbols), header.symbols)

@@ -8,7 +8,6 @@ import {
   draftSalt,
   electorateOf,
   isThin,
-  leftOutUnder,
   MAX_TABLE_BYTES,
   maxTableRows,
   saltedRoot,
@@ -89,7 +88,6 @@ export class Drafting {
       table: tableDigest(salt, encodedTable),
       commitments: commitmentsDigest(commitments),
       symbols: symbolsDigest(salt, symbols),
-      ...leftOutUnder(commitments),
       ...(register && { overrides: register.edition }),
     };
     return {

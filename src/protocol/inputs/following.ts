@@ -18,7 +18,6 @@ import type { DraftMessage, SketchPart } from '../wire/view-messages.js';
 /** This bank's commitment of the epoch: one, the same in every view. */
 export function makeCommitment(context: EpochContext): SignedCommitment {
   const { manifest, chain, self, own, journal } = context;
-  const leftOut = own.dataset.tagging?.leftOut ?? 0;
   const commitment = {
     bank: self,
     epoch: chain.epoch,
@@ -26,7 +25,6 @@ export function makeCommitment(context: EpochContext): SignedCommitment {
     records: own.dataset.size,
     statistics: own.statisticsCommitment(manifest.statistics),
     ...context.brought,
-    ...(leftOut > 0 && { leftOut }),
   };
   return { ...commitment, signature: journal.sign(commitmentStatement(commitment)) };
 }

@@ -40,8 +40,6 @@ export interface VerifiedReceipt
   readonly undecidedFields: readonly string[];
   /** Of an absent key: how many keys overrides made absent in that epoch, if any. It may be one of them. */
   readonly absentByOverride?: number;
-  /** Of an absent key: how many inputs left records out of that epoch for want of tags, if any. They may hold it. */
-  readonly incompleteInputs?: number;
 }
 
 /**
@@ -67,7 +65,6 @@ export function checkReceipt(manifest: Manifest, document: unknown, suite: Suite
     claim.state === 'present' ? names.filter((name) => !Object.hasOwn(claim.row, name)) : [];
   const signers = [...signed.keys()].map((bank) => manifest.banks[bank]!.id);
   const absentByOverride = claim.state === 'absent' ? readHead(entries[0]!).absent : 0;
-  const incompleteInputs = claim.state === 'absent' ? readHead(entries[0]!).incomplete : 0;
   return {
     rehearsal: manifest.rehearsal,
     consortiumId,
@@ -78,7 +75,6 @@ export function checkReceipt(manifest: Manifest, document: unknown, suite: Suite
     undecidedFields,
     signers,
     ...(absentByOverride > 0 && { absentByOverride }),
-    ...(incompleteInputs > 0 && { incompleteInputs }),
   };
 }
 

@@ -1,7 +1,6 @@
 import { equalBytes, fromHex, toHex } from '../../crypto/encoding/bytes.js';
 import { decode, encode } from '../../crypto/encoding/encoding.js';
 import { ConcordatError } from '../../crypto/encoding/error.js';
-import { type LeftOut, namedLeftOut } from '../../data/conflict/left-out.js';
 import type { Partition } from '../../data/schema/key-range.js';
 import { Manifest } from '../consortium/manifest.js';
 import type { Profile } from '../consortium/parameters.js';
@@ -93,8 +92,6 @@ export interface SealDocument {
   readonly executors: readonly string[];
   /** Whom the proofs in it accuse, and of what; {@link evidenceName} has the kinds. */
   readonly evidence: readonly { readonly accused: string; readonly kind: string }[];
-  /** Inputs that left records out for want of tags, if any did: the result is not of their whole books. */
-  readonly leftOut?: readonly LeftOut[];
   /** The overrides that hold in this epoch; left out where no register does. */
   readonly overrides?: {
     /** The number of the register's edition. */
@@ -187,7 +184,6 @@ export function sealDocument(manifest: Manifest, seal: Seal): SealDocument {
       accused: names([evidence.accused])[0]!,
       kind: evidenceName(evidence),
     })),
-    ...namedLeftOut(names(seal.header.inputs), seal.header.leftOut),
     ...(overrides && {
       overrides: {
         edition: overrides.number,

@@ -2,7 +2,6 @@ import { areAscending, bitmapCodec } from '../../crypto/encoding/bitmap.js';
 import { concatBytes, equalBytes } from '../../crypto/encoding/bytes.js';
 import { type Codec, encode, fixed, list, struct, varint } from '../../crypto/encoding/encoding.js';
 import { ConcordatError } from '../../crypto/encoding/error.js';
-import { type LeftOut, namedLeftOut } from '../../data/conflict/left-out.js';
 import { type Totals, totalsCodec, type Unopened } from '../../data/outcome/outcome.js';
 import { type Certificate, certificateCodec, verifyCertificate } from '../agreement/certificate.js';
 import { parentOf } from '../consortium/chain.js';
@@ -141,8 +140,6 @@ export interface VerifiedSeal {
   readonly executors: readonly string[];
   /** Inputs that claimed versions which were to be opened and never were: no proof of a fault. */
   readonly unopened: readonly Unopened[];
-  /** Inputs that left records out for want of tags, if any did: the result is not of their whole books. */
-  readonly leftOut?: readonly LeftOut[];
   /** The edition of overrides under which the result was computed; left out where there was none. */
   readonly overrides?: {
     /** Its number. */
@@ -216,7 +213,6 @@ export function checkSeal(manifest: Manifest, seal: Seal, suite: Suite): Verifie
     dealers: names(dealers),
     signers: names(commit.signers),
     executors: names(seal.executors),
-    ...namedLeftOut(names(header.inputs), header.leftOut),
     ...(header.overrides && {
       overrides: {
         edition: header.overrides.number,

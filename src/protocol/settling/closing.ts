@@ -11,7 +11,7 @@ import type { EpochContext } from '../context/context.js';
 import { overridesUnder, type ReadDraft, readDraft } from '../context/reading.js';
 import { MISSING_TIMER, Releasing } from '../dispersal/releasing.js';
 import type { SliceStore } from '../dispersal/slice-store.js';
-import { type Contents, leftOutUnder, resultSalt, taggedResultSalt } from '../drafts/draft.js';
+import { type Contents, resultSalt, taggedResultSalt } from '../drafts/draft.js';
 import { openedFor } from '../drafts/opening.js';
 import type { Agreed } from '../drafts/value.js';
 import type { Evidence } from '../evidence/evidence.js';
@@ -311,7 +311,6 @@ export class Closing {
       ...overridesUnder(this.context, read),
       local,
       self: place < 0 ? null : place,
-      ...leftOutUnder(read.draft.commitments),
       salt: manifest.guessing
         ? taggedResultSalt(read.draft.saltProof, common, versions.values())
         : resultSalt(read.draft.saltProof),

@@ -52,15 +52,11 @@ export function faultsOfBreaks(
   return faults;
 }
 
-/** Who left records out may have the key: it is absent only if the others alone say so. */
-function standingIn({ facts, row, request }: Subject) {
-  const standing = standingOf(
+function standingIn({ facts, row }: Subject) {
+  return standingOf(
     row.column.map((version) => (version === 0 ? null : `${version}`)),
     facts,
   );
-  const sure = row.column.filter((version, place) => version === 0 && !request.leftOut?.[place]).length;
-  const isSure = sure > facts.faults && 2 * sure > row.column.length;
-  return standing.exists === false && !isSure ? { ...standing, exists: null } : standing;
 }
 
 /** Whether a version has the bytes of another one, which takes a false witness. */

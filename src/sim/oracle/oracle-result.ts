@@ -41,9 +41,7 @@ export function faultsOfRows(
     const values = decided.get(key);
     const stands =
       !truth.closed && truth.winner !== null ? truth.entries.get(truth.winner)?.values : undefined;
-    if (truth.waits) {
-      if (values) open(key);
-    } else if (stands) {
+    if (stands) {
       if (!values || values.some((value, i) => value !== stands[i]))
         faults.push(`decided ${nameKey(key)} against the inputs`);
     } else if (!isOpenable(truth) || truth.closed) {

@@ -244,8 +244,8 @@ export const ATTACKS: Record<string, (rig: Rig) => Promise<void>> = {
     const nodes = await Promise.all(ALL.map(open));
     const sealed = await rig.within(Promise.all(nodes.map((node) => node.reconcile(book(11)))));
     same(
-      sealed?.map(({ outcome }) => outcome?.leftOut?.[0]?.records),
-      [1, 1, 1, 1],
+      sealed?.map(({ outcome }) => outcome?.totals.unanimous),
+      [10, 10, 10, 10],
       'service: no seal',
     );
     same((await rig.within(nodes[0]!.tags!.buy(book(11))))?.end, 'done', 'service: a seal brought no budget');

@@ -158,20 +158,6 @@ export const guessing = [
     ['protocol/tag-key/rules.ts', 'if (gone)', 'if (false)'],
     /^guessing: .*has left/,
   ),
-  mistake(
-    'left-out-unsaid',
-    'does not say what it left out',
-    { records: 12 },
-    ['protocol/inputs/following.ts', 'leftOut > 0', 'false'],
-    /^result: .*left out/,
-  ),
-  mistake(
-    'left-out-votes',
-    'counts a record that is left out as a vote for absence',
-    { ...GUESSER, records: 12 },
-    ['data/conflict/left-out.ts', ' && !leftOut[input]', ''],
-    /^breaks: /,
-  ),
   {
     ...handedOut,
     name: 'guessing-records-handed-out',

@@ -19,7 +19,7 @@ const source = (path: string) => load(`src/${path}.ts`);
 const attacks: Record<string, () => string[]> = await (
   await load('test/planted/witnessing.mjs')
 ).witnessAttacks(source);
-const { c, suite, schema, secrets, plain, booksOf, under } = await (
+const { c, suite, schema, secrets, booksOf, under } = await (
   await load('test/planted/tagged-world.mjs')
 ).taggedWorlds(source);
 const { manifest, run, tagged, transcript } = under(5n);
@@ -93,7 +93,6 @@ describe('an epoch under tags', () => {
       dataRoot: own.dataRoot(),
       records: own.dataset.size,
       statistics: own.statisticsCommitment('none'),
-      leftOut: 2,
     };
     const commitment = { ...said, signature: sign(0, c.commitmentStatement(said)) };
     const ids = [c.fromHex(own.keyed(key).ids[0])];
@@ -123,16 +122,14 @@ describe('an epoch under tags', () => {
     c.verifyEvidence(terms, evidence(), suite);
   });
 
-  it('leaves files that verify, and receipts that tell of what was left out', async () => {
+  it('leaves files that verify, and receipts of absence', async () => {
     const folder = new Folder();
     const quiet = vi.spyOn(process.stdout, 'write').mockReturnValue(true);
     onTestFinished(() => {
       quiet.mockRestore();
       folder.remove();
     });
-    const [sealed] = run(['1111', '1122', '3333', '4445'], {
-      instead: { 1: [[plain(0).digest, null]] },
-    }).sealed;
+    const [sealed] = run(['1111', '1122', '3333', '4445']).sealed;
     const { seal } = sealed;
     writeOutcome(folder.at('o'), { manifest, bank: 'a', sealed });
     folder.write('o/manifest.json', JSON.stringify(c.manifestDocument(manifest)));
@@ -142,9 +139,6 @@ describe('an epoch under tags', () => {
     folder.write('o/signers.json', signaturesJson(manifest.banks, signatures));
     const verified = () => sealedTable(manifest, seal, folder.at('o/reconciled.csv'));
     expect(verified().rows).toBe(4);
-    expect(JSON.parse(folder.text('o/seal.json')).leftOut).toEqual([{ bank: 'b', records: 1 }]);
-
-    expect(folder.text('o/report.html')).toContain('b left out 1 ');
 
     const out = folder.at('receipt.json');
     const said = async (key: string, flags = {}) => {
@@ -155,15 +149,11 @@ describe('an epoch under tags', () => {
     expect(await said('1', { node: 'node.json' })).toMatch(/present$/);
     await expect(said('9')).rejects.toThrow('--node');
     for (const flags of [{ node: 'node.json' }, { tag: out }])
-      expect(await said('9', flags)).toContain('absent, but 1 of the inputs');
+      expect(await said('9', flags)).toMatch(/absent$/);
     expect(askNodeForTag).toHaveBeenCalledOnce();
 
     const tree = JSON.parse(folder.text('o/tree.json'));
-    for (const lie of [
-      { incomplete: undefined },
-      { witnesses: undefined },
-      { witnesses: tree.witnesses.toReversed() },
-    ]) {
+    for (const lie of [{ witnesses: undefined }, { witnesses: tree.witnesses.toReversed() }]) {
       folder.write('o/tree.json', JSON.stringify({ ...tree, ...lie }));
       expect(verified).toThrow('not the result');
     }

@@ -7,7 +7,6 @@ import {
   type Draft,
   draftSalt,
   isThin,
-  leftOutUnder,
   symbolsDigest,
   tableRule,
 } from '../../../protocol/drafts/draft.js';
@@ -47,10 +46,8 @@ export function draftWithoutLeader(draft: Draft, context: AttackContext): Draft 
   const { sketchSymbols } = manifest.parameters;
   const common = commonSketch({ own: ownData(context) } as EpochContext, read);
   const symbols = isThin(manifest, inputs) ? common.symbols(0, sketchSymbols) : new Uint8Array(0);
-  const { leftOut: _, ...kept } = draft.header;
   const header = {
-    ...kept,
-    ...leftOutUnder(commitments),
+    ...draft.header,
     inputs,
     amended: draft.header.amended.filter((bank) => bank !== index),
     commitments: commitmentsDigest(commitments),

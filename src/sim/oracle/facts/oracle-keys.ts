@@ -28,8 +28,6 @@ export interface TrueKey extends Standing {
   readonly row: ConflictRow | null;
   /** Whether the holder threshold or the rate limit keeps it closed. */
   readonly closed: boolean;
-  /** Whether more than f inputs may have left it out, and no version would be settled against them: it must have no row. */
-  readonly waits?: boolean;
 }
 
 /** What the oracle knows of an epoch when it ends. */
@@ -67,7 +65,6 @@ export class Keys {
     const { honest } = facts;
     const { inputs, datasets, requests } = epoch;
     const table = [...requests.values()][0]?.table ?? null;
-    const leftOut = [...requests.values()][0]?.leftOut;
     const wrong: string[] = [];
     const rows = new Map(table?.rows.map((row) => [toHex(row.id), row]));
     this.keyOfRow = keysOfRows([...requests.values()]);
@@ -77,13 +74,6 @@ export class Keys {
       wrong.push('the table shows versions that stay shut');
     const rowOfKey = new Map([...this.keyOfRow].map(([id, key]) => [key, rows.get(id) ?? null]));
     const isTrusted = inputs.map((bank) => honest.includes(bank));
-    for (const [place, bank] of inputs.entries()) {
-      const { size, tagging } = datasets[bank]!;
-      const isTold = (request: ReconcileRequest) =>
-        size + (request.leftOut?.[place] ?? 0) === tagging?.plain.size;
-      if (tagging && isTrusted[place] && ![...requests.values()].every(isTold))
-        wrong.push(`banks are not told how many records ${facts.ids[bank]} left out`);
-    }
     const keys = new Map<string, TrueKey>();
     for (const [key, { held, entries }] of heldKeys(
       datasets,
@@ -103,12 +93,7 @@ export class Keys {
       const closed = row !== null && this.closed.has(toHex(row.id));
       if (closed && standing.class === 'settled' && standing.support > 2 * facts.faults)
         wrong.push(`the table closes ${nameKey(key)}, which is settled`);
-      const unheard = claimed.filter((version, place) => version === null && leftOut?.[place]).length;
-      const heard = claimed.filter((version) => version !== null);
-      const prevails = (version: string) =>
-        2 * heard.filter((each) => each === version).length > heard.length + unheard + facts.faults;
-      const waits = unheard > facts.faults && !heard.some(prevails);
-      keys.set(key, { ...standing, held: claimed, entries, row, closed, waits });
+      keys.set(key, { ...standing, held: claimed, entries, row, closed });
     }
     this.keys = keys;
     this.faults = wrong;
