@@ -66,7 +66,7 @@ export type { OptionError } from './nodes/option-error.js';
 export type { SimulatedProofs, SimulatedProver } from './nodes/proof-host.js';
 export type { Reconcile, ResultRules } from './nodes/result-rules.js';
 export { Simulation, type SimulationOptions } from './nodes/simulation.js';
-export { Oracle, type OracleFacts } from './oracle/oracle.js';
+export { Oracle, type OracleFacts, type PrivacyFacts } from './oracle/oracle.js';
 export type { EpochRecord, Suspicion, TooDifferent } from './report/epoch-record.js';
 export type { ProofCost, ProofReport } from './report/proofs-report.js';
 export type {

@@ -1,5 +1,5 @@
 import { ConcordatError } from '../../crypto/encoding/error.js';
-import { claimant, keySplitter, lateClaimant } from './data/claims.js';
+import { claimant, keyLister, keySplitter, lateClaimant, twoOpens } from './data/claims.js';
 import { copycat } from './data/copycat.js';
 import { feignedLack } from './data/disclosure.js';
 import { disputeStorm } from './data/dispute-storm.js';
@@ -82,6 +82,8 @@ export const adversaries: Readonly<Record<string, Adversary>> = Object.freeze(
       beggar,
       claimant,
       lateClaimant,
+      twoOpens,
+      keyLister,
       keySplitter,
       reticent,
       drip,

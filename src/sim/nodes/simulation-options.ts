@@ -37,6 +37,11 @@ export interface SimulationOptions extends ResultRules {
   readonly proofs?: SimulatedProofs | undefined;
   /** Where guessing is to take a quorum. Books are given plain, and banks buy their tags ahead of each epoch. */
   readonly guessing?: SimulatedGuessing | undefined;
+  /**
+   * Whether the oracle holds the run to the promises of the `private` profile. The default is true under `private` only. Set it
+   * under `shared` to see which of these promises an attack breaks there.
+   */
+  readonly checkPrivacy?: boolean;
   /** Of each bank; drawn by the seed when left out. */
   readonly keys?: readonly BankKeys[];
   /** The banks' manifest and secrets; drawn by the seed when left out. */

@@ -1,12 +1,15 @@
 import { toHex } from '../../crypto/encoding/bytes.js';
 import type { Dataset } from '../../data/records/dataset.js';
+import { witnessBytes } from '../../data/tags/witnessed.js';
 import { Bank } from '../../protocol/bank.js';
 import type { BankOptions } from '../../protocol/bank-options.js';
 import { type ChainState, genesisChain } from '../../protocol/consortium/chain.js';
 import type { Manifest } from '../../protocol/consortium/manifest.js';
+import { sketchKeyOf } from '../../protocol/drafts/commitment.js';
 import { differenceLimit } from '../../protocol/drafts/draft.js';
 import type { SuccessionSignature } from '../../protocol/seal/succession.js';
 import { slotName } from '../../protocol/statements/slot.js';
+import type { Suite } from '../../protocol/statements/suite.js';
 import type { Output } from '../../protocol/wire/effects.js';
 import { messageTypeOf } from '../../protocol/wire/message-codec.js';
 import type { Message, MessageType } from '../../protocol/wire/messages.js';
@@ -20,7 +23,7 @@ import { Random } from '../network/random.js';
 import { TraceDigest } from '../network/trace.js';
 import { watchedNode } from '../network/watched-node.js';
 import { type NodeEffects, World } from '../network/world.js';
-import { Oracle } from '../oracle/oracle.js';
+import { Oracle, type PrivacyFacts } from '../oracle/oracle.js';
 import {
   beginRecord,
   type EpochRecord,
@@ -110,6 +113,7 @@ export class Simulation {
       maxDifferences: differenceLimit(manifest),
       sketchSymbols: manifest.parameters.sketchSymbols,
       decides: options.reconcile ? 'host' : options.decide || options.functions ? 'functions' : 'schema',
+      privacy: privacyFacts(options, manifest),
       honest: this.#honest(),
       clock: {
         deltaMs: network.deltaMs,
@@ -131,7 +135,8 @@ export class Simulation {
         onTrace: this.#trace.note,
       });
     this.#work = banks.map(() => ({ signatures: 0, verifications: 0 }));
-    const counted = this.#work.map((work) => countingSuite(suite, work));
+    const watched = reportingDealings(suite, this.oracle);
+    const counted = this.#work.map((work) => countingSuite(watched, work));
     const lives = this.#random.fork('lives');
     const create = (index: number, restart?: Pick<BankOptions, 'log' | 'chain'>): Bank =>
       new Bank({
@@ -313,7 +318,8 @@ export class Simulation {
         accomplices: [...adversaries.keys()],
         random,
         common,
-        ...(this.consortium.manifest.proofs && { books: datasets }),
+        datasets,
+        ...(this.consortium.manifest.proofs && { isProven: true }),
         ...(this.#tags && { isTagged: true }),
       });
     });
@@ -392,4 +398,26 @@ export class Simulation {
     if (message.type === 'repeat' || message.type === 'proposal')
       this.#current.proposals.add(slotName(message.slot));
   }
+}
+
+/** The facts for checking the promises of `private`, or undefined if the run is not held to them. */
+function privacyFacts(options: SimulationOptions, manifest: Manifest): PrivacyFacts | undefined {
+  if (!(options.checkPrivacy ?? manifest.profile === 'private')) return undefined;
+  // The choice is read from the options, not from the manifest, so that a wrong default is found.
+  const chosen = options.consortium ? manifest.statistics : options.parameters?.statistics;
+  return {
+    opensStatistics: (chosen ?? 'none') !== 'none' || options.proofs !== undefined,
+    witnessBytes: witnessBytes(manifest),
+    viewKey: (saltProof) => sketchKeyOf(manifest, options.suite.vrf.proofToHash(saltProof)),
+  };
+}
+
+/** Wraps a suite so that the oracle is told of each dealing header that a bank decodes. */
+function reportingDealings(suite: Suite, oracle: Oracle): Suite {
+  const dealing: Suite['dispersal']['dealing'] = (...header) => {
+    const accepted = suite.dispersal.dealing(...header);
+    oracle.onDealing(accepted);
+    return accepted;
+  };
+  return { ...suite, dispersal: { ...suite.dispersal, dealing } };
 }

@@ -1,4 +1,5 @@
 import { toHex } from '../../crypto/encoding/bytes.js';
+import type { Dealing } from '../../crypto/slices/dealing.js';
 import type { ReconcileRequest } from '../../data/conflict/reconcile-request.js';
 import type { Outcome } from '../../data/outcome/outcome.js';
 import type { Dataset } from '../../data/records/dataset.js';
@@ -18,6 +19,7 @@ import { ScheduleWatch } from './oracle-schedule.js';
 import { AnswerWatch } from './watches/oracle-answers.js';
 import { beyondBounds } from './watches/oracle-bounds.js';
 import { DisclosureWatch } from './watches/oracle-disclosure.js';
+import { KnowledgeWatch } from './watches/oracle-knowledge.js';
 import { checkProven } from './watches/oracle-proofs.js';
 import { RecoveryWatch } from './watches/oracle-recovery.js';
 import { StatementWatch } from './watches/oracle-statements.js';
@@ -25,7 +27,7 @@ import { SymbolWatch } from './watches/oracle-symbols.js';
 import { TimeWatch } from './watches/oracle-time.js';
 import { WeightWatch } from './watches/oracle-weights.js';
 
-export type { OracleFacts } from './facts/oracle-facts.js';
+export type { OracleFacts, PrivacyFacts } from './facts/oracle-facts.js';
 
 /** An epoch that has ended, as far as what is said in it later can be judged. */
 interface Judged {
@@ -83,6 +85,7 @@ export class Oracle {
   readonly #accountability: AccountabilityWatch;
   readonly #evidence: EvidenceWatch;
   readonly #answers: AnswerWatch;
+  readonly #knowledge: KnowledgeWatch | undefined;
 
   /** An oracle that knows what no bank does: who is honest, and what the network does. */
   constructor(private readonly facts: OracleFacts) {
@@ -98,6 +101,7 @@ export class Oracle {
     this.#accountability = new AccountabilityWatch(facts, this.#alarm);
     this.#evidence = new EvidenceWatch(facts, this.#alarm);
     this.#answers = new AnswerWatch(facts, this.#alarm);
+    this.#knowledge = facts.privacy && new KnowledgeWatch(facts, facts.privacy, this.#alarm);
   }
 
   /**
@@ -107,6 +111,7 @@ export class Oracle {
    */
   beginEpoch(epoch: number, datasets: readonly Dataset[], absent: ReadonlySet<number> = new Set()): void {
     this.#absent = absent;
+    this.#knowledge?.beginEpoch(epoch, datasets);
     this.#before = this.#judged;
     this.#judged = null;
     this.#epoch = epoch;
@@ -167,6 +172,7 @@ export class Oracle {
 
   /** A message as a bank sends it, not as it arrives. Only what honest banks send counts. */
   onMessage(from: number, to: number, message: Message): void {
+    this.#knowledge?.onMessage(from, to, message);
     if (isOfAnEpoch(message) && epochOf(message) === this.#epoch) {
       this.#symbols.onMessage(from, to, message);
       this.#time.onMessage(from, to, message);
@@ -187,6 +193,11 @@ export class Oracle {
     this.#slots.onMessage(from, message);
   }
 
+  /** Notes the public header of a dealing that a bank has decoded, so that the oracle can open the slices on the wire. */
+  onDealing(dealing: Dealing): void {
+    this.#knowledge?.onDealing(dealing);
+  }
+
   /** An honest bank keeps so many bytes of what another one sent and nobody can check yet. */
   onKept(bank: number, of: number, bytes: number): void {
     if (bytes > MOST_KEPT)
@@ -199,6 +210,7 @@ export class Oracle {
     this.#slots.judge(this.#beyond.size);
     this.#accountability.judge();
     this.#evidence.judge();
+    this.#knowledge?.judge();
     const disclosures = this.#disclosures;
     const seal = this.#seals.get(this.#epoch);
     const epoch = this.#inputs && {

@@ -1,4 +1,5 @@
 import { concatBytes, toHex } from '../../crypto/encoding/bytes.js';
+import { unlessRefused } from '../../crypto/encoding/error.js';
 import { builtInRistretto } from '../../crypto/oprf/ristretto-load.js';
 import { witnessOf } from '../../crypto/oprf/voprf.js';
 import { isAbridged } from '../../data/conflict/abridged.js';
@@ -10,7 +11,7 @@ import { SketchDecoder } from '../../data/sketch/sketch-decoder.js';
 import { SketchKey } from '../../data/sketch/sketch-item.js';
 import { SketchItems } from '../../data/sketch/sketch-items.js';
 import { WITNESS, witnessed } from '../../data/tags/witnessed.js';
-import { genesisChain } from '../../protocol/consortium/chain.js';
+import { type ChainState, genesisChain } from '../../protocol/consortium/chain.js';
 import type { EpochContext } from '../../protocol/context/context.js';
 import { readDraft } from '../../protocol/context/reading.js';
 import { type Opened, openedBy } from '../../protocol/drafts/opening.js';
@@ -20,10 +21,12 @@ import { messageReader } from '../network/message-reader.js';
 import { keyOfShares } from '../oracle/watches/oracle-tags.js';
 import type { EpochRecord } from '../report/epoch-record.js';
 
-/** A first epoch with all that was sent in it. */
+/** An epoch with all that was sent in it. */
 export interface Overheard {
   readonly consortium: Consortium;
   readonly suite: Suite;
+  /** The state of the chain before the epoch; the genesis if left out. */
+  readonly chain?: ChainState;
   readonly record: EpochRecord;
   readonly sent: readonly { readonly from: number; readonly to: number; readonly bytes: Uint8Array }[];
 }
@@ -48,7 +51,7 @@ export type Naming = (candidate: Entry) => Entry | null;
  * it holds, was given or has bought, and by the key that its shares make if they are taken for enough. It is the same search whether
  * guessing is open or not.
  *
- * It reads tables, and sketches whose first symbols list the whole book. It draws no conclusion from a guess that fails.
+ * It reads tables, and sketches as far as they decode by themselves or against the party's own records. It draws no conclusion from a guess that fails.
  */
 export class GuessSearch {
   /** By the key that shares make. */
@@ -116,30 +119,48 @@ const namingBy =
   };
 
 /** For each view its key, and the ids with version digests (hex) in what these banks sent and got. */
-function itemsSeen({ consortium: { manifest }, suite, record, sent }: Overheard, banks: readonly number[]) {
+function itemsSeen(epoch: Overheard, banks: readonly number[]) {
+  const { consortium, suite, record, sent } = epoch;
+  const { manifest } = consortium;
   // Reading a draft takes no more of the context than this.
-  const context = { manifest, suite, chain: genesisChain(manifest) } as EpochContext;
+  const context = { manifest, suite, chain: epoch.chain ?? genesisChain(manifest) } as EpochContext;
   const read = messageReader(manifest.size);
   const views = new Map<number, { opened: Opened; key: SketchKey; items: Set<string> }>();
   const note = (view: number, table: ConflictTable | undefined): void => {
     for (const { id, digests } of table?.rows ?? [])
       for (const digest of digests) if (digest) views.get(view)?.items.add(toHex(id) + toHex(digest));
   };
-  for (const { bytes } of sent.filter(({ from, to }) => banks.includes(from) || banks.includes(to))) {
+  /** By view and sender, the decoders of a sketch: against no records, and against those of its receiver. */
+  const decoders = new Map<string, SketchDecoder[]>();
+  for (const { from, to, bytes } of sent.filter(
+    ({ from, to }) => banks.includes(from) || banks.includes(to),
+  )) {
     const message = read(bytes);
     if (message?.type === 'open' && !views.has(message.view)) {
-      const opened = openedBy(context, message.view, message.proof, message.saltProof)!;
-      views.set(message.view, { opened, key: new SketchKey(opened.key), items: new Set() });
+      const opened = openedBy(context, message.view, message.proof, message.saltProof);
+      if (opened) views.set(message.view, { opened, key: new SketchKey(opened.key), items: new Set() });
     }
-    if (message?.type === 'commitment' && views.has(message.sketch.view)) {
-      const { key, items } = views.get(message.sketch.view)!;
-      const decoder = new SketchDecoder(new Sketch(SketchItems.fromItems(key, [])));
-      decoder.add(message.sketch.symbols);
-      for (const item of decoder.remoteOnly) items.add(toHex(item));
+    const part =
+      message?.type === 'commitment' ? message.sketch : message?.type === 'sketch' ? message : null;
+    if (part?.epoch === record.epoch && views.has(part.view)) {
+      const { key, items } = views.get(part.view)!;
+      const name = `${part.view}/${from}`;
+      if (part.part === 0) {
+        const known = banks.includes(to) ? [[], record.datasets[to]!.entries] : [[]];
+        decoders.set(
+          name,
+          known.map((own) => new SketchDecoder(new Sketch(SketchItems.fromRecords(key, own)))),
+        );
+      }
+      for (const decoder of decoders.get(name) ?? []) {
+        if (!decoder.complete) unlessRefused(() => decoder.add(part.symbols));
+        for (const item of decoder.remoteOnly) items.add(toHex(item));
+      }
     }
     if (message?.type === 'draft' && !isAbridged(message.draft.table)) {
       const { view } = message.draft.header.slot;
-      note(view, readDraft(context, message.draft, views.get(view)!.opened)?.table);
+      const opened = views.get(view)?.opened;
+      if (opened) note(view, readDraft(context, message.draft, opened)?.table);
     }
   }
   // The agreed table travels abridged: this is what each bank restored of it.

@@ -1,31 +1,92 @@
 import { compareBytes, concatBytes, toHex } from '../../../crypto/encoding/bytes.js';
+import { Dataset, type Entry } from '../../../data/records/dataset.js';
 import { Sketch } from '../../../data/sketch/sketch.js';
 import { SketchItems } from '../../../data/sketch/sketch-items.js';
 import { decodeSymbols, MAX_SKETCH_SYMBOLS } from '../../../data/sketch/sketch-symbols.js';
 import { commitmentStatement, type SignedCommitment } from '../../../protocol/drafts/commitment.js';
 import { amendmentStatement } from '../../../protocol/wire/requests.js';
 import type { Amendment } from '../../../protocol/wire/view-messages.js';
-import { type AttackContext, defineAdversary } from '../strategy/adversary.js';
+import { falsifyRecord } from '../../books/falsify.js';
+import { Random } from '../../network/random.js';
+import { type AdversarialSend, type AttackContext, defineAdversary } from '../strategy/adversary.js';
 import { withHoldings } from '../strategy/copied-draft.js';
 import { forging } from '../strategy/forged-leading.js';
 import { draftsSeen, ownData, readAs } from '../strategy/redealing.js';
 
-/** Has the records of one bank opened that nobody could ask for: with enough claims a key seems to be in dispute. */
+/** Claims keys whose ids the sketches have shown, so that they seem to be in dispute and their records are opened. */
 export const claimant = defineAdversary({
   name: 'claimant',
   description:
     'as leader lists made-up versions of keys that few banks hold under the names of the liars; its likes attest it',
   attack: forging((draft, seen, context) => {
-    const { accomplices, index, random, manifest } = context;
+    const { accomplices, random, manifest } = context;
     const { inputs } = draft.header;
-    // Attesters find out what it claims itself of keys that it did not open the view with; what others claim they do not.
-    const claims = new Set(random.chance(0.5) ? accomplices : accomplices.filter((bank) => bank !== index));
     return withHoldings(draft, seen, context, ({ column }, held) => {
-      const isHeldByFew = column.filter((version) => version > 0).length <= manifest.faults;
-      if (!isHeldByFew || !inputs.some((bank) => claims.has(bank))) return null;
-      return held.map((digest, i) => digest ?? (claims.has(inputs[i]!) ? random.bytes(16) : null));
+      if (column.filter((version) => version > 0).length > 2 * manifest.faults) return null;
+      return held.map((digest, i) => digest ?? (accomplices.includes(inputs[i]!) ? random.bytes(16) : null));
     });
   }),
+});
+
+/** The honest bank that `two-opens` attacks: another one in each epoch. */
+function victimOf({ manifest, accomplices, bank }: AttackContext): number {
+  const honest = [...manifest.banks.keys()].filter((each) => !accomplices.includes(each));
+  return honest[bank.chain.epoch % honest.length]!;
+}
+
+/** Lists the victim's own versions in the Byzantine banks' columns, so that its keys seem to be settled. */
+const copyingVictim = forging((draft, seen, context) => {
+  const { inputs } = draft.header;
+  const victim = victimOf(context);
+  const place = inputs.indexOf(victim);
+  return withHoldings(draft, seen, context, ({ id }, held) => {
+    if (place < 0 || !seen.get(victim)?.has(toHex(id))) return null;
+    return held.map((digest, i) => (context.accomplices.includes(inputs[i]!) ? held[place]! : digest));
+  });
+}, victimOf);
+
+/**
+ * Opens a view twice, first for the victim and then for the others, so the leader knows the victim's key ids before any other bank
+ * has heard from it. No honest bank sees a contradiction. Only the holder threshold keeps the victim from handing out its records.
+ */
+export const twoOpens = defineAdversary({
+  name: 'two-opens',
+  description:
+    "as leader opens the view for one bank first and then for the others, claims that bank's records and calls it silent",
+  attack: (outgoing, context) => {
+    const { memory, heard, input, decode } = context;
+    const victim = victimOf(context);
+    const isHeldBack = ({ to, bytes }: AdversarialSend) => to !== victim && decode(bytes).type === 'open';
+    const sent = copyingVictim(outgoing, context);
+    if (sent.some(isHeldBack)) memory.set('opens', sent.filter(isHeldBack));
+    const rest = sent.filter((send) => !isHeldBack(send));
+    if (heard?.type !== 'commitment' || input.type !== 'message' || input.from !== victim) return rest;
+    const opens = (memory.get('opens') as AdversarialSend[] | undefined) ?? [];
+    memory.delete('opens');
+    return [...rest, ...opens];
+  },
+});
+
+/**
+ * Lists the keys of other banks in its own dataset, as a bank can that knows their account or trade numbers. It then follows the
+ * protocol, so nothing tells it from an honest bank with wrong values.
+ */
+export const keyLister = defineAdversary({
+  name: 'key-lister',
+  description: 'adds a record with made-up values for every key that another bank holds and it lacks',
+  records: (dataset, { datasets = [], index }) => {
+    const lacking = new Map<string, Entry>();
+    for (const { entries } of datasets)
+      for (const entry of entries)
+        if (!dataset.get(entry.keyDigest)) lacking.set(toHex(entry.keyDigest), entry);
+    if (lacking.size === 0) return dataset;
+    const { schema, entries } = dataset;
+    // The same values in every epoch, so that they cost OPRF evaluations only once.
+    const madeUp = [...lacking].map(([key, { values }]) =>
+      falsifyRecord(schema, values, new Random(`${index}/${key}`)),
+    );
+    return Dataset.fromRecords(schema, [...entries.map(({ values }) => values), ...madeUp]);
+  },
 });
 
 /** Makes a consortium leave open what it agrees on: a key in dispute stays shut once its holders reach their rate limit. */

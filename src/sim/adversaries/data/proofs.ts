@@ -26,8 +26,8 @@ const excesses = new WeakMap<Dataset, readonly bigint[]>();
  */
 export const miscounting =
   (where: 'common' | 'row'): NonNullable<Adversary['records']> =>
-  (dataset, { books, random }) => {
-    if (!books) return dataset;
+  (dataset, { datasets: books = [], isProven, random }) => {
+    if (!isProven) return dataset;
     const { schema, entries } = dataset;
     const held = books.map((book) => new Set(book.entries.map(({ digest }) => toHex(digest))));
     const [chosen] = entries

@@ -79,8 +79,10 @@ export interface RecordsContext {
   readonly random: Random;
   /** A stream that all accomplices share, so that they can tell one lie. */
   readonly common: Random;
-  /** The true books of all banks, where proofs are required: these must hold against a liar that foresees the table. */
-  readonly books?: readonly Dataset[];
+  /** The true datasets of all banks: the protocol's promises must hold against a bank that knows the others' keys. */
+  readonly datasets?: readonly Dataset[];
+  /** Whether proofs of statistics are required. */
+  readonly isProven?: boolean;
   /** Whether guessing takes a quorum. The records are plain all the same, and are tagged afterwards. */
   readonly isTagged?: boolean;
 }

@@ -1,10 +1,14 @@
-import { toHex } from '../../../crypto/encoding/bytes.js';
+import { joinBytes, toHex } from '../../../crypto/encoding/bytes.js';
 import { isConcordatError } from '../../../crypto/encoding/error.js';
 import { checkColumn } from '../../../data/conflict/conflict.js';
 import { SketchDecoder } from '../../../data/sketch/sketch-decoder.js';
 import { AttestationTally } from '../../../protocol/drafts/attestations.js';
 import type { Draft } from '../../../protocol/drafts/draft.js';
+import type { SilentInput } from '../../../protocol/drafts/silent-input.js';
+import { rowsHiding } from '../../../protocol/inclusion/column.js';
 import type { Message } from '../../../protocol/wire/messages.js';
+import { symbolsOf } from '../../../protocol/wire/requests.js';
+import type { SketchPart } from '../../../protocol/wire/view-messages.js';
 import type { AdversarialSend, Adversary, AttackContext } from './adversary.js';
 import { ballotOn, blindVote, type Forged } from './forged-ballot.js';
 import { signedDraft } from './lying-draft.js';
@@ -42,12 +46,12 @@ const toOthers = (message: Message, { manifest, index, encode }: AttackContext):
 /** What the first symbols of the banks' sketches tell a leader, as far as they list anything. */
 function seenBooks(
   draft: Draft,
-  sketches: ReadonlyMap<number, Uint8Array>,
+  sketches: ReadonlyMap<number, SketchPart>,
   context: AttackContext,
 ): SeenBooks {
   const { sketch } = ownData(context).keyed(readAs(context, draft)!.opened.key);
   const seen = new Map<number, ReadonlyMap<string, Uint8Array>>();
-  for (const [bank, symbols] of sketches) {
+  for (const [bank, { symbols }] of sketches) {
     const decoder = new SketchDecoder(sketch);
     try {
       decoder.add(symbols);
@@ -60,26 +64,45 @@ function seenBooks(
   return seen;
 }
 
+/** Presents a bank as one that did not attest a draft, with the signature that it gave with its sketch. */
+function silentInput(
+  bank: number,
+  { records, symbols, signature }: SketchPart,
+  draft: Draft,
+  seen: SeenBooks,
+  context: AttackContext,
+): SilentInput {
+  const { table, opened } = readAs(context, draft)!;
+  const own = ownData(context).keyed(opened.key);
+  const versions = [...rowsHiding(table.rows, draft.header.inputs.indexOf(bank))].flatMap(
+    ({ id }) => seen.get(bank)?.get(toHex(id)) ?? own.find(toHex(id))?.version ?? [],
+  );
+  return { bank, records: records!, symbols: symbolsOf(symbols), signature, versions: joinBytes(versions) };
+}
+
 /** As leader: sends a forged draft instead of its core's first one, and has it voted on. */
 function lead(
   forge: Forgery,
+  victim: number | undefined,
   outgoing: readonly AdversarialSend[],
   context: AttackContext,
 ): AdversarialSend[] {
   const { memory, heard, input, index, manifest, suite, decode, encode } = context;
-  const sketches = (memory.get('sketches') as Map<number, Uint8Array> | undefined) ?? new Map();
+  const sketches = (memory.get('sketches') as Map<number, SketchPart> | undefined) ?? new Map();
   memory.set('sketches', sketches);
-  if (heard?.type === 'commitment' && input.type === 'message')
-    sketches.set(input.from, heard.sketch.symbols);
+  if (heard?.type === 'commitment' && input.type === 'message') sketches.set(input.from, heard.sketch);
   const messages = outgoing.map((send) => ({ send, message: decode(send.bytes) }));
   const drafted = messages.flatMap(({ message }) => (message.type === 'draft' ? [message.draft] : []))[0];
   let forged = memory.get('forged') as Forged | undefined;
   if (forged?.header.epoch !== context.bank.chain.epoch) forged = undefined;
   const forgery: AdversarialSend[] = [];
   const isNew = drafted && forged?.view !== drafted.header.slot.view;
-  const draft = isNew ? forge(drafted, seenBooks(drafted, sketches, context), context) : null;
+  const seen = isNew ? seenBooks(drafted, sketches, context) : null;
+  const draft = drafted && seen && forge(drafted, seen, context);
   if (draft) {
     const { header } = draft;
+    const sketch = victim !== undefined && header.inputs.includes(victim) && sketches.get(victim);
+    memory.set('silent', sketch ? silentInput(victim, sketch, draft, seen, context) : undefined);
     forged = { view: header.slot.view, header, tally: new AttestationTally(manifest, suite, header) };
     memory.set('forged', forged);
     forged.tally.add(index, blindVote(draft, context));
@@ -87,7 +110,10 @@ function lead(
   }
   if (!forged) return [...outgoing];
   if (heard?.type === 'vote' && input.type === 'message' && heard.slot.view === forged.view) {
-    const answer = ballotOn(forged, input.from, heard, context);
+    const silent = memory.get('silent') as SilentInput | undefined;
+    const missing = forged.tally instanceof AttestationTally ? forged.tally.missing : [];
+    const isLast = missing.every((bank) => bank === victim || bank === input.from);
+    const answer = ballotOn(forged, input.from, heard, context, silent && isLast ? () => silent : null);
     if (answer) forgery.push(...toOthers(answer, context));
   }
   const { view } = forged;
@@ -95,15 +121,20 @@ function lead(
     if (isOfTheCore(message, view)) return [];
     return message.type === 'timeout' ? [{ ...send, bytes: encode({ ...message, proposal: null }) }] : [send];
   });
-  return [...kept, ...forgery];
+  // The victim hears only of certificates, and so of the draft only when it is too late to object.
+  const told = forgery.filter(({ to, bytes }) => to !== victim || decode(bytes).type === 'certificate');
+  return [...kept, ...told];
 }
 
-/** An attack by leaders that draft other tables than their cores, and by their likes, who attest whatever they say of them. */
+/**
+ * An attack by leaders that draft other tables than their cores, and by their likes, who attest whatever they say of them.
+ * @param victimOf chooses a bank that is not sent the forged draft and is presented as silent
+ */
 export const forging =
-  (forge: Forgery): NonNullable<Adversary['attack']> =>
+  (forge: Forgery, victimOf?: (context: AttackContext) => number): NonNullable<Adversary['attack']> =>
   (outgoing, context) => {
     const { heard, input, index, accomplices } = context;
-    const sent = lead(forge, outgoing, context);
+    const sent = lead(forge, victimOf?.(context), outgoing, context);
     const draft = heard?.type === 'draft' ? heard.draft : null;
     const place = draft?.header.inputs.indexOf(index) ?? -1;
     if (!draft || place < 0 || input.type !== 'message' || !accomplices.includes(input.from)) return sent;

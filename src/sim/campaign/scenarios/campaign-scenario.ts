@@ -31,6 +31,7 @@ const LEADING: ReadonlySet<string> = new Set([
   'swap-justification',
   'false-abridgement',
   'two-faced',
+  'two-opens',
 ]);
 
 /** Strategies that act only where proofs are required, and are drawn only there. */

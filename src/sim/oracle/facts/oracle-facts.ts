@@ -1,6 +1,16 @@
 import type { Schema } from '../../../data/schema/schema.js';
 import type { Profile } from '../../../protocol/consortium/parameters.js';
 
+/** The facts that the checker of the `private` profile's promises needs beside {@link OracleFacts}. */
+export interface PrivacyFacts {
+  /** Whether the consortium explicitly chose to open statistics. */
+  readonly opensStatistics: boolean;
+  /** The bytes of OPRF elements that follow a record on the wire. */
+  readonly witnessBytes: number;
+  /** Derives a view's sketch key from the salt proof in its Open, as every bank can. */
+  readonly viewKey: (saltProof: Uint8Array) => Uint8Array;
+}
+
 /** What the oracle is told of a consortium. It trusts nothing else. */
 export interface OracleFacts {
   /** Every bank's name, by index. */
@@ -19,6 +29,8 @@ export interface OracleFacts {
   readonly maxDifferences?: number;
   /** Symbols that travel with a Commitment, where it is to be watched that no more are heeded. */
   readonly sketchSymbols?: number;
+  /** Present if the run is held to the promises of the `private` profile. */
+  readonly privacy?: PrivacyFacts | undefined;
   /** Indices of the banks that run the protocol unaltered. */
   readonly honest: readonly number[];
   /** Whether every message arrives within Δ: termination and inclusion are promised only then. */

@@ -19,6 +19,7 @@ interface Disclosure {
  * Watches in one epoch what honest banks let out. Raw records go to a bank that lacks them, when their version is settled;
  * slices stay where they were dealt until the inputs are agreed, and hold nothing but what is disputed within the rate limit.
  *
+ * These rules hold in both profiles and follow the agreed table. `KnowledgeWatch` checks the promises of `private` without it.
  * It reads messages as they are meant: what else a message may hide is for a search through all bytes to find.
  */
 export class DisclosureWatch {
