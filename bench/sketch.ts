@@ -1,10 +1,9 @@
 import { DecoderWrapper, EncoderWrapper, ready } from '@peerbit/riblt';
 import { Sketch } from '../src/data/sketch/sketch.js';
 import { SketchDecoder } from '../src/data/sketch/sketch-decoder.js';
-import { symbolsFor } from '../src/data/sketch/sketch-estimate.js';
+import { FIRST_SYMBOLS, symbolsFor } from '../src/data/sketch/sketch-estimate.js';
 import { SKETCH_ITEM_LENGTH, SketchKey } from '../src/data/sketch/sketch-item.js';
 import { type DigestPair, SketchItems } from '../src/data/sketch/sketch-items.js';
-import { DEFAULT_PARAMETERS } from '../src/protocol/consortium/parameters.js';
 import { median, quantile } from './measure.js';
 import { randomBytes } from './random-bytes.js';
 import { atMost, type Row, type Table, timedRow, timedRows, times } from './table.js';
@@ -45,7 +44,7 @@ interface Exchange {
 
 /** What a leader asks of a bank: the first symbols, then once as many more as their estimate says. */
 function exchange(local: Sketch, remote: Sketch): Exchange {
-  const first = DEFAULT_PARAMETERS.sketchSymbols;
+  const first = FIRST_SYMBOLS;
   const decoder = new SketchDecoder(local);
   let symbols = remote.symbols(0, first);
   let bytes = symbols.length;
@@ -151,7 +150,7 @@ export async function measureSketch(): Promise<Table[]> {
       about:
         'Two tables of 100,000 records. A difference is an item that one side holds alone, so a record that was changed ' +
         `makes two. The minimum is ${SKETCH_ITEM_LENGTH} bytes for each; the ratio is over that. Counted is all that the protocol asks for: ` +
-        `the first ${DEFAULT_PARAMETERS.sketchSymbols} symbols, and one request for as many more as their estimate calls for. n is keys, the worst of which is in the row. The estimate errs by 9%, ` +
+        `the first ${FIRST_SYMBOLS} symbols, and one request for as many more as their estimate calls for. n is keys, the worst of which is in the row. The estimate errs by 9%, ` +
         'and the request is made so that an estimate that is far too low does not fail: the target is for every run.',
       rows: sizeRows([100, 200, 500, 1000, 2000, 5000, 10_000], KEYS),
     },

@@ -157,7 +157,7 @@ function parties(limits) {
       suite,
       random: new Random(1),
     },
-    parameters: { statistics: 'none', delta: network.deltaMs, sketchSymbols: 512 },
+    parameters: { statistics: 'none', delta: network.deltaMs },
     guessing: limits,
   });
   // Those who lead last: they see no sketches.

@@ -22,4 +22,9 @@ export interface BankOptions {
    * answers to an earlier life, and so can go on when it finds out that its log does not have all that it signed.
    */
   readonly incarnation?: Uint8Array;
+  /**
+   * @internal Symbols that the bank sends or requests first when it has no estimate of the difference, from 8 to the default,
+   * `FIRST_SYMBOLS`. Campaigns and tests lower it, so that small datasets need further symbols.
+   */
+  readonly initialSymbols?: number | undefined;
 }

@@ -1,5 +1,6 @@
 import { decode } from '../crypto/encoding/encoding.js';
 import { type ConcordatError, isConcordatError } from '../crypto/encoding/error.js';
+import { FIRST_SYMBOLS } from '../data/sketch/sketch-estimate.js';
 import { expectTaggedUnder } from '../data/tags/tagged-records.js';
 import { Safety } from './agreement/safety.js';
 import type { BankOptions } from './bank-options.js';
@@ -241,6 +242,7 @@ export class Bank {
         self: index,
         secrets,
         own,
+        initialSymbols: this.options.initialSymbols ?? FIRST_SYMBOLS,
         brought: bringing(setting, registers, this.#log),
         courier: this.#courier,
         outbox: this.#outbox,

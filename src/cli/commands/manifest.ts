@@ -57,7 +57,6 @@ interface ManifestFlags extends GuessingTermsFlags {
   readonly ceremony?: string;
   readonly provingTime?: number;
   readonly provenRows?: number;
-  readonly sketchSymbols?: number;
   readonly maxDifferences?: number;
   readonly disclosureRateLimit?: number;
   readonly roles?: string;
@@ -107,11 +106,10 @@ export function addManifest(program: Command): void {
     )
     .addOption(succeedsOption())
     .addOption(newKeyOption())
-    .option('--sketch-symbols <n>', 'symbols that travel with a commitment', wholeNumber(8, 2 ** 32 - 1))
     .option(
       '--max-differences <n>',
       'keys on which a bank may differ from the leader and still be an input',
-      wholeNumber(8, 2 ** 18),
+      wholeNumber(32, 2 ** 18),
     )
     .addOption(rateLimitOption())
     .option('--roles <roles.json>', 'who may submit which replicated operations (default: all may, all)')
@@ -155,7 +153,6 @@ const FIXED = [
   ['name', 'name'],
   ['delta', 'delta'],
   ['statistics', 'statistics'],
-  ['sketchSymbols', 'sketch-symbols'],
   ['maxDifferences', 'max-differences'],
   ['disclosureRateLimit', 'disclosure-rate-limit'],
   ['roles', 'roles'],
@@ -174,14 +171,12 @@ const FIXED = [
 function chosen({
   delta,
   statistics,
-  sketchSymbols,
   maxDifferences,
   disclosureRateLimit,
 }: ManifestFlags): Partial<Parameters> {
   return {
     ...(delta === undefined ? {} : { delta }),
     ...(statistics === undefined ? {} : { statistics }),
-    ...(sketchSymbols === undefined ? {} : { sketchSymbols }),
     ...(maxDifferences === undefined ? {} : { maxDifferences }),
     ...(disclosureRateLimit === undefined ? {} : { disclosureRateLimit }),
   };
@@ -214,11 +209,6 @@ async function proposalOf(
       ...(flags.proofs === 'required' && { statistics: 'aggregate' as const }),
       ...chosen(flags),
     };
-    const { sketchSymbols, maxDifferences } = parameters;
-    if (maxDifferences < sketchSymbols)
-      usageError(
-        `--max-differences ${maxDifferences} is fewer than the ${sketchSymbols} of --sketch-symbols`,
-      );
     const roles = flags.roles === undefined ? {} : { roles: readRolesFile(flags.roles, keys) };
     const proposal = { name, faults, schema, parameters, banks: keys, ...roles };
     const odd = keys.find(({ keyOffer }) => !keyOffer !== !terms.guessing);

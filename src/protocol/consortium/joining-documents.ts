@@ -10,7 +10,7 @@ import { OFFER_LENGTH, predecessorCodec } from '../tag-key/offer.js';
 import { header, hex, hexUpTo, postQuantumShape } from './document-shapes.js';
 import type { JoiningKeys, ManifestSignature } from './joining.js';
 import { MAX_BANKS } from './manifest.js';
-import { DEFAULT_PARAMETERS, STATISTICS_MODES } from './parameters.js';
+import { DEFAULT_PARAMETERS, MIN_DIFFERENCES, STATISTICS_MODES } from './parameters.js';
 import { MAX_PROVEN_ROWS } from './proof-terms.js';
 import type { Proposal, Reveal } from './proposal.js';
 import { proposalDigest } from './proposal.js';
@@ -77,8 +77,7 @@ const shapes = {
     parameters: v.strictObject({
       delta: whole(1, 2 ** 32 - 1),
       statistics: v.picklist(STATISTICS_MODES),
-      sketchSymbols: whole(8, 2 ** 32 - 1),
-      maxDifferences: whole(8, 2 ** 32 - 1),
+      maxDifferences: whole(MIN_DIFFERENCES, 2 ** 32 - 1),
       // Proposals are older than these parameters.
       disclosureRateLimit: v.optional(
         v.nullable(whole(0, 2 ** 32 - 1)),

@@ -1,5 +1,4 @@
 import { type Codec, nullable, oneOf, struct, u32 } from '../../crypto/encoding/encoding.js';
-import { FIRST_SYMBOLS } from '../../data/sketch/sketch-estimate.js';
 
 /** The names of the privacy profiles. */
 export const PROFILES = ['shared', 'private'] as const;
@@ -32,10 +31,8 @@ export interface Parameters {
    * committed to, to be opened in sum (`aggregate`) or one by one (`open`).
    */
   readonly statistics: StatisticsMode;
-  /** Symbols that travel with a thin draft, and with a Commitment where the epoch before does not tell how many it takes. */
-  readonly sketchSymbols: number;
   /**
-   * Keys on which a bank may differ from the leader of a view and still be an input, at most 2^18. A conflict table has
+   * Keys on which a bank may differ from the leader of a view and still be an input, from 32 to 2^18. A conflict table has
    * at most f + 2 times as many rows.
    */
   readonly maxDifferences: number;
@@ -48,6 +45,8 @@ export interface Parameters {
   readonly disclosureRateLimit: number | null;
 }
 
+/** Below this, a decoder would take fewer symbols (`symbolsWithin`) than the 256 that a Commitment or a thin draft carries. */
+export const MIN_DIFFERENCES = 32;
 /** Above this, four symbols a difference, the most a leader takes, would exceed what a sketch can give. */
 const MAX_DIFFERENCES = 1 << 18;
 
@@ -58,7 +57,6 @@ const MAX_DIFFERENCES = 1 << 18;
 export const DEFAULT_PARAMETERS: Parameters = {
   delta: 1000,
   statistics: 'aggregate',
-  sketchSymbols: FIRST_SYMBOLS,
   maxDifferences: 1 << 16,
   disclosureRateLimit: null,
 };
@@ -69,26 +67,18 @@ export const defaultStatistics = (has: {
   readonly proofs?: boolean;
 }): StatisticsMode => (has.tags && !has.proofs ? 'none' : DEFAULT_PARAMETERS.statistics);
 
-const signedParameters = struct<
-  Pick<Parameters, 'delta' | 'statistics' | 'maxDifferences' | 'disclosureRateLimit'>
->({
+/** Encoding of {@link Parameters}. */
+export const parametersCodec: Codec<Parameters> = struct<Parameters>({
   delta: u32,
   statistics: oneOf(STATISTICS_MODES),
   maxDifferences: u32,
   disclosureRateLimit: nullable(u32),
 });
 
-/** Encoding of {@link Parameters}. Protocol version 4 has no bytes for the other members. */
-export const parametersCodec: Codec<Parameters> = {
-  write: (writer, parameters) => signedParameters.write(writer, parameters),
-  read: (reader) => ({ ...DEFAULT_PARAMETERS, ...signedParameters.read(reader) }),
-};
-
 /** Which parameter cannot be, in words; null when all can. */
-export function parameterFault({ delta, sketchSymbols, maxDifferences }: Parameters): string | null {
+export function parameterFault({ delta, maxDifferences }: Parameters): string | null {
   if (delta < 1) return `delta is ${delta}, not 1 or more`;
-  if (sketchSymbols < 8) return `sketchSymbols is ${sketchSymbols}, not 8 or more`;
-  if (maxDifferences < sketchSymbols || maxDifferences > MAX_DIFFERENCES)
-    return `maxDifferences is ${maxDifferences}, not from sketchSymbols, ${sketchSymbols}, to ${MAX_DIFFERENCES}`;
+  if (maxDifferences < MIN_DIFFERENCES || maxDifferences > MAX_DIFFERENCES)
+    return `maxDifferences is ${maxDifferences}, not from ${MIN_DIFFERENCES} to ${MAX_DIFFERENCES}`;
   return null;
 }

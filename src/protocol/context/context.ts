@@ -33,6 +33,8 @@ export interface EpochContext extends BankContext {
   readonly chain: ChainState;
   readonly secrets: BankSecrets;
   readonly own: OwnData;
+  /** Symbols that this bank sends or requests first when it has no estimate of the difference. No other bank depends on it. */
+  readonly initialSymbols: number;
   /** The overrides that this bank brings. */
   readonly brought?: Brought;
   /** What was agreed in the epoch before; not known after a restart or an absence. */

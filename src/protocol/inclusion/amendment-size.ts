@@ -2,11 +2,15 @@ import { toHex } from '../../crypto/encoding/bytes.js';
 import { KEY_ID_LENGTH } from '../../data/conflict/conflict.js';
 import { Sketch } from '../../data/sketch/sketch.js';
 import { SketchDecoder } from '../../data/sketch/sketch-decoder.js';
-import { greatestEstimate, symbolsFor, symbolsWithin } from '../../data/sketch/sketch-estimate.js';
+import {
+  FIRST_SYMBOLS,
+  greatestEstimate,
+  symbolsFor,
+  symbolsWithin,
+} from '../../data/sketch/sketch-estimate.js';
 import type { SketchKey } from '../../data/sketch/sketch-item.js';
 import { SketchItems } from '../../data/sketch/sketch-items.js';
 import { MAX_SYMBOL_LENGTH } from '../../data/sketch/sketch-symbols.js';
-import type { Manifest } from '../consortium/manifest.js';
 import type { ReadDraft } from '../context/reading.js';
 import type { Amendment } from '../wire/view-messages.js';
 
@@ -41,11 +45,10 @@ export function symbolsToList(key: SketchKey, decoder: SketchDecoder): number {
  * Symbols that an amendment may have, whose sender differs from the records under U on so many keys: an honest bank's have so
  * many at most, but with negligible probability. A liar that pads its own would have all others pass on what it likes.
  */
-export function symbolsAllowed({ parameters }: Pick<Manifest, 'parameters'>, keys: number): number {
-  const { sketchSymbols } = parameters;
+export function symbolsAllowed(keys: number): number {
   const sure = symbolsWithin(keys);
-  if (sure <= sketchSymbols) return sure;
-  return Math.max(sure, 2 * symbolsFor(greatestEstimate(2 * keys, sketchSymbols), sketchSymbols));
+  if (sure <= FIRST_SYMBOLS) return sure;
+  return Math.max(sure, 2 * symbolsFor(greatestEstimate(2 * keys, FIRST_SYMBOLS), FIRST_SYMBOLS));
 }
 
 /**
@@ -54,14 +57,13 @@ export function symbolsAllowed({ parameters }: Pick<Manifest, 'parameters'>, key
  * the table.
  */
 export function areAmendmentsBounded(
-  manifest: Manifest,
   { draft, rows }: Pick<ReadDraft, 'draft' | 'rows'>,
   amendments: readonly Amendment[],
 ): boolean {
   const { amended, commonRecords } = draft.header;
   // Neither the sender's book nor the common records of the draft that it amended have a key that this draft lacks.
   const forBothBooks = symbolsWithin(2 * (commonRecords + rows.size));
-  const bytes = MAX_SYMBOL_LENGTH * Math.min(symbolsAllowed(manifest, rows.size), forBothBooks);
+  const bytes = MAX_SYMBOL_LENGTH * Math.min(symbolsAllowed(rows.size), forBothBooks);
   return (
     amendments.length === amended.length &&
     amendments.every((each) => each.symbols.length <= bytes && each.rows.length <= commonRecords + rows.size)

@@ -4,7 +4,7 @@ import type { ConflictRow } from '../../data/conflict/conflict.js';
 import { mayBeVersion } from '../../data/conflict/withheld-digests.js';
 import { Sketch } from '../../data/sketch/sketch.js';
 import { SketchDecoder } from '../../data/sketch/sketch-decoder.js';
-import { symbolsWithin } from '../../data/sketch/sketch-estimate.js';
+import { FIRST_SYMBOLS, symbolsWithin } from '../../data/sketch/sketch-estimate.js';
 import { SketchItems } from '../../data/sketch/sketch-items.js';
 import { MAX_SYMBOL_LENGTH } from '../../data/sketch/sketch-symbols.js';
 import type { Manifest } from '../consortium/manifest.js';
@@ -56,7 +56,7 @@ export function makeAmendment(
   const { manifest, own, journal, chain } = context;
   const keyed = own.keyed(read.opened.key);
   const decoder = new SketchDecoder(commonSketch(context, read), symbolLimit(manifest));
-  let wanted = manifest.parameters.sketchSymbols;
+  let wanted = FIRST_SYMBOLS;
   try {
     decoder.add(read.draft.symbols);
     const most = symbolsWithin(keyed.size + read.draft.header.commonRecords);
@@ -109,7 +109,7 @@ export function readAmendment(
     differences.set(id, item.subarray(8));
   }
   if (differences.size > differenceLimit(manifest)) return null;
-  if (decoder.received > symbolsAllowed(manifest, differences.size)) return null;
+  if (decoder.received > symbolsAllowed(differences.size)) return null;
   // An estimate from few symbols allows far more than would list both books whole, where an honest bank stops.
   if (decoder.received > symbolsWithin(decoder.remoteCount + read.draft.header.commonRecords)) return null;
   // Keys of the table are not under U: what the sender does not name of them, it lacks.

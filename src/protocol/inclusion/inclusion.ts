@@ -1,5 +1,6 @@
 import { toHex } from '../../crypto/encoding/bytes.js';
 import type { Sketch } from '../../data/sketch/sketch.js';
+import { FIRST_SYMBOLS } from '../../data/sketch/sketch-estimate.js';
 import { authentic, type EpochContext } from '../context/context.js';
 import type { ReadDraft } from '../context/reading.js';
 import { commitmentStatement, type SignedCommitment, verifyCommitment } from '../drafts/commitment.js';
@@ -134,7 +135,7 @@ export class Inclusion {
 
   /** The symbols that a thin draft must carry. */
   symbolsOf(commonRoot: Uint8Array, read: Pick<ReadDraft, 'opened' | 'rows'>): Uint8Array {
-    return this.#sketchOf(commonRoot, read).symbols(0, this.context.manifest.parameters.sketchSymbols);
+    return this.#sketchOf(commonRoot, read).symbols(0, FIRST_SYMBOLS);
   }
 
   #isSigned(amendment: Amendment): boolean {

@@ -63,8 +63,6 @@ export class Collection {
       readonly self: number;
       readonly own: KeyedRecords;
       readonly maxDifferences: number;
-      /** The manifest's. */
-      readonly sketchSymbols: number;
     },
   ) {}
 
@@ -146,7 +144,7 @@ export class Collection {
     if (answer.parts > 0 && decoder.received !== before + answer.due) return this.#giveUp(bank);
     if (decoder.complete) return this.#found(bank, answer, decoder);
     // The leader shows as many of its own: who sent more than it may would choose how many.
-    const most = mostFirstSymbols(this.options.sketchSymbols, answer.commitment.records);
+    const most = mostFirstSymbols(answer.commitment.records);
     if (answer.parts === 0 && decoder.received > most) return this.#giveUp(bank);
     const seen = differenceSeen(decoder);
     const count = furtherSymbols(seen, this.options.maxDifferences);

@@ -1,5 +1,6 @@
 import { toHex } from '../../crypto/encoding/bytes.js';
 import { type ConflictRow, encodeConflictTable } from '../../data/conflict/conflict.js';
+import { FIRST_SYMBOLS } from '../../data/sketch/sketch-estimate.js';
 import type { EpochContext } from '../context/context.js';
 import {
   classRule,
@@ -45,9 +46,8 @@ export class Drafting {
    * view; as long as the draft does not become thin by it. A book of strangers would make everybody's table long.
    */
   withoutStrangers(decoded: readonly number[]): readonly number[] {
-    const { manifest, own } = this.context;
-    const { sketchSymbols } = manifest.parameters;
-    const cap = Math.max(sketchSymbols, own.dataset.size / 2) * 2 ** Math.min(this.opened.view, 30);
+    const { manifest, own, initialSymbols } = this.context;
+    const cap = Math.max(initialSymbols, own.dataset.size / 2) * 2 ** Math.min(this.opened.view, 30);
     let inputs = decoded;
     while (inputs.length > 1) {
       const { others, most } = this.collection.withoutMostDifferent(inputs);
@@ -69,9 +69,8 @@ export class Drafting {
     const common = own.common(this.opened.key, new Set(rows.keys()));
     const commitments = withOneRegister(inputs.map((bank) => this.collection.commitment(bank)!));
     const register = registerIn({ commitments });
-    const { sketchSymbols } = manifest.parameters;
     const symbols = isThin(manifest, inputs)
-      ? commonSketch(this.context, { opened: this.opened, rows }).symbols(0, sketchSymbols)
+      ? commonSketch(this.context, { opened: this.opened, rows }).symbols(0, FIRST_SYMBOLS)
       : new Uint8Array(0);
     const { saltProof } = this.opened;
     const salt = draftSalt(saltProof);

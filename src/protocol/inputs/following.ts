@@ -1,5 +1,6 @@
 import { equalBytes, toHex } from '../../crypto/encoding/bytes.js';
 import { checkColumn } from '../../data/conflict/conflict.js';
+import { FIRST_SYMBOLS } from '../../data/sketch/sketch-estimate.js';
 import { MAX_SYMBOL_LENGTH } from '../../data/sketch/sketch-symbols.js';
 import { authentic, type EpochContext } from '../context/context.js';
 import type { ReadDraft } from '../context/reading.js';
@@ -112,9 +113,8 @@ export function checkDraft(
   if (!hasRightOverrides(context, draft)) return 'overrides-wrong';
   if (!read) return 'table-malformed';
   const thin = isThin(manifest, header.inputs);
-  const { sketchSymbols } = manifest.parameters;
-  if (draft.symbols.length > (thin ? MAX_SYMBOL_LENGTH * sketchSymbols : 0)) return 'symbols-wrong';
-  if (!areAmendmentsBounded(manifest, read, amendments)) return 'amendment-wrong';
+  if (draft.symbols.length > (thin ? MAX_SYMBOL_LENGTH * FIRST_SYMBOLS : 0)) return 'symbols-wrong';
+  if (!areAmendmentsBounded(read, amendments)) return 'amendment-wrong';
   const column = header.inputs.indexOf(self);
   if (column < 0) return null;
   if (!sameStatement(draft.commitments[column]!, commitment)) return 'own-commitment-wrong';

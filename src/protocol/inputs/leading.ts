@@ -115,7 +115,6 @@ export class Leading {
       self,
       own: keyed,
       maxDifferences: differenceLimit(manifest),
-      sketchSymbols: manifest.parameters.sketchSymbols,
     });
     this.#collection.addOwn(commitment);
     this.#drafting = new Drafting(context, this.#opened, this.#collection);

@@ -211,7 +211,7 @@ export class CatchingUp {
   #more(): number {
     const { received } = this.#decoder!;
     if (this.#attempt > this.read.draft.header.inputs.length) return this.#limit() - received;
-    if (received === 0) return this.context.manifest.parameters.sketchSymbols;
+    if (received === 0) return this.context.initialSymbols;
     const growth = this.#rounds <= 1 ? 2 : 4;
     const wanted = Math.max(symbolsFor(this.#decoder!.estimate(), received), growth * received);
     return (this.#rounds === MAX_ROUNDS - 1 ? this.#limit() : Math.min(wanted, this.#limit())) - received;

@@ -2,10 +2,9 @@ import { equalBytes, toHex } from '../../crypto/encoding/bytes.js';
 import { decode, encode } from '../../crypto/encoding/encoding.js';
 import { isConcordatError } from '../../crypto/encoding/error.js';
 import type { Dataset } from '../../data/records/dataset.js';
-import { FIRST_SYMBOLS } from '../../data/sketch/sketch-estimate.js';
 import { type ChainState, chainCodec } from '../../protocol/consortium/chain.js';
 import type { Manifest } from '../../protocol/consortium/manifest.js';
-import type { Parameters } from '../../protocol/consortium/parameters.js';
+import { MIN_DIFFERENCES, type Parameters } from '../../protocol/consortium/parameters.js';
 import { maxFaults } from '../../protocol/consortium/quorum.js';
 import { sealedEpochCodec } from '../../protocol/seal/sealed-epoch.js';
 import {
@@ -44,19 +43,18 @@ export const idsOf = (banks: number): string[] => Array.from({ length: banks }, 
 export const parametersOf = (scenario: Scenario): Pick<Parameters, 'statistics'> & Partial<Parameters> => ({
   statistics: scenario.statistics,
   ...(scenario.rateLimit === null ? {} : { disclosureRateLimit: scenario.rateLimit }),
-  ...(scenario.sketchSymbols === undefined ? {} : { sketchSymbols: scenario.sketchSymbols }),
   ...(scenario.room === undefined ? {} : { maxDifferences: boundOf(scenario, scenario.room) }),
 });
 
 /** As many keys as the honest banks' books of any epoch differ in, and `room` more; no fewer than a manifest may name. */
 function boundOf(scenario: Scenario, room: number): number {
-  const { epochs, banks, byzantine, sketchSymbols = FIRST_SYMBOLS } = scenario;
+  const { epochs, banks, byzantine } = scenario;
   const honest = honestOf(banks, byzantine);
   const counts = Array.from({ length: epochs + 1 }, (_, epoch) => {
     const { datasets } = booksOf(scenario, epoch);
     return keysInQuestion(honest.map((bank) => datasets[bank]!));
   });
-  return Math.max(sketchSymbols, ...counts.map((count) => count + room));
+  return Math.max(MIN_DIFFERENCES, ...counts.map((count) => count + room));
 }
 
 /** Keys on which not all of these books are the same. */

@@ -150,6 +150,7 @@ export class Campaign {
       ...(chain && { chain }),
       parameters: parametersOf(scenario),
       voteRoute: scenario.votes,
+      initialSymbols: scenario.initialSymbols,
       proofs: scenario.provenRows ? { prover: 'stand-in', maxRows: scenario.provenRows } : undefined,
       guessing: scenario.guessing,
       crashes: scenario.crashes,

@@ -60,7 +60,7 @@ export function* smallerScenarios(scenario: Scenario): Generator<Scenario> {
   for (const chance of ['noise', 'divergence', 'disputed'] as const)
     if (scenario[chance] > 0) yield { ...scenario, [chance]: 0 };
   if (scenario.room !== undefined) yield without(scenario, 'room');
-  if (scenario.sketchSymbols !== undefined) yield without(scenario, 'sketchSymbols');
+  if (scenario.initialSymbols !== undefined) yield without(scenario, 'initialSymbols');
   if (scenario.rateLimit !== null) yield { ...scenario, rateLimit: null };
   if (scenario.statistics !== 'none') yield { ...scenario, statistics: 'none' };
   if (!scenario.succession && !scenario.outages && scenario.firstLeader === undefined)
@@ -96,7 +96,7 @@ function without(
     | 'compared'
     | 'room'
     | 'guessing'
-    | 'sketchSymbols',
+    | 'initialSymbols',
 ): Scenario {
   const { [part]: _, ...rest } = scenario;
   return rest;

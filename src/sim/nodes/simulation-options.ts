@@ -33,6 +33,8 @@ export interface SimulationOptions extends ResultRules {
   readonly parameters?: Partial<Parameters>;
   /** @internal Replaces the route of votes that follows from the number of banks, for campaigns and tests. */
   readonly voteRoute?: VoteRoute | undefined;
+  /** @internal Lowers the first symbol count of every bank, for campaigns and tests: see `BankOptions.initialSymbols`. */
+  readonly initialSymbols?: number | undefined;
   /** Where statistics are to be proven. */
   readonly proofs?: SimulatedProofs | undefined;
   /** Where guessing is to take a quorum. Books are given plain, and banks buy their tags ahead of each epoch. */

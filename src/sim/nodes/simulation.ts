@@ -111,7 +111,6 @@ export class Simulation {
       profile: manifest.profile,
       provenRows: manifest.proofs?.maxRows,
       maxDifferences: differenceLimit(manifest),
-      sketchSymbols: manifest.parameters.sketchSymbols,
       decides: options.reconcile ? 'host' : options.decide || options.functions ? 'functions' : 'schema',
       privacy: privacyFacts(options, manifest),
       honest: this.#honest(),
@@ -144,6 +143,7 @@ export class Simulation {
         index,
         secrets: secrets[index]!,
         suite: counted[index]!,
+        initialSymbols: options.initialSymbols,
         chain,
         // A liar does not stop when it meets its own signatures.
         ...(!adversaries.has(index) && { incarnation: lives.bytes(INCARNATION_LENGTH) }),

@@ -48,13 +48,11 @@ describe('what a proposal lays down', () => {
   });
 
   it('is every parameter that an option sets', async () => {
-    const options =
-      '--delta 250 --statistics open --sketch-symbols 64 --max-differences 1000 --disclosure-rate-limit 0';
+    const options = '--delta 250 --statistics open --max-differences 1000 --disclosure-rate-limit 0';
     const { parameters, stdout } = await parametersWith(...options.split(' '));
     expect(parameters).toEqual({
       delta: 250,
       statistics: 'open',
-      sketchSymbols: 64,
       maxDifferences: 1000,
       disclosureRateLimit: 0,
     });
@@ -71,14 +69,9 @@ describe('what a proposal lays down', () => {
   it('is nothing that no manifest can have', async () => {
     const wrong = (...options: string[]) => proposes(...options, ...at(all('pub')));
     expectRefusal(await wrong('--statistics', 'some'), 2, /--statistics/);
-    expectRefusal(await wrong('--sketch-symbols', '7'), 2, /--sketch-symbols.*from 8/);
     expectRefusal(await wrong('--max-differences', '262145'), 2, /--max-differences.*to 262144/);
     expectRefusal(await wrong('--disclosure-rate-limit', '-1'), 2, /--disclosure-rate-limit.*from 0/);
-    expectRefusal(
-      await wrong('--max-differences', '100'),
-      2,
-      /--max-differences 100 is fewer than the 256 of --sketch-symbols/,
-    );
+    expectRefusal(await wrong('--max-differences', '31'), 2, /--max-differences.*from 32/);
   });
 });
 
@@ -326,7 +319,6 @@ describe('a manifest is refused', () => {
     for (const [option, value] of [
       ['--faults', '0'],
       ['--statistics', 'open'],
-      ['--sketch-symbols', '64'],
       ['--max-differences', '1000'],
       ['--disclosure-rate-limit', '3'],
       ['--roles', 'roles.json'],

@@ -127,7 +127,7 @@ describe('reconcile', () => {
     expect(page).toContain(
       '<pre>npx concordat reconcile --schema schema.json --seed 1 --out elsewhere bank-1.csv',
     );
-    for (const name of ['skipBadRows', 'sketchSymbols', 'maxDifferences', 'schemaDigest'])
+    for (const name of ['skipBadRows', 'maxDifferences', 'schemaDigest'])
       expect(page).toContain(`<td>${name}</td>`);
     expect(JSON.parse(read('elsewhere/seal.json')).resultRoot).toBe(report.resultRoot);
   });

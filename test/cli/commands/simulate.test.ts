@@ -94,7 +94,7 @@ describe('simulate', () => {
     );
     const again = JSON.parse((await concordat(cwd, ...command, '--json')).stdout);
     expect(page).toContain(again.resultRoot);
-    const more = ['sketchSymbols', 'maxDifferences', 'delta', 'schema', 'schemaDigest', 'absence'];
+    const more = ['maxDifferences', 'delta', 'schema', 'schemaDigest', 'absence'];
     const defaults = ['disputed', 'noise', 'latencyMs'];
     for (const name of [...Object.keys({ ...again.network, ...again.parameters }), ...more, ...defaults])
       expect(page).toContain(`<td>${name}</td>`);

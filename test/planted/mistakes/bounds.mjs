@@ -113,7 +113,7 @@ export const bounds = [
     edits: [
       {
         file: 'protocol/inclusion/amendment.ts',
-        find: '  if (decoder.received > symbolsAllowed(manifest, differences.size)) return null;\n',
+        find: '  if (decoder.received > symbolsAllowed(differences.size)) return null;\n',
         replace: '  void symbolsAllowed;\n',
       },
       {

@@ -26,7 +26,7 @@ export const disclosure = [
       records: 300,
       divergence: 0.01,
       disputed: 0,
-      sketchSymbols: 8,
+      initialSymbols: 8,
       byzantine: [{ bank: 0, strategies: ['greedy-leader'], trigger: { kind: 'always' } }],
       firstLeader: 0,
     },

@@ -115,7 +115,7 @@ export const evidence = [
     name: 'requests-in-conflict',
     does: 'takes two requests, of which a bank may sign many, for a contradiction',
     breaks: 'integrity: an honest bank is accused',
-    settings: { liars: ['slander-by-requests'], divergence: 0.3, sketchSymbols: 8, epochs: 4 },
+    settings: { liars: ['slander-by-requests'], divergence: 0.3, initialSymbols: 8, epochs: 4 },
     edits: [
       {
         file: 'protocol/evidence/evidence.ts',

@@ -91,7 +91,7 @@ export const views = [
     name: 'first-sketch-unbounded',
     does: 'sizes a first sketch by the epoch before, beyond what a leader decodes',
     breaks: 'termination: honest banks are given up on',
-    settings: { epochs: 2, sketchSymbols: 8, room: 0 },
+    settings: { epochs: 2, initialSymbols: 8, room: 0 },
     edits: [
       {
         file: 'protocol/inputs/first-symbols.ts',

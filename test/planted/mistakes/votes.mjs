@@ -32,7 +32,7 @@ export const votes = [
       banks: 7,
       records: 8,
       disputed: 0,
-      sketchSymbols: 8,
+      initialSymbols: 8,
       votes: 'all',
       liars: ['certificate-echo'],
       leads: true,

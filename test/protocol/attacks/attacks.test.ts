@@ -1,6 +1,7 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { Sketch } from '../../../src/data/sketch/sketch.js';
+import { FIRST_SYMBOLS } from '../../../src/data/sketch/sketch-estimate.js';
 import { SketchKey } from '../../../src/data/sketch/sketch-item.js';
 import { SketchItems } from '../../../src/data/sketch/sketch-items.js';
 import { timeoutStatement } from '../../../src/protocol/agreement/certificate.js';
@@ -194,8 +195,7 @@ describe('a Byzantine leader', () => {
     const victim = others(four, leader)[0]!;
     const net = new Net(four).start().run();
     const ask = (seed: number): void => {
-      const { sketchSymbols } = four.manifest.parameters;
-      const symbols = foreignSymbols(seed, sketchSymbols);
+      const symbols = foreignSymbols(seed, FIRST_SYMBOLS);
       const request = { epoch: 0, view: 0, part: 1, symbols };
       const signature = four.sign(leader, symbolsStatement(request));
       net.post({ from: leader, to: victim, message: { type: 'symbols', ...request, signature } });

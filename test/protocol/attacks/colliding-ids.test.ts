@@ -15,7 +15,7 @@ import { checkDraft } from '../../../src/protocol/inputs/following.js';
 import { deskOf, draftOf, openView } from '../fixtures/drafting.js';
 import { consortium, type Fixture, LEDGER, ledger, Net, RECORDS } from '../fixtures/network.js';
 
-const fixture: Fixture = await consortium(4, 1, { parameters: { statistics: 'none', sketchSymbols: 64 } });
+const fixture: Fixture = await consortium(4, 1, { parameters: { statistics: 'none' }, initialSymbols: 64 });
 const key = openView(fixture).opened.key;
 const full = ledger({}, RECORDS + 8);
 const [first, second] = full.entries.filter(({ values }) => Number(values[0]) >= RECORDS);

@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { buildConflictTable, encodeConflictTable } from '../../../src/data/conflict/conflict.js';
+import { FIRST_SYMBOLS } from '../../../src/data/sketch/sketch-estimate.js';
 import type { ReadDraft } from '../../../src/protocol/context/reading.js';
 import type { SignedCommitment } from '../../../src/protocol/drafts/commitment.js';
 import {
@@ -110,10 +111,7 @@ function scripted(twoOpens = false, late = false) {
     const table = encodeConflictTable(built, classRule(manifest));
     const signed = sorted.map((bank) => commitments.get(bank)!);
     const common = own.common(key, new Set());
-    const symbols =
-      sorted.length < 4
-        ? own.keyed(key).sketch.symbols(0, manifest.parameters.sketchSymbols)
-        : new Uint8Array(0);
+    const symbols = sorted.length < 4 ? own.keyed(key).sketch.symbols(0, FIRST_SYMBOLS) : new Uint8Array(0);
     const made: Draft = {
       header: {
         epoch: 0,
@@ -154,7 +152,7 @@ function scripted(twoOpens = false, late = false) {
       commitment: mine,
       records: recordsIn(own, { opened: { key }, rows: new Map() } as unknown as ReadDraft).records,
       rows: [],
-      symbols: own.keyed(key).sketch.symbols(0, symbolsAllowed(manifest, 0)),
+      symbols: own.keyed(key).sketch.symbols(0, symbolsAllowed(0)),
     };
     return {
       type: 'amendment',

@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest';
 import { encodeConflictTable } from '../../../src/data/conflict/conflict.js';
+import { FIRST_SYMBOLS } from '../../../src/data/sketch/sketch-estimate.js';
 import type { SignedCommitment } from '../../../src/protocol/drafts/commitment.js';
 import { saltInput, sketchKeyOf } from '../../../src/protocol/drafts/commitment.js';
 import {
@@ -61,7 +62,7 @@ it('what a bank dealt to others before they had the Open is not lost, whatever e
     const signed = inputs.map((bank) => commitments.get(bank)!);
     const common = own.common(key, new Set());
     const symbols = isThin(manifest, inputs)
-      ? own.keyed(key).sketch.symbols(0, manifest.parameters.sketchSymbols)
+      ? own.keyed(key).sketch.symbols(0, FIRST_SYMBOLS)
       : new Uint8Array(0);
     const made: Draft = {
       header: {

@@ -56,8 +56,7 @@ describe('a manifest', () => {
     const { parameters } = body;
     for (const [change, text] of [
       [{ delta: 0 }, 'delta is 0, not 1 or more'],
-      [{ sketchSymbols: 7 }, 'sketchSymbols is 7, not 8 or more'],
-      [{ maxDifferences: parameters.sketchSymbols - 1 }, 'not from sketchSymbols'],
+      [{ maxDifferences: 31 }, 'not from 32'],
       [{ maxDifferences: 2 ** 18 + 1 }, 'to 262144'],
     ] as const)
       expect(() => assemble({ ...body, parameters: { ...parameters, ...change } })).toThrow(text);
@@ -157,13 +156,7 @@ describe('a manifest', () => {
   });
 
   it('is refused with parameters that no bank could run on', () => {
-    for (const change of [
-      { delta: 0 },
-      { sketchSymbols: 7 },
-      { sketchSymbols: 512, maxDifferences: 511 },
-      { maxDifferences: 2 ** 18 + 1 },
-      { sketchSymbols: 2 ** 19, maxDifferences: 2 ** 19 },
-    ]) {
+    for (const change of [{ delta: 0 }, { maxDifferences: 31 }, { maxDifferences: 2 ** 18 + 1 }]) {
       const parameters = { ...body.parameters, ...change };
       expect(
         codeOf(() => assemble({ ...body, parameters })),

@@ -4,7 +4,7 @@ import { consortium, DELTA, Net, others } from '../fixtures/network.js';
 import { resigned } from '../fuzz/hostile.js';
 
 it('a thin draft is attested by nobody with other symbols than those of the records under U, by which a bank that it leaves out sizes its amendment', async () => {
-  const fixture = await consortium(4, 1, { parameters: { sketchSymbols: 16 } });
+  const fixture = await consortium(4, 1);
   const leader = new Net(fixture).leader(0);
   const [left] = others(fixture, leader) as [number];
   const changes: Record<string, (symbols: Uint8Array) => Uint8Array> = {

@@ -58,7 +58,7 @@ export interface Corpus {
 
 /** Runs the epochs. @throws when one of them did not bring up what it is run for */
 export async function makeCorpus(): Promise<Corpus> {
-  const fixture = await consortium(4, 1, { parameters: { sketchSymbols: 8 } });
+  const fixture = await consortium(4, 1, { initialSymbols: 8 });
   const lives: Life[] = [];
   const nets = EPOCHS.map((epoch) => {
     const inputs: Input[][] = [[], [], [], []];

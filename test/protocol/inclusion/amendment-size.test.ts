@@ -2,7 +2,7 @@ import { beforeAll, describe, expect, it } from 'vitest';
 import { Dataset } from '../../../src/data/records/dataset.js';
 import { Sketch } from '../../../src/data/sketch/sketch.js';
 import { SketchDecoder } from '../../../src/data/sketch/sketch-decoder.js';
-import { greatestEstimate, symbolsWithin } from '../../../src/data/sketch/sketch-estimate.js';
+import { FIRST_SYMBOLS, greatestEstimate, symbolsWithin } from '../../../src/data/sketch/sketch-estimate.js';
 import { SketchKey } from '../../../src/data/sketch/sketch-item.js';
 import { SketchItems } from '../../../src/data/sketch/sketch-items.js';
 import { commonSketch, makeAmendment, readAmendment } from '../../../src/protocol/inclusion/amendment.js';
@@ -45,7 +45,7 @@ describe('the symbols of an amendment', () => {
   it('are as many as its few differences take, and a bank that pads them is not heeded', () => {
     for (const differing of [0, 1, 5, 20]) {
       const { formed, count } = scene(ledger(errors(differing), 300));
-      const allowed = symbolsAllowed(fixture.manifest, differing);
+      const allowed = symbolsAllowed(differing);
       expect(count).toBeLessThanOrEqual(8 + 6 * differing);
       expect(formed(count)).toBe(true);
       expect(formed(allowed)).toBe(true);
@@ -59,7 +59,7 @@ describe('the symbols of an amendment', () => {
       const { formed, count } = scene(ledger({}, 300 + more));
       expect(count).toBeGreaterThan(1.4 * more);
       expect(formed(count)).toBe(true);
-      expect(formed(symbolsAllowed(fixture.manifest, more) + 1)).toBe(false);
+      expect(formed(symbolsAllowed(more) + 1)).toBe(false);
     }
     const stranger = Dataset.fromRecords(
       LEDGER,
@@ -68,7 +68,7 @@ describe('the symbols of an amendment', () => {
     expect(scene(stranger).formed(scene(stranger).count)).toBe(true);
   });
 
-  it('are never more than an honest bank may send, whatever its differences and however few symbols a draft has', () => {
+  it("are never more than an honest bank may send, whether or not the draft's symbols list its differences", () => {
     const random = new Random(1);
     const key = new SketchKey(new Uint8Array(32).fill(5));
     const sketchOf = (count: number) =>
@@ -78,15 +78,14 @@ describe('the symbols of an amendment', () => {
           Array.from({ length: count }, () => random.bytes(24)),
         ),
       );
-    for (const sketchSymbols of [8, 16, 64, 256])
+    for (const most of [8, 60, 200, 600])
       for (let run = 0; run < 60; run++) {
-        const [mine, theirs] = [sketchOf(random.int(60)), sketchOf(random.int(60))];
+        const [mine, theirs] = [sketchOf(random.int(most)), sketchOf(random.int(most))];
         const keys = mine.items.size + theirs.items.size;
         const decoder = new SketchDecoder(mine);
-        decoder.add(theirs.symbols(0, sketchSymbols));
+        decoder.add(theirs.symbols(0, FIRST_SYMBOLS));
         const count = symbolsToList(key, decoder);
-        const parameters = { ...fixture.manifest.parameters, sketchSymbols };
-        expect(count).toBeLessThanOrEqual(symbolsAllowed({ parameters }, keys));
+        expect(count).toBeLessThanOrEqual(symbolsAllowed(keys));
         const full = new SketchDecoder(mine);
         full.add(theirs.symbols(0, count));
         expect(full.complete).toBe(true);
@@ -104,15 +103,12 @@ describe('the symbols of an amendment', () => {
       ...again,
       draft: { ...again.draft, header: { ...again.draft.header, amended: [OUT] } },
     };
-    const bounded = (change: object): boolean =>
-      areAmendmentsBounded(fixture.manifest, amended, [{ ...amendment, ...change }]);
+    const bounded = (change: object): boolean => areAmendmentsBounded(amended, [{ ...amendment, ...change }]);
     expect(bounded({})).toBe(true);
     expect(bounded({ symbols: new Uint8Array(40 * symbolsWithin(1)) })).toBe(false);
     expect(bounded({ rows: new Array(302).fill(new Uint8Array(24)) })).toBe(false);
-    expect(areAmendmentsBounded(fixture.manifest, amended, [])).toBe(false);
-    expect(areAmendmentsBounded(fixture.manifest, again, [amendment])).toBe(
-      again.draft.header.amended.length === 1,
-    );
+    expect(areAmendmentsBounded(amended, [])).toBe(false);
+    expect(areAmendmentsBounded(again, [amendment])).toBe(again.draft.header.amended.length === 1);
   });
 });
 

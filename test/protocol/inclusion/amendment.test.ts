@@ -22,7 +22,7 @@ const N = 4;
 const OUT = 3;
 let fixture: Fixture;
 beforeAll(async () => {
-  fixture = await consortium(N, 1, { parameters: { sketchSymbols: 64, maxDifferences: 128 } });
+  fixture = await consortium(N, 1, { parameters: { maxDifferences: 128 } });
 });
 
 /** Banks 0, 1 and 2 are the inputs of a thin draft, each with records of its own; bank 3 is left out of it. */

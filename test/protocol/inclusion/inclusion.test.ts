@@ -16,7 +16,7 @@ const WITHOUT = [0, 1, 2, 3, 4, 5];
 const WITH = [0, 1, 2, 3, 4, 5, 6];
 let fixture: Fixture; // n = 7, f = 2, q = 5: all but seven inputs are thin
 beforeAll(async () => {
-  fixture = await consortium(N, 2, { parameters: { sketchSymbols: 32 } });
+  fixture = await consortium(N, 2);
 });
 
 const bookOf = (bank: number): Dataset => ledger({ [bank]: 7 });
@@ -90,7 +90,7 @@ describe('a bank that a thin draft leaves out', () => {
   });
 
   it('is nobody whom a draft with enough inputs leaves out', async () => {
-    const ten = await consortium(10, 1, { parameters: { sketchSymbols: 32 } }); // q = 6, thin below 7
+    const ten = await consortium(10, 1); // q = 6, thin below 7
     const desks = Array.from({ length: 10 }, (_, bank) => deskOf(ten, bank, ledger()));
     for (const [inputs, thin] of [
       [[0, 1, 2, 3, 4, 5], true],

@@ -34,7 +34,7 @@ let desks: Desk[];
 let read: ReadDraft;
 let silent: SilentInput;
 beforeAll(async () => {
-  fixture = await consortium(4, 1, { parameters: { sketchSymbols: 64 } });
+  fixture = await consortium(4, 1, { initialSymbols: 64 });
   // Bank 3 errs alone on one record, with bank 2 on another, and has one that nobody else has: of none is its version shown.
   const books = [ledger(), ledger({ 0: 7 }), ledger({ 5: 7 }), ledger({ 5: 7, 9: 7 }, 25)];
   desks = ALL.map((bank) => deskOf(fixture, bank, books[bank]!));
@@ -46,7 +46,7 @@ beforeAll(async () => {
 function standing(leader: number): SilentInput {
   const { opened } = openView(fixture);
   const own = desks[leader]!.context.own.keyed(opened.key);
-  const collection = new Collection({ self: leader, own, maxDifferences: 100, sketchSymbols: 64 });
+  const collection = new Collection({ self: leader, own, maxDifferences: 100 });
   collection.addOwn(desks[leader]!.commitment);
   const { context, commitment } = desks[SILENT]!;
   const sketch = makeSketchPart(context, opened, 0, 0, 64);

@@ -26,7 +26,7 @@ let inputs: number[];
 let holder: number;
 let datasets: Dataset[];
 beforeAll(async () => {
-  fixture = await consortium(4, 1, { parameters: { sketchSymbols: 16 } });
+  fixture = await consortium(4, 1, { initialSymbols: 16 });
   behind = others(fixture, new Net(fixture).leader(0))[0]!;
   inputs = others(fixture, behind);
   holder = inputs[behind % inputs.length]!;

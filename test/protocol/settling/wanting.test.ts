@@ -1,4 +1,5 @@
 import { beforeAll, describe, expect, it } from 'vitest';
+import { FIRST_SYMBOLS } from '../../../src/data/sketch/sketch-estimate.js';
 import type { Certificate } from '../../../src/protocol/agreement/certificate.js';
 import { genesisChain } from '../../../src/protocol/consortium/chain.js';
 import type { EpochContext } from '../../../src/protocol/context/context.js';
@@ -32,6 +33,7 @@ function subject(held: Uint8Array[] = []) {
   const outbox = new Outbox();
   const secret = secrets[0]!;
   const context: EpochContext = {
+    initialSymbols: FIRST_SYMBOLS,
     manifest,
     suite,
     chain: genesisChain(manifest),

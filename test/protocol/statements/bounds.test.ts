@@ -53,7 +53,7 @@ describe('a leader that sends its draft again and again', () => {
 
 describe('the longest table that the manifest allows', () => {
   it('has room for all that a leader and each of f + 2 others may differ in: nobody is left out', () => {
-    const parameters = { sketchSymbols: 128, maxDifferences: 128 };
+    const parameters = { maxDifferences: 128 };
     const { truth } = generate({ banks, records: 500, divergence: 0, random: new Random(2), honest: [0] });
     const same: Dataset[] = Array(banks).fill(truth);
     const first = build(new Map(), parameters, same).runEpoch().sealed[0]!.seal.header.schedule[0]!;

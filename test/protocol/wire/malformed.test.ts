@@ -5,7 +5,7 @@ import { consortium, type Fixture, Net, others } from '../fixtures/network.js';
 let fixture: Fixture;
 let net: Net;
 beforeAll(async () => {
-  fixture = await consortium(4, 1, { parameters: { sketchSymbols: 16 } });
+  fixture = await consortium(4, 1, { initialSymbols: 16 });
   const leader = new Net(fixture).leader(0);
   const [left, unlucky] = others(fixture, leader) as [number, number];
   // A bank is left out, amends, is brought back; slices are lost, so that lists differ and W is proposed.

@@ -52,7 +52,7 @@ const TYPES: readonly MessageType[] = [
 ];
 
 beforeAll(async () => {
-  fixture = await consortium(N, 1, { parameters: { sketchSymbols: 8 } });
+  fixture = await consortium(N, 1, { initialSymbols: 8 });
   const [first, next] = [new Net(fixture).leader(0), new Net(fixture).leader(1)];
   const net = new Net(fixture, {
     // So many differences that symbols are asked for.

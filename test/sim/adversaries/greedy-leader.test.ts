@@ -7,7 +7,7 @@ import { SymbolWatch } from '../../../src/sim/oracle/watches/oracle-symbols.js';
 import { booksOf, REFERENCE, run } from '../run/disputed-fixture.js';
 
 const RECORDS = 200;
-const PARAMETERS = { sketchSymbols: 16, statistics: 'none' } as const;
+const SETUP = { initialSymbols: 16, parameters: { statistics: 'none' } } as const;
 const books = booksOf(4, RECORDS, (truth, i, bank) =>
   i < 5 * bank ? truth.with(REFERENCE, `${truth[REFERENCE]} ${bank}`) : truth,
 );
@@ -19,9 +19,9 @@ const countOf = (symbols: Uint8Array, part: number): number => symbolCounts(symb
 function greedy(seed: number) {
   const codec = messageCodec(4);
   const sent: { readonly from: number; readonly to: number; readonly message: Message }[] = [];
-  const liar = run(books, { parameters: PARAMETERS, seed }).record.sealed[0]!.seal.header.schedule[0]!;
+  const liar = run(books, { ...SETUP, seed }).record.sealed[0]!.seal.header.schedule[0]!;
   const ran = run(books, {
-    parameters: PARAMETERS,
+    ...SETUP,
     seed,
     liars: { [liar]: 'greedy-leader' },
     onSend: (from, to, bytes) => sent.push({ from, to, message: decode(codec, bytes) }),

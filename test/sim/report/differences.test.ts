@@ -5,7 +5,7 @@ import { booksOf, REFERENCE, type Setup, simulationOf } from '../run/disputed-fi
 
 const RECORDS = 150;
 const LIMIT = 128;
-const PARAMETERS = { maxDifferences: LIMIT, sketchSymbols: 32, statistics: 'none' } as const;
+const PARAMETERS = { maxDifferences: LIMIT, statistics: 'none' } as const;
 
 /** Banks that write the reference of so many keys otherwise, each in its own way. */
 const altered =
@@ -14,7 +14,11 @@ const altered =
     i < (keys[bank] ?? 0) ? truth.with(REFERENCE, `${truth[REFERENCE]} ${bank}`) : truth;
 
 function epoch(keys: Readonly<Record<number, number>>, setup: Setup = {}) {
-  const simulation = simulationOf(booksOf(4, RECORDS, altered(keys)), { parameters: PARAMETERS, ...setup });
+  const simulation = simulationOf(booksOf(4, RECORDS, altered(keys)), {
+    parameters: PARAMETERS,
+    initialSymbols: 32,
+    ...setup,
+  });
   const record = simulation.runEpoch();
   const honest = [0, 1, 2, 3].filter((bank) => setup.liars?.[bank] === undefined);
   const report = measureEpoch(record, { manifest: simulation.consortium.manifest, honest, truth: null });

@@ -63,6 +63,7 @@ export interface Setup {
   readonly liars?: Readonly<Record<number, string | Adversary>>;
   readonly seed?: number;
   readonly parameters?: Partial<Parameters>;
+  readonly initialSymbols?: number;
   readonly network?: NetworkModel;
   readonly patience?: number;
   readonly guessing?: SimulatedGuessing | undefined;
@@ -87,6 +88,7 @@ export function simulationOf(books: readonly Dataset[], setup: Setup = {}): Inst
     network: network ?? networkPreset('synchronous', { banks: books.length }),
     suite,
     seed,
+    initialSymbols: setup.initialSymbols,
     parameters: { disclosureRateLimit: 1 << 14, ...parameters },
     guessing: setup.guessing,
     ...(setup.patience && { patience: setup.patience }),

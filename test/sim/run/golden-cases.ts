@@ -31,6 +31,7 @@ interface Script {
   readonly parameters?: Partial<Parameters>;
   /** `leader` when left out: the traces are shorter. */
   readonly votes?: VoteRoute;
+  readonly initialSymbols?: number;
   /** Records by place; nobody has any when left out. */
   readonly books?: (place: number) => ReturnType<typeof ledger>;
   readonly options?: (cast: Cast) => Omit<NetOptions, 'onStep' | 'datasets'>;
@@ -87,7 +88,8 @@ majority, does not decide it either: it stays unresolved, and everybody has both
     happens: 'C has ten records that no other bank has. Eight symbols travel with a Commitment.',
     interesting: `Ten differences do not decode from eight symbols: the leader asks once for as many more as it estimates,
 which is two delays. Records that one bank alone has never leave it.`,
-    parameters: { ...NONE, sketchSymbols: 8 },
+    parameters: NONE,
+    initialSymbols: 8,
     books: (place) => ledger({}, place === 2 ? 12 : 2),
   },
   {
@@ -249,9 +251,16 @@ function withoutAcknowledgements({ fixture, bank }: Cast, message: Message): Mes
 const fixtures = new Map<string, Promise<Fixture>>();
 
 /** Making keys takes longer than an epoch: consortia are made once. */
-function fixtureOf({ banks = 4, parameters = {}, votes = 'leader' }: Script): Promise<Fixture> {
-  const name = JSON.stringify([banks, parameters, votes]);
-  const made = fixtures.get(name) ?? consortium(banks, Math.floor((banks - 1) / 3), { parameters, votes });
+function fixtureOf({
+  banks = 4,
+  parameters = {},
+  votes = 'leader',
+  initialSymbols,
+}: Script): Promise<Fixture> {
+  const name = JSON.stringify([banks, parameters, votes, initialSymbols]);
+  const made =
+    fixtures.get(name) ??
+    consortium(banks, Math.floor((banks - 1) / 3), { parameters, votes, initialSymbols });
   fixtures.set(name, made);
   return made;
 }

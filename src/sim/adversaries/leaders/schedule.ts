@@ -1,4 +1,5 @@
 import { buildConflictTable } from '../../../data/conflict/conflict.js';
+import { FIRST_SYMBOLS } from '../../../data/sketch/sketch-estimate.js';
 import { nextChain } from '../../../protocol/consortium/chain.js';
 import type { EpochContext } from '../../../protocol/context/context.js';
 import { AttestationTally } from '../../../protocol/drafts/attestations.js';
@@ -43,9 +44,8 @@ export function draftWithoutLeader(draft: Draft, context: AttackContext): Draft 
   const inputs = draft.header.inputs.toSpliced(place, 1);
   const holdings = rows.map(({ row }) => [row.id, holdingsOf(row, random).toSpliced(place, 1)] as const);
   const commitments = draft.commitments.toSpliced(place, 1);
-  const { sketchSymbols } = manifest.parameters;
   const common = commonSketch({ own: ownData(context) } as EpochContext, read);
-  const symbols = isThin(manifest, inputs) ? common.symbols(0, sketchSymbols) : new Uint8Array(0);
+  const symbols = isThin(manifest, inputs) ? common.symbols(0, FIRST_SYMBOLS) : new Uint8Array(0);
   const header = {
     ...draft.header,
     inputs,

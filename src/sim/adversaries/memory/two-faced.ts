@@ -46,7 +46,7 @@ function ownAmendment({ draft }: MessageOf<'draft'>, context: AttackContext): Me
   const own = ownData(context);
   const { sketch } = own.keyed(read.opened.key);
   // All that it holds is in its draft: any symbols list the rest.
-  const symbols = sketch.symbols(0, symbolsAllowed(context.manifest, 0));
+  const symbols = sketch.symbols(0, symbolsAllowed(0));
   const amendment = {
     epoch: bank.chain.epoch,
     slot,

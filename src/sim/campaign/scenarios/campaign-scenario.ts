@@ -103,11 +103,11 @@ export function withProofs(scenario: Scenario): Scenario {
   return { ...scenario, statistics: 'aggregate', byzantine, provenRows: random.pick([4, 1024, 1024, 1024]) };
 }
 
-/** How much honest banks may differ, and how little of a sketch travels unasked: mostly less than a manifest's defaults. */
-function drawBounds(random: Random): Pick<Scenario, 'room' | 'sketchSymbols'> {
-  const sketchSymbols = random.pick([null, 8, 8, 16, 64]);
+/** How much honest banks may differ, and how little of a sketch travels unasked: mostly less than by default. */
+function drawBounds(random: Random): Pick<Scenario, 'room' | 'initialSymbols'> {
+  const initialSymbols = random.pick([null, 8, 8, 16, 64]);
   const room = random.pick([null, 0, 0, 3]);
-  return { ...(sketchSymbols !== null && { sketchSymbols }), ...(room !== null && { room }) };
+  return { ...(initialSymbols !== null && { initialSymbols }), ...(room !== null && { room }) };
 }
 
 function drawByzantine(banks: number, faults: number, delta: number, random: Random): ByzantineBank[] {

@@ -49,8 +49,8 @@ export interface Scenario {
    * manifest when left out.
    */
   readonly room?: number;
-  /** Symbols that travel with a Commitment; the default of a manifest when left out. */
-  readonly sketchSymbols?: number;
+  /** Symbols that a bank sends or requests first when it has no estimate; `FIRST_SYMBOLS` when left out. */
+  readonly initialSymbols?: number;
   /** Requires proofs, by the stand-in prover, of at most so many rows. */
   readonly provenRows?: number;
   /** Guessing takes a quorum; the books of an epoch are then those of the one before, with changes. */

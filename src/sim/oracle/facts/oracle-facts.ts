@@ -27,8 +27,6 @@ export interface OracleFacts {
   readonly provenRows?: number | undefined;
   /** Keys on which a bank may differ from others and still be promised anything; without bound when left out. */
   readonly maxDifferences?: number;
-  /** Symbols that travel with a Commitment, where it is to be watched that no more are heeded. */
-  readonly sketchSymbols?: number;
   /** Present if the run is held to the promises of the `private` profile. */
   readonly privacy?: PrivacyFacts | undefined;
   /** Indices of the banks that run the protocol unaltered. */

@@ -1,5 +1,6 @@
 import { encode } from '../../../crypto/encoding/encoding.js';
 import type { Dataset } from '../../../data/records/dataset.js';
+import { FIRST_SYMBOLS } from '../../../data/sketch/sketch-estimate.js';
 import { evidenceCodec } from '../../../protocol/evidence/evidence.js';
 import type { Message, MessageOf } from '../../../protocol/wire/messages.js';
 import type { Amendment } from '../../../protocol/wire/view-messages.js';
@@ -80,10 +81,9 @@ export class WeightWatch {
 
   /** The first time a leader asks, it has been shown as many as travel with a Commitment, and shows as many. */
   #onSymbols(from: number, { part, symbols }: MessageOf<'symbols'>): void {
-    const { sketchSymbols } = this.facts;
     const count = symbolCounts(symbols, part === 1)?.length ?? 0;
-    if (part === 1 && sketchSymbols)
-      this.#expect(from, 'its first request', count, Math.max(sketchSymbols, this.#records / 4), 'symbols');
+    if (part === 1)
+      this.#expect(from, 'its first request', count, Math.max(FIRST_SYMBOLS, this.#records / 4), 'symbols');
   }
 
   /** All that there is goes to a bank once; what the network loses, once more from time to time. */
