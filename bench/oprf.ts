@@ -1,9 +1,9 @@
 import { ristretto255_oprf } from '@noble/curves/ed25519.js';
-import { bytesToNumberLE } from '@noble/curves/utils.js';
 import { joinBytes } from '../src/crypto/encoding/bytes.js';
 import { blindEvaluate, verifyEvaluation } from '../src/crypto/oprf/proof.js';
 import { ORDER, type Ristretto, scalarFromUniform, unpack } from '../src/crypto/oprf/ristretto.js';
-import { builtInRistretto, loadRistretto } from '../src/crypto/oprf/ristretto-load.js';
+import { loadRistretto } from '../src/crypto/oprf/ristretto-load.js';
+import { nobleRistretto } from '../src/crypto/oprf/ristretto-noble.js';
 import { blind } from '../src/crypto/oprf/threshold.js';
 import { runTagJob } from '../src/protocol/tags/jobs.js';
 import { TAG_BATCH } from '../src/protocol/tags/messages.js';
@@ -13,7 +13,7 @@ import { type Table, timedRows } from './table.js';
 /** The steps of a full batch of tags among four banks, and a single server beside noble's. */
 export async function measureOprf(): Promise<Table[]> {
   const group = await loadRistretto();
-  const backends = group.name === 'sodium' ? [group, builtInRistretto()] : [group];
+  const backends = group.name === 'sodium' ? [group, nobleRistretto] : [group];
   const onEach = (run: (on: Ristretto) => unknown) =>
     backends.map((on) => ({ by: `ours, on ${on.name}`, run: () => run(on) }));
   const coefficients = [0, 1, 2].map((i) => scalarFromUniform(randomBytes('key', i, 64)));
@@ -53,13 +53,10 @@ export async function measureOprf(): Promise<Table[]> {
       "verify one server's proof",
       onEach((on) => verifyEvaluation(on, on.multiplyBase(keys[0]!), blinded, answers[0]!)),
     )),
-    ...(await timedRows('one sum of the check', [
-      { by: 'ours, in constant steps', run: () => group.weigh(weights, elements) },
-      {
-        by: 'ours, as if the weights were public',
-        run: () => group.sum(weights.map(bytesToNumberLE), elements),
-      },
-    ])),
+    ...(await timedRows(
+      'one sum of the check',
+      onEach((on) => on.weigh(weights, elements)),
+    )),
     ...(await timedRows('evaluate and prove 16 only', [
       ...onEach((on) => blindEvaluate(on, keys[0]!, joinBytes(few))),
       { by: '@noble/curves', run: () => voprf.blindEvaluateBatch(secretKey, publicKey, few) },

@@ -9,6 +9,7 @@
 
 import { parseArgs } from 'node:util';
 import { loadBls } from '../dist/crypto/bls/bls-load.js';
+import { loadRistretto } from '../dist/crypto/oprf/ristretto-load.js';
 import { defaultSuite } from '../dist/protocol/statements/default-suite.js';
 import { Campaign } from '../dist/sim/campaign/campaign-run.js';
 import { shrink, smallerEngineScenarios, smallerScenarios } from '../dist/sim/campaign/campaign-shrink.js';
@@ -83,7 +84,7 @@ const decisions = () => ({
 });
 
 const epochs = async () => {
-  const campaign = new Campaign(defaultSuite(await loadBls()));
+  const campaign = new Campaign(defaultSuite(await loadBls(), await loadRistretto()));
   return {
     draw: drawScenario,
     run: (scenario) => campaign.run(scenario),

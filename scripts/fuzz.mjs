@@ -107,10 +107,11 @@ const library = await load(
   'test/protocol/fuzz/fuzz-targets.ts',
   'test/protocol/fuzz/hostile.ts',
   'src/crypto/bls/bls-load.ts',
+  'src/crypto/oprf/ristretto-load.ts',
   'src/crypto/encoding/bytes.ts',
   'src/protocol/statements/default-suite.ts',
 );
-const suite = library.defaultSuite(await library.loadBls());
+const suite = library.defaultSuite(await library.loadBls(), await library.loadRistretto());
 const corpus = await library.makeCorpus();
 const subjects = { ...library, suite, corpus, targets: library.fuzzTargets(corpus, suite) };
 

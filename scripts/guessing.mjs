@@ -6,8 +6,10 @@
 // may be, and tests each pair against what it sees: where guessing is open, where it takes a quorum, and there once more with
 // 2f + 1 shares, which shows that the search would find what there is. Counted are records that one honest bank alone holds.
 // Exits 1 if anybody recovers what it has not paid for, or a search that has to succeed does not.
+
 import { loadBls } from '../dist/crypto/bls/bls-load.js';
 import { toHex } from '../dist/crypto/encoding/bytes.js';
+import { loadRistretto } from '../dist/crypto/oprf/ristretto-load.js';
 import { entriesRoot } from '../dist/data/records/records-root.js';
 import { Dataset, defineSchema } from '../dist/index.js';
 import { genesisChain } from '../dist/protocol/consortium/chain.js';
@@ -56,8 +58,8 @@ const candidates = Array.from({ length: BALANCES }, (_, balance) =>
   datasetOf(Array.from({ length: ACCOUNTS }, (__, account) => [account, balance])),
 ).flatMap(({ entries }) => entries);
 
-const search = new GuessSearch(candidates);
-const suite = defaultSuite(await loadBls());
+const suite = defaultSuite(await loadBls(), await loadRistretto());
+const search = new GuessSearch(candidates, suite.ristretto);
 const network = networkPreset('synchronous', { banks: BANKS });
 const ALL = [...books.keys()];
 const QUORUM = ALL.slice(0, 2 * FAULTS + 1);

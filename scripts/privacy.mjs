@@ -1,10 +1,12 @@
 // What leaves which bank in the run of `npm start`: the table in docs/privacy.md. Counted from the messages themselves.
 //
 //   npm run build && node scripts/privacy.mjs
+
 import { readdirSync, readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { loadBls } from '../dist/crypto/bls/bls-load.js';
 import { decode } from '../dist/crypto/encoding/encoding.js';
+import { loadRistretto } from '../dist/crypto/oprf/ristretto-load.js';
 import { defineSchema, readCsv } from '../dist/data/index.js';
 import { defaultSuite, messageCodec } from '../dist/protocol/index.js';
 import { adversaryNamed, networkPreset, Simulation } from '../dist/sim/index.js';
@@ -29,7 +31,7 @@ const simulation = new Simulation({
   faults: 3,
   adversaries: new Map([[liar, adversaryNamed('falsify')]]),
   network: networkPreset('synchronous', { banks: banks.length }),
-  suite: defaultSuite(await loadBls()),
+  suite: defaultSuite(await loadBls(), await loadRistretto()),
   seed: 1,
   parameters: { statistics: 'aggregate' },
   onSend: (from, to, bytes) => messages.push({ from, to, bytes: bytes.length, message: decode(read, bytes) }),

@@ -14,6 +14,7 @@ import { loadBls } from '../../dist/crypto/bls/bls-load.js';
 import { equalBytes } from '../../dist/crypto/encoding/bytes.js';
 import { createBankKeystore } from '../../dist/crypto/keys/bank-keystore.js';
 import { deriveSecrets, generateMnemonic, publicKeys } from '../../dist/crypto/keys/keys.js';
+import { loadRistretto } from '../../dist/crypto/oprf/ristretto-load.js';
 import { formatValue } from '../../dist/data/schema/value.js';
 import { verifyStore } from '../../dist/node/log/verify-store.js';
 import { isTagMessage } from '../../dist/node/tags/tag-host.js';
@@ -29,7 +30,7 @@ import { StatementWatch, saidIn } from '../../dist/sim/oracle/watches/oracle-sta
 import { DISK, Member } from './member.mjs';
 import { Network } from './network.mjs';
 
-const suite = defaultSuite(await loadBls());
+const suite = defaultSuite(await loadBls(), await loadRistretto());
 const json = (file) => JSON.parse(readFileSync(file, 'utf8'));
 
 export class Stage {

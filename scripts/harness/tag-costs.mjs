@@ -4,6 +4,7 @@
 //
 // Four processes run the tags of a node, with its threads and real files. The client is given no share, so that its time has none
 // of a server's in it; the three others serve. Links are pipes: TLS is not counted, nor is reading the export.
+
 import { fork } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync, statSync } from 'node:fs';
@@ -11,6 +12,7 @@ import { availableParallelism, loadavg, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { loadBls } from '../../dist/crypto/bls/bls-load.js';
+import { loadRistretto } from '../../dist/crypto/oprf/ristretto-load.js';
 import { nodeClock } from '../../dist/node/host/transport.js';
 import { TagHost } from '../../dist/node/tags/tag-host.js';
 import { defaultSuite } from '../../dist/protocol/statements/default-suite.js';
@@ -25,7 +27,7 @@ const { values } = parseArgs({
   options: { records: number(2000), threads: number(availableParallelism()), bank: number(0) },
 });
 const [records, threads, index] = [values.records, values.threads, values.bank].map(Number);
-const [suite, ids] = [defaultSuite(await loadBls()), idsOf(4)];
+const [suite, ids] = [defaultSuite(await loadBls(), await loadRistretto()), idsOf(4)];
 const scenario = { banks: 4, faults: 1, divergence: 0.01, disputed: 0, noise: 0, seed: 1, byzantine: [] };
 const { schema, datasets } = booksOf({ ...scenario, records: index === 0 ? records : 1 }, 0);
 const guessing = { budget: records, allowance: 3 * records };

@@ -6,8 +6,10 @@
 //   node scripts/zk/adversaries.mjs --drawn 50   so many scenarios of the campaign (crashes, partitions), with the stand-in
 //
 // The stand-in refuses what the circuit's relation refuses, and proves the rest by the trapdoor of the development keys.
+
 import { parseArgs } from 'node:util';
 import { loadBls } from '../../dist/crypto/bls/bls-load.js';
+import { loadRistretto } from '../../dist/crypto/oprf/ristretto-load.js';
 import { defaultSuite } from '../../dist/protocol/index.js';
 import { Campaign } from '../../dist/sim/campaign/campaign-run.js';
 import { drawScenario, withProofs } from '../../dist/sim/campaign/scenarios/campaign-scenario.js';
@@ -52,13 +54,13 @@ async function run(banks, name, prover, seed) {
 }
 
 if (values.drawn) {
-  const campaign = new Campaign(defaultSuite(await loadBls()));
+  const campaign = new Campaign(defaultSuite(await loadBls(), await loadRistretto()));
   for (let seed = 1; seed <= Number(values.drawn); seed++) {
     const drawn = drawScenario(seed);
     tell(`seed ${seed}`, campaign.run(drawn.provenRows ? drawn : withProofs(drawn)).violations);
   }
 } else if (values.leading) {
-  const campaign = new Campaign(defaultSuite(await loadBls()));
+  const campaign = new Campaign(defaultSuite(await loadBls(), await loadRistretto()));
   const calm = {
     latencyMs: 20,
     loss: 0,

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 
 const MODULES = [
   ...['generation', 'messages', 'offer', 'same-logarithm', 'terms'].map((name) => `protocol/tag-key/${name}`),
-  ...['ristretto', 'ristretto-load'].map((name) => `crypto/oprf/${name}`),
+  ...['ristretto', 'ristretto-noble'].map((name) => `crypto/oprf/${name}`),
   'crypto/encoding/bytes',
   'crypto/encoding/encoding',
   'crypto/keys/identity',
@@ -42,7 +42,7 @@ const refused = (code, act) => unless(refusalOf(act)?.code === code, `not refuse
 /** @param load imports a module by its path under `src`, without its ending */
 export async function keyAttacks(load) {
   const c = Object.assign({}, ...(await Promise.all(MODULES.map(load))));
-  const [group, { identity }] = [c.builtInRistretto(), c];
+  const [group, { identity }] = [c.nobleRistretto, c];
   const all = [...'abcdefg'].map((id, i) => {
     const key = filled(i + 1);
     const secrets = new c.BankSecrets({ bls: key, identity: key, vrf: key, x25519: key, vault: key });
@@ -117,7 +117,7 @@ export async function keyAttacks(load) {
       dealings: [dealing],
     } = founding();
     const secret = c.receiverSecret(four[3].oneTime, null);
-    const { images, proof } = c.proveLogarithm(contextOf(generation, 0), secret, [
+    const { images, proof } = c.proveLogarithm(group, contextOf(generation, 0), secret, [
       partsOf(dealing).ephemeral,
     ]);
     const accusation = {

@@ -31,6 +31,7 @@ export async function load(folder) {
   const modules = await Promise.all(
     [
       'crypto/bls/bls-load',
+      'crypto/oprf/ristretto-load',
       'crypto/encoding/bytes',
       'crypto/encoding/encoding',
       'data/conflict/conflict',
@@ -81,7 +82,10 @@ export async function runnerOf({ campaign, settings, rehearsal }, library) {
     return (seed) =>
       library.runReplication(replicationScenario(engine, seed, rest, library), engine).violations;
   }
-  const epochs = new library.Campaign(library.defaultSuite(await library.loadBls()), PATIENCE);
+  const epochs = new library.Campaign(
+    library.defaultSuite(await library.loadBls(), await library.loadRistretto()),
+    PATIENCE,
+  );
   // Strategies may remember what they learned in the rehearsal: each is made once.
   const own = strategies(library);
   return (seed) => {

@@ -24,8 +24,8 @@ export function once(make) {
  */
 export async function taggedWorlds(load, changes = {}) {
   const c = Object.assign({}, ...(await Promise.all(MODULES.map(load))));
-  const suite = c.memoisedSuite(c.defaultSuite(await c.loadBls()));
-  const group = c.builtInRistretto();
+  const suite = c.memoisedSuite(c.defaultSuite(await c.loadBls(), await c.loadRistretto()));
+  const group = suite.ristretto;
   const codec = c.messageCodec(4);
   const schema = c.defineSchema({
     name: 'x',

@@ -85,7 +85,7 @@ vi.mock('../../src/sim/report/suite.js', async (original) => {
     memoisedSuite: (suite: Suite): Suite => {
       const memoised = known.get(suite.bls) ?? actual.memoisedSuite(signsOnce(suite));
       known.set(suite.bls, memoised);
-      return memoised;
+      return { ...memoised, ristretto: suite.ristretto };
     },
   };
 });

@@ -1,3 +1,6 @@
+// SipHash-2-4-128 as a WebAssembly module that is written out here, instruction by instruction. Locals 0 to 3 are the paper's
+// v0 to v3. siphash.ts has the same function in plain JavaScript, and uses this module only if both agree on a test input.
+
 import { at, type Code, get, I32, I64, i32, i64, instantiate, plain, repeat, set } from './wasm-code.js';
 
 /** The lanes of the memory at which the key, the output, the length of a long message and the message begin. */
@@ -14,8 +17,16 @@ export interface SipHashModule {
   readonly words: () => void;
 }
 
-const [plus, xor, rotate] = [plain(0x7c), plain(0x85), plain(0x89)];
-const load = (lane: number): Code => [...i32(0), 0x29, ...at(4 * lane)];
+const I32_LOAD = 0x28;
+const I64_LOAD = 0x29;
+const I64_STORE = 0x37;
+const i32IsBelow = plain(0x49);
+const i32Add = plain(0x6a);
+const plus = plain(0x7c);
+const xor = plain(0x85);
+const rotate = plain(0x89);
+
+const load = (lane: number): Code => [...i32(0), I64_LOAD, ...at(4 * lane)];
 const mix = (v: number, word: Code): Code => set(v, xor(get(v), word));
 const turn = (v: number, bits: number): Code => set(v, rotate(get(v), i64(bits)));
 const quarter = (a: number, b: number, bits: number): Code => [
@@ -24,6 +35,7 @@ const quarter = (a: number, b: number, bits: number): Code => [
   ...mix(b, get(a)),
 ];
 
+/** So many SipRounds. */
 function rounds(count: number): Code {
   const round = [
     quarter(0, 1, 13),
@@ -41,7 +53,7 @@ const squeeze = (lane: number): Code => [
   ...rounds(4),
   ...i32(0),
   ...xor(xor(get(0), get(1)), xor(get(2), get(3))),
-  0x37,
+  I64_STORE,
   ...at(4 * lane),
 ];
 
@@ -51,10 +63,13 @@ const fixed = (words: number): Code[] => [
 ];
 
 const looped = (): Code[] => {
-  const [offset, add, isBelow] = [4, plain(0x6a), plain(0x49)];
-  const word = [...get(offset), 0x29, ...at(4 * LANE.message)];
-  const end = [...i32(0), 0x28, ...at(4 * LANE.end)];
-  return [repeat([...absorb(word), ...set(offset, add(get(offset), i32(8)))], isBelow(get(offset), end))];
+  // The local that counts the bytes absorbed.
+  const offset = 4;
+  const word = [...get(offset), I64_LOAD, ...at(4 * LANE.message)];
+  const end = [...i32(0), I32_LOAD, ...at(4 * LANE.end)];
+  return [
+    repeat([...absorb(word), ...set(offset, i32Add(get(offset), i32(8)))], i32IsBelow(get(offset), end)),
+  ];
 };
 
 const hashOf = (absorbing: readonly Code[]): Code =>
@@ -78,7 +93,6 @@ export function sipHashModule(): SipHashModule {
   );
   const of = (name: string, absorbing: readonly Code[]) => ({
     name,
-    parameters: 0,
     locals: [
       [4, I64],
       [1, I32],

@@ -1,3 +1,6 @@
+// A minimal writer of WebAssembly's binary format (Core Specification, chapter 5), for siphash-module.ts alone. SipHash works
+// on 64-bit words, which JavaScript has only as bigints.
+
 /** Instructions and their operands, as bytes. */
 export type Code = readonly number[];
 
@@ -11,8 +14,6 @@ declare const WebAssembly: {
 export const I32 = 0x7f;
 /** 64 bits, which JavaScript passes as bigints: for locals only. */
 export const I64 = 0x7e;
-/** Four lanes of 32 bits. */
-export const V128 = 0x7b;
 
 /** LEB128, unsigned. */
 function unsigned(value: number): number[] {
@@ -32,7 +33,7 @@ function signed(value: number): number[] {
   }
 }
 
-/** The value of a local; parameters are the first ones. */
+/** The value of a local. */
 export const get = (local: number): Code => [0x20, ...unsigned(local)];
 /** Puts a value into a local. */
 export const set = (local: number, value: Code): Code => [...value, 0x21, ...unsigned(local)];
@@ -45,10 +46,6 @@ export const i64 = (value: number): Code => [0x42, ...signed(value)];
 export const plain =
   (opcode: number) =>
   (...operands: readonly Code[]): Code => [...operands.flat(), opcode];
-/** The same for one of the instructions over vectors. */
-export const vector =
-  (opcode: number, ...immediates: readonly number[]) =>
-  (...operands: readonly Code[]): Code => [...operands.flat(), 0xfd, ...unsigned(opcode), ...immediates];
 
 /** Where memory is read or written: an address, and an offset to it. Nothing is assumed of its alignment. */
 export const at = (offset: number): readonly number[] => [0, ...unsigned(offset)];
@@ -64,12 +61,11 @@ export const repeat = (body: Code, condition: Code): Code => [
   0x0b,
 ];
 
-/** A function without a result, whose parameters are i32. */
+/** A function without parameters or result. */
 export interface WasmFunction {
   /** The name under which it is exported. */
   readonly name: string;
-  readonly parameters: number;
-  /** Types of the locals that follow the parameters, with how many of each. */
+  /** Types of the locals, with how many of each. */
   readonly locals: readonly (readonly [count: number, type: number])[];
   readonly body: Code;
 }
@@ -78,13 +74,6 @@ const list = (items: readonly Code[]): Code => [...unsigned(items.length), ...it
 const sized = (bytes: Code): Code => [...unsigned(bytes.length), ...bytes];
 const section = (id: number, items: readonly Code[]): Code => [id, ...sized(list(items))];
 const text = (name: string): Code => sized([...name].map((character) => character.charCodeAt(0)));
-
-/** A call of the function at this place of the module. */
-export const call = (place: number, ...operands: readonly Code[]): Code => [
-  ...operands.flat(),
-  0x10,
-  ...unsigned(place),
-];
 
 /**
  * An instance of a module of these functions, with a memory of so many pages of 64 KiB, exported as `memory`, at whose
@@ -95,13 +84,10 @@ export const call = (place: number, ...operands: readonly Code[]): Code => [
 export function instantiate(functions: readonly WasmFunction[], pages: number, data: Code): unknown {
   const bytes = [
     ...[0x00, 0x61, 0x73, 0x6d, 0x01, 0x00, 0x00, 0x00],
-    ...section(
-      1,
-      functions.map(({ parameters }) => [0x60, ...sized(new Array<number>(parameters).fill(I32)), 0]),
-    ),
+    ...section(1, [[0x60, 0, 0]]),
     ...section(
       3,
-      functions.map((_, place) => unsigned(place)),
+      functions.map(() => [0]),
     ),
     ...section(5, [[0x00, ...unsigned(pages)]]),
     ...section(7, [

@@ -25,36 +25,22 @@ export function publicShare(
   return expectGroup(group).sum(powers, commitments);
 }
 
-function gcd(a: bigint, b: bigint): bigint {
-  let [x, y] = [a, b];
-  while (y !== 0n) [x, y] = [y, x % y];
-  return x < 0n ? -x : x;
-}
-
-/** Lagrange's coefficients at 0 as fractions with their least common denominator: among few holders all are small. */
-export function lagrangeFractions(holders: readonly number[]): { numerators: bigint[]; denominator: bigint } {
-  const places = Array.from(expectList(holders, 'holders', MAX_HOLDERS), placeOf);
-  if (places.length === 0 || new Set(places).size < places.length)
-    refuse({ code: 'OPRF_BAD_SHAPE', argument: 'holders' });
-  let common = 1n;
-  const fractions = places.map((own) => {
-    let [above, below] = [1n, 1n];
-    for (const other of places) if (other !== own) [above, below] = [above * other, below * (other - own)];
-    common *= (below < 0n ? -below : below) / gcd(common * above, below);
-    return { above, below };
-  });
-  return {
-    numerators: fractions.map(({ above, below }) => Scalars.create((above * common) / below)),
-    denominator: Scalars.create(common),
-  };
-}
-
 /**
  * Lagrange's coefficients at 0 for these different holders, in their order: Σ coefficient·share is the key.
  * @throws `OprfError` `OPRF_BAD_SHAPE`
  */
 export function lagrange(holders: readonly number[]): bigint[] {
-  const { numerators, denominator } = lagrangeFractions(holders);
-  const inverse = Scalars.inv(denominator);
-  return numerators.map((numerator) => Scalars.mul(numerator, inverse));
+  const places = Array.from(expectList(holders, 'holders', MAX_HOLDERS), placeOf);
+  if (places.length === 0 || new Set(places).size < places.length)
+    refuse({ code: 'OPRF_BAD_SHAPE', argument: 'holders' });
+  return places.map((own) => {
+    let numerator = 1n;
+    let denominator = 1n;
+    for (const other of places) {
+      if (other === own) continue;
+      numerator = Scalars.mul(numerator, other);
+      denominator = Scalars.mul(denominator, Scalars.sub(other, own));
+    }
+    return Scalars.div(numerator, denominator);
+  });
 }

@@ -1,8 +1,9 @@
+import { mulAddUnsafe, pippenger } from '@noble/curves/abstract/curve.js';
 import { ristretto255, ristretto255_hasher } from '@noble/curves/ed25519.js';
 import { bytesToNumberLE } from '@noble/curves/utils.js';
 import { expectBytes } from '../encoding/bytes.js';
 import { unlessRefused } from '../encoding/error.js';
-import { expectScalar, expectTerms, expectWeights, type Ristretto, refuse } from './ristretto.js';
+import { expectScalar, expectTerms, expectWeights, ORDER, type Ristretto, refuse } from './ristretto.js';
 
 const { Point } = ristretto255;
 type Point = typeof Point.BASE;
@@ -17,7 +18,10 @@ function decode(bytes: Uint8Array): Point {
 
 const times = (scalar: bigint, point: Point): Point => (scalar === 0n ? Point.ZERO : point.multiply(scalar));
 
-/** The group by noble alone, in JavaScript: it runs everywhere, and the others are held to it. */
+/** From this many terms on, a sum uses Pippenger's method, which keeps no table for each term. */
+const MANY_TERMS = 512;
+
+/** The group by noble, in JavaScript. It runs everywhere and needs no loading, and is several times slower than libsodium. */
 export const nobleRistretto: Ristretto = {
   name: 'noble',
   isElement: (bytes) => unlessRefused(() => !decode(bytes).is0()) ?? false,
@@ -28,7 +32,8 @@ export const nobleRistretto: Ristretto = {
   shift(elements, scalars, base) {
     expectTerms(scalars, elements);
     const point = decode(base);
-    if (scalars.length > 8) point.precompute(4);
+    // A table of the base's multiples pays for itself after a few products, and a wider one after about a hundred.
+    if (scalars.length > 8) point.precompute(scalars.length > 128 ? 6 : 4);
     return scalars.map((scalar, i) => decode(elements[i]!).add(times(scalar, point)).toBytes());
   },
   weigh(weights, elements) {
@@ -39,8 +44,11 @@ export const nobleRistretto: Ristretto = {
   },
   sum(scalars, elements) {
     expectTerms(scalars, elements);
-    return scalars
-      .reduce((sum, scalar, i) => sum.add(decode(elements[i]!).multiplyUnsafe(scalar)), Point.ZERO)
-      .toBytes();
+    const isNegative = scalars.map((scalar) => scalar > ORDER / 2n);
+    const magnitudes = scalars.map((scalar, i) => (isNegative[i] ? ORDER - scalar : scalar));
+    const points = scalars.map((_, i) =>
+      isNegative[i] ? decode(elements[i]!).negate() : decode(elements[i]!),
+    );
+    return (scalars.length < MANY_TERMS ? mulAddUnsafe : pippenger)(Point, points, magnitudes).toBytes();
   },
 };

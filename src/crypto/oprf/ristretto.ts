@@ -35,11 +35,12 @@ export const GENERATOR = fromHex('e2f2ae0a6abc4e71a884a961c500515f58e30b6aa582dd
  * The group ristretto255 (RFC 9496). Elements are their 32 bytes; scalars are integers from 0 below {@link ORDER}. The arithmetic
  * takes and gives the identity, 32 zeros. All backends give the same bytes and throw the same {@link OprfError}.
  *
- * Not guaranteed: constant time, since scalars come as bigints.
+ * Operations whose scalars may be secret use the backend's constant-time multiplication. Not guaranteed: constant time as a
+ * whole, since scalars come as bigints; that copies in libsodium's memory are erased.
  */
 export interface Ristretto {
   /** Which backend this is. */
-  readonly name: 'noble' | 'wasm' | 'sodium';
+  readonly name: 'noble' | 'sodium';
   /** Why libsodium is not used, where it was tried. */
   readonly fallback?: string;
   /** Whether this is the canonical encoding of an element other than the identity: RFC 9497's DeserializeElement. Never throws. */
@@ -52,11 +53,11 @@ export interface Ristretto {
   multiplyBase(scalar: bigint): Uint8Array;
   /** a + b. */
   add(a: Uint8Array, b: Uint8Array): Uint8Array;
-  /** Σ scalars[i]·elements[i], in a time that depends on the scalars: short for small ones and their negatives. */
+  /** Σ scalars[i]·elements[i], for public scalars only, since the time depends on them: it is short for small ones and their negatives. */
   sum(scalars: readonly bigint[], elements: readonly Uint8Array[]): Uint8Array;
   /** Σ weights[i]·elements[i], for weights of 16 bytes each, little-endian. They may be secret. */
   weigh(weights: readonly Uint8Array[], elements: readonly Uint8Array[]): Uint8Array;
-  /** elements[i] + scalars[i]·base for each i, from one table of the base's multiples. The scalars may be secret. */
+  /** elements[i] + scalars[i]·base for each i. The scalars may be secret. */
   shift(elements: readonly Uint8Array[], scalars: readonly bigint[], base: Uint8Array): Uint8Array[];
 }
 

@@ -3,7 +3,7 @@ import { expectList, expectObject } from '../encoding/argument.js';
 import { equalBytes, eraseBytes, expectAnyBytes, expectBytes, joinBytes } from '../encoding/bytes.js';
 import { unlessRefused } from '../encoding/error.js';
 import { keyedHash } from '../hashes/hash.js';
-import { lagrangeFractions, MAX_HOLDERS, publicShare } from './interpolation.js';
+import { lagrange, MAX_HOLDERS, publicShare } from './interpolation.js';
 import { type Evaluation, verifyEvaluation } from './proof.js';
 import {
   ELEMENT_LENGTH,
@@ -93,16 +93,14 @@ export function holdsForShare(
 
 /** What the whole key makes of the first `length` elements, if all shares are right. */
 function interpolate(group: Ristretto, shares: readonly ShareEvaluation[], length: number): Uint8Array[] {
-  const { numerators, denominator } = lagrangeFractions(shares.map(({ holder }) => holder));
-  const inverse = Scalars.inv(denominator);
+  const coefficients = lagrange(shares.map(({ holder }) => holder));
   const rows = shares.map(({ evaluated }) => unpack(evaluated, 'evaluated').map(expectNoIdentity));
-  return Array.from({ length }, (_, i) => {
-    const sum = group.sum(
-      numerators,
+  return Array.from({ length }, (_, i) =>
+    group.sum(
+      coefficients,
       rows.map((row) => row[i]!),
-    );
-    return denominator === 1n ? sum : group.multiply(inverse, sum);
-  });
+    ),
+  );
 }
 
 /**

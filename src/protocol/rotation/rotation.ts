@@ -184,6 +184,7 @@ export class Rotation {
     return new KeyGeneration(
       { context, version, faults: inForce.faults, banks, predecessor: keyPredecessor(inForce), offers },
       this.suite.identity,
+      this.suite.ristretto,
     );
   }
 

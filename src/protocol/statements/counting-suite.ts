@@ -19,8 +19,9 @@ export function countingSuite(suite: Suite, work: Work): Suite {
     work.verifications++;
     return result;
   };
-  const { bls, vrf, identity, dispersal } = suite;
+  const { bls, vrf, identity, dispersal, ristretto } = suite;
   return {
+    ristretto,
     bls: {
       ...methodsOf(bls),
       sign: (secret, message) => signed(bls.sign(secret, message)),

@@ -1,5 +1,6 @@
 import type { Bls } from '../../crypto/bls/bls.js';
 import type { Vrf } from '../../crypto/hashes/vrf.js';
+import type { Ristretto } from '../../crypto/oprf/ristretto.js';
 import type { SharingCommitments } from '../../crypto/sharing/verifiable-sharing.js';
 import type { Dealing, DealingHeader, DealingShape } from '../../crypto/slices/dealing.js';
 
@@ -37,4 +38,6 @@ export interface Suite {
   readonly identity: IdentityScheme;
   /** How slices are dealt, checked and opened. */
   readonly dispersal: DispersalScheme;
+  /** The group of the OPRF and of its key generation. Only the `private` profile uses it. */
+  readonly ristretto: Ristretto;
 }

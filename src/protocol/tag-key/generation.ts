@@ -3,8 +3,9 @@ import { decode, encode } from '../../crypto/encoding/encoding.js';
 import { unlessRefused } from '../../crypto/encoding/error.js';
 import type { BankSecrets } from '../../crypto/keys/keys.js';
 import { lagrange, publicShare } from '../../crypto/oprf/interpolation.js';
+import type { Ristretto } from '../../crypto/oprf/ristretto.js';
 import { decodeScalar, encodeScalar, Scalars } from '../../crypto/oprf/ristretto.js';
-import { builtInRistretto } from '../../crypto/oprf/ristretto-load.js';
+import { nobleRistretto } from '../../crypto/oprf/ristretto-noble.js';
 import type { IdentityScheme } from '../statements/suite.js';
 import {
   accusationCodec,
@@ -36,8 +37,9 @@ export function isShareOf(
   { commitments }: Pick<GuessingTerms, 'commitments'>,
   bank: number,
   share: Uint8Array,
+  group: Ristretto = nobleRistretto,
 ): boolean {
-  const [group, value] = [builtInRistretto(), scalarOrNull(share)];
+  const value = scalarOrNull(share);
   return (
     value !== null &&
     bank >= 0 &&
@@ -81,17 +83,20 @@ export class KeyGeneration {
   readonly #kept: KeyPredecessor | null;
   readonly #offers: readonly Offer[];
   readonly #session: Uint8Array;
-  readonly #group = builtInRistretto();
+  readonly #group: Ristretto;
 
   /**
    * Checks a plan.
+   * @param group the backend; all give the same bytes
    * @throws {@link TagKeyError} `TAG_KEY_OFFER_INVALID` or `TAG_KEY_PLAN_INVALID`
    */
   constructor(
     /** What is to be made, by whom. */
     readonly plan: KeyPlan,
     private readonly identity: IdentityScheme,
+    group: Ristretto = nobleRistretto,
   ) {
+    this.#group = group;
     const { banks, predecessor, version, offers } = plan;
     this.#offers = banks.map(
       (bank, i) =>
@@ -137,7 +142,7 @@ export class KeyGeneration {
       power === 0 ? secret : derived(oneTime, 'coefficient', context, uint64(power)),
     );
     const r = derived(oneTime, 'ephemeral', context);
-    const { images, proof } = proveLogarithm(context, r, []);
+    const { images, proof } = proveLogarithm(group, context, r, []);
     const body = encode(dealtCodec, {
       commitments: polynomial.map((coefficient) => group.multiplyBase(coefficient)),
       ephemeral: images[0]!,
@@ -186,7 +191,7 @@ export class KeyGeneration {
         const values = all.map(({ dealer, dealing, dealt }) => {
           const value = this.#open(dealer, dealt, bank, group.multiply(secret, dealt.ephemeral));
           if (value !== null) return value;
-          const { images, proof } = proveLogarithm(this.#context(dealer), secret, [dealt.ephemeral]);
+          const { images, proof } = proveLogarithm(group, this.#context(dealer), secret, [dealt.ephemeral]);
           return this.#accuse(dealer, dealing, 'wrong-share', { bank, shared: images[1]!, proof });
         });
         return encodeScalar(values.reduce((sum, value, i) => Scalars.create(sum + value * weights[i]!), 0n));
@@ -212,7 +217,15 @@ export class KeyGeneration {
     const offer = complaint && generation.#offers[complaint.bank];
     if (!complaint || !offer) unfounded('the dealing is well formed, and no bank complains');
     const { bank, shared, proof } = complaint;
-    if (!provesLogarithm(generation.#context(dealer), [dealt.ephemeral], [offer.receiver, shared], proof))
+    if (
+      !provesLogarithm(
+        generation.#group,
+        generation.#context(dealer),
+        [dealt.ephemeral],
+        [offer.receiver, shared],
+        proof,
+      )
+    )
       unfounded('the complaint does not prove the key with which it opens the share');
     if (generation.#open(dealer, dealt, bank, shared) !== null) unfounded('the share is right');
     return { ...verdict, fault: 'wrong-share' };
@@ -256,14 +269,15 @@ export class KeyGeneration {
       return 'malformed';
     if (!this.#isBoundTo(dealer, dealt.commitments[0]!)) return 'other-secret';
     // Else a liar deals under an honest dealer's ephemeral key, and the complaints about it open that dealer's shares.
-    if (!provesLogarithm(this.#context(dealer), [], [dealt.ephemeral], dealt.proof)) return 'unproven-key';
+    if (!provesLogarithm(this.#group, this.#context(dealer), [], [dealt.ephemeral], dealt.proof))
+      return 'unproven-key';
     return dealt;
   }
 
   /** What a dealing gives a bank; null where that is not on the polynomial. */
   #open(dealer: number, dealt: Dealt, bank: number, shared: Uint8Array): bigint | null {
     const value = Scalars.sub(decodeScalar(dealt.padded[bank]!), this.#pad(dealer, bank, shared));
-    return isShareOf(dealt, bank, encodeScalar(value)) ? value : null;
+    return isShareOf(dealt, bank, encodeScalar(value), this.#group) ? value : null;
   }
 
   #ownSecret(bank: number, oneTime: Uint8Array): bigint {

@@ -2,7 +2,7 @@ import { utf8 } from '../../crypto/encoding/bytes.js';
 import { encode } from '../../crypto/encoding/encoding.js';
 import { identity } from '../../crypto/keys/identity.js';
 import type { BankSecrets } from '../../crypto/keys/keys.js';
-import type { IdentityScheme } from '../statements/suite.js';
+import type { Suite } from '../statements/suite.js';
 import { KeyGeneration } from './generation.js';
 import { keyOffer, keyPredecessor, predecessorCodec } from './offer.js';
 import { formerPlace, nextKeyVersion } from './rules.js';
@@ -47,7 +47,7 @@ export interface GeneratedTagKey {
  * Runs a whole {@link KeyGeneration}, with every message and check. For rehearsals and tests: the caller has all shares.
  * @throws {@link TagKeyError} `TAG_KEY_PLAN_INVALID` where the key is to stay and too many shares are lost
  */
-export function generateTagKey(options: TagKeyOptions, scheme: IdentityScheme): GeneratedTagKey {
+export function generateTagKey(options: TagKeyOptions, suite: Suite): GeneratedTagKey {
   const { faults, budget, allowance, period = DEFAULT_BUDGET_PERIOD, entropy, before, newKey } = options;
   const predecessor = before ? keyPredecessor(before.manifest) : null;
   const context = labelled('rehearsal', encode(predecessorCodec, predecessor));
@@ -57,8 +57,12 @@ export function generateTagKey(options: TagKeyOptions, scheme: IdentityScheme): 
     return { ...bank, secrets, share, oneTime: labelled('one-time', entropy, context, utf8(id)) };
   });
   const version = nextKeyVersion(predecessor ?? undefined, { faults, banks }, newKey);
-  const offers = banks.map((bank) => keyOffer(bank.id, bank, predecessor, bank.secrets, scheme));
-  const generation = new KeyGeneration({ context, version, faults, banks, predecessor, offers }, scheme);
+  const offers = banks.map((bank) => keyOffer(bank.id, bank, predecessor, bank.secrets, suite.identity));
+  const generation = new KeyGeneration(
+    { context, version, faults, banks, predecessor, offers },
+    suite.identity,
+    suite.ristretto,
+  );
   const { commitments, receive } = generation.combine(
     banks.map((bank, i) => generation.deal(i, bank, bank.secrets)),
   );

@@ -13,7 +13,7 @@ import {
 } from '../../crypto/encoding/encoding.js';
 import { unlessRefused } from '../../crypto/encoding/error.js';
 import type { BankSecrets } from '../../crypto/keys/keys.js';
-import { builtInRistretto } from '../../crypto/oprf/ristretto-load.js';
+import { nobleRistretto } from '../../crypto/oprf/ristretto-noble.js';
 import type { IdentityScheme } from '../statements/suite.js';
 import type { KeyHolders } from './rules.js';
 import { derived, labelled } from './same-logarithm.js';
@@ -109,7 +109,7 @@ export function keyOffer(
   secrets: BankSecrets,
   identity: IdentityScheme,
 ): Uint8Array {
-  const group = builtInRistretto();
+  const group = nobleRistretto;
   const body = encode(offerCodec, {
     receiver: group.multiplyBase(receiverSecret(oneTime, predecessor)),
     pledge: pledgeOf(id, group.multiplyBase(keyPart(oneTime))),
@@ -132,5 +132,5 @@ export function readOffer(
   if (!identity.verify(bank.identity, offerDigest(bank.id, predecessor, body), bytes.subarray(-64)))
     return null;
   const offer = unlessRefused(() => decode(offerCodec, body));
-  return offer && builtInRistretto().isElement(offer.receiver) ? offer : null;
+  return offer && nobleRistretto.isElement(offer.receiver) ? offer : null;
 }

@@ -1,5 +1,5 @@
 import { type Codec, fixed, list, struct, u32 } from '../../crypto/encoding/encoding.js';
-import { builtInRistretto } from '../../crypto/oprf/ristretto-load.js';
+import { nobleRistretto } from '../../crypto/oprf/ristretto-noble.js';
 
 /** Who can test a guess of a record: anybody who has its digest, or only whom a quorum answers. */
 export const GUESSING_MODES = ['open', 'quorum'] as const;
@@ -76,7 +76,7 @@ export function guessingTermsFault(terms: GuessingTerms | undefined, faults: num
   if (terms.commitments.length !== tagThreshold(faults))
     return `the key of tags has ${terms.commitments.length} commitments, not 2f + 1`;
   // Neutral, the first would be the key 0, and the last a lower threshold.
-  if (!terms.commitments.every((each) => builtInRistretto().isElement(each)))
+  if (!terms.commitments.every((each) => nobleRistretto.isElement(each)))
     return 'a commitment of the key of tags is no element, or the neutral one';
   return guessingNumbersFault(terms);
 }

@@ -2,7 +2,8 @@ import { equalBytes } from '../../crypto/encoding/bytes.js';
 import { bytes, decode, struct } from '../../crypto/encoding/encoding.js';
 import { identity } from '../../crypto/keys/identity.js';
 import { PROOF_LENGTH } from '../../crypto/oprf/proof.js';
-import { builtInRistretto } from '../../crypto/oprf/ristretto-load.js';
+import type { Ristretto } from '../../crypto/oprf/ristretto.js';
+import { nobleRistretto } from '../../crypto/oprf/ristretto-noble.js';
 import { holdsForShare } from '../../crypto/oprf/threshold.js';
 import type { Manifest } from '../consortium/manifest.js';
 import { batchId, elementsCodec, MAX_TAG_MESSAGE, openTagMessage } from './messages.js';
@@ -29,9 +30,14 @@ export const tagEvidenceCodec = struct<{ blinded: Uint8Array; answer: Uint8Array
 /**
  * Checks evidence against a server of tags, offline. Silence and refusals are never evidence.
  * @param manifest under which the answer was signed
+ * @param group the backend; all give the same verdict
  * @throws {@link TaggingError} `TAGGING_NOT_PROVEN`, or an encoding error
  */
-export function verifyTagEvidence(manifest: Manifest, evidence: Uint8Array): TagFault {
+export function verifyTagEvidence(
+  manifest: Manifest,
+  evidence: Uint8Array,
+  group: Ristretto = nobleRistretto,
+): TagFault {
   const { blinded, answer } = decode(tagEvidenceCodec, evidence);
   const body = openTagMessage(manifest, identity, answer);
   if (body?.type !== 'answer')
@@ -39,7 +45,7 @@ export function verifyTagEvidence(manifest: Manifest, evidence: Uint8Array): Tag
   if (!equalBytes(body.batch, batchId(blinded)))
     taggingError('TAGGING_NOT_PROVEN', 'the answer is to other elements');
   const { server, client, epoch, proof } = body;
-  if (holdsForShare(builtInRistretto(), termsOf(manifest).commitments, blinded, { ...body, holder: server }))
+  if (holdsForShare(group, termsOf(manifest).commitments, blinded, { ...body, holder: server }))
     taggingError('TAGGING_NOT_PROVEN', 'the answer is right');
   return { server, client, epoch, fault: proof.length < PROOF_LENGTH ? 'no-proof' : 'wrong-evaluation' };
 }

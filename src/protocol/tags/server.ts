@@ -2,7 +2,7 @@ import { copyBytes, equalBytes, eraseBytes } from '../../crypto/encoding/bytes.j
 import { publicShare } from '../../crypto/oprf/interpolation.js';
 import type { Evaluation } from '../../crypto/oprf/proof.js';
 import { decodeScalar, ELEMENT_LENGTH } from '../../crypto/oprf/ristretto.js';
-import { builtInRistretto } from '../../crypto/oprf/ristretto-load.js';
+import { nobleRistretto } from '../../crypto/oprf/ristretto-noble.js';
 import type { GuessingTerms } from '../tag-key/terms.js';
 import { Counts, type Purchase, type TagCountsSource } from './counts.js';
 import type { TagEffect } from './effects.js';
@@ -70,7 +70,7 @@ export class TagServer {
     const { share, counts, ...party } = options;
     this.#party = party;
     this.#terms = checkParty(party);
-    const group = builtInRistretto();
+    const group = nobleRistretto;
     const expected = publicShare(group, this.#terms.commitments, party.bank);
     if (!equalBytes(group.multiplyBase(decodeScalar(share)), expected))
       taggingError('TAGGING_MISUSED', "the share is not this bank's under this manifest");

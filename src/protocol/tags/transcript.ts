@@ -2,7 +2,7 @@ import { equalBytes } from '../../crypto/encoding/bytes.js';
 import { decode, fixed, list, struct, u16 } from '../../crypto/encoding/encoding.js';
 import { unlessRefused } from '../../crypto/encoding/error.js';
 import { PROOF_LENGTH } from '../../crypto/oprf/proof.js';
-import { builtInRistretto } from '../../crypto/oprf/ristretto-load.js';
+import { nobleRistretto } from '../../crypto/oprf/ristretto-noble.js';
 import { type Batch, blind, combine, type ShareEvaluation } from '../../crypto/oprf/threshold.js';
 import { tagOf } from '../../crypto/oprf/voprf.js';
 import { MAX_BANKS, type Manifest } from '../consortium/manifest.js';
@@ -46,7 +46,7 @@ export function verifyTagTranscript(manifest: Manifest, transcript: Uint8Array):
   const { commitments, shares, ...batch } = decode(tagTranscriptCodec, transcript);
   if (!commitments[0] || !equalBytes(commitments[0], termsOf(manifest).commitments[0]!))
     taggingError('TAGGING_NOT_PROVEN', 'the transcript is of another key');
-  const group = builtInRistretto();
+  const group = nobleRistretto;
   const combined = unlessRefused(() => combine(group, commitments, batch, blind(group, batch), shares));
   if (!combined || combined.culprits.length > 0)
     return taggingError('TAGGING_NOT_PROVEN', 'the transcript lacks the proofs of a quorum');

@@ -135,7 +135,7 @@ export function createConsortium(options: {
         before: before && { manifest: before.manifest, shares: before.shares ?? [] },
         newKey,
       },
-      suite.identity,
+      suite,
     );
   const body: ManifestBody = {
     name: options.name,

@@ -23,7 +23,7 @@ export function memoisedSuite(suite: Suite): Suite {
     if (!known.has(key)) known.set(key, compute());
     return known.get(key) as T;
   };
-  const { bls, vrf, identity, dispersal } = suite;
+  const { bls, vrf, identity, dispersal, ristretto } = suite;
   const keyBytes = new WeakMap<ProvenKey, Uint8Array>();
   const bytesOf = (key: ProvenKey): Uint8Array => {
     const bytes = keyBytes.get(key) ?? key.bytes;
@@ -31,6 +31,7 @@ export function memoisedSuite(suite: Suite): Suite {
     return bytes;
   };
   return {
+    ristretto,
     bls: {
       ...methodsOf(bls),
       verify: (key, message, signature) =>

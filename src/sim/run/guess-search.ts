@@ -1,6 +1,6 @@
 import { concatBytes, toHex } from '../../crypto/encoding/bytes.js';
 import { unlessRefused } from '../../crypto/encoding/error.js';
-import { builtInRistretto } from '../../crypto/oprf/ristretto-load.js';
+import type { Ristretto } from '../../crypto/oprf/ristretto.js';
 import { witnessOf } from '../../crypto/oprf/voprf.js';
 import { isAbridged } from '../../data/conflict/abridged.js';
 import type { ConflictTable } from '../../data/conflict/conflict-row.js';
@@ -58,7 +58,10 @@ export class GuessSearch {
   readonly #namings = new Map<bigint, Naming>();
 
   /** @param candidates plain: all that a record may be */
-  constructor(private readonly candidates: readonly Entry[]) {}
+  constructor(
+    private readonly candidates: readonly Entry[],
+    private readonly group: Ristretto,
+  ) {}
 
   /** Plain digests (hex) of the records that it was given in clear, and of those that it finds by guessing. */
   recover(epoch: Overheard, guesser: Guesser): { clear: Set<string>; found: Set<string> } {
@@ -104,7 +107,7 @@ export class GuessSearch {
     if (!this.#namings.has(key)) {
       const made = new Map<string, Uint8Array>();
       const witness = (digest: Uint8Array, name = toHex(digest)) =>
-        made.get(name) ?? made.set(name, witnessOf(builtInRistretto(), key, digest)).get(name);
+        made.get(name) ?? made.set(name, witnessOf(this.group, key, digest)).get(name);
       this.#namings.set(key, namingBy(witness));
     }
     return [plain, this.#namings.get(key)!];

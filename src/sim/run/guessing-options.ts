@@ -1,7 +1,10 @@
+import { loadBls } from '../../crypto/bls/bls-load.js';
 import { equalBytes } from '../../crypto/encoding/bytes.js';
 import { loadRistretto } from '../../crypto/oprf/ristretto-load.js';
 import type { Dataset } from '../../data/records/dataset.js';
 import { PROFILES, type Profile } from '../../protocol/consortium/parameters.js';
+import { defaultSuite } from '../../protocol/statements/default-suite.js';
+import type { Suite } from '../../protocol/statements/suite.js';
 import type { GuessingLimits } from '../../protocol/tag-key/terms.js';
 import { tagCost } from '../../protocol/tags/messages.js';
 import { integer, optionError } from '../nodes/option-error.js';
@@ -36,10 +39,10 @@ function costAfter(before: Dataset, book: Dataset): number {
  * @param epochs the books of each epoch
  * @throws `OPTION_INVALID`
  */
-export async function guessingOf(
+export function guessingOf(
   { profile = 'shared', tagBudget, tagAllowance }: ProfileOptions,
   epochs: readonly (readonly Dataset[])[],
-): Promise<SimulatedGuessing | undefined> {
+): SimulatedGuessing | undefined {
   if (!PROFILES.includes(profile)) optionError('profile', 'is neither shared nor private');
   if (profile === 'shared') {
     for (const [option, value] of Object.entries({ tagBudget, tagAllowance }))
@@ -53,8 +56,12 @@ export async function guessingOf(
   return {
     budget: integer('tagBudget', tagBudget ?? Math.max(LEAST_DEFAULT_BUDGET, ...changes), 1, MAX_EVALUATIONS),
     allowance: integer('tagAllowance', tagAllowance ?? first, 0, MAX_EVALUATIONS),
-    group: await loadRistretto(),
   };
+}
+
+/** Loads the backends of a run: libsodium only under the `private` profile. */
+export async function loadSuite({ profile }: ProfileOptions): Promise<Suite> {
+  return defaultSuite(await loadBls(), profile === 'private' ? await loadRistretto() : undefined);
 }
 
 /** What a report's parameters say of the profile. */

@@ -1,4 +1,3 @@
-import { loadBls } from '../../crypto/bls/bls-load.js';
 import { toHex } from '../../crypto/encoding/bytes.js';
 import type { TreeOpening } from '../../data/outcome/result-tree.js';
 import { Dataset } from '../../data/records/dataset.js';
@@ -16,14 +15,13 @@ import {
   type SealDocument,
   sealDocument,
 } from '../../protocol/seal/documents.js';
-import { defaultSuite } from '../../protocol/statements/default-suite.js';
 import { adversaryNamed } from '../adversaries/adversaries.js';
 import type { Adversary } from '../adversaries/strategy/adversary.js';
 import { networkPreset } from '../network/presets.js';
 import { expectNames, optionError } from '../nodes/option-error.js';
 import { describeRules, expectFunctions, type ResultRules, resultRules } from '../nodes/result-rules.js';
 import type { Report } from '../report/report.js';
-import { guessingOf, type ProfileOptions } from './guessing-options.js';
+import { guessingOf, loadSuite, type ProfileOptions } from './guessing-options.js';
 import { type OutcomeDetails, outcomeDetails } from './outcome-details.js';
 import { type ProofOptions, proverOf } from './proof-options.js';
 import { compressOption, type RunOptions, rateLimitParameter, runConsortium } from './run.js';
@@ -184,9 +182,9 @@ export async function reconcile(options: ReconcileOptions): Promise<ReconcileOut
       ...rateLimitParameter(options.disclosureRateLimit),
     },
     prover: proverOf(options, schema, { statistics }),
-    guessing: await guessingOf(options, [banks.map(({ dataset }) => dataset)]),
+    guessing: guessingOf(options, [banks.map(({ dataset }) => dataset)]),
     rules: resultRules(options),
-    suite: defaultSuite(await loadBls()),
+    suite: await loadSuite(options),
     seed,
     honestKnown: false,
     reportOf,

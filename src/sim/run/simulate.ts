@@ -1,4 +1,3 @@
-import { loadBls } from '../../crypto/bls/bls-load.js';
 import { MAX_BANKS } from '../../protocol/consortium/manifest.js';
 import {
   defaultStatistics,
@@ -6,7 +5,6 @@ import {
   type StatisticsMode,
 } from '../../protocol/consortium/parameters.js';
 import { expectTolerance, maxFaults } from '../../protocol/consortium/quorum.js';
-import { defaultSuite } from '../../protocol/statements/default-suite.js';
 import { adversaryNamed } from '../adversaries/adversaries.js';
 import type { Adversary } from '../adversaries/strategy/adversary.js';
 import { generateEpochs } from '../books/generate.js';
@@ -15,7 +13,7 @@ import { Random } from '../network/random.js';
 import { expectNames, integer, optionError } from '../nodes/option-error.js';
 import { describeRules, type ResultRules, resultRules } from '../nodes/result-rules.js';
 import type { Report } from '../report/report.js';
-import { guessingOf, type ProfileOptions } from './guessing-options.js';
+import { guessingOf, loadSuite, type ProfileOptions } from './guessing-options.js';
 import { naiveReport } from './naive-report.js';
 import { type OutcomeDetails, outcomeDetails } from './outcome-details.js';
 import { type ProofOptions, proverOf } from './proof-options.js';
@@ -181,7 +179,7 @@ export async function simulate(options: SimulateOptions = {}): Promise<Report> {
     ...changing,
   });
   const network = networkPreset(preset, { banks, ...(latency === undefined ? {} : { latencyMs: latency }) });
-  const suite = defaultSuite(await loadBls());
+  const suite = await loadSuite(options);
   const run: RunOptions = {
     schema: data[0]!.schema,
     epochs: data.map(({ datasets }) => datasets.map((dataset, i) => ({ id: bankName(i, banks), dataset }))),
@@ -191,7 +189,7 @@ export async function simulate(options: SimulateOptions = {}): Promise<Report> {
     network,
     manifestParameters,
     prover: proverOf(options, data[0]!.schema, manifestParameters),
-    guessing: await guessingOf(
+    guessing: guessingOf(
       options,
       data.map(({ datasets }) => datasets),
     ),

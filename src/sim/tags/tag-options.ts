@@ -1,4 +1,3 @@
-import type { Ristretto } from '../../crypto/oprf/ristretto.js';
 import type { GuessingLimits } from '../../protocol/tag-key/terms.js';
 
 /** A moment at which an honest bank's host crashes while tags are asked for, ahead of every epoch. */
@@ -19,8 +18,6 @@ export interface SimulatedGuessing extends GuessingLimits {
   readonly batchSize?: number;
   /** None, when left out. */
   readonly crashes?: readonly TagCrash[];
-  /** The backend; the built-in one, when left out. */
-  readonly group?: Ristretto;
   /** Is told of every message about tags when it is sent. */
   readonly onSend?: (from: number, to: number, bytes: Uint8Array) => void;
 }

@@ -1,6 +1,5 @@
 import { equalBytes } from '../../crypto/encoding/bytes.js';
 import { decodeScalar, type Ristretto } from '../../crypto/oprf/ristretto.js';
-import { builtInRistretto } from '../../crypto/oprf/ristretto-load.js';
 import type { Learnt } from '../../data/outcome/learnt.js';
 import type { Dataset } from '../../data/records/dataset.js';
 import { DIGEST } from '../../data/records/record-store.js';
@@ -68,7 +67,7 @@ export class TagRounds {
     const { consortium, guessing, adversaries, before, epoch } = options;
     const { manifest, shares = [] } = consortium;
     this.#epoch = epoch;
-    this.#group = guessing?.group ?? builtInRistretto();
+    this.#group = options.suite.ristretto;
     this.#batchSize = guessing?.batchSize ?? TAG_BATCH;
     this.#overheard = before ? [...before.#overheard] : [];
     const honest = [...manifest.banks.keys()].filter((bank) => !adversaries.has(bank));

@@ -103,7 +103,7 @@ const { committed, witnesses } = proofs.prepareStatistics(subject, [numbers], 1n
 /** Its points are none, which spares the pairings. */
 const claim = { signals: proofs.publicSignals(witnesses[0]!), proof: new Uint8Array(128) };
 
-const ristretto = Object.create(oprf.builtInRistretto()) as library.oprf.Ristretto;
+const ristretto = Object.create(await oprf.loadRistretto('noble')) as library.oprf.Ristretto;
 const batch = { inputs: secret, seed: secret };
 const [element, blinded] = [ristretto.multiplyBase(5n), oprf.blind(ristretto, batch)];
 const evaluation = { holder: 0, ...oprf.blindEvaluate(ristretto, 5n, blinded) };
@@ -328,7 +328,6 @@ const ROWS: Readonly<Record<string, Row>> = {
   }),
 
   ...methods('oprf', oprf, {
-    builtInRistretto: [],
     loadRistretto: ['noble'],
     publicShare: [ristretto, [element], 0],
     witnessOf: [ristretto, 5n, secret],

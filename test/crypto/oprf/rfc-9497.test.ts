@@ -14,7 +14,7 @@ import {
   scalarFromUniform,
   unpack,
 } from '../../../src/crypto/oprf/ristretto.js';
-import { builtInRistretto, loadRistretto } from '../../../src/crypto/oprf/ristretto-load.js';
+import { loadRistretto } from '../../../src/crypto/oprf/ristretto-load.js';
 import { blind, combine } from '../../../src/crypto/oprf/threshold.js';
 import { finalize, hashToGroup, witnessOf } from '../../../src/crypto/oprf/voprf.js';
 import { codeOf } from '../../code-of.js';
@@ -33,14 +33,14 @@ const [keys, ...vectors] = readFileSync(
         .map((hex) => fromHex(hex)),
   );
 const [key, publicKey] = [decodeScalar(keys!('skSm')[0]!), keys!('pkSm')[0]!];
-const group = builtInRistretto();
+const group = await loadRistretto();
 const { voprf } = ristretto255_oprf;
 const batch = { inputs: randomness('inputs', 96), seed: randomness('seed', 32) };
 const inputs = unpack(batch.inputs, 'inputs');
 const blinded = blind(group, batch);
 
 describe('a single server', () => {
-  it.each(['noble', 'wasm', 'sodium'] as const)("gives the standard's bytes on %s", async (name) => {
+  it.each(['noble', 'sodium'] as const)("gives the standard's bytes on %s", async (name) => {
     const on = await loadRistretto(name);
     expect([on.name, on.multiplyBase(key), vectors.length]).toEqual([name, publicKey, 3]);
     for (const of of vectors) {

@@ -4,7 +4,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { Patience } from '../../../src/cli/service/roll-call.js';
 import { blindEvaluate } from '../../../src/crypto/oprf/proof.js';
 import { decodeScalar } from '../../../src/crypto/oprf/ristretto.js';
-import { builtInRistretto } from '../../../src/crypto/oprf/ristretto-load.js';
+import { nobleRistretto } from '../../../src/crypto/oprf/ristretto-noble.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
 import { defineSchema } from '../../../src/data/schema/schema-json.js';
 import { KeylessNode } from '../../../src/node/host/keyless-node.js';
@@ -175,7 +175,7 @@ export const ATTACKS: Record<string, (rig: Rig) => Promise<void>> = {
       const request = openTagMessage(manifest, suite.identity, bytes.subarray(TAG_MARK.length));
       if (request?.type !== 'request') return;
       const part = request.blinded.subarray(0, 32 * ++granted);
-      const evaluation = blindEvaluate(builtInRistretto(), decodeScalar(tags.share!), part);
+      const evaluation = blindEvaluate(nobleRistretto, decodeScalar(tags.share!), part);
       const answer = signTagMessage(
         { manifest, secrets, identity: suite.identity },
         { ...request, ...evaluation, type: 'answer', batch: batchId(request.blinded), left: 1 },

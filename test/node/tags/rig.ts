@@ -1,5 +1,6 @@
 import { setImmediate } from 'node:timers/promises';
 import { loadBls } from '../../../src/crypto/bls/bls-load.js';
+import { loadRistretto } from '../../../src/crypto/oprf/ristretto-load.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
 import { defineSchema } from '../../../src/data/schema/schema-json.js';
 import type { ProcessName } from '../../../src/node/log/processes.js';
@@ -10,7 +11,7 @@ import { type Consortium, createConsortium, drawKeys } from '../../../src/sim/bo
 import { Random } from '../../../src/sim/network/random.js';
 import { Disk } from '../log/disk.js';
 
-export const suite = defaultSuite(await loadBls());
+export const suite = defaultSuite(await loadBls(), await loadRistretto());
 const ids = ['a', 'b', 'c', 'd'];
 const keys = ids.map((id) => drawKeys(suite.bls, new Random(id)));
 const fields = { k: { type: 'integer' }, v: { type: 'integer' } } as const;

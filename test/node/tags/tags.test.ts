@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { builtInRistretto } from '../../../src/crypto/oprf/ristretto-load.js';
+import { nobleRistretto } from '../../../src/crypto/oprf/ristretto-noble.js';
 import { Pool } from '../../../src/node/tags/pool.js';
 import { runTagJob } from '../../../src/protocol/tags/jobs.js';
 import { build } from '../../cli/built.js';
@@ -18,7 +18,7 @@ describe('tags at a host', () => {
     const results = await Promise.all(
       [3, 3, 3, 3, 0].map((bank) => pool.run(bank, job).finally(() => served.push(bank))),
     );
-    expect(results).toEqual(results.map(() => runTagJob(builtInRistretto(), job)));
+    expect(results).toEqual(results.map(() => runTagJob(nobleRistretto, job)));
     expect([served, pool.threads]).toEqual([[3, 3, 0, 3, 3], 1]);
     await expect(pool.run(0, null as never)).rejects.toMatchObject({ code: 'TAGS_THREAD_FAILED' });
     await pool.close();

@@ -18,8 +18,8 @@ const MODULES = [
 /** What attacks need of the sources that `load` imports. */
 export async function libraryOf(load) {
   const lib = Object.assign({}, ...(await Promise.all(MODULES.map(load))));
-  const suite = lib.defaultSuite(await lib.loadBls());
-  const group = lib.builtInRistretto();
+  const suite = lib.defaultSuite(await lib.loadBls(), await lib.loadRistretto());
+  const group = suite.ristretto;
   const fields = { account: { type: 'integer' }, balance: { type: 'integer' } };
   const schema = lib.defineSchema({ name: 'a', version: 1, absence: 'abstain', key: ['account'], fields });
   const draw = (name) => lib.scalarFromUniform(new lib.Random(1).fork(name).bytes(64));

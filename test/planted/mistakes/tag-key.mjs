@@ -24,7 +24,7 @@ export const tagKey = [
     breaks: 'all banks have shares of one key',
     attack: 'a wrong share',
     file: 'protocol/tag-key/generation.ts',
-    find: 'isShareOf(dealt, bank, encodeScalar(value))',
+    find: 'isShareOf(dealt, bank, encodeScalar(value), this.#group)',
     replace: 'true',
   },
   {
@@ -69,7 +69,7 @@ export const tagKey = [
     breaks: 'secrecy of the key',
     attack: 'a complaint as an oracle',
     file: 'protocol/tag-key/generation.ts',
-    find: '!provesLogarithm(this.#context(dealer), [], [dealt.ephemeral], dealt.proof)',
+    find: '!provesLogarithm(this.#group, this.#context(dealer), [], [dealt.ephemeral], dealt.proof)',
     replace: 'false',
   },
   {
@@ -96,8 +96,8 @@ export const tagKey = [
     breaks: 'integrity: an honest bank is convicted',
     attack: 'a complaint with a false key',
     file: 'protocol/tag-key/generation.ts',
-    find: '!provesLogarithm(generation.',
-    replace: 'false && !provesLogarithm(generation.',
+    find: '!provesLogarithm(\n        generation.',
+    replace: 'false && !provesLogarithm(\n        generation.',
   },
   {
     name: 'key-dealing-unsigned',
@@ -249,7 +249,7 @@ export const tagKey = [
     breaks: 'the bound on guesses',
     attack: 'terms of a lower threshold',
     file: 'protocol/tag-key/terms.ts',
-    find: 'builtInRistretto().isElement(each)',
+    find: 'nobleRistretto.isElement(each)',
     replace: 'true',
   },
   {

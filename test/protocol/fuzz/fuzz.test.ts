@@ -1,5 +1,6 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import { loadBls } from '../../../src/crypto/bls/bls-load.js';
+import { loadRistretto } from '../../../src/crypto/oprf/ristretto-load.js';
 import { defaultSuite } from '../../../src/protocol/statements/default-suite.js';
 import type { Suite } from '../../../src/protocol/statements/suite.js';
 import { BankFuzzer, DecoderFuzzer, problemOf } from './fuzz.js';
@@ -11,7 +12,7 @@ let corpus: Corpus;
 let suite: Suite;
 let targets: readonly Target[];
 beforeAll(async () => {
-  suite = defaultSuite(await loadBls());
+  suite = defaultSuite(await loadBls(), await loadRistretto());
   corpus = await makeCorpus();
   targets = fuzzTargets(corpus, suite);
 });

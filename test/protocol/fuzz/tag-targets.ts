@@ -1,7 +1,6 @@
 import { equalBytes, joinBytes } from '../../../src/crypto/encoding/bytes.js';
 import { decode } from '../../../src/crypto/encoding/encoding.js';
 import { ConcordatError, isConcordatError } from '../../../src/crypto/encoding/error.js';
-import { builtInRistretto } from '../../../src/crypto/oprf/ristretto-load.js';
 import type { Schema } from '../../../src/data/schema/schema.js';
 import { generationOf } from '../../../src/protocol/consortium/proposal.js';
 import * as protocol from '../../../src/protocol/index.js';
@@ -52,10 +51,14 @@ export function tagTargets(schema: Schema, suite: protocol.Suite): Target[] {
 }
 
 /** These effects, and those of the jobs among them. */
-function worked(machine: protocol.TagServer | protocol.TagClient, effects: protocol.TagEffect[]) {
+function worked(
+  group: protocol.Suite['ristretto'],
+  machine: protocol.TagServer | protocol.TagClient,
+  effects: protocol.TagEffect[],
+) {
   for (const effect of effects)
     if (effect.type === 'job')
-      effects.push(...machine.finish(effect.id, protocol.runTagJob(builtInRistretto(), effect.job)));
+      effects.push(...machine.finish(effect.id, protocol.runTagJob(group, effect.job)));
   return effects;
 }
 
@@ -68,16 +71,16 @@ function unthrowing<T>(step: () => T): T {
   }
 }
 
-function asking({ manifest, members, shares }: Founded, { identity }: protocol.Suite): Target[] {
+function asking({ manifest, members, shares }: Founded, { identity, ristretto }: protocol.Suite): Target[] {
   const party = (bank: number) => ({ manifest, bank, secrets: members[bank]!.secrets, identity, epoch: 0 });
   const sent = (effects: readonly protocol.TagEffect[]) => effects.filter((effect) => effect.type === 'send');
   const serve = (bank: number, request: Uint8Array) => {
     const server = new protocol.TagServer({ ...party(bank), share: shares[bank]!, counts: 'new' });
-    return sent(worked(server, server.receive(CLIENT, request)));
+    return sent(worked(ristretto, server, server.receive(CLIENT, request)));
   };
   const ask = () => {
     const client = new protocol.TagClient(party(CLIENT));
-    return { client, requests: sent(worked(client, client.askTranscript(INPUT))) };
+    return { client, requests: sent(worked(ristretto, client, client.askTranscript(INPUT))) };
   };
   const requests = ask().requests.sort((a, b) => a.to - b.to);
   const answers = requests.map(({ to, bytes }) => serve(to, bytes)[0]!.bytes);
@@ -86,7 +89,9 @@ function asking({ manifest, members, shares }: Founded, { identity }: protocol.S
   const hear = (reply: TagBody) => {
     const { client } = ask();
     const replies = answers.with(LIAR, signTagMessage(party(LIAR), reply));
-    const effects = [LIAR, 0, 1, 2].flatMap((from) => worked(client, client.receive(from, replies[from]!)));
+    const effects = [LIAR, 0, 1, 2].flatMap((from) =>
+      worked(ristretto, client, client.receive(from, replies[from]!)),
+    );
     return {
       transcript: effects.find((effect) => effect.type === 'transcript')?.transcript,
       evidence: effects.filter((effect) => effect.type === 'evidence'),
@@ -111,7 +116,8 @@ function asking({ manifest, members, shares }: Founded, { identity }: protocol.S
           if (!equalBytes(protocol.verifyTagTranscript(manifest, heard.transcript!).tag, tag))
             throw new Error('another tag');
           for (const { evidence } of heard.evidence)
-            if (protocol.verifyTagEvidence(manifest, evidence).server !== LIAR) throw new Error('slander');
+            if (protocol.verifyTagEvidence(manifest, evidence, ristretto).server !== LIAR)
+              throw new Error('slander');
         }),
     }),
     bytewise({
@@ -119,7 +125,8 @@ function asking({ manifest, members, shares }: Founded, { identity }: protocol.S
       weight: SIGNED,
       samples: lies.map((lie) => hear({ ...right, ...lie }).evidence[0]!.evidence),
       read: (bytes) => {
-        if (protocol.verifyTagEvidence(manifest, bytes).server !== LIAR) throw new Error('slander');
+        if (protocol.verifyTagEvidence(manifest, bytes, ristretto).server !== LIAR)
+          throw new Error('slander');
       },
     }),
     bytewise({

@@ -5,13 +5,14 @@ import { loadBls } from '../../../src/crypto/bls/bls-load.js';
 import { equalBytes } from '../../../src/crypto/encoding/bytes.js';
 import { BankSecrets } from '../../../src/crypto/keys/keys.js';
 import { lagrange } from '../../../src/crypto/oprf/interpolation.js';
+import { loadRistretto } from '../../../src/crypto/oprf/ristretto-load.js';
 import * as protocol from '../../../src/protocol/index.js';
 import { LEDGER } from '../fixtures/network.js';
 
 const load = (path: string) => import(/* @vite-ignore */ resolve(import.meta.dirname, '../../..', path));
 const { keyAttacks } = await load('test/planted/keying.mjs');
 const attacks: Record<string, () => string[]> = await keyAttacks((path: string) => load(`src/${path}.ts`));
-const suite = protocol.defaultSuite(await loadBls());
+const suite = protocol.defaultSuite(await loadBls(), await loadRistretto());
 const filled = (byte: number) => new Uint8Array(32).fill(byte);
 const all = [...'defgabc'].map((id, i) => {
   const key = (purpose: number) => filled(5 * i + purpose);
@@ -58,7 +59,7 @@ function giveKey(from: readonly Uint8Array[], ...places: number[]): boolean {
 const next = (more: Partial<protocol.TagKeyOptions>) =>
   protocol.generateTagKey(
     { ...limits, banks: four, faults: 1, entropy: filled(0), before: { manifest, shares }, ...more },
-    suite.identity,
+    suite,
   );
 
 describe('the key of tags', () => {

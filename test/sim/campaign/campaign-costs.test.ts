@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { loadBls } from '../../../src/crypto/bls/bls-load.js';
+import { loadRistretto } from '../../../src/crypto/oprf/ristretto-load.js';
 import { defaultSuite } from '../../../src/protocol/statements/default-suite.js';
 import { type Cost, overspent } from '../../../src/sim/campaign/campaign-costs.js';
 import { Campaign } from '../../../src/sim/campaign/campaign-run.js';
@@ -54,7 +55,9 @@ describe('what liars cost the others', () => {
       ...{ healsAtMs: 0, compared: true },
       byzantine: [{ bank: 1, strategies: ['silent'], trigger: { kind: 'always' } }],
     };
-    expect(new Campaign(defaultSuite(await loadBls())).run(calm).violations).toEqual([]);
+    expect(new Campaign(defaultSuite(await loadBls(), await loadRistretto())).run(calm).violations).toEqual(
+      [],
+    );
     const { regionsMs, deltaMs } = slowestNetwork(networkPreset('synchronous', { banks: 4 }), 4);
     expect(new Set(regionsMs!.flat())).toEqual(new Set([deltaMs - 1]));
   });
@@ -70,7 +73,9 @@ describe('a liar that leads first', () => {
   ])('breaks nothing and stays within these bounds as %s', async (name, more) => {
     const byzantine = [{ bank: 1, strategies: [name], trigger: { kind: 'always' } as const }];
     const scenario = { ...quiet, byzantine, firstLeader: 1, compared: true, ...more };
-    const { violations, acted } = new Campaign(defaultSuite(await loadBls())).run(scenario);
+    const { violations, acted } = new Campaign(defaultSuite(await loadBls(), await loadRistretto())).run(
+      scenario,
+    );
     expect([violations, [...acted]]).toEqual([[], [name]]);
   });
 });

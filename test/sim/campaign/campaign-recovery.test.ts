@@ -1,5 +1,6 @@
 import { afterEach, beforeAll, describe, expect, it, vi } from 'vitest';
 import { loadBls } from '../../../src/crypto/bls/bls-load.js';
+import { loadRistretto } from '../../../src/crypto/oprf/ristretto-load.js';
 import { defaultSuite } from '../../../src/protocol/statements/default-suite.js';
 import type { Suite } from '../../../src/protocol/statements/suite.js';
 import { Journal } from '../../../src/protocol/wire/journal.js';
@@ -12,7 +13,7 @@ import { calm } from './calm-scenario.js';
 let suite: Suite;
 let campaign: Campaign;
 beforeAll(async () => {
-  suite = defaultSuite(await loadBls());
+  suite = defaultSuite(await loadBls(), await loadRistretto());
   campaign = new Campaign(suite, 500);
 });
 afterEach(() => {

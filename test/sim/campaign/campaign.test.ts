@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { loadBls } from '../../../src/crypto/bls/bls-load.js';
+import { loadRistretto } from '../../../src/crypto/oprf/ristretto-load.js';
 import { defaultSuite } from '../../../src/protocol/statements/default-suite.js';
 import { adversaries, TAG_STRATEGIES } from '../../../src/sim/adversaries/adversaries.js';
 import { Campaign } from '../../../src/sim/campaign/campaign-run.js';
@@ -152,7 +153,7 @@ describe('agreement alone', () => {
 
 describe('whole epochs with real cryptography', () => {
   it('keep every guarantee, whatever f banks, the network, crashes and torn logs do', async () => {
-    const campaign = new Campaign(defaultSuite(await loadBls()));
+    const campaign = new Campaign(defaultSuite(await loadBls(), await loadRistretto()));
     const small = seeds(1, 800)
       .map(drawScenario)
       .filter(({ banks, records, epochs }) => banks === 4 && records <= 24 && epochs === 1)
@@ -180,12 +181,12 @@ describe('whole epochs with real cryptography', () => {
       healsAtMs: 5151,
       absence: 'abstain',
     };
-    const campaign = new Campaign(defaultSuite(await loadBls()));
+    const campaign = new Campaign(defaultSuite(await loadBls(), await loadRistretto()));
     expect(campaign.run(scenario)).toMatchObject({ violations: [], crashes: 1, torn: 1 });
   });
 
   it('are found out when more banks lie than f, and when an adversary throws', async () => {
-    const campaign = new Campaign(defaultSuite(await loadBls()), 500);
+    const campaign = new Campaign(defaultSuite(await loadBls(), await loadRistretto()), 500);
     const scenario: Scenario = {
       ...drawScenario(1),
       banks: 4,

@@ -1,6 +1,5 @@
 import { describe, expect, it } from 'vitest';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
-import { loadRistretto } from '../../../src/crypto/oprf/ristretto-load.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
 import { defineSchema } from '../../../src/data/schema/schema-json.js';
 import type { Parameters, Profile } from '../../../src/protocol/consortium/parameters.js';
@@ -22,7 +21,6 @@ const ACCOUNTS = defineSchema({
   key: ['account'],
   fields: { account: { type: 'integer' }, balance: { type: 'integer' } },
 });
-const group = await loadRistretto();
 
 type Row = readonly [account: bigint, balance: bigint];
 const rows = (count: number, from: number): Row[] =>
@@ -52,7 +50,7 @@ function consortium({ profile, own, strategy, parameters = {} }: Setup) {
     suite,
     seed: 1,
     parameters,
-    guessing: profile === 'private' ? { budget: 8, allowance: 32, group } : undefined,
+    guessing: profile === 'private' ? { budget: 8, allowance: 32 } : undefined,
     checkPrivacy: true,
     onSend: (from, to, bytes) => sent.push({ from, to, bytes }),
   });
@@ -144,7 +142,10 @@ describe('trades between two of four banks', () => {
 describe('members that follow the protocol, lead in turn and try every possible record', () => {
   const own = [rows(2, 2), rows(2, 4), rows(2, 6), rows(2, 8)];
   const candidates = Array.from({ length: 100 }, (_, i): Row => [BigInt(i % 10), BigInt(Math.floor(i / 10))]);
-  const search = new GuessSearch(candidates.map((row) => Dataset.fromRecords(ACCOUNTS, [row]).entries[0]!));
+  const search = new GuessSearch(
+    candidates.map((row) => Dataset.fromRecords(ACCOUNTS, [row]).entries[0]!),
+    suite.ristretto,
+  );
 
   function guessed(profile: Profile) {
     const run = consortium({ profile, own });

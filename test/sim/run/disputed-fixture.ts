@@ -1,3 +1,4 @@
+import { loadRistretto } from '../../../src/crypto/oprf/ristretto-load.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
 import type { Schema } from '../../../src/data/schema/schema.js';
 import { defineSchema } from '../../../src/data/schema/schema-json.js';
@@ -13,7 +14,7 @@ import type { EpochRecord } from '../../../src/sim/report/epoch-record.js';
 import type { SimulatedGuessing } from '../../../src/sim/tags/tag-options.js';
 import { loadRememberingBls, Simulation } from '../remembered.js';
 
-export const suite = defaultSuite(await loadRememberingBls());
+export const suite = defaultSuite(await loadRememberingBls(), await loadRistretto());
 
 /** Positions of customers: text by majority, numbers by their median. */
 export const POSITIONS: Schema = defineSchema({

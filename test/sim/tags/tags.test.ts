@@ -4,7 +4,6 @@ import type { Differences } from '../../../src/cli/summary/differences.js';
 import { NO_FINDINGS, verdictOf } from '../../../src/cli/summary/findings.js';
 import { beyond } from '../../../src/cli/summary/limits.js';
 import { concatBytes, toHex } from '../../../src/crypto/encoding/bytes.js';
-import { builtInRistretto } from '../../../src/crypto/oprf/ristretto-load.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
 import { guessesBought } from '../../../src/protocol/tag-key/terms.js';
 import type { TagBody } from '../../../src/protocol/tags/messages.js';
@@ -189,7 +188,7 @@ describe('liars about tags', () => {
       manifest,
       shares: shares!.toReversed(),
       honest: [],
-      group: builtInRistretto(),
+      group: suite.ristretto,
       batchSize: 1,
     };
     new TagWatch(facts, (_, what) => alarms.push(what));
@@ -257,7 +256,7 @@ describe('a leader with a share and all the hashing it wants', () => {
     { length: 48 },
     (_, i) => Dataset.fromRecords(POSITIONS, [truthOf(i >> 2).with(AMOUNT, BigInt(i % 4))]).entries[0]!,
   );
-  const search = new GuessSearch(candidates);
+  const search = new GuessSearch(candidates, suite.ristretto);
 
   function attack(limits?: typeof AMPLE) {
     const leader = simulationOf(books).chainOf(0).schedule[0]!;

@@ -181,7 +181,7 @@ export class TagWatch {
 
   /** An honest bank holds evidence against a server. @returns what it proves, null for nothing */
   onEvidence(bank: number, server: number, evidence: Uint8Array): TagFault | null {
-    const fault = unlessRefused(() => verifyTagEvidence(this.facts.manifest, evidence));
+    const fault = unlessRefused(() => verifyTagEvidence(this.facts.manifest, evidence, this.facts.group));
     if (this.facts.honest.includes(server))
       this.alarm('integrity', `${this.#name(bank)} accuses honest ${this.#name(server)} as a server`);
     if (fault?.server === server) return fault;

@@ -1,0 +1,115 @@
+// ristretto255 by libsodium. Its interface takes and returns encoded elements, one operation per call, and it has no
+// multi-scalar multiplication, so sums are computed term by term. This file adapts it to `Ristretto`: libsodium refuses to
+// return the identity from a multiplication, and its errors carry no codes.
+
+import { equalBytes, expectBytes } from '../encoding/bytes.js';
+import {
+  ELEMENT_LENGTH,
+  encodeScalar,
+  expectTerms,
+  expectWeights,
+  GENERATOR,
+  isIdentity,
+  ORDER,
+  type Ristretto,
+  refuse,
+} from './ristretto.js';
+
+/** The part of `libsodium-wrappers-sumo` that is used. */
+export interface SodiumModule {
+  readonly ready: Promise<void>;
+  crypto_core_ristretto255_is_valid_point(element: Uint8Array): boolean;
+  crypto_core_ristretto255_from_hash(bytes: Uint8Array): Uint8Array;
+  crypto_core_ristretto255_add(a: Uint8Array, b: Uint8Array): Uint8Array;
+  crypto_core_ristretto255_sub(a: Uint8Array, b: Uint8Array): Uint8Array;
+  crypto_scalarmult_ristretto255(scalar: Uint8Array, element: Uint8Array): Uint8Array;
+  crypto_scalarmult_ristretto255_base(scalar: Uint8Array): Uint8Array;
+}
+
+/** A public coefficient up to this magnitude is applied by repeated addition, which is faster than one multiplication. */
+const MAX_REPEATED = 4n;
+
+const identity = (): Uint8Array => new Uint8Array(ELEMENT_LENGTH);
+
+/** Reads every byte, so that the time does not show where a secret's first nonzero byte is. */
+const isZero = (bytes: Uint8Array): boolean => bytes.reduce((bits, byte) => bits | byte, 0) === 0;
+
+/** Checked before each call: the wrapper would read a string as bytes, and older versions of libsodium ignore the top bit. */
+const isWellFormed = (bytes: Uint8Array): boolean =>
+  bytes instanceof Uint8Array && bytes.length === ELEMENT_LENGTH && bytes[ELEMENT_LENGTH - 1]! < 0x80;
+
+/** The group on a libsodium whose `ready` has resolved. */
+export function sodiumRistretto(sodium: SodiumModule): Ristretto {
+  const isValid = (bytes: Uint8Array): boolean =>
+    isWellFormed(bytes) && sodium.crypto_core_ristretto255_is_valid_point(bytes);
+
+  /** Runs an operation that decodes these elements itself. They are validated separately only to explain a failure. */
+  function decoding(elements: readonly Uint8Array[], operation: () => Uint8Array): Uint8Array {
+    if (!elements.every(isWellFormed)) refuse({ code: 'OPRF_BAD_ELEMENT' });
+    try {
+      return operation();
+    } catch (error) {
+      if (!elements.every(isValid)) refuse({ code: 'OPRF_BAD_ELEMENT' });
+      throw error;
+    }
+  }
+
+  const add = (a: Uint8Array, b: Uint8Array) =>
+    decoding([a, b], () => sodium.crypto_core_ristretto255_add(a, b));
+  const subtract = (a: Uint8Array, b: Uint8Array) =>
+    decoding([a, b], () => sodium.crypto_core_ristretto255_sub(a, b));
+
+  /** scalar·element, for the 32 bytes of a reduced scalar, which are erased. */
+  function times(scalar: Uint8Array, element: Uint8Array): Uint8Array {
+    try {
+      return decoding([element], () => {
+        if (isZero(scalar) || isIdentity(element))
+          return isValid(element) ? identity() : refuse({ code: 'OPRF_BAD_ELEMENT' });
+        // libsodium has a table of the generator's multiples.
+        return equalBytes(element, GENERATOR)
+          ? sodium.crypto_scalarmult_ristretto255_base(scalar)
+          : sodium.crypto_scalarmult_ristretto255(scalar, element);
+      });
+    } finally {
+      scalar.fill(0);
+    }
+  }
+
+  const multiply = (scalar: bigint, element: Uint8Array) => times(encodeScalar(scalar), element);
+
+  /** total + scalar·element for a public scalar. Lagrange's coefficients among a few holders are mostly small integers. */
+  function addTerm(total: Uint8Array, scalar: bigint, element: Uint8Array): Uint8Array {
+    const isNegative = scalar > ORDER / 2n;
+    const magnitude = isNegative ? ORDER - scalar : scalar;
+    if (magnitude === 0n || magnitude > MAX_REPEATED) return add(total, multiply(scalar, element));
+    let sum = total;
+    for (let i = 0n; i < magnitude; i++) sum = isNegative ? subtract(sum, element) : add(sum, element);
+    return sum;
+  }
+
+  return {
+    name: 'sodium',
+    isElement: (bytes) => isValid(bytes) && !isIdentity(bytes),
+    fromUniform: (bytes) => sodium.crypto_core_ristretto255_from_hash(expectBytes(bytes, 64, 'bytes')),
+    multiply,
+    multiplyBase: (scalar) => multiply(scalar, GENERATOR),
+    add,
+    sum(scalars, elements) {
+      expectTerms(scalars, elements);
+      return scalars.reduce((total, scalar, i) => addTerm(total, scalar, elements[i]!), identity());
+    },
+    weigh(weights, elements) {
+      expectWeights(weights, elements);
+      return weights.reduce((total, weight, i) => {
+        const scalar = new Uint8Array(ELEMENT_LENGTH);
+        scalar.set(weight);
+        return add(total, times(scalar, elements[i]!));
+      }, identity());
+    },
+    shift(elements, scalars, base) {
+      expectTerms(scalars, elements);
+      if (!isValid(base)) refuse({ code: 'OPRF_BAD_ELEMENT' });
+      return scalars.map((scalar, i) => add(elements[i]!, multiply(scalar, base)));
+    },
+  };
+}
