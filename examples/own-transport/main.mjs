@@ -43,7 +43,10 @@ function found() {
   const joining = banks.map(({ id, secrets }) => joiningKeys(suite.bls, secrets, id, random(32)));
   // Threads start seconds apart on a busy machine, and a bank that is late is left out. Nobody waits for Δ once all have spoken.
   const parameters = { ...DEFAULT_PARAMETERS, delta: 30_000 };
-  const proposal = propose({ name: 'Four', faults: 1, schema, parameters, banks: joining }, suite.bls);
+  const proposal = propose(
+    { name: 'Four', profile: 'shared', faults: 1, schema, parameters, banks: joining },
+    suite.bls,
+  );
   const reveals = banks.map(({ secrets }, i) => revealShare(proposal, joining[i], suite.bls, secrets));
   const body = openProposal(proposal, reveals);
   const signatures = banks.map(({ secrets }, i) => signManifest(body, reveals[i], secrets, suite));

@@ -75,6 +75,7 @@ export {
   type PostQuantumKey,
   postQuantumKey,
 } from './consortium/post-quantum-keys.js';
+export { oprfLimitsFor, type PrivacyTerms, type ProfileError, privacyNotice } from './consortium/profile.js';
 export {
   DEFAULT_PROOF_LIMITS,
   developmentTerms,
@@ -87,6 +88,7 @@ export {
 export {
   keySharingOf,
   type Proposal,
+  type ProposalOptions,
   type ProposedBank,
   type ProposedGuessing,
   proposalDigest,
@@ -252,9 +254,7 @@ export { type KeyContribution, type KeyPredecessor, keyOffer, keyPredecessor } f
 export { type KeyHolders, newKeyReason } from './tag-key/rules.js';
 export {
   DEFAULT_BUDGET_PERIOD,
-  GUESSING_MODES,
   type GuessingLimits,
-  type GuessingMode,
   type GuessingTerms,
   guessesBought,
   tagThreshold,

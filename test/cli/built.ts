@@ -83,9 +83,14 @@ export async function concordat(cwd: string, ...args: readonly string[]): Promis
   }
 }
 
+/** Standard error without the privacy notice that commands print before a bank signs. */
+export const withoutNotice = (stderr: string): string =>
+  stderr.replace(/^concordat: before you sign, .*\n(?: {2}.*\n){5}/, '');
+
 /** The one line that a refused command prints, after checking that it is one, has no stack trace and nothing else. */
 export function refusal(run: Run, code: number): string {
-  const { stdout, stderr } = run;
+  const { stdout } = run;
+  const stderr = withoutNotice(run.stderr);
   if (run.code !== code) throw new Error(`exit ${run.code}, not ${code}: ${stderr}${stdout}`);
   if (!/^concordat: [^\n]+\n$/.test(stderr) || /^\s*at /m.test(stderr))
     throw new Error(`not one line: ${stderr}`);

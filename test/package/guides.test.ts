@@ -51,6 +51,7 @@ async function execute(line: string): Promise<{ code: number | null; said: strin
 describe('the guide to a first consortium', () => {
   it('gives the files that it shows, when its commands are run in order', async () => {
     let commands = 0;
+    let notice = '';
     for (const { language, title, code } of blocksOf(textOf(`${GUIDES}/first-consortium.md`))) {
       if (language !== 'sh') {
         if (commands === 0) folder.write(title, code);
@@ -61,10 +62,14 @@ describe('the guide to a first consortium', () => {
       for (const [i, line] of lines.entries()) {
         commands++;
         const { code: exit, said } = await execute(line);
+        if (line.includes(' sign ')) notice = said;
         expect(exit, `${line}\n${said}`).toBe(title === 'fails' && i === lines.length - 1 ? 1 : 0);
       }
     }
     expect(commands).toBeGreaterThan(15);
+    const quoted = textOf(`${GUIDES}/first-consortium.md`).match(/(?<=^> ).+/gm)!;
+    expect(quoted).toHaveLength(5);
+    expect(notice).toContain(quoted.join('\n  '));
     expect(existsSync(folder.at('out/report.html'))).toBe(true);
   });
 });

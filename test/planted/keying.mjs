@@ -157,6 +157,7 @@ export async function keyAttacks(load) {
   }));
   const proposed = (bank) => ({
     name: 'x',
+    profile: 'shared',
     faults: 0,
     schema,
     parameters: c.DEFAULT_PARAMETERS,

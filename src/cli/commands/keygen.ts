@@ -12,7 +12,11 @@ import {
 import { loadPostQuantum } from '../../node/post-quantum/schemes.js';
 import { type JoiningKeys, joiningKeys } from '../../protocol/consortium/joining.js';
 import { keysDocument, readJoiningDocument } from '../../protocol/consortium/joining-documents.js';
+import type { Profile } from '../../protocol/consortium/parameters.js';
 import { postQuantumKey } from '../../protocol/consortium/post-quantum-keys.js';
+import { keyPredecessor } from '../../protocol/tag-key/offer.js';
+import { SETTINGS } from '../creation/settings.js';
+import { chosenProfile } from '../creation/terms.js';
 import { jsonText } from '../files/artifacts.js';
 import { bankFiles, maxKdfCostOption, type OpeningFlags, openKeystore } from '../files/bank-files.js';
 import { expectNew, PUBLIC_FILE, SECRET_FILE, writeNewFiles } from '../files/new-files.js';
@@ -21,19 +25,14 @@ import { PASSWORD_HELP } from '../files/secret-input.js';
 import { sharesBeside } from '../files/share-file.js';
 import { label } from '../summary/summary.js';
 import { KeyFolder } from '../tag-key/key-folder.js';
-import {
-  foundingGuessingOption,
-  type GuessingFlags,
-  lostShareOption,
-  sharesOption,
-  succeedsOption,
-  wantedKey,
-} from '../tag-key/options.js';
+import { lostShareOption, readPredecessor, sharesOption, succeedsOption } from '../tag-key/options.js';
 import { usageError } from '../terminal/cli-error.js';
 import { oneOf, wholeNumber } from '../terminal/options.js';
 import { paintFor } from '../terminal/paint.js';
 
-interface KeygenFlags extends OpeningFlags, GuessingFlags {
+interface KeygenFlags extends OpeningFlags {
+  readonly profile?: Profile;
+  readonly succeeds?: string;
   readonly shares?: string;
   readonly lostShare?: boolean;
   readonly id?: string;
@@ -53,7 +52,7 @@ that the banks send one another:
   1. each bank makes its keys, and sends bank-a.pub.json:
        concordat keygen --id bank-a
   2. one of them makes a proposal, and sends manifest.proposal.json:
-       concordat manifest --schema schema.json --out manifest.json *.pub.json
+       concordat manifest --schema schema.json --records 100000 *.pub.json
   3. each bank opens its share of the seed, and sends bank-a.reveal.json:
        concordat reveal --keystore bank-a.keystore.json manifest.proposal.json
   4. each bank signs, and sends bank-a.signature.json:
@@ -64,8 +63,9 @@ that the banks send one another:
          *.reveal.json *.signature.json
 A round that was broken off after step 3, and another consortium, need new
 public-key files of all banks: make one with --keystore.
-With --guessing quorum in steps 1 and 2 the same steps make the key of tags:
-see docs/guides/tag-key.md.
+The profile is private, and these steps also generate its OPRF key: see
+docs/guides/tag-key.md. Where every member may see all records, and always with
+fewer than 4 banks, say --profile shared in steps 1 and 2.
 
 The keystore has the format of EIP-2335. A new mnemonic is shown once, on the
 terminal, and nowhere when there is none: then the keystore is the only copy.
@@ -85,7 +85,7 @@ export function addKeygen(program: Command): void {
       'also a key to co-sign seals: ml-dsa-65 or slh-dsa-128s, the same at all banks',
       oneOf(POST_QUANTUM_NAMES),
     )
-    .addOption(foundingGuessingOption())
+    .addOption(SETTINGS.profile.option())
     .addOption(succeedsOption())
     .addOption(sharesOption())
     .addOption(lostShareOption())
@@ -114,16 +114,18 @@ async function run(flags: KeygenFlags): Promise<void> {
   const files = bankFiles(keystore);
   expectNew(files.keys);
   const bls = await loadBls();
-  const wanted = wantedKey(flags, bls);
-  if (flags.lostShare && !wanted?.predecessor)
+  const inForce = readPredecessor(flags.succeeds, bls);
+  const profile = chosenProfile(flags.profile, inForce);
+  const predecessor = inForce ? keyPredecessor(inForce) : null;
+  if (flags.lostShare && !predecessor)
     usageError('--lost-share goes with --succeeds, of a manifest that has a key of tags');
-  if (flags.shares !== undefined && !wanted) usageError('--shares goes with --guessing quorum');
+  if (flags.shares !== undefined && profile === 'shared') usageError('--shares goes with --profile private');
   const scheme = flags.postQuantum && (await loadPostQuantum(flags.postQuantum));
   const made = flags.keystore === undefined ? await newKeystore(files.keystore, flags, bls) : null;
   const secrets = made?.secrets ?? (await openKeystore(files.keystore, flags, bls));
 
   const shares = new KeyFolder(flags.shares ?? sharesBeside(keystore), id, secrets);
-  const offer = wanted && { keyOffer: shares.offer(wanted.predecessor, flags.lostShare) };
+  const offer = profile === 'private' && { keyOffer: shares.offer(predecessor, flags.lostShare) };
   const keys = keysDocument({ ...publicOf(bls, secrets, id, scheme), ...offer });
   // What is published is read as the others will read it, before anything of it is written.
   readJoiningDocument(keys);
@@ -134,8 +136,8 @@ async function run(flags: KeygenFlags): Promise<void> {
   if (made?.isNew) showMnemonic(made.mnemonic);
   process.stdout.write(
     flags.json
-      ? jsonText({ id, keystore: files.keystore, publicKeyFile: files.keys, publicKeys: keys })
-      : page(id, files.keystore, files.keys, keys, made !== null),
+      ? jsonText({ id, profile, keystore: files.keystore, publicKeyFile: files.keys, publicKeys: keys })
+      : page(id, profile, files.keystore, files.keys, keys, made !== null),
   );
 }
 
@@ -149,13 +151,25 @@ function publicOf(bls: Bls, secrets: BankSecrets, id: string, scheme?: PostQuant
   }
 }
 
-function page(id: string, keystore: string, keysFile: string, keys: object, isNew: boolean): string {
+function page(
+  id: string,
+  profile: Profile,
+  keystore: string,
+  keysFile: string,
+  keys: object,
+  isNew: boolean,
+): string {
   const { format: _format, version: _version, id: _id, ...hex } = keys as Record<string, string>;
   const paint = paintFor(process.stdout, process.env);
   const published = ['bls', 'identity', 'vrf', 'x25519'].flatMap((name) => label(name, hex[name]!, paint));
   return `${[
     '',
     ...label('Bank', id, paint),
+    ...label(
+      'Profile',
+      profile === 'private' ? 'private; keep the folder of shares, which has a one-time secret' : profile,
+      paint,
+    ),
     ...published,
     ...label(
       'Written',

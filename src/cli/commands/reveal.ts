@@ -5,6 +5,7 @@ import { equalBytes, toHex } from '../../crypto/encoding/bytes.js';
 import { checkedScheme } from '../../node/post-quantum/schemes.js';
 import { propose, revealShare } from '../../protocol/consortium/joining.js';
 import { revealDocument } from '../../protocol/consortium/joining-documents.js';
+import { privacyNotice } from '../../protocol/consortium/profile.js';
 import { generationOf, proposalDigest } from '../../protocol/consortium/proposal.js';
 import type { KeyContribution } from '../../protocol/tag-key/offer.js';
 import { jsonText } from '../files/artifacts.js';
@@ -21,7 +22,7 @@ import {
 } from '../files/bank-files.js';
 import { PASSWORD_HELP } from '../files/secret-input.js';
 import { sharesBeside } from '../files/share-file.js';
-import { consortiumLines, warnOfStatistics } from '../summary/consortium-lines.js';
+import { consortiumLines, privacyLines } from '../summary/consortium-lines.js';
 import { label } from '../summary/summary.js';
 import { KeyFolder } from '../tag-key/key-folder.js';
 import { sharesOption } from '../tag-key/options.js';
@@ -69,7 +70,6 @@ async function run(proposalFile: string, flags: RevealFlags): Promise<void> {
   const digest = proposalDigest(proposal);
   if (existsSync(files.reveal) && !equalBytes(readOneOf(files.reveal, ['reveal']).reveal.proposal, digest))
     outputError(files.reveal, REVEALED_OTHER);
-  warnOfStatistics(proposal);
   const secrets = await openKeystore(flags.keystore, flags, bls);
   const open = (contribution?: KeyContribution) => revealShare(proposal, keys, bls, secrets, contribution);
   const generation = generationOf(proposal);
@@ -81,13 +81,20 @@ async function run(proposalFile: string, flags: RevealFlags): Promise<void> {
   const lines = [
     '',
     ...consortiumLines(proposal, paint),
+    ...privacyLines(proposal, paint),
     ...label('Proposal', toHex(digest), paint),
     ...label('Written', files.reveal, paint),
     ...label('Next', 'send it to every bank; with those of all, run `concordat sign`', paint),
   ];
   process.stdout.write(
     flags.json
-      ? jsonText({ id: reveal.id, proposal: toHex(digest), file: files.reveal })
+      ? jsonText({
+          id: reveal.id,
+          proposal: toHex(digest),
+          file: files.reveal,
+          profile: proposal.profile,
+          privacy: privacyNotice(proposal),
+        })
       : `${lines.join('\n')}\n\n`,
   );
 }

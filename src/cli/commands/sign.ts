@@ -21,7 +21,7 @@ import {
 import { expectCeremony } from '../files/proof-keys.js';
 import { PASSWORD_HELP } from '../files/secret-input.js';
 import { sharesBeside } from '../files/share-file.js';
-import { consortiumLines, warnOfStatistics } from '../summary/consortium-lines.js';
+import { consortiumLines, showPrivacyNotice } from '../summary/consortium-lines.js';
 import { label } from '../summary/summary.js';
 import { complaining } from '../tag-key/complaint.js';
 import { KeyFolder } from '../tag-key/key-folder.js';
@@ -69,7 +69,7 @@ async function run(given: readonly string[], flags: SignFlags): Promise<void> {
   const proposal = propose(proposed, suite.bls);
   const body = openProposal(proposal, [own, ...reveals]);
   await expectCeremony(proposal, flags.ceremony);
-  warnOfStatistics(proposal);
+  showPrivacyNotice(proposal);
   const secrets = await openKeystore(flags.keystore, flags, suite.bls);
   const sharing = keySharingOf(proposal, [own, ...reveals]);
   const shares = new KeyFolder(flags.shares ?? sharesBeside(flags.keystore), own.id, secrets);
@@ -87,6 +87,8 @@ async function run(given: readonly string[], flags: SignFlags): Promise<void> {
     ...label('Next', 'send it to every bank; with those of all, run `concordat manifest`', paint),
   ];
   process.stdout.write(
-    flags.json ? jsonText({ id: own.id, consortiumId, file: files.signature }) : `${lines.join('\n')}\n\n`,
+    flags.json
+      ? jsonText({ id: own.id, consortiumId, file: files.signature, profile: proposal.profile })
+      : `${lines.join('\n')}\n\n`,
   );
 }

@@ -11,6 +11,10 @@ const INIT_HELP = `
 Writes this bank's public files into the exchange folder, and waits there for
 those of the others, in three rounds. It may be stopped and run again. Compare
 the id that it prints with every other bank before you start the node.
+
+The profile is private, which needs "records", the number of records of the
+largest bank, unless consortium.json says "profile": "shared". That file takes
+every setting of \`concordat manifest\`: --tag-budget is "tagBudget", and so on.
 ${PASSWORD_HELP}`;
 
 /** `concordat node`: a bank as a service. */
@@ -41,7 +45,7 @@ export function addNode(program: Command): void {
   node
     .command('init')
     .description('Make keys, found the consortium, and write the configuration.')
-    .argument('<consortium.json>', 'banks, addresses, schema and schedule, as agreed')
+    .argument('<consortium.json>', 'banks, addresses, schema, profile and schedule, as agreed')
     .requiredOption('--bank <name>', 'this bank’s name')
     .requiredOption('--data <source>', 'where its records will be')
     .option('--out <folder>', 'the node’s folder (default: the bank’s name)')

@@ -7,7 +7,9 @@ import { toHex } from '../../crypto/encoding/bytes.js';
 import { isConcordatError } from '../../crypto/encoding/error.js';
 import type { BankSecrets } from '../../crypto/keys/keys.js';
 import { DEFAULT_KEYSTORE_COST } from '../../crypto/keys/keystore.js';
+import { POST_QUANTUM_NAMES, type PostQuantumScheme } from '../../crypto/keys/post-quantum.js';
 import { BankStore } from '../../node/log/store.js';
+import { loadPostQuantum } from '../../node/post-quantum/schemes.js';
 import { databaseUrl, isUrl } from '../../node/sources/locate.js';
 import {
   joiningKeys,
@@ -24,14 +26,14 @@ import {
   signatureDocument,
 } from '../../protocol/consortium/joining-documents.js';
 import type { Manifest } from '../../protocol/consortium/manifest.js';
-import { DEFAULT_PARAMETERS, defaultStatistics } from '../../protocol/consortium/parameters.js';
-import type { Proposal } from '../../protocol/consortium/proposal.js';
+import { postQuantumKey } from '../../protocol/consortium/post-quantum-keys.js';
 import { generationOf, keySharingOf } from '../../protocol/consortium/proposal.js';
-import { maxFaults } from '../../protocol/consortium/quorum.js';
 import { manifestDocument } from '../../protocol/seal/documents.js';
 import { defaultSuite } from '../../protocol/statements/default-suite.js';
 import type { Suite } from '../../protocol/statements/suite.js';
 import type { KeyContribution } from '../../protocol/tag-key/offer.js';
+import { asMember, type Settings, settingMembers } from '../creation/settings.js';
+import { banksOfOtherProfile, type ProposedTerms, proofTerms, proposedTerms } from '../creation/terms.js';
 import { jsonText } from '../files/artifacts.js';
 import { type BankFiles, bankFiles, openKeystore, readOneOf, writeOnce } from '../files/bank-files.js';
 import { expectGuarded, readSchema } from '../files/input.js';
@@ -40,8 +42,8 @@ import { expectName, newKeystore, showMnemonic } from '../files/new-keys.js';
 import { expectDirectory } from '../files/output.js';
 import { sharesBeside } from '../files/share-file.js';
 import { Checked, hasLog, storeOf } from '../service/config.js';
-import { address, addressOf, configSchema, epochsSchema, section, whole } from '../service/config-schema.js';
-import { consortiumLines, exposure } from '../summary/consortium-lines.js';
+import { address, addressOf, configSchema, epochsSchema, section } from '../service/config-schema.js';
+import { consortiumLines, showPrivacyNotice } from '../summary/consortium-lines.js';
 import { expectKnownBanks } from '../summary/known-banks.js';
 import { label } from '../summary/summary.js';
 import { complaining } from '../tag-key/complaint.js';
@@ -67,8 +69,8 @@ interface InitFlags {
 const termsSchema = section({
   schema: v.string('must be the name of a file'),
   banks: v.record(v.string(), address, 'must be an object of addresses by bank'),
-  delta: v.optional(whole(1), DEFAULT_PARAMETERS.delta),
-  guessing: v.optional(section({ budget: whole(1), allowance: whole(0) })),
+  ...settingMembers,
+  postQuantum: v.optional(v.picklist(POST_QUANTUM_NAMES, `must be one of ${POST_QUANTUM_NAMES.join(', ')}`)),
   transport: configSchema.entries.transport,
   epochs: v.optional(epochsSchema, {}),
 });
@@ -85,9 +87,14 @@ export async function initNode(file: string, flags: InitFlags): Promise<void> {
   if (!ids.includes(bank)) usageError(`--bank: ${file} has ${ids.join(', ')}`);
   for (const flag of ['listen', 'http'] as const)
     if (flags[flag] !== undefined && !addressOf(flags[flag])) usageError(`--${flag} must be host:port`);
-  const schemaFile = resolve(dirname(file), terms.schema);
+  const beside = (path: string): string => resolve(dirname(file), path);
+  const schemaFile = beside(terms.schema);
   const schema = readSchema(schemaFile);
   expectKnownBanks(schemaFile, schema, ids);
+  const { roles, ceremony } = terms;
+  const settings = { ...terms, roles: roles && beside(roles), ceremony: ceremony && beside(ceremony) };
+  const agreed = proposedTerms(settings, { schema, banks: ids.map((id) => ({ id })), spell: asMember });
+  const scheme = terms.postQuantum && (await loadPostQuantum(terms.postQuantum));
   if (passwordFile) expectGuarded(passwordFile, 'secret');
   const config = join(out, 'node.json');
   // Or a bank that has lost its log would be given a new one.
@@ -105,14 +112,8 @@ export async function initNode(file: string, flags: InitFlags): Promise<void> {
     mkdirSync(folder, { recursive: true });
   }
 
-  const guessing = terms.guessing && {
-    version: 1,
-    budget: terms.guessing.budget,
-    allowance: terms.guessing.allowance,
-  };
   // Before the password: what follows signs without asking.
-  if (guessing)
-    process.stderr.write(`concordat: ${exposure(ids.length, maxFaults(ids.length), schema, guessing)}\n`);
+  showPrivacyNotice({ ...agreed, banks: ids });
   const suite = defaultSuite(await loadBls());
   const files = bankFiles(join(out, `${bank}.keystore.json`));
   const limit = kdfCost > DEFAULT_KEYSTORE_COST ? { maxKdfCost: kdfCost } : {};
@@ -127,19 +128,8 @@ export async function initNode(file: string, flags: InitFlags): Promise<void> {
     writeNewFiles([{ path: files.keystore, text: made.text, mode: SECRET_FILE }]);
     showMnemonic(made.mnemonic);
   }
-  const agreed = {
-    name: schema.name,
-    schema,
-    faults: maxFaults(ids.length),
-    parameters: {
-      ...DEFAULT_PARAMETERS,
-      statistics: defaultStatistics({ tags: Boolean(guessing) }),
-      delta: terms.delta,
-    },
-    ...(guessing && { guessing }),
-  };
   const manifest = await complaining(exchange, () =>
-    found(agreed, { bank, ids, files, exchange }, secrets, suite),
+    found({ agreed, settings, scheme }, { bank, ids, files, exchange }, secrets, suite),
   ).finally(() => secrets.erase());
 
   for (const folder of ['state', 'successors'])
@@ -160,6 +150,7 @@ export async function initNode(file: string, flags: InitFlags): Promise<void> {
     peers: terms.banks,
     data: { source: isUrl(flags.data) ? flags.data : resolve(flags.data) },
     epochs: terms.epochs,
+    proofKeys: settings.ceremony && join(settings.ceremony, 'proving.zkey'),
     http: flags.http && { listen: flags.http, tokenFile: 'token' },
   };
   writeOnce(config, document, OTHER);
@@ -175,7 +166,11 @@ export async function initNode(file: string, flags: InitFlags): Promise<void> {
       paint,
     ),
   ];
-  process.stdout.write(flags.json ? jsonText({ bank, consortiumId, config }) : `\n${lines.join('\n')}\n\n`);
+  process.stdout.write(
+    flags.json
+      ? jsonText({ bank, profile: manifest.profile, consortiumId, config })
+      : `\n${lines.join('\n')}\n\n`,
+  );
 }
 
 interface Exchange {
@@ -185,8 +180,15 @@ interface Exchange {
   readonly exchange: string;
 }
 
+/** The content of consortium.json, checked and with its defaults. */
+interface Agreement {
+  readonly agreed: ProposedTerms;
+  readonly settings: Settings;
+  readonly scheme: PostQuantumScheme | undefined;
+}
+
 async function found(
-  agreed: Omit<Proposal, 'banks'>,
+  { agreed: { guessing, ...agreed }, settings, scheme }: Agreement,
   among: Exchange,
   secrets: BankSecrets,
   suite: Suite,
@@ -195,12 +197,30 @@ async function found(
   const { bank, files } = among;
   const shares = new KeyFolder(sharesBeside(files.keystore), bank, secrets);
   const earlier = existsSync(files.keys) ? readOneOf(files.keys, ['keys']).keys : null;
+  const keys = joiningKeys(
+    bls,
+    secrets,
+    bank,
+    earlier?.genesisNonce ?? crypto.getRandomValues(new Uint8Array(32)),
+  );
   const own = {
-    ...joiningKeys(bls, secrets, bank, earlier?.genesisNonce ?? crypto.getRandomValues(new Uint8Array(32))),
-    ...(agreed.guessing && { keyOffer: earlier?.keyOffer ?? shares.offer(null) }),
+    ...keys,
+    ...(scheme && { postQuantum: earlier?.postQuantum ?? postQuantumKey(keys, secrets, scheme) }),
+    ...(guessing && { keyOffer: earlier?.keyOffer ?? shares.offer(null) }),
   };
   const banks = await round(among, 'keys', keysDocument(own), ({ keys }) => keys);
-  const proposal = propose({ ...agreed, banks }, bls);
+  const otherProfile = banksOfOtherProfile(agreed.profile, banks);
+  if (otherProfile)
+    usageError(`${otherProfile}: all banks need the same consortium.json, and begin anew in empty folders`);
+  const proposal = propose(
+    {
+      ...agreed,
+      banks,
+      ...(guessing && { guessing: { ...guessing, version: 1 } }),
+      ...(await proofTerms(settings, agreed.schema, banks)),
+    },
+    bls,
+  );
   const generation = generationOf(proposal);
   const open = (contribution?: KeyContribution) => revealShare(proposal, own, bls, secrets, contribution);
   // A dealing cannot be made again once its one-time secret is erased. That it is for this proposal is checked with all others.

@@ -21,7 +21,7 @@ import { readPassword } from '../files/secret-input.js';
 import { fileOfBank, readShare } from '../files/share-file.js';
 import { eraseFormerShares } from '../service/keyring.js';
 import { firstEra, latestEra, manifestIn } from '../service/succession.js';
-import { guessingFacts } from '../summary/consortium-lines.js';
+import { profileFacts, showPrivacyNotice } from '../summary/consortium-lines.js';
 import { label } from '../summary/summary.js';
 import { complaining } from '../tag-key/complaint.js';
 import { KeyFolder } from '../tag-key/key-folder.js';
@@ -143,6 +143,7 @@ export async function sign(folder: string, flags: Flags): Promise<void> {
   const { suite, rotation } = await requested(folder, flags);
   const signature = await complaining(folder, () => {
     const { body, sharing } = approved(folder, rotation);
+    showPrivacyNotice(body);
     return withKeys(flags.keystore, flags, suite, (secrets) => {
       const own = ownEntry(body, secrets, suite);
       const shares = new KeyFolder(flags.shares, own.id, secrets);
@@ -335,12 +336,14 @@ function tell(
   const guessing = predecessor ? { ...predecessor.guessing, version, predecessor } : undefined;
   const facts = {
     'New keys': bank && `of ${bank}`,
-    ...Object.fromEntries(guessingFacts({ banks, faults: inForce.faults, schema: inForce.schema, guessing })),
+    ...Object.fromEntries(profileFacts({ banks, faults: inForce.faults, guessing })),
     Fingerprint: fingerprint,
     Successor: made.consortiumId,
     Written: made.files.join(', '),
     Next: next,
   };
   const lines = Object.entries(facts).flatMap(([name, text]) => (text ? label(name, text, paint) : []));
-  process.stdout.write(json ? jsonText({ bank, fingerprint, ...made }) : `\n${lines.join('\n')}\n\n`);
+  process.stdout.write(
+    json ? jsonText({ bank, profile: inForce.profile, fingerprint, ...made }) : `\n${lines.join('\n')}\n\n`,
+  );
 }

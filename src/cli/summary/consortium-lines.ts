@@ -1,16 +1,15 @@
 import { toHex } from '../../crypto/encoding/bytes.js';
-import { statisticsFields } from '../../data/records/statistics.js';
 import { listedNames } from '../../data/resolve/names.js';
 import { defaultDisclosureRateLimit } from '../../protocol/consortium/payload-size.js';
 import { schemeOf } from '../../protocol/consortium/post-quantum-keys.js';
+import { type PrivacyTerms, privacyNotice, profileOf } from '../../protocol/consortium/profile.js';
 import type { Proposal } from '../../protocol/consortium/proposal.js';
 import { type KeyHolders, newKeyReason } from '../../protocol/tag-key/rules.js';
-import { type GuessingLimits, guessesBought, tagThreshold } from '../../protocol/tag-key/terms.js';
-import { counted, grouped } from '../terminal/amount.js';
+import { DEFAULT_BUDGET_PERIOD, tagThreshold } from '../../protocol/tag-key/terms.js';
+import { grouped } from '../terminal/amount.js';
 import type { Paint } from '../terminal/paint.js';
 import { proofKeyFacts } from './proof-words.js';
 import { label } from './summary.js';
-import { STATISTICS_LEAK } from './tag-words.js';
 import { toleranceInWords } from './verdict.js';
 
 /** What a person has to know of a consortium before the bank joins it. */
@@ -23,7 +22,7 @@ export function consortiumLines(
     parameters,
     proofs,
     guessing,
-  }: Omit<Proposal, 'banks'> & Pick<KeyHolders, 'banks'>,
+  }: Omit<Proposal, 'banks' | 'profile'> & Pick<KeyHolders, 'banks'>,
   paint: Paint,
 ): string[] {
   const scheme = schemeOf(banks);
@@ -42,54 +41,42 @@ export function consortiumLines(
       paint,
     ),
     ...(scheme ? label('Co-signed', `with ${scheme}, by ${faults + 1} executors at least`, paint) : []),
-    ...[...proofKeyFacts(proofs), ...guessingFacts({ banks, faults, schema, guessing })].flatMap(
-      ([name, text]) => label(name, text, paint),
+    ...[...proofKeyFacts(proofs), ...profileFacts({ banks, faults, guessing })].flatMap(([name, text]) =>
+      label(name, text, paint),
     ),
-    ...(opensGuesses({ schema, parameters, guessing }) ? label('Warning', STATISTICS_LEAK, paint) : []),
   ];
 }
 
-type Disclosing = Pick<Proposal, 'schema' | 'parameters' | 'guessing'>;
-
-const opensGuesses = ({ schema, parameters, guessing }: Disclosing): boolean =>
-  Boolean(guessing) && parameters.statistics !== 'none' && statisticsFields(schema).length > 0;
-
-/** Warns of statistics beside tags on standard error: before a password is asked for, and also with `--json`. */
-export function warnOfStatistics(terms: Disclosing): void {
-  if (opensGuesses(terms)) process.stderr.write(`concordat: ${STATISTICS_LEAK}\n`);
-}
-
-/** What a bank agrees to where guessing takes a quorum, above all what liars can still buy. */
-export function guessingFacts(terms: KeyHolders & Pick<Proposal, 'schema' | 'guessing'>): [string, string][] {
-  const { banks, faults, schema, guessing } = terms;
-  if (!guessing) return [];
-  const { version, budget, allowance, predecessor } = guessing;
+/** The profile and, under `private`, the OPRF limits and what becomes of the key, as labelled facts. */
+export function profileFacts(terms: KeyHolders & Pick<Proposal, 'guessing'>): [string, string][] {
+  const { banks, faults, guessing } = terms;
+  const profile: [string, string] = ['Profile', profileOf(terms)];
+  if (!guessing) return [profile];
+  const { version, budget, allowance, period = DEFAULT_BUDGET_PERIOD, predecessor } = guessing;
   const fate = !predecessor
     ? ''
     : version === predecessor.guessing.version
       ? ', shared anew: all tags stay'
       : `, a new one (${newKeyReason(predecessor, terms) ?? 'on demand'}): every book is tagged again`;
   return [
+    profile,
     [
-      'Guessing',
-      `takes ${tagThreshold(faults)} of ${banks.length} banks; each grants each ${grouped(budget)} evaluations an epoch, and ${grouped(allowance)} once`,
+      'OPRF',
+      `takes ${tagThreshold(faults)} of ${banks.length} banks; each grants each ${grouped(budget)} evaluations every ${grouped(period)} s, and ${grouped(allowance)} once`,
     ],
-    ['Exposure', exposure(banks.length, faults, schema, guessing)],
     ['Key of tags', `version ${version}${fate}`],
   ];
 }
 
-/** What f of n banks can buy, in words. Partitions have one key and count apart, so what all grant can be spent on one. */
-export function exposure(
-  banks: number,
-  faults: number,
-  { partition }: Proposal['schema'],
-  { budget, allowance }: GuessingLimits,
-): string {
-  const parts = partition?.count ?? 1;
-  const bought = (evaluations: number) => grouped(guessesBought(banks, faults, parts * evaluations));
-  const where = parts > 1 ? `, in all ${grouped(parts)} partitions together` : '';
-  return faults === 0
-    ? 'every bank has the whole key, and can test guesses without limit'
-    : `${counted(faults, 'lying bank')} can test ${bought(budget)} guesses an epoch, and ${bought(allowance)} once${where}, also against messages of earlier epochs`;
+/** The privacy notice as part of a page, each line under its own label. */
+export const privacyLines = (terms: PrivacyTerms, paint: Paint): string[] =>
+  privacyNotice(terms).flatMap((line) => {
+    const colon = line.indexOf(': ');
+    return label(line.slice(0, colon), line.slice(colon + 2), paint);
+  });
+
+/** Writes the privacy notice to standard error, so that it is seen before a password is asked for, and also with `--json`. */
+export function showPrivacyNotice(terms: PrivacyTerms): void {
+  const heading = `concordat: before you sign, this is what other members can learn under the ${profileOf(terms)} profile:`;
+  process.stderr.write(`${[heading, ...privacyNotice(terms)].join('\n  ')}\n`);
 }

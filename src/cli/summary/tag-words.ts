@@ -1,11 +1,11 @@
 import type { Report } from '../../sim/report/report.js';
 import { byteSize, counted, grouped } from '../terminal/amount.js';
 
-/** What statistics take from tags. */
-export const STATISTICS_LEAK =
-  'statistics are opened: whoever knows the other records, or the other changes, can test guesses against them offline, whatever the budget; --statistics none closes that';
+/** The warning of a run that opens statistics under the `private` profile. */
+const STATISTICS_LEAK =
+  'statistics are opened: a series of totals reveals a single changed balance exactly, a leader can isolate a bank that it may leave out, and a Byzantine bank can shift the sum at will; --statistics none closes that';
 
-/** What tags cost and what they bound, as labelled lines; none where guessing is open. */
+/** What tags cost and what they bound, as labelled lines; none under the `shared` profile. */
 export function tagFacts({ tags, bytes, faults, statistics }: Report): [string, string][] {
   if (!tags) return [];
   const { threshold, budget, allowance, bound, boughtByLiars, perBank } = tags;
@@ -23,9 +23,7 @@ export function tagFacts({ tags, bytes, faults, statistics }: Report): [string, 
     ],
     [
       'Guesses',
-      faults === 0
-        ? 'no bound: where no lying bank is tolerated, every bank has the whole key'
-        : `${counted(faults, 'lying bank')} can test ${grouped(bound.perEpoch)} an epoch, ${grouped(bound.soFar)} in all so far${bought}`,
+      `${counted(faults, 'lying bank')} can test ${grouped(bound.perEpoch)} an epoch, ${grouped(bound.soFar)} in all so far${bought}`,
     ],
   ];
   if (statistics) facts.push(['Warning', STATISTICS_LEAK]);

@@ -10,7 +10,8 @@ import { OFFER_LENGTH, predecessorCodec } from '../tag-key/offer.js';
 import { header, hex, hexUpTo, postQuantumShape } from './document-shapes.js';
 import type { JoiningKeys, ManifestSignature } from './joining.js';
 import { MAX_BANKS } from './manifest.js';
-import { DEFAULT_PARAMETERS, MIN_DIFFERENCES, STATISTICS_MODES } from './parameters.js';
+import { DEFAULT_PARAMETERS, MIN_DIFFERENCES, PROFILES, STATISTICS_MODES } from './parameters.js';
+import { profileOf } from './profile.js';
 import { MAX_PROVEN_ROWS } from './proof-terms.js';
 import type { Proposal, Reveal } from './proposal.js';
 import { proposalDigest } from './proposal.js';
@@ -74,6 +75,7 @@ const shapes = {
       v.check((text) => labelProblem(text, 256) === null, 'is not a name'),
     ),
     faults: whole(0, MAX_BANKS),
+    profile: v.picklist(PROFILES),
     parameters: v.strictObject({
       delta: whole(1, 2 ** 32 - 1),
       statistics: v.picklist(STATISTICS_MODES),
@@ -142,6 +144,7 @@ export function proposalDocument(proposal: Proposal): object {
     digest: toHex(proposalDigest(proposal)),
     name: proposal.name,
     faults: proposal.faults,
+    profile: proposal.profile,
     parameters: { ...proposal.parameters },
     banks: proposal.banks.map(inHex),
     ...(proposal.roles && { roles: rolesDocument(proposal.roles, proposal.banks) }),
@@ -222,6 +225,9 @@ function readProposal(json: unknown): Proposal {
     if (error instanceof ConcordatError) return malformed(`"schema" ${error.message}`);
     throw error;
   }
+  // The digest covers the OPRF terms, and so the profile only if the two agree.
+  if (proposal.profile !== profileOf(proposal))
+    return malformed(`"profile" is ${proposal.profile}, but the terms are those of ${profileOf(proposal)}`);
   // People compare this digest by telephone; it must be that of what they sign.
   if (toHex(proposalDigest(proposal)) !== toHex(digest))
     return malformed('"digest" is not that of the proposal');

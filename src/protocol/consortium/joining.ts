@@ -17,12 +17,15 @@ import {
   type ManifestBody,
   manifestDigest,
 } from './manifest.js';
+import { DEFAULT_PARAMETERS, defaultStatistics, PROFILES } from './parameters.js';
 import { isSameKey, postQuantumFault } from './post-quantum-keys.js';
+import { DEFAULT_PROFILE, oprfLimitsFor, profileError, profileFault } from './profile.js';
 import { proofTermsFault } from './proof-terms.js';
 import {
   generationOf,
   keySharingOf,
   type Proposal,
+  type ProposalOptions,
   type ProposedBank,
   proposalDigest,
   type Reveal,
@@ -109,7 +112,11 @@ export function joiningKeys(
  * Checks all that can be checked of a manifest before shares and signatures are there, so that a bad key is found
  * before every bank has worked on it. The order of `banks` does not matter.
  *
- * @throws {@link JoiningError} `JOINING_KEY_INVALID`, `JOINING_KEYS_CANCEL` or `JOINING_DUPLICATE`, `TOO_MANY_FAULTS`, or {@link TagKeyError}
+ * The profile is `private` unless `shared` is asked for. A private proposal needs `records` and a `keyOffer` of every bank:
+ * docs/guides/tag-key.md has a program. Show each bank the `privacyNotice` of the proposal before it signs.
+ *
+ * @throws {@link JoiningError} `JOINING_KEY_INVALID`, `JOINING_KEYS_CANCEL` or `JOINING_DUPLICATE`, `TOO_MANY_FAULTS`,
+ * `ProfileError`, or {@link TagKeyError}
  * @example
  * ```ts
  * import { bls, keys } from 'concordat/crypto';
@@ -130,8 +137,7 @@ export function joiningKeys(
  *   return { secrets, published: protocol.joiningKeys(suite.bls, secrets, id, random()) };
  * });
  * const banks = joining.map(({ published }) => published);
- * const parameters = protocol.DEFAULT_PARAMETERS;
- * const proposal = protocol.propose({ name: 'accounts', faults: 1, schema, parameters, banks }, suite.bls);
+ * const proposal = protocol.propose({ name: 'accounts', profile: 'shared', faults: 1, schema, banks }, suite.bls);
  *
  * const reveals = joining.map(({ published, secrets }) =>
  *   protocol.revealShare(proposal, published, suite.bls, secrets),
@@ -142,7 +148,8 @@ export function joiningKeys(
  * console.log(manifest.banks.map(({ id }) => id)); // [ 'east', 'north', 'south', 'west' ]
  * ```
  */
-export function propose({ banks, ...rest }: Proposal, bls: Bls): Proposal {
+export function propose(options: ProposalOptions, bls: Bls): Proposal {
+  const { banks, ...rest } = withDefaults(options);
   for (const what of ['id', 'bls', 'identity', 'vrf', 'x25519', 'genesisCommitment'] as const) {
     const owners = new Map<string, string>();
     for (const bank of banks) {
@@ -196,6 +203,32 @@ export function propose({ banks, ...rest }: Proposal, bls: Bls): Proposal {
   return proposal;
 }
 
+/** Applies the defaults of the profile, and refuses terms that do not fit it. */
+function withDefaults({ profile = DEFAULT_PROFILE, records, ...options }: ProposalOptions): Proposal {
+  if (!PROFILES.includes(profile))
+    profileError(
+      { code: 'PROFILE_INVALID', profile },
+      `the profile "${profile}" is neither shared nor private`,
+    );
+  const fault = profileFault(profile, options.faults);
+  if (fault) profileError({ code: 'PROFILE_PROTECTS_NOTHING' }, `the profile ${fault}`);
+  const statistics = defaultStatistics({ tags: profile === 'private' });
+  const proposal = {
+    ...options,
+    profile,
+    parameters: { ...DEFAULT_PARAMETERS, statistics, ...options.parameters },
+  };
+  if (profile === 'shared' && options.guessing)
+    profileError({ code: 'PROFILE_INVALID', profile }, 'the shared profile has no OPRF limits');
+  if (profile === 'shared' || options.guessing) return proposal;
+  if (records === undefined)
+    profileError(
+      { code: 'PROFILE_RECORDS_MISSING' },
+      "the private profile needs `records`, the number of records of the largest bank, to derive its OPRF budget; if every member may see all records, choose `profile: 'shared'`",
+    );
+  return { ...proposal, guessing: { version: 1, ...oprfLimitsFor(records) } };
+}
+
 function expectProven(bank: ProposedBank, bls: Bls): void {
   for (const what of ['identity', 'vrf', 'x25519'] as const) {
     const cause = keyFault(bank, what);
@@ -247,7 +280,7 @@ export function revealShare(
       { code: 'JOINING_KEYS_CHANGED', bank: keys.id },
       `the proposal and the public-key file of ${keys.id} differ in "postQuantum"`,
     );
-  // Also where the offer was taken out, to leave guessing open.
+  // Also where the offer was taken out, to make the consortium `shared`.
   if (!equalOrAbsent(entry.keyOffer ?? null, keys.keyOffer ?? null))
     refuse(
       { code: 'JOINING_KEYS_CHANGED', bank: keys.id },
@@ -296,7 +329,7 @@ export function openProposal(proposal: Proposal, reveals: readonly Reveal[]): Ma
     ...bank,
     genesisShare: shares.get(bank.id)!,
   }));
-  const { guessing, ...rest } = proposal;
+  const { guessing, profile: _profile, ...rest } = proposal;
   // Each bank keeps its own keys: that is what the mark is not for.
   const body = { ...rest, rehearsal: false, banks };
   if (!guessing) return body;

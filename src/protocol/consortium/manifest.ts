@@ -32,6 +32,7 @@ import {
 } from './parameters.js';
 import { defaultDisclosureRateLimit } from './payload-size.js';
 import { type PostQuantumKey, postQuantumFault, postQuantumKeyCodec } from './post-quantum-keys.js';
+import { profileFault, profileOf } from './profile.js';
 import { type ProofTerms, proofTermsCodec, proofTermsFault } from './proof-terms.js';
 import { executorCount, expectTolerance, quorum, sealQuorum } from './quorum.js';
 import { type Role, rolesCodec } from './roles.js';
@@ -102,7 +103,7 @@ export interface ManifestBody {
   readonly roles?: readonly Role[] | undefined;
   /** Present where statistics count only with a proof (`proofs: required`); left out for `proofs: none`. */
   readonly proofs?: ProofTerms | undefined;
-  /** Present for `guessing: quorum`; left out for `guessing: open`. */
+  /** The OPRF key and its limits. Present under the `private` profile, left out under `shared`. */
   readonly guessing?: GuessingTerms | undefined;
 }
 
@@ -240,6 +241,7 @@ export class Manifest {
       parameterFault(body.parameters) ??
       proofTermsFault(body) ??
       postQuantumFault(body.banks) ??
+      profileFault(profileOf(body), body.faults) ??
       guessingTermsFault(body.guessing, body.faults);
     if (misfit !== null) refuse({ code: 'MANIFEST_MALFORMED', reason: misfit });
     for (const what of ['id', 'bls', 'identity', 'vrf', 'x25519', 'genesisShare'] as const)
@@ -308,7 +310,7 @@ export class Manifest {
     return this.body.proofs ?? null;
   }
 
-  /** The key of tags and their budgets; null for `guessing: open`. */
+  /** The key of tags and their budgets; null under the `shared` profile. */
   get guessing(): GuessingTerms | null {
     return this.body.guessing ?? null;
   }
@@ -320,7 +322,7 @@ export class Manifest {
 
   /** The privacy profile: `private` if the manifest has an OPRF key, otherwise `shared`. */
   get profile(): Profile {
-    return this.body.guessing ? 'private' : 'shared';
+    return profileOf(this.body);
   }
 
   /** The recipients of a bank's final votes: all banks in a consortium of up to 32, otherwise only the leader. */

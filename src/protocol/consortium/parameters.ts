@@ -51,8 +51,8 @@ export const MIN_DIFFERENCES = 32;
 const MAX_DIFFERENCES = 1 << 18;
 
 /**
- * Parameters that suit a wide-area network. Where guessing takes a quorum set `statistics` to `none`, as the commands do: guesses
- * can be tested against opened ones.
+ * Parameters that suit a wide-area network under the `shared` profile. Under `private`, `statistics` defaults to `none`: give
+ * `propose` only the parameters that you change.
  */
 export const DEFAULT_PARAMETERS: Parameters = {
   delta: 1000,

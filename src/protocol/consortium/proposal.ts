@@ -8,14 +8,15 @@ import { type KeyPredecessor, predecessorCodec } from '../tag-key/offer.js';
 import { labelled } from '../tag-key/same-logarithm.js';
 import { DEFAULT_BUDGET_PERIOD, type GuessingLimits, guessingNumbersFault } from '../tag-key/terms.js';
 import { type BankEntry, type ManifestBody, manifestDigest } from './manifest.js';
+import type { Parameters, Profile } from './parameters.js';
 
 /** A bank as all may know it before shares of the genesis seed are opened. */
 export interface ProposedBank extends Omit<BankEntry, 'genesisShare'> {
-  /** Where guessing is to take a quorum: what the function `keyOffer` gave. */
+  /** Under the `private` profile: the result of the function `keyOffer`. */
   readonly keyOffer?: Uint8Array | undefined;
 }
 
-/** Terms of guessing before their key is made. */
+/** The OPRF terms of a proposal, before the key is generated. */
 export interface ProposedGuessing extends GuessingLimits {
   /** 1 for a first key; the predecessor's to keep its key, one more for a new one. */
   readonly version: number;
@@ -25,10 +26,25 @@ export interface ProposedGuessing extends GuessingLimits {
 
 /** A manifest without shares and signatures: fixed before anybody opens a share, so that nobody chooses by the seed. */
 export interface Proposal extends Omit<ManifestBody, 'banks' | 'rehearsal' | 'guessing'> {
-  /** Present for `guessing: quorum`; then every bank has a `keyOffer`. */
+  /** The privacy profile. Under `private`, `guessing` is present and every bank has a `keyOffer`. */
+  readonly profile: Profile;
+  /** The OPRF terms, under the `private` profile. */
   readonly guessing?: ProposedGuessing | undefined;
   /** In order of their ids. */
   readonly banks: readonly ProposedBank[];
+}
+
+/** The input of `propose`: a {@link Proposal} in which the members that have defaults may be left out. */
+export interface ProposalOptions extends Omit<Proposal, 'profile' | 'parameters'> {
+  /** The privacy profile; `private` by default. */
+  readonly profile?: Profile | undefined;
+  /**
+   * The number of records of the largest bank. Under `private` the OPRF limits are derived from it by `oprfLimitsFor`, unless
+   * `guessing` states them.
+   */
+  readonly records?: number | undefined;
+  /** The parameters that differ from their defaults. `statistics` defaults to `none` under `private`, else to `aggregate`. */
+  readonly parameters?: Partial<Parameters> | undefined;
 }
 
 /** A bank's share of the genesis seed, opened for one proposal: the second message. */
@@ -58,7 +74,7 @@ export function proposalDigest({ guessing, ...proposal }: Proposal): Uint8Array 
   );
 }
 
-/** The making of the key that a proposal plans; null where guessing is open. @throws `TagKeyError` */
+/** The making of the key that a proposal plans; null under the `shared` profile. @throws `TagKeyError` */
 export function generationOf(proposal: Proposal): KeyGeneration | null {
   const { guessing, faults, banks } = proposal;
   if (!guessing) {
@@ -66,7 +82,7 @@ export function generationOf(proposal: Proposal): KeyGeneration | null {
     if (bank === undefined) return null;
     tagKeyError(
       { code: 'TAG_KEY_PLAN_INVALID' },
-      `${bank} wants guessing to take a quorum, and the proposal leaves it open`,
+      `${bank} made its keys for the private profile, and the proposal has the shared one`,
     );
   }
   const fault = guessingNumbersFault({ ...guessing, period: guessing.period ?? DEFAULT_BUDGET_PERIOD });
@@ -82,8 +98,8 @@ const offersOf = (banks: readonly ProposedBank[]): Uint8Array[] =>
   banks.map(({ keyOffer }) => keyOffer ?? new Uint8Array());
 
 /**
- * The sharing of the key of tags that the reveals of all banks make, from which each receives its share; null where guessing is
- * open. Of two reveals of one bank the first counts.
+ * The sharing of the key of tags that the reveals of all banks make, from which each receives its share; null under the
+ * `shared` profile. Of two reveals of one bank the first counts.
  * @throws {@link TagKeyError}
  */
 export function keySharingOf(proposal: Proposal, reveals: readonly Reveal[]): KeySharing | null {

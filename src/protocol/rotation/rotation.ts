@@ -159,7 +159,8 @@ export class Rotation {
         ? { ...old, bls, possession, identity, vrf, x25519, ...(postQuantum && { postQuantum }) }
         : bank,
     );
-    propose({ ...inForce.body, banks: this.banks, guessing: undefined }, suite.bls);
+    // This only checks the new keys. The successor keeps the profile and the OPRF limits of the manifest in force.
+    propose({ ...inForce.body, banks: this.banks, profile: 'shared', guessing: undefined }, suite.bls);
   }
 
   /** A bank's approval, a VRF proof of 80 bytes; the bank that asked gives it with its new keys. */

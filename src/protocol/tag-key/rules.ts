@@ -69,7 +69,7 @@ export function keyVersionFault(
 /** Why one manifest cannot succeed another as far as guessing goes, or null. */
 export function keySuccessionFault(before: Keyed, after: Keyed): string | null {
   const [old, next] = [before.guessing, after.guessing];
-  if (!next) return old ? 'guessing takes a quorum, and would be open again' : null;
+  if (!next) return old ? 'the profile is private, and the successor would be shared' : null;
   const fault = keyVersionFault(before, after, next.version);
   if (fault || !old) return fault;
   const isKept = equalBytes(old.commitments[0]!, next.commitments[0]!);

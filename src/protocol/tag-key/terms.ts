@@ -1,12 +1,6 @@
 import { type Codec, fixed, list, struct, u32 } from '../../crypto/encoding/encoding.js';
 import { nobleRistretto } from '../../crypto/oprf/ristretto-noble.js';
 
-/** Who can test a guess of a record: anybody who has its digest, or only whom a quorum answers. */
-export const GUESSING_MODES = ['open', 'quorum'] as const;
-
-/** One of {@link GUESSING_MODES}. */
-export type GuessingMode = (typeof GUESSING_MODES)[number];
-
 /** The default renewal period of OPRF budgets, in seconds: one day. */
 export const DEFAULT_BUDGET_PERIOD = 86_400;
 
@@ -20,7 +14,7 @@ export interface GuessingLimits {
   readonly period?: number | undefined;
 }
 
-/** What a manifest with `guessing: quorum` says. */
+/** The OPRF terms of a manifest with the `private` profile. */
 export interface GuessingTerms extends GuessingLimits {
   /** Of the key, from 1. It stays when the key is shared anew, and so do all tags. */
   readonly version: number;

@@ -118,6 +118,8 @@ function* withFewerFaults<S extends Faults>(scenario: S): Generator<S> {
 function* withFewerBanks<S extends Faults>(scenario: S): Generator<S> {
   const banks = scenario.banks - 1;
   const faults = Math.min(scenario.faults, maxFaults(banks));
+  // The private profile cannot have f = 0.
+  if ('guessing' in scenario && faults === 0) return;
   const byzantine = scenario.byzantine.filter(({ bank }) => bank < banks);
   const isTooMany = byzantine.length > faults && scenario.byzantine.length <= scenario.faults;
   if (banks < 4 || isTooMany) return;

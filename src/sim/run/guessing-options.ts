@@ -3,6 +3,7 @@ import { equalBytes } from '../../crypto/encoding/bytes.js';
 import { loadRistretto } from '../../crypto/oprf/ristretto-load.js';
 import type { Dataset } from '../../data/records/dataset.js';
 import { PROFILES, type Profile } from '../../protocol/consortium/parameters.js';
+import { profileFault } from '../../protocol/consortium/profile.js';
 import { defaultSuite } from '../../protocol/statements/default-suite.js';
 import type { Suite } from '../../protocol/statements/suite.js';
 import type { GuessingLimits } from '../../protocol/tag-key/terms.js';
@@ -41,6 +42,7 @@ function costAfter(before: Dataset, book: Dataset): number {
  */
 export function guessingOf(
   { profile = 'shared', tagBudget, tagAllowance }: ProfileOptions,
+  faults: number,
   epochs: readonly (readonly Dataset[])[],
 ): SimulatedGuessing | undefined {
   if (!PROFILES.includes(profile)) optionError('profile', 'is neither shared nor private');
@@ -49,6 +51,8 @@ export function guessingOf(
       if (value !== undefined) optionError(option, 'has no effect unless the profile is private');
     return undefined;
   }
+  const fault = profileFault(profile, faults);
+  if (fault) optionError('profile', fault);
   const changes = epochs
     .slice(1)
     .map((books, e) => Math.max(...books.map((book, i) => costAfter(epochs[e]![i]!, book))));

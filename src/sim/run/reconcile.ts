@@ -182,7 +182,7 @@ export async function reconcile(options: ReconcileOptions): Promise<ReconcileOut
       ...rateLimitParameter(options.disclosureRateLimit),
     },
     prover: proverOf(options, schema, { statistics }),
-    guessing: guessingOf(options, [banks.map(({ dataset }) => dataset)]),
+    guessing: guessingOf(options, faults, [banks.map(({ dataset }) => dataset)]),
     rules: resultRules(options),
     suite: await loadSuite(options),
     seed,

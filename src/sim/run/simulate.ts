@@ -191,6 +191,7 @@ export async function simulate(options: SimulateOptions = {}): Promise<Report> {
     prover: proverOf(options, data[0]!.schema, manifestParameters),
     guessing: guessingOf(
       options,
+      faults,
       data.map(({ datasets }) => datasets),
     ),
     rules: resultRules(options),

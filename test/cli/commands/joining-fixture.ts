@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 import { afterAll, afterEach, beforeAll, beforeEach, expect, vi } from 'vitest';
-import { build, concordat as inProcess, type Run, spawned } from '../built.js';
+import { build, concordat as inProcess, type Run, spawned, withoutNotice } from '../built.js';
 import { Folder } from '../folder.js';
 
 export const banks = ['bank-a', 'bank-b', 'bank-c', 'bank-d'];
@@ -17,14 +17,24 @@ export const all = (kind: string, of: readonly string[] = banks): string[] =>
 
 /** What a consortium has on its shared folder once everything went well; tests alter copies of it. */
 export let complete: Folder;
+const SHARED = ['--profile', 'shared'];
+
 export let folder: Folder;
 export const concordat = (...args: string[]) => inProcess(folder.path, ...args);
 export const at = (names: readonly string[]): string[] => names.map((name) => folder.at(name));
 
 export const proposes = (...more: string[]) =>
-  concordat('manifest', '--schema', folder.at('schema.json'), '--out', folder.at('new.json'), ...more);
+  concordat(
+    'manifest',
+    ...SHARED,
+    '--schema',
+    folder.at('schema.json'),
+    '--out',
+    folder.at('new.json'),
+    ...more,
+  );
 export function expectRefusal(ran: Run, code: 1 | 2, reason: RegExp): void {
-  expect(ran.stderr).toMatch(/^concordat: [^\n]*\n$/);
+  expect(withoutNotice(ran.stderr)).toMatch(/^concordat: [^\n]*\n$/);
   expect(ran.stderr).toMatch(reason);
   expect(ran).toMatchObject({ code, stdout: '' });
   expect(existsSync(folder.at('new.json'))).toBe(false);
@@ -47,8 +57,9 @@ export function withConsortium(): void {
     const keystore = (bank: string): string[] => ['--keystore', `${bank}.keystore.json`];
     const [a] = banks as [string];
     const [proposal, out] = ['manifest.proposal.json', ['--out', 'manifest.json']] as const;
-    for (const bank of banks) await must(bank, 'keygen', '--id', bank, '--kdf-cost', '10', '--json');
-    const named = ['--schema', 'schema.json', '--name', 'Four'];
+    for (const bank of banks)
+      await must(bank, 'keygen', ...SHARED, '--id', bank, '--kdf-cost', '10', '--json');
+    const named = ['--schema', 'schema.json', '--name', 'Four', ...SHARED];
     const proposed = await must(a, 'manifest', ...named, ...out, ...all('pub'));
     expect(proposed.stdout).toContain('each must now run `concordat reveal`');
     expect(existsSync(complete.at('manifest.json'))).toBe(false);

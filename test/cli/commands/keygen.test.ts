@@ -31,7 +31,7 @@ describe('the built `concordat keygen`', () => {
   it('writes a keystore for its owner alone, and a public-key file beside it', () => {
     const ran = spawned(folder.path, 'keygen', '--id', 'bank-a', '--words', '24');
     expect(ran).toMatchObject({ code: 0, stderr: expect.stringContaining('no terminal') });
-    expect(readdirSync(folder.path).sort()).toEqual(['bank-a.keystore.json', 'bank-a.pub.json']);
+    expect(readdirSync(folder.path).sort()).toEqual(['bank-a.keystore.json', 'bank-a.pub.json', 'shares']);
     if (process.platform !== 'win32')
       expect(statSync(folder.at('bank-a.keystore.json')).mode & 0o777).toBe(0o600);
     expect(folder.json('bank-a.keystore.json')).toMatchObject({

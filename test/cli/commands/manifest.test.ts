@@ -8,7 +8,7 @@ import { deriveSecrets, generateMnemonic } from '../../../src/crypto/keys/keys.j
 import { DEFAULT_PARAMETERS } from '../../../src/protocol/consortium/parameters.js';
 import { readManifest } from '../../../src/protocol/seal/documents.js';
 import { defaultSuite } from '../../../src/protocol/statements/default-suite.js';
-import type { Run } from '../built.js';
+import { type Run, withoutNotice } from '../built.js';
 import {
   all,
   at,
@@ -120,7 +120,7 @@ describe('four banks with the built command line', () => {
   it('get one JSON document at each step, and the same files from the same pieces', async () => {
     const proposal = folder.json('manifest.proposal.json').digest;
     const stage = (ran: Run) => {
-      expect(ran.stderr).toBe('');
+      expect(withoutNotice(ran.stderr)).toBe('');
       return JSON.parse(ran.stdout);
     };
     const proposed = await proposes('--name', 'Four', '--json', ...at(all('pub').reverse()));

@@ -53,9 +53,9 @@ beforeAll(async () => {
   world.write('schema.json', { name: 'x', version: 1, absence: 'abstain', key: ['k'], fields });
   for (const [i, bank] of BANKS.entries()) {
     world.secret(`${bank}.keystore.json`, KEYS[i]!.keystore);
-    await must(`keygen --keystore ${bank}.keystore.json --post-quantum ${NAME}`);
+    await must(`keygen --keystore ${bank}.keystore.json --profile shared --post-quantum ${NAME}`);
   }
-  await must(`manifest --schema schema.json --delta 5000 ${all('pub')}`);
+  await must(`manifest --profile shared --schema schema.json --delta 5000 ${all('pub')}`);
   // Bank a by the commands; the others without opening their keystores again.
   const { proposal } = readOneOf(world.at('manifest.proposal.json'), ['proposal']);
   const reveals = BANKS.map((bank, i) =>
@@ -131,7 +131,9 @@ describe('post-quantum keys', () => {
   it('cannot be dropped by who proposes, nor kept through a rotation', () => {
     const { published, secrets } = KEYS[0]!;
     const keys = { ...published, postQuantum: manifest.banks[0]!.postQuantum };
-    expect(() => revealShare(MANIFEST.body, keys, suite.bls, secrets)).toThrow('"postQuantum"');
+    expect(() => revealShare({ ...MANIFEST.body, profile: 'shared' }, keys, suite.bls, secrets)).toThrow(
+      '"postQuantum"',
+    );
     const request = rotationRequest(manifest, 'a', newKeys('a').secrets, null, suite);
     for (const postQuantum of [undefined, keys.postQuantum])
       expect(codeOf(() => new Rotation(manifest, { ...request, postQuantum }, suite))).toBe(

@@ -18,7 +18,7 @@ it('node init names every file to be sent, also to the bank that is last in a ro
   });
   const banks = { a: '127.0.0.1:1', b: '127.0.0.1:2' };
   const data = folder.write('schema.json', schema);
-  const terms = folder.write('consortium.json', { schema: 'schema.json', banks });
+  const terms = folder.write('consortium.json', { schema: 'schema.json', profile: 'shared', banks });
   vi.stubEnv('CONCORDAT_PASSWORD', password);
   const said: string[] = [];
   for (const stream of [process.stdout, process.stderr])

@@ -50,7 +50,14 @@ export function newKeys(id: string, occasion = 'rotation') {
 export function founded(keys: readonly ReturnType<typeof newKeys>[], schema = SCHEMA): Manifest {
   const banks = keys.map(({ published }) => published);
   const proposal = propose(
-    { name: 'x', faults: 1, schema, parameters: { ...DEFAULT_PARAMETERS, delta: 1000 }, banks },
+    {
+      name: 'x',
+      profile: 'shared',
+      faults: 1,
+      schema,
+      parameters: { ...DEFAULT_PARAMETERS, delta: 1000 },
+      banks,
+    },
     suite.bls,
   );
   const shares = keys.map(({ published, secrets }) => revealShare(proposal, published, suite.bls, secrets));

@@ -85,7 +85,7 @@ afterAll(() => {
 
 describe('the founding of the guide', () => {
   it('tells a bank what liars can buy before it signs', () =>
-    expect(shown).toContain(/^Exposure +(.*)/m.exec(guide)![1]));
+    expect(shown).toContain(/^1 Byzantine bank can test .*/m.exec(guide)![0]));
 
   it('leaves each bank its share alone, encrypted and guarded, and can be signed again', async () => {
     const [manifest, own, other] = [manifestAt(), await secretsOf('bank-a'), await secretsOf('bank-b')];
@@ -107,12 +107,17 @@ describe('the founding of the guide', () => {
   });
 
   it.each([
-    ['manifest --schema schema.json *.pub.json', 'bank-a ran keygen with --guessing'],
-    ['manifest --schema schema.json --guessing quorum *.pub.json', 'needs --tag-budget'],
-    ['manifest --schema schema.json --tag-budget 5 *.pub.json', 'go with --guessing quorum'],
+    ['manifest --schema schema.json --profile shared *.pub.json', 'bank-d made keys for private'],
+    ['manifest --schema schema.json *.pub.json', 'needs --records'],
+    ['manifest --schema schema.json --tag-budget 5 *.pub.json', 'needs --records'],
+    ['manifest --schema schema.json --profile shared --tag-budget 5 *.pub.json', 'go with --profile private'],
+    [
+      'manifest --schema schema.json --succeeds manifest.json --faults 0 *.pub.json',
+      'a successor of a private',
+    ],
     ['manifest --schema schema.json --new-key *.pub.json', 'goes with --succeeds'],
     ['manifest --tag-budget 5 manifest.proposal.json', 'fixed in the proposal'],
-    ['keygen --id x --guessing open --succeeds manifest.json', 'open again'],
+    ['keygen --id x --profile shared --succeeds manifest.json', 'and so are its successors'],
     ['keygen --id x --lost-share', 'goes with --succeeds'],
     [FOUNDING[2], 'signed already'],
   ])('refuses %s', async (line, reason) => expect(refusal(await run(line), 2)).toContain(reason));
@@ -121,14 +126,15 @@ describe('the founding of the guide', () => {
     expect(manifestAt().parameters.statistics).toBe('none');
     moveAway();
     folder.write('schema.json', { ...schema, fields: { ...schema.fields, sum: { type: 'integer' } } });
-    await all(FOUNDING[0], ['x']);
-    expect(await all(FOUNDING[1])).not.toContain('Warning');
-    expect(await all(`${FOUNDING[1]} --statistics aggregate`)).toContain('Warning statistics are opened');
-    for (const line of FOUNDING.slice(2, 4))
-      expect(await run(`${line} --json`, 'x')).toMatchObject({
-        code: 0,
-        stderr: expect.stringContaining('statistics are opened'),
-      });
+    await all('keygen --keystore $BANK.keystore.json');
+    expect(await all(FOUNDING[1])).toContain('Totals no statistics are opened');
+    const warning = 'A series of totals reveals a single changed balance exactly';
+    expect(await all(`${FOUNDING[1]} --statistics aggregate`)).toContain(warning);
+    expect(await all(`${FOUNDING[2]} --json`)).toContain(warning);
+    expect(await run(`${FOUNDING[3]} --json`)).toMatchObject({
+      code: 0,
+      stderr: expect.stringContaining(warning),
+    });
   });
 
   it('tells what liars can buy in all partitions, which have one key', async () => {
@@ -136,7 +142,7 @@ describe('the founding of the guide', () => {
     folder.write('schema.json', { ...schema, partition: { index: 0, count: 8, bounds: [] } });
     rmSync(folder.at('manifest.proposal.json'));
     expect(await all(FOUNDING[1])).toContain(
-      'can test 24,000 guesses an epoch, and 2,400,000 once, in all 8 partitions together',
+      'can test 60,000 guesses a day, and 2,520,000 more once for each OPRF key, in all 8 partitions together',
     );
   });
 
@@ -163,21 +169,6 @@ describe('the founding of the guide', () => {
     expect(refusal(await run(`${VERIFY[0]} --manifest bank-c.pub.json`), 1)).toContain('convicts nobody');
     expect(refusal(await run(VERIFY[0]!.replace('--complaint ', '')), 2)).toContain('not a seal');
   });
-
-  it('is that of node init, which may be stopped after it has signed', async () => {
-    const guessing = JSON.parse(/"guessing": (\{.*\})/.exec(guide)![1]!);
-    folder.write('consortium.json', { schema: 'schema.json', banks: { x: '127.0.0.1:1' }, guessing });
-    const line = 'node init consortium.json --bank x --data schema.json --kdf-cost 10';
-    const first = await run(line);
-    expect(manifestAt('x/manifest.json').parameters.statistics).toBe('none');
-    expect(first.stderr).toContain('every bank has the whole key');
-    for (const name of ['node.json', 'manifest.json', 'state'])
-      rmSync(folder.at(`x/${name}`), { recursive: true });
-    expect(await run(line)).toMatchObject({ code: 0, stdout: first.stdout });
-    expect(
-      readShare(folder.at('x/shares'), manifestAt('x/manifest.json'), 'x', await secretsOf('x/x')),
-    ).toHaveLength(32);
-  });
 });
 
 describe('a successor', { timeout: 240_000 }, () => {
@@ -191,7 +182,11 @@ describe('a successor', { timeout: 240_000 }, () => {
     expect(refusal(await run(`${REFRESH[0]} --new-key`, 'bank-b'), 2)).toContain('or none');
     expect(await all(REFRESH[0], banks.slice(1))).toContain('all tags stay');
     expect(refusal(await run(REFRESH[2]), 2)).toContain('no dealing yet');
-    for (const line of REFRESH.slice(1)) await all(line);
+    await all(REFRESH[1]);
+    expect((await run(REFRESH[2])).stderr).toContain(
+      'what other members can learn under the private profile',
+    );
+    for (const line of REFRESH.slice(2)) await all(line);
     expect(versionOf(NEXT)).toBe(1);
     expect(named('', 'shares')).toHaveLength(3 + 4);
   });

@@ -61,20 +61,25 @@ describe('an epoch under tags', () => {
   });
 
   it('opens no statistics that nobody asked for', async () => {
-    const alone = { schema, datasets: { a: booksOf(['1111'])[0] }, profile: 'private', seed: 1 } as const;
+    const four = {
+      schema,
+      datasets: Object.fromEntries([...'abcd'].map((id) => [id, booksOf(['1111'])[0]!])),
+      profile: 'private',
+      seed: 1,
+    } as const;
     const made = [
-      await simulate({ banks: 1, records: 1, profile: 'private' }),
-      (await reconcile(alone)).report,
+      await simulate({ banks: 4, records: 1, profile: 'private' }),
+      (await reconcile(four)).report,
       c.createConsortium({
         name: 'x',
-        ids: ['a'],
-        faults: 0,
+        ids: [...'abcd'],
+        faults: 1,
         schema,
         suite,
         random: new c.Random(1),
         guessing: { budget: 1, allowance: 0 },
       }).manifest,
-      (await reconcile({ ...alone, statistics: 'open' })).report,
+      (await reconcile({ ...four, statistics: 'open' })).report,
     ];
     expect(made.map(({ parameters }) => parameters.statistics)).toEqual(['none', 'none', 'none', 'open']);
   });

@@ -63,14 +63,14 @@ describe('a manifest has only keys that a secret can have', () => {
     const changed = withBank(2, { [what]: change(body.banks[2]![what]) });
     const bank = body.banks[2]!.id;
     expect(() => assemble(changed)).toThrow(refusal({ code: 'MANIFEST_KEY_INVALID', bank, what, reason }));
-    expect(() => propose(changed, fixture.suite.bls)).toThrow(
+    expect(() => propose({ ...changed, profile: 'shared' }, fixture.suite.bls)).toThrow(
       refusal({ code: 'JOINING_KEY_INVALID', bank, what, cause: reason }),
     );
   });
 
   it('the keys of the fixture are such', () => {
     expect(assemble(body).size).toBe(4);
-    expect(propose(body, fixture.suite.bls).banks).toHaveLength(4);
+    expect(propose({ ...body, profile: 'shared' }, fixture.suite.bls).banks).toHaveLength(4);
   });
 });
 
@@ -86,7 +86,9 @@ describe('BLS keys that cancel out', () => {
     const changed = withBank(2, { bls: key, possession });
     const facts = { bank: third.id, other: first.id };
     expect(() => assemble(changed)).toThrow(refusal({ code: 'MANIFEST_KEYS_CANCEL', ...facts }));
-    expect(() => propose(changed, bls)).toThrow(refusal({ code: 'JOINING_KEYS_CANCEL', ...facts }));
+    expect(() => propose({ ...changed, profile: 'shared' }, bls)).toThrow(
+      refusal({ code: 'JOINING_KEYS_CANCEL', ...facts }),
+    );
   });
 });
 

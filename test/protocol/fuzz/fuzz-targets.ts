@@ -256,7 +256,10 @@ function joiningDocuments({ schema, parameters }: Manifest, suite: Suite): objec
   const secrets = deriveSecrets(generateMnemonic(new Uint8Array(32).fill(7)));
   const keys: JoiningKeys = joiningKeys(suite.bls, secrets, 'bank', new Uint8Array(32).fill(8));
   const { genesisNonce: _, ...bank } = keys;
-  const proposal = propose({ name: 'alone', faults: 0, schema, parameters, banks: [bank] }, suite.bls);
+  const proposal = propose(
+    { name: 'alone', profile: 'shared', faults: 0, schema, parameters, banks: [bank] },
+    suite.bls,
+  );
   const reveal = revealShare(proposal, keys, suite.bls, secrets);
   const body = { ...proposal, guessing: undefined, banks: [{ ...bank, genesisShare: reveal.genesisShare }] };
   return [

@@ -28,7 +28,7 @@ it('a bank signs no other keys than a finished ceremony among the proposal’s b
     vi.mocked(verifyCeremony).mockResolvedValue({ ...status, ...other } as never);
   answers({});
   const { manifest, suite } = await proving(await ceremonyKeys('c', []), { rehearsal: false });
-  const proposal = propose(manifest.body, suite.bls);
+  const proposal = propose({ ...manifest.body, profile: 'shared' }, suite.bls);
   expect(readJoiningDocument(proposalDocument(proposal))).toMatchObject({
     proposal: { proofs: manifest.proofs },
   });

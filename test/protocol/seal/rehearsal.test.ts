@@ -92,7 +92,7 @@ describe('the mark of a rehearsal', () => {
       joiningKeys(suite.bls, each, `bank-${i}`, new Uint8Array(32).fill(i + 1)),
     );
     const { name, faults, schema, parameters } = founded.manifest.body;
-    const plain = propose({ name, faults, schema, parameters, banks }, suite.bls);
+    const plain = propose({ name, profile: 'shared', faults, schema, parameters, banks }, suite.bls);
     const marked = { ...plain, rehearsal: true } as Proposal;
     for (const proposal of [plain, marked]) {
       const reveals = banks.map((keys, i) => revealShare(proposal, keys, suite.bls, secrets[i]!));

@@ -33,6 +33,8 @@ export function drawTagScenario(seed: number): Scenario {
     drawn.succession ?? (mayChange && random.chance(0.25) && { ...drawSuccession(drawn, random), late: [] });
   return {
     ...drawn,
+    // The private profile cannot have f = 0.
+    faults: Math.max(1, faults),
     records,
     byzantine,
     epochs: Math.max(drawn.epochs, !succession && random.chance(0.4) ? 2 : 1),

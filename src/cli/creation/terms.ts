@@ -1,0 +1,160 @@
+// Turns the settings of `concordat manifest` or of consortium.json into the terms of a proposal, and explains what is wrong
+// with them in the user's own spelling.
+import { listedNames } from '../../data/resolve/names.js';
+import { labelProblem } from '../../data/schema/field-check.js';
+import type { Schema } from '../../data/schema/schema.js';
+import type { Manifest } from '../../protocol/consortium/manifest.js';
+import {
+  DEFAULT_PARAMETERS,
+  defaultStatistics,
+  type Parameters,
+  type Profile,
+} from '../../protocol/consortium/parameters.js';
+import { DEFAULT_PROFILE, oprfLimitsFor, profileFault } from '../../protocol/consortium/profile.js';
+import {
+  DEFAULT_PROOF_LIMITS,
+  defaultProvingTime,
+  proofsConflict,
+} from '../../protocol/consortium/proof-terms.js';
+import type { Proposal, ProposedBank } from '../../protocol/consortium/proposal.js';
+import { expectTolerance, maxFaults } from '../../protocol/consortium/quorum.js';
+import type { GuessingLimits } from '../../protocol/tag-key/terms.js';
+import { readRolesFile } from '../files/input.js';
+import { ceremonyKeys } from '../files/proof-keys.js';
+import { usageError } from '../terminal/cli-error.js';
+import { asOption, type Settings, type Spelling } from './settings.js';
+
+/** The terms that are known before any bank has published its keys. */
+export interface ProposedTerms extends Omit<Proposal, 'banks' | 'guessing' | 'proofs'> {
+  /** The OPRF limits, under the `private` profile. */
+  readonly guessing?: GuessingLimits;
+}
+
+/** The consortium that is being created. */
+interface Context {
+  readonly schema: Schema;
+  /** The banks, in the order in which they will be given to `propose`. */
+  readonly banks: readonly { readonly id: string }[];
+  /** The manifest in force, if this is its successor. */
+  readonly predecessor?: Manifest | undefined;
+  readonly spell: Spelling;
+}
+
+/**
+ * The profile that was asked for; otherwise that of the manifest in force, or `private` for a new consortium.
+ * @throws `USAGE_INVALID` for a `shared` successor of a `private` manifest
+ */
+export function chosenProfile(profile: Profile | undefined, predecessor: Manifest | undefined): Profile {
+  if (profile === 'shared' && predecessor?.profile === 'private')
+    usageError(
+      `${asOption('profile', 'shared')}: the manifest in force is private, and so are its successors`,
+    );
+  return profile ?? predecessor?.profile ?? DEFAULT_PROFILE;
+}
+
+/**
+ * Applies the defaults to the settings, and checks all that can be checked without the banks' keys.
+ * @throws `USAGE_INVALID`, `TOO_MANY_FAULTS`, `INPUT_UNREADABLE`
+ */
+export function proposedTerms(settings: Settings, context: Context): ProposedTerms {
+  const { schema, banks, predecessor, spell } = context;
+  const { faults = maxFaults(banks.length), name = schema.name, roles } = settings;
+  const problem = labelProblem(name, 256);
+  if (problem) usageError(`${spell('name')} ${problem}`);
+  expectTolerance(banks.length, faults);
+  const profile = chosenProfile(settings.profile, predecessor);
+  const unprotected = profileFault(profile, faults, spell('profile', 'shared'));
+  if (unprotected)
+    usageError(
+      predecessor?.profile === 'private'
+        ? 'a successor of a private manifest must tolerate a Byzantine bank, which takes 4 banks: with f = 0 private protects nothing'
+        : `the profile ${unprotected}`,
+    );
+  const guessing = oprfLimits(settings, profile, context);
+  const parameters = parametersOf(settings, profile);
+  expectProofSettings(settings, parameters, context);
+  return {
+    name,
+    faults,
+    schema,
+    profile,
+    parameters,
+    ...(guessing && { guessing }),
+    ...(roles !== undefined && { roles: readRolesFile(roles, banks) }),
+  };
+}
+
+/** Every parameter is named here, so the compiler reports a new one that has no setting. */
+const parametersOf = (settings: Settings, profile: Profile): Parameters => ({
+  delta: settings.delta ?? DEFAULT_PARAMETERS.delta,
+  statistics: settings.statistics ?? defaultStatistics({ tags: profile === 'private' }),
+  maxDifferences: settings.maxDifferences ?? DEFAULT_PARAMETERS.maxDifferences,
+  disclosureRateLimit: settings.disclosureRateLimit ?? DEFAULT_PARAMETERS.disclosureRateLimit,
+});
+
+/** A limit that is given wins over one derived from `records`, and that wins over the limit of the manifest in force. */
+function oprfLimits(
+  { records, tagBudget, tagAllowance, tagPeriod }: Settings,
+  profile: Profile,
+  { predecessor, spell }: Context,
+): GuessingLimits | undefined {
+  if (profile === 'shared') {
+    if ((tagBudget ?? tagAllowance ?? tagPeriod) === undefined) return undefined;
+    usageError(
+      `${spell('tagBudget')}, ${spell('tagAllowance')} and ${spell('tagPeriod')} go with ${spell('profile', 'private')}`,
+    );
+  }
+  const defaults = records === undefined ? predecessor?.guessing : oprfLimitsFor(records);
+  const budget = tagBudget ?? defaults?.budget;
+  const allowance = tagAllowance ?? defaults?.allowance;
+  if (budget === undefined || allowance === undefined)
+    usageError(
+      `the private profile needs ${spell('records')}, the number of records of the largest bank, to derive its OPRF budget; if every member may see all records, choose ${spell('profile', 'shared')}`,
+    );
+  return { budget, allowance, period: tagPeriod ?? predecessor?.guessing?.period };
+}
+
+function expectProofSettings(settings: Settings, parameters: Parameters, { schema, spell }: Context): void {
+  const required = spell('proofs', 'required');
+  if (settings.proofs !== 'required') {
+    if ((settings.ceremony ?? settings.provingTime ?? settings.provenRows) === undefined) return;
+    usageError(
+      `${spell('ceremony')}, ${spell('provingTime')} and ${spell('provenRows')} go with ${required}`,
+    );
+  }
+  // Under `private` nothing but an explicit choice opens totals.
+  if (settings.statistics === undefined && parameters.statistics === 'none')
+    usageError(
+      `${required} proves totals, and the private profile opens none unless you add ${spell('statistics', 'aggregate')}`,
+    );
+  const conflict = proofsConflict(schema, parameters);
+  if (conflict) usageError(`${spell('proofs')} ${conflict}`);
+  if (settings.ceremony === undefined)
+    usageError(`${required} needs ${spell('ceremony')}: see \`concordat ceremony --help\``);
+}
+
+/** Names the banks that made their public-key files for the other profile, in a sentence; null if there are none. */
+export function banksOfOtherProfile(profile: Profile, banks: readonly ProposedBank[]): string | null {
+  const isPrivate = profile === 'private';
+  const ids = banks.filter(({ keyOffer }) => Boolean(keyOffer) !== isPrivate).map(({ id }) => id);
+  if (ids.length === 0) return null;
+  return `the profile is ${profile}, but ${listedNames(ids)} made keys for ${isPrivate ? 'shared' : 'private'}`;
+}
+
+/**
+ * The terms of proofs, with the keys of a ceremony among exactly these banks. {@link proposedTerms} has checked the settings.
+ * @throws as `ceremonyKeys`
+ */
+export async function proofTerms(
+  settings: Settings,
+  schema: Schema,
+  banks: readonly ProposedBank[],
+): Promise<Pick<Proposal, 'proofs'>> {
+  const {
+    ceremony,
+    provenRows: maxRows = DEFAULT_PROOF_LIMITS.maxRows,
+    provingTime = defaultProvingTime(schema, maxRows),
+  } = settings;
+  if (ceremony === undefined) return {};
+  return { proofs: { provingTime, maxRows, ...(await ceremonyKeys(ceremony, banks)) } };
+}

@@ -1,0 +1,239 @@
+import { existsSync, rmSync } from 'node:fs';
+import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest';
+import { run } from '../../../src/cli/commands/run.js';
+import { asOption, SETTINGS, type SettingName } from '../../../src/cli/creation/settings.js';
+import { openKeystore, readOneOf } from '../../../src/cli/files/bank-files.js';
+import { ceremonyKeys } from '../../../src/cli/files/proof-keys.js';
+import { readShare } from '../../../src/cli/files/share-file.js';
+import { manifestIn } from '../../../src/cli/service/succession.js';
+import { loadBls } from '../../../src/crypto/bls/bls-load.js';
+import { fromHex } from '../../../src/crypto/encoding/bytes.js';
+import { CIRCUIT_DIGEST } from '../../../src/crypto/proofs/circuit-constants.js';
+import type { ManifestBody } from '../../../src/protocol/consortium/manifest.js';
+import { DEFAULT_PARAMETERS, type Parameters } from '../../../src/protocol/consortium/parameters.js';
+import { privacyNotice } from '../../../src/protocol/consortium/profile.js';
+import type { ProofTerms } from '../../../src/protocol/consortium/proof-terms.js';
+import { defaultSuite } from '../../../src/protocol/statements/default-suite.js';
+import type { GuessingLimits } from '../../../src/protocol/tag-key/terms.js';
+import { otherKey } from '../../protocol/proving/proving-fixture.js';
+import { concordat, refusal } from '../built.js';
+import { password } from '../commands/joining-fixture.js';
+import { Folder } from '../folder.js';
+
+// A real ceremony takes minutes; test/zk has it.
+vi.mock('../../../src/cli/files/proof-keys.js', async (original) => ({
+  ...(await original<object>()),
+  ceremonyKeys: vi.fn(),
+}));
+
+const suite = defaultSuite(await loadBls());
+const BANKS = ['a', 'b', 'c', 'd'];
+const KEYS = BANKS.map((bank) => `${bank}.pub.json`);
+const SCHEMA = {
+  name: 'accounts',
+  version: 1,
+  absence: 'abstain',
+  key: ['account'],
+  fields: { account: { type: 'integer' }, balance: { type: 'integer' } },
+};
+const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
+const listeners = SIGNALS.flatMap((signal) => process.listeners(signal));
+
+const published = new Folder();
+let folder: Folder;
+
+beforeAll(async () => {
+  vi.stubEnv('CONCORDAT_PASSWORD', password);
+  published.write('schema.json', SCHEMA);
+  for (const bank of BANKS) await concordat(published.path, 'keygen', '--id', bank, '--kdf-cost', '10');
+});
+beforeEach(() => {
+  folder = published.copy();
+});
+afterEach(() => {
+  for (const signal of SIGNALS)
+    for (const each of process.listeners(signal)) if (!listeners.includes(each)) process.off(signal, each);
+  folder.remove();
+});
+afterAll(() => {
+  published.remove();
+  vi.unstubAllEnvs();
+});
+
+const manifest = (...args: string[]) =>
+  concordat(folder.path, 'manifest', '--schema', 'schema.json', ...args);
+const proposal = () => readOneOf(folder.at('manifest.proposal.json'), ['proposal']).proposal;
+
+function writeConsortium(settings: object, banks = BANKS): void {
+  const addresses = Object.fromEntries(banks.map((bank, i) => [bank, `127.0.0.1:${i + 1}`]));
+  folder.write('consortium.json', { schema: 'schema.json', banks: addresses, ...settings });
+}
+
+const initArguments = (bank: string): string[] => [
+  ...['node', 'init', folder.at('consortium.json'), '--bank', bank, '--data', folder.at('schema.json')],
+  ...['--out', folder.at(bank), '--exchange', folder.at('exchange'), '--kdf-cost', '10'],
+];
+
+/** Runs `node init` for these banks at the same time, and returns all that they print, in order. */
+async function init(banks = BANKS): Promise<string> {
+  let said = '';
+  const spies = [process.stdout, process.stderr].map((stream) =>
+    vi.spyOn(stream, 'write').mockImplementation((text) => {
+      said += String(text);
+      return true;
+    }),
+  );
+  const codes = await Promise.all(banks.map((bank) => run(initArguments(bank))));
+  for (const spy of spies) spy.mockRestore();
+  expect(codes, said).toEqual(banks.map(() => 0));
+  return said;
+}
+
+describe('a consortium that takes the defaults', () => {
+  it('is private, opens no statistics, and has limits derived from its records', async () => {
+    const { stdout } = await manifest('--records', '1000', '--json', ...KEYS);
+    expect(proposal()).toMatchObject({
+      profile: 'private',
+      parameters: { statistics: 'none' },
+      guessing: { budget: 50, allowance: 2100 },
+    });
+    expect(JSON.parse(stdout)).toMatchObject({ profile: 'private', privacy: privacyNotice(proposal()) });
+  });
+
+  it('is the same through node init, which shows the notice first and may be stopped after it has signed', async () => {
+    writeConsortium({ records: 1000 });
+    const said = await init();
+    const created = manifestIn(folder.at('a/manifest.json'), suite);
+    expect(folder.json('a/manifest.json')).toMatchObject({
+      profile: 'private',
+      parameters: { statistics: 'none' },
+      guessing: { budget: 50, allowance: 2100 },
+    });
+    expect(said.slice(0, said.indexOf('.pub.json'))).toContain(privacyNotice(created.body).join('\n  '));
+
+    for (const name of ['node.json', 'manifest.json', 'state'])
+      rmSync(folder.at(`a/${name}`), { recursive: true });
+    await init(['a']);
+    const again = manifestIn(folder.at('a/manifest.json'), suite);
+    expect(again.consortiumId).toEqual(created.consortiumId);
+    const secrets = await openKeystore(folder.at('a/a.keystore.json'), { password }, suite.bls);
+    expect(readShare(folder.at('a/shares'), again, 'a', secrets)).toHaveLength(32);
+  });
+});
+
+describe('creation never falls back to shared', () => {
+  it.each([
+    ['without a number of records', {}, BANKS, /needs "records".*"profile": "shared"/],
+    ['with three banks', { records: 9 }, ['a', 'b', 'c'], /protects nothing.*"profile": "shared"/],
+    ['with f = 0', { records: 9, faults: 0 }, BANKS, /protects nothing/],
+    ['with an unknown profile', { profile: 'open' }, BANKS, /profile.*must be one of shared, private/],
+    ['with no records', { records: 0 }, BANKS, /records.*must be a whole number from 1/],
+    [
+      'with a budget under shared',
+      { profile: 'shared', tagBudget: 9 },
+      BANKS,
+      /go with "profile": "private"/,
+    ],
+    [
+      'with proofs but no choice of totals',
+      { records: 9, proofs: 'required' },
+      BANKS,
+      /add "statistics": "aggregate"/,
+    ],
+  ])('node init stops %s, before it makes keys', async (_, settings, banks, reason) => {
+    writeConsortium(settings, banks);
+    expect(refusal(await concordat(folder.path, ...initArguments('a')), 2)).toMatch(reason);
+    expect(existsSync(folder.at('a'))).toBe(false);
+  });
+
+  it('manifest stops with three banks', async () =>
+    expect(refusal(await manifest('--records', '9', ...KEYS.slice(1)), 2)).toMatch(
+      /protects nothing.*--profile shared/,
+    ));
+
+  it('nor does a dry run', async () =>
+    expect(
+      refusal(await concordat(folder.path, 'simulate', '--banks', '3', '--profile', 'private'), 2),
+    ).toMatch(/protects nothing.*--profile shared/));
+});
+
+it('a successor of a shared manifest stays shared', async () => {
+  writeConsortium({ profile: 'shared' }, ['x']);
+  await init(['x']);
+  const succeeds = ['--succeeds', 'x/manifest.json'];
+  await concordat(folder.path, 'keygen', '--id', 'y', '--kdf-cost', '10', ...succeeds);
+  expect(await manifest(...succeeds, 'y.pub.json')).toMatchObject({ code: 0 });
+  expect(proposal()).toMatchObject({ profile: 'shared', parameters: { statistics: 'aggregate' } });
+});
+
+describe('every parameter of a manifest', () => {
+  // None is a default. The types make the compiler ask for each member that a manifest gains.
+  const settings = {
+    profile: 'private',
+    records: 1000,
+    name: 'Four',
+    faults: 1,
+    delta: 250,
+    statistics: 'aggregate',
+    maxDifferences: 999,
+    disclosureRateLimit: 7,
+    tagBudget: 11,
+    tagAllowance: 12,
+    tagPeriod: 13,
+    proofs: 'required',
+    ceremony: 'ceremony',
+    provingTime: 14,
+    provenRows: 15,
+    roles: 'roles.json',
+  } satisfies Record<SettingName, unknown>;
+  type Chosen = Exclude<keyof ManifestBody, 'schema' | 'banks' | 'rehearsal'>;
+  type FromCeremony = 'circuit' | 'key' | 'transcript' | 'contributors';
+  const expected = {
+    name: 'Four',
+    faults: 1,
+    parameters: {
+      delta: 250,
+      statistics: 'aggregate',
+      maxDifferences: 999,
+      disclosureRateLimit: 7,
+    } satisfies Parameters,
+    guessing: { budget: 11, allowance: 12, period: 13 } satisfies Required<GuessingLimits>,
+    proofs: { provingTime: 14, maxRows: 15 } satisfies Omit<ProofTerms, FromCeremony>,
+    roles: [{ name: 'auditor', banks: [1] }],
+  } satisfies Record<Chosen, unknown>;
+
+  beforeEach(() => {
+    folder.write('roles.json', [{ name: 'auditor', banks: ['b'] }]);
+    vi.mocked(ceremonyKeys).mockResolvedValue({
+      circuit: fromHex(CIRCUIT_DIGEST),
+      key: otherKey(),
+      transcript: new Uint8Array(32),
+      contributors: [BANKS, BANKS],
+    });
+  });
+
+  it('has a setting', () => {
+    expect(Object.keys(expected.parameters).sort()).toEqual(Object.keys(DEFAULT_PARAMETERS).sort());
+    expect(Object.keys(settings).sort()).toEqual(Object.keys(SETTINGS).sort());
+  });
+
+  it('can be set by an option of manifest', async () => {
+    const options = Object.entries(settings).flatMap(([name, value]) => [
+      asOption(name as SettingName),
+      String(value),
+    ]);
+    const { code, stderr } = await manifest(...options, ...KEYS);
+    expect(code, stderr).toBe(0);
+    expect(proposal()).toMatchObject(expected);
+  });
+
+  it('can be set in consortium.json, so private goes with proven totals, of which every signer is told', async () => {
+    writeConsortium({ ...settings, postQuantum: 'ml-dsa-65' }, BANKS.toReversed());
+    const said = await init();
+    const created = manifestIn(folder.at('a/manifest.json'), suite);
+    expect(created.body).toMatchObject(expected);
+    expect(created.banks.map(({ postQuantum }) => postQuantum?.scheme)).toEqual(Array(4).fill('ml-dsa-65'));
+    expect(said.match(/A series of totals reveals a single changed balance exactly/g)).toHaveLength(4);
+    expect(folder.json('a/node.json').proofKeys).toBe(folder.at('ceremony/proving.zkey'));
+  });
+});
