@@ -1,11 +1,12 @@
-// Runs the protocol, with --tags where guessing takes a quorum, with --engine agreement alone, with --decisions signed decisions, or with --replication operations in order on that engine, under faults that each seed draws: liars and mixes of them, crashes
+// Runs the protocol, in all its variants, with --engine agreement alone, with --decisions signed decisions, or with --replication operations in order on that engine, under faults that each seed draws: liars and mixes of them, crashes
 // and restarts, torn logs, loss, delays, partitions, data and parameters. Every guarantee is checked by an oracle.
 //
-//   npm run campaign -- --seeds 1..200 [--minutes 10] [--tags | --engine | --decisions | --replication raft|pbft|linear]
-//   npm run campaign -- --scenario '{…}' [--tags | --engine | --decisions | --replication raft|pbft|linear]
+//   npm run campaign -- --seeds 1..200 [--minutes 10] [--engine | --decisions | --replication raft|pbft|linear]
+//   npm run campaign -- --scenario '{…}' [--engine | --decisions | --replication raft|pbft|linear]
 //
 // Prints for each failure one command that repeats it, and one that repeats the smallest like it that was found.
-// Exits 1 if there was any, or if a hundred runs or more had too few view changes, crashes or disputed keys to count.
+// Exits 1 if there was any, if a hundred runs or more had too few view changes, crashes or disputed keys to count, or if
+// 500 runs or more missed a protocol variant.
 
 import { parseArgs } from 'node:util';
 import { loadBls } from '../dist/crypto/bls/bls-load.js';
@@ -14,8 +15,7 @@ import { defaultSuite } from '../dist/protocol/statements/default-suite.js';
 import { Campaign } from '../dist/sim/campaign/campaign-run.js';
 import { shrink, smallerEngineScenarios, smallerScenarios } from '../dist/sim/campaign/campaign-shrink.js';
 import { drawEngineScenario, EngineCampaign } from '../dist/sim/campaign/engine/campaign-engine.js';
-import { drawScenario } from '../dist/sim/campaign/scenarios/campaign-scenario.js';
-import { drawTagScenario } from '../dist/sim/campaign/scenarios/campaign-tags.js';
+import { drawScenario, VARIANTS, variantOf } from '../dist/sim/campaign/scenarios/campaign-scenario.js';
 import {
   drawDecisionScenario,
   runDecision,
@@ -28,18 +28,22 @@ import { smallerReplicationScenarios } from '../dist/sim/replication/scenario.js
 /** Shares of the runs that must have had this, or the campaign shows too little. */
 const LEAST = {
   decisions: { 'a second attempt': 0.3, 'a crash and restart': 0.3, 'a vote bound by a lock': 0.05 },
-  epochs: { 'a view change': 0.3, 'a crash and restart': 0.2, 'disputed keys': 0.2 },
-  tags: {
+  epochs: {
+    'a view change': 0.3,
+    'a crash and restart': 0.2,
+    'disputed keys': 0.2,
     'a crash while asking': 0.2,
     'a budget that ran out': 0.15,
     'a server proven faulty': 0.15,
-    'another manifest': 0.1,
+    'another manifest under private': 0.1,
   },
   engine: { 'a view change': 0.3, 'a crash and restart': 0.2 },
   replication: { 'a view change': 0.3, 'a crash and restart': 0.3, 'a state from others': 0.1 },
 };
 /** Runs from which on shares mean something. */
 const ENOUGH = 100;
+/** Runs from which on every protocol variant must have been drawn. The rarest has a chance of 1 in 60. */
+const ENOUGH_FOR_VARIANTS = 500;
 /** Runs that shrinking one failure may take. */
 const SHRINKING = { decisions: 100, engine: 2000, epochs: 60, replication: 1000 };
 
@@ -91,7 +95,8 @@ const epochs = async () => {
     smaller: smallerScenarios,
     least: LEAST.epochs,
     mostRuns: SHRINKING.epochs,
-    facts: ({ viewChanged, crashes, torn, lost, caughtUp, succeeded, disputed }) => ({
+    variants: new Map(VARIANTS.map((name) => [name, 0])),
+    facts: ({ viewChanged, crashes, torn, lost, caughtUp, succeeded, disputed, tags }) => ({
       'a view change': viewChanged,
       'a crash and restart': crashes > 0,
       'a torn log': torn > 0,
@@ -99,23 +104,15 @@ const epochs = async () => {
       'a bank caught up': caughtUp > 0,
       'another manifest': succeeded,
       'disputed keys': disputed,
-    }),
-  };
-};
-
-const tags = async () => {
-  const whole = await epochs();
-  return {
-    ...whole,
-    draw: drawTagScenario,
-    least: LEAST.tags,
-    facts: (verdict) => ({
-      ...whole.facts(verdict),
-      'a crash while asking': verdict.tags.some(({ crashes }) => crashes > 0),
-      'a budget that ran out': verdict.tags.some(({ asked, got }) =>
-        got.some((count, i) => count > 0 && count < asked[i]),
-      ),
-      'a server proven faulty': verdict.tags.some(({ proven }) => proven.size > 0),
+      // These are shares of the runs under `private`.
+      ...(tags.length > 0 && {
+        'a crash while asking': tags.some(({ crashes }) => crashes > 0),
+        'a budget that ran out': tags.some(({ asked, got }) =>
+          got.some((count, i) => count > 0 && count < asked[i]),
+        ),
+        'a server proven faulty': tags.some(({ proven }) => proven.size > 0),
+        'another manifest under private': succeeded,
+      }),
     }),
   };
 };
@@ -123,7 +120,7 @@ const tags = async () => {
 function usage(reason) {
   console.error(`campaign: ${reason}`);
   console.error(
-    'usage: npm run campaign -- [--seeds A..B] [--minutes M] [--tags | --engine | --decisions | --replication raft|pbft|linear] [--scenario JSON]',
+    'usage: npm run campaign -- [--seeds A..B] [--minutes M] [--engine | --decisions | --replication raft|pbft|linear] [--scenario JSON]',
   );
   process.exit(2);
 }
@@ -133,7 +130,6 @@ function readOptions() {
     seeds: { type: 'string', default: '1..20' },
     minutes: { type: 'string', default: 'Infinity' },
     engine: { type: 'boolean', default: false },
-    tags: { type: 'boolean', default: false },
     replication: { type: 'string' },
     decisions: { type: 'boolean', default: false },
     scenario: { type: 'string' },
@@ -154,17 +150,16 @@ function readOptions() {
   if (!(minutes > 0)) usage(`"${values.minutes}" is not a number of minutes`);
   const name = values.replication;
   if (name !== undefined && !Object.hasOwn(ENGINES, name)) usage(`there is no engine "${name}"`);
-  const [campaign = 'epochs', other] = ['engine', 'replication', 'decisions', 'tags'].filter(
-    (each) => values[each],
-  );
+  const [campaign = 'epochs', other] = ['engine', 'replication', 'decisions'].filter((each) => values[each]);
   if (other) usage(`--${campaign} and --${other} are two campaigns`);
   return { first, last, minutes, scenario, campaign, name };
 }
 
 const { first, last, minutes, scenario, campaign, name: engineName } = readOptions();
-const kind = await { engine, replication, decisions, epochs, tags }[campaign](engineName);
+const kind = await { engine, replication, decisions, epochs }[campaign](engineName);
 const flag = campaign === 'epochs' ? '' : ` --${campaign}${engineName ? ` ${engineName}` : ''}`;
 const started = performance.now();
+/** For each fact the runs in which it could occur, and in which it did. */
 const counts = {};
 /** For each strategy the runs in which it was there, and in which it did something. */
 const strategies = new Map();
@@ -172,8 +167,12 @@ let [passed, failed] = [0, 0];
 
 function judge(drawn, command) {
   const verdict = kind.run(drawn);
-  for (const [fact, holds] of Object.entries(kind.facts(verdict)))
-    counts[fact] = (counts[fact] ?? 0) + (holds ? 1 : 0);
+  for (const [fact, holds] of Object.entries(kind.facts(verdict))) {
+    counts[fact] ??= { of: 0, count: 0 };
+    counts[fact].of++;
+    if (holds) counts[fact].count++;
+  }
+  kind.variants?.set(variantOf(drawn), kind.variants.get(variantOf(drawn)) + 1);
   for (const name of verdict.strategies ?? []) {
     const { there, acted } = strategies.get(name) ?? { there: 0, acted: 0 };
     strategies.set(name, { there: there + 1, acted: acted + (verdict.acted.has(name) ? 1 : 0) });
@@ -204,10 +203,16 @@ const runs = passed + failed;
 const seconds = (performance.now() - started) / 1000;
 console.log(`${runs} runs in ${seconds.toFixed(0)} s, ${(runs / seconds).toFixed(1)} a second`);
 let poor = false;
-for (const [fact, count] of Object.entries(counts)) {
-  const isPoor = runs >= ENOUGH && count / runs < (kind.least[fact] ?? 0);
-  console.log(`with ${fact}: ${((100 * count) / runs).toFixed(1)} %${isPoor ? ', which is too few' : ''}`);
+for (const [fact, { of, count }] of Object.entries(counts)) {
+  const isPoor = of >= ENOUGH && count / of < (kind.least[fact] ?? 0);
+  const share = `${((100 * count) / of).toFixed(1)} %${of < runs ? ` of ${of}` : ''}`;
+  console.log(`with ${fact}: ${share}${isPoor ? ', which is too few' : ''}`);
   poor ||= isPoor;
+}
+for (const [variant, count] of kind.variants ?? []) {
+  const isMissed = runs >= ENOUGH_FOR_VARIANTS && count === 0;
+  console.log(`variant ${variant}: ${count}${isMissed ? ', which is too few' : ''}`);
+  poor ||= isMissed;
 }
 if (strategies.size > 0) {
   const figures = [...strategies].sort().map(([name, { there, acted }]) => `${name} ${acted}/${there}`);

@@ -40,8 +40,9 @@ const ATTEMPT = 60;
 export const idsOf = (banks: number): string[] => Array.from({ length: banks }, (_, i) => `bank-${i}`);
 
 /** What the manifests of a scenario have beside the defaults. */
-export const parametersOf = (scenario: Scenario): Pick<Parameters, 'statistics'> & Partial<Parameters> => ({
-  statistics: scenario.statistics,
+export const parametersOf = (scenario: Scenario): Partial<Parameters> => ({
+  // Under `private` this is the default, which is left to the protocol so that the oracle checks it.
+  ...(!(scenario.guessing && scenario.statistics === 'none') && { statistics: scenario.statistics }),
   ...(scenario.rateLimit === null ? {} : { disclosureRateLimit: scenario.rateLimit }),
   ...(scenario.room === undefined ? {} : { maxDifferences: boundOf(scenario, scenario.room) }),
 });
@@ -76,8 +77,26 @@ export function booksOf(scenario: Scenario, epoch: number): Generated {
   const random = new Random(seed).fork(`data/${epoch}`);
   const honest = honestOf(banks, scenario.byzantine);
   const options = { banks, faults, records, divergence, disputed, noise, absence, random, honest };
-  if (!scenario.guessing) return generate(options);
-  return generateEpochs({ ...options, random: new Random(seed), epochs: epoch + 1, change: 0.3 })[epoch]!;
+  const generated = scenario.guessing
+    ? generateEpochs({ ...options, random: new Random(seed), epochs: epoch + 1, change: 0.3 })[epoch]!
+    : generate(options);
+  return scenario.scattered ? scatter(generated, scenario.scattered, random.fork('scattered')) : generated;
+}
+
+/** Leaves each of this share of the keys with only some banks, so that keys have every number of holders. */
+function scatter(generated: Generated, share: number, random: Random): Generated {
+  const { truth, datasets } = generated;
+  const removed = datasets.map((): Uint8Array[] => []);
+  for (const { keyDigest } of truth.entries) {
+    if (!random.chance(share)) continue;
+    const holders = 1 + random.int(datasets.length);
+    for (const bank of random.shuffle([...datasets.keys()]).slice(holders))
+      if (datasets[bank]!.get(keyDigest)) removed[bank]!.push(keyDigest);
+  }
+  return {
+    ...generated,
+    datasets: datasets.map((dataset, bank) => dataset.update({ removed: removed[bank]! })),
+  };
 }
 
 /** The change of a consortium's manifest after its last epoch, and what must hold of it. */

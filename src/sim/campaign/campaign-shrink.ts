@@ -59,6 +59,7 @@ export function* smallerScenarios(scenario: Scenario): Generator<Scenario> {
   yield* withFewerFaults(scenario);
   for (const chance of ['noise', 'divergence', 'disputed'] as const)
     if (scenario[chance] > 0) yield { ...scenario, [chance]: 0 };
+  if (scenario.scattered) yield { ...scenario, scattered: 0 };
   if (scenario.room !== undefined) yield without(scenario, 'room');
   if (scenario.initialSymbols !== undefined) yield without(scenario, 'initialSymbols');
   if (scenario.rateLimit !== null) yield { ...scenario, rateLimit: null };

@@ -4,7 +4,6 @@ import { loadRistretto } from '../../../src/crypto/oprf/ristretto-load.js';
 import { defaultSuite } from '../../../src/protocol/statements/default-suite.js';
 import { type Cost, overspent } from '../../../src/sim/campaign/campaign-costs.js';
 import { Campaign } from '../../../src/sim/campaign/campaign-run.js';
-import { drawScenario } from '../../../src/sim/campaign/scenarios/campaign-scenario.js';
 import type { Scenario } from '../../../src/sim/campaign/scenarios/scenario.js';
 import { slowestNetwork } from '../../../src/sim/network/far-links.js';
 import { networkPreset } from '../../../src/sim/network/presets.js';
@@ -32,27 +31,11 @@ describe('what liars cost the others', () => {
 
   it('is compared in a campaign with epochs of the same records, on links that take all of Δ', async () => {
     const calm: Scenario = {
-      ...drawScenario(1),
-      ...{
-        banks: 4,
-        faults: 1,
-        epochs: 1,
-        records: 8,
-        divergence: 0.1,
-        disputed: 0.2,
-        noise: 0,
-        rateLimit: null,
-      },
-      ...{
-        statistics: 'none',
-        loss: 0,
-        duplicate: 0,
-        reorder: 0,
-        partitions: [],
-        unstable: null,
-        crashes: [],
-      },
-      ...{ healsAtMs: 0, compared: true },
+      ...quiet,
+      disputed: 0.2,
+      farLinks: true,
+      healsAtMs: 0,
+      compared: true,
       byzantine: [{ bank: 1, strategies: ['silent'], trigger: { kind: 'always' } }],
     };
     expect(new Campaign(defaultSuite(await loadBls(), await loadRistretto())).run(calm).violations).toEqual(

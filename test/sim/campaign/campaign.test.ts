@@ -2,7 +2,8 @@ import { describe, expect, it } from 'vitest';
 import { loadBls } from '../../../src/crypto/bls/bls-load.js';
 import { loadRistretto } from '../../../src/crypto/oprf/ristretto-load.js';
 import { defaultSuite } from '../../../src/protocol/statements/default-suite.js';
-import { adversaries, TAG_STRATEGIES } from '../../../src/sim/adversaries/adversaries.js';
+import { adversaries } from '../../../src/sim/adversaries/adversaries.js';
+import { booksOf } from '../../../src/sim/campaign/campaign-change.js';
 import { Campaign } from '../../../src/sim/campaign/campaign-run.js';
 import {
   guaranteeOf,
@@ -21,6 +22,8 @@ import {
   drawScenario,
   networkOf,
   type Scenario,
+  VARIANTS,
+  variantOf,
 } from '../../../src/sim/campaign/scenarios/campaign-scenario.js';
 import { Network } from '../../../src/sim/network/network.js';
 import { Random } from '../../../src/sim/network/random.js';
@@ -53,6 +56,23 @@ describe('the scenarios of seeds', () => {
     }
   });
 
+  it('cover all 16 protocol variants, each over several epochs', () => {
+    expect(VARIANTS).toHaveLength(16);
+    expect(new Set(drawn.map(variantOf))).toEqual(new Set(VARIANTS));
+    expect(Math.min(...drawn.map(({ epochs }) => epochs))).toBe(2);
+  });
+
+  it('have keys with every number of holders, and other holders in the next epoch', () => {
+    const holdersIn = (epoch: number) => {
+      const scenario = { ...calm, records: 40, scattered: 0.6, guessing: { budget: 1, allowance: 1 } };
+      const { truth, datasets } = booksOf(scenario, epoch);
+      return truth.entries.map(({ keyDigest }) => datasets.filter((each) => each.get(keyDigest)).length);
+    };
+    expect(holdersIn(0)).toEqual(expect.arrayContaining([1, 2, 3, 4]));
+    expect(holdersIn(1)).not.toEqual(holdersIn(0));
+    expect(share(drawn, ({ scattered }) => Boolean(scattered))).toBeGreaterThan(0.5);
+  });
+
   it('have networks that there can be', () => {
     for (const scenario of drawn)
       expect(() => new Network(networkOf(scenario), scenario.banks, new Random(1))).not.toThrow();
@@ -60,7 +80,7 @@ describe('the scenarios of seeds', () => {
 
   it('have every strategy, mixes, triggers and kinds of fault in them', () => {
     const used = new Set(drawn.flatMap(({ byzantine }) => byzantine.flatMap(({ strategies }) => strategies)));
-    expect([...used, ...TAG_STRATEGIES].sort()).toEqual(Object.keys(adversaries).sort());
+    expect([...used].sort()).toEqual(Object.keys(adversaries).sort());
     expect(
       share(drawn, ({ byzantine }) => byzantine.some(({ strategies }) => strategies.length > 1)),
     ).toBeGreaterThan(0.2);
@@ -156,7 +176,7 @@ describe('whole epochs with real cryptography', () => {
     const campaign = new Campaign(defaultSuite(await loadBls(), await loadRistretto()));
     const small = seeds(1, 800)
       .map(drawScenario)
-      .filter(({ banks, records, epochs }) => banks === 4 && records <= 24 && epochs === 1)
+      .filter(({ banks, records, epochs }) => banks === 4 && records <= 24 && epochs === 2)
       .slice(0, 40);
     const runs = small.map((scenario) => ({ seed: scenario.seed, ...campaign.run(scenario) }));
     expect(runs.flatMap(({ seed, violations }) => violations.map((each) => `${seed}: ${each}`))).toEqual([]);
@@ -188,7 +208,7 @@ describe('whole epochs with real cryptography', () => {
   it('are found out when more banks lie than f, and when an adversary throws', async () => {
     const campaign = new Campaign(defaultSuite(await loadBls(), await loadRistretto()), 500);
     const scenario: Scenario = {
-      ...drawScenario(1),
+      ...calm,
       banks: 4,
       faults: 1,
       epochs: 1,
@@ -217,7 +237,9 @@ describe('shrink', () => {
       ? ['inclusion: somebody is left out']
       : [];
   const large: Scenario = {
-    ...drawScenario(7),
+    ...calm,
+    scattered: 0.3,
+    statistics: 'open',
     banks: 7,
     faults: 2,
     epochs: 2,

@@ -11,7 +11,7 @@ import { serving } from '../../../src/sim/adversaries/tags/bad-server.js';
 import { guessing } from '../../../src/sim/adversaries/tags/guessers.js';
 import { keysFrom } from '../../../src/sim/books/consortium.js';
 import { Campaign } from '../../../src/sim/campaign/campaign-run.js';
-import { drawTagScenario } from '../../../src/sim/campaign/scenarios/campaign-tags.js';
+import { drawScenario } from '../../../src/sim/campaign/scenarios/campaign-scenario.js';
 import {
   type Adversary,
   adversaries,
@@ -29,6 +29,7 @@ import { tagBodyOf } from '../../../src/sim/network/message-reader.js';
 import { TagWatch } from '../../../src/sim/oracle/watches/oracle-tags.js';
 import { type Guesser, GuessSearch, type Overheard } from '../../../src/sim/run/guess-search.js';
 import { TagRounds } from '../../../src/sim/tags/tag-rounds.js';
+import { calm } from '../campaign/calm-scenario.js';
 import { CoalitionSearch, transcriptOf } from '../confidentiality/confidentiality-fixture.js';
 import { AMOUNT, booksOf, POSITIONS, run, simulationOf, suite, truthOf } from '../run/disputed-fixture.js';
 
@@ -231,19 +232,27 @@ describe('liars about tags', () => {
   );
 
   it('cannot have a padded amendment passed on', () => {
-    const scenario = Array.from({ length: 1000 }, (_, seed) => drawTagScenario(seed)).find(({ byzantine }) =>
-      byzantine.some(({ strategies }) => strategies.includes('padded-amendment')),
-    )!;
-    expect(new Campaign(suite).run(scenario).violations).toEqual([]);
+    const strategies = ['greedy-guesser', 'book-of-guesses', 'padded-amendment'];
+    const verdict = new Campaign(suite).run({
+      ...calm,
+      seed: 56,
+      banks: 5,
+      epochs: 2,
+      records: 10,
+      disputed: 0.5,
+      byzantine: [{ bank: 4, strategies, trigger: { kind: 'always' } }],
+      guessing: { budget: 30, allowance: 90 },
+    });
+    expect(verdict.violations).toEqual([]);
+    expect(verdict.acted).toContain('padded-amendment');
   });
 
-  it('are drawn by their campaign beside all others', () => {
-    const drawn = Array.from({ length: 1000 }, (_, seed) => drawTagScenario(seed).byzantine).flat();
-    expect(new Set(drawn.flatMap(({ strategies }) => strategies))).toEqual(new Set(Object.keys(adversaries)));
-    expect(new Campaign(suite).run(drawTagScenario(4))).toMatchObject({
-      violations: [],
-      tags: [{ rounds: 1 }],
-    });
+  it('are drawn by the campaign under private, beside all others', () => {
+    const drawn = Array.from({ length: 3000 }, (_, seed) => drawScenario(seed)).filter(
+      ({ guessing }) => guessing,
+    );
+    const strategies = drawn.flatMap(({ byzantine }) => byzantine.flatMap((bank) => bank.strategies));
+    expect(new Set(strategies)).toEqual(new Set(Object.keys(adversaries)));
   });
 });
 

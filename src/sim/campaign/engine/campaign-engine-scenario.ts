@@ -5,7 +5,8 @@ import type { Instability, NetworkModel, Partition } from '../../network/network
 import { networkPreset } from '../../network/presets.js';
 import { Random } from '../../network/random.js';
 import type { CrashPoint } from '../../nodes/crash-point.js';
-import { drawCrashes, drawInstability, drawPartitions } from '../scenarios/campaign-scenario.js';
+import { drawCrashes } from '../scenarios/campaign-recovery.js';
+import { drawInstability, drawPartitions } from '../scenarios/campaign-scenario.js';
 
 /** What a bank of the engine campaign that is not honest does. */
 export const ENGINE_STRATEGIES = ['silent', 'twins', 'amnesia', 'liar', 'lying-twins'] as const;

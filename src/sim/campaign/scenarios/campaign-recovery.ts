@@ -1,5 +1,6 @@
 import { maxFaults } from '../../../protocol/consortium/quorum.js';
 import type { Random } from '../../network/random.js';
+import type { CrashPoint } from '../../nodes/crash-point.js';
 import { type ByzantineBank, honestOf, type Scenario, type SuccessionPlan } from './scenario.js';
 
 /** Shares of all scenarios. */
@@ -24,6 +25,18 @@ export function drawRecovery(scenario: Scenario, delta: number, random: Random):
   if (scenario.faults === 0 || drawn >= SUCCESSIONS + LOST_DISKS + OUTAGES) return scenario;
   const isLoss = drawn < SUCCESSIONS + LOST_DISKS;
   return isLoss ? withLostDisk(scenario, delta, random) : withOutage(scenario, delta, random);
+}
+
+/** In half of all scenarios none; else up to three, of whichever honest banks. */
+export function drawCrashes(honest: readonly number[], delta: number, random: Random): CrashPoint[] {
+  const count = random.pick([0, 0, 1, 1, 2, 3]);
+  return Array.from({ length: count }, () => ({
+    bank: random.pick(honest),
+    step: 1 + random.int(random.pick([5, 15, 40])),
+    during: random.pick(['persist', 'send'] as const),
+    share: random.next(),
+    downMs: random.int(random.pick([2, 10, 40]) * delta),
+  }));
 }
 
 /** Who joins, leaves, changes keys, and hears of it late. */

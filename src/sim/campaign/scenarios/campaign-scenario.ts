@@ -1,4 +1,4 @@
-import { STATISTICS_MODES } from '../../../protocol/consortium/parameters.js';
+import { PROFILES, STATISTICS_MODES } from '../../../protocol/consortium/parameters.js';
 import { maxFaults } from '../../../protocol/consortium/quorum.js';
 import { adversaries, TAG_STRATEGIES } from '../../adversaries/adversaries.js';
 import type { Trigger } from '../../adversaries/strategy/triggers.js';
@@ -6,14 +6,20 @@ import { farNetwork } from '../../network/far-links.js';
 import type { Instability, NetworkModel, Partition } from '../../network/network.js';
 import { networkPreset } from '../../network/presets.js';
 import { Random } from '../../network/random.js';
-import type { CrashPoint } from '../../nodes/crash-point.js';
-import { drawRecovery } from './campaign-recovery.js';
+import { drawCrashes, drawRecovery } from './campaign-recovery.js';
+import { withPrivateProfile } from './campaign-tags.js';
 import { type ByzantineBank, honestOf, type Scenario } from './scenario.js';
 
 export type { ByzantineBank, Scenario } from './scenario.js';
 
 /** Small consortia more often: they run faster, and f = 1 has its own corners. */
-const SIZES = [4, 4, 4, 4, 5, 5, 6, 7, 7, 10];
+const SIZES = [4, 4, 4, 4, 4, 4, 4, 4, 4, 4, 5, 5, 5, 6, 6, 7, 7, 7, 7, 10];
+/** Under `private` every bank evaluates the OPRF for every other, so consortia are smaller still. */
+const PRIVATE_SIZES = [4, 4, 4, 4, 4, 4, 4, 5, 5, 7];
+/** The share of scenarios under the `private` profile. */
+const PRIVATE_SHARE = 1 / 3;
+/** The share of scenarios that require proofs of statistics. */
+const PROOFS_SHARE = 0.1;
 /** Strategies whose output may be no message at all: they come last, so that the others have something to read. */
 const NOISY: ReadonlySet<string> = new Set(['flood', 'bad-encoding']);
 /** Strategies of leaders: they do nothing before a liar leads, which in a short run it may never do. */
@@ -39,11 +45,25 @@ const PROVING = ['forge-proof', 'false-row-commitment', 'withhold-proof'];
 /** Losses in a row that Δ allows for where links lose. */
 const LOSSES_IN_DELTA = 3;
 
-/** The scenario of a seed: size, liars, network, crashes, books and parameters are all drawn from it. */
-export const drawScenario = (seed: number): Scenario => drawAmong(SIZES, seed);
+/** The names of all protocol variants, as {@link variantOf} gives them. */
+export const VARIANTS: readonly string[] = PROFILES.flatMap((profile) =>
+  [...STATISTICS_MODES, 'proven'].flatMap((statistics) =>
+    ['vote', 'abstain'].map((absence) => `${profile}/${statistics}/${absence}`),
+  ),
+);
 
-/** The same, with one of these numbers of banks. */
-export function drawAmong(sizes: readonly number[], seed: number): Scenario {
+/** Names the protocol variant of a scenario: its profile, its statistics (`proven` is `aggregate` with proofs) and its absence rule. */
+export const variantOf = ({ guessing, statistics, provenRows, absence = 'vote' }: Scenario): string =>
+  `${guessing ? 'private' : 'shared'}/${provenRows ? 'proven' : statistics}/${absence}`;
+
+/** Draws the scenario of a seed: protocol variant, size, Byzantine banks, network, crashes, datasets and parameters. */
+export function drawScenario(seed: number): Scenario {
+  const isPrivate = new Random(seed).fork('profile').chance(PRIVATE_SHARE);
+  return isPrivate ? withPrivateProfile(drawAmong(PRIVATE_SIZES, seed)) : drawAmong(SIZES, seed);
+}
+
+/** Draws a scenario under the `shared` profile, with one of these numbers of banks. */
+function drawAmong(sizes: readonly number[], seed: number): Scenario {
   const random = new Random(seed).fork('scenario');
   const banks = random.pick(sizes);
   const faults = random.chance(0.9) ? maxFaults(banks) : random.int(maxFaults(banks) + 1);
@@ -58,11 +78,12 @@ export function drawAmong(sizes: readonly number[], seed: number): Scenario {
     seed,
     banks,
     faults,
-    epochs: random.chance(0.2) ? 2 : 1,
-    records: random.pick([1, 8, 24, 24, 60, 60]),
+    epochs: random.chance(0.15) ? 3 : 2,
+    records: random.pick([1, 8, 8, 24, 24, 60]),
     divergence: random.pick([0, 0.05, 0.1, 0.3]),
     disputed: random.pick([0, 0, 0.1, 0.2, 0.5]),
     noise: random.pick([0, 0, 0.2]),
+    scattered: random.fork('scattered').pick([0, 0.3, 0.3, 0.6]),
     rateLimit: random.chance(0.15) ? random.int(8) : null,
     statistics: random.pick(STATISTICS_MODES),
     latencyMs,
@@ -74,7 +95,7 @@ export function drawAmong(sizes: readonly number[], seed: number): Scenario {
     byzantine,
     crashes: timely ? [] : drawCrashes(honest, delta, random.fork('crashes')),
     healsAtMs,
-    absence: random.fork('absence').pick(['vote', 'vote', 'abstain'] as const),
+    absence: random.fork('absence').pick(['vote', 'abstain'] as const),
     ...(random.fork('votes').chance(0.3) && { votes: 'leader' as const }),
     ...(random.fork('links').chance(0.6) && { farLinks: true }),
     ...(timely && byzantine.length > 0 && random.fork('compared').chance(0.5) && { compared: true }),
@@ -88,7 +109,7 @@ export function drawAmong(sizes: readonly number[], seed: number): Scenario {
     ...(first && { firstLeader: first.bank }),
   };
   const scenario = drawRecovery(led, delta, random.fork('recovery'));
-  return random.fork('proofs').chance(0.08) ? withProofs(scenario) : scenario;
+  return random.fork('proofs').chance(PROOFS_SHARE) ? withProofs(scenario) : scenario;
 }
 
 /** The scenario with proofs required, which half of its liars attack as well. */
@@ -158,18 +179,6 @@ export function drawInstability(untilMs: number, delta: number, random: Random):
   const drop = random.pick([0, 0.02, 0.1, 0.3]);
   const late = random.pick([0.05, 0.2, 0.6]);
   return { untilMs, drop, late, lateMs: delta * (1 + random.int(20)) };
-}
-
-/** In half of all scenarios none; else up to three, of whichever honest banks. */
-export function drawCrashes(honest: readonly number[], delta: number, random: Random): CrashPoint[] {
-  const count = random.pick([0, 0, 1, 1, 2, 3]);
-  return Array.from({ length: count }, () => ({
-    bank: random.pick(honest),
-    step: 1 + random.int(random.pick([5, 15, 40])),
-    during: random.pick(['persist', 'send'] as const),
-    share: random.next(),
-    downMs: random.int(random.pick([2, 10, 40]) * delta),
-  }));
 }
 
 /** When the banks of a scenario with such links begin: as far apart as they may, in milliseconds. */

@@ -1,22 +1,20 @@
 import { TAG_BATCH } from '../../../protocol/tags/messages.js';
 import { TAG_STRATEGIES } from '../../adversaries/adversaries.js';
 import { Random } from '../../network/random.js';
-import { drawSuccession } from './campaign-recovery.js';
-import { drawAmong, drawCrashes } from './campaign-scenario.js';
+import { drawCrashes, drawSuccession } from './campaign-recovery.js';
 import { honestOf, type Scenario } from './scenario.js';
 
-/** Each of n banks evaluates for each: consortia and books are smaller than elsewhere. */
-const SIZES = [4, 4, 4, 4, 4, 4, 5, 5, 7, 7];
-const MOST_RECORDS = 10;
+/** Every bank evaluates the OPRF for every record of every other, so datasets are small. */
+const MOST_RECORDS = 8;
+/** The strategies that the holder threshold is meant to stop. */
+const CLAIMING = ['key-lister', 'key-lister', 'two-opens', 'claimant', 'late-claimant'];
 
 /**
- * A scenario of the campaign of epochs in which guessing takes a quorum: most liars attack tags too, budgets are ample or too small,
- * hosts crash while they ask and serve, and manifests change more often.
+ * Puts a scenario under the `private` profile. Most Byzantine banks also attack the OPRF or claim the keys of others, budgets are
+ * ample or too small, hosts crash while they request and serve evaluations, and manifests change more often.
  */
-export function drawTagScenario(seed: number): Scenario {
-  // Books that lack tags differ by more than `room` was reckoned for.
-  const { room: _, ...drawn } = drawAmong(SIZES, seed);
-  const random = new Random(seed).fork('tags');
+export function withPrivateProfile(drawn: Scenario): Scenario {
+  const random = new Random(drawn.seed).fork('tags');
   const { banks, faults, healsAtMs, latencyMs, outages } = drawn;
   const records = Math.min(drawn.records, MOST_RECORDS);
   // Beside a bank that is down, a liar that is one too many must go on serving.
@@ -24,8 +22,13 @@ export function drawTagScenario(seed: number): Scenario {
   const common = random.pick(TAG_STRATEGIES);
   const byzantine = drawn.byzantine.map((liar) => {
     if (!mayAttack || random.chance(0.2)) return liar;
-    const added = new Set([common, random.pick(TAG_STRATEGIES)]);
-    return { ...liar, strategies: [...added, ...liar.strategies] };
+    const added = [
+      common,
+      random.pick(TAG_STRATEGIES),
+      ...(random.chance(0.5) ? [random.pick(CLAIMING)] : []),
+    ];
+    const others = new Set(added.filter((name) => !liar.strategies.includes(name)));
+    return { ...liar, strategies: [...others, ...liar.strategies] };
   });
   const crashes = drawCrashes(honestOf(banks, byzantine), 2 * latencyMs + 1, random.fork('crashes'));
   const mayChange = !outages && !drawn.provenRows && !drawn.crashes.some(({ disk }) => disk);
@@ -37,7 +40,6 @@ export function drawTagScenario(seed: number): Scenario {
     faults: Math.max(1, faults),
     records,
     byzantine,
-    epochs: Math.max(drawn.epochs, !succession && random.chance(0.4) ? 2 : 1),
     ...(succession && { succession: { ...succession, newKey: random.chance(0.3) } }),
     guessing: {
       budget: 1 + random.int(2 * records),

@@ -27,6 +27,8 @@ export interface Scenario {
   readonly divergence: number;
   readonly disputed: number;
   readonly noise: number;
+  /** The share of keys that are kept by only some banks, from one to all, drawn anew in each epoch; 0 when left out. */
+  readonly scattered?: number;
   /** Null for the default of a manifest. */
   readonly rateLimit: number | null;
   readonly statistics: StatisticsMode;
