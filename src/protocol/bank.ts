@@ -6,8 +6,9 @@ import { Safety } from './agreement/safety.js';
 import type { BankOptions } from './bank-options.js';
 import { type ChainState, genesisChain } from './consortium/chain.js';
 import { Accusations } from './context/accusations.js';
-import { EarlyMessages, isEarly, type Letter } from './context/early-messages.js';
+import { EarlyMessages, type Letter } from './context/early-messages.js';
 import { RATION_TIMER, Rations } from './context/rations.js';
+import { addressOf, routeOf } from './context/routing.js';
 import type { Draft } from './drafts/draft.js';
 import { Epoch } from './epoch.js';
 import type { Evidence } from './evidence/evidence.js';
@@ -21,7 +22,7 @@ import type { Statement } from './statements/statement.js';
 import { Courier } from './wire/courier.js';
 import type { Effects, Input } from './wire/effects.js';
 import { Journal, type LogEntry, logEntryCodec } from './wire/journal.js';
-import { epochOf, type Message } from './wire/messages.js';
+import { epochOf, isEpochMessage, type Message } from './wire/messages.js';
 import { Outbox } from './wire/outbox.js';
 
 /** Timers that belong to a bank, not to one of its epochs. */
@@ -324,36 +325,55 @@ export class Bank {
     this.#deliver({ from, message: this.#courier.decode(encoded), encoded });
   }
 
+  /** Handles, buffers or drops a message, as the routing table says. */
   #deliver({ from, message, encoded }: Delivered): void {
-    if (message.type === 'evidence') {
-      if (from !== this.options.index) this.#accusations.onEvidence(from, message.evidence);
-      return;
+    const address = addressOf(message);
+    const current = this.#chain.epoch;
+    const { epoch } = address;
+    const route = routeOf(address, current, this.#epoch);
+    if (epoch === current && route.action !== 'buffer') this.#epoch?.noteSender(from);
+    switch (route.action) {
+      case 'handle':
+        this.#handle(from, message);
+        break;
+      case 'buffer':
+        if (route.store === 'records') this.#epoch?.bufferRecords(from, message);
+        else {
+          const letter = { from, encoded: encoded ?? this.#courier.encode(message) };
+          this.#early.keep(letter, message, this.#chain, this.#epoch);
+        }
+        break;
+      case 'drop':
+        break;
     }
-    if (message.type === 'recall' || message.type === 'history' || message.type === 'pruned') {
+    if (epoch !== null && epoch > current) this.#onAhead(from, epoch);
+  }
+
+  #handle(from: number, message: Message): void {
+    if (!isEpochMessage(message)) {
       if (from === this.options.index) return;
-      if (message.type === 'recall') this.#absence.onRecall(from, message);
+      if (message.type === 'evidence') this.#accusations.onEvidence(from, message.evidence);
+      else if (message.type === 'recall') this.#absence.onRecall(from, message);
       else if (message.type === 'pruned') this.#absence.onPruned(from, message);
       else this.#absence.onHistory(from, message);
       return;
     }
     const epoch = epochOf(message);
-    // One epoch ahead are those whose seal is on its way; whoever is further ahead, nobody here has the data for any more.
-    if (epoch > this.#chain.epoch + 1) this.#absence.onFarAhead(from);
-    if (epoch < this.#chain.epoch) {
-      if (this.#previous?.chain.epoch === epoch) this.#previous.handle(from, message);
-      return;
-    }
-    if (isEarly(message, this.#chain, this.#epoch)) {
-      const letter = { from, encoded: encoded ?? this.#courier.encode(message) };
-      this.#early.keep(letter, message, this.#chain, this.#epoch);
-      if (epoch === this.#chain.epoch + 1) {
-        this.#epoch?.onAhead(from);
-        this.#absence.onAhead();
-      }
-      return;
-    }
+    if (epoch === this.#previous?.chain.epoch) this.#previous.handle(from, message);
+    if (epoch !== this.#chain.epoch) return;
     const refusal = this.#epoch?.handle(from, message);
     if (refusal) this.#outbox.output({ type: 'refused', from, code: refusal });
+  }
+
+  /** Bank `from` sent a message of a later epoch than this bank's. */
+  #onAhead(from: number, epoch: number): void {
+    // One epoch ahead are those whose seal is on its way; whoever is further ahead, nobody here has the data for any more.
+    if (epoch > this.#chain.epoch + 1) {
+      this.#absence.onFarAhead(from);
+      return;
+    }
+    this.#epoch?.onAhead(from);
+    this.#absence.onAhead();
   }
 
   /** Goes on after epochs that were sealed without this bank. */

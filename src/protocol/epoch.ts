@@ -11,7 +11,7 @@ import {
 import type { Safety } from './agreement/safety.js';
 import { type ChainState, leaderOf } from './consortium/chain.js';
 import type { EpochContext } from './context/context.js';
-import { SERVED_AFTERWARDS } from './context/early-messages.js';
+import type { EpochPhase } from './context/routing.js';
 import { hearTestimony, SliceStore } from './dispersal/slice-store.js';
 import type { EpochAgreement } from './drafts/attestations.js';
 import type { SignedCommitment } from './drafts/commitment.js';
@@ -27,12 +27,27 @@ import { restoreKept } from './recovery/restoring.js';
 import type { Seal } from './seal/seal.js';
 import { Closing } from './settling/closing.js';
 import { WANT_TIMER } from './settling/wanting.js';
+import { invariant } from './statements/invariant.js';
 import { lastSlotIndex } from './statements/slot.js';
 import { speakerOf } from './wire/agreement-speaker.js';
 import type { LogEntry } from './wire/journal.js';
-import { type Message, type MessageOf, viewOf } from './wire/messages.js';
+import type { EpochMessage, Message, MessageOf } from './wire/messages.js';
 import type { ProofAnswer } from './wire/proof-messages.js';
 import type { OpenMessage } from './wire/view-messages.js';
+
+/**
+ * The state that exists only in some phases of an epoch. The view divides `agreeing` into `awaiting-open` and `open`, and `Closing`
+ * divides `closing` into `decided`, `settling` and `finished`.
+ */
+type EpochState =
+  | { readonly stage: 'rejoining' }
+  | {
+      readonly stage: 'agreeing';
+      readonly view: View;
+      /** For a leader that must repeat a prepared value: its certificate, until the draft is here. */
+      toRepeat: Certificate | null;
+    }
+  | { readonly stage: 'closing'; readonly decision: Certificate };
 
 /**
  * One epoch of one bank: reconciliation as an application of agreement. It connects the parts (the current view,
@@ -49,8 +64,7 @@ export class Epoch implements Application {
   /** Banks of which any message of this epoch has come. */
   readonly #heard = new Set<number>();
   #commitment: SignedCommitment | null = null;
-  #current: View | null = null;
-  #toRepeat: Certificate | null = null;
+  #state: EpochState = { stage: 'rejoining' };
 
   constructor(
     private readonly context: EpochContext,
@@ -87,6 +101,14 @@ export class Epoch implements Application {
     return this.context.chain;
   }
 
+  /** The phase that decides how messages are routed. */
+  get phase(): EpochPhase {
+    const state = this.#state;
+    if (state.stage === 'rejoining') return 'rejoining';
+    if (state.stage === 'closing') return this.#closing.phase;
+    return state.view.phase === 'open' ? 'open' : 'awaiting-open';
+  }
+
   /** The seal, once this bank has verified it. */
   get seal(): Seal | null {
     return this.#closing.seal;
@@ -94,7 +116,7 @@ export class Epoch implements Application {
 
   /** Whether the epoch is over for this bank: it has the seal, the draft under it, and the result if it can. */
   get finished(): boolean {
-    return this.#closing.finished;
+    return this.phase === 'finished';
   }
 
   /** Whether the host was asked for the result and has not given it. */
@@ -117,11 +139,6 @@ export class Epoch implements Application {
     return this.#agreement.view;
   }
 
-  /** The Open of the current view, if it came. */
-  get opened(): boolean {
-    return this.#current?.opened ?? false;
-  }
-
   /** Bytes that are kept of what a bank sent before they can be checked. */
   unchecked(bank: number): number {
     return this.#slices.unchecked(bank) + this.#closing.unchecked(bank);
@@ -133,13 +150,22 @@ export class Epoch implements Application {
     this.#agreement.start();
   }
 
+  /** Notes that a bank takes part in this epoch, so that a leader waits for its Commitment. */
+  noteSender(bank: number): void {
+    this.#heard.add(bank);
+  }
+
+  /** Keeps a message that the routing table assigns to the buffer for records. */
+  bufferRecords(from: number, message: Message): void {
+    invariant(message.type === 'records', 'only records are routed to the buffer for records');
+    this.#closing.bufferRecords(from, message);
+  }
+
   /**
-   * Handles a message of this epoch from bank `from`. Returns a word for why it was refused, or null.
+   * Handles a message that the routing table lets through in the current phase. Returns a word for why it was refused, or null.
    * A message that is merely late or not for this bank is not refused.
    */
-  handle(from: number, message: Message): string | null {
-    if (this.finished && !SERVED_AFTERWARDS.has(message.type)) return null;
-    this.#heard.add(from);
+  handle(from: number, message: EpochMessage): string | null {
     switch (message.type) {
       case 'open':
         return this.#onOpen(from, message);
@@ -156,8 +182,8 @@ export class Epoch implements Application {
       case 'acknowledgement':
       case 'proposal':
       case 'repeat':
-        // After a decision there is no view any more.
-        return viewOf(message) === this.view ? (this.#current?.handle(from, message) ?? null) : null;
+        invariant(this.#state.stage === 'agreeing', 'messages of a view are routed only to that view');
+        return this.#state.view.handle(from, message);
       case 'notice':
         return this.#proposals.check(message, this.view) ? null : 'notice-invalid';
       case 'testimony':
@@ -175,7 +201,7 @@ export class Epoch implements Application {
       case 'release':
         // Whoever is given slices back learns by the certificate in it that it may give back its own.
         if (!this.#agreement.onCertificate(message.certificate)) return 'certificate-invalid';
-        return this.#closing.handle(from, message);
+        return this.phase === 'settling' ? this.#closing.handle(from, message) : null;
       case 'fetch':
       case 'records':
       case 'missing':
@@ -189,11 +215,6 @@ export class Epoch implements Application {
         return this.#onSeal(this.#closing.completed(message));
       case 'seal':
         return this.#onSeal(message.seal);
-      case 'evidence':
-      case 'recall':
-      case 'history':
-      case 'pruned':
-        return null; // of no epoch: the bank sees to it
     }
   }
 
@@ -247,26 +268,27 @@ export class Epoch implements Application {
   enteredView(view: number, justification: TimeoutCertificate | null): void {
     this.context.outbox.output({ type: 'view', epoch: this.chain.epoch, view });
     this.#current?.end();
-    this.#toRepeat = null;
     const needed = [justification?.certificate, this.safety.lock].flatMap((c) => (c ? [c.value] : []));
     this.#drafts.forget(needed);
     this.#slices.forget((digest) => this.#drafts.keeps(digest));
     this.#proposals.forget(view - 1);
-    this.#current = new View(this.context, this.#viewParts(), view, justification);
-    this.#current.begin();
+    const current = new View(this.context, this.#viewParts(), view, justification);
+    const state: EpochState = { stage: 'agreeing', view: current, toRepeat: null };
+    this.#state = state;
+    current.begin();
     this.onProof();
-    if (!this.#current?.leads) return;
-    if (justification?.certificate) {
-      this.#toRepeat = justification.certificate;
-      this.#repeat();
-      if (this.#toRepeat) this.#copies.insist(this.#toRepeat);
-    }
+    if (!current.leads || !justification?.certificate) return;
+    state.toRepeat = justification.certificate;
+    this.#repeat();
+    if (state.toRepeat) this.#copies.insist(state.toRepeat);
   }
 
   prepared(certificate: Certificate): void {
     this.context.observeCertificate(certificate);
     if (!this.holds(certificate.value)) this.#current?.recognise(certificate);
-    if (!this.holds(certificate.value) && !this.seal && !this.#toRepeat) this.#copies.want(certificate);
+    // One draft is fetched at a time, and a leader needs the one that it must repeat first.
+    const isRepeating = this.#state.stage === 'agreeing' && this.#state.toRepeat !== null;
+    if (!this.holds(certificate.value) && !this.seal && !isRepeating) this.#copies.want(certificate);
     const digest = this.#drafts.digestOf(certificate.value);
     const notice = this.#proposals.contradictedBy(certificate, digest);
     if (notice) this.context.courier.broadcast({ type: 'notice', ...notice });
@@ -278,7 +300,7 @@ export class Epoch implements Application {
     this.context.observeCertificate(certificate);
     this.#current?.recognise(certificate);
     this.#current?.end();
-    this.#current = null;
+    this.#state = { stage: 'closing', decision: certificate };
     this.#slices.close();
     outbox.output({ type: 'agreed', epoch: chain.epoch, slot, value });
     this.#close();
@@ -290,7 +312,7 @@ export class Epoch implements Application {
   #onOpen(from: number, message: MessageOf<'open'>): string | null {
     const refusal = this.#agreement.onOpen(from, message);
     if (refusal) return refusal;
-    // After a decision there is no view any more.
+    // A forwarded Open also comes here after the decision, when there is no view any more.
     return message.view === this.view ? (this.#current?.onOpen(message) ?? null) : null;
   }
 
@@ -350,6 +372,11 @@ export class Epoch implements Application {
 
   // What more than one part needs
 
+  /** The current view, for events that may occur in any phase; null outside of agreement. */
+  get #current(): View | null {
+    return this.#state.stage === 'agreeing' ? this.#state.view : null;
+  }
+
   /** This bank's Commitment of the epoch, made when it is first asked for. */
   #ownCommitment(): SignedCommitment {
     this.#commitment ??= makeCommitment(this.context);
@@ -372,10 +399,12 @@ export class Epoch implements Application {
 
   /** Leader: proposes the prepared value of an earlier view again, once its draft is here. */
   #repeat(): void {
-    const contents = this.#toRepeat && this.#drafts.get(this.#toRepeat.value);
-    if (!contents || !this.#current) return;
-    this.#toRepeat = null;
-    this.#current.repeat(contents);
+    const state = this.#state;
+    if (state.stage !== 'agreeing' || !state.toRepeat) return;
+    const contents = this.#drafts.get(state.toRepeat.value);
+    if (!contents) return;
+    state.toRepeat = null;
+    state.view.repeat(contents);
   }
 
   /** A draft came: go on with whatever was waiting for it. */
@@ -387,8 +416,9 @@ export class Epoch implements Application {
 
   /** Goes on from agreement to the result, as soon as the draft that was decided is here. */
   #close(): void {
-    const decision = this.#agreement.decision;
-    const contents = decision && this.#drafts.get(decision.value);
+    if (this.#state.stage !== 'closing') return;
+    const { decision } = this.#state;
+    const contents = this.#drafts.get(decision.value);
     const read = contents && this.#closing.begin(decision, contents, this.#slices);
     if (read) this.#shownBooks.judge(read);
   }

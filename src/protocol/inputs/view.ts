@@ -12,6 +12,7 @@ import { type Contents, type DraftHeader, draftDigest, isWhole } from '../drafts
 import type { Opened } from '../drafts/opening.js';
 import { agreedAlike, agreedValue } from '../drafts/value.js';
 import { requiresProving } from '../proving/rows.js';
+import { invariant } from '../statements/invariant.js';
 import { compareSlots, lastSlotIndex, type Slot } from '../statements/slot.js';
 import type { MessageOf } from '../wire/messages.js';
 import type { ProofAnswer } from '../wire/proof-messages.js';
@@ -56,6 +57,29 @@ export interface ViewParts {
   readonly gotDraft: () => void;
 }
 
+/** A bank's part in collecting the sketches of a view. */
+type Role =
+  | { readonly kind: 'leader'; readonly leading: Leading }
+  /** A follower that has not sent its sketch: the Open has not arrived, or the view repeats a prepared value. */
+  | { readonly kind: 'follower' }
+  /** A follower that has sent its first symbols, and answers the leader's requests for more. */
+  | { readonly kind: 'responder'; readonly showing: Showing }
+  /** A bank whose log forbids it to sign its Open or its sketch. It may still attest and vote. */
+  | { readonly kind: 'passive' };
+
+/** The state of a view from its leader's Open on. */
+interface OpenState {
+  readonly phase: 'open';
+  role: Role;
+  readonly opened: Opened;
+  readonly attesting: Attesting;
+  /** The leader's last repetition of a value that the justification at hand does not name: it may have overtaken its Open. */
+  unjustified: MessageOf<'repeat'> | null;
+}
+
+/** The phase of a view, with the state that exists in it. A view can end in the middle of a handler, if a certificate decides it. */
+type ViewState = { readonly phase: 'awaiting-open'; role: Role } | OpenState | { readonly phase: 'ended' };
+
 /**
  * One view of one bank, from its Open to a decision or the next view: what its leader sends, and what this bank does if
  * it is the leader. Every proposal is checked for its leader's signature, taken once a slot, and voted on through
@@ -63,15 +87,7 @@ export interface ViewParts {
  */
 export class View {
   readonly #leader: number;
-  #opened: Opened | null = null;
-  #attesting: Attesting | null = null;
-  #leading: Leading | null = null;
-  /** What the leader is shown of this bank's records; null for the leader, and where nothing is collected. */
-  #showing: Showing | null = null;
-  /** Whether this bank has made its first symbols, even if it was not allowed to sign them. */
-  #sketched = false;
-  /** The leader's last repetition of a value that the justification at hand does not name: it may have overtaken its Open. */
-  #unjustified: MessageOf<'repeat'> | null = null;
+  #state: ViewState;
 
   /** @param justification what ended the view before; null in view 0 */
   constructor(
@@ -81,11 +97,12 @@ export class View {
     private readonly justification: TimeoutCertificate | null,
   ) {
     this.#leader = leaderOf(context.chain, number);
+    this.#state = { phase: 'awaiting-open', role: { kind: this.leads ? 'passive' : 'follower' } };
   }
 
-  /** Whether the leader's Open came. */
-  get opened(): boolean {
-    return this.#opened !== null;
+  /** The phase of this view. */
+  get phase(): ViewState['phase'] {
+    return this.#state.phase;
   }
 
   /** Whether this bank leads. */
@@ -110,7 +127,8 @@ export class View {
       },
     };
     const commitment = this.parts.commitment();
-    this.#leading = new Leading(this.context, host, this.number, this.justification, commitment);
+    const leading = new Leading(this.context, host, this.number, this.justification, commitment);
+    this.#state = { phase: 'awaiting-open', role: { kind: 'leader', leading } };
   }
 
   /** Leader: proposes the value that the view before may have decided. */
@@ -121,8 +139,7 @@ export class View {
   /** Ends the view: nothing is led or attested in it any more, and nothing that leading signs is signed. */
   end(): void {
     this.#attesting?.deadlines.close();
-    this.#leading = null;
-    this.#attesting = null;
+    this.#state = { phase: 'ended' };
     for (const timer of [COLLECT_TIMER, ATTEST_TIMER, SLICES_TIMER, THIN_TIMER])
       this.context.outbox.timer(timer, null);
   }
@@ -148,18 +165,19 @@ export class View {
 
   /** The leader's Open, justified. Returns a word for why it was refused, or null. */
   onOpen(message: MessageOf<'open'>): string | null {
-    if (this.#opened) {
+    const state = this.#state;
+    if (state.phase === 'ended') return null;
+    if (state.phase === 'open') {
       // The other half of an equivocation, if the leader signed it: banks shown two Opens could not agree on a draft.
-      const { proof, saltProof } = this.#opened;
+      const { proof, saltProof } = state.opened;
       const isSame = equalBytes(message.proof, proof) && equalBytes(message.saltProof, saltProof);
-      if (isSame) this.#onJustified(this.#opened);
+      if (isSame) this.#onJustified(state);
       else checkOpen(this.context, this.#leader, message);
       return null;
     }
     const opened = checkOpen(this.context, this.#leader, message);
     if (!opened) return 'open-invalid';
     const { drafts, slices, agreement, lock } = this.parts;
-    this.#opened = opened;
     agreement.opened();
     const host = {
       vote: agreement.vote.bind(agreement),
@@ -167,8 +185,9 @@ export class View {
       leader: () => this.#leader,
       justification: () => agreement.justification,
     };
-    this.#attesting = new Attesting(this.context, host, drafts, slices, message);
-    this.#onJustified(opened);
+    const attesting = new Attesting(this.context, host, drafts, slices, message);
+    this.#state = { phase: 'open', role: state.role, opened, attesting, unjustified: null };
+    this.#onJustified(this.#state);
     return null;
   }
 
@@ -176,51 +195,52 @@ export class View {
    * Does what the view's justification asks for. That is under no signature of the Open: a liar may have brought this bank here
    * with another one, before the leader's own came.
    */
-  #onJustified(opened: Opened): void {
-    if (this.#unjustified) this.#onRepeat(this.#leader, this.#unjustified);
-    if (!this.parts.agreement.justification?.certificate && !this.leads) this.#show(opened);
+  #onJustified(state: OpenState): void {
+    if (state.unjustified) this.#onRepeat(state, this.#leader, state.unjustified);
+    if (!this.parts.agreement.justification?.certificate && state.role.kind === 'follower') this.#show(state);
   }
 
-  /** Sends the leader this bank's Commitment with the first symbols, once. */
-  #show(opened: Opened): void {
-    if (this.#sketched) return;
-    this.#sketched = true;
+  /** Sends the leader this bank's Commitment with the first symbols. */
+  #show(state: OpenState): void {
     const { commitment } = this.parts;
-    const showing = new Showing(this.context, opened);
+    const showing = new Showing(this.context, state.opened);
     const sketch = showing.first();
-    this.#showing = sketch && showing;
+    state.role = sketch ? { kind: 'responder', showing } : { kind: 'passive' };
     if (!sketch) return;
     const answer = { commitment: commitment(), sketch };
     this.context.courier.send(this.#leader, { type: 'commitment', ...answer });
   }
 
-  /** A message of this view. Returns a word for why it was refused, or null. */
+  /** Handles a message of this view that the routing table lets through. Returns a word for why it was refused, or null. */
   handle(from: number, message: ViewMessage): string | null {
+    if (message.type === 'refusal') return this.#onRefusal(from, message);
+    const state = this.#state;
+    invariant(state.phase === 'open', 'only refusals are routed to a view before its Open');
+    const { role, attesting } = state;
     switch (message.type) {
       case 'commitment':
-        return this.#leading && !this.#leading.onCommitment(from, message) ? 'commitment-invalid' : null;
+        return role.kind === 'leader' && !role.leading.onCommitment(from, message)
+          ? 'commitment-invalid'
+          : null;
       case 'symbols':
-        return this.#onSymbols(from, message);
+        return role.kind === 'responder' ? this.#onSymbols(role.showing, from, message) : null;
       case 'sketch':
-        return this.#leading && !this.#leading.onSketch(from, message) ? 'sketch-invalid' : null;
+        return role.kind === 'leader' && !role.leading.onSketch(from, message) ? 'sketch-invalid' : null;
       case 'draft':
         return isAbridged(message.draft.table)
-          ? this.#onAbridged(from, message)
-          : this.#onDraft(from, message, from);
+          ? this.#onAbridged(state, from, message)
+          : this.#onDraft(state, from, message, from);
       case 'slices':
       case 'proof':
-        return this.#attesting?.onSlices(from, message) ?? null;
+        return attesting.onSlices(from, message);
       case 'amendment':
-        if (!this.#isSlot(message.slot)) return 'amendment-invalid';
-        return this.#attesting?.onAmendment(message) ?? null;
-      case 'refusal':
-        return this.#onRefusal(from, message);
+        return this.#isSlot(message.slot) ? attesting.onAmendment(message) : 'amendment-invalid';
       case 'acknowledgement':
-        return this.#onAcknowledgement(message);
+        return this.#onAcknowledgement(state, message);
       case 'proposal':
-        return this.#onProposal(from, message);
+        return this.#onProposal(state, from, message);
       case 'repeat':
-        return this.#onRepeat(from, message);
+        return this.#onRepeat(state, from, message);
     }
   }
 
@@ -229,14 +249,17 @@ export class View {
    * @param fresh whether it came with a proof that fresh drafts may be made in the view, be it this bank's or not
    */
   onForward(from: number, { draft, asks }: MessageOf<'forward'>, fresh: boolean): string | null {
+    const state = this.#state;
+    if (state.phase !== 'open') return null;
+    const { opened, attesting } = state;
     const message = { type: 'draft', ...draft } as const;
-    const refusal = this.#onDraft(this.#leader, message, from, fresh);
-    if (refusal || !this.#opened || !this.#attesting) return refusal;
-    const last = this.#attesting.read;
+    const refusal = this.#onDraft(state, this.#leader, message, from, fresh);
+    if (refusal) return refusal;
+    const last = attesting.read;
     const isLast = last && equalBytes(last.digest, draftDigest(message.draft.header));
-    const read = isLast ? last : readDraft(this.context, message.draft, this.#opened);
-    if (read) this.#attesting.onShown(from, read, this.parts.commitment());
-    if (read && asks) this.#attesting.onAsked(from, read, draft);
+    const read = isLast ? last : readDraft(this.context, message.draft, opened);
+    if (read) attesting.onShown(from, read, this.parts.commitment());
+    if (read && asks) attesting.onAsked(from, read, draft);
     return null;
   }
 
@@ -255,12 +278,23 @@ export class View {
     if (equalBytes(agreedValue(read.digest, agreed), value)) drafts.note(read.digest, agreed);
   }
 
-  #onSymbols(from: number, message: MessageOf<'symbols'>): string | null {
+  /** The leader's work, for timers and votes, which may occur in any phase; null at other banks and after the view has ended. */
+  get #leading(): Leading | null {
+    const state = this.#state;
+    return state.phase !== 'ended' && state.role.kind === 'leader' ? state.role.leading : null;
+  }
+
+  /** The attester's work, for events that may occur in any phase; null unless the view is open. */
+  get #attesting(): Attesting | null {
+    return this.#state.phase === 'open' ? this.#state.attesting : null;
+  }
+
+  #onSymbols(showing: Showing, from: number, message: MessageOf<'symbols'>): string | null {
     const { outbox, chain, courier } = this.context;
-    if (!this.#showing || from !== this.#leader) return null;
+    if (from !== this.#leader) return null;
     if (!authentic(this.context, from, symbolsStatement(message), message.signature))
       return 'symbols-invalid';
-    const answer = this.#showing.answer(message);
+    const answer = showing.answer(message);
     if ('part' in answer) {
       this.parts.shownBooks.note(from, answer.differences);
       courier.send(from, { type: 'sketch', ...answer.part });
@@ -272,20 +306,23 @@ export class View {
   }
 
   /** What is left out for one reader is under no signature: a wrong part spends the leader's one try at that, and not the slot. */
-  #onAbridged(from: number, message: MessageOf<'draft'>): string | null {
+  #onAbridged(state: OpenState, from: number, message: MessageOf<'draft'>): string | null {
     const { header } = message.draft;
-    if (!this.#opened || !this.#attesting) return null;
     const unsigned = this.#checkProposal(from, header.slot, draftDigest(header), message.signature);
     if (unsigned || !this.parts.proposals.try(header.slot, 'abridged')) return unsigned;
-    const draft = restoreDraft(this.context, message.draft, this.#opened);
-    return draft ? this.#onDraft(from, { ...message, draft }, from) : 'not-whole';
+    const draft = restoreDraft(this.context, message.draft, state.opened);
+    return draft ? this.#onDraft(state, from, { ...message, draft }, from) : 'not-whole';
   }
 
-  #onDraft(from: number, message: MessageOf<'draft'>, shownBy: number, fresh = false): string | null {
+  #onDraft(
+    { opened, attesting }: OpenState,
+    from: number,
+    message: MessageOf<'draft'>,
+    shownBy: number,
+    fresh = false,
+  ): string | null {
     const { draft, signature } = message;
     const { slot } = draft.header;
-    const attesting = this.#attesting;
-    if (!this.#opened || !attesting) return null;
     const refusal = this.#checkProposal(from, slot, draftDigest(draft.header), signature);
     if (refusal) return refusal;
     if (!isWhole(draft)) return 'not-whole';
@@ -293,10 +330,10 @@ export class View {
     if (!fresh && this.parts.agreement.justification?.certificate) return 'not-prepared';
     const { proposals } = this.parts;
     if (!proposals.try(slot, shownBy)) return null;
-    const read = readDraft(this.context, draft, this.#opened);
+    const read = readDraft(this.context, draft, opened);
     const commitment = this.parts.commitment();
     const { inclusion } = attesting;
-    const wrong = checkDraft(this.context, message, this.#opened, read, commitment, inclusion);
+    const wrong = checkDraft(this.context, message, opened, read, commitment, inclusion);
     // The amendments are not under the leader's signature: another bank may show the right ones.
     if (wrong !== 'amendment-wrong') proposals.examine(slot);
     if (wrong || !read) return wrong;
@@ -322,20 +359,20 @@ export class View {
     return refusals.find((refusal) => refusal !== null) ?? null;
   }
 
-  #onAcknowledgement(message: MessageOf<'acknowledgement'>): string | null {
+  #onAcknowledgement({ attesting }: OpenState, message: MessageOf<'acknowledgement'>): string | null {
     if (!this.#isSlot(message.slot)) return 'acknowledgement-invalid';
-    const refusal = this.#attesting?.onAcknowledgement(message) ?? null;
+    const refusal = attesting.onAcknowledgement(message);
     this.#leading?.onVote();
     return refusal;
   }
 
-  #onProposal(from: number, message: MessageOf<'proposal'>): string | null {
+  #onProposal({ attesting }: OpenState, from: number, message: MessageOf<'proposal'>): string | null {
     const { slot, header, signature } = message;
     const { proposals, drafts, agreement } = this.parts;
     if (from !== this.#leader) return 'not-the-leader';
-    if (!this.#attesting || proposals.isExamined(slot)) return null;
+    if (proposals.isExamined(slot)) return null;
     if (header.slot.view !== slot.view || compareSlots(header.slot, slot) >= 0) return 'no-such-slot';
-    const agreed = this.#attesting.agreedBy(message);
+    const agreed = attesting.agreedBy(message);
     if (!agreed) return 'not-attested';
     const digest = draftDigest(header);
     const value = agreedValue(digest, agreed);
@@ -346,11 +383,11 @@ export class View {
     if (notice) this.context.courier.broadcast({ type: 'notice', ...notice });
     // What silent inputs signed is not under the leader's signature: it has one try to show it.
     if (!proposals.try(slot, from)) return null;
-    if (!this.#attesting.vouches(message)) return 'input-not-vouched-for';
+    if (!attesting.vouches(message)) return 'input-not-vouched-for';
     proposals.examine(slot);
     drafts.note(digest, agreed);
     agreement.extend();
-    this.#attesting.onProposal(message, value, () => {
+    attesting.onProposal(message, value, () => {
       const contents = drafts.get(value);
       if (contents) drafts.vouch(this.context, contents);
     });
@@ -358,7 +395,7 @@ export class View {
     return null;
   }
 
-  #onRepeat(from: number, message: MessageOf<'repeat'>): string | null {
+  #onRepeat(state: OpenState, from: number, message: MessageOf<'repeat'>): string | null {
     const { slot, contents, signature } = message;
     const { proposals, drafts, agreement } = this.parts;
     const digest = draftDigest(contents.draft.header);
@@ -367,8 +404,8 @@ export class View {
     if (refusal) return refusal;
     // Nobody checks a repeated draft's contents again, so only what its inputs once prepared may be repeated.
     const prepared = agreement.justification?.certificate;
-    this.#unjustified = prepared && equalBytes(prepared.value, value) ? null : message;
-    if (this.#unjustified) return 'not-prepared';
+    state.unjustified = prepared && equalBytes(prepared.value, value) ? null : message;
+    if (state.unjustified) return 'not-prepared';
     if (!proposals.examine(slot)) return null;
     if (!drafts.take(contents)) return 'not-whole';
     agreement.extend();

@@ -80,9 +80,10 @@ export class Closing {
     return this.#seal;
   }
 
-  /** Whether the epoch is over for this bank: it has the seal, the draft under it, and the result if it can. */
-  get finished(): boolean {
-    return this.#finished;
+  /** The phase of the epoch, given that it has a commit certificate. */
+  get phase(): 'decided' | 'settling' | 'finished' {
+    if (this.#finished) return 'finished';
+    return this.#decided ? 'settling' : 'decided';
   }
 
   /** Whether the host was asked for the result and has not given it. */
@@ -156,15 +157,17 @@ export class Closing {
     return this.#decided?.releasing.unchecked(bank) ?? this.#early.bytesOf(bank);
   }
 
-  /**
-   * A message about the data of the agreed inputs. Returns a word for why it was refused, or null. One that is not for
-   * this bank, or comes before it knows what is agreed, is not refused: records are kept, and the rest will be sent again.
-   */
+  /** Keeps records that arrive before the decided draft, as far as their sender has space left. */
+  bufferRecords(from: number, message: MessageOf<'records'>): void {
+    this.#early.keep(from, message, this.context.roomFor(from));
+  }
+
+  /** Handles a message about the data of the decided draft. Returns a word for why it was refused, or null. */
   handle(from: number, message: ClosingMessage): string | null {
-    if (!this.#decided) {
-      if (message.type === 'records') this.#early.keep(from, message, this.context.roomFor(from));
-      return null;
-    }
+    invariant(
+      this.#decided !== null,
+      'messages about data are routed here only once the decided draft is here',
+    );
     const { settlement, releasing, catchingUp } = this.#decided;
     switch (message.type) {
       case 'fetch':

@@ -118,6 +118,12 @@ export type MessageOf<T extends MessageType> = Extract<Message, { readonly type:
 /** Evidence, and what is said of sealed epochs, belongs to no epoch; everything else does. */
 export type EpochMessage = Exclude<Message, { type: 'evidence' | 'recall' | 'history' | 'pruned' }>;
 
+/** Whether a message belongs to an epoch. */
+export function isEpochMessage(message: Message): message is EpochMessage {
+  const { type } = message;
+  return type !== 'evidence' && type !== 'recall' && type !== 'history' && type !== 'pruned';
+}
+
 /** The epoch a message belongs to. */
 export function epochOf(message: EpochMessage): number {
   switch (message.type) {

@@ -85,9 +85,9 @@ export const drafts = [
     edits: [
       {
         file: 'protocol/inputs/view.ts',
-        find: 'const draft = restoreDraft(this.context, message.draft, this.#opened);',
+        find: 'const draft = restoreDraft(this.context, message.draft, state.opened);',
         replace:
-          'const draft = restoreDraft(this.context, message.draft, this.#opened); if (!draft || !isWhole(draft)) this.parts.proposals.examine(header.slot);',
+          'const draft = restoreDraft(this.context, message.draft, state.opened); if (!draft || !isWhole(draft)) this.parts.proposals.examine(header.slot);',
       },
     ],
     rings: /^inclusion/,

@@ -53,7 +53,7 @@ export const views = [
     edits: [
       {
         file: 'protocol/inputs/view.ts',
-        find: 'if (isSame) this.#onJustified(this.#opened);',
+        find: 'if (isSame) this.#onJustified(state);',
         replace: 'if (isSame) void 0;',
       },
     ],

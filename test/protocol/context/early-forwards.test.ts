@@ -33,7 +33,7 @@ function left(forwards: readonly (readonly [number, Slot])[], epoch: number): Sl
   }
   const slots: Slot[] = [];
   for (;;) {
-    const letter = kept.take({ ...chain, epoch }, { view: 0, opened: true, seal: null });
+    const letter = kept.take({ ...chain, epoch }, { view: 0, phase: 'open' });
     if (!letter) return slots;
     const message = fixture.decode(letter.encoded);
     if (message.type === 'forward') slots.push(message.draft.draft.header.slot);
@@ -66,5 +66,5 @@ it('nothing is kept of an epoch after the next, or that is said again anyway', (
   const kept = new EarlyMessages();
   const message = { type: 'want', epoch: 0, value: null, signature: new Uint8Array(64) } as const;
   kept.keep({ from: 1, encoded: fixture.encode(message) }, message, chain, null);
-  expect(kept.take(chain, { view: 0, opened: true, seal: null })).toBeUndefined();
+  expect(kept.take(chain, { view: 0, phase: 'open' })).toBeUndefined();
 });

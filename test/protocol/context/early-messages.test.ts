@@ -29,7 +29,7 @@ it('slices that come before their time take a bounded number of bytes of each de
   keep(3, 0, 32 * MIB + 1);
   keep(3, 7, 1);
   const then = { ...chain, epoch: 1 };
-  const opened = { view: 0, opened: true, seal: null };
+  const opened = { view: 0, phase: 'open' } as const;
   const taken: [number, number][] = [];
   for (let letter = kept.take(then, opened); letter; letter = kept.take(then, opened))
     taken.push([letter.from, letter.encoded.length / MIB]);
@@ -59,12 +59,11 @@ it('a bank that leads nothing has no draft of 90 MiB kept for an epoch that has 
   for (const from of others(fixture, leader))
     kept.keep({ from, encoded: new Uint8Array(90 * MIB) }, forged, chain, {
       view: 0,
-      opened: true,
-      seal: null,
+      phase: 'open',
     });
   let bytes = 0;
   const then = { ...chain, epoch: 1 };
-  const at = { view: 77, opened: true, seal: null };
+  const at = { view: 77, phase: 'open' } as const;
   for (let letter = kept.take(then, at); letter; letter = kept.take(then, at)) bytes += letter.encoded.length;
   expect(bytes).toBeLessThanOrEqual(3 * (1 << 25));
 });
@@ -84,7 +83,7 @@ it('a message that waits takes as many bytes as it came in, though what is in it
   kept.keep({ from: 1, encoded: buffer }, amendment, chain, null);
   expect(kept.bytesOf(1)).toBe(buffer.length);
   buffer.fill(0); // the host reads the next message into it
-  const { encoded } = kept.take(chain, { view: 0, opened: true, seal: null })!;
+  const { encoded } = kept.take(chain, { view: 0, phase: 'open' })!;
   expect(fixture.decode(encoded)).toEqual(amendment);
 });
 
@@ -95,6 +94,6 @@ it('a second vote that comes before its time does not displace the first, and a 
     const vote = { type: 'vote', phase, epoch: 0, slot: { view: 1, index } } as MessageOf<'vote'>;
     kept.keep({ from: 1, encoded: Uint8Array.of(index) }, vote, chain, null);
   }
-  const take = () => kept.take(chain, { view: 1, opened: true, seal: null })?.encoded[0];
+  const take = () => kept.take(chain, { view: 1, phase: 'open' })?.encoded[0];
   expect([take(), take(), take()]).toEqual([0, 2, undefined]);
 });

@@ -14,7 +14,8 @@ import { attestPatience } from '../../../protocol/agreement/pacemaker.js';
 import { Safety } from '../../../protocol/agreement/safety.js';
 import { type ChainState, genesisChain, leaderOf } from '../../../protocol/consortium/chain.js';
 import type { Manifest } from '../../../protocol/consortium/manifest.js';
-import { EarlyMessages, isEarly, type Progress } from '../../../protocol/context/early-messages.js';
+import { EarlyMessages } from '../../../protocol/context/early-messages.js';
+import { addressOf, type Progress, routeOf } from '../../../protocol/context/routing.js';
 import type { EpochAgreement } from '../../../protocol/drafts/attestations.js';
 import { proposalStatement } from '../../../protocol/drafts/draft.js';
 import { type Evidence, Witness } from '../../../protocol/evidence/evidence.js';
@@ -179,15 +180,18 @@ export class EngineCore implements Application {
 
   // Messages, as a bank and its epoch hand them on
 
-  get #progress(): Progress | null {
-    return { view: this.#agreement.view, opened: this.#opened, seal: null };
+  get #progress(): Progress {
+    const { view, decision } = this.#agreement;
+    if (decision) return { view, phase: 'decided' };
+    if (view < 0) return { view, phase: 'rejoining' };
+    return { view, phase: this.#opened ? 'open' : 'awaiting-open' };
   }
 
   #receive(from: number, message: EngineMessage, encoded: Uint8Array): void {
     const known = withContents(message);
-    if (isEarly(known, this.#chain, this.#progress))
-      this.#early.keep({ from, encoded }, known, this.#chain, this.#progress);
-    else this.#deliver(from, message);
+    const { action } = routeOf(addressOf(known), this.#chain.epoch, this.#progress);
+    if (action === 'buffer') this.#early.keep({ from, encoded }, known, this.#chain, this.#progress);
+    else if (action === 'handle') this.#deliver(from, message);
   }
 
   #deliver(from: number, message: EngineMessage): void {
@@ -258,7 +262,9 @@ export class EngineCore implements Application {
       }
       const due = this.#early.take(this.#chain, this.#progress);
       if (!due) return this.#outbox.take();
-      this.#guard(() => this.#deliver(due.from, this.#courier.decode(due.encoded) as EngineMessage));
+      this.#guard(() =>
+        this.#receive(due.from, this.#courier.decode(due.encoded) as EngineMessage, due.encoded),
+      );
     }
   }
 
