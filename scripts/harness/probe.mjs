@@ -4,8 +4,7 @@
 import { readFileSync, writeSync } from 'node:fs';
 import { request } from 'node:http';
 import { text } from 'node:stream/consumers';
-import { isGathered } from '../../dist/cli/cosigning/gathering.js';
-import { isCall } from '../../dist/cli/service/roll-call.js';
+import { decodeFrame } from '../../dist/node/host/channels.js';
 import { FrameReader, frameHeader } from '../../dist/node/links/frames.js';
 import { Link } from '../../dist/node/links/link.js';
 import { Peer } from '../../dist/node/links/peer.js';
@@ -53,6 +52,7 @@ Peer.prototype.send = function (bytes) {
 
 /** What links were given to write, by what it was for: how many, their bytes, those of their frames, and writes. */
 const written = {};
+const PURPOSES = { 'start-barrier': 'roll call', cosignatures: 'receipts', receipts: 'receipts' };
 const readers = new WeakMap();
 const { write } = Link.prototype;
 Link.prototype.write = function (chunk) {
@@ -60,10 +60,12 @@ Link.prototype.write = function (chunk) {
   const state = readers.get(this);
   const frames = [...state.reader.read(chunk)].map(({ kind, value, body }) => {
     let what = 'other';
-    if (kind === 'message') what = isCall(body) ? 'roll call' : isGathered(body) ? 'receipts' : 'messages';
+    if (kind === 'message') what = PURPOSES[decodeFrame(body).channel] ?? 'messages';
     if (kind === 'ack')
       [what, state.acknowledged] = [value === state.acknowledged ? 'heartbeats' : 'acknowledgements', value];
-    book(what, { count: 1, bytes: body.length, frames: frameHeader(kind, value).length });
+    // The channel byte counts as framing, so that the messages' bytes equal the simulator's.
+    const bytes = kind === 'message' ? decodeFrame(body).message.length : body.length;
+    book(what, { count: 1, bytes, frames: frameHeader(kind, value).length + body.length - bytes });
     return what;
   });
   // A write is charged to a message if it has one, and to an acknowledgement only if that travels alone.

@@ -5,19 +5,17 @@ import { randomBytes } from 'node:crypto';
 import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { isGathered } from '../../dist/cli/cosigning/gathering.js';
 import { csvLine } from '../../dist/cli/files/csv-text.js';
 import { writeShare } from '../../dist/cli/files/share-file.js';
 import { folderOf } from '../../dist/cli/service/results.js';
-import { isCall } from '../../dist/cli/service/roll-call.js';
 import { loadBls } from '../../dist/crypto/bls/bls-load.js';
 import { equalBytes } from '../../dist/crypto/encoding/bytes.js';
 import { createBankKeystore } from '../../dist/crypto/keys/bank-keystore.js';
 import { deriveSecrets, generateMnemonic, publicKeys } from '../../dist/crypto/keys/keys.js';
 import { loadRistretto } from '../../dist/crypto/oprf/ristretto-load.js';
 import { formatValue } from '../../dist/data/schema/value.js';
+import { decodeFrame } from '../../dist/node/host/channels.js';
 import { verifyStore } from '../../dist/node/log/verify-store.js';
-import { isTagMessage } from '../../dist/node/tags/tag-host.js';
 import { genesisChain } from '../../dist/protocol/consortium/chain.js';
 import { manifestDocument, readSeal } from '../../dist/protocol/seal/documents.js';
 import { checkSeal } from '../../dist/protocol/seal/seal.js';
@@ -163,13 +161,11 @@ export class Stage {
     return keys;
   }
 
-  onSent(bank, bytes) {
+  onSent(bank, frame) {
+    const { channel, message: bytes } = decodeFrame(frame);
+    if (channel !== 'epochs') return this.expect(channel, `bank-${bank} sent a frame of no channel`);
     const message = this.#read(bytes);
-    if (!message)
-      return this.expect(
-        isCall(bytes) || isTagMessage(bytes) || isGathered(bytes),
-        `bank-${bank} sent what is no message`,
-      );
+    if (!message) return this.expect(false, `bank-${bank} sent what is no message`);
     this.sent = { messages: this.sent.messages + 1, bytes: this.sent.bytes + bytes.length };
     if (saidIn(message).length > 0) this.signers.add(bank);
     this.#watch.onMessage(bank, message);

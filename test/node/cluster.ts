@@ -1,5 +1,6 @@
 import { decode } from '../../src/crypto/encoding/encoding.js';
 import type { Dataset } from '../../src/data/records/dataset.js';
+import { decodeFrame, encodeFrame } from '../../src/node/host/channels.js';
 import { Node, type NodeOptions } from '../../src/node/host/node.js';
 import type { Clock, Transport } from '../../src/node/host/transport.js';
 import type { FileSystem } from '../../src/node/log/file-system.js';
@@ -136,10 +137,14 @@ export class Cluster {
       },
       send: (to, bytes) => {
         if (!this.#running.has(pid)) return;
-        const letter = this.tamper({ from: bank, to, message: decode(codec, bytes) as Message });
+        const letter = this.tamper({
+          from: bank,
+          to,
+          message: decode(codec, decodeFrame(bytes).message) as Message,
+        });
         if (!letter) return;
         this.letters.push(letter);
-        const sent = this.fixture.encode(letter.message);
+        const sent = encodeFrame('epochs', this.fixture.encode(letter.message));
         this.#at(LATENCY, () => this.#receivers.get(to)?.(bank, sent));
       },
       stop: () => {

@@ -6,6 +6,7 @@ import { join, resolve } from 'node:path';
 import { build } from 'esbuild';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { toHex } from '../../src/crypto/encoding/bytes.js';
+import { decodeFrame } from '../../src/node/host/channels.js';
 import { Node } from '../../src/node/host/node.js';
 import { genesisChain } from '../../src/protocol/consortium/chain.js';
 import { Witness } from '../../src/protocol/evidence/evidence.js';
@@ -161,7 +162,12 @@ class Consortium {
   }
 
   #carry(from: number, to: number, bytes: Uint8Array): void {
-    for (const testimony of signedIn(fixture, from, fixture.decode(bytes), () => undefined)) {
+    for (const testimony of signedIn(
+      fixture,
+      from,
+      fixture.decode(decodeFrame(bytes).message),
+      () => undefined,
+    )) {
       this.#witness.observe(from, testimony, false);
       if (from !== this.apart || testimony.statement.epoch !== this.#epoch) continue;
       this.signatures++;

@@ -1,4 +1,5 @@
 import { expect, it } from 'vitest';
+import { decodeFrame, encodeFrame } from '../../src/node/host/channels.js';
 import { Node } from '../../src/node/host/node.js';
 import { encodeSealedEpoch } from '../../src/protocol/recovery/recall.js';
 import type { Output } from '../../src/protocol/wire/effects.js';
@@ -26,9 +27,9 @@ it('a node begins no epoch that its host did not ask for', async () => {
     suite,
     transport: {
       start: (take) => {
-        receive = take;
+        receive = (from, bytes) => take(from, encodeFrame('epochs', bytes));
       },
-      send: (to, bytes) => sent.push({ to, bytes }),
+      send: (to, bytes) => sent.push({ to, bytes: decodeFrame(bytes).message }),
       stop: () => {},
     },
     clock: { after: () => () => {} },

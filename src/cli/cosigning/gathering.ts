@@ -1,6 +1,6 @@
-import { equalBytes, joinBytes, utf8 } from '../../crypto/encoding/bytes.js';
 import { bytes, decode, encode, nullable, struct, u53 } from '../../crypto/encoding/encoding.js';
 import { unlessRefused } from '../../crypto/encoding/error.js';
+import { type Channel, encodeFrame } from '../../node/host/channels.js';
 import type { Manifest } from '../../protocol/consortium/manifest.js';
 import { executorsOf, type Seal } from '../../protocol/seal/seal.js';
 import { sealedEpochCodec } from '../../protocol/seal/sealed-epoch.js';
@@ -16,13 +16,10 @@ export interface Sheet {
   keep(): void;
 }
 
-const TOPICS = ['cosigned', 'receipts'] as const;
-const markOf = (name: string): Uint8Array => joinBytes([Uint8Array.of(0xff), utf8(name)]);
-
 /** A kind of signature that executors give after the seal. */
 export interface Topic {
-  /** Eight letters that mark its messages. */
-  readonly name: (typeof TOPICS)[number];
+  /** The channel that carries its messages. */
+  readonly channel: Channel;
   open(seal: Seal): Sheet;
 }
 
@@ -58,20 +55,11 @@ const PATIENCE_MS = 120_000;
 /** The sender's own signature; without one, a request for the receiver's. */
 const codec = struct({ epoch: u53, signature: nullable(bytes(1 << 13, 'signature')) });
 
-/** Whether these bytes are a well-formed message of some gathering: for who watches links. */
-export const isGathered = (bytes: Uint8Array): boolean =>
-  TOPICS.map(markOf).some(
-    (mark) =>
-      equalBytes(bytes.subarray(0, mark.length), mark) &&
-      unlessRefused(() => decode(codec, bytes.subarray(mark.length))),
-  );
-
 /**
  * Each executor sends its signature to all, and again to who asks. No epoch waits for it. For each epoch of the window a peer can make
  * this node keep and verify one signature, and send one a second.
  */
 export class Gathering {
-  readonly #mark: Uint8Array;
   /** Null for an epoch that the store has no more. */
   readonly #rounds = new Map<number, Round | null>();
   readonly #arrived = new Map<number, Map<number, Uint8Array>>();
@@ -80,17 +68,15 @@ export class Gathering {
   #retryAt = 0;
 
   constructor(
-    private readonly topic: Topic,
+    readonly topic: Topic,
     private readonly node: Gatherer,
   ) {
-    this.#mark = markOf(topic.name);
     this.#next = node.first;
   }
 
-  /** @returns whether the bytes were of this topic */
-  receive(from: number, bytes: Uint8Array): boolean {
-    if (!equalBytes(bytes.subarray(0, this.#mark.length), this.#mark)) return false;
-    const note = unlessRefused(() => decode(codec, bytes.subarray(this.#mark.length)));
+  /** Takes a message of the topic's channel. */
+  receive(from: number, bytes: Uint8Array): void {
+    const note = unlessRefused(() => decode(codec, bytes));
     if (!note) this.node.onRefused(from, 'COSIGNATURE_MALFORMED');
     else if (!note.signature) this.#rounds.get(note.epoch)?.askers.add(from);
     // One that is further ahead is asked for when its time has come.
@@ -98,7 +84,6 @@ export class Gathering {
       this.#arrived.set(note.epoch, (this.#arrived.get(note.epoch) ?? new Map()).set(from, note.signature));
       this.node.wake();
     }
-    return true;
   }
 
   /** Whether links should stay for the seal before epoch `next`. */
@@ -192,6 +177,6 @@ export class Gathering {
   }
 
   #send(to: number, epoch: number, signature: Uint8Array | null): void {
-    this.node.send(to, joinBytes([this.#mark, encode(codec, { epoch, signature })]));
+    this.node.send(to, encodeFrame(this.topic.channel, encode(codec, { epoch, signature })));
   }
 }

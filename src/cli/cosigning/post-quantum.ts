@@ -30,7 +30,7 @@ export const postQuantumTopic = (
   folderOf: (epoch: number) => string,
   sign: (epoch: number) => Promise<Uint8Array>,
 ): Topic => ({
-  name: 'cosigned',
+  channel: 'cosignatures',
   open(seal) {
     const what = { manifest, seal, founding };
     const [digest, file] = [cosignedDigest(what), fileBeside(folderOf(seal.header.epoch))];

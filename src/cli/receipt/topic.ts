@@ -15,7 +15,7 @@ export const rootTopic = (
   folderOf: (epoch: number) => string,
   sign: (epoch: number) => Promise<Uint8Array>,
 ): Topic => ({
-  name: 'receipts',
+  channel: 'receipts',
   open({ header: { epoch }, root }) {
     const file = signersBeside(folderOf(epoch));
     const holds = (bank: number, signature: Uint8Array): boolean =>

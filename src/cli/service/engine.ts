@@ -2,6 +2,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { equalBytes } from '../../crypto/encoding/bytes.js';
 import { decode } from '../../crypto/encoding/encoding.js';
+import { decodeFrame, encodeFrame } from '../../node/host/channels.js';
 import { KeylessNode } from '../../node/host/keyless-node.js';
 import { Node } from '../../node/host/node.js';
 import { signStoredRoot } from '../../node/host/stored-root.js';
@@ -30,12 +31,11 @@ import { Registers } from '../ledger/registers.js';
 import { rootTopic } from '../receipt/topic.js';
 import { hasLog, storeOf } from './config.js';
 import type { NodeConfig } from './config-schema.js';
-import { isForwarded, openForwarding } from './forwarding.js';
+import { MAX_SUCCESSION_BYTES, openForwarding } from './forwarding.js';
 import { factsOf } from './logger.js';
 import { Overriding } from './overriding.js';
 import type { Engine, Setup, Surroundings } from './parts.js';
 import { folderOf, readProgress } from './results.js';
-import { isCall } from './roll-call.js';
 import type { Era } from './succession.js';
 import type { Term } from './term.js';
 
@@ -88,9 +88,14 @@ export async function openEngine(
       start: (receive) =>
         links.start((from, bytes) => {
           monitor.message('received', manifest.banks[from]!.id, bytes.length);
-          if (isCall(bytes)) term.onCall(from, bytes);
-          else if (isForwarded(bytes)) term.forwarded.set(from, bytes);
-          else if (!gatherings.some((each) => each.receive(from, bytes))) receive(from, bytes);
+          const { channel, message } = decodeFrame(bytes);
+          const gathering = gatherings.find(({ topic }) => topic.channel === channel);
+          if (gathering) gathering.receive(from, message);
+          else if (channel === 'start-barrier') term.onCall(from, message);
+          // The node serves the remaining channels, or reports that it does not.
+          else if (channel !== 'succession') receive(from, bytes);
+          else if (message.length <= MAX_SUCCESSION_BYTES) term.forwarded.set(from, message);
+          else term.onOutput({ type: 'refused', from, code: 'SUCCESSION_TOO_LONG' });
         }),
       send(to, bytes) {
         monitor.message('sent', manifest.banks[to]!.id, bytes.length);
@@ -180,7 +185,7 @@ export async function openEngine(
       endForwarding,
       linked,
       call(bytes) {
-        for (const to of linked()) transport.send(to, bytes);
+        for (const to of linked()) transport.send(to, encodeFrame('start-barrier', bytes));
       },
       status: async () => (node instanceof Node ? node : node.status()),
       reconcile: (dataset, options) => node.reconcile(dataset, { ...options, registers: overrides.offers() }),

@@ -1,6 +1,6 @@
 import { mkdirSync } from 'node:fs';
-import { equalBytes, joinBytes, utf8 } from '../../crypto/encoding/bytes.js';
 import type { BankSecrets } from '../../crypto/keys/keys.js';
+import { encodeFrame } from '../../node/host/channels.js';
 import type { PeerTransport } from '../../node/links/contract.js';
 import { readSeal, sealDocument } from '../../protocol/seal/documents.js';
 import type { Suite } from '../../protocol/statements/suite.js';
@@ -11,18 +11,13 @@ import { inputError } from '../terminal/cli-error.js';
 import type { NodeConfig } from './config-schema.js';
 import { type Era, eraAfter, successionFile } from './succession.js';
 
-const MARK = joinBytes([Uint8Array.of(0xff), utf8('handover')]);
 /** Most bytes of a succession that travels; a longer one is copied by hand. */
-const MAX_BYTES = 1 << 22;
-
-/** Whether these bytes claim to be a succession. */
-export const isForwarded = (bytes: Uint8Array): boolean =>
-  bytes.length <= MARK.length + MAX_BYTES && equalBytes(bytes.subarray(0, MARK.length), MARK);
+export const MAX_SUCCESSION_BYTES = 1 << 22;
 
 /** Keeps a succession that a peer sent, if it proves itself. @throws `INPUT_UNREADABLE`, `OUTPUT_FAILED` */
 export function keepForwarded(era: Era, bytes: Uint8Array, folder: string, suite: Suite): void {
   const what = 'what a peer sent as a succession';
-  const text = new TextDecoder().decode(bytes.subarray(MARK.length));
+  const text = new TextDecoder().decode(bytes);
   let json: unknown;
   try {
     json = JSON.parse(text);
@@ -49,7 +44,10 @@ export async function openForwarding(
   identity: BankSecrets,
   { bank, successors }: NodeConfig,
 ): Promise<PeerTransport> {
-  const message = joinBytes([MARK, readInput(successionFile(successors, era.chain.epoch), MAX_BYTES)]);
+  const message = encodeFrame(
+    'succession',
+    readInput(successionFile(successors, era.chain.epoch), MAX_SUCCESSION_BYTES),
+  );
   const old = links.beside({ manifest: era.previous!.manifest, bank, identity, peers: {} });
   const quietUntil = new Map<number, number>();
   await old.start((from) => {

@@ -1,4 +1,3 @@
-import { equalBytes, joinBytes, utf8 } from '../../crypto/encoding/bytes.js';
 import {
   bool,
   decode,
@@ -37,8 +36,6 @@ export interface Call {
   readonly consent: Consent | null;
 }
 
-/** No message of the protocol begins so, and one envelope of a signer in 2^72. */
-const MARK = joinBytes([Uint8Array.of(0xff), utf8('rollcall')]);
 const codec = struct<Call>({
   epoch: varint,
   stage: oneOf(['idle', 'asks', 'ready', 'go', 'tagging']),
@@ -53,13 +50,10 @@ const codec = struct<Call>({
   ),
 });
 
-/** A call as it travels between the protocol's messages. */
-export const encodeCall = (call: Call): Uint8Array => joinBytes([MARK, encode(codec, call)]);
-/** Whether these bytes are for the roll call, and not for the bank. */
-export const isCall = (bytes: Uint8Array): boolean => equalBytes(bytes.subarray(0, MARK.length), MARK);
+/** A call as a message of the channel `start-barrier`. */
+export const encodeCall = (call: Call): Uint8Array => encode(codec, call);
 /** Null for what is malformed. */
-export const decodeCall = (bytes: Uint8Array): Call | null =>
-  unlessRefused(() => decode(codec, bytes.subarray(MARK.length)));
+export const decodeCall = (bytes: Uint8Array): Call | null => unlessRefused(() => decode(codec, bytes));
 
 /**
  * Finds the moment at which all begin an epoch, with the thresholds of Bracha's broadcast (1987) and no clock: f banks can neither

@@ -5,6 +5,7 @@ import type { BankSecrets } from '../../crypto/keys/keys.js';
 import { reconcileOutcome } from '../../data/outcome/outcome.js';
 import type { Dataset } from '../../data/records/dataset.js';
 import { Timers } from '../../node/host/awaited.js';
+import { type Channel, decodeFrame, encodeFrame } from '../../node/host/channels.js';
 import { nodeClock } from '../../node/host/transport.js';
 import type { LinkOptions, PeerTransport } from '../../node/links/contract.js';
 import { Bank } from '../../protocol/bank.js';
@@ -19,9 +20,8 @@ import type { NodeEffects } from '../../sim/network/world.js';
 import { BankNode } from '../../sim/nodes/bank-node.js';
 import { ProofHost, type SimulatedProver } from '../../sim/nodes/proof-host.js';
 import { StatementWatch } from '../../sim/oracle/watches/oracle-statements.js';
-import { isGathered } from '../cosigning/gathering.js';
 import type { Setup } from '../service/parts.js';
-import { decodeCall, encodeCall, isCall, RollCall } from '../service/roll-call.js';
+import { decodeCall, encodeCall, RollCall } from '../service/roll-call.js';
 import { readRecords } from '../service/source.js';
 import { Referee } from './referee.js';
 
@@ -139,14 +139,14 @@ export class Bout {
       if (this.#asked.epoch !== epoch) this.#asked = { epoch, again: now + (this.#round ? delta / 4 : 0) };
       if (now < this.#asked.again) return;
       this.#asked.again = now + 4 * delta;
-      this.#tellAll(this.#referee.question);
+      this.#tellAll('epochs', this.#referee.question);
       return;
     }
     if (!this.#round && roll.isWanted(epoch)) await this.#prepare(chain);
     const round = this.#round;
     const call = { epoch, stage: round ? 'go' : 'idle', due: 0, served: 0, consent: null } as const;
     roll.calls.set(this.#manifest.indexOf(this.setup.config.bank), call);
-    if (this.#said !== `${epoch} ${call.stage}`) this.#tellAll(encodeCall(call));
+    if (this.#said !== `${epoch} ${call.stage}`) this.#tellAll('start-barrier', encodeCall(call));
     this.#said = `${epoch} ${call.stage}`;
     if (!round || round.beganAt !== undefined || !roll.mayBegin(epoch)) return;
     round.beganAt = performance.now();
@@ -205,13 +205,16 @@ export class Bout {
     });
   }
 
-  #receive(from: number, bytes: Uint8Array): void {
-    if (isGathered(bytes)) return;
-    const call = isCall(bytes) && decodeCall(bytes);
-    if (call) {
-      this.#roll.calls.set(from, call);
-      return;
-    }
+  #receive(from: number, frame: Uint8Array): void {
+    const { channel, message } = decodeFrame(frame);
+    const call = channel === 'start-barrier' && decodeCall(message);
+    if (call) this.#roll.calls.set(from, call);
+    else if (channel === 'epochs') this.#onMessage(from, message);
+    else if (!channel && !this.plan.accomplices.includes(from))
+      this.#violations.add(`integrity: ${this.#name(from)} sent a frame of no channel`);
+  }
+
+  #onMessage(from: number, bytes: Uint8Array): void {
     const message = this.#read(bytes);
     if (!this.plan.accomplices.includes(from)) {
       if (message) this.#statements.onMessage(from, message);
@@ -227,7 +230,7 @@ export class Bout {
     if (!this.#node) return;
     try {
       const { send, timers } = act(this.#node);
-      for (const { to, bytes } of send) this.#links.send(to, bytes);
+      for (const { to, bytes } of send) this.#links.send(to, encodeFrame('epochs', bytes));
       for (const { id, after } of timers) this.#timers.set(id, after);
     } catch (error) {
       this.#failure ??= error;
@@ -255,9 +258,9 @@ export class Bout {
       this.#violations.add(`integrity: ${name} is proven faulty`);
   }
 
-  #tellAll(bytes: Uint8Array): void {
+  #tellAll(channel: Channel, bytes: Uint8Array): void {
     for (const { index, state } of this.#links.status().peers)
-      if (state === 'up') this.#links.send(index, bytes);
+      if (state === 'up') this.#links.send(index, encodeFrame(channel, bytes));
   }
 
   #name(bank: number): string {

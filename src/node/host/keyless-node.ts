@@ -13,6 +13,7 @@ import type { Operation } from '../../replication/operations/operation.js';
 import type { Outcome } from '../../replication/operations/outcome.js';
 import type { SealedOutput } from '../log/store.js';
 import type { NodeTags, TagEvent } from '../tags/contract.js';
+import { channelRefusal, decodeFrame, encodeFrame } from './channels.js';
 import type { Node } from './node.js';
 import { type Signer, signerError } from './signer.js';
 import {
@@ -52,9 +53,18 @@ export class KeylessNode {
   /** Joins links and signer. @throws what the transport throws */
   static async open(options: KeylessNodeOptions): Promise<KeylessNode> {
     const { signer, transport, onOutput, onTags, onEvent, onFailure } = options;
-    await transport.start((from, bytes) => signer.deliver(from, bytes));
+    await transport.start((from, bytes) => {
+      const { channel, message } = decodeFrame(bytes);
+      try {
+        if (channel === 'signer') signer.deliver(from, message);
+        else onOutput?.(channelRefusal(from, channel));
+      } catch (error) {
+        // The listener threw, and a transport must not be thrown at.
+        onFailure?.(error);
+      }
+    });
     signer.attach({
-      send: (to, bytes) => transport.send(to, bytes),
+      send: (to, bytes) => transport.send(to, encodeFrame('signer', bytes)),
       event: (service, event) => {
         if (service !== 'epochs') return onEvent?.(service, event);
         const told = event as Output | { readonly type: 'tags'; readonly event: TagEvent };

@@ -18,6 +18,7 @@ import { BankStore, type SealedOutput } from '../log/store.js';
 import type { NodeTags } from '../tags/contract.js';
 import { expectTagOptions, TagHost } from '../tags/tag-host.js';
 import { type Run, Successions, Timers } from './awaited.js';
+import { channelRefusal, decodeFrame, encodeFrame } from './channels.js';
 import { Inbox, type Waiting } from './inbox.js';
 import { nodeError, skippedError } from './node-error.js';
 import { type NodeOptions, tell } from './node-options.js';
@@ -86,7 +87,11 @@ export class Node {
       const core = new Bank({ manifest, index, secrets, suite, log, chain, incarnation });
       const node = new Node(options, store, core);
       if (manifest.guessing) {
-        tags = new TagHost({ ...options, suite, clock: node.#clock }, core, (error) => node.#stop(error));
+        const send = (to: number, message: Uint8Array) =>
+          options.transport.send(to, encodeFrame('oprf', message));
+        tags = new TagHost({ ...options, suite, transport: { send }, clock: node.#clock }, core, (error) =>
+          node.#stop(error),
+        );
         node.#tags = tags;
         await tags.open();
       }
@@ -237,9 +242,12 @@ export class Node {
   }
 
   #receive(from: number, bytes: Uint8Array): void {
-    if (this.#failure) return;
+    if (this.#failure || !this.options.manifest.banks[from]) return;
     try {
-      if (!this.#tags?.receive(from, bytes) && this.#inbox.receive(from, bytes) === 'full')
+      const { channel, message } = decodeFrame(bytes);
+      if (channel === 'oprf' && this.#tags) this.#tags.receive(from, message);
+      else if (channel !== 'epochs') tell(this.options, channelRefusal(from, channel));
+      else if (this.#inbox.receive(from, message) === 'full')
         tell(this.options, { type: 'refused', from, code: 'NODE_INBOX_FULL' });
     } catch (error) {
       this.#stop(error);
@@ -319,7 +327,13 @@ export class Node {
   #carryOut({ send, timers, output }: Durable): void {
     if (this.#failure) return;
     const { transport } = this.options;
-    for (const { to, bytes } of send) transport.send(to, bytes);
+    // A broadcast names the same bytes for every receiver, and is copied only once.
+    const frames = new Map<Uint8Array, Uint8Array>();
+    for (const { to, bytes } of send) {
+      const frame = frames.get(bytes) ?? encodeFrame('epochs', bytes);
+      frames.set(bytes, frame);
+      transport.send(to, frame);
+    }
     for (const { id, after } of timers) this.#timers.set(id, after);
     for (const event of output) this.#onOutput(event);
   }

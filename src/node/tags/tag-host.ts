@@ -1,7 +1,7 @@
 import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
 import { setImmediate } from 'node:timers/promises';
-import { equalBytes, expectBytes, joinBytes, utf8 } from '../../crypto/encoding/bytes.js';
+import { equalBytes, expectBytes } from '../../crypto/encoding/bytes.js';
 import type { BankSecrets } from '../../crypto/keys/keys.js';
 import type { Outcome } from '../../data/outcome/outcome.js';
 import type { Dataset } from '../../data/records/dataset.js';
@@ -25,14 +25,8 @@ import { Pool } from './pool.js';
 import { Serving } from './serving.js';
 import { Turns } from './turns.js';
 
-/** No message of an epoch begins so. */
-export const TAG_MARK = joinBytes([Uint8Array.of(0xff), utf8('tags')]);
 /** Messages of one bank that may wait, a megabyte: four times what an honest one has under way. */
 export const MAX_TAG_MESSAGES = 64;
-
-/** Whether these bytes of a link are about tags. */
-export const isTagMessage = (bytes: Uint8Array): boolean =>
-  equalBytes(bytes.subarray(0, TAG_MARK.length), TAG_MARK);
 
 /** The node that tags are for. */
 interface Surroundings extends StoreOptions {
@@ -92,9 +86,8 @@ export class TagHost implements NodeTags {
       tell: (event) => options.onEvent?.(event),
       send: (to, message) => {
         if (work.failure || this.#isResting) return;
-        const bytes = joinBytes([TAG_MARK, message]);
-        if (to === self) this.receive(self, bytes);
-        else transport.send(to, bytes);
+        if (to === self) this.receive(self, message);
+        else transport.send(to, message);
       },
     };
     this.#serving = new Serving(this.#context);
@@ -125,17 +118,14 @@ export class TagHost implements NodeTags {
     return this.#serving.granted;
   }
 
-  /** @returns whether the bytes were about tags */
-  receive(from: number, bytes: Uint8Array): boolean {
-    if (!isTagMessage(bytes)) return false;
-    if (!this.node.manifest.banks[from]) return true;
-    if (bytes.length > TAG_MARK.length + MAX_TAG_MESSAGE)
-      this.#context.tell({ type: 'refused', from, code: 'TAGS_TOO_LONG' });
+  /** Queues a message of the channel `oprf`. */
+  receive(from: number, bytes: Uint8Array): void {
+    if (!this.node.manifest.banks[from]) return;
+    if (bytes.length > MAX_TAG_MESSAGE) this.#context.tell({ type: 'refused', from, code: 'TAGS_TOO_LONG' });
     else if (this.#inbox.waiting(from) >= MAX_TAG_MESSAGES)
       this.#context.tell({ type: 'refused', from, code: 'TAGS_INBOX_FULL' });
-    else this.#inbox.add(from, { from, message: new Uint8Array(bytes.subarray(TAG_MARK.length)) });
+    else this.#inbox.add(from, { from, message: new Uint8Array(bytes) });
     if (!this.#isReading) this.work.watch(this.#read());
-    return true;
   }
 
   /** Goes with the bank's steps while `persist` makes them durable: a new budget comes only with a seal that is on disk. */

@@ -229,14 +229,8 @@ describe('nodes', { timeout }, () => {
       onFailure() {},
       onRefused,
     };
-    const gathering = new Gathering({ name: 'cosigned', open: () => sheet }, node);
-    const note = Uint8Array.of(
-      0xff,
-      ...Buffer.from('cosigned'),
-      ...encode(u53, 0),
-      1,
-      ...encode(bytes(9), Uint8Array.of(7)),
-    );
+    const gathering = new Gathering({ channel: 'cosignatures', open: () => sheet }, node);
+    const note = Uint8Array.of(...encode(u53, 0), 1, ...encode(bytes(9), Uint8Array.of(7)));
     for (let i = 0; i < 20; i++) {
       for (const from of [1, 2]) gathering.receive(from, note);
       await gathering.turn(1);

@@ -3,7 +3,6 @@ import {
   type Call,
   decodeCall,
   encodeCall,
-  isCall,
   RollCall,
   type Stage,
 } from '../../../src/cli/service/roll-call.js';
@@ -65,7 +64,7 @@ describe('the roll call, whatever one of four says', () => {
 
   it('takes no call that is cut short or goes on', () => {
     const bytes = encodeCall(call('go'));
-    expect([isCall(bytes), isCall(bytes.subarray(1)), decodeCall(bytes)]).toEqual([true, false, call('go')]);
+    expect(decodeCall(bytes)).toEqual(call('go'));
     for (let length = 0; length < bytes.length; length++)
       expect(decodeCall(bytes.subarray(0, length))).toBeNull();
     expect(decodeCall(Uint8Array.of(...bytes, 0))).toBeNull();

@@ -177,7 +177,7 @@ describe('nodes in service', () => {
     const unsigned = `${good.succession!.slice(0, -64)}${'0'.repeat(64)}`;
     for (const bad of [null, [], { ...good, seal }, { ...good, seal: 1 }, { ...good, succession: unsigned }])
       expect(() => eraAfter(firstEra(MANIFEST), bad, 'sent', suite)).toThrow(/^sent: /);
-    const padded = Buffer.from(`\xffhandover${JSON.stringify({ ...good, note: 'of a liar' })}`, 'latin1');
+    const padded = Buffer.from(JSON.stringify({ ...good, note: 'of a liar' }));
     keepForwarded(firstEra(MANIFEST), padded, world.at('kept'), suite);
     expect(world.json('kept/1.succession.json')).toEqual(good);
 

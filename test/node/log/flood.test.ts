@@ -1,4 +1,5 @@
 import { beforeAll, describe, expect, it } from 'vitest';
+import { decodeFrame, encodeFrame } from '../../../src/node/host/channels.js';
 import { MAX_WAITING, MESSAGE_COST } from '../../../src/node/host/inbox.js';
 import { Node } from '../../../src/node/host/node.js';
 import type { FileSystem } from '../../../src/node/log/file-system.js';
@@ -39,9 +40,9 @@ async function host(options: { fileSystem?: FileSystem; chain?: ChainState } = {
     log: (await fileSystem.exists('/bank/log')) ? 'existing' : 'new',
     transport: {
       start: (receive) => {
-        deliver = receive;
+        deliver = (from, bytes) => receive(from, encodeFrame('epochs', bytes));
       },
-      send: (to, bytes) => sent.push({ from: 0, to, message: fixture.decode(bytes) }),
+      send: (to, bytes) => sent.push({ from: 0, to, message: fixture.decode(decodeFrame(bytes).message) }),
       stop: () => {},
     },
     clock: { after: () => () => {} },

@@ -2,6 +2,7 @@ import { cpSync, rmSync } from 'node:fs';
 import { setImmediate, setTimeout } from 'node:timers/promises';
 import { decode } from '../../../src/crypto/encoding/encoding.js';
 import { isConcordatError } from '../../../src/crypto/encoding/error.js';
+import { decodeFrame, encodeFrame } from '../../../src/node/host/channels.js';
 import { KeylessNode } from '../../../src/node/host/keyless-node.js';
 import type { Signer } from '../../../src/node/host/signer.js';
 import { type FileSystem, nodeFileSystem } from '../../../src/node/log/file-system.js';
@@ -89,7 +90,8 @@ export class World {
 
   async host(from: number, signer: Signer): Promise<void> {
     this.failures[from] = undefined;
-    const send = (to: number, bytes: Uint8Array): void => {
+    const send = (to: number, frame: Uint8Array): void => {
+      const bytes = decodeFrame(frame).message;
       const envelope = decode(envelopeCodec, bytes.subarray(16));
       const isOfEpoch = envelope.type === 'message' && envelope.service === 'epochs';
       const carried = {
@@ -97,13 +99,13 @@ export class World {
         to,
         bytes,
         envelope,
-        message: isOfEpoch ? this.fixture.decode(envelope.bytes) : undefined,
+        message: isOfEpoch ? this.fixture.decode(decodeFrame(envelope.bytes).message) : undefined,
       };
       this.carried.push(carried);
       if (this.passes(carried)) this.#after(10, () => this.#receivers[to]?.(from, bytes));
     };
     const start = (receive: (from: number, bytes: Uint8Array) => void): void => {
-      this.#receivers[from] = receive;
+      this.#receivers[from] = (sender, bytes) => receive(sender, encodeFrame('signer', bytes));
     };
     this.hosts[from] = await KeylessNode.open({
       manifest: this.fixture.manifest,
@@ -169,7 +171,12 @@ export class World {
     const envelope: Envelope =
       'type' in what
         ? what
-        : { type: 'message', stamp, service: 'epochs', bytes: this.fixture.encode(what.message) };
+        : {
+            type: 'message',
+            stamp,
+            service: 'epochs',
+            bytes: encodeFrame('epochs', this.fixture.encode(what.message)),
+          };
     this.#receivers[to]!(from, envelopes.seal(to, envelope));
   }
 

@@ -10,7 +10,7 @@ import { defineSchema } from '../../../src/data/schema/schema-json.js';
 import { KeylessNode } from '../../../src/node/host/keyless-node.js';
 import { Node } from '../../../src/node/host/node.js';
 import { LocalSigner } from '../../../src/node/signer/local-signer.js';
-import { MAX_TAG_MESSAGES, TAG_MARK, TagHost } from '../../../src/node/tags/tag-host.js';
+import { MAX_TAG_MESSAGES, TagHost } from '../../../src/node/tags/tag-host.js';
 import { piecesOf, WitnessFile } from '../../../src/node/tags/witness-file.js';
 import { batchId, openTagMessage, signTagMessage } from '../../../src/protocol/tags/messages.js';
 import { verifyTagTranscript } from '../../../src/protocol/tags/transcript.js';
@@ -172,7 +172,7 @@ export const ATTACKS: Record<string, (rig: Rig) => Promise<void>> = {
     const { manifest, secrets, transport, tags } = rig.machine(3);
     let granted = 0;
     transport.start((from, bytes) => {
-      const request = openTagMessage(manifest, suite.identity, bytes.subarray(TAG_MARK.length));
+      const request = openTagMessage(manifest, suite.identity, bytes);
       if (request?.type !== 'request') return;
       const part = request.blinded.subarray(0, 32 * ++granted);
       const evaluation = blindEvaluate(nobleRistretto, decodeScalar(tags.share!), part);
@@ -180,7 +180,7 @@ export const ATTACKS: Record<string, (rig: Rig) => Promise<void>> = {
         { manifest, secrets, identity: suite.identity },
         { ...request, ...evaluation, type: 'answer', batch: batchId(request.blinded), left: 1 },
       );
-      transport.send(from, Buffer.concat([TAG_MARK, answer]));
+      transport.send(from, answer);
     });
     const report = await rig.buy(book(9), 12_000);
     same(report?.end, 'stalled', 'termination: a liar holds it up tag by tag');
@@ -189,8 +189,7 @@ export const ATTACKS: Record<string, (rig: Rig) => Promise<void>> = {
 
   async 'a flood is bounded, and holds no other bank up'(rig) {
     await rig.open(0);
-    const flood = (from: number, length: number) =>
-      rig.hosts[0]!.receive(from, Buffer.concat([TAG_MARK, Buffer.alloc(length)]));
+    const flood = (from: number, length: number) => rig.hosts[0]!.receive(from, Buffer.alloc(length));
     flood(3, 1 << 15);
     for (let i = 0; i <= MAX_TAG_MESSAGES; i++) flood(3, 1);
     flood(2, 1);

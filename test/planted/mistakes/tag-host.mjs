@@ -240,7 +240,7 @@ export const tagHost = [
     breaks: 'one liar fills its memory',
     campaign: 'tag-host',
     settings: { attack: 'a flood' },
-    edits: [{ file: 'node/tags/tag-host.ts', find: '> TAG_MARK.length + MAX_TAG_MESSAGE', replace: '< 0' }],
+    edits: [{ file: 'node/tags/tag-host.ts', find: '> MAX_TAG_MESSAGE)', replace: '< 0)' }],
     rings: /^memory:/,
   },
   {

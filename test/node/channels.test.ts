@@ -1,0 +1,103 @@
+import { beforeAll, expect, it, vi } from 'vitest';
+import { CHANNELS, decodeFrame, encodeFrame } from '../../src/node/host/channels.js';
+import { KeylessNode } from '../../src/node/host/keyless-node.js';
+import { Node } from '../../src/node/host/node.js';
+import type { Signer } from '../../src/node/host/signer.js';
+import type { Transport } from '../../src/node/host/transport.js';
+import type { Output } from '../../src/protocol/wire/effects.js';
+import { consortium, type Fixture } from '../protocol/fixtures/network.js';
+import { Disk } from './log/disk.js';
+
+let fixture: Fixture;
+beforeAll(async () => {
+  fixture = await consortium(4, 1);
+});
+
+/** A transport that the test plays, and a listener that keeps refusals. */
+function wire() {
+  const sent: Uint8Array[] = [];
+  const refusals: [number, string][] = [];
+  let receive: Parameters<Transport['start']>[0] = () => expect.unreachable();
+  const transport: Transport = {
+    start(given) {
+      receive = given;
+    },
+    send: (_, bytes) => void sent.push(bytes),
+    stop() {},
+  };
+  const onOutput = (output: Output): void => {
+    if (output.type === 'refused') refusals.push([output.from, output.code]);
+  };
+  return {
+    transport,
+    onOutput,
+    sent,
+    refusals,
+    deliver: (from: number, bytes: Uint8Array) => receive(from, bytes),
+  };
+}
+
+it('every channel keeps its byte, and carries any message unchanged', () => {
+  const message = Uint8Array.of(0xff, 0, 1);
+  expect(Object.fromEntries(CHANNELS.map((channel) => [channel, encodeFrame(channel, message)[0]]))).toEqual({
+    epochs: 0,
+    oprf: 1,
+    signer: 2,
+    'start-barrier': 3,
+    succession: 4,
+    cosignatures: 5,
+    receipts: 6,
+  });
+  for (const channel of CHANNELS)
+    expect(decodeFrame(encodeFrame(channel, message))).toEqual({ channel, message });
+});
+
+it('a node answers on the channel of epochs only, and reports every other frame with its sender', async () => {
+  const { transport, onOutput, sent, refusals, deliver } = wire();
+  const { manifest, secrets, suite } = fixture;
+  const node = await Node.open({
+    directory: '/bank',
+    fileSystem: new Disk(),
+    log: 'new',
+    manifest,
+    bank: 'bank-0',
+    secrets: secrets[0]!,
+    suite,
+    transport,
+    onOutput,
+  });
+  const question = fixture.encode({ type: 'recall', epoch: 0, incarnation: new Uint8Array(16) });
+  const answers = () =>
+    sent.map(decodeFrame).filter(({ message }) => fixture.decode(message).type === 'history');
+  deliver(1, Uint8Array.of(CHANNELS.length, ...question));
+  deliver(2, new Uint8Array(0));
+  deliver(3, encodeFrame('signer', question));
+  deliver(3, encodeFrame('oprf', question));
+  await node.settled();
+  expect(refusals).toEqual([
+    [1, 'CHANNEL_UNKNOWN'],
+    [2, 'CHANNEL_UNKNOWN'],
+    [3, 'CHANNEL_NOT_SERVED'],
+    [3, 'CHANNEL_NOT_SERVED'],
+  ]);
+  expect(answers()).toEqual([]);
+  deliver(1, encodeFrame('epochs', question));
+  await node.settled();
+  expect(answers()).toMatchObject([{ channel: 'epochs' }]);
+  await node.close();
+});
+
+it('a host without keys passes only the channel of signers to its signer', async () => {
+  const { transport, onOutput, refusals, deliver } = wire();
+  const signer = { attach() {}, deliver: vi.fn() };
+  await KeylessNode.open({
+    manifest: fixture.manifest,
+    signer: signer as unknown as Signer,
+    transport,
+    onOutput,
+  });
+  deliver(1, encodeFrame('signer', Uint8Array.of(7)));
+  deliver(2, encodeFrame('epochs', Uint8Array.of(7)));
+  expect(signer.deliver.mock.calls).toEqual([[1, Uint8Array.of(7)]]);
+  expect(refusals).toEqual([[2, 'CHANNEL_NOT_SERVED']]);
+});
