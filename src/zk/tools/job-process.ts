@@ -3,6 +3,8 @@
 import { randomBytes } from 'node:crypto';
 import { buffer } from 'node:stream/consumers';
 import { deserialize } from 'node:v8';
+import { isConcordatError } from '../../crypto/encoding/error.js';
+import { writeChecked } from './job-output.js';
 import type { Job } from './jobs.js';
 import { loadSnarkjs } from './snarkjs.js';
 
@@ -29,21 +31,20 @@ async function answer(job: Job): Promise<unknown> {
     case 'check-key':
       return (await zKey.verifyFromInit(job.first, job.powers, job.key)) === true;
     case 'first-powers':
-      await powersOfTau.newAccumulator(await curves.getCurveFromName('bn128'), job.power, job.to);
-      return true;
+      return writeChecked(job, async () =>
+        powersOfTau.newAccumulator(await curves.getCurveFromName('bn128'), job.power, job.to),
+      );
     case 'first-key':
-      await zKey.newZKey(job.r1cs, job.powers, job.to);
-      return true;
+      return writeChecked(job, () => zKey.newZKey(job.r1cs, job.powers, job.to));
     case 'contribute':
       // The secret is drawn here, and ends with this process.
-      await phases[job.phase].contribute(job.from, job.to, '', randomBytes(64).toString('hex'));
-      return true;
+      return writeChecked(job, () =>
+        phases[job.phase].contribute(job.from, job.to, '', randomBytes(64).toString('hex')),
+      );
     case 'beacon':
-      await phases[job.phase].beacon(job.from, job.to, '', job.beacon, job.delay);
-      return true;
+      return writeChecked(job, () => phases[job.phase].beacon(job.from, job.to, '', job.beacon, job.delay));
     case 'prepare':
-      await powersOfTau.preparePhase2(job.from, job.to);
-      return true;
+      return writeChecked(job, () => powersOfTau.preparePhase2(job.from, job.to));
   }
 }
 
@@ -59,5 +60,5 @@ try {
   }
   process.exit(0);
 } catch (error) {
-  process.stderr.write(`${error}\n`, () => process.exit(1));
+  process.stderr.write(`${isConcordatError(error) ? error.message : error}\n`, () => process.exit(1));
 }

@@ -33,6 +33,10 @@ export type Job =
 /** Jobs hold secrets, so they go through a pipe: never into arguments, the environment or a file. */
 const COMMAND = [inPackage('dist/zk/tools/job-process.js')];
 
+/** Whether every job was answered, or the last answer is a check's false, after which no job is done. */
+const areComplete = (jobs: readonly Job[], answers: readonly unknown[]): boolean =>
+  answers.length === jobs.length || answers.at(-1) === false;
+
 function failed(said: string, end: unknown): never {
   const reason = said.trim().split('\n').at(-1) || `it ended with ${end}`;
   zkError({ code: 'ZK_TOOL_FAILED', reason }, `snarkjs failed: ${reason}`);
@@ -64,9 +68,7 @@ export async function runJobs(
     for await (const line of createInterface(child.stdout)) done(answers.push(JSON.parse(line)));
     const end = await ended;
     if (signal?.aborted) zkError({ code: 'ZK_ABORTED' }, 'the work was stopped');
-    return end === 0 && (answers.length === jobs.length || answers.at(-1) === false)
-      ? answers
-      : failed(said, end);
+    return end === 0 && areComplete(jobs, answers) ? answers : failed(said, end);
   } finally {
     child.kill('SIGKILL');
     await ended;
@@ -81,8 +83,9 @@ export function runJobsSync(jobs: readonly Job[]): unknown[] {
     maxBuffer: 65536 + 1024 * jobs.length,
   });
   if (status !== 0) failed(stderr ?? '', error ?? status ?? signal);
-  return stdout
+  const answers = stdout
     .split('\n')
     .slice(0, -1)
     .map((line) => JSON.parse(line));
+  return areComplete(jobs, answers) ? answers : failed(stderr, status);
 }
