@@ -115,7 +115,7 @@ export async function openEngine(
     if (scheme) {
       const founding = foundingOf(term.era);
       const sign = (epoch: number) =>
-        node instanceof Node ? cosigner!.sign(epoch, founding) : node.cosign(epoch, founding);
+        node instanceof Node ? cosigner!.sign(epoch, founding) : node.cosign(epoch);
       const topic = postQuantumTopic(
         { manifest, founding },
         scheme,

@@ -114,9 +114,9 @@ export class KeylessNode {
     return this.#epochs({ type: 'history', epoch });
   }
 
-  /** As `Cosigner.sign`: the signer co-signs the seal that it has itself. */
-  cosign(epoch: number, founding: Uint8Array): Promise<Uint8Array> {
-    return this.#epochs({ type: 'cosign', epoch, founding });
+  /** As `Cosigner.sign`: the signer co-signs the seal that it has itself, for the consortium that its own configuration names. */
+  cosign(epoch: number): Promise<Uint8Array> {
+    return this.#epochs({ type: 'cosign', epoch });
   }
 
   /** The signature for receipts, 64 bytes, on the root of a seal that the signer has itself. @throws `SIGNER_REFUSED` */

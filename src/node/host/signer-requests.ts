@@ -35,7 +35,7 @@ export const datasetCodec = (schema: Schema): Codec<Dataset> => {
   };
 };
 
-/** What a host may ask of the service of epochs. */
+/** The requests that a host may send to the service of epochs. None names the consortium: the signer's configuration does. */
 export const epochRequestCodec = (schema: Schema) =>
   union<{
     status: object;
@@ -45,7 +45,7 @@ export const epochRequestCodec = (schema: Schema) =>
     begin: { readonly dataset: Dataset; readonly epoch: number };
     'catch-up': object;
     history: { readonly epoch: number };
-    cosign: { readonly epoch: number; readonly founding: Uint8Array };
+    cosign: { readonly epoch: number };
     'sign-root': { readonly epoch: number };
     bring: { readonly dataset: Dataset; readonly epoch: number | null; readonly registers: Register[] };
     'tags-buy': { readonly dataset: Dataset };
@@ -59,7 +59,7 @@ export const epochRequestCodec = (schema: Schema) =>
     begin: struct({ dataset: datasetCodec(schema), epoch: u53 }),
     'catch-up': struct({}),
     history: struct({ epoch: u53 }),
-    cosign: struct({ epoch: u53, founding: fixed(32, 'founding') }),
+    cosign: struct({ epoch: u53 }),
     'sign-root': struct({ epoch: u53 }),
     bring: struct({
       dataset: datasetCodec(schema),

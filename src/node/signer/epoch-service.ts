@@ -1,6 +1,7 @@
 import { equalBytes } from '../../crypto/encoding/bytes.js';
 import { decode } from '../../crypto/encoding/encoding.js';
 import type { Manifest } from '../../protocol/consortium/manifest.js';
+import { schemeOf } from '../../protocol/consortium/post-quantum-keys.js';
 import { Node } from '../host/node.js';
 import { nodeError } from '../host/node-error.js';
 import type { NodeOptions } from '../host/node-options.js';
@@ -17,16 +18,33 @@ export interface EpochServiceOptions
   extends Pick<NodeOptions, 'chain' | 'keepEpochs' | 'prover' | 'reconcile'> {
   /** Manifests that the host may have signed as successors; none by default, since a successor may name any keys. */
   readonly successors?: readonly Manifest[];
+  /**
+   * The consortium's first manifest, whose id every post-quantum co-signature names. By default the signer's own manifest. Required
+   * if the manifest has post-quantum keys and `chain` shows that it succeeds another.
+   */
+  readonly firstManifest?: Manifest;
 }
 
 /** Outputs that ask for work, which is done here. */
 const WORK: ReadonlySet<string> = new Set(['reconcile', 'prove', 'verify', 'recall']);
 
 /** Reconciliation as the service `epochs` of a signer: a {@link Node}, with its journal, its lock and its certificates. */
-export function epochService({ successors = [], ...options }: EpochServiceOptions = {}): SignerService {
+export function epochService({
+  successors = [],
+  firstManifest,
+  ...options
+}: EpochServiceOptions = {}): SignerService {
   return {
     name: 'epochs',
     async open(context) {
+      const isSuccessor = (options.chain?.epoch ?? 0) > 0;
+      if (isSuccessor && !firstManifest && schemeOf(context.manifest.banks))
+        throw signerError(
+          { code: 'SIGNER_OPTION', option: 'firstManifest' },
+          'this manifest succeeds another and has post-quantum keys: co-signatures need `firstManifest`',
+        );
+      // Never the host's word: a co-signature under another id would pass this seal off as that of another consortium of the same banks.
+      const firstId = (firstManifest ?? context.manifest).consortiumId;
       const node = await Node.open({
         ...options,
         ...context,
@@ -69,7 +87,7 @@ export function epochService({ successors = [], ...options }: EpochServiceOption
           case 'sign-root':
             return signStoredRoot(node, context, request.epoch);
           case 'cosign':
-            return cosigner.sign(request.epoch, request.founding);
+            return cosigner.sign(request.epoch, firstId);
           case 'tags-buy':
             return expectTags(node.tags).buy(request.dataset);
           case 'tags-transcript':

@@ -298,7 +298,6 @@ describe('nodes', { timeout }, () => {
         const request = encode(epochRequestCodec(manifest.schema), {
           type: 'cosign',
           epoch: 7,
-          founding: manifest.consortiumId,
         });
         await expect(served[0]!.signer.call('epochs', request)).rejects.toThrow('no seal of it');
       } finally {

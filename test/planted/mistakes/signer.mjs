@@ -196,6 +196,26 @@ export const signer = [
     rings: /^authority:/,
   },
   {
+    name: 'signer-takes-consortium-from-host',
+    does: 'co-signs under the consortium id that its host names',
+    breaks: 'a seal passes for that of another consortium of the same banks',
+    campaign: 'signer',
+    settings: { attack: 'a co-signature for another consortium' },
+    edits: [
+      {
+        file: 'node/host/signer-requests.ts',
+        find: 'cosign: struct({ epoch: u53 })',
+        replace: "cosign: struct({ epoch: u53, founding: fixed(32, 'id') })",
+      },
+      {
+        file: 'node/signer/epoch-service.ts',
+        find: 'request.epoch, firstId',
+        replace: 'request.epoch, request.founding',
+      },
+    ],
+    rings: /^authority: the host chose the consortium/,
+  },
+  {
     name: 'signer-survives-token',
     does: 'goes on when its token has failed',
     breaks: 'a machine runs on from half a step',
