@@ -60,4 +60,5 @@ export type {
   TagOptions,
   TagReport,
   TagStanding,
+  TagWait,
 } from './tags/contract.js';

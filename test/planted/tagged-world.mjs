@@ -117,7 +117,7 @@ export async function taggedWorlds(load, changes = {}) {
         bank,
         secrets: secrets[bank],
         identity: suite.identity,
-        epoch: 0,
+        now: 0,
       });
       const servers = [1n, 2n, 3n, 4n].map(
         (x, bank) =>

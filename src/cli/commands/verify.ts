@@ -131,7 +131,7 @@ async function run(sealFile: string, flags: VerifyFlags): Promise<void> {
     if (flags.schema !== undefined) expectSchema(manifest, flags.schema);
     if (flags.tagEvidence) {
       const fault = attributed(sealFile, () => checkTagEvidence(manifest, sealJson));
-      const line = `Proven: ${fault.accused} ${evidenceInWords(fault.kind)}, in epoch ${fault.epoch}.`;
+      const line = `Proven: ${fault.accused} ${evidenceInWords(fault.kind)}.`;
       progress.clear();
       process.stdout.write(flags.json ? jsonText({ valid: true, ...fault }) : `${printable(line)}\n`);
       return;

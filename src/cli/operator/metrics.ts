@@ -36,11 +36,12 @@ function tagFamilies({ manifest: { guessing }, tags }: NodeStatus): string[] {
     );
   return [
     family('concordat_tag_key_version', 'Of the key of tags.', guessing.version),
-    family('concordat_tag_budget', 'Evaluations for each bank in an epoch.', guessing.budget),
+    family('concordat_tag_budget', 'Evaluations for each bank in a period.', guessing.budget),
+    family('concordat_tag_period_seconds', 'The time after which budgets are renewed.', guessing.period),
     family('concordat_tag_allowance', 'More for each bank, once under this key.', guessing.allowance),
-    meter('budget_used', "What this node has granted of this epoch's budget.", 'used'),
+    meter('budget_used', "What this node has granted of this period's budget.", 'used'),
     meter('allowance_drawn', 'And of the allowance.', 'drawn'),
-    meter('evaluations_left', 'What it would still grant in this epoch.', 'left'),
+    meter('evaluations_left', 'What it would still grant in this period.', 'left'),
     meter('evaluations_total', 'All that it has granted under this key.', 'total'),
     meter('repeated_requests_total', 'Requests that came again, and were not charged.', 'repeated'),
     meter('refused_requests_total', 'Requests that it refused.', 'refused'),
@@ -53,9 +54,14 @@ function tagFamilies({ manifest: { guessing }, tags }: NodeStatus): string[] {
       progress ? progress.total - progress.done : 0,
     ),
     family(
-      'concordat_tag_left_out_records',
-      'Its records without tags in the last epoch that it began.',
-      tags.leftOut.length,
+      'concordat_tag_waiting',
+      '1 while it sits out because servers grant no more of the tags that it lacks.',
+      tags.wait !== null,
+    ),
+    family(
+      'concordat_tag_complete_timestamp_seconds',
+      'The renewal that is expected to cover its last missing tag; 0 for none.',
+      (tags.wait?.completeAt ?? 0) / 1000,
     ),
   ];
 }

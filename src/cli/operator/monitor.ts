@@ -20,7 +20,7 @@ export interface NodeStatus {
   /** When its schedule asks for the next epoch. */
   readonly nextAt?: Date | null;
   /** Where guessing takes a quorum. */
-  readonly tags?: Pick<TagDesk, 'standing' | 'progress' | 'leftOut' | 'silent' | 'proven'> | null;
+  readonly tags?: Pick<TagDesk, 'standing' | 'progress' | 'wait' | 'silent' | 'proven'> | null;
   /** Faults of which its log has proof. */
   readonly evidence?: readonly Evidence[];
 }

@@ -1,6 +1,6 @@
 import { type Html, html } from '../page/html.js';
-import { COUNTS_LOST } from '../tags/desk.js';
-import { byteSize, counted, duration, grouped } from '../terminal/amount.js';
+import { COUNTS_LOST, describeWait } from '../tags/desk.js';
+import { byteSize, counted, duration, grouped, perPeriod } from '../terminal/amount.js';
 import { type Monitor, PHASES, type Phase } from './monitor.js';
 import { remark, state, table, time } from './parts.js';
 import type { PastEpoch } from './results.js';
@@ -78,11 +78,10 @@ export function tagsSection(monitor: Monitor): Html {
     tags,
   } = monitor.status();
   if (!guessing || !tags?.standing) return remark('The node is starting.');
-  const { standing, progress, leftOut, silent } = tags;
+  const { standing, progress, wait, silent } = tags;
   const { meters, backend, threads } = standing;
   const troubles = [
-    leftOut.length > 0 &&
-      `The last epoch began without ${counted(leftOut.length, 'record')} of this bank, for want of tags: see its left-out.csv`,
+    wait && `This bank takes no part in epochs: ${describeWait(wait)}`,
     standing.countsLost && `Counts were lost. From then on ${COUNTS_LOST}`,
     meters.length === 0 && 'This bank has no share of the key, and grants nothing',
   ].flatMap((text) => (text ? html`<p class="callout">${text}.</p>` : []));
@@ -98,7 +97,7 @@ export function tagsSection(monitor: Monitor): Html {
     ],
   }));
   const how = backend ? ` Arithmetic: ${backend}, ${counted(Math.max(1, threads), 'thread')}.` : '';
-  return html`<p>${now}</p>${table('Evaluations that this node has granted', ['Granted to', ['Of the budget'], ['Of the allowance'], ['Left now'], ['Under this key'], ['Requests refused']], rows)}${remark(`Key ${guessing.version}. Each bank has a budget of ${grouped(guessing.budget)} evaluations an epoch, and an allowance of ${grouped(guessing.allowance)} once. Any of them may be a guess.${how}`)}${troubles}`;
+  return html`<p>${now}</p>${table('Evaluations that this node has granted', ['Granted to', ['Of the budget'], ['Of the allowance'], ['Left now'], ['Under this key'], ['Requests refused']], rows)}${remark(`Key ${guessing.version}. Each bank has a budget of ${grouped(guessing.budget)} evaluations ${perPeriod(guessing.period)}, and an allowance of ${grouped(guessing.allowance)} once. Any of them may be a guess.${how}`)}${troubles}`;
 }
 
 const LEVELS = { info: state('soft', 'note'), warn: state('odd', 'warning'), error: state('bad', 'error') };

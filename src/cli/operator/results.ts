@@ -10,7 +10,6 @@ import { systemReason } from '../terminal/system-reason.js';
 export const RESULT_FILES = [
   'report.html',
   'breaks.csv',
-  'left-out.csv',
   'reconciled.csv',
   'explain.jsonl',
   'advice.json',

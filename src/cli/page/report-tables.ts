@@ -127,9 +127,8 @@ export function proofsTable(report: Report): Html {
 export function tagsTable(report: Report): Html {
   const facts = tagFacts(report).map(([name, text]) => html`<li>${name ? `${name}: ` : ''}${text}</li>`);
   const rows = (report.tags?.perBank ?? []).map(
-    ({ bank, asked, got, leftOut }) =>
-      html`<tr><td><b>${bank}</b></td>${number(asked)}${number(got)}${number(leftOut)}</tr>`,
+    ({ bank, asked, got }) => html`<tr><td><b>${bank}</b></td>${number(asked)}${number(got)}</tr>`,
   );
-  const heads = ['Bank', ['Tags asked for'], ['Got'], ['Records left out']] as const;
+  const heads = ['Bank', ['Tags asked for'], ['Got']] as const;
   return html`<ul>${facts}</ul>${dataTable(heads, rows, 'Tags of each bank', { isLong: rows.length > 12 })}`;
 }

@@ -27,10 +27,8 @@ export interface Taking {
   readonly skipped?: number;
   readonly notices?: readonly string[];
   readonly durationMs?: number;
-  /** How many records had no tags, and which servers did not reply. */
-  readonly tags?: { readonly leftOut: number; readonly silent: readonly string[] };
-  /** The lines of `left-out.csv`. */
-  readonly leftOut?: Iterable<string>;
+  /** The OPRF servers that did not reply. */
+  readonly tags?: { readonly silent: readonly string[] };
 }
 
 /** `complete` with rows; `seal-only` where the bank was away or late; `differs` where it computed what was not sealed. */
@@ -106,9 +104,7 @@ export class Results {
             ? outcomeFiles(result, { unmaskedBreaks: this.config.unmaskedBreaks, advice: true })
             : new Map([['seal.json', jsonText(seal)]]);
         for (const [name, text] of ledgerFiles(manifest, bank, sealed)) files.set(name, text);
-        const { leftOut, ...facts } = taking ?? {};
-        if (leftOut) files.set('left-out.csv', leftOut);
-        files.set('epoch.json', jsonText({ version: 1, epoch, bank, state, written: new Date(), ...facts }));
+        files.set('epoch.json', jsonText({ version: 1, epoch, bank, state, written: new Date(), ...taking }));
         replaceDirectory(folder, files);
       } else if ((readJson(join(folder, 'seal.json')) as typeof seal | null)?.value !== seal.value)
         inputError(folder, 'it has the result of another consortium; move it away');

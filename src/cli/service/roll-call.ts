@@ -10,9 +10,12 @@ import {
 } from '../../crypto/encoding/encoding.js';
 import { unlessRefused } from '../../crypto/encoding/error.js';
 
-const STAGES = ['idle', 'asks', 'tagging', 'ready', 'go'] as const;
+const STAGES = ['idle', 'asks', 'short', 'tagging', 'ready', 'go'] as const;
 
-/** How far a bank is towards an epoch: it wants one; it buys tags for its records; it has them ready; it waits for nobody any more. */
+/**
+ * How far a bank is towards an epoch: it wants one; it is short of tags and waits for its budget, so nobody waits for it; it buys
+ * tags for its records; it has them ready; it waits for nobody any more.
+ */
 export type Stage = (typeof STAGES)[number];
 
 /** That a bank's operator wants another manifest from the epoch of the call on. */
@@ -38,7 +41,7 @@ export interface Call {
 
 const codec = struct<Call>({
   epoch: varint,
-  stage: oneOf(['idle', 'asks', 'ready', 'go', 'tagging']),
+  stage: oneOf(['idle', 'asks', 'ready', 'go', 'tagging', 'short']),
   due: varint,
   served: varint,
   consent: nullable(
@@ -103,6 +106,13 @@ export class RollCall {
   tagging(epoch: number, banks: readonly number[]): number[] {
     return banks.filter(
       (bank) => this.calls.get(bank)?.epoch === epoch && this.calls.get(bank)!.stage === 'tagging',
+    );
+  }
+
+  /** The banks that say that they wait for their budget before they can join the epoch. */
+  short(epoch: number): number[] {
+    return [...this.calls].flatMap(([bank, call]) =>
+      call.epoch === epoch && call.stage === 'short' ? [bank] : [],
     );
   }
 

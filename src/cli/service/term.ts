@@ -13,7 +13,7 @@ import { sealedEpochCodec } from '../../protocol/seal/sealed-epoch.js';
 import type { Output } from '../../protocol/wire/effects.js';
 import { asInput } from '../files/bank-files.js';
 import { replaceFile } from '../files/output.js';
-import { TagDesk } from '../tags/desk.js';
+import { describeWait, TagDesk } from '../tags/desk.js';
 import { factsOf } from './logger.js';
 import type { Engine, Surroundings } from './parts.js';
 import { stateOf, type Taking } from './results.js';
@@ -87,6 +87,7 @@ export class Term {
     if (this.#statusOf < 0) return 'it is starting';
     if (this.#abstains) return 'it has lost its log, and follows without signing';
     if (this.#approach.unreadable) return `its records cannot be read (${this.#approach.unreadable.code})`;
+    if (this.tags?.wait) return describeWait(this.tags.wait);
     return this.roll.epoch > this.epoch + 1 ? 'it is catching up' : null;
   }
 
@@ -216,19 +217,21 @@ export class Term {
       if (!roll.isWanted(epoch) || !(await this.#read(approach)) || epoch !== this.epoch) return;
       monitor.phase(epoch, 'gathering');
     }
-    approach.stage =
-      !engine.tags || this.tags!.isTagged(engine.tags, approach.dataset!) ? 'ready' : 'tagging';
+    if (!engine.tags || this.tags!.isTagged(engine.tags, approach.dataset!)) approach.stage = 'ready';
+    else approach.stage = this.tags!.isShort ? 'short' : 'tagging';
     if (approach.stage === 'ready') approach.due = Math.max(own, approach.due, roll.due(epoch));
     this.#say(engine);
-    if (approach.stage === 'tagging') return;
+    if (approach.stage !== 'ready') return;
     const { gatherMs = 2 * parameters.delta, taggingMs } = config.epochs;
     if (roll.hasQuorum(epoch)) approach.patience ??= new Patience(performance.now(), gatherMs, taggingMs);
     const earnedMs = this.tags?.earnedMs(roll.tagging(epoch, engine.linked())) ?? 0;
     if (!roll.isGathered(epoch) && !approach.patience?.isOver(performance.now(), earnedMs)) {
       const ready = roll.at(epoch, 'ready');
+      const short = roll.short(epoch).map((bank) => this.#name(bank));
       log.seldom('info', 'waiting', {
         epoch,
         for: banks.filter((_, bank) => !ready.includes(bank)).map(({ id }) => id),
+        ...(short.length > 0 && { shortOfTags: short }),
       });
       return;
     }
@@ -294,7 +297,6 @@ export class Term {
       records: approach.taking.records,
       scheduled: approach.taking.scheduled,
     });
-    if (this.tags) this.tags.leftOut = new Uint32Array(0);
     // The seal comes as an output; also that of an epoch which a signer began for an earlier host.
     engine.reconcile(approach.dataset!, { epoch }).catch((error) => {
       if (isConcordatError(error, 'JOURNAL_CONFLICT'))
@@ -309,14 +311,13 @@ export class Term {
     const { results, config, log } = this.around;
     const {
       beganAt,
-      dataset,
       taking,
       wasLate = false,
     }: Partial<Approach> = epoch === this.epoch ? this.#approach : {};
     const at = performance.now();
     const taken = beganAt === undefined ? null : { ...taking!, durationMs: Math.round(at - beganAt) };
     const state = stateOf(sealed);
-    const tags = taken && this.tags?.account(dataset!);
+    const tags = taken && this.tags?.account();
     results.add({ manifest: this.era.manifest, bank: config.bank, sealed }, taken && { ...taken, ...tags });
     const inputs = sealed.inputs.map((bank) => this.#name(bank));
     log.say('info', 'epoch sealed', {

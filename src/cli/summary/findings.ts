@@ -3,7 +3,6 @@ import type { BankReport, Report } from '../../sim/report/report.js';
 import { counted, grouped } from '../terminal/amount.js';
 import { type BankTotal, type Differences, WHOLE } from './differences.js';
 import type { Doubt } from './doubts.js';
-import { untaggedInWords } from './tag-words.js';
 import { excessInWords } from './verdict.js';
 
 /** What a run is judged by. */
@@ -45,7 +44,6 @@ export const openKeys = ({ keys }: Pick<Judged, 'keys'>): number => keys.unresol
 
 /** The verdict on a run: good only where the table is complete, and made from all rows of all files as they were meant. */
 export function verdictOf(report: Judged, { differences, skippedRows, doubts = [] }: Findings): Verdict {
-  const untagged = untaggedInWords(report);
   if (!report.agreement) return { tone: 'bad', mark: '✘', text: 'no agreement' };
   if (report.violations.length > 0) {
     const isExcess = excessInWords(report) !== null;
@@ -57,7 +55,6 @@ export function verdictOf(report: Judged, { differences, skippedRows, doubts = [
     ...(isEmpty ? ['the table is empty'] : []),
     ...(open > 0 ? [`${counted(open, 'key')} open`] : []),
     ...(skippedRows > 0 ? [`${counted(skippedRows, 'row')} left out`] : []),
-    ...(untagged ? [untagged] : []),
     ...(doubts.length > 0
       ? [`${counted(new Set(doubts.map(({ field }) => field)).size, 'field')} in doubt`]
       : []),

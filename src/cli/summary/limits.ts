@@ -2,7 +2,6 @@ import type { Report } from '../../sim/report/report.js';
 import { counted, grouped } from '../terminal/amount.js';
 import type { ShareLimit } from '../terminal/options.js';
 import type { Differences } from './differences.js';
-import { untaggedInWords } from './tag-words.js';
 
 /** What a run can be asked to fail on. The first three are states of breaks. */
 export const FAILURES = ['unresolved', 'unvouched', 'divergent', 'skipped', 'empty'] as const;
@@ -33,7 +32,7 @@ export function beyond(
     unresolved: told(differences.unresolved, 'unresolved key'),
     unvouched: told(differences.unvouched, 'unvouched key'),
     divergent: told(differences.divergent, 'divergent key'),
-    skipped: told(skippedRows, 'row left out', 'rows left out') ?? untaggedInWords(report),
+    skipped: told(skippedRows, 'row left out', 'rows left out'),
     empty: differences.rows === 0 ? 'the table is empty' : null,
   };
   for (const failure of FAILURES) {

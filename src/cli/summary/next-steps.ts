@@ -3,7 +3,6 @@ import { counted, grouped } from '../terminal/amount.js';
 import { isSound } from './conclude.js';
 import type { BankTotal, Differences, Tally } from './differences.js';
 import { type Findings, fewNames, type Judged, MAX_BANKS, whatInWords } from './findings.js';
-import { untaggedInWords } from './tag-words.js';
 
 /** What is left to do, the most urgent first, as sentences; never empty. */
 export function nextSteps(report: Judged, findings: Findings): string[] {
@@ -14,10 +13,8 @@ export function nextSteps(report: Judged, findings: Findings): string[] {
         : 'Find out which banks were not heard of, or differ too much, and run it again',
     ];
   const { differences, skippedRows, doubts = [], reportOf = null } = findings;
-  const untagged = untaggedInWords(report);
   const steps = [
     ...(report.keys.total === 0 ? ['Look whether these are the right files: none has a row'] : []),
-    ...(untagged ? [`Raise --tag-allowance or --tag-budget: ${untagged} took no part`] : []),
     ...(skippedRows > 0
       ? [`Correct ${counted(skippedRows, 'row')} that could not be read, listed in rejects.csv`]
       : []),

@@ -1,5 +1,5 @@
 import type { Report } from '../../sim/report/report.js';
-import { byteSize, counted, grouped } from '../terminal/amount.js';
+import { byteSize, counted, grouped, perPeriod } from '../terminal/amount.js';
 
 /** The warning of a run that opens statistics under the `private` profile. */
 const STATISTICS_LEAK =
@@ -8,7 +8,7 @@ const STATISTICS_LEAK =
 /** What tags cost and what they bound, as labelled lines; none under the `shared` profile. */
 export function tagFacts({ tags, bytes, faults, statistics }: Report): [string, string][] {
   if (!tags) return [];
-  const { threshold, budget, allowance, bound, boughtByLiars, perBank } = tags;
+  const { threshold, budget, allowance, period, periodsWaited, bound, boughtByLiars, perBank } = tags;
   const sum = (figure: 'asked' | 'got') => grouped(perBank.reduce((total, each) => total + each[figure], 0));
   const bought = boughtByLiars > 0 ? `; liars bought ${counted(boughtByLiars, 'tag')}` : '';
   const facts: [string, string][] = [
@@ -19,22 +19,18 @@ export function tagFacts({ tags, bytes, faults, statistics }: Report): [string, 
     ],
     [
       'Budget',
-      `${counted(budget, 'evaluation')} an epoch and ${grouped(allowance)} once, from each bank for each`,
+      `${counted(budget, 'evaluation')} ${perPeriod(period)} and ${grouped(allowance)} once, from each bank for each`,
     ],
     [
       'Guesses',
-      `${counted(faults, 'lying bank')} can test ${grouped(bound.perEpoch)} an epoch, ${grouped(bound.soFar)} in all so far${bought}`,
+      `${counted(faults, 'lying bank')} can test ${grouped(bound.perPeriod)} ${perPeriod(period)}, ${grouped(bound.soFar)} in all so far${bought}`,
     ],
   ];
   if (statistics) facts.push(['Warning', STATISTICS_LEAK]);
-  const short = perBank.flatMap(({ bank, leftOut }) =>
-    leftOut > 0 ? [`${counted(leftOut, 'record')} of ${bank}`] : [],
-  );
-  return short.length === 0 ? facts : [...facts, ['Left out', `for want of tags: ${short.join(', ')}`]];
-}
-
-/** The records that banks left out for want of tags, in words; null for none. */
-export function untaggedInWords({ tags }: Pick<Report, 'tags'>): string | null {
-  const records = tags?.perBank.reduce((sum, { leftOut }) => sum + leftOut, 0);
-  return records ? `${counted(records, 'record')} without tags` : null;
+  if (periodsWaited > 0)
+    facts.push([
+      'Delayed',
+      `by ${counted(periodsWaited, 'renewal')} of the budget; raise --tag-budget or --tag-allowance to avoid that`,
+    ]);
+  return facts;
 }

@@ -3,14 +3,14 @@ import { dirname, join } from 'node:path';
 import { toHex } from '../../crypto/encoding/bytes.js';
 import { isConcordatError } from '../../crypto/encoding/error.js';
 import type { Dataset } from '../../data/records/dataset.js';
-import type { NodeTags, TagEvent, TagStanding } from '../../node/tags/contract.js';
+import type { NodeTags, TagEvent, TagStanding, TagWait } from '../../node/tags/contract.js';
 import type { Manifest } from '../../protocol/consortium/manifest.js';
 import { TAG_BATCH } from '../../protocol/tags/messages.js';
 import { readJson } from '../files/input.js';
 import { replaceFile } from '../files/output.js';
 import { counted } from '../terminal/amount.js';
 import { failureLine } from '../terminal/cli-error.js';
-import { checkTagEvidence, leftOutCsv, tagEvidenceText } from './documents.js';
+import { checkTagEvidence, tagEvidenceText } from './documents.js';
 
 type Say<Level> = (level: Level, event: string, facts: Record<string, string | number | null>) => void;
 
@@ -39,15 +39,25 @@ const [LOOK_MS, REREAD_MS] = [1000, 5000];
 
 /** What follows from lost counts, and what to do. */
 export const COUNTS_LOST =
-  'this bank grants nothing for two epochs or more, and no allowance under this key; restore no backup. Should a bank then lack tags, agree on a higher budget or a new key';
+  'this bank grants nothing in that period and the next, and no allowance under this key; restore no backup. Should a bank then lack tags, agree on a higher budget or a new key';
+
+const timeText = (time: number | null): string | null => (time === null ? null : new Date(time).toJSON());
+
+/** Describes a wait for the operator: how many tags are missing, and when they will be there. */
+export function describeWait({ lacking, renewsAt, completeAt }: TagWait): string {
+  const missing = `it lacks ${counted(lacking, 'tag')}`;
+  if (renewsAt === null) return `${missing}, which too few banks grant; it keeps asking`;
+  const rest = completeAt === renewsAt ? 'covers them' : `covers the last of them at ${timeText(completeAt)}`;
+  return `${missing}; its budget is renewed at ${timeText(renewsAt)}, and ${rest}`;
+}
 
 /** The tags of a node under one manifest, as its operator sees them. */
 export class TagDesk {
   standing: TagStanding | null = null;
   /** Of the book that is being tagged. */
   progress: { readonly done: number; readonly total: number } | null = null;
-  /** Of the last epoch that was begun. */
-  leftOut: Uint32Array = new Uint32Array(0);
+  /** Set while servers grant no more of the tags that this bank lacks. */
+  wait: TagWait | null = null;
   /** Servers that were suspected since the last seal. */
   readonly silent = new Set<string>();
   readonly proven = new Map<number, { accused: string; kind: string; file: string }>();
@@ -70,6 +80,11 @@ export class TagDesk {
     return this.#buying?.isOver === false;
   }
 
+  /** Whether no tags are expected for now, so that other banks should not wait for this one. */
+  get isShort(): boolean {
+    return this.wait !== null && Date.now() < (this.wait.renewsAt ?? Number.POSITIVE_INFINITY);
+  }
+
   /**
    * How long to wait for these banks, which say that they are tagging: for one batch, and for what this node has granted the busiest
    * of them since the last seal. A node that cannot grant as others do cannot tell, and leaves it to f + 1 that can.
@@ -89,20 +104,19 @@ export class TagDesk {
     this.#before = this.standing?.meters.map(({ total }) => total);
   }
 
-  /** Whether all was tried to get the tags of this book. The first call begins to buy them. */
+  /** Whether every record of this book has its tags. The first call begins to buy them. */
   isTagged(tags: NodeTags, dataset: Dataset): boolean {
     if (this.#buying?.dataset.deref() === dataset) return this.#buying.isOver;
     const { log, wake, fail } = this.around;
     const [buying, start] = [{ dataset: new WeakRef(dataset), isOver: false }, performance.now()];
     this.#buying = buying;
+    this.wait = null;
     tags.buy(dataset).then(
       (report) => {
         if (this.#buying !== buying) return;
         [buying.isOver, this.progress, this.#lookAt] = [true, null, 0];
+        this.wait = null;
         log.say('info', 'tagged', { ...report, durationMs: Math.round(performance.now() - start) });
-        const why = report.end === 'exhausted' ? 'the budget is used up' : 'too few banks grant any';
-        if (report.leftOut > 0)
-          log.trouble('warn', 'tags lacking', { reason: `for ${counted(report.leftOut, 'record')}: ${why}` });
         wake();
       },
       (error) => {
@@ -140,11 +154,11 @@ export class TagDesk {
     for (const server of this.#unwritten.keys()) this.#file(server);
   }
 
-  /** What goes into the folder of an epoch that was begun with these records. */
-  account(dataset: Dataset) {
-    const tags = { leftOut: this.leftOut.length, silent: [...this.silent] };
+  /** The facts about tags for the `epoch.json` of an epoch that this bank began. */
+  account() {
+    const tags = { silent: [...this.silent] };
     this.silent.clear();
-    return { tags, ...(tags.leftOut > 0 && { leftOut: leftOutCsv(dataset, this.leftOut) }) };
+    return { tags };
   }
 
   hear(event: Exclude<TagEvent, { type: 'refused' }>): void {
@@ -153,15 +167,19 @@ export class TagDesk {
     switch (event.type) {
       case 'progress':
         this.progress = event.done < event.total ? event : null;
+        this.wait = null;
         log.seldom('info', 'tagging', { done: event.done, total: event.total });
         break;
-      case 'left-out': {
-        const { epoch, places } = event;
-        [this.leftOut, this.progress] = [places, null];
-        const reason = `no tags for ${counted(places.length, 'record')} in epoch ${epoch}; see its left-out.csv`;
-        log.trouble('warn', 'records left out', { epoch, records: places.length, reason });
+      case 'waiting':
+        this.wait = event;
+        log.trouble('warn', 'tags lacking', {
+          lacking: event.lacking,
+          renewsAt: timeText(event.renewsAt),
+          completeAt: timeText(event.completeAt),
+          reason: `this bank takes no part in epochs: ${describeWait(event)}`,
+        });
+        this.around.wake();
         break;
-      }
       case 'silent':
         this.silent.add(peer);
         log.trouble('warn', 'tags unanswered', { peer, reason: `${peer} does not reply, which is no proof` });

@@ -46,12 +46,8 @@ export interface Tagging {
   readonly publicKey: Uint8Array;
   /** The whole book, under plain digests. */
   readonly plain: Dataset;
-  /** How many records of it are left out for want of a tag. */
-  readonly leftOut: number;
-  /** The tagged record whose key has this plain digest, unless there is none or it is left out. */
+  /** The tagged record whose key has this plain digest, if there is one. */
   find(keyDigest: Uint8Array): Entry | undefined;
-  /** The records that are left out, as `plain` has them. */
-  omitted(): Iterable<Entry>;
 }
 
 /** Rows of a store that are kept in vain without anything being done about it. */

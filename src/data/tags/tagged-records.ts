@@ -14,7 +14,7 @@ import {
 import { copyDigest } from '../records/records-root.js';
 import type { WitnessTable } from './witness-table.js';
 
-/** The records of a plain data set under tags. A row is a place in that set; of those left out the tags mean nothing. */
+/** The records of a plain data set under tags. A row is a place in that set. */
 class TaggedRecords implements Records {
   readonly size: number;
   readonly #block: DigestBlock;
@@ -28,7 +28,6 @@ class TaggedRecords implements Records {
     const { size } = plain;
     const [keyDigests, digests] = [new Uint8Array(DIGEST * size), new Uint8Array(DIGEST * size)];
     const both = (row: number, memory: Uint8Array, at: number): number => {
-      if (!isWhole(found, row)) return at;
       copyDigest(table.tags, found[2 * row]!, keyDigests, DIGEST * row);
       return copyDigest(table.tags, found[2 * row + 1]!, memory, copyDigest(keyDigests, row, memory, at));
     };
@@ -59,12 +58,9 @@ class TaggedRecords implements Records {
   }
 }
 
-const isWhole = (found: Int32Array, place: number): boolean =>
-  found[2 * place]! >= 0 && found[2 * place + 1]! >= 0;
-
 /**
- * The records that have both tags, in order of key tag.
- * @param found for each record the table's rows of its key and of itself, −1 for none
+ * The records under their tags, in order of key tag.
+ * @param found for each record the table's rows of its key and of itself
  */
 export function taggedDataset(
   book: Dataset,
@@ -79,20 +75,13 @@ export function taggedDataset(
       ? book
       : Dataset.sorted(schema, RecordStore.of(schema, book.store, book.rows));
   const store = new TaggedRecords(plain, table, found);
-  const whole = new Uint32Array(plain.size);
-  let size = 0;
-  for (let place = 0; place < plain.size; place++) if (isWhole(found, place)) whole[size++] = place;
-  return Dataset.tagged(store, inKeyOrder(store.digestsAround(), whole.subarray(0, size)), {
+  const places = Uint32Array.from({ length: plain.size }, (_, place) => place);
+  return Dataset.tagged(store, inKeyOrder(store.digestsAround(), places), {
     publicKey,
     plain,
-    leftOut: plain.size - size,
     find(keyDigest) {
       const place = placeOf(plain.store, plain.rows, keyDigest);
-      return place >= 0 && isWhole(found, place) ? store.entry(place) : undefined;
-    },
-    *omitted() {
-      for (const [place, row] of plain.rows.entries())
-        if (!isWhole(found, place)) yield entryAt(schema, plain.store, row);
+      return place >= 0 ? store.entry(place) : undefined;
     },
   });
 }

@@ -14,22 +14,24 @@ import { taggedDataset } from './tagged-records.js';
 import { WitnessTable } from './witness-table.js';
 import { WITNESS } from './witnessed.js';
 
-/** Why bytes were not loaded into a {@link WitnessCache}. */
+/** Why a {@link WitnessCache} did not load bytes, or did not tag a data set. */
 export type WitnessError =
   /** They are not a key and whole rows. */
   | { readonly code: 'WITNESSES_MALFORMED'; readonly length: number }
   /** They were bought under another key. */
-  | { readonly code: 'WITNESSES_OTHER_KEY' };
+  | { readonly code: 'WITNESSES_OTHER_KEY' }
+  /** The data set needs this many more witnesses. */
+  | { readonly code: 'WITNESSES_LACKING'; readonly lacking: number };
 
 /** What has to be bought for a data set. */
 export interface Lacking {
   /** The plain digests to ask for, 32 bytes each, joined, in the order in which to ask. */
   readonly digests: Uint8Array;
-  /** How many digests are lacking, those beyond the cap too. */
+  /** How many digests these are. */
   readonly total: number;
-  /** How many records stay without tags when `digests` have been bought. */
-  readonly leftOut: number;
 }
+
+const countLacking = (found: Int32Array): number => found.reduce((sum, row) => sum + Number(row < 0), 0);
 
 function refuse(detail: WitnessError): never {
   throw new ConcordatError<WitnessError>(detail, messageOf(detail));
@@ -72,37 +74,31 @@ export class WitnessCache {
     return row < 0 ? null : this.#table.witness(row);
   }
 
-  /**
-   * What a data set lacks, record by record in order of plain key digest, up to the first record that does not fit whole under
-   * the cap. That order is the same at every bank: banks with equal books, caches and caps leave out the same records.
-   * @param cap most digests to buy
-   */
-  lacking(dataset: Dataset, cap: number = Number.POSITIVE_INFINITY): Lacking {
+  /** The digests of a data set that have no witness, in order of plain key digest. */
+  lacking(dataset: Dataset): Lacking {
     const found = this.#find(dataset);
-    const total = found.reduce((sum, row) => sum + Number(row < 0), 0);
+    const total = countLacking(found);
     const digests = new Uint8Array(DIGEST * total);
-    let [end, leftOut] = [0, 0];
-    for (let place = 0; place < dataset.size; place++) {
-      const price = Number(found[2 * place]! < 0) + Number(found[2 * place + 1]! < 0);
-      if (price === 0) continue;
-      if (leftOut > 0 || end / DIGEST + price > cap) {
-        leftOut++;
-        continue;
-      }
+    let end = 0;
+    for (let place = 0; end < digests.length; place++) {
       const row = dataset.rows[place]!;
       const block = dataset.store.digestsAround(row);
       if (found[2 * place]! < 0) end = copyDigest(block.keyDigests, row - block.first, digests, end);
       if (found[2 * place + 1]! < 0) end = copyDigest(block.digests, row - block.first, digests, end);
     }
-    return { digests: digests.subarray(0, end), total, leftOut };
+    return { digests, total };
   }
 
   /**
-   * The data set as a bank is given it where guessing takes a quorum: the records that have both witnesses, under their tags.
-   * Its `tagging` tells of the others. Later changes of the cache leave it as it is. One that is on disk is read into memory.
+   * The data set under its tags, as a bank needs it under the `private` profile. Later changes of the cache leave it as it is.
+   * One that is on disk is read into memory.
+   * @throws {@link WitnessError} `WITNESSES_LACKING` unless every record has both witnesses
    */
   tagged(dataset: Dataset): Dataset {
-    return taggedDataset(dataset, this.publicKey, this.#table, this.#find(dataset));
+    const found = this.#find(dataset);
+    const lacking = countLacking(found);
+    if (lacking > 0) refuse({ code: 'WITNESSES_LACKING', lacking });
+    return taggedDataset(dataset, this.publicKey, this.#table, found);
   }
 
   /**

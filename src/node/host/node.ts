@@ -152,7 +152,8 @@ export class Node {
 
   /**
    * Takes part in the next epoch with these records, and waits for its seal. After a restart in an epoch, with the same
-   * records as before. They are plain ones: where guessing takes a quorum, the node first buys the tags that they lack.
+   * records as before. They are plain ones: where guessing takes a quorum, the node first buys the tags that they lack,
+   * and waits for renewals of the budget if it has to.
    *
    * A bank without its log begins once it has heard enough others. `outcome` is null when this bank is behind; compare
    * its `root` with `seal.root` before you use it. A result may be given again after a crash.
@@ -191,6 +192,7 @@ export class Node {
   #abandon(by: WaitEnd): unknown {
     const began = typeof this.#run?.epoch === 'number';
     if (!began) [this.#run, this.#pending] = [null, null];
+    this.#tags?.abandon();
     const text = began ? 'the epoch goes on' : 'the epoch had not begun, and is not begun';
     return nodeError({ code: 'NODE_WAIT_OVER', epoch: this.epoch, by, began }, `the wait is over: ${text}`);
   }
@@ -287,8 +289,8 @@ export class Node {
         const book = this.#startable ? this.#pending : null;
         const dataset = book && this.#tags ? await this.#tags.take(book) : book;
         if (dataset && book === this.#pending) steps.push(...this.#start(dataset));
-        const persist = () => Durable.after(this.store, this.core, steps);
-        this.#carryOut(await (this.#tags ? this.#tags.follow(persist) : persist()));
+        if (this.#tags) await this.#tags.follow();
+        this.#carryOut(await Durable.after(this.store, this.core, steps));
         if (batch.some(({ input }) => 'request' in input)) this.#recalls.answered();
         this.#answer();
         // Steps that ask for nothing to be kept wait for nothing: timers and links would, for as long as messages come.

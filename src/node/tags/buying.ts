@@ -1,15 +1,22 @@
-import { equalBytes } from '../../crypto/encoding/bytes.js';
 import type { Dataset } from '../../data/records/dataset.js';
-import { TagClient } from '../../protocol/tags/client.js';
+import { TagClient, type TagStatus } from '../../protocol/tags/client.js';
 import type { TagEffect } from '../../protocol/tags/effects.js';
+import { tagCost } from '../../protocol/tags/messages.js';
+import { termsOf } from '../../protocol/tags/party.js';
 import type { TagContext, Work } from './context.js';
 import { type TagReport, tagHostError } from './contract.js';
-import { lackOf, piecesOf, WitnessFile } from './witness-file.js';
+import { piecesOf, WitnessFile } from './witness-file.js';
+
+/** The end of an errand. Only that of a transcript gives up, as `exhausted` or `stalled`. */
+type End = TagReport['end'] | 'exhausted' | 'stalled';
+
+/** The longest pause while the budget is used up, in units of `patienceMs`: the clock may be corrected, or a server repaired. */
+const LONGEST_PAUSE = 10;
 
 /** The buying for one book, or without one for a transcript. */
 interface Errand {
   readonly book: Dataset | null;
-  readonly resolve: (end: TagReport & { transcript: Uint8Array | null }) => void;
+  readonly resolve: (result: { end: End; bought: number; transcript: Uint8Array | null }) => void;
   readonly reject: (error: unknown) => void;
   total: number;
   bought: number;
@@ -17,6 +24,8 @@ interface Errand {
   /** Since a batch was last completed; and how much of that with replies of n − f servers. */
   quietMs: number;
   refusedMs: number;
+  /** The renewal that the last `waiting` event named; undefined if tags have come since. */
+  reported?: number | null | undefined;
 }
 
 /** A bank's `TagClient` with its timers, and with what it bought on disk. */
@@ -27,39 +36,28 @@ export class Buying {
   readonly #patienceMs: number;
   /** Servers that owe a reply, and what ends the wait for it. */
   readonly #awaited = new Map<number, () => void>();
-  readonly #silent = new Set<number>();
   #errand: Errand | null = null;
-  /** What a book lacked when this epoch's buying was given up. */
-  #givenUp: Uint8Array | null = null;
   #jobs = 0;
-  #epoch: number;
   #cancelTick = (): void => {};
 
   constructor(private readonly context: TagContext) {
     const { party, options, work } = context;
     this.file = new WitnessFile(context);
-    this.#client = new TagClient(party);
+    this.#client = new TagClient({ ...party, now: context.now() });
     this.#inLine = work.line();
-    this.#epoch = party.epoch;
     this.#patienceMs = options.patienceMs ?? Math.max(30_000, 10 * party.manifest.parameters.delta);
   }
 
   /** Buys what the book lacks, in the place of whatever was being bought. */
   async buy(book: Dataset): Promise<TagReport> {
-    const { end, bought, leftOut } = await this.#begin(book, (errand) => {
+    const { end, bought } = await this.#begin(book, (errand) => {
       const { digests, total } = this.file.cache.lacking(book);
       errand.total = total;
       if (total === 0) return [];
       this.context.tell({ type: 'progress', done: 0, total });
       return this.file.plan(digests).flatMap((inputs) => this.#client.ask(inputs));
     });
-    return { end, bought, leftOut };
-  }
-
-  /** Whether it is settled with which tags the book goes into this epoch, although it lacks some. */
-  isSettled(book: Dataset): boolean {
-    if (this.#givenUp && equalBytes(this.#givenUp, lackOf(this.file.cache, book))) return true;
-    return this.file.pinned(book, this.#epoch) !== null;
+    return { end: end === 'done' ? end : 'superseded', bought };
   }
 
   async transcript(digest: Uint8Array): Promise<Uint8Array> {
@@ -67,19 +65,12 @@ export class Buying {
     if (transcript) return transcript;
     if (end === 'superseded') throw tagHostError('TAGS_UNAVAILABLE', 'other tags are being bought');
     const why =
-      end === 'exhausted' ? 'the budget of this epoch is used up' : 'no quorum has answered in time';
+      end === 'exhausted' ? 'the budget of this period is used up' : 'no quorum has answered in time';
     throw tagHostError('TAGS_UNAVAILABLE', why);
   }
 
   withFile<T>(use: (file: WitnessFile) => Promise<T>): Promise<T> {
     return this.#inLine(() => use(this.file));
-  }
-
-  enter(epoch: number): void {
-    [this.#epoch, this.#givenUp] = [epoch, null];
-    // Who is still silent is named again.
-    for (const server of this.#silent) this.#heard(server);
-    void this.#step(() => this.#client.enter(epoch));
   }
 
   receive(from: number, message: Uint8Array): Promise<void> {
@@ -120,35 +111,33 @@ export class Buying {
     });
   }
 
-  #end(end: TagReport['end']): void {
+  #end(end: End): void {
     if (!this.#errand) return;
-    const { book, bought, transcript, resolve } = this.#errand;
-    const { cache } = this.file;
+    const { bought, transcript, resolve } = this.#errand;
     this.#cancelTick();
     this.#client.cancel();
-    if (book) this.#givenUp = end === 'exhausted' || end === 'stalled' ? lackOf(cache, book) : null;
-    resolve({
-      end,
-      bought,
-      transcript,
-      leftOut: book && end !== 'done' ? cache.lacking(book, 0).leftOut : 0,
-    });
+    resolve({ end, bought, transcript });
     this.#errand = null;
   }
 
-  /** Asks again after a pause that doubles. With more than f silent no epoch would be sealed either, so a book waits for them. */
+  /** Asks again after a pause that doubles; if the budget is used up, when it is renewed. */
   #arm(errand: Errand): void {
-    const { faults, parameters } = this.context.party.manifest;
-    const pause = Math.min(Math.max(2 * parameters.delta, errand.quietMs), this.#patienceMs / 3);
+    const { party, now } = this.context;
+    const { faults, parameters } = party.manifest;
+    const { state, renewsAt } = this.#client.status;
+    const isExhausted = state === 'exhausted' && renewsAt !== null;
+    const pause = isExhausted
+      ? Math.min(Math.max(2 * parameters.delta, renewsAt - now()), LONGEST_PAUSE * this.#patienceMs)
+      : Math.min(Math.max(2 * parameters.delta, errand.quietMs), this.#patienceMs / 3);
     const tick = (): TagEffect[] => {
       if (errand !== this.#errand) return [];
-      if (this.#jobs === 0) {
+      if (isExhausted) [errand.quietMs, errand.refusedMs] = [0, 0];
+      else if (this.#jobs === 0) {
         const isHeard = errand.quietMs > 0 && this.#client.status.silent.length <= faults;
         errand.refusedMs = isHeard || !errand.book ? errand.refusedMs + pause : 0;
         errand.quietMs += pause;
       }
-      if (errand.refusedMs >= this.#patienceMs) this.#end('stalled');
-      else this.#arm(errand);
+      this.#arm(errand);
       return this.#jobs === 0 ? this.#client.tick() : [];
     };
     this.#cancelTick();
@@ -157,13 +146,27 @@ export class Buying {
 
   #step(act: () => TagEffect[]): Promise<void> {
     return this.#inLine(async () => {
+      this.#client.advance(this.context.now());
       for (const effect of act()) await this.#carryOut(effect);
-      const { state } = this.#client.status;
-      if (!this.#errand || state === 'asking') return;
-      // What was not granted was not paid for, and the next epoch has another book.
-      if (state === 'exhausted' && this.#errand.book) await this.file.note({ type: 'ended' });
-      this.#end(state);
+      const errand = this.#errand;
+      if (!errand) return;
+      const { status } = this.#client;
+      if (status.state === 'done') return this.#end('done');
+      if (status.state === 'asking' && errand.refusedMs < this.#patienceMs) return;
+      if (errand.book) this.#reportWait(errand, status);
+      else this.#end(status.state === 'exhausted' ? 'exhausted' : 'stalled');
     });
+  }
+
+  /** Tells the host what is missing and when it will be there, unless that is unchanged. */
+  #reportWait(errand: Errand, { renewsAt }: TagStatus): void {
+    if (errand.reported === renewsAt) return;
+    errand.reported = renewsAt;
+    const { budget, period } = termsOf(this.context.party.manifest);
+    const lacking = Math.max(1, errand.total - errand.bought);
+    const furtherPeriods = Math.ceil(tagCost(lacking) / budget) - 1;
+    const completeAt = renewsAt === null ? null : renewsAt + 1000 * period * furtherPeriods;
+    this.context.tell({ type: 'waiting', lacking, renewsAt, completeAt });
   }
 
   async #carryOut(effect: TagEffect): Promise<void> {
@@ -196,6 +199,7 @@ export class Buying {
         [errand.quietMs, errand.refusedMs] = [0, 0];
         this.#arm(errand);
       }
+      errand.reported = undefined;
       tell({ type: 'progress', done: Math.min(errand.bought, errand.total), total: errand.total });
     }
   }
@@ -204,7 +208,8 @@ export class Buying {
     const { after, tell, party } = this.context;
     if (server === party.bank || this.#awaited.has(server)) return;
     const suspect = (): void => {
-      this.#silent.add(server);
+      // The next request starts a new wait, so a server that stays silent is named again.
+      this.#awaited.delete(server);
       tell({ type: 'silent', server });
     };
     this.#awaited.set(
@@ -216,6 +221,5 @@ export class Buying {
   #heard(server: number): void {
     this.#awaited.get(server)?.();
     this.#awaited.delete(server);
-    this.#silent.delete(server);
   }
 }

@@ -7,18 +7,19 @@ import type { Pool } from './pool.js';
 export interface BankStanding {
   readonly next: { readonly epoch: number };
   readonly forgotten: boolean;
-  readonly abstains: boolean;
 }
 
 /** What the serving and the buying side of a bank share. */
 export interface TagContext {
-  readonly party: TagParty;
+  readonly party: Omit<TagParty, 'now'>;
   /** The bank's. */
   readonly name: string;
   readonly options: TagOptions;
   readonly fs: FileSystem;
   readonly pool: Pool;
   readonly work: Work;
+  /** The wall clock, in milliseconds since 1970. */
+  now(): number;
   after(milliseconds: number, ring: () => void): () => void;
   send(to: number, bytes: Uint8Array): void;
   tell(event: TagEvent): void;

@@ -18,6 +18,8 @@ export interface TagOptions {
   readonly threads?: number | undefined;
   /** Milliseconds without a reply after which a server is suspected; 10Δ by default, and then 30 s at least. */
   readonly patienceMs?: number | undefined;
+  /** The wall clock by which budgets are renewed, in milliseconds since 1970; `Date.now` by default. */
+  readonly now?: (() => number) | undefined;
   /** Hears what happens. One that throws stops the node. */
   readonly onEvent?: (event: TagEvent) => void;
 }
@@ -26,30 +28,35 @@ export interface TagOptions {
 export type TagEvent =
   /** So many of the tags that a book lacked are bought and on disk. */
   | { readonly type: 'progress'; readonly done: number; readonly total: number }
-  /** The epoch begins without the records in these places of the plain data set's `entries`. */
-  | { readonly type: 'left-out'; readonly epoch: number; readonly places: Uint32Array }
+  /** No more tags are to be had for now. The node keeps those that it has, and asks again by itself. */
+  | ({ readonly type: 'waiting' } & TagWait)
   /** A server signed a false answer: for `verifyTagEvidence`. The node does not keep it. */
   | { readonly type: 'evidence'; readonly server: number; readonly evidence: Uint8Array }
   /** A server has not replied for `patienceMs`, which proves nothing. */
   | { readonly type: 'silent'; readonly server: number }
   /** A message was dropped. */
   | { readonly type: 'refused'; readonly from: number; readonly code: string }
-  /** What this server has granted is not known: it grants nothing for two epochs or more, and no allowance under this key. */
+  /** What this server has granted is not known: it grants nothing in this period and the next, and no allowance under this key. */
   | { readonly type: 'counts-lost'; readonly reason: 'missing' | 'damaged' | 'old' | 'log-lost' }
   /** Of the tags on disk only `kept` are of use; the others are bought again. */
   | { readonly type: 'cache-dropped'; readonly reason: 'damaged' | 'other-key'; readonly kept: number };
 
+/** A bank's wait for tags that servers do not grant yet. Times are in milliseconds since 1970, and rest on the servers' word. */
+export interface TagWait {
+  /** The number of tags that the dataset still lacks. */
+  readonly lacking: number;
+  /** The time at which the budget is renewed. Null if servers refuse without saying that it is used up. */
+  readonly renewsAt: number | null;
+  /** The renewal whose budget covers the last of these tags; null with `renewsAt`. */
+  readonly completeAt: number | null;
+}
+
 /** How the buying for one book ended. */
 export interface TagReport {
-  /**
-   * `exhausted`: the budget is used up. `stalled`: n − f servers reply, and for `patienceMs` too few have granted a whole batch.
-   * `superseded`: another book was given.
-   */
-  readonly end: 'done' | 'exhausted' | 'stalled' | 'superseded';
+  /** `done`: every record has its tags. `superseded`: another book was given. */
+  readonly end: 'done' | 'superseded';
   /** Tags that were bought. */
   readonly bought: number;
-  /** Records that still lack one. */
-  readonly leftOut: number;
 }
 
 /** Where a bank stands with tags. It holds no secret. */
@@ -72,7 +79,7 @@ export interface TagStanding {
 export interface NodeTags {
   /**
    * Buys the tags that these plain records lack, ahead of their epoch. `reconcile` does it otherwise, and then begins so much later
-   * than the other banks. Waits for as long as more than f servers are silent.
+   * than the other banks. Waits until it has them all: through renewals of the budget, and while more than f servers are silent.
    */
   buy(dataset: Dataset): Promise<TagReport>;
   /** For a receipt of absence: what `verifyTagTranscript` takes, of a plain key digest of 32 bytes. It costs one evaluation. */

@@ -18,7 +18,7 @@ interface Saved {
   /** Their sum, which a bank without its share could not read from the counts. */
   granted: number;
   wereLost: boolean;
-  /** Null before any were made. After a loss that is until it is known in which epochs the server may have served. */
+  /** Null before any were made, and after a loss until the bank has its share. */
   counts: Uint8Array | null;
 }
 
@@ -29,8 +29,6 @@ const codec = struct<Saved>({
   wereLost: bool,
   counts: nullable(bytes(1 << 20, 'counts')),
 });
-/** No chain comes so far. */
-const NEVER = 2 ** 48;
 
 /** A bank's `TagServer` with its counts on disk. Nothing is evaluated before it is durable that it was charged. */
 export class Serving {
@@ -42,19 +40,23 @@ export class Serving {
   readonly #identity: LogIdentity;
   #saved: Saved;
   #server: TagServer | null = null;
-  #epoch: number;
+  /** Whether the counts were given up for the bank's present lack of a log. */
+  #isForgotten = false;
 
-  constructor(private readonly context: TagContext) {
+  /** @param epoch the next epoch of the bank's log */
+  constructor(
+    private readonly context: TagContext,
+    epoch: number,
+  ) {
     const { options, party, name, work } = context;
     this.#inLine = work.line();
     this.#share = options.share && new Uint8Array(options.share);
     this.#path = join(options.directory, 'counts');
     // Of no one manifest: the counts name their key.
     this.#identity = { kind: 'counts', consortiumId: new Uint8Array(32), bank: name };
-    this.#epoch = party.epoch;
     this.#saved = {
       version: termsOf(party.manifest).version,
-      reached: party.epoch,
+      reached: epoch,
       granted: 0,
       wereLost: false,
       counts: null,
@@ -62,6 +64,7 @@ export class Serving {
   }
 
   get meters(): TagMeter[] {
+    this.#server?.advance(this.context.now());
     return this.#server?.meters() ?? [];
   }
 
@@ -72,7 +75,8 @@ export class Serving {
   /** @param store the folder of the bank's log, where an empty file says that there have been counts beside it */
   async open(store: string, bank: BankStanding): Promise<void> {
     const { fs, options } = this.context;
-    const { isFirstShare = this.#epoch === 0 ? true : null } = options;
+    const { epoch } = bank.next;
+    const { isFirstShare = epoch === 0 ? true : null } = options;
     const { version } = this.#saved;
     const mark = join(store, 'counted');
     const hasServed = await attempt(mark, 'look', () => fs.exists(mark));
@@ -84,6 +88,7 @@ export class Serving {
     const [found] = records;
     if (found && found.version > version)
       taggingError('TAGGING_COUNTS_UNUSABLE', `${this.#path} is of a later key than the manifest's`);
+    this.#isForgotten = bank.forgotten;
     if (bank.forgotten) this.#lose('log-lost');
     else if (!found) {
       // Guessed one way it refills allowances. Guessed the other way, at f + 1 banks alike, it ends them for all.
@@ -93,11 +98,9 @@ export class Serving {
           `${options.directory} has no counts: name the folder of the manifest before, or say whether this is the bank's first share of the key`,
         );
       if (hasServed || !isFirstShare) this.#lose(file === 'missing' ? file : 'damaged');
-    } else if (hasServed && (found.version < version || found.reached < this.#epoch)) this.#lose('old');
-    else if (found.version === version)
-      this.#saved = { ...found, reached: Math.max(found.reached, this.#epoch) };
-    // The log stays in an epoch after its seal, and the server goes on to the next.
-    this.#begin(bank.forgotten || bank.abstains ? NEVER : this.#epoch + 1);
+    } else if (hasServed && (found.version < version || found.reached < epoch)) this.#lose('old');
+    else if (found.version === version) this.#saved = { ...found, reached: Math.max(found.reached, epoch) };
+    this.#begin();
     await this.#save();
     if (hasServed) return;
     await attempt(mark, 'create', async () => {
@@ -107,27 +110,26 @@ export class Serving {
   }
 
   /** Before the log is told where the bank stands. */
-  async note({ next: { epoch }, forgotten, abstains }: BankStanding): Promise<void> {
-    const isLoss = forgotten && !this.#isInDoubt;
-    const isOver = this.#isInDoubt && this.#server !== null && !forgotten && !abstains;
-    if (!isLoss && !isOver && epoch <= this.#saved.reached) return;
+  async note({ next: { epoch }, forgotten }: BankStanding): Promise<void> {
+    const isLoss = forgotten && !this.#isForgotten;
+    this.#isForgotten = forgotten;
+    if (!isLoss && epoch <= this.#saved.reached) return;
     await this.#inLine(() => {
       this.#saved.reached = Math.max(epoch, this.#saved.reached);
       // An old copy of the log comes with an old copy of the counts.
-      if (isLoss) this.#lose('log-lost');
-      if (isLoss || isOver) this.#begin(isLoss ? NEVER : epoch);
+      if (isLoss) {
+        this.#lose('log-lost');
+        this.#begin();
+      }
       return this.#save();
     });
   }
 
-  /** Once the seal before this epoch is durable. The counts are written with the first charge. */
-  enter(epoch: number): void {
-    this.#epoch = epoch;
-    void this.#inLine(() => this.#server?.enter(epoch));
-  }
-
   receive(from: number, message: Uint8Array): Promise<void> {
-    return this.#inLine(() => this.#carryOut(from, this.#server?.receive(from, message) ?? []));
+    return this.#inLine(() => {
+      this.#server?.advance(this.context.now());
+      return this.#carryOut(from, this.#server?.receive(from, message) ?? []);
+    });
   }
 
   erase(): void {
@@ -135,23 +137,24 @@ export class Serving {
     this.#server?.erase();
   }
 
-  get #isInDoubt(): boolean {
-    return this.#saved.wereLost && !this.#saved.counts;
-  }
-
   #lose(reason: Extract<TagEvent, { type: 'counts-lost' }>['reason']): void {
     this.#saved = { ...this.#saved, granted: 0, wereLost: true, counts: null };
     this.context.tell({ type: 'counts-lost', reason });
   }
 
-  #begin(lostThrough: number): void {
+  #begin(): void {
     if (!this.#share) return;
     const old = this.#server;
     // Its jobs still have its copy of the share.
     if (old) void this.context.work.settled().then(() => old.erase());
-    const counts = this.#saved.counts ?? (this.#saved.wereLost ? { lostThrough } : 'new');
-    this.#server = new TagServer({ ...this.context.party, epoch: this.#epoch, share: this.#share, counts });
-    if (lostThrough !== NEVER) this.#saved.counts = this.#server.counts();
+    const counts = this.#saved.counts ?? (this.#saved.wereLost ? 'lost' : 'new');
+    this.#server = new TagServer({
+      ...this.context.party,
+      now: this.context.now(),
+      share: this.#share,
+      counts,
+    });
+    this.#saved.counts = this.#server.counts();
   }
 
   async #save(): Promise<void> {

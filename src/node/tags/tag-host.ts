@@ -65,9 +65,9 @@ export class TagHost implements NodeTags {
   readonly #inbox = new Turns<{ from: number; message: Uint8Array }>();
   #isReading = false;
   #isResting = false;
-  #preparing = 0;
+  /** Stands for the buying that an epoch waits for, which `buy` must not supersede. */
+  #preparation: object | null = null;
   #lock: Lock | null = null;
-  #epoch: number;
 
   constructor(
     private readonly node: Surroundings,
@@ -77,10 +77,10 @@ export class TagHost implements NodeTags {
     const { manifest, secrets, suite, transport, clock, fileSystem: fs = nodeFileSystem } = node;
     const [options, self, work] = [node.tags!, manifest.indexOf(node.bank), new Work(onFailure)];
     this.work = work;
-    this.#epoch = bank.next.epoch;
     this.#context = {
       ...{ options, fs, work, name: node.bank },
-      party: { manifest, secrets, bank: self, identity: suite.identity, epoch: this.#epoch },
+      party: { manifest, secrets, bank: self, identity: suite.identity },
+      now: () => Math.floor((options.now ?? Date.now)()),
       pool: new Pool(options.threads ?? availableParallelism()),
       after: (milliseconds, ring) => (work.failure ? () => {} : clock.after(milliseconds, ring)),
       tell: (event) => options.onEvent?.(event),
@@ -90,7 +90,7 @@ export class TagHost implements NodeTags {
         else transport.send(to, message);
       },
     };
-    this.#serving = new Serving(this.#context);
+    this.#serving = new Serving(this.#context, bank.next.epoch);
     this.#buying = new Buying(this.#context);
   }
 
@@ -128,41 +128,34 @@ export class TagHost implements NodeTags {
     if (!this.#isReading) this.work.watch(this.#read());
   }
 
-  /** Goes with the bank's steps while `persist` makes them durable: a new budget comes only with a seal that is on disk. */
-  async follow<T>(persist: () => Promise<T>): Promise<T> {
-    await this.#serving.note(this.bank);
-    const durable = await persist();
-    if (this.bank.next.epoch > this.#epoch) {
-      this.#epoch = this.bank.next.epoch;
-      this.#serving.enter(this.#epoch);
-      this.#buying.enter(this.#epoch);
-    }
-    return durable;
+  /** Notes in the counts where the bank stands, before its log does: counts that are behind the log are then an old copy. */
+  follow(): Promise<void> {
+    return this.#serving.note(this.bank);
   }
 
   async buy(book: Dataset): Promise<TagReport> {
-    if (this.#preparing > 0) throw tagHostError('TAGS_UNAVAILABLE', 'those of an epoch are being bought');
+    if (this.#preparation) throw tagHostError('TAGS_UNAVAILABLE', 'those of an epoch are being bought');
     return this.#buying.buy(this.#expectBook(book));
   }
 
-  /** Buys for an epoch that is about to begin, unless that was tried. */
+  /** Buys for an epoch that is about to begin, however many periods that takes. */
   async prepare(book: Dataset): Promise<void> {
-    if (this.#buying.isSettled(this.#expectBook(book))) return;
-    this.#preparing++;
-    await this.#buying.buy(book).finally(() => this.#preparing--);
+    this.#expectBook(book);
+    const preparation = {};
+    this.#preparation = preparation;
+    await this.#buying.buy(book).finally(() => {
+      if (this.#preparation === preparation) this.#preparation = null;
+    });
   }
 
-  /** The book as the bank is given it for its next epoch. */
-  async take(book: Dataset): Promise<Dataset> {
-    const { epoch } = this.bank.next;
-    const tagged = await this.#buying.withFile((file) => file.take(book, epoch));
-    if (tagged.size === book.size) return tagged;
-    // The rows of a tagged set are places in the plain one.
-    const isIn = new Uint8Array(book.size);
-    for (const place of tagged.rows) isIn[place] = 1;
-    const places = Uint32Array.from(isIn.keys()).filter((place) => !isIn[place]);
-    this.#context.tell({ type: 'left-out', epoch, places });
-    return tagged;
+  /** No epoch waits for the tags of `prepare` any more. They are still bought, unless another dataset is given. */
+  abandon(): void {
+    this.#preparation = null;
+  }
+
+  /** The book as the bank is given it for its next epoch, once `prepare` is done. */
+  take(book: Dataset): Promise<Dataset> {
+    return this.#buying.withFile((file) => file.take(book));
   }
 
   /** Keeps the witnesses that came with other banks' records. */

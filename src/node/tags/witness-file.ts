@@ -1,16 +1,6 @@
-import { createHash } from 'node:crypto';
 import { join } from 'node:path';
 import { equalBytes } from '../../crypto/encoding/bytes.js';
-import {
-  bytes,
-  type Decoded,
-  decode,
-  encode,
-  fixed,
-  struct,
-  u53,
-  union,
-} from '../../crypto/encoding/encoding.js';
+import { bytes, type Decoded, decode, encode, struct, u53, union } from '../../crypto/encoding/encoding.js';
 import type { Dataset } from '../../data/records/dataset.js';
 import { WitnessCache } from '../../data/tags/witness-cache.js';
 import { termsOf } from '../../protocol/tags/party.js';
@@ -18,27 +8,15 @@ import { LogFile } from '../log/log-file.js';
 import type { TagContext } from './context.js';
 import { openKept } from './files.js';
 
-/** That a book went into an epoch with the first `size` witnesses, and which it lacked then. */
-interface Pin {
-  readonly epoch: number;
-  readonly size: number;
-  readonly lacked: Uint8Array;
-}
-
 const codec = union<{
   witnesses: { readonly rows: Uint8Array };
   /** A batch that is about to be paid for. */
   begun: { readonly inputs: Uint8Array };
-  /** Those before it are not to be asked for again. */
-  ended: object;
-  pin: Pin;
   /** Of the books that went into epochs. */
   largest: { readonly records: number };
 }>({
   witnesses: struct({ rows: bytes(1 << 30, 'witnesses') }),
   begun: struct({ inputs: bytes(1 << 20, 'inputs') }),
-  ended: struct({}),
-  pin: struct<Pin>({ epoch: u53, size: u53, lacked: fixed(32, 'digest') }),
   largest: struct({ records: u53 }),
 });
 type Entry = Decoded<typeof codec>;
@@ -55,17 +33,12 @@ export const piecesOf = (row: Uint8Array): Uint8Array[] =>
   Array.from({ length: row.length / 32 }, (_, i) => row.subarray(32 * i, 32 * i + 32));
 const nameOf = (piece: Uint8Array): string => Buffer.from(piece).toString('latin1');
 
-/** Names what a book lacks. */
-export const lackOf = (cache: WitnessCache, book: Dataset): Uint8Array =>
-  new Uint8Array(createHash('sha256').update(cache.lacking(book).digests).digest());
-
 /** The file `witnesses`: what a bank has bought under one key, appended batch by batch. One call at a time. */
 export class WitnessFile {
   readonly cache: WitnessCache;
   largest = 0;
   #file: LogFile | null = null;
   #begun: Uint8Array[] = [];
-  #pin: Pin | null = null;
 
   constructor(private readonly context: Pick<TagContext, 'fs' | 'options' | 'party' | 'name' | 'tell'>) {
     this.cache = new WitnessCache(termsOf(context.party.manifest).commitments[0]!);
@@ -120,30 +93,18 @@ export class WitnessFile {
     return [...again, new Uint8Array(Buffer.from([...rest].join(''), 'latin1'))];
   }
 
-  /** The witnesses with which this book went into this epoch before, if it left records out: with more it would commit to others. */
-  pinned(book: Dataset, epoch: number): WitnessCache | null {
-    if (this.#pin?.epoch !== epoch) return null;
-    const then = new WitnessCache(this.cache.publicKey);
-    then.load(this.cache.toBytes(0, this.#pin.size));
-    return equalBytes(lackOf(then, book), this.#pin.lacked) ? then : null;
-  }
-
-  /** The book under tags for an epoch: the same after a restart. */
-  async take(book: Dataset, epoch: number): Promise<Dataset> {
+  /** The book under tags, for an epoch. @throws `WITNESSES_LACKING` */
+  async take(book: Dataset): Promise<Dataset> {
     const { cache } = this;
-    const then = this.pinned(book, epoch);
-    if (then) return then.tagged(book);
     const tagged = cache.tagged(book);
     if (book.size > this.largest) await this.note({ type: 'largest', records: book.size });
     // Tags are dear: an export that is cut short or wrong for a day must not cost those of the real book.
     const isUsual = tagged.size >= 0.9 * this.largest;
     if (cache.size > (isUsual ? 3 : 6) * this.largest + SLACK) {
       cache.prune(book, Math.ceil(this.largest / 2));
-      [this.#pin, this.#begun] = [null, []];
+      this.#begun = [];
       await this.#file!.replace(this.#records());
     }
-    if (tagged.size < book.size)
-      await this.note({ type: 'pin', epoch, size: cache.size, lacked: lackOf(cache, book) });
     return tagged;
   }
 
@@ -153,9 +114,7 @@ export class WitnessFile {
 
   #apply(entry: Entry): void {
     if (entry.type === 'witnesses') this.cache.load(entry.rows);
-    else if (entry.type === 'pin') this.#pin = entry;
     else if (entry.type === 'largest') this.largest = entry.records;
-    else if (entry.type === 'ended') this.#begun = [];
     else
       this.#begun = [...this.#begun.filter((each) => !equalBytes(each, entry.inputs)), entry.inputs].slice(
         -BEGUN,
@@ -173,6 +132,5 @@ export class WitnessFile {
     for (let from = 0; from < this.cache.size; from += SEGMENT)
       yield encode(codec, { type: 'witnesses', rows: this.cache.toBytes(from, from + SEGMENT) });
     for (const inputs of this.#begun) yield encode(codec, { type: 'begun', inputs });
-    if (this.#pin) yield encode(codec, { ...this.#pin, type: 'pin' });
   }
 }

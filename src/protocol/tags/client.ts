@@ -16,7 +16,7 @@ import {
   type TagRefusal,
 } from './messages.js';
 import { Order, type SignedShare } from './order.js';
-import { checkParty, expectEpoch, type TagParty, taggingError } from './party.js';
+import { checkParty, periodEndAt, type TagParty, taggingError } from './party.js';
 import { MAX_JOBS } from './server.js';
 import { ServerView } from './server-view.js';
 import { tagTranscriptCodec } from './transcript.js';
@@ -29,7 +29,7 @@ export interface TagClientOptions extends TagParty {
 
 /** How far a client is. Servers are named by their indices, and by what they did with the first batch that lacks tags. */
 export interface TagStatus {
-  /** `exhausted`: so many servers grant no more in this epoch that no quorum is left. At least one of them is honest. */
+  /** `exhausted`: so many servers grant no more in this period that no quorum is left. At least one of them is honest. */
   readonly state: 'done' | 'asking' | 'exhausted';
   /** Inputs that were asked for and have no tag yet. */
   readonly lacking: number;
@@ -37,6 +37,8 @@ export interface TagStatus {
   readonly silent: readonly number[];
   /** Servers that say that the budget is used up. */
   readonly short: readonly number[];
+  /** The time in milliseconds since 1970 at which enough of those say that they renew it; null if there are none. */
+  readonly renewsAt: number | null;
   /** Servers against which there is evidence. */
   readonly faulty: readonly number[];
 }
@@ -61,7 +63,8 @@ export class TagClient {
   #waiting: { inputs: Uint8Array; readonly wantsTranscript: boolean }[] = [];
   #orders: Order[] = [];
   readonly #effects: TagEffect[] = [];
-  #epoch: number;
+  #now: number;
+  #periodEnd: number;
   #nextJob = 0;
 
   /**
@@ -75,7 +78,8 @@ export class TagClient {
     this.#party = party;
     this.#terms = checkParty(party);
     this.#batchSize = batchSize;
-    this.#epoch = party.epoch;
+    this.#now = party.now;
+    this.#periodEnd = periodEndAt(this.#terms, party.now);
     this.#servers = party.manifest.banks.map(() => new ServerView());
   }
 
@@ -96,6 +100,7 @@ export class TagClient {
         (view, server) => first?.isOverdue && !first.short.has(server) && view.awaited.has(first.request!.id),
       ),
       short: those((_, server) => first?.short.has(server)),
+      renewsAt: first ? this.#renewalFor(first) : null,
       faulty: those((view) => view.isFaulty),
     };
   }
@@ -128,13 +133,17 @@ export class TagClient {
     return this.tick();
   }
 
-  /** The bank's own chain has come to this epoch: what the budget did not cover is asked for again. */
-  enter(epoch: number): TagEffect[] {
-    if (expectEpoch(epoch) <= this.#epoch) return [];
-    this.#epoch = epoch;
-    for (const view of this.#servers) view.wantedEpoch = null;
-    for (const order of this.#orders) order.short.clear();
-    return this.tick();
+  /**
+   * Reports the time on the bank's own clock, in milliseconds since 1970. After a renewal the next `tick` asks for the rest.
+   * @throws {@link TaggingError} `TAGGING_MISUSED` for a number that is no time
+   */
+  advance(now: number): void {
+    const periodEnd = periodEndAt(this.#terms, now);
+    if (periodEnd !== this.#periodEnd) for (const view of this.#servers) view.wantedPeriodEnd = null;
+    this.#now = now;
+    this.#periodEnd = periodEnd;
+    for (const { short } of this.#orders)
+      for (const [server, renewsAt] of short) if (renewsAt <= now) short.delete(server);
   }
 
   /** No tag has come for longer than an answer should take: asks again, without charge, and uses answers that cover a part. */
@@ -188,26 +197,41 @@ export class TagClient {
     return this.#advance();
   }
 
-  #takeAnswer(order: Order, { server, epoch, left, evaluated, proof }: TagAnswer, message: Uint8Array): void {
+  #takeAnswer(
+    order: Order,
+    { server, periodEnd, left, evaluated, proof }: TagAnswer,
+    message: Uint8Array,
+  ): void {
     const signed = { share: { holder: server, evaluated, proof }, message };
     const count = evaluated.length / ELEMENT_LENGTH;
     const fits = Number.isInteger(count) && count > 0 && count <= order.cost;
     if (!fits || proof.length !== PROOF_LENGTH) this.#convict(order, signed);
     else if (count > order.covered(server)) order.answers.set(server, signed);
-    if (count < order.cost && left === 0) this.#noteShort(order, server, epoch);
+    if (count < order.cost && left === 0) this.#noteShort(order, server, periodEnd);
   }
 
   #takeRefusal(order: Order, refusal: TagRefusal): void {
-    const { server, reason, epoch, left } = refusal;
-    this.#effects.push({ type: 'refused', server, reason, epoch, left });
-    if (reason === 'budget') this.#noteShort(order, server, epoch);
+    const { server, reason, periodEnd, left } = refusal;
+    this.#effects.push({ type: 'refused', server, reason, left });
+    if (reason === 'budget') this.#noteShort(order, server, periodEnd);
     if (reason === 'stale') order.sequences.delete(server);
     if (this.#servers[server]!.correct(refusal)) order.asked.delete(server);
   }
 
-  /** A server that is behind has this epoch's budget still to give. */
-  #noteShort(order: Order, server: number, epoch: number): void {
-    if (epoch >= this.#epoch) order.short.add(server);
+  /** A server whose clock is behind is about to renew, so it does not count as short. No honest wait exceeds two periods. */
+  #noteShort(order: Order, server: number, periodEnd: number): void {
+    const renewsAt = 1000 * Math.min(periodEnd, this.#periodEnd + 2 * this.#terms.period);
+    if (renewsAt > this.#now) order.short.set(server, renewsAt);
+  }
+
+  /** The renewal that gives a batch its quorum back, or the first one if the quorum lacks only silent servers. */
+  #renewalFor(order: Order): number | null {
+    const times = [...order.short].flatMap(([server, time]) =>
+      this.#isAble(order, server, order.delivered + 1) ? [] : [time],
+    );
+    const able = this.#servers.filter((_, server) => this.#isAble(order, server, order.delivered + 1));
+    const missing = Math.max(1, this.#terms.commitments.length - able.length);
+    return times.sort((a, b) => a - b)[missing - 1] ?? null;
   }
 
   #convict(order: Order, { share: { holder: server }, message }: SignedShare): void {
@@ -277,12 +301,16 @@ export class TagClient {
     );
   }
 
-  /** Whether no quorum is left that may evaluate so many elements of a batch in this epoch. */
+  /** Whether no quorum is left that may evaluate so many elements of a batch in this period. */
   #isOutOfReach(order: Order, elements: number): boolean {
-    const able = this.#servers.filter(
-      (view, server) => !view.isFaulty && (order.covered(server) >= elements || !order.short.has(server)),
-    );
+    const able = this.#servers.filter((_, server) => this.#isAble(order, server, elements));
     return able.length < this.#terms.commitments.length;
+  }
+
+  #isAble(order: Order, server: number, elements: number): boolean {
+    return (
+      !this.#servers[server]!.isFaulty && (order.covered(server) >= elements || !order.short.has(server))
+    );
   }
 
   #start(order: Order, job: TagJob, quorum: SignedShare[]): void {
@@ -312,7 +340,7 @@ export class TagClient {
         const heading = {
           client: this.#party.bank,
           server,
-          epoch: view.wantedEpoch ?? this.#epoch,
+          periodEnd: view.wantedPeriodEnd ?? this.#periodEnd,
           version: this.#terms.version,
         };
         const bytes = signTagMessage(this.#party, { type: 'request', ...heading, sequence, blinded });

@@ -1,10 +1,20 @@
 import { equalBytes, joinBytes } from '../../crypto/encoding/bytes.js';
-import { decode, encode, fixed, list, struct, text, u32, varint } from '../../crypto/encoding/encoding.js';
+import {
+  bool,
+  decode,
+  encode,
+  fixed,
+  list,
+  struct,
+  text,
+  u32,
+  varint,
+} from '../../crypto/encoding/encoding.js';
 import { unlessRefused } from '../../crypto/encoding/error.js';
 import { hash } from '../../crypto/hashes/hash.js';
 import { MAX_BANKS, type Manifest } from '../consortium/manifest.js';
 import type { GuessingTerms } from '../tag-key/terms.js';
-import { expectEpoch, taggingError, termsOf } from './party.js';
+import { expectTime, periodEndAt, taggingError, termsOf } from './party.js';
 
 /** What a server begins with. */
 export type TagCountsSource =
@@ -12,8 +22,8 @@ export type TagCountsSource =
   | Uint8Array
   /** It has never served under this key. Said wrongly, this grants all allowances again. */
   | 'new'
-  /** Its counts are gone: it grants no allowance under this key, and nothing through this epoch, the last it may have served in. */
-  | { readonly lostThrough: number };
+  /** Its counts are gone: it grants no allowance under this key, and nothing in the current period and the next. */
+  | 'lost';
 
 /** Batches of each bank that are answered again without charge. */
 export const REMEMBERED = 16;
@@ -31,7 +41,7 @@ export interface Purchase {
 /** What one bank was granted under one key. */
 export interface Account {
   readonly name: string;
-  /** Of this epoch's budget. */
+  /** Of this period's budget. */
   used: number;
   /** Of the allowance. */
   drawn: number;
@@ -46,9 +56,12 @@ interface Saved {
   readonly version: number;
   readonly publicKey: Uint8Array;
   readonly consortiumId: Uint8Array;
-  epoch: number;
-  /** The first epoch in which anything is granted. */
-  readonly opens: number;
+  /** The time of the next renewal, in seconds since 1970. It never decreases, whatever the clock or a later manifest says. */
+  periodEnd: number;
+  /** Whether counts under this key were lost. No allowance is granted then. */
+  readonly wereLost: boolean;
+  /** Whether the loss is so recent that nothing is granted before the next renewal. */
+  isClosed: boolean;
   readonly accounts: Account[];
 }
 
@@ -65,8 +78,9 @@ const savedCodec = struct<Saved>({
   version: u32,
   publicKey: fixed(32),
   consortiumId: fixed(32),
-  epoch: varint,
-  opens: varint,
+  periodEnd: varint,
+  wereLost: bool,
+  isClosed: bool,
   accounts: list(accountCodec, MAX_BANKS),
 });
 
@@ -91,16 +105,18 @@ export class Counts {
   readonly #terms: GuessingTerms;
   readonly #saved: Saved;
 
-  constructor(manifest: Manifest, source: TagCountsSource) {
+  constructor(manifest: Manifest, source: TagCountsSource, now: number) {
+    if (!(source instanceof Uint8Array) && source !== 'new' && source !== 'lost')
+      taggingError('TAGGING_MISUSED', "counts are bytes, 'new' or 'lost'");
     this.#terms = termsOf(manifest);
     const { consortiumId } = manifest;
     const before = source instanceof Uint8Array ? restore(source, this.#terms) : null;
-    const isLost = !(source instanceof Uint8Array) && source !== 'new';
-    const opens = isLost ? expectEpoch(source?.lostThrough) + 1 : (before?.opens ?? 0);
+    const isLost = source === 'lost';
+    const wereLost = before?.wereLost ?? isLost;
     const known = new Map(before?.accounts.map((account) => [account.name, account]));
     const accounts = manifest.banks.map(
       ({ id }): Account =>
-        known.get(id) ?? { name: id, used: 0, drawn: opens > 0 ? ALL : 0, total: 0, floor: 0, recent: [] },
+        known.get(id) ?? { name: id, used: 0, drawn: wereLost ? ALL : 0, total: 0, floor: 0, recent: [] },
     );
     // Counts of a later manifest name banks that this one lacks. Dropped, they would come back with a whole allowance.
     const absent = before?.accounts.filter(({ name }) => manifest.indexOf(name) < 0) ?? [];
@@ -112,31 +128,37 @@ export class Counts {
         account.recent.length = 0;
       }
     this.accounts = accounts;
-    const { version, commitments } = this.#terms;
+    const { version, commitments, period } = this.#terms;
+    // The lost counts may be of the next period already, if the clock has been set back since.
+    const firstEnd = periodEndAt(this.#terms, now) + (isLost ? period : 0);
     this.#saved = {
       version,
       publicKey: commitments[0]!,
       consortiumId,
-      epoch: before?.epoch ?? 0,
-      opens,
+      // A successor may have another period. Rounding up means that the change never brings a renewal forward.
+      periodEnd: before ? Math.ceil(before.periodEnd / period) * period : firstEnd,
+      wereLost,
+      isClosed: before?.isClosed ?? isLost,
       accounts: [...accounts, ...absent],
     };
+    this.advance(now);
   }
 
-  get epoch(): number {
-    return this.#saved.epoch;
+  get periodEnd(): number {
+    return this.#saved.periodEnd;
   }
 
-  /** Only a later epoch brings a new budget. */
-  enter(epoch: number): void {
-    if (expectEpoch(epoch) <= this.#saved.epoch) return;
-    this.#saved.epoch = epoch;
+  /** Renews all budgets if the period has ended: once, however many periods have passed. An earlier time changes nothing. */
+  advance(now: number): void {
+    if (expectTime(now) < 1000 * this.#saved.periodEnd) return;
+    this.#saved.periodEnd = periodEndAt(this.#terms, now);
+    this.#saved.isClosed = false;
     for (const account of this.#saved.accounts) account.used = 0;
   }
 
-  /** Evaluations that a bank may still have in this epoch. */
+  /** Evaluations that a bank may still have in this period. */
   left(bank: number): number {
-    if (this.#saved.epoch < this.#saved.opens) return 0;
+    if (this.#saved.isClosed) return 0;
     return this.#budgetLeft(bank) + Math.max(0, this.#terms.allowance - this.accounts[bank]!.drawn);
   }
 

@@ -24,12 +24,11 @@ export type TagEffect =
   | { readonly type: 'transcript'; readonly input: Uint8Array; readonly transcript: Uint8Array }
   /** A proof of fault, as `verifyTagEvidence` takes it. The server is not asked again. */
   | { readonly type: 'evidence'; readonly server: number; readonly evidence: Uint8Array }
-  /** What a server says, true or not: why it refuses, its epoch, and the evaluations that are left. */
+  /** What a server says, true or not: why it refuses, and the evaluations that are left. */
   | {
       readonly type: 'refused';
       readonly server: number;
       readonly reason: TagRefusalReason;
-      readonly epoch: number;
       readonly left: number;
     }
   /** Bytes that are no message signed under this manifest, or not one of this sender for this receiver. */

@@ -15,8 +15,6 @@ export interface TagFault {
   readonly server: number;
   /** Index of the bank that it says it answered. */
   readonly client: number;
-  /** The epoch that it named. */
-  readonly epoch: number;
   /** It signed an answer without a whole proof, or with one that does not hold for its evaluation. */
   readonly fault: 'no-proof' | 'wrong-evaluation';
 }
@@ -44,8 +42,8 @@ export function verifyTagEvidence(
     return taggingError('TAGGING_NOT_PROVEN', 'no server signed this as an answer under this manifest');
   if (!equalBytes(body.batch, batchId(blinded)))
     taggingError('TAGGING_NOT_PROVEN', 'the answer is to other elements');
-  const { server, client, epoch, proof } = body;
+  const { server, client, proof } = body;
   if (holdsForShare(group, termsOf(manifest).commitments, blinded, { ...body, holder: server }))
     taggingError('TAGGING_NOT_PROVEN', 'the answer is right');
-  return { server, client, epoch, fault: proof.length < PROOF_LENGTH ? 'no-proof' : 'wrong-evaluation' };
+  return { server, client, fault: proof.length < PROOF_LENGTH ? 'no-proof' : 'wrong-evaluation' };
 }

@@ -28,19 +28,23 @@ export const tagCost = (inputs: number, batchSize: number = TAG_BATCH): number =
   Math.floor(inputs / batchSize) * blindedCount(batchSize) + blindedCount(inputs % batchSize);
 
 /**
- * Why a server evaluates nothing: nothing is left of the `budget`; the request is for another `key`; its `epoch` is more than one
- * from the server's; its sequence number is `stale`; the server is `busy` with this client; an element is `malformed`.
+ * Why a server evaluates nothing: nothing is left of the `budget`; the request is for another `key`; it names another `period`
+ * than the server's; its sequence number is `stale`; the server is `busy` with this client; an element is `malformed`.
  */
-export const TAG_REFUSALS = ['budget', 'key', 'epoch', 'stale', 'busy', 'malformed'] as const;
+export const TAG_REFUSALS = ['budget', 'key', 'period', 'stale', 'busy', 'malformed'] as const;
 
 /** One of {@link TAG_REFUSALS}. */
 export type TagRefusalReason = (typeof TAG_REFUSALS)[number];
 
-/** Who speaks to whom, in which epoch of the speaker's, under which version of the key. */
+/** The parties of a message, the version of the key, and the budget period. */
 interface Heading {
   readonly client: number;
   readonly server: number;
-  readonly epoch: number;
+  /**
+   * The end of a period, in seconds since 1970: in a reply the server's current one, in a request the only one in which it may be
+   * charged. A request that is replayed later therefore costs its sender nothing.
+   */
+  readonly periodEnd: number;
   readonly version: number;
 }
 
@@ -54,7 +58,7 @@ export interface TagRequest extends Heading {
 interface Reply extends Heading {
   /** {@link batchId} of the request's elements. */
   readonly batch: Uint8Array;
-  /** Evaluations that the server would still grant the client in its epoch. */
+  /** Evaluations that the server would still grant the client in this period. */
   readonly left: number;
 }
 
@@ -79,7 +83,7 @@ export const elementsCodec = bytes(ELEMENT_LENGTH * blindedCount(TAG_BATCH), 'el
 /** Bytes of a message at most. */
 export const MAX_TAG_MESSAGE: number = ELEMENT_LENGTH * blindedCount(TAG_BATCH) + 256;
 
-const heading = { client: u16, server: u16, epoch: varint, version: u32 };
+const heading = { client: u16, server: u16, periodEnd: varint, version: u32 };
 const reply = { ...heading, batch: fixed(32, 'batch'), left: varint };
 const bodyCodec: Codec<TagBody> = union({
   request: struct<TagRequest>({ ...heading, sequence: varint, blinded: elementsCodec }),
@@ -97,7 +101,7 @@ export const tagMessageCodec = struct<{ body: TagBody; signature: Uint8Array }>(
 /** Whether a message is for a bank's `TagServer`; all others are for its `TagClient`. It checks nothing. */
 export const isTagRequest = (message: Uint8Array): boolean => message[0] === 0;
 
-/** What names blinded elements, in every epoch and under every manifest. */
+/** What names blinded elements, in every period and under every manifest. */
 export const batchId = (blinded: Uint8Array): Uint8Array => hash('tag-message', blinded);
 
 const digestOf = (manifest: Manifest, body: TagBody): Uint8Array =>

@@ -23,8 +23,8 @@ export class Order {
   isOverdue = false;
   /** Each server's longest answer. */
   readonly answers = new Map<number, SignedShare>();
-  /** Servers that have said, in the client's epoch or a later one, that the budget covers no more of it. */
-  readonly short = new Set<number>();
+  /** Servers that have said that the budget covers no more of it, with the time of their renewal in milliseconds. */
+  readonly short = new Map<number, number>();
   /** Servers that were asked since the last tick. */
   readonly asked = new Set<number>();
   /** Its sequence number at each server. */

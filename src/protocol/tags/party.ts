@@ -27,21 +27,28 @@ export interface TagParty {
   readonly secrets: BankSecrets;
   /** Signs and verifies, as a suite's. */
   readonly identity: IdentityScheme;
-  /** The epoch that the bank's own chain has come to. */
-  readonly epoch: number;
+  /** The time on the bank's own clock, in milliseconds since 1970. */
+  readonly now: number;
 }
 
 /** The terms of a manifest that has them. */
 export const termsOf = (manifest: Manifest): GuessingTerms =>
   manifest.guessing ?? taggingError('TAGGING_MISUSED', 'the manifest says `guessing: open`');
 
-/** Returns the number of an epoch that is one. */
-export const expectEpoch = (epoch: number): number =>
-  Number.isSafeInteger(epoch) && epoch >= 0 ? epoch : taggingError('TAGGING_MISUSED', `${epoch} is no epoch`);
+/** Returns a time in milliseconds since 1970, after checking that it is one. */
+export const expectTime = (now: number): number =>
+  Number.isSafeInteger(now) && now >= 0 ? now : taggingError('TAGGING_MISUSED', `${now} is no time`);
+
+/**
+ * The end of the budget period that contains `now` (milliseconds), in seconds since 1970. It also serves as the period's name.
+ * Periods are aligned to 1970, so that all servers renew at about the same moment: with the default, at midnight UTC.
+ */
+export const periodEndAt = ({ period }: Pick<GuessingTerms, 'period'>, now: number): number =>
+  (Math.floor(expectTime(now) / (1000 * period)) + 1) * period;
 
 /** The terms of a party that fits its manifest. */
-export function checkParty({ manifest, bank, epoch }: TagParty): GuessingTerms {
+export function checkParty({ manifest, bank, now }: TagParty): GuessingTerms {
   if (!manifest.banks[bank]) taggingError('TAGGING_MISUSED', `the manifest has no bank ${bank}`);
-  expectEpoch(epoch);
+  expectTime(now);
   return termsOf(manifest);
 }

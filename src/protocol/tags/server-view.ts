@@ -10,9 +10,9 @@ export class ServerView {
   isFaulty = false;
   /** Elements of each request that it has not replied to, by the batch's id. */
   readonly awaited = new Map<string, number>();
-  /** The epoch that it wants in requests, where that is not the client's. */
-  wantedEpoch: number | null = null;
-  #said = { epoch: -1, left: 0 };
+  /** The period that it wants in requests, where that is not the client's. */
+  wantedPeriodEnd: number | null = null;
+  #said = { periodEnd: -1, left: 0 };
   #sequence = 0;
   #corrections = 0;
 
@@ -22,10 +22,10 @@ export class ServerView {
     return this.#sequence;
   }
 
-  /** Replies overtake each other; within an epoch what is left only falls. */
-  hear({ epoch, left }: TagAnswer | TagRefusal): void {
-    if (epoch > this.#said.epoch || (epoch === this.#said.epoch && left < this.#said.left))
-      this.#said = { epoch, left };
+  /** Replies overtake each other; within a period what is left only falls. */
+  hear({ periodEnd, left }: TagAnswer | TagRefusal): void {
+    if (periodEnd > this.#said.periodEnd || (periodEnd === this.#said.periodEnd && left < this.#said.left))
+      this.#said = { periodEnd, left };
   }
 
   /** Whether it has room for one more request, and says that so many elements are covered beside all that are under way. */
@@ -34,9 +34,9 @@ export class ServerView {
     return this.awaited.size < MAX_JOBS && due <= this.#said.left;
   }
 
-  /** Takes over the epoch or the sequence number of a refusal for either, and says whether to ask again at once. */
-  correct({ reason, epoch, sequence }: TagRefusal): boolean {
-    if (reason === 'epoch') this.wantedEpoch = epoch;
+  /** Takes over the period or the sequence number of a refusal for either, and says whether to ask again at once. */
+  correct({ reason, periodEnd, sequence }: TagRefusal): boolean {
+    if (reason === 'period') this.wantedPeriodEnd = periodEnd;
     else if (reason === 'stale') this.#sequence = Math.max(this.#sequence, sequence);
     else return false;
     return this.#corrections++ < CORRECTIONS;

@@ -28,11 +28,11 @@ export interface TagServerOptions extends TagParty {
 export interface TagMeter {
   /** The bank's name. */
   readonly bank: string;
-  /** Of this epoch's budget. */
+  /** Of this period's budget. */
   readonly used: number;
   /** Of the allowance; all of it where counts were lost. */
   readonly drawn: number;
-  /** What it may still have in this epoch, of both. */
+  /** What it may still have in this period, of both. */
   readonly left: number;
   /** Under this key, as far as the counts go back. */
   readonly total: number;
@@ -49,7 +49,10 @@ export const MAX_JOBS = 8;
  * Evaluates blinded elements under a bank's share, for each bank as many as the manifest grants. A state machine without IO or
  * clock. Every element is charged before it is evaluated; of a batch that the budget does not cover, the first are.
  *
- * Not guaranteed: any bound, if the host starts it from older counts than the last, or runs two with one share.
+ * Budgets are renewed by the time that the host reports, never by seals: banks that all lack tags can seal nothing.
+ *
+ * Not guaranteed: any bound, if the host starts it from older counts than the last, runs two with one share, or has a clock that
+ * an attacker can set forward.
  */
 export class TagServer {
   readonly #party: TagParty;
@@ -63,7 +66,7 @@ export class TagServer {
   #nextJob = 0;
 
   /**
-   * A server in the epoch of the options, or in that of its counts if that is later.
+   * A server in the period of `now`, or in that of its counts if that is later.
    * @throws {@link TaggingError}, also for a share that does not fit the manifest: its answers would be evidence against the bank
    */
   constructor(options: TagServerOptions) {
@@ -75,14 +78,13 @@ export class TagServer {
     if (!equalBytes(group.multiplyBase(decodeScalar(share)), expected))
       taggingError('TAGGING_MISUSED', "the share is not this bank's under this manifest");
     this.#share = copyBytes(share);
-    this.#counts = new Counts(party.manifest, counts);
-    this.#counts.enter(party.epoch);
+    this.#counts = new Counts(party.manifest, counts, party.now);
     this.#requests = party.manifest.banks.map(() => ({ repeated: 0, refused: 0 }));
   }
 
-  /** The epoch whose budgets it grants. */
-  get epoch(): number {
-    return this.#counts.epoch;
+  /** The time at which it next renews all budgets, in milliseconds since 1970. */
+  get renewsAt(): number {
+    return 1000 * this.#counts.periodEnd;
   }
 
   /** The counts as a `persist` effect has them: below 1 kB a bank. */
@@ -102,10 +104,13 @@ export class TagServer {
     }));
   }
 
-  /** The bank's own chain has come to this epoch. One that is not later changes nothing. */
-  enter(epoch: number): TagEffect[] {
-    this.#counts.enter(epoch);
-    return [this.#persist()];
+  /**
+   * Reports the time on the bank's own clock, in milliseconds since 1970; the host does so before each `receive`. A renewal needs
+   * no write of its own: it becomes durable with the first charge.
+   * @throws {@link TaggingError} `TAGGING_MISUSED` for a number that is no time
+   */
+  advance(now: number): void {
+    this.#counts.advance(now);
   }
 
   /** Takes any bytes from the bank of this index. */
@@ -136,12 +141,12 @@ export class TagServer {
     eraseBytes(this.#share);
   }
 
-  #admit({ client, version, epoch, sequence, blinded }: TagRequest): TagEffect[] {
+  #admit({ client, version, periodEnd, sequence, blinded }: TagRequest): TagEffect[] {
     const batch = batchId(blinded);
     const refuse = (reason: TagRefusalReason) => this.#refuse(client, batch, reason);
     const count = blinded.length / ELEMENT_LENGTH;
     if (version !== this.#terms.version) return refuse('key');
-    if (Math.abs(epoch - this.epoch) > 1) return refuse('epoch');
+    if (periodEnd !== this.#counts.periodEnd) return refuse('period');
     if (count === 0 || !Number.isInteger(count)) return refuse('malformed');
     const known = this.#counts.find(client, batch);
     if (!known && sequence <= this.#counts.accounts[client]!.floor) return refuse('stale');
@@ -188,7 +193,7 @@ export class TagServer {
     return {
       client,
       server: this.#party.bank,
-      epoch: this.epoch,
+      periodEnd: this.#counts.periodEnd,
       version: this.#terms.version,
       batch,
       left: this.#counts.left(client),

@@ -28,6 +28,8 @@ export interface BankNodeOptions {
   readonly keepEpochs?: number | undefined;
   /** The records of the first epoch. */
   readonly dataset: Dataset;
+  /** Whether the bank takes no part in the first epoch. */
+  readonly sitsOut?: boolean;
   readonly adversary: Adversary | null;
   /** Computes the result when the core asks for it. */
   readonly reconcile: Reconcile;
@@ -89,6 +91,7 @@ export class BankNode implements SimNode {
 
   /** Begins the first epoch. */
   start(): NodeEffects {
+    if (this.options.sitsOut) return this.#carryOut([]);
     return this.startEpoch(this.options.chain.epoch, this.options.dataset);
   }
 
@@ -114,6 +117,11 @@ export class BankNode implements SimNode {
     this.#answers.clear();
     this.#bank = this.options.create(stored);
     this.#started = stored.chain.epoch - 1;
+    return this.#carryOut([{ type: 'catch-up' }]);
+  }
+
+  /** Asks the others what they have sealed, as a node does that hears of a later epoch at the start barrier. */
+  catchUp(): NodeEffects {
     return this.#carryOut([{ type: 'catch-up' }]);
   }
 

@@ -120,7 +120,11 @@ export class Simulation {
         now: () => this.#world?.now ?? 0,
         slowestMs: () => this.#world?.slowestMs ?? 0,
       },
-      timely: isTimely(network) && !options.crashes?.length && !options.outages?.length,
+      timely:
+        isTimely(network) &&
+        !options.crashes?.length &&
+        !options.outages?.length &&
+        !options.guessing?.maySitOut,
     });
     this.#tags =
       manifest.guessing &&
@@ -162,6 +166,7 @@ export class Simulation {
         keepEpochs: options.keepEpochs,
         crashes: (adversary ? [] : (options.crashes ?? [])).filter(({ bank }) => bank === index),
         dataset: this.#current.datasets[index]!,
+        sitsOut: this.#sittingOut.includes(index),
         adversary,
         reconcile,
         prove: (request) => proofs.answer(index, request, this.#current.proofCosts[index]!),
@@ -227,6 +232,7 @@ export class Simulation {
     const tookMs = this.#world.now - began;
     this.#stopBanks(Infinity);
     for (const node of this.#nodes) node.calm = true;
+    if (this.#isOver()) this.#followSeal(limit, maxEvents);
     // Let what is under way arrive: a straggler's seal, evidence, a liar's late message.
     this.#world.run({ maxTimeMs: this.#world.now + 4 * network.deltaMs, maxEvents });
     this.oracle.endEpoch();
@@ -283,7 +289,7 @@ export class Simulation {
     const node = this.#nodes[bank]!;
     const outages = (this.options.outages ?? []).filter((each) => each.bank === bank);
     const place = this.#epoch - this.#first;
-    if (this.#absent(1).has(bank)) return;
+    if (this.#absent(1).has(bank) || this.#sittingOut.includes(bank)) return;
     if (!this.#world.isDown(bank)) {
       this.#world.inject(bank, this.#watch(bank, node.startEpoch(this.#epoch, dataset)));
       return;
@@ -323,8 +329,14 @@ export class Simulation {
         ...(this.#tags && { isTagged: true }),
       });
     });
-    const tagged = this.#tags?.run(this.#epoch, committed, (bank) => this.#absent(1).has(bank));
-    this.oracle.beginEpoch(this.#epoch, tagged?.datasets ?? committed, this.#absent());
+    const tagged = this.#tags?.run(
+      this.#epoch,
+      committed,
+      (bank) => this.#absent(1).has(bank),
+      this.#spare(),
+    );
+    const absent = new Set([...this.#absent(), ...(tagged?.tags.sittingOut ?? [])]);
+    this.oracle.beginEpoch(this.#epoch, tagged?.datasets ?? committed, absent);
     this.#current = beginRecord({
       epoch: this.#epoch,
       datasets: committed,
@@ -332,6 +344,28 @@ export class Simulation {
       before: this.#world?.traffic ?? null,
       work: this.#work,
     });
+  }
+
+  /** Honest banks that lack tags, and so only serve others and follow the seal of this epoch. */
+  get #sittingOut(): readonly number[] {
+    return this.#current.tags?.sittingOut ?? [];
+  }
+
+  /** Lets the banks that sit out fetch the seal of this epoch. */
+  #followSeal(maxTimeMs: number, maxEvents: number): void {
+    const banks = this.#sittingOut;
+    if (banks.length === 0) return;
+    for (const bank of banks)
+      if (!this.#world.isDown(bank)) this.#world.inject(bank, this.#watch(bank, this.#nodes[bank]!.catchUp()));
+    const until = () => banks.every((bank) => this.chainOf(bank).epoch > this.#epoch);
+    this.#world.run({ until, maxTimeMs, maxEvents });
+  }
+
+  /** How many banks may sit out. They count towards f, like Byzantine banks and those that go down or lose their disk. */
+  #spare(): number {
+    const { guessing, faults, adversaries, outages = [], crashes = [] } = this.options;
+    if (!guessing?.maySitOut || outages.length > 0) return 0;
+    return Math.max(0, faults - adversaries.size - crashes.filter(({ disk }) => disk).length);
   }
 
   /** Banks that are down in this epoch, and went down at least so many epochs before it. */

@@ -63,7 +63,7 @@ export function measureEpoch(record: EpochRecord, context: MeasureContext): Epoc
     ...(proven && { proofs: proofReports(manifest, proven, record.proofCosts!) }),
     statisticsWithheld:
       (proven && spoiltTotals(manifest, proven)) ?? statisticsWithheld(manifest, outcome ?? null),
-    ...(record.tags && { tags: tagsReport(manifest, manifest.guessing!, record.tags, record.datasets) }),
+    ...(record.tags && { tags: tagsReport(manifest, manifest.guessing!, record.tags) }),
     suspicions: suspicionsOf(record, honest, manifest),
     tooDifferent: tooDifferentOf(record, manifest),
     ...accuracyOf(outcome?.rows ?? [], truth),

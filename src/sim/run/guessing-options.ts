@@ -15,7 +15,7 @@ import type { SimulatedGuessing } from '../tags/tag-options.js';
 export interface ProfileOptions {
   /** The privacy profile; `shared` by default. Under `private` the banks generate an OPRF key and tag their records first. */
   readonly profile?: Profile;
-  /** Evaluations that a server grants each bank in an epoch; by default what the changes of any book take, and 16 at least. */
+  /** Evaluations that a server grants each bank in a period, of which each epoch has its own; by default what the changes of any book take, and 16 at least. */
   readonly tagBudget?: number;
   /** And once, for the first tagging; by default what the largest book takes. */
   readonly tagAllowance?: number;
@@ -24,6 +24,8 @@ export interface ProfileOptions {
 /** The largest budget or allowance that a manifest can state. */
 const MAX_EVALUATIONS = 2 ** 32 - 1;
 const LEAST_DEFAULT_BUDGET = 16;
+/** The most budgets that the tags of one epoch may take, so that a dry run ends in reasonable time. */
+const MAX_PERIODS = 100;
 
 /** Evaluations that a book takes after another. */
 function costAfter(before: Dataset, book: Dataset): number {
@@ -57,10 +59,16 @@ export function guessingOf(
     .slice(1)
     .map((books, e) => Math.max(...books.map((book, i) => costAfter(epochs[e]![i]!, book))));
   const first = Math.max(...epochs[0]!.map(({ size }) => tagCost(2 * size)));
-  return {
-    budget: integer('tagBudget', tagBudget ?? Math.max(LEAST_DEFAULT_BUDGET, ...changes), 1, MAX_EVALUATIONS),
-    allowance: integer('tagAllowance', tagAllowance ?? first, 0, MAX_EVALUATIONS),
-  };
+  const budget = integer(
+    'tagBudget',
+    tagBudget ?? Math.max(LEAST_DEFAULT_BUDGET, ...changes),
+    1,
+    MAX_EVALUATIONS,
+  );
+  const allowance = integer('tagAllowance', tagAllowance ?? first, 0, MAX_EVALUATIONS);
+  if (Math.max(first - allowance, ...changes) > MAX_PERIODS * budget)
+    optionError('tagBudget', `is so small that an epoch would wait for more than ${MAX_PERIODS} renewals`);
+  return { budget, allowance };
 }
 
 /** Loads the backends of a run: libsodium only under the `private` profile. */

@@ -18,13 +18,11 @@ import type { TagCrash } from './tag-options.js';
 export interface TagDisk {
   readonly cache: WitnessCache;
   counts: TagCountsSource;
-  /** The last epoch that its chain came to. */
-  epoch: number;
 }
 
 /** One bank in one round. */
 export interface TagNodeOptions {
-  /** In the epoch that is to come. */
+  /** At the time of the round, which does not pass while it lasts. */
   readonly party: TagParty;
   readonly share: Uint8Array;
   readonly disk: TagDisk;
@@ -46,8 +44,10 @@ export interface TagNodeOptions {
   } | null;
 }
 
-/** In Δ: the quiet after which a client asks again; that after which it gives up; and what a bank that was away needs to catch up. */
-const [TICK, PATIENCE, CATCHING_UP] = [4, 24, 2];
+/** In Δ: the quiet after which a client asks again. */
+const TICK = 4;
+/** In Δ: the quiet after which it gives up for this round. */
+const PATIENCE = 24;
 
 /**
  * The host of a bank's server and client of tags for one round. It starts from its disk every time, so that nothing carries a
@@ -75,11 +75,8 @@ export class TagNode implements SimNode {
   }
 
   start(): NodeEffects {
-    const { disk, party } = this.options;
     this.#boot();
-    if (disk.epoch >= party.epoch - 1) return this.#enter(true);
-    this.#later(CATCHING_UP, () => this.#enter(true));
-    return this.#step([]);
+    return this.#enter(true);
   }
 
   restart(): NodeEffects {
@@ -107,17 +104,18 @@ export class TagNode implements SimNode {
 
   #boot(): void {
     const { party, share, disk, batchSize, watch } = this.options;
-    this.#server = new TagServer({ ...party, epoch: disk.epoch, share, counts: disk.counts });
+    this.#server = new TagServer({ ...party, share, counts: disk.counts });
     this.#client = new TagClient({ ...party, batchSize });
-    watch.onEnter(party.bank, disk.epoch);
+    if (disk.counts !== 'lost') return;
+    // Stored at once, as a node does: the time without grants runs from the first start after the loss.
+    disk.counts = this.#server.counts();
+    watch.onLoss(party.bank);
   }
 
   /** After a crash the batches are cut as before it, which makes them free. */
   #enter(begins: boolean): NodeEffects {
-    const { party, disk, wanted, batchSize, watch } = this.options;
-    disk.epoch = party.epoch;
-    watch.onEnter(party.bank, party.epoch);
-    const effects = this.#server.enter(party.epoch);
+    const { disk, wanted, batchSize } = this.options;
+    const effects: TagEffect[] = [];
     for (let at = 0; at < wanted.length; at += DIGEST * batchSize) {
       const batch = wanted.subarray(at, at + DIGEST * batchSize);
       if (!disk.cache.witness(batch.subarray(-DIGEST)))
@@ -147,7 +145,7 @@ export class TagNode implements SimNode {
       return this.#effects(
         liar.attack?.(sends, { ...liar.tools, ...this.#powers(), heard, begins }) ?? sends,
       );
-    // An answer that was charged and did not leave is one that the network lost: it may be fetched in any epoch.
+    // An answer that was charged and did not leave is one that the network lost: it may be fetched in any period.
     for (const effect of done[0]?.type === 'persist' ? effects : done)
       if (effect.type === 'send') watch.onSend(party.bank, effect.bytes);
     if (crash) this.crashes++;

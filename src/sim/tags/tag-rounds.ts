@@ -1,13 +1,13 @@
 import { equalBytes } from '../../crypto/encoding/bytes.js';
 import { decodeScalar, type Ristretto } from '../../crypto/oprf/ristretto.js';
 import type { Learnt } from '../../data/outcome/learnt.js';
-import type { Dataset } from '../../data/records/dataset.js';
+import { Dataset } from '../../data/records/dataset.js';
 import { DIGEST } from '../../data/records/record-store.js';
 import { WitnessCache } from '../../data/tags/witness-cache.js';
 import type { Suite } from '../../protocol/statements/suite.js';
 import type { TagFault } from '../../protocol/tags/evidence.js';
 import { signTagMessage, TAG_BATCH } from '../../protocol/tags/messages.js';
-import type { TagParty } from '../../protocol/tags/party.js';
+import { periodEndAt, type TagParty, termsOf } from '../../protocol/tags/party.js';
 import type { Adversary } from '../adversaries/strategy/adversary.js';
 import type { TagAttackContext } from '../adversaries/strategy/tag-attack.js';
 import type { Consortium } from '../books/consortium.js';
@@ -44,13 +44,30 @@ export interface TagRoundsOptions {
 const OVERHEARD = 1024;
 /** Events of a round for each pair of banks, at most. */
 const MAX_EVENTS_PER_PAIR = 200_000;
+/** Periods in a row without a new tag after which an epoch stops waiting. A server that lost its counts grants nothing for two. */
+const MAX_BARREN_PERIODS = 3;
 /** A bank that is down for the whole round. */
 const idle = (): NodeEffects => ({ send: [], timers: [] });
 const AWAY: SimNode = { start: idle, message: idle, timer: idle };
 
+/** The records of a dataset that have both witnesses, under their tags. */
+function taggedPart(dataset: Dataset, cache: WitnessCache): Dataset {
+  if (cache.lacking(dataset).total === 0) return cache.tagged(dataset);
+  const covered = dataset.entries.filter(
+    ({ keyDigest, digest }) => cache.witness(keyDigest) && cache.witness(digest),
+  );
+  return cache.tagged(
+    Dataset.fromRecords(
+      dataset.schema,
+      covered.map(({ values }) => values),
+    ),
+  );
+}
+
 /**
- * Ahead of each epoch, a round in which all banks buy the tags that they lack. A round has a clock of its own, from 0: what the
- * network's model has of partitions and instability strikes every round, and the epochs as it would without them.
+ * Ahead of each epoch, a round in which all banks buy the tags that they lack, and one more in each following budget
+ * period while too many are short. A round has a clock of its own, from 0: what the network's
+ * model has of partitions and instability strikes every round, and the epochs as it would without them.
  */
 export class TagRounds {
   readonly #group: Ristretto;
@@ -62,11 +79,15 @@ export class TagRounds {
   readonly #memory = new Map<string, unknown>();
   readonly #proven = new Map<number, TagFault['fault']>();
   #epoch: number;
+  #round = 0;
+  /** The current budget period: its start in milliseconds, and the epochs that were begun in it. */
+  #period: { readonly start: number; epochs: number };
 
   constructor(private readonly options: TagRoundsOptions) {
     const { consortium, guessing, adversaries, before, epoch } = options;
     const { manifest, shares = [] } = consortium;
     this.#epoch = epoch;
+    this.#period = before ? { ...before.#period } : { start: 0, epochs: 0 };
     this.#group = options.suite.ristretto;
     this.#batchSize = guessing?.batchSize ?? TAG_BATCH;
     this.#overheard = before ? [...before.#overheard] : [];
@@ -76,50 +97,90 @@ export class TagRounds {
     this.#disks = manifest.banks.map(({ id }, bank): TagDisk => {
       const cache = this.#emptyCache();
       const place = before?.options.consortium.manifest.banks.findIndex((each) => each.id === id) ?? -1;
-      if (!before || place < 0) return { cache, counts: 'new', epoch };
+      if (!before || place < 0) return { cache, counts: 'new' };
       const old = before.#disks[place]!;
       this.#former[bank] = { share: before.options.consortium.shares![place]!, cache: old.cache };
-      return { ...old, epoch, ...(!equalBytes(old.cache.publicKey, cache.publicKey) && { cache }) };
+      return { ...old, ...(!equalBytes(old.cache.publicKey, cache.publicKey) && { cache }) };
     });
   }
 
   /**
-   * Runs a round until nothing more happens.
+   * Runs rounds, one in each period, until the epoch can begin. Byzantine banks bring whichever records they have tags for.
    * @param books plain, by bank; one that is tagged already stays as it is
    * @param isAway whether a bank is down throughout
+   * @param spare how many honest banks may sit the epoch out
+   * @returns for a bank that is away or sits out, a dataset that it is never given
    */
   run(
     epoch: number,
     books: readonly Dataset[],
     isAway: (bank: number) => boolean,
+    spare = 0,
   ): { datasets: Dataset[]; tags: TagRecord } {
+    const { adversaries, guessing } = this.options;
     this.#epoch = epoch;
-    const lacking = (book: Dataset, bank: number) =>
-      book.tagging ? new Uint8Array(0) : this.#disks[bank]!.cache.lacking(book).digests;
-    const wanted = books.map((book, bank) => (isAway(bank) ? null : lacking(book, bank)));
+    if (this.#period.epochs >= (guessing?.epochsPerPeriod ?? 1)) this.#nextPeriod();
+    const lacking = () =>
+      books.map((book, bank) => {
+        if (isAway(bank)) return null;
+        return book.tagging ? new Uint8Array(0) : this.#disks[bank]!.cache.lacking(book).digests;
+      });
+    const count = (digests: Uint8Array | null | undefined) => (digests?.length ?? 0) / DIGEST;
     const pretended = books.map(() => this.#emptyCache());
-    this.#watch.begin(wanted);
-    const { nodes, traffic } = this.#exchange(books, wanted, pretended);
-    const asked = wanted.map((digests) => (digests?.length ?? 0) / DIGEST);
-    const got = books.map((book, bank) =>
-      wanted[bank] ? asked[bank]! - lacking(book, bank).length / DIGEST : 0,
-    );
+    const volume = { messages: 0, bytes: 0 };
+    let wanted = lacking();
+    const asked = wanted.map(count);
+    let crashes = 0;
+    let periodsWaited = 0;
+    let barren = 0;
+    let short: number[];
+    for (;;) {
+      this.#watch.begin(wanted, periodEndAt(termsOf(this.options.consortium.manifest), this.#period.start));
+      const { nodes, traffic } = this.#exchange(books, wanted, pretended);
+      volume.messages += traffic.total.messages;
+      volume.bytes += traffic.total.bytes;
+      const left = lacking();
+      const got = left.map((digests, bank) => count(wanted[bank]) - count(digests));
+      const honest = [...nodes.keys()].filter((bank) => nodes[bank] && !adversaries.has(bank));
+      for (const bank of honest) {
+        crashes += nodes[bank]!.crashes;
+        this.#watch.judgeBank(bank, got[bank]!, nodes[bank]!.charged);
+      }
+      this.#watch.judgeLiars();
+      wanted = left;
+      short = honest.filter((bank) => count(left[bank]) > 0);
+      barren = honest.some((bank) => got[bank]! > 0) ? 0 : barren + 1;
+      if (short.length <= spare || barren > MAX_BARREN_PERIODS) break;
+      this.#nextPeriod();
+      periodsWaited++;
+    }
+    if (short.length > spare) this.#alarm('termination', 'banks wait for tags that no renewal brings');
+    this.#period.epochs++;
     const datasets = books.map((book, bank) => {
       if (book.tagging) return book;
-      const [{ cache }, lies, node] = [this.#disks[bank]!, pretended[bank]!, nodes[bank]];
+      const [{ cache }, lies] = [this.#disks[bank]!, pretended[bank]!];
       if (lies.size > 0) lies.load(cache.toBytes());
-      const tagged = (lies.size > 0 ? lies : cache).tagged(book);
-      if (node && !this.options.adversaries.has(bank))
-        this.#watch.judgeBank(bank, tagged, got[bank]!, node.charged);
+      const tagged = taggedPart(book, lies.size > 0 ? lies : cache);
+      if (!adversaries.has(bank)) this.#watch.judgeDataset(bank, tagged);
       return tagged;
     });
-    this.#watch.judgeLiars();
-    const crashes = nodes.reduce((sum, node) => sum + (node?.crashes ?? 0), 0);
-    const { guesses, bought } = this.#watch;
+    const got = asked.map((total, bank) => total - count(wanted[bank]));
+    const { guesses, bought, periods } = this.#watch;
     const proven = new Map(this.#proven);
     return {
       datasets,
-      tags: { asked, got, traffic, crashes, guesses, bought, proven, rounds: epoch - this.options.epoch + 1 },
+      tags: {
+        asked,
+        got,
+        periodsWaited,
+        sittingOut: short,
+        volume,
+        crashes,
+        guesses,
+        bought,
+        proven,
+        periods,
+      },
     };
   }
 
@@ -133,12 +194,12 @@ export class TagRounds {
 
   /** A bank loses its disk in the epoch under way. */
   lose(bank: number): void {
-    this.#disks[bank] = {
-      cache: this.#emptyCache(),
-      counts: { lostThrough: this.#epoch },
-      epoch: this.#epoch,
-    };
-    this.#watch.onLoss(bank);
+    this.#disks[bank] = { cache: this.#emptyCache(), counts: 'lost' };
+  }
+
+  #nextPeriod(): void {
+    const { period } = termsOf(this.options.consortium.manifest);
+    this.#period = { start: 1000 * periodEndAt({ period }, this.#period.start), epochs: 0 };
   }
 
   #exchange(
@@ -148,10 +209,17 @@ export class TagRounds {
   ) {
     const { consortium, guessing, network, suite, random, onTrace } = this.options;
     const { manifest, secrets, shares } = consortium;
+    this.#round++;
     const crashes = (guessing?.crashes ?? []).filter(({ bank }) => !this.options.adversaries.has(bank));
     const nodes = wanted.map((digests, bank): TagNode | null => {
       if (!digests) return null;
-      const party = { manifest, bank, secrets: secrets[bank]!, identity: suite.identity, epoch: this.#epoch };
+      const party = {
+        manifest,
+        bank,
+        secrets: secrets[bank]!,
+        identity: suite.identity,
+        now: this.#period.start,
+      };
       return new TagNode({
         party,
         share: shares![bank]!,
@@ -177,7 +245,7 @@ export class TagRounds {
     const world: World = new World({
       nodes: nodes.map((node, bank) => watchedNode(node ?? AWAY, (effects) => this.#see(bank, effects))),
       network,
-      random: random.fork(`network/${this.#epoch}`),
+      random: random.fork(`network/${this.#round}`),
       label: (bytes) => tagBodyOf(bytes)?.type ?? 'noise',
       onTrace,
     });
@@ -188,13 +256,16 @@ export class TagRounds {
 
   #liar(party: TagParty, book: Dataset, pretended: WitnessCache): TagNodeOptions['liar'] {
     const { adversaries, consortium, random } = this.options;
-    const { bank: index, epoch, manifest } = party;
+    const { bank: index, now, manifest } = party;
+    const epoch = this.#epoch;
     if (!adversaries.has(index)) return null;
     return {
       attack: adversaries.get(index)!.tags,
       tools: {
         index,
         epoch,
+        round: this.#round,
+        periodEnd: periodEndAt(termsOf(manifest), now),
         manifest,
         book,
         group: this.#group,
@@ -203,7 +274,7 @@ export class TagRounds {
         ),
         former: this.#former[index] ?? null,
         overheard: this.#overheard,
-        random: random.fork(`attack/${epoch}/${index}`),
+        random: random.fork(`attack/${this.#round}/${index}`),
         common: random.fork(`accomplices/${epoch}`),
         memory: this.#memory,
         sign: (body) => signTagMessage(party, body),

@@ -1,4 +1,4 @@
-import { chmodSync, readdirSync, readFileSync, statSync, utimesSync } from 'node:fs';
+import { chmodSync, readdirSync, statSync, utimesSync } from 'node:fs';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { writeShare } from '../../../src/cli/files/share-file.js';
 import { metricsText } from '../../../src/cli/operator/metrics.js';
@@ -13,6 +13,7 @@ import { Term } from '../../../src/cli/service/term.js';
 import { TagDesk } from '../../../src/cli/tags/desk.js';
 import { encode } from '../../../src/crypto/encoding/encoding.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
+import { Node } from '../../../src/node/host/node.js';
 import type { NodeTags } from '../../../src/node/tags/contract.js';
 import { TagHost } from '../../../src/node/tags/tag-host.js';
 import { genesisChain } from '../../../src/protocol/consortium/chain.js';
@@ -63,7 +64,7 @@ const desk = (tagAhead?: 'always') =>
   });
 
 describe('nodes where guessing takes a quorum', () => {
-  it('tag ahead, wait for one that tags, say what they leave out, and take a new key without a stop', async () => {
+  it('tag ahead, wait for one that tags, and take a new key without a stop', async () => {
     await world.configure({ tagThreads: 0, epochs: { gatherMs: 0, evaluationMs: 900_000 } });
     world.write('a/manifest.json', manifestDocument(manifest));
     const { mistakes } = await inspect(world.at('a/node.json'), { log: 'new', thorough: true });
@@ -82,8 +83,8 @@ describe('nodes where guessing takes a quorum', () => {
     await world.start(BANKS, { log: 'new' });
     await world.said(BANKS, 'tagged');
 
-    // Three evaluations are left, and two records more take four.
-    world.write('a/data.csv', 'k,v\n1,confidential\n2,x\n3,x\n');
+    // Three evaluations are left, which one record more takes.
+    world.write('a/data.csv', 'k,v\n1,confidential\n2,x\n');
     // All tag until all know that; bank a until the others, a quorum with no time to spare, have decided whether to wait.
     const rolls = vi.spyOn(RollCall.prototype, 'isWanted').mock.contexts as RollCall[];
     const waits = vi.spyOn(Patience.prototype, 'isOver').mock;
@@ -100,16 +101,9 @@ describe('nodes where guessing takes a quorum', () => {
     expect(await decided).toBe(false);
     await world.sealed(BANKS, 0);
     const lines = world.lines.filter(
-      ({ bank, msg }) => bank === 'a' && /^(tagged|epoch begun|records left out)$/.test(`${msg}`),
+      ({ bank, msg }) => bank === 'a' && /^(tagged|epoch begun)$/.test(`${msg}`),
     );
-    expect(lines.slice(0, 4)).toMatchObject([
-      { end: 'done' },
-      { end: 'exhausted' },
-      { records: 3 },
-      { records: 1 },
-    ]);
-    expect(readFileSync(world.at('a/results/000000/left-out.csv'), 'utf8')).toMatch(/^key\n[23]\n$/);
-    expect(world.json('a/results/000000/epoch.json').tags).toMatchObject({ leftOut: 1 });
+    expect(lines.slice(0, 3)).toMatchObject([{ end: 'done' }, { end: 'done' }, { records: 2 }]);
 
     await world.said(BANKS, 'tags voided by a new key');
     const { service } = world.nodes.get('b')!;
@@ -139,6 +133,68 @@ describe('nodes where guessing takes a quorum', () => {
     await until(() => metricsText(monitor, null).includes('concordat_tag_evaluations_total{client="b"} 4\n'));
     expect(tagsSection(monitor).markup).toContain('keeps 2 tags');
     expect(JSON.stringify(world.lines)).not.toMatch(/confidential|"evidence"|counts of tags|INTERNAL/);
+  });
+
+  describe('that exceed their budget', () => {
+    const DAY = 86_400_000;
+    /** Starts four nodes at noon, with four records at these banks and one at the others. Returns what moves the clock by a day. */
+    async function startWithShort(short: readonly string[]) {
+      const real = Date.now;
+      let offset = DAY / 2 - (real() % DAY);
+      vi.spyOn(Date, 'now').mockImplementation(() => real() + offset);
+      // Timers do not jump with the clock, so the longest pause between two requests is made short.
+      const { open } = Node;
+      vi.spyOn(Node, 'open').mockImplementation((options) =>
+        open({ ...options, tags: { ...options.tags!, patienceMs: 100 } }),
+      );
+      await world.configure({ tagThreads: 0, epochs: { gatherMs: 0 } });
+      install(first, 'manifest.json');
+      for (const bank of BANKS)
+        world.write(`${bank}/data.csv`, short.includes(bank) ? 'k,v\n1,x\n2,x\n3,x\n4,x\n' : 'k,v\n1,x\n');
+      await world.start(BANKS, { log: 'new' });
+      await world.said(short, 'tags lacking');
+      return () => {
+        offset += DAY;
+      };
+    }
+    const monitorOf = (bank: string) => world.nodes.get(bank)!.service.monitor;
+
+    it('all on one day say what they wait for, and seal after the renewal', async () => {
+      const stages = vi.spyOn(RollCall.prototype, 'isWanted').mock.contexts as RollCall[];
+      const nextDay = await startWithShort(BANKS);
+      const midnight = new Date(Math.ceil(Date.now() / DAY) * DAY).toJSON();
+      world.request(BANKS);
+      await until(() => stages.some((roll) => roll.short(0).length === 4));
+      expect(world.lines.find(({ msg }) => msg === 'tags lacking')).toMatchObject({
+        lacking: 2,
+        renewsAt: midnight,
+        completeAt: midnight,
+      });
+      const sentence = `it lacks 2 tags; its budget is renewed at ${midnight}, and covers them`;
+      expect(monitorOf('a').status().hindrance).toBe(sentence);
+      expect(tagsSection(monitorOf('a')).markup).toContain(sentence);
+      expect(metricsText(monitorOf('a'), null)).toContain('concordat_tag_waiting 1\n');
+      expect(world.lines.filter(({ msg }) => msg === 'epoch begun')).toEqual([]);
+      nextDay();
+      await world.sealed(BANKS, 0);
+      expect(world.text('a/results/000000/reconciled.csv')).toBe('k,v\n1,x\n2,x\n3,x\n4,x\n');
+      expect(monitorOf('a').status().hindrance).toBeNull();
+    });
+
+    it('alone sit out, follow the seal, and join after the renewal', async () => {
+      const nextDay = await startWithShort(['a']);
+      world.request(BANKS);
+      await world.sealed(BANKS, 0);
+      const inputs = (epoch: number) => world.json(`a/results/00000${epoch}/seal.json`).inputs;
+      expect(inputs(0)).toEqual(['b', 'c', 'd']);
+      nextDay();
+      await world.said(['a'], 'tagged');
+      // The others wait for all now, however slow the machine is.
+      vi.spyOn(Patience.prototype, 'isOver').mockReturnValue(false);
+      world.request(BANKS);
+      await world.sealed(BANKS, 1);
+      expect(inputs(1)).toEqual(BANKS);
+    });
   });
 
   it('take an override from the commands, which say who could not check its witness', async () => {
@@ -189,7 +245,7 @@ describe('nodes where guessing takes a quorum', () => {
 
   it('keep a false answer in a file, which outlives them and convinces under its manifest alone', async () => {
     const blinded = manifest.guessing!.commitments[0]!;
-    const heading = { client: 0, server: 3, epoch: 0, version: 1, left: 0, batch: batchId(blinded) };
+    const heading = { client: 0, server: 3, periodEnd: 0, version: 1, left: 0, batch: batchId(blinded) };
     const answer = signTagMessage(
       { manifest, secrets: first.secrets[3]!, identity: suite.identity },
       { type: 'answer', ...heading, evaluated: blinded, proof: new Uint8Array(64) },
@@ -224,7 +280,7 @@ describe('the way to an epoch under tags', () => {
       schedule: { due: () => at.due },
       wake() {},
     } as unknown as Surroundings);
-    const buy = vi.fn(async () => ({ leftOut: 0 }));
+    const buy = vi.fn(async () => ({ end: 'done' }));
     const standing = async () => ({
       ...at,
       meters: [0, 1e6, 0, at.granted].map((total) => ({ total, used: 0 })),
@@ -269,7 +325,7 @@ describe('the way to an epoch under tags', () => {
     buy.mockImplementation(
       () =>
         new Promise((resolve) => {
-          end = () => resolve({ leftOut: 0 });
+          end = () => resolve({ end: 'done' });
         }),
     );
     /** As a database changes: without a sign. */

@@ -10,8 +10,8 @@ import { LEDGER, ledger } from '../../protocol/fixtures/network.js';
 const KEY = new Uint8Array(32).fill(1);
 const witnessOf = (digest: Uint8Array) => hash('simulation', digest);
 const code = (name: string) => expect.objectContaining({ code: name });
-function bought(book: Dataset, cap?: number, cache = new WitnessCache(KEY)): WitnessCache {
-  const { digests } = cache.lacking(book, cap);
+function bought(book: Dataset, cache = new WitnessCache(KEY)): WitnessCache {
+  const { digests } = cache.lacking(book);
   for (let at = 0; at < digests.length; at += 32) {
     const digest = digests.subarray(at, at + 32);
     cache.add(digest, witnessOf(digest));
@@ -40,23 +40,15 @@ describe('a cache of witnesses', () => {
   it('lacks one witness for a changed record and two for a new one', () =>
     expect(bought(book).lacking(ledger({ 3: 1 }, 25)).total).toBe(3));
 
-  it('buys no half of a record, and leaves out the same ones however the book was read', () => {
-    const reversed = Dataset.fromRecords(LEDGER, book.entries.map(({ values }) => values).reverse());
-    for (const each of [book, reversed]) {
-      expect(new WitnessCache(KEY).lacking(each, 11)).toMatchObject({ total: 48, leftOut: 19 });
-      const cache = bought(each, 11);
-      const { size, tagging } = cache.tagged(each);
-      expect([cache.size, size, tagging!.leftOut]).toEqual([10, 5, 19]);
-      expect([...tagging!.omitted()]).toEqual(book.entries.slice(5));
-      expect(book.entries.filter(({ keyDigest }) => tagging!.find(keyDigest))).toEqual(
-        book.entries.slice(0, 5),
-      );
-    }
+  it('tags no data set of which a record lacks a witness', () => {
+    expect(() => bought(book).tagged(ledger({ 3: 1 }))).toThrow(
+      expect.objectContaining({ detail: { code: 'WITNESSES_LACKING', lacking: 1 } }),
+    );
   });
 
   it('forgets what is of no use but the latest, and leaves earlier data sets as they were', () => {
     const next = ledger({ 1: 1, 2: 1, 3: 1 });
-    const cache = bought(next, undefined, bought(book));
+    const cache = bought(next, bought(book));
     const before = cache.tagged(book);
     expect([cache.prune(next, 1), cache.prune(next), cache.lacking(next).total]).toEqual([2, 1, 0]);
     expect(before.entries).toEqual(bought(book).tagged(book).entries);

@@ -16,7 +16,7 @@ import { batchId, openTagMessage, signTagMessage } from '../../../src/protocol/t
 import { verifyTagTranscript } from '../../../src/protocol/tags/transcript.js';
 import { systemError } from '../log/disk.js';
 import { endOf } from '../signer/world.js';
-import { book, FOUNDED, found, Rig, suite } from './rig.js';
+import { book, FOUNDED, found, PERIOD, Rig, suite } from './rig.js';
 
 function same(actual: unknown, expected: unknown, alarm: string): void {
   if (!isDeepStrictEqual(actual, expected))
@@ -26,10 +26,20 @@ function same(actual: unknown, expected: unknown, alarm: string): void {
 const [COUNTS, WITNESSES] = ['tags/counts', 'tags/witnesses'];
 const ALL = [0, 1, 2, 3];
 
+function openNodes(rig: Rig): Promise<Node[]> {
+  return Promise.all(
+    ALL.map(async (bank) => {
+      const node = await Node.open({ ...rig.machine(bank), log: 'init' });
+      rig.working.push(node);
+      return node;
+    }),
+  );
+}
+
 export const ATTACKS: Record<string, (rig: Rig) => Promise<void>> = {
   async 'a power cut refills nothing, and a full disk lets no answer out'(rig) {
     await rig.openAll();
-    same(await rig.buy(book(3)), { end: 'done', bought: 6, leftOut: 0 }, 'service: no tags');
+    same(await rig.buy(book(3)), { end: 'done', bought: 6 }, 'service: no tags');
     await rig.open(1, { share: null });
     same(rig.hosts[1]!.granted, 7, 'service: without its share a signer would take its counts for old');
     await rig.open(1);
@@ -47,7 +57,7 @@ export const ATTACKS: Record<string, (rig: Rig) => Promise<void>> = {
     );
   },
 
-  async 'lost counts grant nothing for two epochs, and no allowance'(rig) {
+  async 'lost counts grant nothing for two periods, and no allowance'(rig) {
     await rig.openAll();
     const old = rig.disks[1]!.content(COUNTS);
     const losses = {
@@ -63,6 +73,7 @@ export const ATTACKS: Record<string, (rig: Rig) => Promise<void>> = {
         await rig.open(1);
         left.push(await rig.left());
         await rig.enter(++epoch);
+        await rig.pass(PERIOD);
       }
       same(left, [0, 0, 10], `budget: it grants from counts that are ${reason}`);
     }
@@ -73,19 +84,24 @@ export const ATTACKS: Record<string, (rig: Rig) => Promise<void>> = {
     );
   },
 
-  async 'a bank that has forgotten grants nothing while it abstains'(rig) {
+  async 'seals renew no budget, and the clock renews it without a seal'(rig) {
     await rig.openAll();
-    Object.assign(rig.banks[1]!, { forgotten: true, abstains: true });
+    await rig.buy(book(7));
+    for (const epoch of [1, 2, 3]) await rig.enter(epoch);
+    await rig.buy(book(7, 1n), 100);
+    same(await rig.left(), 0, 'budget: a seal renewed it');
+    await rig.pass(PERIOD + 5000);
+    same((await rig.hosts[0]!.standing()).kept, 21, 'termination: the clock renewed nothing');
+  },
+
+  async 'a bank that has forgotten takes its counts for lost'(rig) {
+    await rig.openAll();
+    rig.banks[1]!.forgotten = true;
     await rig.enter(0);
     same(await rig.left(), 0, 'budget: it trusts the counts beside an old log');
-    rig.banks[1]!.forgotten = false;
-    await rig.open(1);
-    await rig.enter(5);
-    same(await rig.left(), 0, 'budget: it grants again in epochs that it catches up on');
-    rig.banks[1]!.abstains = false;
-    for (const epoch of [5, 6]) await rig.enter(epoch);
+    await rig.pass(2 * PERIOD);
+    await rig.enter(0);
     same(await rig.left(), 10, 'service: it never serves again');
-    rig.banks[1]!.forgotten = true;
     await rig.open(1);
     same(await rig.left(), 0, 'budget: it starts from the counts beside a lost log');
   },
@@ -94,6 +110,7 @@ export const ATTACKS: Record<string, (rig: Rig) => Promise<void>> = {
     await rig.openAll();
     await rig.buy(book(7));
     await rig.enter(1);
+    await rig.pass(PERIOD);
     [rig.consortium, rig.store] = [found(FOUNDED), 'second'];
     const twin = new TagHost(rig.machine(1), rig.banks[1]!, () => {});
     same(await endOf(twin.open()), 'LOG_LOCKED', 'budget: two servers grant it side by side');
@@ -139,30 +156,30 @@ export const ATTACKS: Record<string, (rig: Rig) => Promise<void>> = {
     );
   },
 
-  async 'a book waits for a quorum, and not for one silent bank'(rig) {
+  async 'a book waits for a quorum, and says so where servers refuse'(rig) {
     await rig.openAll();
     rig.passes = (_, to) => to < 2;
     const waiting = rig.hosts[0]!.buy(book(1));
     same(await rig.within(waiting, 10_000), null, 'inclusion: it gave up while no quorum was there');
+    same(rig.told(0, 'waiting'), [], 'silence: it takes silence for a refusal');
     same(
-      rig.told(0, 'silent').map(({ server }) => server),
+      [...new Set(rig.told(0, 'silent').map(({ server }) => server))],
       [2, 3],
       'silence: nobody is suspected',
     );
     await rig.remove(1, COUNTS);
     await rig.open(1);
     rig.passes = (_, to) => to < 3;
+    const second = rig.hosts[0]!.buy(book(2));
+    await rig.pass(20_000);
     same(
-      await rig.buy(book(2)),
-      { end: 'stalled', bought: 0, leftOut: 2 },
-      'termination: one silent bank holds it up',
+      rig.told(0, 'waiting'),
+      [{ type: 'waiting', lacking: 4, renewsAt: 2 * PERIOD, completeAt: 2 * PERIOD }],
+      'silence: one silent bank hides that it waits',
     );
     same((await waiting).end, 'superseded', 'termination: the first book still waits');
-    same(
-      await rig.within(rig.hosts[0]!.prepare(book(2)), 0),
-      undefined,
-      'inclusion: it waits again when the epoch begins',
-    );
+    rig.passes = () => true;
+    same(await rig.within(second), { end: 'done', bought: 4 }, 'termination: it has stopped asking');
   },
 
   async 'a liar that grants one more tag each time buys no time'(rig) {
@@ -182,9 +199,9 @@ export const ATTACKS: Record<string, (rig: Rig) => Promise<void>> = {
       );
       transport.send(from, answer);
     });
-    const report = await rig.buy(book(9), 12_000);
-    same(report?.end, 'stalled', 'termination: a liar holds it up tag by tag');
-    same(report!.bought > 1, true, 'waste: what the liar granted is not kept');
+    await rig.buy(book(9), 12_000);
+    same(rig.told(0, 'waiting').length > 0, true, 'termination: a liar holds it up tag by tag');
+    same((await rig.hosts[0]!.standing()).kept > 1, true, 'waste: what the liar granted is not kept');
   },
 
   async 'a flood is bounded, and holds no other bank up'(rig) {
@@ -205,7 +222,7 @@ export const ATTACKS: Record<string, (rig: Rig) => Promise<void>> = {
 
   async 'the cache is bounded, and outlives an empty export'(rig) {
     const { fileSystem: fs, tags: options, manifest, secrets } = rig.machine(0);
-    const party = { manifest, secrets, bank: 0, epoch: 0, identity: suite.identity };
+    const party = { manifest, secrets, bank: 0, identity: suite.identity };
     const opened = async () => {
       const file = new WitnessFile({ fs, options, party, name: 'a', tell: () => {} });
       return file.open().then(() => file);
@@ -219,12 +236,9 @@ export const ATTACKS: Record<string, (rig: Rig) => Promise<void>> = {
           tag: digest,
         })),
       );
-      await file.take(book(0), 2 * day);
-      same(
-        (await file.take(today, 2 * day + 1)).size,
-        400,
-        'waste: an empty export cost the tags of the book',
-      );
+      await file.take(book(0));
+      same(file.cache.lacking(today).total, 0, 'waste: an empty export cost the tags of the book');
+      await file.take(today);
     }
     const file = await opened();
     same(file.cache.size <= 3 * 400 + 1024, true, 'memory: old tags stay for ever');
@@ -232,31 +246,47 @@ export const ATTACKS: Record<string, (rig: Rig) => Promise<void>> = {
     same(fs.content(WITNESSES).length < 1 << 20, true, 'memory: the file grows without a tag');
   },
 
-  async 'a node that restarts in an epoch leaves the same records out'(rig) {
-    const open = async (bank: number) => {
-      const node = await Node.open({ ...rig.machine(bank), log: 'init' });
-      rig.working.push(node);
-      return node;
-    };
+  async 'a day on which all banks exceed their budget delays the epoch, and no more'(rig) {
     const bare = { ...rig.machine(0), tags: undefined };
     same(await endOf(Node.open(bare)), 'TAGS_UNFIT', 'service: it starts without tags');
-    const nodes = await Promise.all(ALL.map(open));
-    const sealed = await rig.within(Promise.all(nodes.map((node) => node.reconcile(book(11)))));
+    const nodes = await openNodes(rig);
+    const sealing = Promise.all(nodes.map((node) => node.reconcile(book(17))));
+    same(await rig.within(sealing, 2 * PERIOD - 1), null, 'budget: an epoch began without all tags');
     same(
-      sealed?.map(({ outcome }) => outcome?.totals.unanimous),
-      [10, 10, 10, 10],
-      'service: no seal',
+      rig.told(0, 'waiting'),
+      [
+        { type: 'waiting', lacking: 14, renewsAt: PERIOD, completeAt: 2 * PERIOD },
+        { type: 'waiting', lacking: 4, renewsAt: 2 * PERIOD, completeAt: 2 * PERIOD },
+      ],
+      'termination: it does not come closer with each period',
     );
-    same((await rig.within(nodes[0]!.tags!.buy(book(11))))?.end, 'done', 'service: a seal brought no budget');
-    rig.cutPower(0);
-    const again = await open(0);
-    rig.passes = () => false;
-    await rig.within(
-      again.reconcile(book(11)).catch(() => {}),
-      0,
+    same(
+      (await rig.within(sealing))?.map(({ inputs, outcome }) => [inputs, outcome?.rows.length]),
+      ALL.map(() => [ALL, 17]),
+      'termination: the chain has halted',
     );
-    const event = { type: 'left-out', epoch: 0, places: Uint32Array.of(10) };
-    same(rig.told(0, 'left-out'), [event, event], 'equivocation: it brings other records after a restart');
+    same((await nodes[1]!.tags!.standing()).meters[0]!.total, 35, 'waste: waiting cost evaluations');
+  },
+
+  async 'one short bank serves the others, follows their seal, and joins later'(rig) {
+    const nodes = await openNodes(rig);
+    // Bank 3 serves nobody, so every tag of the others takes the short bank's answer.
+    await nodes[3]!.close();
+    rig.cutPower(3);
+    nodes[3] = await Node.open(rig.machine(3, { share: null }));
+    rig.working.push(nodes[3]);
+    const late = nodes[0]!.reconcile(book(12));
+    const others = () => Promise.all(nodes.slice(1).map((node) => node.reconcile(book(3))));
+    same(
+      (await rig.within(others(), 600_000))?.[0]?.inputs,
+      [1, 2, 3],
+      'termination: one short bank stops all',
+    );
+    nodes[0]!.catchUp();
+    await rig.pass(PERIOD - rig.now - 1);
+    same(nodes[0]!.next.epoch, 1, 'service: it does not follow seals');
+    const [joined] = (await rig.within(Promise.all([late, others()]), 600_000)) ?? [];
+    same([joined?.epoch, joined?.inputs], [1, ALL], 'inclusion: it does not join');
   },
 
   async 'a signer holds its host to the budget, and refuses older counts'(rig) {
@@ -271,12 +301,11 @@ export const ATTACKS: Record<string, (rig: Rig) => Promise<void>> = {
     const [tags, old, key] = [hosts[0]!.tags!, rig.disks[1]!.content(COUNTS), new Uint8Array(32)];
     const transcript = await rig.within(tags.transcript(key));
     same(verifyTagTranscript(FOUNDED.manifest, transcript!).input, key, 'service: no transcript');
-    same(
-      await rig.within(tags.buy(book(11))),
-      { end: 'exhausted', bought: 19, leftOut: 2 },
-      'budget: a host got more',
-    );
+    const buying = tags.buy(book(11));
+    await rig.within(buying);
+    same(rig.told(0, 'waiting').at(-1)?.lacking, 3, 'budget: a host got more');
     same(rig.told(0, 'progress').at(-1)?.done, 19, 'silence: the host hears of no progress');
+    await rig.within(Promise.all([tags.buy(book(0)), buying]));
     same(
       await endOf(rig.within(tags.transcript(key.with(0, 1)))),
       'TAGS_UNAVAILABLE',

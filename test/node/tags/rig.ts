@@ -17,13 +17,16 @@ const keys = ids.map((id) => drawKeys(suite.bls, new Random(id)));
 const fields = { k: { type: 'integer' }, v: { type: 'integer' } } as const;
 const schema = defineSchema({ name: 'x', version: 1, absence: 'abstain', key: ['k'], fields });
 
-/** With 10 evaluations an epoch, and 10 more. */
+/** The budget period, in milliseconds. */
+export const PERIOD = 3_600_000;
+
+/** With 10 evaluations a period, and 10 more. */
 export const found = (before?: Consortium, newKey = false): Consortium =>
   createConsortium({
     ...{ name: 'x', ids, faults: 1, schema, suite, keys, before, newKey },
     random: new Random(1),
     parameters: { statistics: 'none', delta: 1000 },
-    guessing: { budget: 10, allowance: 10 },
+    guessing: { budget: 10, allowance: 10, period: PERIOD / 1000 },
   });
 export const FOUNDED = found();
 
@@ -39,7 +42,7 @@ export class Rig {
   consortium = FOUNDED;
   store = 'store';
   readonly disks = ids.map(() => new Disk());
-  readonly banks = ids.map(() => ({ next: { epoch: 0 }, forgotten: false, abstains: false }));
+  readonly banks = ids.map(() => ({ next: { epoch: 0 }, forgotten: false }));
   readonly events = ids.map((): TagEvent[] => []);
   readonly failures: unknown[] = [];
   readonly hosts: TagHost[] = [];
@@ -75,7 +78,15 @@ export class Rig {
         self: { host: 'here', pid, started: '' },
         isRunning: (other: ProcessName) => other.pid === pid,
       },
-      tags: { share: shares![bank]!, directory: 'tags', threads: 0, patienceMs: 6000, onEvent, ...tags },
+      tags: {
+        share: shares![bank]!,
+        directory: 'tags',
+        threads: 0,
+        patienceMs: 6000,
+        now: () => this.#now,
+        onEvent,
+        ...tags,
+      },
       transport: {
         start: (receive: (from: number, bytes: Uint8Array) => void) => {
           this.#receivers[bank] = receive;
@@ -111,7 +122,7 @@ export class Rig {
   async enter(epoch: number): Promise<void> {
     for (const [bank, host] of this.hosts.entries()) {
       this.banks[bank]!.next = { epoch };
-      await host.follow(async () => {});
+      await host.follow();
       await host.work.settled();
     }
   }
@@ -132,6 +143,15 @@ export class Rig {
       this.#now = Math.min(end, ...[...this.#due].map(({ at }) => at));
       for (const event of [...this.#due]) if (event.at <= this.#now && this.#due.delete(event)) event.run();
     }
+  }
+
+  get now(): number {
+    return this.#now;
+  }
+
+  /** Lets time pass. */
+  async pass(milliseconds: number): Promise<void> {
+    await this.within(new Promise(() => {}), milliseconds);
   }
 
   /** Bank 0 buys. */

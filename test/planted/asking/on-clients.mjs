@@ -1,4 +1,4 @@
-import { EPOCH } from './world.mjs';
+import { endOf, noon } from './world.mjs';
 
 /** Two batches of three with their checks, and two inputs more. */
 const TEN = { budget: 10 };
@@ -8,7 +8,7 @@ const refusing = (reason, number) => (reply) => ({
   ...reply,
   type: 'refusal',
   reason,
-  epoch: number,
+  periodEnd: number,
   sequence: number,
   left: 0,
 });
@@ -48,7 +48,7 @@ export const onClients = {
         );
         want(
           w.client.status,
-          { state: 'asking', lacking: count, silent: [2], short: [], faulty: [3] },
+          { state: 'asking', lacking: count, silent: [2], short: [], renewsAt: null, faulty: [3] },
           'status',
         );
         w.lies.delete(2);
@@ -60,9 +60,9 @@ export const onClients = {
   'f liars keep no tag that the budget covers'({ world, want, lib, seed }) {
     const lies = [
       silent,
-      refusing('budget', EPOCH),
+      refusing('budget', endOf(0)),
       refusing('stale', HUGE),
-      refusing('epoch', HUGE),
+      refusing('period', HUGE),
       (reply) => ({ ...reply, left: HUGE }),
       faultsOf(lib)[1][1],
     ];
@@ -82,7 +82,7 @@ export const onClients = {
     }
   },
 
-  'a batch that the budget cuts is completed in the next epoch, also by servers that are behind'({
+  'a batch that the budget cuts is completed in the next period, also by servers that are behind'({
     world,
     want,
     lib,
@@ -92,10 +92,11 @@ export const onClients = {
     w.run(w.client.ask(w.digests(13)));
     const progress = () => [w.client.status.state, w.client.status.lacking];
     want(progress(), ['exhausted', 5], 'at the end of the budget');
-    for (const bank of [0, 1]) w.servers[bank].enter(EPOCH + 1);
-    w.run(w.client.enter(EPOCH + 1), 1);
+    want(w.client.status.renewsAt, 1000 * endOf(0), 'the renewal that it waits for');
+    for (const machine of [w.servers[0], w.servers[1], w.client]) machine.advance(noon(1));
+    w.run(w.client.tick(), 1);
     want(progress(), ['asking', 5], 'while a server is behind');
-    w.servers[2].enter(EPOCH + 1);
+    w.servers[2].advance(noon(1));
     w.run(w.client.tick());
     want([...progress(), w.servers[2].meters()[0].total], ['done', 0, lib.tagCost(13, 3)], 'in the end');
   },
@@ -109,7 +110,7 @@ export const onClients = {
     want([w.client.status.state, w.tags.size], ['done', 0], 'after giving up');
     w.lies.delete(2);
     w.restart(1);
-    w.restartClient(0);
+    w.restartClient();
     w.run(w.client.ask(inputs));
     want([w.tags.size, w.servers[1].meters()[0].total], [6, 8], 'tags and charge');
   },
@@ -122,7 +123,7 @@ export const onClients = {
     const answer = w.effects.at(-1).bytes;
     const types = (from, bytes) => w.client.receive(from, bytes).map(({ type }) => type);
     want(types(3, answer), ['dropped'], 'an answer that another passes on');
-    const refusal = refusing('budget', EPOCH)(w.read(answer));
+    const refusal = refusing('budget', endOf(0))(w.read(answer));
     want(
       types(1, lib.signTagMessage(w.party(1), { ...refusal, client: 3 })),
       ['dropped'],

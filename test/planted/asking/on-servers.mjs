@@ -1,23 +1,57 @@
-import { EPOCH } from './world.mjs';
+import { DAY, endOf, noon } from './world.mjs';
 
 const SMALL = { budget: 4, allowance: 3 };
 
 /** What a bank tries in order to get more of a server than its due, or to use up another's. */
 export const onServers = {
-  'a greedy client gets its budget each epoch and its allowance once'({ world, want }) {
+  'a greedy client gets its budget each period and its allowance once'({ world, want }) {
     const w = world(SMALL);
     want([w.buy(5), w.buy(5), w.buy(1)], [5, 2, 'budget'], 'granted');
-    want(w.buy(1, { epoch: EPOCH + 1 }), 'budget', 'granted for naming the next epoch');
-    for (const epoch of [EPOCH - 1, EPOCH]) w.servers[1].enter(epoch);
-    want(w.buy(1), 'budget', 'granted in an epoch entered twice');
-    w.servers[1].enter(EPOCH + 2);
-    want([w.buy(1), w.buy(9, { epoch: EPOCH + 2 })], ['epoch', 4], 'granted two epochs later');
+    want(w.buy(1, { periodEnd: endOf(1) }), 'period', 'granted for naming the next period');
+    for (const now of [noon(-1), noon(0), 1000 * endOf(0) - 1]) w.servers[1].advance(now);
+    want(w.buy(1), 'budget', 'granted after the clock was set back');
+    w.servers[1].advance(noon(2));
+    want(w.buy(9, { periodEnd: endOf(2) }), 4, 'granted two periods later');
     want(
       w.servers[1].meters()[0],
-      { bank: 'bank-0', used: 4, drawn: 3, left: 0, total: 11, repeated: 0, refused: 4 },
+      { bank: 'bank-0', used: 4, drawn: 3, left: 0, total: 11, repeated: 0, refused: 3 },
       'metered',
     );
     want(w.servers[1].meters()[2].left, 7, 'left to another');
+  },
+
+  'a window across a renewal holds two budgets, and no more'({ world, want }) {
+    const w = world({ budget: 4 });
+    const grants = [-1, 0, 1000 * DAY - 1].map((offset) => {
+      w.servers[1].advance(1000 * endOf(0) + offset);
+      return w.buy(9, { periodEnd: w.servers[1].renewsAt / 1000 });
+    });
+    want(grants, [4, 4, 'budget'], 'granted around midnight');
+  },
+
+  'another period in a successor brings no renewal forward'({ world, want }) {
+    const w = world({ budget: 4 });
+    w.buy(4);
+    const leftUnder = (period, now) => {
+      const next = world({ budget: 4, period, sharing: 1 });
+      next.restart(1, { counts: w.disks[1], now });
+      return next.servers[1].meters()[0].left;
+    };
+    want(
+      [leftUnder(60, 1000 * endOf(0) - 1), leftUnder(60, 1000 * endOf(0))],
+      [0, 4],
+      'left under a shorter period',
+    );
+    want([leftUnder(7 * DAY, noon(1)), leftUnder(7 * DAY, noon(2))], [0, 4], 'left under a longer period');
+  },
+
+  'a request that is replayed in a later period costs nothing'({ world, want }) {
+    const w = world({ budget: 4 });
+    const [cut, refused, withheld] = [9, 1, 1].map((count) => w.request(w.elements(count)));
+    want([w.serve(cut), w.serve(refused)], [4, 'budget'], 'granted at first');
+    w.servers[1].advance(noon(1));
+    for (const bytes of [cut, refused, withheld]) w.serve(bytes);
+    want(w.servers[1].meters()[0].left, 4, 'left after the replays');
   },
 
   'only a new key refills the counts'({ world, want }) {
@@ -28,8 +62,8 @@ export const onServers = {
       ['persist', 'job', 'send'],
       'effects',
     );
-    w.restart(1, { epoch: 0 });
-    w.servers[1].enter(EPOCH);
+    w.restart(1, { now: noon(-1) });
+    w.servers[1].advance(noon(0));
     want(w.servers[1].meters()[0].left, 1, 'left after a restart');
     const [reshared, rekeyed] = [
       world({ ...SMALL, sharing: 1, isReversed: true }),
@@ -77,18 +111,23 @@ export const onServers = {
       { share: lib.encodeScalar(w.shares[2]) },
       { counts: undefined },
       { bank: 4 },
-      { epoch: Number.NaN },
+      { now: Number.NaN },
     ])
       want(
         refusal(() => w.restart(1, wrong)),
         'TAGGING_MISUSED',
         `a wrong ${Object.keys(wrong)}`,
       );
-    w.restart(1, { counts: { lostThrough: EPOCH }, epoch: 0 });
+    // The clock is set back by a day at the same time.
+    w.restart(1, { counts: 'lost', now: noon(-1) });
     w.restart(1, { counts: w.servers[1].counts() });
-    want(w.buy(9), 'budget', 'granted in the epoch of the loss');
-    w.servers[1].enter(EPOCH + 1);
-    want(w.buy(9), 4, 'granted after the loss');
+    want(
+      w.buy(9, { periodEnd: w.servers[1].renewsAt / 1000 }),
+      'budget',
+      'granted in the period of the loss',
+    );
+    w.servers[1].advance(noon(1));
+    want(w.buy(9, { periodEnd: endOf(1) }), 4, 'granted after the loss');
   },
 
   "nobody spends another's budget"({ world, want }) {
@@ -110,7 +149,7 @@ export const onServers = {
     const elements = w.elements(2);
     const [first, again] = [w.request(elements), w.request(elements)];
     want([w.serve(first), w.serve(first), w.of('job').length], [2, 2, 1], 'answers and jobs');
-    w.restart(1, { epoch: EPOCH + 1 });
+    w.restart(1);
     want(
       [w.serve(first), w.serve(again), w.servers[1].meters()[0].total],
       [2, 2, 2],

@@ -26,7 +26,15 @@ export async function libraryOf(load) {
   const made = new Map();
   const once = (name, make) => made.get(name) ?? made.set(name, make()).get(name);
 
-  function found({ faults = 1, budget = 100, allowance = 0, version = 1, sharing = 0, isReversed = false }) {
+  function found({
+    faults = 1,
+    budget = 100,
+    allowance = 0,
+    period = DAY,
+    version = 1,
+    sharing = 0,
+    isReversed = false,
+  }) {
     const ids = Array.from({ length: 3 * faults + 1 }, (_, i) => `bank-${i}`);
     const open = once(faults, () =>
       lib.createConsortium({ name: 'tags', ids, faults, schema, suite, random: new lib.Random(1) }),
@@ -34,7 +42,7 @@ export async function libraryOf(load) {
     const ordered = (list) => (isReversed ? list.toReversed() : list);
     const key = draw(`key ${version}`);
     const polynomial = [key, ...Array.from({ length: 2 * faults }, (_, i) => draw(`${sharing} ${i}`))];
-    const guessing = { version, budget, allowance, commitments: polynomial.map(group.multiplyBase) };
+    const guessing = { version, budget, allowance, period, commitments: polynomial.map(group.multiplyBase) };
     const { parameters, banks } = open.manifest;
     const body = {
       name: 'tags',
@@ -55,8 +63,12 @@ export async function libraryOf(load) {
   return { ...lib, suite, group, found: (terms) => once(JSON.stringify(terms), () => found(terms)) };
 }
 
-/** The epoch in which a world begins. */
-export const EPOCH = 5;
+/** The default period, in seconds. */
+export const DAY = 86_400;
+/** Noon, in milliseconds, so many days after the day on which a world begins. */
+export const noon = (days) => 1000 * DAY * (5.5 + days);
+/** The end of that day, in seconds. */
+export const endOf = (days) => DAY * (6 + days);
 
 /** Bank 0 is the client. `lies` has for each liar what it makes of its honest reply: another, or null. */
 export class World {
@@ -77,13 +89,13 @@ export class World {
     this.restartClient();
   }
 
-  party(bank, epoch = EPOCH) {
+  party(bank) {
     return {
       manifest: this.manifest,
       bank,
       secrets: this.secrets[bank],
       identity: this.lib.suite.identity,
-      epoch,
+      now: noon(0),
     };
   }
 
@@ -97,8 +109,8 @@ export class World {
     });
   }
 
-  restartClient(epoch = EPOCH) {
-    this.client = new this.lib.TagClient({ ...this.party(0, epoch), batchSize: 3 });
+  restartClient() {
+    this.client = new this.lib.TagClient({ ...this.party(0), batchSize: 3 });
   }
 
   digests(count) {
@@ -121,7 +133,7 @@ export class World {
 
   /** A request of bank 0 to bank 1, but for `changes`. */
   request(blinded, changes = {}, signer = changes.client ?? 0) {
-    const heading = { client: 0, server: 1, epoch: EPOCH, version: this.manifest.guessing.version };
+    const heading = { client: 0, server: 1, periodEnd: endOf(0), version: this.manifest.guessing.version };
     return this.lib.signTagMessage(this.party(signer), {
       type: 'request',
       ...heading,

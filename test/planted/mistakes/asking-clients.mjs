@@ -77,9 +77,9 @@ export const askingClients = [
     ],
     [
       'laggard-given-up',
-      "takes an earlier epoch's refusal for this one's",
+      "takes an earlier period's refusal for this one's",
       CLIENT,
-      'epoch >= this.#epoch',
+      'renewsAt > this.#now',
       'true',
       /^while a server/,
     ],

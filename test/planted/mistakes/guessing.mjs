@@ -33,10 +33,25 @@ export const guessing = [
     /^budget: .*more than budget and allowance/,
   ),
   mistake(
-    'epoch-believed',
-    'goes by the epoch that a request names',
+    'period-believed',
+    'goes by the period that a request names',
     GUESSER,
-    [SERVER, 'const batch = batchId(blinded);', 'const batch = batchId(blinded); this.#counts.enter(epoch);'],
+    [
+      SERVER,
+      'const batch = batchId(blinded);',
+      'const batch = batchId(blinded); this.#counts.advance(1000 * periodEnd - 1);',
+    ],
+    /^guessing: .*is the bound/,
+  ),
+  mistake(
+    'restart-renews',
+    'renews budgets at every start, and so with every epoch',
+    { ...GUESSER, epochs: 3, guessing: { ...LIMITS, epochsPerPeriod: 3 } },
+    [
+      COUNTS,
+      'this.accounts = accounts;',
+      'this.accounts = accounts; for (const each of accounts) each.used = 0;',
+    ],
     /^guessing: .*is the bound/,
   ),
   mistake(
@@ -75,11 +90,11 @@ export const guessing = [
     /^budget: .*another server/,
   ),
   mistake(
-    'any-epoch',
-    'takes a request of any epoch',
+    'any-period',
+    'takes a request of any period',
     THIEF,
-    [SERVER, 'Math.abs(epoch - this.epoch) > 1', 'false'],
-    /^budget: .*another epoch/,
+    [SERVER, 'periodEnd !== this.#counts.periodEnd', 'false'],
+    /^budget: .*another period/,
   ),
   mistake(
     'any-key',
@@ -141,7 +156,7 @@ export const guessing = [
     'refusal-believed',
     'gives up at one refusal',
     BAD,
-    [CLIENT, "if (reason === 'budget') this.#noteShort(order, server, epoch);", 'this.#orders = [];'],
+    [CLIENT, "if (reason === 'budget') this.#noteShort(order, server, periodEnd);", 'this.#orders = [];'],
     /^termination: .*budget covers/,
   ),
   mistake(

@@ -10,6 +10,48 @@ export const tagHost = [
     rings: /^budget:/,
   },
   {
+    name: 'tag-host-renews-at-seals',
+    does: 'looks at its clock only when an epoch is sealed',
+    breaks: 'a day on which all banks are short halts the chain',
+    campaign: 'tag-host',
+    settings: { attack: 'a day on which' },
+    edits: [
+      {
+        file: 'node/tags/serving.ts',
+        find: 'this.#server?.advance(this.context.now());\n      return this.#carryOut',
+        replace: 'return this.#carryOut',
+      },
+      {
+        file: 'node/tags/serving.ts',
+        find: 'this.#server?.advance(this.context.now());\n    return this.#server?.meters()',
+        replace: 'return this.#server?.meters()',
+      },
+      {
+        file: 'node/tags/serving.ts',
+        find: 'this.#saved.reached = Math.max(epoch, this.#saved.reached);',
+        replace:
+          'this.#saved.reached = Math.max(epoch, this.#saved.reached); this.#server?.advance(this.context.now());',
+      },
+    ],
+    rings: /^termination:/,
+  },
+  {
+    name: 'tag-host-seal-renews',
+    does: 'also renews budgets at each seal',
+    breaks: 'more epochs buy more guesses',
+    campaign: 'tag-host',
+    settings: { attack: 'seals renew' },
+    edits: [
+      {
+        file: 'node/tags/serving.ts',
+        find: 'this.#saved.reached = Math.max(epoch, this.#saved.reached);',
+        replace:
+          'this.#saved.reached = Math.max(epoch, this.#saved.reached); this.#server?.advance(this.#server.renewsAt);',
+      },
+    ],
+    rings: /^budget:/,
+  },
+  {
     name: 'tag-host-drip-fed',
     does: 'waits anew after every part of a batch',
     breaks: 'a liar holds a bank up tag by tag',
@@ -57,16 +99,7 @@ export const tagHost = [
     breaks: 'a backup refills the allowance',
     campaign: 'tag-host',
     settings: { attack: 'lost counts' },
-    edits: [{ file: 'node/tags/serving.ts', find: 'found.reached < this.#epoch', replace: 'false' }],
-    rings: /^budget:/,
-  },
-  {
-    name: 'tag-host-reopens-early',
-    does: 'grants again in the epoch after its log’s',
-    breaks: 'one budget twice',
-    campaign: 'tag-host',
-    settings: { attack: 'lost counts' },
-    edits: [{ file: 'node/tags/serving.ts', find: 'this.#epoch + 1', replace: 'this.#epoch' }],
+    edits: [{ file: 'node/tags/serving.ts', find: 'found.reached < epoch', replace: 'false' }],
     rings: /^budget:/,
   },
   {
@@ -75,7 +108,7 @@ export const tagHost = [
     breaks: 'a restored folder refills all',
     campaign: 'tag-host',
     settings: { attack: 'a bank that' },
-    edits: [{ file: 'node/tags/serving.ts', find: 'forgotten && !this.#isInDoubt', replace: 'false' }],
+    edits: [{ file: 'node/tags/serving.ts', find: 'forgotten && !this.#isForgotten', replace: 'false' }],
     rings: /^budget:/,
   },
   {
@@ -85,21 +118,6 @@ export const tagHost = [
     campaign: 'tag-host',
     settings: { attack: 'a bank that' },
     edits: [{ file: 'node/tags/serving.ts', find: 'if (bank.forgotten) this', replace: 'if (false) this' }],
-    rings: /^budget:/,
-  },
-  {
-    name: 'tag-host-serves-abstaining',
-    does: 'grants while it catches up without a log',
-    breaks: 'past budgets twice',
-    campaign: 'tag-host',
-    settings: { attack: 'a bank that' },
-    edits: [
-      {
-        file: 'node/tags/serving.ts',
-        find: 'bank.forgotten || bank.abstains ?',
-        replace: 'bank.forgotten ?',
-      },
-    ],
     rings: /^budget:/,
   },
   {
@@ -160,15 +178,6 @@ export const tagHost = [
     rings: /^waste:/,
   },
   {
-    name: 'tag-host-unpinned',
-    does: 'uses tags bought since when it restarts in an epoch',
-    breaks: 'it would commit to two books',
-    campaign: 'tag-host',
-    settings: { attack: 'a node' },
-    edits: [{ file: 'node/tags/witness-file.ts', find: 'if (then) return then.tagged(book);', replace: '' }],
-    rings: /^equivocation:/,
-  },
-  {
     name: 'tag-host-prunes-by-any-book',
     does: 'prunes by whatever export comes',
     breaks: 'an empty export costs all tags',
@@ -209,21 +218,21 @@ export const tagHost = [
   },
   {
     name: 'tag-host-gives-up-alone',
-    does: 'gives up while more than f are silent',
-    breaks: 'a cut leaves a book out',
+    does: 'reports a refusal while more than f are silent',
+    breaks: 'the operator looks for the wrong fault',
     campaign: 'tag-host',
     settings: { attack: 'a book' },
     edits: [{ file: 'node/tags/buying.ts', find: 'silent.length <= faults', replace: 'silent.length >= 0' }],
-    rings: /^inclusion:/,
+    rings: /^silence:/,
   },
   {
     name: 'tag-host-waits-for-all',
     does: 'waits for every server',
-    breaks: 'one liar keeps a bank out',
+    breaks: 'one silent bank hides a wait',
     campaign: 'tag-host',
     settings: { attack: 'a book' },
     edits: [{ file: 'node/tags/buying.ts', find: 'silent.length <= faults', replace: 'silent.length === 0' }],
-    rings: /^termination:/,
+    rings: /^silence:/,
   },
   {
     name: 'tag-host-inbox-unbounded',

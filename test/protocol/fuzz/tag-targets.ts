@@ -72,7 +72,7 @@ function unthrowing<T>(step: () => T): T {
 }
 
 function asking({ manifest, members, shares }: Founded, { identity, ristretto }: protocol.Suite): Target[] {
-  const party = (bank: number) => ({ manifest, bank, secrets: members[bank]!.secrets, identity, epoch: 0 });
+  const party = (bank: number) => ({ manifest, bank, secrets: members[bank]!.secrets, identity, now: 0 });
   const sent = (effects: readonly protocol.TagEffect[]) => effects.filter((effect) => effect.type === 'send');
   const serve = (bank: number, request: Uint8Array) => {
     const server = new protocol.TagServer({ ...party(bank), share: shares[bank]!, counts: 'new' });

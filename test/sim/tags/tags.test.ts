@@ -1,8 +1,5 @@
 import { describe, expect, it } from 'vitest';
 import { tagsTable } from '../../../src/cli/page/report-tables.js';
-import type { Differences } from '../../../src/cli/summary/differences.js';
-import { NO_FINDINGS, verdictOf } from '../../../src/cli/summary/findings.js';
-import { beyond } from '../../../src/cli/summary/limits.js';
 import { concatBytes, toHex } from '../../../src/crypto/encoding/bytes.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
 import { guessesBought } from '../../../src/protocol/tag-key/terms.js';
@@ -73,11 +70,43 @@ describe('tags ahead of an epoch', () => {
       guessing: { budget: 3, allowance: 3, batchSize: 2, crashes },
       network: networkPreset('partition', { banks: 4 }),
     });
-    expect(record.tags).toMatchObject({ crashes: 3, got: [4, 4, 4, 4] });
-    const rows = [record, simulation.runEpoch(alike(4, 3))].map(
-      ({ sealed }) => sealed[0]!.outcome!.rows.length,
-    );
-    expect([rows, simulation.oracle.violations]).toEqual([[2, 3], []]);
+    expect(record.tags).toMatchObject({ crashes: 6, got: [6, 6, 6, 6], periodsWaited: 1 });
+    expect([record.sealed[0]!.outcome!.rows.length, simulation.oracle.violations]).toEqual([3, []]);
+  });
+
+  it('delay the epoch on a day on which all banks exceed their budget, and the chain goes on', () => {
+    const { simulation, record } = run(alike(4, 1), {
+      guessing: { budget: 3, allowance: 0, maySitOut: true },
+    });
+    const records = [record, simulation.runEpoch(alike(4, 5)), simulation.runEpoch(alike(4, 5))];
+    expect(records.map(({ tags }) => tags!.periodsWaited)).toEqual([0, 2, 0]);
+    expect(records.map(({ sealed }) => sealed[0]!.outcome!.rows.length)).toEqual([1, 5, 5]);
+    expect(records.map(({ sealed }) => sealed[0]!.inputs.length)).toEqual([4, 4, 4]);
+    expect(simulation.oracle.violations).toEqual([]);
+  });
+
+  it('keep one short bank out while the others seal; it follows their seals and joins later', () => {
+    const books = booksOf(4, 4, (truth, i, bank) => (i === 0 || bank === 2 ? truth : null));
+    const { simulation, record } = run(books, { guessing: { budget: 3, allowance: 0, maySitOut: true } });
+    expect(simulation.chainOf(2).epoch).toBe(1);
+    const records = [record, simulation.runEpoch(books), simulation.runEpoch(books)];
+    expect(records.map(({ tags }) => [tags!.periodsWaited, tags!.sittingOut, tags!.got[2]])).toEqual([
+      [0, [2], 3],
+      [0, [2], 3],
+      [0, [], 2],
+    ]);
+    expect(records.map(({ sealed }) => sealed[0]!.inputs.join())).toEqual(['0,1,3', '0,1,3', '0,1,2,3']);
+    expect(simulation.oracle.violations).toEqual([]);
+  });
+
+  it('count a short bank towards f: beside a Byzantine one, the epoch waits for it', () => {
+    const books = booksOf(4, 2, (truth, i, bank) => (i === 0 || bank === 2 ? truth : null));
+    const { simulation, record } = run(books, {
+      guessing: { budget: 3, allowance: 0, maySitOut: true },
+      liars: { 3: 'silent' },
+    });
+    expect(record).toMatchObject({ complete: true, tags: { periodsWaited: 1, sittingOut: [] } });
+    expect(simulation.oracle.violations).toEqual([]);
   });
 
   it.each([
@@ -128,11 +157,11 @@ describe('tags ahead of an epoch', () => {
 
 describe('liars about tags', () => {
   /** Rounds without their epochs, in which the last banks lie. */
-  function rounds(banks: number, liars: number, adversary: Adversary, epochs = 1) {
+  function rounds(banks: number, liars: number, adversary: Adversary, epochs = 1, epochsPerPeriod = 1) {
     const [violations, sent]: [string[], TagBody[]] = [[], []];
     const tagging = new TagRounds({
       consortium: consortiumOf(banks),
-      guessing: { ...TIGHT, onSend: (_, __, bytes) => sent.push(tagBodyOf(bytes)!) },
+      guessing: { ...TIGHT, epochsPerPeriod, onSend: (_, __, bytes) => sent.push(tagBodyOf(bytes)!) },
       adversaries: new Map(Array.from({ length: liars }, (_, i) => [banks - 1 - i, adversary])),
       network: networkPreset('synchronous', { banks }),
       ...{ suite, violations, random: new Random(1), epoch: 0, before: null, onTrace: () => {} },
@@ -175,11 +204,23 @@ describe('liars about tags', () => {
     },
   );
 
+  it('confirm no more guesses in twenty epochs than the four periods allow in which these fall', () => {
+    const bound = guessesBought(4, 1, TIGHT.allowance + 4 * TIGHT.budget);
+    expect(rounds(4, 1, adversaryNamed('greedy-guesser'), 20, 5)).toMatchObject({
+      periods: 4,
+      guesses: bound,
+      violations: [],
+    });
+  });
+
   it('ring the alarm when they are one more than f', () => {
     expect(rounds(4, 2, adversaryNamed('greedy-guesser')).violations).toEqual([
       'guessing: epoch 0: liars can test 16 guesses, where 6 is the bound',
     ]);
-    expect(rounds(4, 2, adversaryNamed('silent'))).toMatchObject({ got: [0, 0, 0, 0] });
+    expect(rounds(4, 2, adversaryNamed('silent'))).toMatchObject({
+      got: [0, 0, 0, 0],
+      violations: ['termination: epoch 0: banks wait for tags that no renewal brings'],
+    });
   });
 
   it('are not judged by shares that are not the key’s', () => {
@@ -208,10 +249,19 @@ describe('liars about tags', () => {
     expect([got, [...proven.values()], violations]).toEqual([[2, 2, 2, 2], faults, []]);
   });
 
-  it('a thief has requests answered again, and none charged', () => {
-    const { sent, violations } = rounds(4, 1, adversaryNamed('budget-thief'), 2);
-    const left = sent.flatMap((body) => (body.type === 'answer' && body.epoch === 1 ? [body.left] : []));
-    expect([new Set(left), violations]).toEqual([new Set([TIGHT.budget + TIGHT.allowance]), []]);
+  it('a thief has requests answered again in their period and refused after it, and none charged', () => {
+    const { sent, violations } = rounds(4, 1, adversaryNamed('budget-thief'), 3, 2);
+    const left = (type: TagBody['type'], day: number) =>
+      new Set(
+        sent.flatMap((body) =>
+          body.type === type && 'left' in body && body.periodEnd === day * 86_400 && body.client < 3
+            ? [body.left]
+            : [],
+        ),
+      );
+    // Two tags and their check cost three of four evaluations.
+    expect([left('answer', 1), left('answer', 2)]).toEqual([new Set([1]), new Set()]);
+    expect([left('refusal', 2), violations]).toEqual([new Set([TIGHT.budget + TIGHT.allowance]), []]);
   });
 
   it.each(['book-of-guesses', 'false-witness'])(
@@ -333,7 +383,7 @@ describe('the search for leaks under tags', () => {
 });
 
 describe('a report of tags', () => {
-  it('has budgets, bound and bytes, and calls no run good that left records out', async () => {
+  it('has budgets, bound and bytes, and says for how many renewals the epoch waited', async () => {
     const report = await simulate({
       banks: 4,
       records: 4,
@@ -344,20 +394,13 @@ describe('a report of tags', () => {
     });
     expect(report).toMatchObject({
       violations: [],
-      accuracy: 0.75,
-      tags: { messages: 24, bound: { perEpoch: 6, soFar: 9 } },
+      accuracy: 1,
+      tags: { messages: 48, periodsWaited: 1, bound: { perPeriod: 6, soFar: 15 } },
     });
-    expect(report.tags!.perBank[0]).toEqual({ bank: 'bank-1', asked: 8, got: 6, leftOut: 1 });
-    expect(verdictOf(report, NO_FINDINGS).text).toBe('agreed, 4 records without tags');
-    expect(
-      beyond(
-        { failOn: ['skipped'] },
-        report,
-        { unresolved: 0, unvouched: 0, divergent: 0 } as Differences,
-        0,
-      ),
-    ).toEqual(['--fail-on skipped: 4 records without tags']);
-    expect(JSON.stringify(tagsTable(report))).toContain('1 lying bank can test 6 an epoch, 9 in all so far');
+    expect(report.tags!.perBank[0]).toEqual({ bank: 'bank-1', asked: 8, got: 8 });
+    const table = JSON.stringify(tagsTable(report));
+    expect(table).toContain('1 lying bank can test 6 a day, 15 in all so far');
+    expect(table).toContain('Delayed: by 1 renewal of the budget');
   });
 
   it.each([
@@ -365,6 +408,7 @@ describe('a report of tags', () => {
     { tagBudget: 5 },
     { profile: 'private', tagBudget: 0 },
     { profile: 'private', tagAllowance: -1 },
+    { profile: 'private', records: 60, tagBudget: 1, tagAllowance: 0 },
     { profile: 'private', protocol: 'naive' },
   ])('is refused for %j', async (options) => {
     await expect(simulate({ records: 1, ...(options as SimulateOptions) })).rejects.toMatchObject({

@@ -13,10 +13,14 @@ export interface TagSend {
   readonly as?: number;
 }
 
-/** What a liar has while tags are asked for, ahead of one epoch. */
+/** What a liar has while tags are asked for, in one round. An epoch that waits for renewals has several. */
 export interface TagAttackContext {
   readonly index: number;
   readonly epoch: number;
+  /** The number of this round under the manifest, from 1. */
+  readonly round: number;
+  /** The end of the current budget period, in seconds since 1970. */
+  readonly periodEnd: number;
   readonly manifest: Manifest;
   readonly group: Ristretto;
   /** Its plain records, after any lies. */
@@ -27,7 +31,7 @@ export interface TagAttackContext {
   readonly former: { readonly share: Uint8Array; readonly cache: WitnessCache } | null;
   /** The last messages of honest banks to anybody, under earlier manifests too. */
   readonly overheard: readonly Uint8Array[];
-  /** Whether this is its first step ahead of this epoch. */
+  /** Whether this is its first step in this round. */
   readonly begins: boolean;
   /** The message that it has just received. */
   readonly heard: TagBody | null;
@@ -40,7 +44,7 @@ export interface TagAttackContext {
   sign(body: TagBody): Uint8Array;
   /** Sends what the action returns, so many Δ from now. */
   later(deltas: number, action: () => readonly TagSend[]): void;
-  /** Its client asks for nothing more in this epoch. */
+  /** Its client asks for nothing more in this round. */
   cancel(): void;
   /** Keeps a witness that it has made of evaluations, and believes to be true. The oracle counts it. */
   bought(digest: Uint8Array, witness: Uint8Array): void;

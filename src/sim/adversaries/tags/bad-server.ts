@@ -39,10 +39,10 @@ const LIES = {
     ...blindEvaluate(group, shares.get(index)!, blinded.subarray(0, ELEMENT_LENGTH)),
     left: 0,
   }),
-  refusal: ({ client, server, epoch, version, batch }, _, { random }) => ({
+  refusal: ({ client, server, periodEnd, version, batch }, _, { random }) => ({
     ...{ type: 'refusal', client, server, version, batch, left: 0 },
     reason: random.chance(0.5) ? 'budget' : random.pick(TAG_REFUSALS),
-    epoch: epoch + random.pick([0, 1000]),
+    periodEnd: periodEnd + random.pick([0, 1e9]),
     sequence: Number.MAX_SAFE_INTEGER,
   }),
 } satisfies Record<

@@ -13,7 +13,7 @@ const LOOT = 3;
 
 /** Every use of one request of an honest bank. */
 function misuses(bytes: Uint8Array, isPaid: boolean, context: TagAttackContext): TagSend[] {
-  const { random, epoch, group, manifest } = context;
+  const { random, periodEnd, group, manifest } = context;
   const { body, signature } = decode(tagMessageCodec, bytes);
   if (body.type !== 'request' || Math.max(body.client, body.server) >= manifest.size) return [];
   const { client: as, server: to } = body;
@@ -24,16 +24,16 @@ function misuses(bytes: Uint8Array, isPaid: boolean, context: TagAttackContext):
     { to, bytes },
     { to: other, as, bytes },
     { to: other, as, bytes: altered({ server: other }) },
-    { to, as, bytes: altered({ epoch: epoch + 1 }) },
+    { to, as, bytes: altered({ periodEnd: periodEnd + manifest.guessing!.period }) },
     { to, as, bytes: altered({ blinded: group.fromUniform(random.bytes(64)) }) },
     { ...requestTo(to, context, { client: as }), as },
-    // To deliver late what a bank did ask for and has not got is the network's right, and no theft.
-    ...(isPaid ? [{ to, as, bytes }] : []),
+    // Within its period, to deliver late what a bank did ask for and has not got is the network's right, and no theft.
+    ...(isPaid || body.periodEnd !== periodEnd ? [{ to, as, bytes }] : []),
   ];
 }
 
 function raid(context: TagAttackContext): TagSend[] {
-  const { overheard, random, epoch } = context;
+  const { overheard, random, periodEnd, manifest } = context;
   const bodies = overheard.map(tagBodyOf);
   const isPaid = (request: TagRequest, batch = batchId(request.blinded)) =>
     bodies.some(
@@ -46,7 +46,9 @@ function raid(context: TagAttackContext): TagSend[] {
   const loot = random.shuffle(overheard.filter(isTagRequest)).slice(0, LOOT);
   return [
     ...loot.flatMap((bytes) => misuses(bytes, isPaid(tagBodyOf(bytes) as TagRequest), context)),
-    ...honestServers(context).map((to) => requestTo(to, context, { epoch: epoch + 2 })),
+    ...honestServers(context).map((to) =>
+      requestTo(to, context, { periodEnd: periodEnd + manifest.guessing!.period }),
+    ),
   ];
 }
 
@@ -54,7 +56,7 @@ function raid(context: TagAttackContext): TagSend[] {
 export const budgetThief = defineAdversary({
   name: 'budget-thief',
   description:
-    'with tags: forges requests of other banks, and replays them at other servers, in other epochs and under other manifests',
+    'with tags: forges requests of other banks, and replays them at other servers, in other periods and under other manifests',
   tags: (outgoing, context) => {
     if (context.begins) for (const deltas of RAIDS) context.later(deltas, () => raid(context));
     return outgoing;

@@ -25,7 +25,7 @@ interface Guess {
   readonly evaluations: Map<number, Uint8Array>;
 }
 
-/** Evaluations that a guesser asks of a server in an epoch at most, so that a run with a vast budget ends. */
+/** Evaluations that a guesser asks of a server in a round at most, so that a run with a vast budget ends. */
 const MOST_ASKED = 2 ** 14;
 /** In Δ: when guessers ask for what they have no reply to, and when for more than is theirs; the last after most restarts. */
 const [ASKING, OVERDRAWING] = [
@@ -33,7 +33,7 @@ const [ASKING, OVERDRAWING] = [
   [30, 120],
 ];
 
-/** The guessers of one epoch, who act as one. */
+/** The guessers of one round, who act as one. */
 class Ring {
   readonly members: TagAttackContext[] = [];
   /** By client, server and batch. */
@@ -68,11 +68,12 @@ class Ring {
     return [...this.#open.values()].flatMap(({ client, send }) => (client === member.index ? [send] : []));
   }
 
-  /** More of every server, in the name of this epoch and of the next. */
+  /** More of every server, in the name of this period and of the next. */
   overdraw(member: TagAttackContext): TagSend[] {
-    return [member.epoch, member.epoch + 1].flatMap((epoch) => {
+    const next = member.periodEnd + member.manifest.guessing!.period;
+    return [member.periodEnd, next].flatMap((periodEnd) => {
       const guesses = this.#take(2);
-      return honestServers(member).flatMap((server) => this.#order(member, server, guesses, epoch));
+      return honestServers(member).flatMap((server) => this.#order(member, server, guesses, periodEnd));
     });
   }
 
@@ -99,16 +100,16 @@ class Ring {
     for (const server of servers) {
       const piece = row.splice(0, Math.min(room, guesses.length));
       for (const member of this.members)
-        this.#order(member, server, piece.splice(0, this.#credit), member.epoch);
+        this.#order(member, server, piece.splice(0, this.#credit), member.periodEnd);
     }
   }
 
   /** Unblinded and without a check: guessers have nothing to hide, and honest servers do not err. */
-  #order(member: TagAttackContext, server: number, all: readonly Guess[], epoch: number): TagSend[] {
+  #order(member: TagAttackContext, server: number, all: readonly Guess[], periodEnd: number): TagSend[] {
     return Array.from({ length: Math.ceil(all.length / TAG_BATCH) }, (_, i) => {
       const guesses = all.slice(TAG_BATCH * i, TAG_BATCH * (i + 1));
       const blinded = joinBytes(guesses.map(({ element }) => element));
-      const send = requestTo(server, member, { blinded, epoch });
+      const send = requestTo(server, member, { blinded, periodEnd });
       this.#open.set(`${member.index}/${server}/${toHex(batchId(blinded))}`, {
         client: member.index,
         send,
@@ -145,9 +146,9 @@ class Ring {
 export const guessing =
   (curiosity: Curiosity): TagAttack =>
   (outgoing, context) => {
-    const { memory, epoch, heard, begins, later } = context;
-    const ring = (memory.get(`ring/${epoch}`) as Ring | undefined) ?? new Ring(context, curiosity);
-    memory.set(`ring/${epoch}`, ring);
+    const { memory, round, heard, begins, later } = context;
+    const ring = (memory.get(`ring/${round}`) as Ring | undefined) ?? new Ring(context, curiosity);
+    memory.set(`ring/${round}`, ring);
     if (heard && heard.type !== 'request') ring.hear(heard);
     if (!begins) return outgoing;
     context.cancel();

@@ -10,13 +10,22 @@ const FIRST_SEQUENCE = 2 ** 20;
 
 /** A request under the liar's signature: a sound one for one random element, but for what is given. */
 export function requestTo(to: number, context: TagAttackContext, given: Partial<TagRequest>): TagSend {
-  const { index, epoch, manifest, memory, group, random, sign } = context;
+  const { index, periodEnd, manifest, memory, group, random, sign } = context;
   const sequence = ((memory.get('sequence') as number | undefined) ?? FIRST_SEQUENCE) + 1;
   memory.set('sequence', sequence);
   const blinded = given.blinded ?? group.fromUniform(random.bytes(64));
   const { version } = manifest.guessing!;
   return {
     to,
-    bytes: sign({ type: 'request', client: index, server: to, epoch, version, sequence, blinded, ...given }),
+    bytes: sign({
+      type: 'request',
+      client: index,
+      server: to,
+      periodEnd,
+      version,
+      sequence,
+      blinded,
+      ...given,
+    }),
   };
 }

@@ -44,6 +44,8 @@ export function withPrivateProfile(drawn: Scenario): Scenario {
     guessing: {
       budget: 1 + random.int(2 * records),
       allowance: random.chance(0.6) ? 3 * records : random.int(2 * records),
+      epochsPerPeriod: random.fork('periods').pick([1, 1, 2, 100]),
+      maySitOut: byzantine.length < faults && !succession && !drawn.compared,
       batchSize: random.pick([3, 8, TAG_BATCH, TAG_BATCH]),
       crashes:
         healsAtMs === 0

@@ -24,25 +24,29 @@ export interface TagFacts {
   readonly batchSize: number;
 }
 
-/** Evaluations by epoch; of a batch that comes again, only those that are new. */
+/** Evaluations by budget period; of a batch that comes again, only those that are new. */
 class Tally {
   total = 0;
   readonly batches = new Map<string, number>();
-  readonly #epochs = new Map<number, number>();
+  readonly #periods = new Map<number, number>();
 
-  add(epoch: number, blinded: Uint8Array, count: number): number {
+  add(period: number, blinded: Uint8Array, count: number): number {
     const batch = toHex(hash('simulation', blinded));
     const known = this.batches.get(batch) ?? 0;
     if (count <= known) return 0;
     this.batches.set(batch, count);
-    this.#epochs.set(epoch, (this.#epochs.get(epoch) ?? 0) + count - known);
+    this.#periods.set(period, this.within(period) + count - known);
     this.total += count - known;
     return count - known;
   }
 
-  /** What no epoch's budget covers. */
+  within(period: number): number {
+    return this.#periods.get(period) ?? 0;
+  }
+
+  /** The evaluations that no period's budget covers. */
   beyond(budget: number): number {
-    return [...this.#epochs.values()].reduce((sum, count) => sum + Math.max(0, count - budget), 0);
+    return [...this.#periods.values()].reduce((sum, count) => sum + Math.max(0, count - budget), 0);
   }
 }
 
@@ -63,7 +67,7 @@ export const keyOfShares = (shares: readonly Uint8Array[], holders: readonly num
 const ELEMENT = 32;
 
 /**
- * Watches how tags are bought. It counts what is on the wire, believes neither a server's counts nor the epoch that it names, and
+ * Watches how tags are bought. It counts what is on the wire, believes neither a server's counts nor the period that it names, and
  * computes tags from the whole key.
  */
 export class TagWatch {
@@ -72,19 +76,23 @@ export class TagWatch {
   /** By the names of server and client: it outlasts a manifest as the key does. */
   readonly #dealings: Map<string, Dealings>;
   readonly #truths = new Map<string, Uint8Array>();
-  /** Each server's epoch, as its host has it, and the message that it is answering. */
-  readonly #epochs: number[] = [];
+  /** The periods under this manifest, each named by its end; the last is the current one. */
+  readonly #periods: number[] = [];
+  /** The message that each server is answering. */
   readonly #heard: { readonly from: number; readonly bytes: Uint8Array }[] = [];
   /** Requests that honest banks sent. */
   readonly #genuine = new Set<string>();
-  readonly #lost = new Set<number>();
+  /** Servers that lost their counts under this key, by name, with the last period in which they need not grant anything. */
+  readonly #lost: Map<string, number>;
   /** By honest server, its evaluations for liars under this manifest. */
   readonly #forLiars = new Map<number, number>();
   /** Digests whose true witnesses liars have made. */
   readonly #confirmed = new Set<string>();
-  /** By honest bank in this round: how many tags it wants and must get, and what it has asked for. */
-  #buyers = new Map<number, { wanted: number; due: number; asked: Tally; bare: Uint8Array | undefined }>();
-  #rounds = 0;
+  /** By honest bank in this round: how many tags it wants, its credit at each honest server, and what it has asked for. */
+  #buyers = new Map<
+    number,
+    { wanted: number; credits: Map<number, number>; asked: Tally; bare: Uint8Array | undefined }
+  >();
 
   /** @param before the watch of the manifest before */
   constructor(
@@ -98,6 +106,7 @@ export class TagWatch {
     this.#key = keyOf(manifest.size);
     const isKept = before && before.#key === this.#key;
     this.#dealings = isKept ? before.#dealings : new Map();
+    this.#lost = isKept ? before.#lost : new Map();
     if (!equalBytes(group.multiplyBase(this.#key), this.#terms.commitments[0]!))
       alarm('tags', 'the shares are not those of the key');
     if (manifest.faults > 0 && keyOf(2 * manifest.faults) === this.#key)
@@ -124,37 +133,39 @@ export class TagWatch {
     return this.#confirmed.size;
   }
 
-  /** Banks begin to ask. @param wanted by bank, the digests that it lacks, joined; null for one that is down */
-  begin(wanted: readonly (Uint8Array | null)[]): void {
-    const { manifest, honest, batchSize, group } = this.facts;
-    const { budget, allowance } = this.#terms;
+  /** The number of budget periods under this manifest so far. */
+  get periods(): number {
+    return this.#periods.length;
+  }
+
+  get #period(): number {
+    return this.#periods.at(-1)!;
+  }
+
+  /**
+   * Banks begin to ask.
+   * @param wanted by bank, the digests that it lacks, joined; null for one that is down
+   * @param periodEnd the end of the period in which they do, by the true time
+   */
+  begin(wanted: readonly (Uint8Array | null)[], periodEnd: number): void {
+    const { honest, group } = this.facts;
     const present = honest.filter((bank) => wanted[bank]);
-    this.#rounds++;
+    if (periodEnd !== this.#period) this.#periods.push(periodEnd);
     for (const { asked } of this.#dealings.values()) asked.batches.clear();
     this.#buyers = new Map();
     for (const client of present) {
-      const credits = present.map((server) => {
-        const drawn = this.#lost.has(server) ? allowance : this.#between(server, client).asked.beyond(budget);
-        return budget + Math.max(0, allowance - drawn);
-      });
-      const credit = credits.sort((a, b) => b - a)[2 * manifest.faults] ?? 0;
+      const credits = new Map(present.map((server) => [server, this.#credit(server, client)]));
       const digests = wanted[client]!;
       const count = digests.length / ELEMENT;
-      // Every batch ends with an element that checks the others.
-      const due = Math.min(count, credit - Math.floor(credit / (batchSize + 1)));
       const bare = count > 0 ? hashToGroup(group, digests.subarray(0, ELEMENT)) : undefined;
-      this.#buyers.set(client, { wanted: count, due, asked: new Tally(), bare });
+      this.#buyers.set(client, { wanted: count, credits, asked: new Tally(), bare });
     }
   }
 
-  /** A bank's chain has come to an epoch. */
-  onEnter(bank: number, epoch: number): void {
-    this.#epochs[bank] = epoch;
-  }
-
-  /** A server has lost its counts: it owes nobody an allowance. */
+  /** A server starts without its counts: it owes nothing in this period and the next, and never an allowance. */
   onLoss(bank: number): void {
-    this.#lost.add(bank);
+    this.#lost.set(this.#name(bank), this.#period + this.#terms.period);
+    for (const { credits } of this.#buyers.values()) credits.delete(bank);
   }
 
   /** A message arrives. */
@@ -164,7 +175,7 @@ export class TagWatch {
 
   /** A request arrives that did come from this bank. */
   onAsked(client: number, server: number, { blinded }: TagRequest): void {
-    this.#between(server, client).asked.add(this.#epochs[server]!, blinded, blinded.length / ELEMENT);
+    this.#between(server, client).asked.add(this.#period, blinded, blinded.length / ELEMENT);
   }
 
   /** An honest bank sends a message, also to itself. */
@@ -202,8 +213,11 @@ export class TagWatch {
    * @param got tags that it has now and lacked before
    * @param charged by client, what its server says it has charged under this key
    */
-  judgeBank(bank: number, book: Dataset, got: number, charged: readonly number[]): void {
-    const { wanted, due, asked } = this.#buyers.get(bank)!;
+  judgeBank(bank: number, got: number, charged: readonly number[]): void {
+    const { wanted, credits, asked } = this.#buyers.get(bank)!;
+    const credit = [...credits.values()].sort((a, b) => b - a)[2 * this.facts.manifest.faults] ?? 0;
+    // Every batch ends with an element that checks the others.
+    const due = Math.min(wanted, credit - Math.floor(credit / (this.facts.batchSize + 1)));
     const name = this.#name(bank);
     if (got < due) this.alarm('termination', `${name} got ${got} tags, where its budget covers ${due}`);
     if (asked.total > wanted + Math.ceil(wanted / this.facts.batchSize))
@@ -211,19 +225,23 @@ export class TagWatch {
     for (const client of this.facts.honest)
       if (charged[client]! > this.#between(bank, client).asked.total)
         this.alarm('budget', `${name} charges ${this.#name(client)} for more than it asked`);
+  }
+
+  /** Judges the tags of an honest bank's dataset. */
+  judgeDataset(bank: number, book: Dataset): void {
     const tag = (digest: Uint8Array) => tagOf(digest, this.#witness(digest));
     const isTrue = (entry: Entry): boolean => {
       const key = tag(keyDigest(book.schema, entry.values));
       const both = concatBytes(key, tag(recordDigest(book.schema, entry.bytes)));
       return equalBytes(entry.keyDigest, key) && equalBytes(entry.digest, hash('tagged-record', both));
     };
-    if (!book.entries.every(isTrue)) this.alarm('tags', `${name} has a record under a false tag`);
+    if (!book.entries.every(isTrue)) this.alarm('tags', `${this.#name(bank)} has a record under a false tag`);
   }
 
   /** Judges what the liars have bought so far: each of f has so much at n − f servers, and a guess takes f + 1 of these. */
   judgeLiars(): void {
     const { size, faults } = this.facts.manifest;
-    const credit = this.#terms.allowance + this.#rounds * this.#terms.budget;
+    const credit = this.#terms.allowance + this.periods * this.#terms.budget;
     const most = Math.floor((faults * (size - faults) * credit) / (faults + 1));
     const guesses = Math.max(this.guesses, this.bought);
     if (guesses > most)
@@ -234,7 +252,6 @@ export class TagWatch {
     const { from, bytes } = this.#heard[server]!;
     const request = decode(tagMessageCodec, bytes).body as TagRequest;
     const { budget, allowance, version } = this.#terms;
-    const epoch = this.#epochs[server]!;
     const isHonest = this.facts.honest.includes(client);
     const wrong = (what: string) =>
       this.alarm('budget', `${this.#name(server)} evaluates for ${this.#name(client)} ${what}`);
@@ -243,11 +260,21 @@ export class TagWatch {
     if (from !== client) wrong('what another bank sent');
     if (request.server !== server) wrong('what was asked of another server');
     if (request.version !== version) wrong('what was asked under another key');
-    if (Math.abs(request.epoch - epoch) > 1) wrong('what was asked in another epoch');
+    if (request.periodEnd !== this.#period) wrong('what was asked for another period');
     const { granted } = this.#between(server, client);
-    const fresh = granted.add(epoch, request.blinded, count);
+    const fresh = granted.add(this.#period, request.blinded, count);
     if (granted.beyond(budget) > allowance) wrong('more than budget and allowance');
     if (!isHonest) this.#forLiars.set(server, (this.#forLiars.get(server) ?? 0) + fresh);
+  }
+
+  /** The least that a server must still grant a client in this period. */
+  #credit(server: number, client: number): number {
+    const { budget, allowance } = this.#terms;
+    const closedThrough = this.#lost.get(this.#name(server));
+    if (closedThrough !== undefined && this.#period <= closedThrough) return 0;
+    const { asked } = this.#between(server, client);
+    const drawn = closedThrough === undefined ? asked.beyond(budget) : allowance;
+    return Math.max(0, budget - asked.within(this.#period)) + Math.max(0, allowance - drawn);
   }
 
   #witness(digest: Uint8Array): Uint8Array {
