@@ -14,6 +14,7 @@ import { inclusion } from './mistakes/inclusion.mjs';
 import { linear } from './mistakes/linear.mjs';
 import { overrides } from './mistakes/overrides.mjs';
 import { pbft } from './mistakes/pbft.mjs';
+import { privacy } from './mistakes/privacy.mjs';
 import { proofs } from './mistakes/proofs.mjs';
 import { replication } from './mistakes/replication.mjs';
 import { schedule } from './mistakes/schedule.mjs';
@@ -38,6 +39,7 @@ export const mistakes = [
   ...drafts,
   ...slices,
   ...disclosure,
+  ...privacy,
   ...closing,
   ...witnesses,
   ...evidence,
