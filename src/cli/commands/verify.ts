@@ -278,6 +278,7 @@ function wholeLines(manifest: Manifest, whole: VerifiedPartitions, paint: Paint)
   );
   const facts: [string, string][] = [
     ['Consortium', `${manifest.body.name}, ${toleranceInWords(manifest.size, manifest.faults)}`],
+    ['Profile', manifest.profile],
     ['Partitions', `${grouped(whole.seals.length)}, complete and disjoint`],
     ['Epoch', grouped(whole.epoch)],
     ['Root', whole.root],
@@ -300,6 +301,7 @@ function asJson(manifest: Manifest, seal: VerifiedSeal): object {
     valid: true,
     rehearsal: seal.rehearsal,
     consortium: manifest.body.name,
+    profile: manifest.profile,
     consortiumId: toHex(manifest.consortiumId),
     ...(manifest.schema.partition && { partition: manifest.schema.partition }),
     epoch: seal.epoch,
@@ -329,6 +331,7 @@ function lines(
   );
   const facts: [string, string][] = [
     ['Consortium', `${manifest.body.name}, ${toleranceInWords(manifest.size, manifest.faults)}`],
+    ['Profile', manifest.profile],
     ['Epoch', grouped(seal.epoch)],
     ['Result', toHex(seal.resultRoot)],
     ['Keys', keysInWords(seal)],

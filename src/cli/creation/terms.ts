@@ -87,7 +87,7 @@ export function proposedTerms(settings: Settings, context: Context): ProposedTer
 /** Every parameter is named here, so the compiler reports a new one that has no setting. */
 const parametersOf = (settings: Settings, profile: Profile): Parameters => ({
   delta: settings.delta ?? DEFAULT_PARAMETERS.delta,
-  statistics: settings.statistics ?? defaultStatistics({ tags: profile === 'private' }),
+  statistics: settings.statistics ?? defaultStatistics(profile),
   maxDifferences: settings.maxDifferences ?? DEFAULT_PARAMETERS.maxDifferences,
   disclosureRateLimit: settings.disclosureRateLimit ?? DEFAULT_PARAMETERS.disclosureRateLimit,
 });

@@ -87,6 +87,7 @@ function judged(manifest: Manifest, { seal, inputs }: Pick<SealedOutput, 'seal' 
     banks: manifest.size,
     faults: manifest.faults,
     quorum: manifest.quorum,
+    profile: manifest.profile,
     seed: null,
     accuracy: null,
     resultRoot: toHex(seal.root),

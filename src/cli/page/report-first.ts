@@ -19,7 +19,7 @@ import { type Html, html } from './html.js';
 /** What the first screen tells of a run. */
 export interface Told
   extends Judged,
-    Pick<Report, 'protocol' | 'banks' | 'quorum' | 'seed' | 'accuracy' | 'resultRoot'> {}
+    Pick<Report, 'protocol' | 'banks' | 'quorum' | 'profile' | 'seed' | 'accuracy' | 'resultRoot'> {}
 
 /** What the first screen is made of: see the page. */
 export interface FirstScreen {
@@ -39,7 +39,7 @@ export interface FirstScreen {
 /** What whoever opens the page sees first: the verdict, how much is agreed, what is open, who differs, and what to do. */
 export function firstScreen(page: FirstScreen): Html {
   const { title, report, about = REHEARSAL, held = 'all guarantees held' } = page;
-  const { banks, faults, quorum, seed, violations } = report;
+  const { banks, faults, quorum, profile, seed, violations } = report;
   const excess = excessInWords(report);
   const findings = findingsOf(page);
   const { tone } = verdictOf(report, findings);
@@ -52,7 +52,7 @@ export function firstScreen(page: FirstScreen): Html {
 <p class="soft">${about}</p>`;
   const broken = violations.length === 0 ? html`` : html`<div class="bad">${list(violations)}</div>`;
   return html`<h1>${title}</h1>
-<p class="soft">${toleranceInWords(banks, faults)}; a quorum is ${quorum}${seeded}</p>${rehearsal}
+<p class="soft">${toleranceInWords(banks, faults)}; a quorum is ${quorum}${seeded}; profile ${profile}</p>${rehearsal}
 <p class="verdict ${tone}">${verdictText(report, findings, held)}</p>${excess === null ? html`` : html`<p class="odd">${excess}.</p>`}${broken}
 ${tiles(report, findings)}
 <h2 class="next">What to do next</h2>

@@ -255,6 +255,7 @@ function factLines(report: Report, paint: Paint): string[] {
       'Certificate',
       `${byteSize(report.certificateBytes)}, signatures by ${backend(report.cryptography)}`,
     ]);
+  if (!isNaive) facts.push(['Profile', report.profile]);
   facts.push([
     'Disclosed',
     `${grouped(disclosed.rawRecords)} of ${counted(disclosed.ofRecords, 'raw record')} left their bank`,

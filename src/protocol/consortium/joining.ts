@@ -212,7 +212,7 @@ function withDefaults({ profile = DEFAULT_PROFILE, records, ...options }: Propos
     );
   const fault = profileFault(profile, options.faults);
   if (fault) profileError({ code: 'PROFILE_PROTECTS_NOTHING' }, `the profile ${fault}`);
-  const statistics = defaultStatistics({ tags: profile === 'private' });
+  const statistics = defaultStatistics(profile);
   const proposal = {
     ...options,
     profile,

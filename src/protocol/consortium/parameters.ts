@@ -61,11 +61,9 @@ export const DEFAULT_PARAMETERS: Parameters = {
   disclosureRateLimit: null,
 };
 
-/** The mode where none is named. Sums of plain values are a test of guesses, so tags go without; proofs of statistics ask for them. */
-export const defaultStatistics = (has: {
-  readonly tags: boolean;
-  readonly proofs?: boolean;
-}): StatisticsMode => (has.tags && !has.proofs ? 'none' : DEFAULT_PARAMETERS.statistics);
+/** The mode of statistics where none is named. Totals can reveal a single balance, so `private` opens none. */
+export const defaultStatistics = (profile: Profile): StatisticsMode =>
+  profile === 'private' ? 'none' : DEFAULT_PARAMETERS.statistics;
 
 /** Encoding of {@link Parameters}. */
 export const parametersCodec: Codec<Parameters> = struct<Parameters>({

@@ -143,7 +143,7 @@ export function createConsortium(options: {
     schema,
     parameters: {
       ...DEFAULT_PARAMETERS,
-      statistics: defaultStatistics({ tags: Boolean(guessing) }),
+      statistics: defaultStatistics(guessing ? 'private' : 'shared'),
       ...(options.proofs && { statistics: 'aggregate' as const }),
       ...options.parameters,
     },

@@ -2,8 +2,14 @@ import { loadBls } from '../../crypto/bls/bls-load.js';
 import { equalBytes } from '../../crypto/encoding/bytes.js';
 import { loadRistretto } from '../../crypto/oprf/ristretto-load.js';
 import type { Dataset } from '../../data/records/dataset.js';
-import { PROFILES, type Profile } from '../../protocol/consortium/parameters.js';
+import {
+  defaultStatistics,
+  PROFILES,
+  type Profile,
+  type StatisticsMode,
+} from '../../protocol/consortium/parameters.js';
 import { profileFault } from '../../protocol/consortium/profile.js';
+import type { ProofsMode } from '../../protocol/consortium/proof-terms.js';
 import { defaultSuite } from '../../protocol/statements/default-suite.js';
 import type { Suite } from '../../protocol/statements/suite.js';
 import type { GuessingLimits } from '../../protocol/tag-key/terms.js';
@@ -75,6 +81,13 @@ export function guessingOf(
 export async function loadSuite({ profile }: ProfileOptions): Promise<Suite> {
   return defaultSuite(await loadBls(), profile === 'private' ? await loadRistretto() : undefined);
 }
+
+/** The mode of statistics of a dry run that names none. Proofs are about totals, so requiring them asks for totals. */
+export const dryRunStatistics = ({
+  profile = 'shared',
+  proofs,
+}: ProfileOptions & { readonly proofs?: ProofsMode | undefined }): StatisticsMode =>
+  proofs === 'required' ? 'aggregate' : defaultStatistics(profile);
 
 /** What a report's parameters say of the profile. */
 export const describeGuessing = (limits: GuessingLimits | undefined): Record<string, string | number> =>

@@ -2,11 +2,7 @@ import { toHex } from '../../crypto/encoding/bytes.js';
 import type { TreeOpening } from '../../data/outcome/result-tree.js';
 import { Dataset } from '../../data/records/dataset.js';
 import type { Schema } from '../../data/schema/schema.js';
-import {
-  defaultStatistics,
-  STATISTICS_MODES,
-  type StatisticsMode,
-} from '../../protocol/consortium/parameters.js';
+import { STATISTICS_MODES, type StatisticsMode } from '../../protocol/consortium/parameters.js';
 import { expectTolerance, maxFaults } from '../../protocol/consortium/quorum.js';
 import { type RootSignature, signRoot } from '../../protocol/receipts/cose.js';
 import {
@@ -21,7 +17,7 @@ import { networkPreset } from '../network/presets.js';
 import { expectNames, optionError } from '../nodes/option-error.js';
 import { describeRules, expectFunctions, type ResultRules, resultRules } from '../nodes/result-rules.js';
 import type { Report } from '../report/report.js';
-import { guessingOf, loadSuite, type ProfileOptions } from './guessing-options.js';
+import { dryRunStatistics, guessingOf, loadSuite, type ProfileOptions } from './guessing-options.js';
 import { type OutcomeDetails, outcomeDetails } from './outcome-details.js';
 import { type ProofOptions, proverOf } from './proof-options.js';
 import { compressOption, type RunOptions, rateLimitParameter, runConsortium } from './run.js';
@@ -130,12 +126,7 @@ export interface ReconcileOutcome extends OutcomeDetails {
 export async function reconcile(options: ReconcileOptions): Promise<ReconcileOutcome> {
   expectNames(options, OPTIONS);
   const { schema, datasets = {}, seed = null } = options;
-  const {
-    statistics = defaultStatistics({
-      tags: options.profile === 'private',
-      proofs: options.proofs === 'required',
-    }),
-  } = options;
+  const { statistics = dryRunStatistics(options) } = options;
   const banks = Array.isArray(datasets)
     ? [...(datasets as readonly { id: string; dataset: Dataset }[])]
     : Object.entries(datasets as Readonly<Record<string, Dataset>>).map(([id, dataset]) => ({ id, dataset }));

@@ -1,9 +1,5 @@
 import { MAX_BANKS } from '../../protocol/consortium/manifest.js';
-import {
-  defaultStatistics,
-  STATISTICS_MODES,
-  type StatisticsMode,
-} from '../../protocol/consortium/parameters.js';
+import { STATISTICS_MODES, type StatisticsMode } from '../../protocol/consortium/parameters.js';
 import { expectTolerance, maxFaults } from '../../protocol/consortium/quorum.js';
 import { adversaryNamed } from '../adversaries/adversaries.js';
 import type { Adversary } from '../adversaries/strategy/adversary.js';
@@ -13,7 +9,7 @@ import { Random } from '../network/random.js';
 import { expectNames, integer, optionError } from '../nodes/option-error.js';
 import { describeRules, type ResultRules, resultRules } from '../nodes/result-rules.js';
 import type { Report } from '../report/report.js';
-import { guessingOf, loadSuite, type ProfileOptions } from './guessing-options.js';
+import { dryRunStatistics, guessingOf, loadSuite, type ProfileOptions } from './guessing-options.js';
 import { naiveReport } from './naive-report.js';
 import { type OutcomeDetails, outcomeDetails } from './outcome-details.js';
 import { type ProofOptions, proverOf } from './proof-options.js';
@@ -144,12 +140,7 @@ export async function simulate(options: SimulateOptions = {}): Promise<Report> {
   const changing = options.change === undefined ? {} : { change: share('change', options.change) };
   if (divergence + disputed > 1) optionError('disputed', 'and divergence are above 1 together');
   if (disputed > 0 && banks === 1) optionError('disputed', 'needs two banks that can differ');
-  const statistics = oneOf(
-    'statistics',
-    options.statistics ??
-      defaultStatistics({ tags: options.profile === 'private', proofs: options.proofs === 'required' }),
-    STATISTICS_MODES,
-  );
+  const statistics = oneOf('statistics', options.statistics ?? dryRunStatistics(options), STATISTICS_MODES);
   const manifestParameters = {
     statistics,
     ...rateLimitParameter(options.disclosureRateLimit),

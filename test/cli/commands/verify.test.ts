@@ -90,6 +90,7 @@ describe('a seal', () => {
     expect(JSON.parse(stdout)).toMatchObject({
       valid: true,
       rehearsal: true,
+      profile: 'shared',
       resultRoot: seal.resultRoot,
       totals: seal.totals,
       signers: seal.signers,

@@ -110,7 +110,7 @@ and some may cheat. This is called <em>Byzantine agreement</em>. It works while 
 <form><div class="fields">
 <fieldset><legend>Banks</legend>${number('banks', 'Banks')}${number('liars', 'Liars among them')}<p class="hint" id="bearable"></p>${choice('lead', 'Liars get to lead')}</fieldset>
 <fieldset><legend>Lies</legend>${choice('strategy', 'Strategy')}${choice('second', 'Every second liar')}${choice('fault', 'In PBFT and Raft')}</fieldset>
-<fieldset><legend>Data</legend>${number('records', 'Payments a book')}${number('errors', '% with one slip')}${number('disputes', '% in dispute')}${choice('statistics', 'Secret totals')}</fieldset>
+<fieldset><legend>Data</legend>${number('records', 'Payments a book')}${number('errors', '% with one slip')}${number('disputes', '% in dispute')}${choice('statistics', 'Secret totals')}<p class="hint">Runs use the profile “shared”, in which liars can obtain any record.</p></fieldset>
 <fieldset><legend>Network</legend>${choice('network', 'Links')}${number('latency', 'Delay in ms')}${number('seed', 'Seed of chance')}</fieldset>
 </div><div class="controls"><button class="primary">Run</button><button type="button" id="share">Copy link</button><span id="shared" class="hint" role="status"></span></div></form>
 </section>
