@@ -3,7 +3,7 @@
 //   npm run build && node scripts/guessing.mjs
 //
 // Seven banks, two of which may lie, hold accounts with balances. Everybody has a list of all accounts and balances that there
-// may be, and tests each pair against what it sees: where guessing is open, where it takes a quorum, and there once more with
+// may be, and tests each pair against what it sees: under the shared profile, under the private one, and there once more with
 // 2f + 1 shares, which shows that the search would find what there is. Counted are records that one honest bank alone holds.
 // Exits 1 if anybody recovers what it has not paid for, or a search that has to succeed does not.
 

@@ -124,7 +124,7 @@ export async function soak(stage, options) {
   await stage.judge();
 }
 
-/** Guessing takes a quorum. One bank is killed when it has paid for tags that it has not got, and is waited for. Then 1 % change. */
+/** The profile is private. One bank is killed when it has paid for tags that it has not got, and is waited for. Then 1 % change. */
 export async function tags(stage, options) {
   const scenario = calm(options, 600);
   const guessing = { budget: Math.ceil(scenario.records / 10), allowance: 4 * scenario.records };

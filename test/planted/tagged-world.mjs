@@ -1,4 +1,4 @@
-// Four real banks whose manifest has `guessing: quorum`, under a key that is known here, so that books are tagged without asking.
+// Four real banks whose profile is `private`, under a key that is known here, so that books are tagged without asking.
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

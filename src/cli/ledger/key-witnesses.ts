@@ -23,14 +23,12 @@ function witnessesIn({ epochs, manifest }: Epochs): (override: Proposed) => stri
     known.get(toHex(readOverride(manifest.schema, { ...plain, number: 0 }).keyDigest));
 }
 
-/** An override with the witness of its key, where guessing takes a quorum. @throws `LEDGER_REFUSED`, `VALUE_INVALID` */
+/** An override with the witness of its key, under the private profile. @throws `LEDGER_REFUSED`, `VALUE_INVALID` */
 export function withWitness(ledger: Epochs, override: Proposed): Proposed {
   if (!ledger.manifest.guessing) return override;
   const witness =
     witnessesIn(ledger)(override) ??
-    refused(
-      'guessing takes a quorum here: a bank proposes overrides only for keys that its last breaks name',
-    );
+    refused('the profile is private: a bank proposes overrides only for keys that its last breaks name');
   return { ...override, witness: fromHex(witness) };
 }
 

@@ -19,7 +19,7 @@ export interface NodeStatus {
   readonly hindrance?: string | null;
   /** When its schedule asks for the next epoch. */
   readonly nextAt?: Date | null;
-  /** Where guessing takes a quorum. */
+  /** Under the private profile. */
   readonly tags?: Pick<TagDesk, 'standing' | 'progress' | 'wait' | 'silent' | 'proven'> | null;
   /** Faults of which its log has proof. */
   readonly evidence?: readonly Evidence[];

@@ -12,7 +12,10 @@ export function addReceipt(program: Command): void {
     .requiredOption('--key <value>', 'as in reconciled.csv; once for each field of the key', repeated)
     .option('--manifest <file>', 'of that epoch (default: manifest.json in the folder)')
     .option('--absent', 'prove absence too, which without tags lets up to four neighbouring keys be guessed')
-    .option('--node <config>', 'with guessing quorum: this running node buys the tag of a key without a row')
+    .option(
+      '--node <config>',
+      'under the private profile: this running node buys the tag of a key without a row',
+    )
     .option('--tag <receipt>', 'take that tag from an earlier receipt of the key instead')
     .option('--signers <file>', 'the signers.json of another bank; may be repeated', repeated)
     .option('--out <file>', 'where the receipt is written', 'receipt.json')

@@ -43,7 +43,7 @@ export function addRotate(program: Command): void {
   step('refresh', 'In place of both, each bank asks for new shares of the key of tags only.')
     .addOption(newKeyOption())
     .addOption(lostShareOption());
-  step('deal', 'Where guessing takes a quorum, each bank deals.');
+  step('deal', 'Under the private profile, each bank deals.');
   step('sign', 'Each bank signs the next manifest.');
   step('install', 'Each bank hands it to its node.').requiredOption(
     '--epoch <E>',

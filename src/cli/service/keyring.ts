@@ -35,7 +35,7 @@ export class Keyring {
   }
 
   /**
-   * The bank's share of the key of tags, for the caller to overwrite; null where guessing is open.
+   * The bank's share of the key of tags, for the caller to overwrite; null under the shared profile.
    * @param onMissing hears that there is none; without it that is an error
    * @throws as {@link of}
    */

@@ -46,7 +46,7 @@ const FIRST_REPEAT_MS = 5000;
 /** A node under one manifest, from the opening of its store and links to their closing: takes it from epoch to epoch. */
 export class Term {
   readonly roll: RollCall;
-  /** Where guessing takes a quorum. */
+  /** Under the private profile. */
   readonly tags: TagDesk | null;
   /** The first epoch not known to be sealed. */
   epoch: number;

@@ -129,7 +129,7 @@ async function serve(
 
 function tagsOf(flags: RunFlags, manifest: Manifest, secrets: BankSecrets): TagOptions {
   const { bank, tags: directory, shares = sharesBeside(flags.keystore ?? flags.wrapped!) } = flags;
-  if (!directory) usageError('guessing takes a quorum under this manifest: --tags is needed');
+  if (!directory) usageError('this manifest has the private profile: --tags is needed');
   expectGuarded(directory, 'secret');
   const say = sayBeside(flags);
   const share = heldShare(shares, manifest, bank, secrets, (reason) => say(`no tags served: ${reason}`));

@@ -66,7 +66,7 @@ export async function spar(strategies: readonly string[], flags: SparFlags): Pro
       );
     if (manifest.guessing)
       usageError(
-        'it keeps nothing on disk, so it would grant tags uncounted: spar under `guessing: open`, and try liars about tags with `concordat simulate`',
+        'it keeps nothing on disk, so it would grant tags uncounted: spar under the `shared` profile, and try liars about tags with `concordat simulate`',
       );
     if (keys.signer) usageError('it needs the keystore: a signer signs no lies');
     const accomplices = [...new Set([bank, ...(flags.accomplices ?? [])])]

@@ -14,7 +14,7 @@ export const HASH_DOMAINS = [
   'record',
   /** A schema's digest and the key fields' canonical bytes: the key digest. */
   'key',
-  /** A key's tag and its record's tag, joined: what stands for the record digest where guessing takes a quorum. */
+  /** A key's tag and its record's tag, joined: what stands for the record digest under the private profile. */
   'tagged-record',
   /** Keyed with a bank's vault: consortium, bank, epoch and records, the secret of one bank in one epoch. */
   'epoch-secret',

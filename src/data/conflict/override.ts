@@ -14,7 +14,7 @@ export interface Override {
   readonly cells: readonly (string | null)[];
   /** A reason code of the schema. */
   readonly reason: string;
-  /** Where guessing takes a quorum, the witness of its key, 32 bytes: by it banks that lack the key find its row. */
+  /** Under the private profile, the witness of its key, 32 bytes: by it banks that lack the key find its row. */
   readonly witness?: Uint8Array;
 }
 

@@ -47,7 +47,7 @@ export const totalsCodec: Codec<Totals> = struct<Totals>({
 
 /** A key with its decided record. */
 export interface OutcomeRow {
-  /** SHA-256 of the key's canonical bytes, 32 bytes; where guessing takes a quorum the tag of that. */
+  /** SHA-256 of the key's canonical bytes, 32 bytes; under the private profile the tag of that. */
   readonly keyDigest: Uint8Array;
   /** What opens that tag, 32 bytes. */
   readonly witness?: Uint8Array;

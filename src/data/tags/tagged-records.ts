@@ -88,7 +88,7 @@ export function taggedDataset(
 
 /**
  * What a bank asks of its book: plain digests would go out for everybody to guess at, and tags of another key differ from all.
- * @param publicKey that of the manifest; none where guessing is open
+ * @param publicKey that of the manifest; none under the shared profile
  * @throws `DATASET_NOT_TAGGED`, `DATASET_TAGGED`
  */
 export function expectTaggedUnder(publicKey: Uint8Array | undefined, dataset: Dataset): void {
@@ -96,6 +96,6 @@ export function expectTaggedUnder(publicKey: Uint8Array | undefined, dataset: Da
   else if (!dataset.tagging || !equalBytes(dataset.tagging.publicKey, publicKey))
     throw new ConcordatError<DatasetError>(
       { code: 'DATASET_NOT_TAGGED' },
-      'guessing takes a quorum here, and the data set is not tagged under the key of the manifest',
+      'the profile is private, and the data set is not tagged under the key of the manifest',
     );
 }

@@ -28,7 +28,7 @@ export interface NodeOptions extends StoreOptions {
     /** What its proofs verify under. */
     readonly key: VerificationKey;
   };
-  /** Needed where the manifest says `guessing: quorum`. */
+  /** Needed where the profile is `private`. */
   readonly tags?: TagOptions | undefined;
   /** Hears, while this bank proves, how many of the proofs for a draft are done. */
   readonly onProving?: (done: number, total: number) => void;

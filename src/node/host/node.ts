@@ -124,7 +124,7 @@ export class Node {
     return this.core.evidence;
   }
 
-  /** Null where the manifest says `guessing: open`. */
+  /** Null where the profile is `shared`. */
   get tags(): NodeTags | null {
     return this.#tags;
   }
@@ -152,7 +152,7 @@ export class Node {
 
   /**
    * Takes part in the next epoch with these records, and waits for its seal. After a restart in an epoch, with the same
-   * records as before. They are plain ones: where guessing takes a quorum, the node first buys the tags that they lack,
+   * records as before. They are plain ones: under the private profile, the node first buys the tags that they lack,
    * and waits for renewals of the budget if it has to.
    *
    * A bank without its log begins once it has heard enough others. `outcome` is null when this bank is behind; compare

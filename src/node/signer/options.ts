@@ -22,7 +22,7 @@ export interface SignerOptions
    * record is refused. Null for none; then other banks alone notice one, as far as they have heard this bank.
    */
   readonly anchor: string | null;
-  /** For the service of epochs, where the manifest says `guessing: quorum`. */
+  /** For the service of epochs, where the profile is `private`. */
   readonly tags?: TagOptions | undefined;
   /** The machines that sign; `[epochService()]` by default. */
   readonly services?: readonly SignerService[];

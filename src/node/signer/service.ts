@@ -20,7 +20,7 @@ export interface ServiceContext {
   readonly suite: Suite;
   /** This service's own folder, which exists. */
   readonly directory: string;
-  /** For the service of epochs, where the manifest says `guessing: quorum`. */
+  /** For the service of epochs, where the profile is `private`. */
   readonly tags?: TagOptions | undefined;
   /** Where files are. */
   readonly fileSystem: FileSystem;

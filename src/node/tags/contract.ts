@@ -2,7 +2,7 @@ import { ConcordatError } from '../../crypto/encoding/error.js';
 import type { Dataset } from '../../data/records/dataset.js';
 import type { TagMeter } from '../../protocol/tags/server.js';
 
-/** What a node needs where the manifest says `guessing: quorum`. */
+/** What a node needs where the profile is `private`. */
 export interface TagOptions {
   /** The bank's share under this manifest, 32 bytes, which are copied. Null where it is lost: the bank then answers nobody. */
   readonly share: Uint8Array | null;

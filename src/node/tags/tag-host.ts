@@ -43,7 +43,7 @@ export function expectTagOptions({ manifest, tags }: Pick<Surroundings, 'manifes
   if (typeof tags?.directory !== 'string' || tags.share === undefined)
     throw tagHostError(
       'TAGS_UNFIT',
-      'guessing takes a quorum here, so the node needs `tags`, with a share and a directory',
+      'the profile is private, so the node needs `tags`, with a share and a directory',
     );
   const { threads = 0, patienceMs = 1 } = tags;
   if (!Number.isSafeInteger(threads) || threads < 0 || !Number.isSafeInteger(patienceMs) || patienceMs < 1)
@@ -52,7 +52,7 @@ export function expectTagOptions({ manifest, tags }: Pick<Surroundings, 'manifes
 
 /** The tags of a node that has any. @throws `TAGS_UNFIT` */
 export function expectTags(host: NodeTags | null): NodeTags {
-  if (!host) throw tagHostError('TAGS_UNFIT', 'the manifest says `guessing: open`');
+  if (!host) throw tagHostError('TAGS_UNFIT', 'the manifest has the shared profile');
   return host;
 }
 

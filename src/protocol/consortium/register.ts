@@ -184,7 +184,7 @@ export function checkContents({ schema, guessing }: Manifest, register: Register
   if (overrides.some(({ reason }) => !reasonsOf(schema).includes(reason)))
     refuse(`a reason is none of ${reasonsOf(schema).join(', ')}`);
   if (overrides.some(({ witness }) => !witness !== !guessing))
-    refuse('an override has the witness of its key where guessing takes a quorum, and only there');
+    refuse('an override has the witness of its key under the private profile, and only there');
   if (
     new Set(overrides.map(({ witness: _, ...plain }) => toHex(readOverride(schema, plain).keyDigest))).size <
     overrides.length

@@ -167,7 +167,7 @@ export function resultSalt(saltProof: Uint8Array): Uint8Array {
 }
 
 /**
- * The same where guessing takes a quorum. Leaves commit to plain values, so their salts must take the tags of all records that the
+ * The same under the private profile. Leaves commit to plain values, so their salts must take the tags of all records that the
  * result is made of: who has kept the draft, and the keys' tags of earlier epochs, could else try values against the root.
  */
 export function taggedResultSalt(

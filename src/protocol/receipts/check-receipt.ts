@@ -131,7 +131,7 @@ function nameOfKey(manifest: Manifest, { key, claim, witness, transcript }: Rece
   else if (!isRow && transcript && !witness) return provenTag(manifest, digest, fromHex(transcript));
   return receiptError(
     'RECEIPT_NOT_PROVEN',
-    'where guessing takes a quorum, and only there, a row has a witness and any other key a transcript',
+    'under the private profile, and only there, a row has a witness and any other key a transcript',
   );
 }
 

@@ -107,7 +107,7 @@ export class ReceiptIssuer {
    * What the result says of a key, with proof.
    * @param key the text of each of its fields, as `formatValue` writes it
    * @param options `absence` allows a proof that it is absent. That shows the digests of up to two other keys and the ids of up to
-   * two undecided ones, against which guesses of keys can be tested; nothing of their values. Where guessing takes a quorum
+   * two undecided ones, against which guesses of keys can be tested; nothing of their values. Under the private profile
    * these are tags, and a key without a row needs the `transcript` of its own: the error has the `digest` to ask it for.
    * @throws {@link ReceiptError} `RECEIPT_KEY_ABSENT`, `RECEIPT_NEEDS_TAG`, `RECEIPT_NOT_PROVEN`; `TaggingError`; `ValueError`
    */

@@ -30,7 +30,7 @@ export type ReceiptError = {
     | 'RECEIPT_NOT_PROVEN'
     /** The key is absent, and a proof of that was not asked for. */
     | 'RECEIPT_KEY_ABSENT'
-    /** Guessing takes a quorum, the key has no row, and no transcript of its tag was given. */
+    /** The profile is private, the key has no row, and no transcript of its tag was given. */
     | 'RECEIPT_NEEDS_TAG'
     /** Rows and opening do not give the sealed root. */
     | 'RESULT_NOT_SEALED';
@@ -77,7 +77,7 @@ export interface ReceiptDocument {
   readonly claim: ReceiptClaim;
   /** Opens the key's own leaf; null where it is absent. */
   readonly salt: string | null;
-  /** Where guessing takes a quorum, of a present key: opens the tag that names its leaf. */
+  /** Under the private profile, of a present key: opens the tag that names its leaf. */
   readonly witness?: string;
   /** Of any other key there: proves which tag is the key's. */
   readonly transcript?: string;

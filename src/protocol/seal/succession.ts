@@ -92,7 +92,7 @@ export function assembleSuccession(
 
 /**
  * Refuses a succession between a rehearsal and a consortium whose banks have their own keys: the seals of one would be a part
- * of the other's chain, and be taken for what they are not. Refuses also one that makes guessing open again, or keeps a key of
+ * of the other's chain, and be taken for what they are not. Refuses also one that goes from `private` to `shared`, or keeps a key of
  * tags that must go.
  * @throws {@link SuccessionError} `SUCCESSION_REHEARSAL` or `SUCCESSION_GUESSING`
  */

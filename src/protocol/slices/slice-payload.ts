@@ -35,7 +35,7 @@ export interface OpenedRecord {
   readonly index: number;
   /** The salt of its leaf, 32 bytes. */
   readonly salt: Uint8Array;
-  /** Its canonical bytes; where guessing takes a quorum its two witnesses follow, which are in no leaf. */
+  /** Its canonical bytes; under the private profile its two witnesses follow, which are in no leaf. */
   readonly record: Uint8Array;
 }
 

@@ -19,7 +19,7 @@ export function taggingError(code: TaggingError['code'], reason: string): never 
 
 /** A bank as it asks for tags or serves them, under one manifest. */
 export interface TagParty {
-  /** With `guessing: quorum`. */
+  /** Under the `private` profile. */
   readonly manifest: Manifest;
   /** The bank's index in it. */
   readonly bank: number;
@@ -33,7 +33,7 @@ export interface TagParty {
 
 /** The terms of a manifest that has them. */
 export const termsOf = (manifest: Manifest): GuessingTerms =>
-  manifest.guessing ?? taggingError('TAGGING_MISUSED', 'the manifest says `guessing: open`');
+  manifest.guessing ?? taggingError('TAGGING_MISUSED', 'the manifest has the shared profile');
 
 /** Returns a time in milliseconds since 1970, after checking that it is one. */
 export const expectTime = (now: number): number =>

@@ -36,7 +36,7 @@ import { bookOfGuesses, greedyGuesser } from './tags/guessers.js';
 
 const OF_TAGS = [greedyGuesser, bookOfGuesses, badServer, budgetThief, oldKey, falseWitness];
 
-/** Names of the strategies that act only where guessing takes a quorum. */
+/** Names of the strategies that act only under the private profile. */
 export const TAG_STRATEGIES: readonly string[] = OF_TAGS.map(({ name }) => name);
 
 /** The built-in strategies by name. */

@@ -27,7 +27,7 @@ export interface Consortium {
   readonly manifest: Manifest;
   /** Each bank's, by its index in the manifest. */
   readonly secrets: readonly BankSecrets[];
-  /** Each bank's share of the key of tags, where guessing takes a quorum. */
+  /** Each bank's share of the key of tags, under the private profile. */
   readonly shares?: readonly Uint8Array[];
 }
 
@@ -110,7 +110,7 @@ export function createConsortium(options: {
   readonly proofs?: ProofTerms | undefined;
   /** Of each bank, when they were made before: making them takes longer than an epoch. */
   readonly keys?: readonly BankKeys[] | undefined;
-  /** Where guessing is to take a quorum: the banks then generate a key of tags, and `statistics` is `none` by default. */
+  /** For the private profile: the banks then generate a key of tags, and `statistics` is `none` by default. */
   readonly guessing?: GuessingLimits | undefined;
   /** The consortium that this one succeeds. Its key of tags is shared anew where the rules allow that. */
   readonly before?: Consortium | undefined;

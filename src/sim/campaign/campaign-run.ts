@@ -37,7 +37,7 @@ export interface Verdict {
   readonly succeeded: boolean;
   /** Whether keys were disputed. */
   readonly disputed: boolean;
-  /** The rounds of tags, where guessing takes a quorum. */
+  /** The rounds of tags, under the private profile. */
   readonly tags: readonly TagRecord[];
   /** Strategies that were there, and of these the ones that did something which their bank's core would not have. */
   readonly strategies: ReadonlySet<string>;

@@ -37,7 +37,7 @@ export interface SimulationOptions extends ResultRules {
   readonly initialSymbols?: number | undefined;
   /** Where statistics are to be proven. */
   readonly proofs?: SimulatedProofs | undefined;
-  /** Where guessing is to take a quorum. Books are given plain, and banks buy their tags ahead of each epoch. */
+  /** For the private profile. Books are given plain, and banks buy their tags ahead of each epoch. */
   readonly guessing?: SimulatedGuessing | undefined;
   /**
    * Whether the oracle holds the run to the promises of the `private` profile. The default is true under `private` only. Set it

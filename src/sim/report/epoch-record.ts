@@ -60,7 +60,7 @@ export interface EpochRecord {
   readonly caughtUp: ReadonlySet<number>;
   /** By bank; zeros where no proofs are required. */
   readonly proofCosts?: readonly ProofCost[];
-  /** Where guessing takes a quorum; `datasets` are then tagged. */
+  /** Under the private profile; `datasets` are then tagged. */
   readonly tags?: TagRecord;
 }
 

@@ -26,7 +26,7 @@ export interface TagRecord {
   readonly proven: ReadonlyMap<number, string>;
 }
 
-/** Tags of one epoch, where guessing takes a quorum. */
+/** Tags of one epoch, under the private profile. */
 export interface TagsReport {
   /** Servers that a tag takes: 2f + 1. */
   readonly threshold: number;

@@ -40,7 +40,7 @@ export interface RunOptions {
   readonly suite: Suite;
   /** Where proofs are required. */
   readonly prover?: SimulatedProver | undefined;
-  /** Where guessing takes a quorum. */
+  /** Under the private profile. */
   readonly guessing?: SimulatedGuessing | undefined;
   /** Decides keys, schedule and network; null for keys, and all else, that nobody can guess and no run repeats. */
   readonly seed: number | null;

@@ -12,7 +12,7 @@ export interface TagCrash {
   readonly downMs: number;
 }
 
-/** How a simulation runs where guessing takes a quorum. A consortium that it is given has its own limits. */
+/** How a simulation runs under the private profile. A consortium that it is given has its own limits. */
 export interface SimulatedGuessing extends GuessingLimits {
   /** Inputs in a request; as many as there may be, when left out. */
   readonly batchSize?: number;

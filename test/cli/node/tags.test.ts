@@ -63,7 +63,7 @@ const desk = (tagAhead?: 'always') =>
     fail() {},
   });
 
-describe('nodes where guessing takes a quorum', () => {
+describe('nodes under the private profile', () => {
   it('tag ahead, wait for one that tags, and take a new key without a stop', async () => {
     await world.configure({ tagThreads: 0, epochs: { gatherMs: 0, evaluationMs: 900_000 } });
     world.write('a/manifest.json', manifestDocument(manifest));

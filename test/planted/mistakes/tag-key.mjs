@@ -200,7 +200,7 @@ export const tagKey = [
   },
   {
     name: 'key-given-up',
-    does: 'takes a successor with open guessing',
+    does: 'takes a successor with the shared profile',
     breaks: 'no guess is tested offline',
     attack: 'open again',
     file: 'protocol/tag-key/rules.ts',

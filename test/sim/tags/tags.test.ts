@@ -345,12 +345,12 @@ describe('a leader with a share and all the hashing it wants', () => {
     return { secrets, bought, recovered };
   }
 
-  it('recovers every private record where guessing is open', () => {
+  it('recovers every private record under the shared profile', () => {
     const { secrets, recovered } = attack();
     expect([secrets.length, recovered({})]).toEqual([9, secrets]);
   });
 
-  it('recovers exactly what it bought where guessing takes a quorum, and all only with 2f + 1 shares', () => {
+  it('recovers exactly what it bought under the private profile, and all only with 2f + 1 shares', () => {
     const { secrets, bought, recovered } = attack({ budget: 9, allowance: 7 });
     const paid = secrets.filter((digest) => bought.has(digest));
     expect([bought.size, paid.length]).toEqual([guessesBought(4, 1, 16), 3]);

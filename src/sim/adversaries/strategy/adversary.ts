@@ -83,7 +83,7 @@ export interface RecordsContext {
   readonly datasets?: readonly Dataset[];
   /** Whether proofs of statistics are required. */
   readonly isProven?: boolean;
-  /** Whether guessing takes a quorum. The records are plain all the same, and are tagged afterwards. */
+  /** Whether the profile is private. The records are plain all the same, and are tagged afterwards. */
   readonly isTagged?: boolean;
 }
 

@@ -55,7 +55,7 @@ export interface Scenario {
   readonly initialSymbols?: number;
   /** Requires proofs, by the stand-in prover, of at most so many rows. */
   readonly provenRows?: number;
-  /** Guessing takes a quorum; the books of an epoch are then those of the one before, with changes. */
+  /** The profile is private; the books of an epoch are then those of the one before, with changes. */
   readonly guessing?: Omit<SimulatedGuessing, 'group' | 'onSend'>;
   /** The route of votes; when left out, it follows from the number of banks. */
   readonly votes?: VoteRoute;
