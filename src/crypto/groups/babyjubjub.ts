@@ -48,18 +48,6 @@ export const WIDE_LENGTH = 48;
 export const encodePoint = (point: GroupPoint): Uint8Array =>
   isPoint(point) ? point.toBytes() : wrongType('point', 'a point of Baby Jubjub');
 
-/**
- * Σ scalars[i]·points[i] for scalars that may be secret, by noble's constant-time multiplication. That refuses 0, so a zero
- * is multiplied as 1 and its product dropped: skipping the term would show in the time which values are zero.
- */
-export function secretSum(points: readonly GroupPoint[], scalars: readonly bigint[]): GroupPoint {
-  return points.reduce((sum, point, i) => {
-    const isZero = scalars[i] === 0n;
-    const product = point.multiply(isZero ? 1n : scalars[i]!);
-    return sum.add(isZero ? ZERO : product);
-  }, ZERO);
-}
-
 /** Whether `value` is a point as this library has them. Anything at all may be asked. */
 export const isPoint = (value: unknown): value is GroupPoint => value instanceof Point;
 

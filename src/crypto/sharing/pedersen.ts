@@ -8,9 +8,9 @@ import {
   hashToGroup,
   ORDER,
   scalarFromBytes,
-  secretSum,
 } from '../groups/babyjubjub.js';
 import { isScalar } from '../groups/polynomial.js';
+import { secretSum } from '../groups/secret-sum.js';
 
 export { ORDER };
 

@@ -1,4 +1,5 @@
-import { type GroupPoint, secretSum } from '../groups/babyjubjub.js';
+import type { GroupPoint } from '../groups/babyjubjub.js';
+import { secretSum } from '../groups/secret-sum.js';
 import { generators } from './pedersen.js';
 
 /** The generators that a vector of scalars is committed with, one for each. From {@link feldman} or {@link pedersen}. */
