@@ -30,12 +30,12 @@ export async function measureHashes(): Promise<Table[]> {
   const [out, peerOut] = [new Uint32Array(4), new Uint8Array(8)];
   const rows = [
     ...(await timedRows('SHA-256 over a domain and one field of 32 bytes', [
-      { by: 'ours, noble', run: () => hash('key', field) },
-      { by: "Node's own, OpenSSL", run: () => nativeHash([field]) },
+      { by: 'ours, on crypto.hash', run: () => hash('key', field) },
+      { by: "Node's createHash", run: () => nativeHash([field]) },
     ])),
     ...(await timedRows('SHA-256 over a domain and four fields of 32 bytes', [
-      { by: 'ours, noble', run: () => hash('key', ...fields) },
-      { by: "Node's own, OpenSSL", run: () => nativeHash(fields) },
+      { by: 'ours, on crypto.hash', run: () => hash('key', ...fields) },
+      { by: "Node's createHash", run: () => nativeHash(fields) },
     ])),
     ...(await timedRows('32 bytes under a key', [
       {

@@ -5,6 +5,7 @@ const PEERS = [
   '@noble/curves',
   '@noble/hashes',
   '@chainsafe/blst',
+  'libsodium-wrappers-sumo',
   'merkletreejs',
   '@digitaldefiance/reed-solomon-erasure.wasm',
   'shamir-secret-sharing',

@@ -25,11 +25,11 @@ async function ed25519Rows(): Promise<Row[]> {
   };
   return [
     ...(await timedRows('Ed25519, sign 200 bytes', [
-      { by: 'ours, noble', run: () => identity.sign(secret, message) },
+      { by: 'ours, on node:crypto', run: () => identity.sign(secret, message) },
       { by: "Node's own, OpenSSL", run: () => nativeSign(null, message, nativeSecret) },
     ])),
     ...(await timedRows('Ed25519, verify 200 bytes', [
-      { by: 'ours, noble', run: () => expectTrue(identity.verify(publicKey, message, signature)) },
+      { by: 'ours, on node:crypto', run: () => expectTrue(identity.verify(publicKey, message, signature)) },
       {
         by: "Node's own, OpenSSL",
         run: () => expectTrue(nativeVerify(null, message, nativePublic, signature)),

@@ -47,6 +47,10 @@ function licenceOf(folder) {
 }
 
 const [main, worker, sheet] = await Promise.all(['main.js', 'worker.js', 'style.css'].map(bundle));
+assert(
+  ![...packages].some((folder) => folder.includes('libsodium')),
+  'the playground must not include libsodium',
+);
 const style = `:root{color-scheme:light dark;${LIGHT.markup}}@media screen and (prefers-color-scheme:dark){:root{${DARK.markup}}}${sheet}`;
 const allowed = (text) => `'sha256-${createHash('sha256').update(text).digest('base64')}'`;
 const page = `<!doctype html>

@@ -1,6 +1,8 @@
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
-import { join } from 'node:path';
+import { join, sep } from 'node:path';
 import { describe, expect, it } from 'vitest';
+import { nobleRistretto } from '../../src/crypto/oprf/ristretto-noble.js';
+import { loadSuite } from '../../src/sim/run/guessing-options.js';
 import { ROOT } from '../cli/built.js';
 import { textOf } from './documents.js';
 import { PACKAGE, runtimePackages } from './installed.js';
@@ -35,15 +37,15 @@ describe('docs/dependencies.md', () => {
     for (const { why } of told) expect(why.length).toBeGreaterThan(20);
   });
 
-  it('counts them: thirteen, one optional, and what comes with them', () => {
-    expect(Object.keys(PACKAGE.dependencies).length).toBe(13);
+  it('counts them: fourteen, one optional, and what comes with them', () => {
+    expect(Object.keys(PACKAGE.dependencies).length).toBe(14);
     expect(Object.keys(PACKAGE.optionalDependencies).length).toBe(1);
     expect(text).toContain(
-      'Thirteen packages are asked for directly, one more is optional, and 20 come with them.',
+      'Fourteen packages are asked for directly, one more is optional, and 21 come with them.',
     );
     const nested = [...runtimePackages().keys()].filter((place) => place.lastIndexOf('node_modules/') > 0);
     const platforms = [...runtimePackages().keys()].filter((place) => /\/blst-/.test(place));
-    expect(runtimePackages().size - platforms.length - 14 + 1).toBe(20);
+    expect(runtimePackages().size - platforms.length - 15 + 1).toBe(21);
     expect(nested).toEqual(['node_modules/micro-packed/node_modules/@scure/base']);
   });
 
@@ -75,5 +77,31 @@ describe('docs/dependencies.md', () => {
       );
       expect(hasInstallScript, place).toBeUndefined();
     }
+  });
+});
+
+describe('what runs where', () => {
+  it('no code compiles WebAssembly but that of SipHash and of the Reed-Solomon engine', () => {
+    const compiling = readdirSync(join(ROOT, 'src'), { recursive: true, encoding: 'utf8' })
+      .map((name) => `src/${name.replaceAll(sep, '/')}`)
+      .filter((file) => file.endsWith('.ts') && /\bWebAssembly\.\w+\(|\/wasm-code\.js/.test(textOf(file)));
+    expect(compiling.sort()).toEqual([
+      'src/crypto/hashes/siphash-module.ts',
+      'src/crypto/hashes/wasm-code.ts',
+      'src/crypto/slices/reed-solomon-engine.ts',
+    ]);
+  });
+
+  it('a run loads libsodium under the private profile only', async () => {
+    expect((await loadSuite({ profile: 'private' })).ristretto.name).toBe('sodium');
+    expect((await loadSuite({})).ristretto).toBe(nobleRistretto);
+  });
+
+  it("every file that SECURITY.md names for the project's own constructions exists", () => {
+    const named = [...textOf('SECURITY.md').matchAll(/`((?:src|test|circuits)\/[^`]*)`/g)].map(
+      ([, path]) => path!,
+    );
+    expect(named.length).toBeGreaterThan(50);
+    expect(named.filter((path) => !existsSync(join(ROOT, path)))).toEqual([]);
   });
 });
