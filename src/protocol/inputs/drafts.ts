@@ -1,5 +1,6 @@
 import { toHex } from '../../crypto/encoding/bytes.js';
 import type { EpochContext } from '../context/context.js';
+import { commitmentStatement } from '../drafts/commitment.js';
 import { type Contents, type Draft, draftDigest, isWhole } from '../drafts/draft.js';
 import { type Agreed, agreedValue } from '../drafts/value.js';
 
@@ -48,10 +49,19 @@ export class DraftStore {
   }
 
   /**
-   * Keeps what stands behind a value that a certificate names: all its inputs have checked it, so here only its parts are.
-   * Returns whether they are those of its header.
+   * Keeps the contents of a value that a certificate names. An honest attester has checked them, so this only checks that the
+   * parts are those of the header, and returns whether they are.
+   *
+   * The Commitments go to the equivocation detector: where nothing is dealt, an input that the leader passed over sees them nowhere else.
    */
-  take({ draft, agreed }: Contents): boolean {
+  take(context: Pick<EpochContext, 'observe'>, contents: Contents): boolean {
+    if (!this.#keepIfWhole(contents)) return false;
+    for (const commitment of contents.draft.commitments)
+      context.observe(commitment.bank, commitmentStatement(commitment), commitment.signature, true);
+    return true;
+  }
+
+  #keepIfWhole({ draft, agreed }: Contents): boolean {
     if (!isWhole(draft)) return false;
     this.keep(draft);
     this.note(draftDigest(draft.header), agreed);
@@ -70,7 +80,7 @@ export class DraftStore {
 
   /** Takes over what a log says that this bank voted for. */
   restore(contents: Contents): void {
-    if (this.take(contents)) this.#pinned.add(toHex(draftDigest(contents.draft.header)));
+    if (this.#keepIfWhole(contents)) this.#pinned.add(toHex(draftDigest(contents.draft.header)));
   }
 
   /** Whether the draft of this digest (hex) is here. */

@@ -407,7 +407,7 @@ export class View {
     state.unjustified = prepared && equalBytes(prepared.value, value) ? null : message;
     if (state.unjustified) return 'not-prepared';
     if (!proposals.examine(slot)) return null;
-    if (!drafts.take(contents)) return 'not-whole';
+    if (!drafts.take(this.context, contents)) return 'not-whole';
     agreement.extend();
     const { epoch } = this.context.chain;
     const ballot = { phase: 'prepare', epoch, slot, value, electorate: null } as const;

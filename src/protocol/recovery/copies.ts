@@ -71,7 +71,7 @@ export class Copies {
     const { drafts, closing, gotDraft } = this.host;
     const value = agreedValue(draftDigest(contents.draft.header), contents.agreed);
     if (!this.#wanting.wants(value)) return null;
-    if (!drafts.take(contents)) return 'not-whole';
+    if (!drafts.take(this.context, contents)) return 'not-whole';
     gotDraft();
     if (this.#isDecided(value)) closing.onDealings(dealings);
     if (this.#holdsAll(value)) this.#wanting.stop();

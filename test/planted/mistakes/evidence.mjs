@@ -59,6 +59,11 @@ export const evidence = [
         replace: '    void commitmentStatement;\n',
       },
       {
+        file: 'protocol/inputs/drafts.ts',
+        find: 'context.observe(commitment.bank, commitmentStatement(commitment), commitment.signature, true);',
+        replace: 'void [context, commitment, commitmentStatement];',
+      },
+      {
         file: 'protocol/inclusion/inclusion.ts',
         find: '    this.context.observe(bank, commitmentStatement(commitment), commitment.signature, true);\n',
         replace: '    void commitmentStatement;\n',

@@ -1,0 +1,49 @@
+import { expect, it } from 'vitest';
+import { commitmentStatement } from '../../../src/protocol/drafts/commitment.js';
+import type { Message } from '../../../src/protocol/wire/messages.js';
+import { consortium, DELTA, ledger, Net, others } from '../fixtures/network.js';
+
+// The first leader is honest, gets one Commitment of the second leader, and loses its view to the network. The second leader
+// drafts with another Commitment and withholds that draft from the first, which is the only bank that can hold both.
+it.each([
+  ['aggregate', 'forward'],
+  ['none', 'draft-copy'],
+  ['none', 'repeat'],
+] as const)(
+  'two Commitments are evidence with statistics %s, where the second arrives in a %s',
+  async (statistics, carrier) => {
+    const fixture = await consortium(4, 1, { parameters: { statistics } });
+    const [observer, byzantine] = [0, 1].map((view) => new Net(fixture).leader(view)) as [number, number];
+    const isLost = (to: number, message: Message): boolean => {
+      if (message.type === 'draft') return message.draft.header.slot.view === 0;
+      if (message.type === 'forward') return message.open.view === 0;
+      if (carrier !== 'repeat') return false;
+      // The second view prepares its value and does not decide it, so the third repeats it.
+      if (message.type === 'vote') return message.phase === 'commit' && message.slot.view === 1;
+      return message.type === 'draft-copy' && to === observer;
+    };
+    const net = new Net(fixture, {
+      datasets: fixture.secrets.map(() => ledger()),
+      delay: ({ to, message }) => (isLost(to, message) ? null : 100),
+      byzantine: {
+        [byzantine]: (letter) => {
+          const { to, message } = letter;
+          if (message.type === 'draft' && to === observer) return [];
+          if (message.type !== 'commitment' || to !== observer) return [letter];
+          const other = { ...message.commitment, dataRoot: new Uint8Array(32) };
+          const commitment = { ...other, signature: fixture.sign(byzantine, commitmentStatement(other)) };
+          return [{ ...letter, message: { ...message, commitment } }];
+        },
+      },
+    }).start();
+    const honest = others(fixture, byzantine);
+    net.run(200_000, () => net.sealed(honest)).run(DELTA);
+
+    expect(net.sealed(honest)).toBe(true);
+    expect(net.letters(carrier).some(({ to }) => to === observer)).toBe(true);
+    for (const bank of honest)
+      expect(net.banks[bank]!.evidence.map(({ kind, accused }) => [kind, accused])).toEqual([
+        ['equivocation', byzantine],
+      ]);
+  },
+);
