@@ -4,7 +4,7 @@ import type { ConflictRow } from '../../data/conflict/conflict.js';
 import { mayBeVersion } from '../../data/conflict/withheld-digests.js';
 import { Sketch } from '../../data/sketch/sketch.js';
 import { SketchDecoder } from '../../data/sketch/sketch-decoder.js';
-import { FIRST_SYMBOLS, symbolsWithin } from '../../data/sketch/sketch-estimate.js';
+import { symbolsWithin } from '../../data/sketch/sketch-estimate.js';
 import { SketchItems } from '../../data/sketch/sketch-items.js';
 import { MAX_SYMBOL_LENGTH } from '../../data/sketch/sketch-symbols.js';
 import type { Manifest } from '../consortium/manifest.js';
@@ -56,7 +56,8 @@ export function makeAmendment(
   const { manifest, own, journal, chain } = context;
   const keyed = own.keyed(read.opened.key);
   const decoder = new SketchDecoder(commonSketch(context, read), symbolLimit(manifest));
-  let wanted = FIRST_SYMBOLS;
+  // If the draft's symbols are malformed, send as many as any amendment may have.
+  let wanted = symbolsAllowed(0);
   try {
     decoder.add(read.draft.symbols);
     const most = symbolsWithin(keyed.size + read.draft.header.commonRecords);

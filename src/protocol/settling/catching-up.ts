@@ -4,10 +4,10 @@ import type { Entry } from '../../data/records/dataset.js';
 import { entriesRoot } from '../../data/records/records-root.js';
 import type { Sketch } from '../../data/sketch/sketch.js';
 import { SketchDecoder } from '../../data/sketch/sketch-decoder.js';
-import { symbolsFor, symbolsWithin } from '../../data/sketch/sketch-estimate.js';
+import { FIRST_SYMBOLS, symbolsFor, symbolsWithin } from '../../data/sketch/sketch-estimate.js';
 import { SKETCH_ITEM_LENGTH } from '../../data/sketch/sketch-item.js';
 import { SketchItems } from '../../data/sketch/sketch-items.js';
-import { MIN_SYMBOL_LENGTH } from '../../data/sketch/sketch-symbols.js';
+import { decodeSymbols, encodeSymbols, MIN_SYMBOL_LENGTH } from '../../data/sketch/sketch-symbols.js';
 import { readCarried } from '../../data/tags/witnessed.js';
 import { authentic, type EpochContext } from '../context/context.js';
 import type { ReadDraft } from '../context/reading.js';
@@ -101,7 +101,7 @@ export class CatchingUp {
     this.#rounds = 0;
     this.context.outbox.timer(HOLDER_TIMER, HOLDER_PATIENCE * manifest.parameters.delta);
     // Inputs have checked them: of a draft that is not thin there are none. In vain once, they are not believed again.
-    if (this.#attempt <= inputs.length) this.#decoder.add(this.read.draft.symbols);
+    if (this.#attempt <= inputs.length) this.#decoder.add(this.#draftSymbols());
     if (this.#decoder.complete) this.#list(this.#decoder.localOnly, this.#decoder.remoteOnly);
     else this.#compare(this.#more());
   }
@@ -205,6 +205,12 @@ export class CatchingUp {
     if (this.#gaveUp) return;
     outbox.timer(HOLDER_TIMER, null);
     outbox.timer(CATCH_UP_TIMER, 4 * 2 ** this.#pauses++ * manifest.parameters.delta);
+  }
+
+  /** The symbols that came with the draft, up to as many as this bank would request first. */
+  #draftSymbols(): Uint8Array {
+    const symbols = decodeSymbols(this.read.draft.symbols, FIRST_SYMBOLS, null);
+    return encodeSymbols(symbols, 0, Math.min(symbols.length, this.context.initialSymbols));
   }
 
   /** How many symbols to ask for after those that are here. */

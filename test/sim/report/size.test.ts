@@ -39,7 +39,9 @@ describe('the size of messages', () => {
     expect(ratio(report)).toBeGreaterThan(10);
   });
 
-  it('an epoch that follows another takes less than naive broadcast of 24 records among four banks', async () => {
+  it('an epoch that follows another takes 125 kB among ten banks, and less than naive broadcast of 24 records among four', async () => {
+    const second = await simulate({ banks: 10, records: 1000, epochs: 2, change: 0.01 });
+    expect(second.bytes.total).toBeLessThan(125_000);
     expect(ratio(await simulate({ banks: 4, records: 24, divergence: 0, epochs: 2 }))).toBeGreaterThan(1);
   });
 
