@@ -76,8 +76,14 @@ beforeAll(async () => {
       return message.type === 'release' && releases++ < 12 ? null : 100;
     },
   });
-  for (const each of [net, plain, thin]) each.start().run();
-  samples = [net, plain, thin].flatMap(({ sent }) => sent.map(({ message }) => message));
+  // A bank stays left out, and differs in more records than its first symbols can list under any key.
+  const behind = new Net(fixture, {
+    datasets: [0, 1, 2, 3].map((bank) => (bank === left ? ledger({}, 8) : ledger())),
+    delay: ({ from, message }) =>
+      from === left && ['commitment', 'amendment'].includes(message.type) ? null : 100,
+  });
+  for (const each of [net, plain, thin, behind]) each.start().run();
+  samples = [net, plain, thin, behind].flatMap(({ sent }) => sent.map(({ message }) => message));
   // What a fault-free epoch has no occasion for.
   const vote = samples.find((message) => message.type === 'vote')!;
   const statement = {
