@@ -97,8 +97,8 @@ export interface PrivacyTerms {
 export function privacyNotice(terms: PrivacyTerms): readonly string[] {
   const { guessing, faults } = terms;
   const rateLimit = 'disclosure rate limit is renewed in every epoch, so it is no privacy bound.';
-  const metadata =
-    'every member sees how many records each bank has, and which banks differ from which, on how many keys';
+  const ranges = (terms.schema.partition?.count ?? 1) > 1 ? ', in each partition' : '';
+  const metadata = `every member sees how many records each bank has, and which banks differ from which, on how many keys${ranges}`;
   if (!guessing)
     return [
       'Records: every member gets the agreed table, and Byzantine members can obtain any record of any bank.',

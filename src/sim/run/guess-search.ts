@@ -49,7 +49,7 @@ export type Naming = (candidate: Entry) => Entry | null;
 /**
  * Tests candidates against all that a party has seen, with as much hashing as it likes: by their plain digests, by every witness that
  * it holds, was given or has bought, and by the key that its shares make if they are taken for enough. It is the same search whether
- * guessing is open or not.
+ * the profile is shared or private.
  *
  * It reads tables, and sketches as far as they decode by themselves or against the party's own records. It draws no conclusion from a guess that fails.
  */

@@ -76,8 +76,8 @@ export const privacy = [
     edits: [
       {
         file: 'protocol/consortium/parameters.ts',
-        find: "has.tags && !has.proofs ? 'none'",
-        replace: "has.tags && !has.proofs ? 'aggregate'",
+        find: "profile === 'private' ? 'none'",
+        replace: "profile === 'private' ? 'aggregate'",
       },
     ],
   }),
