@@ -107,8 +107,8 @@ const epochs = async () => {
       // These are shares of the runs under `private`.
       ...(tags.length > 0 && {
         'a crash while asking': tags.some(({ crashes }) => crashes > 0),
-        'a budget that ran out': tags.some(({ asked, got }) =>
-          got.some((count, i) => count > 0 && count < asked[i]),
+        'a budget that ran out': tags.some(
+          ({ periodsWaited, sittingOut }) => periodsWaited > 0 || sittingOut.length > 0,
         ),
         'a server proven faulty': tags.some(({ proven }) => proven.size > 0),
         'another manifest under private': succeeded,

@@ -168,7 +168,7 @@ export async function tags(stage, options) {
     stage.expect(paid === due && bought === records.length, `${member.id} bought or paid too much`);
     stage.expect(
       member.said('epoch sealed').every(({ state, inputs }) => state === 'complete' && inputs.length === 4) &&
-        member.said('records left out').length + member.said('counts of tags lost').length === 0,
+        member.said('tags lacking').length + member.said('counts of tags lost').length === 0,
       `an epoch was harmed at ${member.id}`,
     );
   }

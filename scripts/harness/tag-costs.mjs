@@ -105,7 +105,7 @@ async function measure() {
     // As a node does it: for the roll call, and when the epoch begins.
     const { bought } = await host.buy(book);
     await host.prepare(book);
-    if ((await host.take(book)).size !== book.size) throw new Error('records were left out');
+    await host.take(book);
     const [client, served, wall, sent] = (await count()).map((now, i) => now - before[i]);
     const cells = [client, served / 3, wall, (client + served) / wall].map((each) => each.toFixed(2));
     console.log(`| ${[records, name, bought, ...cells, sent].join(' | ')} |`);

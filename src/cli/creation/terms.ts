@@ -10,7 +10,12 @@ import {
   type Parameters,
   type Profile,
 } from '../../protocol/consortium/parameters.js';
-import { DEFAULT_PROFILE, oprfLimitsFor, profileFault } from '../../protocol/consortium/profile.js';
+import {
+  DEFAULT_PROFILE,
+  expectNoHashPartition,
+  oprfLimitsFor,
+  profileFault,
+} from '../../protocol/consortium/profile.js';
 import {
   DEFAULT_PROOF_LIMITS,
   defaultProvingTime,
@@ -54,7 +59,7 @@ export function chosenProfile(profile: Profile | undefined, predecessor: Manifes
 
 /**
  * Applies the defaults to the settings, and checks all that can be checked without the banks' keys.
- * @throws `USAGE_INVALID`, `TOO_MANY_FAULTS`, `INPUT_UNREADABLE`
+ * @throws `USAGE_INVALID`, `TOO_MANY_FAULTS`, `PROFILE_HASH_PARTITION`, `INPUT_UNREADABLE`
  */
 export function proposedTerms(settings: Settings, context: Context): ProposedTerms {
   const { schema, banks, predecessor, spell } = context;
@@ -70,6 +75,7 @@ export function proposedTerms(settings: Settings, context: Context): ProposedTer
         ? 'a successor of a private manifest must tolerate a Byzantine bank, which takes 4 banks: with f = 0 private protects nothing'
         : `the profile ${unprotected}`,
     );
+  expectNoHashPartition(profile, schema);
   const guessing = oprfLimits(settings, profile, context);
   const parameters = parametersOf(settings, profile);
   expectProofSettings(settings, parameters, context);

@@ -169,7 +169,7 @@ export const profileOption = (defaultProfile = 'shared'): Option =>
 export const tagBudgetOption = (): Option =>
   new Option(
     '--tag-budget <n>',
-    'evaluations that each bank grants each in an epoch; a record takes two (default: what changes take, 16 at least)',
+    'evaluations that each bank grants each in a period; a record takes two (default: what changes take, 16 at least)',
   ).argParser(wholeNumber(1, 2 ** 32 - 1));
 
 /** `--tag-allowance`, of the same. */

@@ -32,7 +32,7 @@ import {
 } from './parameters.js';
 import { defaultDisclosureRateLimit } from './payload-size.js';
 import { type PostQuantumKey, postQuantumFault, postQuantumKeyCodec } from './post-quantum-keys.js';
-import { profileFault, profileOf } from './profile.js';
+import { expectNoHashPartition, profileFault, profileOf } from './profile.js';
 import { type ProofTerms, proofTermsCodec, proofTermsFault } from './proof-terms.js';
 import { executorCount, expectTolerance, quorum, sealQuorum } from './quorum.js';
 import { type Role, rolesCodec } from './roles.js';
@@ -228,7 +228,7 @@ export class Manifest {
 
   /**
    * Checks a manifest's body and all signatures.
-   * @throws {@link ManifestError}, `TOO_MANY_FAULTS`, or the errors of {@link Bls.proveKey} with the name of
+   * @throws {@link ManifestError}, `TOO_MANY_FAULTS`, `PROFILE_HASH_PARTITION`, or the errors of {@link Bls.proveKey} with the name of
    * the bank as `bank`.
    */
   static assemble(
@@ -244,6 +244,7 @@ export class Manifest {
       profileFault(profileOf(body), body.faults) ??
       guessingTermsFault(body.guessing, body.faults);
     if (misfit !== null) refuse({ code: 'MANIFEST_MALFORMED', reason: misfit });
+    expectNoHashPartition(profileOf(body), body.schema);
     for (const what of ['id', 'bls', 'identity', 'vrf', 'x25519', 'genesisShare'] as const)
       expectDistinct(body.banks, what);
     const cancelling = cancellingKeys(body.banks);

@@ -13,10 +13,12 @@ export const DEFAULT_PROFILE: Profile = 'private';
 export const profileOf = ({ guessing }: Pick<PrivacyTerms, 'guessing'>): Profile =>
   guessing ? 'private' : 'shared';
 
-/** Why the profile of a proposal was refused. */
+/** Why the profile of a proposal or a manifest was refused. */
 export type ProfileError =
   /** The profile is `private` and f is 0, so every bank would hold the whole OPRF key. */
   | { readonly code: 'PROFILE_PROTECTS_NOTHING' }
+  /** The profile is `private` and the schema is one of `partitions` partitions by hash. */
+  | { readonly code: 'PROFILE_HASH_PARTITION'; readonly partitions: number }
   /** The profile is `private`, and neither a number of records nor OPRF limits are given. */
   | { readonly code: 'PROFILE_RECORDS_MISSING' }
   /** The number of records is not a whole number from 1 to 10^9. */
@@ -37,6 +39,19 @@ export const profileFault = (profile: Profile, faults: number, remedy = '--profi
   profile === 'private' && faults === 0
     ? `private protects nothing with f = 0, because every bank would hold the whole OPRF key: tolerate a Byzantine bank, which takes 4 banks, or choose ${remedy}`
     : null;
+
+/**
+ * Refuses hash partitions under `private`. Anybody can compute the partition of a guessed key, so seeing a key in one of k
+ * partitions rules out all but one guess in k without a single OPRF evaluation.
+ * @throws {@link ProfileError} `PROFILE_HASH_PARTITION`
+ */
+export function expectNoHashPartition(profile: Profile, { partition }: Pick<Schema, 'partition'>): void {
+  if (profile !== 'private' || !partition || partition.count === 1 || partition.bounds.length > 0) return;
+  profileError(
+    { code: 'PROFILE_HASH_PARTITION', partitions: partition.count },
+    `the private profile cannot have hash partitions: the partition of a key would let members rule out all but 1 in ${partition.count} guesses of it offline. Use one table, partitions with bounds that every member may know, or the shared profile`,
+  );
+}
 
 /** The largest number of records from which OPRF limits are derived. The allowance must fit into 32 bits. */
 export const MAX_STATED_RECORDS = 1_000_000_000;

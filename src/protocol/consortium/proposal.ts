@@ -9,6 +9,7 @@ import { labelled } from '../tag-key/same-logarithm.js';
 import { DEFAULT_BUDGET_PERIOD, type GuessingLimits, guessingNumbersFault } from '../tag-key/terms.js';
 import { type BankEntry, type ManifestBody, manifestDigest } from './manifest.js';
 import type { Parameters, Profile } from './parameters.js';
+import { expectNoHashPartition } from './profile.js';
 
 /** A bank as all may know it before shares of the genesis seed are opened. */
 export interface ProposedBank extends Omit<BankEntry, 'genesisShare'> {
@@ -74,7 +75,7 @@ export function proposalDigest({ guessing, ...proposal }: Proposal): Uint8Array 
   );
 }
 
-/** The making of the key that a proposal plans; null under the `shared` profile. @throws `TagKeyError` */
+/** The making of the key that a proposal plans; null under the `shared` profile. @throws `TagKeyError`, `PROFILE_HASH_PARTITION` */
 export function generationOf(proposal: Proposal): KeyGeneration | null {
   const { guessing, faults, banks } = proposal;
   if (!guessing) {
@@ -85,6 +86,7 @@ export function generationOf(proposal: Proposal): KeyGeneration | null {
       `${bank} made its keys for the private profile, and the proposal has the shared one`,
     );
   }
+  expectNoHashPartition('private', proposal.schema);
   const fault = guessingNumbersFault({ ...guessing, period: guessing.period ?? DEFAULT_BUDGET_PERIOD });
   if (fault) tagKeyError({ code: 'TAG_KEY_PLAN_INVALID' }, fault);
   const { version, predecessor = null } = guessing;

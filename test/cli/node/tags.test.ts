@@ -14,9 +14,11 @@ import { TagDesk } from '../../../src/cli/tags/desk.js';
 import { encode } from '../../../src/crypto/encoding/encoding.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
 import { Node } from '../../../src/node/host/node.js';
+import { type Clock, nodeClock } from '../../../src/node/host/transport.js';
 import type { NodeTags } from '../../../src/node/tags/contract.js';
 import { TagHost } from '../../../src/node/tags/tag-host.js';
 import { genesisChain } from '../../../src/protocol/consortium/chain.js';
+import { graceOf } from '../../../src/protocol/recovery/absence.js';
 import { manifestDocument } from '../../../src/protocol/seal/documents.js';
 import { tagEvidenceCodec } from '../../../src/protocol/tags/evidence.js';
 import { batchId, signTagMessage } from '../../../src/protocol/tags/messages.js';
@@ -142,11 +144,13 @@ describe('nodes under the private profile', () => {
       const real = Date.now;
       let offset = DAY / 2 - (real() % DAY);
       vi.spyOn(Date, 'now').mockImplementation(() => real() + offset);
-      // Timers do not jump with the clock, so the longest pause between two requests is made short.
+      // Timers do not jump with the clock, so the long ones are cut: the pause before asking again, and the wait before a bank
+      // takes the seal of an epoch that it has not begun.
+      const cut = new Map([[300_000, 300]]);
+      if (short.length === 1) cut.set(graceOf(manifest), 1000);
+      const clock: Clock = { after: (delay, ring) => nodeClock.after(cut.get(delay) ?? delay, ring) };
       const { open } = Node;
-      vi.spyOn(Node, 'open').mockImplementation((options) =>
-        open({ ...options, tags: { ...options.tags!, patienceMs: 100 } }),
-      );
+      vi.spyOn(Node, 'open').mockImplementation((options) => open({ ...options, clock }));
       await world.configure({ tagThreads: 0, epochs: { gatherMs: 0 } });
       install(first, 'manifest.json');
       for (const bank of BANKS)

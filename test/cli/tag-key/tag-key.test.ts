@@ -139,7 +139,7 @@ describe('the founding of the guide', () => {
 
   it('tells what liars can buy in all partitions, which have one key', async () => {
     folder = copyOf(revealed);
-    folder.write('schema.json', { ...schema, partition: { index: 0, count: 8, bounds: [] } });
+    folder.write('schema.json', { ...schema, partition: { index: 0, count: 8, bounds: [...'1234567'] } });
     rmSync(folder.at('manifest.proposal.json'));
     expect(await all(FOUNDING[1])).toContain(
       'can test 60,000 guesses a day, and 2,520,000 more once for each OPRF key, in all 8 partitions together',

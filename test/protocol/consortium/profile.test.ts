@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { loadBls } from '../../../src/crypto/bls/bls-load.js';
+import { partition } from '../../../src/data/schema/partition.js';
 import { defineSchema } from '../../../src/data/schema/schema-json.js';
 import { readJoiningDocument } from '../../../src/protocol/consortium/joining-documents.js';
 import * as protocol from '../../../src/protocol/index.js';
@@ -44,12 +45,30 @@ describe('a proposal', () => {
     ['PROFILE_RECORDS_INVALID', { records: 0 }],
     ['PROFILE_RECORDS_INVALID', { records: 1.5 }],
     ['PROFILE_PROTECTS_NOTHING', { records: 9, faults: 0 }],
+    ['PROFILE_HASH_PARTITION', { records: 9, schema: partition(schema, 2)[0]! }],
     ['PROFILE_INVALID', { profile: 'open' as never }],
     ['PROFILE_INVALID', { profile: 'shared' as const, guessing: { version: 1, budget: 1, allowance: 1 } }],
     ['TAG_KEY_OFFER_INVALID', { records: 9, banks: withoutOffers }],
   ])('is refused with %s rather than made shared', (code, options) =>
     expect(() => propose(options)).toThrow(expect.objectContaining({ code })),
   );
+
+  it('with hash partitions gets no dealing under private, and no manifest', () => {
+    const hashed = partition(schema, 2)[0]!;
+    const refusal = expect.objectContaining({ detail: { code: 'PROFILE_HASH_PARTITION', partitions: 2 } });
+    const proposal = { ...propose({ records: 9, schema: partition(schema, 2, ['5'])[0]! }), schema: hashed };
+    expect(() => protocol.keySharingOf(proposal, [])).toThrow(refusal);
+    const consortium = {
+      name: 'x',
+      ids: [...'abcd'],
+      faults: 1,
+      schema: hashed,
+      suite,
+      random: new Random(1),
+    };
+    expect(() => createConsortium({ ...consortium, guessing: { budget: 1, allowance: 0 } })).toThrow(refusal);
+    expect(propose({ profile: 'shared', schema: hashed, banks: withoutOffers }).schema).toBe(hashed);
+  });
 
   it('cannot be labelled private in its document while its terms are shared', () => {
     const document = protocol.proposalDocument(propose({ profile: 'shared', banks: withoutOffers }));
