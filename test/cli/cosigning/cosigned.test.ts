@@ -123,7 +123,10 @@ describe('post-quantum keys', () => {
     ] as const) {
       world.write('x.json', { ...world.json('a.pub.json'), ...change });
       expect(
-        refusal(await run(`manifest --schema schema.json ${all('pub').replace('a.pub', 'x')}`), 1),
+        refusal(
+          await run(`manifest --profile shared --schema schema.json ${all('pub').replace('a.pub', 'x')}`),
+          1,
+        ),
       ).toMatch(reason);
     }
   });
