@@ -62,7 +62,7 @@ export class SketchKey {
   readonly #out = new Uint32Array(4);
 
   /**
-   * @param key 32 bytes, unpredictable when records were fixed
+   * @param key 32 bytes. The leader of a view knows its key in advance and can search for colliding ids; other banks cannot.
    * @throws `BYTES_WRONG_LENGTH`
    */
   constructor(key: Uint8Array) {
