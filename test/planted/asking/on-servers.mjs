@@ -10,11 +10,14 @@ export const onServers = {
     want(w.buy(1, { periodEnd: endOf(1) }), 'period', 'granted for naming the next period');
     for (const now of [noon(-1), noon(0), 1000 * endOf(0) - 1]) w.servers[1].advance(now);
     want(w.buy(1), 'budget', 'granted after the clock was set back');
-    w.servers[1].advance(noon(2));
-    want(w.buy(9, { periodEnd: endOf(2) }), 4, 'granted two periods later');
+    const grants = [0, 1].map(() => {
+      w.servers[1].advance(noon(2));
+      return w.buy(9, { periodEnd: w.servers[1].renewsAt / 1000 });
+    });
+    want(grants, [4, 'budget'], 'granted two periods later');
     want(
       w.servers[1].meters()[0],
-      { bank: 'bank-0', used: 4, drawn: 3, left: 0, total: 11, repeated: 0, refused: 3 },
+      { bank: 'bank-0', used: 4, drawn: 3, left: 0, total: 11, repeated: 0, refused: 4 },
       'metered',
     );
     want(w.servers[1].meters()[2].left, 7, 'left to another');

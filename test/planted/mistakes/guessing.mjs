@@ -71,7 +71,8 @@ export const guessing = [
   mistake(
     'any-manifest',
     'signs requests without the consortium',
-    { ...THIEF, succession: REFRESH },
+    // In a later period the request would be refused for that reason alone.
+    { ...THIEF, succession: REFRESH, guessing: { ...LIMITS, epochsPerPeriod: 100 } },
     [MESSAGES, 'manifest.consortiumId, ', ''],
     /^budget: .*did not ask/,
   ),
