@@ -59,7 +59,7 @@ export function placeOf(file: string, line: number | null, column: string | numb
 
 /** Codes by which the library says that what it was given is at fault, not the run. */
 const BAD_INPUT =
-  /^(USAGE|INPUT|OUTPUT|OPTION|ADVERSARY|SCHEMA|CSV|SOURCE|STORAGE|DATASET|VALUE)_|^(TOO_MANY_FAULTS|DECISION_INVALID|CEREMONY_REFUSED|SIGNER_OPTION|(TOKEN|POST_QUANTUM)_PACKAGE_MISSING|ZK_(PACKAGE_MISSING|FILE_UNUSABLE|KEYS_UNFIT))$/;
+  /^(USAGE|INPUT|OUTPUT|OPTION|ADVERSARY|SCHEMA|CSV|SOURCE|STORAGE|DATASET|VALUE)_|^(TOO_MANY_FAULTS|PROFILE_HASH_PARTITION|DECISION_INVALID|CEREMONY_REFUSED|SIGNER_OPTION|(TOKEN|POST_QUANTUM)_PACKAGE_MISSING|ZK_(PACKAGE_MISSING|FILE_UNUSABLE|KEYS_UNFIT))$/;
 
 /** The exit code of a command that ended with `error`: 2 for bad usage or unreadable input, else 1. */
 export function exitCodeOf(error: unknown): 1 | 2 {

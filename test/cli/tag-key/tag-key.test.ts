@@ -137,6 +137,17 @@ describe('the founding of the guide', () => {
     });
   });
 
+  it('refuses hash partitions as bad usage, before a proposal is written', async () => {
+    folder = copyOf(revealed);
+    folder.write('schema.json', { ...schema, partition: { index: 0, count: 8, bounds: [] } });
+    rmSync(folder.at('manifest.proposal.json'));
+    expect(await run(FOUNDING[1])).toMatchObject({
+      code: 2,
+      stderr: expect.stringContaining('the private profile cannot have hash partitions'),
+    });
+    expect(() => folder.json('manifest.proposal.json')).toThrow('ENOENT');
+  });
+
   it('tells what liars can buy in all partitions, which have one key', async () => {
     folder = copyOf(revealed);
     folder.write('schema.json', { ...schema, partition: { index: 0, count: 8, bounds: [...'1234567'] } });
