@@ -63,7 +63,9 @@ export function* smallerScenarios(scenario: Scenario): Generator<Scenario> {
   if (scenario.room !== undefined) yield without(scenario, 'room');
   if (scenario.initialSymbols !== undefined) yield without(scenario, 'initialSymbols');
   if (scenario.rateLimit !== null) yield { ...scenario, rateLimit: null };
-  if (scenario.statistics !== 'none') yield { ...scenario, statistics: 'none' };
+  // Proofs need aggregate statistics, so they go first.
+  if (scenario.provenRows !== undefined) yield without(scenario, 'provenRows');
+  else if (scenario.statistics !== 'none') yield { ...scenario, statistics: 'none' };
   if (!scenario.succession && !scenario.outages && scenario.firstLeader === undefined)
     yield* withFewerBanks(scenario);
   if (records > 1) yield { ...scenario, records: Math.floor(records / 2) };
@@ -97,6 +99,7 @@ function without(
     | 'compared'
     | 'room'
     | 'guessing'
+    | 'provenRows'
     | 'initialSymbols',
 ): Scenario {
   const { [part]: _, ...rest } = scenario;

@@ -56,12 +56,8 @@ function taggedPart(dataset: Dataset, cache: WitnessCache): Dataset {
   const covered = dataset.entries.filter(
     ({ keyDigest, digest }) => cache.witness(keyDigest) && cache.witness(digest),
   );
-  return cache.tagged(
-    Dataset.fromRecords(
-      dataset.schema,
-      covered.map(({ values }) => values),
-    ),
-  );
+  // A Byzantine bank's digests need not be those of its values, so they must not be computed again.
+  return cache.tagged(Dataset.claimed(dataset.schema, covered));
 }
 
 /**

@@ -297,6 +297,18 @@ describe('liars about tags', () => {
     expect(verdict.acted).toContain('padded-amendment');
   });
 
+  it('run with a Byzantine bank that is short of tags and whose digests are not those of its records', () => {
+    const verdict = new Campaign(suite).run({
+      ...calm,
+      records: 8,
+      byzantine: [
+        { bank: 3, strategies: ['book-of-guesses', 'false-row-commitment'], trigger: { kind: 'always' } },
+      ],
+      guessing: { budget: 4, allowance: 24 },
+    });
+    expect(verdict.violations).toEqual([]);
+  });
+
   it('are drawn by the campaign under private, beside all others', () => {
     const drawn = Array.from({ length: 3000 }, (_, seed) => drawScenario(seed)).filter(
       ({ guessing }) => guessing,
