@@ -1,4 +1,5 @@
-import { type Codec, struct, u16 } from '../../crypto/encoding/encoding.js';
+import { type Codec, decode, fixed, struct, u16 } from '../../crypto/encoding/encoding.js';
+import { unlessRefused } from '../../crypto/encoding/error.js';
 import type { Manifest } from '../consortium/manifest.js';
 import { openInput, saltInput } from '../drafts/commitment.js';
 import type { Suite } from '../statements/suite.js';
@@ -43,13 +44,21 @@ export function badProofRefusal(
   return isBad(manifest, suite, accused, testimony) ? null : 'no-fault';
 }
 
+/** The body that `openStatement` signs: the seed and the two proofs. */
+const openBodyCodec = struct({
+  seed: fixed(32, 'seed'),
+  proof: fixed(80, 'proof'),
+  saltProof: fixed(80, 'salt proof'),
+});
+
 function isBad(manifest: Manifest, suite: Suite, accused: number, { statement }: Testimony): boolean {
   const { type, slot, body } = statement;
-  if (type !== 'open' || !slot || body.length < 224) return false;
-  const seed = body.subarray(0, 32);
+  if (type !== 'open' || !slot) return false;
+  const open = unlessRefused(() => decode(openBodyCodec, body));
+  if (!open) return false;
   const { vrf } = manifest.banks[accused]!;
   return (
-    suite.vrf.verify(vrf, openInput(manifest, { seed }, slot.view), body.subarray(32, 112)) === null ||
-    suite.vrf.verify(vrf, saltInput(manifest, { seed }, slot.view), body.subarray(112, 192)) === null
+    suite.vrf.verify(vrf, openInput(manifest, open, slot.view), open.proof) === null ||
+    suite.vrf.verify(vrf, saltInput(manifest, open, slot.view), open.saltProof) === null
   );
 }
