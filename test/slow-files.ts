@@ -38,7 +38,6 @@ export const SLOW_FILES: readonly string[] = [
   'test/node/links/hostile.test.ts',
   'test/node/node.test.ts',
   'test/node/sources/five-forms.test.ts',
-  'test/node/tags/tags.test.ts',
   'test/package/examples.test.ts',
   'test/package/guides.test.ts',
   'test/package/package.test.ts',

@@ -111,7 +111,7 @@ const disputedRow: Row = {
 
 const flightsRow: Row = {
   id: 'flights',
-  what: 'the flights of 2011-12-01, quota raised',
+  what: 'the flights of 2011-12-01',
   format: ofNaive,
   goal: atMost(1.5),
   measure: async (run, { flights }) =>

@@ -35,7 +35,7 @@ describe('a comparison of two builds', () => {
     );
     expect(table).toContain('50 of 1,000 | 5.00 kB (first 10.0 kB) |');
     expect(table).toContain(
-      'quota raised | not measured | not measured |  | ≤ 1.50 × naive | not measured |',
+      'the flights of 2011-12-01 | not measured | not measured |  | ≤ 1.50 × naive | not measured |',
     );
   });
 

@@ -178,7 +178,7 @@ describe('the examples of docstrings', () => {
 
   it('are there for the calls that most programs need, and for every namespace of the cryptography', () => {
     const namespaces = textOf('src/crypto/index.ts').match(/^export \* as \w+/gm)!;
-    expect(namespaces.length).toBe(14);
+    expect(namespaces.length).toBe(13);
     const declarations = [
       ...namespaces.map((namespace) => ['src/crypto/index.ts', namespace]),
       ['src/crypto/hashes/hash.ts', 'export function hash('],

@@ -45,15 +45,10 @@ describe('roles in a manifest', () => {
 
   it('are refused in any but their one form, and of banks that there are not', () => {
     const other = { ...ROLE, name: 'auditor' };
-    for (const roles of [
-      [],
-      [ROLE, other],
-      [ROLE, ROLE],
-      [{ ...ROLE, banks: [2, 0] }],
-      [{ ...ROLE, name: '' }],
-    ])
+    for (const roles of [[ROLE, other], [ROLE, ROLE], [{ ...ROLE, banks: [2, 0] }], [{ ...ROLE, name: '' }]])
       expect(codeOf(() => assemble({ roles }))).toBe('ENCODING_OUT_OF_RANGE');
-    expect(codeOf(() => assemble({ roles: [{ ...ROLE, banks: [4] }] }))).toBe('MANIFEST_MALFORMED');
+    for (const roles of [[], [{ ...ROLE, banks: [4] }]])
+      expect(codeOf(() => assemble({ roles }))).toBe('MANIFEST_MALFORMED');
   });
 });
 

@@ -217,7 +217,7 @@ const WRONG: readonly (readonly [string[], string])[] = [
   [['manifest'], "missing required argument 'file'"],
   [['manifest', 'absent.pub.json'], 'absent.pub.json: no such file or directory'],
   [['manifest', 's.json'], '"format" is none of concordat-public-keys'],
-  [['manifest', '--max-differences', '7', 's.json'], 'a whole number from 8'],
+  [['manifest', '--max-differences', '7', 's.json'], 'a whole number from 32'],
   [['manifest', '--out', 'folder', 's.json'], 'folder: it is a directory'],
   [['keygen', '--words', '13', '--id', 'a'], 'It must be one of 24'],
   [['keygen', '--id', 'a/b'], 'the name of a bank has 1 to 64 bytes'],

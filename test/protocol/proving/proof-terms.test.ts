@@ -26,13 +26,6 @@ it('terms of proofs are signed with the manifest, and read back', async () => {
     );
 });
 
-it('a manifest without roles has one encoding: an empty list is refused', async () => {
-  const { manifest, suite } = await proving(founded, { rehearsal: false });
-  expect(() => Manifest.assemble({ ...manifest.body, roles: [] }, manifest.signatures, suite)).toThrow(
-    /roles/,
-  );
-});
-
 it.each<[RegExp, Partial<ProofTerms>]>([
   [/development keys/, { key: developmentKey().bytes }],
   [/development keys/, { transcript: null }],

@@ -60,11 +60,11 @@ describe('what is signed for a statement', () => {
 
   it('is these bytes in protocol version 4', () => {
     expect(digest(base)).toMatchInlineSnapshot(
-      `"67b25a12642157541424611c9cc7d6aef25555623183a38728e9ebeeffe515f2"`,
+      `"4659a83b23327eebc576b11488030b6359ac6702641a0fa5d2b26ffe2e3859fb"`,
     );
     expect(
       digest({ type: 'commitment', epoch: 0, slot: null, body: new Uint8Array(0) }),
-    ).toMatchInlineSnapshot(`"635e1a7b4d5f4a9425243c8f03fe9132f2f92b8b87bb623e00935d8fcffce190"`);
+    ).toMatchInlineSnapshot(`"189321815ee28981b7ca33a858297f78dfcf2d79ef8ef513a2de30dd1c3f8b1c"`);
   });
 
   it('does not slip from one field into the next', () => {

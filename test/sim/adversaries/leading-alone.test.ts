@@ -82,7 +82,7 @@ describe('the watch over the order of leaders', () => {
 
     const parted = watched();
     parted.watch.onSealed(0, first);
-    parted.watch.onSealed(1, changed(first, { opening: second.header.opening }));
+    parted.watch.onSealed(1, changed(first, { schedule, slot: { view: 1, index: 0 } }));
     expect(parted.alarms).toEqual([expect.stringContaining('others with')]);
   });
 });
