@@ -41,9 +41,9 @@ export const evidence = [
     edits: [
       {
         file: 'protocol/evidence/proof-evidence.ts',
-        find: '    suite.vrf.verify(vrf, openInput(manifest, { seed }, slot.view), body.subarray(32, 112)) === null ||\n',
+        find: '    suite.vrf.verify(vrf, openInput(manifest, open, slot.view), open.proof) === null ||\n',
         replace:
-          '    suite.vrf.verify(vrf, openInput(manifest, { seed: new Uint8Array(seed.length) }, slot.view), body.subarray(32, 112)) === null ||\n',
+          '    suite.vrf.verify(vrf, openInput(manifest, { seed: new Uint8Array(32) }, slot.view), open.proof) === null ||\n',
       },
     ],
   }),
