@@ -9,7 +9,7 @@ const MODULES =
   crypto/encoding/encoding crypto/encoding/bytes crypto/encoding/error crypto/oprf/voprf crypto/oprf/ristretto
   crypto/oprf/ristretto-load data/records/record data/tags/witnessed protocol/drafts/draft protocol/drafts/commitment
   protocol/consortium/manifest protocol/wire/message-codec protocol/statements/statement protocol/slices/own-data
-  protocol/slices/slice-payload protocol/proving/rows protocol/tags/client protocol/tags/server protocol/tags/jobs
+  protocol/slices/dealer protocol/slices/slice-payload protocol/proving/rows protocol/tags/client protocol/tags/server protocol/tags/jobs
   cli/ledger/sightings cli/ledger/promises cli/ledger/following
   cli/ledger/key-witnesses`.split(/\s+/);
 

@@ -176,6 +176,23 @@ export async function witnessAttacks(load) {
       for (const end of [0, -1, -64]) assert.notEqual(judged(record.slice(0, end)), 'opened');
       assert(c.payloadLimit(manifest, 100) >= 100 * (c.longestRecord(schema) + 64), 'no room for witnesses');
     },
+    'the length of slices that are never opened'() {
+      const dataset = tagged(
+        c.Dataset.fromObjects(schema, [
+          { k: 0, v: 1 },
+          { k: 1, v: 10n ** 18n },
+        ]),
+      );
+      const own = new c.OwnData(dataset, MADE_UP, c.placeIn(manifest, 0, 0));
+      const statistics = own.statisticsCommitment('none');
+      const commitment = { bank: 0, epoch: 0, dataRoot: own.dataRoot(), records: 2, statistics };
+      const deal = { manifest, own, commitment, draft: MADE_UP, slot: { view: 0, index: 0 }, key: MADE_UP };
+      const [short, long] = [0, 1].map((k) => {
+        const { parcels } = c.dealSlices({ ...deal, ids: [own.keyed(MADE_UP).key.keyId(tagOf(k))] });
+        return parcels[1].slice.fragment.length;
+      });
+      assert.equal(short, long, 'slices show the length of a record');
+    },
     'handed records with other witnesses'() {
       assert.deepEqual(oneResult(other.run(ROWS, { carry: spoilt(64) })).root, oneResult(rekeyed()).root);
     },

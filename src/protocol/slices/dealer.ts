@@ -9,6 +9,8 @@ import {
   type VerifiableSharing,
 } from '../../crypto/sharing/verifiable-sharing.js';
 import { deal } from '../../crypto/slices/slices.js';
+import { longestRecord } from '../../data/records/record.js';
+import { witnessBytes } from '../../data/tags/witnessed.js';
 import type { Manifest } from '../consortium/manifest.js';
 import { MAX_PAYLOAD } from '../consortium/payload-size.js';
 import type { Commitment } from '../drafts/commitment.js';
@@ -23,7 +25,7 @@ import {
   type SlicesHeader,
   slicesRoot,
 } from './slice-header.js';
-import { payloadCodec } from './slice-payload.js';
+import { encodePadded, payloadCodec } from './slice-payload.js';
 
 /** Why a bank does not deal. To deal all the same would prove it faulty. */
 export type DealerError =
@@ -103,7 +105,11 @@ export function dealSlices({ manifest, own, commitment, draft, slot, key, ids, n
 
 function dealPayload(manifest: Manifest, own: OwnData, { records, proof }: Openings, context: Uint8Array) {
   const statistics = manifest.statistics === 'open' ? own.statistics('open') : null;
-  const payload = encode(payloadCodec(records.length), { records, proof, statistics });
+  const parts = { records, proof, statistics };
+  const payload =
+    manifest.profile === 'private'
+      ? encodePadded(parts, paddedRecordLength(manifest, own))
+      : encode(payloadCodec(records.length), parts);
   if (payload.length > MAX_PAYLOAD)
     throw new ConcordatError<DealerError>(
       { code: 'DEALER_PAYLOAD_TOO_LONG', limit: MAX_PAYLOAD, got: payload.length },
@@ -115,6 +121,19 @@ function dealPayload(manifest: Manifest, own: OwnData, { records, proof }: Openi
   } finally {
     eraseBytes(entropy);
   }
+}
+
+/** The longest record of a dataset is rounded up to a multiple of this many bytes. */
+const PADDING_STEP = 64;
+
+/**
+ * The length to which a dealer pads each record under the `private` profile. A bank deals before it can know that the other columns
+ * of a draft are true, so a Byzantine leader can have any record dealt, though never opened. The length of the slices must
+ * therefore not depend on which records they hold.
+ */
+function paddedRecordLength(manifest: Manifest, own: OwnData): number {
+  const rounded = PADDING_STEP * Math.ceil(own.longestRecord() / PADDING_STEP);
+  return Math.min(rounded, longestRecord(manifest.schema)) + witnessBytes(manifest);
 }
 
 /** @param commitment to the statistics: coefficients that served for others would tell the difference of the two */

@@ -68,6 +68,7 @@ export class OwnData implements Erasable {
   #tree: merkle.MerkleTree | null = null;
   #columns: readonly bigint[] | null = null;
   #common: CommonRecords | null = null;
+  #longestRecord: number | null = null;
 
   /**
    * @param vault the bank's 32-byte secret for salts and blinding factors; not kept
@@ -115,6 +116,13 @@ export class OwnData implements Erasable {
       items: found.map(({ entry }) => keyed.key.item(entry.keyDigest, entry.digest)),
       proof: indices.length === 0 ? [] : this.#dataTree().multiproof(indices),
     };
+  }
+
+  /** The length in bytes of the longest record in the dataset, in canonical form; 0 if the dataset is empty. */
+  longestRecord(): number {
+    const { store, rows } = this.dataset;
+    this.#longestRecord ??= rows.reduce((longest, row) => Math.max(longest, store.bytes(row).length), 0);
+    return this.#longestRecord;
   }
 
   /** What {@link OwnData.statisticsCommitment} commits to: the statistics as scalars, none in mode `none`. Secret. */

@@ -3,6 +3,8 @@ import {
   bytes,
   type Codec,
   decode,
+  encode,
+  encodingError,
   fixed,
   list,
   nullable,
@@ -76,6 +78,35 @@ export function payloadCodec(records: number): Codec<Payload> {
 }
 
 /**
+ * Encodes a payload and appends zeros, so that it is as long as if each of its records had `recordLength` bytes.
+ * @param recordLength at least the length of every record in the payload
+ */
+export function encodePadded(payload: Payload, recordLength: number): Uint8Array {
+  const withPrefix = (length: number): number => encode(varint, length).length + length;
+  const padding = payload.records.reduce(
+    (sum, { record }) => sum + withPrefix(recordLength) - withPrefix(record.length),
+    0,
+  );
+  return concatBytes(encode(payloadCodec(payload.records.length), payload), new Uint8Array(padding));
+}
+
+/**
+ * Decodes a payload of at most so many records, which zeros may follow.
+ * @throws `EncodingError`
+ */
+export function decodePadded(records: number, padded: Uint8Array): Payload {
+  const codec = payloadCodec(records);
+  const read: Codec<Payload>['read'] = (reader) => {
+    const payload = codec.read(reader);
+    const { offset } = reader;
+    if (reader.bytes(reader.left, 'padding').some((byte) => byte !== 0))
+      encodingError({ code: 'ENCODING_NOT_CANONICAL', what: 'padding', offset });
+    return payload;
+  };
+  return decode({ ...codec, read }, padded);
+}
+
+/**
  * Most bytes of a payload with so many records: a longer one has something else in it. What a dealer of one record can make
  * its receivers hold and show one another is so much and no more.
  */
@@ -126,7 +157,7 @@ export function checkPayload(
   payload: Uint8Array,
 ): OpenedPayload | { readonly verdict: PayloadFault } {
   const count = claims.items.length;
-  const parts = unlessRefused(() => decode(payloadCodec(count), payload));
+  const parts = unlessRefused(() => decodePadded(count, payload));
   if (!parts || !isComplete(manifest, claims, parts)) return { verdict: 'malformed' };
   if (!isUnderRoot(manifest, commitment, parts)) return { verdict: 'not-under-root' };
   const entries = parts.records.map(({ record }) => readCarried(manifest, record));

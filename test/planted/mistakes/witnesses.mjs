@@ -36,6 +36,14 @@ export const witnesses = [
     replace: 'salt: false',
   },
   {
+    name: 'witness-records-unpadded',
+    does: 'deals records without padding under the private profile',
+    attack: 'the length of slices that are never opened',
+    file: 'protocol/slices/dealer.ts',
+    find: "manifest.profile === 'private'",
+    replace: 'false',
+  },
+  {
     name: 'witness-proof-guessable',
     does: 'binds proofs to nothing secret',
     attack: 'the right guess at a proof, without the tags of the common records',

@@ -212,7 +212,7 @@ describe('slices of a lying dealer', () => {
     const payloads: ((payload: Payload) => Payload | Uint8Array)[] = [
       () => new Uint8Array(0),
       () => new Uint8Array(1000),
-      (payload) => Uint8Array.of(...encode(payloadCodec(3), payload), 0),
+      (payload) => Uint8Array.of(...encode(payloadCodec(3), payload), 0, 1),
       (payload) => ({ ...payload, records: payload.records.slice(1) }),
       (payload) => ({ ...payload, records: [...payload.records, payload.records[0]!] }),
       (payload) => ({ ...payload, records: [], proof: [] }),

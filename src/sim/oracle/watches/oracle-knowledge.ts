@@ -1,5 +1,4 @@
 import { equalBytes, toHex } from '../../../crypto/encoding/bytes.js';
-import { decode } from '../../../crypto/encoding/encoding.js';
 import { unlessRefused } from '../../../crypto/encoding/error.js';
 import type { Dealing, Slice } from '../../../crypto/slices/dealing.js';
 import { checkSlice, open } from '../../../crypto/slices/slices.js';
@@ -9,7 +8,7 @@ import { SketchDecoder } from '../../../data/sketch/sketch-decoder.js';
 import { SketchKey } from '../../../data/sketch/sketch-item.js';
 import { SketchItems } from '../../../data/sketch/sketch-items.js';
 import { MAX_CLAIMS } from '../../../protocol/slices/slice-header.js';
-import { payloadCodec } from '../../../protocol/slices/slice-payload.js';
+import { decodePadded } from '../../../protocol/slices/slice-payload.js';
 import type { Message, MessageOf } from '../../../protocol/wire/messages.js';
 import type { Alarm, OracleFacts, PrivacyFacts } from '../facts/oracle-facts.js';
 
@@ -152,7 +151,7 @@ export class KnowledgeWatch {
     const distinct = new Map(slices.map(({ slice }) => [slice.share, slice]));
     const opening = open(dealing, [...distinct.values()]);
     if (opening.verdict !== 'opened') return;
-    const payload = decode(payloadCodec(MAX_CLAIMS), opening.payload);
+    const payload = decodePadded(MAX_CLAIMS, opening.payload);
     if (payload.statistics && !this.privacy.opensStatistics)
       this.#report(`${this.#name([dealer])} deals statistics that the consortium did not choose`);
     const entries = payload.records.flatMap(({ record }) => this.#protectedEntry(epoch, record) ?? []);
