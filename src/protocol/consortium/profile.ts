@@ -113,7 +113,7 @@ export function privacyNotice(terms: PrivacyTerms): readonly string[] {
   const { guessing, faults } = terms;
   const rateLimit = 'disclosure rate limit is renewed in every epoch, so it is no privacy bound.';
   const ranges = (terms.schema.partition?.count ?? 1) > 1 ? ', in each partition' : '';
-  const metadata = `every member sees how many records each bank has, and which banks differ from which, on how many keys${ranges}`;
+  const metadata = `every member sees how many records each bank has${ranges} and, for every key that it holds or guesses, which banks hold that key and which of them agree`;
   if (!guessing)
     return [
       'Records: every member gets the agreed table, and Byzantine members can obtain any record of any bank.',
