@@ -37,6 +37,9 @@ const whole = (least: number, most: number): v.GenericSchema<number> =>
     `must be a whole number from ${least} to ${most}`,
   );
 
+/** 31 days. A successor cannot bring a renewal forward, so a period typed in milliseconds must not pass. */
+const MAX_PERIOD_SECONDS = 31 * 86_400;
+
 const number = (flags: string, help: string, least: number, most = MAX_U32): Setting<number> => ({
   option: () => new Option(flags, help).argParser(wholeNumber(least, most)),
   member: whole(least, most),
@@ -86,6 +89,7 @@ export const SETTINGS = {
     '--tag-period <seconds>',
     `time after which the OPRF budget is renewed (default: ${DEFAULT_BUDGET_PERIOD}, one day)`,
     1,
+    MAX_PERIOD_SECONDS,
   ),
   proofs: choice(proofsOption, PROOFS_MODES),
   ceremony: text('--ceremony <folder>', 'with proofs: the finished ceremony that made their keys'),

@@ -77,7 +77,7 @@ export function proposedTerms(settings: Settings, context: Context): ProposedTer
     );
   expectNoHashPartition(profile, schema);
   const guessing = oprfLimits(settings, profile, context);
-  const parameters = parametersOf(settings, profile);
+  const parameters = parametersOf(settings, profile, predecessor);
   expectProofSettings(settings, parameters, context);
   return {
     name,
@@ -90,13 +90,20 @@ export function proposedTerms(settings: Settings, context: Context): ProposedTer
   };
 }
 
-/** Every parameter is named here, so the compiler reports a new one that has no setting. */
-const parametersOf = (settings: Settings, profile: Profile): Parameters => ({
-  delta: settings.delta ?? DEFAULT_PARAMETERS.delta,
-  statistics: settings.statistics ?? defaultStatistics(profile),
-  maxDifferences: settings.maxDifferences ?? DEFAULT_PARAMETERS.maxDifferences,
-  disclosureRateLimit: settings.disclosureRateLimit ?? DEFAULT_PARAMETERS.disclosureRateLimit,
-});
+/**
+ * A successor keeps the parameters that are not given. By default it opens no more statistics than its predecessor or its profile does.
+ * Every parameter is named here, so the compiler reports a new one that has no setting.
+ */
+function parametersOf(settings: Settings, profile: Profile, predecessor: Context['predecessor']): Parameters {
+  const defaults = predecessor?.parameters ?? DEFAULT_PARAMETERS;
+  const statistics = defaults.statistics === 'none' ? 'none' : defaultStatistics(profile);
+  return {
+    delta: settings.delta ?? defaults.delta,
+    statistics: settings.statistics ?? statistics,
+    maxDifferences: settings.maxDifferences ?? defaults.maxDifferences,
+    disclosureRateLimit: settings.disclosureRateLimit ?? defaults.disclosureRateLimit,
+  };
+}
 
 /** A limit that is given wins over one derived from `records`, and that wins over the limit of the manifest in force. */
 function oprfLimits(
