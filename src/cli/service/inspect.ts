@@ -7,6 +7,7 @@ import { checkedScheme } from '../../node/post-quantum/schemes.js';
 import { expectSameKind } from '../../protocol/seal/succession.js';
 import { defaultSuite } from '../../protocol/statements/default-suite.js';
 import type { Suite } from '../../protocol/statements/suite.js';
+import { tagCost } from '../../protocol/tags/messages.js';
 import { expectKeystore } from '../files/bank-files.js';
 import { expectGuarded } from '../files/input.js';
 import { expectDirectory, expectFile } from '../files/output.js';
@@ -156,6 +157,17 @@ async function checkKeys(
   });
 }
 
+/** Explains why the first tagging of so many records under a manifest's new OPRF key takes more than one period; null if it does not. */
+function firstTaggingShortfall({ manifest, previous }: Era, records: number): string | null {
+  const { guessing } = manifest;
+  if (!guessing || previous?.manifest.guessing?.version === guessing.version) return null;
+  const needed = tagCost(2 * records);
+  const granted = guessing.allowance + guessing.budget;
+  if (needed <= granted) return null;
+  const periods = Math.ceil((needed - granted) / guessing.budget);
+  return `its ${records} records take ${needed} OPRF evaluations and the manifest grants ${granted}, so this bank would join only after ${periods} renewals of the budget: check that this is the right export, or agree on a manifest with "records" of ${records} or more`;
+}
+
 async function checkAwaited(checked: Config, era: Era, keyring: Keyring | null, suite: Suite): Promise<void> {
   const { data, bank = '', keys, directory, successors, peers } = checked.sound;
   const isUsable = (member: string): boolean => !checked.mistakes.some((each) => each.member === member);
@@ -170,8 +182,8 @@ async function checkAwaited(checked: Config, era: Era, keyring: Keyring | null, 
       `${socket} is not there: does the signer run, and may this user enter ${dirname(socket)}?`,
     );
   let rows = 0;
-  if (data)
-    await checked.at('data.source', () =>
+  if (data) {
+    const reading = await checked.at('data.source', () =>
       readRecords(
         { data, bank, epochs: checked.sound.epochs },
         era.manifest,
@@ -183,6 +195,10 @@ async function checkAwaited(checked: Config, era: Era, keyring: Keyring | null, 
         },
       ),
     );
+    const shortfall =
+      reading && epoch === era.chain.epoch && firstTaggingShortfall(era, reading.dataset.size);
+    if (shortfall) checked.note('data.source', shortfall);
+  }
   if (!successors || !isUsable('successors')) return;
   let coming = era;
   for (const from of epochsWith(successors, 'manifest').filter((each) => each > era.chain.epoch)) {

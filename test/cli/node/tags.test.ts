@@ -29,12 +29,12 @@ import { concordat } from '../built.js';
 import { BANKS, KEYS, MANIFEST, suite, until, World } from './world.js';
 
 const keys = KEYS.map(({ secrets }) => keysFrom(suite.bls, secrets));
-const found = (before?: Consortium, newKey = false) =>
+const found = (before?: Consortium, newKey = false, allowance = 2) =>
   createConsortium({
     ...{ name: 'x', ids: BANKS, faults: 1, schema: MANIFEST.schema, suite, keys, before, newKey },
     random: new Random(1),
     parameters: { delta: 1000 },
-    guessing: { budget: 4, allowance: 2 },
+    guessing: { budget: 4, allowance },
   });
 const first = found();
 const { manifest } = first;
@@ -183,6 +183,33 @@ describe('nodes under the private profile', () => {
       await world.sealed(BANKS, 0);
       expect(world.text('a/results/000000/reconciled.csv')).toBe('k,v\n1,x\n2,x\n3,x\n4,x\n');
       expect(monitorOf('a').status().hindrance).toBeNull();
+    });
+
+    it('are warned by node check before they start', async () => {
+      await world.configure();
+      install(first, 'manifest.json');
+      const reasonsWith = async (rows: string) => {
+        world.write('a/data.csv', `k,v\n${rows}`);
+        const { mistakes } = await inspect(world.at('a/node.json'), { log: 'new', thorough: true });
+        return mistakes.map(({ reason }) => reason);
+      };
+      expect(await reasonsWith('1,x\n2,x\n')).toEqual([]);
+      expect(await reasonsWith('1,x\n2,x\n3,x\n4,x\n')).toEqual([
+        expect.stringContaining('4 records take 9 OPRF evaluations and the manifest grants 6'),
+      ]);
+    });
+
+    it('in a first epoch reach a successor with a higher allowance through an epoch of empty exports', async () => {
+      await startWithShort(BANKS);
+      install(found(first, false, 40), 'successors/1.manifest.json');
+      const full = world.text('a/data.csv');
+      for (const bank of BANKS) world.write(`${bank}/data.csv`, 'k,v\n');
+      world.request(BANKS);
+      await world.sealed(BANKS, 0);
+      for (const bank of BANKS) world.write(`${bank}/data.csv`, full);
+      world.request(BANKS);
+      await world.sealed(BANKS, 1);
+      expect(world.text('a/results/000001/reconciled.csv')).toBe(full);
     });
 
     it('alone sit out, follow the seal, and join after the renewal', async () => {
