@@ -174,7 +174,11 @@ export async function witnessAttacks(load) {
       for (const at of [-1, -64])
         assert.equal(judged(record.with(at, record.at(at) ^ 1)), 'contradicts-claims');
       for (const end of [0, -1, -64]) assert.notEqual(judged(record.slice(0, end)), 'opened');
-      assert(c.payloadLimit(manifest, 100) >= 100 * (c.longestRecord(schema) + 64), 'no room for witnesses');
+      assert.equal(
+        c.payloadLimit(manifest, 100) - c.payloadLimit(open, 100),
+        100 * 64,
+        'no room for witnesses',
+      );
     },
     'the length of slices that are never opened'() {
       const dataset = tagged(
