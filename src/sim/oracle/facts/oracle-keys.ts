@@ -245,7 +245,11 @@ function claimOf(
   isTrusted: readonly boolean[],
   place: number,
 ): string | null {
-  if (!row) return held.find((own, other) => isTrusted[other] && own !== null) ?? null;
+  if (!row) {
+    // If the honest inputs differ, the key has a row that no reporting bank can name: its only holders went down.
+    const honest = new Set(held.filter((_, other) => isTrusted[other]));
+    return honest.size === 1 ? [...honest][0]! : null;
+  }
   const version = row.column[place]!;
   if (version === 0) return null;
   const honest = row.column.findIndex((other, i) => isTrusted[i] && other === version);
