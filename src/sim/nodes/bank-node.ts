@@ -219,6 +219,10 @@ export class BankNode implements SimNode {
     if (sent.length > 0)
       for (const output of effects.output)
         if (output.type === 'agreed') this.options.onOutput(this.#bank.index, output);
+    // The end of a recovery is in the log by then, so the restarted bank acts on it without reporting it again.
+    if (crash.during === 'send')
+      for (const output of effects.output)
+        if (output.type === 'recovered') this.options.onOutput(this.#bank.index, output);
     this.options.onCrash(crash, torn);
     return { send: [...earlier, ...sent], timers: [], downMs: crash.downMs };
   }

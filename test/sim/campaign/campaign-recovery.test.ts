@@ -138,3 +138,13 @@ describe('another manifest', () => {
     expect(run({ succession: contested }).violations.map(guaranteeOf)).toContain('succession');
   });
 });
+
+describe('the invariant checker raises no false alarm', () => {
+  it('when a bank that lost its disk crashes in the step that ends its recovery', () => {
+    expect(campaign.run(drawScenario(1915))).toMatchObject({ violations: [], lost: 1 });
+  });
+
+  it('when the only holder of a key is an input and then goes down', () => {
+    expect(campaign.run(drawScenario(1936)).violations).toEqual([]);
+  });
+});
