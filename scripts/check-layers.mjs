@@ -1,7 +1,7 @@
 // Refuses an import that points up or sideways, between layers and between the rooms of a layer; a room that does not say
 // what it may import; a `node:` import in the core; a GPL package outside
 // `src/zk`; and any circle, of files or of rooms. `--draw LAYER` prints the picture that it checks.
-import { allowedOf, importsOf, layerOf, pictureOf, readFiles, roomOf } from './rooms.mjs';
+import { allowedOf, importsOf, layerOf, pictureOf, readFiles } from './rooms.mjs';
 
 /** Lower layers first: a file may import from its own layer and from layers before it. */
 const order = ['crypto', 'data', 'protocol', 'replication', 'node', 'sim', 'index', 'zk', 'cli', 'report'];

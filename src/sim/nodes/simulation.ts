@@ -356,7 +356,8 @@ export class Simulation {
     const banks = this.#sittingOut;
     if (banks.length === 0) return;
     for (const bank of banks)
-      if (!this.#world.isDown(bank)) this.#world.inject(bank, this.#watch(bank, this.#nodes[bank]!.catchUp()));
+      if (!this.#world.isDown(bank))
+        this.#world.inject(bank, this.#watch(bank, this.#nodes[bank]!.catchUp()));
     const until = () => banks.every((bank) => this.chainOf(bank).epoch > this.#epoch);
     this.#world.run({ until, maxTimeMs, maxEvents });
   }
