@@ -161,7 +161,11 @@ export class Change {
     const sealed = this.simulation.attemptEpoch(datasets, ATTEMPT * deltaMs);
     signatures.push(...late.flatMap((bank) => this.#ask(bank, this.#successor, epoch)));
     signatures.push(...this.#forged(this.#successor, epoch));
-    const faults = [...this.simulation.oracle.violations];
+    // The banks that signed the succession take no part, so a quorum may need Byzantine banks, whose lists can omit honest dealers.
+    const isBeyondTolerance = early.length + this.scenario.byzantine.length > this.scenario.faults;
+    const isExcused = (violation: string): boolean =>
+      isBeyondTolerance && new RegExp(`^proofs: epoch ${epoch}: honest \\S+ is unproven$`).test(violation);
+    const faults = this.simulation.oracle.violations.filter((violation) => !isExcused(violation));
     if (sealed.length > 0 && this.#assembled(this.#successor, epoch, signatures))
       faults.push(`succession: epoch ${epoch} is sealed under the old manifest and has a successor`);
     return faults;
