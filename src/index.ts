@@ -13,9 +13,17 @@ export type { Resolver } from './data/resolve/resolve.js';
 export { partition } from './data/schema/partition.js';
 export type { Schema, SchemaError } from './data/schema/schema.js';
 export { defineSchema } from './data/schema/schema-json.js';
+export { type ReconcileOptions, type ReconcileOutcome, reconcile } from './protocol/local/reconcile.js';
 export type { VerifiedSeal } from './protocol/seal/seal.js';
 export { sealOverSeals, verifyPartitions, verifySeal } from './protocol/seal/verify-seal.js';
-export type { Reconcile, ResultRules } from './sim/nodes/result-rules.js';
+export type {
+  Distance,
+  NamedBreak,
+  NamedExplanation,
+  NamedRecord,
+  NamedSide,
+  OutcomeDetails,
+} from './report/outcome-details.js';
 export type {
   BankReport,
   BankState,
@@ -25,15 +33,7 @@ export type {
   Report,
   StatisticsReport,
   SuspicionReport,
-} from './sim/report/report.js';
-export type { Flow, Timeline } from './sim/report/timeline.js';
-export type {
-  Distance,
-  NamedBreak,
-  NamedExplanation,
-  NamedRecord,
-  NamedSide,
-  OutcomeDetails,
-} from './sim/run/outcome-details.js';
-export { type ReconcileOptions, type ReconcileOutcome, reconcile } from './sim/run/reconcile.js';
+} from './report/report.js';
+export type { Reconcile, ResultRules } from './sim/hosts/result-rules.js';
+export type { Flow, Timeline } from './sim/metrics/timeline.js';
 export { type SimulateOptions, simulate } from './sim/run/simulate.js';

@@ -1,7 +1,7 @@
 #!/usr/bin/env node
+import { failureLine } from '../report/terminal/failure.js';
+import { systemReason } from '../system/system-reason.js';
 import { supervised } from './commands/supervised.js';
-import { failureLine } from './terminal/cli-error.js';
-import { systemReason } from './terminal/system-reason.js';
 
 /** Commands that compute for long. Others may ask for a password, which only this thread can. */
 const LONG = ['reconcile', 'check', 'simulate', 'compare', 'verify', 'receipt', 'manifest'];

@@ -4,6 +4,16 @@
  * @packageDocumentation
  */
 
+export type { DebitMarks, Debits } from '../sources/dialects/debits.js';
+export * from '../sources/dialects/dialect.js';
+export { plainNumber } from '../sources/dialects/plain-number.js';
+export { ENCODINGS, type Encoding } from '../sources/dialects/table-encoding.js';
+export { STATEMENT_SCHEMAS, statementSchema } from '../sources/statements/schemas.js';
+export type { AccountStatementError } from '../sources/statements/statement.js';
+export type { CellSample, ColumnReading } from '../sources/table/column-reading.js';
+export type { SourceRow, TableHead } from '../sources/table/source-row.js';
+export * from '../sources/table/table-error.js';
+export * from '../sources/table/table-reader.js';
 export { type BreakPattern, breakPatterns } from './advice/patterns.js';
 export { TRANSFORMATIONS, type Transformation } from './advice/transformations.js';
 export { type Advice, type AdvisedCell, trust } from './advice/trust.js';
@@ -12,20 +22,13 @@ export * from './conflict/disclosure.js';
 export * from './conflict/key-class.js';
 export type { Override } from './conflict/override.js';
 export type { ReconcileRequest } from './conflict/reconcile-request.js';
-export type { DebitMarks, Debits } from './dialects/debits.js';
-export * from './dialects/dialect.js';
-export { plainNumber } from './dialects/plain-number.js';
-export { ENCODINGS, type Encoding } from './dialects/table-encoding.js';
+export { type Lacking, WitnessCache, type WitnessError } from './oprf/witness-cache.js';
 export type { RowDecision, Side } from './outcome/breaks.js';
 export type { FieldDecision, KeyDecision } from './outcome/decide.js';
 export type { DecideKey, DisputedKey, KeyAnswer, ReconcileRules } from './outcome/decide-key.js';
 export type { Learnt } from './outcome/learnt.js';
 export * from './outcome/outcome.js';
 export type { TreeOpening, UndecidedKey } from './outcome/result-tree.js';
-export type { CellSample, ColumnReading } from './readers/column-reading.js';
-export type { SourceRow, TableHead } from './readers/source-row.js';
-export * from './readers/table-error.js';
-export * from './readers/table-reader.js';
 export {
   Dataset,
   type DatasetChanges,
@@ -74,6 +77,3 @@ export { estimateDifferences, FIRST_SYMBOLS, symbolsFor } from './sketch/sketch-
 export { SKETCH_ITEM_LENGTH, SKETCH_KEY_LENGTH, type SketchError, SketchKey } from './sketch/sketch-item.js';
 export { type DigestPair, SketchItems } from './sketch/sketch-items.js';
 export { MAX_SKETCH_SYMBOLS } from './sketch/sketch-symbols.js';
-export { STATEMENT_SCHEMAS, statementSchema } from './statements/schemas.js';
-export type { AccountStatementError } from './statements/statement.js';
-export { type Lacking, WitnessCache, type WitnessError } from './tags/witness-cache.js';

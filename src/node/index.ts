@@ -4,9 +4,8 @@
  * @packageDocumentation
  */
 
-export { type BookError, type ReadBook, type ReadBookOptions, readBook } from './books/book.js';
-export { StorageFault } from './books/page-file.js';
-export { type ConformanceCase, transportConformance } from './conformance/conformance.js';
+export { type BookError, type ReadBook, type ReadBookOptions, readBook } from './datasets/book.js';
+export { StorageFault } from './datasets/page-file.js';
 export { nodeKeyDerivation } from './host/key-derivation.js';
 export { KeylessNode, type KeylessNodeOptions } from './host/keyless-node.js';
 export { Node, type NodeOptions } from './host/node.js';
@@ -15,26 +14,15 @@ export type { Signer, SignerError, SignerListener } from './host/signer.js';
 export type { VoteRequest } from './host/signer-requests.js';
 export { type Clock, nodeClock, type Transport } from './host/transport.js';
 export { stayUpMs, type WaitEnd, type WaitOptions } from './host/waiting.js';
-export {
-  LINK_REFUSALS,
-  type LinkEvent,
-  type LinkOptions,
-  type LinkRefusal,
-  type LinkStatus,
-  type LinkTraffic,
-  type Membership,
-  type PeerStatus,
-  type PeerTransport,
-} from './links/contract.js';
-export { type LinkLimits, linkLimits } from './links/limits.js';
-export type { LinkError } from './links/link-error.js';
-export { tlsTransport } from './links/tls.js';
-export { type FileSystem, nodeFileSystem, type OpenFile } from './log/file-system.js';
-export type { LogError } from './log/log-error.js';
-export { type DroppedTail, LogFile, type LogIdentity } from './log/log-file.js';
-export { nodeProcesses, type Processes, type ProcessName } from './log/processes.js';
-export { BankStore, type LogState, type SealedOutput, type StoreOptions } from './log/store.js';
-export { type StoreReport, verifyStore } from './log/verify-store.js';
+export type {
+  NodeTags,
+  TagEvent,
+  TagHostError,
+  TagOptions,
+  TagReport,
+  TagStanding,
+  TagWait,
+} from './oprf/contract.js';
 export { Cosigner } from './post-quantum/cosigner.js';
 export { loadPostQuantum } from './post-quantum/schemes.js';
 export { localTransports } from './replication/local-transports.js';
@@ -53,12 +41,24 @@ export type { SignerNotice, SignerOptions } from './signer/options.js';
 export { type ReplicaServiceOptions, replicaService } from './signer/replica-service.js';
 export { serveSigner } from './signer/serve.js';
 export type { RunningService, ServiceContext, SignerService } from './signer/service.js';
-export type {
-  NodeTags,
-  TagEvent,
-  TagHostError,
-  TagOptions,
-  TagReport,
-  TagStanding,
-  TagWait,
-} from './tags/contract.js';
+export { type FileSystem, nodeFileSystem, type OpenFile } from './storage/file-system.js';
+export type { LogError } from './storage/log-error.js';
+export { type DroppedTail, LogFile, type LogIdentity } from './storage/log-file.js';
+export { nodeProcesses, type Processes, type ProcessName } from './storage/processes.js';
+export { BankStore, type LogState, type SealedOutput, type StoreOptions } from './storage/store.js';
+export { type StoreReport, verifyStore } from './storage/verify-store.js';
+export { type ConformanceCase, transportConformance } from './transport/conformance/conformance.js';
+export {
+  LINK_REFUSALS,
+  type LinkEvent,
+  type LinkOptions,
+  type LinkRefusal,
+  type LinkStatus,
+  type LinkTraffic,
+  type Membership,
+  type PeerStatus,
+  type PeerTransport,
+} from './transport/contract.js';
+export { type LinkLimits, linkLimits } from './transport/limits.js';
+export type { LinkError } from './transport/link-error.js';
+export { tlsTransport } from './transport/tls.js';

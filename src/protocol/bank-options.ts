@@ -1,7 +1,7 @@
 import type { BankSecrets } from '../crypto/keys/keys.js';
-import type { ChainState } from './consortium/chain.js';
-import type { Manifest } from './consortium/manifest.js';
-import type { Suite } from './statements/suite.js';
+import type { ChainState } from './config/chain.js';
+import type { Manifest } from './config/manifest.js';
+import type { Suite } from './signing/suite.js';
 
 /** What a `Bank` is made of. */
 export interface BankOptions {

@@ -1,39 +1,39 @@
 import type { Outcome } from '../data/outcome/outcome.js';
-import { Agreement } from './agreement/agreement.js';
-import type { Application } from './agreement/agreement-host.js';
+import { type ChainState, leaderOf } from './config/chain.js';
+import { Agreement } from './consensus/agreement.js';
+import type { Application } from './consensus/agreement-host.js';
 import {
   ballotStatement,
   type Certificate,
   type TimeoutCertificate,
   timeoutStatement,
   verifyTimeoutCertificate,
-} from './agreement/certificate.js';
-import type { Safety } from './agreement/safety.js';
-import { type ChainState, leaderOf } from './consortium/chain.js';
-import type { EpochContext } from './context/context.js';
-import type { EpochPhase } from './context/routing.js';
+} from './consensus/certificate.js';
+import type { Safety } from './consensus/safety.js';
+import type { EpochContext } from './context.js';
 import { hearTestimony, SliceStore } from './dispersal/slice-store.js';
-import type { EpochAgreement } from './drafts/attestations.js';
-import type { SignedCommitment } from './drafts/commitment.js';
-import type { Draft } from './drafts/draft.js';
 import type { Evidence } from './evidence/evidence.js';
-import { DraftStore } from './inputs/drafts.js';
-import { makeCommitment } from './inputs/following.js';
-import { Proposals } from './inputs/proposals.js';
-import { ShownBooks } from './inputs/shown-books.js';
-import { View } from './inputs/view.js';
-import { Copies } from './recovery/copies.js';
-import { restoreKept } from './recovery/restoring.js';
+import { Closing } from './finalize/closing.js';
+import { WANT_TIMER } from './finalize/wanting.js';
+import type { EpochAgreement } from './proposal/attestations.js';
+import type { SignedCommitment } from './proposal/commitment.js';
+import type { Draft } from './proposal/draft.js';
+import { DraftStore } from './proposal/drafts.js';
+import { makeCommitment } from './proposal/following.js';
+import { Proposals } from './proposal/proposals.js';
+import { ShownBooks } from './proposal/shown-books.js';
+import { View } from './proposal/view.js';
 import type { Seal } from './seal/seal.js';
-import { Closing } from './settling/closing.js';
-import { WANT_TIMER } from './settling/wanting.js';
-import { invariant } from './statements/invariant.js';
-import { lastSlotIndex } from './statements/slot.js';
+import { invariant } from './signing/invariant.js';
+import { lastSlotIndex } from './signing/slot.js';
+import { Copies } from './sync/copies.js';
+import { restoreKept } from './sync/restoring.js';
 import { speakerOf } from './wire/agreement-speaker.js';
-import type { LogEntry } from './wire/journal.js';
 import type { EpochMessage, Message, MessageOf } from './wire/messages.js';
 import type { ProofAnswer } from './wire/proof-messages.js';
+import type { EpochPhase } from './wire/routing.js';
 import type { OpenMessage } from './wire/view-messages.js';
+import type { LogEntry } from './wire/write-ahead-log.js';
 
 /**
  * The state that exists only in some phases of an epoch. The view divides `agreeing` into `awaiting-open` and `open`, and `Closing`

@@ -11,24 +11,46 @@ export {
   type PostQuantumScheme,
 } from '../crypto/keys/post-quantum.js';
 export type { KeyFault } from '../crypto/keys/public-key.js';
-export type { Timeout } from './agreement/agreement-host.js';
+export { type Decision, proposeDecision } from '../replication/decisions/decision.js';
 export type {
-  Ballot,
-  Certificate,
-  Phase,
-  SignedBallot,
-  TimeoutCertificate,
-} from './agreement/certificate.js';
+  DecisionInput,
+  DecisionOptions,
+  DecisionOutcome,
+  DecisionOutput,
+  DecisionRecord,
+  DecisionResult,
+} from '../replication/decisions/decision-host.js';
 export {
-  ballotStatement,
-  PHASES,
-  type Voters,
-  verifyCertificate,
-  verifyTimeoutCertificate,
-} from './agreement/certificate.js';
+  type DecisionDocument,
+  type DecisionSummary,
+  decisionDocument,
+  type VerifiedDecision,
+  verifyDecision,
+} from '../replication/decisions/document.js';
+export { DecisionManager, type FaultyVoter } from '../replication/decisions/manager.js';
+export {
+  type ChangedVote,
+  DECISION_CHOICES,
+  type DecisionChoice,
+  type DecisionVote,
+} from '../replication/decisions/poll.js';
+export {
+  byzantineRule,
+  type DecisionGuarantee,
+  type DecisionRule,
+  quorumRule,
+  raftRule,
+} from '../replication/decisions/rules.js';
+export {
+  type Committee,
+  type DecisionError,
+  type DecisionSeat,
+  type DecisionTerms,
+  decisionSeat,
+} from '../replication/decisions/terms.js';
 export { Bank } from './bank.js';
 export type { BankOptions } from './bank-options.js';
-export { type ChainLink, type ChainState, chainCodec, genesisChain, nextChain } from './consortium/chain.js';
+export { type ChainLink, type ChainState, chainCodec, genesisChain, nextChain } from './config/chain.js';
 export {
   type JoiningError,
   type JoiningKeys,
@@ -39,7 +61,7 @@ export {
   propose,
   revealShare,
   signManifest,
-} from './consortium/joining.js';
+} from './config/joining.js';
 export {
   JOINING_FORMATS,
   type JoiningDocument,
@@ -49,7 +71,7 @@ export {
   readJoiningDocument,
   revealDocument,
   signatureDocument,
-} from './consortium/joining-documents.js';
+} from './config/joining-documents.js';
 export {
   type BankEntry,
   type EdwardsKeyName,
@@ -58,7 +80,7 @@ export {
   type ManifestBody,
   type ManifestError,
   manifestDigest,
-} from './consortium/manifest.js';
+} from './config/manifest.js';
 export {
   DEFAULT_PARAMETERS,
   type Parameters,
@@ -67,15 +89,15 @@ export {
   STATISTICS_MODES,
   type StatisticsMode,
   type VoteRoute,
-} from './consortium/parameters.js';
+} from './config/parameters.js';
 export {
   type CrossSignatureError,
   checkCrossSignatures,
   type KeyOwner,
   type PostQuantumKey,
   postQuantumKey,
-} from './consortium/post-quantum-keys.js';
-export { oprfLimitsFor, type PrivacyTerms, type ProfileError, privacyNotice } from './consortium/profile.js';
+} from './config/post-quantum-keys.js';
+export { oprfLimitsFor, type PrivacyTerms, type ProfileError, privacyNotice } from './config/profile.js';
 export {
   DEFAULT_PROOF_LIMITS,
   developmentTerms,
@@ -84,7 +106,7 @@ export {
   type ProofTerms,
   type ProofTermsSummary,
   verificationKeyOf,
-} from './consortium/proof-terms.js';
+} from './config/proof-terms.js';
 export {
   keySharingOf,
   type Proposal,
@@ -93,7 +115,7 @@ export {
   type ProposedGuessing,
   proposalDigest,
   type Reveal,
-} from './consortium/proposal.js';
+} from './config/proposal.js';
 export {
   executorCount,
   expectTolerance,
@@ -101,7 +123,7 @@ export {
   type QuorumError,
   quorum,
   sealQuorum,
-} from './consortium/quorum.js';
+} from './config/quorum.js';
 export {
   type Edition,
   type EditionMark,
@@ -112,49 +134,33 @@ export {
   type RegisterError,
   registerCodec,
   signRegister,
-} from './consortium/register.js';
-export { type Decision, proposeDecision } from './decisions/decision.js';
+} from './config/register.js';
+export type { Timeout } from './consensus/agreement-host.js';
 export type {
-  DecisionInput,
-  DecisionOptions,
-  DecisionOutcome,
-  DecisionOutput,
-  DecisionRecord,
-  DecisionResult,
-} from './decisions/decision-host.js';
+  Ballot,
+  Certificate,
+  Phase,
+  SignedBallot,
+  TimeoutCertificate,
+} from './consensus/certificate.js';
 export {
-  type DecisionDocument,
-  type DecisionSummary,
-  decisionDocument,
-  type VerifiedDecision,
-  verifyDecision,
-} from './decisions/document.js';
-export { DecisionManager, type FaultyVoter } from './decisions/manager.js';
-export {
-  type ChangedVote,
-  DECISION_CHOICES,
-  type DecisionChoice,
-  type DecisionVote,
-} from './decisions/poll.js';
-export {
-  byzantineRule,
-  type DecisionGuarantee,
-  type DecisionRule,
-  quorumRule,
-  raftRule,
-} from './decisions/rules.js';
-export {
-  type Committee,
-  type DecisionError,
-  type DecisionSeat,
-  type DecisionTerms,
-  decisionSeat,
-} from './decisions/terms.js';
-export type { Acknowledged, Attestations, Vote } from './drafts/attestations.js';
-export { type Commitment, commitmentStatement, type SignedCommitment } from './drafts/commitment.js';
-export type { Contents, Draft, DraftHeader } from './drafts/draft.js';
-export type { SilentInput } from './drafts/silent-input.js';
-export type { Agreed, Holding } from './drafts/value.js';
+  ballotStatement,
+  PHASES,
+  type Voters,
+  verifyCertificate,
+  verifyTimeoutCertificate,
+} from './consensus/certificate.js';
+export type { DealerError } from './dispersal/dealer.js';
+export type { OwnDataError } from './dispersal/own-data.js';
+export type {
+  Claims,
+  DealingPart,
+  Envelope,
+  EnvelopeDigest,
+  Parcel,
+  ParcelDigest,
+  SlicesHeader,
+} from './dispersal/slice-header.js';
 export type { ContraryVote } from './evidence/contrary-vote.js';
 export {
   type Equivocation,
@@ -176,14 +182,50 @@ export type {
   SliceRefusal,
 } from './evidence/slice-evidence.js';
 export type { Testimony } from './evidence/testimony.js';
-export { findFalseClaim } from './proving/proof-check.js';
-export { checkReceipt, type VerifiedReceipt, verifyReceipt } from './receipts/check-receipt.js';
-export { type RootSignature, signRoot } from './receipts/cose.js';
-export { ReceiptIssuer, type SealedResult } from './receipts/issuer.js';
-export type { ReceiptClaim, ReceiptDocument, ReceiptError } from './receipts/receipt.js';
-export type { BankError } from './recovery/absence.js';
-export { checkpointsAt, MIN_KEPT_EPOCHS } from './recovery/checkpoints.js';
-export { encodeSealedEpoch, pageOf, type RecallError, witnessesNeeded } from './recovery/recall.js';
+export { TagClient, type TagClientOptions, type TagStatus } from './oprf/client.js';
+export type { TagCountsSource } from './oprf/counts.js';
+export { isShareOf, KeyGeneration, type KeySharing, type KeyVerdict } from './oprf/dkg/generation.js';
+export { type GeneratedTagKey, generateTagKey, type TagKeyOptions } from './oprf/dkg/in-process.js';
+export type { KeyDealingFault, KeyPlan, TagKeyError } from './oprf/dkg/messages.js';
+export { type KeyContribution, type KeyPredecessor, keyOffer, keyPredecessor } from './oprf/dkg/offer.js';
+export { type KeyHolders, newKeyReason } from './oprf/dkg/rules.js';
+export {
+  DEFAULT_BUDGET_PERIOD,
+  type GuessingLimits,
+  type GuessingTerms,
+  guessesBought,
+  tagThreshold,
+} from './oprf/dkg/terms.js';
+export type { TagEffect } from './oprf/effects.js';
+export { type TagFault, verifyTagEvidence } from './oprf/evidence.js';
+export { runTagJob, type TagJob, type TagJobResult } from './oprf/jobs.js';
+export {
+  isTagRequest,
+  MAX_TAG_MESSAGE,
+  TAG_BATCH,
+  TAG_REFUSALS,
+  type TagRefusalReason,
+  tagCost,
+} from './oprf/messages.js';
+export type { TaggingError, TagParty } from './oprf/party.js';
+export { type TagMeter, TagServer, type TagServerOptions } from './oprf/server.js';
+export { type ProvenTag, verifyTagTranscript } from './oprf/transcript.js';
+export type { Acknowledged, Attestations, Vote } from './proposal/attestations.js';
+export { type Commitment, commitmentStatement, type SignedCommitment } from './proposal/commitment.js';
+export type { Contents, Draft, DraftHeader } from './proposal/draft.js';
+export type { SilentInput } from './proposal/silent-input.js';
+export type { Agreed, Holding } from './proposal/value.js';
+export {
+  assembleSuccession,
+  checkSuccession,
+  decodeSuccession,
+  encodeSuccession,
+  Lineage,
+  type Succession,
+  type SuccessionError,
+  type SuccessionSignature,
+  successionStatement,
+} from './reconfiguration/reconfiguration.js';
 export {
   type CosignatureError,
   type CosignedSeal,
@@ -207,6 +249,10 @@ export {
   partitionBodies,
   type VerifiedPartitions,
 } from './seal/partitions.js';
+export { checkReceipt, type VerifiedReceipt, verifyReceipt } from './seal/receipts/check-receipt.js';
+export { type RootSignature, signRoot } from './seal/receipts/cose.js';
+export { ReceiptIssuer, type SealedResult } from './seal/receipts/issuer.js';
+export type { ReceiptClaim, ReceiptDocument, ReceiptError } from './seal/receipts/receipt.js';
 export { checkSeal, type Seal, type SealError, sealCodec, type VerifiedSeal } from './seal/seal.js';
 export {
   type ChainContext,
@@ -215,66 +261,20 @@ export {
   type SealedEpochError,
   sealedEpochCodec,
 } from './seal/sealed-epoch.js';
-export {
-  assembleSuccession,
-  checkSuccession,
-  decodeSuccession,
-  encodeSuccession,
-  Lineage,
-  type Succession,
-  type SuccessionError,
-  type SuccessionSignature,
-  successionStatement,
-} from './seal/succession.js';
 export { verifySeal } from './seal/verify-seal.js';
-export type { DealerError } from './slices/dealer.js';
-export type { OwnDataError } from './slices/own-data.js';
-export type {
-  Claims,
-  DealingPart,
-  Envelope,
-  EnvelopeDigest,
-  Parcel,
-  ParcelDigest,
-  SlicesHeader,
-} from './slices/slice-header.js';
-export { defaultSuite } from './statements/default-suite.js';
-export type { Slot } from './statements/slot.js';
+export { defaultSuite } from './signing/default-suite.js';
+export type { Slot } from './signing/slot.js';
 export {
   PROTOCOL_VERSION,
   STATEMENT_TYPES,
   type Statement,
   type StatementType,
-} from './statements/statement.js';
-export type { DispersalScheme, IdentityScheme, Suite } from './statements/suite.js';
-export { isShareOf, KeyGeneration, type KeySharing, type KeyVerdict } from './tag-key/generation.js';
-export { type GeneratedTagKey, generateTagKey, type TagKeyOptions } from './tag-key/in-process.js';
-export type { KeyDealingFault, KeyPlan, TagKeyError } from './tag-key/messages.js';
-export { type KeyContribution, type KeyPredecessor, keyOffer, keyPredecessor } from './tag-key/offer.js';
-export { type KeyHolders, newKeyReason } from './tag-key/rules.js';
-export {
-  DEFAULT_BUDGET_PERIOD,
-  type GuessingLimits,
-  type GuessingTerms,
-  guessesBought,
-  tagThreshold,
-} from './tag-key/terms.js';
-export { TagClient, type TagClientOptions, type TagStatus } from './tags/client.js';
-export type { TagCountsSource } from './tags/counts.js';
-export type { TagEffect } from './tags/effects.js';
-export { type TagFault, verifyTagEvidence } from './tags/evidence.js';
-export { runTagJob, type TagJob, type TagJobResult } from './tags/jobs.js';
-export {
-  isTagRequest,
-  MAX_TAG_MESSAGE,
-  TAG_BATCH,
-  TAG_REFUSALS,
-  type TagRefusalReason,
-  tagCost,
-} from './tags/messages.js';
-export type { TaggingError, TagParty } from './tags/party.js';
-export { type TagMeter, TagServer, type TagServerOptions } from './tags/server.js';
-export { type ProvenTag, verifyTagTranscript } from './tags/transcript.js';
+} from './signing/statement.js';
+export type { DispersalScheme, IdentityScheme, Suite } from './signing/suite.js';
+export { findFalseClaim } from './statistics/proof-check.js';
+export type { BankError } from './sync/absence.js';
+export { checkpointsAt, MIN_KEPT_EPOCHS } from './sync/checkpoints.js';
+export { encodeSealedEpoch, pageOf, type RecallError, witnessesNeeded } from './sync/recall.js';
 export type {
   CertificateMessage,
   ProposalNotice,
@@ -291,7 +291,6 @@ export type {
   StepEffects,
   TimerRequest,
 } from './wire/effects.js';
-export { logOfLost } from './wire/journal.js';
 export { messageCodec, messageTypeOf } from './wire/message-codec.js';
 export type { Message, MessageOf, MessageType, MessageTypes } from './wire/messages.js';
 export type { ProofAnswer, ProofMessage, ProofRequest, ProofStanding } from './wire/proof-messages.js';
@@ -329,3 +328,4 @@ export type {
   SlicesMessage,
   SymbolsMessage,
 } from './wire/view-messages.js';
+export { logOfLost } from './wire/write-ahead-log.js';

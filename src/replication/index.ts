@@ -12,7 +12,7 @@ export {
   type Denial,
   denialOf,
   type Role,
-} from '../protocol/consortium/roles.js';
+} from '../protocol/config/roles.js';
 export type { StepEffects } from '../protocol/wire/effects.js';
 export { Client, type ClientInput, type ClientOptions, type ClientOutput } from './client/client.js';
 export type { ClientError, Submission } from './client/drafts.js';

@@ -3,6 +3,25 @@
  *
  * @packageDocumentation
  */
+
+export { type ReconcileOptions, type ReconcileOutcome, reconcile } from '../protocol/local/reconcile.js';
+export type {
+  Distance,
+  NamedBreak,
+  NamedExplanation,
+  NamedSide,
+  OutcomeDetails,
+} from '../report/outcome-details.js';
+export type {
+  BankReport,
+  BankState,
+  DifferenceReport,
+  EpochReport,
+  KeyCounts,
+  Report,
+  StatisticsReport,
+  SuspicionReport,
+} from '../report/report.js';
 export { adversaries, adversaryNamed } from './adversaries/adversaries.js';
 export {
   type AdversarialSend,
@@ -16,8 +35,10 @@ export {
 } from './adversaries/strategy/adversary.js';
 export { combined } from './adversaries/strategy/combined.js';
 export { type Trigger, triggered } from './adversaries/strategy/triggers.js';
-export { type BankKeys, type Consortium, createConsortium } from './books/consortium.js';
-export { falsifyRecord, misstateField } from './books/falsify.js';
+export { type CompareOptions, compare } from './comparison/compare.js';
+export type { Comparison, ComparisonRow, Expectation, OperationsRow } from './comparison/rows.js';
+export { type BankKeys, type Consortium, createConsortium } from './datasets/consortium.js';
+export { falsifyRecord, misstateField } from './datasets/falsify.js';
 export {
   type Generated,
   type GenerateEpochsOptions,
@@ -25,9 +46,7 @@ export {
   type GenerateOptions,
   generate,
   generateEpochs,
-} from './books/generate.js';
-export { type CompareOptions, compare } from './comparison/compare.js';
-export type { Comparison, ComparisonRow, Expectation, OperationsRow } from './comparison/rows.js';
+} from './datasets/generate.js';
 export { DECISION_ADVERSARIES, type DecisionAdversary } from './decisions/liars.js';
 export {
   type SimulateDecisionOptions,
@@ -35,6 +54,18 @@ export {
   type SimulatedVoter,
   simulateDecision,
 } from './decisions/simulate-decision.js';
+export type { CrashPoint, Outage } from './hosts/crash-point.js';
+export type { OptionError } from './hosts/option-error.js';
+export type { SimulatedProofs, SimulatedProver } from './hosts/proof-host.js';
+export type { Reconcile, ResultRules } from './hosts/result-rules.js';
+export { Simulation, type SimulationOptions } from './hosts/simulation.js';
+export type { SimulatedGuessing, TagCrash } from './hosts/tag-options.js';
+export { Oracle, type OracleFacts, type PrivacyFacts } from './invariants/oracle.js';
+export type { EpochRecord, Suspicion, TooDifferent } from './metrics/epoch-record.js';
+export type { ProofCost, ProofReport } from './metrics/proofs-report.js';
+export { memoisedSuite, type Work } from './metrics/suite.js';
+export type { TagRecord, TagsReport } from './metrics/tags-report.js';
+export type { Flow, Timeline } from './metrics/timeline.js';
 export {
   type Instability,
   type NetworkError,
@@ -61,36 +92,6 @@ export {
   type WorldError,
   type WorldOptions,
 } from './network/world.js';
-export type { CrashPoint, Outage } from './nodes/crash-point.js';
-export type { OptionError } from './nodes/option-error.js';
-export type { SimulatedProofs, SimulatedProver } from './nodes/proof-host.js';
-export type { Reconcile, ResultRules } from './nodes/result-rules.js';
-export { Simulation, type SimulationOptions } from './nodes/simulation.js';
-export { Oracle, type OracleFacts, type PrivacyFacts } from './oracle/oracle.js';
-export type { EpochRecord, Suspicion, TooDifferent } from './report/epoch-record.js';
-export type { ProofCost, ProofReport } from './report/proofs-report.js';
-export type {
-  BankReport,
-  BankState,
-  DifferenceReport,
-  EpochReport,
-  KeyCounts,
-  Report,
-  StatisticsReport,
-  SuspicionReport,
-} from './report/report.js';
-export { memoisedSuite, type Work } from './report/suite.js';
-export type { TagRecord, TagsReport } from './report/tags-report.js';
-export type { Flow, Timeline } from './report/timeline.js';
 export type { ProfileOptions } from './run/guessing-options.js';
-export type {
-  Distance,
-  NamedBreak,
-  NamedExplanation,
-  NamedSide,
-  OutcomeDetails,
-} from './run/outcome-details.js';
 export type { ProofOptions } from './run/proof-options.js';
-export { type ReconcileOptions, type ReconcileOutcome, reconcile } from './run/reconcile.js';
 export { type SimulateOptions, simulate } from './run/simulate.js';
-export type { SimulatedGuessing, TagCrash } from './tags/tag-options.js';

@@ -3,8 +3,8 @@ import { join } from 'node:path';
 import axe from 'axe-core';
 import { chromium } from 'playwright-core';
 import { expect, it, onTestFinished } from 'vitest';
-import { Monitor } from '../../src/cli/operator/monitor.js';
-import { serveOperator } from '../../src/cli/operator/server.js';
+import { Monitor } from '../../src/node/operator/monitor.js';
+import { serveOperator } from '../../src/node/operator/server.js';
 import { ledgerAt, worked } from '../cli/breaks/worked.js';
 
 it('two people resolve a break in the page, and their keys stay in the browser', async () => {

@@ -2,7 +2,7 @@ import { cpSync, readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { type Browser, chromium, type Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { HOSTILE, served, TOKEN } from '../cli/operator/served.js';
+import { HOSTILE, served, TOKEN } from '../node/operator/served.js';
 
 const AXE = readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8');
 let bank: Awaited<ReturnType<typeof served>>;

@@ -4,8 +4,8 @@ import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { type Browser, chromium, type Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { type ReportPage, reportPage } from '../../src/cli/page/report-html.js';
-import { sampleBank, sampleReport, sampleTimeline } from '../cli/page/sample-report.js';
+import { type ReportPage, reportPage } from '../../src/report/html/report-html.js';
+import { sampleBank, sampleReport, sampleTimeline } from '../report/html/sample-report.js';
 
 const HOSTILE = `</script><img src=x onerror="window.hacked = true"><script>window.hacked = true</script>`;
 const sides = [

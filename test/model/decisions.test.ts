@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { type LockRules, searchDecisions } from '../../model/decisions/search.js';
-import { entered } from '../../src/protocol/decisions/lock.js';
+import { entered } from '../../src/replication/decisions/lock.js';
+import { type LockRules, searchDecisions } from './decisions/search.js';
 
 const FOUR = { honest: 3, liars: 1, threshold: 3, attempts: 2, rounds: 3 };
 /** Two rounds are the fewest that lock; an older lock takes three attempts to do harm. */

@@ -1,19 +1,19 @@
 import { expect, it } from 'vitest';
-import { Space } from '../../model/engine/bounds.js';
-import { explore } from '../../model/engine/explore.js';
-import { type Local, Locals } from '../../model/engine/locals.js';
-import { type State, World } from '../../model/engine/world.js';
 import type { Bls, ProvenKey } from '../../src/crypto/bls/bls.js';
 import { toHex } from '../../src/crypto/encoding/bytes.js';
 import {
   type Certificate,
   type TimeoutCertificate,
   verifyTimeoutCertificate,
-} from '../../src/protocol/agreement/certificate.js';
-import type { Slot } from '../../src/protocol/statements/slot.js';
-import { statementDigest } from '../../src/protocol/statements/statement.js';
-import type { Suite } from '../../src/protocol/statements/suite.js';
+} from '../../src/protocol/consensus/certificate.js';
+import type { Slot } from '../../src/protocol/signing/slot.js';
+import { statementDigest } from '../../src/protocol/signing/statement.js';
+import type { Suite } from '../../src/protocol/signing/suite.js';
 import { consortium } from '../protocol/fixtures/network.js';
+import { Space } from './engine/bounds.js';
+import { explore } from './engine/explore.js';
+import { type Local, Locals } from './engine/locals.js';
+import { type State, World } from './engine/world.js';
 
 const LIAR = 3;
 const { manifest, suite: real } = await consortium(4, 1);

@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest';
-import { type Bounds, Space } from '../../model/engine/bounds.js';
-import type { Call } from '../../model/engine/call.js';
-import { explore } from '../../model/engine/explore.js';
-import { stuck } from '../../model/engine/finish.js';
-import { type Local, Locals } from '../../model/engine/locals.js';
-import { exploreRanked } from '../../model/engine/ranked.js';
-import { World } from '../../model/engine/world.js';
+import { type Bounds, Space } from './engine/bounds.js';
+import type { Call } from './engine/call.js';
+import { explore } from './engine/explore.js';
+import { stuck } from './engine/finish.js';
+import { type Local, Locals } from './engine/locals.js';
+import { exploreRanked } from './engine/ranked.js';
+import { World } from './engine/world.js';
 
 const four = (views: number, slots: number): Bounds => ({ banks: 4, faults: 1, views, slots });
 const worldOf = (bounds: Bounds, property: 'agreement' | 'contents' = 'agreement'): World => {

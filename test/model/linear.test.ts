@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { exploreForgetting } from '../../model/linear/forgetting.js';
-import { exploreWishes } from '../../model/linear/wishes.js';
+import { exploreForgetting } from './linear/forgetting.js';
+import { exploreWishes } from './linear/wishes.js';
 
 describe('wishes for views', () => {
   it('bring all honest replicas into one view, and none that only a liar wants', () => {

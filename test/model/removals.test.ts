@@ -1,10 +1,10 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
-import { REMOVALS } from '../../model/engine/removals.js';
-import { PairWorld } from '../../model/inclusion/pair.js';
-import { CHANGES, RULES } from '../../model/inclusion/rules.js';
-import { search } from '../../model/inclusion/search.js';
-import { PAIR_SCALE, withChange, withoutRule } from '../../model/traces.js';
+import { REMOVALS } from './engine/removals.js';
+import { PairWorld } from './inclusion/pair.js';
+import { CHANGES, RULES } from './inclusion/rules.js';
+import { search } from './inclusion/search.js';
+import { PAIR_SCALE, withChange, withoutRule } from './traces.js';
 
 // The runs are written anew by `npm run model -- golden`.
 const golden = (name: string): string =>

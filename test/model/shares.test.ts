@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { searchShares, WEAKENINGS } from '../../model/tag-key/shares.js';
+import { searchShares, WEAKENINGS } from './tag-key/shares.js';
 
 describe('the key of tags', () => {
   it('stays secret and usable through all thefts, losses and successions among seven banks', () =>

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import { checkClaims } from '../../model/slices/claims.js';
-import { checkFinal, checkLists } from '../../model/slices/lists.js';
-import { quorum } from '../../src/protocol/consortium/quorum.js';
+import { quorum } from '../../src/protocol/config/quorum.js';
+import { checkClaims } from './slices/claims.js';
+import { checkFinal, checkLists } from './slices/lists.js';
 
 describe('whatever lists a liar shows', () => {
   it.each([true, false])('W and the sum are held by f + 1 honest banks (liar first: %s)', (liarsFirst) => {

@@ -6,7 +6,7 @@ import type { Signer } from '../../src/node/host/signer.js';
 import type { Transport } from '../../src/node/host/transport.js';
 import type { Output } from '../../src/protocol/wire/effects.js';
 import { consortium, type Fixture } from '../protocol/fixtures/network.js';
-import { Disk } from './log/disk.js';
+import { Disk } from './storage/disk.js';
 
 let fixture: Fixture;
 beforeAll(async () => {

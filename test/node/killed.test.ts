@@ -8,7 +8,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { toHex } from '../../src/crypto/encoding/bytes.js';
 import { decodeFrame } from '../../src/node/host/channels.js';
 import { Node } from '../../src/node/host/node.js';
-import { genesisChain } from '../../src/protocol/consortium/chain.js';
+import { genesisChain } from '../../src/protocol/config/chain.js';
 import { Witness } from '../../src/protocol/evidence/evidence.js';
 import { Random } from '../../src/sim/network/random.js';
 import type { Fixture } from '../protocol/fixtures/network.js';

@@ -6,15 +6,15 @@ import { toHex } from '../../src/crypto/encoding/bytes.js';
 import { decode } from '../../src/crypto/encoding/encoding.js';
 import { isConcordatError } from '../../src/crypto/encoding/error.js';
 import { Node } from '../../src/node/host/node.js';
-import { BankStore, type SealedOutput } from '../../src/node/log/store.js';
+import { BankStore, type SealedOutput } from '../../src/node/storage/store.js';
 import { Witness } from '../../src/protocol/evidence/evidence.js';
-import { assembleSuccession, Lineage } from '../../src/protocol/seal/succession.js';
-import { REPEATABLE } from '../../src/protocol/statements/statement.js';
-import { type LogEntry, logEntryCodec } from '../../src/protocol/wire/journal.js';
+import { assembleSuccession, Lineage } from '../../src/protocol/reconfiguration/reconfiguration.js';
+import { REPEATABLE } from '../../src/protocol/signing/statement.js';
+import { type LogEntry, logEntryCodec } from '../../src/protocol/wire/write-ahead-log.js';
 import { consortium, type Fixture, type Letter, ledger } from '../protocol/fixtures/network.js';
 import { signedIn } from '../protocol/fixtures/signed.js';
 import { Cluster } from './cluster.js';
-import { Disk, systemError } from './log/disk.js';
+import { Disk, systemError } from './storage/disk.js';
 
 let fixture: Fixture;
 beforeAll(async () => {

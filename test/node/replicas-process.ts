@@ -4,9 +4,9 @@ import { localTransports } from '../../src/node/replication/local-transports.js'
 import { ReplicaHost } from '../../src/node/replication/replica-host.js';
 import { SqliteStore } from '../../src/node/sqlite/sqlite-store.js';
 import { simulatedAuthenticators } from '../../src/sim/replication/authenticators.js';
-import { ENGINES } from '../../src/sim/replication/engines/engines.js';
 import { LEDGER, tally } from '../../src/sim/replication/ledger.js';
 import { drawReplicationScenario } from '../../src/sim/replication/scenario.js';
+import { ENGINES } from '../campaign/replication/engines.js';
 
 /** What the process of the replicas says. */
 export type ReplicasSaid =

@@ -1,10 +1,10 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import { isConcordatError } from '../../src/crypto/encoding/error.js';
 import { stayUpMs, type WaitOptions } from '../../src/node/host/waiting.js';
-import type { Manifest } from '../../src/protocol/consortium/manifest.js';
+import type { Manifest } from '../../src/protocol/config/manifest.js';
 import { consortium, type Fixture, ledger } from '../protocol/fixtures/network.js';
 import { Cluster } from './cluster.js';
-import { Disk } from './log/disk.js';
+import { Disk } from './storage/disk.js';
 
 let fixture: Fixture;
 beforeAll(async () => {

@@ -38,7 +38,7 @@ describe('CONTRIBUTING.md', () => {
 
   it('names the layers and their order as they are checked', () => {
     const order = /`(crypto ← [^`]+)`/.exec(text)![1]!.split(' ← ');
-    const checked = /const order = \[([^\]]+)\]/.exec(textOf('scripts/check-layers.mjs'))![1]!;
+    const checked = /const order = \[([^\]]+)\]/.exec(textOf('tools/check-layers.mjs'))![1]!;
     const layers = [...checked.matchAll(/'(\w+)'/g)].map(([, layer]) => layer!);
     expect(layers.filter((layer) => order.includes(layer))).toEqual(order);
   });
@@ -98,7 +98,7 @@ describe('CONTRIBUTING.md', () => {
     expect(known).toEqual(
       expect.arrayContaining([
         'src/protocol/wire/messages.ts',
-        'src/cli/page/report-phases.ts',
+        'src/report/html/phases.ts',
         'docs/protocol.md',
       ]),
     );

@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { toHex } from '../../src/crypto/encoding/bytes.js';
 import { decode, u53 } from '../../src/crypto/encoding/encoding.js';
-import type { Role } from '../../src/protocol/consortium/roles.js';
+import type { Role } from '../../src/protocol/config/roles.js';
 import { decodeAudit, emptyAudit, verifyAudit } from '../../src/replication/operations/audit.js';
 import type { Executor } from '../../src/replication/operations/executor.js';
 import { WINDOW } from '../../src/replication/operations/operation.js';

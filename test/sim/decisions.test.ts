@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { drawDecisionScenario, runDecision } from '../../src/sim/decisions/campaign.js';
 import { DecisionOracle } from '../../src/sim/decisions/oracle.js';
+import { drawDecisionScenario, runDecision } from '../campaign/decisions/campaign.js';
 
 describe('the campaign of decisions', () => {
   it('finds no violation, in runs that have all it looks for', () => {

@@ -4,11 +4,11 @@ import { encodeEntry } from '../../src/replication/operations/entry.js';
 import { messageCodec } from '../../src/replication/raft/messages.js';
 import { Network } from '../../src/sim/network/network.js';
 import { Random } from '../../src/sim/network/random.js';
-import { drawScenarioFor, runReplication } from '../../src/sim/replication/campaign.js';
-import { RAFT } from '../../src/sim/replication/engines/engines.js';
 import { payment, tally } from '../../src/sim/replication/ledger.js';
 import { ReplicationOracle } from '../../src/sim/replication/oracle.js';
 import { drawReplicationScenario, replicationNetworkOf } from '../../src/sim/replication/scenario.js';
+import { drawScenarioFor, runReplication } from '../campaign/replication/campaign.js';
+import { RAFT } from '../campaign/replication/engines.js';
 import { entry, executorOn, signed } from '../replication/operations-fixture.js';
 import { RaftCluster } from '../replication/raft-cluster.js';
 

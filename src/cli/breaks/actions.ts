@@ -2,6 +2,18 @@ import { generateKeyPairSync, randomBytes } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { loadBls } from '../../crypto/bls/bls-load.js';
 import { normaliseText } from '../../data/schema/normalise.js';
+import type { OpeningFlags } from '../../node/keys/bank-files.js';
+import type { Pen } from '../../node/ledger/contract.js';
+import { EXPORT_FORMATS, exported, promiseText, sideTexts } from '../../node/ledger/export.js';
+import { readShaped } from '../../node/ledger/folders.js';
+import { actText } from '../../node/ledger/journal.js';
+import { expectTrueWitnesses, withWitness } from '../../node/ledger/key-witnesses.js';
+import type { Ledger, LedgerLine } from '../../node/ledger/ledger.js';
+import { overrideText, registerDocument, registerSummary } from '../../node/ledger/registers.js';
+import { type Act, peopleShape, refused, signedShape } from '../../node/ledger/statements.js';
+import { keystoreOf, readConfig } from '../../node/service/config.js';
+import { ledgerOf } from '../../node/service/results.js';
+import { firstEra, latestEra, manifestIn } from '../../node/service/succession.js';
 import {
   changeIn,
   nextRegister,
@@ -9,28 +21,17 @@ import {
   type Register,
   type RegisterChange,
   signRegister,
-} from '../../protocol/consortium/register.js';
-import { defaultSuite } from '../../protocol/statements/default-suite.js';
-import { jsonText } from '../files/artifacts.js';
-import type { OpeningFlags } from '../files/bank-files.js';
-import { readJson } from '../files/input.js';
-import { SECRET_FILE, writeNewFiles } from '../files/new-files.js';
-import { replaceFile } from '../files/output.js';
-import type { Pen } from '../ledger/contract.js';
-import { EXPORT_FORMATS, exported, promiseText, sideTexts } from '../ledger/export.js';
-import { readShaped } from '../ledger/folders.js';
-import { actText } from '../ledger/journal.js';
-import { expectTrueWitnesses, withWitness } from '../ledger/key-witnesses.js';
-import type { Ledger, LedgerLine } from '../ledger/ledger.js';
-import { overrideText, registerDocument, registerSummary } from '../ledger/registers.js';
-import { type Act, peopleShape, refused, signedShape } from '../ledger/statements.js';
-import { keystoreOf, readConfig } from '../service/config.js';
-import { ledgerOf } from '../service/results.js';
-import { firstEra, latestEra, manifestIn } from '../service/succession.js';
-import { failureLine, usageError } from '../terminal/cli-error.js';
-import { paintFor } from '../terminal/paint.js';
-import { printable } from '../terminal/printable.js';
-import { drawTable } from '../terminal/table.js';
+} from '../../protocol/config/register.js';
+import { defaultSuite } from '../../protocol/signing/default-suite.js';
+import { jsonText } from '../../report/artifacts.js';
+import { failureLine } from '../../report/terminal/failure.js';
+import { paintFor } from '../../report/terminal/paint.js';
+import { printable } from '../../report/terminal/printable.js';
+import { drawTable } from '../../report/terminal/table.js';
+import { usageError } from '../../system/errors.js';
+import { readJson } from '../../system/input.js';
+import { SECRET_FILE, writeNewFiles } from '../../system/new-files.js';
+import { replaceFile } from '../../system/output.js';
 import { personOf, publicHex, withBankKey } from './keys.js';
 
 /** The options of all commands; each has those that it declares. */

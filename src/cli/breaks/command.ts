@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import { maxKdfCostOption, toldAsJson } from '../files/bank-files.js';
+import { maxKdfCostOption, toldAsJson } from '../../node/keys/bank-files.js';
 import { choice, wholeNumber } from '../terminal/options.js';
 import type * as Actions from './actions.js';
 

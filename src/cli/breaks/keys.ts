@@ -1,11 +1,11 @@
 import { createPrivateKey, createPublicKey, type KeyObject, sign } from 'node:crypto';
 import { ownIndex } from '../../node/host/own-keys.js';
-import { type OpeningFlags, openKeystore } from '../files/bank-files.js';
-import { expectGuarded, readInput } from '../files/input.js';
-import type { Pen } from '../ledger/contract.js';
-import type { Ledger } from '../ledger/ledger.js';
-import { refused } from '../ledger/statements.js';
-import { inputError, usageError } from '../terminal/cli-error.js';
+import { type OpeningFlags, openKeystore } from '../../node/keys/bank-files.js';
+import type { Pen } from '../../node/ledger/contract.js';
+import type { Ledger } from '../../node/ledger/ledger.js';
+import { refused } from '../../node/ledger/statements.js';
+import { inputError, usageError } from '../../system/errors.js';
+import { expectGuarded, readInput } from '../../system/input.js';
 
 /** The public part of a person's key, as a policy has it. */
 export const publicHex = (key: KeyObject): string =>

@@ -4,6 +4,18 @@ import { loadBls } from '../../crypto/bls/bls-load.js';
 import { toHex } from '../../crypto/encoding/bytes.js';
 import { identity } from '../../crypto/keys/identity.js';
 import {
+  expectKeystore,
+  maxKdfCostOption,
+  type OpeningFlags,
+  openKeystore,
+  readOneOf,
+  toldAsJson,
+} from '../../node/keys/bank-files.js';
+import { PASSWORD_HELP } from '../../node/keys/secret-input.js';
+import { jsonText } from '../../report/artifacts.js';
+import { paintFor } from '../../report/terminal/paint.js';
+import { label } from '../../report/text/summary.js';
+import {
   type CeremonyStatus,
   contribute,
   finishPhase,
@@ -11,18 +23,6 @@ import {
   verifyCeremony,
 } from '../../zk/ceremony/ceremony.js';
 import type { CeremonyOptions } from '../../zk/ceremony/ceremony-options.js';
-import { jsonText } from '../files/artifacts.js';
-import {
-  expectKeystore,
-  maxKdfCostOption,
-  type OpeningFlags,
-  openKeystore,
-  readOneOf,
-  toldAsJson,
-} from '../files/bank-files.js';
-import { PASSWORD_HELP } from '../files/secret-input.js';
-import { label } from '../summary/summary.js';
-import { paintFor } from '../terminal/paint.js';
 import { progressOn } from '../terminal/progress.js';
 
 interface Flags {

@@ -1,17 +1,24 @@
 import type { Command } from 'commander';
-import { type Dialect, PLAIN_DIALECT } from '../../data/dialects/dialect.js';
-import type { ColumnReading } from '../../data/readers/column-reading.js';
-import type { BadRow } from '../../data/readers/table-error.js';
-import { jsonText } from '../files/artifacts.js';
-import { bankNames, readSchemaFile } from '../files/input.js';
-import { type FileReading, readFiles, type Selection, selected, tableFiles } from '../files/tables.js';
-import { counted, grouped } from '../terminal/amount.js';
-import { failureLine, placeOf } from '../terminal/cli-error.js';
+import {
+  type FileReading,
+  readFiles,
+  type Selection,
+  selected,
+  tableFiles,
+} from '../../node/datasets/tables.js';
+import { jsonText } from '../../report/artifacts.js';
+import { failureLine } from '../../report/terminal/failure.js';
+import { type Paint, paintFor } from '../../report/terminal/paint.js';
+import { clipped, printable } from '../../report/terminal/printable.js';
+import { drawTable } from '../../report/terminal/table.js';
+import { counted, grouped } from '../../report/text/amount.js';
+import { type Dialect, PLAIN_DIALECT } from '../../sources/dialects/dialect.js';
+import type { ColumnReading } from '../../sources/table/column-reading.js';
+import type { BadRow } from '../../sources/table/table-error.js';
+import { placeOf } from '../../system/errors.js';
+import { bankNames, readSchemaFile } from '../../system/input.js';
 import { asOfOption, whereOption } from '../terminal/options.js';
-import { type Paint, paintFor } from '../terminal/paint.js';
-import { clipped, printable } from '../terminal/printable.js';
 import { progressOn } from '../terminal/progress.js';
-import { drawTable } from '../terminal/table.js';
 import { CHECK_HELP } from './check-help.js';
 
 interface CheckFlags extends Selection {

@@ -9,26 +9,26 @@ import {
   type PostQuantumName,
   type PostQuantumScheme,
 } from '../../crypto/keys/post-quantum.js';
+import { bankFiles, maxKdfCostOption, type OpeningFlags, openKeystore } from '../../node/keys/bank-files.js';
+import { PASSWORD_HELP } from '../../node/keys/secret-input.js';
+import { sharesBeside } from '../../node/oprf/share-file.js';
 import { loadPostQuantum } from '../../node/post-quantum/schemes.js';
-import { type JoiningKeys, joiningKeys } from '../../protocol/consortium/joining.js';
-import { keysDocument, readJoiningDocument } from '../../protocol/consortium/joining-documents.js';
-import type { Profile } from '../../protocol/consortium/parameters.js';
-import { postQuantumKey } from '../../protocol/consortium/post-quantum-keys.js';
-import { keyPredecessor } from '../../protocol/tag-key/offer.js';
+import { type JoiningKeys, joiningKeys } from '../../protocol/config/joining.js';
+import { keysDocument, readJoiningDocument } from '../../protocol/config/joining-documents.js';
+import type { Profile } from '../../protocol/config/parameters.js';
+import { postQuantumKey } from '../../protocol/config/post-quantum-keys.js';
+import { keyPredecessor } from '../../protocol/oprf/dkg/offer.js';
+import { jsonText } from '../../report/artifacts.js';
+import { paintFor } from '../../report/terminal/paint.js';
+import { label } from '../../report/text/summary.js';
+import { usageError } from '../../system/errors.js';
+import { expectNew, PUBLIC_FILE, SECRET_FILE, writeNewFiles } from '../../system/new-files.js';
 import { SETTINGS } from '../creation/settings.js';
 import { chosenProfile } from '../creation/terms.js';
-import { jsonText } from '../files/artifacts.js';
-import { bankFiles, maxKdfCostOption, type OpeningFlags, openKeystore } from '../files/bank-files.js';
-import { expectNew, PUBLIC_FILE, SECRET_FILE, writeNewFiles } from '../files/new-files.js';
 import { expectName, newKeystore, showMnemonic } from '../files/new-keys.js';
-import { PASSWORD_HELP } from '../files/secret-input.js';
-import { sharesBeside } from '../files/share-file.js';
-import { label } from '../summary/summary.js';
 import { KeyFolder } from '../tag-key/key-folder.js';
 import { lostShareOption, readPredecessor, sharesOption, succeedsOption } from '../tag-key/options.js';
-import { usageError } from '../terminal/cli-error.js';
 import { oneOf, wholeNumber } from '../terminal/options.js';
-import { paintFor } from '../terminal/paint.js';
 
 interface KeygenFlags extends OpeningFlags {
   readonly profile?: Profile;

@@ -3,15 +3,6 @@ import { join } from 'node:path';
 import type { Command } from 'commander';
 import { listedNames } from '../../data/resolve/names.js';
 import { type ReconcileOutcome, reconcile } from '../../index.js';
-import type { StatisticsMode } from '../../protocol/consortium/parameters.js';
-import type { ProofsMode } from '../../protocol/consortium/proof-terms.js';
-import type { ProfileOptions } from '../../sim/run/guessing-options.js';
-import { explainJsonl, jsonText, reconciledCsv, rejectsCsv } from '../files/artifacts.js';
-import { breaksCsv } from '../files/breaks-csv.js';
-import { expectNoFounding } from '../files/founding.js';
-import { bankNames, readSchemaFile, type SchemaFile } from '../files/input.js';
-import { expectDirectory, expectNoInput, type OutputFiles, writeDirectory } from '../files/output.js';
-import { rehearsedProofs } from '../files/proof-keys.js';
 import {
   readFiles,
   type Selection,
@@ -21,22 +12,33 @@ import {
   tablesOf,
   targetOf,
   toldTo,
-} from '../files/tables.js';
-import { pageDetails } from '../page/report-details.js';
-import { reportPage } from '../page/report-html.js';
-import { SIGNERS_FILE, signaturesJson, TREE_FILE, treeJson } from '../receipt/result-files.js';
-import { breakLines } from '../summary/break-lines.js';
-import { conclude, isSound } from '../summary/conclude.js';
-import { detailsJson, differencesOf } from '../summary/differences.js';
-import { type Doubt, doubtsOf, doubtsTo } from '../summary/doubts.js';
-import type { Findings } from '../summary/findings.js';
-import { expectKnownBanks } from '../summary/known-banks.js';
-import { beyond, FAILURES, type Failure } from '../summary/limits.js';
-import { groupedNotices, skippedLines } from '../summary/notices.js';
-import { label, summarise } from '../summary/summary.js';
+} from '../../node/datasets/tables.js';
+import { rehearsedProofs } from '../../node/service/proof-keys.js';
+import { SIGNERS_FILE, signaturesJson, TREE_FILE, treeJson } from '../../node/service/result-files.js';
+import type { StatisticsMode } from '../../protocol/config/parameters.js';
+import type { ProofsMode } from '../../protocol/config/proof-terms.js';
+import { explainJsonl, jsonText, reconciledCsv, rejectsCsv } from '../../report/artifacts.js';
+import { breaksCsv } from '../../report/breaks-csv.js';
+import { pageDetails } from '../../report/html/details.js';
+import { reportPage } from '../../report/html/report-html.js';
+import { type Paint, paintFor } from '../../report/terminal/paint.js';
+import { printable } from '../../report/terminal/printable.js';
+import { counted } from '../../report/text/amount.js';
+import { breakLines } from '../../report/text/break-lines.js';
+import { conclude, isSound } from '../../report/text/conclude.js';
+import { detailsJson, differencesOf } from '../../report/text/differences.js';
+import { type Doubt, doubtsOf, doubtsTo } from '../../report/text/doubts.js';
+import type { Findings } from '../../report/text/findings.js';
+import { expectKnownBanks } from '../../report/text/known-banks.js';
+import { beyond, FAILURES, type Failure } from '../../report/text/limits.js';
+import { groupedNotices, skippedLines } from '../../report/text/notices.js';
+import { label, summarise } from '../../report/text/summary.js';
+import type { ProfileOptions } from '../../sim/run/guessing-options.js';
+import { outputError, usageError } from '../../system/errors.js';
+import { bankNames, readSchemaFile, type SchemaFile } from '../../system/input.js';
+import { expectDirectory, expectNoInput, type OutputFiles, writeDirectory } from '../../system/output.js';
+import { expectNoFounding } from '../files/founding.js';
 import { ADVERSARIES_HELP } from '../terminal/adversaries-help.js';
-import { counted } from '../terminal/amount.js';
-import { outputError, usageError } from '../terminal/cli-error.js';
 import { commandLine } from '../terminal/command-line.js';
 import {
   type Assignment,
@@ -57,8 +59,6 @@ import {
   whereOption,
   wholeNumber,
 } from '../terminal/options.js';
-import { type Paint, paintFor } from '../terminal/paint.js';
-import { printable } from '../terminal/printable.js';
 import { progressOn } from '../terminal/progress.js';
 
 interface ReconcileFlags extends Selection, ProfileOptions {

@@ -2,13 +2,6 @@ import { existsSync } from 'node:fs';
 import type { Command } from 'commander';
 import { loadBls } from '../../crypto/bls/bls-load.js';
 import { equalBytes, toHex } from '../../crypto/encoding/bytes.js';
-import { checkedScheme } from '../../node/post-quantum/schemes.js';
-import { propose, revealShare } from '../../protocol/consortium/joining.js';
-import { revealDocument } from '../../protocol/consortium/joining-documents.js';
-import { privacyNotice } from '../../protocol/consortium/profile.js';
-import { generationOf, proposalDigest } from '../../protocol/consortium/proposal.js';
-import type { KeyContribution } from '../../protocol/tag-key/offer.js';
-import { jsonText } from '../files/artifacts.js';
 import {
   bankFiles,
   expectEarlier,
@@ -19,15 +12,22 @@ import {
   readOneOf,
   toldAsJson,
   writeOnce,
-} from '../files/bank-files.js';
-import { PASSWORD_HELP } from '../files/secret-input.js';
-import { sharesBeside } from '../files/share-file.js';
-import { consortiumLines, privacyLines } from '../summary/consortium-lines.js';
-import { label } from '../summary/summary.js';
+} from '../../node/keys/bank-files.js';
+import { PASSWORD_HELP } from '../../node/keys/secret-input.js';
+import { sharesBeside } from '../../node/oprf/share-file.js';
+import { checkedScheme } from '../../node/post-quantum/schemes.js';
+import { propose, revealShare } from '../../protocol/config/joining.js';
+import { revealDocument } from '../../protocol/config/joining-documents.js';
+import { privacyNotice } from '../../protocol/config/profile.js';
+import { generationOf, proposalDigest } from '../../protocol/config/proposal.js';
+import type { KeyContribution } from '../../protocol/oprf/dkg/offer.js';
+import { jsonText } from '../../report/artifacts.js';
+import { paintFor } from '../../report/terminal/paint.js';
+import { consortiumLines, privacyLines } from '../../report/text/consortium-lines.js';
+import { label } from '../../report/text/summary.js';
+import { outputError } from '../../system/errors.js';
 import { KeyFolder } from '../tag-key/key-folder.js';
 import { sharesOption } from '../tag-key/options.js';
-import { outputError } from '../terminal/cli-error.js';
-import { paintFor } from '../terminal/paint.js';
 
 interface RevealFlags extends OpeningFlags {
   readonly keystore: string;

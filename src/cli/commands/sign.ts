@@ -2,11 +2,6 @@ import { dirname } from 'node:path';
 import type { Command } from 'commander';
 import { loadBls } from '../../crypto/bls/bls-load.js';
 import { toHex } from '../../crypto/encoding/bytes.js';
-import { openProposal, propose, signManifest } from '../../protocol/consortium/joining.js';
-import { signatureDocument } from '../../protocol/consortium/joining-documents.js';
-import { keySharingOf } from '../../protocol/consortium/proposal.js';
-import { defaultSuite } from '../../protocol/statements/default-suite.js';
-import { jsonText } from '../files/artifacts.js';
 import {
   bankFiles,
   expectEarlier,
@@ -17,17 +12,22 @@ import {
   readOneOf,
   toldAsJson,
   writeOnce,
-} from '../files/bank-files.js';
-import { expectCeremony } from '../files/proof-keys.js';
-import { PASSWORD_HELP } from '../files/secret-input.js';
-import { sharesBeside } from '../files/share-file.js';
-import { consortiumLines, showPrivacyNotice } from '../summary/consortium-lines.js';
-import { label } from '../summary/summary.js';
+} from '../../node/keys/bank-files.js';
+import { PASSWORD_HELP } from '../../node/keys/secret-input.js';
+import { sharesBeside } from '../../node/oprf/share-file.js';
+import { expectCeremony } from '../../node/service/proof-keys.js';
+import { openProposal, propose, signManifest } from '../../protocol/config/joining.js';
+import { signatureDocument } from '../../protocol/config/joining-documents.js';
+import { keySharingOf } from '../../protocol/config/proposal.js';
+import { defaultSuite } from '../../protocol/signing/default-suite.js';
+import { jsonText } from '../../report/artifacts.js';
+import { paintFor } from '../../report/terminal/paint.js';
+import { consortiumLines, showPrivacyNotice } from '../../report/text/consortium-lines.js';
+import { label } from '../../report/text/summary.js';
+import { usageError } from '../../system/errors.js';
 import { complaining } from '../tag-key/complaint.js';
 import { KeyFolder } from '../tag-key/key-folder.js';
 import { sharesOption } from '../tag-key/options.js';
-import { usageError } from '../terminal/cli-error.js';
-import { paintFor } from '../terminal/paint.js';
 
 interface SignFlags extends OpeningFlags {
   readonly keystore: string;

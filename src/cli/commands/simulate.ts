@@ -1,22 +1,23 @@
 import { resolve } from 'node:path';
 import type { Command } from 'commander';
 import { type OutcomeDetails, type SimulateOptions, simulate } from '../../index.js';
-import { MAX_BANKS } from '../../protocol/consortium/manifest.js';
-import type { StatisticsMode } from '../../protocol/consortium/parameters.js';
-import type { ProofsMode } from '../../protocol/consortium/proof-terms.js';
+import { rehearsedProofs } from '../../node/service/proof-keys.js';
+import { MAX_BANKS } from '../../protocol/config/manifest.js';
+import type { StatisticsMode } from '../../protocol/config/parameters.js';
+import type { ProofsMode } from '../../protocol/config/proof-terms.js';
+import { jsonText } from '../../report/artifacts.js';
+import { breaksCsv } from '../../report/breaks-csv.js';
+import { pageDetails } from '../../report/html/details.js';
+import { reportPage } from '../../report/html/report-html.js';
+import { paintFor } from '../../report/terminal/paint.js';
+import { conclude } from '../../report/text/conclude.js';
+import { detailsJson, differencesOf } from '../../report/text/differences.js';
+import { label, summarise } from '../../report/text/summary.js';
 import { MAX_LATENCY_MS, NETWORK_PRESETS, type NetworkPreset } from '../../sim/network/presets.js';
 import type { ProfileOptions } from '../../sim/run/guessing-options.js';
-import { jsonText } from '../files/artifacts.js';
-import { breaksCsv } from '../files/breaks-csv.js';
-import { expectFile, writeFile } from '../files/output.js';
-import { rehearsedProofs } from '../files/proof-keys.js';
-import { pageDetails } from '../page/report-details.js';
-import { reportPage } from '../page/report-html.js';
-import { conclude } from '../summary/conclude.js';
-import { detailsJson, differencesOf } from '../summary/differences.js';
-import { label, summarise } from '../summary/summary.js';
+import { usageError } from '../../system/errors.js';
+import { expectFile, writeFile } from '../../system/output.js';
 import { ADVERSARIES_HELP } from '../terminal/adversaries-help.js';
-import { usageError } from '../terminal/cli-error.js';
 import { commandLine } from '../terminal/command-line.js';
 import {
   choice,
@@ -32,7 +33,6 @@ import {
   tagBudgetOption,
   wholeNumber,
 } from '../terminal/options.js';
-import { paintFor } from '../terminal/paint.js';
 import { progressOn } from '../terminal/progress.js';
 
 interface SimulateFlags extends ProfileOptions {

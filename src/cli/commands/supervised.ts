@@ -1,7 +1,7 @@
 import { Worker } from 'node:worker_threads';
-import { failureLine } from '../terminal/cli-error.js';
+import { failureLine } from '../../report/terminal/failure.js';
+import { Phase, STOP_SIGNALS, stoppedLate } from '../../system/signals.js';
 import { progressOn } from '../terminal/progress.js';
-import { Phase, STOP_SIGNALS, stoppedLate } from '../terminal/signals.js';
 
 /** What the thread of a command is told of the process that it is in. */
 export interface Surroundings {

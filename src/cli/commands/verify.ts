@@ -4,32 +4,32 @@ import { loadBls } from '../../crypto/bls/bls-load.js';
 import { toHex } from '../../crypto/encoding/bytes.js';
 import { ConcordatError, isConcordatError } from '../../crypto/encoding/error.js';
 import { listedNames } from '../../data/resolve/names.js';
-import { type Manifest, manifestDigest } from '../../protocol/consortium/manifest.js';
-import { proofTermsSummary } from '../../protocol/consortium/proof-terms.js';
-import { verifyDecision } from '../../protocol/decisions/document.js';
+import { checkTagEvidence } from '../../node/oprf/documents.js';
+import type { Era } from '../../node/service/succession.js';
+import { type Manifest, manifestDigest } from '../../protocol/config/manifest.js';
+import { proofTermsSummary } from '../../protocol/config/proof-terms.js';
 import { evidenceName } from '../../protocol/evidence/evidence.js';
 import { readManifest, readSeal } from '../../protocol/seal/documents.js';
 import { checkPartitions, partitionBodies, type VerifiedPartitions } from '../../protocol/seal/partitions.js';
 import { checkSeal, type VerifiedSeal } from '../../protocol/seal/seal.js';
-import { defaultSuite } from '../../protocol/statements/default-suite.js';
-import type { Suite } from '../../protocol/statements/suite.js';
-import { type CosignedFlags, expectClassical, type Held, verifyCosigned } from '../cosigning/post-quantum.js';
+import { defaultSuite } from '../../protocol/signing/default-suite.js';
+import type { Suite } from '../../protocol/signing/suite.js';
+import { verifyDecision } from '../../replication/decisions/document.js';
+import { jsonText } from '../../report/artifacts.js';
+import { type Paint, paintFor } from '../../report/terminal/paint.js';
+import { printable } from '../../report/terminal/printable.js';
+import { counted, grouped } from '../../report/text/amount.js';
+import { auditFacts, auditLines } from '../../report/text/audit-lines.js';
+import { proofKeyFacts, TRUSTED } from '../../report/text/proof-words.js';
+import { label } from '../../report/text/summary.js';
+import { evidenceInWords, toleranceInWords } from '../../report/text/verdict.js';
+import { attributed } from '../../system/encoding-fault.js';
+import { type InputOutputError, inputError, usageError } from '../../system/errors.js';
+import { readJson, readSchema } from '../../system/input.js';
 import { verifiedDecisionLines } from '../decide/decision-lines.js';
-import { jsonText } from '../files/artifacts.js';
-import { attributed } from '../files/encoding-fault.js';
-import { readJson, readSchema } from '../files/input.js';
-import type { Era } from '../service/succession.js';
-import { auditFacts, auditLines } from '../summary/audit-lines.js';
-import { proofKeyFacts, TRUSTED } from '../summary/proof-words.js';
-import { label } from '../summary/summary.js';
-import { evidenceInWords, toleranceInWords } from '../summary/verdict.js';
 import { COMPLAINT_FORMAT, toldComplaint } from '../tag-key/complaint.js';
-import { checkTagEvidence } from '../tags/documents.js';
-import { counted, grouped } from '../terminal/amount.js';
-import { type CliError, inputError, usageError } from '../terminal/cli-error.js';
-import { type Paint, paintFor } from '../terminal/paint.js';
-import { printable } from '../terminal/printable.js';
 import { progressOn } from '../terminal/progress.js';
+import { type CosignedFlags, expectClassical, type Held, verifyCosigned } from './verify-post-quantum.js';
 
 interface VerifyFlags extends CosignedFlags {
   readonly manifest: string;
@@ -211,7 +211,10 @@ async function run(sealFile: string, flags: VerifyFlags): Promise<void> {
     );
   } catch (error) {
     if (flags.json && isConcordatError(error, 'NOT_VERIFIED')) {
-      const { file, cause, reason } = error.detail as Extract<CliError, { readonly code: 'NOT_VERIFIED' }>;
+      const { file, cause, reason } = error.detail as Extract<
+        InputOutputError,
+        { readonly code: 'NOT_VERIFIED' }
+      >;
       process.stdout.write(jsonText({ valid: false, file, code: cause, reason }));
     }
     throw error;
@@ -225,7 +228,7 @@ async function run(sealFile: string, flags: VerifyFlags): Promise<void> {
  * must not seal later epochs.
  */
 async function eraOf(seal: unknown, founding: Manifest, folder: string, suite: Suite): Promise<Era> {
-  const { firstEra, latestEra } = await import('../service/succession.js');
+  const { firstEra, latestEra } = await import('../../node/service/succession.js');
   if (!statSync(folder, { throwIfNoEntry: false })?.isDirectory())
     inputError(folder, 'there is no such folder');
   const { epoch } = (seal ?? {}) as { epoch?: unknown };

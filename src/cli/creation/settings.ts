@@ -7,14 +7,10 @@ import {
   MIN_DIFFERENCES,
   PROFILES,
   STATISTICS_MODES,
-} from '../../protocol/consortium/parameters.js';
-import { DEFAULT_PROFILE, MAX_STATED_RECORDS } from '../../protocol/consortium/profile.js';
-import {
-  DEFAULT_PROOF_LIMITS,
-  MAX_PROVEN_ROWS,
-  PROOFS_MODES,
-} from '../../protocol/consortium/proof-terms.js';
-import { DEFAULT_BUDGET_PERIOD } from '../../protocol/tag-key/terms.js';
+} from '../../protocol/config/parameters.js';
+import { DEFAULT_PROFILE, MAX_STATED_RECORDS } from '../../protocol/config/profile.js';
+import { DEFAULT_PROOF_LIMITS, MAX_PROVEN_ROWS, PROOFS_MODES } from '../../protocol/config/proof-terms.js';
+import { DEFAULT_BUDGET_PERIOD } from '../../protocol/oprf/dkg/terms.js';
 import {
   profileOption,
   proofsOption,

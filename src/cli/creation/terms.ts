@@ -3,30 +3,30 @@
 import { listedNames } from '../../data/resolve/names.js';
 import { labelProblem } from '../../data/schema/field-check.js';
 import type { Schema } from '../../data/schema/schema.js';
-import type { Manifest } from '../../protocol/consortium/manifest.js';
+import { ceremonyKeys } from '../../node/service/proof-keys.js';
+import type { Manifest } from '../../protocol/config/manifest.js';
 import {
   DEFAULT_PARAMETERS,
   defaultStatistics,
   type Parameters,
   type Profile,
-} from '../../protocol/consortium/parameters.js';
+} from '../../protocol/config/parameters.js';
 import {
   DEFAULT_PROFILE,
   expectNoHashPartition,
   oprfLimitsFor,
   profileFault,
-} from '../../protocol/consortium/profile.js';
+} from '../../protocol/config/profile.js';
 import {
   DEFAULT_PROOF_LIMITS,
   defaultProvingTime,
   proofsConflict,
-} from '../../protocol/consortium/proof-terms.js';
-import type { Proposal, ProposedBank } from '../../protocol/consortium/proposal.js';
-import { expectTolerance, maxFaults } from '../../protocol/consortium/quorum.js';
-import type { GuessingLimits } from '../../protocol/tag-key/terms.js';
-import { readRolesFile } from '../files/input.js';
-import { ceremonyKeys } from '../files/proof-keys.js';
-import { usageError } from '../terminal/cli-error.js';
+} from '../../protocol/config/proof-terms.js';
+import type { Proposal, ProposedBank } from '../../protocol/config/proposal.js';
+import { expectTolerance, maxFaults } from '../../protocol/config/quorum.js';
+import type { GuessingLimits } from '../../protocol/oprf/dkg/terms.js';
+import { usageError } from '../../system/errors.js';
+import { readRolesFile } from '../../system/input.js';
 import { asOption, type Settings, type Spelling } from './settings.js';
 
 /** The terms that are known before any bank has published its keys. */

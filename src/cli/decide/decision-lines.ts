@@ -1,12 +1,12 @@
-import type { Manifest } from '../../protocol/consortium/manifest.js';
-import type { DecisionOutcome } from '../../protocol/decisions/decision-host.js';
-import type { VerifiedDecision } from '../../protocol/decisions/document.js';
-import type { DecisionGuarantee } from '../../protocol/decisions/rules.js';
-import type { DecisionTerms } from '../../protocol/decisions/terms.js';
+import type { Manifest } from '../../protocol/config/manifest.js';
+import type { DecisionOutcome } from '../../replication/decisions/decision-host.js';
+import type { VerifiedDecision } from '../../replication/decisions/document.js';
+import type { DecisionGuarantee } from '../../replication/decisions/rules.js';
+import type { DecisionTerms } from '../../replication/decisions/terms.js';
+import type { Paint } from '../../report/terminal/paint.js';
+import { counted } from '../../report/text/amount.js';
+import { label } from '../../report/text/summary.js';
 import type { SimulatedDecision, SimulatedVoter } from '../../sim/decisions/simulate-decision.js';
-import { label } from '../summary/summary.js';
-import { counted } from '../terminal/amount.js';
-import type { Paint } from '../terminal/paint.js';
 import { REHEARSAL_FACT } from '../terminal/say.js';
 
 const MEANINGS: Readonly<Record<DecisionOutcome, string>> = {

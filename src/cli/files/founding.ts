@@ -1,13 +1,13 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { outputError } from '../terminal/cli-error.js';
+import { outputError } from '../../system/errors.js';
 
 /**
  * Refuses an output directory in which `manifest.json` is anything but the manifest of a rehearsal. That of a founding cannot
  * be made again, since its banks open their shares of the seed once; neither is any other file of that name ours to replace.
  * Asked before a run, and again before its files are written.
  *
- * @throws {@link CliError} `OUTPUT_FAILED`
+ * @throws {@link InputOutputError} `OUTPUT_FAILED`
  */
 export function expectNoFounding(directory: string): void {
   const path = join(directory, 'manifest.json');
@@ -17,7 +17,7 @@ export function expectNoFounding(directory: string): void {
 
 /**
  * Refuses to write a manifest over that of another founding; over itself, or a rehearsal's, it may be written.
- * @throws {@link CliError} `OUTPUT_FAILED`
+ * @throws {@link InputOutputError} `OUTPUT_FAILED`
  */
 export function expectNoOther(path: string, text: string): void {
   if (existsSync(path) && readFileSync(path, 'utf8') !== text && !isRehearsal(path))

@@ -1,13 +1,13 @@
 import { loadBls } from '../../crypto/bls/bls-load.js';
 import { isConcordatError } from '../../crypto/encoding/error.js';
-import { BankStore } from '../../node/log/store.js';
-import { type StoreReport, verifyStore } from '../../node/log/verify-store.js';
+import { BankStore } from '../../node/storage/store.js';
+import { type StoreReport, verifyStore } from '../../node/storage/verify-store.js';
 import { readManifest } from '../../protocol/seal/documents.js';
-import { defaultSuite } from '../../protocol/statements/default-suite.js';
-import { jsonText } from '../files/artifacts.js';
-import { readJson } from '../files/input.js';
-import { usageError } from '../terminal/cli-error.js';
-import { printable } from '../terminal/printable.js';
+import { defaultSuite } from '../../protocol/signing/default-suite.js';
+import { jsonText } from '../../report/artifacts.js';
+import { printable } from '../../report/terminal/printable.js';
+import { usageError } from '../../system/errors.js';
+import { readJson } from '../../system/input.js';
 
 /** Options of both commands. */
 export interface LogFlags {

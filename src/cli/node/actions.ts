@@ -1,17 +1,17 @@
 import { mkdirSync } from 'node:fs';
 import { toHex } from '../../crypto/encoding/bytes.js';
-import { jsonText } from '../files/artifacts.js';
-import { readToken } from '../operator/access.js';
-import { type OperatorServer, serveOperator } from '../operator/server.js';
-import { type Mistake, mistakeLine } from '../service/config.js';
-import { addressOf } from '../service/config-schema.js';
-import { inspect } from '../service/inspect.js';
-import { factsOf, Log, openLogger } from '../service/logger.js';
-import { ledgerOf } from '../service/results.js';
-import { Schedule } from '../service/schedule.js';
-import { type RunOptions, Service } from '../service/service.js';
-import { printable } from '../terminal/printable.js';
-import { STOP_SIGNALS } from '../terminal/signals.js';
+import { readToken } from '../../node/operator/access.js';
+import { type OperatorServer, serveOperator } from '../../node/operator/server.js';
+import { type Mistake, mistakeLine } from '../../node/service/config.js';
+import { addressOf } from '../../node/service/config-schema.js';
+import { inspect } from '../../node/service/inspect.js';
+import { factsOf, Log, openLogger } from '../../node/service/logger.js';
+import { ledgerOf } from '../../node/service/results.js';
+import { Schedule } from '../../node/service/schedule.js';
+import { type RunOptions, Service } from '../../node/service/service.js';
+import { jsonText } from '../../report/artifacts.js';
+import { printable } from '../../report/terminal/printable.js';
+import { STOP_SIGNALS } from '../../system/signals.js';
 
 interface NodeFlags extends RunOptions {
   readonly config: string;

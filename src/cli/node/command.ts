@@ -1,6 +1,6 @@
 import { type Command, Option } from 'commander';
 import { MAX_KEYSTORE_COST, MIN_KEYSTORE_COST } from '../../crypto/keys/keystore.js';
-import { PASSWORD_HELP } from '../files/secret-input.js';
+import { PASSWORD_HELP } from '../../node/keys/secret-input.js';
 import { wholeNumber } from '../terminal/options.js';
 
 const HELP = `

@@ -8,9 +8,12 @@ import { isConcordatError } from '../../crypto/encoding/error.js';
 import type { BankSecrets } from '../../crypto/keys/keys.js';
 import { DEFAULT_KEYSTORE_COST } from '../../crypto/keys/keystore.js';
 import { POST_QUANTUM_NAMES, type PostQuantumScheme } from '../../crypto/keys/post-quantum.js';
-import { BankStore } from '../../node/log/store.js';
+import { type BankFiles, bankFiles, openKeystore, readOneOf, writeOnce } from '../../node/keys/bank-files.js';
+import { sharesBeside } from '../../node/oprf/share-file.js';
 import { loadPostQuantum } from '../../node/post-quantum/schemes.js';
-import { databaseUrl, isUrl } from '../../node/sources/locate.js';
+import { Checked, hasLog, storeOf } from '../../node/service/config.js';
+import { address, addressOf, configSchema, epochsSchema, section } from '../../node/service/config-schema.js';
+import { BankStore } from '../../node/storage/store.js';
 import {
   joiningKeys,
   joinManifest,
@@ -18,40 +21,38 @@ import {
   propose,
   revealShare,
   signManifest,
-} from '../../protocol/consortium/joining.js';
+} from '../../protocol/config/joining.js';
 import {
   type JoiningDocument,
   keysDocument,
   revealDocument,
   signatureDocument,
-} from '../../protocol/consortium/joining-documents.js';
-import type { Manifest } from '../../protocol/consortium/manifest.js';
-import { postQuantumKey } from '../../protocol/consortium/post-quantum-keys.js';
-import { generationOf, keySharingOf } from '../../protocol/consortium/proposal.js';
+} from '../../protocol/config/joining-documents.js';
+import type { Manifest } from '../../protocol/config/manifest.js';
+import { postQuantumKey } from '../../protocol/config/post-quantum-keys.js';
+import { generationOf, keySharingOf } from '../../protocol/config/proposal.js';
+import type { KeyContribution } from '../../protocol/oprf/dkg/offer.js';
 import { manifestDocument } from '../../protocol/seal/documents.js';
-import { defaultSuite } from '../../protocol/statements/default-suite.js';
-import type { Suite } from '../../protocol/statements/suite.js';
-import type { KeyContribution } from '../../protocol/tag-key/offer.js';
+import { defaultSuite } from '../../protocol/signing/default-suite.js';
+import type { Suite } from '../../protocol/signing/suite.js';
+import { jsonText } from '../../report/artifacts.js';
+import { failureLine } from '../../report/terminal/failure.js';
+import { paintFor } from '../../report/terminal/paint.js';
+import { printable } from '../../report/terminal/printable.js';
+import { consortiumLines, showPrivacyNotice } from '../../report/text/consortium-lines.js';
+import { expectKnownBanks } from '../../report/text/known-banks.js';
+import { label } from '../../report/text/summary.js';
+import { databaseUrl, isUrl } from '../../sources/locate.js';
+import { inputError, usageError } from '../../system/errors.js';
+import { expectGuarded, readSchema } from '../../system/input.js';
+import { SECRET_FILE, writeNewFiles } from '../../system/new-files.js';
+import { expectDirectory } from '../../system/output.js';
+import { deferSignals, stoppedLate } from '../../system/signals.js';
 import { asMember, type Settings, settingMembers } from '../creation/settings.js';
 import { banksOfOtherProfile, type ProposedTerms, proofTerms, proposedTerms } from '../creation/terms.js';
-import { jsonText } from '../files/artifacts.js';
-import { type BankFiles, bankFiles, openKeystore, readOneOf, writeOnce } from '../files/bank-files.js';
-import { expectGuarded, readSchema } from '../files/input.js';
-import { SECRET_FILE, writeNewFiles } from '../files/new-files.js';
 import { expectName, newKeystore, showMnemonic } from '../files/new-keys.js';
-import { expectDirectory } from '../files/output.js';
-import { sharesBeside } from '../files/share-file.js';
-import { Checked, hasLog, storeOf } from '../service/config.js';
-import { address, addressOf, configSchema, epochsSchema, section } from '../service/config-schema.js';
-import { consortiumLines, showPrivacyNotice } from '../summary/consortium-lines.js';
-import { expectKnownBanks } from '../summary/known-banks.js';
-import { label } from '../summary/summary.js';
 import { complaining } from '../tag-key/complaint.js';
 import { KeyFolder } from '../tag-key/key-folder.js';
-import { failureLine, inputError, usageError } from '../terminal/cli-error.js';
-import { paintFor } from '../terminal/paint.js';
-import { printable } from '../terminal/printable.js';
-import { deferSignals, stoppedLate } from '../terminal/signals.js';
 
 interface InitFlags {
   readonly bank: string;

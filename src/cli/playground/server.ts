@@ -3,8 +3,8 @@ import { readFile } from 'node:fs/promises';
 import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { fileURLToPath } from 'node:url';
-import { inputError, usageError } from '../terminal/cli-error.js';
-import { systemReason } from '../terminal/system-reason.js';
+import { inputError, usageError } from '../../system/errors.js';
+import { systemReason } from '../../system/system-reason.js';
 
 /** Where the build puts the playground. */
 export const PAGE = fileURLToPath(new URL('../../../dist/playground/index.html', import.meta.url));

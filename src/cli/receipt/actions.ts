@@ -5,24 +5,30 @@ import { fromHex } from '../../crypto/encoding/bytes.js';
 import { isConcordatError } from '../../crypto/encoding/error.js';
 import { listedNames } from '../../data/resolve/names.js';
 import { MASK } from '../../data/schema/sensitive.js';
-import type { Manifest } from '../../protocol/consortium/manifest.js';
-import { checkReceipt } from '../../protocol/receipts/check-receipt.js';
-import { ReceiptIssuer, sealedTree } from '../../protocol/receipts/issuer.js';
-import type { ReceiptDocument } from '../../protocol/receipts/receipt.js';
-import { type ReceiptError, readReceipt } from '../../protocol/receipts/receipt.js';
+import {
+  readResult,
+  readSignatures,
+  SIGNERS_FILE,
+  signersBeside,
+  TREE_FILE,
+} from '../../node/service/result-files.js';
+import type { Manifest } from '../../protocol/config/manifest.js';
 import { readManifest, readSeal } from '../../protocol/seal/documents.js';
+import { checkReceipt } from '../../protocol/seal/receipts/check-receipt.js';
+import { ReceiptIssuer, sealedTree } from '../../protocol/seal/receipts/issuer.js';
+import type { ReceiptDocument } from '../../protocol/seal/receipts/receipt.js';
+import { type ReceiptError, readReceipt } from '../../protocol/seal/receipts/receipt.js';
 import type { Seal } from '../../protocol/seal/seal.js';
-import { defaultSuite } from '../../protocol/statements/default-suite.js';
-import type { Suite } from '../../protocol/statements/suite.js';
-import { jsonText } from '../files/artifacts.js';
-import { neutral } from '../files/csv-text.js';
-import { attributed } from '../files/encoding-fault.js';
-import { readJson } from '../files/input.js';
-import { expectFile, expectNoInput, writeFile } from '../files/output.js';
-import { usageError } from '../terminal/cli-error.js';
-import { printable } from '../terminal/printable.js';
+import { defaultSuite } from '../../protocol/signing/default-suite.js';
+import type { Suite } from '../../protocol/signing/suite.js';
+import { jsonText } from '../../report/artifacts.js';
+import { neutral } from '../../report/csv-text.js';
+import { printable } from '../../report/terminal/printable.js';
+import { attributed } from '../../system/encoding-fault.js';
+import { usageError } from '../../system/errors.js';
+import { readJson } from '../../system/input.js';
+import { expectFile, expectNoInput, writeFile } from '../../system/output.js';
 import { REHEARSAL_FACT } from '../terminal/say.js';
-import { readResult, readSignatures, SIGNERS_FILE, signersBeside, TREE_FILE } from './result-files.js';
 
 /** Options of `concordat receipt`. */
 export interface ReceiptFlags {
@@ -36,7 +42,7 @@ export interface ReceiptFlags {
   readonly json?: boolean;
 }
 
-/** Writes a receipt, after checking it as its reader will. @throws `CliError` */
+/** Writes a receipt, after checking it as its reader will. @throws `InputOutputError` */
 export async function issue(folder: string, flags: ReceiptFlags): Promise<void> {
   const { manifest: manifestFile = join(folder, 'manifest.json'), out } = flags;
   const [sealFile, table, own] = [

@@ -1,9 +1,9 @@
 import { dirname, resolve } from 'node:path';
 import * as v from 'valibot';
 import { fromHex, toHex } from '../../crypto/encoding/bytes.js';
-import { readInput, readJson } from '../files/input.js';
-import { inputError } from '../terminal/cli-error.js';
-import { systemReason } from '../terminal/system-reason.js';
+import { inputError } from '../../system/errors.js';
+import { readInput, readJson } from '../../system/input.js';
+import { systemReason } from '../../system/system-reason.js';
 
 const served = v.object({ http: v.object({ listen: v.string(), tokenFile: v.string() }) });
 const answered = v.union([v.object({ transcript: v.string() }), v.object({ error: v.string() })]);

@@ -1,12 +1,12 @@
 import { existsSync, mkdirSync } from 'node:fs';
 import { dirname } from 'node:path';
-import type { Manifest } from '../../protocol/consortium/manifest.js';
-import { isRootSigned } from '../../protocol/receipts/cose.js';
-import type { Suite } from '../../protocol/statements/suite.js';
-import type { Topic } from '../cosigning/gathering.js';
-import { expectDirectory, replaceFile } from '../files/output.js';
-import { inputError } from '../terminal/cli-error.js';
-import { readSignatures, signaturesJson, signersBeside } from './result-files.js';
+import { readSignatures, signaturesJson, signersBeside } from '../../node/service/result-files.js';
+import type { Topic } from '../../node/service/signature-collector.js';
+import type { Manifest } from '../../protocol/config/manifest.js';
+import { isRootSigned } from '../../protocol/seal/receipts/cose.js';
+import type { Suite } from '../../protocol/signing/suite.js';
+import { inputError } from '../../system/errors.js';
+import { expectDirectory, replaceFile } from '../../system/output.js';
 
 /** The signatures that receipts need, as a node gathers them. */
 export const rootTopic = (

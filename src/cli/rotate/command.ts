@@ -1,6 +1,6 @@
 import { type Command, Option } from 'commander';
-import { maxKdfCostOption, toldAsJson } from '../files/bank-files.js';
-import { PASSWORD_HELP } from '../files/secret-input.js';
+import { maxKdfCostOption, toldAsJson } from '../../node/keys/bank-files.js';
+import { PASSWORD_HELP } from '../../node/keys/secret-input.js';
 import { lostShareOption, newKeyOption } from '../tag-key/options.js';
 import { bankName, wholeNumber } from '../terminal/options.js';
 

@@ -1,20 +1,20 @@
 import { existsSync } from 'node:fs';
 import { isConcordatError } from '../../crypto/encoding/error.js';
-import { defineDialect } from '../../data/dialects/dialect.js';
-import { inferSchema } from '../../data/infer/infer.js';
-import { csvSample, type Sample } from '../../data/infer/sample.js';
-import type { SourceRow } from '../../data/readers/source-row.js';
-import { MAX_TABLE_BYTES } from '../../data/readers/table-reader.js';
-import { statementSchema } from '../../data/statements/schemas.js';
-import { openSource } from '../../node/sources/open.js';
-import type { SourceError } from '../../node/sources/source-error.js';
-import { jsonText } from '../files/artifacts.js';
-import { bankNames, readInput, readJson, sizeOfInput } from '../files/input.js';
-import { expectNew, PUBLIC_FILE, writeNewFiles } from '../files/new-files.js';
-import { dialectBeside } from '../files/tables.js';
-import { counted } from '../terminal/amount.js';
-import { inputError } from '../terminal/cli-error.js';
-import { printable } from '../terminal/printable.js';
+import { dialectBeside } from '../../node/datasets/tables.js';
+import { jsonText } from '../../report/artifacts.js';
+import { printable } from '../../report/terminal/printable.js';
+import { counted } from '../../report/text/amount.js';
+import { defineDialect } from '../../sources/dialects/dialect.js';
+import { inferSchema } from '../../sources/inference/infer.js';
+import { csvSample, type Sample } from '../../sources/inference/sample.js';
+import { openSource } from '../../sources/open.js';
+import type { SourceError } from '../../sources/source-error.js';
+import { statementSchema } from '../../sources/statements/schemas.js';
+import type { SourceRow } from '../../sources/table/source-row.js';
+import { MAX_TABLE_BYTES } from '../../sources/table/table-reader.js';
+import { inputError } from '../../system/errors.js';
+import { bankNames, readInput, readJson, sizeOfInput } from '../../system/input.js';
+import { expectNew, PUBLIC_FILE, writeNewFiles } from '../../system/new-files.js';
 
 /** Options of both commands. */
 export interface SchemaFlags {

@@ -1,5 +1,5 @@
 import { Argument, type Command } from 'commander';
-import { STATEMENT_SCHEMAS } from '../../data/statements/schemas.js';
+import { STATEMENT_SCHEMAS } from '../../sources/statements/schemas.js';
 import { wholeNumber } from '../terminal/options.js';
 import type { InferFlags, SchemaFlags } from './actions.js';
 

@@ -1,6 +1,6 @@
 import { type Command, Option } from 'commander';
-import { maxKdfCostOption } from '../files/bank-files.js';
-import { PASSWORD_HELP } from '../files/secret-input.js';
+import { maxKdfCostOption } from '../../node/keys/bank-files.js';
+import { PASSWORD_HELP } from '../../node/keys/secret-input.js';
 import { wholeNumber } from '../terminal/options.js';
 
 const withKeys = (command: Command): Command =>

@@ -1,20 +1,20 @@
 import * as v from 'valibot';
 import { toHex } from '../../crypto/encoding/bytes.js';
 import { isConcordatError } from '../../crypto/encoding/error.js';
-import { header, hexUpTo } from '../../protocol/consortium/document-shapes.js';
-import { JOINING_FORMATS, readJoiningDocument } from '../../protocol/consortium/joining-documents.js';
+import { fileOfBank } from '../../node/oprf/share-file.js';
+import { header, hexUpTo } from '../../protocol/config/document-shapes.js';
+import { JOINING_FORMATS, readJoiningDocument } from '../../protocol/config/joining-documents.js';
+import { KeyGeneration } from '../../protocol/oprf/dkg/generation.js';
+import { DEALING_FAULTS, type TagKeyError, tagKeyError } from '../../protocol/oprf/dkg/messages.js';
+import type { KeyHolders } from '../../protocol/oprf/dkg/rules.js';
 import { readManifest } from '../../protocol/seal/documents.js';
-import type { Suite } from '../../protocol/statements/suite.js';
-import { KeyGeneration } from '../../protocol/tag-key/generation.js';
-import { DEALING_FAULTS, type TagKeyError, tagKeyError } from '../../protocol/tag-key/messages.js';
-import type { KeyHolders } from '../../protocol/tag-key/rules.js';
-import { jsonText } from '../files/artifacts.js';
-import { attributed } from '../files/encoding-fault.js';
-import { readJson } from '../files/input.js';
-import { writeFile } from '../files/output.js';
-import { fileOfBank } from '../files/share-file.js';
-import { label } from '../summary/summary.js';
-import { paintFor } from '../terminal/paint.js';
+import type { Suite } from '../../protocol/signing/suite.js';
+import { jsonText } from '../../report/artifacts.js';
+import { paintFor } from '../../report/terminal/paint.js';
+import { label } from '../../report/text/summary.js';
+import { attributed } from '../../system/encoding-fault.js';
+import { readJson } from '../../system/input.js';
+import { writeFile } from '../../system/output.js';
 
 /** The `format` of evidence against a dealing. */
 export const COMPLAINT_FORMAT = 'concordat-complaint';

@@ -5,13 +5,7 @@ import { encode } from '../../crypto/encoding/encoding.js';
 import { unlessRefused } from '../../crypto/encoding/error.js';
 import { identity } from '../../crypto/keys/identity.js';
 import type { BankSecrets } from '../../crypto/keys/keys.js';
-import type { ManifestBody } from '../../protocol/consortium/manifest.js';
-import type { KeyGeneration, KeySharing } from '../../protocol/tag-key/generation.js';
-import { planCodec } from '../../protocol/tag-key/messages.js';
-import { type KeyContribution, type KeyPredecessor, keyOffer } from '../../protocol/tag-key/offer.js';
-import { formerPlace } from '../../protocol/tag-key/rules.js';
-import { labelled } from '../../protocol/tag-key/same-logarithm.js';
-import { writeOnce } from '../files/bank-files.js';
+import { writeOnce } from '../../node/keys/bank-files.js';
 import {
   eraseSecret,
   fileOfBank,
@@ -21,10 +15,16 @@ import {
   shareFile,
   writeSecret,
   writeShare,
-} from '../files/share-file.js';
-import { inputError } from '../terminal/cli-error.js';
+} from '../../node/oprf/share-file.js';
+import type { ManifestBody } from '../../protocol/config/manifest.js';
+import { labelled } from '../../protocol/oprf/dkg/dleq.js';
+import type { KeyGeneration, KeySharing } from '../../protocol/oprf/dkg/generation.js';
+import { planCodec } from '../../protocol/oprf/dkg/messages.js';
+import { type KeyContribution, type KeyPredecessor, keyOffer } from '../../protocol/oprf/dkg/offer.js';
+import { formerPlace } from '../../protocol/oprf/dkg/rules.js';
+import { inputError } from '../../system/errors.js';
 
-/** One bank's side of a generation, in its folder of shares. It takes part in one at a time. All methods throw `CliError`. */
+/** One bank's side of a generation, in its folder of shares. It takes part in one at a time. All methods throw `InputOutputError`. */
 export class KeyFolder {
   readonly #oneTime: string;
   /** Names the plan for which the one-time secret has dealt. */

@@ -1,10 +1,10 @@
 import { Option } from 'commander';
 import type { Bls } from '../../crypto/bls/bls.js';
-import type { Manifest } from '../../protocol/consortium/manifest.js';
+import { asInput } from '../../node/keys/bank-files.js';
+import type { Manifest } from '../../protocol/config/manifest.js';
 import { readManifest } from '../../protocol/seal/documents.js';
-import { defaultSuite } from '../../protocol/statements/default-suite.js';
-import { asInput } from '../files/bank-files.js';
-import { readJson } from '../files/input.js';
+import { defaultSuite } from '../../protocol/signing/default-suite.js';
+import { readJson } from '../../system/input.js';
 
 /** `--shares`. */
 export const sharesOption = (): Option =>

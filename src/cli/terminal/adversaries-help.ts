@@ -1,5 +1,5 @@
+import { lengthOf, wrapped } from '../../report/terminal/table.js';
 import { adversaries } from '../../sim/adversaries/adversaries.js';
-import { lengthOf, wrapped } from './table.js';
 
 const ALL = Object.values(adversaries);
 

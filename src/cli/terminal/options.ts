@@ -1,8 +1,8 @@
 import { InvalidArgumentError, Option } from 'commander';
-import { CONDITION_FORM, parseCondition } from '../../data/dialects/condition.js';
 import { parseDay } from '../../data/schema/date.js';
-import { PROFILES, STATISTICS_MODES } from '../../protocol/consortium/parameters.js';
-import { PROOFS_MODES } from '../../protocol/consortium/proof-terms.js';
+import { PROFILES, STATISTICS_MODES } from '../../protocol/config/parameters.js';
+import { PROOFS_MODES } from '../../protocol/config/proof-terms.js';
+import { CONDITION_FORM, parseCondition } from '../../sources/dialects/condition.js';
 
 /** The choices of `--protocol`. */
 export const PROTOCOLS = ['concordat', 'naive'] as const;

@@ -1,5 +1,5 @@
-import { duration } from './amount.js';
-import { printable } from './printable.js';
+import { printable } from '../../report/terminal/printable.js';
+import { duration } from '../../report/text/amount.js';
 
 /** Shows what a run is at, on one line that the next text overwrites. */
 export interface Progress {

@@ -1,4 +1,4 @@
-import { printable } from './printable.js';
+import { printable } from '../../report/terminal/printable.js';
 
 /** Writes one line to standard output, whoever chose its words. */
 export const say = (line: string): void => void process.stdout.write(`${printable(line)}\n`);

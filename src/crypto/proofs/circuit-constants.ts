@@ -1,4 +1,4 @@
-// Written by scripts/zk/development-keys.mjs.
+// Written by tools/zk/development-keys.mjs.
 
 /** SHA-256, in hex, of the constraints that circom makes of `circuits/main.circom`: keys are for one such circuit. */
 export const CIRCUIT_DIGEST: string = '6fab2b1d15aa7c61fc8e63ebcf89c763cea75c92f14c4cc83b88c89865fecf37';

@@ -1,6 +1,6 @@
 /*!
  * The text below is the WebAssembly module of @digitaldefiance/reed-solomon-erasure.wasm, base64, as
- * scripts/inline-reed-solomon.mjs wrote it: Reed-Solomon over GF(2^8), under this licence:
+ * tools/inline-reed-solomon.mjs wrote it: Reed-Solomon over GF(2^8), under this licence:
  *
  * Copyright (c) 2019 Subspace Labs
  *

@@ -1,8 +1,8 @@
+import { keyName } from '../oprf/witnessed.js';
 import { keyDigest } from '../records/record.js';
 import { expectInRange } from '../schema/key-range.js';
 import type { Schema } from '../schema/schema.js';
 import { parseValue, type Value, valueError } from '../schema/value.js';
-import { keyName } from '../tags/witnessed.js';
 
 /** What people decided of a key, for every epoch whose rules leave it unresolved. */
 export interface Override {

@@ -2,6 +2,7 @@ import { toHex } from '../../crypto/encoding/bytes.js';
 import { isConcordatError } from '../../crypto/encoding/error.js';
 import type { ConflictRow } from '../conflict/conflict.js';
 import type { ReconcileRequest } from '../conflict/reconcile-request.js';
+import { keyWitness } from '../oprf/witnessed.js';
 import type { Entry } from '../records/dataset.js';
 import { canonicalClaims, decided, unresolved } from '../resolve/claims.js';
 import {
@@ -13,7 +14,6 @@ import {
 } from '../resolve/resolve.js';
 import { type Field, isAbstention } from '../schema/field.js';
 import { checkValue, type Value } from '../schema/value.js';
-import { keyWitness } from '../tags/witnessed.js';
 import type { HostAnswer } from './decide-key.js';
 
 /** How one field came to its value. */

@@ -1,7 +1,7 @@
 import { equalOrAbsent } from '../../crypto/encoding/bytes.js';
 import type { ReconcileRequest } from '../conflict/reconcile-request.js';
+import { WITNESS } from '../oprf/witnessed.js';
 import { keyDigest, recordDigest } from '../records/record.js';
-import { WITNESS } from '../tags/witnessed.js';
 
 /** A witness that came with another bank's record and is sure to be true, for `WitnessCache.add`. */
 export interface Learnt {

@@ -1,4 +1,4 @@
-import { type Dialect, PLAIN_DIALECT } from '../dialects/dialect.js';
+import { type Dialect, PLAIN_DIALECT } from '../../sources/dialects/dialect.js';
 import { MAX_RECORD_BYTES } from '../records/record.js';
 import { dayNumber } from '../schema/date.js';
 import type { Field } from '../schema/field.js';

@@ -1,4 +1,4 @@
-import type { Dialect } from '../dialects/dialect.js';
+import type { Dialect } from '../../sources/dialects/dialect.js';
 import { writeKey, writeRecord } from '../records/record.js';
 import { rangeOf } from '../schema/key-range.js';
 import { isNullWord } from '../schema/plain-forms.js';

@@ -1,7 +1,7 @@
 import type { Dataset } from '../../data/records/dataset.js';
-import type { Register } from '../../protocol/consortium/register.js';
-import type { SuccessionSignature } from '../../protocol/seal/succession.js';
-import type { SealedOutput } from '../log/store.js';
+import type { Register } from '../../protocol/config/register.js';
+import type { SuccessionSignature } from '../../protocol/reconfiguration/reconfiguration.js';
+import type { SealedOutput } from '../storage/store.js';
 import type { Clock } from './transport.js';
 
 /** The timers that a bank has set, by name. */

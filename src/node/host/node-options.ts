@@ -3,10 +3,10 @@ import type { Prover } from '../../crypto/proofs/chunk.js';
 import type { VerificationKey } from '../../crypto/proofs/groth16.js';
 import type { ReconcileRequest } from '../../data/conflict/reconcile-request.js';
 import type { Outcome } from '../../data/outcome/outcome.js';
-import type { Suite } from '../../protocol/statements/suite.js';
+import type { Suite } from '../../protocol/signing/suite.js';
 import type { Output } from '../../protocol/wire/effects.js';
-import type { StoreOptions } from '../log/store.js';
-import type { TagOptions } from '../tags/contract.js';
+import type { TagOptions } from '../oprf/contract.js';
+import type { StoreOptions } from '../storage/store.js';
 import { nodeError } from './node-error.js';
 import type { Clock, Transport } from './transport.js';
 

@@ -2,8 +2,8 @@ import { equalBytes } from '../../crypto/encoding/bytes.js';
 import { hash } from '../../crypto/hashes/hash.js';
 import { identity } from '../../crypto/keys/identity.js';
 import type { BankSecrets } from '../../crypto/keys/keys.js';
-import type { Manifest } from '../../protocol/consortium/manifest.js';
-import type { Suite } from '../../protocol/statements/suite.js';
+import type { Manifest } from '../../protocol/config/manifest.js';
+import type { Suite } from '../../protocol/signing/suite.js';
 import { nodeError } from './node-error.js';
 
 /**

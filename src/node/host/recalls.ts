@@ -1,5 +1,5 @@
 import type { Input, RecallRequest } from '../../protocol/wire/effects.js';
-import type { BankStore } from '../log/store.js';
+import type { BankStore } from '../storage/store.js';
 
 /**
  * Requests for sealed epochs that wait for their answer: of each bank the latest, since whoever asks again has given up on

@@ -16,8 +16,8 @@ import type { Reader, Writer } from '../../crypto/encoding/encoding-io.js';
 import { Dataset } from '../../data/records/dataset.js';
 import { decodeRecord } from '../../data/records/record.js';
 import type { Schema } from '../../data/schema/schema.js';
-import { type Register, registerCodec } from '../../protocol/consortium/register.js';
-import { DECISION_CHOICES, type DecisionChoice, MAX_REASON } from '../../protocol/decisions/poll.js';
+import { type Register, registerCodec } from '../../protocol/config/register.js';
+import { DECISION_CHOICES, type DecisionChoice, MAX_REASON } from '../../replication/decisions/poll.js';
 import { BATCH_SIZE, type Operation, operationCodec } from '../../replication/operations/operation.js';
 
 /** Records as their canonical bytes. Digests do not travel: whoever reads computes them. */

@@ -1,8 +1,8 @@
 import type { BankSecrets } from '../../crypto/keys/keys.js';
-import type { Manifest } from '../../protocol/consortium/manifest.js';
-import { signRoot } from '../../protocol/receipts/cose.js';
+import type { Manifest } from '../../protocol/config/manifest.js';
+import { signRoot } from '../../protocol/seal/receipts/cose.js';
 import { sealAtHead } from '../../protocol/seal/sealed-epoch.js';
-import type { Suite } from '../../protocol/statements/suite.js';
+import type { Suite } from '../../protocol/signing/suite.js';
 import type { Node } from './node.js';
 import { signerError } from './signer.js';
 

@@ -1,6 +1,6 @@
-import type { Manifest } from '../../protocol/consortium/manifest.js';
-import type { Register } from '../../protocol/consortium/register.js';
-import { graceOf } from '../../protocol/recovery/absence.js';
+import type { Manifest } from '../../protocol/config/manifest.js';
+import type { Register } from '../../protocol/config/register.js';
+import { graceOf } from '../../protocol/sync/absence.js';
 import { nodeError } from './node-error.js';
 import type { Clock } from './transport.js';
 

@@ -11,7 +11,7 @@ import {
   type Caller,
   type OpenCarrier,
   type Pipe,
-} from '../links/carrier.js';
+} from '../transport/carrier.js';
 
 type Connection = Awaited<ReturnType<Libp2p['dial']>>;
 type Socket = Parameters<ReturnType<NonNullable<Libp2pOptions['connectionProtector']>>['protect']>[0] & {

@@ -1,7 +1,7 @@
-import type { OpenCarrier } from '../links/carrier.js';
-import type { LinkOptions, PeerTransport } from '../links/contract.js';
-import { linkError } from '../links/link-error.js';
-import { linkTransport } from '../links/link-transport.js';
+import type { OpenCarrier } from '../transport/carrier.js';
+import type { LinkOptions, PeerTransport } from '../transport/contract.js';
+import { linkError } from '../transport/link-error.js';
+import { linkTransport } from '../transport/link-transport.js';
 
 const INSTALL =
   'npm install libp2p@3.5.2 @libp2p/tcp@11.0.30 @chainsafe/libp2p-noise@17.0.0 @chainsafe/libp2p-yamux@8.0.1 @multiformats/multiaddr@13.0.3';

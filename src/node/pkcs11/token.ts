@@ -3,7 +3,7 @@ import { eraseBytes, joinBytes } from '../../crypto/encoding/bytes.js';
 import { ConcordatError, isConcordatError } from '../../crypto/encoding/error.js';
 import { identity } from '../../crypto/keys/identity.js';
 import { BankSecrets } from '../../crypto/keys/keys.js';
-import type { Suite } from '../../protocol/statements/suite.js';
+import type { Suite } from '../../protocol/signing/suite.js';
 
 /** Why a token is not used. */
 export type TokenError =

@@ -2,7 +2,7 @@ import { Worker } from 'node:worker_threads';
 import { ConcordatError } from '../../crypto/encoding/error.js';
 import type { BankSecrets } from '../../crypto/keys/keys.js';
 import { postQuantumSeed } from '../../crypto/keys/post-quantum.js';
-import type { Manifest } from '../../protocol/consortium/manifest.js';
+import type { Manifest } from '../../protocol/config/manifest.js';
 import { cosignedDigest } from '../../protocol/seal/cosignatures.js';
 import { sealAtHead } from '../../protocol/seal/sealed-epoch.js';
 import { locateScheme } from './schemes.js';

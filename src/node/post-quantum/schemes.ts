@@ -7,11 +7,7 @@ import {
   type PostQuantumName,
   type PostQuantumScheme,
 } from '../../crypto/keys/post-quantum.js';
-import {
-  checkCrossSignatures,
-  type KeyOwner,
-  schemeOf,
-} from '../../protocol/consortium/post-quantum-keys.js';
+import { checkCrossSignatures, type KeyOwner, schemeOf } from '../../protocol/config/post-quantum-keys.js';
 
 const PACKAGE = '@noble/post-quantum';
 const PLACES = {

@@ -4,7 +4,7 @@ import type { Decoded } from '../../crypto/encoding/encoding.js';
 import { encode } from '../../crypto/encoding/encoding.js';
 import { ConcordatError, isConcordatError } from '../../crypto/encoding/error.js';
 import { type Signer, type SignerListener, signerError } from '../host/signer.js';
-import { systemCode } from '../log/log-error.js';
+import { systemCode } from '../storage/log-error.js';
 import {
   frameWriter,
   hostFrameCodec,

@@ -2,23 +2,23 @@ import { join } from 'node:path';
 import { toHex } from '../../crypto/encoding/bytes.js';
 import { bytes, decode, encode, list, struct } from '../../crypto/encoding/encoding.js';
 import { hash } from '../../crypto/hashes/hash.js';
-import { type Decision, proposeDecision } from '../../protocol/decisions/decision.js';
+import type { StepEffects } from '../../protocol/wire/effects.js';
+import { type Decision, proposeDecision } from '../../replication/decisions/decision.js';
 import type {
   DecisionInput,
   DecisionOptions,
   DecisionOutput,
-} from '../../protocol/decisions/decision-host.js';
+} from '../../replication/decisions/decision-host.js';
 import {
   committeeOf,
   type DecisionSeat,
   type DecisionTerms,
   termsCodec,
   termsDigest,
-} from '../../protocol/decisions/terms.js';
-import type { StepEffects } from '../../protocol/wire/effects.js';
+} from '../../replication/decisions/terms.js';
 import { signerError } from '../host/signer.js';
 import { decisionRequestCodec, type VoteRequest } from '../host/signer-requests.js';
-import { LogFile } from '../log/log-file.js';
+import { LogFile } from '../storage/log-file.js';
 import { expectMemory } from './replica-service.js';
 import type { RunningService, ServiceContext, SignerService } from './service.js';
 

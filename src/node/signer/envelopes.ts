@@ -16,7 +16,7 @@ import {
 import { unlessRefused } from '../../crypto/encoding/error.js';
 import { keyedHash } from '../../crypto/hashes/hash.js';
 import type { BankSecrets } from '../../crypto/keys/keys.js';
-import type { Manifest } from '../../protocol/consortium/manifest.js';
+import type { Manifest } from '../../protocol/config/manifest.js';
 
 /** Bytes that name one run of a signer. */
 export const LIFE_LENGTH = 16;

@@ -2,7 +2,7 @@ import { bytes, decode, encode, fixed, struct, text, u16, u53 } from '../../cryp
 import { unlessRefused } from '../../crypto/encoding/error.js';
 import { hash } from '../../crypto/hashes/hash.js';
 import { identity } from '../../crypto/keys/identity.js';
-import type { Manifest } from '../../protocol/consortium/manifest.js';
+import type { Manifest } from '../../protocol/config/manifest.js';
 
 /** A bank's word that links under a key are its own. */
 export interface LinkEndorsement {

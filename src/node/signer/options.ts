@@ -1,8 +1,8 @@
 import type { BankSecrets } from '../../crypto/keys/keys.js';
-import type { Suite } from '../../protocol/statements/suite.js';
+import type { Suite } from '../../protocol/signing/suite.js';
 import type { Clock } from '../host/transport.js';
-import type { StoreOptions } from '../log/store.js';
-import type { TagOptions } from '../tags/contract.js';
+import type { TagOptions } from '../oprf/contract.js';
+import type { StoreOptions } from '../storage/store.js';
 import type { SignerService } from './service.js';
 
 /** What a signer runs on. All of it is its operator's word, none its host's. */

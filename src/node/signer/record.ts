@@ -1,10 +1,10 @@
 import { join, resolve, sep } from 'node:path';
 import { bool, decode, encode, list, nullable, struct, text, u53 } from '../../crypto/encoding/encoding.js';
 import { signerError } from '../host/signer.js';
-import { nodeFileSystem } from '../log/file-system.js';
-import { Lock } from '../log/lock.js';
-import { attempt, refuse } from '../log/log-error.js';
-import { LogFile } from '../log/log-file.js';
+import { nodeFileSystem } from '../storage/file-system.js';
+import { Lock } from '../storage/lock.js';
+import { attempt, refuse } from '../storage/log-error.js';
+import { LogFile } from '../storage/log-file.js';
 import { type Stamp, stampCodec } from './envelopes.js';
 import type { SignerOptions } from './options.js';
 

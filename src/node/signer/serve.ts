@@ -6,7 +6,7 @@ import { serialize } from 'node:v8';
 import { decode } from '../../crypto/encoding/encoding.js';
 import { isConcordatError } from '../../crypto/encoding/error.js';
 import { type Signer, type SignerListener, signerError } from '../host/signer.js';
-import { systemCode } from '../log/log-error.js';
+import { systemCode } from '../storage/log-error.js';
 import {
   frameWriter,
   hostFrameCodec,

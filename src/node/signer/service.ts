@@ -1,10 +1,10 @@
 import type { BankSecrets } from '../../crypto/keys/keys.js';
-import type { Manifest } from '../../protocol/consortium/manifest.js';
-import type { Suite } from '../../protocol/statements/suite.js';
+import type { Manifest } from '../../protocol/config/manifest.js';
+import type { Suite } from '../../protocol/signing/suite.js';
 import type { Clock, Transport } from '../host/transport.js';
-import type { FileSystem } from '../log/file-system.js';
-import type { Processes } from '../log/processes.js';
-import type { TagOptions } from '../tags/contract.js';
+import type { TagOptions } from '../oprf/contract.js';
+import type { FileSystem } from '../storage/file-system.js';
+import type { Processes } from '../storage/processes.js';
 
 /** What a signer gives to each of its services. */
 export interface ServiceContext {

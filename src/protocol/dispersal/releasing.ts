@@ -4,17 +4,17 @@ import type { Slice } from '../../crypto/slices/slices.js';
 import type { ConflictRow } from '../../data/conflict/conflict.js';
 import type { Entry } from '../../data/records/dataset.js';
 import { type OpenedStatistics, scalarsToStatistics } from '../../data/records/statistics.js';
-import type { Certificate } from '../agreement/certificate.js';
-import { authentic, type EpochContext } from '../context/context.js';
-import { claimsOf, commitmentIn, type ReadDraft } from '../context/reading.js';
-import type { Agreed } from '../drafts/value.js';
+import type { Certificate } from '../consensus/certificate.js';
+import { authentic, type EpochContext } from '../context.js';
 import { badSlices } from '../evidence/slice-evidence.js';
-import { areProofsDue } from '../proving/rows.js';
-import { type AcceptedSlices, acceptSlices, openSlices, type SlicesOpening } from '../slices/slice-check.js';
-import { type DealingPart, slicesRoot, slicesStatement } from '../slices/slice-header.js';
+import { claimsOf, commitmentIn, type ReadDraft } from '../proposal/reading.js';
+import type { Agreed } from '../proposal/value.js';
+import { areProofsDue } from '../statistics/rows.js';
 import type { MessageOf } from '../wire/messages.js';
 import { missingStatement } from '../wire/requests.js';
 import type { SignedDealing } from '../wire/settling-messages.js';
+import { type AcceptedSlices, acceptSlices, openSlices, type SlicesOpening } from './slice-check.js';
+import { type DealingPart, slicesRoot, slicesStatement } from './slice-header.js';
 import { type HeldSlices, headerOf, sliceWeight } from './slice-store.js';
 
 /** Runs out when slices that others hold are overdue. */

@@ -1,14 +1,20 @@
 import { toHex } from '../../crypto/encoding/bytes.js';
 import type { Slice } from '../../crypto/slices/dealing.js';
-import { authentic, type EpochContext } from '../context/context.js';
-import { claimsOf, commitmentIn, type ReadDraft } from '../context/reading.js';
-import type { SignedCommitment } from '../drafts/commitment.js';
-import type { Holding } from '../drafts/value.js';
+import { authentic, type EpochContext } from '../context.js';
 import { badShares } from '../evidence/slice-evidence.js';
-import { Proving } from '../proving/proving.js';
-import { ownNamedRows } from '../proving/rows.js';
-import { dealSlices } from '../slices/dealer.js';
-import { type AcceptedSlices, acceptSlices, checkEnvelope, isOverlong } from '../slices/slice-check.js';
+import type { SignedCommitment } from '../proposal/commitment.js';
+import { claimsOf, commitmentIn, type ReadDraft } from '../proposal/reading.js';
+import type { Holding } from '../proposal/value.js';
+import { LAST_DRAFT_INDEX, lastSlotIndex, slotName } from '../signing/slot.js';
+import { statementDigest } from '../signing/statement.js';
+import { Proving } from '../statistics/proving.js';
+import { ownNamedRows } from '../statistics/rows.js';
+import type { MessageOf } from '../wire/messages.js';
+import type { SignedDealing } from '../wire/settling-messages.js';
+import type { SlicesMessage } from '../wire/view-messages.js';
+import type { HeldParcel } from '../wire/write-ahead-log.js';
+import { dealSlices } from './dealer.js';
+import { type AcceptedSlices, acceptSlices, checkEnvelope, isOverlong } from './slice-check.js';
 import {
   claimsDigest,
   type DealingPart,
@@ -18,13 +24,7 @@ import {
   type SlicesHeader,
   slicesRoot,
   slicesStatement,
-} from '../slices/slice-header.js';
-import { LAST_DRAFT_INDEX, lastSlotIndex, slotName } from '../statements/slot.js';
-import { statementDigest } from '../statements/statement.js';
-import type { HeldParcel } from '../wire/journal.js';
-import type { MessageOf } from '../wire/messages.js';
-import type { SignedDealing } from '../wire/settling-messages.js';
-import type { SlicesMessage } from '../wire/view-messages.js';
+} from './slice-header.js';
 
 /** A dealer's slices as one bank holds them. */
 export interface HeldSlices {

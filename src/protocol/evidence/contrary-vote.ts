@@ -1,12 +1,12 @@
 import { type Codec, struct, u16 } from '../../crypto/encoding/encoding.js';
+import { MAX_BANKS, type Manifest } from '../config/manifest.js';
 import {
   ballotStatement,
   type Certificate,
   certificateCodec,
   certifiedBallot,
-} from '../agreement/certificate.js';
-import { MAX_BANKS, type Manifest } from '../consortium/manifest.js';
-import type { Statement } from '../statements/statement.js';
+} from '../consensus/certificate.js';
+import type { Statement } from '../signing/statement.js';
 import { type Testimony, testimonyCodec } from './testimony.js';
 
 /**

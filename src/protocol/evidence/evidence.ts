@@ -1,11 +1,11 @@
 import { equalBytes } from '../../crypto/encoding/bytes.js';
 import { type Codec, oneOf, struct, u16 } from '../../crypto/encoding/encoding.js';
 import { ConcordatError } from '../../crypto/encoding/error.js';
-import { type Certificate, verifyCertificate } from '../agreement/certificate.js';
-import type { Manifest } from '../consortium/manifest.js';
-import { compareSlots, slotName } from '../statements/slot.js';
-import { REPEATABLE, STATEMENT_TYPES, type Statement, type StatementType } from '../statements/statement.js';
-import type { Suite } from '../statements/suite.js';
+import type { Manifest } from '../config/manifest.js';
+import { type Certificate, verifyCertificate } from '../consensus/certificate.js';
+import { compareSlots, slotName } from '../signing/slot.js';
+import { REPEATABLE, STATEMENT_TYPES, type Statement, type StatementType } from '../signing/statement.js';
+import type { Suite } from '../signing/suite.js';
 import { type ContraryVote, certifiedStatement, contraryVoteCodec } from './contrary-vote.js';
 import { type FalseProof, falseProofCodec, falseProofRefusal } from './false-proof.js';
 import { type BadProof, badProofCodec, badProofRefusal } from './proof-evidence.js';

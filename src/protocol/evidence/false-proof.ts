@@ -5,10 +5,10 @@ import { hash } from '../../crypto/hashes/hash.js';
 import { CHUNK_SIGNALS } from '../../crypto/proofs/chunk.js';
 import type { Claim } from '../../crypto/proofs/groth16.js';
 import { PROOF_LENGTH } from '../../crypto/proofs/groth16.js';
-import type { Manifest } from '../consortium/manifest.js';
-import { verificationKeyOf } from '../consortium/proof-terms.js';
-import type { Statement } from '../statements/statement.js';
-import type { Suite } from '../statements/suite.js';
+import type { Manifest } from '../config/manifest.js';
+import { verificationKeyOf } from '../config/proof-terms.js';
+import type { Statement } from '../signing/statement.js';
+import type { Suite } from '../signing/suite.js';
 import { verifyTestimony } from './testimony.js';
 
 /** A Groth16 proof that does not verify, signed by its prover. It shows commitments, and nothing of any record. */

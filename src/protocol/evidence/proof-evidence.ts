@@ -1,8 +1,8 @@
 import { type Codec, decode, fixed, struct, u16 } from '../../crypto/encoding/encoding.js';
 import { unlessRefused } from '../../crypto/encoding/error.js';
-import type { Manifest } from '../consortium/manifest.js';
-import { openInput, saltInput } from '../drafts/commitment.js';
-import type { Suite } from '../statements/suite.js';
+import type { Manifest } from '../config/manifest.js';
+import { openInput, saltInput } from '../proposal/commitment.js';
+import type { Suite } from '../signing/suite.js';
 import { type Testimony, testimonyCodec, verifyTestimony } from './testimony.js';
 
 /** A signed Open whose VRF proof does not hold for the seed that it states itself. */

@@ -3,8 +3,7 @@ import { type Codec, fixed, list, nullable, struct, u16 } from '../../crypto/enc
 import type { Slice } from '../../crypto/slices/dealing.js';
 import { MAX_FRAGMENTS } from '../../crypto/slices/erasure.js';
 import { checkSlice } from '../../crypto/slices/slices.js';
-import type { Manifest } from '../consortium/manifest.js';
-import { bareCommitmentCodec, type SignedCommitment, verifyCommitment } from '../drafts/commitment.js';
+import type { Manifest } from '../config/manifest.js';
 import {
   type AcceptedSlices,
   acceptSlices,
@@ -12,7 +11,7 @@ import {
   dealingShape,
   isOverlong,
   openSlices,
-} from '../slices/slice-check.js';
+} from '../dispersal/slice-check.js';
 import {
   anySliceCodec,
   type Claims,
@@ -27,9 +26,10 @@ import {
   slicesHeaderCodec,
   slicesRoot,
   slicesStatement,
-} from '../slices/slice-header.js';
-import { type Statement, statementDigest } from '../statements/statement.js';
-import type { Suite } from '../statements/suite.js';
+} from '../dispersal/slice-header.js';
+import { bareCommitmentCodec, type SignedCommitment, verifyCommitment } from '../proposal/commitment.js';
+import { type Statement, statementDigest } from '../signing/statement.js';
+import type { Suite } from '../signing/suite.js';
 
 /** A header with its dealer's Ed25519 signature over `slicesStatement`, 64 bytes. */
 export interface SignedSlices {

@@ -1,12 +1,7 @@
 import { bytes, type Codec, struct } from '../../crypto/encoding/encoding.js';
-import type { Manifest } from '../consortium/manifest.js';
-import {
-  type Statement,
-  type StatementType,
-  statementCodec,
-  statementDigest,
-} from '../statements/statement.js';
-import type { Suite } from '../statements/suite.js';
+import type { Manifest } from '../config/manifest.js';
+import { type Statement, type StatementType, statementCodec, statementDigest } from '../signing/statement.js';
+import type { Suite } from '../signing/suite.js';
 
 /** A statement with its bank's signature: BLS (96 bytes) for votes, timeouts and results, else Ed25519 (64 bytes). */
 export interface Testimony {

@@ -7,12 +7,12 @@ import {
   type PostQuantumName,
   type PostQuantumScheme,
 } from '../../crypto/keys/post-quantum.js';
-import { header, hex } from '../consortium/document-shapes.js';
-import type { Manifest } from '../consortium/manifest.js';
-import { checkCrossSignatures, isSameKey, schemeOf } from '../consortium/post-quantum-keys.js';
-import { draftDigest } from '../drafts/draft.js';
-import { agreedValue } from '../drafts/value.js';
-import { statementDigest } from '../statements/statement.js';
+import { header, hex } from '../config/document-shapes.js';
+import type { Manifest } from '../config/manifest.js';
+import { checkCrossSignatures, isSameKey, schemeOf } from '../config/post-quantum-keys.js';
+import { draftDigest } from '../proposal/draft.js';
+import { agreedValue } from '../proposal/value.js';
+import { statementDigest } from '../signing/statement.js';
 import { executorsOf, resultStatement, type Seal } from './seal.js';
 
 /** Why co-signatures were refused. */

@@ -2,14 +2,14 @@ import { equalBytes, fromHex, toHex } from '../../crypto/encoding/bytes.js';
 import { decode, encode } from '../../crypto/encoding/encoding.js';
 import { ConcordatError } from '../../crypto/encoding/error.js';
 import type { Partition } from '../../data/schema/key-range.js';
-import { Manifest } from '../consortium/manifest.js';
-import type { Profile } from '../consortium/parameters.js';
-import { schemeOf } from '../consortium/post-quantum-keys.js';
-import { type ProofTermsSummary, proofTermsSummary } from '../consortium/proof-terms.js';
-import { draftDigest } from '../drafts/draft.js';
-import { agreedValue } from '../drafts/value.js';
+import { Manifest } from '../config/manifest.js';
+import type { Profile } from '../config/parameters.js';
+import { schemeOf } from '../config/post-quantum-keys.js';
+import { type ProofTermsSummary, proofTermsSummary } from '../config/proof-terms.js';
 import { evidenceName } from '../evidence/evidence.js';
-import type { Suite } from '../statements/suite.js';
+import { draftDigest } from '../proposal/draft.js';
+import { agreedValue } from '../proposal/value.js';
+import type { Suite } from '../signing/suite.js';
 import { type Seal, type SealError, sealCodec } from './seal.js';
 
 /** Why the document of a manifest, seal or decision was refused before anything in it was verified. */

@@ -3,8 +3,8 @@ import { ConcordatError, isConcordatError } from '../../crypto/encoding/error.js
 import { hash } from '../../crypto/hashes/hash.js';
 import type { Totals } from '../../data/outcome/outcome.js';
 import { allPartitions } from '../../data/schema/partition.js';
-import { type Manifest, type ManifestBody, manifestDigest } from '../consortium/manifest.js';
-import type { Suite } from '../statements/suite.js';
+import { type Manifest, type ManifestBody, manifestDigest } from '../config/manifest.js';
+import type { Suite } from '../signing/suite.js';
 import { fits, type ManifestDocument, readManifest, readSeal, type SealDocument } from './documents.js';
 import { checkSeal, type VerifiedSeal } from './seal.js';
 

@@ -3,16 +3,16 @@ import { concatBytes, equalBytes } from '../../crypto/encoding/bytes.js';
 import { type Codec, encode, fixed, list, struct, varint } from '../../crypto/encoding/encoding.js';
 import { ConcordatError } from '../../crypto/encoding/error.js';
 import { type Totals, totalsCodec, type Unopened } from '../../data/outcome/outcome.js';
-import { type Certificate, certificateCodec, verifyCertificate } from '../agreement/certificate.js';
-import { parentOf } from '../consortium/chain.js';
-import { MAX_BANKS, type Manifest } from '../consortium/manifest.js';
-import { isCertified } from '../consortium/register.js';
-import { type DraftHeader, draftDigest, draftHeaderCodec } from '../drafts/draft.js';
-import { type Agreed, agreedCodec, agreedValue, areHoldings, leastSummed } from '../drafts/value.js';
+import { parentOf } from '../config/chain.js';
+import { MAX_BANKS, type Manifest } from '../config/manifest.js';
+import { isCertified } from '../config/register.js';
+import { type Certificate, certificateCodec, verifyCertificate } from '../consensus/certificate.js';
 import { type Evidence, evidenceCodec, verifyEvidence } from '../evidence/evidence.js';
 import { surplusEvidence } from '../evidence/seal-evidence.js';
-import { type Statement, statementDigest } from '../statements/statement.js';
-import type { Suite } from '../statements/suite.js';
+import { type DraftHeader, draftDigest, draftHeaderCodec } from '../proposal/draft.js';
+import { type Agreed, agreedCodec, agreedValue, areHoldings, leastSummed } from '../proposal/value.js';
+import { type Statement, statementDigest } from '../signing/statement.js';
+import type { Suite } from '../signing/suite.js';
 
 /** Why a seal was refused. */
 export type SealError =

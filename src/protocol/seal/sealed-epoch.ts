@@ -1,11 +1,11 @@
 import { equalBytes } from '../../crypto/encoding/bytes.js';
 import { type Codec, decode, struct } from '../../crypto/encoding/encoding.js';
 import { ConcordatError } from '../../crypto/encoding/error.js';
-import { type ChainState, nextChain } from '../consortium/chain.js';
-import type { Manifest } from '../consortium/manifest.js';
-import { editionMark } from '../consortium/register.js';
-import { openingOutput } from '../drafts/opening.js';
-import type { Suite } from '../statements/suite.js';
+import { type ChainState, nextChain } from '../config/chain.js';
+import type { Manifest } from '../config/manifest.js';
+import { editionMark } from '../config/register.js';
+import { openingOutput } from '../proposal/opening.js';
+import type { Suite } from '../signing/suite.js';
 import { checkSeal, type Seal, sealCodec } from './seal.js';
 
 /** Why a sealed epoch was not taken as the next one of a chain. A seal that does not hold throws `SealError`. */

@@ -1,8 +1,8 @@
-import type { Timeout } from '../agreement/agreement-host.js';
-import type { Certificate } from '../agreement/certificate.js';
-import type { Vote } from '../drafts/attestations.js';
+import type { Timeout } from '../consensus/agreement-host.js';
+import type { Certificate } from '../consensus/certificate.js';
 import type { Testimony } from '../evidence/testimony.js';
-import type { Slot } from '../statements/slot.js';
+import type { Vote } from '../proposal/attestations.js';
+import type { Slot } from '../signing/slot.js';
 
 /** A signed proposal without its contents: what one bank shows another to find a leader that proposed two things. */
 export interface ProposalNotice {

@@ -1,5 +1,5 @@
-import type { Speaker } from '../agreement/agreement-host.js';
-import type { Holding } from '../drafts/value.js';
+import type { Speaker } from '../consensus/agreement-host.js';
+import type { Holding } from '../proposal/value.js';
 import type { ProposalNotice } from './agreement-messages.js';
 import type { Courier } from './courier.js';
 

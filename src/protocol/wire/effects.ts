@@ -2,13 +2,13 @@ import type { ConflictTable } from '../../data/conflict/conflict.js';
 import type { ReconcileRequest } from '../../data/conflict/reconcile-request.js';
 import type { Outcome } from '../../data/outcome/outcome.js';
 import type { Dataset } from '../../data/records/dataset.js';
-import type { ChainState } from '../consortium/chain.js';
-import type { Manifest } from '../consortium/manifest.js';
-import type { Register } from '../consortium/register.js';
-import type { Draft } from '../drafts/draft.js';
+import type { ChainState } from '../config/chain.js';
+import type { Manifest } from '../config/manifest.js';
+import type { Register } from '../config/register.js';
 import type { Evidence } from '../evidence/evidence.js';
+import type { Draft } from '../proposal/draft.js';
 import type { Seal } from '../seal/seal.js';
-import type { Slot } from '../statements/slot.js';
+import type { Slot } from '../signing/slot.js';
 import type { ProofAnswer, ProofRequest, ProofStanding } from './proof-messages.js';
 import type { CheckpointOffer, RecallMessage } from './settling-messages.js';
 

@@ -14,12 +14,15 @@ import {
   varint,
 } from '../../crypto/encoding/encoding.js';
 import type { Slice } from '../../crypto/slices/slices.js';
+import { MAX_CARRIED_BYTES } from '../../data/oprf/witnessed.js';
 import { SKETCH_ITEM_LENGTH } from '../../data/sketch/sketch-item.js';
-import { MAX_CARRIED_BYTES } from '../../data/tags/witnessed.js';
-import { certificateCodec, PHASES, timeoutCertificateCodec } from '../agreement/certificate.js';
-import { checkpointsCodec } from '../consortium/chain.js';
-import { attestationsCodec } from '../drafts/attestations.js';
-import { signedCommitmentCodec } from '../drafts/commitment.js';
+import { checkpointsCodec } from '../config/chain.js';
+import { certificateCodec, PHASES, timeoutCertificateCodec } from '../consensus/certificate.js';
+import { dealingPartCodec, sliceCodecs } from '../dispersal/slice-header.js';
+import { evidenceCodec } from '../evidence/evidence.js';
+import { testimonyCodec } from '../evidence/testimony.js';
+import { attestationsCodec } from '../proposal/attestations.js';
+import { signedCommitmentCodec } from '../proposal/commitment.js';
 import {
   contentsCodec,
   draftCodec,
@@ -27,13 +30,10 @@ import {
   MAX_SKETCH_BYTES,
   MAX_TABLE_ROWS,
   scalarsCodec,
-} from '../drafts/draft.js';
-import { holdingsCodec } from '../drafts/value.js';
-import { evidenceCodec } from '../evidence/evidence.js';
-import { testimonyCodec } from '../evidence/testimony.js';
+} from '../proposal/draft.js';
+import { holdingsCodec } from '../proposal/value.js';
 import { keyCountsCodec, sealCodec, unopenedCodec } from '../seal/seal.js';
-import { dealingPartCodec, sliceCodecs } from '../slices/slice-header.js';
-import { slotCodec } from '../statements/slot.js';
+import { slotCodec } from '../signing/slot.js';
 import type {
   CertificateMessage,
   ProposalNotice,

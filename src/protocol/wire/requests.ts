@@ -2,9 +2,9 @@ import { concatBytes, uint64 } from '../../crypto/encoding/bytes.js';
 import { encode, fixed, list, nullable } from '../../crypto/encoding/encoding.js';
 import { hash } from '../../crypto/hashes/hash.js';
 import { SKETCH_ITEM_LENGTH } from '../../data/sketch/sketch-item.js';
-import { MAX_TABLE_ROWS } from '../drafts/draft.js';
-import { sketchedStatement } from '../drafts/silent-input.js';
-import type { Statement } from '../statements/statement.js';
+import { MAX_TABLE_ROWS } from '../proposal/draft.js';
+import { sketchedStatement } from '../proposal/silent-input.js';
+import type { Statement } from '../signing/statement.js';
 import type { CompareMessage, FetchMessage, MissingMessage, WantMessage } from './settling-messages.js';
 import type { Amendment, OpenMessage, SketchPart, SymbolsMessage } from './view-messages.js';
 

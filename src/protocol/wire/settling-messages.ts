@@ -1,11 +1,11 @@
 import type { Slice } from '../../crypto/slices/slices.js';
 import type { Totals } from '../../data/outcome/outcome.js';
-import type { Certificate } from '../agreement/certificate.js';
-import type { ChainState } from '../consortium/chain.js';
-import type { Contents } from '../drafts/draft.js';
+import type { ChainState } from '../config/chain.js';
+import type { Certificate } from '../consensus/certificate.js';
+import type { DealingPart } from '../dispersal/slice-header.js';
 import type { Evidence } from '../evidence/evidence.js';
+import type { Contents } from '../proposal/draft.js';
 import type { Seal } from '../seal/seal.js';
-import type { DealingPart } from '../slices/slice-header.js';
 
 /** Asks for a draft, or for the seal of the epoch. */
 export interface WantMessage {

@@ -1,10 +1,10 @@
-import type { Certificate, TimeoutCertificate } from '../agreement/certificate.js';
-import type { Acknowledgement } from '../drafts/acknowledgements.js';
-import type { Attestations } from '../drafts/attestations.js';
-import type { SignedCommitment } from '../drafts/commitment.js';
-import type { Contents, Draft, DraftHeader } from '../drafts/draft.js';
-import type { DealingPart, Envelope } from '../slices/slice-header.js';
-import type { Slot } from '../statements/slot.js';
+import type { Certificate, TimeoutCertificate } from '../consensus/certificate.js';
+import type { DealingPart, Envelope } from '../dispersal/slice-header.js';
+import type { Acknowledgement } from '../proposal/acknowledgements.js';
+import type { Attestations } from '../proposal/attestations.js';
+import type { SignedCommitment } from '../proposal/commitment.js';
+import type { Contents, Draft, DraftHeader } from '../proposal/draft.js';
+import type { Slot } from '../signing/slot.js';
 
 /** Opens a view: the key of its sketches, and from view 1 on what ended the view before. */
 export interface OpenMessage {

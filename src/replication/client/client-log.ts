@@ -10,7 +10,7 @@ import {
   u53,
   union,
 } from '../../crypto/encoding/encoding.js';
-import { labelCodec } from '../../protocol/consortium/roles.js';
+import { labelCodec } from '../../protocol/config/roles.js';
 import { BATCH_SIZE, type SignedBatch, signedBatchCodec } from '../operations/operation.js';
 import type { Share } from './drafts.js';
 

@@ -1,7 +1,7 @@
 import { utf8 } from '../../crypto/encoding/bytes.js';
 import { hash } from '../../crypto/hashes/hash.js';
-import type { Manifest } from '../../protocol/consortium/manifest.js';
-import type { IdentityScheme } from '../../protocol/statements/suite.js';
+import type { Manifest } from '../../protocol/config/manifest.js';
+import type { IdentityScheme } from '../../protocol/signing/suite.js';
 
 /** Length of a {@link Authenticator} signature in bytes. */
 export const SIGNATURE_LENGTH = 64;

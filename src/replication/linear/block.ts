@@ -1,7 +1,7 @@
 import { equalBytes, uint64, utf8 } from '../../crypto/encoding/bytes.js';
 import { bytes, type Codec, list, struct, varint } from '../../crypto/encoding/encoding.js';
 import { hash } from '../../crypto/hashes/hash.js';
-import type { Certificate } from '../../protocol/agreement/certificate.js';
+import type { Certificate } from '../../protocol/consensus/certificate.js';
 import { MAX_PAYLOAD } from '../engine/engine.js';
 
 /** Most payloads of a block. */

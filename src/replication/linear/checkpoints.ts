@@ -8,7 +8,7 @@ import { equalBytes, equalOrAbsent, uint64, utf8 } from '../../crypto/encoding/b
 import { decode, encode } from '../../crypto/encoding/encoding.js';
 import { ConcordatError, isConcordatError } from '../../crypto/encoding/error.js';
 import { hash } from '../../crypto/hashes/hash.js';
-import type { Voters } from '../../protocol/agreement/certificate.js';
+import type { Voters } from '../../protocol/consensus/certificate.js';
 import type { Checkpoint, EngineError } from '../engine/engine.js';
 import type { Chain } from './chain.js';
 import type { Context } from './context.js';

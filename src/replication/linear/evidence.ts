@@ -9,7 +9,7 @@ import {
   roundName,
   type Voters,
   verifyCertificate,
-} from '../../protocol/agreement/certificate.js';
+} from '../../protocol/consensus/certificate.js';
 import { type Context, type LinearKeys, votersOf } from './context.js';
 
 /** Two votes of one replica in one phase of one round, for different blocks: each alone, or within an aggregate. */

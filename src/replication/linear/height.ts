@@ -4,11 +4,11 @@ import {
   type Phase,
   type TimeoutCertificate,
   verifyTimeoutCertificate,
-} from '../../protocol/agreement/certificate.js';
-import { TimeoutCollector } from '../../protocol/agreement/pacemaker.js';
-import { type Refusal, Safety } from '../../protocol/agreement/safety.js';
-import { VotePool } from '../../protocol/agreement/vote-pool.js';
-import { invariant } from '../../protocol/statements/invariant.js';
+} from '../../protocol/consensus/certificate.js';
+import { TimeoutCollector } from '../../protocol/consensus/pacemaker.js';
+import { type Refusal, Safety } from '../../protocol/consensus/safety.js';
+import { VotePool } from '../../protocol/consensus/vote-pool.js';
+import { invariant } from '../../protocol/signing/invariant.js';
 import type { EngineOptions } from '../engine/engine.js';
 import { type Block, type Certified, digestOf, isAbout, lastOf, MAX_BLOCK, sizeOf } from './block.js';
 import type { Context } from './context.js';

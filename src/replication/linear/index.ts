@@ -1,5 +1,5 @@
 import { ConcordatError } from '../../crypto/encoding/error.js';
-import { expectTolerance } from '../../protocol/consortium/quorum.js';
+import { expectTolerance } from '../../protocol/config/quorum.js';
 import type { EngineError, EngineFactory } from '../engine/engine.js';
 import { MAX_PAYLOADS } from './block.js';
 import { Context, type LinearKeys, type LinearSettings, votersOf } from './context.js';

@@ -17,8 +17,8 @@ import {
   type Phase,
   type TimeoutCertificate,
   timeoutCertificateCodec,
-} from '../../protocol/agreement/certificate.js';
-import { type Statement, statementCodec } from '../../protocol/statements/statement.js';
+} from '../../protocol/consensus/certificate.js';
+import { type Statement, statementCodec } from '../../protocol/signing/statement.js';
 import type { Checkpoint } from '../engine/engine.js';
 import { type Block, blockCodec, type Certified } from './block.js';
 

@@ -1,8 +1,8 @@
 import { equalBytes } from '../../crypto/encoding/bytes.js';
-import type { AgreementEntry, Ledger } from '../../protocol/agreement/agreement-host.js';
-import type { Certificate } from '../../protocol/agreement/certificate.js';
-import { invariant } from '../../protocol/statements/invariant.js';
-import { type Statement, type StatementType, statementDigest } from '../../protocol/statements/statement.js';
+import type { AgreementEntry, Ledger } from '../../protocol/consensus/agreement-host.js';
+import type { Certificate } from '../../protocol/consensus/certificate.js';
+import { invariant } from '../../protocol/signing/invariant.js';
+import { type Statement, type StatementType, statementDigest } from '../../protocol/signing/statement.js';
 import { type Block, isAbout } from './block.js';
 import type { Context } from './context.js';
 import type { LinearRecord, Proposal } from './messages.js';

@@ -1,4 +1,4 @@
-import { deltaIn } from '../../protocol/agreement/pacemaker.js';
+import { deltaIn } from '../../protocol/consensus/pacemaker.js';
 import type { Context } from './context.js';
 import type { LinearRecord } from './messages.js';
 

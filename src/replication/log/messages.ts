@@ -15,7 +15,7 @@ import {
   u53,
   union,
 } from '../../crypto/encoding/encoding.js';
-import { labelCodec } from '../../protocol/consortium/roles.js';
+import { labelCodec } from '../../protocol/config/roles.js';
 import { MAX_MESSAGE } from '../engine/engine.js';
 import { BATCH_SIZE, type SignedBatch, signedBatchCodec } from '../operations/operation.js';
 import { MAX_PLACES } from '../state/installation.js';

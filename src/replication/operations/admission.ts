@@ -1,6 +1,6 @@
 import { equalBytes } from '../../crypto/encoding/bytes.js';
 import { isConcordatError } from '../../crypto/encoding/error.js';
-import { denialOf } from '../../protocol/consortium/roles.js';
+import { denialOf } from '../../protocol/config/roles.js';
 import type { Authenticator } from '../engine/authenticator.js';
 import { previewEntry } from './entry.js';
 import { BATCH_SIZE, batchId, type Operation, type SignedBatch } from './operation.js';

@@ -3,7 +3,7 @@ import { concatBytes, equalBytes, fromHex, toHex, utf8 } from '../../crypto/enco
 import { decode, encode, u53 } from '../../crypto/encoding/encoding.js';
 import { ConcordatError } from '../../crypto/encoding/error.js';
 import { hash } from '../../crypto/hashes/hash.js';
-import { hexOf } from '../../protocol/consortium/document-shapes.js';
+import { hexOf } from '../../protocol/config/document-shapes.js';
 import type { Authenticator } from '../engine/authenticator.js';
 import type { Checkpoint } from '../engine/engine.js';
 import { anchorCodec, anchorOf, checkpointOf } from '../state/anchor.js';

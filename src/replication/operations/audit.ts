@@ -14,7 +14,7 @@ import {
 } from '../../crypto/encoding/encoding.js';
 import { ConcordatError, isConcordatError } from '../../crypto/encoding/error.js';
 import { hash } from '../../crypto/hashes/hash.js';
-import { ascending, CLASSIFICATIONS, type Demands, labelCodec } from '../../protocol/consortium/roles.js';
+import { ascending, CLASSIFICATIONS, type Demands, labelCodec } from '../../protocol/config/roles.js';
 import { BATCH_SIZE } from './operation.js';
 
 /** What the audit log says of one operation: everything but its payload, which the digest of its batch binds. */

@@ -14,7 +14,7 @@ import {
   u53,
 } from '../../crypto/encoding/encoding.js';
 import { hash } from '../../crypto/hashes/hash.js';
-import { ascending, CLASSIFICATIONS, type Demands, labelCodec } from '../../protocol/consortium/roles.js';
+import { ascending, CLASSIFICATIONS, type Demands, labelCodec } from '../../protocol/config/roles.js';
 import { type Authenticator, SIGNATURE_LENGTH } from '../engine/authenticator.js';
 
 /** Something to be done at every bank, in the same order. */

@@ -1,7 +1,7 @@
 import { utf8 } from '../../crypto/encoding/bytes.js';
 import { bytes, type Codec, decode, encode, list, struct, union } from '../../crypto/encoding/encoding.js';
 import { isConcordatError } from '../../crypto/encoding/error.js';
-import { denialOf, labelCodec, MAX_LABEL, type Role } from '../../protocol/consortium/roles.js';
+import { denialOf, labelCodec, MAX_LABEL, type Role } from '../../protocol/config/roles.js';
 import { BATCH_SIZE, type Batch, type Operation } from './operation.js';
 import {
   type Change,

@@ -1,7 +1,7 @@
 import { equalBytes, utf8 } from '../../crypto/encoding/bytes.js';
 import { encode, fixed, list, oneOf, struct, u16, varint } from '../../crypto/encoding/encoding.js';
 import { hash } from '../../crypto/hashes/hash.js';
-import { maxFaults, quorum } from '../../protocol/consortium/quorum.js';
+import { maxFaults, quorum } from '../../protocol/config/quorum.js';
 import { type Authenticator, SIGNATURE_LENGTH } from '../engine/authenticator.js';
 
 /** What can be signed. The pre-prepare of a primary is signed as its `prepare`. */

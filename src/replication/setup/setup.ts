@@ -1,10 +1,10 @@
 import { decode } from '../../crypto/encoding/encoding.js';
 import { ConcordatError } from '../../crypto/encoding/error.js';
 import type { BankSecrets } from '../../crypto/keys/keys.js';
-import type { Manifest } from '../../protocol/consortium/manifest.js';
-import type { Role } from '../../protocol/consortium/roles.js';
-import { countingSuite } from '../../protocol/statements/counting-suite.js';
-import type { Suite } from '../../protocol/statements/suite.js';
+import type { Manifest } from '../../protocol/config/manifest.js';
+import type { Role } from '../../protocol/config/roles.js';
+import { countingSuite } from '../../protocol/signing/counting-suite.js';
+import type { Suite } from '../../protocol/signing/suite.js';
 import { type Authenticator, countedAuthenticator, identityAuthenticator } from '../engine/authenticator.js';
 import type { EngineError, EngineFactory } from '../engine/engine.js';
 import { isCertified } from '../linear/checkpoints.js';

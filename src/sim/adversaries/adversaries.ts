@@ -28,11 +28,11 @@ import { crash, delay, drip, silent, withholdSlices } from './messages/omission.
 import { selectiveSend } from './messages/selective-send.js';
 import { certificateEcho, privateVote, splitVote } from './messages/votes.js';
 import { heavyProof, heavySlices, longSketch, paddedAmendment, straggler } from './messages/weight.js';
+import { badServer } from './oprf/bad-server.js';
+import { budgetThief } from './oprf/budget-thief.js';
+import { falseWitness, oldKey } from './oprf/false-tags.js';
+import { bookOfGuesses, greedyGuesser } from './oprf/guessers.js';
 import type { Adversary, AdversaryError } from './strategy/adversary.js';
-import { badServer } from './tags/bad-server.js';
-import { budgetThief } from './tags/budget-thief.js';
-import { falseWitness, oldKey } from './tags/false-tags.js';
-import { bookOfGuesses, greedyGuesser } from './tags/guessers.js';
 
 const OF_TAGS = [greedyGuesser, bookOfGuesses, badServer, budgetThief, oldKey, falseWitness];
 

@@ -1,7 +1,7 @@
-import type { Suite } from '../../protocol/statements/suite.js';
+import type { Suite } from '../../protocol/signing/suite.js';
 import { CHECKPOINT_INTERVAL } from '../../replication/operations/executor.js';
 import { type EngineName, type ReplicaSetup, replicaSetup } from '../../replication/setup/setup.js';
-import type { Consortium } from '../books/consortium.js';
+import type { Consortium } from '../datasets/consortium.js';
 import type { Partition } from '../network/network.js';
 import { networkPreset } from '../network/presets.js';
 import { Random } from '../network/random.js';

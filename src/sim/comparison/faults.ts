@@ -1,4 +1,4 @@
-import { maxFaults } from '../../protocol/consortium/quorum.js';
+import { maxFaults } from '../../protocol/config/quorum.js';
 import { type Adversary, engineBytes } from '../replication/adversary.js';
 import { NEUTRAL_ADVERSARIES } from '../replication/neutral-adversaries.js';
 

@@ -1,5 +1,5 @@
-import { MOST_VOTING_TO_ALL } from '../../protocol/consortium/parameters.js';
-import { maxFaults, quorum } from '../../protocol/consortium/quorum.js';
+import { MOST_VOTING_TO_ALL } from '../../protocol/config/parameters.js';
+import { maxFaults, quorum } from '../../protocol/config/quorum.js';
 import { UPLINK_BYTES_PER_MS } from './engine-run.js';
 import type { ComparisonRow, Expectation, OperationsRow } from './rows.js';
 

@@ -1,5 +1,5 @@
-import type { Bulletin, DecisionVote, Poll } from '../../protocol/decisions/poll.js';
-import type { DecisionSeat } from '../../protocol/decisions/terms.js';
+import type { Bulletin, DecisionVote, Poll } from '../../replication/decisions/poll.js';
+import type { DecisionSeat } from '../../replication/decisions/terms.js';
 import type { Random } from '../network/random.js';
 import type { NodeEffects, SimNode } from '../network/world.js';
 

@@ -2,9 +2,9 @@ import type {
   DecisionOutcome,
   DecisionOutput,
   DecisionResult,
-} from '../../protocol/decisions/decision-host.js';
-import type { DecisionChoice, DecisionVote } from '../../protocol/decisions/poll.js';
-import type { DecisionTerms } from '../../protocol/decisions/terms.js';
+} from '../../replication/decisions/decision-host.js';
+import type { DecisionChoice, DecisionVote } from '../../replication/decisions/poll.js';
+import type { DecisionTerms } from '../../replication/decisions/terms.js';
 
 /**
  * Judges a decision by what honest banks sent and reported, using none of the protocol's checks or counting. Liars are taken to have

@@ -1,21 +1,21 @@
 import { loadBls } from '../../crypto/bls/bls-load.js';
 import { defineSchema } from '../../data/schema/schema-json.js';
-import type { Manifest } from '../../protocol/consortium/manifest.js';
-import { expectTolerance, maxFaults } from '../../protocol/consortium/quorum.js';
-import { DECISION_TIMEOUT_MS } from '../../protocol/decisions/decision.js';
+import type { Manifest } from '../../protocol/config/manifest.js';
+import { expectTolerance, maxFaults } from '../../protocol/config/quorum.js';
+import { defaultSuite } from '../../protocol/signing/default-suite.js';
+import { DECISION_TIMEOUT_MS } from '../../replication/decisions/decision.js';
 import type {
   DecisionOptions,
   DecisionOutcome,
   DecisionResult,
-} from '../../protocol/decisions/decision-host.js';
-import type { DecisionChoice } from '../../protocol/decisions/poll.js';
-import { decisionSeat } from '../../protocol/decisions/terms.js';
-import { defaultSuite } from '../../protocol/statements/default-suite.js';
-import { createConsortium } from '../books/consortium.js';
+} from '../../replication/decisions/decision-host.js';
+import type { DecisionChoice } from '../../replication/decisions/poll.js';
+import { decisionSeat } from '../../replication/decisions/terms.js';
+import { createConsortium } from '../datasets/consortium.js';
+import { expectNames, optionError } from '../hosts/option-error.js';
 import { type NetworkPreset, networkPreset } from '../network/presets.js';
 import { Random } from '../network/random.js';
 import type { Traffic } from '../network/traffic.js';
-import { expectNames, optionError } from '../nodes/option-error.js';
 import { DECISION_ADVERSARIES, type DecisionAdversary } from './liars.js';
 import { Sitting } from './sitting.js';
 

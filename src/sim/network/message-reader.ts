@@ -1,6 +1,6 @@
 import { type Codec, decode } from '../../crypto/encoding/encoding.js';
 import { isConcordatError, unlessRefused } from '../../crypto/encoding/error.js';
-import { type TagBody, tagMessageCodec } from '../../protocol/tags/messages.js';
+import { type TagBody, tagMessageCodec } from '../../protocol/oprf/messages.js';
 import { messageCodec } from '../../protocol/wire/message-codec.js';
 import type { Message } from '../../protocol/wire/messages.js';
 

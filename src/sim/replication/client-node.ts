@@ -1,7 +1,7 @@
 import { Client, type ClientInput, type ClientOptions } from '../../replication/client/client.js';
 import type { Submission } from '../../replication/client/drafts.js';
+import { DurableLog } from '../hosts/durable-log.js';
 import type { NodeEffects, SimNode } from '../network/world.js';
-import { DurableLog } from '../nodes/durable-log.js';
 import type { ReplicationOracle } from './oracle.js';
 
 /** Something to submit at a time. */

@@ -1,4 +1,4 @@
-import { quorum } from '../../protocol/consortium/quorum.js';
+import { quorum } from '../../protocol/config/quorum.js';
 import type { Authenticator } from '../../replication/engine/authenticator.js';
 import { MAX_MESSAGE } from '../../replication/engine/engine.js';
 import type { ReplicaOutput } from '../../replication/log/replica.js';

@@ -8,9 +8,9 @@ import {
 import { Executor } from '../../replication/operations/executor.js';
 import type { Task } from '../../replication/operations/task.js';
 import { MemoryStore } from '../../replication/state/store.js';
+import { type CrashPoint, crashDuring } from '../hosts/crash-point.js';
+import { DurableLog } from '../hosts/durable-log.js';
 import type { NodeEffects, SimNode } from '../network/world.js';
-import { type CrashPoint, crashDuring } from '../nodes/crash-point.js';
-import { DurableLog } from '../nodes/durable-log.js';
 import type { ConductWatch } from './conduct-watch.js';
 import { LEDGER } from './ledger.js';
 import type { ReplicationOracle } from './oracle.js';

@@ -4,22 +4,22 @@ import type { Ristretto } from '../../crypto/oprf/ristretto.js';
 import { witnessOf } from '../../crypto/oprf/voprf.js';
 import { isAbridged } from '../../data/conflict/abridged.js';
 import type { ConflictTable } from '../../data/conflict/conflict-row.js';
+import { WITNESS, witnessed } from '../../data/oprf/witnessed.js';
 import type { Entry } from '../../data/records/dataset.js';
 import { keyDigest, recordDigest } from '../../data/records/record.js';
 import { Sketch } from '../../data/sketch/sketch.js';
 import { SketchDecoder } from '../../data/sketch/sketch-decoder.js';
 import { SketchKey } from '../../data/sketch/sketch-item.js';
 import { SketchItems } from '../../data/sketch/sketch-items.js';
-import { WITNESS, witnessed } from '../../data/tags/witnessed.js';
-import { type ChainState, genesisChain } from '../../protocol/consortium/chain.js';
-import type { EpochContext } from '../../protocol/context/context.js';
-import { readDraft } from '../../protocol/context/reading.js';
-import { type Opened, openedBy } from '../../protocol/drafts/opening.js';
-import type { Suite } from '../../protocol/statements/suite.js';
-import type { Consortium } from '../books/consortium.js';
+import { type ChainState, genesisChain } from '../../protocol/config/chain.js';
+import type { EpochContext } from '../../protocol/context.js';
+import { type Opened, openedBy } from '../../protocol/proposal/opening.js';
+import { readDraft } from '../../protocol/proposal/reading.js';
+import type { Suite } from '../../protocol/signing/suite.js';
+import type { Consortium } from '../datasets/consortium.js';
+import { keyOfShares } from '../invariants/tags.js';
+import type { EpochRecord } from '../metrics/epoch-record.js';
 import { messageReader } from '../network/message-reader.js';
-import { keyOfShares } from '../oracle/watches/oracle-tags.js';
-import type { EpochRecord } from '../report/epoch-record.js';
 
 /** An epoch with all that was sent in it. */
 export interface Overheard {

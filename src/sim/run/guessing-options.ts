@@ -7,15 +7,15 @@ import {
   PROFILES,
   type Profile,
   type StatisticsMode,
-} from '../../protocol/consortium/parameters.js';
-import { profileFault } from '../../protocol/consortium/profile.js';
-import type { ProofsMode } from '../../protocol/consortium/proof-terms.js';
-import { defaultSuite } from '../../protocol/statements/default-suite.js';
-import type { Suite } from '../../protocol/statements/suite.js';
-import type { GuessingLimits } from '../../protocol/tag-key/terms.js';
-import { tagCost } from '../../protocol/tags/messages.js';
-import { integer, optionError } from '../nodes/option-error.js';
-import type { SimulatedGuessing } from '../tags/tag-options.js';
+} from '../../protocol/config/parameters.js';
+import { profileFault } from '../../protocol/config/profile.js';
+import type { ProofsMode } from '../../protocol/config/proof-terms.js';
+import type { GuessingLimits } from '../../protocol/oprf/dkg/terms.js';
+import { tagCost } from '../../protocol/oprf/messages.js';
+import { defaultSuite } from '../../protocol/signing/default-suite.js';
+import type { Suite } from '../../protocol/signing/suite.js';
+import { integer, optionError } from '../hosts/option-error.js';
+import type { SimulatedGuessing } from '../hosts/tag-options.js';
 
 /** The privacy profile of a dry run, and its OPRF limits under `private`. */
 export interface ProfileOptions {

@@ -1,8 +1,8 @@
 import { equalBytes, toHex, utf8 } from '../../crypto/encoding/bytes.js';
 import { encode } from '../../crypto/encoding/encoding.js';
+import { WITNESS } from '../../data/oprf/witnessed.js';
 import type { Dataset, Entry } from '../../data/records/dataset.js';
 import { integerCodec } from '../../data/schema/integer.js';
-import { WITNESS } from '../../data/tags/witnessed.js';
 
 /** Bytes that give something of a record away to whoever finds them. */
 export interface Secret {

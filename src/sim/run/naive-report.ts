@@ -1,14 +1,14 @@
 import { toHex } from '../../crypto/encoding/bytes.js';
-import { quorum } from '../../protocol/consortium/quorum.js';
-import { freshBytes } from '../books/consortium.js';
-import { type NaiveOptions, runNaive } from '../naive/naive.js';
-import { compressedNaiveBytes } from '../naive/naive-compressed.js';
+import { quorum } from '../../protocol/config/quorum.js';
+import type { EpochReport, Report } from '../../report/report.js';
+import { type NaiveOptions, runNaive } from '../baseline/naive.js';
+import { compressedNaiveBytes } from '../baseline/naive-compressed.js';
+import { freshBytes } from '../datasets/consortium.js';
+import { accuracyOf } from '../metrics/measure.js';
+import { cryptographyOf } from '../metrics/suite.js';
 import { describeNetwork } from '../network/presets.js';
 import { Random } from '../network/random.js';
 import { maxBytesPerBank, type Traffic } from '../network/traffic.js';
-import { accuracyOf } from '../report/measure.js';
-import type { EpochReport, Report } from '../report/report.js';
-import { cryptographyOf } from '../report/suite.js';
 import type { RunOptions } from './run.js';
 
 /**

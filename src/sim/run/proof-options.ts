@@ -1,8 +1,8 @@
 import type { Schema } from '../../data/schema/schema.js';
-import type { Parameters } from '../../protocol/consortium/parameters.js';
-import { PROOFS_MODES, type ProofsMode, proofsConflict } from '../../protocol/consortium/proof-terms.js';
-import { optionError } from '../nodes/option-error.js';
-import type { SimulatedProver } from '../nodes/proof-host.js';
+import type { Parameters } from '../../protocol/config/parameters.js';
+import { PROOFS_MODES, type ProofsMode, proofsConflict } from '../../protocol/config/proof-terms.js';
+import { optionError } from '../hosts/option-error.js';
+import type { SimulatedProver } from '../hosts/proof-host.js';
 
 /** Whether the banks of a run prove their statistics, and with what. */
 export interface ProofOptions {

@@ -1,9 +1,9 @@
 import { execFileSync } from 'node:child_process';
-import { readConfig } from '../../../src/cli/service/config.js';
-import { ledgerOf } from '../../../src/cli/service/results.js';
-import { firstEra, manifestIn } from '../../../src/cli/service/succession.js';
 import { loadBls } from '../../../src/crypto/bls/bls-load.js';
-import { defaultSuite } from '../../../src/protocol/statements/default-suite.js';
+import { readConfig } from '../../../src/node/service/config.js';
+import { ledgerOf } from '../../../src/node/service/results.js';
+import { firstEra, manifestIn } from '../../../src/node/service/succession.js';
+import { defaultSuite } from '../../../src/protocol/signing/default-suite.js';
 import { ROOT } from '../built.js';
 import { Folder } from '../folder.js';
 

@@ -1,8 +1,8 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { CHECK_HELP } from '../../../src/cli/commands/check-help.js';
-import { defineDialect, PLAIN_DIALECT } from '../../../src/data/dialects/dialect.js';
 import { defineSchema } from '../../../src/data/schema/schema-json.js';
+import { defineDialect, PLAIN_DIALECT } from '../../../src/sources/dialects/dialect.js';
 
 describe('the help of check', () => {
   const members = Object.keys(PLAIN_DIALECT);

@@ -3,7 +3,7 @@ import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { Phase } from '../../../src/cli/terminal/signals.js';
+import { Phase } from '../../../src/system/signals.js';
 import { build, ROOT } from '../built.js';
 
 let cwd: string;

@@ -2,10 +2,9 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { exitCodeOf } from '../../../src/cli/terminal/cli-error.js';
 import { loadBls } from '../../../src/crypto/bls/bls-load.js';
 import { isConcordatError } from '../../../src/crypto/encoding/error.js';
-import type { Manifest } from '../../../src/protocol/consortium/manifest.js';
+import type { Manifest } from '../../../src/protocol/config/manifest.js';
 import {
   manifestDocument,
   readManifest,
@@ -13,8 +12,9 @@ import {
   sealDocument,
 } from '../../../src/protocol/seal/documents.js';
 import { checkSeal } from '../../../src/protocol/seal/seal.js';
-import { defaultSuite } from '../../../src/protocol/statements/default-suite.js';
-import type { Suite } from '../../../src/protocol/statements/suite.js';
+import { defaultSuite } from '../../../src/protocol/signing/default-suite.js';
+import type { Suite } from '../../../src/protocol/signing/suite.js';
+import { exitCodeOf } from '../../../src/report/terminal/failure.js';
 import { consortium, Net } from '../../protocol/fixtures/network.js';
 import { concordat, refusal } from '../built.js';
 import { writeConsortium } from '../small-consortium.js';

@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { comparisonLines } from '../../../src/cli/compare/lines.js';
-import { paintFor } from '../../../src/cli/terminal/paint.js';
+import { comparisonLines } from '../../../src/report/comparison/lines.js';
+import { paintFor } from '../../../src/report/terminal/paint.js';
 import { compare } from '../../../src/sim/comparison/compare.js';
 import type { Comparison } from '../../../src/sim/comparison/rows.js';
 import { concordat, refusal } from '../built.js';

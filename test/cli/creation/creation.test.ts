@@ -2,26 +2,26 @@ import { existsSync, rmSync } from 'node:fs';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest';
 import { run } from '../../../src/cli/commands/run.js';
 import { asOption, SETTINGS, type SettingName } from '../../../src/cli/creation/settings.js';
-import { openKeystore, readOneOf } from '../../../src/cli/files/bank-files.js';
-import { ceremonyKeys } from '../../../src/cli/files/proof-keys.js';
-import { readShare } from '../../../src/cli/files/share-file.js';
-import { manifestIn } from '../../../src/cli/service/succession.js';
 import { loadBls } from '../../../src/crypto/bls/bls-load.js';
 import { fromHex } from '../../../src/crypto/encoding/bytes.js';
 import { CIRCUIT_DIGEST } from '../../../src/crypto/proofs/circuit-constants.js';
-import type { ManifestBody } from '../../../src/protocol/consortium/manifest.js';
-import { DEFAULT_PARAMETERS, type Parameters } from '../../../src/protocol/consortium/parameters.js';
-import { privacyNotice } from '../../../src/protocol/consortium/profile.js';
-import type { ProofTerms } from '../../../src/protocol/consortium/proof-terms.js';
-import { defaultSuite } from '../../../src/protocol/statements/default-suite.js';
-import type { GuessingLimits } from '../../../src/protocol/tag-key/terms.js';
-import { otherKey } from '../../protocol/proving/proving-fixture.js';
+import { openKeystore, readOneOf } from '../../../src/node/keys/bank-files.js';
+import { readShare } from '../../../src/node/oprf/share-file.js';
+import { ceremonyKeys } from '../../../src/node/service/proof-keys.js';
+import { manifestIn } from '../../../src/node/service/succession.js';
+import type { ManifestBody } from '../../../src/protocol/config/manifest.js';
+import { DEFAULT_PARAMETERS, type Parameters } from '../../../src/protocol/config/parameters.js';
+import { privacyNotice } from '../../../src/protocol/config/profile.js';
+import type { ProofTerms } from '../../../src/protocol/config/proof-terms.js';
+import type { GuessingLimits } from '../../../src/protocol/oprf/dkg/terms.js';
+import { defaultSuite } from '../../../src/protocol/signing/default-suite.js';
+import { otherKey } from '../../protocol/statistics/proving-fixture.js';
 import { concordat, refusal } from '../built.js';
 import { password } from '../commands/joining-fixture.js';
 import { Folder } from '../folder.js';
 
 // A real ceremony takes minutes; test/zk has it.
-vi.mock('../../../src/cli/files/proof-keys.js', async (original) => ({
+vi.mock('../../../src/node/service/proof-keys.js', async (original) => ({
   ...(await original<object>()),
   ceremonyKeys: vi.fn(),
 }));

@@ -5,8 +5,8 @@ import {
   encodeCall,
   RollCall,
   type Stage,
-} from '../../../src/cli/service/roll-call.js';
-import { Schedule } from '../../../src/cli/service/schedule.js';
+} from '../../../src/node/service/roll-call.js';
+import { Schedule } from '../../../src/node/service/schedule.js';
 
 const call = (stage: Stage, more: Partial<Call> = {}): Call => ({
   epoch: 5,

@@ -1,15 +1,15 @@
 import { chmodSync, existsSync, mkdirSync } from 'node:fs';
 import { pino } from 'pino';
 import { vi } from 'vitest';
-import { mistakeLine } from '../../../src/cli/service/config.js';
-import { inspect } from '../../../src/cli/service/inspect.js';
-import { Log } from '../../../src/cli/service/logger.js';
-import { folderOf } from '../../../src/cli/service/results.js';
-import { type RunOptions, Service } from '../../../src/cli/service/service.js';
 import { loadBls } from '../../../src/crypto/bls/bls-load.js';
 import { createBankKeystore } from '../../../src/crypto/keys/bank-keystore.js';
 import { deriveSecrets, generateMnemonic } from '../../../src/crypto/keys/keys.js';
 import { defineSchema } from '../../../src/data/schema/schema-json.js';
+import { mistakeLine } from '../../../src/node/service/config.js';
+import { inspect } from '../../../src/node/service/inspect.js';
+import { Log } from '../../../src/node/service/logger.js';
+import { folderOf } from '../../../src/node/service/results.js';
+import { type RunOptions, Service } from '../../../src/node/service/service.js';
 import {
   joiningKeys,
   joinManifest,
@@ -17,11 +17,11 @@ import {
   propose,
   revealShare,
   signManifest,
-} from '../../../src/protocol/consortium/joining.js';
-import type { Manifest } from '../../../src/protocol/consortium/manifest.js';
-import { DEFAULT_PARAMETERS } from '../../../src/protocol/consortium/parameters.js';
+} from '../../../src/protocol/config/joining.js';
+import type { Manifest } from '../../../src/protocol/config/manifest.js';
+import { DEFAULT_PARAMETERS } from '../../../src/protocol/config/parameters.js';
 import { manifestDocument } from '../../../src/protocol/seal/documents.js';
-import { defaultSuite } from '../../../src/protocol/statements/default-suite.js';
+import { defaultSuite } from '../../../src/protocol/signing/default-suite.js';
 import { Random } from '../../../src/sim/network/random.js';
 import { reservePort } from '../../ports.js';
 import { Folder } from '../folder.js';

@@ -1,9 +1,13 @@
 import { cpSync, existsSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
-import { metricsText } from '../../../src/cli/operator/metrics.js';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
-import { Rotation, type RotationRequest, rotationRequest } from '../../../src/protocol/rotation/rotation.js';
+import { metricsText } from '../../../src/node/operator/metrics.js';
+import {
+  Rotation,
+  type RotationRequest,
+  rotationRequest,
+} from '../../../src/protocol/reconfiguration/rotation.js';
 import { codeOf } from '../../code-of.js';
 import { concordat, ROOT, refusal } from '../built.js';
 import { BANKS, KEYS, MANIFEST, newKeys, PASSWORD, suite, World } from '../node/world.js';

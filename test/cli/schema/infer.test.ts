@@ -1,8 +1,8 @@
 import { readdirSync } from 'node:fs';
 import { afterAll, describe, expect, it } from 'vitest';
-import type { ProposedSchema } from '../../../src/data/infer/infer.js';
 import { defineSchema } from '../../../src/data/schema/schema-json.js';
-import { writeBook } from '../../node/sources/forms.js';
+import type { ProposedSchema } from '../../../src/sources/inference/infer.js';
+import { writeBook } from '../../sources/forms.js';
 import { concordat, ROOT, refusal } from '../built.js';
 import { Folder } from '../folder.js';
 

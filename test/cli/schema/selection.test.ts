@@ -1,5 +1,4 @@
 import { afterAll, describe, expect, it } from 'vitest';
-import { readRecords } from '../../../src/cli/service/source.js';
 import { decode, encode } from '../../../src/crypto/encoding/encoding.js';
 import {
   defineDialect,
@@ -8,8 +7,9 @@ import {
   schemaCodec,
   statementSchema,
 } from '../../../src/data/index.js';
-import { TableFilling } from '../../../src/data/readers/table-filling.js';
+import { readRecords } from '../../../src/node/service/source.js';
 import type { Manifest } from '../../../src/protocol/index.js';
+import { TableFilling } from '../../../src/sources/table/table-filling.js';
 import { concordat, ROOT, refusal } from '../built.js';
 import { Folder } from '../folder.js';
 

@@ -1,8 +1,8 @@
 import { readdirSync, writeFileSync } from 'node:fs';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { RESULT_FILES } from '../../../src/cli/operator/results.js';
-import { serveOperator } from '../../../src/cli/operator/server.js';
 import { Dataset, defineSchema } from '../../../src/data/index.js';
+import { RESULT_FILES } from '../../../src/node/operator/results.js';
+import { serveOperator } from '../../../src/node/operator/server.js';
 import { manifestDocument } from '../../../src/protocol/seal/documents.js';
 import { concordat } from '../built.js';
 import { BANKS, founded, KEYS, World } from '../node/world.js';

@@ -1,6 +1,12 @@
 import { describe, expect, it } from 'vitest';
-import { label, summarise } from '../../../src/cli/summary/summary.js';
-import { evidenceInWords } from '../../../src/cli/summary/verdict.js';
+import { progressOn } from '../../../src/cli/terminal/progress.js';
+import { ConcordatError } from '../../../src/crypto/encoding/error.js';
+import { evidenceName } from '../../../src/protocol/evidence/evidence.js';
+import { REPEATABLE, STATEMENT_TYPES } from '../../../src/protocol/signing/statement.js';
+import { exitCodeOf, failureLine } from '../../../src/report/terminal/failure.js';
+import { paintFor } from '../../../src/report/terminal/paint.js';
+import { printable } from '../../../src/report/terminal/printable.js';
+import { drawTable, lengthOf, stackedBar } from '../../../src/report/terminal/table.js';
 import {
   against,
   byteSize,
@@ -10,16 +16,11 @@ import {
   groupedText,
   percent,
   times,
-} from '../../../src/cli/terminal/amount.js';
-import { exitCodeOf, failureLine, inputError, usageError } from '../../../src/cli/terminal/cli-error.js';
-import { paintFor } from '../../../src/cli/terminal/paint.js';
-import { printable } from '../../../src/cli/terminal/printable.js';
-import { progressOn } from '../../../src/cli/terminal/progress.js';
-import { drawTable, lengthOf, stackedBar } from '../../../src/cli/terminal/table.js';
-import { ConcordatError } from '../../../src/crypto/encoding/error.js';
-import { evidenceName } from '../../../src/protocol/evidence/evidence.js';
-import { REPEATABLE, STATEMENT_TYPES } from '../../../src/protocol/statements/statement.js';
-import { sampleBank, sampleReport } from '../page/sample-report.js';
+} from '../../../src/report/text/amount.js';
+import { label, summarise } from '../../../src/report/text/summary.js';
+import { evidenceInWords } from '../../../src/report/text/verdict.js';
+import { inputError, usageError } from '../../../src/system/errors.js';
+import { sampleBank, sampleReport } from '../../report/html/sample-report.js';
 
 const plain = paintFor({}, {});
 

@@ -274,7 +274,7 @@ describe('the engine', () => {
     const path =
       '../../../node_modules/@digitaldefiance/reed-solomon-erasure.wasm/dist/reed_solomon_erasure_bg.wasm';
     const module = readFileSync(new URL(path, import.meta.url));
-    expect(REED_SOLOMON_WASM === module.toString('base64'), 'run scripts/inline-reed-solomon.mjs').toBe(true);
+    expect(REED_SOLOMON_WASM === module.toString('base64'), 'run tools/inline-reed-solomon.mjs').toBe(true);
   });
 
   it('stays whole over many codings of changing shape, and its memory does not grow with them', async () => {

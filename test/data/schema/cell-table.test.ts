@@ -1,11 +1,11 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { isConcordatError } from '../../../src/crypto/encoding/error.js';
-import { type Dialect, defineDialect } from '../../../src/data/dialects/dialect.js';
-import { readCell } from '../../../src/data/readers/cell.js';
 import type { Field } from '../../../src/data/schema/field.js';
 import { defineSchema } from '../../../src/data/schema/schema-json.js';
 import { formatValue } from '../../../src/data/schema/value.js';
+import { type Dialect, defineDialect } from '../../../src/sources/dialects/dialect.js';
+import { readCell } from '../../../src/sources/table/cell.js';
 
 const GUIDE = new URL('../../../docs/guides/schema.md', import.meta.url);
 

@@ -5,11 +5,11 @@ import { ConcordatError } from '../../../src/crypto/encoding/error.js';
 import { epochRequestCodec } from '../../../src/node/host/signer-requests.js';
 import { loadPostQuantum } from '../../../src/node/post-quantum/schemes.js';
 import { epochService } from '../../../src/node/signer/epoch-service.js';
-import { ballotStatement, certifiedBallot } from '../../../src/protocol/agreement/certificate.js';
-import { genesisChain } from '../../../src/protocol/consortium/chain.js';
+import { genesisChain } from '../../../src/protocol/config/chain.js';
+import { ballotStatement, certifiedBallot } from '../../../src/protocol/consensus/certificate.js';
 import { cosignedDigest } from '../../../src/protocol/seal/cosignatures.js';
 import type { Message } from '../../../src/protocol/wire/messages.js';
-import { saidIn } from '../../../src/sim/oracle/watches/oracle-statements.js';
+import { saidIn } from '../../../src/sim/invariants/statements.js';
 import { consortium, ledger } from '../../protocol/fixtures/network.js';
 import { type Carried, endOf, inWorld, type World } from './world.js';
 

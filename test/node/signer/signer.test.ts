@@ -7,7 +7,7 @@ import { encode, u32 } from '../../../src/crypto/encoding/encoding.js';
 import { connectSigner } from '../../../src/node/signer/connect.js';
 import { verifyLinkEndorsement } from '../../../src/node/signer/link-endorsement.js';
 import { serveSigner } from '../../../src/node/signer/serve.js';
-import { statementDigest } from '../../../src/protocol/statements/statement.js';
+import { statementDigest } from '../../../src/protocol/signing/statement.js';
 import { Random } from '../../../src/sim/network/random.js';
 import { consortium } from '../../protocol/fixtures/network.js';
 import { ATTACKS, attack, fixture } from './attacks.js';

@@ -1,7 +1,7 @@
 import { beforeAll, describe, expect, it } from 'vitest';
-import { ballotStatement } from '../../../src/protocol/agreement/certificate.js';
-import { acknowledgementStatement } from '../../../src/protocol/drafts/acknowledgements.js';
-import { lastSlotIndex } from '../../../src/protocol/statements/slot.js';
+import { ballotStatement } from '../../../src/protocol/consensus/certificate.js';
+import { acknowledgementStatement } from '../../../src/protocol/proposal/acknowledgements.js';
+import { lastSlotIndex } from '../../../src/protocol/signing/slot.js';
 import type { MessageOf } from '../../../src/protocol/wire/messages.js';
 import {
   consortium,

@@ -9,9 +9,9 @@ import {
   fitsAmendment,
   makeAmendment,
   readAmendment,
-} from '../../../src/protocol/inclusion/amendment.js';
-import { Inclusion } from '../../../src/protocol/inclusion/inclusion.js';
-import { checkDraft } from '../../../src/protocol/inputs/following.js';
+} from '../../../src/protocol/proposal/amendment.js';
+import { checkDraft } from '../../../src/protocol/proposal/following.js';
+import { Inclusion } from '../../../src/protocol/proposal/inclusion.js';
 import { deskOf, draftOf, openView } from '../fixtures/drafting.js';
 import { consortium, type Fixture, LEDGER, ledger, Net, RECORDS } from '../fixtures/network.js';
 

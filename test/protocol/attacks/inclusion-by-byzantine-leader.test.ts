@@ -1,14 +1,16 @@
 import { describe, expect, it } from 'vitest';
 import { buildConflictTable, encodeConflictTable } from '../../../src/data/conflict/conflict.js';
 import { FIRST_SYMBOLS } from '../../../src/data/sketch/sketch-estimate.js';
-import type { ReadDraft } from '../../../src/protocol/context/reading.js';
-import type { SignedCommitment } from '../../../src/protocol/drafts/commitment.js';
+import { OwnData } from '../../../src/protocol/dispersal/own-data.js';
+import { recordsIn } from '../../../src/protocol/proposal/amendment.js';
+import { symbolsAllowed } from '../../../src/protocol/proposal/amendment-size.js';
+import type { SignedCommitment } from '../../../src/protocol/proposal/commitment.js';
 import {
   commitmentStatement,
   openInput,
   saltInput,
   sketchKeyOf,
-} from '../../../src/protocol/drafts/commitment.js';
+} from '../../../src/protocol/proposal/commitment.js';
 import {
   classRule,
   commitmentsDigest,
@@ -19,11 +21,9 @@ import {
   saltedRoot,
   symbolsDigest,
   tableDigest,
-} from '../../../src/protocol/drafts/draft.js';
-import { agreedAlike, agreedValue } from '../../../src/protocol/drafts/value.js';
-import { recordsIn } from '../../../src/protocol/inclusion/amendment.js';
-import { symbolsAllowed } from '../../../src/protocol/inclusion/amendment-size.js';
-import { OwnData } from '../../../src/protocol/slices/own-data.js';
+} from '../../../src/protocol/proposal/draft.js';
+import type { ReadDraft } from '../../../src/protocol/proposal/reading.js';
+import { agreedAlike, agreedValue } from '../../../src/protocol/proposal/value.js';
 import type { Message, MessageOf } from '../../../src/protocol/wire/messages.js';
 import { amendmentStatement, openStatement } from '../../../src/protocol/wire/requests.js';
 import { consortium, type Fixture, ledger, Net } from '../fixtures/network.js';

@@ -7,8 +7,8 @@ import { type Outcome, totalsCodec } from '../../../src/data/outcome/outcome.js'
 import type { Dataset } from '../../../src/data/records/dataset.js';
 import { entriesRoot } from '../../../src/data/records/records-root.js';
 import { encodeStatistics } from '../../../src/data/records/statistics.js';
-import { genesisChain } from '../../../src/protocol/consortium/chain.js';
-import { openInput, sketchKeyOf } from '../../../src/protocol/drafts/commitment.js';
+import { genesisChain } from '../../../src/protocol/config/chain.js';
+import { openInput, sketchKeyOf } from '../../../src/protocol/proposal/commitment.js';
 import {
   draftSalt,
   isWhole,
@@ -16,8 +16,8 @@ import {
   saltedRoot,
   symbolsDigest,
   tableDigest,
-} from '../../../src/protocol/drafts/draft.js';
-import { openedFor } from '../../../src/protocol/drafts/opening.js';
+} from '../../../src/protocol/proposal/draft.js';
+import { openedFor } from '../../../src/protocol/proposal/opening.js';
 import type { Seal } from '../../../src/protocol/seal/seal.js';
 import type { MessageOf } from '../../../src/protocol/wire/messages.js';
 import { consortium, type Fixture, ledger, Net, others } from '../fixtures/network.js';

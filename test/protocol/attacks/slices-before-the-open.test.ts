@@ -1,8 +1,9 @@
 import { expect, it } from 'vitest';
 import { encodeConflictTable } from '../../../src/data/conflict/conflict.js';
 import { FIRST_SYMBOLS } from '../../../src/data/sketch/sketch-estimate.js';
-import type { SignedCommitment } from '../../../src/protocol/drafts/commitment.js';
-import { saltInput, sketchKeyOf } from '../../../src/protocol/drafts/commitment.js';
+import { OwnData } from '../../../src/protocol/dispersal/own-data.js';
+import type { SignedCommitment } from '../../../src/protocol/proposal/commitment.js';
+import { saltInput, sketchKeyOf } from '../../../src/protocol/proposal/commitment.js';
 import {
   classRule,
   commitmentsDigest,
@@ -14,8 +15,7 @@ import {
   saltedRoot,
   symbolsDigest,
   tableDigest,
-} from '../../../src/protocol/drafts/draft.js';
-import { OwnData } from '../../../src/protocol/slices/own-data.js';
+} from '../../../src/protocol/proposal/draft.js';
 import type { MessageOf } from '../../../src/protocol/wire/messages.js';
 import { consortium, ledger, Net, others } from '../fixtures/network.js';
 import { placeOf } from '../fixtures/slice-fixture.js';

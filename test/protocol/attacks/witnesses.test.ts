@@ -1,15 +1,15 @@
 import { resolve } from 'node:path';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
-import { writeOutcome } from '../../../src/cli/outcome/outcome-files.js';
 import { issue, sealedTable, toldReceipt } from '../../../src/cli/receipt/actions.js';
-import { signaturesJson } from '../../../src/cli/receipt/result-files.js';
-import { tagFacts } from '../../../src/cli/summary/tag-words.js';
+import { signaturesJson } from '../../../src/node/service/result-files.js';
+import { dealSlices } from '../../../src/protocol/dispersal/dealer.js';
+import { OwnData, placeIn } from '../../../src/protocol/dispersal/own-data.js';
+import { type AcceptedSlices, acceptSlices } from '../../../src/protocol/dispersal/slice-check.js';
+import { slicesStatement } from '../../../src/protocol/dispersal/slice-header.js';
 import { badSlices } from '../../../src/protocol/evidence/slice-evidence.js';
-import { dealSlices } from '../../../src/protocol/slices/dealer.js';
-import { OwnData, placeIn } from '../../../src/protocol/slices/own-data.js';
-import { type AcceptedSlices, acceptSlices } from '../../../src/protocol/slices/slice-check.js';
-import { slicesStatement } from '../../../src/protocol/slices/slice-header.js';
-import { reconcile } from '../../../src/sim/run/reconcile.js';
+import { reconcile } from '../../../src/protocol/local/reconcile.js';
+import { writeOutcome } from '../../../src/report/outcome-files.js';
+import { tagFacts } from '../../../src/report/text/tag-words.js';
 import { simulate } from '../../../src/sim/run/simulate.js';
 import { Folder } from '../../cli/folder.js';
 import { consortium, Net } from '../fixtures/network.js';
@@ -17,10 +17,10 @@ import { consortium, Net } from '../fixtures/network.js';
 const load = (path: string) => import(/* @vite-ignore */ resolve(import.meta.dirname, '../../..', path));
 const source = (path: string) => load(`src/${path}.ts`);
 const attacks: Record<string, () => string[]> = await (
-  await load('test/planted/witnessing.mjs')
+  await load('test/mutation/witnessing.mjs')
 ).witnessAttacks(source);
 const { c, suite, schema, secrets, booksOf, under } = await (
-  await load('test/planted/tagged-world.mjs')
+  await load('test/mutation/tagged-world.mjs')
 ).taggedWorlds(source);
 const { manifest, run, tagged, transcript } = under(5n);
 const askNodeForTag = vi.hoisted(() => vi.fn());

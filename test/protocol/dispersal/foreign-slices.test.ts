@@ -1,7 +1,7 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import type { Dataset } from '../../../src/data/records/dataset.js';
-import type { Draft } from '../../../src/protocol/drafts/draft.js';
-import { slicesStatement } from '../../../src/protocol/slices/slice-header.js';
+import { slicesStatement } from '../../../src/protocol/dispersal/slice-header.js';
+import type { Draft } from '../../../src/protocol/proposal/draft.js';
 import type { MessageOf } from '../../../src/protocol/wire/messages.js';
 import { consortium, DELTA, type Fixture, type Letter, ledger, Net, others } from '../fixtures/network.js';
 import { headerUnder } from '../fixtures/signed.js';

@@ -3,7 +3,7 @@ import {
   type Ballot,
   ballotStatement,
   certifiedBallot,
-} from '../../../src/protocol/agreement/certificate.js';
+} from '../../../src/protocol/consensus/certificate.js';
 import type { ContraryVote } from '../../../src/protocol/evidence/contrary-vote.js';
 import { verifyEvidence } from '../../../src/protocol/evidence/evidence.js';
 import { consortium, type Letter, Net, others } from '../fixtures/network.js';

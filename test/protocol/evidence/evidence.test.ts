@@ -1,7 +1,7 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import { decode, encode } from '../../../src/crypto/encoding/encoding.js';
 import { isConcordatError } from '../../../src/crypto/encoding/error.js';
-import { ballotStatement, timeoutStatement } from '../../../src/protocol/agreement/certificate.js';
+import { ballotStatement, timeoutStatement } from '../../../src/protocol/consensus/certificate.js';
 import {
   type Equivocation,
   type Evidence,
@@ -16,7 +16,7 @@ import {
   STATEMENT_TYPES,
   type Statement,
   type StatementType,
-} from '../../../src/protocol/statements/statement.js';
+} from '../../../src/protocol/signing/statement.js';
 import { consortium, type Fixture, Net } from '../fixtures/network.js';
 
 let fixture: Fixture;

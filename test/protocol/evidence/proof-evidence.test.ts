@@ -1,10 +1,10 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import { decode, encode } from '../../../src/crypto/encoding/encoding.js';
 import { isConcordatError } from '../../../src/crypto/encoding/error.js';
-import { commitmentStatement } from '../../../src/protocol/drafts/commitment.js';
 import { type Evidence, evidenceCodec, verifyEvidence } from '../../../src/protocol/evidence/evidence.js';
 import { badProof } from '../../../src/protocol/evidence/proof-evidence.js';
-import type { Statement } from '../../../src/protocol/statements/statement.js';
+import { commitmentStatement } from '../../../src/protocol/proposal/commitment.js';
+import type { Statement } from '../../../src/protocol/signing/statement.js';
 import { openStatement } from '../../../src/protocol/wire/requests.js';
 import { consortium, type Fixture, Net, others } from '../fixtures/network.js';
 

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { commitmentStatement } from '../../../src/protocol/drafts/commitment.js';
+import { commitmentStatement } from '../../../src/protocol/proposal/commitment.js';
 import type { Message } from '../../../src/protocol/wire/messages.js';
 import { consortium, DELTA, ledger, Net, others } from '../fixtures/network.js';
 

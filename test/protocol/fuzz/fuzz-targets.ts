@@ -4,7 +4,6 @@ import { createBankKeystore, openBankKeystore } from '../../../src/crypto/keys/b
 import { deriveSecrets, generateMnemonic } from '../../../src/crypto/keys/keys.js';
 import { sliceCodec } from '../../../src/crypto/slices/slices.js';
 import { conflictTableCodec } from '../../../src/data/conflict/conflict.js';
-import { readCsv } from '../../../src/data/readers/table-reader.js';
 import { decodeRecord } from '../../../src/data/records/record.js';
 import { schemaCodec } from '../../../src/data/schema/schema.js';
 import { defineSchema } from '../../../src/data/schema/schema-json.js';
@@ -12,30 +11,38 @@ import { Sketch } from '../../../src/data/sketch/sketch.js';
 import { SketchDecoder } from '../../../src/data/sketch/sketch-decoder.js';
 import { SketchKey } from '../../../src/data/sketch/sketch-item.js';
 import { SketchItems } from '../../../src/data/sketch/sketch-items.js';
-import {
-  certificateCodec,
-  timeoutCertificateCodec,
-  verifyCertificate,
-  verifyTimeoutCertificate,
-} from '../../../src/protocol/agreement/certificate.js';
-import { chainCodec, genesisChain } from '../../../src/protocol/consortium/chain.js';
+import { chainCodec, genesisChain } from '../../../src/protocol/config/chain.js';
 import {
   type JoiningKeys,
   joiningKeys,
   propose,
   revealShare,
   signManifest,
-} from '../../../src/protocol/consortium/joining.js';
+} from '../../../src/protocol/config/joining.js';
 import {
   keysDocument,
   proposalDocument,
   readJoiningDocument,
   revealDocument,
   signatureDocument,
-} from '../../../src/protocol/consortium/joining-documents.js';
-import { Manifest } from '../../../src/protocol/consortium/manifest.js';
-import { classRule } from '../../../src/protocol/drafts/draft.js';
+} from '../../../src/protocol/config/joining-documents.js';
+import { Manifest } from '../../../src/protocol/config/manifest.js';
+import {
+  certificateCodec,
+  timeoutCertificateCodec,
+  verifyCertificate,
+  verifyTimeoutCertificate,
+} from '../../../src/protocol/consensus/certificate.js';
+import { dealingPartCodec } from '../../../src/protocol/dispersal/slice-header.js';
+import { payloadCodec } from '../../../src/protocol/dispersal/slice-payload.js';
 import { evidenceCodec, verifyEvidence } from '../../../src/protocol/evidence/evidence.js';
+import { classRule } from '../../../src/protocol/proposal/draft.js';
+import {
+  assembleSuccession,
+  decodeSuccession,
+  encodeSuccession,
+  successionStatement,
+} from '../../../src/protocol/reconfiguration/reconfiguration.js';
 import {
   manifestDocument,
   readManifest,
@@ -44,17 +51,10 @@ import {
 } from '../../../src/protocol/seal/documents.js';
 import { checkSeal, sealCodec } from '../../../src/protocol/seal/seal.js';
 import { sealedEpochCodec } from '../../../src/protocol/seal/sealed-epoch.js';
-import {
-  assembleSuccession,
-  decodeSuccession,
-  encodeSuccession,
-  successionStatement,
-} from '../../../src/protocol/seal/succession.js';
-import { dealingPartCodec } from '../../../src/protocol/slices/slice-header.js';
-import { payloadCodec } from '../../../src/protocol/slices/slice-payload.js';
-import type { Suite } from '../../../src/protocol/statements/suite.js';
-import { logEntryCodec } from '../../../src/protocol/wire/journal.js';
+import type { Suite } from '../../../src/protocol/signing/suite.js';
 import type { Message, MessageType } from '../../../src/protocol/wire/messages.js';
+import { logEntryCodec } from '../../../src/protocol/wire/write-ahead-log.js';
+import { readCsv } from '../../../src/sources/table/table-reader.js';
 import { everyType, everyTypeJson } from '../../data/schema/schemas.js';
 import type { Corpus } from './hostile.js';
 import { mutate } from './mutation.js';

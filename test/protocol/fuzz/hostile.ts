@@ -1,5 +1,11 @@
-import { genesisChain } from '../../../src/protocol/consortium/chain.js';
-import { acknowledgementStatement } from '../../../src/protocol/drafts/acknowledgements.js';
+import { genesisChain } from '../../../src/protocol/config/chain.js';
+import {
+  digestParcel,
+  envelopeStatement,
+  slicesRoot,
+  slicesStatement,
+} from '../../../src/protocol/dispersal/slice-header.js';
+import { acknowledgementStatement } from '../../../src/protocol/proposal/acknowledgements.js';
 import {
   commitmentsDigest,
   draftDigest,
@@ -7,15 +13,9 @@ import {
   proposalStatement,
   symbolsDigest,
   tableDigest,
-} from '../../../src/protocol/drafts/draft.js';
-import { agreedValue } from '../../../src/protocol/drafts/value.js';
-import { encodeSealedEpoch } from '../../../src/protocol/recovery/recall.js';
-import {
-  digestParcel,
-  envelopeStatement,
-  slicesRoot,
-  slicesStatement,
-} from '../../../src/protocol/slices/slice-header.js';
+} from '../../../src/protocol/proposal/draft.js';
+import { agreedValue } from '../../../src/protocol/proposal/value.js';
+import { encodeSealedEpoch } from '../../../src/protocol/sync/recall.js';
 import type { Input } from '../../../src/protocol/wire/effects.js';
 import type { Message, MessageOf, MessageType } from '../../../src/protocol/wire/messages.js';
 import {

@@ -2,10 +2,10 @@ import { equalBytes, joinBytes } from '../../../src/crypto/encoding/bytes.js';
 import { decode } from '../../../src/crypto/encoding/encoding.js';
 import { ConcordatError, isConcordatError } from '../../../src/crypto/encoding/error.js';
 import type { Schema } from '../../../src/data/schema/schema.js';
-import { generationOf } from '../../../src/protocol/consortium/proposal.js';
+import { generationOf } from '../../../src/protocol/config/proposal.js';
 import * as protocol from '../../../src/protocol/index.js';
-import { signTagMessage, type TagBody, tagMessageCodec } from '../../../src/protocol/tags/messages.js';
-import { rehearsalSecrets } from '../../../src/sim/books/rehearsal-secrets.js';
+import { signTagMessage, type TagBody, tagMessageCodec } from '../../../src/protocol/oprf/messages.js';
+import { rehearsalSecrets } from '../../../src/sim/datasets/rehearsal-secrets.js';
 import { bytewise, CHEAP, coded, SIGNED, type Target } from './target.js';
 
 const filled = (byte: number): Uint8Array => new Uint8Array(32).fill(byte);

@@ -17,8 +17,8 @@ import {
   type PartitionsDocument,
   sealDocument,
 } from '../../../src/protocol/index.js';
+import { resultRules } from '../../../src/sim/hosts/result-rules.js';
 import { networkPreset } from '../../../src/sim/network/presets.js';
-import { resultRules } from '../../../src/sim/nodes/result-rules.js';
 import { runConsortium } from '../../../src/sim/run/run.js';
 import { concordat, refusal } from '../../cli/built.js';
 import { Folder } from '../../cli/folder.js';

@@ -1,12 +1,10 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { Bank } from '../../../src/protocol/bank.js';
-import { genesisChain } from '../../../src/protocol/consortium/chain.js';
-import { joiningKeys, openProposal, propose, revealShare } from '../../../src/protocol/consortium/joining.js';
-import { Manifest, type ManifestBody, manifestDigest } from '../../../src/protocol/consortium/manifest.js';
-import type { Proposal } from '../../../src/protocol/consortium/proposal.js';
-import { manifestDocument, readManifest, sealDocument } from '../../../src/protocol/seal/documents.js';
-import { checkSeal } from '../../../src/protocol/seal/seal.js';
+import { genesisChain } from '../../../src/protocol/config/chain.js';
+import { joiningKeys, openProposal, propose, revealShare } from '../../../src/protocol/config/joining.js';
+import { Manifest, type ManifestBody, manifestDigest } from '../../../src/protocol/config/manifest.js';
+import type { Proposal } from '../../../src/protocol/config/proposal.js';
 import {
   assembleSuccession,
   decodeSuccession,
@@ -14,7 +12,9 @@ import {
   Lineage,
   type SuccessionSignature,
   successionStatement,
-} from '../../../src/protocol/seal/succession.js';
+} from '../../../src/protocol/reconfiguration/reconfiguration.js';
+import { manifestDocument, readManifest, sealDocument } from '../../../src/protocol/seal/documents.js';
+import { checkSeal } from '../../../src/protocol/seal/seal.js';
 import { verifySeal } from '../../../src/protocol/seal/verify-seal.js';
 import { codeOf } from '../../code-of.js';
 import { consortium, type Fixture, Net } from '../fixtures/network.js';

@@ -2,21 +2,21 @@ import { beforeAll, describe, expect, it } from 'vitest';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { decode, encode } from '../../../src/crypto/encoding/encoding.js';
 import { isConcordatError } from '../../../src/crypto/encoding/error.js';
+import { parentOf } from '../../../src/protocol/config/chain.js';
 import {
   type Ballot,
   ballotStatement,
   type Certificate,
   verifyCertificate,
-} from '../../../src/protocol/agreement/certificate.js';
-import { parentOf } from '../../../src/protocol/consortium/chain.js';
-import { type DraftHeader, draftDigest } from '../../../src/protocol/drafts/draft.js';
-import { agreedValue } from '../../../src/protocol/drafts/value.js';
+} from '../../../src/protocol/consensus/certificate.js';
 import type { Evidence } from '../../../src/protocol/evidence/evidence.js';
 import {
   evidenceForSeal,
   MAX_EVIDENCE_BYTES,
   surplusEvidence,
 } from '../../../src/protocol/evidence/seal-evidence.js';
+import { type DraftHeader, draftDigest } from '../../../src/protocol/proposal/draft.js';
+import { agreedValue } from '../../../src/protocol/proposal/value.js';
 import {
   checkSeal,
   executorsOf,

@@ -5,7 +5,7 @@ import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { decode, encode } from '../../../src/crypto/encoding/encoding.js';
 import { isConcordatError } from '../../../src/crypto/encoding/error.js';
 import { hash } from '../../../src/crypto/hashes/hash.js';
-import { genesisChain } from '../../../src/protocol/consortium/chain.js';
+import { genesisChain } from '../../../src/protocol/config/chain.js';
 import { messageCodec, messageTypeOf } from '../../../src/protocol/wire/message-codec.js';
 import type { Message, MessageType } from '../../../src/protocol/wire/messages.js';
 import { consortium, type Fixture, ledger, Net, others } from '../fixtures/network.js';

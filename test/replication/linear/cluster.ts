@@ -11,8 +11,8 @@ import { BEAT_TIMER } from '../../../src/replication/linear/linear.js';
 import type { LinearMessage } from '../../../src/replication/linear/messages.js';
 import { LEADER_TIMER } from '../../../src/replication/linear/views.js';
 import { simulatedAuthenticators } from '../../../src/sim/replication/authenticators.js';
-import { Forger, wireOf } from '../../../src/sim/replication/linear/forger.js';
-import { simulatedKeys, simulatedVote } from '../../../src/sim/replication/linear/keys.js';
+import { Forger, wireOf } from '../../campaign/replication/linear/forger.js';
+import { simulatedKeys, simulatedVote } from '../../campaign/replication/linear/keys.js';
 
 /** A message on its way. */
 export interface Sent {

@@ -8,7 +8,7 @@ import { MAX_EARLY } from '../../../src/replication/linear/early.js';
 import { verifyLinearProof } from '../../../src/replication/linear/evidence.js';
 import { GATHER_TIMER } from '../../../src/replication/linear/gathering.js';
 import { LEADER_TIMER } from '../../../src/replication/linear/views.js';
-import { simulatedKeys } from '../../../src/sim/replication/linear/keys.js';
+import { simulatedKeys } from '../../campaign/replication/linear/keys.js';
 import { Cluster, type Sent } from './cluster.js';
 
 const root = new Uint8Array(32);

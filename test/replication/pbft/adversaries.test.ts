@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import { drawScenarioFor, runReplication } from '../../../src/sim/replication/campaign.js';
 import { NEUTRAL_ADVERSARIES } from '../../../src/sim/replication/neutral-adversaries.js';
-import { PBFT } from '../../../src/sim/replication/pbft-adversaries.js';
+import { drawScenarioFor, runReplication } from '../../campaign/replication/campaign.js';
+import { PBFT } from '../../campaign/replication/pbft-adversaries.js';
 
 describe('PBFT with a faulty replica, under crashes, partitions and bad links', () => {
   it.each(Object.keys({ ...PBFT.adversaries, ...NEUTRAL_ADVERSARIES }))(

@@ -1,19 +1,19 @@
 import { describe, expect, it } from 'vitest';
 import { equalBytes, toHex } from '../../../src/crypto/encoding/bytes.js';
 import type { Dataset } from '../../../src/data/records/dataset.js';
-import { type Certificate, timeoutStatement } from '../../../src/protocol/agreement/certificate.js';
 import type { Bank } from '../../../src/protocol/bank.js';
-import { nextChain } from '../../../src/protocol/consortium/chain.js';
-import { openInput, saltInput } from '../../../src/protocol/drafts/commitment.js';
-import { draftDigest, proposalStatement } from '../../../src/protocol/drafts/draft.js';
+import { nextChain } from '../../../src/protocol/config/chain.js';
+import { type Certificate, timeoutStatement } from '../../../src/protocol/consensus/certificate.js';
 import { verifyTestimony } from '../../../src/protocol/evidence/testimony.js';
-import type { Statement } from '../../../src/protocol/statements/statement.js';
+import { openInput, saltInput } from '../../../src/protocol/proposal/commitment.js';
+import { draftDigest, proposalStatement } from '../../../src/protocol/proposal/draft.js';
+import type { Statement } from '../../../src/protocol/signing/statement.js';
 import type { Effects, Input } from '../../../src/protocol/wire/effects.js';
 import { messageTypeOf } from '../../../src/protocol/wire/message-codec.js';
 import type { Message, MessageOf } from '../../../src/protocol/wire/messages.js';
 import { openStatement } from '../../../src/protocol/wire/requests.js';
 import type { AdversarialSend, Adversary } from '../../../src/sim/adversaries/strategy/adversary.js';
-import { generate } from '../../../src/sim/books/generate.js';
+import { generate } from '../../../src/sim/datasets/generate.js';
 import { Random } from '../../../src/sim/network/random.js';
 import {
   BANKS,

@@ -1,20 +1,20 @@
 import { describe, expect, it } from 'vitest';
 import { equalBytes, toHex } from '../../../src/crypto/encoding/bytes.js';
 import { entryOf } from '../../../src/data/records/dataset.js';
-import { leaderOf } from '../../../src/protocol/consortium/chain.js';
-import { claimsOf, commitmentIn, type ReadDraft } from '../../../src/protocol/context/reading.js';
-import { headerOf } from '../../../src/protocol/dispersal/slice-store.js';
+import { leaderOf } from '../../../src/protocol/config/chain.js';
 import {
   type AcceptedSlices,
   acceptSlices,
   checkEnvelope,
   openSlices,
-} from '../../../src/protocol/slices/slice-check.js';
-import { digestParcel } from '../../../src/protocol/slices/slice-header.js';
+} from '../../../src/protocol/dispersal/slice-check.js';
+import { digestParcel } from '../../../src/protocol/dispersal/slice-header.js';
+import { headerOf } from '../../../src/protocol/dispersal/slice-store.js';
+import { claimsOf, commitmentIn, type ReadDraft } from '../../../src/protocol/proposal/reading.js';
 import type { Message, MessageOf } from '../../../src/protocol/wire/messages.js';
 import { adversaries } from '../../../src/sim/adversaries/adversaries.js';
 import { ownData, readAs } from '../../../src/sim/adversaries/strategy/redealing.js';
-import { generate } from '../../../src/sim/books/generate.js';
+import { generate } from '../../../src/sim/datasets/generate.js';
 import { Random } from '../../../src/sim/network/random.js';
 import { expectGuarantees } from '../guarantees/guarantees.js';
 import { sealedBy } from '../guarantees/guarantees-facts.js';

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { isConcordatError } from '../../../src/crypto/encoding/error.js';
-import { ballotStatement } from '../../../src/protocol/agreement/certificate.js';
+import { ballotStatement } from '../../../src/protocol/consensus/certificate.js';
 import { adversaries, adversaryNamed } from '../../../src/sim/adversaries/adversaries.js';
 import { type Adversary, defineAdversary } from '../../../src/sim/adversaries/strategy/adversary.js';
 import { simulate } from '../remembered.js';

@@ -1,6 +1,6 @@
 import type { Bank } from '../../../src/protocol/bank.js';
-import { genesisChain, leaderOf } from '../../../src/protocol/consortium/chain.js';
-import { defaultSuite } from '../../../src/protocol/statements/default-suite.js';
+import { genesisChain, leaderOf } from '../../../src/protocol/config/chain.js';
+import { defaultSuite } from '../../../src/protocol/signing/default-suite.js';
 import { messageTypeOf } from '../../../src/protocol/wire/message-codec.js';
 import type { MessageOf, MessageType } from '../../../src/protocol/wire/messages.js';
 import { adversaries } from '../../../src/sim/adversaries/adversaries.js';
@@ -10,7 +10,7 @@ import {
   type AttackContext,
   attackTools,
 } from '../../../src/sim/adversaries/strategy/adversary.js';
-import { generate, PAYMENTS } from '../../../src/sim/books/generate.js';
+import { generate, PAYMENTS } from '../../../src/sim/datasets/generate.js';
 import { messageReader } from '../../../src/sim/network/message-reader.js';
 import { networkPreset } from '../../../src/sim/network/presets.js';
 import { Random } from '../../../src/sim/network/random.js';

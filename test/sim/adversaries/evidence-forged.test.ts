@@ -1,17 +1,17 @@
 import { describe, expect, it } from 'vitest';
 import { isConcordatError } from '../../../src/crypto/encoding/error.js';
-import { ballotStatement } from '../../../src/protocol/agreement/certificate.js';
-import { claimsOf, commitmentIn } from '../../../src/protocol/context/reading.js';
+import { ballotStatement } from '../../../src/protocol/consensus/certificate.js';
+import { dealingShape } from '../../../src/protocol/dispersal/slice-check.js';
+import { type Envelope, slicesRoot, slicesStatement } from '../../../src/protocol/dispersal/slice-header.js';
 import { headerOf } from '../../../src/protocol/dispersal/slice-store.js';
-import { commitmentStatement } from '../../../src/protocol/drafts/commitment.js';
 import {
   type Evidence,
   type EvidenceError,
   verifyEvidence,
 } from '../../../src/protocol/evidence/evidence.js';
 import { badShares, type OpenedProof } from '../../../src/protocol/evidence/slice-evidence.js';
-import { dealingShape } from '../../../src/protocol/slices/slice-check.js';
-import { type Envelope, slicesRoot, slicesStatement } from '../../../src/protocol/slices/slice-header.js';
+import { commitmentStatement } from '../../../src/protocol/proposal/commitment.js';
+import { claimsOf, commitmentIn } from '../../../src/protocol/proposal/reading.js';
 import type { Message, MessageOf } from '../../../src/protocol/wire/messages.js';
 import { altered, alteredScalar } from '../../../src/sim/adversaries/strategy/forgery.js';
 import { readAs } from '../../../src/sim/adversaries/strategy/redealing.js';

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { MAX_EARLY_BYTES } from '../../../src/protocol/context/early-messages.js';
+import { MAX_EARLY_BYTES } from '../../../src/protocol/wire/early-messages.js';
 import { messageTypeOf } from '../../../src/protocol/wire/message-codec.js';
 import { follower, named, simulation } from './attack-fixture.js';
 

@@ -2,8 +2,8 @@ import { describe, expect, it } from 'vitest';
 import { decode } from '../../../src/crypto/encoding/encoding.js';
 import { messageCodec } from '../../../src/protocol/wire/message-codec.js';
 import type { Message } from '../../../src/protocol/wire/messages.js';
-import { symbolCounts } from '../../../src/sim/oracle/facts/symbol-counts.js';
-import { SymbolWatch } from '../../../src/sim/oracle/watches/oracle-symbols.js';
+import { symbolCounts } from '../../../src/sim/invariants/symbol-counts.js';
+import { SymbolWatch } from '../../../src/sim/invariants/symbols.js';
 import { booksOf, REFERENCE, run } from '../run/disputed-fixture.js';
 
 const RECORDS = 200;

@@ -2,10 +2,10 @@ import { describe, expect, it } from 'vitest';
 import type { Seal } from '../../../src/protocol/seal/seal.js';
 import { grindSchedule } from '../../../src/sim/adversaries/leaders/schedule.js';
 import { defineAdversary } from '../../../src/sim/adversaries/strategy/adversary.js';
-import { PAYMENTS } from '../../../src/sim/books/generate.js';
+import { PAYMENTS } from '../../../src/sim/datasets/generate.js';
+import { ScheduleWatch } from '../../../src/sim/invariants/schedule.js';
 import { networkPreset } from '../../../src/sim/network/presets.js';
-import { ScheduleWatch } from '../../../src/sim/oracle/oracle-schedule.js';
-import { FACTS } from '../oracle/oracle-fixture.js';
+import { FACTS } from '../invariants/oracle-fixture.js';
 import { Simulation } from '../remembered.js';
 import { BANKS, BOOKS, leader, suite } from './attack-fixture.js';
 

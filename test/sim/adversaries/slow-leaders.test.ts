@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import { defaultSuite } from '../../../src/protocol/statements/default-suite.js';
+import { defaultSuite } from '../../../src/protocol/signing/default-suite.js';
 import { adversaries } from '../../../src/sim/adversaries/adversaries.js';
-import { generate } from '../../../src/sim/books/generate.js';
+import { generate } from '../../../src/sim/datasets/generate.js';
 import { networkPreset } from '../../../src/sim/network/presets.js';
 import { Random } from '../../../src/sim/network/random.js';
 import { loadRememberingBls, Simulation } from '../remembered.js';

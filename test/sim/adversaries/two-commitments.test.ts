@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { hash } from '../../../src/crypto/hashes/hash.js';
-import { commitmentStatement } from '../../../src/protocol/drafts/commitment.js';
+import { commitmentStatement } from '../../../src/protocol/proposal/commitment.js';
 import { defineAdversary } from '../../../src/sim/adversaries/strategy/adversary.js';
 import { simulate } from '../../../src/sim/run/simulate.js';
 

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { concatBytes } from '../../../src/crypto/encoding/bytes.js';
 import type { Slice } from '../../../src/crypto/slices/slices.js';
 import type { Dataset, Entry } from '../../../src/data/records/dataset.js';
-import type { Certificate } from '../../../src/protocol/agreement/certificate.js';
+import type { Certificate } from '../../../src/protocol/consensus/certificate.js';
 import type { Message } from '../../../src/protocol/wire/messages.js';
 import {
   type Adversary,

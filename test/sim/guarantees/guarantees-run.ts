@@ -1,11 +1,11 @@
 import { equalBytes } from '../../../src/crypto/encoding/bytes.js';
 import type { Dataset } from '../../../src/data/records/dataset.js';
-import { genesisChain } from '../../../src/protocol/consortium/chain.js';
-import type { Manifest } from '../../../src/protocol/consortium/manifest.js';
-import { DEFAULT_PARAMETERS, type StatisticsMode } from '../../../src/protocol/consortium/parameters.js';
-import { maxFaults } from '../../../src/protocol/consortium/quorum.js';
+import { genesisChain } from '../../../src/protocol/config/chain.js';
+import type { Manifest } from '../../../src/protocol/config/manifest.js';
+import { DEFAULT_PARAMETERS, type StatisticsMode } from '../../../src/protocol/config/parameters.js';
+import { maxFaults } from '../../../src/protocol/config/quorum.js';
 import type { Evidence } from '../../../src/protocol/evidence/evidence.js';
-import { defaultSuite } from '../../../src/protocol/statements/default-suite.js';
+import { defaultSuite } from '../../../src/protocol/signing/default-suite.js';
 import type { Message } from '../../../src/protocol/wire/messages.js';
 import { adversaryNamed } from '../../../src/sim/adversaries/adversaries.js';
 import type {
@@ -13,11 +13,11 @@ import type {
   Adversary,
   AttackContext,
 } from '../../../src/sim/adversaries/strategy/adversary.js';
-import { createConsortium } from '../../../src/sim/books/consortium.js';
-import { generate } from '../../../src/sim/books/generate.js';
+import { createConsortium } from '../../../src/sim/datasets/consortium.js';
+import { generate } from '../../../src/sim/datasets/generate.js';
+import type { EpochRecord } from '../../../src/sim/metrics/epoch-record.js';
 import { networkPreset } from '../../../src/sim/network/presets.js';
 import { Random } from '../../../src/sim/network/random.js';
-import type { EpochRecord } from '../../../src/sim/report/epoch-record.js';
 import { loadRememberingBls, Simulation } from '../remembered.js';
 
 /** Shares no memory with the suite that the banks of a simulation use. */

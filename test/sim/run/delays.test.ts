@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest';
-import type { StatisticsMode } from '../../../src/protocol/consortium/parameters.js';
-import { maxFaults } from '../../../src/protocol/consortium/quorum.js';
-import { defaultSuite } from '../../../src/protocol/statements/default-suite.js';
+import type { StatisticsMode } from '../../../src/protocol/config/parameters.js';
+import { maxFaults } from '../../../src/protocol/config/quorum.js';
+import { defaultSuite } from '../../../src/protocol/signing/default-suite.js';
 import type { Message } from '../../../src/protocol/wire/messages.js';
 import { adversaries } from '../../../src/sim/adversaries/adversaries.js';
 import { type Adversary, defineAdversary } from '../../../src/sim/adversaries/strategy/adversary.js';
-import { generate } from '../../../src/sim/books/generate.js';
+import { generate } from '../../../src/sim/datasets/generate.js';
 import { networkPreset } from '../../../src/sim/network/presets.js';
 import { Random } from '../../../src/sim/network/random.js';
 import { loadRememberingBls, Simulation } from '../remembered.js';

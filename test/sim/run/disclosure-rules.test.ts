@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
 import { Dataset } from '../../../src/data/records/dataset.js';
 import { defineSchema } from '../../../src/data/schema/schema-json.js';
-import { defaultDisclosureRateLimit, MAX_PAYLOAD } from '../../../src/protocol/consortium/payload-size.js';
-import { payloadLimit } from '../../../src/protocol/slices/slice-payload.js';
-import { reconcile } from '../../../src/sim/run/reconcile.js';
+import { defaultDisclosureRateLimit, MAX_PAYLOAD } from '../../../src/protocol/config/payload-size.js';
+import { payloadLimit } from '../../../src/protocol/dispersal/slice-payload.js';
+import { reconcile } from '../../../src/protocol/local/reconcile.js';
 
 const schema = defineSchema({
   name: 'accounts',

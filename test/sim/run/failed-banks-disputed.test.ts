@@ -1,12 +1,12 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
-import { readCsv } from '../../../src/data/readers/table-reader.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
 import { formatKey } from '../../../src/data/records/record.js';
 import { defineSchema } from '../../../src/data/schema/schema-json.js';
 import type { Value } from '../../../src/data/schema/value.js';
-import type { ReconcileOutcome } from '../../../src/sim/run/reconcile.js';
+import type { ReconcileOutcome } from '../../../src/protocol/local/reconcile.js';
+import { readCsv } from '../../../src/sources/table/table-reader.js';
 import { reconcile } from '../remembered.js';
 
 const folder = new URL('../../../examples/failed-banks/', import.meta.url);

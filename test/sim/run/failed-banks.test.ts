@@ -2,12 +2,12 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { isConcordatError } from '../../../src/crypto/encoding/error.js';
-import { readCsv } from '../../../src/data/readers/table-reader.js';
 import { formatKey } from '../../../src/data/records/record.js';
 import { defineSchema } from '../../../src/data/schema/schema-json.js';
 import type { Value } from '../../../src/data/schema/value.js';
-import { PAYMENTS } from '../../../src/sim/books/generate.js';
-import type { ReconcileOptions, ReconcileOutcome } from '../../../src/sim/run/reconcile.js';
+import type { ReconcileOptions, ReconcileOutcome } from '../../../src/protocol/local/reconcile.js';
+import { PAYMENTS } from '../../../src/sim/datasets/generate.js';
+import { readCsv } from '../../../src/sources/table/table-reader.js';
 import { reconcile } from '../remembered.js';
 
 const folder = new URL('../../../examples/failed-banks/', import.meta.url);

@@ -1,7 +1,7 @@
-import type { Parameters, VoteRoute } from '../../../src/protocol/consortium/parameters.js';
-import { verifyAttestations } from '../../../src/protocol/drafts/attestations.js';
-import { draftDigest, proposalStatement } from '../../../src/protocol/drafts/draft.js';
-import { agreedValue } from '../../../src/protocol/drafts/value.js';
+import type { Parameters, VoteRoute } from '../../../src/protocol/config/parameters.js';
+import { verifyAttestations } from '../../../src/protocol/proposal/attestations.js';
+import { draftDigest, proposalStatement } from '../../../src/protocol/proposal/draft.js';
+import { agreedValue } from '../../../src/protocol/proposal/value.js';
 import type { Message } from '../../../src/protocol/wire/messages.js';
 import {
   consortium,

@@ -1,9 +1,9 @@
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
-import { highestSlot } from '../../../src/protocol/agreement/certificate.js';
-import { electorateOf, isThin } from '../../../src/protocol/drafts/draft.js';
-import type { Holding } from '../../../src/protocol/drafts/value.js';
+import { highestSlot } from '../../../src/protocol/consensus/certificate.js';
 import { evidenceName } from '../../../src/protocol/evidence/evidence.js';
-import type { Slot } from '../../../src/protocol/statements/slot.js';
+import { electorateOf, isThin } from '../../../src/protocol/proposal/draft.js';
+import type { Holding } from '../../../src/protocol/proposal/value.js';
+import type { Slot } from '../../../src/protocol/signing/slot.js';
 import type { Effects, Input, Output } from '../../../src/protocol/wire/effects.js';
 import type { Message } from '../../../src/protocol/wire/messages.js';
 import { DELTA, type Fixture, type Letter, Net, type NetOptions } from '../../protocol/fixtures/network.js';

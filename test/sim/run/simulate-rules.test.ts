@@ -7,10 +7,10 @@ import { reconcileOutcome } from '../../../src/data/outcome/outcome.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
 import type { Resolver } from '../../../src/data/resolve/resolve.js';
 import { defineSchema } from '../../../src/data/schema/schema-json.js';
-import { defaultSuite } from '../../../src/protocol/statements/default-suite.js';
+import type { ReconcileOptions, ReconcileOutcome } from '../../../src/protocol/local/reconcile.js';
+import { defaultSuite } from '../../../src/protocol/signing/default-suite.js';
+import type { Reconcile } from '../../../src/sim/hosts/result-rules.js';
 import { networkPreset } from '../../../src/sim/network/presets.js';
-import type { Reconcile } from '../../../src/sim/nodes/result-rules.js';
-import type { ReconcileOptions, ReconcileOutcome } from '../../../src/sim/run/reconcile.js';
 import { loadRememberingBls, reconcile, Simulation, simulate } from '../remembered.js';
 
 const schema = defineSchema({

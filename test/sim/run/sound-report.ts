@@ -1,6 +1,6 @@
 import { expect } from 'vitest';
-import { PAYMENTS } from '../../../src/sim/books/generate.js';
-import type { Report } from '../../../src/sim/report/report.js';
+import type { Report } from '../../../src/report/report.js';
+import { PAYMENTS } from '../../../src/sim/datasets/generate.js';
 
 /** What every report of a run with at most f liars must say: all guarantees held, and for whom. */
 export function expectSound(report: Report): void {

@@ -1,6 +1,6 @@
 import { concatBytes, utf8 } from '../../../crypto/encoding/bytes.js';
 import { Dataset } from '../../../data/records/dataset.js';
-import { misstateField } from '../../books/falsify.js';
+import { misstateField } from '../../datasets/falsify.js';
 import { Random } from '../../network/random.js';
 import { defineAdversary } from '../strategy/adversary.js';
 

@@ -7,12 +7,12 @@ import { chunkCount, contextOf, statisticsProofCodec } from '../../../crypto/pro
 import { commit } from '../../../crypto/sharing/pedersen.js';
 import { Dataset } from '../../../data/records/dataset.js';
 import { columnStatistics, statisticsFields } from '../../../data/records/statistics.js';
-import type { ReadDraft } from '../../../protocol/context/reading.js';
-import { proofMessage } from '../../../protocol/proving/proving.js';
-import { ownRows, subjectOf } from '../../../protocol/proving/rows.js';
+import type { ReadDraft } from '../../../protocol/proposal/reading.js';
+import { proofMessage } from '../../../protocol/statistics/proving.js';
+import { ownRows, subjectOf } from '../../../protocol/statistics/rows.js';
 import { messageTypeOf } from '../../../protocol/wire/message-codec.js';
 import type { Message, MessageOf } from '../../../protocol/wire/messages.js';
-import { restateField } from '../../books/falsify.js';
+import { restateField } from '../../datasets/falsify.js';
 import { type Adversary, type AttackContext, defineAdversary } from '../strategy/adversary.js';
 import { draftsSeen, ownData, readAs } from '../strategy/redealing.js';
 

@@ -1,7 +1,7 @@
 import * as pedersen from '../../../crypto/sharing/pedersen.js';
-import type { StatisticsMode } from '../../../protocol/consortium/parameters.js';
-import { OwnData } from '../../../protocol/slices/own-data.js';
-import type { StatisticsOpening } from '../../../protocol/slices/slice-payload.js';
+import type { StatisticsMode } from '../../../protocol/config/parameters.js';
+import { OwnData } from '../../../protocol/dispersal/own-data.js';
+import type { StatisticsOpening } from '../../../protocol/dispersal/slice-payload.js';
 import { type AttackContext, defineAdversary } from '../strategy/adversary.js';
 import { alteredScalar } from '../strategy/forgery.js';
 import { dealFrom, placeOf, redealing } from '../strategy/redealing.js';

@@ -1,7 +1,7 @@
 import { decode } from '../../../crypto/encoding/encoding.js';
 import { abridgeTable } from '../../../data/conflict/abridged.js';
 import { conflictTableCodec } from '../../../data/conflict/conflict.js';
-import { maxTableRows, tableRule } from '../../../protocol/drafts/draft.js';
+import { maxTableRows, tableRule } from '../../../protocol/proposal/draft.js';
 import { defineAdversary } from '../strategy/adversary.js';
 
 /** What a reader is sent of a table is under no signature: it must neither be believed, nor keep the true table out. */

@@ -1,6 +1,6 @@
-import { leaderOf } from '../../../protocol/consortium/chain.js';
-import { openInput, saltInput } from '../../../protocol/drafts/commitment.js';
-import { type DraftHeader, draftDigest, proposalStatement } from '../../../protocol/drafts/draft.js';
+import { leaderOf } from '../../../protocol/config/chain.js';
+import { openInput, saltInput } from '../../../protocol/proposal/commitment.js';
+import { type DraftHeader, draftDigest, proposalStatement } from '../../../protocol/proposal/draft.js';
 import type { Message } from '../../../protocol/wire/messages.js';
 import { openStatement } from '../../../protocol/wire/requests.js';
 import { type AdversarialSend, type AttackContext, defineAdversary } from '../strategy/adversary.js';

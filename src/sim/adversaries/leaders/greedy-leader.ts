@@ -2,10 +2,10 @@ import { toHex } from '../../../crypto/encoding/bytes.js';
 import { Sketch } from '../../../data/sketch/sketch.js';
 import { SketchKey } from '../../../data/sketch/sketch-item.js';
 import { SketchItems } from '../../../data/sketch/sketch-items.js';
-import { openedBy } from '../../../protocol/drafts/opening.js';
+import { openedBy } from '../../../protocol/proposal/opening.js';
 import type { MessageOf } from '../../../protocol/wire/messages.js';
 import { symbolsStatement } from '../../../protocol/wire/requests.js';
-import { symbolCounts } from '../../oracle/facts/symbol-counts.js';
+import { symbolCounts } from '../../invariants/symbol-counts.js';
 import { type AdversarialSend, type AttackContext, defineAdversary } from '../strategy/adversary.js';
 import { ownData } from '../strategy/redealing.js';
 

@@ -1,8 +1,9 @@
 import { buildConflictTable } from '../../../data/conflict/conflict.js';
 import { FIRST_SYMBOLS } from '../../../data/sketch/sketch-estimate.js';
-import { nextChain } from '../../../protocol/consortium/chain.js';
-import type { EpochContext } from '../../../protocol/context/context.js';
-import { AttestationTally } from '../../../protocol/drafts/attestations.js';
+import { nextChain } from '../../../protocol/config/chain.js';
+import type { EpochContext } from '../../../protocol/context.js';
+import { commonSketch } from '../../../protocol/proposal/amendment.js';
+import { AttestationTally } from '../../../protocol/proposal/attestations.js';
 import {
   commitmentsDigest,
   type Draft,
@@ -10,8 +11,7 @@ import {
   isThin,
   symbolsDigest,
   tableRule,
-} from '../../../protocol/drafts/draft.js';
-import { commonSketch } from '../../../protocol/inclusion/amendment.js';
+} from '../../../protocol/proposal/draft.js';
 import type { Message, MessageOf } from '../../../protocol/wire/messages.js';
 import { type AdversarialSend, type AttackContext, defineAdversary } from '../strategy/adversary.js';
 import { ballotOn, type Forged } from '../strategy/forged-ballot.js';

@@ -2,7 +2,7 @@ import {
   type Certificate,
   type TimeoutCertificate,
   timeoutStatement,
-} from '../../../protocol/agreement/certificate.js';
+} from '../../../protocol/consensus/certificate.js';
 import type { Message } from '../../../protocol/wire/messages.js';
 import { type AdversarialSend, type AttackContext, defineAdversary } from '../strategy/adversary.js';
 

@@ -1,6 +1,6 @@
-import { type Certificate, timeoutStatement } from '../../../protocol/agreement/certificate.js';
-import { TimeoutCollector } from '../../../protocol/agreement/pacemaker.js';
-import { leaderOf } from '../../../protocol/consortium/chain.js';
+import { leaderOf } from '../../../protocol/config/chain.js';
+import { type Certificate, timeoutStatement } from '../../../protocol/consensus/certificate.js';
+import { TimeoutCollector } from '../../../protocol/consensus/pacemaker.js';
 import type { MessageOf } from '../../../protocol/wire/messages.js';
 import { type AdversarialSend, type AttackContext, defineAdversary } from '../strategy/adversary.js';
 

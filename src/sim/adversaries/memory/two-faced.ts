@@ -1,7 +1,7 @@
-import { leaderOf } from '../../../protocol/consortium/chain.js';
-import { recordsIn } from '../../../protocol/inclusion/amendment.js';
-import { symbolsAllowed } from '../../../protocol/inclusion/amendment-size.js';
-import { lastSlotIndex } from '../../../protocol/statements/slot.js';
+import { leaderOf } from '../../../protocol/config/chain.js';
+import { recordsIn } from '../../../protocol/proposal/amendment.js';
+import { symbolsAllowed } from '../../../protocol/proposal/amendment-size.js';
+import { lastSlotIndex } from '../../../protocol/signing/slot.js';
 import type { MessageOf } from '../../../protocol/wire/messages.js';
 import { amendmentStatement } from '../../../protocol/wire/requests.js';
 import { type AdversarialSend, type AttackContext, defineAdversary } from '../strategy/adversary.js';

@@ -1,11 +1,11 @@
+import { leaderOf } from '../../../protocol/config/chain.js';
 import {
   ballotStatement,
   type Certificate,
   certifiedBallot,
-} from '../../../protocol/agreement/certificate.js';
-import { leaderOf } from '../../../protocol/consortium/chain.js';
-import { commitmentStatement } from '../../../protocol/drafts/commitment.js';
-import { draftDigest, proposalStatement } from '../../../protocol/drafts/draft.js';
+} from '../../../protocol/consensus/certificate.js';
+import { commitmentStatement } from '../../../protocol/proposal/commitment.js';
+import { draftDigest, proposalStatement } from '../../../protocol/proposal/draft.js';
 import { resultStatement } from '../../../protocol/seal/seal.js';
 import type { Message } from '../../../protocol/wire/messages.js';
 import { type AdversarialSend, type AttackContext, defineAdversary } from '../strategy/adversary.js';

@@ -1,6 +1,6 @@
-import { leaderOf } from '../../../protocol/consortium/chain.js';
-import { maxFragment } from '../../../protocol/slices/fragment-limit.js';
-import { lastSlotIndex } from '../../../protocol/statements/slot.js';
+import { leaderOf } from '../../../protocol/config/chain.js';
+import { maxFragment } from '../../../protocol/dispersal/fragment-limit.js';
+import { lastSlotIndex } from '../../../protocol/signing/slot.js';
 import type { Message } from '../../../protocol/wire/messages.js';
 import { missingStatement, wantStatement } from '../../../protocol/wire/requests.js';
 import { type AdversarialSend, type AttackContext, defineAdversary } from '../strategy/adversary.js';

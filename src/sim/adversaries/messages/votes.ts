@@ -1,5 +1,5 @@
-import { ballotStatement } from '../../../protocol/agreement/certificate.js';
-import { leaderOf } from '../../../protocol/consortium/chain.js';
+import { leaderOf } from '../../../protocol/config/chain.js';
+import { ballotStatement } from '../../../protocol/consensus/certificate.js';
 import { messageTypeOf } from '../../../protocol/wire/message-codec.js';
 import { defineAdversary } from '../strategy/adversary.js';
 

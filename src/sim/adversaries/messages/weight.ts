@@ -1,10 +1,10 @@
 import { deal } from '../../../crypto/slices/slices.js';
-import { openedBy } from '../../../protocol/drafts/opening.js';
-import { maxFragment } from '../../../protocol/slices/fragment-limit.js';
-import { dealingShape } from '../../../protocol/slices/slice-check.js';
-import { claimsDigest, dealingContext, slicesStatement } from '../../../protocol/slices/slice-header.js';
-import { payloadLimit } from '../../../protocol/slices/slice-payload.js';
-import { compareSlots } from '../../../protocol/statements/slot.js';
+import { maxFragment } from '../../../protocol/dispersal/fragment-limit.js';
+import { dealingShape } from '../../../protocol/dispersal/slice-check.js';
+import { claimsDigest, dealingContext, slicesStatement } from '../../../protocol/dispersal/slice-header.js';
+import { payloadLimit } from '../../../protocol/dispersal/slice-payload.js';
+import { openedBy } from '../../../protocol/proposal/opening.js';
+import { compareSlots } from '../../../protocol/signing/slot.js';
 import type { MessageOf } from '../../../protocol/wire/messages.js';
 import {
   amendmentStatement,

@@ -1,6 +1,6 @@
 import { toHex } from '../../../crypto/encoding/bytes.js';
 import { buildConflictTable, type ConflictRow } from '../../../data/conflict/conflict.js';
-import { type Draft, tableRule } from '../../../protocol/drafts/draft.js';
+import { type Draft, tableRule } from '../../../protocol/proposal/draft.js';
 import type { AttackContext } from './adversary.js';
 import type { SeenBooks } from './forged-leading.js';
 import { holdingsOf, withTable } from './lying-draft.js';

@@ -1,14 +1,14 @@
-import { type Ballot, ballotStatement } from '../../../protocol/agreement/certificate.js';
-import { type Tally, VoteCollector } from '../../../protocol/agreement/votes.js';
+import { type Ballot, ballotStatement } from '../../../protocol/consensus/certificate.js';
+import { type Tally, VoteCollector } from '../../../protocol/consensus/votes.js';
 import {
   AttestationTally,
   attestationBallot,
   type Vote,
   verifyAttestations,
-} from '../../../protocol/drafts/attestations.js';
-import { type DraftHeader, draftDigest, proposalStatement } from '../../../protocol/drafts/draft.js';
-import type { SilentInput } from '../../../protocol/drafts/silent-input.js';
-import { agreedValue } from '../../../protocol/drafts/value.js';
+} from '../../../protocol/proposal/attestations.js';
+import { type DraftHeader, draftDigest, proposalStatement } from '../../../protocol/proposal/draft.js';
+import type { SilentInput } from '../../../protocol/proposal/silent-input.js';
+import { agreedValue } from '../../../protocol/proposal/value.js';
 import type { Message, MessageOf } from '../../../protocol/wire/messages.js';
 import type { AttackContext } from './adversary.js';
 

@@ -17,7 +17,7 @@ import {
   proposalStatement,
   tableDigest,
   tableRule,
-} from '../../../protocol/drafts/draft.js';
+} from '../../../protocol/proposal/draft.js';
 import type { MessageOf } from '../../../protocol/wire/messages.js';
 import type { Random } from '../../network/random.js';
 import type { AttackContext } from './adversary.js';

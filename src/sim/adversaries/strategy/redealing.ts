@@ -1,20 +1,20 @@
 import { toHex } from '../../../crypto/encoding/bytes.js';
-import type { EpochContext } from '../../../protocol/context/context.js';
-import { claimsOf, commitmentIn, type ReadDraft, readDraft } from '../../../protocol/context/reading.js';
-import { headerOf } from '../../../protocol/dispersal/slice-store.js';
-import { type Draft, draftDigest } from '../../../protocol/drafts/draft.js';
-import { openedFor } from '../../../protocol/drafts/opening.js';
-import { verifyTestimony } from '../../../protocol/evidence/testimony.js';
-import { ownNamedRows } from '../../../protocol/proving/rows.js';
-import { type Dealt, dealSlices } from '../../../protocol/slices/dealer.js';
-import { OwnData, type OwnDataPlace, placeIn } from '../../../protocol/slices/own-data.js';
+import type { EpochContext } from '../../../protocol/context.js';
+import { type Dealt, dealSlices } from '../../../protocol/dispersal/dealer.js';
+import { OwnData, type OwnDataPlace, placeIn } from '../../../protocol/dispersal/own-data.js';
 import {
   digestParcel,
   envelopeStatement,
   type Parcel,
   slicesRoot,
   slicesStatement,
-} from '../../../protocol/slices/slice-header.js';
+} from '../../../protocol/dispersal/slice-header.js';
+import { headerOf } from '../../../protocol/dispersal/slice-store.js';
+import { verifyTestimony } from '../../../protocol/evidence/testimony.js';
+import { type Draft, draftDigest } from '../../../protocol/proposal/draft.js';
+import { openedFor } from '../../../protocol/proposal/opening.js';
+import { claimsOf, commitmentIn, type ReadDraft, readDraft } from '../../../protocol/proposal/reading.js';
+import { ownNamedRows } from '../../../protocol/statistics/rows.js';
 import { messageTypeOf } from '../../../protocol/wire/message-codec.js';
 import type { MessageOf } from '../../../protocol/wire/messages.js';
 import type { AdversarialSend, Adversary, AttackContext } from './adversary.js';

@@ -1,0 +1,290 @@
+import { existsSync, statSync } from 'node:fs';
+import { join } from 'node:path';
+import { isConcordatError } from '../../crypto/encoding/error.js';
+import type { Dataset } from '../../data/records/dataset.js';
+import type { Schema } from '../../data/schema/schema.js';
+import { failureLine } from '../../report/terminal/failure.js';
+import { counted } from '../../report/text/amount.js';
+import {
+  type Dialect,
+  type DialectError,
+  defineDialect,
+  expectDialectFields,
+  PLAIN_DIALECT,
+} from '../../sources/dialects/dialect.js';
+import { isUrl, type Location, locate, splitName, stemOf } from '../../sources/locate.js';
+import { openSource } from '../../sources/open.js';
+import type { ColumnReading } from '../../sources/table/column-reading.js';
+import type { BadRow } from '../../sources/table/table-error.js';
+import type { ReadTable } from '../../sources/table/table-reader.js';
+import { inputError, placeOf, unreadable, usageError } from '../../system/errors.js';
+import { readJson, type SchemaFile, sizeOfInput } from '../../system/input.js';
+import { readBook } from './book.js';
+
+/** How the file of a bank was read, column by column. */
+export interface BankColumns {
+  readonly bank: string;
+  readonly columns: readonly ColumnReading[];
+}
+
+/** A bank's file, and the dialect that it is read in. */
+export interface TableFile {
+  readonly bank: string;
+  readonly file: string;
+  readonly dialect: Dialect;
+  /** Where the dialect is declared, null where none is. */
+  readonly declaredIn: string | null;
+}
+
+/** A file as read: its table, or why there is none. */
+export type FileReading = TableFile &
+  (
+    | { readonly table: ReadTable; readonly failure: null }
+    | { readonly table: null; readonly failure: unknown }
+  );
+
+/** The tables of all banks of a run. */
+export interface Tables {
+  readonly datasets: readonly { readonly id: string; readonly dataset: Dataset }[];
+  /** How a file was read; the library's sentence without the file's name before it. */
+  readonly notices: readonly { readonly bank: string; readonly file: string; readonly text: string }[];
+  readonly badRows: readonly BadRow[];
+  /** How the columns of each file were read. */
+  readonly columns: readonly BankColumns[];
+  /** How many of them each bank has, by its name; only banks that have any. */
+  readonly skippedOf: ReadonlyMap<string, number>;
+}
+
+/**
+ * The dialect of each bank's file: that of `NAME.dialect.json` beside `NAME.csv`, else the one that the schema file declares
+ * for the bank under `dialects`, else the plain one.
+ *
+ * @throws {@link InputOutputError} `INPUT_UNREADABLE` for a declaration that is none; `USAGE_INVALID` for one of no bank.
+ */
+export function tableFiles(
+  files: readonly string[],
+  banks: readonly string[],
+  declared: SchemaFile,
+): TableFile[] {
+  for (const bank of Object.keys(declared.dialects))
+    if (!banks.includes(bank))
+      usageError(`${declared.file}: "dialects" has one for "${bank}", which no file is called`);
+  return files.map((file, i) => {
+    const bank = banks[i]!;
+    const beside = [file, targetOf(file)?.from ?? file]
+      .filter((name) => !isUrl(name))
+      .map(dialectBeside)
+      .find(existsSync);
+    if (beside)
+      return {
+        bank,
+        file,
+        dialect: readDialect(declared.schema, beside, '', readJson(beside)),
+        declaredIn: beside,
+      };
+    if (!Object.hasOwn(declared.dialects, bank))
+      return { bank, file, dialect: PLAIN_DIALECT, declaredIn: null };
+    const dialect = readDialect(
+      declared.schema,
+      declared.file,
+      `dialects.${bank}: `,
+      declared.dialects[bank],
+    );
+    return { bank, file, dialect, declaredIn: declared.file };
+  });
+}
+
+/** Where the dialect of a file is, if it has one of its own. */
+export const dialectBeside = (file: string): string => `${stemOf(file)}.dialect.json`;
+
+/** Which rows of every bank are read. */
+export interface Selection {
+  /** `yyyy-MM-dd`: the last day of the schema's `asOf` field that is taken. */
+  readonly asOf?: string | undefined;
+  /** Conditions, in which `{asOf}` stands for that day. */
+  readonly where?: readonly string[] | undefined;
+}
+
+/**
+ * The files with these conditions after their own.
+ * @throws {@link InputOutputError} `USAGE_INVALID`
+ */
+export function selected(
+  files: readonly TableFile[],
+  schema: Schema,
+  { asOf, where = [] }: Selection,
+): TableFile[] {
+  const dated = schema.fields.find((field) => field.asOf);
+  if (asOf !== undefined && !dated)
+    usageError('to read as of a day, the schema must name a date field under "asOf"');
+  const common = [...(asOf === undefined ? [] : [`${dated!.name} <= ${asOf}`]), ...where];
+  const day = (): string => asOf ?? usageError('a condition has {asOf}, and no such day is given');
+  return files.map((each) => {
+    const all = [...each.dialect.where, ...common].map((text) => text.replaceAll('{asOf}', day));
+    return all.length === 0 ? each : { ...each, dialect: { ...each.dialect, where: all } };
+  });
+}
+
+function readDialect(schema: Schema, file: string, place: string, json: unknown): Dialect {
+  try {
+    const dialect = defineDialect(json);
+    expectDialectFields(dialect, schema.fields);
+    return dialect;
+  } catch (error) {
+    if (!isConcordatError(error, 'DIALECT_INVALID')) throw error;
+    const { member, reason } = error.detail as DialectError;
+    return inputError(
+      file,
+      `${place}${member === '' ? 'the dialect' : `"${member}"`} ${reason}`,
+      {},
+      { cause: error },
+    );
+  }
+}
+
+/**
+ * Reads every file, whatever is wrong with one: a person who mends mistakes one at a time reads a file for each of them.
+ * @param onProgress told which file is read
+ * @param folder keeps the records and digests of each bank for the next reading
+ * @throws {@link InputOutputError} `USAGE_INVALID` when two arguments are one file.
+ */
+export async function readFiles(
+  schema: Schema,
+  files: readonly TableFile[],
+  onProgress: (text: string) => void,
+  folder?: string,
+): Promise<FileReading[]> {
+  expectDistinct(files.map(({ file }) => file));
+  const readings: FileReading[] = [];
+  for (const each of files) {
+    const { file, dialect } = each;
+    onProgress(`reading ${file}`);
+    try {
+      if (!isUrl(file)) sizeOfInput(splitName(file).from);
+      const state = folder === undefined ? undefined : join(folder, `${encodeURIComponent(each.bank)}.book`);
+      const table = await readBook(schema, () => openSource(file, { dialect, schema }), {
+        skipBadRows: true,
+        state,
+      });
+      readings.push({ ...each, table, failure: null });
+    } catch (failure) {
+      // A disk that keeps no records is no fault of this file: the next would fare alike, and `check` knows no state folder.
+      if (!isConcordatError(failure) || isConcordatError(failure, 'STORAGE_FAILED')) throw failure;
+      readings.push({ ...each, table: null, failure });
+    }
+  }
+  return readings;
+}
+
+function expectDistinct(files: readonly string[]): void {
+  const seen = new Map<string, string>();
+  for (const file of files) {
+    const identity = identityOf(file);
+    if (identity === null) continue;
+    const other = seen.get(identity);
+    if (other !== undefined) usageError(`${file} and ${other} are one file: each bank needs its own`);
+    seen.set(identity, file);
+  }
+}
+
+/** The file or database that a name leads to, and what is read of it; null where reading will say what is wrong. */
+export function targetOf(name: string): Location | null {
+  try {
+    return locate(name);
+  } catch (error) {
+    if (!isConcordatError(error)) throw error;
+    return null;
+  }
+}
+
+function identityOf(name: string): string | null {
+  const target = targetOf(name);
+  if (target === null) return null;
+  const { from, options } = target;
+  const part = JSON.stringify([options.sheet, options.table, options.query]);
+  if (!existsSync(from)) return isUrl(from) ? from + part : null;
+  const { dev, ino } = statSync(from);
+  return `${dev}:${ino}${part}`;
+}
+
+/** What may be left out of the tables of a run. */
+export interface Skipping {
+  /** Whether rows that cannot be read may be left out at all. */
+  readonly skipBadRows: boolean;
+  /** What the user sets for that, if it is not `--skip-bad-rows`. */
+  readonly setting?: string;
+  /** Whether they are too many: given how many are bad of how many rows in all. */
+  readonly isTooMany: (bad: number, rows: number) => boolean;
+}
+
+/**
+ * The tables of a run, of files that were all read.
+ *
+ * @param check the command that lists everything that is wrong with these files; null where that is the one that runs
+ * @throws the first fault, which says how many more there are: a file that is no table, or a row that cannot be read unless
+ * such rows are to be left out. Under `"absence": "vote"` they never are: a row that is left out would say that its key does
+ * not exist, against the banks that have it.
+ */
+export function tablesOf(
+  schema: Schema,
+  readings: readonly FileReading[],
+  skipping: Skipping,
+  check: string | null,
+): Tables {
+  const bad = readings.flatMap(({ table }) => table?.badRows ?? []);
+  const failed = readings.filter(({ table }) => table === null);
+  const mayStay = skipping.skipBadRows && schema.absence === 'abstain';
+  const faults = failed.length + (mayStay ? 0 : bad.length);
+  if (faults > 0) {
+    const first = failed[0];
+    const listed = check === null ? '' : `, which ${check} lists`;
+    const more = faults === 1 ? '' : `; ${counted(faults - 1, 'more fault')}${listed}`;
+    if (first) refuseFirst(first, more);
+    const { file, line, column, reason } = bad[0]!;
+    return unreadable(
+      file,
+      `${placeOf(file, line, column)}: ${reason}${adviceFor(schema, skipping)}${more}`,
+      line,
+    );
+  }
+  const rows = readings.reduce((sum, { table }) => sum + table!.dataset.size, bad.length);
+  if (skipping.isTooMany(bad.length, rows))
+    usageError(
+      `${counted(bad.length, 'row')} of ${rows} cannot be read, more than --max-bad-rows allows${check === null ? '' : `; ${check} lists them`}`,
+    );
+  return {
+    datasets: readings.map(({ bank, table }) => ({ id: bank, dataset: table!.dataset })),
+    notices: readings.flatMap(({ bank, file, table }) =>
+      table!.notices.map((notice) => ({ bank, file, text: notice.slice(file.length + 2) })),
+    ),
+    badRows: bad,
+    columns: readings.map(({ bank, table }) => ({ bank, columns: table!.columns })),
+    skippedOf: new Map(
+      readings.flatMap(({ bank, table }) =>
+        table!.badRows.length > 0 ? [[bank, table!.badRows.length] as const] : [],
+      ),
+    ),
+  };
+}
+
+function adviceFor({ absence }: Schema, { skipBadRows, setting = '--skip-bad-rows' }: Skipping): string {
+  if (skipBadRows)
+    return `; ${setting} is refused under "absence": "vote", where a row left out says that its key does not exist`;
+  return absence === 'vote' ? '' : `; ${setting} leaves such rows out, as if the bank did not know them`;
+}
+
+function refuseFirst({ file, failure }: FileReading, more: string): never {
+  if (more === '') throw failure;
+  return unreadable(file, `${failureLine(failure)}${more}`, null, { cause: failure });
+}
+
+/** What was found in reading, as far as it is about the bank that is told: cells of others are not to be shown to it. */
+export function toldTo(reader: string | undefined, tables: Tables, ownFile: string | undefined): Tables {
+  if (reader === undefined) return tables;
+  return {
+    ...tables,
+    notices: tables.notices.filter(({ bank }) => bank === reader),
+    badRows: tables.badRows.filter(({ file }) => file === ownFile),
+    skippedOf: new Map([...tables.skippedOf].filter(([bank]) => bank === reader)),
+  };
+}

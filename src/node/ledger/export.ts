@@ -1,0 +1,101 @@
+import { jsonText } from '../../report/artifacts.js';
+import { csvLine, joinedNames, neutral } from '../../report/csv-text.js';
+import { printable } from '../../report/terminal/printable.js';
+import { usageError } from '../../system/errors.js';
+import type { LedgerLine } from './ledger.js';
+
+export const EXPORT_FORMATS = ['csv', 'xlsx', 'json'] as const;
+
+const PLAIN = [
+  'id',
+  'status',
+  'key',
+  'field',
+  'class',
+  'first',
+  'last',
+  'age',
+  'cleared',
+  'returns',
+  'owner',
+  'reason',
+  'comment',
+  'proposer',
+  'approver',
+  'override',
+] as const;
+
+/** Who holds what, a text for each side. */
+export const sideTexts = ({ sides }: LedgerLine): string[] =>
+  sides.map(
+    ({ banks, holds, value }) => `${value === null ? holds : JSON.stringify(value)}: ${joinedNames(banks)}`,
+  );
+
+/** A promise in a sentence. */
+export const promiseText = ({ bank, due, verdict, why }: LedgerLine['promises'][number]): string =>
+  `${bank} by epoch ${due}: ${verdict} (${why})`;
+
+/** The bytes of a file of these breaks. No cell of it is run by a spreadsheet. @throws `USAGE_INVALID` beyond the rows of a sheet */
+export async function exported(
+  lines: readonly LedgerLine[],
+  format: (typeof EXPORT_FORMATS)[number],
+): Promise<Uint8Array> {
+  if (format === 'json') return Buffer.from(jsonText({ version: 1, breaks: lines }));
+  const rows = [
+    [...PLAIN, 'sides', 'promises'],
+    ...lines.map((line) => [
+      ...PLAIN.map((name) => line[name] ?? ''),
+      sideTexts(line).join(' | '),
+      line.promises.map(promiseText).join(' | '),
+    ]),
+  ];
+  return format === 'xlsx'
+    ? workbook(rows)
+    : Buffer.from(rows.map((row) => csvLine(row.map((cell) => neutral(String(cell))))).join(''));
+}
+
+const OOXML = 'http://schemas.openxmlformats.org';
+const MAX_CELL = 32_767;
+
+/** Texts are inline strings, which are never formulas, and keep their leading zeros. */
+function cellXml(cell: string | number, place: string): string {
+  if (typeof cell === 'number') return `<c r="${place}"><v>${cell}</v></c>`;
+  const shown = printable(cell);
+  const text = (shown.length > MAX_CELL ? `${shown.slice(0, MAX_CELL - 1)}…` : shown)
+    .replace(
+      /_(?=x[\da-f]{4}_)|[\ufffe\uffff]/gi,
+      (each) => `_x${each.charCodeAt(0).toString(16).padStart(4, '0')}_`,
+    )
+    .replace(/[<>&]/g, (each) => `&#${each.charCodeAt(0)};`);
+  return text && `<c r="${place}" t="inlineStr"><is><t xml:space="preserve">${text}</t></is></c>`;
+}
+
+/** One sheet of up to 26 columns (ECMA-376), its first row frozen. */
+async function workbook(rows: readonly (readonly (string | number)[])[]): Promise<Uint8Array> {
+  if (rows.length > 2 ** 20) usageError('there are more breaks than a sheet has rows: export CSV');
+  const { zipSync } = await import('fflate');
+  const main = `xmlns="${OOXML}/spreadsheetml/2006/main"`;
+  const link = (type: string, target: string) =>
+    `<Relationships xmlns="${OOXML}/package/2006/relationships"><Relationship Id="rId1" Type="${OOXML}/officeDocument/2006/relationships/${type}" Target="${target}"/></Relationships>`;
+  const typed = (part: string, type: string) =>
+    `<Override PartName="/xl/${part}.xml" ContentType="application/vnd.openxmlformats-officedocument.spreadsheetml.${type}+xml"/>`;
+  const data = rows.map(
+    (row, r) =>
+      `<row r="${r + 1}">${row.map((cell, c) => cellXml(cell, `${String.fromCharCode(65 + c)}${r + 1}`)).join('')}</row>`,
+  );
+  const parts = {
+    '[Content_Types].xml': `<Types xmlns="${OOXML}/package/2006/content-types"><Default Extension="rels" ContentType="application/vnd.openxmlformats-package.relationships+xml"/>${typed('workbook', 'sheet.main')}${typed('worksheets/sheet1', 'worksheet')}</Types>`,
+    '_rels/.rels': link('officeDocument', 'xl/workbook.xml'),
+    'xl/_rels/workbook.xml.rels': link('worksheet', 'worksheets/sheet1.xml'),
+    'xl/workbook.xml': `<workbook ${main} xmlns:r="${OOXML}/officeDocument/2006/relationships"><sheets><sheet name="Breaks" sheetId="1" r:id="rId1"/></sheets></workbook>`,
+    'xl/worksheets/sheet1.xml': `<worksheet ${main}><sheetViews><sheetView workbookViewId="0"><pane ySplit="1" topLeftCell="A2" state="frozen"/></sheetView></sheetViews><sheetData>${data.join('')}</sheetData></worksheet>`,
+  };
+  return zipSync(
+    Object.fromEntries(
+      Object.entries(parts).map(([name, xml]) => [
+        name,
+        Buffer.from(`<?xml version="1.0" encoding="UTF-8"?>${xml}`),
+      ]),
+    ),
+  );
+}

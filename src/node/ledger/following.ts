@@ -1,0 +1,48 @@
+import type { Manifest } from '../../protocol/config/manifest.js';
+import type { DraftHeader } from '../../protocol/proposal/draft.js';
+import type { Sighting } from './sightings.js';
+
+/** A break over epochs. */
+export interface Followed {
+  readonly seen: Sighting;
+  /** What promises have called its key: a tag is another under each key of the consortium. */
+  readonly keys: readonly string[];
+  readonly first: number;
+  readonly last: number;
+  /** Since when it has been as it is. */
+  readonly since: number;
+  readonly returns: number;
+  cleared: number | null;
+}
+
+/**
+ * Takes in the breaks of an epoch, by their ids in the ledger, and clears those that are gone.
+ * @param begins the epoch since which one that is new or changed counts as what it is
+ */
+export function follow(
+  followed: Map<string, Followed>,
+  { banks }: Manifest,
+  { epoch, inputs }: DraftHeader,
+  sighted: readonly (readonly [string, Sighting])[],
+  begins: number,
+): void {
+  for (const [id, seen] of sighted) {
+    const old = followed.get(id);
+    const isSame = old?.cleared === null && old.seen.secret.facts === seen.secret.facts;
+    followed.set(id, {
+      seen,
+      keys: [...new Set(old?.keys).add(seen.secret.key)],
+      first: old?.first ?? epoch,
+      last: epoch,
+      since: isSame ? old.since : begins,
+      returns: old ? old.returns + Number(old.cleared !== null) : 0,
+      cleared: null,
+    });
+  }
+  // A bank that differed and is no input may have fixed nothing.
+  const away = banks.flatMap(({ id }, bank) => (inputs.includes(bank) ? [] : [id]));
+  const isUnheard = (side: Sighting['sides'][number]): boolean =>
+    side.holds !== 'agreed' && side.banks.some((bank) => away.includes(bank));
+  for (const each of followed.values())
+    if (each.last < epoch && !each.seen.sides.some(isUnheard)) each.cleared ??= epoch;
+}

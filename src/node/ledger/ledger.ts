@@ -1,0 +1,354 @@
+import { createHmac, randomBytes } from 'node:crypto';
+import { existsSync, mkdirSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { setImmediate } from 'node:timers/promises';
+import * as v from 'valibot';
+import { equalBytes, toHex } from '../../crypto/encoding/bytes.js';
+import { isConcordatError } from '../../crypto/encoding/error.js';
+import { type ChainState, genesisChain } from '../../protocol/config/chain.js';
+import type { Manifest } from '../../protocol/config/manifest.js';
+import { readSeal } from '../../protocol/seal/documents.js';
+import { checkSeal } from '../../protocol/seal/seal.js';
+import { chainAfter } from '../../protocol/seal/sealed-epoch.js';
+import { jsonText } from '../../report/artifacts.js';
+import { compareKeyText, URGENCY } from '../../report/breaks-csv.js';
+import { failureLine } from '../../report/terminal/failure.js';
+import { writeNewFiles } from '../../system/new-files.js';
+import type { LedgerOptions, Pen } from './contract.js';
+import { epochFolders, pathsIn, readShaped, shaped } from './folders.js';
+import { type Followed, follow } from './following.js';
+import { WorkJournal } from './journal.js';
+import { type FiledEpoch, judgePledge, type Ruling } from './promises.js';
+import { Registers } from './registers.js';
+import { digestOf, hex32, sightingsShape } from './sightings.js';
+import {
+  type Act,
+  actShape,
+  expectSigned,
+  type Pledge,
+  pledgeShape,
+  refused,
+  type SignedText,
+  signedShape,
+  signedText,
+} from './statements.js';
+
+/** In the order in which they are listed. `cleared`: the books agree again. */
+export const STATUSES = ['open', 'proposed', 'overridden', 'resolved', 'cleared'] as const;
+
+/** A break as it is listed and exported: nothing in it is sensitive, or a test of guesses. */
+export type LedgerLine = ReturnType<Ledger['line']>;
+
+function create(path: string, content: object): void {
+  mkdirSync(dirname(path), { recursive: true, mode: 0o750 });
+  writeNewFiles([{ path, text: jsonText(content), mode: 0o640 }]);
+}
+
+/** One bank's breaks, computed from its results and its signed statements: there is no state besides that could disagree. */
+export class Ledger {
+  readonly journal: WorkJournal;
+  readonly epochs = new Map<number, FiledEpoch>();
+  /** The last epoch that is here; −1 before the first. */
+  epoch = -1;
+  /** Breaks of the last result whose keys this bank may not know. */
+  unnamed = 0;
+  readonly #followed = new Map<string, Followed>();
+  readonly #promises = new Map<string, Pledge & Ruling>();
+  readonly #read = new Set<string>();
+  #chain: ChainState | undefined;
+  #secret: string | undefined;
+
+  constructor(readonly options: LedgerOptions) {
+    this.journal = new WorkJournal(options.bank, options.suite);
+  }
+
+  /** The manifest of the next epoch. */
+  get manifest(): Manifest {
+    return this.options.manifestAt(this.epoch + 1);
+  }
+
+  get registers(): Registers {
+    return new Registers(this.options, this.manifest, this.options.suite);
+  }
+
+  /**
+   * Reads what is new, and lets a node work between two files. Statements are verified as they are read, seals by {@link verify}.
+   * @throws `LEDGER_REFUSED`, `INPUT_UNREADABLE`
+   */
+  async refresh(): Promise<this> {
+    const { results, ledger } = this.options;
+    // Listed first: no statement is of an epoch that is not read.
+    const [entries, promises] = ['journal', 'promises'].map((name) => pathsIn(join(ledger, name), /\.json$/));
+    const before = this.epoch;
+    await this.#each(epochFolders(results), (folder) => this.#addEpoch(folder));
+    await this.#each(entries!, (file) => {
+      const signed = readShaped(signedShape, file);
+      const act = shaped(actShape, signed.text, file);
+      this.journal.add(this.#manifestOf(act), act, signed);
+    });
+    for (const [file, { verdict }] of this.#promises)
+      if (this.epoch > before && (verdict === 'pending' || verdict === 'unproven')) this.#read.delete(file);
+    await this.#each(promises!, (file) =>
+      this.#promises.set(file, this.#judged(readShaped(signedShape, file))),
+    );
+    return this;
+  }
+
+  async #each(paths: readonly string[], take: (path: string) => void): Promise<void> {
+    for (const path of paths) {
+      if (this.#read.has(path)) continue;
+      try {
+        take(path);
+      } catch (error) {
+        if (isConcordatError(error, 'LEDGER_REFUSED')) refused(`${path}: ${failureLine(error)}`);
+        throw error;
+      }
+      this.#read.add(path);
+      await setImmediate();
+    }
+  }
+
+  #addEpoch(folder: string): void {
+    const json = readShaped(v.looseObject({ epoch: v.number() }), join(folder, 'seal.json'));
+    const { epoch } = json;
+    const manifest = this.options.manifestAt(epoch);
+    const seal = readSeal(json, manifest);
+    if (epoch <= this.epoch) refused('its seal is out of order');
+    this.#ownSecret();
+    const file = join(folder, 'sightings.json');
+    if (existsSync(file)) {
+      const { breaks, unnamed } = readShaped(sightingsShape, file);
+      const sighted = breaks.map((seen) => [this.#tag(seen.secret.identity), seen] as const);
+      // Where older folders were moved away, what was resolved in their time stays so.
+      follow(this.#followed, manifest, seal.header, sighted, this.epoch < 0 ? 0 : epoch);
+      this.unnamed = unnamed;
+    }
+    const earlier = this.epochs.get(this.epoch)?.seal;
+    const chain =
+      earlier && equalBytes(earlier.consortiumId, seal.consortiumId) ? this.#chain! : genesisChain(manifest);
+    this.epochs.set(epoch, { folder, manifest, seal, owed: chain.owed });
+    this.#chain = chainAfter(
+      { ...chain, epoch },
+      { seal },
+      this.options.suite.vrf.proofToHash(seal.header.opening),
+    );
+    this.epoch = epoch;
+  }
+
+  /** Under a secret of this ledger, since keys and values can be guessed. */
+  #tag(digest: string): string {
+    return createHmac('sha256', this.#ownSecret()).update(digest).digest('hex').slice(0, 16);
+  }
+
+  #ownSecret(): string {
+    if (!this.#secret) {
+      const file = join(this.options.ledger, 'secret.json');
+      if (!existsSync(file)) {
+        if (pathsIn(join(this.options.ledger, 'journal'), /\.json$/).length > 0)
+          refused(`${file} is missing: the journal names its breaks under it`);
+        create(file, { secret: toHex(randomBytes(32)) });
+      }
+      this.#secret = readShaped(v.object({ secret: hex32 }), file).secret;
+    }
+    return this.#secret;
+  }
+
+  /** A statement is signed under the manifest of the last seal, or its successor. */
+  #manifestOf({ consortium, epoch, root }: Act | Pledge): Manifest {
+    const seal = this.epochs.get(epoch)?.seal;
+    if (epoch > this.epoch || (seal && toHex(seal.root) !== root))
+      refused(`the statement names a seal of epoch ${epoch} that is not here`);
+    return (
+      [epoch, epoch + 1]
+        .map((each) => this.options.manifestAt(each))
+        .find(({ consortiumId }) => toHex(consortiumId) === consortium) ??
+      refused('the statement is of another consortium')
+    );
+  }
+
+  #judged(signed: SignedText): Pledge & Ruling {
+    const { suite, manifestAt } = this.options;
+    const pledge = shaped(pledgeShape, signed.text, 'the promise');
+    const manifest = this.#manifestOf(pledge);
+    expectSigned(suite, manifest.banks[manifest.indexOf(pledge.bank)]?.identity, signed, pledge.bank);
+    if (pledge.due <= pledge.epoch) refused(`a promise is for an epoch after ${pledge.epoch}`);
+    return { ...pledge, ...judgePledge(pledge, manifestAt(pledge.epoch), this.epochs, this.epoch, suite) };
+  }
+
+  /** All promises, or those about a key that has gone by these digests or tags. */
+  promises(...keys: readonly string[]) {
+    return [...this.#promises.values()]
+      .filter((each) => keys.length === 0 || keys.includes(each.key))
+      .map(({ bank, epoch, due, verdict, why }) => ({ bank, made: epoch, due, verdict, why }))
+      .sort((a, b) => a.due - b.due);
+  }
+
+  #find(id: string): Followed {
+    return this.#followed.get(id) ?? refused(`there is no break ${id}`);
+  }
+
+  /** One break. A resolution holds for as long as the break stays as it was. @throws `LEDGER_REFUSED` */
+  line(id: string) {
+    const {
+      seen: { secret, ...shown },
+      since,
+      keys,
+      ...times
+    } = this.#find(id);
+    const work = this.journal.work.get(id);
+    const facts = this.#tag(secret.facts);
+    const proposal =
+      work?.proposal?.facts === facts && work.proposal.epoch >= since ? work.proposal : undefined;
+    let status: (typeof STATUSES)[number] = shown.override === null ? 'open' : 'overridden';
+    if (proposal) status = proposal.approver ? 'resolved' : 'proposed';
+    if (times.cleared !== null) status = 'cleared';
+    return {
+      id,
+      status,
+      ...shown,
+      ...times,
+      age: (times.cleared ?? this.epoch + 1) - times.first,
+      owner: work?.owner ?? null,
+      reason: proposal?.reason ?? null,
+      comment: work?.comment ?? null,
+      proposer: proposal?.by ?? null,
+      approver: proposal?.approver ?? null,
+      proposal: proposal?.digest ?? null,
+      facts,
+      promises: this.promises(...keys),
+    };
+  }
+
+  /** All breaks: what needs a person first, and of that the oldest. */
+  lines(): LedgerLine[] {
+    return [...this.#followed.keys()]
+      .map((id) => this.line(id))
+      .sort(
+        (a, b) =>
+          STATUSES.indexOf(a.status) - STATUSES.indexOf(b.status) ||
+          b.age - a.age ||
+          URGENCY.indexOf(a.class) - URGENCY.indexOf(b.class) ||
+          compareKeyText(a.key, b.key),
+      );
+  }
+
+  /** What every statement begins with. */
+  origin() {
+    const { seal } = this.epochs.get(this.epoch) ?? refused('no epoch is sealed yet');
+    return {
+      consortium: toHex(this.manifest.consortiumId),
+      bank: this.options.bank,
+      at: new Date().toISOString(),
+      epoch: this.epoch,
+      root: toHex(seal.root),
+    };
+  }
+
+  /** Signs a statement of which `body` is the particular part, and appends it. */
+  act(
+    body: { readonly type: Act['type']; readonly break?: string; readonly [member: string]: unknown },
+    pen: Pen,
+  ): void {
+    const line = body.break === undefined ? null : this.line(body.break);
+    const proposal =
+      body.type === 'approve' ? (line?.proposal ?? refused('no proposal waits for approval')) : undefined;
+    const about = line && { facts: line.facts, comment: '', proposal };
+    this.append(signedText({ ...this.origin(), previous: this.journal.head, ...about, ...body }, pen));
+  }
+
+  /** Of two that write at once, one fails: an entry's file is created, never replaced. @throws `LEDGER_REFUSED`, `OUTPUT_FAILED` */
+  append(signed: SignedText): void {
+    const act = shaped(actShape, signed.text, 'the statement');
+    if (act.epoch !== this.epoch || act.consortium !== toHex(this.manifest.consortiumId))
+      refused('the statement is not of the last epoch');
+    if (act.type !== 'policy') {
+      const line = this.line(act.break);
+      if (line.facts !== act.facts || (act.type === 'approve' && line.proposal !== act.proposal))
+        refused('the break has changed meanwhile: look at it again');
+      if (act.type === 'propose' && line.approver) refused('the break is resolved: reopen it first');
+    }
+    const file = join(this.options.ledger, 'journal', `${String(this.journal.length).padStart(8, '0')}.json`);
+    this.journal.add(this.#manifestOf(act), act, signed, () => create(file, signed));
+    this.#read.add(file);
+  }
+
+  /** Signs, as the bank, that its record was wrong and is fixed by epoch `due`. @returns the file, for the other banks */
+  promise(id: string, due: number, pen: Pen): string {
+    const { seen, last } = this.#find(id);
+    const side = seen.sides.find(({ banks }) => banks.includes(this.options.bank));
+    if (last !== this.epoch || !side || side.holds === 'agreed')
+      refused('this bank did not differ there in the last epoch');
+    return this.adopt(
+      signedText(
+        { type: 'promise', ...this.origin(), key: seen.secret.key, wrong: seen.secret.own, due },
+        pen,
+      ),
+    );
+  }
+
+  /** Keeps the promise of any bank. @returns its file @throws `LEDGER_REFUSED` */
+  adopt(signed: SignedText): string {
+    const judged = this.#judged(signed);
+    const file = join(this.options.ledger, 'promises', `${digestOf(signed.text).slice(0, 32)}.json`);
+    if (!existsSync(file)) create(file, signed);
+    this.#promises.set(file, judged);
+    return file;
+  }
+
+  /** Every change of the overrides that the seals show, and every epoch in which those of the epoch before were left out. */
+  overrideEvents(): { epoch: number; text: string; isLapse: boolean }[] {
+    let before: FiledEpoch['seal']['header']['overrides'];
+    return [...this.epochs].flatMap(([epoch, { seal, manifest }]) => {
+      const [old, now] = [before, seal.header.overrides];
+      before = now;
+      if (!now)
+        return old?.standing.length
+          ? [
+              {
+                epoch,
+                isLapse: true,
+                text: `edition ${old.number} does not hold: no input brought it, or the manifest is another`,
+              },
+            ]
+          : [];
+      if (old && equalBytes(old.contents, now.contents)) return [];
+      const reversed = old?.standing.filter((number) => !now.standing.includes(number)).join(', ');
+      const signers = now.signatures.map(({ bank }) => manifest.banks[bank]?.id).join(', ');
+      return [
+        {
+          epoch,
+          isLapse: false as boolean,
+          text: `edition ${now.number}, signed by ${signers}; standing: ${now.standing.join(', ') || 'none'}${reversed ? `; reversed: ${reversed}` : ''}`,
+        },
+      ];
+    });
+  }
+
+  /** Checks all seals, their links and their registers; with {@link refresh}, all that is signed. @throws `SEAL_…`, `LEDGER_REFUSED` */
+  verify() {
+    const { suite } = this.options;
+    let next: Uint8Array | undefined;
+    const withoutRegister: number[] = [];
+    for (const [epoch, { folder, manifest, seal }] of this.epochs) {
+      const checked = checkSeal(manifest, seal, suite);
+      if (this.epochs.has(epoch - 1) && !equalBytes(checked.parent, next!))
+        refused(`epoch ${epoch} does not follow the one before`);
+      next = checked.next;
+      const file = join(folder, 'overrides.json');
+      const edition = existsSync(file) && new Registers(this.options, manifest, suite).read(file).edition;
+      if (seal.header.overrides && !edition) withoutRegister.push(epoch);
+      if (edition && !(seal.header.overrides && equalBytes(edition.contents, seal.header.overrides.contents)))
+        refused(`${file} is not the register that was sealed`);
+    }
+    return {
+      rehearsal: this.manifest.rehearsal,
+      seals: this.epochs.size,
+      missing: this.epoch + 1 - this.epochs.size,
+      withoutRegister,
+      statements: this.journal.length,
+      head: this.journal.head,
+      promises: this.promises(),
+      overrides: this.overrideEvents(),
+    };
+  }
+}

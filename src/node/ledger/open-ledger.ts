@@ -1,0 +1,39 @@
+import { sealDocument } from '../../protocol/seal/documents.js';
+import { jsonText } from '../../report/artifacts.js';
+import type { BreaksLedger, LedgerOptions } from './contract.js';
+import { shaped } from './folders.js';
+import { Ledger } from './ledger.js';
+import { ledgerFiles } from './sightings.js';
+import { signedShape } from './statements.js';
+
+/**
+ * Reads a bank's ledger of breaks from the folders in which `concordat node` and `concordat breaks` keep it; they need not exist yet.
+ * Statements are verified as they are read, seals only by {@link BreaksLedger.verify}.
+ * @throws `LEDGER_REFUSED`, `INPUT_UNREADABLE`, `OUTPUT_FAILED`
+ */
+export async function openLedger(options: LedgerOptions): Promise<BreaksLedger> {
+  const ledger = await new Ledger(options).refresh();
+  return {
+    get epoch() {
+      return ledger.epoch;
+    },
+    filesOf(sealed) {
+      const manifest = options.manifestAt(sealed.epoch);
+      return ledgerFiles(manifest, options.bank, sealed).set(
+        'seal.json',
+        jsonText(sealDocument(manifest, sealed.seal)),
+      );
+    },
+    refresh: async () => void (await ledger.refresh()),
+    lines: () => ledger.lines(),
+    setPolicy: (people, pen) => ledger.act({ type: 'policy', people }, pen),
+    act: (act, pen) => ledger.act({ ...act }, pen),
+    promise: (id, due, pen) => ledger.promise(id, due, pen),
+    adopt: (text) => ledger.adopt(shaped(signedShape, text, 'the promise')),
+    promises: () => ledger.promises(),
+    lastRegister: () => ledger.registers.last(),
+    offer: (register) => ledger.registers.offer(register),
+    offered: (onFault) => ledger.registers.offered(onFault),
+    verify: () => ledger.verify(),
+  };
+}

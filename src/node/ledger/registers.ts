@@ -1,0 +1,144 @@
+import { existsSync, mkdirSync } from 'node:fs';
+import { join } from 'node:path';
+import * as v from 'valibot';
+import { fromHex, toHex } from '../../crypto/encoding/bytes.js';
+import { decode, encode } from '../../crypto/encoding/encoding.js';
+import { masked } from '../../data/schema/sensitive.js';
+import type { Manifest } from '../../protocol/config/manifest.js';
+import {
+  checkContents,
+  type Edition,
+  editionMark,
+  isCertified,
+  type Register,
+  registerCodec,
+} from '../../protocol/config/register.js';
+import { fits, readSeal } from '../../protocol/seal/documents.js';
+import type { Suite } from '../../protocol/signing/suite.js';
+import { jsonText } from '../../report/artifacts.js';
+import { inputError } from '../../system/errors.js';
+import { replaceFile } from '../../system/output.js';
+import { asInput } from '../keys/bank-files.js';
+import { epochFolders, pathsIn, readShaped } from './folders.js';
+
+/** A register as people are shown it, sensitive fields masked. */
+export function registerSummary(
+  { schema, banks }: Manifest,
+  { edition, overrides }: Register,
+  unmasked = false,
+) {
+  const shown = (cell: string | null, f: number) =>
+    cell === null
+      ? []
+      : [[schema.fields[f]!.name, unmasked ? cell : masked(schema.fields[f], cell)] as const];
+  return {
+    edition: edition.number,
+    until: edition.until,
+    signers: edition.signatures.map(({ bank }) => banks[bank]?.id ?? `#${bank}`),
+    overrides: overrides.map(({ cells, witness: _, ...rest }) => ({
+      ...rest,
+      values: Object.fromEntries(cells.flatMap(shown)),
+    })),
+  };
+}
+
+/** The file of a register, which goes from bank to bank. Nothing is masked: who signs must see what. */
+export const registerDocument = (manifest: Manifest, register: Register) => ({
+  format: 'concordat-overrides',
+  version: 1,
+  consortiumId: toHex(manifest.consortiumId),
+  ...registerSummary(manifest, register, true),
+  canonical: toHex(encode(registerCodec, register)),
+});
+
+/** Where a bank has its results and its ledger. */
+export interface Places {
+  readonly results: string;
+  readonly ledger: string;
+}
+
+/** A bank's registers of overrides under one manifest: those in its results, and those that wait for a seal. */
+export class Registers {
+  constructor(
+    private readonly places: Places,
+    private readonly manifest: Manifest,
+    private readonly suite: Suite,
+  ) {}
+
+  /** A register whose signatures hold, however few they are. @throws `INPUT_UNREADABLE` */
+  read(file: string): Register {
+    const { manifest, suite } = this;
+    const json = readShaped(v.looseObject({ canonical: v.string() }), file);
+    const register = asInput(file, () =>
+      checkContents(manifest, decode(registerCodec, fromHex(json.canonical))),
+    );
+    if (!fits(json, registerDocument(manifest, register)))
+      inputError(file, 'it is of another manifest, or what it shows is not what its bytes say');
+    if (!isCertified(manifest, suite, register.edition, 0)) inputError(file, 'a signature does not verify');
+    return register;
+  }
+
+  /** Keeps one that enough banks signed, for the node to bring. @returns whether they have */
+  offer(register: Register): boolean {
+    if (!isCertified(this.manifest, this.suite, register.edition)) return false;
+    mkdirSync(this.#folder, { recursive: true, mode: 0o750 });
+    replaceFile(this.#fileOf(register.edition), jsonText(registerDocument(this.manifest, register)));
+    return true;
+  }
+
+  /** The latest that were kept. A file that cannot be read is told of, and stops no epoch. */
+  offered(onFault: (error: unknown) => void): Register[] {
+    const tried = <T>(read: () => T[]): T[] => {
+      try {
+        return read();
+      } catch (error) {
+        onFault(error);
+        return [];
+      }
+    };
+    return tried(() => pathsIn(this.#folder, /^\d+-[\da-f]+\.json$/))
+      .slice(-16)
+      .flatMap((file) => tried(() => [this.read(file)]));
+  }
+
+  /** The one that was sealed last; null before the first. @throws `INPUT_UNREADABLE`, also where this bank lacks it */
+  last(): Register | null {
+    for (const folder of epochFolders(this.places.results).reverse()) {
+      const file = join(folder, 'seal.json');
+      const json = readShaped(v.looseObject({ consortiumId: v.string() }), file);
+      if (json.consortiumId !== toHex(this.manifest.consortiumId)) break;
+      const edition = asInput(file, () => readSeal(json, this.manifest)).header.overrides;
+      if (!edition) continue;
+      const kept = [join(folder, 'overrides.json'), this.#fileOf(edition)].find((each) => existsSync(each));
+      const register = kept && this.read(kept);
+      if (register && this.#fileOf(register.edition) === this.#fileOf(edition)) return register;
+      inputError(
+        folder,
+        `edition ${edition.number} of the overrides is not here: get it from another bank, and run "breaks adopt"`,
+      );
+    }
+    return null;
+  }
+
+  get #folder(): string {
+    return join(this.places.ledger, 'overrides', toHex(this.manifest.consortiumId).slice(0, 16));
+  }
+
+  #fileOf(edition: Edition): string {
+    return join(
+      this.#folder,
+      `${edition.number}-${toHex(editionMark(this.manifest.consortiumId, edition).digest)}.json`,
+    );
+  }
+}
+
+/** An override of a summary, in a line. */
+export const overrideText = ({
+  number,
+  values,
+  exists,
+  reason,
+}: ReturnType<typeof registerSummary>['overrides'][number]): string =>
+  `${number}: ${Object.entries(values)
+    .map(([name, value]) => `${name} = ${JSON.stringify(value)}`)
+    .join(', ')}${exists ? '' : ' does not exist'} (${reason})`;

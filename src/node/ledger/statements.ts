@@ -1,0 +1,82 @@
+import * as v from 'valibot';
+import { fromHex, toHex, utf8 } from '../../crypto/encoding/bytes.js';
+import { ConcordatError } from '../../crypto/encoding/error.js';
+import type { Suite } from '../../protocol/signing/suite.js';
+import type { Pen } from './contract.js';
+import { hex32, whole } from './sightings.js';
+
+/** A statement does not hold, or is against the policy. */
+export type LedgerError = { readonly code: 'LEDGER_REFUSED'; readonly reason: string };
+
+export function refused(reason: string): never {
+  throw new ConcordatError<LedgerError>({ code: 'LEDGER_REFUSED', reason }, reason);
+}
+
+const name = v.pipe(v.string(), v.minLength(1), v.maxLength(64));
+const comment = v.pipe(v.string(), v.maxLength(2000));
+
+/** Who works at a bank: names, Ed25519 public keys, and whether each may propose a resolution, or approve another's. */
+export const peopleShape = v.pipe(
+  v.array(v.strictObject({ name, key: hex32, may: v.array(v.picklist(['propose', 'approve'])) })),
+  v.maxLength(256),
+);
+
+/** `at` is the signer's word. `epoch` and `root` are of the last seal, so it was not signed before that. */
+const origin = {
+  consortium: hex32,
+  bank: v.string(),
+  at: v.pipe(v.string(), v.isoTimestamp()),
+  epoch: whole,
+  root: hex32,
+};
+const linked = { ...origin, previous: v.nullable(hex32) };
+const personal = { ...linked, by: name, break: name, facts: name, comment };
+
+/** An entry of a bank's journal. The bank signs a policy, people the rest. */
+export const actShape = v.variant('type', [
+  v.strictObject({ type: v.literal('policy'), ...linked, people: peopleShape }),
+  v.strictObject({ type: v.literal('assign'), ...personal, owner: name }),
+  v.strictObject({ type: v.literal('propose'), ...personal, reason: name }),
+  v.strictObject({ type: v.literal('approve'), ...personal, proposal: hex32 }),
+  v.strictObject({ type: v.picklist(['comment', 'reopen']), ...personal }),
+]);
+export type Act = v.InferOutput<typeof actShape>;
+
+/** "My record of this key was wrong, and is fixed by epoch `due`": digests of the key, and of that record if there was one. */
+export const pledgeShape = v.strictObject({
+  type: v.literal('promise'),
+  ...origin,
+  key: hex32,
+  wrong: v.nullable(hex32),
+  due: whole,
+});
+export type Pledge = v.InferOutput<typeof pledgeShape>;
+
+/** A statement's JSON as it was signed, and Ed25519 over {@link PREFIX} and that text. */
+export const signedShape = v.strictObject({
+  text: v.pipe(v.string(), v.maxLength(2 ** 17)),
+  signature: v.pipe(v.string(), v.regex(/^[\da-f]{128}$/)),
+});
+export type SignedText = v.InferOutput<typeof signedShape>;
+
+/** With it a statement is no digest of 32 bytes, which is what the protocol signs. */
+export const PREFIX = 'concordat/1/ledger-of-breaks/statement\n';
+
+export function signedText(statement: object, pen: Pen): SignedText {
+  const text = JSON.stringify(statement);
+  return { text, signature: toHex(pen(utf8(PREFIX + text))) };
+}
+
+/** @param signed whose text is JSON @throws {@link LedgerError} */
+export function expectSigned(
+  suite: Suite,
+  key: Uint8Array | undefined,
+  { text, signature }: SignedText,
+  who: string,
+): void {
+  // A member that stands twice would read differently to people and to programs.
+  if (JSON.stringify(JSON.parse(text)) !== text)
+    refused('the statement is not compact JSON with each member once');
+  if (!key || !suite.identity.verify(key, utf8(PREFIX + text), fromHex(signature)))
+    refused(`the signature is not that of ${who}`);
+}

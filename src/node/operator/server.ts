@@ -1,0 +1,223 @@
+import { once } from 'node:events';
+import { open } from 'node:fs/promises';
+import { createServer, type IncomingMessage } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { Readable } from 'node:stream';
+import { text } from 'node:stream/consumers';
+import { pipeline } from 'node:stream/promises';
+import { fromHex, toHex } from '../../crypto/encoding/bytes.js';
+import { isConcordatError } from '../../crypto/encoding/error.js';
+import { hasSensitive } from '../../data/schema/sensitive.js';
+import { failureLine } from '../../report/terminal/failure.js';
+import { usageError } from '../../system/errors.js';
+import { systemReason } from '../../system/system-reason.js';
+import { EXPORT_FORMATS, exported } from '../ledger/export.js';
+import { shaped } from '../ledger/folders.js';
+import type { Ledger } from '../ledger/ledger.js';
+import { signedShape } from '../ledger/statements.js';
+import { Access, isForeign, isLoopback } from './access.js';
+import { workView } from './desk.js';
+import { metricsText } from './metrics.js';
+import type { Monitor } from './monitor.js';
+import { RESULT_FILES, Results } from './results.js';
+import { operatorShell } from './shell.js';
+import { operatorView } from './view.js';
+
+/** What a node gives its HTTP side. */
+export interface OperatorOptions {
+  /** Whoever does not come over loopback gets `/metrics`, `/health` and `/ready`, and nothing else. */
+  readonly host: string;
+  readonly port: number;
+  /** From `readToken`. */
+  readonly token: string;
+  readonly monitor: Monitor;
+  /** The folder that has a folder for each epoch, `000000` and so on. */
+  readonly results: string;
+  /** The ledger of breaks, where the page is to have it. */
+  readonly ledger?: Ledger;
+  /** `POST /tags/DIGEST`: buys the transcript of one key's tag. */
+  readonly transcript?: (keyDigest: Uint8Array) => Promise<Uint8Array>;
+  /** `POST /epochs`: asks for an epoch and does not wait for it. Gives its number, or why not. */
+  readonly requestEpoch: () => { readonly epoch: number } | { readonly refused: string };
+}
+
+/** A server that listens. */
+export interface OperatorServer {
+  /** Without the token, and without a slash at its end. */
+  readonly url: string;
+  /** Ends all connections. */
+  close(): Promise<void>;
+}
+
+/** A response, but for the headers that all have. */
+export interface Answer {
+  readonly status: number;
+  readonly headers: Readonly<Record<string, string>>;
+  readonly body: string | Readable;
+}
+
+const HTML = 'text/html; charset=utf-8';
+const MAX_STATEMENT_BYTES = 2 ** 14;
+const MAX_CONNECTIONS = 128;
+const ALWAYS = {
+  'cache-control': 'no-store',
+  'content-security-policy': "default-src 'none'; frame-ancestors 'none'",
+  'cross-origin-resource-policy': 'same-origin',
+  'referrer-policy': 'no-referrer',
+  'x-content-type-options': 'nosniff',
+};
+/** A report has other banks' texts in it. Beside its own policy it gets an origin of its own, away from the token. */
+const REPORT_POLICY = "sandbox allow-scripts allow-modals; frame-ancestors 'none'";
+
+const json = (status: number, value: unknown, headers = {}): Answer => ({
+  status,
+  headers: { 'content-type': 'application/json', ...headers },
+  body: `${JSON.stringify(value)}\n`,
+});
+
+/** What a node answers to each request. No body is read but that of `POST /ledger`, after its token. */
+export function operatorRoutes(options: OperatorOptions): (request: IncomingMessage) => Promise<Answer> {
+  const { monitor, ledger } = options;
+  const access = new Access(options.token, monitor.now);
+  const results = new Results(options.results);
+  const shell = operatorShell();
+  return async (request) => {
+    const { method, url = '', headers, socket } = request;
+    const [path = ''] = url.split('?', 1);
+    const query = new URLSearchParams(url.slice(path.length));
+    const isLocal = isLoopback(socket.remoteAddress);
+    if (isLocal && isForeign(headers)) return json(403, { error: 'Host or Origin is not of this loopback' });
+    const keyDigest = /^\/tags\/([\da-f]{64})$/.exec(path)?.[1];
+    const methods = keyDigest || path === '/epochs' || path === '/ledger' ? ['POST'] : ['GET', 'HEAD'];
+    if (!methods.includes(method ?? ''))
+      return json(405, { error: `use ${methods[0]}` }, { allow: methods.join(', ') });
+
+    if (path === '/metrics') {
+      const body = metricsText(monitor, await results.latest());
+      return { status: 200, headers: { 'content-type': 'text/plain; version=0.0.4; charset=utf-8' }, body };
+    }
+    const hasToken = isLocal && access.admits(headers.authorization);
+    if (path === '/health' || path === '/ready') {
+      const reasons = path === '/ready' ? monitor.unready : [monitor.status().failure].filter(Boolean);
+      // A reason may name a file, or quote a cell that could not be read.
+      return reasons.length === 0
+        ? json(200, { ok: true })
+        : json(503, { ok: false, ...(hasToken && { reasons }) });
+    }
+    if (!isLocal) return json(403, { error: 'served on loopback only' });
+    if (path === '/')
+      return {
+        status: 200,
+        headers: { 'content-type': HTML, 'content-security-policy': shell.policy },
+        body: shell.body,
+      };
+    if (!hasToken && !access.honours(path, query.get('ticket') ?? ''))
+      return json(
+        401,
+        { error: 'the token is missing or wrong, or the link has expired' },
+        { 'www-authenticate': 'Bearer' },
+      );
+
+    if (path === '/view') return json(200, await operatorView(monitor, results, query, ledger));
+    const format = EXPORT_FORMATS.find((each) => path.replace(/^\/ticket/, '') === `/ledger.${each}`);
+    if (ledger && format) {
+      const file = `/ledger.${format}`;
+      if (path !== file) return json(200, { url: `${file}?ticket=${access.ticket(file)}` });
+      const body = Readable.from([await exported((await ledger.refresh()).lines(), format)]);
+      return {
+        status: 200,
+        headers: {
+          'content-type': 'application/octet-stream',
+          'content-disposition': `attachment; filename="ledger.${format}"`,
+        },
+        body,
+      };
+    }
+    if (ledger && /^\/ledger(\/|$)/.test(path)) return ledgerAnswer(ledger, path, request);
+    if (keyDigest && options.transcript)
+      return options.transcript(fromHex(keyDigest)).then(
+        (transcript) => json(200, { transcript: toHex(transcript) }),
+        (error) =>
+          isConcordatError(error) ? json(409, { error: failureLine(error) }) : Promise.reject(error),
+      );
+    if (path === '/epochs') {
+      const asked = options.requestEpoch();
+      return 'refused' in asked ? json(409, { error: asked.refused }) : json(202, asked);
+    }
+    const [, wantsTicket, file = '', epoch, name = ''] =
+      /^(\/ticket)?(\/epochs\/(\d{1,15})\/(.+))$/.exec(path) ?? [];
+    if (!RESULT_FILES.includes(name)) return json(404, { error: 'nothing is here' });
+    if (name === 'reconciled.csv' && hasSensitive(monitor.status().manifest.schema))
+      return json(403, {
+        error: 'the table has sensitive fields: it is in the folder of results, and is not served',
+      });
+    return wantsTicket
+      ? json(200, { url: `${file}?ticket=${access.ticket(file)}` })
+      : resultFile(results, Number(epoch), name);
+  };
+}
+
+/** One break, or a statement about one. The token shows the ledger; only a person's signature changes it. */
+async function ledgerAnswer(ledger: Ledger, path: string, request: IncomingMessage): Promise<Answer> {
+  try {
+    if (path !== '/ledger') return json(200, workView(await ledger.refresh(), path.slice('/ledger/'.length)));
+    if (!(Number(request.headers['content-length']) <= MAX_STATEMENT_BYTES))
+      return json(413, { error: `a statement has a Content-Length of at most ${MAX_STATEMENT_BYTES}` });
+    const signed = shaped(signedShape, await text(request), 'the request');
+    (await ledger.refresh()).append(signed);
+    return json(201, { head: ledger.journal.head });
+  } catch (error) {
+    if (!isConcordatError(error)) throw error;
+    return json(409, { error: failureLine(error) });
+  }
+}
+
+async function resultFile(results: Results, epoch: number, name: string): Promise<Answer> {
+  const file = await open(results.path(epoch, name)).catch((error) =>
+    error.code === 'ENOENT' ? null : Promise.reject(error),
+  );
+  if (!file) return json(404, { error: `epoch ${epoch} has no ${name}` });
+  const headers: Answer['headers'] =
+    name === 'report.html'
+      ? { 'content-type': HTML, 'content-security-policy': REPORT_POLICY }
+      : {
+          'content-type': 'application/octet-stream',
+          'content-disposition': `attachment; filename="epoch-${epoch}-${name}"`,
+        };
+  return { status: 200, headers, body: file.createReadStream() };
+}
+
+/**
+ * Serves a node's metrics, probes and page over plain HTTP. What fails in answering becomes a notice, and never stops the node.
+ * @throws `USAGE_INVALID` when the address cannot be listened on
+ */
+export async function serveOperator(options: OperatorOptions): Promise<OperatorServer> {
+  const { host, port, monitor } = options;
+  const route = operatorRoutes(options);
+  const failed = (error: unknown): Answer => {
+    monitor.notice('error', `A request over HTTP failed: ${failureLine(error)}`);
+    return json(500, { error: 'the node could not answer: see its notices' });
+  };
+  const limits = { headersTimeout: 10_000, requestTimeout: 10_000, connectionsCheckingInterval: 2000 };
+  const server = createServer(limits, async (request, response) => {
+    const { status, headers, body } = await route(request).catch(failed);
+    response.writeHead(status, { ...ALWAYS, ...headers });
+    if (typeof body === 'string') response.end(body);
+    // The reader has left, or the disk failed: without its last chunk the answer is known to be cut short.
+    else await pipeline(body, response).catch(() => body.destroy());
+  });
+  server.maxConnections = MAX_CONNECTIONS;
+  server.setTimeout(60_000);
+  await once(server.listen(port, host), 'listening').catch((cause) =>
+    usageError(`cannot listen on ${host}:${port}: ${systemReason(cause)}`, { cause }),
+  );
+  server.on('error', failed);
+  return {
+    url: `http://${host.includes(':') ? `[${host}]` : host}:${(server.address() as AddressInfo).port}`,
+    close: () =>
+      new Promise((resolve) => {
+        server.close(() => resolve());
+        server.closeAllConnections();
+      }),
+  };
+}

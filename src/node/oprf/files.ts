@@ -1,0 +1,26 @@
+import { isConcordatError } from '../../crypto/encoding/error.js';
+import type { FileSystem } from '../storage/file-system.js';
+import type { LogError } from '../storage/log-error.js';
+import { LogFile, type LogIdentity } from '../storage/log-file.js';
+
+/**
+ * Opens a file that a node can do without, or says why not. Records before a damaged one have been given by then.
+ * @throws `LOG_FAILED`; `LOG_FOREIGN` for the file of another bank or version, which is not ours to replace
+ */
+export async function openKept(
+  fs: FileSystem,
+  path: string,
+  identity: LogIdentity,
+  onRecord: (record: Uint8Array) => void,
+): Promise<LogFile | 'missing' | 'damaged' | 'other-key'> {
+  try {
+    return (await LogFile.open(fs, path, identity, onRecord)).log;
+  } catch (error) {
+    if (!isConcordatError(error) || error.code === 'LOG_FAILED') throw error;
+    const detail = error.detail as LogError;
+    if (detail.code === 'LOG_MISSING') return 'missing';
+    if (detail.code !== 'LOG_FOREIGN' || detail.what === 'it begins otherwise') return 'damaged';
+    if (detail.what === 'of another consortium') return 'other-key';
+    throw error;
+  }
+}

@@ -1,0 +1,190 @@
+import { randomBytes } from 'node:crypto';
+import { existsSync, mkdirSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { chacha20poly1305 } from '@noble/ciphers/chacha.js';
+import * as v from 'valibot';
+import { toHex, utf8 } from '../../crypto/encoding/bytes.js';
+import { unlessRefused } from '../../crypto/encoding/error.js';
+import { keyedHash } from '../../crypto/hashes/hash.js';
+import type { BankSecrets } from '../../crypto/keys/keys.js';
+import { header, hex, hexOf } from '../../protocol/config/document-shapes.js';
+import { labelled } from '../../protocol/oprf/dkg/dleq.js';
+import { isShareOf } from '../../protocol/oprf/dkg/generation.js';
+import type { KeyHolders } from '../../protocol/oprf/dkg/rules.js';
+import type { GuessingTerms } from '../../protocol/oprf/dkg/terms.js';
+import { jsonText } from '../../report/artifacts.js';
+import { inputError, outputError } from '../../system/errors.js';
+import { expectGuarded, readJson } from '../../system/input.js';
+import { SECRET_FILE, writeNewFiles } from '../../system/new-files.js';
+import { systemReason } from '../../system/system-reason.js';
+
+const FORMAT = 'concordat-share';
+const shape = v.strictObject({
+  ...header(FORMAT),
+  after: v.nullable(hexOf(16)),
+  salt: hex(32),
+  encrypted: hex(48),
+});
+
+/** The folder of a bank's shares of the key of tags, unless another is named. */
+export const sharesBeside = (keystore: string): string => join(dirname(keystore), 'shares');
+
+/** A file of one bank in a folder. A manifest allows slashes in a name. */
+export const fileOfBank = (folder: string, bank: string, kind: string): string =>
+  join(folder, `${bank.replaceAll(/[%/\\:]/g, encodeURIComponent)}.${kind}.json`);
+
+const sharingName = ({ commitments }: GuessingTerms): string =>
+  toHex(labelled('sharing', ...commitments).subarray(0, 16));
+
+/** Each sharing has a file of its own, so that a new share never takes the place of one that is still needed. */
+export const shareFile = (folder: string, terms: GuessingTerms, bank: string): string =>
+  fileOfBank(folder, bank, `${sharingName(terms)}.share`);
+
+/** Where a bank's one-time secret is, from its offer until it has its share. */
+export const oneTimeFile = (folder: string, bank: string): string => fileOfBank(folder, bank, 'one-time');
+
+/** The salt makes a key for one file, so the nonce can be zero. */
+const cipherOf = (secrets: BankSecrets, salt: Uint8Array) =>
+  chacha20poly1305(
+    secrets.use('vault', (key) => keyedHash('tag-key', key, utf8('file'), salt)),
+    new Uint8Array(12),
+  );
+
+/**
+ * Creates a file, durably and for its owner alone, with 32 bytes encrypted under the bank's vault key.
+ * @param succeeded the terms in force, where the secret is for a successor of them
+ * @throws `OUTPUT_FAILED`
+ */
+export function writeSecret(
+  path: string,
+  secret: Uint8Array,
+  secrets: BankSecrets,
+  succeeded?: GuessingTerms,
+): void {
+  const after = succeeded ? sharingName(succeeded) : null;
+  const salt = randomBytes(32);
+  const encrypted = toHex(cipherOf(secrets, salt).encrypt(secret));
+  asOutput(dirname(path), () => mkdirSync(dirname(path), { recursive: true, mode: 0o700 }));
+  const text = jsonText({ format: FORMAT, version: 1, after, salt: toHex(salt), encrypted });
+  writeNewFiles([{ path, text, mode: SECRET_FILE }]);
+}
+
+/** What {@link writeSecret} wrote. @throws `INPUT_UNREADABLE`, also where others have access to it */
+export function readSecret(path: string, secrets: BankSecrets): Uint8Array {
+  expectGuarded(dirname(path), 'trusted');
+  expectGuarded(path, 'secret');
+  const parsed = v.safeParse(shape, readJson(path));
+  if (!parsed.success) inputError(path, 'it is damaged, or no file of a share');
+  const cipher = cipherOf(secrets, parsed.output.salt);
+  try {
+    return cipher.decrypt(parsed.output.encrypted);
+  } catch {
+    return inputError(path, 'it was altered, or belongs to another keystore');
+  }
+}
+
+/** Overwrites and removes a file, if it is there. Not reached: snapshots, backups, blocks that a disk has moved. @throws `OUTPUT_FAILED` */
+export function eraseSecret(path: string): void {
+  if (!existsSync(path)) return;
+  asOutput(path, () => {
+    writeFileSync(path, new Uint8Array(statSync(path).size), { flag: 'r+', flush: true });
+    rmSync(path);
+  });
+}
+
+/** Stores a share. @param after the terms in force, where these are to succeed them @throws `OUTPUT_FAILED` */
+export function writeShare(
+  folder: string,
+  terms: GuessingTerms,
+  bank: string,
+  share: Uint8Array,
+  secrets: BankSecrets,
+  after?: GuessingTerms,
+): void {
+  writeSecret(shareFile(folder, terms, bank), share, secrets, after);
+}
+
+/** A bank's share under a manifest, 32 bytes, checked against its commitments. @throws `INPUT_UNREADABLE` */
+export function readShare(
+  folder: string,
+  { guessing, banks }: Pick<KeyHolders, 'banks'> & { readonly guessing?: GuessingTerms | null | undefined },
+  bank: string,
+  secrets: BankSecrets,
+): Uint8Array {
+  if (!guessing) inputError(folder, 'the manifest has no key of tags');
+  const path = shareFile(folder, guessing, bank);
+  if (!existsSync(path))
+    inputError(
+      path,
+      'the share of the key of tags is not there; if it is lost, `concordat rotate refresh --lost-share` gives another',
+    );
+  const share = readSecret(path, secrets);
+  if (
+    !isShareOf(
+      guessing,
+      banks.findIndex(({ id }) => id === bank),
+      share,
+    )
+  )
+    inputError(path, `it is not the share of ${bank} under this manifest`);
+  return share;
+}
+
+/**
+ * Erases a bank's share under `old`, and what it has of successors that never came into force, and of theirs: those are shares of
+ * the key too, and a one-time secret opens them in the public dealings. Safe only once `inForce` is in force; nothing is erased
+ * where it has the same sharing.
+ * @returns the files that are gone
+ * @throws `OUTPUT_FAILED`
+ */
+export function eraseShare(
+  folder: string,
+  old: GuessingTerms,
+  bank: string,
+  inForce: GuessingTerms,
+): string[] {
+  const [gone, kept] = [sharingName(old), sharingName(inForce)];
+  if (gone === kept || !existsSync(folder)) return [];
+  const files = readdirSync(folder).flatMap((file) => {
+    const name = /\.([0-9a-f]{32})\.share\.json$/.exec(file)?.[1];
+    const path = join(folder, file);
+    const own = name ? fileOfBank(folder, bank, `${name}.share`) : oneTimeFile(folder, bank);
+    if (name === kept || path !== own) return [];
+    const parsed = v.safeParse(
+      shape,
+      unlessRefused(() => readJson(path)),
+    );
+    return [{ path, name, after: parsed.success ? parsed.output.after : null }];
+  });
+  const dead = new Set(files.filter(({ name, after }) => name === gone || after === gone));
+  for (const { name } of dead) for (const file of files) if (file.after === name) dead.add(file);
+  // The latest first: after a crash each is still found by way of the one before it.
+  const paths = [...dead].map(({ path }) => path).reverse();
+  for (const path of paths) eraseSecret(path);
+  return paths;
+}
+
+function asOutput(path: string, act: () => void): void {
+  try {
+    act();
+  } catch (cause) {
+    outputError(path, systemReason(cause), { cause });
+  }
+}
+
+/** As {@link readShare}; null where the file is not there, since a bank has to run for the succession that gives it another. */
+export function heldShare(
+  folder: string,
+  manifest: Parameters<typeof readShare>[1],
+  bank: string,
+  secrets: BankSecrets,
+  onMissing: (reason: string) => void,
+): Uint8Array | null {
+  try {
+    return readShare(folder, manifest, bank, secrets);
+  } catch (error) {
+    if (!manifest.guessing || existsSync(shareFile(folder, manifest.guessing, bank))) throw error;
+    onMissing((error as Error).message);
+    return null;
+  }
+}

@@ -1,0 +1,194 @@
+import { dirname, join, resolve } from 'node:path';
+import * as v from 'valibot';
+import { toHex } from '../../crypto/encoding/bytes.js';
+import type { TreeOpening } from '../../data/outcome/result-tree.js';
+import type { Field } from '../../data/schema/field.js';
+import type { Schema } from '../../data/schema/schema.js';
+import type { Value } from '../../data/schema/value.js';
+import { hex } from '../../protocol/config/document-shapes.js';
+import { MAX_BANKS, type Manifest } from '../../protocol/config/manifest.js';
+import type { RootSignature } from '../../protocol/seal/receipts/cose.js';
+import type { SealedResult } from '../../protocol/seal/receipts/issuer.js';
+import { receiptError, writtenValue } from '../../protocol/seal/receipts/receipt.js';
+import { type CellStyle, compareKeys, jsonText, reconciledCsv } from '../../report/artifacts.js';
+import { neutral } from '../../report/csv-text.js';
+import { parseCsv } from '../../sources/dialects/csv.js';
+import { inputError } from '../../system/errors.js';
+import { readInput, readJsonText } from '../../system/input.js';
+
+/** Beside reconciled.csv: what its tree is built from, and who signed its root. */
+export const TREE_FILE = 'tree.json';
+export const SIGNERS_FILE = 'signers.json';
+
+/** Where a node has them: its folders never change, and signatures come later. */
+export const signersBeside = (folder: string): string => `${resolve(folder)}.${SIGNERS_FILE}`;
+
+/** Room for the witnesses of four million keys. */
+const MOST_BYTES = 1 << 28;
+
+type Rows = SealedResult['rows'];
+const note = v.union([v.picklist(['undecided', 'empty']), v.array(v.number())]);
+/** What the text of a cell leaves open: why it is empty, or where in its value "<U+" stands for itself. */
+type Note = v.InferOutput<typeof note>;
+
+const whole = v.pipe(v.number(), v.safeInteger(), v.minValue(0));
+const treeShape = v.strictObject({
+  format: v.literal('concordat-tree'),
+  version: v.literal(1),
+  secret: hex(32),
+  idKey: hex(16),
+  statisticsRoot: hex(32),
+  undecided: v.array(v.strictObject({ id: hex(8), unvouched: v.boolean() })),
+  overridden: v.exactOptional(v.strictObject({ rows: v.array(v.tuple([whole, whole])), absent: whole })),
+  /** Of the keys, in the order of the table's lines. */
+  witnesses: v.exactOptional(v.array(hex(32))),
+  neutralised: v.boolean(),
+  cells: v.array(v.tuple([v.number(), v.number(), note])),
+});
+const signersShape = v.strictObject({
+  format: v.literal('concordat-root-signatures'),
+  version: v.literal(1),
+  signatures: v.pipe(
+    v.array(v.strictObject({ bank: v.string(), signature: hex(64) })),
+    v.maxLength(MAX_BANKS),
+  ),
+});
+
+function readShaped<T>(file: string, name: string, shape: v.GenericSchema<unknown, T>): T {
+  const read = v.safeParse(shape, readJsonText(file, MOST_BYTES).json, { abortEarly: true });
+  return read.success
+    ? read.output
+    : inputError(file, `it is not a ${name} as it is written beside a result`);
+}
+
+function noteOf(field: Field, value: Value | undefined): Note | null {
+  if (value === undefined) return field.optional ? 'undecided' : null;
+  if (value === '') return 'empty';
+  return typeof value === 'string' && value.includes('<U+')
+    ? [...value.matchAll(/<U\+/g)].map(({ index }) => index)
+    : null;
+}
+
+/** `tree.json`. It has no value of any row. */
+export function treeJson(schema: Schema, rows: Rows, tree: TreeOpening, { isNeutral }: CellStyle): string {
+  const { fields } = schema;
+  const cells: [number, number, Note][] = [];
+  const inOrder = () => [...rows].sort((a, b) => compareKeys(schema, a, b));
+  if (rows.some(({ values }) => fields.some((field, f) => noteOf(field, values[f]))))
+    for (const [row, { values }] of inOrder().entries())
+      for (const [f, field] of fields.entries()) {
+        const noted = noteOf(field, values[f]);
+        if (noted) cells.push([row, f, noted]);
+      }
+  const document: Omit<v.InferInput<typeof treeShape>, 'overridden'> & Pick<TreeOpening, 'overridden'> = {
+    format: 'concordat-tree',
+    version: 1,
+    secret: toHex(tree.secret),
+    idKey: toHex(tree.idKey),
+    statisticsRoot: toHex(tree.statisticsRoot),
+    undecided: tree.undecided.map(({ id, unvouched }) => ({ id: toHex(id), unvouched })),
+    ...(tree.overridden && { overridden: tree.overridden }),
+    ...(rows[0]?.witness && { witnesses: inOrder().map(({ witness }) => toHex(witness!)) }),
+    neutralised: isNeutral,
+    cells,
+  };
+  return `${JSON.stringify(document)}\n`;
+}
+
+/** Undoes `csvLine` and `neutral`. */
+function cellValue(
+  field: Field,
+  cell: string,
+  noted: Note | undefined,
+  isNeutral: boolean,
+): Value | undefined {
+  if (cell === '') return noted === 'empty' ? '' : field.optional && !noted ? null : undefined;
+  const text = isNeutral && cell.startsWith("'") && neutral(cell.slice(1)) === cell ? cell.slice(1) : cell;
+  if (!text.includes('<U+')) return writtenValue(field, text);
+  const literal = new Set(Array.isArray(noted) ? noted : []);
+  let saved = 0;
+  const restore = (written: string, point: string, at: number): string => {
+    const character = literal.has(at - saved) ? written : String.fromCodePoint(Number.parseInt(point, 16));
+    saved += written.length - character.length;
+    return character;
+  };
+  return writtenValue(field, text.replace(/<U\+([0-9A-F]{4,5})>/g, restore));
+}
+
+/** The text in pieces of whole rows: a table may be longer than a string can be. */
+function piecesOf(bytes: Buffer): () => string | null {
+  let at = 0;
+  return () => {
+    const from = at;
+    for (let isQuoted = false; at < bytes.length && at - from < 2 ** 24; ) {
+      const byte = bytes[at++];
+      if (byte === 0x22) isQuoted = !isQuoted;
+      else if (byte === 0x0a && !isQuoted && at - from > 2 ** 14) break;
+    }
+    return at > from ? bytes.toString('utf8', from, at) : null;
+  };
+}
+
+/**
+ * Reads both files, and gives what makes rows of them. That throws `RESULT_NOT_SEALED`, `CSV_…` or `VALUE_INVALID` unless the table
+ * is, byte for byte, what is written for these rows. Whether they are the sealed ones is for `sealedTree`.
+ * @throws `INPUT_UNREADABLE`
+ */
+export function readResult(
+  schema: Schema,
+  table: string,
+  treeFile = join(dirname(table), TREE_FILE),
+): () => Pick<SealedResult, 'rows' | 'tree'> {
+  const read = readInput(table);
+  const bytes = Buffer.from(read.buffer, read.byteOffset, read.length);
+  const { cells, witnesses, neutralised: isNeutral, ...tree } = readShaped(treeFile, TREE_FILE, treeShape);
+  const { fields } = schema;
+  const notes = new Map(cells.map(([row, f, noted]) => [row * fields.length + f, noted]));
+  const refuse = (where: string): never =>
+    receiptError('RESULT_NOT_SEALED', `${where} is not as a result is written`);
+  return () => {
+    const rows: Rows[number][] = [];
+    const lines = parseCsv('', undefined, 0, piecesOf(bytes));
+    lines.next();
+    for (const { cells, line } of lines) {
+      if (cells.length !== fields.length) refuse(`line ${line}`);
+      const first = rows.length * fields.length;
+      const witness = witnesses?.[rows.length];
+      rows.push({
+        ...(witness && { witness }),
+        values: fields.map((field, f) => cellValue(field, cells[f]!, notes.get(first + f), isNeutral)),
+      });
+    }
+    let [at, row] = [0, 0];
+    for (const line of reconciledCsv(schema, rows, { isNeutral })) {
+      const expected = Buffer.from(line);
+      if (!expected.equals(bytes.subarray(at, at + expected.length)))
+        refuse(row === 0 ? 'the header' : `row ${row}`);
+      at += expected.length;
+      row++;
+    }
+    if (at !== bytes.length) refuse('its end');
+    return { rows, tree };
+  };
+}
+
+/** `signers.json`; public. */
+export const signaturesJson = (
+  banks: readonly { readonly id: string }[],
+  signatures: readonly RootSignature[],
+): string =>
+  jsonText({
+    format: 'concordat-root-signatures',
+    version: 1,
+    signatures: signatures.map(({ bank, signature }) => ({
+      bank: banks[bank]!.id,
+      signature: toHex(signature),
+    })),
+  });
+
+/** Unchecked. @throws `INPUT_UNREADABLE` */
+export const readSignatures = (manifest: Manifest, file: string): RootSignature[] =>
+  readShaped(file, SIGNERS_FILE, signersShape).signatures.map(({ bank, signature }) => ({
+    bank: manifest.indexOf(bank),
+    signature,
+  }));

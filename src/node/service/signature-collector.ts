@@ -1,0 +1,182 @@
+import { bytes, decode, encode, nullable, struct, u53 } from '../../crypto/encoding/encoding.js';
+import { unlessRefused } from '../../crypto/encoding/error.js';
+import type { Manifest } from '../../protocol/config/manifest.js';
+import { executorsOf, type Seal } from '../../protocol/seal/seal.js';
+import { sealedEpochCodec } from '../../protocol/seal/sealed-epoch.js';
+import { type Channel, encodeFrame } from '../host/channels.js';
+
+/** The signatures of one kind on one seal. */
+export interface Sheet {
+  /** By bank, each verified; at first those that were kept before. */
+  readonly held: Map<number, Uint8Array>;
+  holds(bank: number, signature: Uint8Array): boolean;
+  /** This bank's. It may take long, but not this thread. */
+  sign(): Promise<Uint8Array>;
+  /** Makes `held` durable. */
+  keep(): void;
+}
+
+/** A kind of signature that executors give after the seal. */
+export interface Topic {
+  /** The channel that carries its messages. */
+  readonly channel: Channel;
+  open(seal: Seal): Sheet;
+}
+
+/** What a gathering needs of its node. */
+export interface Gatherer {
+  readonly manifest: Manifest;
+  readonly index: number;
+  /** The first epoch of the manifest. */
+  readonly first: number;
+  history(epoch: number): Promise<Uint8Array[] | null>;
+  linked(): number[];
+  send(to: number, bytes: Uint8Array): void;
+  wake(): void;
+  onRefused(from: number, code: string): void;
+  onFailure(error: unknown): void;
+}
+
+interface Round {
+  readonly sheet: Sheet;
+  /** Executors from which nothing has come: each has one try. */
+  readonly awaited: Set<number>;
+  readonly askers: Set<number>;
+  kept: number;
+  speakAt: number;
+  leaveAt: number;
+}
+
+/** The latest epochs, for which signatures are made, asked for and given. */
+const WINDOW = 8;
+const REPEAT_MS = 1000;
+/** Longest that a node stays for f + 1 signatures. */
+const PATIENCE_MS = 120_000;
+/** The sender's own signature; without one, a request for the receiver's. */
+const codec = struct({ epoch: u53, signature: nullable(bytes(1 << 13, 'signature')) });
+
+/**
+ * Each executor sends its signature to all, and again to who asks. No epoch waits for it. For each epoch of the window a peer can make
+ * this node keep and verify one signature, and send one a second.
+ */
+export class Gathering {
+  /** Null for an epoch that the store has no more. */
+  readonly #rounds = new Map<number, Round | null>();
+  readonly #arrived = new Map<number, Map<number, Uint8Array>>();
+  #next: number;
+  #signAt = 0;
+  #retryAt = 0;
+
+  constructor(
+    readonly topic: Topic,
+    private readonly node: Gatherer,
+  ) {
+    this.#next = node.first;
+  }
+
+  /** Takes a message of the topic's channel. */
+  receive(from: number, bytes: Uint8Array): void {
+    const note = unlessRefused(() => decode(codec, bytes));
+    if (!note) this.node.onRefused(from, 'COSIGNATURE_MALFORMED');
+    else if (!note.signature) this.#rounds.get(note.epoch)?.askers.add(from);
+    // One that is further ahead is asked for when its time has come.
+    else if (Math.abs(note.epoch - this.#next) <= WINDOW) {
+      this.#arrived.set(note.epoch, (this.#arrived.get(note.epoch) ?? new Map()).set(from, note.signature));
+      this.node.wake();
+    }
+  }
+
+  /** Whether links should stay for the seal before epoch `next`. */
+  isPending(next: number): boolean {
+    return next !== this.#next || performance.now() < (this.#rounds.get(next - 1)?.leaveAt ?? 0);
+  }
+
+  /** Does what is due for the epochs before `next`, the latest first. What fails is told, and tried again. */
+  async turn(next: number): Promise<void> {
+    if (next === this.#next && performance.now() < this.#retryAt) return;
+    this.#next = next;
+    const first = Math.max(this.node.first, next - WINDOW);
+    for (const map of [this.#rounds, this.#arrived])
+      for (const epoch of map.keys()) if (epoch < first) map.delete(epoch);
+    for (let epoch = next - 1; epoch >= first; epoch--)
+      try {
+        if (!this.#rounds.has(epoch)) await this.#open(epoch);
+        const round = this.#rounds.get(epoch);
+        if (round) this.#advance(epoch, round);
+      } catch (error) {
+        this.#retryAt = performance.now() + REPEAT_MS;
+        this.node.onFailure(error);
+      }
+  }
+
+  async #open(epoch: number): Promise<void> {
+    const { manifest } = this.node;
+    const page = await this.node.history(epoch);
+    if (!page) this.#rounds.set(epoch, null);
+    if (!page?.[0]) return;
+    const { seal } = decode(sealedEpochCodec(manifest.size), page[0]);
+    const sheet = this.topic.open(seal);
+    const awaited = new Set(
+      executorsOf(seal.header, manifest.executors).filter((bank) => !sheet.held.has(bank)),
+    );
+    const leaveAt = awaited.size > 0 ? performance.now() + PATIENCE_MS : 0;
+    this.#rounds.set(epoch, {
+      sheet,
+      awaited,
+      askers: new Set(),
+      kept: sheet.held.size,
+      speakAt: 0,
+      leaveAt,
+    });
+  }
+
+  #advance(epoch: number, round: Round): void {
+    const { sheet, awaited, askers } = round;
+    const { index, manifest } = this.node;
+    const [now, linked] = [performance.now(), this.node.linked()];
+    if (awaited.has(index) && now >= this.#signAt) void this.#sign(epoch, round);
+    // One a turn, so that messages of the next epoch come in between.
+    const [from, signature] = [...(this.#arrived.get(epoch) ?? [])].find(([bank]) => awaited.has(bank)) ?? [
+      -1,
+    ];
+    if (signature) {
+      awaited.delete(from);
+      if (sheet.holds(from, signature)) sheet.held.set(from, signature);
+      else this.node.onRefused(from, 'COSIGNATURE_INVALID');
+      this.node.wake();
+    }
+    if (now >= round.speakAt) {
+      round.speakAt = now + REPEAT_MS;
+      const own = sheet.held.get(index);
+      for (const bank of linked) {
+        if (own && askers.delete(bank)) this.#send(bank, epoch, own);
+        if (awaited.has(bank)) this.#send(bank, epoch, null);
+      }
+    }
+    if (sheet.held.size > round.kept) sheet.keep();
+    round.kept = sheet.held.size;
+    if (!awaited.has(index) && (round.kept > manifest.faults || !linked.some((bank) => awaited.has(bank))))
+      round.leaveAt = Math.min(round.leaveAt, now + manifest.parameters.delta);
+  }
+
+  async #sign(epoch: number, { sheet, awaited, askers }: Round): Promise<void> {
+    const start = performance.now();
+    this.#signAt = Number.POSITIVE_INFINITY;
+    try {
+      const signature = await sheet.sign();
+      sheet.held.set(this.node.index, signature);
+      awaited.delete(this.node.index);
+      askers.clear();
+      for (const bank of this.node.linked()) this.#send(bank, epoch, signature);
+      this.#signAt = 0;
+    } catch (error) {
+      this.#signAt = start + Math.max(REPEAT_MS, 10 * (performance.now() - start));
+      this.node.onFailure(error);
+    }
+    this.node.wake();
+  }
+
+  #send(to: number, epoch: number, signature: Uint8Array | null): void {
+    this.node.send(to, encodeFrame(this.topic.channel, encode(codec, { epoch, signature })));
+  }
+}

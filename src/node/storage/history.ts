@@ -1,0 +1,99 @@
+import { decode, encode } from '../../crypto/encoding/encoding.js';
+import { pageOf } from '../../protocol/sync/recall.js';
+import type { FileSystem } from './file-system.js';
+import { type DroppedTail, LogFile, type LogIdentity } from './log-file.js';
+import { corrupt, historyRecordCodec, readable } from './records.js';
+
+/** The file `history` of a store: sealed epochs, each followed by why records were disclosed in it. Throws `LogError`. */
+export class History {
+  /** Pages are read beside the bank's steps; pruning moves what they read. So they take turns. */
+  #turn: Promise<unknown> = Promise.resolve();
+
+  private constructor(
+    readonly file: LogFile,
+    readonly dropped: DroppedTail | null,
+    /** Where each seal stands in the file, also those before epochs that were skipped. */
+    private places: number[],
+    /** The last of them are those of the epochs from `first` up to `next`, without a gap. */
+    readonly span: { first: number; next: number },
+  ) {}
+
+  /** @param begin the epoch that an empty history begins with */
+  static async open(fs: FileSystem, path: string, identity: LogIdentity, begin: number): Promise<History> {
+    const places: number[] = [];
+    let span: History['span'] | undefined;
+    const take = (bytes: Uint8Array, offset: number): void => {
+      const record = decode(historyRecordCodec, bytes);
+      if (record.type === 'disclosed') return;
+      const { type, epoch } = record;
+      if (!span || (type === 'skipped' && epoch > span.next)) span = { first: epoch, next: epoch };
+      if (epoch !== span.next) corrupt(path, offset, 'order');
+      if (type === 'skipped') return;
+      places.push(offset);
+      span.next++;
+    };
+    const { log, dropped } = await LogFile.open(fs, path, identity, (record, offset) =>
+      readable(path, offset, () => take(record, offset)),
+    );
+    return new History(log, dropped, places, span ?? { first: begin, next: begin });
+  }
+
+  /** Seals in the file. */
+  get sealed(): number {
+    return this.places.length;
+  }
+
+  /** Keeps an encoded sealed epoch, if it is the next one. */
+  async keep(epoch: number, sealed: Uint8Array): Promise<void> {
+    if (epoch !== this.span.next) return;
+    this.places.push(await this.file.append(encode(historyRecordCodec, { type: 'sealed', epoch, sealed })));
+    this.span.next++;
+  }
+
+  /** Goes on at this epoch, unless it has come so far. */
+  async skip(epoch: number): Promise<void> {
+    if (epoch <= this.span.next) return;
+    await this.file.append(encode(historyRecordCodec, { type: 'skipped', epoch }));
+    Object.assign(this.span, { first: epoch, next: epoch });
+  }
+
+  /** Drops all that stands before the last `keep` seals, in one step whenever the machine stops. */
+  prune(keep: number): Promise<void> {
+    return this.#inTurn(async () => {
+      if (this.places.length <= keep) return;
+      const { file, span } = this;
+      const [kept, before] = [this.places.slice(-keep), file.size];
+      await file.replace(file.records(kept[0]!));
+      this.places = kept.map((place) => place - (before - file.size));
+      span.first = Math.max(span.first, span.next - keep);
+    });
+  }
+
+  /** As `BankStore.page`. */
+  page(epoch: number): Promise<Uint8Array[] | null> {
+    return this.#inTurn(async () => {
+      const { file, span, places } = this;
+      if (epoch < span.first) return null;
+      const epochs: Uint8Array[] = [];
+      for (const place of places.slice(places.length - (span.next - epoch))) {
+        const bytes = await file.read(place);
+        readable(file.path, place, () => {
+          const record = decode(historyRecordCodec, bytes);
+          if (record.type !== 'sealed') corrupt(file.path, place, 'order');
+          else epochs.push(record.sealed);
+        });
+        if (pageOf(epochs).length < epochs.length) break;
+      }
+      return pageOf(epochs);
+    });
+  }
+
+  #inTurn<T>(action: () => Promise<T>): Promise<T> {
+    const done = this.#turn.then(action);
+    this.#turn = done.then(
+      () => {},
+      () => {},
+    );
+    return done;
+  }
+}

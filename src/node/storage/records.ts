@@ -1,0 +1,66 @@
+import { bytes, type Codec, list, struct, u53, union } from '../../crypto/encoding/encoding.js';
+import { isConcordatError } from '../../crypto/encoding/error.js';
+import { type ChainState, chainCodec, checkpointsCodec } from '../../protocol/config/chain.js';
+import { ADVICE, refuse } from './log-error.js';
+
+const MAX_ENTRY = 1 << 29;
+/** Entries in a record. */
+const MAX_ENTRIES = 1 << 16;
+/** Bytes of entries from which on the next record begins. */
+const RECORD_BYTES = 1 << 24;
+
+const entriesCodec = list(bytes(MAX_ENTRY, 'entry'), MAX_ENTRIES, 'entries') as Codec<readonly Uint8Array[]>;
+
+/** What a log has: where the chain was, its checkpoints, then what steps asked to be kept. */
+export const logRecordCodec = union<{
+  chain: { readonly chain: ChainState };
+  step: { readonly entries: readonly Uint8Array[] };
+  checkpoints: { readonly checkpoints: readonly ChainState[] };
+}>({
+  chain: struct({ chain: chainCodec }),
+  step: struct({ entries: entriesCodec }),
+  checkpoints: struct({ checkpoints: checkpointsCodec }),
+});
+
+/** What a history has: every sealed epoch, and why records were disclosed in it. */
+export const historyRecordCodec = union<{
+  sealed: { readonly epoch: number; readonly sealed: Uint8Array };
+  disclosed: { readonly entries: readonly Uint8Array[] };
+  /** The bank went on at a checkpoint: the next seal is of this epoch. */
+  skipped: { readonly epoch: number };
+}>({
+  sealed: struct({ epoch: u53, sealed: bytes(MAX_ENTRY, 'sealed epoch') }),
+  disclosed: struct({ entries: entriesCodec }),
+  skipped: struct({ epoch: u53 }),
+});
+
+/** Entries in order, as many to a record as it takes. */
+export function inRecords(entries: readonly Uint8Array[]): Uint8Array[][] {
+  const records: Uint8Array[][] = [];
+  let [part, bytes]: [Uint8Array[], number] = [[], 0];
+  for (const entry of entries) {
+    if (part.length === 0) records.push(part);
+    part.push(entry);
+    bytes += entry.length;
+    if (part.length === MAX_ENTRIES || bytes >= RECORD_BYTES) [part, bytes] = [[], 0];
+  }
+  return records;
+}
+
+/** A record that verifies and does not decode was written by something else than this version. */
+export function readable(path: string, offset: number, read: () => void): void {
+  try {
+    read();
+  } catch (error) {
+    if (!isConcordatError(error) || error.code.startsWith('LOG_')) throw error;
+    corrupt(path, offset, error.code);
+  }
+}
+
+/** Throws `LOG_CORRUPT` for a record that is as it was written, and cannot be right. */
+export function corrupt(path: string, offset: number, reason: string): never {
+  return refuse(
+    { code: 'LOG_CORRUPT', path, offset, reason },
+    `the record at byte ${offset} makes no sense (${reason}); ${ADVICE}`,
+  );
+}

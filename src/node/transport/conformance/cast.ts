@@ -1,0 +1,67 @@
+import { loadBls } from '../../../crypto/bls/bls-load.js';
+import { BankSecrets, publicKeys } from '../../../crypto/keys/keys.js';
+import { defineSchema } from '../../../data/schema/schema-json.js';
+import { genesisCommitment, Manifest, manifestDigest } from '../../../protocol/config/manifest.js';
+import { DEFAULT_PARAMETERS } from '../../../protocol/config/parameters.js';
+import { defaultSuite } from '../../../protocol/signing/default-suite.js';
+
+export type Name = 'a' | 'b' | 'c' | 'd' | 'e';
+
+/** Five banks for a rehearsal. */
+export interface Cast {
+  /** Of a, b, c and d. */
+  readonly manifest: Manifest;
+  /** Of e, c, b and a: one has gone, one has come, and every index has changed. */
+  readonly successor: Manifest;
+  secrets(bank: Name): BankSecrets;
+}
+
+let made: Promise<Cast> | undefined;
+
+/** Made once in a process. */
+export function cast(): Promise<Cast> {
+  made ??= make();
+  return made;
+}
+
+async function make(): Promise<Cast> {
+  const suite = defaultSuite(await loadBls());
+  const random = () => globalThis.crypto.getRandomValues(new Uint8Array(32));
+  const schema = defineSchema({
+    name: 'links',
+    version: 1,
+    absence: 'abstain',
+    key: ['id'],
+    fields: { id: { type: 'integer' }, note: { type: 'boolean' } },
+  });
+  const all = new Map(
+    [...'abcde'].map((id) => {
+      const bls = random().fill(0, 0, 1); // below the order of the group
+      const secrets = new BankSecrets({
+        bls,
+        identity: random(),
+        vrf: random(),
+        x25519: random(),
+        vault: random(),
+      });
+      const genesisShare = random();
+      const entry = {
+        id,
+        ...publicKeys(suite.bls, secrets),
+        genesisShare,
+        genesisCommitment: genesisCommitment(id, genesisShare),
+      };
+      return [id, { secrets, entry }];
+    }),
+  );
+  const secrets = (id: string) => all.get(id)!.secrets;
+  const found = (name: string): Manifest => {
+    const banks = [...name].map((id) => all.get(id)!.entry);
+    const body = { name, faults: 1, schema, parameters: DEFAULT_PARAMETERS, rehearsal: true, banks };
+    const signatures = banks.map(({ id }) =>
+      secrets(id).use('identity', (key) => suite.identity.sign(key, manifestDigest(body))),
+    );
+    return Manifest.assemble(body, signatures, suite);
+  };
+  return { manifest: found('abcd'), successor: found('ecba'), secrets };
+}

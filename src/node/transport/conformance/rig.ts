@@ -1,0 +1,161 @@
+import { deepStrictEqual, ok } from 'node:assert';
+import { connect, type Socket } from 'node:net';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { identity } from '../../../crypto/keys/identity.js';
+import { endorseLink } from '../../signer/link-endorsement.js';
+import { parseAddress } from '../carrier.js';
+import type { LinkEvent, LinkOptions, LinkRefusal, PeerStatus, PeerTransport } from '../contract.js';
+import type { LinkLimits } from '../limits.js';
+import { type Cast, cast, type Name } from './cast.js';
+import { Relay } from './relay.js';
+
+/** No deadline passes by itself on a busy machine; a case that is about one shortens it. */
+const LIMITS = {
+  heartbeatMs: 50,
+  silenceMs: 600_000,
+  handshakeMs: 100_000,
+  minBackoffMs: 20,
+  maxBackoffMs: 200,
+  lingerMs: 1,
+};
+
+/** A transport that runs, with all that came out of it. */
+export class End {
+  readonly got: { from: number; bytes: Uint8Array }[] = [];
+
+  constructor(
+    readonly transport: PeerTransport,
+    readonly events: LinkEvent[],
+  ) {}
+
+  /** Each message as `from:text`. */
+  get heard(): string[] {
+    return this.got.map(({ from, bytes }) => `${from}:${Buffer.from(bytes).toString().trimEnd()}`);
+  }
+
+  get address(): string {
+    return this.transport.status().listening!;
+  }
+
+  /** Sends a text, filled with blanks to this length. */
+  say(to: number, text: string | number, length = 0): void {
+    this.transport.send(to, new TextEncoder().encode(String(text).padEnd(length)));
+  }
+
+  peer(name: Name): PeerStatus {
+    return this.transport.status().peers.find(({ bank }) => bank === name)!;
+  }
+
+  /** How often both the counters and the log have it. */
+  refused(reason: LinkRefusal): number {
+    const told = this.events.reduce(
+      (sum, event) => sum + (event.type === 'refused' && event.reason === reason ? event.count : 0),
+      0,
+    );
+    return Math.min(told, this.transport.status().refusals[reason]);
+  }
+}
+
+type Create = (options: LinkOptions) => PeerTransport | Promise<PeerTransport>;
+
+/** The banks and the network of one case. */
+export class Rig {
+  readonly cleanups: (() => unknown)[] = [];
+
+  private constructor(
+    readonly cast: Cast,
+    private readonly create: Create,
+    private readonly patienceMs: number,
+  ) {}
+
+  /** Runs a case, and closes all that it opened. */
+  static async run(create: Create, body: (rig: Rig) => Promise<void>, patienceMs = 30_000): Promise<void> {
+    const rig = new Rig(await cast(), create, patienceMs);
+    try {
+      await body(rig);
+    } finally {
+      await Promise.all(rig.cleanups.map((cleanup) => cleanup()));
+    }
+  }
+
+  async bank(bank: Name, options: Partial<LinkOptions> = {}): Promise<End> {
+    const events: LinkEvent[] = [];
+    const transport = await this.create({
+      manifest: this.cast.manifest,
+      bank,
+      identity: this.cast.secrets(bank),
+      listen: '127.0.0.1:0',
+      peers: {},
+      onEvent: (event) => events.push(event),
+      ...options,
+      limits: { ...LIMITS, ...options.limits },
+    });
+    return this.start(transport, events);
+  }
+
+  async start(transport: PeerTransport, events: LinkEvent[] = []): Promise<End> {
+    const end = new End(transport, events);
+    this.cleanups.push(() => transport.stop());
+    await transport.start((from, bytes) => end.got.push({ from, bytes }));
+    return end;
+  }
+
+  async relay(target: string | null): Promise<Relay> {
+    const relay = await Relay.open();
+    relay.target = target;
+    this.cleanups.push(() => relay.close());
+    return relay;
+  }
+
+  /** Bank a, which has dialled bank b through a relay. */
+  async pair(limits: Partial<LinkLimits> = {}, ofA: Partial<LinkOptions> = {}) {
+    const b = await this.bank('b', { limits });
+    const relay = await this.relay(b.address);
+    const a = await this.bank('a', { limits, peers: { b: relay.address }, ...ofA });
+    await this.until(
+      'the link is up',
+      () => a.peer('b').state === 'up' && b.peer('a').state === 'up',
+      30_000,
+    );
+    return { a, b, relay };
+  }
+
+  /** Endorses as a signer does, for the bank of this index, with the identity key of `by`. */
+  signer(by: Name, bank: number, lifeMs = 86_400_000) {
+    const sign = (digest: Uint8Array) =>
+      this.cast.secrets(by).use('identity', (key) => identity.sign(key, digest));
+    return {
+      endorse: async (transport: string, key: Uint8Array) =>
+        endorseLink(this.cast.manifest, { bank, transport, key, expires: Date.now() + lifeMs }, sign),
+    };
+  }
+
+  /** Plain TCP to a bank. */
+  socket(to: End): Socket {
+    const socket = connect(parseAddress(to.address, 'listening')).resume();
+    this.cleanups.push(() => socket.destroy());
+    return socket.on('error', () => socket.destroy());
+  }
+
+  /** Counts its pauses, and so waits longer on a busy machine. */
+  async until(what: string, holds: () => boolean, atLeastMs = 0): Promise<void> {
+    for (let left = Math.max(this.patienceMs, atLeastMs); !holds(); left -= 10) {
+      ok(left > 0, `waited in vain until ${what}`);
+      await sleep(10);
+    }
+  }
+
+  /** Waits until an end has heard all of this and nothing else. */
+  async hears(end: End, expected: readonly string[]): Promise<void> {
+    await this.until('all has arrived', () => end.got.length >= expected.length);
+    deepStrictEqual(end.heard, expected);
+  }
+
+  refuses(end: End, reason: LinkRefusal, times = 1): Promise<void> {
+    return this.until(`"${reason}" is counted and told`, () => end.refused(reason) >= times);
+  }
+}
+
+export type Cases = Record<string, (rig: Rig) => Promise<void>>;
+
+export const upTo = (count: number): number[] => [...Array(count).keys()];

@@ -1,0 +1,416 @@
+import type { Bls } from '../../crypto/bls/bls.js';
+import { equalBytes, equalOrAbsent, toHex, utf8 } from '../../crypto/encoding/bytes.js';
+import { ConcordatError } from '../../crypto/encoding/error.js';
+import { keyedHash } from '../../crypto/hashes/hash.js';
+import { type BankSecrets, publicKeys } from '../../crypto/keys/keys.js';
+import { isShareOf } from '../oprf/dkg/generation.js';
+import { tagKeyError } from '../oprf/dkg/messages.js';
+import type { KeyContribution } from '../oprf/dkg/offer.js';
+import { DEFAULT_BUDGET_PERIOD } from '../oprf/dkg/terms.js';
+import type { Suite } from '../signing/suite.js';
+import {
+  cancellingKeys,
+  type EdwardsKeyName,
+  genesisCommitment,
+  keyFault,
+  Manifest,
+  type ManifestBody,
+  manifestDigest,
+} from './manifest.js';
+import { DEFAULT_PARAMETERS, defaultStatistics, PROFILES } from './parameters.js';
+import { isSameKey, postQuantumFault } from './post-quantum-keys.js';
+import { DEFAULT_PROFILE, oprfLimitsFor, profileError, profileFault } from './profile.js';
+import { proofTermsFault } from './proof-terms.js';
+import {
+  generationOf,
+  keySharingOf,
+  type Proposal,
+  type ProposalOptions,
+  type ProposedBank,
+  proposalDigest,
+  type Reveal,
+} from './proposal.js';
+import { expectTolerance } from './quorum.js';
+
+/** Why banks could not be joined to a consortium. Each names the bank at fault. */
+export type JoiningError =
+  /** The terms of proofs are such as no manifest takes. */
+  | { readonly code: 'JOINING_PROOFS_INVALID'; readonly reason: string }
+  /** Some banks have a post-quantum key and others none, one of another scheme, or the same. */
+  | { readonly code: 'JOINING_POST_QUANTUM_INVALID'; readonly reason: string }
+  /** `what` names the key; `cause` is what was found wrong with it: for `bls` an error's code, else a `KeyFault`. */
+  | {
+      readonly code: 'JOINING_KEY_INVALID';
+      readonly bank: string;
+      readonly what: 'bls' | EdwardsKeyName;
+      readonly cause: string;
+    }
+  /** The BLS keys of the two banks are K and −K, which cancel out in an aggregate. */
+  | { readonly code: 'JOINING_KEYS_CANCEL'; readonly bank: string; readonly other: string }
+  /** Two banks have the same id or key; `what` names it. */
+  | {
+      readonly code: 'JOINING_DUPLICATE';
+      readonly bank: string;
+      readonly other: string;
+      readonly what: string;
+    }
+  /** The proposal has no bank of this name. */
+  | { readonly code: 'JOINING_BANK_UNKNOWN'; readonly bank: string }
+  /** What the bank published, what the proposal has of it and its secrets do not fit. */
+  | { readonly code: 'JOINING_KEYS_CHANGED'; readonly bank: string }
+  /** The share was opened for another proposal. */
+  | { readonly code: 'JOINING_OTHER_PROPOSAL'; readonly bank: string }
+  /** The share is not the one that was committed to. */
+  | { readonly code: 'JOINING_SHARE_MISMATCH'; readonly bank: string }
+  /** These banks have not opened their shares. */
+  | { readonly code: 'JOINING_SHARE_MISSING'; readonly banks: readonly string[] }
+  /** The bank signed another manifest. */
+  | { readonly code: 'JOINING_OTHER_MANIFEST'; readonly bank: string }
+  /** The signature is not one of the bank on this manifest. */
+  | { readonly code: 'JOINING_SIGNATURE_INVALID'; readonly bank: string }
+  /** These banks have not signed. */
+  | { readonly code: 'JOINING_SIGNATURE_MISSING'; readonly banks: readonly string[] };
+
+/** What a bank publishes to join a consortium: the first of its three messages. */
+export interface JoiningKeys extends ProposedBank {
+  /**
+   * 32 bytes, from which and the vault key the bank's share of the genesis seed is derived, so that it need not be
+   * stored. Random and new each time: a share that another consortium has seen would be no secret any more.
+   */
+  readonly genesisNonce: Uint8Array;
+}
+
+/** A bank's signature of the manifest: the third message. */
+export interface ManifestSignature {
+  /** The bank's name. */
+  readonly id: string;
+  /** The manifest's digest, 32 bytes. */
+  readonly consortiumId: Uint8Array;
+  /** Ed25519, 64 bytes. */
+  readonly signature: Uint8Array;
+}
+
+/** The consortium cannot be bound: its id follows from the shares. That it is secret rests on the nonce alone. */
+const shareOf = (secrets: BankSecrets, id: string, nonce: Uint8Array): Uint8Array =>
+  secrets.use('vault', (key) => keyedHash('genesis-share', key, nonce, utf8(id)));
+
+/**
+ * A bank's public keys with the commitment to its share of the genesis seed.
+ * @param genesisNonce 32 bytes from a cryptographic source, never used before
+ */
+export function joiningKeys(
+  bls: Bls,
+  secrets: BankSecrets,
+  id: string,
+  genesisNonce: Uint8Array,
+): JoiningKeys {
+  const commitment = genesisCommitment(id, shareOf(secrets, id, genesisNonce));
+  return { id, ...publicKeys(bls, secrets), genesisNonce, genesisCommitment: commitment };
+}
+
+/**
+ * Checks all that can be checked of a manifest before shares and signatures are there, so that a bad key is found
+ * before every bank has worked on it. The order of `banks` does not matter.
+ *
+ * The profile is `private` unless `shared` is asked for. A private proposal needs `records` and a `keyOffer` of every bank:
+ * docs/guides/tag-key.md has a program. Show each bank the `privacyNotice` of the proposal before it signs.
+ *
+ * @throws {@link JoiningError} `JOINING_KEY_INVALID`, `JOINING_KEYS_CANCEL` or `JOINING_DUPLICATE`, `TOO_MANY_FAULTS`,
+ * `ProfileError`, or {@link TagKeyError}
+ * @example
+ * ```ts
+ * import { bls, keys } from 'concordat/crypto';
+ * import { defineSchema } from 'concordat/data';
+ * import * as protocol from 'concordat/protocol';
+ *
+ * const schema = defineSchema({
+ *   name: 'accounts',
+ *   version: 1,
+ *   absence: 'abstain',
+ *   key: ['account'],
+ *   fields: { account: { type: 'integer' }, balance: { type: 'decimal', scale: 2 } },
+ * });
+ * const suite = protocol.defaultSuite(await bls.loadBls());
+ * const random = () => crypto.getRandomValues(new Uint8Array(32));
+ * const joining = ['north', 'south', 'east', 'west'].map((id) => {
+ *   const secrets = keys.deriveSecrets(keys.generateMnemonic(random())); // each bank alone, on a machine of its own
+ *   return { secrets, published: protocol.joiningKeys(suite.bls, secrets, id, random()) };
+ * });
+ * const banks = joining.map(({ published }) => published);
+ * const proposal = protocol.propose({ name: 'accounts', profile: 'shared', faults: 1, schema, banks }, suite.bls);
+ *
+ * const reveals = joining.map(({ published, secrets }) =>
+ *   protocol.revealShare(proposal, published, suite.bls, secrets),
+ * );
+ * const body = protocol.openProposal(proposal, reveals);
+ * const signatures = joining.map(({ secrets }, i) => protocol.signManifest(body, reveals[i]!, secrets, suite));
+ * const manifest = protocol.joinManifest(body, signatures, suite);
+ * console.log(manifest.banks.map(({ id }) => id)); // [ 'east', 'north', 'south', 'west' ]
+ * ```
+ */
+export function propose(options: ProposalOptions, bls: Bls): Proposal {
+  const { banks, ...rest } = withDefaults(options);
+  for (const what of ['id', 'bls', 'identity', 'vrf', 'x25519', 'genesisCommitment'] as const) {
+    const owners = new Map<string, string>();
+    for (const bank of banks) {
+      const value = what === 'id' ? bank.id : toHex(bank[what]);
+      const other = owners.get(value);
+      if (other !== undefined)
+        refuse(
+          { code: 'JOINING_DUPLICATE', bank: bank.id, other, what },
+          `${bank.id} and ${other} have the same ${what}`,
+        );
+      owners.set(value, bank.id);
+    }
+  }
+  const cancelling = cancellingKeys(banks);
+  if (cancelling !== null)
+    refuse(
+      { code: 'JOINING_KEYS_CANCEL', ...cancelling },
+      `the BLS keys of ${cancelling.bank} and ${cancelling.other} cancel out: one was made of the other`,
+    );
+  expectTolerance(banks.length, rest.faults);
+  const reason = proofTermsFault({ ...rest, banks, rehearsal: false });
+  if (reason) refuse({ code: 'JOINING_PROOFS_INVALID', reason }, `proposal refused: ${reason}`);
+  const misfit = postQuantumFault(banks);
+  if (misfit) refuse({ code: 'JOINING_POST_QUANTUM_INVALID', reason: misfit }, `proposal refused: ${misfit}`);
+  for (const bank of banks) expectProven(bank, bls);
+  const sorted = [...banks].sort((a, b) => (a.id < b.id ? -1 : 1));
+  const proposal = {
+    ...rest,
+    // Roles name banks by their places, which change.
+    ...(rest.roles && {
+      roles: rest.roles.map((role) => ({
+        ...role,
+        banks: role.banks.map((bank) => sorted.indexOf(banks[bank]!)).sort((a, b) => a - b),
+      })),
+    }),
+    banks: sorted.map(
+      ({ id, bls, possession, identity, vrf, x25519, genesisCommitment, postQuantum, keyOffer }) => ({
+        id,
+        bls,
+        possession,
+        identity,
+        vrf,
+        x25519,
+        genesisCommitment,
+        ...(postQuantum && { postQuantum }),
+        ...(keyOffer && { keyOffer }),
+      }),
+    ),
+  };
+  generationOf(proposal);
+  return proposal;
+}
+
+/** Applies the defaults of the profile, and refuses terms that do not fit it. */
+function withDefaults({ profile = DEFAULT_PROFILE, records, ...options }: ProposalOptions): Proposal {
+  if (!PROFILES.includes(profile))
+    profileError(
+      { code: 'PROFILE_INVALID', profile },
+      `the profile "${profile}" is neither shared nor private`,
+    );
+  const fault = profileFault(profile, options.faults);
+  if (fault) profileError({ code: 'PROFILE_PROTECTS_NOTHING' }, `the profile ${fault}`);
+  const statistics = defaultStatistics(profile);
+  const proposal = {
+    ...options,
+    profile,
+    parameters: { ...DEFAULT_PARAMETERS, statistics, ...options.parameters },
+  };
+  if (profile === 'shared' && options.guessing)
+    profileError({ code: 'PROFILE_INVALID', profile }, 'the shared profile has no OPRF limits');
+  if (profile === 'shared' || options.guessing) return proposal;
+  if (records === undefined)
+    profileError(
+      { code: 'PROFILE_RECORDS_MISSING' },
+      "the private profile needs `records`, the number of records of the largest bank, to derive its OPRF budget; if every member may see all records, choose `profile: 'shared'`",
+    );
+  return { ...proposal, guessing: { version: 1, ...oprfLimitsFor(records) } };
+}
+
+function expectProven(bank: ProposedBank, bls: Bls): void {
+  for (const what of ['identity', 'vrf', 'x25519'] as const) {
+    const cause = keyFault(bank, what);
+    if (cause !== null)
+      refuse(
+        { code: 'JOINING_KEY_INVALID', bank: bank.id, what, cause },
+        `the key "${what}" of ${bank.id} is refused: ${cause}`,
+      );
+  }
+  try {
+    bls.proveKey(bank.bls, bank.possession);
+  } catch (error) {
+    if (!(error instanceof ConcordatError)) throw error;
+    refuse(
+      { code: 'JOINING_KEY_INVALID', bank: bank.id, what: 'bls', cause: error.code },
+      `the BLS key of ${bank.id} is refused: ${error.message}`,
+    );
+  }
+}
+
+/**
+ * Opens a bank's share of the genesis seed for a proposal.
+ *
+ * Once a share is open, who has not opened his may compute what seed it would give. A bank must therefore open each
+ * share for one proposal only, which the caller has to see to, by keeping what this returned.
+ *
+ * @param keys what the bank published, from its own copy
+ * @param contribution what its `keyOffer` was made of, where it has one: the reveal then carries its dealing
+ * @throws {@link JoiningError} `JOINING_BANK_UNKNOWN`, or `JOINING_KEYS_CHANGED` when the proposal has anything else of
+ * this bank than it published, or `keys` are not of these secrets
+ */
+export function revealShare(
+  proposal: Proposal,
+  keys: JoiningKeys,
+  bls: Bls,
+  secrets: BankSecrets,
+  contribution?: KeyContribution,
+): Reveal {
+  const entry = entryOf(proposal, keys.id);
+  const own = joiningKeys(bls, secrets, keys.id, keys.genesisNonce);
+  for (const what of ['bls', 'possession', 'identity', 'vrf', 'x25519', 'genesisCommitment'] as const)
+    if (!equalBytes(entry[what], own[what]) || !equalBytes(keys[what], own[what]))
+      refuse(
+        { code: 'JOINING_KEYS_CHANGED', bank: keys.id },
+        `the proposal, the public-key file and the keystore of ${keys.id} differ in "${what}"`,
+      );
+  if (!isSameKey(entry.postQuantum, keys.postQuantum))
+    refuse(
+      { code: 'JOINING_KEYS_CHANGED', bank: keys.id },
+      `the proposal and the public-key file of ${keys.id} differ in "postQuantum"`,
+    );
+  // Also where the offer was taken out, to make the consortium `shared`.
+  if (!equalOrAbsent(entry.keyOffer ?? null, keys.keyOffer ?? null))
+    refuse(
+      { code: 'JOINING_KEYS_CHANGED', bank: keys.id },
+      `the proposal and the public-key file of ${keys.id} differ in "keyOffer"`,
+    );
+  const dealing = generationOf(proposal)?.deal(
+    proposal.banks.indexOf(entry),
+    contribution ?? tagKeyError({ code: 'TAG_KEY_NOT_OWN', bank: keys.id }, 'the one-time secret is needed'),
+    secrets,
+  );
+  return {
+    id: keys.id,
+    proposal: proposalDigest(proposal),
+    genesisShare: shareOf(secrets, keys.id, keys.genesisNonce),
+    ...(dealing && { dealing }),
+  };
+}
+
+/**
+ * The manifest's body, from the proposal and every bank's share. Equal reveals may repeat.
+ * @throws {@link JoiningError} `JOINING_BANK_UNKNOWN`, `JOINING_OTHER_PROPOSAL`, `JOINING_SHARE_MISMATCH` or
+ * `JOINING_SHARE_MISSING`; {@link TagKeyError}
+ */
+export function openProposal(proposal: Proposal, reveals: readonly Reveal[]): ManifestBody {
+  const digest = proposalDigest(proposal);
+  const shares = new Map<string, Uint8Array>();
+  for (const reveal of reveals) {
+    const entry = entryOf(proposal, reveal.id);
+    if (!equalBytes(reveal.proposal, digest))
+      refuse(
+        { code: 'JOINING_OTHER_PROPOSAL', bank: reveal.id },
+        `${reveal.id} opened its share for another proposal`,
+      );
+    // A bank that could open two shares would choose the seed after it has seen the others'.
+    if (!equalBytes(genesisCommitment(reveal.id, reveal.genesisShare), entry.genesisCommitment))
+      refuse(
+        { code: 'JOINING_SHARE_MISMATCH', bank: reveal.id },
+        `the share of ${reveal.id} is not the one it committed to`,
+      );
+    shares.set(reveal.id, reveal.genesisShare);
+  }
+  const missing = proposal.banks.filter(({ id }) => !shares.has(id)).map(({ id }) => id);
+  if (missing.length > 0)
+    refuse({ code: 'JOINING_SHARE_MISSING', banks: missing }, `no share yet of ${missing.join(', ')}`);
+  const banks = proposal.banks.map(({ keyOffer: _, ...bank }) => ({
+    ...bank,
+    genesisShare: shares.get(bank.id)!,
+  }));
+  const { guessing, profile: _profile, ...rest } = proposal;
+  // Each bank keeps its own keys: that is what the mark is not for.
+  const body = { ...rest, rehearsal: false, banks };
+  if (!guessing) return body;
+  const { version, budget, allowance, period = DEFAULT_BUDGET_PERIOD } = guessing;
+  return {
+    ...body,
+    guessing: {
+      version,
+      budget,
+      allowance,
+      period,
+      commitments: keySharingOf(proposal, reveals)!.commitments,
+    },
+  };
+}
+
+/**
+ * A bank's signature of the manifest that the opened proposal makes.
+ * @param own what the bank itself revealed, from its own copy
+ * @param share of the key of tags, where there is one ({@link keySharingOf}): the signature says that the bank has it
+ * @throws {@link JoiningError} `JOINING_BANK_UNKNOWN` or `JOINING_SHARE_MISMATCH`: the bank signs with its own share only
+ */
+export function signManifest(
+  body: ManifestBody,
+  own: Reveal,
+  secrets: BankSecrets,
+  suite: Suite,
+  share?: Uint8Array,
+): ManifestSignature {
+  const entry = entryOf(body, own.id);
+  if (!equalBytes(entry.genesisShare, own.genesisShare))
+    refuse({ code: 'JOINING_SHARE_MISMATCH', bank: own.id }, `the share of ${own.id} is not its own`);
+  if (body.guessing && !(share && isShareOf(body.guessing, body.banks.indexOf(entry), share)))
+    tagKeyError({ code: 'TAG_KEY_NOT_OWN', bank: own.id }, `${own.id} has no share of this key of tags`);
+  const consortiumId = manifestDigest(body);
+  const signature = secrets.use('identity', (key) => suite.identity.sign(key, consortiumId));
+  if (!suite.identity.verify(entry.identity, consortiumId, signature))
+    refuse({ code: 'JOINING_KEYS_CHANGED', bank: own.id }, `the keystore is not that of ${own.id}`);
+  return { id: own.id, consortiumId, signature };
+}
+
+/**
+ * The manifest, from its body and every bank's signature, verified as a whole.
+ * @throws {@link JoiningError} `JOINING_BANK_UNKNOWN`, `JOINING_OTHER_MANIFEST`, `JOINING_SIGNATURE_INVALID` or
+ * `JOINING_SIGNATURE_MISSING`; or as {@link Manifest.assemble}
+ */
+export function joinManifest(
+  body: ManifestBody,
+  signatures: readonly ManifestSignature[],
+  suite: Suite,
+): Manifest {
+  const consortiumId = manifestDigest(body);
+  const signatureOf = new Map<string, Uint8Array>();
+  for (const { id, consortiumId: signed, signature } of signatures) {
+    const { identity } = entryOf(body, id);
+    if (!equalBytes(signed, consortiumId))
+      refuse({ code: 'JOINING_OTHER_MANIFEST', bank: id }, `${id} signed another manifest`);
+    if (!suite.identity.verify(identity, consortiumId, signature))
+      refuse({ code: 'JOINING_SIGNATURE_INVALID', bank: id }, `the signature of ${id} is not valid`);
+    signatureOf.set(id, signature);
+  }
+  const missing = body.banks.filter(({ id }) => !signatureOf.has(id)).map(({ id }) => id);
+  if (missing.length > 0)
+    refuse(
+      { code: 'JOINING_SIGNATURE_MISSING', banks: missing },
+      `no signature yet of ${missing.join(', ')}`,
+    );
+  return Manifest.assemble(
+    body,
+    body.banks.map(({ id }) => signatureOf.get(id)!),
+    suite,
+  );
+}
+
+function entryOf<B extends ProposedBank>({ banks }: { readonly banks: readonly B[] }, id: string): B {
+  return (
+    banks.find((bank) => bank.id === id) ??
+    refuse({ code: 'JOINING_BANK_UNKNOWN', bank: id }, `no bank of the proposal is called ${id}`)
+  );
+}
+
+function refuse(detail: JoiningError, message: string): never {
+  throw new ConcordatError<JoiningError>(detail, message);
+}

@@ -1,0 +1,154 @@
+// What a privacy profile means for those who create a consortium: when it can be chosen, how the OPRF limits of `private`
+// follow from a number of records, and the notice that a bank reads before it signs. docs/privacy.md has the full analysis.
+import { ConcordatError } from '../../crypto/encoding/error.js';
+import { statisticsFields } from '../../data/records/statistics.js';
+import type { Schema } from '../../data/schema/schema.js';
+import { DEFAULT_BUDGET_PERIOD, type GuessingLimits, guessesBought } from '../oprf/dkg/terms.js';
+import type { Parameters, Profile } from './parameters.js';
+
+/** The profile of a real consortium whose creators name none. Dry runs default to `shared`. */
+export const DEFAULT_PROFILE: Profile = 'private';
+
+/** The profile of a manifest's body: `private` if it has OPRF terms, otherwise `shared`. */
+export const profileOf = ({ guessing }: Pick<PrivacyTerms, 'guessing'>): Profile =>
+  guessing ? 'private' : 'shared';
+
+/** Why the profile of a proposal or a manifest was refused. */
+export type ProfileError =
+  /** The profile is `private` and f is 0, so every bank would hold the whole OPRF key. */
+  | { readonly code: 'PROFILE_PROTECTS_NOTHING' }
+  /** The profile is `private` and the schema is one of `partitions` partitions by hash. */
+  | { readonly code: 'PROFILE_HASH_PARTITION'; readonly partitions: number }
+  /** The profile is `private`, and neither a number of records nor OPRF limits are given. */
+  | { readonly code: 'PROFILE_RECORDS_MISSING' }
+  /** The number of records is not a whole number from 1 to 10^9. */
+  | { readonly code: 'PROFILE_RECORDS_INVALID'; readonly records: number }
+  /** The profile is unknown, or it is `shared` although OPRF limits are given. */
+  | { readonly code: 'PROFILE_INVALID'; readonly profile: string };
+
+/** Throws a {@link ProfileError}. */
+export function profileError(detail: ProfileError, message: string): never {
+  throw new ConcordatError<ProfileError>(detail, message);
+}
+
+/**
+ * Explains why a consortium that tolerates `faults` Byzantine banks cannot have this profile, or returns null if it can.
+ * @param remedy how the reader chooses the `shared` profile
+ */
+export const profileFault = (profile: Profile, faults: number, remedy = '--profile shared'): string | null =>
+  profile === 'private' && faults === 0
+    ? `private protects nothing with f = 0, because every bank would hold the whole OPRF key: tolerate a Byzantine bank, which takes 4 banks, or choose ${remedy}`
+    : null;
+
+/**
+ * Refuses hash partitions under `private`. Anybody can compute the partition of a guessed key, so seeing a key in one of k
+ * partitions rules out all but one guess in k without a single OPRF evaluation.
+ * @throws {@link ProfileError} `PROFILE_HASH_PARTITION`
+ */
+export function expectNoHashPartition(profile: Profile, { partition }: Pick<Schema, 'partition'>): void {
+  if (profile !== 'private' || !partition || partition.count === 1 || partition.bounds.length > 0) return;
+  profileError(
+    { code: 'PROFILE_HASH_PARTITION', partitions: partition.count },
+    `the private profile cannot have hash partitions: the partition of a key would let members rule out all but 1 in ${partition.count} guesses of it offline. Use one table, partitions with bounds that every member may know, or the shared profile`,
+  );
+}
+
+/** The largest number of records from which OPRF limits are derived. The allowance must fit into 32 bits. */
+export const MAX_STATED_RECORDS = 1_000_000_000;
+
+/** The smallest derived budget, so that a tiny table can still change. */
+const MIN_BUDGET = 16;
+
+/**
+ * Derives the OPRF limits of a `private` consortium from the number of records of its largest bank.
+ *
+ * A new record costs two evaluations and a changed record costs one. The allowance, 2.1 evaluations for each record, pays for
+ * the first tagging with a margin of 5%. The budget, one evaluation for every 20 records and at least 16, pays for a day on
+ * which about 5% of the records change or 2.5% are new. Byzantine banks can spend both on guesses: {@link privacyNotice}
+ * states how many.
+ *
+ * @throws {@link ProfileError} `PROFILE_RECORDS_INVALID`
+ * @example
+ * ```ts
+ * import { guessesBought, oprfLimitsFor } from 'concordat/protocol';
+ *
+ * const { budget, allowance } = oprfLimitsFor(100_000);
+ * console.log(budget, allowance, guessesBought(4, 1, budget)); // 5000 210000 7500
+ * ```
+ */
+export function oprfLimitsFor(records: number): Required<GuessingLimits> {
+  if (!Number.isInteger(records) || records < 1 || records > MAX_STATED_RECORDS)
+    profileError(
+      { code: 'PROFILE_RECORDS_INVALID', records },
+      `records is ${records}, not a whole number from 1 to ${MAX_STATED_RECORDS}`,
+    );
+  return {
+    budget: Math.max(MIN_BUDGET, Math.ceil(records / 20)),
+    allowance: 2 * records + Math.ceil(records / 10),
+    period: DEFAULT_BUDGET_PERIOD,
+  };
+}
+
+/** The parts of a proposal or of a manifest's body that decide what members can learn. */
+export interface PrivacyTerms {
+  /** The banks; only their number matters. */
+  readonly banks: readonly unknown[];
+  /** f, the number of Byzantine banks that are tolerated. */
+  readonly faults: number;
+  /** The schema, for its numeric columns and its partitions. */
+  readonly schema: Schema;
+  /** The parameters, for the mode of statistics. */
+  readonly parameters: Pick<Parameters, 'statistics'>;
+  /** The OPRF limits. They are present exactly under the `private` profile. */
+  readonly guessing?: GuessingLimits | undefined;
+}
+
+/**
+ * States in five plain lines what other members can learn about a bank's records under these terms: which records, how many
+ * guesses, which metadata, which totals, and what the limits do not promise. A host shows them before the bank signs.
+ *
+ * @param terms a proposal, or the body of a manifest
+ */
+export function privacyNotice(terms: PrivacyTerms): readonly string[] {
+  const { guessing, faults } = terms;
+  const rateLimit = 'disclosure rate limit is renewed in every epoch, so it is no privacy bound.';
+  const ranges = (terms.schema.partition?.count ?? 1) > 1 ? ', in each partition' : '';
+  const metadata = `every member sees how many records each bank has${ranges} and, for every key that it holds or guesses, which banks hold that key and which of them agree`;
+  if (!guessing)
+    return [
+      'Records: every member gets the agreed table, and Byzantine members can obtain any record of any bank.',
+      'Guesses: digests are plain hashes, so any member can run a dictionary attack on keys and records, without limit.',
+      `Metadata: ${metadata}.`,
+      `Totals: ${totalsNotice(terms)}`,
+      `Limits: the ${rateLimit}`,
+    ];
+  return [
+    `Records: a record leaves a bank only if ${2 * faults + 1} banks claim its key. A claim can be false, so any key that ${faults + 1} honest banks hold can be disclosed to all members, with every version of it.`,
+    `Guesses: testing a guess of a key or a record costs OPRF budget. ${guessBound(terms, guessing)}`,
+    `Metadata: ${metadata}; OPRF requests show how much a bank's data changes.`,
+    `Totals: ${totalsNotice(terms)}`,
+    `Limits: nothing is protected against more than ${byzantineBanks(faults)}. The ${rateLimit}`,
+  ];
+}
+
+/** Partitions share one OPRF key but count separately, so the budgets of all of them can be spent on one. */
+function guessBound({ banks, faults, schema }: PrivacyTerms, limits: GuessingLimits): string {
+  const { budget, allowance, period = DEFAULT_BUDGET_PERIOD } = limits;
+  const partitions = schema.partition?.count ?? 1;
+  const guesses = (evaluations: number): string =>
+    grouped(guessesBought(banks.length, faults, partitions * evaluations));
+  const interval = period === 86_400 ? 'a day' : `every ${grouped(period)} s`;
+  const scope = partitions > 1 ? `, in all ${grouped(partitions)} partitions together` : '';
+  return `${byzantineBanks(faults)} can test ${guesses(budget)} guesses ${interval}, and ${guesses(allowance)} more once for each OPRF key${scope}, also against messages of earlier epochs.`;
+}
+
+function totalsNotice({ schema, parameters: { statistics } }: PrivacyTerms): string {
+  if (statistics === 'none' || statisticsFields(schema).length === 0) return 'no statistics are opened.';
+  const opened = statistics === 'open' ? "each bank's own column totals" : 'column totals over all banks';
+  return `${opened} are opened. A series of totals reveals a single changed balance exactly, a leader can isolate a bank that it may leave out, and a Byzantine bank can shift the sum at will.`;
+}
+
+const byzantineBanks = (faults: number): string => `${faults} Byzantine bank${faults === 1 ? '' : 's'}`;
+
+/** Separates thousands by commas, whatever the locale. */
+const grouped = (value: number): string => String(value).replace(/\B(?=(\d{3})+$)/g, ',');

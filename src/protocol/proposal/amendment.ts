@@ -1,0 +1,215 @@
+import { concatBytes, equalBytes, toHex } from '../../crypto/encoding/bytes.js';
+import { isConcordatError } from '../../crypto/encoding/error.js';
+import type { ConflictRow } from '../../data/conflict/conflict.js';
+import { mayBeVersion } from '../../data/conflict/withheld-digests.js';
+import { Sketch } from '../../data/sketch/sketch.js';
+import { SketchDecoder } from '../../data/sketch/sketch-decoder.js';
+import { symbolsWithin } from '../../data/sketch/sketch-estimate.js';
+import { SketchItems } from '../../data/sketch/sketch-items.js';
+import { MAX_SYMBOL_LENGTH } from '../../data/sketch/sketch-symbols.js';
+import type { Manifest } from '../config/manifest.js';
+import type { EpochContext } from '../context.js';
+import type { OwnData } from '../dispersal/own-data.js';
+import type { Differences } from '../dispersal/records-digest.js';
+import { amendmentStatement } from '../wire/requests.js';
+import type { Amendment } from '../wire/view-messages.js';
+import { symbolsAllowed, symbolsToList } from './amendment-size.js';
+import { commitmentStatement, type SignedCommitment } from './commitment.js';
+import { differenceLimit, MAX_SKETCH_BYTES } from './draft.js';
+import { commitmentIn, type ReadDraft } from './reading.js';
+
+/** Standing of the symbols that a thin draft carries: those of the records under U, the same for all its inputs. */
+export function commonSketch(context: EpochContext, read: Pick<ReadDraft, 'opened' | 'rows'>): Sketch {
+  const { own } = context;
+  const { entries } = own.common(read.opened.key, new Set(read.rows.keys()));
+  return new Sketch(SketchItems.fromRecords(own.keyed(read.opened.key).key, entries));
+}
+
+/** Symbols of any sketch that one bank takes from another about a draft, at most: no more than fit into a message. */
+function symbolLimit(manifest: Manifest): number {
+  const fitting = Math.floor(MAX_SKETCH_BYTES / MAX_SYMBOL_LENGTH);
+  return Math.min(symbolsWithin(differenceLimit(manifest)), fitting);
+}
+
+/** What an amendment says of a bank's records apart from symbols: the digest of all, and those in the rows of the table. */
+export function recordsIn(own: OwnData, read: ReadDraft): Pick<Amendment, 'records' | 'rows'> {
+  const keyed = own.keyed(read.opened.key);
+  const rows = [...read.rows].flatMap(([id, row]) => {
+    const held = keyed.find(id);
+    return held ? [concatBytes(row.id, held.version)] : [];
+  });
+  return { records: keyed.digest.of().digest, rows };
+}
+
+/**
+ * This bank's amendment of a thin draft that leaves it out: what it holds of the table's rows, and as many symbols of its
+ * sketch as list its other differences from the records under U. How many those are, it estimates from the symbols in the
+ * draft; were they false, no input that is honest would attest the draft. Rows are named one by one, since the leader knows
+ * the key and chooses what the table has: of items of its choice it could put two into the same symbols, which then nobody
+ * can tell apart. What all inputs hold outside the table it does not choose. The same for the same draft; null when this bank signed another one in the slot, before a restart.
+ */
+export function makeAmendment(
+  context: EpochContext,
+  read: ReadDraft,
+  commitment: SignedCommitment,
+): Amendment | null {
+  const { manifest, own, journal, chain } = context;
+  const keyed = own.keyed(read.opened.key);
+  const decoder = new SketchDecoder(commonSketch(context, read), symbolLimit(manifest));
+  // If the draft's symbols are malformed, send as many as any amendment may have.
+  let wanted = symbolsAllowed(0);
+  try {
+    decoder.add(read.draft.symbols);
+    const most = symbolsWithin(keyed.size + read.draft.header.commonRecords);
+    wanted = Math.min(symbolsToList(keyed.key, decoder), most);
+  } catch (error) {
+    if (!isConcordatError(error)) throw error;
+  }
+  const symbols = keyed.sketch.symbols(0, Math.min(wanted, symbolLimit(manifest)));
+  const { records, rows } = recordsIn(own, read);
+  const amendment = { epoch: chain.epoch, slot: read.draft.header.slot, commitment, records, rows, symbols };
+  const statement = amendmentStatement(amendment);
+  return journal.permits(statement) ? { ...amendment, signature: journal.sign(statement) } : null;
+}
+
+/**
+ * What an amendment says of its sender's records, relative to this bank's own; null when it is not well-formed. It is when
+ * its rows and symbols list all differences from the records under U, at most {@link differenceLimit} of them on keys
+ * outside the table, with one version a key, and no more records than the Commitment says: fewer where ids collide. All
+ * banks that hold U judge alike, whatever else they hold.
+ *
+ * @param common sketch of the records under U, which this bank holds
+ */
+export function readAmendment(
+  context: EpochContext,
+  read: ReadDraft,
+  common: Sketch,
+  { commitment, records, rows, symbols }: Amendment,
+): Differences | null {
+  const { manifest, own } = context;
+  const claimed = rowsOf(read, rows);
+  if (!claimed) return null;
+  const decoder = new SketchDecoder(common, symbolLimit(manifest));
+  try {
+    decoder.assume(rows);
+    decoder.add(symbols);
+  } catch (error) {
+    if (isConcordatError(error)) return null;
+    throw error;
+  }
+  if (!decoder.complete || decoder.remoteCount > commitment.records) return null;
+  const keyed = own.keyed(read.opened.key);
+  const differences = new Map<string, Uint8Array | null>();
+  for (const item of decoder.localOnly) differences.set(toHex(item.subarray(0, 8)), null);
+  const seen = new Set<string>();
+  for (const item of decoder.remoteOnly) {
+    const id = toHex(item.subarray(0, 8));
+    // A second version of a record under U cancels with nothing: its key must be among those that the sender lacks there.
+    if (read.rows.has(id) || seen.has(id) || (keyed.find(id) && !differences.has(id))) return null;
+    seen.add(id);
+    differences.set(id, item.subarray(8));
+  }
+  if (differences.size > differenceLimit(manifest)) return null;
+  if (decoder.received > symbolsAllowed(differences.size)) return null;
+  // An estimate from few symbols allows far more than would list both books whole, where an honest bank stops.
+  if (decoder.received > symbolsWithin(decoder.remoteCount + read.draft.header.commonRecords)) return null;
+  // Keys of the table are not under U: what the sender does not name of them, it lacks.
+  for (const [id, version] of differencesInRows(context, read, claimed)) differences.set(id, version);
+  return equalBytes(keyed.digest.of(differences).digest, records) ? differences : null;
+}
+
+/**
+ * Whether a draft has a bank exactly as its amendment says: its Commitment, its records under U, and its class in every
+ * row, by the digest of all its records that it signed. What the table gives by digest, and what the amendment names itself, is taken for granted while decoding, and so costs
+ * no symbols: only versions are left to find that neither tells, of rows that this bank alone brought in, and of those the
+ * amendment has enough symbols, whichever draft it was made for. A bank that signed an amendment has thereby vouched for its
+ * column as if it had attested it.
+ *
+ * @param common sketch of the records under U
+ */
+export function fitsAmendment(
+  context: EpochContext,
+  read: ReadDraft,
+  common: Sketch,
+  { commitment, records, rows, symbols }: Amendment,
+): boolean {
+  const listed = commitmentIn(read, commitment.bank);
+  if (!equalBytes(commitmentStatement(listed).body, commitmentStatement(commitment).body)) return false;
+  const place = read.draft.header.inputs.indexOf(commitment.bank);
+  const { told, hidden } = columnOf(context, read, place, rows);
+  const held = new Map(told.map((item) => [toHex(item.subarray(0, 8)), item.subarray(8)]));
+  const decoder = new SketchDecoder(common, symbolLimit(context.manifest));
+  try {
+    decoder.assume(told);
+    decoder.add(symbols);
+  } catch (error) {
+    if (isConcordatError(error)) return false;
+    throw error;
+  }
+  if (!decoder.complete || decoder.localOnly.length > 0) return false;
+  if (decoder.remoteCount > commitment.records) return false;
+  for (const item of decoder.remoteOnly) {
+    const id = toHex(item.subarray(0, 8));
+    const row = hidden.get(id);
+    // A version that the table shows belongs to its class.
+    if (!row || !mayBeVersion(row, row.column[place]!, item.subarray(8))) return false;
+    hidden.delete(id);
+    held.set(id, item.subarray(8));
+  }
+  if (hidden.size > 0) return false;
+  const { digest } = context.own.keyed(read.opened.key);
+  return equalBytes(digest.of(differencesInRows(context, read, held)).digest, records);
+}
+
+/** How a bank that holds these versions of a draft's rows, by key id (hex), and no other, differs in them from this one. */
+export function differencesInRows(
+  { own }: EpochContext,
+  read: ReadDraft,
+  held: ReadonlyMap<string, Uint8Array>,
+): Differences {
+  const keyed = own.keyed(read.opened.key);
+  const differences = new Map<string, Uint8Array | null>();
+  for (const id of read.rows.keys()) {
+    const version = held.get(id) ?? null;
+    const mine = keyed.find(id)?.version ?? null;
+    const alike = mine === null ? version === null : version !== null && equalBytes(mine, version);
+    if (!alike) differences.set(id, version);
+  }
+  return differences;
+}
+
+/** What an amendment names of the rows of a draft, by key id (hex); null unless it names each once, in their order. */
+function rowsOf(read: ReadDraft, rows: readonly Uint8Array[]): Map<string, Uint8Array> | null {
+  const claimed = new Map<string, Uint8Array>();
+  let previous = '';
+  for (const item of rows) {
+    const id = toHex(item.subarray(0, 8));
+    if (id <= previous || !read.rows.has(id)) return null;
+    claimed.set(id, item.subarray(8));
+    previous = id;
+  }
+  return claimed;
+}
+
+/**
+ * What a draft says that an input holds: versions that its table tells, or this bank's own record where both are in one class,
+ * or the input's amendment; and rows of which none tells the version.
+ */
+function columnOf({ own, self }: EpochContext, read: ReadDraft, place: number, rows: readonly Uint8Array[]) {
+  const named = new Map(rows.map((item) => [toHex(item.subarray(0, 8)), item]));
+  const mine = read.draft.header.inputs.indexOf(self);
+  const keyed = own.keyed(read.opened.key);
+  const told: Uint8Array[] = [];
+  const hidden = new Map<string, ConflictRow>();
+  for (const [id, row] of read.rows) {
+    const version = row.column[place]!;
+    if (version === 0) continue;
+    const digest =
+      row.digests[version - 1] ?? (row.column[mine] === version ? keyed.find(id)?.version : undefined);
+    const amended = named.get(id);
+    if (digest) told.push(concatBytes(row.id, digest));
+    else if (amended && mayBeVersion(row, version, amended.subarray(8))) told.push(amended);
+    else hidden.set(id, row);
+  }
+  return { told, hidden };
+}

@@ -1,0 +1,329 @@
+import type { ConflictRow } from '../../data/conflict/conflict.js';
+import type { TimeoutCertificate } from '../consensus/certificate.js';
+import { attestPatience, deltaIn, OBJECTIONS, paceOf, REFUSALS } from '../consensus/pacemaker.js';
+import { authentic, type EpochContext } from '../context.js';
+import { compareSlots, LAST_DRAFT_INDEX, lastSlotIndex, type Slot } from '../signing/slot.js';
+import type { MessageOf } from '../wire/messages.js';
+import { openStatement, sketchStatement, symbolsStatement } from '../wire/requests.js';
+import { sendDraft } from './abridging.js';
+import type { Acknowledgement } from './acknowledgements.js';
+import { AttestationTally, verifyAttestations } from './attestations.js';
+import { Collection, type SketchProgress } from './collection.js';
+import {
+  commitmentStatement,
+  openInput,
+  type SignedCommitment,
+  saltInput,
+  verifyCommitment,
+} from './commitment.js';
+import {
+  type Contents,
+  type DraftHeader,
+  differenceLimit,
+  draftDigest,
+  electorateOf,
+  proposalStatement,
+} from './draft.js';
+import { Drafting } from './drafting.js';
+import { makeSketchPart } from './following.js';
+import { MAX_PARTS } from './further-symbols.js';
+import type { Claimed } from './inclusion.js';
+import { type Opened, openedBy } from './opening.js';
+import { isBacked } from './overrides.js';
+import type { ProofDeadlines } from './proof-deadlines.js';
+import { agreedValue } from './value.js';
+
+/** Timers of the leader of a view. */
+export const COLLECT_TIMER = 'collect';
+/** Runs out when objections to a draft are overdue, and then when attestations are. */
+export const ATTEST_TIMER = 'attest';
+
+/** Waits of 2 Δ for commitments and parts of sketches, at most: what liars send late does not lengthen them. */
+const COLLECTING = 4;
+
+/** What a leader asks of the epoch around it. */
+export interface LeadingHost {
+  /** Opens the ballot on a draft of this bank. */
+  propose(slot: Slot, tally: AttestationTally): void;
+  /** Opens a ballot that any quorum decides, on a value attested or prepared before. */
+  proposeValue(slot: Slot, value: Uint8Array): void;
+  /** Whether something that this bank proposed in the view is certified: then it proposes nothing more. */
+  isCertified(): boolean;
+  /** Banks of which any message of this epoch has come. */
+  readonly heard: ReadonlySet<number>;
+  /** Banks that the last draft wrongly leaves out, as this bank sees it. */
+  wronglyLeftOut(): readonly Claimed[];
+  /** Acknowledgements of a draft that are here. */
+  acknowledged(header: DraftHeader): readonly Acknowledgement[];
+  /** Whether nobody else's acknowledgement of a draft is to be waited for, given those of these banks. */
+  isAcknowledged(header: DraftHeader, by: readonly number[]): boolean;
+  /** The deadlines of this bank's drafts that require proofs. */
+  deadlines(): ProofDeadlines | undefined;
+}
+
+/** The leader's last draft. */
+interface Drafted {
+  readonly header: DraftHeader;
+  /** Rows of its table. */
+  readonly rows: readonly ConflictRow[];
+  readonly tally: AttestationTally;
+  /** Banks that refuse it, because it leaves out one that amends it. */
+  readonly refusing: Set<number>;
+  /** What it waits for: to hear whom it leaves out wrongly, for all attestations, for those that proofs delay, or for no more than a quorum. */
+  waiting: 'objections' | 'attestations' | 'proofs' | 'quorum';
+  /** Banks whose acknowledgement the last proposal of its W has; null while there is none. */
+  proposed: readonly number[] | null;
+  /** Whether honest banks may still refuse its W, all of them for what came within one wait: see `Awaiting`. */
+  refusable: boolean;
+}
+
+/**
+ * The leader's work in one view: open, collect, draft, draft once more with those that were left out, and propose W.
+ *
+ * However many liars there are, they cost it no more time than one of them: all that were left out object to one draft, those
+ * that do not attest are vouched for by what they had signed, and none is waited for twice.
+ */
+export class Leading {
+  readonly #opened: Opened;
+  readonly #collection: Collection;
+  readonly #drafting: Drafting;
+  #slot: Slot;
+  /** Waits for commitments and symbols that are over. */
+  #waits = 0;
+  /** Whether no more symbols are waited for. */
+  #waited = false;
+  #drafted: Drafted | null = null;
+  /** Δ in this view. */
+  readonly #delta: number;
+
+  constructor(
+    private readonly context: EpochContext,
+    private readonly host: LeadingHost,
+    view: number,
+    private readonly justification: TimeoutCertificate | null,
+    commitment: SignedCommitment,
+  ) {
+    const { manifest, suite, chain, secrets, self, journal, courier, own } = context;
+    const prove = (input: Uint8Array) => secrets.use('vrf', (key) => suite.vrf.prove(key, input));
+    const proof = prove(openInput(manifest, chain, view));
+    const saltProof = prove(saltInput(manifest, chain, view));
+    this.#slot = { view, index: 0 };
+    this.#opened = openedBy(context, view, proof, saltProof)!;
+    const keyed = own.keyed(this.#opened.key);
+    this.#delta = deltaIn(paceOf(manifest), view);
+    this.#collection = new Collection({
+      self,
+      own: keyed,
+      maxDifferences: differenceLimit(manifest),
+    });
+    this.#collection.addOwn(commitment);
+    this.#drafting = new Drafting(context, this.#opened, this.#collection);
+    const open = { epoch: chain.epoch, view, seed: chain.seed, proof, saltProof };
+    courier.broadcast({ type: 'open', ...open, justification, signature: journal.sign(openStatement(open)) });
+    if (!justification?.certificate) context.outbox.timer(COLLECT_TIMER, 2 * this.#delta);
+  }
+
+  /** A bank's commitment with the first part of its sketch. Returns false when it does not verify. */
+  onCommitment(from: number, message: MessageOf<'commitment'>): boolean {
+    const { manifest, suite, chain } = this.context;
+    const { commitment, sketch } = message;
+    if (commitment.bank !== from || commitment.epoch !== chain.epoch || sketch.part !== 0) return false;
+    if (!verifyCommitment(manifest, suite, commitment)) return false;
+    this.context.observe(from, commitmentStatement(commitment), commitment.signature, true);
+    if (!isBacked(this.context, commitment)) return false;
+    if (!authentic(this.context, from, sketchStatement(sketch), sketch.signature)) return false;
+    // Banks that a liar showed another justification commit in a view that repeats: a draft would take the repetition's slot.
+    if (this.justification?.certificate) return true;
+    if (this.#drafted || this.#collection.commitment(from)) return true;
+    this.#progress(from, this.#collection.add(from, commitment, sketch));
+    return true;
+  }
+
+  /** The symbols that a bank was asked for. Returns false when they are not signed by it. */
+  onSketch(from: number, message: MessageOf<'sketch'>): boolean {
+    // What a bank signs of each part is remembered: of parts that there are not it could sign any number.
+    if (message.part > MAX_PARTS) return false;
+    if (!authentic(this.context, from, sketchStatement(message), message.signature)) return false;
+    const { part, symbols } = message;
+    const progress = this.#drafted ? null : this.#collection.addMore(from, part, symbols);
+    if (progress) this.#progress(from, progress);
+    return true;
+  }
+
+  /** The time for commitments, or for symbols that were asked for in it, is over. */
+  onCollectTimer(): void {
+    this.#waits++;
+    if (this.#waits < COLLECTING && this.#collection.wait())
+      this.context.outbox.timer(COLLECT_TIMER, 2 * this.#delta);
+    else this.#waited = true;
+    this.#draftIfReady();
+  }
+
+  /** Something that the last draft waits for came, or is not to be waited for any more. */
+  onVote(): void {
+    const drafted = this.#pending;
+    if (drafted?.proposed === null) this.#proceed(drafted);
+  }
+
+  /**
+   * A bank does not vote: a bank was wrongly left out of the draft, then the next one takes it in; or W does without an
+   * acknowledgement, then it is proposed again with it. What the refusal shows was taken before.
+   */
+  onRefusal(from: number, { slot }: MessageOf<'refusal'>): void {
+    const drafted = this.#pending;
+    if (!drafted) return;
+    const { header, tally, proposed, refusing } = drafted;
+    if (proposed === null) {
+      if (compareSlots(slot, this.#slot) === 0) refusing.add(from);
+      this.#proceed(drafted);
+      return;
+    }
+    if (!drafted.refusable && !this.host.deadlines()?.isBefore(header, 'refusals')) return;
+    const counted = (bank: number): boolean => proposed.includes(bank) || isAttester(header, tally, bank);
+    if (this.host.acknowledged(header).some(({ bank }) => !counted(bank))) this.#proposeSlices(drafted);
+  }
+
+  /** Objections to the draft are overdue, or attestations are, or refusals of W. */
+  onAttestTimer(): void {
+    const drafted = this.#pending;
+    if (!drafted) return;
+    if (drafted.proposed !== null) {
+      drafted.refusable = false;
+      return;
+    }
+    if (drafted.waiting === 'objections') {
+      drafted.waiting = 'attestations';
+      if (this.#draftAgain(drafted)) return;
+      this.context.outbox.timer(ATTEST_TIMER, attestPatience(this.#delta) - OBJECTIONS * this.#delta);
+    } else drafted.waiting = 'proofs';
+    this.#proceed(drafted);
+  }
+
+  /** Proposes again the value that the view before may have decided. */
+  repeat(contents: Contents): void {
+    const { epoch } = this.context.chain;
+    const value = agreedValue(draftDigest(contents.draft.header), contents.agreed);
+    const slot = this.#slot;
+    this.host.proposeValue(slot, value);
+    const signature = this.context.journal.sign(proposalStatement(epoch, slot, value));
+    this.context.courier.broadcast({ type: 'repeat', slot, contents, signature });
+  }
+
+  /** The last draft, as long as something may be proposed after it. */
+  get #pending(): Drafted | null {
+    return this.host.isCertified() ? null : this.#drafted;
+  }
+
+  #progress(from: number, progress: SketchProgress): void {
+    const { chain, journal, courier, outbox, own, manifest } = this.context;
+    const { view } = this.#slot;
+    if (progress.state === 'need-symbols') {
+      const symbols = own.keyed(this.#opened.key).sketch.symbols(progress.from, progress.count);
+      const request = { epoch: chain.epoch, view, part: progress.part, symbols };
+      courier.send(from, { type: 'symbols', ...request, signature: journal.sign(symbolsStatement(request)) });
+    }
+    if (progress.state === 'too-different') {
+      const found = { epoch: chain.epoch, view, bank: from, keys: progress.keys };
+      outbox.output({ type: 'too-different', ...found, limit: differenceLimit(manifest) });
+    }
+    this.#draftIfReady();
+  }
+
+  #draftIfReady(): void {
+    const { manifest, outbox, own } = this.context;
+    const decoded = this.#collection.decoded;
+    // Who has let its own view pass without a word, not even a timeout, was waited for then.
+    const { chain, self } = this.context;
+    const gone = chain.schedule
+      .slice(0, this.#slot.view)
+      .filter((bank) => bank !== self && !this.host.heard.has(bank));
+    const everyone = this.#waits > 0 || this.#collection.answered + gone.length === manifest.size;
+    const ready = this.#waited || (everyone && this.#collection.settled);
+    if (this.#drafted || !ready || decoded.length < manifest.quorum) return;
+    // It could not attest its own draft. The next view has another key.
+    if (own.keyed(this.#opened.key).aside.length > 0) return;
+    outbox.timer(COLLECT_TIMER, null);
+    this.#draft(this.#drafting.withoutStrangers(decoded));
+  }
+
+  /**
+   * Goes on from the last draft as soon as it can: to another one, when everybody has attested or refused it while objections
+   * are due, or when too few attest it; or else to W. Liars that object later would cost the view time that it has not.
+   */
+  #proceed(drafted: Drafted): void {
+    const { header, tally, refusing } = drafted;
+    const { missing } = tally;
+    if (drafted.waiting === 'proofs' && !this.host.deadlines()?.excusesAny(header, missing, 'attestations'))
+      drafted.waiting = 'quorum';
+    const { waiting } = drafted;
+    const isHeard = waiting === 'objections' && missing.every((bank) => refusing.has(bank));
+    const isStuck =
+      waiting === 'quorum' && electorateOf(header).length - missing.length < this.context.manifest.quorum;
+    if ((isHeard || isStuck) && this.#draftAgain(drafted)) return;
+    this.#proposeSlices(drafted);
+  }
+
+  #proposeSlices(drafted: Drafted): void {
+    const { header, rows, tally, waiting } = drafted;
+    const { manifest, suite, chain, courier, journal, outbox } = this.context;
+    const acknowledged = this.host.acknowledged(header);
+    const banks = acknowledged.map(({ bank }) => bank);
+    if (!this.host.isAcknowledged(header, banks)) return;
+    // The leader, too, may have attested something else in this slot before it restarted.
+    const own = () => makeSketchPart(this.context, this.#opened, 0, 0, 0);
+    const silentInput = (bank: number) =>
+      this.#collection.silentInput(bank, rows, header.inputs.indexOf(bank), own);
+    const attestations = tally.bundle(acknowledged, waiting === 'quorum' ? silentInput : null);
+    const attested = attestations && verifyAttestations(manifest, suite, header, attestations);
+    if (!attested || !this.#nextSlot()) return;
+    if (drafted.proposed === null) outbox.timer(ATTEST_TIMER, REFUSALS * this.#delta);
+    drafted.proposed = attestations.acknowledged.map(({ bank }) => bank);
+    const slot = this.#slot;
+    const value = agreedValue(draftDigest(header), attested.agreed);
+    this.host.proposeValue(slot, value);
+    const signature = journal.sign(proposalStatement(chain.epoch, slot, value));
+    courier.broadcast({ type: 'proposal', slot, header, attestations, signature });
+  }
+
+  /** Drafts again with the banks that a draft leaves out wrongly, if anybody refuses it for that. Returns whether it did. */
+  #draftAgain({ header, refusing }: Drafted): boolean {
+    const leftOut = this.host.wronglyLeftOut();
+    if (refusing.size === 0 || leftOut.length === 0) return false;
+    if (this.#slot.index === LAST_DRAFT_INDEX || !this.#nextSlot()) return false;
+    for (const claimed of leftOut) this.#drafting.takeIn(claimed);
+    const taken = leftOut.map(({ amendment }) => amendment.commitment.bank);
+    this.#draft([...header.inputs, ...taken].sort((a, b) => a - b));
+    return true;
+  }
+
+  #nextSlot(): boolean {
+    const index = this.#slot.index + 1;
+    if (index > lastSlotIndex(this.context.manifest.faults)) return false;
+    this.#slot = { view: this.#slot.view, index };
+    return true;
+  }
+
+  #draft(candidates: readonly number[]): void {
+    const { chain, journal, outbox, manifest, suite } = this.context;
+    const { draft, amendments, rows } = this.#drafting.draft(this.#slot, candidates);
+    const { header } = draft;
+    const tally = new AttestationTally(manifest, suite, header);
+    this.#drafted = {
+      header,
+      rows,
+      tally,
+      refusing: new Set(),
+      waiting: 'objections',
+      proposed: null,
+      refusable: true,
+    };
+    this.host.propose(this.#slot, tally);
+    const signature = journal.sign(proposalStatement(chain.epoch, this.#slot, draftDigest(header)));
+    sendDraft(this.context, { type: 'draft', draft, amendments, signature }, rows);
+    outbox.timer(ATTEST_TIMER, OBJECTIONS * this.#delta);
+  }
+}
+
+/** Whether a bank has attested a draft. */
+const isAttester = (header: DraftHeader, { missing }: AttestationTally, bank: number): boolean =>
+  electorateOf(header).includes(bank) && !missing.includes(bank);

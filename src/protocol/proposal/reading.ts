@@ -1,0 +1,92 @@
+import { concatBytes, toHex } from '../../crypto/encoding/bytes.js';
+import { decode } from '../../crypto/encoding/encoding.js';
+import { unlessRefused } from '../../crypto/encoding/error.js';
+import {
+  type ConflictRow,
+  type ConflictTable,
+  conflictTableCodec,
+  type TableRule,
+} from '../../data/conflict/conflict.js';
+import { type DisclosurePlan, dealtBy, planDisclosures } from '../../data/conflict/disclosure.js';
+import { readOverride } from '../../data/conflict/override.js';
+import type { ReconcileRequest } from '../../data/conflict/reconcile-request.js';
+import type { Manifest } from '../config/manifest.js';
+import type { EpochContext } from '../context.js';
+import type { Claims } from '../dispersal/slice-header.js';
+import type { SignedCommitment } from './commitment.js';
+import { type Draft, draftDigest, maxTableRows, tableRule } from './draft.js';
+import type { Opened } from './opening.js';
+import { registerIn } from './overrides.js';
+
+/** A draft, decoded, with all that follows from it alone. Whether it is right is another question: see `checkDraft`. */
+export interface ReadDraft {
+  readonly draft: Draft;
+  /** `draftDigest` of its header. */
+  readonly digest: Uint8Array;
+  readonly opened: Opened;
+  readonly table: ConflictTable;
+  /** Rows by key id (hex). */
+  readonly rows: ReadonlyMap<string, ConflictRow>;
+  readonly plan: DisclosurePlan;
+  /** Indices of the banks that deal under it, ascending: all inputs, when statistics are dealt. */
+  readonly dealers: readonly number[];
+}
+
+/**
+ * Decodes a draft; null when its table is malformed.
+ * @param opened the Open it was made under
+ */
+export function readDraft(context: EpochContext, draft: Draft, opened: Opened): ReadDraft | null {
+  const { manifest, chain } = context;
+  const { inputs, amended } = draft.header;
+  if (amended.some((bank) => !inputs.includes(bank))) return null;
+  const rule = tableRule(manifest, chain, draft.header);
+  const table = decodeTable(manifest, draft, rule);
+  if (!table) return null;
+  const plan = planDisclosures(table, { faults: manifest.faults, ...rule.disclosure });
+  const dealing = new Set<number>();
+  if (manifest.statistics !== 'none') for (const bank of inputs) dealing.add(bank);
+  for (const versions of plan.dealers.values())
+    for (const places of versions) for (const place of places) dealing.add(inputs[place]!);
+  return {
+    draft,
+    digest: draftDigest(draft.header),
+    opened,
+    table,
+    rows: new Map(table.rows.map((row) => [toHex(row.id), row])),
+    plan,
+    dealers: [...dealing].sort((a, b) => a - b),
+  };
+}
+
+function decodeTable(manifest: Manifest, draft: Draft, rule: TableRule): ConflictTable | null {
+  const codec = conflictTableCodec(draft.header.inputs.length, rule, maxTableRows(manifest));
+  return unlessRefused(() => decode(codec, draft.table));
+}
+
+/** The versions that a bank has to open under a draft, by what its column says. */
+export function claimsOf({ draft, opened, table, plan }: ReadDraft, dealer: number): Claims {
+  const place = draft.header.inputs.indexOf(dealer);
+  const items = dealtBy(table, plan, place).map(({ row, version }) =>
+    concatBytes(row.id, row.digests[version - 1]!),
+  );
+  return { key: opened.key, items };
+}
+
+/** The Commitment in a draft of a bank that is an input. */
+export function commitmentIn({ draft }: ReadDraft, bank: number): SignedCommitment {
+  return draft.commitments[draft.header.inputs.indexOf(bank)]!;
+}
+
+/** The overrides that hold under a draft, by the row of their key; nothing where it has no register. */
+export function overridesUnder(
+  { manifest, own }: EpochContext,
+  { draft, opened, rows }: ReadDraft,
+): Pick<ReconcileRequest, 'overrides'> {
+  const { key } = own.keyed(opened.key);
+  const placed = registerIn(draft)?.overrides.flatMap((override) => {
+    const row = rows.get(toHex(key.keyId(readOverride(manifest.schema, override).keyDigest)));
+    return row ? [[row, override] as const] : [];
+  });
+  return placed ? { overrides: new Map(placed) } : {};
+}

@@ -1,0 +1,196 @@
+import { compareBytes, equalBytes, toHex } from '../../../crypto/encoding/bytes.js';
+import { ConcordatError } from '../../../crypto/encoding/error.js';
+import { MerkleTree } from '../../../crypto/merkle/merkle.js';
+import { keyName } from '../../../data/oprf/witnessed.js';
+import type { OutcomeRow } from '../../../data/outcome/outcome.js';
+import { ResultLeaves, rowDigest, type TreeOpening } from '../../../data/outcome/result-tree.js';
+import { keyDigest } from '../../../data/records/record.js';
+import { formatValue, type Value } from '../../../data/schema/value.js';
+import { keyIdUnder } from '../../../data/sketch/sketch-item.js';
+import type { Manifest } from '../../config/manifest.js';
+import type { Suite } from '../../signing/suite.js';
+import type { Seal } from '../seal.js';
+import { encodeCose, isRootSigned, type RootSignature, type SealedRoot } from './cose.js';
+import {
+  digestOfKey,
+  expectNormalKey,
+  provenTag,
+  type ReceiptClaim,
+  type ReceiptDocument,
+  type ReceiptError,
+  receiptError,
+} from './receipt.js';
+
+/** A sealed result, as whoever makes receipts has it. */
+export interface SealedResult {
+  /** The manifest under which it was sealed. */
+  readonly manifest: Manifest;
+  /** Its seal, which is not checked here. */
+  readonly seal: Seal;
+  /** All rows, in any order. */
+  readonly rows: readonly Pick<OutcomeRow, 'values' | 'witness'>[];
+  /** `tree` of the outcome. */
+  readonly tree: TreeOpening;
+}
+
+/** Builds the tree of a result again. @throws `RESULT_NOT_SEALED` unless it has the seal's root; `ValueError` */
+export function sealedTree({ manifest: { schema }, seal, rows: given, tree }: SealedResult) {
+  const rows = given
+    .map(({ values, witness }) => {
+      const plain = keyDigest(schema, values as Value[]);
+      return {
+        values,
+        witness,
+        plain,
+        keyDigest: keyName(plain, witness),
+        digest: rowDigest(schema, values),
+      };
+    })
+    .sort((a, b) => compareBytes(a.keyDigest, b.keyDigest));
+  const leaves = new ResultLeaves(tree, rows);
+  const merkle = new MerkleTree(leaves.hashes());
+  if (!equalBytes(merkle.root, seal.root))
+    receiptError(
+      'RESULT_NOT_SEALED',
+      `these rows and their tree are not the result of epoch ${seal.header.epoch}`,
+    );
+  return { rows, leaves, merkle };
+}
+
+/** Where a name is in an ascending list, or else the places of its neighbours. */
+function search<T>(list: readonly T[], nameOf: (item: T) => Uint8Array, name: Uint8Array): number | number[] {
+  let [low, high] = [0, list.length];
+  while (low < high) {
+    const middle = (low + high) >>> 1;
+    const order = compareBytes(nameOf(list[middle]!), name);
+    if (order === 0) return middle;
+    if (order < 0) low = middle + 1;
+    else high = middle;
+  }
+  return [low - 1, low].filter((place) => place >= 0 && place < list.length);
+}
+
+/** Makes the receipts of one sealed result. It needs no secret key, and no other bank learns which were made. */
+export class ReceiptIssuer {
+  readonly #sealed: SealedRoot;
+  readonly #opening: TreeOpening;
+  readonly #tree: ReturnType<typeof sealedTree>;
+  readonly #signatures: RootSignature[] = [];
+  #byPlainKey: ReturnType<typeof sealedTree>['rows'] | undefined;
+
+  /**
+   * Hashes all rows, once.
+   * @param signatures the first f + 1 that hold, of distinct banks, are used
+   * @throws {@link ReceiptError} `RECEIPT_NOT_SIGNED` or `RESULT_NOT_SEALED`; `ValueError`
+   */
+  constructor(result: SealedResult, signatures: readonly RootSignature[], suite: Suite) {
+    const { manifest, seal } = result;
+    this.#sealed = { manifest, epoch: seal.header.epoch, root: seal.root };
+    const taken = this.#signatures;
+    for (const each of signatures)
+      if (
+        taken.length <= manifest.faults &&
+        taken.every(({ bank }) => bank !== each.bank) &&
+        isRootSigned(this.#sealed, each, suite)
+      )
+        taken.push(each);
+    if (taken.length <= manifest.faults)
+      receiptError(
+        'RECEIPT_NOT_SIGNED',
+        `the root has ${taken.length} of the ${manifest.faults + 1} signatures that a receipt needs`,
+      );
+    this.#opening = result.tree;
+    this.#tree = sealedTree(result);
+  }
+
+  /**
+   * What the result says of a key, with proof.
+   * @param key the text of each of its fields, as `formatValue` writes it
+   * @param options `absence` allows a proof that it is absent. That shows the digests of up to two other keys and the ids of up to
+   * two undecided ones, against which guesses of keys can be tested; nothing of their values. Under the private profile
+   * these are tags, and a key without a row needs the `transcript` of its own: the error has the `digest` to ask it for.
+   * @throws {@link ReceiptError} `RECEIPT_KEY_ABSENT`, `RECEIPT_NEEDS_TAG`, `RECEIPT_NOT_PROVEN`; `TaggingError`; `ValueError`
+   */
+  receipt(
+    key: readonly string[],
+    options: { readonly absence?: boolean; readonly transcript?: Uint8Array | undefined } = {},
+  ): ReceiptDocument {
+    const { manifest } = this.#sealed;
+    const { absence = false, transcript } = options;
+    const digest = digestOfKey(manifest.schema, key);
+    if (!manifest.guessing) return this.#about(key, digest, absence);
+    this.#byPlainKey ??= this.#tree.rows.toSorted((a, b) => compareBytes(a.plain, b.plain));
+    const place = search(this.#byPlainKey, ({ plain }) => plain, digest);
+    const row = typeof place === 'number' ? this.#byPlainKey[place] : undefined;
+    if (row?.witness) return { ...this.#about(key, row.keyDigest, absence), witness: toHex(row.witness) };
+    if (!transcript) {
+      const reason = 'the key has no row, and to prove more takes a quorum’s transcript of its tag';
+      throw new ConcordatError<ReceiptError>({ code: 'RECEIPT_NEEDS_TAG', reason, digest }, reason);
+    }
+    return {
+      ...this.#about(key, provenTag(manifest, digest, transcript), absence),
+      transcript: toHex(transcript),
+    };
+  }
+
+  /** @param digest what the key goes by in the tree */
+  #about(key: readonly string[], digest: Uint8Array, absence: boolean): ReceiptDocument {
+    const { schema, guessing } = this.#sealed.manifest;
+    const { rows } = this.#tree;
+    const { undecided, idKey } = this.#opening;
+    const row = search(rows, (each) => each.keyDigest, digest);
+    if (typeof row === 'number') {
+      const cells = schema.fields.flatMap((field, f) => {
+        const value = rows[row]!.values[f];
+        return value === undefined ? [] : [[field.name, value === null ? null : formatValue(field, value)]];
+      });
+      const override = this.#tree.leaves.overrides.get(row);
+      return this.#document(
+        key,
+        { state: 'present', row: Object.fromEntries(cells), ...(override && { override }) },
+        [1 + row],
+      );
+    }
+    const open = search(undecided, ({ id }) => id, keyIdUnder(idKey, digest));
+    const first = 1 + rows.length;
+    if (typeof open === 'number')
+      return this.#document(
+        key,
+        { state: 'undecided', class: undecided[open]!.unvouched ? 'unvouched' : 'disputed' },
+        [0, first + open],
+      );
+    expectNormalKey(schema, key);
+    if (!absence)
+      receiptError(
+        'RECEIPT_KEY_ABSENT',
+        `the key is absent, and a proof of that ${guessing ? 'was not asked for' : 'lets up to four neighbouring keys be guessed'}`,
+      );
+    return this.#document(key, { state: 'absent' }, [
+      0,
+      ...row.map((i) => 1 + i),
+      ...open.map((i) => first + i),
+    ]);
+  }
+
+  #document(key: readonly string[], claim: ReceiptClaim, indices: readonly number[]): ReceiptDocument {
+    const { manifest, epoch, root } = this.#sealed;
+    const { leaves, merkle } = this.#tree;
+    return {
+      format: 'concordat-receipt',
+      version: 1,
+      consortiumId: toHex(manifest.consortiumId),
+      epoch,
+      resultRoot: toHex(root),
+      key,
+      claim,
+      salt: claim.state === 'absent' ? null : toHex(leaves.salt(indices.at(-1)!)),
+      leaves: indices.map((index) => {
+        const inclusion = { size: leaves.size, index, proof: merkle.proof(index) };
+        const receipts = this.#signatures.map((each) =>
+          toHex(encodeCose(this.#sealed, { ...each, ...inclusion })),
+        );
+        return { entry: toHex(leaves.entry(index)), receipts };
+      }),
+    };
+  }
+}

@@ -1,0 +1,147 @@
+import { equalBytes } from '../../crypto/encoding/bytes.js';
+import { decode } from '../../crypto/encoding/encoding.js';
+import { unlessRefused } from '../../crypto/encoding/error.js';
+import { ORDER } from '../../crypto/groups/babyjubjub.js';
+import { figuresOf } from '../../crypto/proofs/chunk.js';
+import type { Claim, Verifier } from '../../crypto/proofs/groth16.js';
+import {
+  claimsOf,
+  linksTo,
+  rowCommitment,
+  statisticsProofCodec,
+} from '../../crypto/proofs/statistics-proof.js';
+import type { ConflictRow } from '../../data/conflict/conflict-row.js';
+import type { Entry } from '../../data/records/record-store.js';
+import { statisticsFields } from '../../data/records/statistics.js';
+import type { Manifest } from '../config/manifest.js';
+import type { OwnData } from '../dispersal/own-data.js';
+import { commitmentIn, type ReadDraft } from '../proposal/reading.js';
+import type { ProofStanding } from '../wire/proof-messages.js';
+import {
+  areProofsDue,
+  type HeldRow,
+  namedRow,
+  namedRowsDigest,
+  numbersOf,
+  ownRows,
+  rowsHeldBy,
+  subjectOf,
+} from './rows.js';
+
+/** What an input knows of its own accord when it checks proofs under a draft. */
+export interface Knowledge {
+  readonly read: ReadDraft;
+  readonly own: OwnData;
+  /** The statistics of the records under U, as scalars. */
+  readonly common: readonly bigint[];
+  /** Its own version and row commitment, where the table names that version. */
+  readonly named: ReadonlyMap<ConflictRow, { readonly version: number; readonly commitment: Uint8Array }>;
+}
+
+/** Takes time by the rows of the table: the figures under U are this bank's own less those of its other records. */
+export function knowledgeOf(own: OwnData, read: ReadDraft, self: number): Knowledge {
+  const { schema } = own.dataset;
+  const rows = ownRows(own, read, self);
+  const aside = own.keyed(read.opened.key).aside.map((entry) => ({ values: numbersOf(schema, entry) }));
+  const apart = figuresOf([...rows, ...aside], statisticsFields(schema).length);
+  return {
+    read,
+    own,
+    common: own.statistics('aggregate').values.map((all, i) => (all + ORDER - apart[i]!) % ORDER),
+    named: new Map(
+      rows
+        .filter(({ named }) => named)
+        .map((each) => [each.row, { version: each.version, commitment: rowCommitment(each) }]),
+    ),
+  };
+}
+
+/** What no honest dealer sends, and what only a bank that holds the records can tell. */
+export type ProofFault =
+  | 'a malformed proof'
+  | 'a proof of too few rows'
+  | 'a false row commitment'
+  | 'statistics that are not those of its records';
+
+/** Checks all of a dealer's proof but the pairings, and returns the claims that are left to verify. Never throws on the bytes. */
+export function checkProof(
+  manifest: Manifest,
+  { read, own, common, named }: Knowledge,
+  dealer: number,
+  encoded: Uint8Array,
+): ProofFault | { readonly claims: readonly Claim[]; readonly namedRows: Uint8Array } {
+  const subject = subjectOf(manifest, read, dealer, own);
+  const rows = rowsHeldBy(read, dealer);
+  const proof = unlessRefused(() =>
+    decode(statisticsProofCodec(rows.length, subject.columns.length), encoded),
+  );
+  const claims = proof && claimsOf(subject, proof);
+  if (!proof || !claims) return 'a malformed proof';
+  if (proof.rows.length !== rows.length) return 'a proof of too few rows';
+  for (const [i, { row, version }] of rows.entries()) {
+    const mine = named.get(row);
+    if (mine?.version === version && !equalBytes(mine.commitment, proof.rows[i]!))
+      return 'a false row commitment';
+  }
+  if (!linksTo(subject, proof, commitmentIn(read, dealer).statistics, common))
+    return 'statistics that are not those of its records';
+  return { claims, namedRows: namedRowsDigest(proof.rows.filter((_, i) => rows[i]!.named)) };
+}
+
+/**
+ * What a host answers to `verify`: the place of a claim that does not hold, or null. One batch where all do; else halves, which
+ * together have no more claims than the whole.
+ * @param secret 32 bytes that provers do not know
+ */
+export function findFalseClaim(
+  verifier: Verifier,
+  claims: readonly Claim[],
+  secret: Uint8Array,
+): number | null {
+  if (verifier.verifyBatch(claims, secret)) return null;
+  let [from, to] = [0, claims.length];
+  while (to - from > 1) {
+    const middle = (from + to) >> 1;
+    if (verifier.verifyBatch(claims.slice(from, middle), secret)) from = middle;
+    else to = middle;
+  }
+  return from;
+}
+
+/**
+ * Holds what the dealers of W signed of their named rows against the records, now that all banks have these. It follows from what
+ * is agreed and opened, so every executor comes to the same.
+ * @param signed the digest in a dealer's header; undefined unless it is in W
+ */
+export function proofStandings(
+  manifest: Manifest,
+  read: ReadDraft,
+  versions: ReadonlyMap<ConflictRow, readonly (Entry | null)[]>,
+  signed: (dealer: number) => Uint8Array | undefined,
+): ProofStanding[] {
+  const due = areProofsDue(manifest, read);
+  const made = new Map<Entry, Uint8Array>();
+  const commitmentOf = (entry: Entry): Uint8Array => {
+    if (!made.has(entry)) made.set(entry, rowCommitment(namedRow(manifest.schema, read, entry)));
+    return made.get(entry)!;
+  };
+  const stateOf = (said: Uint8Array | undefined, named: readonly HeldRow[]): ProofStanding['state'] => {
+    if (!due) return 'not-asked';
+    if (!said) return 'unproven';
+    const entries = named.flatMap(({ row, version }) => versions.get(row)?.[version - 1] ?? []);
+    if (entries.length < named.length) return 'unopened-rows';
+    // A liar's record may have a number that no row commitment holds.
+    const digest = unlessRefused(() => namedRowsDigest(entries.map(commitmentOf)));
+    return digest && equalBytes(digest, said) ? 'proven' : 'false-rows';
+  };
+  return read.draft.header.inputs.map((bank) => {
+    const rows = rowsHeldBy(read, bank);
+    const named = rows.filter((each) => each.named);
+    return {
+      bank,
+      state: stateOf(signed(bank), named),
+      rows: rows.length,
+      unchecked: rows.length - named.length,
+    };
+  });
+}

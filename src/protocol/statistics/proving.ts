@@ -1,0 +1,225 @@
+import { wrongType } from '../../crypto/encoding/argument.js';
+import { equalBytes, eraseBytes, joinBytes, toHex, uint64, utf8 } from '../../crypto/encoding/bytes.js';
+import { encode } from '../../crypto/encoding/encoding.js';
+import { hash } from '../../crypto/hashes/hash.js';
+import type { Claim } from '../../crypto/proofs/groth16.js';
+import {
+  claimsOf,
+  prepareStatistics,
+  type StatisticsProof,
+  type Subject,
+  statisticsProofCodec,
+} from '../../crypto/proofs/statistics-proof.js';
+import { authentic, type EpochContext } from '../context.js';
+import type { AcceptedSlices } from '../dispersal/slice-check.js';
+import { claimStatement } from '../evidence/false-proof.js';
+import type { ReadDraft } from '../proposal/reading.js';
+import { LAST_DRAFT_INDEX, type Slot, slotName } from '../signing/slot.js';
+import type { Statement } from '../signing/statement.js';
+import type { MessageOf } from '../wire/messages.js';
+import type { ProofAnswer, ProofMessage } from '../wire/proof-messages.js';
+import { checkProof, type Knowledge, knowledgeOf, type ProofFault } from './proof-check.js';
+import { areProofsDue, namedRowsDigest, ownRows, subjectOf } from './rows.js';
+
+/** Provings in one epoch and one life of a bank, at most: two drafts in each view until Δ doubles no more. */
+export const mostProvings = (faults: number): number => 2 * (faults + 11);
+
+/** The message of a proof that is well formed, each of its claims signed. */
+export function proofMessage(
+  subject: Subject,
+  { draft: { header }, digest }: ReadDraft,
+  proof: StatisticsProof,
+  sign: (statement: Statement) => Uint8Array,
+): MessageOf<'proof'> {
+  const claims = claimsOf(subject, proof) ?? wrongType('proofs', 'one proof for each witness');
+  return {
+    type: 'proof',
+    epoch: header.epoch,
+    slot: header.slot,
+    draft: digest,
+    proof: encode(statisticsProofCodec(proof.rows.length, subject.columns.length), proof),
+    signatures: joinBytes(claims.map((claim) => sign(claimStatement(header.epoch, claim)))),
+  };
+}
+
+/** The proofs under one draft. */
+interface Round extends Knowledge {
+  /** Dealers that have had their one try. */
+  readonly heard: Set<number>;
+  /** By dealer whose proof holds: the digest of its named rows. */
+  readonly proven: Map<number, Uint8Array>;
+  /** By dealer whose slices are in order: the digest in its header, and what takes them. */
+  readonly waiting: Map<number, { readonly namedRows: Uint8Array; readonly hold: () => void }>;
+}
+
+/**
+ * The proofs of one bank in one epoch: its own, and those of the dealers whose slices it is to hold. Nothing of it is logged. What a
+ * bank has vouched for was verified before; and after a restart it proves again, since no two claims contradict each other.
+ */
+export class Proving {
+  /** Of the current view, by slot; null where no proofs are due. */
+  readonly #rounds = new Map<string, Round | null>();
+  /** Proofs that came before their draft, by slot and dealer. */
+  readonly #early = new Map<string, Map<number, ProofMessage>>();
+  /** What the host was asked for. A job is named by its contents, so that no answer fits another. */
+  readonly #jobs = new Map<string, (answer: ProofAnswer) => void>();
+  #provings = 0;
+
+  constructor(private readonly context: EpochContext) {}
+
+  /** A draft that this bank has checked and is an input of: proves, and takes the proofs of others. */
+  begin(read: ReadDraft): void {
+    const { manifest, own, self } = this.context;
+    const name = slotName(read.draft.header.slot);
+    if (!manifest.proofs || this.#rounds.has(name)) return;
+    const round: Round | null = areProofsDue(manifest, read)
+      ? { ...knowledgeOf(own, read, self), heard: new Set(), proven: new Map(), waiting: new Map() }
+      : null;
+    this.#rounds.set(name, round);
+    if (round) this.#prove(round);
+    for (const [dealer, message] of this.#early.get(name) ?? []) this.onMessage(dealer, message);
+    this.#early.delete(name);
+  }
+
+  /** Calls `hold` once these slices have a true proof of the rows that their header names; at once where none is due. */
+  whenProven({ slot, header: { dealer }, namedRows }: AcceptedSlices, hold: () => void): void {
+    const round = this.#rounds.get(slotName(slot));
+    if (!round) hold();
+    else if (namedRows && !round.waiting.has(dealer)) {
+      round.waiting.set(dealer, { namedRows, hold });
+      this.#match(round, dealer);
+    }
+  }
+
+  /** Whether valid slices of a dealer have arrived under a draft that requires proofs, with or without its proof. */
+  hasDealt(slot: Slot, dealer: number): boolean {
+    return this.#rounds.get(slotName(slot))?.waiting.has(dealer) ?? false;
+  }
+
+  /** A dealer's proof, of the current view. Returns a word for why it was refused, or null. */
+  onMessage(from: number, message: ProofMessage): string | null {
+    if (!this.context.manifest.proofs) return 'proof-unasked';
+    if (message.slot.index > LAST_DRAFT_INDEX) return 'no-such-slot';
+    const name = slotName(message.slot);
+    const round = this.#rounds.get(name);
+    if (round === undefined) {
+      const early = this.#early.get(name) ?? new Map<number, ProofMessage>();
+      if (!early.has(from) && weightOf(message) <= this.context.roomFor(from))
+        this.#early.set(name, early.set(from, message));
+      return null;
+    }
+    if (!round?.read.dealers.includes(from) || !equalBytes(message.draft, round.read.digest))
+      return 'proof-unasked';
+    if (round.heard.has(from)) return null;
+    round.heard.add(from);
+    const fault = this.#check(round, from, message);
+    if (fault) this.#suspect(from, fault);
+    return fault && 'proof-invalid';
+  }
+
+  /** The host did what it was asked. @throws `ArgumentError` for an answer of another shape than was asked for */
+  onAnswer(answer: ProofAnswer): void {
+    const then = this.#jobs.get(answer.job);
+    this.#jobs.delete(answer.job);
+    then?.(answer);
+  }
+
+  /** Bytes that are kept of what a bank sent before they can be checked. */
+  unchecked(bank: number): number {
+    return [...this.#early.values()].reduce((total, early) => total + weightOf(early.get(bank)), 0);
+  }
+
+  /** The view is over. */
+  close(): void {
+    for (const kept of [this.#rounds, this.#early, this.#jobs]) kept.clear();
+  }
+
+  #prove(round: Round): void {
+    const { manifest, own, self, outbox, journal, courier } = this.context;
+    const { read } = round;
+    const { epoch, slot, inputs } = read.draft.header;
+    if (journal.mute(epoch)) return;
+    // Records that stand aside are in its statistics, and neither under U nor in a row: there is no true proof.
+    const hasAside = own.keyed(read.opened.key).aside.length > 0;
+    if (hasAside || ++this.#provings > mostProvings(manifest.faults)) {
+      outbox.output({
+        type: 'refused',
+        from: self,
+        code: hasAside ? 'PROVING_RECORDS_ASIDE' : 'PROVING_TOO_OFTEN',
+      });
+      return;
+    }
+    const subject = subjectOf(manifest, read, self, own);
+    const secret = own.entropy('proof', subject.binding);
+    const { blinding } = own.statistics('aggregate');
+    const { committed, witnesses } = prepareStatistics(subject, ownRows(own, read, self), blinding, secret);
+    eraseBytes(secret);
+    const publish = (proofs: readonly Uint8Array[]): void => {
+      const message = proofMessage(subject, read, { ...committed, proofs }, (each) => journal.sign(each));
+      for (const bank of inputs) if (bank !== self) courier.send(bank, message);
+      this.#accept(
+        round,
+        self,
+        namedRowsDigest([...round.named.values()].map(({ commitment }) => commitment)),
+      );
+    };
+    if (witnesses.length === 0) publish([]);
+    else {
+      const job = toHex(subject.binding);
+      this.#jobs.set(job, (answer) => publish(answer.type === 'proved' ? answer.proofs : []));
+      outbox.output({ type: 'prove', epoch, view: slot.view, job, witnesses });
+    }
+  }
+
+  #check(round: Round, dealer: number, { epoch, slot, proof, signatures }: ProofMessage): ProofFault | null {
+    const { manifest, outbox } = this.context;
+    const checked = checkProof(manifest, round, dealer, proof);
+    if (typeof checked === 'string') return checked;
+    const { claims, namedRows } = checked;
+    const signatureOf = (i: number): Uint8Array => signatures.slice(64 * i, 64 * i + 64);
+    const isSigned = (claim: Claim, i: number) =>
+      authentic(this.context, dealer, claimStatement(epoch, claim), signatureOf(i));
+    if (signatures.length !== 64 * claims.length || !claims.every(isSigned)) return 'a malformed proof';
+    if (claims.length === 0) {
+      this.#accept(round, dealer, namedRows);
+      return null;
+    }
+    const job = toHex(hash('proving', utf8('job'), round.read.digest, uint64(dealer), proof));
+    this.#jobs.set(job, (answer) => {
+      const at = answer.type === 'verified' ? answer.falseClaim : -1;
+      if (at === null) this.#accept(round, dealer, namedRows);
+      else {
+        const claim = claims[at] ?? wrongType('falseClaim', 'the place of a claim, or null');
+        this.context.accuse({
+          kind: 'false-proof',
+          accused: dealer,
+          epoch,
+          claim,
+          signature: signatureOf(at),
+        });
+      }
+    });
+    outbox.output({ type: 'verify', epoch, view: slot.view, job, claims });
+    return null;
+  }
+
+  #accept(round: Round, dealer: number, namedRows: Uint8Array): void {
+    round.proven.set(dealer, namedRows);
+    this.#match(round, dealer);
+  }
+
+  /** What is held against the records after release is the header, so it has to name the rows that were proven. */
+  #match({ proven, waiting }: Round, dealer: number): void {
+    const [rows, slices] = [proven.get(dealer), waiting.get(dealer)];
+    if (!rows || !slices) return;
+    if (equalBytes(rows, slices.namedRows)) slices.hold();
+    else this.#suspect(dealer, 'a false row commitment');
+  }
+
+  #suspect(bank: number, reason: ProofFault): void {
+    this.context.outbox.output({ type: 'suspected', epoch: this.context.chain.epoch, bank, reason });
+  }
+}
+
+const weightOf = (message: ProofMessage | undefined): number =>
+  message ? message.proof.length + message.signatures.length : 0;

@@ -1,0 +1,149 @@
+/**
+ * The routing table: for each message type and each phase of the receiving bank, whether the message is handled, buffered or
+ * dropped. `Bank` looks up every message here before any handler sees it, so a handler may rely on its phase.
+ */
+import { epochOf, isEpochMessage, type Message, type MessageType, viewOf } from './messages.js';
+
+/**
+ * The phase of an epoch that has started.
+ * - `rejoining`: the bank restarted after it gave up on a view, and is in no view until it sees a timeout certificate.
+ * - `awaiting-open`: it is in a view, and the leader's Open has not arrived.
+ * - `open`: it has the Open of its view.
+ * - `decided`: it has a commit certificate, but not the draft that was decided.
+ * - `settling`: it has that draft, exchanges records, computes the result and waits for the seal.
+ * - `finished`: it has reported the sealed result.
+ */
+export type EpochPhase = 'rejoining' | 'awaiting-open' | 'open' | 'decided' | 'settling' | 'finished';
+
+/** A bank's progress in an epoch that has started. */
+export interface Progress {
+  readonly phase: EpochPhase;
+  /** The last view that the bank entered; −1 if none. */
+  readonly view: number;
+}
+
+/**
+ * The columns of the table: the phase of a bank relative to the epoch and the view of one message. Four are phases of
+ * {@link EpochPhase}. The others are:
+ * - `not-started`: the bank has not started the message's epoch.
+ * - `before-view`: it has not entered the message's view, or is `rejoining`.
+ * - `after-view`: it has left the message's view, or is `decided`.
+ */
+export const PHASES = [
+  'not-started',
+  'before-view',
+  'awaiting-open',
+  'open',
+  'after-view',
+  'settling',
+  'finished',
+] as const;
+/** One of {@link PHASES}. */
+export type Phase = (typeof PHASES)[number];
+
+/**
+ * One cell of the table. A buffered message waits in one of three stores, each with its own bound:
+ * - `messages`: the last message of each sender and type (`EarlyMessages`).
+ * - `proposals`: the same, with more space, but only for the leaders of the current and the next view (`EarlyMessages`).
+ * - `records`: any number of messages of a sender, until the decided draft is here (`EarlyRecords`).
+ */
+export type Route =
+  | { readonly action: 'handle' }
+  | { readonly action: 'buffer'; readonly store: 'messages' | 'proposals' | 'records' }
+  | { readonly action: 'drop' };
+
+/** A route for each column, in the order of {@link PHASES}. */
+type Row<Columns = typeof PHASES> = { readonly [Column in keyof Columns]: Route };
+
+const HANDLE: Route = { action: 'handle' };
+const BUFFER: Route = { action: 'buffer', store: 'messages' };
+const BUFFER_P: Route = { action: 'buffer', store: 'proposals' };
+const BUFFER_R: Route = { action: 'buffer', store: 'records' };
+const DROP: Route = { action: 'drop' };
+
+/**
+ * A message that can arrive early is buffered unless it answers a request or its sender repeats it.
+ *
+ * A finished epoch handles only requests of banks that are behind, and signed statements that can prove a fault. Any other
+ * message could set or cancel timers of the next epoch.
+ */
+// biome-ignore format: the columns are aligned
+export const ROUTES: Readonly<Record<MessageType, Row>> = {
+  //                not-started before-view awaiting-open open      after-view settling  finished
+  open:            [BUFFER,     HANDLE,     HANDLE,       HANDLE,   DROP,      DROP,     DROP],
+  commitment:      [DROP,       DROP,       DROP,         HANDLE,   DROP,      DROP,     DROP],
+  symbols:         [BUFFER,     BUFFER,     BUFFER,       HANDLE,   DROP,      DROP,     DROP],
+  sketch:          [DROP,       DROP,       DROP,         HANDLE,   DROP,      DROP,     DROP],
+  draft:           [BUFFER_P,   BUFFER_P,   BUFFER_P,     HANDLE,   DROP,      DROP,     DROP],
+  slices:          [BUFFER,     BUFFER,     BUFFER,       HANDLE,   DROP,      DROP,     DROP],
+  proof:           [BUFFER,     BUFFER,     BUFFER,       HANDLE,   DROP,      DROP,     DROP],
+  forward:         [BUFFER,     HANDLE,     HANDLE,       HANDLE,   HANDLE,    HANDLE,   DROP],
+  amendment:       [BUFFER,     BUFFER,     BUFFER,       HANDLE,   DROP,      DROP,     DROP],
+  refusal:         [DROP,       DROP,       HANDLE,       HANDLE,   DROP,      DROP,     DROP],
+  acknowledgement: [DROP,       DROP,       DROP,         HANDLE,   DROP,      DROP,     DROP],
+  proposal:        [BUFFER_P,   BUFFER_P,   BUFFER_P,     HANDLE,   DROP,      DROP,     DROP],
+  repeat:          [BUFFER_P,   BUFFER_P,   BUFFER_P,     HANDLE,   DROP,      DROP,     DROP],
+  notice:          [DROP,       DROP,       HANDLE,       HANDLE,   HANDLE,    HANDLE,   HANDLE],
+  testimony:       [DROP,       DROP,       HANDLE,       HANDLE,   HANDLE,    HANDLE,   HANDLE],
+  vote:            [BUFFER,     BUFFER,     HANDLE,       HANDLE,   HANDLE,    HANDLE,   HANDLE],
+  certificate:     [BUFFER,     HANDLE,     HANDLE,       HANDLE,   DROP,      DROP,     DROP],
+  timeout:         [BUFFER,     HANDLE,     HANDLE,       HANDLE,   HANDLE,    HANDLE,   HANDLE],
+  want:            [DROP,       HANDLE,     HANDLE,       HANDLE,   HANDLE,    HANDLE,   HANDLE],
+  'draft-copy':    [DROP,       HANDLE,     HANDLE,       HANDLE,   HANDLE,    HANDLE,   DROP],
+  release:         [DROP,       HANDLE,     HANDLE,       HANDLE,   DROP,      HANDLE,   DROP],
+  missing:         [DROP,       DROP,       DROP,         DROP,     DROP,      HANDLE,   HANDLE],
+  fetch:           [DROP,       DROP,       DROP,         DROP,     DROP,      HANDLE,   HANDLE],
+  records:         [DROP,       BUFFER_R,   BUFFER_R,     BUFFER_R, BUFFER_R,  HANDLE,   DROP],
+  compare:         [DROP,       DROP,       DROP,         DROP,     DROP,      HANDLE,   HANDLE],
+  common:          [DROP,       DROP,       DROP,         DROP,     DROP,      HANDLE,   DROP],
+  result:          [BUFFER,     HANDLE,     HANDLE,       HANDLE,   HANDLE,    HANDLE,   HANDLE],
+  seal:            [BUFFER,     HANDLE,     HANDLE,       HANDLE,   HANDLE,    HANDLE,   DROP],
+  cosigned:        [DROP,       DROP,       DROP,         DROP,     DROP,      HANDLE,   DROP],
+  evidence:        [HANDLE,     HANDLE,     HANDLE,       HANDLE,   HANDLE,    HANDLE,   HANDLE],
+  recall:          [HANDLE,     HANDLE,     HANDLE,       HANDLE,   HANDLE,    HANDLE,   HANDLE],
+  history:         [HANDLE,     HANDLE,     HANDLE,       HANDLE,   HANDLE,    HANDLE,   HANDLE],
+  pruned:          [HANDLE,     HANDLE,     HANDLE,       HANDLE,   HANDLE,    HANDLE,   HANDLE],
+};
+
+/** The type of a message and the epoch and view that it belongs to. */
+export interface Address {
+  readonly type: MessageType;
+  /** Null for a message that belongs to no epoch. */
+  readonly epoch: number | null;
+  /** Null for a message that any view may receive. */
+  readonly view: number | null;
+}
+
+/** Returns the parts of a message that decide its route. */
+export function addressOf(message: Message): Address {
+  if (!isEpochMessage(message)) return { type: message.type, epoch: null, view: null };
+  return { type: message.type, epoch: epochOf(message), view: viewOf(message) };
+}
+
+/**
+ * Looks up a message in the table.
+ * @param epoch the bank's current epoch
+ * @param progress null if the bank has not started that epoch
+ */
+export function routeOf(address: Address, epoch: number, progress: Progress | null): Route {
+  return ROUTES[address.type][PHASES.indexOf(phaseFor(address, epoch, progress))]!;
+}
+
+function phaseFor(message: Address, epoch: number, progress: Progress | null): Phase {
+  if (message.epoch !== null && message.epoch < epoch) return 'finished';
+  if (message.epoch !== null && message.epoch > epoch) return 'not-started';
+  if (!progress) return 'not-started';
+  switch (progress.phase) {
+    case 'rejoining':
+      return 'before-view';
+    case 'awaiting-open':
+    case 'open':
+      if (message.view === null || message.view === progress.view) return progress.phase;
+      return message.view > progress.view ? 'before-view' : 'after-view';
+    case 'decided':
+      return 'after-view';
+    case 'settling':
+    case 'finished':
+      return progress.phase;
+  }
+}

@@ -1,0 +1,102 @@
+import { equalBytes, toHex } from '../../crypto/encoding/bytes.js';
+import { decode, encode, fixed, nullable, struct } from '../../crypto/encoding/encoding.js';
+import type { Manifest } from '../../protocol/config/manifest.js';
+import { canonicalBytes, expectSummary } from '../../protocol/seal/documents.js';
+import { certifiedBy } from './decision.js';
+import type { DecisionRecord } from './decision-host.js';
+import { changesCodec, type DecisionVote, decisionVotesCodec, Poll } from './poll.js';
+import { type DecisionGuarantee, guaranteeOf } from './rules.js';
+import { committeeOf, type DecisionTerms, decisionError, termsCodec } from './terms.js';
+
+/** What the record of a decision says. */
+export interface DecisionSummary extends DecisionTerms {
+  /** Digest of the manifest, 64 hexadecimal digits. */
+  readonly consortiumId: string;
+  /** Null where there are only proofs of changed votes. */
+  readonly outcome: 'approved' | 'rejected' | null;
+  /** The attempt of the certificate, or null. */
+  readonly attempt: number | null;
+  /** Names of the banks in the certificate, with the reasons that they signed. */
+  readonly signers: readonly { readonly bank: string; readonly reason: string }[];
+  /** Names of the banks that are proven faulty. Whoever wrote the document may have left proofs out. */
+  readonly faulty: readonly string[];
+}
+
+/** A record as JSON: `canonical` is the record, the rest a summary that must fit it. */
+export interface DecisionDocument extends DecisionSummary {
+  /** Says what the document is. */
+  readonly format: 'concordat-decision';
+  /** Of the format. */
+  readonly version: 1;
+  /** Consortium, terms, certificate and proofs in strict encoding, hexadecimal. */
+  readonly canonical: string;
+}
+
+/** What a document was found to prove. */
+export interface VerifiedDecision extends DecisionSummary, DecisionGuarantee {
+  /** Whether one process made all keys, so that it proves nothing to others. */
+  readonly rehearsal: boolean;
+}
+
+const recordCodec = struct<DecisionRecord & { readonly consortiumId: Uint8Array }>({
+  consortiumId: fixed(32, 'consortium'),
+  terms: termsCodec,
+  certificate: nullable(decisionVotesCodec),
+  proofs: changesCodec,
+});
+
+function summaryOf(manifest: Manifest, { terms, certificate, proofs }: DecisionRecord): DecisionSummary {
+  const name = ({ bank }: DecisionVote): string => manifest.banks[bank]?.id ?? `#${bank}`;
+  return {
+    consortiumId: toHex(manifest.consortiumId),
+    ...terms,
+    outcome: certificate?.length ? certifiedBy(certificate) : null,
+    attempt: certificate?.[0]?.attempt ?? null,
+    signers: (certificate ?? []).map((vote) => ({ bank: name(vote), reason: vote.reason })),
+    faulty: proofs.map(({ first }) => name(first)),
+  };
+}
+
+/** The JSON document of a record, such as a decision's `result`. It verifies nothing. */
+export function decisionDocument(manifest: Manifest, record: DecisionRecord): DecisionDocument {
+  const canonical = toHex(encode(recordCodec, { ...record, consortiumId: manifest.consortiumId }));
+  return { format: 'concordat-decision', version: 1, ...summaryOf(manifest, record), canonical };
+}
+
+/**
+ * Checks a certificate and proofs of changed votes offline. Before acting, the caller looks at `outcome` and holds the terms against
+ * those it expects: a rejection verifies too, and so do proofs alone.
+ * @param document parsed JSON, of any shape
+ * @param options `allowWeakRule` accepts a certificate whose threshold does not bear the manifest's f liars
+ * @throws {@link DecisionError}, {@link DocumentError}, or an encoding error
+ */
+export function verifyDecision(
+  manifest: Manifest,
+  document: unknown,
+  options: { readonly allowWeakRule?: boolean } = {},
+): VerifiedDecision {
+  const record = decode(recordCodec, canonicalBytes('decision', document));
+  const { terms, certificate, proofs } = record;
+  if (!equalBytes(record.consortiumId, manifest.consortiumId))
+    decisionError('DECISION_NOT_PROVEN', 'the decision belongs to another manifest');
+  const poll = new Poll(committeeOf(manifest), terms);
+  if (certificate) poll.checkQuorum(certificate, terms.rounds);
+  else if (proofs.length === 0)
+    decisionError('DECISION_NOT_PROVEN', 'it has neither a certificate nor a proof');
+  for (const [i, proof] of proofs.entries()) {
+    if (i > 0 && proof.first.bank <= proofs[i - 1]!.first.bank)
+      decisionError('DECISION_NOT_PROVEN', 'proofs are repeated or out of order');
+    poll.checkChange(proof);
+  }
+  expectSummary('decision', document, decisionDocument(manifest, record));
+  if (certificate && terms.threshold < manifest.quorum && !options.allowWeakRule)
+    decisionError(
+      'DECISION_RULE_WEAK',
+      `its rule is weak: it takes ${terms.threshold} votes, and the consortium's quorum is ${manifest.quorum}`,
+    );
+  return {
+    ...summaryOf(manifest, record),
+    ...guaranteeOf(poll.committee, terms.threshold, proofs.length),
+    rehearsal: manifest.rehearsal,
+  };
+}

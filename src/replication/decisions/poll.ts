@@ -1,0 +1,156 @@
+import { equalBytes, joinBytes } from '../../crypto/encoding/bytes.js';
+import {
+  type Codec,
+  decode,
+  encode,
+  fixed,
+  list,
+  oneOf,
+  struct,
+  text,
+  u8,
+  u16,
+  u32,
+} from '../../crypto/encoding/encoding.js';
+import { MAX_BANKS } from '../../protocol/config/manifest.js';
+import {
+  type Committee,
+  type DecisionSeat,
+  type DecisionTerms,
+  decisionError,
+  MAX_ROUNDS,
+  termsDigest,
+} from './terms.js';
+
+/** What a bank can vote. */
+export const DECISION_CHOICES = ['approve', 'reject', 'abstain'] as const;
+
+/** What a bank votes. Abstentions count for neither outcome and lower no threshold. */
+export type DecisionChoice = (typeof DECISION_CHOICES)[number];
+
+/** A signed vote. */
+export interface DecisionVote {
+  /** Index of the voter. */
+  readonly bank: number;
+  /** From 1. */
+  readonly attempt: number;
+  /** From 1. */
+  readonly round: number;
+  /** The same in all rounds of an attempt, or the voter is faulty. */
+  readonly choice: DecisionChoice;
+  /** Why, up to 256 bytes. Every bank reads it, and whoever gets a certificate. */
+  readonly reason: string;
+  /** 64 bytes over the consortium, the terms and all of the above. */
+  readonly signature: Uint8Array;
+}
+
+/** Proof that a bank is faulty: it signed two choices in one attempt, in two rounds or in the same. */
+export interface ChangedVote {
+  /** One vote. */
+  readonly first: DecisionVote;
+  /** The one that contradicts it. */
+  readonly second: DecisionVote;
+}
+
+/** The one kind of message, and of entry in the log. All in it is signed by voters, so anybody may pass it on. */
+export interface Bulletin {
+  /** Digest of the terms. */
+  readonly decision: Uint8Array;
+  readonly votes: readonly DecisionVote[];
+  /** A lock or a certificate, as its round says; or empty. */
+  readonly quorum: readonly DecisionVote[];
+  readonly proofs: readonly ChangedVote[];
+}
+
+export const MAX_REASON = 256;
+
+type Unsigned = Omit<DecisionVote, 'signature'>;
+const signedFields = {
+  bank: u16,
+  attempt: u32,
+  round: u8,
+  choice: oneOf(DECISION_CHOICES, 'choice'),
+  reason: text(MAX_REASON, 'reason'),
+};
+const unsignedCodec = struct<Unsigned>(signedFields);
+const voteCodec = struct<DecisionVote>({ ...signedFields, signature: fixed(64, 'signature') });
+export const decisionVotesCodec = list(voteCodec, MAX_BANKS + MAX_ROUNDS, 'votes') as Codec<
+  readonly DecisionVote[]
+>;
+export const changesCodec = list(
+  struct<ChangedVote>({ first: voteCodec, second: voteCodec }),
+  MAX_BANKS,
+  'proofs',
+) as Codec<readonly ChangedVote[]>;
+const bulletinCodec = struct<Bulletin>({
+  decision: fixed(32, 'decision'),
+  votes: decisionVotesCodec,
+  quorum: decisionVotesCodec,
+  proofs: changesCodec,
+});
+
+const unproven = (reason: string): never => decisionError('DECISION_NOT_PROVEN', reason);
+
+/** The bytes and the checks of one decision, the same for a bank and for an auditor. Checks throw `DECISION_NOT_PROVEN`. */
+export class Poll {
+  readonly digest: Uint8Array;
+
+  constructor(
+    readonly committee: Committee,
+    readonly terms: DecisionTerms,
+  ) {
+    this.digest = termsDigest(committee, terms);
+  }
+
+  sign(
+    seat: DecisionSeat,
+    { attempt, round, choice }: Omit<Unsigned, 'bank' | 'reason'>,
+    reason: string,
+  ): DecisionVote {
+    const vote = { bank: seat.bank, attempt, round, choice, reason };
+    return { ...vote, signature: seat.sign(this.#statement(vote)) };
+  }
+
+  write(parts: Partial<Bulletin>): Uint8Array {
+    return encode(bulletinCodec, { decision: this.digest, votes: [], quorum: [], proofs: [], ...parts });
+  }
+
+  /** Checks the form only. */
+  read(bytes: Uint8Array): Bulletin {
+    const bulletin = decode(bulletinCodec, bytes);
+    if (!equalBytes(bulletin.decision, this.digest)) unproven('it is of another decision, or of other terms');
+    return bulletin;
+  }
+
+  checkVote(vote: DecisionVote): void {
+    if (vote.attempt < 1 || vote.round < 1 || vote.round > this.terms.rounds)
+      unproven('there is no such round');
+    if (!this.committee.verify(vote.bank, this.#statement(vote), vote.signature))
+      unproven(`the signature of bank ${vote.bank} does not hold`);
+  }
+
+  /** Enough banks, ascending, signed one outcome in this round of one attempt. */
+  checkQuorum(votes: readonly DecisionVote[], round: number): void {
+    if (votes.length < this.terms.threshold) unproven(`${votes.length} votes are too few`);
+    const { attempt, choice } = votes[0]!;
+    if (choice === 'abstain') unproven('abstentions decide nothing');
+    for (const [i, vote] of votes.entries()) {
+      if (i > 0 && vote.bank <= votes[i - 1]!.bank) unproven('voters are repeated or out of order');
+      if (vote.round !== round) unproven(`a vote is not of round ${round}`);
+      if (vote.attempt !== attempt || vote.choice !== choice) unproven('the votes are not for one thing');
+    }
+    for (const vote of votes) this.checkVote(vote);
+  }
+
+  checkChange({ first, second }: ChangedVote): void {
+    if (first.bank !== second.bank) unproven('the votes are of two banks');
+    if (first.attempt !== second.attempt) unproven('a bank may vote otherwise in another attempt');
+    if (first.choice === second.choice) unproven('the votes agree');
+    this.checkVote(first);
+    this.checkVote(second);
+  }
+
+  #statement(vote: Unsigned): Uint8Array {
+    return joinBytes([this.digest, encode(unsignedCodec, vote)]);
+  }
+}

@@ -1,0 +1,64 @@
+import type { Comparison } from '../../sim/comparison/rows.js';
+import type { Paint } from '../terminal/paint.js';
+import { type Cell, type Column, drawTable, wrapped } from '../terminal/table.js';
+import { isSound } from '../text/conclude.js';
+import {
+  behaviour,
+  distinct,
+  expected,
+  faultInWords,
+  type Measure,
+  type Part,
+  partsOf,
+  type Row,
+} from './words.js';
+
+const WIDTH = 78;
+const left = (title: string): Column => ({ title, align: 'left' });
+const right = (title: string): Column => ({ title, align: 'right' });
+
+/** A comparison for a terminal of 80 columns. */
+export function comparisonLines(comparison: Comparison, paint: Paint): string[] {
+  return partsOf(comparison)
+    .flatMap((part) => [
+      '',
+      paint.bold(part.title),
+      ...wrapped(`${part.setting} In brackets what the textbook’s formula gives.`, WIDTH),
+      ...part.measures.flatMap((measure) => ['', ...measured(part, measure, paint)]),
+      ...wrapped(part.note, WIDTH).map((line) => paint.dim(line)),
+      ...(part.faulty.length > 0 ? ['', paint.bold('Under faults'), ...underFaults(part, paint)] : []),
+    ])
+    .map((line) => line && `  ${line}`);
+}
+
+function measured({ calm, protocols }: Part, measure: Measure, paint: Paint): string[] {
+  const formulas = calm
+    .slice(0, protocols.length)
+    .map((row) => `${row.protocol}: ${row.textbook[measure.key]!.formula}`);
+  const cell = (row: Row): Cell => {
+    const textbook = expected(row, measure);
+    return { text: measure.shown(row[measure.key]!) + (textbook && ` (${textbook})`) };
+  };
+  const rows = distinct(calm, 'banks').map((banks) => [
+    { text: String(banks) },
+    ...calm.filter((row) => row.banks === banks).map(cell),
+  ]);
+  return [
+    ...formulas.map(
+      (formula, i) => paint.bold((i === 0 ? measure.title : '').padEnd(14)) + paint.dim(formula),
+    ),
+    ...drawTable(['n', ...protocols].map(right), rows, WIDTH, paint),
+  ];
+}
+
+function underFaults({ faulty, protocols }: Part, paint: Paint): string[] {
+  const rows = faulty.map((runs) => [
+    { text: runs[0]!.fault },
+    { text: String(runs[0]!.banks) },
+    ...runs.map((row) => ({ text: behaviour(row), paint: isSound(row) ? paint.green : paint.red })),
+  ]);
+  return [
+    ...drawTable([left('fault'), right('n'), ...protocols.map(left)], rows, WIDTH, paint),
+    ...distinct(faulty.flat(), 'fault').map((fault) => paint.dim(fault.padEnd(16) + faultInWords(fault))),
+  ];
+}

@@ -1,0 +1,107 @@
+import type { Comparison } from '../../sim/comparison/rows.js';
+import { drawn, type Figure, legendItem } from '../html/figures.js';
+import { type Html, html } from '../html/html.js';
+import { pageShell, type Section } from '../html/page-shell.js';
+import { dataTable, number } from '../html/table.js';
+import { byteSize, counted } from '../text/amount.js';
+import { isSound } from '../text/conclude.js';
+import {
+  behaviour,
+  distinct,
+  expected,
+  faultInWords,
+  type Measure,
+  type Part,
+  partsOf,
+  type Row,
+} from './words.js';
+
+/** Told apart by shape as well as by colour. */
+const LOOKS = [
+  { colour: 'blue', mark: '●', point: 'circle' },
+  { colour: 'amber', mark: '■', point: 'rect' },
+  { colour: 'green', mark: '▲', point: 'triangle' },
+] as const;
+
+/** A comparison as one page that needs nothing else. */
+export function comparisonPage(comparison: Comparison, command: string): string {
+  const parts = partsOf(comparison);
+  const figures = parts.map((part) => part.measures.map((measure) => figureOf(part, measure)));
+  const sections = parts.flatMap((part, i): Section[] => {
+    const plots = figures[i]!.map(
+      (figure, j) => html`<div><h3>${part.measures[j]!.title}</h3>${drawn(figure)}</div>`,
+    );
+    const content = html`<p>${part.setting} Points are measured; dashed lines are the textbook’s formulas.</p><div class="plots">${plots}</div><p class="soft">${part.note}</p>`;
+    const faults = {
+      id: `${part.id}-faults`,
+      title: `${part.title}, under faults`,
+      content: underFaults(part),
+    };
+    return [{ id: part.id, title: part.title, content }, ...(part.faulty.length > 0 ? [faults] : [])];
+  });
+  const rows = [...comparison.operations, ...comparison.reconciliation];
+  const broken = rows.filter((row) => row.promised && !isSound(row)).length;
+  const tiles = parts[0]!.calm
+    .slice(-parts[0]!.protocols.length)
+    .map(
+      (row) =>
+        html`<div class="tile"><dt>${row.protocol} among ${row.banks} banks: ${byteSize(row.bytes)}, ${row.delays} delays; bears ${row.faults} that ${row.protocol === 'raft' ? 'crash, and no liar' : 'lie'}</dt><dd>${counted(row.messages, 'message')}</dd></div>`,
+    );
+  return pageShell({
+    title: 'Protocols side by side',
+    first: html`<h1>Protocols side by side</h1><p class="soft">${counted(rows.length, 'run')} in one simulator, with real signatures.</p>
+<p class="verdict ${broken === 0 ? 'good' : 'bad'}">${broken === 0 ? '✔ each kept what it promises' : `✘ a promise was broken in ${counted(broken, 'run')}`}</p><dl class="tiles">${tiles}</dl>`,
+    sections: [...sections, { id: 'again', title: 'The same again', content: html`<pre>${command}</pre>` }],
+    figures: figures.flat(),
+    drawing: new URL('./curves.js', import.meta.url),
+  });
+}
+
+function figureOf({ id, calm, protocols }: Part, measure: Measure): Figure {
+  const { key, title, shown } = measure;
+  const last = calm.slice(-protocols.length);
+  const rows = calm.map(
+    (row) =>
+      html`<tr><td>${row.protocol}</td>${number(row.banks)}<td class="number" data-value="${row[key]!}">${shown(row[key]!)}</td><td class="number" data-value="${row.textbook[key]!.value ?? 0}">${expected(row, measure) || row.textbook[key]!.formula}</td></tr>`,
+  );
+  return {
+    name: `curves-${id}-${key}`,
+    finding: `${title} among ${last[0]!.banks} banks: ${last.map((row) => `${row.protocol} ${shown(row[key]!)}`).join('; ')}.`,
+    data: {
+      banks: distinct(calm, 'banks'),
+      isLinear: key === 'delays',
+      isBytes: key === 'bytes' || key === 'certificateBytes',
+      series: protocols.map((name, i) => {
+        const own = calm.filter(({ protocol }) => protocol === name);
+        return {
+          name,
+          ...LOOKS[i],
+          measured: own.map((row) => row[key]),
+          textbook: own.map((row) => row.textbook[key]!.value),
+        };
+      }),
+    },
+    legend: html`<ul class="legend">${last.map((row, i) => legendItem(LOOKS[i]!.mark, LOOKS[i]!.colour, html`${row.protocol} <span class="soft">${row.textbook[key]!.formula}</span>`))}</ul>`,
+    table: dataTable(['Protocol', ['Banks'], ['Measured'], ['Textbook']], rows, title),
+  };
+}
+
+function underFaults({ faulty, protocols, title }: Part): Html {
+  const cell = (row: Row): Html => {
+    const facts = [
+      counted(row.messages, 'message'),
+      row.viewChanges && counted(row.viewChanges, 'view change'),
+      row.proven && 'liar proven',
+    ];
+    return html`<td data-title="${row.protocol}"><div><b class="${isSound(row) ? 'good' : 'bad'}">${behaviour(row)}</b><br><span class="soft">${row.violations[0] ?? facts.filter(Boolean).join(', ')}</span></div></td>`;
+  };
+  const rows = faulty.map((runs) => {
+    const { fault, banks } = runs[0]!;
+    return html`<tr><td><b>${fault}</b>, ${banks} banks<br><span class="soft">${faultInWords(fault)}</span></td>${runs.map(cell)}</tr>`;
+  });
+  const modest = distinct(
+    faulty.flat().filter(({ promised }) => !promised),
+    'protocol',
+  );
+  return html`${dataTable(['Fault', ...protocols], rows, `${title}, under faults`, { stacks: true })}<p class="soft">One run each, with how long it took; that follows from default timeouts more than from the protocol. Under liars ${modest.join(', ')} promises nothing.</p>`;
+}

@@ -1,0 +1,109 @@
+import { FAULTS } from '../../sim/comparison/faults.js';
+import type { Comparison, ComparisonRow, OperationsRow } from '../../sim/comparison/rows.js';
+import { byteSize, counted, duration, grouped } from '../text/amount.js';
+
+/** A row of either kind. */
+export type Row = ComparisonRow & Partial<OperationsRow>;
+
+/** A figure that protocols are compared by. */
+export interface Measure {
+  readonly key: 'messages' | 'bytes' | 'delays' | 'certificateBytes' | 'throughput';
+  readonly title: string;
+  readonly shown: (value: number) => string;
+}
+
+const COMMON: readonly Measure[] = [
+  { key: 'messages', title: 'Messages', shown: grouped },
+  { key: 'bytes', title: 'Bytes', shown: byteSize },
+  { key: 'delays', title: 'Delays', shown: grouped },
+  {
+    key: 'certificateBytes',
+    title: 'Certificate',
+    shown: (bytes) => (bytes === 0 ? 'none' : byteSize(bytes)),
+  },
+];
+
+/** One half of a comparison, as both terminal and page tell it. */
+export interface Part {
+  readonly id: string;
+  readonly title: string;
+  /** What was run. */
+  readonly setting: string;
+  /** How to read the figures. */
+  readonly note: string;
+  readonly measures: readonly Measure[];
+  readonly protocols: readonly string[];
+  /** Runs without a fault. */
+  readonly calm: readonly Row[];
+  /** The others: of each fault and size one for each protocol. */
+  readonly faulty: readonly (readonly Row[])[];
+}
+
+/** Those that have rows. */
+export function partsOf({ parameters: p, operations, reconciliation }: Comparison): readonly Part[] {
+  return [
+    {
+      id: 'operations',
+      title: 'Operations in one order',
+      setting: `${counted(p.operations, 'operation')} of two banks in batches of ${p.batch}; links of ${p.latencyMs} ms, uplinks of ${p.uplinkBytesPerMs / 125} Mbit/s.`,
+      note: 'n banks, q a quorum, e entries, P their bytes. Messages and bytes are those between banks, with the checkpoints, heartbeats and notices of commit that textbooks leave out. Linear decides entries that wait together in one block, and so can stay below its formula; PBFT does not. Delays run from the request of the first batch to its answer. The certificate is that of a checkpoint. Operations a second are in simulated time, in which computing is free; a short workload is bound by delays, not by uplinks.',
+      measures: [...COMMON, { key: 'throughput', title: 'Operations/s', shown: grouped } as const],
+      ...sorted(operations),
+    },
+    {
+      id: 'reconciliation',
+      title: 'Reconciliation',
+      setting: `${counted(p.records, 'record')} at each bank, 1 % of them in error somewhere; one epoch, without statistics.`,
+      note: 'D is the bytes of a bank’s records, d of those that differ. Beyond 32 banks votes go to the leader and not to all: fewer messages, two delays more. Naive broadcast is not compressed here; it shows every record to every bank, and certifies nothing.',
+      measures: COMMON,
+      ...sorted(reconciliation),
+    },
+  ].filter(({ calm }) => calm.length > 0);
+}
+
+/** The values of a member, each once, in their order. */
+export const distinct = <K extends keyof Row>(rows: readonly Row[], key: K): Row[K][] => [
+  ...new Set(rows.map((row) => row[key])),
+];
+
+function sorted(rows: readonly Row[]): Pick<Part, 'protocols' | 'calm' | 'faulty'> {
+  const faulty = rows.filter(({ fault }) => fault !== 'none');
+  return {
+    protocols: distinct(rows, 'protocol'),
+    calm: rows.filter(({ fault }) => fault === 'none'),
+    faulty: distinct(faulty, 'fault').flatMap((fault) =>
+      distinct(faulty, 'banks').map((banks) =>
+        faulty.filter((row) => row.fault === fault && row.banks === banks),
+      ),
+    ),
+  };
+}
+
+const BOOK_FAULTS: Readonly<Record<string, string>> = {
+  silent: 'f banks say nothing',
+  falsify: 'f banks falsify records',
+};
+
+/** What a fault is. */
+export const faultInWords = (fault: string): string =>
+  FAULTS[fault]?.description ?? BOOK_FAULTS[fault] ?? fault;
+
+const BROKEN: Readonly<Record<string, string>> = {
+  termination: 'stalls',
+  validity: 'executes it',
+  acknowledged: 'client misled',
+};
+
+/** What came of a run, in two words or three. */
+export function behaviour({ agreement, violations, durationMs, delays }: Row): string {
+  const kind = violations[0]?.split(':')[0];
+  if (!agreement) return '✘ disagreement';
+  if (kind !== undefined) return `✘ ${BROKEN[kind] ?? kind}`;
+  return `✔ ${durationMs === undefined ? counted(delays, 'delay') : duration(durationMs)}`;
+}
+
+/** The textbook's value of a figure; empty where it has none. */
+export function expected(row: Row, { key, shown }: Measure): string {
+  const value = row.textbook[key]?.value ?? null;
+  return value === null ? '' : shown(value);
+}

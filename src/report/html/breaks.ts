@@ -1,0 +1,248 @@
+import { quotedName } from '../../data/resolve/names.js';
+import type { Decision } from '../artifacts.js';
+import { isAgreedAbsent, ownSide, URGENCY } from '../breaks-csv.js';
+import type { NamedBreak, NamedRecord, NamedSide } from '../outcome-details.js';
+import { clipped as shortened } from '../terminal/printable.js';
+import { type Advised, patternInWords } from '../text/advice.js';
+import { counted, distance, grouped } from '../text/amount.js';
+import { type Html, html } from './html.js';
+import { dataTable, type Head, number, rowsWithin } from './table.js';
+
+/** A break as the page shows it. */
+export type ShownBreak = Pick<
+  NamedBreak,
+  | 'field'
+  | 'state'
+  | 'reason'
+  | 'holders'
+  | 'dissenters'
+  | 'sides'
+  | 'agreed'
+  | 'agreedRecord'
+  | 'difference'
+  | 'keyText'
+> & {
+  /** The key's text, or its id. */
+  readonly key: string;
+  /** Whether it is its id: hexadecimal, which is no number. */
+  readonly isId: boolean;
+};
+
+/** Markup that decided breaks may take, and decisions; the rest is in breaks.csv and explain.jsonl. */
+const MAX_MARKUP = 600_000;
+/** Markup that open breaks may take: what needs a person is cut last. */
+const MAX_OPEN_MARKUP = 4_000_000;
+/** Names that are listed one by one. */
+const MAX_NAMES = 6;
+/** Characters of a key or a value that are shown. */
+const MAX_TEXT = 200;
+
+const STATES: Readonly<Record<NamedBreak['state'], string>> = {
+  divergent: 'decided, and somebody holds something else, or nothing',
+  unresolved: 'no rule could decide it',
+  unvouched: 'so few hold it that all of them may be lying',
+};
+
+/** What is said of a side beside its value. */
+const NOTE: Readonly<Partial<Record<NamedSide['holds'], string>>> = {
+  agreed: ', as agreed',
+  near: ', within tolerance',
+};
+
+/** What the banks of a side hold. */
+function holdingOf(side: NamedSide, sides: readonly NamedSide[]): Html | string {
+  const { holds, value, record } = side;
+  if (holds === 'empty') return 'empty, which is no claim';
+  if (value === '') return html`empty${NOTE[holds] ?? ''}`;
+  if (value !== null) return html`<q>${clipped(value)}</q>${NOTE[holds] ?? ''}`;
+  if (record && holds !== 'agreed') return html`a record: <span>${clipped(recordText(record))}</span>`;
+  return unshown(side, sides);
+}
+
+const recordText = (record: NamedRecord): string =>
+  record.map(([field, value]) => `${field} ${value === '' ? '(empty)' : value}`).join(', ');
+
+/** What the banks of a side hold, where its text is not shown. */
+function unshown(side: NamedSide, sides: readonly NamedSide[]): string {
+  if (!side.hasRecord) return side.holds === 'agreed' ? 'no record, as agreed' : 'no record';
+  if (side.holds === 'hidden') return 'hidden';
+  if (side.holds === 'agreed') return 'the agreed record';
+  const records = sides.filter(({ hasRecord }) => hasRecord);
+  const isOther = records.some(({ holds }) => holds === 'agreed') || records[0] !== side;
+  return isOther ? 'another record, hidden' : 'a record, hidden';
+}
+
+/** What the table of breaks depends on beyond the breaks. */
+export interface BreaksContext {
+  /** How many banks there are; those that are no inputs are in no side. */
+  readonly banks: number;
+  /** Where the breaks are that the page has no room for, e.g. ` in breaks.csv`. */
+  readonly rest: string;
+  /** Whether every key is held alike by all inputs. */
+  readonly isHeldByAll: boolean;
+  /** Whether there is no key at all. */
+  readonly isEmpty: boolean;
+  /** Name of the bank to which the breaks are told; null where the books of all are shown. */
+  readonly reportOf: string | null;
+}
+
+/** The breaks with every side of each, those that need a person first, searchable by text and state. */
+export function breaksTable(breaks: readonly ShownBreak[], context: BreaksContext): Html {
+  const { rest, isHeldByAll, isEmpty, reportOf } = context;
+  const whose = html`<p class="soft">${whoseReport(reportOf)}</p>`;
+  if (breaks.length === 0 && isEmpty) return html`<p>None: no bank has a record.</p>`;
+  if (breaks.length === 0)
+    return isHeldByAll
+      ? html`<p>None: every key has one agreed record, and everybody holds it.</p>`
+      : html`<p>None: no bank holds another record of a key than the agreed one. Some do not hold all keys.</p>`;
+  const isOpen = ({ state }: ShownBreak): boolean => state !== 'divergent';
+  const [open, decided] = [breaks.filter(isOpen), breaks.filter((each) => !isOpen(each))];
+  const openRows = rowsWithin(MAX_OPEN_MARKUP, breakRows(open, context));
+  const decidedRows = rowsWithin(MAX_MARKUP, breakRows(decided, context));
+  const states = URGENCY.filter((state) => breaks.some((each) => each.state === state));
+  const meanings = states.map((state) => html`<li><b>${state}</b>: ${STATES[state]}</li>`);
+  const cut = [...open.slice(openRows.length), ...decided.slice(decidedRows.length)];
+  const heads: readonly Head[] = [
+    ...['Key', 'Field', 'State'],
+    ...(reportOf === null ? [] : ['Mine']),
+    ...(['Agreed', 'Who holds what', ['Difference'], 'Reason'] as const),
+  ];
+  return html`${whose}<ul class="soft plain">${meanings}</ul>
+<form class="search" role="search" data-searches="breaks" hidden>
+<label>Search the breaks <input type="search" autocomplete="off" spellcheck="false"></label>
+<label>State <select><option value="">all</option>${states.map((state) => html`<option>${state}</option>`)}</select></label>
+<output role="status" aria-live="polite"></output>
+</form>
+${dataTable(heads, [...openRows, ...decidedRows], 'Breaks', { id: 'breaks', isLong: true, stacks: true, sortedBy: 'State' })}${omitted(cut.length, rest, countsByState(cut))}`;
+}
+
+const whoseReport = (reportOf: string | null): string =>
+  reportOf === null
+    ? 'Every value is shown, and every key: this run has the books of all banks. A bank among others sees its own records, the agreed ones, and what was opened to all.'
+    : `The report of ${reportOf}: its own records, the agreed ones, and what was opened to all. What it may not know is hidden.`;
+
+const countsByState = (breaks: readonly ShownBreak[]): string =>
+  URGENCY.map((state) => [state, breaks.filter((each) => each.state === state).length] as const)
+    .filter(([, count]) => count > 0)
+    .map(([state, count]) => `${grouped(count)} ${state}`)
+    .join(', ');
+
+function* breakRows(breaks: readonly ShownBreak[], context: BreaksContext): Generator<Html> {
+  const { banks, reportOf } = context;
+  for (const each of breaks) {
+    const { field, state, reason, sides, difference } = each;
+    const own = ownSide(each, reportOf);
+    const mine =
+      reportOf === null
+        ? html``
+        : html`<td class="value">${own === null ? 'no input' : holdingOf({ ...own, holds: plainOf(own) }, sides)}</td>`;
+    yield html`<tr data-state="${state}">${keyCell(each)}<td class="word">${field ?? 'whole record'}</td><td class="word" data-value="${URGENCY.indexOf(state)}">${state}</td>${mine}<td class="value">${agreedOf(each)}</td><td>${sidesList(sides, banks)}</td>${distanceCell(difference)}<td class="value">${clipped(reason)}</td></tr>`;
+  }
+}
+
+/** One's own value needs no note that it is the agreed one: that stands beside it. */
+const plainOf = ({ holds, value }: NamedSide): NamedSide['holds'] =>
+  value !== null && holds !== 'empty' ? 'other' : holds;
+
+/** A key sorts as a number where it is one. An unvouched one has its id, by which other banks know it, below. */
+function keyCell({ key, isId, keyText = null }: ShownBreak): Html {
+  if (isId && keyText !== null && keyText !== key)
+    return html`<td data-id><code>${clipped(keyText)}</code> <span class="soft word">id <code>${key}</code></span></td>`;
+  if (isId) return html`<td data-id><code>${key}</code></td>`;
+  const value = /^-?[0-9]{1,154}(\.[0-9]{1,38})?$/.test(key) ? html` data-value="${key}"` : html``;
+  return html`<td${value}><code>${clipped(key)}</code></td>`;
+}
+
+function agreedOf({ field, state, agreed, agreedRecord, sides }: ShownBreak): Html | string {
+  if (state !== 'divergent') return html`<b class="odd">open</b>`;
+  if (field !== null)
+    return agreed === '' ? 'empty' : agreed ? html`<q>${clipped(agreed)}</q>` : 'as decided';
+  if (agreedRecord) return clipped(recordText(agreedRecord));
+  return isAgreedAbsent(sides) ? 'no record' : 'the record in the table';
+}
+
+function distanceCell(difference: ShownBreak['difference']): Html {
+  if (!difference) return html`<td class="number"></td>`;
+  return html`<td class="number" data-value="${Number.parseFloat(difference.text)}">${distance(difference.text)}</td>`;
+}
+
+function sidesList(sides: readonly NamedSide[], all: number): Html {
+  const items = sides.map((side) => {
+    const others = sides.flatMap((other) => (other === side ? [] : other.banks));
+    const held = holdingOf(side, sides);
+    const { banks } = side;
+    return html`<li>${held}: <span class="soft">${namesInShort(banks, others, all, 'all inputs')}</span></li>`;
+  });
+  return html`<ul class="sides">${items}</ul>`;
+}
+
+/**
+ * Names, or who is not among them, or how many there are: a long list would hide the rest of the row. "All but" is said
+ * only where it is true of every bank.
+ * @param banks how many banks there are
+ * @param scope whether names and others together are all inputs, or only some of them
+ */
+export function namesInShort(
+  names: readonly string[],
+  others: readonly string[],
+  banks: number,
+  scope: 'all inputs' | 'some',
+): Html {
+  if (names.length <= MAX_NAMES) return listed(names);
+  if (others.length <= MAX_NAMES) {
+    const isOfAll = names.length + others.length === banks;
+    if (isOfAll)
+      return others.length === 0 ? html`all ${counted(banks, 'bank')}` : html`all but ${listed(others)}`;
+    if (scope === 'all inputs')
+      return html`all ${others.length === 0 ? '' : 'other '}inputs (${grouped(names.length)})`;
+  }
+  return html`${listed(names.slice(0, MAX_NAMES - 1))} and ${grouped(names.length - MAX_NAMES + 1)} more`;
+}
+
+/** A name is not broken at its hyphens, nor parted from its comma. */
+const listed = (names: readonly string[]): Html =>
+  html`${names.map((name, i) => {
+    const isLast = i === names.length - 1;
+    return html`<span class="word">${quotedName(name)}${isLast ? '' : ','}</span>${isLast ? '' : ' '}`;
+  })}`;
+
+/** How contested fields of disputed keys were decided. */
+export function decisionsTable(decided: readonly Decision[], banks: number, rest: string): Html {
+  const rows = rowsWithin(MAX_MARKUP / 2, decisionRows(decided, banks));
+  return html`${dataTable(['Key', 'Field', 'Value', 'Rule', 'Supported by', 'Otherwise', ['Margin']], rows, 'Decisions on disputed fields', { id: 'decisions', isLong: true, stacks: true })}${omitted(decided.length - rows.length, rest)}`;
+}
+
+function* decisionRows(decided: readonly Decision[], banks: number): Generator<Html> {
+  for (const { key, field, value, rule, supporters, dissenters, margin } of decided) {
+    yield html`<tr><td><code>${clipped(key)}</code></td><td class="word">${field}</td><td>${clipped(value)}</td><td class="word">${rule}</td><td>${namesInShort(supporters, dissenters, banks, 'some')}</td><td>${namesInShort(dissenters, supporters, banks, 'some')}</td>${number(margin)}</tr>`;
+  }
+}
+
+/** Transformations that make a bank's values of the agreed ones. */
+export function patternsList({ patterns }: Advised): Html {
+  const items = rowsWithin(
+    MAX_MARKUP / 4,
+    patterns.map((each) => html`<li>${patternInWords(each)}</li>`),
+  );
+  return html`<p class="soft">Each row was tested against the agreed value. Records that are hidden here are not counted.</p><ul>${items}</ul>${omitted(patterns.length - items.length, '')}`;
+}
+
+/** What the rule `trust` would believe. */
+export function adviceTable({ advice: { note, cells } }: Advised, all: number): Html {
+  const rows = rowsWithin(
+    MAX_MARKUP / 4,
+    cells.map(
+      ({ key, field, value, banks, vouched }) =>
+        html`<tr><td><code>${clipped(key ?? '')}</code></td><td class="word">${field ?? ''}</td><td class="value">${value === '' ? 'empty' : html`<q>${clipped(value ?? '')}</q>`}</td><td>${namesInShort(banks, [], all, 'some')}</td><td>${vouched ? 'yes' : 'no: all of them may be lying'}</td></tr>`,
+    ),
+  );
+  const heads = ['Key', 'Field', 'Advised', 'Held by', 'Vouched for'];
+  return html`<p>This is <b>${note}</b>. Banks count by how often they seem right, and those that share errors count as little more than one. The cells stay open.</p>${dataTable(heads, rows, 'Advice for open cells', { isLong: true, stacks: true })}${omitted(cells.length - rows.length, '')}`;
+}
+
+const omitted = (count: number, rest: string, what = ''): Html =>
+  count > 0
+    ? html`<p class="soft">and ${grouped(count)} more${rest}${what === '' ? '' : `: ${what}`}</p>`
+    : html``;
+
+const clipped = (text: string): string => shortened(text, MAX_TEXT);

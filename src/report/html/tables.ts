@@ -1,0 +1,134 @@
+import type { BankReport, Report } from '../report.js';
+import { counted } from '../text/amount.js';
+import { differingInWords, skippedInWords } from '../text/findings.js';
+import { PROOF_STATES, proverInWords, uncheckedInWords } from '../text/proof-words.js';
+import { tagFacts } from '../text/tag-words.js';
+import {
+  evidenceOf,
+  outlierInWords,
+  STATE_MEANING,
+  STATE_WORD,
+  STATISTICS_IN_WORDS,
+} from '../text/verdict.js';
+import { type Html, html } from './html.js';
+import { dataTable, decimal, number, size } from './table.js';
+
+const COLOURS: Readonly<Record<string, string>> = { agreed: 'good', faulty: 'bad', silent: 'soft' };
+
+/**
+ * Every bank with its state, what is proven against it, and what taking part cost it.
+ * @param lost on how many keys a bank holds something else than was agreed, by its name
+ * @param skippedOf how many of its rows were left out, by its name
+ */
+export function banksTable(
+  banks: readonly BankReport[],
+  lost: ReadonlyMap<string, number>,
+  skippedOf: ReadonlyMap<string, number>,
+): Html {
+  const rows = banks.map((bank) => {
+    const evidence = evidenceOf(bank);
+    const adversary =
+      bank.adversary === null
+        ? html``
+        : html` <span class="soft">plays <span class="word">${bank.adversary}</span></span>`;
+    const keys = lost.get(bank.id) ?? 0;
+    const why = [
+      evidence === '' ? meaningOf(bank, keys) : `${meaningOf(bank, keys)}: ${evidence}`,
+      ...(keys === 0 ? [] : [differingInWords(keys)]),
+      ...(skippedOf.has(bank.id) ? [skippedInWords(skippedOf.get(bank.id)!)] : []),
+    ].join('; ');
+    return html`<tr><td><b>${bank.id}</b>${adversary}</td><td class="${COLOURS[bank.state] ?? 'odd'}"><b>${STATE_WORD[bank.state]}</b></td><td class="wide">${why}</td>${size(bank.bytesSent)}${size(bank.bytesReceived)}${number(bank.disclosed)}${number(bank.signatures)}${number(bank.verifications)}</tr>`;
+  });
+  return dataTable(
+    ['Bank', 'State', 'In words', ['Sent'], ['Received'], ['Disclosed'], ['Signatures'], ['Verifications']],
+    rows,
+    'State of every bank, and what taking part cost it',
+    { isLong: banks.length > 20, stacks: true },
+  );
+}
+
+/** A bank that differs much lost on keys that are listed, or it computed another result than the others. */
+const meaningOf = ({ state }: BankReport, keys: number): string =>
+  state === 'divergent' && keys > 0
+    ? 'sealed the common result, and its records lost unusually often'
+    : STATE_MEANING[state];
+
+/** What was opened of the column statistics, and whose figures are unusual. */
+export function statisticsTable({ mode, banks, fields, outliers }: NonNullable<Report['statistics']>): Html {
+  const rows = fields.map(
+    ({ field, count, sum, mean }) =>
+      html`<tr><td>${field}</td>${decimal(count)}${decimal(sum)}${decimal(mean)}</tr>`,
+  );
+  const odd = outliers.map((outlier) => html`<li>${outlierInWords(outlier)}</li>`);
+  const intro = html`<p class="soft">Over the records of ${counted(banks.length, 'bank')}, ${STATISTICS_IN_WORDS[mode]}, as each committed to them. That a commitment is true to its bank's records is proven only where proofs are required, and an outlier is no accusation.</p>`;
+  const shown =
+    fields.length === 0
+      ? html`<p>No field outside the key is a number.</p>`
+      : dataTable(['Field', ['Values'], ['Sum'], ['Mean']], rows, 'Column statistics');
+  return html`${intro}${shown}${odd.length === 0 ? html`` : html`<ul>${odd}</ul>`}`;
+}
+
+/** One line for each epoch. */
+export function epochsTable(epochs: Report['byEpoch']): Html {
+  const rows = epochs.map(
+    (epoch) =>
+      html`<tr>${number(epoch.epoch)}<td>${epoch.agreement ? 'yes' : 'no'}</td>${number(epoch.rounds)}${epoch.roundsToSeal === null ? html`<td class="number">none</td>` : number(epoch.roundsToSeal)}${number(epoch.views)}${number(epoch.slots)}${number(epoch.messages.total)}${size(epoch.bytes.total)}${number(epoch.keys.total)}<td><code>${epoch.resultRoot.slice(0, 16)}</code></td></tr>`,
+  );
+  return dataTable(
+    [
+      ['Epoch'],
+      'Agreed',
+      ['Delays'],
+      ['To the seal'],
+      ['Views'],
+      ['Slots'],
+      ['Messages'],
+      ['Bytes'],
+      ['Keys'],
+      'Result root',
+    ],
+    rows,
+    'Figures of every epoch',
+    { isLong: epochs.length > 20 },
+  );
+}
+
+/** Names and values, as they are. */
+export function parametersTable(
+  parameters: Readonly<Record<string, string | number | boolean>>,
+  caption: string,
+): Html {
+  const rows = Object.entries(parameters).map(
+    ([name, value]) => html`<tr><td>${name}</td><td><code>${String(value)}</code></td></tr>`,
+  );
+  return dataTable(['Parameter', 'Value'], rows, caption);
+}
+
+/** Who proved what, at what cost, and how much of it nobody else can check. */
+export function proofsTable(report: Report): Html {
+  const rows = (report.proofs ?? []).map(
+    (each) =>
+      html`<tr><td><b>${each.bank}</b></td><td>${PROOF_STATES[each.state]}${each.summed ? '' : ', not summed'}</td>${number(each.rows)}${number(each.provingMs)}${number(each.verifyingMs)}${size(each.bytes)}${number(each.unchecked)}<td class="wide">${uncheckedInWords(each)}</td></tr>`,
+  );
+  const heads = [
+    'Bank',
+    'Statistics',
+    ['Rows'],
+    ['Proving, ms'],
+    ['Verifying, ms'],
+    ['Proof'],
+    ['Unchecked rows'],
+    'Their part of its sums',
+  ] as const;
+  return html`<p>Proofs: ${proverInWords(report)}. Of an unchecked row nobody else can tell more than that it keeps the schema’s bounds.</p>${dataTable(heads, rows, 'What each bank proved', { isLong: rows.length > 12, stacks: true })}`;
+}
+
+/** What tags cost and bound, and who got how many. */
+export function tagsTable(report: Report): Html {
+  const facts = tagFacts(report).map(([name, text]) => html`<li>${name ? `${name}: ` : ''}${text}</li>`);
+  const rows = (report.tags?.perBank ?? []).map(
+    ({ bank, asked, got }) => html`<tr><td><b>${bank}</b></td>${number(asked)}${number(got)}</tr>`,
+  );
+  const heads = ['Bank', ['Tags asked for'], ['Got']] as const;
+  return html`<ul>${facts}</ul>${dataTable(heads, rows, 'Tags of each bank', { isLong: rows.length > 12 })}`;
+}

@@ -1,0 +1,43 @@
+import { type ConcordatError, isConcordatError } from '../../crypto/encoding/error.js';
+import { printable } from './printable.js';
+
+/** Codes by which the library says that what it was given is at fault, not the run. */
+const BAD_INPUT =
+  /^(USAGE|INPUT|OUTPUT|OPTION|ADVERSARY|SCHEMA|CSV|SOURCE|STORAGE|DATASET|VALUE)_|^(TOO_MANY_FAULTS|PROFILE_HASH_PARTITION|DECISION_INVALID|CEREMONY_REFUSED|SIGNER_OPTION|(TOKEN|POST_QUANTUM)_PACKAGE_MISSING|ZK_(PACKAGE_MISSING|FILE_UNUSABLE|KEYS_UNFIT))$/;
+
+/** The exit code of a command that ended with `error`: 2 for bad usage or unreadable input, else 1. */
+export function exitCodeOf(error: unknown): 1 | 2 {
+  return isConcordatError(error) && BAD_INPUT.test(error.code) ? 2 : 1;
+}
+
+/**
+ * What a person is told of `error`: one line without control characters, never a stack trace. File names, cells and
+ * header names come from other banks and could otherwise break the line or drive the terminal.
+ */
+export function failureLine(error: unknown): string {
+  return printable(isConcordatError(error) ? describe(error) : `internal error: ${messageOf(error)}`);
+}
+
+const messageOf = (error: unknown): string => (error instanceof Error ? error.message : String(error));
+
+function describe(error: ConcordatError): string {
+  const detail = error.detail as
+    | { readonly code: 'OPTION_INVALID'; readonly option: string; readonly reason: string }
+    | { readonly code: 'ADVERSARY_UNKNOWN'; readonly name: string; readonly known: readonly string[] };
+  switch (detail.code) {
+    case 'OPTION_INVALID':
+      return `${flagOf(detail.option)} ${detail.reason}`;
+    case 'ADVERSARY_UNKNOWN':
+      return `no adversary is called "${detail.name}"; there are ${detail.known.join(', ')}`;
+    default:
+      return error.message;
+  }
+}
+
+/** Library options that the command line calls otherwise. */
+const FLAGS: Readonly<Record<string, string>> = { latencyMs: 'latency', adversaries: 'adversary' };
+
+/** The flag of a library option: `actualFaults` is `--actual-faults`. */
+function flagOf(option: string): string {
+  return `--${FLAGS[option] ?? option.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`)}`;
+}

@@ -1,0 +1,31 @@
+import type { BreakPattern } from '../../data/advice/patterns.js';
+import type { Advice } from '../../data/advice/trust.js';
+import { shownKey, sortedBreaks } from '../breaks-csv.js';
+import type { OutcomeDetails } from '../outcome-details.js';
+import { counted, grouped } from './amount.js';
+
+/** What goes with advice wherever it is shown. */
+export const ADVICE_ONLY = 'advice only: not agreed, not sealed, and a lying bank can steer it';
+
+/** What is made of the breaks beyond what was agreed. */
+export interface Advised {
+  readonly patterns: readonly BreakPattern[];
+  readonly advice: {
+    readonly note: string;
+    readonly cells: readonly (Advice & Readonly<Record<'key' | 'field' | 'value', string | null>>)[];
+  };
+}
+
+/** Keys and values are the texts of the breaks, so advice shows nothing that they do not. */
+export function advisedOf({ breaks, patterns = [] }: Pick<OutcomeDetails, 'breaks' | 'patterns'>): Advised {
+  const cells = sortedBreaks(breaks.filter(({ advice }) => advice)).map((each) => {
+    const advice = each.advice!;
+    const side = each.sides.find(({ banks }) => banks.includes(advice.banks[0]!));
+    return { key: shownKey(each), field: each.field, value: side?.value ?? null, ...advice };
+  });
+  return { patterns, advice: { note: ADVICE_ONLY, cells } };
+}
+
+/** `bank-c: amount 100 times too large in 2,994 rows (of 3,000 known to differ)`. */
+export const patternInWords = ({ bank, field, words, rows, of }: BreakPattern): string =>
+  `${bank}: ${field} ${words} in ${counted(rows, 'row')}${of > rows ? ` (of ${grouped(of)} known to differ)` : ''}`;

@@ -1,0 +1,61 @@
+import { REHEARSAL_FACT } from '../../cli/terminal/say.js';
+import { toHex } from '../../crypto/encoding/bytes.js';
+import type { Manifest } from '../../protocol/config/manifest.js';
+import type { VerifiedAudit } from '../../replication/operations/audit-export.js';
+import type { Paint } from '../terminal/paint.js';
+import { grouped } from './amount.js';
+import { label } from './summary.js';
+
+/** What `concordat verify --json` prints of an audit log. */
+export function auditFacts(manifest: Manifest, audit: VerifiedAudit) {
+  const operations = { done: 0, failed: 0, denied: 0, 'rolled-back': 0 };
+  for (const batch of audit.records.flatMap(({ batches }) => batches))
+    for (const { outcome } of batch.operations) operations[outcome]++;
+  return {
+    valid: true,
+    rehearsal: manifest.body.rehearsal === true,
+    consortium: manifest.body.name,
+    consortiumId: toHex(manifest.consortiumId),
+    engine: audit.engine,
+    exporter: manifest.banks[audit.bank]!.id,
+    certified: audit.certified,
+    whole: audit.whole,
+    checkpoint: audit.checkpoint.index,
+    root: toHex(audit.checkpoint.root),
+    previous: toHex(audit.previous),
+    head: toHex(audit.head),
+    records: audit.records.length,
+    operations,
+  };
+}
+
+/** The same for people. */
+export function auditLines(audit: ReturnType<typeof auditFacts>, paint: Paint): string[] {
+  const reservations = [
+    ...(audit.certified ? [] : ['is one bank’s word']),
+    ...(audit.whole ? [] : ['lacks its beginning']),
+  ];
+  const facts: [string, string][] = [
+    ['Consortium', audit.consortium],
+    ['Exported by', audit.exporter],
+    [
+      'Checkpoint',
+      `entry ${grouped(audit.checkpoint)} of ${audit.engine}, signed by ${audit.certified ? 'a quorum' : 'the exporter alone'}; there may be later ones`,
+    ],
+    ['Records', grouped(audit.records)],
+    [
+      'Operations',
+      Object.entries(audit.operations)
+        .map(([outcome, count]) => `${grouped(count)} ${outcome}`)
+        .join(', '),
+    ],
+    ['Follows', audit.whole ? 'nothing: it begins with the first record' : audit.previous],
+    ['Head', audit.head],
+  ];
+  if (audit.rehearsal) facts.unshift(REHEARSAL_FACT);
+  const verdict =
+    reservations.length === 0
+      ? paint.green('✔ the audit log is valid')
+      : paint.yellow(`! the audit log is unbroken, but ${reservations.join(' and ')}`);
+  return ['', `  ${paint.bold(verdict)}`, '', ...facts.flatMap(([name, text]) => label(name, text, paint))];
+}

@@ -1,0 +1,82 @@
+import { toHex } from '../../crypto/encoding/bytes.js';
+import { listedNames } from '../../data/resolve/names.js';
+import { defaultDisclosureRateLimit } from '../../protocol/config/payload-size.js';
+import { schemeOf } from '../../protocol/config/post-quantum-keys.js';
+import { type PrivacyTerms, privacyNotice, profileOf } from '../../protocol/config/profile.js';
+import type { Proposal } from '../../protocol/config/proposal.js';
+import { type KeyHolders, newKeyReason } from '../../protocol/oprf/dkg/rules.js';
+import { DEFAULT_BUDGET_PERIOD, tagThreshold } from '../../protocol/oprf/dkg/terms.js';
+import type { Paint } from '../terminal/paint.js';
+import { grouped } from './amount.js';
+import { proofKeyFacts } from './proof-words.js';
+import { label } from './summary.js';
+import { toleranceInWords } from './verdict.js';
+
+/** What a person has to know of a consortium before the bank joins it. */
+export function consortiumLines(
+  {
+    name,
+    banks,
+    faults,
+    schema,
+    parameters,
+    proofs,
+    guessing,
+  }: Omit<Proposal, 'banks' | 'profile'> & Pick<KeyHolders, 'banks'>,
+  paint: Paint,
+): string[] {
+  const scheme = schemeOf(banks);
+  return [
+    ...label('Consortium', `${name}, ${toleranceInWords(banks.length, faults)}`, paint),
+    ...label('Banks', listedNames(banks.map(({ id }) => id)), paint),
+    ...label('Schema', `${schema.name} ${schema.version}, ${toHex(schema.digest)}`, paint),
+    ...label(
+      'Parameters',
+      Object.entries({
+        ...parameters,
+        disclosureRateLimit: parameters.disclosureRateLimit ?? defaultDisclosureRateLimit(schema),
+      })
+        .map(([key, value]) => `${key} ${value}`)
+        .join(', '),
+      paint,
+    ),
+    ...(scheme ? label('Co-signed', `with ${scheme}, by ${faults + 1} executors at least`, paint) : []),
+    ...[...proofKeyFacts(proofs), ...profileFacts({ banks, faults, guessing })].flatMap(([name, text]) =>
+      label(name, text, paint),
+    ),
+  ];
+}
+
+/** The profile and, under `private`, the OPRF limits and what becomes of the key, as labelled facts. */
+export function profileFacts(terms: KeyHolders & Pick<Proposal, 'guessing'>): [string, string][] {
+  const { banks, faults, guessing } = terms;
+  const profile: [string, string] = ['Profile', profileOf(terms)];
+  if (!guessing) return [profile];
+  const { version, budget, allowance, period = DEFAULT_BUDGET_PERIOD, predecessor } = guessing;
+  const fate = !predecessor
+    ? ''
+    : version === predecessor.guessing.version
+      ? ', shared anew: all tags stay'
+      : `, a new one (${newKeyReason(predecessor, terms) ?? 'on demand'}): every book is tagged again`;
+  return [
+    profile,
+    [
+      'OPRF',
+      `takes ${tagThreshold(faults)} of ${banks.length} banks; each grants each ${grouped(budget)} evaluations every ${grouped(period)} s, and ${grouped(allowance)} once`,
+    ],
+    ['Key of tags', `version ${version}${fate}`],
+  ];
+}
+
+/** The privacy notice as part of a page, each line under its own label. */
+export const privacyLines = (terms: PrivacyTerms, paint: Paint): string[] =>
+  privacyNotice(terms).flatMap((line) => {
+    const colon = line.indexOf(': ');
+    return label(line.slice(0, colon), line.slice(colon + 2), paint);
+  });
+
+/** Writes the privacy notice to standard error, so that it is seen before a password is asked for, and also with `--json`. */
+export function showPrivacyNotice(terms: PrivacyTerms): void {
+  const heading = `concordat: before you sign, this is what other members can learn under the ${profileOf(terms)} profile:`;
+  process.stderr.write(`${[heading, ...privacyNotice(terms)].join('\n  ')}\n`);
+}

@@ -1,0 +1,53 @@
+import { listedNames } from '../../data/resolve/names.js';
+import type { BankColumns } from '../../node/datasets/tables.js';
+import type { Differences } from './differences.js';
+
+/** A field that may have been read otherwise than some banks meant it, and on which the result depends. */
+export interface Doubt {
+  readonly field: string;
+  /** Names of these banks. */
+  readonly banks: readonly string[];
+  /** What a person should look at first, as a sentence. */
+  readonly text: string;
+}
+
+/**
+ * What should be looked at before anybody is told that its records are wrong: an optional field for which no column was
+ * found, and decimals whose surplus digits are all zeros, which a mark for thousands would explain. Only where it matters: in
+ * a field on which banks differ, or that is empty in the whole table since no file has it.
+ */
+export function doubtsOf(files: readonly BankColumns[], { byField }: Differences): Doubt[] {
+  const differs = new Set(
+    byField.filter(({ open, decided }) => open + decided > 0).map(({ field }) => field),
+  );
+  const fields = files[0]?.columns.map(({ field }) => field) ?? [];
+  return fields.flatMap((field, f) => {
+    const without = files.filter(({ columns }) => columns[f]!.column === null).map(({ bank }) => bank);
+    const isNowhere = without.length === files.length;
+    if (!isNowhere && !differs.has(field)) return [];
+    const surplus = files.flatMap(({ bank, columns }): Doubt[] => {
+      const first = columns[f]!.surplus?.first;
+      if (!first) return [];
+      const text = `See whether ${field} of ${listedNames([bank])} is meant as it was read: ${JSON.stringify(first.text.trim())} became ${first.value}`;
+      return [{ field, banks: [bank], text }];
+    });
+    if (without.length === 0) return surplus;
+    const text = isNowhere
+      ? `See whether ${field} has another name in the files: no column was taken for it, so it is empty in the whole table`
+      : `See whether ${field} has another name in the files of ${listedNames(without)}: none of their columns was taken for it`;
+    return [{ field, banks: without, text }, ...surplus];
+  });
+}
+
+/** The doubts about one bank's own file, which are all that it may be told. */
+export const doubtsTo = (reader: string, doubts: readonly Doubt[]): Doubt[] =>
+  doubts
+    .filter(({ banks }) => banks.includes(reader))
+    .map((doubt) => ({
+      ...doubt,
+      banks: [reader],
+      text:
+        doubt.banks.length > 1
+          ? `See whether ${doubt.field} has another name in your file: no column was taken for it`
+          : doubt.text,
+    }));

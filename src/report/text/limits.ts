@@ -1,0 +1,46 @@
+import type { ShareLimit } from '../../cli/terminal/options.js';
+import type { Report } from '../report.js';
+import { counted, grouped } from './amount.js';
+import type { Differences } from './differences.js';
+
+/** What a run can be asked to fail on. The first three are states of breaks. */
+export const FAILURES = ['unresolved', 'unvouched', 'divergent', 'skipped', 'empty'] as const;
+/** One of {@link FAILURES}. */
+export type Failure = (typeof FAILURES)[number];
+
+/** What whoever runs it accepts of a result that is sound. */
+export interface Limits {
+  /** Most keys that may have a break: a count, or a share of all keys. */
+  readonly maxBreaks?: ShareLimit | undefined;
+  readonly failOn?: readonly Failure[] | undefined;
+}
+
+/** What of a sound result is beyond the limits, a sentence each; empty when nothing is. */
+export function beyond(
+  { maxBreaks, failOn = [] }: Limits,
+  report: Pick<Report, 'keys' | 'tags'>,
+  differences: Differences,
+  skippedRows: number,
+): string[] {
+  const { keys } = report;
+  const found: string[] = [];
+  if (maxBreaks?.(differences.keys, keys.total))
+    found.push(
+      `${counted(differences.keys, 'key')} of ${grouped(keys.total)} ${differences.keys === 1 ? 'has' : 'have'} breaks, more than --max-breaks ${maxBreaks.text}`,
+    );
+  const counts: Readonly<Record<Failure, string | null>> = {
+    unresolved: told(differences.unresolved, 'unresolved key'),
+    unvouched: told(differences.unvouched, 'unvouched key'),
+    divergent: told(differences.divergent, 'divergent key'),
+    skipped: told(skippedRows, 'row left out', 'rows left out'),
+    empty: differences.rows === 0 ? 'the table is empty' : null,
+  };
+  for (const failure of FAILURES) {
+    const count = counts[failure];
+    if (failOn.includes(failure) && count !== null) found.push(`--fail-on ${failure}: ${count}`);
+  }
+  return found;
+}
+
+const told = (count: number, noun: string, nouns?: string): string | null =>
+  count === 0 ? null : counted(count, noun, nouns);

@@ -1,0 +1,107 @@
+import { listedNames, quotedName } from '../../data/resolve/names.js';
+import { counted, grouped } from './amount.js';
+import { isSound } from './conclude.js';
+import type { BankTotal, Differences, Tally } from './differences.js';
+import { type Findings, fewNames, type Judged, MAX_BANKS, whatInWords } from './findings.js';
+
+/** What is left to do, the most urgent first, as sentences; never empty. */
+export function nextSteps(report: Judged, findings: Findings): string[] {
+  if (!isSound(report))
+    return [
+      report.agreement
+        ? 'Do not use this result: what is broken stands with the violations'
+        : 'Find out which banks were not heard of, or differ too much, and run it again',
+    ];
+  const { differences, skippedRows, doubts = [], reportOf = null } = findings;
+  const steps = [
+    ...(report.keys.total === 0 ? ['Look whether these are the right files: none has a row'] : []),
+    ...(skippedRows > 0
+      ? [`Correct ${counted(skippedRows, 'row')} that could not be read, listed in rejects.csv`]
+      : []),
+    ...doubts.map(({ text }) => text),
+    ...stepsOfOpenKeys(report, findings),
+    ...stepsOfBanks(report),
+    ...(differences === null ? [] : stepsOfDifferences(report, differences, findings)),
+  ];
+  if (steps.length > 0) return steps;
+  if (differences === null)
+    return ['Nothing that this run tells of: naive broadcast does not say who differs'];
+  return reportOf !== null && differences.keys > 0
+    ? ['Nothing: the table is complete, and you hold nothing else']
+    : ['Nothing: the table is complete, and no bank is known to differ from it'];
+}
+
+/** What was not decided needs people of several banks. */
+function stepsOfOpenKeys({ keys }: Judged, { differences, place, reportOf = null }: Findings): string[] {
+  const steps: string[] = [];
+  if (keys.unresolved > 0)
+    steps.push(
+      `Settle ${counted(keys.unresolved, 'unresolved key')} with the holders, first in ${place}; correct the books, and run it again`,
+    );
+  const holders = differences?.unvouchedOf ?? [];
+  const own = holders.find(({ name }) => name === reportOf)?.keys ?? 0;
+  if (own > 0)
+    steps.push(`Ask the others why they lack ${counted(own, 'unvouched key')} that you hold, in ${place}`);
+  if (keys.unvouched > own)
+    steps.push(
+      `Ask ${holdersInWords(holders.filter(({ name }) => name !== reportOf))} about ${counted(keys.unvouched - own, 'unvouched key')} that the others lack, in ${place}`,
+    );
+  for (const { bank, keys: claimed } of differences?.unopened ?? [])
+    steps.push(
+      `Ask ${quotedName(bank)} for its records of ${counted(claimed, 'disputed key')}: it claims them, and they were not opened`,
+    );
+  return steps;
+}
+
+const holdersInWords = (holders: readonly Tally[]): string =>
+  holders.length === 0 ? 'the holders' : fewNames(holders.map(({ name }) => name));
+
+/** Banks that did not do their part. */
+function stepsOfBanks({ perBank, tooDifferent }: Judged): string[] {
+  const proven = provenIn({ perBank });
+  const unlike = tooDifferent.map(({ bank }) => bank);
+  const away = perBank
+    .filter(({ id, state }) => (state === 'silent' || state === 'behind') && !unlike.includes(id))
+    .map(({ id }) => id);
+  return [
+    ...(proven.length > 0 ? [`Read what is proven against ${listedNames(proven)}`] : []),
+    ...(unlike.length > 0
+      ? [`Look whether the file of ${fewNames(unlike)} is another one: it could not be compared`]
+      : []),
+    ...(away.length > 0 ? [`Find out why ${fewNames(away)} did not take part to the end`] : []),
+  ];
+}
+
+const provenIn = ({ perBank }: Pick<Judged, 'perBank'>): string[] =>
+  perBank.filter(({ state }) => state === 'faulty').map(({ id }) => id);
+
+/** What was decided against somebody: every such bank has something to do, not only the one with the most keys. */
+function stepsOfDifferences(
+  report: Judged,
+  { byBank }: Differences,
+  { place, reportOf = null }: Findings,
+): string[] {
+  if (reportOf !== null) {
+    const own = byBank.find(({ bank }) => bank === reportOf);
+    return own
+      ? [`Correct or explain ${differingKeys(own)} on which you differ: ${whatInWords(own, 'you')}`]
+      : [];
+  }
+  const proven = provenIn(report);
+  const banks = byBank.filter(({ bank }) => !proven.includes(bank));
+  const [first] = banks;
+  if (!first) return [];
+  if (banks.length === 1)
+    return [
+      `Let ${quotedName(first.bank)} correct or explain ${differingKeys(first)} on which it differs: ${whatInWords(first)}`,
+    ];
+  const named = banks
+    .slice(0, MAX_BANKS)
+    .map(({ bank, keys }, i) => `${quotedName(bank)} (${i === 0 ? counted(keys, 'key') : grouped(keys)})`);
+  const rest = banks.length - MAX_BANKS;
+  return [
+    `Let ${named.join(', ')}${rest > 0 ? ` and ${counted(rest, 'other bank')}` : ''} correct or explain where they differ, in ${place}`,
+  ];
+}
+
+const differingKeys = ({ keys }: BankTotal): string => (keys === 1 ? 'the key' : `the ${grouped(keys)} keys`);

@@ -1,0 +1,70 @@
+import { listedNames } from '../../data/resolve/names.js';
+import { type ProofTerms, proofTermsSummary } from '../../protocol/config/proof-terms.js';
+import type { ProofReport } from '../../sim/metrics/proofs-report.js';
+import type { Report } from '../report.js';
+import { byteSize, counted, duration, groupedText } from './amount.js';
+
+/** What became of a bank's proof. */
+export const PROOF_STATES: Readonly<Record<ProofReport['state'], string>> = {
+  proven: 'proven',
+  unproven: 'no true proof',
+  'false-rows': 'a false row commitment',
+  'unopened-rows': 'rows that were not opened',
+  'not-asked': 'not asked to prove',
+};
+
+const DEVELOPMENT = 'development keys, under which anybody can prove anything';
+
+/** How the proofs of a run were made. */
+export const proverInWords = ({ parameters }: Report): string =>
+  `${parameters.prover === 'stand-in' ? 'by a stand-in for the prover' : 'Groth16'}, with ${DEVELOPMENT}`;
+
+/** How much of a bank's sums may stem from rows that nobody else can check; empty without such rows. */
+export function uncheckedInWords({ unchecked, uncheckedSums }: ProofReport): string {
+  if (unchecked === 0) return '';
+  const end = (sum: string | null, bound: string) => (sum === null ? `any (no ${bound})` : groupedText(sum));
+  return uncheckedSums
+    .map(({ field, least, most }) => `${field} from ${end(least, 'min')} to ${end(most, 'max')}`)
+    .join(', ');
+}
+
+/** Who proved what, as labelled lines. */
+export function proofFacts(report: Report): [string, string][] {
+  if (!report.proofs) return [];
+  const lines = report.proofs.map((each): [string, string] => {
+    const { bank, state, summed, rows, unchecked, bytes, provingMs } = each;
+    const rest =
+      unchecked === 0
+        ? ''
+        : `; nobody else can check ${counted(unchecked, 'row')}: ${uncheckedInWords(each)}`;
+    return [
+      '',
+      `${bank}: ${PROOF_STATES[state]}${summed ? '' : ', not summed'}; ${counted(rows, 'row')}, ${duration(provingMs)}, ${byteSize(bytes)}${rest}`,
+    ];
+  });
+  return [['Proofs', proverInWords(report)], ...lines];
+}
+
+/** On what keys a manifest's proofs rest, as labelled lines; none without proofs. */
+export function proofKeyFacts(terms: ProofTerms | undefined): [string, string][] {
+  if (!terms) return [];
+  const { keys, key, circuit, transcript, contributors, maxRows, provingTime } = proofTermsSummary(terms);
+  const phases = contributors.map((banks, i) => `phase ${i + 1} by ${listedNames(banks)}`).join('; ');
+  const facts: [string, string][] = [
+    [
+      'Proofs',
+      `required, of up to ${counted(maxRows, 'row')}; a view waits up to ${duration(provingTime)} for them`,
+    ],
+    ['', keys === 'development' ? DEVELOPMENT : `keys of a ceremony: ${phases}`],
+    ['Proof key', key],
+    ['Circuit', circuit],
+  ];
+  return transcript ? [...facts, ['Ceremony', transcript]] : facts;
+}
+
+/** What the reader of a seal takes on trust where proofs are required. */
+export const TRUSTED: readonly string[] = [
+  'the signers, that they checked the proofs against their records: a seal holds neither, nor says whether there were totals',
+  'the manifest, for where the keys come from; and that nobody knows their trapdoor',
+  'each bank, within the schema’s bounds, for its rows that nobody else can check',
+];

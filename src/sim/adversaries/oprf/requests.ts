@@ -1,0 +1,31 @@
+import type { TagRequest } from '../../../protocol/oprf/messages.js';
+import type { TagAttackContext, TagSend } from '../strategy/tag-attack.js';
+
+/** The banks that do not lie. */
+export const honestServers = ({ manifest, shares }: TagAttackContext): number[] =>
+  [...manifest.banks.keys()].filter((bank) => !shares.has(bank));
+
+/** Above those of a liar's own client. */
+const FIRST_SEQUENCE = 2 ** 20;
+
+/** A request under the liar's signature: a sound one for one random element, but for what is given. */
+export function requestTo(to: number, context: TagAttackContext, given: Partial<TagRequest>): TagSend {
+  const { index, periodEnd, manifest, memory, group, random, sign } = context;
+  const sequence = ((memory.get('sequence') as number | undefined) ?? FIRST_SEQUENCE) + 1;
+  memory.set('sequence', sequence);
+  const blinded = given.blinded ?? group.fromUniform(random.bytes(64));
+  const { version } = manifest.guessing!;
+  return {
+    to,
+    bytes: sign({
+      type: 'request',
+      client: index,
+      server: to,
+      periodEnd,
+      version,
+      sequence,
+      blinded,
+      ...given,
+    }),
+  };
+}

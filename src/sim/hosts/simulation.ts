@@ -1,0 +1,458 @@
+import { toHex } from '../../crypto/encoding/bytes.js';
+import { witnessBytes } from '../../data/oprf/witnessed.js';
+import type { Dataset } from '../../data/records/dataset.js';
+import { Bank } from '../../protocol/bank.js';
+import type { BankOptions } from '../../protocol/bank-options.js';
+import { type ChainState, genesisChain } from '../../protocol/config/chain.js';
+import type { Manifest } from '../../protocol/config/manifest.js';
+import { sketchKeyOf } from '../../protocol/proposal/commitment.js';
+import { differenceLimit } from '../../protocol/proposal/draft.js';
+import type { SuccessionSignature } from '../../protocol/reconfiguration/reconfiguration.js';
+import { slotName } from '../../protocol/signing/slot.js';
+import type { Suite } from '../../protocol/signing/suite.js';
+import type { Output } from '../../protocol/wire/effects.js';
+import { messageTypeOf } from '../../protocol/wire/message-codec.js';
+import type { Message, MessageType } from '../../protocol/wire/messages.js';
+import { INCARNATION_LENGTH } from '../../protocol/wire/requests.js';
+import { attackTools } from '../adversaries/strategy/adversary.js';
+import { type Consortium, createConsortium } from '../datasets/consortium.js';
+import { withVoteRoute } from '../datasets/vote-route.js';
+import { Oracle, type PrivacyFacts } from '../invariants/oracle.js';
+import {
+  beginRecord,
+  type EpochRecord,
+  endRecord,
+  noteOutput,
+  type RunningEpoch,
+} from '../metrics/epoch-record.js';
+import { countingSuite, memoisedSuite, type Work } from '../metrics/suite.js';
+import { messageReader } from '../network/message-reader.js';
+import { healedAtMs, isTimely } from '../network/network.js';
+import { Random } from '../network/random.js';
+import { TraceDigest } from '../network/trace.js';
+import { watchedNode } from '../network/watched-node.js';
+import { type NodeEffects, World } from '../network/world.js';
+import { BankNode } from './bank-node.js';
+import type { CrashPoint } from './crash-point.js';
+import { ProofHost, simulatedTerms } from './proof-host.js';
+import { reconcileBy } from './result-rules.js';
+import type { SimulationOptions } from './simulation-options.js';
+import { TagRounds } from './tag-rounds.js';
+
+export type { SimulationOptions };
+
+/** Messages that do not lengthen the chain that leads to agreement: gossip about faults. */
+const SIDE_MESSAGES: ReadonlySet<string> = new Set<MessageType>(['evidence', 'notice']);
+/** Simulated milliseconds after which an epoch that has not ended counts as stuck, in Δ. */
+const PATIENCE = 2000;
+/** Events of one epoch, at most, for each pair of banks. */
+const MAX_EVENTS_PER_PAIR = 20_000;
+
+/**
+ * A consortium in a box: the real banks with real cryptography on a simulated network, under adversaries and with the
+ * oracle watching. One seed decides everything: the same options give the same trace, byte for byte.
+ */
+export class Simulation {
+  /** The manifest and everybody's secrets. */
+  readonly consortium: Consortium;
+  /** What watches the run, and holds what it found broken. */
+  readonly oracle: Oracle;
+  readonly #nodes: readonly BankNode[];
+  readonly #world: World;
+  readonly #work: readonly Work[];
+  readonly #trace = new TraceDigest();
+  readonly #read: (bytes: Uint8Array) => Message | null;
+  readonly #random: Random;
+  readonly #tags: TagRounds | null;
+  /** The epoch that this simulation began with. */
+  readonly #first: number;
+  #epoch: number;
+  #current!: RunningEpoch;
+  /** Which honest bank has told its host that which epoch is sealed. */
+  readonly #sealings = new Set<string>();
+  /** What the last bank that was asked signed of a succession. */
+  #signed: SuccessionSignature | null = null;
+
+  /**
+   * Sets up the banks, which buy their first tags; nothing else is sent before the first {@link Simulation.runEpoch}.
+   * @param before the simulation of the manifest before, from which banks keep their witnesses and counts
+   */
+  constructor(
+    private readonly options: SimulationOptions,
+    before?: Simulation,
+  ) {
+    const { schema, banks, faults, adversaries, network, seed } = options;
+    this.#random = new Random(seed);
+    const suite = memoisedSuite(options.suite);
+    const consortium =
+      options.consortium ??
+      createConsortium({
+        name: schema.name,
+        ids: banks.map(({ id }) => id),
+        faults,
+        schema,
+        suite,
+        random: this.#random.fork('consortium'),
+        parameters: { delta: network.deltaMs, ...options.parameters },
+        keys: options.keys,
+        guessing: options.guessing,
+        proofs: options.proofs && simulatedTerms(options.proofs, schema, network.deltaMs),
+      });
+    this.consortium = { ...consortium, manifest: withVoteRoute(consortium.manifest, options.voteRoute) };
+    const { manifest, secrets } = this.consortium;
+    const chain = options.chain ?? genesisChain(manifest);
+    this.#first = chain.epoch;
+    this.#epoch = chain.epoch;
+    this.oracle = new Oracle({
+      ids: banks.map(({ id }) => id),
+      faults,
+      schema,
+      rateLimit: manifest.disclosureRateLimit,
+      profile: manifest.profile,
+      provenRows: manifest.proofs?.maxRows,
+      maxDifferences: differenceLimit(manifest),
+      decides: options.reconcile ? 'host' : options.decide || options.functions ? 'functions' : 'schema',
+      privacy: privacyFacts(options, manifest),
+      honest: this.#honest(),
+      clock: {
+        deltaMs: network.deltaMs,
+        provingMs: manifest.proofs?.provingTime ?? 0,
+        now: () => this.#world?.now ?? 0,
+        slowestMs: () => this.#world?.slowestMs ?? 0,
+      },
+      timely:
+        isTimely(network) &&
+        !options.crashes?.length &&
+        !options.outages?.length &&
+        !options.guessing?.maySitOut,
+    });
+    this.#tags =
+      manifest.guessing &&
+      new TagRounds({
+        ...options,
+        consortium: this.consortium,
+        random: this.#random.fork('tags'),
+        epoch: chain.epoch,
+        before: before ? before.#tags : null,
+        violations: this.oracle.violations,
+        onTrace: this.#trace.note,
+      });
+    this.#work = banks.map(() => ({ signatures: 0, verifications: 0 }));
+    const watched = reportingDealings(suite, this.oracle);
+    const counted = this.#work.map((work) => countingSuite(watched, work));
+    const lives = this.#random.fork('lives');
+    const create = (index: number, restart?: Pick<BankOptions, 'log' | 'chain'>): Bank =>
+      new Bank({
+        manifest,
+        index,
+        secrets: secrets[index]!,
+        suite: counted[index]!,
+        initialSymbols: options.initialSymbols,
+        chain,
+        // A liar does not stop when it meets its own signatures.
+        ...(!adversaries.has(index) && { incarnation: lives.bytes(INCARNATION_LENGTH) }),
+        ...restart,
+      });
+    this.#beginEpoch(banks.map(({ dataset }) => dataset));
+    this.#read = messageReader(manifest.size);
+    const reconcile = reconcileBy(options);
+    const proofs = new ProofHost(manifest, options.proofs, this.#random.fork('proofs'));
+    this.#nodes = secrets.map((secret, index) => {
+      const adversary = adversaries.get(index) ?? null;
+      return new BankNode({
+        create: (restart) => create(index, restart),
+        manifest,
+        chain,
+        keepEpochs: options.keepEpochs,
+        crashes: (adversary ? [] : (options.crashes ?? [])).filter(({ bank }) => bank === index),
+        dataset: this.#current.datasets[index]!,
+        sitsOut: this.#sittingOut.includes(index),
+        adversary,
+        reconcile,
+        prove: (request) => proofs.answer(index, request, this.#current.proofCosts[index]!),
+        tools: adversary && {
+          index,
+          manifest,
+          secrets: secret,
+          suite,
+          accomplices: [...adversaries.keys()],
+          random: this.#random.fork(`attack/${index}`),
+          ...attackTools(manifest, secret, suite),
+        },
+        now: () => this.#world.now,
+        onOutput: (from, output) => this.#onOutput(from, output),
+        onCrash: (crash, torn) => this.#onCrash(crash, torn),
+      });
+    });
+    this.#world = new World({
+      nodes: this.#nodes.map((node, index) => watchedNode(node, (effects) => this.#watch(index, effects))),
+      network,
+      random: this.#random.fork('network'),
+      label: messageTypeOf,
+      countsAsDelay: (label) => !SIDE_MESSAGES.has(label),
+      startAt: (index) => options.startsMs?.[index] ?? 0,
+      onTrace: (event) => {
+        this.#trace.note(event);
+        options.onTrace?.(event);
+        if (event.kind === 'restart') this.oracle.onRestart(event.to);
+        if (event.kind === 'deliver') this.#onDeliver(event.from, event.to, this.#read(event.bytes));
+      },
+    });
+  }
+
+  /** Simulated milliseconds since the beginning. */
+  get now(): number {
+    return this.#world.now;
+  }
+
+  /** SHA-256 over every delivery and timer so far, hex: two runs with the same trace did the same. */
+  get traceDigest(): string {
+    return toHex(this.#trace.digest);
+  }
+
+  /** Runs one epoch to its end: until all honest banks sealed, and what is on the way has arrived. */
+  runEpoch(datasets?: readonly Dataset[]): EpochRecord {
+    if (datasets) {
+      this.#beginEpoch(datasets);
+      this.#world.restartDepths();
+      for (const i of this.#nodes.keys())
+        this.#world.after(this.options.startsMs?.[i], () => this.#startBank(i));
+    }
+    const { banks, network, crashesUntilMs = Infinity, patience = PATIENCE } = this.options;
+    const began = this.#world.now;
+    const provingMs = this.consortium.manifest.proofs?.provingTime ?? 0;
+    const limit = began + patience * (network.deltaMs + provingMs) + healedAtMs(network);
+    const maxEvents = MAX_EVENTS_PER_PAIR * banks.length ** 2;
+    const until = (): boolean => {
+      for (const node of this.#nodes) node.calm = this.#world.now >= crashesUntilMs;
+      this.#stopBanks(this.#world.now - began);
+      return this.#isOver();
+    };
+    this.#world.run({ until, maxTimeMs: limit, maxEvents });
+    const tookMs = this.#world.now - began;
+    this.#stopBanks(Infinity);
+    for (const node of this.#nodes) node.calm = true;
+    if (this.#isOver()) this.#followSeal(limit, maxEvents);
+    // Let what is under way arrive: a straggler's seal, evidence, a liar's late message.
+    this.#world.run({ maxTimeMs: this.#world.now + 4 * network.deltaMs, maxEvents });
+    this.oracle.endEpoch();
+    this.#epoch++;
+    return endRecord(this.#current, {
+      complete: this.#isOver(),
+      tookMs,
+      traffic: this.#world.traffic,
+      work: this.#work,
+      evidence: this.#nodes.map(({ bank }) => [...bank.evidence]),
+    });
+  }
+
+  /**
+   * Lets banks begin an epoch that need not end, and lets things happen for so long.
+   * @returns the honest banks that sealed it
+   */
+  attemptEpoch(datasets: readonly Dataset[], forMs: number): number[] {
+    this.#beginEpoch(datasets);
+    for (const bank of this.#nodes.keys()) this.#startBank(bank);
+    const maxEvents = MAX_EVENTS_PER_PAIR * datasets.length ** 2;
+    this.#world.run({ maxTimeMs: this.#world.now + forMs, maxEvents });
+    return this.#honest().filter((bank) => this.#current.finished.has(bank));
+  }
+
+  /** Where a bank's chain goes on: with the epoch after the last one that it knows to be sealed. */
+  chainOf(bank: number): ChainState {
+    return this.#nodes[bank]!.bank.next;
+  }
+
+  /** What a bank's host answers to whoever asks what was sealed from the first epoch on, encoded. */
+  sealedEpochs(bank: number): readonly Uint8Array[] {
+    return this.#nodes[bank]!.page(this.#first);
+  }
+
+  /**
+   * Asks an honest bank to sign that another manifest succeeds this one from an epoch on.
+   * @throws `JOURNAL_CONFLICT` when the bank has signed what contradicts that
+   */
+  succeed(bank: number, successor: Manifest, epoch: number): SuccessionSignature | null {
+    this.#signed = null;
+    this.#world.inject(bank, this.#watch(bank, this.#nodes[bank]!.succeed(successor, epoch)));
+    return this.#signed;
+  }
+
+  /** Whether all honest banks have done what they owe in this epoch. */
+  #isOver(): boolean {
+    return this.#honest().every((bank) => this.#current.finished.has(bank) || this.oracle.excuses(bank));
+  }
+
+  /** Tells a bank to begin the epoch; one that is back begins with what it missed. */
+  #startBank(bank: number): void {
+    const dataset = this.#current.datasets[bank]!;
+    const node = this.#nodes[bank]!;
+    const outages = (this.options.outages ?? []).filter((each) => each.bank === bank);
+    const place = this.#epoch - this.#first;
+    if (this.#absent(1).has(bank) || this.#sittingOut.includes(bank)) return;
+    if (!this.#world.isDown(bank)) {
+      this.#world.inject(bank, this.#watch(bank, node.startEpoch(this.#epoch, dataset)));
+      return;
+    }
+    node.give(this.#epoch, dataset);
+    if (outages.some(({ until }) => until === place)) this.#world.restart(bank, 0);
+  }
+
+  /** Takes down banks whose outage begins, so many milliseconds into the epoch. */
+  #stopBanks(elapsed: number): void {
+    for (const { bank, from, afterMs } of this.options.outages ?? []) {
+      if (from !== this.#epoch - this.#first || elapsed < afterMs || this.#current.stopped.has(bank))
+        continue;
+      this.#current.stopped.add(bank);
+      this.#world.stop(bank);
+    }
+  }
+
+  #honest(): number[] {
+    return this.options.banks.map((_, i) => i).filter((i) => !this.options.adversaries.has(i));
+  }
+
+  #beginEpoch(datasets: readonly Dataset[]): void {
+    const { adversaries } = this.options;
+    const common = this.#random.fork(`accomplices/${this.#epoch}`);
+    const committed = datasets.map((dataset, index) => {
+      const adversary = adversaries.get(index);
+      if (!adversary?.records) return dataset;
+      const random = this.#random.fork(`records/${this.#epoch}/${index}`);
+      return adversary.records(dataset, {
+        index,
+        accomplices: [...adversaries.keys()],
+        random,
+        common,
+        datasets,
+        ...(this.consortium.manifest.proofs && { isProven: true }),
+        ...(this.#tags && { isTagged: true }),
+      });
+    });
+    const tagged = this.#tags?.run(
+      this.#epoch,
+      committed,
+      (bank) => this.#absent(1).has(bank),
+      this.#spare(),
+    );
+    const absent = new Set([...this.#absent(), ...(tagged?.tags.sittingOut ?? [])]);
+    this.oracle.beginEpoch(this.#epoch, tagged?.datasets ?? committed, absent);
+    this.#current = beginRecord({
+      epoch: this.#epoch,
+      datasets: committed,
+      ...tagged,
+      before: this.#world?.traffic ?? null,
+      work: this.#work,
+    });
+  }
+
+  /** Honest banks that lack tags, and so only serve others and follow the seal of this epoch. */
+  get #sittingOut(): readonly number[] {
+    return this.#current.tags?.sittingOut ?? [];
+  }
+
+  /** Lets the banks that sit out fetch the seal of this epoch. */
+  #followSeal(maxTimeMs: number, maxEvents: number): void {
+    const banks = this.#sittingOut;
+    if (banks.length === 0) return;
+    for (const bank of banks)
+      if (!this.#world.isDown(bank))
+        this.#world.inject(bank, this.#watch(bank, this.#nodes[bank]!.catchUp()));
+    const until = () => banks.every((bank) => this.chainOf(bank).epoch > this.#epoch);
+    this.#world.run({ until, maxTimeMs, maxEvents });
+  }
+
+  /** How many banks may sit out. They count towards f, like Byzantine banks and those that go down or lose their disk. */
+  #spare(): number {
+    const { guessing, faults, adversaries, outages = [], crashes = [] } = this.options;
+    if (!guessing?.maySitOut || outages.length > 0) return 0;
+    return Math.max(0, faults - adversaries.size - crashes.filter(({ disk }) => disk).length);
+  }
+
+  /** Banks that are down in this epoch, and went down at least so many epochs before it. */
+  #absent(ago = 0): Set<number> {
+    const place = this.#epoch - this.#first;
+    const outages = (this.options.outages ?? []).filter(
+      ({ from, until }) => from + ago <= place && place < until,
+    );
+    return new Set(outages.map(({ bank }) => bank));
+  }
+
+  #onOutput(bank: number, output: Output): void {
+    this.oracle.onOutput(bank, output);
+    this.options.onOutput?.(bank, output);
+    const isHonest = !this.options.adversaries.has(bank);
+    if (output.type === 'succession') this.#signed = output.signed;
+    if (output.type === 'sealed' && isHonest) this.#noteSealed(bank, output.epoch);
+    if (output.type === 'sealed' && isHonest) this.#tags?.learn(bank, output.outcome?.learnt);
+    // Who was away, or is behind, still speaks of earlier ones.
+    if ('epoch' in output && output.epoch !== this.#epoch) return;
+    noteOutput(this.#current, { bank, isHonest, delays: this.#world.depthOf(bank) }, output);
+  }
+
+  /** Who learns of an earlier epoch only now was down when it was sealed. */
+  #noteSealed(bank: number, epoch: number): void {
+    const name = `${bank}/${epoch}`;
+    if (epoch !== this.#epoch && !this.#sealings.has(name) && !this.oracle.excuses(bank))
+      this.#current.caughtUp.add(bank);
+    this.#sealings.add(name);
+  }
+
+  /** The bank has the epoch to finish once more. */
+  #onCrash({ bank, disk }: CrashPoint, torn: boolean): void {
+    this.#current.finished.delete(bank);
+    this.#current.crashes++;
+    if (torn) this.#current.torn++;
+    if (disk !== 'lost') return;
+    this.#current.lost++;
+    this.oracle.onLoss(bank);
+    this.#tags?.lose(bank);
+  }
+
+  /** Shows the oracle messages as they are sent: what a bank may say depends on what it knows then. */
+  #watch(index: number, effects: NodeEffects): NodeEffects {
+    for (const { to, bytes } of effects.send) {
+      this.options.onSend?.(index, to, bytes);
+      const message = this.#read(bytes);
+      if (message) this.oracle.onMessage(index, to, message);
+      if (message?.type === 'proof') this.#current.proofCosts[index]!.bytes = bytes.length;
+    }
+    if (!this.options.adversaries.has(index))
+      for (const liar of this.options.adversaries.keys())
+        this.oracle.onKept(index, liar, this.#nodes[index]!.bank.unchecked(liar));
+    return effects;
+  }
+
+  #onDeliver(from: number, to: number, message: Message | null): void {
+    if (!this.options.adversaries.has(to)) {
+      this.#current.heard.add(from);
+      if (this.#current.someoneAgreed) this.#current.heardLate.add(from);
+    }
+    if (!message) return; // bytes that an adversary made up
+    if (message.type === 'draft') this.#current.proposals.add(slotName(message.draft.header.slot));
+    if (message.type === 'repeat' || message.type === 'proposal')
+      this.#current.proposals.add(slotName(message.slot));
+  }
+}
+
+/** The facts for checking the promises of `private`, or undefined if the run is not held to them. */
+function privacyFacts(options: SimulationOptions, manifest: Manifest): PrivacyFacts | undefined {
+  if (!(options.checkPrivacy ?? manifest.profile === 'private')) return undefined;
+  // The choice is read from the options, not from the manifest, so that a wrong default is found.
+  const chosen = options.consortium ? manifest.statistics : options.parameters?.statistics;
+  return {
+    opensStatistics: (chosen ?? 'none') !== 'none' || options.proofs !== undefined,
+    witnessBytes: witnessBytes(manifest),
+    viewKey: (saltProof) => sketchKeyOf(manifest, options.suite.vrf.proofToHash(saltProof)),
+  };
+}
+
+/** Wraps a suite so that the oracle is told of each dealing header that a bank decodes. */
+function reportingDealings(suite: Suite, oracle: Oracle): Suite {
+  const dealing: Suite['dispersal']['dealing'] = (...header) => {
+    const accepted = suite.dispersal.dealing(...header);
+    oracle.onDealing(accepted);
+    return accepted;
+  };
+  return { ...suite, dispersal: { ...suite.dispersal, dealing } };
+}

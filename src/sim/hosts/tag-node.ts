@@ -1,0 +1,196 @@
+import { type Ristretto, unpack } from '../../crypto/oprf/ristretto.js';
+import type { WitnessCache } from '../../data/oprf/witness-cache.js';
+import { DIGEST } from '../../data/records/record-store.js';
+import { TagClient } from '../../protocol/oprf/client.js';
+import type { TagCountsSource } from '../../protocol/oprf/counts.js';
+import type { TagEffect } from '../../protocol/oprf/effects.js';
+import { runTagJob } from '../../protocol/oprf/jobs.js';
+import { isTagRequest, type TagBody } from '../../protocol/oprf/messages.js';
+import type { TagParty } from '../../protocol/oprf/party.js';
+import { TagServer } from '../../protocol/oprf/server.js';
+import type { TagAttack, TagAttackContext, TagSend } from '../adversaries/strategy/tag-attack.js';
+import type { TagWatch } from '../invariants/tags.js';
+import { tagBodyOf } from '../network/message-reader.js';
+import type { NodeEffects, SimNode } from '../network/world.js';
+import type { TagCrash } from './tag-options.js';
+
+/** What the host of a bank stores of tags. */
+export interface TagDisk {
+  readonly cache: WitnessCache;
+  counts: TagCountsSource;
+}
+
+/** One bank in one round. */
+export interface TagNodeOptions {
+  /** At the time of the round, which does not pass while it lasts. */
+  readonly party: TagParty;
+  readonly share: Uint8Array;
+  readonly disk: TagDisk;
+  readonly group: Ristretto;
+  readonly batchSize: number;
+  /** The digests that it lacks, joined. */
+  readonly wanted: Uint8Array;
+  readonly crashes: readonly TagCrash[];
+  /** Milliseconds for which faults may keep a client from getting anything. */
+  readonly troubleMs: number;
+  readonly watch: TagWatch;
+  readonly onEvidence: (server: number, evidence: Uint8Array) => void;
+  /** Delivers what a liar sends under another's name. */
+  readonly spoof: (send: Required<TagSend>) => void;
+  /** Null for an honest bank. */
+  readonly liar: {
+    readonly attack: TagAttack | undefined;
+    readonly tools: Omit<TagAttackContext, 'begins' | 'heard' | 'later' | 'cancel'>;
+  } | null;
+}
+
+/** In Δ: the quiet after which a client asks again. */
+const TICK = 4;
+/** In Δ: the quiet after which it gives up for this round. */
+const PATIENCE = 24;
+
+/**
+ * The host of a bank's server and client of tags for one round. It starts from its disk every time, so that nothing carries a
+ * bound but what was persisted. Jobs take no time.
+ */
+export class TagNode implements SimNode {
+  /** How often it has crashed. */
+  crashes = 0;
+  #server!: TagServer;
+  #client!: TagClient;
+  /** What is to happen at each timer. */
+  readonly #due = new Map<string, () => NodeEffects>();
+  readonly #timers: NodeEffects['timers'][number][] = [];
+  readonly #deltaMs: number;
+  #steps = 0;
+  #quietMs = 0;
+
+  constructor(private readonly options: TagNodeOptions) {
+    this.#deltaMs = options.party.manifest.parameters.delta;
+  }
+
+  /** What its server says it has charged each bank under this key. */
+  get charged(): number[] {
+    return this.#server.meters().map(({ total }) => total);
+  }
+
+  start(): NodeEffects {
+    this.#boot();
+    return this.#enter(true);
+  }
+
+  restart(): NodeEffects {
+    this.#boot();
+    return this.#enter(false);
+  }
+
+  message(from: number, bytes: Uint8Array, isSpoofed = false): NodeEffects {
+    const { watch, party } = this.options;
+    const heard = tagBodyOf(bytes);
+    watch.onDeliver(from, party.bank, bytes);
+    if (heard?.type === 'request' && !isSpoofed) watch.onAsked(from, party.bank, heard);
+    const machine = isTagRequest(bytes) ? this.#server : this.#client;
+    return this.#step(this.#worked(machine, machine.receive(from, bytes)), heard);
+  }
+
+  timer(id: string): NodeEffects {
+    if (id !== 'tick') return this.#due.get(id)!();
+    this.#quietMs += TICK * this.#deltaMs;
+    const isOver = this.#quietMs > this.options.troubleMs + PATIENCE * this.#deltaMs;
+    if (isOver || this.#client.status.state !== 'asking') return this.#effects([]);
+    this.#wait();
+    return this.#step(this.#worked(this.#client, this.#client.tick()));
+  }
+
+  #boot(): void {
+    const { party, share, disk, batchSize, watch } = this.options;
+    this.#server = new TagServer({ ...party, share, counts: disk.counts });
+    this.#client = new TagClient({ ...party, batchSize });
+    if (disk.counts !== 'lost') return;
+    // Stored at once, as a node does: the time without grants runs from the first start after the loss.
+    disk.counts = this.#server.counts();
+    watch.onLoss(party.bank);
+  }
+
+  /** After a crash the batches are cut as before it, which makes them free. */
+  #enter(begins: boolean): NodeEffects {
+    const { disk, wanted, batchSize } = this.options;
+    const effects: TagEffect[] = [];
+    for (let at = 0; at < wanted.length; at += DIGEST * batchSize) {
+      const batch = wanted.subarray(at, at + DIGEST * batchSize);
+      if (!disk.cache.witness(batch.subarray(-DIGEST)))
+        effects.push(...this.#worked(this.#client, this.#client.ask(batch)));
+    }
+    this.#wait();
+    return this.#step(effects, null, begins);
+  }
+
+  /** The effects, with what comes of each job in its place. */
+  #worked(machine: TagServer | TagClient, effects: readonly TagEffect[]): TagEffect[] {
+    return effects.flatMap((effect) =>
+      effect.type === 'job'
+        ? this.#worked(machine, machine.finish(effect.id, runTagJob(this.options.group, effect.job)))
+        : [effect],
+    );
+  }
+
+  #step(effects: readonly TagEffect[], heard: TagBody | null = null, begins = false): NodeEffects {
+    const { crashes, liar, watch, party } = this.options;
+    this.#steps++;
+    const crash = crashes.find(({ step }) => step === this.#steps);
+    const done = crash ? effects.slice(0, Math.floor(crash.share * (effects.length + 1))) : effects;
+    for (const effect of done) this.#keep(effect);
+    const sends = done.filter((effect) => effect.type === 'send');
+    if (liar)
+      return this.#effects(
+        liar.attack?.(sends, { ...liar.tools, ...this.#powers(), heard, begins }) ?? sends,
+      );
+    // An answer that was charged and did not leave is one that the network lost: it may be fetched in any period.
+    for (const effect of done[0]?.type === 'persist' ? effects : done)
+      if (effect.type === 'send') watch.onSend(party.bank, effect.bytes);
+    if (crash) this.crashes++;
+    return { ...this.#effects(sends), ...(crash && { downMs: crash.downMs }) };
+  }
+
+  #keep(effect: TagEffect): void {
+    const { disk, watch, party, liar, onEvidence } = this.options;
+    if (effect.type === 'persist') disk.counts = effect.counts;
+    if (effect.type === 'evidence' && !liar) onEvidence(effect.server, effect.evidence);
+    if (effect.type !== 'tags') return;
+    const [witnesses, tags] = [unpack(effect.witnesses, 'witnesses'), unpack(effect.tags, 'tags')];
+    for (const [i, digest] of unpack(effect.inputs, 'inputs').entries()) {
+      watch.onWitness(party.bank, digest, witnesses[i]!);
+      disk.cache.add(digest, witnesses[i]!, tags[i]!);
+    }
+    this.#quietMs = 0;
+    this.#wait();
+  }
+
+  #powers(): Pick<TagAttackContext, 'later' | 'cancel'> {
+    return {
+      later: (deltas, action) => this.#later(deltas, () => this.#effects(action())),
+      cancel: () => this.#client.cancel(),
+    };
+  }
+
+  #effects(sends: readonly TagSend[]): NodeEffects {
+    const { party, spoof } = this.options;
+    const send: TagSend[] = [];
+    for (const { to, bytes, as } of sends) {
+      if (as !== undefined) spoof({ to, bytes, as });
+      else if (to === party.bank) this.#later(0, () => this.message(to, bytes));
+      else send.push({ to, bytes });
+    }
+    return { send, timers: this.#timers.splice(0) };
+  }
+
+  #wait(): void {
+    this.#timers.push({ id: 'tick', after: TICK * this.#deltaMs });
+  }
+
+  #later(deltas: number, action: () => NodeEffects): void {
+    const id = `later/${this.#due.size}`;
+    this.#due.set(id, action);
+    this.#timers.push({ id, after: deltas * this.#deltaMs });
+  }
+}

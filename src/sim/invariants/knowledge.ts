@@ -1,0 +1,206 @@
+import { equalBytes, toHex } from '../../crypto/encoding/bytes.js';
+import { unlessRefused } from '../../crypto/encoding/error.js';
+import type { Dealing, Slice } from '../../crypto/slices/dealing.js';
+import { checkSlice, open } from '../../crypto/slices/slices.js';
+import { type Dataset, type Entry, entryOf } from '../../data/records/dataset.js';
+import { Sketch } from '../../data/sketch/sketch.js';
+import { SketchDecoder } from '../../data/sketch/sketch-decoder.js';
+import { SketchKey } from '../../data/sketch/sketch-item.js';
+import { SketchItems } from '../../data/sketch/sketch-items.js';
+import { MAX_CLAIMS } from '../../protocol/dispersal/slice-header.js';
+import { decodePadded } from '../../protocol/dispersal/slice-payload.js';
+import type { Message, MessageOf } from '../../protocol/wire/messages.js';
+import type { Alarm, OracleFacts, PrivacyFacts } from './facts.js';
+
+/** A set of banks that share what they receive: one honest bank, or all Byzantine banks together. */
+type Party = readonly number[];
+
+/** The traffic of one honest dealer in one epoch, under all drafts. */
+interface Dispersal {
+  /** The fragment roots (hex) of its dealings that are not known to be harmless. */
+  readonly roots: Set<string>;
+  /** Every slice that was sent, by the dealer or in a release, with its receiver. */
+  readonly slices: { readonly to: number; readonly slice: Slice }[];
+}
+
+/** The ground truth and the traffic of one epoch. */
+interface EpochKnowledge {
+  /** Each bank's records under their plain digests. */
+  readonly datasets: readonly Dataset[];
+  /** By dealer. */
+  readonly dispersals: Map<number, Dispersal>;
+  /** By view, the salt proofs (by their hex) of all Opens that were sent. */
+  readonly saltProofs: Map<number, Map<string, Uint8Array>>;
+}
+
+/**
+ * Checks the promises of the `private` profile against what each bank can know, over all epochs of a simulation.
+ *
+ * - A record reaches a bank that lacks it only if 2f + 1 banks can hold its key in that epoch. With b Byzantine banks, which may
+ *   claim any key, that takes 2f + 1 − b honest holders, and so at least f + 1.
+ * - No sketch is made of plain digests, against which guesses could be tested without an OPRF evaluation. `TagWatch` counts
+ *   the evaluations.
+ * - No statistics are opened unless the consortium chose them.
+ *
+ * The checker uses only the banks' real datasets and the messages on the wire. It reads no conflict table, no disclosure plan and
+ * no output of a bank, so a mistake in these cannot hide a leak. A dealing counts as known to a party once f + 1 of its key shares
+ * were sent to that party, whether or not its draft was agreed, and however many epochs apart the shares were sent.
+ */
+export class KnowledgeWatch {
+  readonly #parties: readonly Party[];
+  /** The honest holders that a key needs before its records may leave a bank. */
+  readonly #threshold: number;
+  readonly #epochs = new Map<number, EpochKnowledge>();
+  /** The dealings whose headers banks have decoded, by fragment root (hex). A Byzantine dealer may copy the root of another. */
+  readonly #dealings = new Map<string, Set<Dealing>>();
+  readonly #reported = new Set<string>();
+
+  constructor(
+    private readonly facts: OracleFacts,
+    private readonly privacy: PrivacyFacts,
+    private readonly alarm: Alarm,
+  ) {
+    const { ids, honest, faults } = facts;
+    const byzantine = [...ids.keys()].filter((bank) => !honest.includes(bank));
+    this.#parties = [...honest.map((bank) => [bank]), byzantine];
+    this.#threshold = 2 * faults + 1 - Math.min(faults, byzantine.length);
+  }
+
+  /** Notes what each bank holds in an epoch. */
+  beginEpoch(epoch: number, datasets: readonly Dataset[]): void {
+    this.#epochs.set(epoch, {
+      datasets: datasets.map((dataset) => dataset.tagging?.plain ?? dataset),
+      dispersals: new Map(),
+      saltProofs: new Map(),
+    });
+  }
+
+  /** Notes the public part of a dealing, which anybody needs to open its slices. */
+  onDealing(dealing: Dealing): void {
+    const root = toHex(dealing.header.fragmentRoot);
+    this.#dealings.set(root, (this.#dealings.get(root) ?? new Set()).add(dealing));
+  }
+
+  /** Notes a message of any bank and of any epoch, when it is sent. */
+  onMessage(from: number, to: number, message: Message): void {
+    if (message.type === 'open') this.#onOpen(message);
+    if (!this.facts.honest.includes(from)) return;
+    if (message.type === 'commitment') this.#onSketch(from, message);
+    if (message.type === 'slices') this.#onSlices(from, to, message);
+    if (message.type === 'release') this.#onRelease(from, to, message);
+    if (message.type === 'records')
+      for (const { record } of message.records) {
+        const entry = this.#protectedEntry(message.epoch, record);
+        if (entry)
+          this.#expose(message.epoch, entry, this.#parties.find((party) => party.includes(to)) ?? []);
+      }
+  }
+
+  /** Opens the dealings of all epochs so far, and checks who has enough shares of those that hold protected records. */
+  judge(): void {
+    for (const [epoch, { dispersals }] of this.#epochs)
+      for (const [dealer, dispersal] of dispersals)
+        for (const root of dispersal.roots)
+          for (const dealing of this.#dealings.get(root) ?? [])
+            this.#judgeDealing(epoch, dealer, dispersal, dealing);
+  }
+
+  #onOpen({ epoch, view, saltProof }: MessageOf<'open'>): void {
+    const views = this.#epochs.get(epoch)?.saltProofs;
+    views?.set(view, (views.get(view) ?? new Map()).set(toHex(saltProof), saltProof));
+  }
+
+  /** Runs the dictionary attack with the sender's true records as the guesses: none of them may cancel out of its sketch. */
+  #onSketch(from: number, { commitment, sketch }: MessageOf<'commitment'>): void {
+    const known = this.#epochs.get(sketch.epoch);
+    for (const saltProof of known?.saltProofs.get(sketch.view)?.values() ?? []) {
+      const isGuessable = unlessRefused(() => {
+        const key = new SketchKey(this.privacy.viewKey(saltProof));
+        const guesses = SketchItems.fromRecords(key, known!.datasets[from]!.entries);
+        const decoder = new SketchDecoder(new Sketch(guesses));
+        decoder.add(sketch.symbols);
+        return decoder.complete && decoder.remoteOnly.length < commitment.records;
+      });
+      if (isGuessable)
+        this.#report(`the sketch of ${this.#name([from])} confirms guesses without an OPRF evaluation`);
+    }
+  }
+
+  #onSlices(dealer: number, to: number, { epoch, dealing, envelope }: MessageOf<'slices'>): void {
+    const dispersal = this.#dispersal(epoch, dealer);
+    if (!dispersal || !dealing.dealing || !envelope.slice) return;
+    dispersal.roots.add(toHex(dealing.dealing.fragmentRoot));
+    dispersal.slices.push({ to, slice: envelope.slice });
+  }
+
+  #onRelease(from: number, to: number, { certificate, slices, share }: MessageOf<'release'>): void {
+    if (share && !this.privacy.opensStatistics)
+      this.#report(`${this.#name([from])} releases a share of statistics that the consortium did not choose`);
+    for (const { dealer, slice } of slices)
+      this.#dispersal(certificate.epoch, dealer)?.slices.push({ to, slice });
+  }
+
+  #dispersal(epoch: number, dealer: number): Dispersal | undefined {
+    const dispersals = this.#epochs.get(epoch)?.dispersals;
+    if (!dispersals || !this.facts.honest.includes(dealer)) return undefined;
+    if (!dispersals.has(dealer)) dispersals.set(dealer, { roots: new Set(), slices: [] });
+    return dispersals.get(dealer);
+  }
+
+  #judgeDealing(epoch: number, dealer: number, { roots, slices }: Dispersal, dealing: Dealing): void {
+    const distinct = new Map(slices.map(({ slice }) => [slice.share, slice]));
+    const opening = open(dealing, [...distinct.values()]);
+    if (opening.verdict !== 'opened') return;
+    const payload = decodePadded(MAX_CLAIMS, opening.payload);
+    if (payload.statistics && !this.privacy.opensStatistics)
+      this.#report(`${this.#name([dealer])} deals statistics that the consortium did not choose`);
+    const entries = payload.records.flatMap(({ record }) => this.#protectedEntry(epoch, record) ?? []);
+    if (entries.length === 0) {
+      roots.delete(toHex(dealing.header.fragmentRoot));
+      return;
+    }
+    // A Byzantine leader can have protected records dealt under a false draft. That is no leak unless shares are released.
+    const valid = [...distinct.values()].filter((slice) => checkSlice(dealing, slice) === 'valid');
+    for (const party of this.#parties) {
+      const received = new Set(slices.flatMap(({ to, slice }) => (party.includes(to) ? [slice.share] : [])));
+      const shares = valid.filter(({ share }) => received.has(share)).length;
+      if (shares > this.facts.faults) for (const entry of entries) this.#expose(epoch, entry, party);
+    }
+  }
+
+  /** The record in these bytes, if an honest bank holds it in that epoch and too few honest banks hold its key. */
+  #protectedEntry(epoch: number, carried: Uint8Array): Entry | null {
+    const bytes = carried.subarray(0, Math.max(0, carried.length - this.privacy.witnessBytes));
+    const entry = unlessRefused(() => entryOf(this.facts.schema, bytes));
+    if (!entry || !this.facts.honest.some((bank) => this.#holds(epoch, bank, entry))) return null;
+    return this.#honestHolders(epoch, entry).length < this.#threshold ? entry : null;
+  }
+
+  #honestHolders(epoch: number, { keyDigest }: Entry): number[] {
+    return this.facts.honest.filter((bank) => this.#epochs.get(epoch)?.datasets[bank]?.get(keyDigest));
+  }
+
+  #holds(epoch: number, bank: number, { keyDigest, digest }: Entry): boolean {
+    const own = this.#epochs.get(epoch)?.datasets[bank]?.get(keyDigest);
+    return own !== undefined && equalBytes(own.digest, digest);
+  }
+
+  #expose(epoch: number, entry: Entry, party: Party): void {
+    if (party.some((bank) => this.#holds(epoch, bank, entry))) return;
+    const holders = this.#name(this.#honestHolders(epoch, entry));
+    const key = toHex(entry.keyDigest).slice(0, 8);
+    this.#report(
+      `${this.#name(party)} can read a record of epoch ${epoch} under key ${key}, whose only honest holders are ${holders}`,
+    );
+  }
+
+  #report(what: string): void {
+    if (this.#reported.has(what)) return;
+    this.#reported.add(what);
+    this.alarm('privacy', what);
+  }
+
+  #name(banks: readonly number[]): string {
+    return banks.map((bank) => this.facts.ids[bank]).join(' and ');
+  }
+}

@@ -1,0 +1,64 @@
+import type { ReconcileRequest } from '../../data/conflict/reconcile-request.js';
+import type { Dataset } from '../../data/records/dataset.js';
+import { statisticsFields } from '../../data/records/statistics.js';
+import type { Field } from '../../data/schema/field.js';
+import type { Output } from '../../protocol/wire/effects.js';
+import type { Alarm, OracleFacts } from './facts.js';
+
+/**
+ * What proofs promise, from the books and without the code that proves. Take from the totals the books of honest banks, and for
+ * each liar the common records and the versions that the table names: what is left must be figures that the liars' other rows can
+ * have within the schema's bounds, so nothing where there are none. And no honest bank is named as unproven while Δ holds.
+ */
+export function checkProven(
+  { provenRows, schema, ids, honest, timely }: OracleFacts,
+  books: readonly Dataset[],
+  request: ReconcileRequest | undefined,
+  { proofs = [], inputs, outcome }: Extract<Output, { type: 'sealed' }>,
+  alarm: Alarm,
+): void {
+  if (provenRows === undefined || !request || !outcome) return;
+  const { statistics } = outcome;
+  const { rows } = request.table;
+  const isDue = inputs.every((_, place) => rows.filter(({ column }) => column[place]).length <= provenRows);
+  if (!isDue && statistics) alarm('proofs', 'totals, though nobody was to prove');
+  for (const bank of inputs.filter((each) => honest.includes(each))) {
+    const state = proofs.find((each) => each.bank === bank)?.state ?? 'not told of';
+    const isExcused = state === 'unopened-rows' || (state === 'unproven' && !timely);
+    if (isDue && state !== 'proven' && !isExcused) alarm('proofs', `honest ${ids[bank]} is ${state}`);
+  }
+  if (!statistics) return;
+  let free = 0n;
+  const known = statistics.banks.flatMap((id) => {
+    const bank = ids.indexOf(id);
+    if (honest.includes(bank)) return books[bank]!.entries;
+    const named = rows.flatMap((row) => {
+      const version = row.column[inputs.indexOf(bank)];
+      if (!version) return [];
+      if (!row.digests[version - 1]) free++;
+      return request.versions.get(row)?.[version - 1] ?? [];
+    });
+    return [...request.common, ...named];
+  });
+  for (const [i, field] of statisticsFields(schema).entries()) {
+    const numbers = known.flatMap(
+      ({ values }) => (values[schema.fields.indexOf(field)] as bigint | null) ?? [],
+    );
+    const left = (power: number) =>
+      numbers.reduce((rest, x) => rest - x ** BigInt(power), statistics.totals[3 * i + power]!);
+    if (!canBe(field, free, left(0), left(1), left(2)))
+      alarm('proofs', `the totals of ${field.name} are not those of the books`);
+  }
+}
+
+/** Necessary for so many rows to have these figures: the bounds, Cauchy and Schwarz, and Σ (x − min)(max − x) ≥ 0. */
+function canBe(
+  { optional, min = -(2n ** 63n), max = 2n ** 63n }: Field,
+  rows: bigint,
+  count: bigint,
+  sum: bigint,
+  squares: bigint,
+): boolean {
+  if (count > rows || count < (optional ? 0n : rows) || sum < count * min || sum > count * max) return false;
+  return squares >= 0n && sum * sum <= count * squares && squares <= (min + max) * sum - count * min * max;
+}

@@ -1,0 +1,295 @@
+import { concatBytes, equalBytes, toHex } from '../../crypto/encoding/bytes.js';
+import { decode } from '../../crypto/encoding/encoding.js';
+import { unlessRefused } from '../../crypto/encoding/error.js';
+import { hash } from '../../crypto/hashes/hash.js';
+import { lagrange } from '../../crypto/oprf/interpolation.js';
+import { decodeScalar, ORDER, type Ristretto } from '../../crypto/oprf/ristretto.js';
+import { hashToGroup, tagOf, witnessOf } from '../../crypto/oprf/voprf.js';
+import type { Dataset, Entry } from '../../data/records/dataset.js';
+import { keyDigest, recordDigest } from '../../data/records/record.js';
+import type { Manifest } from '../../protocol/config/manifest.js';
+import type { GuessingTerms } from '../../protocol/oprf/dkg/terms.js';
+import { type TagFault, verifyTagEvidence } from '../../protocol/oprf/evidence.js';
+import { type TagRequest, tagMessageCodec } from '../../protocol/oprf/messages.js';
+import type { Alarm } from './facts.js';
+
+/** What the oracle is told of the key of tags. */
+export interface TagFacts {
+  readonly manifest: Manifest;
+  /** Of all banks: the oracle alone ever has the key. */
+  readonly shares: readonly Uint8Array[];
+  readonly honest: readonly number[];
+  readonly group: Ristretto;
+  /** Inputs in a request. */
+  readonly batchSize: number;
+}
+
+/** Evaluations by budget period; of a batch that comes again, only those that are new. */
+class Tally {
+  total = 0;
+  readonly batches = new Map<string, number>();
+  readonly #periods = new Map<number, number>();
+
+  add(period: number, blinded: Uint8Array, count: number): number {
+    const batch = toHex(hash('simulation', blinded));
+    const known = this.batches.get(batch) ?? 0;
+    if (count <= known) return 0;
+    this.batches.set(batch, count);
+    this.#periods.set(period, this.within(period) + count - known);
+    this.total += count - known;
+    return count - known;
+  }
+
+  within(period: number): number {
+    return this.#periods.get(period) ?? 0;
+  }
+
+  /** The evaluations that no period's budget covers. */
+  beyond(budget: number): number {
+    return [...this.#periods.values()].reduce((sum, count) => sum + Math.max(0, count - budget), 0);
+  }
+}
+
+/** What went between a server and a client under one key. */
+interface Dealings {
+  readonly asked: Tally;
+  readonly granted: Tally;
+}
+
+/** What the shares of these banks make: the key, if they are enough. */
+export const keyOfShares = (shares: readonly Uint8Array[], holders: readonly number[]): bigint =>
+  lagrange(holders).reduce(
+    (sum, weight, i) => (sum + weight * decodeScalar(shares[holders[i]!]!)) % ORDER,
+    0n,
+  );
+
+/** Bytes of an element. */
+const ELEMENT = 32;
+
+/**
+ * Watches how tags are bought. It counts what is on the wire, believes neither a server's counts nor the period that it names, and
+ * computes tags from the whole key.
+ */
+export class TagWatch {
+  readonly #terms: GuessingTerms;
+  readonly #key: bigint;
+  /** By the names of server and client: it outlasts a manifest as the key does. */
+  readonly #dealings: Map<string, Dealings>;
+  readonly #truths = new Map<string, Uint8Array>();
+  /** The periods under this manifest, each named by its end; the last is the current one. */
+  readonly #periods: number[] = [];
+  /** The message that each server is answering. */
+  readonly #heard: { readonly from: number; readonly bytes: Uint8Array }[] = [];
+  /** Requests that honest banks sent. */
+  readonly #genuine = new Set<string>();
+  /** Servers that lost their counts under this key, by name, with the last period in which they need not grant anything. */
+  readonly #lost: Map<string, number>;
+  /** By honest server, its evaluations for liars under this manifest. */
+  readonly #forLiars = new Map<number, number>();
+  /** Digests whose true witnesses liars have made. */
+  readonly #confirmed = new Set<string>();
+  /** By honest bank in this round: how many tags it wants, its credit at each honest server, and what it has asked for. */
+  #buyers = new Map<
+    number,
+    { wanted: number; credits: Map<number, number>; asked: Tally; bare: Uint8Array | undefined }
+  >();
+
+  /** @param before the watch of the manifest before */
+  constructor(
+    private readonly facts: TagFacts,
+    private readonly alarm: Alarm,
+    before?: TagWatch,
+  ) {
+    const { manifest, shares, group } = facts;
+    const keyOf = (count: number): bigint => keyOfShares(shares, [...Array(count).keys()]);
+    this.#terms = manifest.guessing!;
+    this.#key = keyOf(manifest.size);
+    const isKept = before && before.#key === this.#key;
+    this.#dealings = isKept ? before.#dealings : new Map();
+    this.#lost = isKept ? before.#lost : new Map();
+    if (!equalBytes(group.multiplyBase(this.#key), this.#terms.commitments[0]!))
+      alarm('tags', 'the shares are not those of the key');
+    if (manifest.faults > 0 && keyOf(2 * manifest.faults) === this.#key)
+      alarm('guessing', '2f shares make the key');
+    for (const { id } of isKept ? before.facts.manifest.banks : [])
+      if (manifest.banks.every((bank) => bank.id !== id))
+        alarm('guessing', `${id} has left with a share of the key`);
+  }
+
+  /** The most guesses that the evaluations for liars can have tested, however they were blinded: no server serves twice for one. */
+  get guesses(): number {
+    const { manifest, honest } = this.facts;
+    const needed = Math.max(1, 2 * manifest.faults + 1 - (manifest.size - honest.length));
+    const counts = [...this.#forLiars.values()];
+    const isEnough = (guesses: number) =>
+      counts.reduce((sum, count) => sum + Math.min(count, guesses), 0) >= needed * guesses;
+    let most = 0;
+    while (isEnough(most + 1)) most++;
+    return most;
+  }
+
+  /** The true tags that liars have made of them. */
+  get bought(): number {
+    return this.#confirmed.size;
+  }
+
+  /** The number of budget periods under this manifest so far. */
+  get periods(): number {
+    return this.#periods.length;
+  }
+
+  get #period(): number {
+    return this.#periods.at(-1)!;
+  }
+
+  /**
+   * Banks begin to ask.
+   * @param wanted by bank, the digests that it lacks, joined; null for one that is down
+   * @param periodEnd the end of the period in which they do, by the true time
+   */
+  begin(wanted: readonly (Uint8Array | null)[], periodEnd: number): void {
+    const { honest, group } = this.facts;
+    const present = honest.filter((bank) => wanted[bank]);
+    if (periodEnd !== this.#period) this.#periods.push(periodEnd);
+    for (const { asked } of this.#dealings.values()) asked.batches.clear();
+    this.#buyers = new Map();
+    for (const client of present) {
+      const credits = new Map(present.map((server) => [server, this.#credit(server, client)]));
+      const digests = wanted[client]!;
+      const count = digests.length / ELEMENT;
+      const bare = count > 0 ? hashToGroup(group, digests.subarray(0, ELEMENT)) : undefined;
+      this.#buyers.set(client, { wanted: count, credits, asked: new Tally(), bare });
+    }
+  }
+
+  /** A server starts without its counts: it owes nothing in this period and the next, and never an allowance. */
+  onLoss(bank: number): void {
+    this.#lost.set(this.#name(bank), this.#period + this.#terms.period);
+    for (const { credits } of this.#buyers.values()) credits.delete(bank);
+  }
+
+  /** A message arrives. */
+  onDeliver(from: number, to: number, bytes: Uint8Array): void {
+    this.#heard[to] = { from, bytes };
+  }
+
+  /** A request arrives that did come from this bank. */
+  onAsked(client: number, server: number, { blinded }: TagRequest): void {
+    this.#between(server, client).asked.add(this.#period, blinded, blinded.length / ELEMENT);
+  }
+
+  /** An honest bank sends a message, also to itself. */
+  onSend(from: number, bytes: Uint8Array): void {
+    const { body } = decode(tagMessageCodec, bytes);
+    if (body.type === 'answer') this.#onAnswer(from, body.client, body.evaluated.length / ELEMENT);
+    if (body.type !== 'request') return;
+    const { asked, bare } = this.#buyers.get(from)!;
+    this.#genuine.add(toHex(hash('simulation', bytes)));
+    asked.add(0, body.blinded, body.blinded.length / ELEMENT);
+    if (bare && equalBytes(bare, body.blinded.subarray(0, ELEMENT)))
+      this.alarm('confidentiality', `${this.#name(from)} asks for a tag without blinding`);
+  }
+
+  /** An honest bank holds evidence against a server. @returns what it proves, null for nothing */
+  onEvidence(bank: number, server: number, evidence: Uint8Array): TagFault | null {
+    const fault = unlessRefused(() => verifyTagEvidence(this.facts.manifest, evidence, this.facts.group));
+    if (this.facts.honest.includes(server))
+      this.alarm('integrity', `${this.#name(bank)} accuses honest ${this.#name(server)} as a server`);
+    if (fault?.server === server) return fault;
+    this.alarm('integrity', `evidence against ${this.#name(server)} as a server does not verify`);
+    return null;
+  }
+
+  /** A bank takes a witness for true: an honest one must be right, and a liar that is has tested a guess. */
+  onWitness(bank: number, digest: Uint8Array, witness: Uint8Array): void {
+    const isTrue = equalBytes(witness, this.#witness(digest));
+    if (this.facts.honest.includes(bank)) {
+      if (!isTrue) this.alarm('tags', `${this.#name(bank)} takes a false witness`);
+    } else if (isTrue) this.#confirmed.add(toHex(digest));
+  }
+
+  /**
+   * Judges an honest bank at the end of a round.
+   * @param got tags that it has now and lacked before
+   * @param charged by client, what its server says it has charged under this key
+   */
+  judgeBank(bank: number, got: number, charged: readonly number[]): void {
+    const { wanted, credits, asked } = this.#buyers.get(bank)!;
+    const credit = [...credits.values()].sort((a, b) => b - a)[2 * this.facts.manifest.faults] ?? 0;
+    // Every batch ends with an element that checks the others.
+    const due = Math.min(wanted, credit - Math.floor(credit / (this.facts.batchSize + 1)));
+    const name = this.#name(bank);
+    if (got < due) this.alarm('termination', `${name} got ${got} tags, where its budget covers ${due}`);
+    if (asked.total > wanted + Math.ceil(wanted / this.facts.batchSize))
+      this.alarm('budget', `${name} asks for ${asked.total} evaluations for ${wanted} tags`);
+    for (const client of this.facts.honest)
+      if (charged[client]! > this.#between(bank, client).asked.total)
+        this.alarm('budget', `${name} charges ${this.#name(client)} for more than it asked`);
+  }
+
+  /** Judges the tags of an honest bank's dataset. */
+  judgeDataset(bank: number, book: Dataset): void {
+    const tag = (digest: Uint8Array) => tagOf(digest, this.#witness(digest));
+    const isTrue = (entry: Entry): boolean => {
+      const key = tag(keyDigest(book.schema, entry.values));
+      const both = concatBytes(key, tag(recordDigest(book.schema, entry.bytes)));
+      return equalBytes(entry.keyDigest, key) && equalBytes(entry.digest, hash('tagged-record', both));
+    };
+    if (!book.entries.every(isTrue)) this.alarm('tags', `${this.#name(bank)} has a record under a false tag`);
+  }
+
+  /** Judges what the liars have bought so far: each of f has so much at n − f servers, and a guess takes f + 1 of these. */
+  judgeLiars(): void {
+    const { size, faults } = this.facts.manifest;
+    const credit = this.#terms.allowance + this.periods * this.#terms.budget;
+    const most = Math.floor((faults * (size - faults) * credit) / (faults + 1));
+    const guesses = Math.max(this.guesses, this.bought);
+    if (guesses > most)
+      this.alarm('guessing', `liars can test ${guesses} guesses, where ${most} is the bound`);
+  }
+
+  #onAnswer(server: number, client: number, count: number): void {
+    const { from, bytes } = this.#heard[server]!;
+    const request = decode(tagMessageCodec, bytes).body as TagRequest;
+    const { budget, allowance, version } = this.#terms;
+    const isHonest = this.facts.honest.includes(client);
+    const wrong = (what: string) =>
+      this.alarm('budget', `${this.#name(server)} evaluates for ${this.#name(client)} ${what}`);
+    if (isHonest && !this.#genuine.has(toHex(hash('simulation', bytes))))
+      wrong('what it did not ask under this manifest');
+    if (from !== client) wrong('what another bank sent');
+    if (request.server !== server) wrong('what was asked of another server');
+    if (request.version !== version) wrong('what was asked under another key');
+    if (request.periodEnd !== this.#period) wrong('what was asked for another period');
+    const { granted } = this.#between(server, client);
+    const fresh = granted.add(this.#period, request.blinded, count);
+    if (granted.beyond(budget) > allowance) wrong('more than budget and allowance');
+    if (!isHonest) this.#forLiars.set(server, (this.#forLiars.get(server) ?? 0) + fresh);
+  }
+
+  /** The least that a server must still grant a client in this period. */
+  #credit(server: number, client: number): number {
+    const { budget, allowance } = this.#terms;
+    const closedThrough = this.#lost.get(this.#name(server));
+    if (closedThrough !== undefined && this.#period <= closedThrough) return 0;
+    const { asked } = this.#between(server, client);
+    const drawn = closedThrough === undefined ? asked.beyond(budget) : allowance;
+    return Math.max(0, budget - asked.within(this.#period)) + Math.max(0, allowance - drawn);
+  }
+
+  #witness(digest: Uint8Array): Uint8Array {
+    const name = toHex(digest);
+    if (!this.#truths.has(name)) this.#truths.set(name, witnessOf(this.facts.group, this.#key, digest));
+    return this.#truths.get(name)!;
+  }
+
+  #between(server: number, client: number): Dealings {
+    const name = `${this.#name(server)}\0${this.#name(client)}`;
+    if (!this.#dealings.has(name)) this.#dealings.set(name, { asked: new Tally(), granted: new Tally() });
+    return this.#dealings.get(name)!;
+  }
+
+  #name(bank: number): string {
+    return this.facts.manifest.banks[bank]!.id;
+  }
+}

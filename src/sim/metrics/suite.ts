@@ -1,0 +1,116 @@
+import type { ProvenKey } from '../../crypto/bls/bls.js';
+import { toHex, uint64 } from '../../crypto/encoding/bytes.js';
+import { encode } from '../../crypto/encoding/encoding.js';
+import { isConcordatError } from '../../crypto/encoding/error.js';
+import { hash } from '../../crypto/hashes/hash.js';
+import { SharingCommitments } from '../../crypto/sharing/verifiable-sharing.js';
+import { headerCodec } from '../../crypto/slices/dealing.js';
+import { methodsOf } from '../../protocol/signing/counting-suite.js';
+import type { DispersalScheme, Suite } from '../../protocol/signing/suite.js';
+import type { Report } from '../../report/report.js';
+
+export { countingSuite, methodsOf, type Work } from '../../protocol/signing/counting-suite.js';
+
+/**
+ * A suite whose pure verifications are computed once for all simulated banks: each is a function of its arguments, so
+ * the tenth bank to check a certificate would compute what the first did. Every bank's count still goes up.
+ * It forgets nothing, so it is for rehearsals and not for a node.
+ */
+export function memoisedSuite(suite: Suite): Suite {
+  const known = new Map<string, unknown>();
+  const once = <T>(operation: string, parts: readonly Uint8Array[], compute: () => T): T => {
+    const key = operation + toHex(hash('simulation', ...parts));
+    if (!known.has(key)) known.set(key, compute());
+    return known.get(key) as T;
+  };
+  const { bls, vrf, identity, dispersal, ristretto } = suite;
+  const keyBytes = new WeakMap<ProvenKey, Uint8Array>();
+  const bytesOf = (key: ProvenKey): Uint8Array => {
+    const bytes = keyBytes.get(key) ?? key.bytes;
+    keyBytes.set(key, bytes);
+    return bytes;
+  };
+  return {
+    ristretto,
+    bls: {
+      ...methodsOf(bls),
+      verify: (key, message, signature) =>
+        once('bls', [bytesOf(key), message, signature], () => bls.verify(key, message, signature)),
+      aggregate: (signatures) => once('sum', signatures, () => bls.aggregate(signatures)).slice(),
+      fastAggregateVerify: (keys, message, signature) =>
+        once('fast', [...keys.map(bytesOf), message, signature], () =>
+          bls.fastAggregateVerify(keys, message, signature),
+        ),
+      aggregateVerify: (keys, messages, signature) =>
+        once('aggregate', [...keys.map(bytesOf), ...messages, signature], () =>
+          bls.aggregateVerify(keys, messages, signature),
+        ),
+    },
+    vrf: {
+      suite: vrf.suite,
+      publicKey: (secret) => vrf.publicKey(secret),
+      prove: (secret, alpha) => vrf.prove(secret, alpha),
+      proofToHash: (proof) => vrf.proofToHash(proof),
+      verify: (key, alpha, proof) => once('vrf', [key, alpha, proof], () => vrf.verify(key, alpha, proof)),
+    },
+    identity: {
+      sign: (secret, message) => identity.sign(secret, message),
+      verify: (key, message, signature) =>
+        once('identity', [key, message, signature], () => identity.verify(key, message, signature)),
+    },
+    dispersal: rememberedDispersal(dispersal, once),
+  };
+}
+
+/** Decodes each header once, the refused ones too: refusing one is as dear as taking it. */
+function rememberedDispersal(
+  dispersal: DispersalScheme,
+  once: <T>(operation: string, parts: readonly Uint8Array[], compute: () => T) => T,
+): DispersalScheme {
+  const decoded = <T>(operation: string, parts: readonly Uint8Array[], compute: () => T): T => {
+    const outcome = once(operation, parts, () => settled(compute));
+    if ('refusal' in outcome) throw outcome.refusal;
+    return outcome.value;
+  };
+  const sums = new WeakMap<
+    SharingCommitments,
+    { readonly of: readonly SharingCommitments[]; readonly sum: SharingCommitments }
+  >();
+  return {
+    dealing: (header, context, shape, maxLength) =>
+      decoded(
+        'dealing',
+        [encode(headerCodec, header), context, ...[shape.n, shape.k, shape.f, maxLength].map(uint64)],
+        () => dispersal.dealing(header, context, shape, maxLength),
+      ),
+    statistics: (threshold, width, commitments) =>
+      decoded('statistics', [uint64(threshold), uint64(width), ...commitments], () =>
+        dispersal.statistics(threshold, width, commitments),
+      ),
+    // Each was decoded once, so that equal ones are one object.
+    sum: (sharings) => {
+      const [first] = sharings;
+      const known = first && sums.get(first);
+      if (known?.of.length === sharings.length && known.of.every((each, i) => each === sharings[i]))
+        return known.sum;
+      const sum = SharingCommitments.sum(sharings);
+      if (first) sums.set(first, { of: [...sharings], sum });
+      return sum;
+    },
+  };
+}
+
+/** What `compute` returned, or the typed error that it threw. */
+function settled<T>(compute: () => T): { readonly value: T } | { readonly refusal: Error } {
+  try {
+    return { value: compute() };
+  } catch (refusal) {
+    if (isConcordatError(refusal)) return { refusal };
+    throw refusal;
+  }
+}
+
+/** What a report says of the cryptography that ran. */
+export function cryptographyOf({ bls: { name, fallback } }: Suite): Report['cryptography'] {
+  return fallback === undefined ? { bls: name } : { bls: name, fallback };
+}

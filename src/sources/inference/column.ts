@@ -1,0 +1,196 @@
+import { parseDay, parseTimestamp, timeParts } from '../../data/schema/date.js';
+import { compileDateFormat } from '../../data/schema/date-format.js';
+import { DEFAULT_PIVOT, MAX_SCALE } from '../../data/schema/field.js';
+import { NULL_WORD } from '../../data/schema/plain-forms.js';
+import { type Dialect, defineDialect, PLAIN_DIALECT } from '../dialects/dialect.js';
+import { plainNumber } from '../dialects/plain-number.js';
+import { USUAL_FORMATS } from '../table/cell-remedy.js';
+import type { Sample } from './sample.js';
+
+/** A cell that is not empty, without space around it. */
+interface Cell {
+  readonly line: number;
+  readonly text: string;
+  /** Whether its source held no text, so that marks do not apply. */
+  readonly isTyped: boolean;
+}
+
+/** What the cells of one column of one file may be. */
+export interface Guess {
+  /** Null where no cell has a value. */
+  readonly type: 'string' | 'integer' | 'decimal' | 'date' | 'timestamp' | 'boolean' | null;
+  readonly scale?: number;
+  readonly format?: string;
+  readonly doubts: readonly string[];
+}
+
+/** Longer cells are texts. */
+const LONGEST = 80;
+const MARKS = [
+  ['.', null],
+  [',', null],
+  ['.', ','],
+  [',', '.'],
+  ['.', "'"],
+  [',', ' '],
+  ['.', ' '],
+] as const;
+const reader = (format: string) => ({ format, read: compileDateFormat(format) });
+/** With the rivals of the usual ones, so that a text with two readings is seen to have them. */
+const FORMATS = [
+  ...USUAL_FORMATS,
+  ...['M.d.yyyy', 'M-d-yyyy', 'M.d.yy', 'yy.M.d', 'yy/M/d', 'ddMMyyyy', 'MMddyyyy'].map(reader),
+];
+
+/** A guess for each column of a sample whose rows are as wide as its header, and the dialect in which all of them hold. */
+export function guessColumns(sample: Sample): { guesses: Guess[]; dialect: Record<string, unknown> } {
+  const given = defineDialect(sample.dialect);
+  const columns = sample.columns.map((_, c) =>
+    sample.rows
+      .map(({ line, cells, typed }) => ({ line, isTyped: typed?.[c] ?? false, text: cells[c]!.trim() }))
+      .filter(({ text }) => text !== '' && !given.nulls.includes(text)),
+  );
+  const written = columns.map((cells) => cells.filter(({ isTyped }) => !isTyped));
+  // One file has one way of writing: that which reads most of its columns comes first.
+  const ranked = <T>(ways: readonly T[], reads: (way: T, text: string) => unknown): T[] =>
+    ways
+      .map((way) => ({
+        way,
+        count: written.filter((cells) => all(cells, (text) => reads(way, text))).length,
+      }))
+      .sort((a, b) => b.count - a.count)
+      .map(({ way }) => way);
+  const isMarked = 'decimal' in sample.dialect || 'thousands' in sample.dialect;
+  const marks = isMarked
+    ? [given]
+    : ranked(
+        MARKS.map(([decimal, thousands]) => ({ ...given, decimal, thousands })),
+        plainNumber,
+      );
+  const formats =
+    given.dateFormats.length > 0
+      ? given.dateFormats.map(reader)
+      : ranked(FORMATS, ({ read }, text) => read(text, DEFAULT_PIVOT));
+  const guesses = columns.map((cells, c): Guess => {
+    if (cells.length === 0) return { type: null, doubts: [] };
+    if (all(cells, (text) => /^(true|false|yes|no)$/i.exec(text))) return { type: 'boolean', doubts: [] };
+    if (all(cells, parseTimestamp)) return { type: 'timestamp', doubts: [] };
+    return (
+      asDate(cells, formats) ??
+      asNumber(cells, written[c]!.length > 0 ? marks : [PLAIN_DIALECT]) ??
+      asText(cells, marks)
+    );
+  });
+  const { decimal, thousands } = marks[0]!;
+  const dateFormats = [...new Set(guesses.flatMap(({ format }) => format ?? []))];
+  return {
+    guesses,
+    dialect: {
+      ...(decimal !== '.' && { decimal }),
+      ...(thousands !== null && { thousands }),
+      ...(dateFormats.length > 0 && { dateFormats }),
+      ...sample.dialect,
+    },
+  };
+}
+
+const all = (cells: readonly Cell[], read: (text: string) => unknown): boolean =>
+  cells.every(({ text }) => text.length <= LONGEST && read(text) !== null);
+
+/** The question, with the line of the first cell that raises it; none if no cell does. */
+function ask(cells: readonly Cell[], pattern: RegExp, question: string): string[] {
+  const cell = cells.find(({ text }) => text.length <= LONGEST && pattern.test(text));
+  return cell ? [`Line ${cell.line} ${question}`] : [];
+}
+
+function asDate(cells: readonly Cell[], formats: typeof FORMATS): Guess | null {
+  if (all(cells, parseDay)) return { type: 'date', doubts: [] };
+  const [format, ...rivals] = formats
+    .filter(({ read }) => all(cells, (text) => parseDay(text) ?? read(text, DEFAULT_PIVOT)))
+    .map((each) => each.format);
+  if (format === undefined) return null;
+  const doubts = ask(
+    cells,
+    /^\d+$/,
+    `has digits alone. Is it a day in ${format}, as proposed, or a number or reference?`,
+  );
+  if (rivals.length > 0)
+    doubts.push(
+      `Every day can be read as ${format} and as ${rivals.join(' and as ')}. Is it the first, as proposed in "dateFormats"?`,
+    );
+  if (!format.includes('yyyy'))
+    doubts.push('Years have two digits. Are they from 1969 to 2068? If not, set "pivot".');
+  return { type: 'date', format, doubts };
+}
+
+function asNumber(cells: readonly Cell[], [marks, ...rivals]: readonly Dialect[]): Guess | null {
+  const plain = (text: string) => plainNumber(marks!, text);
+  if (!all(cells, plain)) return null;
+  const scale = cells.reduce((most, { text }) => Math.max(most, plain(text)!.split('.')[1]?.length ?? 0), 0);
+  if (scale > MAX_SCALE) return null;
+  const zeros = ask(
+    cells,
+    /^(\+\d{7}|0\d)/,
+    `has a leading zero or plus, which a number loses. Is it ${scale === 0 ? 'a text, as proposed, or a padded number' : 'a padded number, as proposed, or a text'}?`,
+  );
+  const long = ask(
+    cells,
+    /^-?\d{16,}$/,
+    'has 16 digits or more. Is it a reference, so a "string", and did it never pass through a spreadsheet, which keeps 15?',
+  );
+  const doubts = [...zeros, ...long];
+  if (scale === 0 && doubts.length > 0) return { type: 'string', doubts };
+  if (
+    rivals.some(
+      (rival) =>
+        all(cells, (text) => plainNumber(rival, text)) &&
+        cells.some(({ text }) => plainNumber(rival, text) !== plain(text)),
+    )
+  )
+    doubts.push(
+      `The mark in these numbers may be a decimal one or one for thousands. Is "decimal" "${marks!.decimal}", as proposed?`,
+    );
+  if (all(cells, (text) => /^[345]\d{4}$/.exec(text)))
+    doubts.push(
+      'All numbers could be days as spreadsheets count them. Are they integers, as proposed? If not, see "serialDates".',
+    );
+  return { type: scale === 0 ? 'integer' : 'decimal', scale, doubts };
+}
+
+function asText(cells: readonly Cell[], marks: readonly Dialect[]): Guess {
+  const doubts = [
+    ...ask(
+      cells,
+      NULL_WORD,
+      'has a word that often stands for nothing. Is it a text, as proposed? If not, declare it in "nulls".',
+    ),
+    ...ask(
+      cells,
+      /^-?\d([.,]\d+)?e[-+]\d+$/i,
+      'has a number with an exponent, which may have lost digits. Can the column be exported in full?',
+    ),
+    ...ask(
+      cells,
+      /^(\([\d.,' ]+\)|[\d.,' ]+-)$/,
+      'may have a negative number. Is it a text, as proposed? If not, declare "negative".',
+    ),
+  ];
+  const kinds: Record<string, (text: string) => boolean> = {
+    numbers: (text) =>
+      marks.some(
+        (each) =>
+          plainNumber(each, text.replace(/^(\p{Sc} ?|[A-Z]{3} )|( ?[\p{Sc}%]| [A-Z]{3})$/gu, '')) !== null,
+      ),
+    days: (text) => parseDay(text) !== null || FORMATS.some(({ read }) => read(text, DEFAULT_PIVOT) !== null),
+    'times (see "zone", "dateFromMidnight", "dropMicroseconds")': (text) => timeParts(text) !== null,
+  };
+  for (const [kind, fits] of Object.entries(kinds)) {
+    const others = cells.filter(({ text }) => text.length > LONGEST || !fits(text));
+    if (2 * others.length > cells.length) continue;
+    const but = others[0] ? `not that in line ${others[0].line}` : 'no one way of writing reads them all';
+    doubts.push(
+      `${cells.length - others.length} of ${cells.length} cells look like ${kind}, but ${but}. Is it a text, as proposed?`,
+    );
+  }
+  return { type: 'string', doubts };
+}

@@ -1,0 +1,215 @@
+import { utf8 } from '../../crypto/encoding/bytes.js';
+import { isConcordatError } from '../../crypto/encoding/error.js';
+import { DEFAULT_STRING_BYTES, MAX_STRING_BYTES } from '../../data/schema/field.js';
+import { columnKey } from '../../data/schema/normalise.js';
+import { defineSchema } from '../../data/schema/schema-json.js';
+import { defineDialect } from '../dialects/dialect.js';
+import { TableFilling } from '../table/table-filling.js';
+import { type Guess, guessColumns } from './column.js';
+import type { Sample } from './sample.js';
+
+/** What a person has to settle. */
+export interface Question {
+  /** The member of the schema file that the answer goes into, such as `fields.amount`. */
+  readonly about: string;
+  readonly question: string;
+}
+
+/** A schema file. `defineSchema` refuses it for as long as it has a question, and it always has some. */
+export interface ProposedSchema {
+  readonly questions: Question[];
+  readonly name: string;
+  readonly version: 1;
+  readonly absence: 'abstain';
+  readonly key: readonly string[];
+  readonly fields: Record<string, FieldJson>;
+  readonly dialects: Record<string, object>;
+}
+
+type FieldJson = { type: string; optional?: true; [member: string]: unknown };
+
+/** One column of one file. */
+interface Column {
+  readonly bank: string;
+  readonly header: string;
+  readonly guess: Guess;
+  /** By row; empty for a word that is declared to be nothing. */
+  readonly texts: readonly string[];
+}
+
+/** Fields among which a key of two is looked for. */
+const PAIRED = 8;
+
+/** Proposes one schema for these samples. Columns are one field if their headers match; nothing else joins them. */
+export function inferSchema(name: string, samples: readonly Sample[]): ProposedSchema {
+  const questions: Question[] = [];
+  const asking = (about: string) => (question: string) => void questions.push({ about, question });
+  const dialects = new Map<string, object>();
+  const byHeader = new Map<string, Column[]>();
+  for (const sample of samples) {
+    const { columns, dialect } = columnsOf(sample, asking(`dialects.${sample.bank}`));
+    if (Object.keys(dialect).length > 0) dialects.set(sample.bank, dialect);
+    for (const [key, column] of columns) byHeader.set(key, [...(byHeader.get(key) ?? []), column]);
+  }
+  const fields: ProposedSchema['fields'] = {};
+  const mayIdentify = new Map<string, Column[]>();
+  for (const [header, columns] of byHeader) {
+    const called = fieldName(header, fields);
+    const field = fieldOf(columns, samples, asking(`fields.${called}`));
+    fields[called] = field;
+    if (!field.optional && field.type !== 'decimal' && field.type !== 'boolean')
+      mayIdentify.set(called, columns);
+  }
+  const [key = [], ...others] = keysAmong(mayIdentify);
+  asking('key')(
+    key.length === 0
+      ? 'No field or pair was found that tells all rows apart. Which fields identify a record?'
+      : `No two rows of a sample have the same ${key.join(' and ')}${others.map((each) => `, nor the same ${each.join(' and ')}`).join('')}. Is a record known at every bank by ${key.join(' and ')}, as proposed?`,
+  );
+  for (const called of key.filter((each) => fields[each]!.type === 'integer'))
+    asking('key')(
+      `As an integer, ${called} takes 007 and 7 for one key. Is it a number, as proposed, or a reference, so a "string"?`,
+    );
+  asking('absence')(
+    'Does a bank that lacks a record say nothing about it ("abstain", as proposed), or that it should not exist ("vote")?',
+  );
+  asking('fields')(
+    'Which fields must readers of reports not see? Give them "sensitive": true; none is proposed.',
+  );
+  const schema = { name, version: 1, absence: 'abstain', key, fields } as const;
+  for (const sample of key.length > 0 ? samples : []) {
+    const fault = trial(schema, dialects.get(sample.bank) ?? {}, sample);
+    if (fault !== null)
+      asking(`dialects.${sample.bank}`)(
+        `What is proposed does not read the sample (${fault}). What does \`concordat check\` say, once the rest is settled?`,
+      );
+  }
+  return { questions, ...schema, dialects: Object.fromEntries(dialects) };
+}
+
+/** Reads a sample as it will be read; says where that fails, if it does. */
+function trial(schema: object, dialect: object, { bank, columns, rows }: Sample): string | null {
+  try {
+    const head = { name: bank, header: { line: 1, cells: columns }, notices: [] };
+    const table = new TableFilling(defineSchema(schema), head, defineDialect(dialect), true);
+    table.add(rows);
+    const [bad] = table.end().badRows;
+    return bad ? `line ${bad.line}` : null;
+  } catch (error) {
+    if (!isConcordatError(error)) throw error;
+    return error.code;
+  }
+}
+
+function columnsOf(sample: Sample, ask: (question: string) => void) {
+  const { bank, columns: headers } = sample;
+  for (const doubt of sample.doubts) ask(doubt);
+  if (!sample.isWhole)
+    ask(`Only the first ${sample.rows.length} rows were looked at. Are the others like them?`);
+  if (headers.some((header) => /^[-+]?\d[\d.,/-]*$/.test(header.trim())))
+    ask('The first row has a number. Is it a header? If not, declare the "columns" and infer again.');
+  const filled = sample.rows.filter(({ cells }) => cells.some((cell) => cell.trim() !== ''));
+  const odd = filled.find(({ cells }) => cells.length !== headers.length);
+  if (odd)
+    ask(
+      `Line ${odd.line} has not as many cells as the header; such rows were not looked at. Are there titles ("skipLines") or totals ("footerRows")?`,
+    );
+  const rows = filled.filter(({ cells }) => cells.length === headers.length);
+  const { guesses, dialect } = guessColumns({ ...sample, rows });
+  const { nulls } = defineDialect(sample.dialect);
+  const columns = new Map<string, Column>();
+  for (const [c, header] of headers.entries()) {
+    const key = columnKey(header);
+    const texts = rows.map(({ cells }) => (nulls.includes(cells[c]!.trim()) ? '' : cells[c]!));
+    if (sample.inexact?.includes(header))
+      ask(
+        `Column ${JSON.stringify(header)} has no exact reading, and got no field. Is it needed? Then cast it to a decimal or a text.`,
+      );
+    else if (key === '' || columns.has(key))
+      ask(`Column ${c + 1} has no name of its own, and got no field. What is it? "columns" can name it.`);
+    else columns.set(key, { bank, header: header.trim(), guess: guesses[c]!, texts });
+  }
+  return { columns, dialect };
+}
+
+function fieldName(header: string, taken: object): string {
+  const words =
+    header
+      .normalize('NFKD')
+      .replace(/\p{M}/gu, '')
+      .toLowerCase()
+      .match(/[a-z0-9]+/g) ?? [];
+  const stem = (/^[a-z]/.test(words[0] ?? '') ? words : ['field', ...words]).join('_').slice(0, 56);
+  let name = stem;
+  for (let i = 2; name in taken; i++) name = `${stem}_${i}`;
+  return name;
+}
+
+function fieldOf(
+  columns: readonly Column[],
+  samples: readonly Sample[],
+  ask: (question: string) => void,
+): FieldJson {
+  const banksOf = new Map<string, string[]>();
+  for (const { bank, guess } of columns)
+    for (const doubt of guess.doubts) banksOf.set(doubt, [...(banksOf.get(doubt) ?? []), bank]);
+  for (const [doubt, banks] of banksOf) ask(`${banks.join(', ')}: ${doubt}`);
+  const field: FieldJson = { ...kindOf(columns, ask), columns: [columns[0]!.header] };
+  const some = (holds: (text: string) => boolean): boolean => columns.some(({ texts }) => texts.some(holds));
+  const lacking = samples
+    .map(({ bank }) => bank)
+    .filter((bank) => !columns.some((column) => column.bank === bank));
+  if (lacking.length > 0)
+    ask(
+      `There is no such column at ${lacking.join(', ')}. Is it optional, as proposed? If it has another name there, make one field with both in "columns".`,
+    );
+  const hasEmpty = some((text) => text.trim() === '');
+  if (hasEmpty)
+    ask(
+      'Some cells are empty. Does that say that there is no value, as proposed, or that the bank does not know ("empty": "abstain")?',
+    );
+  if (hasEmpty || lacking.length > 0) field.optional = true;
+  if (field.type !== 'string') return field;
+  if (some((text) => text !== text.trim()))
+    ask('Some texts have space around them. Does it count, as proposed? If not, set "normalise": ["trim"].');
+  if (some((text) => 3 * text.length > DEFAULT_STRING_BYTES && utf8(text).length > DEFAULT_STRING_BYTES))
+    field.maxLength = MAX_STRING_BYTES;
+  return field;
+}
+
+function kindOf(columns: readonly Column[], ask: (question: string) => void): FieldJson {
+  const types = new Set(columns.flatMap(({ guess }) => guess.type ?? []));
+  if (types.has('decimal') && types.delete('integer'))
+    ask(
+      'Some files have no fractions here. Are their numbers in the same unit, as proposed, or in cents ("impliedDecimals")?',
+    );
+  const [type] = types;
+  if (type === undefined || types.size > 1) {
+    ask(
+      `The samples show no one type (${columns.map(({ bank, guess }) => `${bank}: ${guess.type ?? 'no value'}`).join(', ')}). Is it a text, as proposed?`,
+    );
+    return { type: 'string' };
+  }
+  if (type !== 'decimal') return { type };
+  const scale = Math.max(...columns.map(({ guess }) => guess.scale ?? 0));
+  ask(
+    `Is a "scale" of ${scale}, the most that was seen, enough for good? A number with more digits will be refused.`,
+  );
+  return { type, scale };
+}
+
+/** Single fields whose texts differ in all rows of each sample; failing that, pairs. */
+function keysAmong(fields: ReadonlyMap<string, readonly Column[]>): string[][] {
+  const isUnique = (key: string[]): boolean =>
+    fields.get(key[0]!)!.every(({ texts }, s) => {
+      const seen = new Set<string>();
+      return texts.every(
+        (_, row) => seen.add(JSON.stringify(key.map((name) => fields.get(name)![s]!.texts[row]))).size > row,
+      );
+    });
+  const names = [...fields.keys()];
+  const single = names.map((name) => [name]).filter(isUnique);
+  return single.length > 0
+    ? single
+    : names.flatMap((a, i) => names.slice(i + 1, PAIRED).map((b) => [a, b])).filter(isUnique);
+}

@@ -1,0 +1,82 @@
+import { isConcordatError } from '../../crypto/encoding/error.js';
+import { type CsvRow, parseCsv } from '../dialects/csv.js';
+import { DELIMITERS, type Dialect, defineDialect } from '../dialects/dialect.js';
+import type { SourceRow } from '../table/source-row.js';
+import { tableError } from '../table/table-error.js';
+import { decodeTable } from '../table/table-text.js';
+
+/** The first rows of a bank's table. */
+export interface Sample {
+  readonly bank: string;
+  readonly columns: readonly string[];
+  /** Those of them that were not read, since their types have no exact values. */
+  readonly inexact?: readonly string[];
+  readonly rows: readonly SourceRow[];
+  /** Whether the table has no more. */
+  readonly isWhole: boolean;
+  /** What `defineDialect` takes: what was declared, and what had to be assumed to get at the rows. */
+  readonly dialect: Readonly<Record<string, unknown>>;
+  /** Questions about what was assumed. */
+  readonly doubts: readonly string[];
+}
+
+/** Rows by which delimiters are compared. */
+const TRIED = 50;
+
+/**
+ * At most `limit` rows of a CSV file.
+ * @param declared as `defineDialect` takes it; nothing of it is questioned
+ * @throws `TableError`, `CsvSyntaxError`, `DialectError`
+ */
+export function csvSample(
+  { bank, file }: { readonly bank: string; readonly file: string },
+  bytes: Uint8Array,
+  declared: Sample['dialect'],
+  limit: number,
+): Sample {
+  const given = defineDialect(declared);
+  const dialect = { ...declared };
+  const doubts: string[] = [];
+  const { text, more, notices } = decodeTable(file, bytes, given.encoding);
+  if (notices.length > 0) {
+    dialect.encoding = 'windows-1252';
+    doubts.push('The file is not UTF-8. Is its "encoding" windows-1252, as proposed?');
+  }
+  const fitting =
+    'delimiter' in declared ? [] : DELIMITERS.filter((delimiter) => isTable(text, { ...given, delimiter }));
+  if (fitting.some((delimiter) => delimiter !== ',')) {
+    dialect.delimiter = fitting[0];
+    doubts.push(
+      `Rows have as many cells as the header with ${fitting.map((each) => JSON.stringify(each)).join(' and with ')}. Is the "delimiter" ${JSON.stringify(fitting[0])}, as proposed?`,
+    );
+  }
+  let { columns } = given;
+  const rows: CsvRow[] = [];
+  for (const row of parseCsv(text, defineDialect(dialect), given.skipLines, more)) {
+    if (columns === null) columns = row.cells;
+    else if (rows.push(row) > limit + given.footerRows) break;
+  }
+  if (columns === null) return tableError({ code: 'CSV_EMPTY', file });
+  const count = Math.max(0, rows.length - given.footerRows);
+  return {
+    bank,
+    columns,
+    rows: rows.slice(0, Math.min(count, limit)),
+    isWhole: count <= limit,
+    dialect,
+    doubts,
+  };
+}
+
+/** Whether most of the first rows have as many cells as the first, and that more than one. */
+function isTable(text: string, dialect: Dialect): boolean {
+  const widths: number[] = [];
+  try {
+    for (const { cells } of parseCsv(text, dialect, dialect.skipLines))
+      if (widths.push(cells.length) === TRIED) break;
+  } catch (error) {
+    if (!isConcordatError(error)) throw error;
+    return false;
+  }
+  return widths[0]! > 1 && 2 * widths.filter((width) => width === widths[0]).length > widths.length;
+}

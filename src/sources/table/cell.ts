@@ -1,0 +1,136 @@
+import { type ConcordatError, isConcordatError } from '../../crypto/encoding/error.js';
+import { formatDay, parseTimestamp, timeParts } from '../../data/schema/date.js';
+import { DEFAULT_PIVOT, type Field } from '../../data/schema/field.js';
+import { normaliseText } from '../../data/schema/normalise.js';
+import {
+  parseValue,
+  readDay,
+  shown,
+  type Value,
+  type ValueError,
+  valueError,
+} from '../../data/schema/value.js';
+import { type Dialect, PLAIN_DIALECT } from '../dialects/dialect.js';
+import { plainNumber } from '../dialects/plain-number.js';
+import { serialDay } from '../dialects/serial-day.js';
+import { remedyFor } from './cell-remedy.js';
+import type { SourceRow } from './source-row.js';
+
+/**
+ * The value of a cell as a bank that writes in this dialect has it: the dialect's steps for the field, those of its
+ * `normalise`, then the dialect's empty words and marks, then `parseValue`. Control characters but tab and line ends are
+ * refused.
+ * @throws {@link ValueError}, which says what to declare where the text would be a value in another dialect
+ */
+export function readCell(field: Field, text: string, dialect: Dialect): Value {
+  const normalised = normalisedCell(field, text, dialect);
+  const control = controlIn(normalised);
+  if (control !== null)
+    valueError(field.name, `has the control character ${codePoint(control)}, which no table means`);
+  try {
+    return dialect === PLAIN_DIALECT ? parseValue(field, normalised) : readAs(field, normalised, dialect);
+  } catch (error) {
+    if (!isConcordatError(error, 'VALUE_INVALID')) throw error;
+    const remedy = remedyFor(field, normalised.trim(), dialect);
+    if (remedy === null) throw error;
+    return valueError(field.name, `${(error as ConcordatError<ValueError>).detail.reason}; ${remedy}`);
+  }
+}
+
+/** Dialects without their marks in numbers. */
+const unmarked = new WeakMap<Dialect, Dialect>([[PLAIN_DIALECT, PLAIN_DIALECT]]);
+
+/**
+ * {@link readCell} of a cell in its row. What the source held as a number is not read as the bank writes texts: its 1.234 is
+ * never 1234, neither by a mark for thousands nor by a step that takes such marks out.
+ * @throws {@link ValueError}
+ */
+export function readCellAt(field: Field, row: SourceRow, column: number, dialect: Dialect): Value {
+  const fault = row.faults?.get(column);
+  if (fault !== undefined) valueError(field.name, fault);
+  const text = row.cells[column]!;
+  if (!row.typed?.[column] || (field.type !== 'decimal' && field.type !== 'integer'))
+    return readCell(field, text, dialect);
+  if (normalisedCell(field, text, dialect) !== text && /[.-]/.test(text))
+    valueError(field.name, `${shown(text)} is a number in its source, and "normalise" would change it`);
+  if (!unmarked.has(dialect)) unmarked.set(dialect, { ...dialect, decimal: '.', thousands: null });
+  return readCell(field, text, unmarked.get(dialect)!);
+}
+
+function normalisedCell(field: Field, text: string, dialect: Dialect): string {
+  const own = Object.hasOwn(dialect.normalise, field.name) ? dialect.normalise[field.name]! : null;
+  return normaliseText(field.normalise, own === null ? text : normaliseText(own, text));
+}
+
+/**
+ * The first control character (category Cc) but tab and line ends, which are layout: such drive terminals and cut texts short. A
+ * file read in the wrong encoding has some, too.
+ */
+function controlIn(text: string): number | null {
+  return CONTROL.exec(text)?.[0].charCodeAt(0) ?? null;
+}
+
+const CONTROL = /[^\t\n\r -~\u00a0-\uffff]/;
+
+const codePoint = (unit: number): string => `U+${unit.toString(16).toUpperCase().padStart(4, '0')}`;
+
+function readAs(field: Field, text: string, dialect: Dialect): Value {
+  const trimmed = text.trim();
+  if (dialect.nulls.includes(trimmed)) return parseValue(field, '');
+  if (trimmed === '') return parseValue(field, text);
+  switch (field.type) {
+    case 'integer':
+    case 'decimal':
+      return parseValue(field, numberOf(field, trimmed, dialect));
+    case 'date':
+      return dayOf(field, dialect.dateFromMidnight ? withoutMidnight(field.name, trimmed) : trimmed, dialect);
+    case 'timestamp':
+      return (
+        parseTimestamp(trimmed, {
+          day: (day) => readDay(field.name, dialect.dateFormats, DEFAULT_PIVOT, day),
+          zone: dialect.zone,
+          isTruncated: dialect.dropMicroseconds,
+        }) ?? valueError(field.name, `${shown(trimmed)} is not a time ${expectedTime(dialect)}`)
+      );
+    default:
+      return parseValue(field, text);
+  }
+}
+
+function numberOf({ name }: Field, text: string, dialect: Dialect): string {
+  const plain =
+    plainNumber(dialect, text) ?? valueError(name, `${shown(text)} is not a number as the dialect has them`);
+  if (!Object.hasOwn(dialect.impliedDecimals, name)) return plain;
+  if (plain.includes('.')) valueError(name, `${shown(text)} has a fraction, which is declared to be implied`);
+  const digits = dialect.impliedDecimals[name]!;
+  const padded = plain.replace('-', '').padStart(digits + 1, '0');
+  return `${plain.startsWith('-') ? '-' : ''}${padded.slice(0, -digits)}.${padded.slice(-digits)}`;
+}
+
+/** The day of a text that has a time of day after it, which must be midnight: as it is written, whatever the zone. */
+function withoutMidnight(field: string, text: string): string {
+  const parts = timeParts(text);
+  if (parts === null) return text;
+  return parts.seconds === 0 && parts.fraction === ''
+    ? parts.day
+    : valueError(field, `${shown(text)} has a time of day`);
+}
+
+function dayOf(field: Extract<Field, { type: 'date' }>, text: string, dialect: Dialect): Value {
+  const formats = dialect.dateFormats.length > 0 ? dialect.dateFormats : field.formats;
+  const day = readDay(field.name, formats, field.pivot, text);
+  const serial = dialect.serialDates ? serialDay(text) : null;
+  if (day !== null && serial !== null && day !== serial)
+    valueError(
+      field.name,
+      `${shown(text)} is two days: ${formatDay(day)}, and ${formatDay(serial)} as a spreadsheet's number`,
+    );
+  return (
+    day ??
+    serial ??
+    valueError(field.name, `${shown(text)} is not a date in ${['yyyy-MM-dd', ...formats].join(', ')}`)
+  );
+}
+
+const expectedTime = ({ dateFormats, zone }: Dialect): string =>
+  `after a day in ${['yyyy-MM-dd', ...dateFormats].join(', ')}${zone === null ? ', with a zone' : ''}`;

@@ -1,0 +1,86 @@
+import { ConcordatError } from '../../crypto/encoding/error.js';
+import type { Schema } from '../../data/schema/schema.js';
+import { hasSensitive } from '../../data/schema/sensitive.js';
+import { type CsvRow, type CsvSyntaxError, parseCsv } from '../dialects/csv.js';
+import type { Dialect } from '../dialects/dialect.js';
+import { malformedHint, missingHint } from './header-hint.js';
+import type { TableHead } from './source-row.js';
+import { tableError } from './table-error.js';
+import { type TableText, withoutWord } from './table-text.js';
+import type { TextInPieces } from './text-pieces.js';
+
+/**
+ * The header of a CSV text, and its rows as they are asked for.
+ * @param schema lets an error say what to declare
+ * @throws {@link TableError}
+ */
+export function csvTable(
+  file: string,
+  source: TableText,
+  dialect: Dialect,
+  schema?: Schema,
+): TableHead & { readonly rows: Generator<CsvRow> } {
+  const { text } = source;
+  // Without a schema nobody knows what is sensitive.
+  const notices = schema && !hasSensitive(schema) ? source.notices : source.notices.map(withoutWord);
+  // Names of columns in another encoding than it was read in match nothing.
+  const hinted = (hint: typeof missingHint) => (): string | null =>
+    [schema && hint(schema, text, dialect), ...notices].filter(Boolean).join('; ') || null;
+  const all = rowsOf(file, source, dialect, hinted(malformedHint));
+  const footer: CsvRow[] = [];
+  const rows =
+    dialect.footerRows === 0 ? all : withoutFooter(all, dialect.footerRows, dialect.columns === null, footer);
+  return {
+    name: file,
+    header: headerRow(rows, file, dialect),
+    notices,
+    footer,
+    hint: hinted(missingHint),
+    rows,
+  };
+}
+
+/** The names of the columns: the first row, unless they are declared. */
+function headerRow(rows: Generator<CsvRow>, file: string, { columns, skipLines }: Dialect): CsvRow {
+  if (columns !== null) return { line: skipLines + 1, cells: columns };
+  const first = rows.next();
+  return first.done ? tableError({ code: 'CSV_EMPTY', file }) : first.value;
+}
+
+/** The rows of a text, with the file's name in what is thrown, and what to declare where the text looks otherwise. */
+function* rowsOf(
+  file: string,
+  { text, more }: TextInPieces,
+  dialect: Dialect,
+  hinted: () => string | null,
+): Generator<CsvRow> {
+  try {
+    yield* parseCsv(text, dialect, dialect.skipLines, more);
+  } catch (error) {
+    if (!(error instanceof ConcordatError) || !error.code.startsWith('CSV_')) throw error;
+    const detail = error.detail as CsvSyntaxError;
+    if (detail.code !== 'CSV_MALFORMED') tableError({ file, ...detail }, { cause: error });
+    const hint = hinted();
+    const reason = hint === null ? detail.reason : `${detail.reason}; ${hint}`;
+    tableError({ file, ...detail, reason }, { cause: error });
+  }
+}
+
+/** All rows but the last `count`, which stay in `waiting`; a header is never one of them. */
+function* withoutFooter(
+  rows: Generator<CsvRow>,
+  count: number,
+  hasHeader: boolean,
+  waiting: CsvRow[],
+): Generator<CsvRow> {
+  let isHeader = hasHeader;
+  for (const row of rows) {
+    if (isHeader) {
+      isHeader = false;
+      yield row;
+      continue;
+    }
+    waiting.push(row);
+    if (waiting.length > count) yield waiting.shift()!;
+  }
+}

@@ -1,0 +1,126 @@
+import { isConcordatError } from '../../crypto/encoding/error.js';
+import { isOrdered } from '../../data/schema/field.js';
+import { columnKey } from '../../data/schema/normalise.js';
+import type { Schema } from '../../data/schema/schema.js';
+import { parseValue, type Value } from '../../data/schema/value.js';
+import { CONDITION_FORM, type Condition, parseCondition } from '../dialects/condition.js';
+import { type Dialect, PLAIN_DIALECT } from '../dialects/dialect.js';
+import { fieldsByColumn, type Header } from './header.js';
+import type { SourceRow } from './source-row.js';
+import { tableError } from './table-error.js';
+
+/** What a dialect says of cells: {@link PLAIN_DIALECT} itself where it only chooses rows. */
+export function cellDialect(dialect: Dialect): Dialect {
+  const isPlain =
+    dialect.where.length > 0 && JSON.stringify({ ...dialect, where: [] }) === JSON.stringify(PLAIN_DIALECT);
+  return isPlain ? PLAIN_DIALECT : dialect;
+}
+
+/** The conditions of a dialect's `where` over one table. */
+export class RowFilter {
+  /** Columns of no field that it reads. */
+  readonly columns: number[] = [];
+  readonly #tests: readonly {
+    readonly text: string;
+    readonly holds: (row: SourceRow) => boolean;
+    left: number;
+  }[];
+
+  /**
+   * @param read the value of a field in a row; throws `ValueError`
+   * @throws {@link TableError} `CSV_FILTER_INVALID`
+   */
+  constructor(
+    private readonly schema: Schema,
+    private readonly header: Header,
+    private readonly file: string,
+    private readonly dialect: Pick<Dialect, 'where' | 'nulls'>,
+    private readonly read: (field: number, row: SourceRow) => Value,
+  ) {
+    this.#tests = dialect.where.map((text) => {
+      const condition = parseCondition(text) ?? this.#refuse(`it is not ${CONDITION_FORM}`);
+      const named = schema.fields.findIndex(({ name }) => name === condition.name);
+      const f = named >= 0 ? named : fieldsByColumn(schema).get(columnKey(condition.name));
+      return {
+        text,
+        holds: f === undefined ? this.#ofColumn(condition) : this.#ofField(f, condition),
+        left: 0,
+      };
+    });
+  }
+
+  /** False only where a condition is known not to hold: a cell that cannot be read leaves its row in, to be refused as bad. */
+  keeps(row: SourceRow): boolean {
+    if (row.cells.length !== this.header.names.length) return true;
+    for (const test of this.#tests) {
+      if (test.holds(row)) continue;
+      test.left++;
+      return false;
+    }
+    return true;
+  }
+
+  /** One for each condition; a row counts for the first that it fails. */
+  get notices(): string[] {
+    return this.#tests.map(
+      ({ text, left }) => `${JSON.stringify(text)} leaves out ${left} ${left === 1 ? 'row' : 'rows'}`,
+    );
+  }
+
+  #ofField(f: number, { name, operator, values }: Condition): (row: SourceRow) => boolean {
+    const field = this.schema.fields[f]!;
+    if (field.sensitive && values.join('') !== '')
+      this.#refuse(`"${name}" is sensitive, and conditions are shown in reports`);
+    if (this.header.columnOf[f]! < 0) this.#refuse(`there is no column for "${name}"`);
+    if (/[<>]/.test(operator) && !isOrdered(field.type))
+      this.#refuse(`"${name}" is a ${field.type}, which has no order`);
+    const wanted = values.map((text) => {
+      try {
+        return parseValue(field, text);
+      } catch (error) {
+        if (!isConcordatError(error, 'VALUE_INVALID')) throw error;
+        return this.#refuse(error.message);
+      }
+    });
+    return (row) => {
+      try {
+        return meets(this.read(f, row), operator, wanted);
+      } catch (error) {
+        if (!isConcordatError(error, 'VALUE_INVALID')) throw error;
+        return true;
+      }
+    };
+  }
+
+  #ofColumn({ name, operator, values }: Condition): (row: SourceRow) => boolean {
+    const [column, second] = this.header.names.flatMap((each, c) =>
+      columnKey(each) === columnKey(name) ? [c] : [],
+    );
+    if (column === undefined || second !== undefined)
+      return this.#refuse(`"${name}" is neither a field nor one column`);
+    if (/[<>]/.test(operator)) this.#refuse(`"${name}" is no field, so a text, which has no order`);
+    this.columns.push(column);
+    const meant = (text: string): string => (this.dialect.nulls.includes(text) ? '' : text);
+    const texts = values.map(meant);
+    const numbers = texts.map(withoutScale);
+    return ({ line, cells, typed, faults }) => {
+      if (faults?.has(column)) this.#refuse(`"${name}" has no exact value in line ${line}`);
+      const text = meant(cells[column]!.trim().normalize('NFC'));
+      return typed?.[column] ? meets(withoutScale(text), operator, numbers) : meets(text, operator, texts);
+    };
+  }
+
+  #refuse(reason: string): never {
+    return tableError({ code: 'CSV_FILTER_INVALID', file: this.file, reason });
+  }
+}
+
+/** A sheet's 0 is a database's 0.00. */
+const withoutScale = (text: string): string => text.replace(/^(-?\d+)(?:(\.\d*[1-9])|\.)0*$/, '$1$2');
+
+function meets(value: Value, operator: Condition['operator'], wanted: readonly Value[]): boolean {
+  if (operator === '=' || operator === '!=') return wanted.includes(value) === (operator === '=');
+  if (typeof value !== 'bigint') return false;
+  const bound = wanted[0] as bigint;
+  return value === bound ? operator.endsWith('=') : value < bound === operator.startsWith('<');
+}

@@ -1,0 +1,61 @@
+import { uint64 } from '../../../src/crypto/encoding/bytes.js';
+import { hash } from '../../../src/crypto/hashes/hash.js';
+import { BankSecrets, publicKeys } from '../../../src/crypto/keys/keys.js';
+import {
+  genesisCommitment,
+  Manifest,
+  type ManifestBody,
+  manifestDigest,
+} from '../../../src/protocol/config/manifest.js';
+import { DEFAULT_PARAMETERS, type VoteRoute } from '../../../src/protocol/config/parameters.js';
+import { PAYMENTS } from '../../../src/sim/datasets/generate.js';
+import { withVoteRoute } from '../../../src/sim/datasets/vote-route.js';
+import { Random } from '../../../src/sim/network/random.js';
+import type { simulatedSuite } from './signatures.js';
+
+/** Banks that agree on values which mean nothing, with keys that only the simulation can sign with. */
+export interface EngineConsortium {
+  readonly manifest: Manifest;
+  readonly secrets: readonly BankSecrets[];
+  readonly suite: ReturnType<typeof simulatedSuite>;
+}
+
+/** So many banks; always the same ones. */
+export function engineConsortium(
+  suite: EngineConsortium['suite'],
+  banks: number,
+  faults: number,
+  delta: number,
+  votes?: VoteRoute,
+): EngineConsortium {
+  const random = new Random(`engine/${banks}`);
+  const secrets = Array.from({ length: banks }, () => {
+    const draw = (): Uint8Array => random.bytes(32);
+    return new BankSecrets({ bls: draw(), identity: draw(), vrf: draw(), x25519: draw(), vault: draw() });
+  });
+  const publicKey = (suite.identity as unknown as { publicKey(secret: Uint8Array): Uint8Array }).publicKey;
+  const body: ManifestBody = {
+    name: 'engine',
+    faults,
+    schema: PAYMENTS,
+    parameters: { ...DEFAULT_PARAMETERS, delta },
+    rehearsal: true,
+    banks: secrets.map((secret, i) => {
+      const share = hash('simulation', uint64(i));
+      const { vrf, x25519 } = publicKeys(suite.bls, secret);
+      return {
+        id: `bank-${i}`,
+        bls: suite.bls.publicKey(secret.bls),
+        possession: suite.bls.provePossession(secret.bls),
+        identity: publicKey(secret.identity),
+        vrf,
+        x25519,
+        genesisCommitment: genesisCommitment(`bank-${i}`, share),
+        genesisShare: share,
+      };
+    }),
+  };
+  const digest = manifestDigest(body);
+  const signatures = secrets.map(({ identity }) => suite.identity.sign(identity, digest));
+  return { manifest: withVoteRoute(Manifest.assemble(body, signatures, suite), votes), secrets, suite };
+}

@@ -1,0 +1,64 @@
+import { describe, expect, it } from 'vitest';
+import { loadBls } from '../../../src/crypto/bls/bls-load.js';
+import { loadRistretto } from '../../../src/crypto/oprf/ristretto-load.js';
+import { defaultSuite } from '../../../src/protocol/signing/default-suite.js';
+import { slowestNetwork } from '../../../src/sim/network/far-links.js';
+import { networkPreset } from '../../../src/sim/network/presets.js';
+import { calm as quiet } from './calm-scenario.js';
+import { type Cost, overspent } from './costs.js';
+import { Campaign } from './run.js';
+import type { Scenario } from './scenario.js';
+
+const HONEST: Cost = { bytes: 1000, ms: 100, views: 1 };
+
+describe('what liars cost the others', () => {
+  it('is five times the bytes and three times the time of a run without one at most, in each view', () => {
+    expect(overspent({ bytes: 5000, ms: 300, views: 1 }, HONEST, 1)).toEqual([]);
+    expect(overspent({ bytes: 5001, ms: 300, views: 1 }, HONEST, 1)).toEqual([
+      expect.stringMatching(/^cost: .* bytes/),
+    ]);
+    expect(overspent({ bytes: 5000, ms: 301, views: 1 }, HONEST, 1)).toEqual([
+      expect.stringMatching(/^cost: .* ms/),
+    ]);
+    expect(overspent({ bytes: 10_000, ms: 600, views: 2 }, HONEST, 1)).toEqual([]);
+    expect(overspent({ bytes: 10_001, ms: 601, views: 2 }, HONEST, 1)).toHaveLength(2);
+  });
+
+  it('grows by as much with each of them', () => {
+    expect(overspent({ bytes: 9000, ms: 500, views: 1 }, HONEST, 2)).toEqual([]);
+    expect(overspent({ bytes: 9001, ms: 501, views: 1 }, HONEST, 2)).toHaveLength(2);
+  });
+
+  it('is compared in a campaign with epochs of the same records, on links that take all of Δ', async () => {
+    const calm: Scenario = {
+      ...quiet,
+      disputed: 0.2,
+      farLinks: true,
+      healsAtMs: 0,
+      compared: true,
+      byzantine: [{ bank: 1, strategies: ['silent'], trigger: { kind: 'always' } }],
+    };
+    expect(new Campaign(defaultSuite(await loadBls(), await loadRistretto())).run(calm).violations).toEqual(
+      [],
+    );
+    const { regionsMs, deltaMs } = slowestNetwork(networkPreset('synchronous', { banks: 4 }), 4);
+    expect(new Set(regionsMs!.flat())).toEqual(new Set([deltaMs - 1]));
+  });
+});
+
+describe('a liar that leads first', () => {
+  it.each<[string, Partial<Scenario>]>([
+    ['evidence-bomb', { disputed: 0.2, epochs: 2 }],
+    ['certificate-echo', {}],
+    ['private-vote', { epochs: 2 }],
+    ['swap-justification', {}],
+    ['false-abridgement', {}],
+  ])('breaks nothing and stays within these bounds as %s', async (name, more) => {
+    const byzantine = [{ bank: 1, strategies: [name], trigger: { kind: 'always' } as const }];
+    const scenario = { ...quiet, byzantine, firstLeader: 1, compared: true, ...more };
+    const { violations, acted } = new Campaign(defaultSuite(await loadBls(), await loadRistretto())).run(
+      scenario,
+    );
+    expect([violations, [...acted]]).toEqual([[], [name]]);
+  });
+});

@@ -1,0 +1,203 @@
+import { PROFILES, STATISTICS_MODES } from '../../../src/protocol/config/parameters.js';
+import { maxFaults } from '../../../src/protocol/config/quorum.js';
+import { adversaries, TAG_STRATEGIES } from '../../../src/sim/adversaries/adversaries.js';
+import type { Trigger } from '../../../src/sim/adversaries/strategy/triggers.js';
+import { farNetwork } from '../../../src/sim/network/far-links.js';
+import { drawInstability } from '../../../src/sim/network/instability.js';
+import type { NetworkModel, Partition } from '../../../src/sim/network/network.js';
+import { networkPreset } from '../../../src/sim/network/presets.js';
+import { Random } from '../../../src/sim/network/random.js';
+import { drawCrashes, drawRecovery } from './recovery.js';
+import { type ByzantineBank, honestOf, type Scenario } from './scenario.js';
+import { withPrivateProfile } from './tags.js';
+
+export type { ByzantineBank, Scenario } from './scenario.js';
+
+/** Small consortia more often: they run faster, and f = 1 has its own corners. */
+const SIZES = [4, 4, 4, 4, 4, 4, 4, 4, 4, 4, 5, 5, 5, 6, 6, 7, 7, 7, 7, 10];
+/** Under `private` every bank evaluates the OPRF for every other, so consortia are smaller still. */
+const PRIVATE_SIZES = [4, 4, 4, 4, 4, 4, 4, 5, 5, 7];
+/** The share of scenarios under the `private` profile. */
+const PRIVATE_SHARE = 1 / 3;
+/** The share of scenarios that require proofs of statistics. */
+const PROOFS_SHARE = 0.1;
+/** Strategies whose output may be no message at all: they come last, so that the others have something to read. */
+const NOISY: ReadonlySet<string> = new Set(['flood', 'bad-encoding']);
+/** Strategies of leaders: they do nothing before a liar leads, which in a short run it may never do. */
+const LEADING: ReadonlySet<string> = new Set([
+  'censor',
+  'certificate-echo',
+  'claimant',
+  'copycat',
+  'fork-schedule',
+  'greedy-leader',
+  'key-splitter',
+  'lying-leader',
+  'slow-leader',
+  'stale-certificate',
+  'swap-justification',
+  'false-abridgement',
+  'two-faced',
+  'two-opens',
+]);
+
+/** Strategies that act only where proofs are required, and are drawn only there. */
+const PROVING = ['forge-proof', 'false-row-commitment', 'withhold-proof'];
+/** Losses in a row that Δ allows for where links lose. */
+const LOSSES_IN_DELTA = 3;
+
+/** The names of all protocol variants, as {@link variantOf} gives them. */
+export const VARIANTS: readonly string[] = PROFILES.flatMap((profile) =>
+  [...STATISTICS_MODES, 'proven'].flatMap((statistics) =>
+    ['vote', 'abstain'].map((absence) => `${profile}/${statistics}/${absence}`),
+  ),
+);
+
+/** Names the protocol variant of a scenario: its profile, its statistics (`proven` is `aggregate` with proofs) and its absence rule. */
+export const variantOf = ({ guessing, statistics, provenRows, absence = 'vote' }: Scenario): string =>
+  `${guessing ? 'private' : 'shared'}/${provenRows ? 'proven' : statistics}/${absence}`;
+
+/** Draws the scenario of a seed: protocol variant, size, Byzantine banks, network, crashes, datasets and parameters. */
+export function drawScenario(seed: number): Scenario {
+  const isPrivate = new Random(seed).fork('profile').chance(PRIVATE_SHARE);
+  return isPrivate ? withPrivateProfile(drawAmong(PRIVATE_SIZES, seed)) : drawAmong(SIZES, seed);
+}
+
+/** Draws a scenario under the `shared` profile, with one of these numbers of banks. */
+function drawAmong(sizes: readonly number[], seed: number): Scenario {
+  const random = new Random(seed).fork('scenario');
+  const banks = random.pick(sizes);
+  const faults = random.chance(0.9) ? maxFaults(banks) : random.int(maxFaults(banks) + 1);
+  const latencyMs = random.pick([5, 20, 50]);
+  // A third runs within Δ, where inclusion and termination in time are promised as well.
+  const timely = random.chance(1 / 3);
+  const delta = 2 * latencyMs + 1;
+  const healsAtMs = timely ? 0 : delta * (5 + random.int(60));
+  const byzantine = drawByzantine(banks, faults, delta, random.fork('byzantine'));
+  const honest = honestOf(banks, byzantine);
+  const drawn: Scenario = {
+    seed,
+    banks,
+    faults,
+    epochs: random.chance(0.15) ? 3 : 2,
+    records: random.pick([1, 8, 8, 24, 24, 60]),
+    divergence: random.pick([0, 0.05, 0.1, 0.3]),
+    disputed: random.pick([0, 0, 0.1, 0.2, 0.5]),
+    noise: random.pick([0, 0, 0.2]),
+    scattered: random.fork('scattered').pick([0, 0.3, 0.3, 0.6]),
+    rateLimit: random.chance(0.15) ? random.int(8) : null,
+    statistics: random.pick(STATISTICS_MODES),
+    latencyMs,
+    loss: timely ? 0 : random.pick([0, 0, 0.05, 0.3]),
+    duplicate: random.pick([0, 0, 0.05, 0.5]),
+    reorder: random.pick([0, 0, 0.1, 0.5]),
+    partitions: timely ? [] : drawPartitions(banks, healsAtMs, random.fork('partitions')),
+    unstable: timely ? null : drawInstability(healsAtMs, delta, random.fork('unstable')),
+    byzantine,
+    crashes: timely ? [] : drawCrashes(honest, delta, random.fork('crashes')),
+    healsAtMs,
+    absence: random.fork('absence').pick(['vote', 'abstain'] as const),
+    ...(random.fork('votes').chance(0.3) && { votes: 'leader' as const }),
+    ...(random.fork('links').chance(0.6) && { farLinks: true }),
+    ...(timely && byzantine.length > 0 && random.fork('compared').chance(0.5) && { compared: true }),
+  };
+  const leaders = byzantine.filter(({ strategies }) => strategies.some((name) => LEADING.has(name)));
+  const first = leaders.length > 0 && random.fork('leader').chance(0.7) ? leaders[0] : undefined;
+  const bounds = drawBounds(random.fork('bounds'));
+  const led = {
+    ...drawn,
+    ...bounds,
+    ...(first && { firstLeader: first.bank }),
+  };
+  const scenario = drawRecovery(led, delta, random.fork('recovery'));
+  return random.fork('proofs').chance(PROOFS_SHARE) ? withProofs(scenario) : scenario;
+}
+
+/** The scenario with proofs required, which half of its liars attack as well. */
+export function withProofs(scenario: Scenario): Scenario {
+  const random = new Random(scenario.seed).fork('proving');
+  const byzantine = scenario.byzantine.map((liar) =>
+    // Beside a bank that is down, one that only answers falsely must not begin to withhold.
+    random.chance(0.5) && !scenario.outages?.length
+      ? { ...liar, strategies: [random.pick(PROVING), ...liar.strategies] }
+      : liar,
+  );
+  return { ...scenario, statistics: 'aggregate', byzantine, provenRows: random.pick([4, 1024, 1024, 1024]) };
+}
+
+/** How much honest banks may differ, and how little of a sketch travels unasked: mostly less than by default. */
+function drawBounds(random: Random): Pick<Scenario, 'room' | 'initialSymbols'> {
+  const initialSymbols = random.pick([null, 8, 8, 16, 64]);
+  const room = random.pick([null, 0, 0, 3]);
+  return { ...(initialSymbols !== null && { initialSymbols }), ...(room !== null && { room }) };
+}
+
+function drawByzantine(banks: number, faults: number, delta: number, random: Random): ByzantineBank[] {
+  const liars = random.chance(0.75) ? faults : random.int(faults + 1);
+  const places = random.shuffle([...Array(banks).keys()]).slice(0, liars);
+  return places
+    .sort((a, b) => a - b)
+    .map((bank) => {
+      const several = random.chance(0.3) ? 2 + random.int(2) : 1;
+      const strategies = random
+        .shuffle(
+          Object.keys(adversaries).filter(
+            (name) => !PROVING.includes(name) && !TAG_STRATEGIES.includes(name),
+          ),
+        )
+        .slice(0, several);
+      const ordered = [
+        ...strategies.filter((name) => !NOISY.has(name)),
+        ...strategies.filter((name) => NOISY.has(name)),
+      ];
+      return { bank, strategies: ordered, trigger: drawTrigger(delta, random) };
+    });
+}
+
+function drawTrigger(delta: number, random: Random): Trigger {
+  if (random.chance(0.6)) return { kind: 'always' };
+  const fromMs = random.int(20 * delta);
+  return random.pick<Trigger>([
+    { kind: 'chance', share: 0.5 },
+    { kind: 'between', fromMs, untilMs: fromMs + random.int(40 * delta) },
+    { kind: 'after', heard: random.pick(['draft', 'certificate', 'timeout', 'slices']) },
+  ]);
+}
+
+/** Up to three, of two or three groups each; some banks may be in no group, and so reach everybody. */
+export function drawPartitions(banks: number, healsAtMs: number, random: Random): Partition[] {
+  const count = random.pick([0, 0, 1, 1, 2, 3]);
+  return Array.from({ length: count }, () => {
+    const [a, b] = [random.int(healsAtMs + 1), random.int(healsAtMs + 1)];
+    const groups: number[][] = Array.from({ length: 2 + random.int(2) }, () => []);
+    for (let bank = 0; bank < banks; bank++) if (random.chance(0.9)) random.pick(groups).push(bank);
+    return { fromMs: Math.min(a, b), untilMs: Math.max(a, b), groups };
+  });
+}
+
+/** When the banks of a scenario with such links begin: as far apart as they may, in milliseconds. */
+export function startsOf({ seed, banks, latencyMs }: Scenario): number[] {
+  const random = new Random(seed).fork('starts');
+  const { deltaMs } = networkPreset('synchronous', { banks, latencyMs });
+  return Array.from({ length: banks }, () => random.pick([0, deltaMs - 1, random.int(deltaMs)]));
+}
+
+/** The network of a scenario. Δ is what it keeps once it has healed. */
+export function networkOf(scenario: Scenario): NetworkModel {
+  const { seed, banks, latencyMs, farLinks, loss, duplicate, reorder, partitions, unstable } = scenario;
+  const near = networkPreset('synchronous', { banks, latencyMs });
+  const calm = farLinks ? farNetwork(near, banks, new Random(seed).fork('links')) : near;
+  const reorderMs = reorder > 0 ? latencyMs : 0;
+  const lost = loss > 0 ? LOSSES_IN_DELTA * calm.retransmitMs : 0;
+  return {
+    ...calm,
+    name: 'campaign',
+    loss,
+    duplicate,
+    reorder,
+    reorderMs,
+    partitions,
+    ...(unstable && { unstable }),
+    deltaMs: calm.deltaMs + reorderMs + lost,
+  };
+}

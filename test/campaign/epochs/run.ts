@@ -1,0 +1,236 @@
+import type { Bls, ProvenKey } from '../../../src/crypto/bls/bls.js';
+import { toHex } from '../../../src/crypto/encoding/bytes.js';
+import { genesisChain } from '../../../src/protocol/config/chain.js';
+import { type Evidence, verifyEvidence } from '../../../src/protocol/evidence/evidence.js';
+import type { Suite } from '../../../src/protocol/signing/suite.js';
+import { strategyOf } from '../../../src/sim/adversaries/strategy/observed.js';
+import { type BankKeys, createConsortium, drawKeys } from '../../../src/sim/datasets/consortium.js';
+import { Simulation, type SimulationOptions } from '../../../src/sim/hosts/simulation.js';
+import type { EpochRecord } from '../../../src/sim/metrics/epoch-record.js';
+import { methodsOf } from '../../../src/sim/metrics/suite.js';
+import type { TagRecord } from '../../../src/sim/metrics/tags-report.js';
+import { slowestNetwork } from '../../../src/sim/network/far-links.js';
+import { Random } from '../../../src/sim/network/random.js';
+import { booksOf, Change, idsOf, parametersOf, type Term } from './change.js';
+import { costOf, overspent } from './costs.js';
+import { networkOf, startsOf } from './draw-scenario.js';
+import { honestOf, type Scenario } from './scenario.js';
+
+/** What came of a scenario. */
+export interface Verdict {
+  /** Guarantees that were broken, and how; empty when all held. */
+  readonly violations: readonly string[];
+  /** Whether some honest bank left the first view of an epoch. */
+  readonly viewChanged: boolean;
+  /** Crashes of honest banks, each with its restart. */
+  readonly crashes: number;
+  /** How many of them tore an entry of the log. */
+  readonly torn: number;
+  /** How many of them lost the whole disk. */
+  readonly lost: number;
+  /** Honest banks that learnt from others of epochs which were sealed while they were down. */
+  readonly caughtUp: number;
+  /** Whether an epoch followed under another manifest. */
+  readonly succeeded: boolean;
+  /** Whether keys were disputed. */
+  readonly disputed: boolean;
+  /** The rounds of tags, under the private profile. */
+  readonly tags: readonly TagRecord[];
+  /** Strategies that were there, and of these the ones that did something which their bank's core would not have. */
+  readonly strategies: ReadonlySet<string>;
+  readonly acted: ReadonlySet<string>;
+}
+
+/** How long an epoch may take after everything has healed, in Δ: views double, and faults may have driven them up. */
+const PATIENCE = 50_000;
+
+/** Runs scenarios one after the other, with keys that are made once: making them takes longer than an epoch. */
+export class Campaign {
+  readonly #suite: Suite;
+  readonly #keys: BankKeys[] = [];
+  #succeeded = false;
+
+  /**
+   * @param suite that the banks run on
+   * @param patience how long an epoch may take after everything has healed, in Δ
+   */
+  constructor(
+    suite: Suite,
+    private readonly patience = PATIENCE,
+  ) {
+    this.#suite = { ...suite, bls: provingOnce(suite.bls) };
+  }
+
+  /** Runs a scenario. Never throws: what is thrown inside is a violation, too. */
+  run(scenario: Scenario): Verdict {
+    const records: EpochRecord[] = [];
+    const acted = new Set<string>();
+    this.#succeeded = false;
+    let violations: string[];
+    try {
+      violations = this.#judge(scenario, records, acted);
+    } catch (error) {
+      const text = error instanceof Error ? (error.stack ?? error.message) : String(error);
+      violations = [`error: ${text.split('\n').slice(0, 4).join(' | ')}`];
+    }
+    const sealed = records.flatMap((record) => record.sealed.find(Boolean) ?? []);
+    return {
+      violations,
+      viewChanged: records.some(({ views }) => views > 1),
+      crashes: records.reduce((sum, { crashes }) => sum + crashes, 0),
+      torn: records.reduce((sum, { torn }) => sum + torn, 0),
+      lost: records.reduce((sum, { lost }) => sum + lost, 0),
+      caughtUp: new Set(records.flatMap(({ caughtUp }) => [...caughtUp])).size,
+      disputed: sealed.some(({ seal }) => seal.totals.disputed > 0),
+      tags: records.flatMap(({ tags }) => tags ?? []),
+      succeeded: this.#succeeded,
+      strategies: new Set(scenario.byzantine.flatMap(({ strategies }) => strategies)),
+      acted,
+    };
+  }
+
+  #judge(scenario: Scenario, records: EpochRecord[], acted: Set<string>): string[] {
+    const { banks, epochs, succession } = scenario;
+    const first: Term = { scenario, ids: idsOf(banks), keys: this.#foundingKeys(scenario) };
+    const simulation = new Simulation(this.#optionsOf(first, acted));
+    const violations = this.#runEpochs(simulation, scenario, 0, epochs, records);
+    if (scenario.compared && violations.length === 0) violations.push(...this.#compare(first, records));
+    if (!succession || !records.at(-1)!.complete || violations.length > 0) return violations;
+    const spare = (count: number): BankKeys[] => this.#keysFor(banks + count).slice(banks);
+    const change = new Change(simulation, scenario, this.#suite, first.keys, spare);
+    if (succession.late.length > 0) {
+      const { datasets } = booksOf(scenario, epochs);
+      return [...violations, ...change.contest(succession.late, datasets)];
+    }
+    const { term, faults } = change.agree();
+    if (!term) return [...violations, ...faults];
+    const next = new Simulation(this.#optionsOf(term, acted), simulation);
+    violations.push(...faults, ...this.#runEpochs(next, term.scenario, epochs, 1, records));
+    this.#succeeded = true;
+    return [...violations, ...change.follow(next)];
+  }
+
+  /**
+   * What the liars of these epochs cost beyond what they may. The longest time that honest banks need by themselves is that on links
+   * which take all of Δ.
+   */
+  #compare(term: Term, records: readonly EpochRecord[]): string[] {
+    const { banks, byzantine, crashes, outages } = term.scenario;
+    if (byzantine.length === 0 || crashes.length > 0 || outages) return [];
+    const options = this.#optionsOf(term, new Set());
+    const [first, ...later] = records.map(({ datasets }) => datasets);
+    const twin = new Simulation({
+      ...options,
+      banks: options.banks.map(({ id }, i) => ({ id, dataset: first![i]! })),
+      adversaries: new Map(),
+      network: slowestNetwork(options.network, banks),
+    });
+    const alone = [twin.runEpoch(), ...later.map((datasets) => twin.runEpoch(datasets))];
+    const honest = honestOf(banks, byzantine);
+    // Against the whole run: where the liar leads, what a leader sends falls to an honest bank in the next view.
+    return overspent(costOf(records, honest), costOf(alone, honestOf(banks, [])), byzantine.length);
+  }
+
+  #optionsOf({ scenario, ids, keys, consortium, chain }: Term, acted: Set<string>): SimulationOptions {
+    const { schema, datasets } = booksOf(scenario, chain?.epoch ?? 0);
+    return {
+      schema,
+      banks: datasets.map((dataset, i) => ({ id: ids[i]!, dataset })),
+      faults: scenario.faults,
+      adversaries: new Map(scenario.byzantine.map((each) => [each.bank, strategyOf(each, acted)])),
+      network: networkOf(scenario),
+      ...(scenario.farLinks && { startsMs: startsOf(scenario) }),
+      suite: this.#suite,
+      seed: scenario.seed,
+      keys,
+      ...(consortium && { consortium }),
+      ...(chain && { chain }),
+      parameters: parametersOf(scenario),
+      voteRoute: scenario.votes,
+      initialSymbols: scenario.initialSymbols,
+      proofs: scenario.provenRows ? { prover: 'stand-in', maxRows: scenario.provenRows } : undefined,
+      guessing: scenario.guessing,
+      crashes: scenario.crashes,
+      crashesUntilMs: scenario.healsAtMs,
+      ...(scenario.outages && { outages: scenario.outages }),
+      keepEpochs: scenario.keepEpochs,
+      patience: this.patience,
+    };
+  }
+
+  /** Runs epochs until one does not end. @returns what was broken, in all epochs of this simulation */
+  #runEpochs(
+    simulation: Simulation,
+    scenario: Scenario,
+    from: number,
+    count: number,
+    records: EpochRecord[],
+  ): string[] {
+    const honest = honestOf(scenario.banks, scenario.byzantine);
+    const judged: EpochRecord[] = [];
+    for (let epoch = from; epoch < from + count; epoch++) {
+      judged.push(simulation.runEpoch(epoch === from ? undefined : booksOf(scenario, epoch).datasets));
+      if (!judged.at(-1)!.complete) break;
+    }
+    records.push(...judged);
+    return [
+      ...simulation.oracle.violations,
+      ...judged.flatMap((record) => this.#accusations(simulation, record, honest)),
+    ];
+  }
+
+  /** What is wrong with the evidence that honest banks hold: every bank that is shown it has to be convinced. */
+  #accusations(simulation: Simulation, { evidence }: EpochRecord, honest: readonly number[]): string[] {
+    const { manifest } = simulation.consortium;
+    const held = new Map(
+      honest.flatMap((bank) => evidence[bank]!.map((e): [number, Evidence] => [e.accused, e])),
+    );
+    return [...held.values()].flatMap((each) => {
+      try {
+        verifyEvidence(manifest, each, this.#suite);
+        return [];
+      } catch (error) {
+        return [`integrity: evidence against bank-${each.accused} does not verify: ${String(error)}`];
+      }
+    });
+  }
+
+  /** Keys for the founding banks. Whose are whose decides who leads, since nothing else of the manifest depends on it. */
+  #foundingKeys(scenario: Scenario): BankKeys[] {
+    const { banks, faults, seed, firstLeader } = scenario;
+    const keys = this.#keysFor(banks);
+    if (firstLeader === undefined) return keys;
+    const { schema } = booksOf(scenario, 0);
+    const { manifest } = createConsortium({
+      name: schema.name,
+      ids: idsOf(banks),
+      faults,
+      schema,
+      suite: this.#suite,
+      random: new Random(seed).fork('consortium'),
+      keys,
+    });
+    const [leader] = genesisChain(manifest).schedule as [number];
+    return keys.with(leader, keys[firstLeader]!).with(firstLeader, keys[leader]!);
+  }
+
+  #keysFor(banks: number): BankKeys[] {
+    while (this.#keys.length < banks)
+      this.#keys.push(drawKeys(this.#suite.bls, new Random(`campaign/${this.#keys.length}`)));
+    return this.#keys.slice(0, banks);
+  }
+}
+
+/** Checks each proof of possession once. */
+function provingOnce(bls: Bls): Bls {
+  const known = new Map<string, ProvenKey>();
+  return {
+    ...methodsOf(bls),
+    proveKey: (key, possession) => {
+      const name = `${toHex(key)} ${toHex(possession)}`;
+      const proven = known.get(name) ?? bls.proveKey(key, possession);
+      known.set(name, proven);
+      return proven;
+    },
+  };
+}

@@ -1,0 +1,61 @@
+import { TAG_BATCH } from '../../../src/protocol/oprf/messages.js';
+import { TAG_STRATEGIES } from '../../../src/sim/adversaries/adversaries.js';
+import { Random } from '../../../src/sim/network/random.js';
+import { drawCrashes, drawSuccession } from './recovery.js';
+import { honestOf, type Scenario } from './scenario.js';
+
+/** Every bank evaluates the OPRF for every record of every other, so datasets are small. */
+const MOST_RECORDS = 8;
+/** The strategies that the holder threshold is meant to stop. */
+const CLAIMING = ['key-lister', 'key-lister', 'two-opens', 'claimant', 'late-claimant'];
+
+/**
+ * Puts a scenario under the `private` profile. Most Byzantine banks also attack the OPRF or claim the keys of others, budgets are
+ * ample or too small, hosts crash while they request and serve evaluations, and manifests change more often.
+ */
+export function withPrivateProfile(drawn: Scenario): Scenario {
+  const random = new Random(drawn.seed).fork('tags');
+  const { banks, faults, healsAtMs, latencyMs, outages } = drawn;
+  const records = Math.min(drawn.records, MOST_RECORDS);
+  // Beside a bank that is down, a liar that is one too many must go on serving.
+  const mayAttack = !outages || drawn.byzantine.length < faults;
+  const common = random.pick(TAG_STRATEGIES);
+  const byzantine = drawn.byzantine.map((liar) => {
+    if (!mayAttack || random.chance(0.2)) return liar;
+    const added = [
+      common,
+      random.pick(TAG_STRATEGIES),
+      ...(random.chance(0.5) ? [random.pick(CLAIMING)] : []),
+    ];
+    const others = new Set(added.filter((name) => !liar.strategies.includes(name)));
+    return { ...liar, strategies: [...others, ...liar.strategies] };
+  });
+  const crashes = drawCrashes(honestOf(banks, byzantine), 2 * latencyMs + 1, random.fork('crashes'));
+  const mayChange = !outages && !drawn.provenRows && !drawn.crashes.some(({ disk }) => disk);
+  const succession =
+    drawn.succession ?? (mayChange && random.chance(0.25) && { ...drawSuccession(drawn, random), late: [] });
+  return {
+    ...drawn,
+    // The private profile cannot have f = 0.
+    faults: Math.max(1, faults),
+    records,
+    byzantine,
+    ...(succession && { succession: { ...succession, newKey: random.chance(0.3) } }),
+    guessing: {
+      budget: 1 + random.int(2 * records),
+      allowance: random.chance(0.6) ? 3 * records : random.int(2 * records),
+      epochsPerPeriod: random.fork('periods').pick([1, 1, 2, 100]),
+      maySitOut: byzantine.length < faults && !succession && !drawn.compared,
+      batchSize: random.pick([3, 8, TAG_BATCH, TAG_BATCH]),
+      crashes:
+        healsAtMs === 0
+          ? []
+          : crashes.map(({ bank, step, share, downMs }) => ({
+              bank,
+              step: 1 + (step % (3 * banks)),
+              share,
+              downMs,
+            })),
+    },
+  };
+}

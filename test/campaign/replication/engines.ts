@@ -1,0 +1,19 @@
+import { raft } from '../../../src/replication/raft/index.js';
+import type { CampaignEngine } from '../../../src/sim/replication/adversary.js';
+import { LINEAR } from './linear/engine.js';
+import { PBFT } from './pbft-adversaries.js';
+
+/** Raft in a campaign. */
+export const RAFT: CampaignEngine = {
+  create: ({ kept, pace, window, message }) =>
+    raft({ kept, message, inflight: window, election: 5000 * pace, heartbeat: 2000 * pace }),
+  liars: () => 0,
+  firstView: 1,
+};
+
+/** The engines that campaigns and planted mistakes run, by name. */
+export const ENGINES: Readonly<Record<string, CampaignEngine>> = {
+  pbft: PBFT,
+  raft: RAFT,
+  linear: LINEAR,
+};

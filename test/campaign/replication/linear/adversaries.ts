@@ -1,0 +1,233 @@
+import { certificateCodec as signersCodec } from '../../../../src/crypto/bls/bls-certificate.js';
+import { encode } from '../../../../src/crypto/encoding/encoding.js';
+import { type Certificate, PHASES } from '../../../../src/protocol/consensus/certificate.js';
+import { digestOf } from '../../../../src/replication/linear/block.js';
+import { checkpointDigest } from '../../../../src/replication/linear/checkpoints.js';
+import { equivocationCodec } from '../../../../src/replication/linear/evidence.js';
+import type { Adversary } from '../../../../src/sim/replication/adversary.js';
+import { speaking } from './forger.js';
+
+/** Proposes two blocks in one round: each to some, or one after the other to the same, which may have restarted in between. */
+const equivocate = speaking((forger, { random }) => {
+  const misled = forger.all.map(() => random.chance(0.4));
+  const wavers = random.chance(0.5);
+  return {
+    send(message, to) {
+      if (message.type !== 'proposal' || !(wavers ? random.chance(0.5) : misled[to])) return null;
+      return [forger.propose({ ...message, block: forger.rivalOf(message.block) })];
+    },
+  };
+});
+
+/** Votes for something else as well, or with a signature that spoils every sum which it is in. */
+const falseVotes = speaking((forger, { random }) => ({
+  send(message) {
+    if (!('signature' in message) || random.chance(0.3)) return null;
+    if (message.type === 'vote' && random.chance(0.3))
+      return [forger.vote(message.phase, message, random.bytes(32)), message];
+    return [{ ...message, signature: random.bytes(96) }];
+  },
+}));
+
+/**
+ * Leads until a block is decided, and keeps that to itself. It then helps the next leader to decide whatever that proposes at the same
+ * height, and shows the first decision to one replica.
+ */
+const secretDecision = speaking((forger, { random, index, keys }) => {
+  let secret: Certificate | null = null;
+  return {
+    send(message) {
+      if (message.type === 'certificate' && message.certificate.phase === 'commit')
+        secret ??= message.certificate;
+      return secret && message.type !== 'standing' ? [] : null;
+    },
+    hear(message, from) {
+      if (message.type === 'standing' && secret && message.height > secret.epoch) secret = null;
+      if (message.type !== 'proposal' || message.height !== secret?.epoch) return [];
+      const victim = random.pick(
+        forger.all.filter((each) => each !== index && each !== from && !keys.has(each)),
+      );
+      return [
+        ...forger.letters([victim], { type: 'certificate', certificate: secret }),
+        ...PHASES.flatMap((phase) =>
+          forger.letters([from], forger.vote(phase, message, digestOf(message.block))),
+        ),
+      ];
+    },
+  };
+});
+
+/** As a new leader proposes a block of its own where it must repeat one: with the true justification, or one without the lock. */
+const usurper = speaking((forger, { random }) => {
+  const strips = random.chance(0.6);
+  let view = 0;
+  return {
+    send(message) {
+      if (message.type === 'standing') view = message.wish;
+      if (message.type !== 'proposal' || !message.justification?.certificate) return null;
+      const shown = message.justification;
+      const justification = strips
+        ? { ...shown, certificate: null, highs: shown.highs.map(() => null) }
+        : shown;
+      return [
+        forger.propose({ ...message, justification, block: { ...forger.rivalOf(message.block), view } }),
+      ];
+    },
+  };
+});
+
+/** Tells the next leader of no lock, of one that nobody certified, or of a true one with another block. */
+const falseLock = speaking((forger, { random }) => ({
+  send(message) {
+    if (message.type !== 'timeout') return null;
+    const block = forger.rivalOf(message.lock?.block ?? { view: 0, first: 1, payloads: [] });
+    const forged = {
+      ...forger.certificate('prepare', { ...message, round: message.round - 1 }, digestOf(block)),
+      signers: forger.all,
+    };
+    const certificate = random.pick([null, forged, message.lock?.certificate ?? forged]);
+    return [forger.timeout(message, certificate && { block, certificate })];
+  },
+}));
+
+/** Gives one replica a block of its own, and certificates for it that only liars have signed. */
+const falseCertificate = speaking((forger, { random }) => ({
+  send(message) {
+    if (message.type !== 'proposal' || random.chance(0.7)) return null;
+    const block = forger.rivalOf(message.block);
+    const claimed = random.chance(0.5) && { signers: forger.all };
+    const forged = PHASES.map((phase) => ({
+      ...forger.certificate(phase, message, digestOf(block)),
+      ...claimed,
+    }));
+    return [
+      forger.propose({ ...message, block }),
+      ...forged.map((certificate) => ({ type: 'certificate', certificate }) as const),
+    ];
+  },
+}));
+
+/** Proposes blocks that leave a gap in the order, or name a far view that it would lead. */
+const misplaced = speaking((forger, { random }) => {
+  const [gap, leap] = random.pick([
+    [1, 0],
+    [0, 2 ** 33 * forger.all.length],
+  ] as const);
+  return {
+    send(message) {
+      if (message.type !== 'proposal') return null;
+      const { block } = message;
+      return [
+        forger.propose({
+          ...message,
+          block: { ...block, first: block.first + gap, view: block.view + leap },
+        }),
+      ];
+    },
+  };
+});
+
+/** Has blocks without any operation decided, one after the other, for as long as it is left to. */
+const filibuster = speaking((forger, { index, scenario, now }) => {
+  let dueMs = 0;
+  return {
+    send: (message) => (message.type === 'proposal' && message.round === 0 ? [] : null),
+    hear(message) {
+      if (message.type !== 'standing' || message.view % scenario.replicas !== index || now() < dueMs)
+        return [];
+      dueMs = now() + 1000 * scenario.pace;
+      const block = forger.rivalOf({ view: message.view, first: message.committed + 1, payloads: [] });
+      return forger.letters(
+        forger.all,
+        forger.propose({ height: message.height, round: 0, block, justification: null }),
+      );
+    },
+  };
+});
+
+/** Answers replicas that are behind with other blocks: under the true certificates, or its own. */
+const falseHistory = speaking((forger, { random }) => ({
+  send(message) {
+    if (message.type !== 'blocks') return null;
+    const blocks = message.blocks.map(({ block, certificate }) => ({
+      block: forger.rivalOf(block),
+      certificate: random.chance(0.5)
+        ? certificate
+        : {
+            ...forger.certificate(
+              'commit',
+              { height: certificate.epoch, round: 0 },
+              digestOf(forger.rivalOf(block)),
+            ),
+            signers: forger.all,
+          },
+    }));
+    return [{ type: 'blocks', blocks }];
+  },
+}));
+
+/** Signs states that nobody has and calls them stable; keeps true ones to itself, or says that all before them is gone. */
+const falseCheckpoint = speaking((forger, { random }) => ({
+  send(message) {
+    if (message.type === 'stable') return random.chance(0.7) ? [] : [{ ...message, gone: true }];
+    if (message.type !== 'checkpoint') return null;
+    const state = { index: message.index + random.pick([0, 0, 1000]), root: random.bytes(32) };
+    const digest = checkpointDigest(forger.voters, state);
+    const proof = encode(signersCodec(forger.all.length), forger.signAll(digest));
+    return [
+      { type: 'checkpoint', ...state, signature: forger.sign(digest) },
+      { type: 'stable', checkpoint: { ...state, proof }, gone: true },
+    ];
+  },
+}));
+
+/** Wishes for the next view, or a far one, to some or to all; asks for all that ever was; and votes at heights to come. */
+const restless = speaking((forger, { random }) => {
+  const leap = random.pick([1, 1, 2 ** 40]);
+  const told = forger.all.map(() => random.chance(0.7));
+  return {
+    send(message, to) {
+      if (message.type !== 'standing' || !told[to]) return null;
+      const wish = message.view + leap;
+      if (random.chance(0.9)) return [{ ...message, wish }];
+      const place = { height: message.height + random.int(3), round: random.int(3) };
+      return [{ ...message, wish, committed: 0, asks: true }, forger.vote('commit', place, random.bytes(32))];
+    },
+  };
+});
+
+/** Accuses honest replicas: with two true certificates of different places, or a true one and a changed one. */
+const slander = speaking((forger, { random }) => {
+  let before: Certificate | undefined;
+  return {
+    hear(message) {
+      if (message.type !== 'certificate' || message.certificate.signers.length === 0 || random.chance(0.5))
+        return [];
+      const one = message.certificate;
+      const other = random.pick([before ?? one, { ...one, value: random.bytes(32) }]);
+      before = one;
+      const proof = encode(equivocationCodec(forger.all.length), {
+        replica: random.pick(one.signers),
+        one,
+        other,
+      });
+      return forger.letters([random.pick(forger.all)], { type: 'proof', proof });
+    },
+  };
+});
+
+/** Adversaries that speak the linear protocol. */
+export const LINEAR_ADVERSARIES: Readonly<Record<string, Adversary>> = {
+  filibuster,
+  'secret-decision': secretDecision,
+  usurper,
+  equivocate,
+  misplaced,
+  'false-certificate': falseCertificate,
+  'false-lock': falseLock,
+  'false-votes': falseVotes,
+  'false-history': falseHistory,
+  'false-checkpoint': falseCheckpoint,
+  restless,
+  slander,
+};

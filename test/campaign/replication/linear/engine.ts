@@ -1,0 +1,50 @@
+import { toHex } from '../../../../src/crypto/encoding/bytes.js';
+import { decode } from '../../../../src/crypto/encoding/encoding.js';
+import { maxFaults } from '../../../../src/protocol/config/quorum.js';
+import { digestOf } from '../../../../src/replication/linear/block.js';
+import { verifyLinearProof } from '../../../../src/replication/linear/evidence.js';
+import { linear } from '../../../../src/replication/linear/index.js';
+import type { LinearMessage } from '../../../../src/replication/linear/messages.js';
+import type { CampaignEngine, CastVote } from '../../../../src/sim/replication/adversary.js';
+import { LINEAR_ADVERSARIES } from './adversaries.js';
+import { wireOf } from './forger.js';
+import { simulatedKeys, simulatedVote } from './keys.js';
+
+/** The linear engine in a campaign; with one seed of five, votes go to all. */
+export const LINEAR: CampaignEngine = {
+  create: ({ seed, replicas, kept, pace, window }, _, authenticator) =>
+    linear({
+      ...simulatedKeys(replicas),
+      sign: (digest) => simulatedVote(authenticator, digest),
+      timeout: 5000 * pace,
+      heartbeat: Math.max(400, 2000 * pace),
+      votes: seed % 5 === 0 ? 'all' : 'leader',
+      payloads: Math.min(window, 32),
+      kept,
+    }),
+  liars: maxFaults,
+  adversaries: LINEAR_ADVERSARIES,
+  votes: (message, _, { replicas }) => votesIn(decode(wireOf(replicas), message)),
+  convicts: (proof, { replicas }) => verifyLinearProof(simulatedKeys(replicas), proof),
+};
+
+/** A timeout says that there is no second vote in the rounds after its lock, and never will be: all of safety across rounds rests on that. */
+function votesIn(message: LinearMessage): CastVote[] {
+  switch (message.type) {
+    case 'proposal':
+      return [{ slot: `prepare/${message.height}/${message.round}`, value: toHex(digestOf(message.block)) }];
+    case 'vote':
+      return [{ slot: `${message.phase}/${message.height}/${message.round}`, value: toHex(message.value) }];
+    case 'checkpoint':
+      return [{ slot: `checkpoint/${message.index}`, value: toHex(message.root) }];
+    case 'timeout': {
+      const from = (message.lock?.certificate.slot.view ?? -1) + 1;
+      return Array.from({ length: Math.min(message.round - from, 100) }, (_, i) => ({
+        slot: `commit/${message.height}/${from + i}`,
+        value: 'none',
+      }));
+    }
+    default:
+      return [];
+  }
+}

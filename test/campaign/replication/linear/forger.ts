@@ -1,0 +1,200 @@
+import { toHex } from '../../../../src/crypto/encoding/bytes.js';
+import { type Codec, decode, encode } from '../../../../src/crypto/encoding/encoding.js';
+import { isConcordatError } from '../../../../src/crypto/encoding/error.js';
+import {
+  ballotStatement,
+  type Certificate,
+  PHASES,
+  type Phase,
+  timeoutStatement,
+  type Voters,
+} from '../../../../src/protocol/consensus/certificate.js';
+import { statementDigest } from '../../../../src/protocol/signing/statement.js';
+import {
+  type Block,
+  type Certified,
+  digestOf,
+  MAX_PAYLOADS,
+} from '../../../../src/replication/linear/block.js';
+import { type LinearKeys, votersOf } from '../../../../src/replication/linear/context.js';
+import {
+  type LinearMessage,
+  linearCodecs,
+  type Place,
+  type Proposal,
+} from '../../../../src/replication/linear/messages.js';
+import { fromEngine } from '../../../../src/replication/log/messages.js';
+import { encodeEntry } from '../../../../src/replication/operations/entry.js';
+import { signBatch, WINDOW } from '../../../../src/replication/operations/operation.js';
+import {
+  type Adversary,
+  engineBytes,
+  type Letter,
+  type Plot,
+} from '../../../../src/sim/replication/adversary.js';
+import { simulatedKeys, simulatedVote } from './keys.js';
+
+const codecs = new Map<number, Codec<LinearMessage>>();
+
+/** The encoding of messages among so many replicas. */
+export function wireOf(replicas: number): Codec<LinearMessage> {
+  if (!codecs.has(replicas)) codecs.set(replicas, linearCodecs(replicas).message);
+  return codecs.get(replicas)!;
+}
+
+/** Reads and writes the linear protocol with the keys of all faulty replicas. */
+export class Forger {
+  readonly all: readonly number[];
+  readonly voters: Voters;
+  readonly #keys: LinearKeys;
+  /** Signatures for the blocks that it has proposed behind the back of its core. */
+  readonly #tallies = new Map<string, Map<number, Uint8Array>>();
+
+  constructor(
+    private readonly plot: Pick<Plot, 'index' | 'keys'>,
+    replicas: number,
+  ) {
+    this.#keys = simulatedKeys(replicas);
+    this.voters = votersOf(this.#keys.manifest);
+    this.all = [...this.voters.keys.keys()];
+  }
+
+  sign(digest: Uint8Array, replica = this.plot.index): Uint8Array {
+    return simulatedVote(this.plot.keys.get(replica)!, digest);
+  }
+
+  /** Another block that is as valid in the same place: with an empty batch of its own bank, under a number that no client comes to. */
+  rivalOf(block: Block): Block {
+    const { index, keys } = this.plot;
+    const batch = signBatch(
+      { bank: index, number: WINDOW - 2, atomic: false, operations: [] },
+      keys.get(index)!,
+    );
+    const payloads = [encodeEntry([batch]), ...block.payloads.filter(({ length }) => length > 0)];
+    return { ...block, payloads: payloads.slice(0, MAX_PAYLOADS) };
+  }
+
+  /** The sum of what all its keys sign. */
+  signAll(digest: Uint8Array): Pick<Certificate, 'signers' | 'signature'> {
+    return this.#sum(this.#signatures(digest));
+  }
+
+  vote(phase: Phase, { height, round }: Place, value: Uint8Array): LinearMessage<'vote'> {
+    return {
+      type: 'vote',
+      phase,
+      height,
+      round,
+      value,
+      signature: this.sign(this.#digest(phase, { height, round }, value)),
+    };
+  }
+
+  /** The votes of all its keys, enough or not. */
+  certificate(phase: Phase, place: Place, value: Uint8Array): Certificate {
+    const slot = { view: place.round, index: 0 };
+    return {
+      phase,
+      epoch: place.height,
+      slot,
+      value,
+      attested: false,
+      ...this.signAll(this.#digest(phase, place, value)),
+    };
+  }
+
+  timeout({ height, round }: Place, lock: Certified | null): LinearMessage<'timeout'> {
+    const statement = timeoutStatement(height, round - 1, lock?.certificate.slot ?? null);
+    return {
+      type: 'timeout',
+      height,
+      round,
+      lock,
+      signature: this.sign(statementDigest(this.voters.consortiumId, statement)),
+    };
+  }
+
+  /** Signs a proposal, whose votes {@link Forger.count} then gathers. */
+  propose(proposal: Proposal): LinearMessage<'proposal'> {
+    const value = digestOf(proposal.block);
+    for (const phase of PHASES) {
+      const digest = this.#digest(phase, proposal, value);
+      if (!this.#tallies.has(toHex(digest))) this.#tallies.set(toHex(digest), this.#signatures(digest));
+    }
+    return { ...proposal, type: 'proposal', signature: this.vote('prepare', proposal, value).signature };
+  }
+
+  /** The certificate that a message completes, for all. */
+  count(from: number, vote: LinearMessage): Letter[] {
+    if (vote.type !== 'vote' || this.#tallies.size === 0 || this.plot.keys.has(from)) return [];
+    const votes = this.#tallies.get(toHex(this.#digest(vote.phase, vote, vote.value)));
+    if (!votes || votes.set(from, vote.signature).size < this.voters.quorum) return [];
+    const certificate = { ...this.certificate(vote.phase, vote, vote.value), ...this.#sum(votes) };
+    return this.letters(this.all, { type: 'certificate', certificate });
+  }
+
+  letters(receivers: readonly number[], message: LinearMessage): Letter[] {
+    const bytes = fromEngine(encode(wireOf(this.all.length), message));
+    return receivers.map((to) => ({ to, bytes }));
+  }
+
+  /** What the engine says in a message between replicas; null for anything else, and for what other liars have garbled. */
+  read(node: number, bytes: Uint8Array): LinearMessage | null {
+    const inner = node < this.all.length && engineBytes(bytes);
+    try {
+      return inner ? decode(wireOf(this.all.length), inner) : null;
+    } catch (error) {
+      if (!isConcordatError(error)) throw error;
+      return null;
+    }
+  }
+
+  #digest(phase: Phase, { height, round }: Place, value: Uint8Array): Uint8Array {
+    const ballot = {
+      phase,
+      epoch: height,
+      slot: { view: round % 2 ** 32, index: 0 },
+      value,
+      electorate: null,
+    };
+    return statementDigest(this.voters.consortiumId, ballotStatement(ballot, this.voters.size));
+  }
+
+  #signatures(digest: Uint8Array): Map<number, Uint8Array> {
+    return new Map([...this.plot.keys.keys()].map((replica) => [replica, this.sign(digest, replica)]));
+  }
+
+  #sum(votes: ReadonlyMap<number, Uint8Array>): Pick<Certificate, 'signers' | 'signature'> {
+    return {
+      signers: [...votes.keys()].sort((a, b) => a - b),
+      signature: this.#keys.bls.aggregate([...votes.values()]),
+    };
+  }
+}
+
+/** A conduct in the words of the linear protocol. */
+export interface LinearConduct {
+  /** What it sends in the place of a message; null to leave it. */
+  send?(message: LinearMessage, to: number): readonly LinearMessage[] | null;
+  /** What it sends on a message, beside what its core does. */
+  hear?(message: LinearMessage, from: number): readonly Letter[];
+}
+
+/** An adversary that leads whatever it proposes to a decision, if the honest ones let it. */
+export const speaking =
+  (conduct: (forger: Forger, plot: Plot) => LinearConduct): Adversary =>
+  (plot) => {
+    const forger = new Forger(plot, plot.scenario.replicas);
+    const { send, hear } = conduct(forger, plot);
+    return {
+      send(letter) {
+        const message = send && forger.read(letter.to, letter.bytes);
+        const changed = message && send(message, letter.to);
+        return changed ? changed.flatMap((each) => forger.letters([letter.to], each)) : [letter];
+      },
+      hear(from, bytes) {
+        const message = forger.read(from, bytes);
+        return message ? [...forger.count(from, message), ...(hear?.(message, from) ?? [])] : [];
+      },
+    };
+  };

@@ -1,0 +1,50 @@
+import { type Bls, ProvenKey } from '../../../../src/crypto/bls/bls.js';
+import { concatBytes, equalBytes, uint64 } from '../../../../src/crypto/encoding/bytes.js';
+import { maxFaults } from '../../../../src/protocol/config/quorum.js';
+import type { Authenticator } from '../../../../src/replication/engine/authenticator.js';
+import type { LinearKeys } from '../../../../src/replication/linear/context.js';
+import { simulatedAuthenticators } from '../../../../src/sim/replication/authenticators.js';
+
+const publicKeys: ProvenKey[] = [];
+const known = new Map<number, LinearKeys>();
+
+/** A simulated signature, as long as one of BLS. */
+export const simulatedVote = (authenticator: Authenticator, digest: Uint8Array): Uint8Array =>
+  sum([authenticator.sign(digest)]);
+
+/**
+ * Keys under which {@link simulatedVote} verifies; an aggregate is the sum of its parts, byte by byte. Outside of a simulation they prove
+ * nothing. The backend has only what the engine calls.
+ */
+export function simulatedKeys(replicas: number): LinearKeys {
+  if (known.has(replicas)) return known.get(replicas)!;
+  while (publicKeys.length < replicas)
+    publicKeys.push(ProvenKey.ofSecret(concatBytes(new Uint8Array(24), uint64(publicKeys.length + 1))));
+  const signers = simulatedAuthenticators(replicas);
+  const aggregateVerify: Bls['aggregateVerify'] = (keys, messages, signature) =>
+    equalBytes(signature, sum(keys.map((key, i) => signers[publicKeys.indexOf(key)]!.sign(messages[i]!))));
+  const bls: Partial<Bls> = {
+    aggregate: sum,
+    aggregateVerify,
+    verify: (key, message, signature) => aggregateVerify([key], [message], signature),
+    fastAggregateVerify: (keys, message, signature) =>
+      aggregateVerify(
+        keys,
+        keys.map(() => message),
+        signature,
+      ),
+  };
+  const manifest = {
+    consortiumId: new Uint8Array(32),
+    faults: maxFaults(replicas),
+    keys: publicKeys.slice(0, replicas),
+  };
+  known.set(replicas, { manifest, bls: bls as Bls });
+  return known.get(replicas)!;
+}
+
+function sum(parts: readonly Uint8Array[]): Uint8Array {
+  const all = new Uint8Array(96);
+  for (const part of parts) for (let i = 0; i < part.length; i++) all[i]! += part[i]!;
+  return all;
+}

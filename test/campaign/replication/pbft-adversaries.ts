@@ -1,0 +1,278 @@
+import { toHex } from '../../../src/crypto/encoding/bytes.js';
+import { decode, encode } from '../../../src/crypto/encoding/encoding.js';
+import { unlessRefused } from '../../../src/crypto/encoding/error.js';
+import { maxFaults } from '../../../src/protocol/config/quorum.js';
+import { fromEngine } from '../../../src/replication/log/messages.js';
+import { proofOf, verifyPbftProof } from '../../../src/replication/pbft/evidence.js';
+import { pbft } from '../../../src/replication/pbft/index.js';
+import {
+  type Backing,
+  type Claims,
+  messageCodec,
+  type NewView,
+  type PbftMessage,
+  type Report,
+} from '../../../src/replication/pbft/messages.js';
+import {
+  claimsOf,
+  NULL_REQUEST,
+  newViewStatement,
+  viewChangeStatement,
+} from '../../../src/replication/pbft/new-view.js';
+import { DEFAULTS } from '../../../src/replication/pbft/settings.js';
+import {
+  type Certificate,
+  Committee,
+  digestOf,
+  type PbftStatement,
+  statementBytes,
+  type Vote,
+} from '../../../src/replication/pbft/statements.js';
+import { Random } from '../../../src/sim/network/random.js';
+import {
+  type Adversary,
+  type CampaignEngine,
+  type Conduct,
+  engineBytes,
+  type Plot,
+  rewriting,
+} from '../../../src/sim/replication/adversary.js';
+import type { ReplicationScenario } from '../../../src/sim/replication/scenario.js';
+
+/** A faulty replica that speaks PBFT, with the keys of all faulty ones. */
+class Forger {
+  readonly committee: Committee;
+
+  constructor(readonly plot: Plot) {
+    this.committee = new Committee(plot.index, plot.scenario.replicas, plot.keys.get(plot.index)!);
+  }
+
+  /** Replaces messages of the engine; `change` returns null to leave one. */
+  rewrite(change: (message: PbftMessage, to: number) => readonly PbftMessage[] | null): Conduct {
+    const send = rewriting(
+      this.plot,
+      (sent, to) => change(decode(messageCodec, sent), to)?.map((each) => encode(messageCodec, each)) ?? null,
+    );
+    return { send };
+  }
+
+  /** A signature in any name: a true one where it has the key. */
+  signature(replica: number, statement: PbftStatement): Uint8Array {
+    return (this.plot.keys.get(replica) ?? this.committee.keys).sign(statementBytes(statement));
+  }
+
+  vote(statement: PbftStatement, replica = this.plot.index): PbftMessage {
+    return { type: 'vote', vote: { ...statement, replica, signature: this.signature(replica, statement) } };
+  }
+
+  /** What looks like a certificate: with false signatures, with its own q times, or with its own alone. */
+  certificate(statement: PbftStatement): Certificate {
+    const { index, random } = this.plot;
+    const names = [...Array(this.committee.quorum).keys()];
+    const signers = random.pick([names, names.map(() => index), [index]]);
+    return {
+      ...statement,
+      signers: signers.map((replica) => ({ replica, signature: this.signature(replica, statement) })),
+    };
+  }
+
+  report(replica: number, view: number, claims: Claims): Report {
+    return { ...claims, replica, signature: this.signature(replica, viewChangeStatement(view, claims)) };
+  }
+}
+
+/** From the shortest that holds a checkpoint to one that holds many. */
+const windowOf = ({ seed, interval }: ReplicationScenario): number =>
+  [interval, 2 * interval, interval + 32][seed % 3]!;
+
+const forging =
+  (conduct: (forger: Forger, plot: Plot) => Conduct): Adversary =>
+  (plot) =>
+    conduct(new Forger(plot), plot);
+/** The same statement for a null request, which every backup would take. */
+const nulled = (statement: PbftStatement): PbftStatement => ({
+  ...statement,
+  digest: digestOf(NULL_REQUEST),
+});
+
+/** Proposes and votes one thing to some replicas and another to the rest; sometimes both, as to one that may have forgotten. */
+const equivocator = forging((forger, { scenario, index, random }) => {
+  const misled = new Random(scenario.seed)
+    .fork('misled')
+    .shuffle([...Array(scenario.replicas).keys()])
+    .slice(scenario.replicas >> 1);
+  const fickle = random.pick([0, 0.3]);
+  return forger.rewrite((message, to) => {
+    if (!('vote' in message) || message.vote.replica !== index || message.vote.kind === 'checkpoint')
+      return null;
+    const told = misled.includes(to) !== random.chance(fickle) ? nulled(message.vote) : message.vote;
+    return [told === message.vote ? message : forger.vote(told), forger.vote({ ...told, kind: 'commit' })];
+  });
+});
+
+/** Lets an index get as far as it can at a few replicas, and passes nothing on: the next view has to find out what they did. */
+const halfCommit = forging((forger, { scenario, random }) => {
+  const [favoured, dark] = random.shuffle([...Array(scenario.replicas).keys()]);
+  return forger.rewrite((message, to) => {
+    if (message.type === 'certificate' || message.type === 'payload') return [];
+    if (!('vote' in message)) return null;
+    return to === dark || (message.vote.kind !== 'prepare' && to !== favoured) ? [] : null;
+  });
+});
+
+/** As primary leaves gaps, and gives out indexes at the high watermark and far beyond. */
+const exhauster = forging((forger, { scenario, random }) => {
+  const leap = random.pick([1, 3, Math.min(windowOf(scenario) - 1, 20), windowOf(scenario), 2 ** 40]);
+  return forger.rewrite((message) => {
+    if (message.type === 'payload') return [];
+    if (message.type !== 'pre-prepare') return null;
+    return [
+      { ...message, vote: forger.committee.sign({ ...message.vote, index: message.vote.index + leap }) },
+    ];
+  });
+});
+
+/** Hides what it has prepared, or claims certificates and checkpoints that nobody has signed. */
+const falseViewChange = forging((forger, { index, random }) =>
+  forger.rewrite((message) => {
+    if (message.type !== 'view-change' || !message.backing) return null;
+    const {
+      view,
+      backing: { checkpoint },
+    } = message;
+    const next = { view: view - 1, index: (checkpoint?.index ?? 0) + 1, digest: digestOf(NULL_REQUEST) };
+    const backing = random.pick<Backing>([
+      { checkpoint: null, prepared: [] },
+      { checkpoint, prepared: [forger.certificate({ ...next, kind: 'prepare' })] },
+      { checkpoint: forger.certificate({ ...next, kind: 'checkpoint', view: 0 }), prepared: [] },
+    ]);
+    return [{ ...message, backing, signature: forger.report(index, view, claimsOf(backing)).signature }];
+  }),
+);
+
+/** Begins its view without what was prepared, in each way that a backup has to notice, and votes for null requests in its place. */
+const falseNewView = forging((forger, { index, random }) => {
+  const empty = { stable: 0, prepared: [] };
+  const falsify = random.pick<(honest: NewView) => Partial<NewView>>([
+    () => ({}),
+    () => ({ prepared: [] }),
+    () => ({ prepared: [], checkpoint: null }),
+    ({ prepared }) => ({ prepared: prepared.map((each) => forger.certificate(nulled(each))) }),
+    ({ view }) => ({ prepared: [], reports: [forger.report(index, view, empty)] }),
+    ({ view, reports }) => ({
+      prepared: [],
+      reports: reports.map(({ replica }) => forger.report(replica, view, empty)),
+    }),
+  ]);
+  const leads = (view: number): boolean => view > 0 && forger.committee.primary(view) === index;
+  return forger.rewrite((message) => {
+    if (message.type === 'vote' && leads(message.vote.view)) return [forger.vote(nulled(message.vote))];
+    if (message.type !== 'new-view' || !leads(message.view)) return null;
+    const forged = { ...message, ...falsify(message) };
+    return [{ ...forged, signature: forger.signature(index, newViewStatement(forged)) }];
+  });
+});
+
+/** Signs states that never were, and shows certificates of them. */
+const falseCheckpoint = forging((forger, { random }) =>
+  forger.rewrite((message) => {
+    if (message.type !== 'vote' || message.vote.kind !== 'checkpoint') return null;
+    const other = nulled(message.vote);
+    const certificate = forger.certificate({ ...other, index: other.index + random.pick([0, 1, 1000]) });
+    return [
+      forger.vote(other),
+      { type: 'certificate', certificate },
+      ...(random.chance(0.2) ? [message] : []),
+    ];
+  }),
+);
+
+/** Says that something else was committed: by false certificates, by votes in the names of others, by other payloads. */
+const falseCommit = forging((forger, { scenario, random }) =>
+  forger.rewrite((message) => {
+    if (message.type === 'payload') return [{ ...message, payload: NULL_REQUEST }];
+    if (!('vote' in message) || message.vote.kind !== 'prepare' || random.chance(0.6)) return null;
+    const other = nulled({ ...message.vote, kind: 'commit' });
+    if (random.chance(0.6)) return [{ type: 'certificate', certificate: forger.certificate(other) }, message];
+    return [
+      ...Array.from({ length: scenario.replicas }, (_, replica) => forger.vote(other, replica)),
+      message,
+    ];
+  }),
+);
+
+/** Always wants another view, the next or one far away. */
+const agitator = forging((forger, { random }) =>
+  forger.rewrite((message) =>
+    message.type === 'status'
+      ? [{ ...message, complains: true, view: message.view + random.pick([0, 0, 5, 2 ** 40]) }]
+      : null,
+  ),
+);
+
+/** Offers as proofs what honest replicas have signed in different places, or never. */
+const slanderer: Adversary = ({ scenario, random }) => {
+  const last = new Map<string, Vote>();
+  return {
+    hear(from, heard) {
+      const inner = from < scenario.replicas && random.chance(0.3) ? engineBytes(heard) : null;
+      const message = inner && unlessRefused(() => decode(messageCodec, inner));
+      if (message?.type !== 'vote') return [];
+      const { vote } = message;
+      const place = `${vote.replica}/${random.pick([vote.kind, vote.index])}`;
+      const proof = proofOf(vote, last.get(place) ?? { ...vote, ...nulled(vote) });
+      last.set(place, vote);
+      return [
+        {
+          to: random.int(scenario.replicas),
+          bytes: fromEngine(encode(messageCodec, { type: 'proof', proof })),
+        },
+      ];
+    },
+  };
+};
+
+/** PBFT in a campaign, with the adversaries that speak it. */
+export const PBFT: CampaignEngine = {
+  create(scenario, _, authenticator) {
+    const { pace, window, kept } = scenario;
+    return pbft({
+      authenticator,
+      request: Math.ceil(DEFAULTS.request * pace),
+      prePrepare: Math.ceil(DEFAULTS.prePrepare * pace),
+      prepare: Math.ceil(DEFAULTS.prepare * pace),
+      commit: Math.ceil(DEFAULTS.commit * pace),
+      viewChange: Math.ceil(DEFAULTS.viewChange * pace),
+      // Later than by default: views then change while replicas still differ.
+      retransmit: Math.max(700, Math.ceil(1500 * pace)),
+      window: windowOf(scenario),
+      inflight: window,
+      kept,
+    });
+  },
+  liars: maxFaults,
+  adversaries: {
+    equivocator,
+    'half-commit': halfCommit,
+    exhauster,
+    'false-view-change': falseViewChange,
+    'false-new-view': falseNewView,
+    'false-checkpoint': falseCheckpoint,
+    'false-commit': falseCommit,
+    agitator,
+    slanderer,
+  },
+  votes(sent, replica) {
+    const message = decode(messageCodec, sent);
+    if (!('vote' in message) || message.vote.replica !== replica) return [];
+    const { kind, view, index, digest } = message.vote;
+    return [
+      {
+        slot: `${kind}/${view}/${index}`,
+        value: toHex(digest),
+        ...(kind === 'commit' && { settles: index }),
+      },
+    ];
+  },
+  convicts: (proof, _, keys) => verifyPbftProof(proof, keys)?.replica ?? null,
+};

@@ -1,0 +1,78 @@
+import * as real from '../../../src/replication/decisions/lock.js';
+
+/** The rules of a voter: the real ones, or with one of them spoiled. */
+export type LockRules = Pick<typeof real, 'entered' | 'locked' | 'confirmed'>;
+
+/** How small the world is; 2 · attempts · rounds is at most 30. */
+export interface Bounds {
+  readonly honest: number;
+  readonly liars: number;
+  readonly threshold: number;
+  readonly attempts: number;
+  readonly rounds: number;
+}
+
+/** An honest bank: its stance, a bit for each vote that it ever signed, and where it can go if there is the quorum that it `needs`. */
+interface Local {
+  readonly id: number;
+  readonly stance: real.Stance;
+  readonly signed: number;
+  moves?: { readonly needs: number; readonly to: Local }[];
+}
+
+const SIDES = ['approve', 'reject'] as const;
+
+/**
+ * Visits every state that honest banks can reach, up to their order. Hosts have any opinion at any time, liars have signed
+ * everything, and any quorum that exists may be shown to any bank at any time, or never. Abstaining is left out: it only takes moves away.
+ * @returns the states visited, and the most outcomes that had a certificate in one of them; it stops at 2
+ */
+export function searchDecisions(
+  bounds: Bounds,
+  spoiled: Partial<LockRules> = {},
+): { states: number; certified: number } {
+  const { honest, liars, threshold, rounds } = bounds;
+  const rules = { ...real, ...spoiled };
+  const places = Array.from({ length: bounds.attempts }, (_, i) =>
+    SIDES.map((choice) => ({ attempt: i + 1, choice })),
+  ).flat();
+  const bit = ({ attempt, choice }: real.Held, round: number): number =>
+    round === 0 ? 0 : 1 << (2 * ((attempt - 1) * rounds + round - 1) + Number(choice === 'reject'));
+  const locals = new Map<string, Local>();
+  const localOf = (stance: real.Stance, before: number): Local => {
+    const signed = before | bit(stance, stance.round);
+    const key = JSON.stringify([stance, signed]);
+    if (!locals.has(key)) locals.set(key, { id: locals.size, stance, signed });
+    return locals.get(key)!;
+  };
+  const movesOf = ({ stance, signed }: Local) =>
+    [
+      ...places.map(({ attempt, choice }) => ({ needs: 0, next: rules.entered(stance, attempt, choice) })),
+      ...places.map((held) => ({ needs: bit(held, rounds - 1), next: rules.locked(stance, held) })),
+      { needs: bit(stance, stance.round), next: stance.round > 0 && rules.confirmed(stance, rounds) },
+    ].flatMap(({ needs, next }) => (next ? [{ needs, to: localOf(next, signed) }] : []));
+
+  const open = [Array.from({ length: honest }, () => localOf(real.UNVOTED, 0))];
+  const seen = new Set<string>();
+  let [states, certified] = [0, 0];
+  for (; open.length > 0 && certified < 2; states++) {
+    const banks = open.pop()!;
+    const exists = (vote: number): boolean =>
+      banks.reduce((sum, { signed }) => (signed & vote ? sum + 1 : sum), liars) >= threshold;
+    const outcomes = SIDES.filter((side) =>
+      places.some((held) => held.choice === side && exists(bit(held, rounds))),
+    );
+    certified = Math.max(certified, outcomes.length);
+    for (const [i, bank] of banks.entries()) {
+      bank.moves ??= movesOf(bank);
+      for (const { needs, to } of bank.moves) {
+        if (needs !== 0 && !exists(needs)) continue;
+        const next = banks.with(i, to).sort((a, b) => a.id - b.id);
+        const key = next.map(({ id }) => id).join();
+        if (!seen.has(key)) open.push(next);
+        seen.add(key);
+      }
+    }
+  }
+  return { states, certified };
+}

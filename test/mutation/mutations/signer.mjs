@@ -1,0 +1,233 @@
+/** Mistakes of a signer, each found by an attack of test/node/signer/attacks.ts. */
+export const signer = [
+  {
+    name: 'signer-forgets-signatures',
+    does: 'restarts without what it has signed',
+    breaks: 'one word for each place',
+    campaign: 'signer',
+    settings: { attack: 'other records after a restart' },
+    edits: [{ file: 'protocol/bank.ts', find: 'this.#journal.restore(entry);', replace: '' }],
+    rings: /^equivocation:/,
+  },
+  {
+    name: 'signer-forgets-lock',
+    does: 'restarts with its signatures, and without its certificates',
+    breaks: 'agreement: a later view may take another value',
+    campaign: 'signer',
+    settings: { attack: 'another value in a later view' },
+    edits: [
+      {
+        file: 'protocol/bank.ts',
+        find: 'for (const entry of this.#log) safety.restore(entry);',
+        replace: '',
+      },
+    ],
+    rings: /^lock:/,
+  },
+  {
+    name: 'signer-believes-certificates',
+    does: 'takes a certificate that it is shown unverified',
+    breaks: 'agreement: host and one bank decide alone',
+    campaign: 'signer',
+    settings: { attack: 'forged certificates' },
+    edits: [
+      {
+        file: 'protocol/consensus/agreement.ts',
+        find: 'if (!verifyCertificate(this.deps.manifest, this.deps.suite, certificate)) return false;',
+        replace: '',
+      },
+    ],
+    rings: /^forgery:/,
+  },
+  {
+    name: 'signer-believes-sender',
+    does: 'takes the host’s word for who sent something',
+    breaks: 'the host speaks for all banks',
+    campaign: 'signer',
+    settings: { attack: 'speaking for other banks' },
+    edits: [
+      {
+        file: 'node/signer/envelopes.ts',
+        find: '!equalSecrets(tag, sealed.subarray(0, TAG_LENGTH))',
+        replace: 'false',
+      },
+    ],
+    rings: /^forgery:/,
+  },
+  {
+    name: 'signer-one-key-both-ways',
+    does: 'has one key for both directions of a link',
+    breaks: 'its own words come back as another bank’s',
+    campaign: 'signer',
+    settings: { attack: 'speaking for other banks' },
+    edits: [
+      { file: 'node/signer/envelopes.ts', find: 'uint64(from), uint64(to)', replace: 'uint64(from + to)' },
+    ],
+    rings: /^forgery:/,
+  },
+  {
+    name: 'signer-takes-old-answers',
+    does: 'counts answers to an earlier run',
+    breaks: 'the host confirms an old record by replay',
+    campaign: 'signer',
+    settings: { attack: 'speaking for other banks' },
+    edits: [
+      {
+        file: 'node/signer/local-signer.ts',
+        find: 'if (!equalBytes(life, this.#life)) return;',
+        replace: '',
+      },
+    ],
+    rings: /^forgery:/,
+  },
+  {
+    name: 'signer-one-witness',
+    does: 'is content with one confirmation',
+    breaks: 'one liar confirms an old record',
+    campaign: 'signer',
+    settings: { attack: 'speaking for other banks' },
+    edits: [{ file: 'node/signer/local-signer.ts', find: '>= size - faults - 1', replace: '>= 1' }],
+    rings: /^forgery:/,
+  },
+  {
+    name: 'signer-believes-stamps',
+    does: 'does not check that a stamp is its own',
+    breaks: 'one liar stops it for good',
+    campaign: 'signer',
+    settings: { attack: 'speaking for other banks' },
+    edits: [{ file: 'node/signer/local-signer.ts', find: '!this.#envelopes.isOwn(stamp)', replace: 'false' }],
+    rings: /^slander:/,
+  },
+  {
+    name: 'signer-ignores-log',
+    does: 'does not hold a log against the record',
+    breaks: 'a wiped log signs anew',
+    campaign: 'signer',
+    settings: { attack: 'old or wiped files' },
+    edits: [{ file: 'node/signer/local-signer.ts', find: 'position < (recorded ?? 0)', replace: 'false' }],
+    rings: /^rollback:/,
+  },
+  {
+    name: 'signer-ignores-anchor',
+    does: 'does not hold the record against the anchor',
+    breaks: 'a backup signs anew',
+    campaign: 'signer',
+    settings: { attack: 'old or wiped files' },
+    edits: [
+      { file: 'node/signer/record.ts', find: 'decode(u53, anchor.found) > this.count', replace: 'false' },
+    ],
+    rings: /^rollback:/,
+  },
+  {
+    name: 'signer-counts-unconfirmed',
+    does: 'counts and speaks before it is confirmed',
+    breaks: 'restarts carry a backup past what banks have seen',
+    campaign: 'signer',
+    settings: { attack: 'a whole machine from a backup' },
+    edits: [
+      {
+        file: 'node/signer/local-signer.ts',
+        find: 'if (this.#failure || !this.confirmed) return;',
+        replace: 'if (this.#failure) return;',
+      },
+    ],
+    rings: /^rollback:/,
+  },
+  {
+    name: 'signer-forgets-refusal',
+    does: 'does not write down that it was shown to be old',
+    breaks: 'the host tries again with other witnesses',
+    campaign: 'signer',
+    settings: { attack: 'a whole machine from a backup' },
+    edits: [{ file: 'node/signer/local-signer.ts', find: 'this.record.superseded = true;', replace: '' }],
+    rings: /^rollback:/,
+  },
+  {
+    name: 'signer-lost-goes-on',
+    does: 'goes on with the old log when its record is lost',
+    breaks: 'it votes where it may have voted',
+    campaign: 'signer',
+    settings: { attack: 'a whole machine from a backup' },
+    edits: [
+      { file: 'node/signer/epoch-service.ts', find: "context.lost ? 'lost' : 'init'", replace: "'init'" },
+    ],
+    rings: /^rollback:/,
+  },
+  {
+    name: 'signer-twin-untold',
+    does: 'does not tell a signer that another one is heard in its name',
+    breaks: 'two signers run for ever',
+    campaign: 'signer',
+    settings: { attack: 'a second signer' },
+    edits: [
+      { file: 'node/signer/local-signer.ts', find: 'this.#testify(from, stamp.life)', replace: 'void 0' },
+    ],
+    rings: /^twin:/,
+  },
+  {
+    name: 'signer-answers-first',
+    does: 'sends while record and anchor are being written',
+    breaks: 'a signature leaves of which the anchor knows nothing',
+    campaign: 'signer',
+    settings: { attack: 'death before the answer' },
+    edits: [
+      {
+        file: 'node/signer/local-signer.ts',
+        find: 'this.record.count++;\n      await this.record.save();',
+        replace:
+          'this.record.count++;\n      this.saving = Promise.resolve(this.saving).then(() => this.record.save()).catch(() => {});',
+      },
+    ],
+    rings: /^durability:/,
+  },
+  {
+    name: 'signer-any-successor',
+    does: 'signs a succession whichever manifest is named',
+    breaks: 'only its operator chooses successors',
+    campaign: 'signer',
+    settings: { attack: 'a successor of its own' },
+    edits: [
+      {
+        file: 'node/signer/epoch-service.ts',
+        find: 'equalBytes(each.consortiumId, request.successor)',
+        replace: 'true',
+      },
+    ],
+    rings: /^authority:/,
+  },
+  {
+    name: 'signer-takes-consortium-from-host',
+    does: 'co-signs under the consortium id that its host names',
+    breaks: 'a seal passes for that of another consortium of the same banks',
+    campaign: 'signer',
+    settings: { attack: 'a co-signature for another consortium' },
+    edits: [
+      {
+        file: 'node/host/signer-requests.ts',
+        find: 'cosign: struct({ epoch: u53 })',
+        replace: "cosign: struct({ epoch: u53, founding: fixed(32, 'id') })",
+      },
+      {
+        file: 'node/signer/epoch-service.ts',
+        find: 'request.epoch, firstId',
+        replace: 'request.epoch, request.founding',
+      },
+    ],
+    rings: /^authority: the host chose the consortium/,
+  },
+  {
+    name: 'signer-survives-token',
+    does: 'goes on when its token has failed',
+    breaks: 'a machine runs on from half a step',
+    campaign: 'signer',
+    settings: { attack: 'a token that fails' },
+    edits: [
+      {
+        file: 'node/signer/local-signer.ts',
+        find: 'this.#stop(error);\n        throw error;',
+        replace: 'throw error;',
+      },
+    ],
+    rings: /^token:/,
+  },
+];

@@ -1,0 +1,160 @@
+// Attacks on overrides. Real banks begin an epoch whose chain has sealed override 1 (edition 1) and its reversal (edition 2);
+// one bank lies. Each attack gives what went wrong for the others: nothing, where the rules hold.
+const MODULES = [
+  'protocol/index',
+  'data/index',
+  'sim/datasets/consortium',
+  'sim/network/random',
+  'crypto/bls/bls-load',
+  'crypto/encoding/encoding',
+  'protocol/proposal/draft',
+  'protocol/wire/message-codec',
+  'protocol/signing/statement',
+];
+
+/** @param load imports a module by its path under `src`, without its ending */
+export async function overrideAttacks(load) {
+  const c = Object.assign({}, ...(await Promise.all(MODULES.map(load))));
+  const suite = c.defaultSuite(await c.loadBls());
+  const schema = c.defineSchema({
+    name: 'x',
+    version: 1,
+    absence: 'vote',
+    key: ['k'],
+    fields: { k: { type: 'integer' }, v: { type: 'integer' } },
+  });
+  const { manifest, secrets } = c.createConsortium({
+    name: 'x',
+    ids: [...'abcd'],
+    faults: 1,
+    schema,
+    suite,
+    random: new c.Random(1),
+    parameters: { statistics: 'none' },
+  });
+  const codec = c.messageCodec(4);
+  const pen = (bank) => (digest) => suite.identity.sign(secrets[bank].identity, digest);
+  const sign = (bank, statement) => pen(bank)(c.statementDigest(manifest.consortiumId, statement));
+  const mark = ({ edition }) => c.editionMark(manifest.consortiumId, edition);
+  const after = (last, change, signers = [0, 1]) =>
+    signers.reduce(
+      (register, bank) => c.signRegister(manifest, last, register, bank, pen(bank)),
+      c.nextRegister(manifest, last, { until: 9, salt: new Uint8Array(32), ...change }),
+    );
+  const add = [{ cells: ['1', '5'], exists: true, reason: 'other' }];
+  const first = after(null, { add });
+  const reversal = after(first, { reverse: [1] });
+  const next = after(reversal, { add });
+  const chain = { ...c.genesisChain(manifest), epoch: 5, overrides: mark(reversal) };
+  const [leader, second, third] = chain.schedule;
+  const dataset = c.Dataset.fromObjects(schema, [{ k: 1, v: 1 }]);
+  const bankOf = (index, log = []) =>
+    new c.Bank({ manifest, index, secrets: secrets[index], suite, chain, log });
+
+  /** Up to the first vote or draft, or until nothing moves. */
+  function run(offers, liar, lie, until = 'vote') {
+    const banks = secrets.map((_, index) => bankOf(index));
+    const queue = banks.map((_, bank) => [bank, { type: 'start', dataset, registers: offers[bank] }]);
+    const seen = { reached: false, refusals: [], queue, logs: banks.map(() => []) };
+    for (const [from, input] of queue) {
+      const { send, output, persist } = banks[from].step(input);
+      seen.logs[from].push(...persist);
+      seen.refusals.push(...output.flatMap(({ code, reason }) => code ?? reason ?? []));
+      for (const { to, bytes } of send) {
+        const message = c.decode(codec, bytes);
+        if (from !== liar && message.type === until) return { ...seen, reached: true };
+        queue.push([
+          to,
+          { type: 'message', from, bytes: from === liar ? c.encode(codec, lie(message)) : bytes },
+        ]);
+      }
+    }
+    return seen;
+  }
+
+  function naming(commitment, register, overrides = mark(register)) {
+    const named = { ...commitment, overrides, register };
+    return { ...named, signature: sign(named.bank, c.commitmentStatement(named)) };
+  }
+
+  /** A leader whose draft has this register, or none, whatever the others brought. */
+  const imposing = (register, { offers = {}, edition = register?.edition, named } = {}) =>
+    run(offers, leader, (message) => {
+      if (message.type !== 'draft') return message;
+      const commitments = message.draft.commitments.map(({ register: _, ...each }) =>
+        register && each.bank === leader ? naming(each, register, named) : each,
+      );
+      const header = {
+        ...message.draft.header,
+        overrides: edition,
+        commitments: c.commitmentsDigest(commitments),
+      };
+      return {
+        ...message,
+        draft: { ...message.draft, header, commitments },
+        signature: sign(leader, c.proposalStatement(chain.epoch, header.slot, c.draftDigest(header))),
+      };
+    });
+  const refusedDraft =
+    (...how) =>
+    () => {
+      const { reached, refusals } = imposing(...how);
+      if (reached) return ['overrides: an honest bank attests a draft with the wrong ones'];
+      return refusals.some((code) => code.includes('overrides-wrong'))
+        ? []
+        : [`the attack failed for another reason: ${refusals}`];
+    };
+  const withSignatures = (signatures) => ({ ...next, edition: { ...next.edition, signatures } });
+  const [one, two] = next.edition.signatures;
+
+  return {
+    'none: the leader alone brings a valid edition': () =>
+      imposing(next).reached ? [] : ['overrides: a right draft is refused'],
+    dropped: refusedDraft(undefined, { offers: { [second]: [next] } }),
+    'held back': refusedDraft(reversal, { offers: { [second]: [next] } }),
+    replayed: refusedDraft(first),
+    'un-reversed by a fork': refusedDraft(after(after(first, {}), {})),
+    'sprung too late': refusedDraft(after(reversal, { add, until: 4 })),
+    'signed by f': refusedDraft(withSignatures([one])),
+    'signed twice by one': refusedDraft(withSignatures([one, one])),
+    'a forged signature': refusedDraft(withSignatures([one, { ...two, bank: 3 }])),
+    'another value': refusedDraft({ ...next, overrides: [{ ...next.overrides[0], cells: ['1', '6'] }] }),
+    'another edition in the seal': refusedDraft(next, { edition: reversal.edition }),
+    'outbid by a false number': refusedDraft(reversal, {
+      offers: { [second]: [next] },
+      named: { ...mark(reversal), number: 9 },
+    }),
+    'an input names what it cannot show': () => {
+      const lie = (message) =>
+        message.type === 'commitment'
+          ? { ...message, commitment: naming(message.commitment, undefined, mark(next)) }
+          : message;
+      return run({}, third, lie, 'draft').reached
+        ? ['overrides: an honest leader drafts what nobody attests']
+        : [];
+    },
+    'another edition after a restart': () => {
+      const { logs, queue } = run({ [second]: [reversal] }, -1, null, 'draft');
+      const bank = bankOf(second, logs[second]);
+      const sent = queue
+        .filter(([to]) => to === second)
+        .flatMap(([, input]) => bank.step({ ...input, registers: [next, reversal] }).send);
+      return sent.some(({ bytes }) => c.decode(codec, bytes).commitment?.overrides.number === 2)
+        ? []
+        : ['overrides: a bank is lost to the epoch'];
+    },
+    'replayed after an epoch without any': () => {
+      const link = {
+        value: chain.seed,
+        resultRoot: chain.seed,
+        leaderOutput: chain.seed,
+        view: 0,
+        inputs: [],
+        unopened: [],
+      };
+      return c.decode(c.chainCodec, c.encode(c.chainCodec, c.nextChain(chain, link))).overrides?.number === 2
+        ? []
+        : ['overrides: the chain forgets a reversal'];
+    },
+  };
+}

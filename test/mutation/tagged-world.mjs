@@ -1,0 +1,163 @@
+// Four real banks whose profile is `private`, under a key that is known here, so that books are tagged without asking.
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { ristretto255 } from '@noble/curves/ed25519.js';
+
+const MODULES =
+  `protocol/index data/index sim/datasets/consortium sim/network/random sim/metrics/suite crypto/bls/bls-load
+  crypto/encoding/encoding crypto/encoding/bytes crypto/encoding/error crypto/oprf/voprf crypto/oprf/ristretto
+  crypto/oprf/ristretto-load data/records/record data/oprf/witnessed protocol/proposal/draft protocol/proposal/commitment
+  protocol/config/manifest protocol/wire/message-codec protocol/signing/statement protocol/dispersal/own-data
+  protocol/dispersal/dealer protocol/dispersal/slice-payload protocol/statistics/rows protocol/oprf/client protocol/oprf/server protocol/oprf/jobs
+  node/ledger/sightings node/ledger/promises node/ledger/following
+  node/ledger/key-witnesses`.split(/\s+/);
+
+export function once(make) {
+  let made;
+  return () => (made ??= make());
+}
+
+/**
+ * @param load imports a module by its path under `src`, without its ending
+ * @param changes to the schema
+ */
+export async function taggedWorlds(load, changes = {}) {
+  const c = Object.assign({}, ...(await Promise.all(MODULES.map(load))));
+  const suite = c.memoisedSuite(c.defaultSuite(await c.loadBls(), await c.loadRistretto()));
+  const group = suite.ristretto;
+  const codec = c.messageCodec(4);
+  const schema = c.defineSchema({
+    name: 'x',
+    version: 1,
+    absence: 'vote',
+    key: ['k'],
+    fields: { k: { type: 'integer' }, v: { type: 'integer' } },
+    ...changes,
+  });
+  const { manifest: open, secrets } = c.createConsortium({
+    name: 'x',
+    ids: [...'abcd'],
+    faults: 1,
+    schema,
+    suite,
+    random: new c.Random(1),
+    parameters: { statistics: 'none' },
+  });
+  const pen = (bank) => (digest) => suite.identity.sign(secrets[bank].identity, digest);
+  const plain = (k, v = 1) => c.Dataset.fromObjects(schema, [{ k, v }]).entries[0];
+
+  /** @param rows by key the values of the four, `-` for none */
+  const booksOf = (rows) =>
+    secrets.map((_, bank) =>
+      c.Dataset.fromObjects(
+        schema,
+        rows.flatMap((row, k) => (row[bank] === '-' ? [] : [{ k, v: row[bank] }])),
+      ),
+    );
+
+  /** One epoch to its seal. `carry` gives what arrives of a message, or null. Timers run out when nothing else moves. */
+  function epoch(manifest, datasets, { registers, carry = (message) => message } = {}) {
+    const banks = secrets.map((own, index) => new c.Bank({ manifest, index, secrets: own, suite }));
+    const queue = datasets.map((dataset, bank) => [bank, { type: 'start', dataset, registers }]);
+    const [seen, timers] = [{ manifest, datasets, sealed: [], requests: [], wire: [] }, new Map()];
+    let now = 0;
+    const step = (from, input) => {
+      const effects = banks[from].step(input);
+      for (const { id, after } of effects.timers)
+        timers.set(`${from} ${id}`, { from, id, at: now + (after ?? Infinity) });
+      for (const { to, bytes } of effects.send) {
+        seen.wire.push(bytes);
+        const message = carry(c.decode(codec, bytes), from, to);
+        if (message) queue.push([to, { type: 'message', from, bytes: c.encode(codec, message) }]);
+      }
+      seen.sealed[from] ??= effects.output.find(({ type }) => type === 'sealed');
+      for (const { request } of effects.output.filter(({ type }) => type === 'reconcile')) {
+        seen.requests[from] = request;
+        queue.push([from, { type: 'reconciled', epoch: 0, outcome: c.reconcileOutcome(request) }]);
+      }
+    };
+    for (;;) {
+      while (queue.length > 0) step(...queue.shift());
+      const [due] = [...timers.values()].filter(({ at }) => at < 60_000).sort((a, b) => a.at - b.at);
+      if (!due || seen.sealed.every(Boolean)) return seen;
+      [now, due.at] = [due.at, Infinity];
+      step(due.from, { type: 'timer', id: due.id });
+    }
+  }
+
+  /** The consortium under the sharing key + 2x + 3x². */
+  function under(key, parameters = {}) {
+    const commitments = [key, 2n, 3n].map((each) => ristretto255.Point.BASE.multiply(each).toBytes());
+    const body = {
+      ...open.body,
+      parameters: { ...open.body.parameters, ...parameters },
+      guessing: { version: 1, budget: 9, allowance: 0, period: 86_400, commitments },
+    };
+    const manifest = c.Manifest.assemble(
+      body,
+      secrets.map((_, bank) => pen(bank)(c.manifestDigest(body))),
+      suite,
+    );
+    const witness = (digest) => c.witnessOf(group, key, digest);
+
+    /** @param instead pairs of a digest and the witness that this bank has for it */
+    function tagged(book, instead = []) {
+      const cache = new c.WitnessCache(commitments[0]);
+      for (const digest of book.entries.flatMap((entry) => [entry.keyDigest, entry.digest])) {
+        const [, has] = instead.find(([other]) => c.equalBytes(other, digest)) ?? [digest, witness(digest)];
+        cache.add(digest, has);
+      }
+      return cache.tagged(book);
+    }
+
+    function transcript(digest) {
+      const party = (bank) => ({
+        manifest,
+        bank,
+        secrets: secrets[bank],
+        identity: suite.identity,
+        now: 0,
+      });
+      const servers = [1n, 2n, 3n, 4n].map(
+        (x, bank) =>
+          new c.TagServer({
+            ...party(bank),
+            share: c.encodeScalar(key + 2n * x + 3n * x * x),
+            counts: 'new',
+          }),
+      );
+      const client = new c.TagClient(party(0));
+      const queue = [];
+      const note = (who, effects) => queue.push(...effects.map((effect) => [who, effect]));
+      note(client, client.askTranscript(digest));
+      for (const [who, { type, id, job, to, bytes }] of queue) {
+        const other = who === client ? servers[to] : client;
+        if (type === 'job') note(who, who.finish(id, c.runTagJob(group, job)));
+        if (type === 'send') note(other, other.receive(Math.max(0, servers.indexOf(who)), bytes));
+      }
+      return queue.find(([, { type }]) => type === 'transcript')[1].transcript;
+    }
+
+    const run = (rows, { instead = {}, ...options } = {}) =>
+      epoch(
+        manifest,
+        booksOf(rows).map((book, bank) => tagged(book, instead[bank])),
+        options,
+      );
+    return { manifest, witness, tagged, transcript, run };
+  }
+
+  /** What the ledger of a bank has of an epoch. */
+  function filed({ manifest, sealed }, bank, use) {
+    const folder = mkdtempSync(join(tmpdir(), 'concordat-'));
+    try {
+      for (const [name, text] of c.ledgerFiles(manifest, 'abcd'[bank], sealed[bank]))
+        writeFileSync(join(folder, name), text);
+      return use(new Map([[0, { folder, manifest, seal: sealed[bank].seal, owed: [0, 0, 0, 0] }]]));
+    } finally {
+      rmSync(folder, { recursive: true });
+    }
+  }
+  return { c, filed, suite, schema, open, secrets, pen, plain, booksOf, epoch, under };
+}

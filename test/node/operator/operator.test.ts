@@ -1,0 +1,159 @@
+import { chmodSync, cpSync, rmSync, statSync } from 'node:fs';
+import type { IncomingMessage } from 'node:http';
+import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
+import { readToken, TICKET_MS } from '../../../src/node/operator/access.js';
+import { MAX_LABELS, MAX_NOTICES, Monitor } from '../../../src/node/operator/monitor.js';
+import { operatorRoutes, serveOperator } from '../../../src/node/operator/server.js';
+import { HOSTILE, served, TOKEN } from './served.js';
+
+let bank: Awaited<ReturnType<typeof served>>;
+beforeAll(async () => {
+  bank = await served();
+});
+afterEach(() => {
+  Object.assign(bank.node, { status: {}, asked: 0 });
+  rmSync(bank.folder.at('000001'), { recursive: true, force: true });
+});
+afterAll(() => bank.close());
+
+const bearer = { authorization: `Bearer ${TOKEN}` };
+const SEAL = '/epochs/0/seal.json';
+const status = async (...args: Parameters<typeof bank.ask>) => (await bank.ask(...args)).status;
+const view = async (): Promise<string> => JSON.parse((await bank.ask('/view', bearer)).body).markup;
+
+describe('a node over HTTP', () => {
+  it.each(['', 'Bearer ', `Bearer ${TOKEN}0`, `Bearer ${TOKEN.slice(1)}`, `Basic ${TOKEN}`])(
+    'shows and starts nothing for "%s"',
+    async (authorization) => {
+      for (const path of ['/view', SEAL, `/ticket${SEAL}`, `/view?ticket=${TOKEN}`])
+        expect(await status(path, { authorization })).toBe(401);
+      expect(await status('/epochs', { authorization }, 'POST')).toBe(401);
+      expect((await bank.ask('/')).body).not.toContain('bank-3');
+      expect(bank.node.asked).toBe(0);
+    },
+  );
+
+  it.each([
+    ['host', 'evil.example'],
+    ['host', '127.0.0.1.evil.example'],
+    ['host', 'localhost:1@evil.example'],
+    ['origin', 'null'],
+    ['origin', 'http://127.0.0.1:1'],
+  ])('refuses the %s %s, even with the token', async (name, value) => {
+    for (const path of ['/', '/metrics', '/view'])
+      expect(await status(path, { ...bearer, [name]: value })).toBe(403);
+    expect(await status('/epochs', { ...bearer, [name]: value }, 'POST')).toBe(403);
+  });
+
+  it('gives another machine metrics and probes alone, whatever it claims', async () => {
+    const route = operatorRoutes(bank.options);
+    const remote = { headers: { ...bearer, host: 'localhost' }, socket: { remoteAddress: '192.0.2.127' } };
+    const answers = await Promise.all(
+      ['/metrics', '/health', '/ready', '/', '/view', SEAL, '/epochs'].map((url) =>
+        route({ ...remote, url, method: url === '/epochs' ? 'POST' : 'GET' } as IncomingMessage),
+      ),
+    );
+    expect(answers.map((answer) => answer.status)).toEqual([200, 200, 200, 403, 403, 403, 403]);
+  });
+
+  it('asks for an epoch by POST alone, and says why not', async () => {
+    expect(await status('/epochs', bearer)).toBe(405);
+    expect(await bank.ask('/epochs', bearer, 'POST')).toMatchObject({ status: 202, body: '{"epoch":1}\n' });
+    bank.node.status = { hindrance: 'it stops' };
+    expect(await bank.ask('/epochs', bearer, 'POST')).toMatchObject({
+      status: 409,
+      body: '{"error":"it stops"}\n',
+    });
+    expect(bank.node.asked).toBe(1);
+  });
+
+  it('serves no file but those of a result', async () => {
+    for (const name of ['secret', '000000/secret']) bank.folder.write(name, 'secret');
+    for (const path of [
+      '/epochs/0/secret',
+      '/epochs/0/../secret',
+      '/epochs/0/%2e%2e%2fsecret',
+      '/epochs/7/seal.json',
+      '/ticket/view',
+      '//',
+      '/%',
+    ])
+      expect(await status(path, bearer), path).toBe(404);
+  });
+
+  it('honours a ticket for its one file and its time', async () => {
+    const { url } = JSON.parse((await bank.ask(`/ticket${SEAL}`, bearer)).body) as { url: string };
+    expect((await bank.ask(url)).body).toBe(bank.folder.text('000000/seal.json'));
+    for (const other of [url.replace('seal.json', 'breaks.csv'), url.replace('=', '=9'), `/ticket${url}`])
+      expect(await status(other)).toBe(401);
+    bank.node.now += TICKET_MS;
+    expect(await status(url)).toBe(401);
+  });
+
+  it('is healthy but not ready without a quorum, and tells reasons to the token alone', async () => {
+    bank.node.status = { linked: ['bank-0'] };
+    expect([await status('/health'), await status('/ready')]).toEqual([200, 503]);
+    bank.node.status = { failure: 'disk full' };
+    expect(await bank.ask('/health')).toMatchObject({ status: 503, body: '{"ok":false}\n' });
+    expect((await bank.ask('/ready', bearer)).body).toContain('disk full');
+  });
+
+  it('counts in base units, and lets no label end its line', async () => {
+    bank.monitor.output({ type: 'view', epoch: 0, view: 0 });
+    bank.node.now += 1500;
+    bank.monitor.output(bank.sealed);
+    for (const reason of ['stranger', 'stranger', 'a"\\\nb']) bank.monitor.linkRefused(reason);
+    const lines = (await bank.ask('/metrics')).body.split('\n');
+    for (const line of [
+      'link_refusals_total{reason="stranger"} 2',
+      String.raw`link_refusals_total{reason="a\"\\\nb"} 1`,
+      'epoch_duration_seconds_bucket{le="1"} 0',
+      'epoch_duration_seconds_bucket{le="+Inf"} 1',
+      'epoch_duration_seconds_sum 1.5',
+      'peer_up{peer="bank-2"} 0',
+      'last_seal_keys{class="disputed"} 1',
+    ])
+      expect(lines).toContain(`concordat_${line}`);
+  });
+
+  it('names a port that is taken', () =>
+    expect(serveOperator({ ...bank.options, port: Number(new URL(bank.url).port) })).rejects.toThrow(
+      /cannot listen on/,
+    ));
+
+  it('makes a token for its owner alone, and takes no short or public one', () => {
+    const file = bank.folder.at('token');
+    expect(readToken(file)).toBe(readToken(file));
+    expect(statSync(file).mode & 0o777).toBe(0o600);
+    expect(() => readToken(bank.folder.write('token', 'short'))).toThrow(/32 or more/);
+    chmodSync(bank.folder.write('token', TOKEN), 0o644);
+    expect(() => readToken(file)).toThrow(/other users/);
+  });
+});
+
+describe('the view', () => {
+  it.each([
+    ['breaks.csv', `key,state\n${`x${HOSTILE},divergent\n`.repeat(51)}`, 'The first 50 of'],
+    ['breaks.csv', `key\na\n"${'x\n'.repeat(2 ** 17)}"\n`, 'The first 1 of'],
+    ['breaks.csv', '', 'cannot be shown'],
+    ['seal.json', '{}', 'unreadable'],
+    ['epoch.json', '{"state":"differs"}', 'is not what was sealed'],
+  ])('passes off no long, damaged or differing %s as fine (%#)', async (name, text, told) => {
+    cpSync(bank.folder.at('000000'), bank.folder.at('000001'), { recursive: true });
+    bank.folder.write(`000001/${name}`, text);
+    expect(await view()).toContain(told);
+    expect(await view()).not.toContain('<img');
+  });
+
+  it('stays bounded under a flood, which pushes no error out', () => {
+    const monitor = new Monitor('bank-3', bank.monitor.status);
+    monitor.notice('error', 'grave');
+    for (let i = 0; i < 500; i++) {
+      monitor.notice('warn', `${i >> 1}`);
+      monitor.linkRefused(`${i}`);
+    }
+    expect(monitor.notices).toHaveLength(MAX_NOTICES + 1);
+    expect([monitor.notices[0]!.count, monitor.notices.at(-1)!.text]).toEqual([2, 'grave']);
+    expect(monitor.linkRefusals.get('other')).toBe(500 - MAX_LABELS);
+  });
+});

@@ -1,0 +1,49 @@
+import { type IncomingHttpHeaders, request } from 'node:http';
+import { text } from 'node:stream/consumers';
+import { Monitor, type NodeStatus } from '../../../src/node/operator/monitor.js';
+import { serveOperator } from '../../../src/node/operator/server.js';
+import type { SealedOutput } from '../../../src/node/storage/store.js';
+import { writeOutcome } from '../../../src/report/outcome-files.js';
+import { Folder } from '../../cli/folder.js';
+import { consortium, ledger, Net } from '../../protocol/fixtures/network.js';
+
+export const TOKEN = 'a1'.repeat(32);
+export const HOSTILE = '"><img src=x onerror=alert(1)>';
+
+/** The HTTP side of bank-3 after one real epoch, with a status and a clock that the test sets. */
+export async function served() {
+  const fixture = await consortium(4, 1, { parameters: { statistics: 'none' } });
+  const { manifest } = fixture;
+  const datasets = fixture.datasets.map((_, bank) =>
+    ledger({ 2: 500 + bank, ...(bank === 3 && { 4: 987_654 }) }),
+  );
+  const sealed = new Net(fixture, { datasets }).start().run().output(3, 'sealed')[0] as SealedOutput;
+  const folder = new Folder();
+  writeOutcome(folder.at('000000'), { manifest, bank: 'bank-3', sealed });
+  const node = { now: 0, asked: 0, status: {} as Partial<NodeStatus> };
+  const monitor = new Monitor(
+    'bank-3',
+    () => ({ manifest, epoch: 1, linked: ['bank-0', 'bank-1'], ...node.status }),
+    () => node.now,
+  );
+  const requestEpoch = () => {
+    if (node.status.hindrance) return { refused: node.status.hindrance };
+    node.asked++;
+    return { epoch: 1 };
+  };
+  const options = { host: '127.0.0.1', port: 0, token: TOKEN, monitor, results: folder.path, requestEpoch };
+  const server = await serveOperator(options);
+  /** Not `fetch`, which tidies paths and sets `Host` itself. */
+  const ask = (path: string, headers: Record<string, string> = {}, method = 'GET') =>
+    new Promise<{ status: number | undefined; headers: IncomingHttpHeaders; body: string }>(
+      (resolve, reject) => {
+        request(server.url, { path, headers, method }, async (response) =>
+          resolve({ status: response.statusCode, headers: response.headers, body: await text(response) }),
+        )
+          .on('error', reject)
+          .end();
+      },
+    );
+  const close = () => server.close().then(() => folder.remove());
+  return { node, monitor, sealed, folder, options, url: server.url, ask, close };
+}

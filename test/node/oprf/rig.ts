@@ -1,0 +1,181 @@
+import { setImmediate } from 'node:timers/promises';
+import { loadBls } from '../../../src/crypto/bls/bls-load.js';
+import { loadRistretto } from '../../../src/crypto/oprf/ristretto-load.js';
+import { Dataset } from '../../../src/data/records/dataset.js';
+import { defineSchema } from '../../../src/data/schema/schema-json.js';
+import type { TagEvent, TagOptions } from '../../../src/node/oprf/contract.js';
+import { TagHost } from '../../../src/node/oprf/tag-host.js';
+import type { ProcessName } from '../../../src/node/storage/processes.js';
+import { defaultSuite } from '../../../src/protocol/signing/default-suite.js';
+import { type Consortium, createConsortium, drawKeys } from '../../../src/sim/datasets/consortium.js';
+import { Random } from '../../../src/sim/network/random.js';
+import { Disk } from '../storage/disk.js';
+
+export const suite = defaultSuite(await loadBls(), await loadRistretto());
+const ids = ['a', 'b', 'c', 'd'];
+const keys = ids.map((id) => drawKeys(suite.bls, new Random(id)));
+const fields = { k: { type: 'integer' }, v: { type: 'integer' } } as const;
+const schema = defineSchema({ name: 'x', version: 1, absence: 'abstain', key: ['k'], fields });
+
+/** The budget period, in milliseconds. */
+export const PERIOD = 3_600_000;
+
+/** With 10 evaluations a period, and 10 more. */
+export const found = (before?: Consortium, newKey = false): Consortium =>
+  createConsortium({
+    ...{ name: 'x', ids, faults: 1, schema, suite, keys, before, newKey },
+    random: new Random(1),
+    parameters: { statistics: 'none', delta: 1000 },
+    guessing: { budget: 10, allowance: 10, period: PERIOD / 1000 },
+  });
+export const FOUNDED = found();
+
+/** It costs 2 × size + 1 evaluations at first, and size + 1 with another value. */
+export const book = (size: number, value = 0n): Dataset =>
+  Dataset.fromRecords(
+    schema,
+    Array.from({ length: size }, (_, k) => [BigInt(k), value]),
+  );
+
+/** The tags of four banks, with disks and links in memory and a clock that jumps. The test is their chains. */
+export class Rig {
+  consortium = FOUNDED;
+  store = 'store';
+  readonly disks = ids.map(() => new Disk());
+  readonly banks = ids.map(() => ({ next: { epoch: 0 }, forgotten: false }));
+  readonly events = ids.map((): TagEvent[] => []);
+  readonly failures: unknown[] = [];
+  readonly hosts: TagHost[] = [];
+  /** What has to be at rest before time passes. */
+  readonly working: { settled(): Promise<void> }[] = [];
+  passes = (_from: number, _to: number): boolean => true;
+  readonly #receivers: ((from: number, bytes: Uint8Array) => void)[] = [];
+  readonly #lives = ids.map(() => 1);
+  readonly #due = new Set<{ at: number; run: () => void }>();
+  #now = 0;
+
+  /** What a node, a signer or tags alone run on, until the next power cut. */
+  machine(bank: number, tags: Partial<TagOptions> = {}) {
+    const { manifest, secrets, shares } = this.consortium;
+    const pid = this.#lives[bank]!;
+    const after = (delay: number, run: () => void) => {
+      const event = { at: this.#now + delay, run: () => pid === this.#lives[bank] && run() };
+      this.#due.add(event);
+      return () => void this.#due.delete(event);
+    };
+    const onEvent = (event: TagEvent) => void this.events[bank]!.push(event);
+    return {
+      ...{
+        manifest,
+        suite,
+        bank: ids[bank]!,
+        secrets: secrets[bank]!,
+        directory: this.store,
+        clock: { after },
+      },
+      fileSystem: this.disks[bank]!,
+      processes: {
+        self: { host: 'here', pid, started: '' },
+        isRunning: (other: ProcessName) => other.pid === pid,
+      },
+      tags: {
+        share: shares![bank]!,
+        directory: 'tags',
+        threads: 0,
+        patienceMs: 6000,
+        now: () => this.#now,
+        onEvent,
+        ...tags,
+      },
+      transport: {
+        start: (receive: (from: number, bytes: Uint8Array) => void) => {
+          this.#receivers[bank] = receive;
+        },
+        send: (to: number, bytes: Uint8Array) =>
+          void (this.passes(bank, to) && after(10, () => this.#receivers[to]?.(bank, bytes))),
+        stop: () => {},
+      },
+    };
+  }
+
+  /** The disk keeps what was durable. */
+  cutPower(bank: number): void {
+    this.#lives[bank]!++;
+    this.disks[bank] = this.disks[bank]!.stop('durable', (durable) => durable);
+  }
+
+  /** After a power cut. */
+  async open(bank: number, tags: Partial<TagOptions> = {}): Promise<void> {
+    this.cutPower(bank);
+    const machine = this.machine(bank, tags);
+    const host = new TagHost(machine, this.banks[bank]!, (failure) => this.failures.push(failure));
+    await host.open();
+    machine.transport.start((from, bytes) => host.receive(from, bytes));
+    this.hosts[bank] = host;
+    this.working.push(host.work);
+  }
+
+  async openAll(): Promise<void> {
+    for (const bank of ids.keys()) await this.open(bank);
+  }
+
+  async enter(epoch: number): Promise<void> {
+    for (const [bank, host] of this.hosts.entries()) {
+      this.banks[bank]!.next = { epoch };
+      await host.follow();
+      await host.work.settled();
+    }
+  }
+
+  /** What a promise comes to within so much time; null if to nothing. */
+  async within<T>(promise: Promise<T>, milliseconds = 20_000): Promise<T | null> {
+    let isOver = false;
+    void Promise.allSettled([promise]).then(() => {
+      isOver = true;
+    });
+    for (const end = this.#now + milliseconds; ; ) {
+      for (let quiet = 0; quiet < 2; quiet++) {
+        await Promise.all(this.working.map((each) => each.settled()));
+        await setImmediate();
+      }
+      if (isOver) return promise;
+      if (this.#now === end) return null;
+      this.#now = Math.min(end, ...[...this.#due].map(({ at }) => at));
+      for (const event of [...this.#due]) if (event.at <= this.#now && this.#due.delete(event)) event.run();
+    }
+  }
+
+  get now(): number {
+    return this.#now;
+  }
+
+  /** Lets time pass. */
+  async pass(milliseconds: number): Promise<void> {
+    await this.within(new Promise(() => {}), milliseconds);
+  }
+
+  /** Bank 0 buys. */
+  buy(dataset: Dataset, milliseconds?: number) {
+    return this.within(this.hosts[0]!.buy(dataset), milliseconds);
+  }
+
+  /** What bank 1 would still grant bank 0. */
+  async left(): Promise<number> {
+    return (await this.hosts[1]!.standing()).meters[0]!.left;
+  }
+
+  told<T extends TagEvent['type']>(bank: number, type: T) {
+    return this.events[bank]!.filter((event): event is Extract<TagEvent, { type: T }> => event.type === type);
+  }
+
+  async remove(bank: number, path: string): Promise<void> {
+    await this.disks[bank]!.remove(path);
+    await this.disks[bank]!.syncDirectory('');
+  }
+
+  /** Changes the last byte. */
+  damage(bank: number, path: string): void {
+    const bytes = this.disks[bank]!.content(path);
+    this.disks[bank]!.put(path, bytes.with(-1, bytes.at(-1)! ^ 1));
+  }
+}

@@ -1,0 +1,26 @@
+import { describe, expect, it } from 'vitest';
+import { nobleRistretto } from '../../../src/crypto/oprf/ristretto-noble.js';
+import { Pool } from '../../../src/node/oprf/pool.js';
+import { runTagJob } from '../../../src/protocol/oprf/jobs.js';
+import { build } from '../../cli/built.js';
+import { ATTACKS, attack } from './attacks.js';
+
+describe('tags at a host', () => {
+  it.each(Object.keys(ATTACKS))('%s', (name) => attack(name));
+
+  it('a thread gives the same bytes, to banks in turn, and one that dies fails its job', async () => {
+    build();
+    const job = {
+      type: 'blind',
+      batch: { inputs: new Uint8Array(32), seed: new Uint8Array(32).fill(1) },
+    } as const;
+    const [pool, served] = [new Pool(1), [] as number[]];
+    const results = await Promise.all(
+      [3, 3, 3, 3, 0].map((bank) => pool.run(bank, job).finally(() => served.push(bank))),
+    );
+    expect(results).toEqual(results.map(() => runTagJob(nobleRistretto, job)));
+    expect([served, pool.threads]).toEqual([[3, 3, 0, 3, 3], 1]);
+    await expect(pool.run(0, null as never)).rejects.toMatchObject({ code: 'TAGS_THREAD_FAILED' });
+    await pool.close();
+  });
+});

@@ -1,0 +1,99 @@
+import { beforeAll, expect, it } from 'vitest';
+import { BankStore, type StoreOptions } from '../../../src/node/storage/store.js';
+import { verifyStore } from '../../../src/node/storage/verify-store.js';
+import { consortium, type Fixture, ledger } from '../../protocol/fixtures/network.js';
+import { Cluster } from '../cluster.js';
+import { Disk, systemError } from './disk.js';
+
+const disks = [0, 1, 2, 3].map(() => new Disk());
+let fixture: Fixture;
+let cluster: Cluster;
+let waited: unknown;
+
+/** Bank 3 is cut off in epoch 0 and until the others have pruned it; then bank 2 fails, so that they need it. */
+beforeAll(async () => {
+  fixture = await consortium(4, 1, { parameters: { statistics: 'none' } });
+  cluster = new Cluster(fixture, (bank) => ({ directory: '/bank', fileSystem: disks[bank]! }));
+  for (const bank of disks.keys()) await cluster.open(bank, { log: 'new', keepEpochs: bank < 3 ? 2 : 9 });
+  const books = ledger({});
+  cluster.tamper = (letter) => (letter.to === 3 || letter.from === 3 ? null : letter);
+  const waiting = cluster.nodes[3]!.reconcile(books).catch((error) => error.detail);
+  for (let epoch = 0; epoch < 4; epoch++) await cluster.epoch(() => books, [0, 1, 2]);
+  cluster.kill(2);
+  for (const bank of [0, 1]) cluster.nodes[bank]!.reconcile(books).catch(() => {});
+  await cluster.settle();
+  cluster.tamper = (letter) => letter;
+  expect(await cluster.run(() => cluster.nodes[3]!.next.epoch === 4)).toBe(true);
+  waited = await waiting;
+  await cluster.epoch(() => books, [3]);
+  await cluster.close();
+}, 120_000);
+
+const copy = (disk = disks[3]!): Disk => disk.stop('durable', (durable) => durable.slice());
+const on = (fileSystem: Disk): StoreOptions => ({
+  directory: '/bank',
+  manifest: fixture.manifest,
+  bank: 'bank-3',
+  keepEpochs: 2,
+  fileSystem,
+  processes: { self: { host: 'h', pid: 1, started: '' }, isRunning: () => false },
+});
+const verify = (disk: Disk) => verifyStore(on(disk), fixture.suite);
+
+it('a bank that was away for longer than seals are kept goes on at a checkpoint, says so, and makes a quorum', async () => {
+  expect(waited).toEqual({ code: 'NODE_EPOCH_SKIPPED', epoch: 0, next: 2 });
+  expect(cluster.output(3, 'sealed').map(({ epoch }) => epoch)).toEqual([2, 3, 4]);
+  expect(await verify(copy())).toMatchObject({ epoch: 5, first: 2, sealed: 3, faults: [] });
+});
+
+it('pruning leaves the old history or the new one wherever the disk fails, and pages are right meanwhile', async () => {
+  for (let failing = 0, done = false; !done; failing++) {
+    const disk = copy();
+    const store = await BankStore.open(on(disk));
+    const page = await store.page(3);
+    let left = failing;
+    disk.fault = () => {
+      if (left-- === 0) throw systemError('ENOSPC');
+      return undefined;
+    };
+    const [pruned, read] = await Promise.allSettled([store.compact(), store.page(3)]);
+    done = pruned.status === 'fulfilled' && read.status === 'fulfilled';
+    if (read.status === 'fulfilled' && done) expect([read.value, await store.page(2)]).toEqual([page, null]);
+    const again = await BankStore.open(on(copy(disk)));
+    expect(done ? [2] : [2, 3]).toContain(again.sealed);
+    expect([await again.page(3), again.offer.checkpoints]).toEqual([page, store.offer.checkpoints]);
+  }
+});
+
+it('pruning gives no fresh check to what has rotted, and keeps no fewer than two epochs', async () => {
+  const disk = copy();
+  for (const keepEpochs of [1, 2.5, NaN])
+    await expect(BankStore.open({ ...on(disk), keepEpochs })).rejects.toMatchObject({
+      code: 'LOG_KEEP_INVALID',
+    });
+  const store = await BankStore.open(on(disk));
+  const bytes = disk.content('/bank/history');
+  bytes[bytes.length - 40]! ^= 1;
+  await expect(store.compact()).rejects.toMatchObject({ code: 'LOG_CORRUPT' });
+});
+
+it('verifying finds a seal out of place, a history that ends early and a false checkpoint, and changes nothing', async () => {
+  const last = cluster.output(3, 'sealed').at(-1)!;
+  const damages: [RegExp, (store: BankStore) => Promise<void>][] = [
+    [/epoch 5 does not follow the one/, (store) => store.keep({ ...last, epoch: 5 })],
+    [/ends before epoch 6/, (store) => store.advance({ ...store.chain, epoch: 6 }, [])],
+    [/checkpoint of epoch 5/, (store) => store.advance({ ...store.chain, owed: [1, 0, 0, 0] }, [])],
+  ];
+  for (const [fault, damage] of damages) {
+    const disk = copy();
+    await damage(await BankStore.open(on(disk)));
+    const torn = Uint8Array.of(...disk.content('/bank/log'), 1, 2, 3);
+    disk.put('/bank/log', torn.slice());
+    const { faults, unfinished } = await verify(disk);
+    expect([faults[0], unfinished, disk.content('/bank/log')]).toEqual([
+      expect.stringMatching(fault),
+      3,
+      torn,
+    ]);
+  }
+});

@@ -1,0 +1,118 @@
+import { once } from 'node:events';
+import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import {
+  type LinkLimits,
+  type LinkOptions,
+  type PeerTransport,
+  tlsTransport,
+  transportConformance,
+} from '../../../src/node/index.js';
+import { libp2pTransport } from '../../../src/node/libp2p/index.js';
+import type { OpenCarrier, Pipe } from '../../../src/node/transport/carrier.js';
+import { cast } from '../../../src/node/transport/conformance/cast.js';
+import { Rig } from '../../../src/node/transport/conformance/rig.js';
+import { linkTransport } from '../../../src/node/transport/link-transport.js';
+
+describe.each([
+  ['TLS', tlsTransport],
+  ['libp2p', libp2pTransport],
+])('over %s', (_, create) => {
+  for (const { name, run } of transportConformance(create)) it(name, run);
+});
+
+type Create = Parameters<typeof transportConformance>[0];
+
+const ignoring =
+  (limits: Partial<LinkLimits>): Create =>
+  (options) =>
+    tlsTransport({ ...options, limits: { ...options.limits, ...limits } });
+
+const altered =
+  (change: (sound: PeerTransport) => Partial<PeerTransport>): Create =>
+  (options) => {
+    const sound = tlsTransport(options);
+    return new Proxy(change(sound) as PeerTransport, {
+      get: (changed, name: 'stop') => changed[name] ?? sound[name]?.bind(sound),
+    });
+  };
+
+const unencrypted: OpenCarrier = async (listen, knock) => {
+  const key = new Uint8Array(32);
+  const pipeOf = (socket: Socket): Pipe => ({
+    key,
+    listen: ({ data, drain, closed }) =>
+      socket.on('data', data).on('drain', drain).on('error', closed).on('close', closed),
+    write: (bytes) => socket.write(bytes),
+    destroy: () => socket.destroy(),
+  });
+  const server = createServer((socket) => knock(listen, () => socket.destroy()).secured(pipeOf(socket)));
+  await once(server.listen(listen), 'listening');
+  const bound = { ...listen, port: (server.address() as AddressInfo).port };
+  return {
+    key,
+    bound,
+    dial: async (address) => pipeOf(connect(address)),
+    close: async () => void server.close(),
+  };
+};
+
+/** Goes by the name that a caller gives. */
+async function credulous(options: LinkOptions) {
+  const { manifest, secrets } = await cast();
+  return tlsTransport({ ...options, manifest, identity: secrets(options.bank as 'a') });
+}
+
+const repeating = altered((sound) => ({
+  send: (to, bytes) => [bytes, bytes].map((copy) => sound.send(to, copy)),
+}));
+const reordering = altered((sound) => ({
+  send: (to, bytes) =>
+    bytes.length === 1 ? setImmediate(() => sound.send(to, bytes)) : sound.send(to, bytes),
+}));
+const misnaming = altered((sound) => ({ start: (receive) => sound.start((_, bytes) => receive(0, bytes)) }));
+const truncating = altered((sound) => ({ send: (to, bytes) => sound.send(to, bytes.subarray(0, 4 << 20)) }));
+const swallowing = altered((sound) => ({
+  send: (to, bytes) => bytes.length > 2000 || sound.send(to, bytes),
+}));
+
+describe('the suite fails a transport that', () => {
+  it.each<[string, Create, string, string]>([
+    ['repeats', repeating, 'broken connections', 'deep-equal'],
+    ['reorders', reordering, 'in order', 'not as they were sent'],
+    ['names the wrong sender', misnaming, 'in order', 'not as they were sent'],
+    ['cuts messages at 4 MiB', truncating, 'arrive whole', 'not as they were sent'],
+    ['loses a large message in silence', swallowing, 'over the limit', 'in vain until "too-large"'],
+    ['lets a stranger in', credulous, "stranger's key", 'a stranger got in'],
+    [
+      'does not encrypt',
+      (options) => linkTransport('plain', unencrypted, options),
+      'neither reads',
+      'the network read it',
+    ],
+    ['queues without bound', ignoring({ maxQueuedBytes: 2 ** 30 }), 'bounded queue', 'over its bound'],
+    ['keeps every caller', ignoring({ maxHandshakes: 2 ** 30 }), '1,000', 'over their bound'],
+    ['keeps half-open links', ignoring({ silenceMs: 2 ** 30 }), 'half-open', 'in vain until "silent"'],
+    [
+      'waits for ever for a handshake',
+      ignoring({ handshakeMs: 2 ** 30 }),
+      'byte by byte',
+      'in vain until it is closed',
+    ],
+    [
+      'logs nothing',
+      (options) => tlsTransport({ ...options, onEvent: undefined }),
+      'nonsense',
+      'in vain until "handshake"',
+    ],
+  ])('%s', async (_, create, property, failure) => {
+    // Only the wait that must be in vain is cut short: on a busy machine one before it would otherwise fail first.
+    const { until } = Rig.prototype;
+    const spy = vi.spyOn(Rig.prototype, 'until').mockImplementation(function (this: Rig, what, holds) {
+      return until.call(this, what, holds, `in vain until ${what}`.includes(failure) ? 0 : 30_000);
+    });
+    onTestFinished(() => spy.mockRestore());
+    const cases = transportConformance(create, 700);
+    await expect(cases.find(({ name }) => name.includes(property))!.run()).rejects.toThrow(failure);
+  });
+});

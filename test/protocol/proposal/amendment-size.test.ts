@@ -1,0 +1,118 @@
+import { beforeAll, describe, expect, it } from 'vitest';
+import { Dataset } from '../../../src/data/records/dataset.js';
+import { Sketch } from '../../../src/data/sketch/sketch.js';
+import { SketchDecoder } from '../../../src/data/sketch/sketch-decoder.js';
+import { FIRST_SYMBOLS, greatestEstimate, symbolsWithin } from '../../../src/data/sketch/sketch-estimate.js';
+import { SketchKey } from '../../../src/data/sketch/sketch-item.js';
+import { SketchItems } from '../../../src/data/sketch/sketch-items.js';
+import { commonSketch, makeAmendment, readAmendment } from '../../../src/protocol/proposal/amendment.js';
+import {
+  areAmendmentsBounded,
+  symbolsAllowed,
+  symbolsToList,
+} from '../../../src/protocol/proposal/amendment-size.js';
+import { symbolCounts } from '../../../src/sim/invariants/symbol-counts.js';
+import { Random } from '../../../src/sim/network/random.js';
+import { deskOf, draftOf } from '../fixtures/drafting.js';
+import { consortium, type Fixture, LEDGER, ledger } from '../fixtures/network.js';
+
+const OUT = 3;
+let fixture: Fixture;
+beforeAll(async () => {
+  fixture = await consortium(4, 1, { parameters: { maxDifferences: 1 << 12 } });
+});
+
+/** Bank 3 is left out of a thin draft of three equal books, from which its own differs. */
+function scene(own: Dataset) {
+  const desks = [ledger({}, 300), ledger({}, 300), ledger({}, 300), own].map((book, bank) =>
+    deskOf(fixture, bank, book),
+  );
+  const { read } = draftOf(fixture, desks, [0, 1, 2]);
+  const amendment = makeAmendment(desks[OUT]!.context, read, desks[OUT]!.commitment)!;
+  const { context } = desks[0]!;
+  const { sketch } = desks[OUT]!.context.own.keyed(read.opened.key);
+  const formed = (count: number): boolean => {
+    const padded = { ...amendment, symbols: sketch.symbols(0, count) };
+    return readAmendment(context, read, commonSketch(context, read), padded) !== null;
+  };
+  return { read, amendment, formed, count: symbolCounts(amendment.symbols, true)!.length };
+}
+
+const errors = (count: number): Record<number, number> =>
+  Object.fromEntries(Array.from({ length: count }, (_, i) => [i, 1]));
+
+describe('the symbols of an amendment', () => {
+  it('are as many as its few differences take, and a bank that pads them is not heeded', () => {
+    for (const differing of [0, 1, 5, 20]) {
+      const { formed, count } = scene(ledger(errors(differing), 300));
+      const allowed = symbolsAllowed(differing);
+      expect(count).toBeLessThanOrEqual(8 + 6 * differing);
+      expect(formed(count)).toBe(true);
+      expect(formed(allowed)).toBe(true);
+      expect(formed(allowed + 1)).toBe(false);
+      expect(allowed).toBeLessThanOrEqual(256);
+    }
+  });
+
+  it('are as many as the estimate calls for where there are more than the draft’s symbols list', () => {
+    for (const more of [250, 1000]) {
+      const { formed, count } = scene(ledger({}, 300 + more));
+      expect(count).toBeGreaterThan(1.4 * more);
+      expect(formed(count)).toBe(true);
+      expect(formed(symbolsAllowed(more) + 1)).toBe(false);
+    }
+    const stranger = Dataset.fromRecords(
+      LEDGER,
+      ledger({}, 300).entries.map(({ values }) => values.with(0, (values[0] as bigint) + 10_000n)),
+    );
+    expect(scene(stranger).formed(scene(stranger).count)).toBe(true);
+  });
+
+  it("are never more than an honest bank may send, whether or not the draft's symbols list its differences", () => {
+    const random = new Random(1);
+    const key = new SketchKey(new Uint8Array(32).fill(5));
+    const sketchOf = (count: number) =>
+      new Sketch(
+        SketchItems.fromItems(
+          key,
+          Array.from({ length: count }, () => random.bytes(24)),
+        ),
+      );
+    for (const most of [8, 60, 200, 600])
+      for (let run = 0; run < 60; run++) {
+        const [mine, theirs] = [sketchOf(random.int(most)), sketchOf(random.int(most))];
+        const keys = mine.items.size + theirs.items.size;
+        const decoder = new SketchDecoder(mine);
+        decoder.add(theirs.symbols(0, FIRST_SYMBOLS));
+        const count = symbolsToList(key, decoder);
+        expect(count).toBeLessThanOrEqual(symbolsAllowed(keys));
+        const full = new SketchDecoder(mine);
+        full.add(theirs.symbols(0, count));
+        expect(full.complete).toBe(true);
+      }
+  });
+
+  it('are bounded in a draft by its table, for a bank that cannot judge them as well', () => {
+    const desks = [0, 1, 2, 3].map((bank) =>
+      deskOf(fixture, bank, ledger(bank === OUT ? { 3: 7 } : {}, 300)),
+    );
+    const { read } = draftOf(fixture, desks, [0, 1, 2]);
+    const amendment = makeAmendment(desks[OUT]!.context, read, desks[OUT]!.commitment)!;
+    const { read: again } = draftOf(fixture, desks, [0, 1, 2, 3], 1);
+    const amended = {
+      ...again,
+      draft: { ...again.draft, header: { ...again.draft.header, amended: [OUT] } },
+    };
+    const bounded = (change: object): boolean => areAmendmentsBounded(amended, [{ ...amendment, ...change }]);
+    expect(bounded({})).toBe(true);
+    expect(bounded({ symbols: new Uint8Array(40 * symbolsWithin(1)) })).toBe(false);
+    expect(bounded({ rows: new Array(302).fill(new Uint8Array(24)) })).toBe(false);
+    expect(areAmendmentsBounded(amended, [])).toBe(false);
+    expect(areAmendmentsBounded(again, [amendment])).toBe(again.draft.header.amended.length === 1);
+  });
+});
+
+it('an estimate is hardly ever above the greatest that a difference gives', () => {
+  for (const received of [8, 64, 256]) expect(greatestEstimate(100, received)).toBeGreaterThan(100);
+  expect(greatestEstimate(100, 256)).toBeLessThan(greatestEstimate(100, 8));
+});

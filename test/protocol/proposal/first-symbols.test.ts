@@ -1,0 +1,88 @@
+import { beforeAll, describe, expect, it } from 'vitest';
+import type { Dataset } from '../../../src/data/records/dataset.js';
+import { Bank } from '../../../src/protocol/bank.js';
+import { sketchStatement } from '../../../src/protocol/wire/requests.js';
+import { symbolCounts } from '../../../src/sim/invariants/symbol-counts.js';
+import { consortium, type Fixture, type Letter, ledger, Net, others } from '../fixtures/network.js';
+
+let four: Fixture;
+beforeAll(async () => {
+  four = await consortium(4, 1, { parameters: { statistics: 'none' } });
+});
+
+/** Books of 2,400 records, in each of which so many others are wrong. */
+const books = (wrong: number): Dataset[] =>
+  others(four).map((bank) =>
+    ledger(Object.fromEntries(Array.from({ length: wrong }, (_, i) => [4 * i + bank, 1])), 2400),
+  );
+
+function epoch(net: Net, datasets: readonly Dataset[]) {
+  net.sent.length = 0;
+  for (const [bank, dataset] of datasets.entries()) net.input(bank, { type: 'start', dataset });
+  const { inputs, seal } = net.run().output(0, 'sealed').at(-1)!;
+  expect([inputs.length, seal.commit.slot]).toEqual([4, { view: 0, index: 0 }]);
+  const first = net
+    .letters('commitment')
+    .map(({ message }) => symbolCounts(message.sketch.symbols, true)!.length);
+  return { first: [...new Set(first)], asked: net.letters('symbols').length };
+}
+
+describe('the first sketch', () => {
+  it('shrinks and grows with the differences of the epoch before, and a wrong guess costs a request', () => {
+    const net = new Net(four);
+    expect(epoch(net, books(1))).toEqual({ first: [256], asked: 0 });
+    expect(epoch(net, books(1))).toEqual({ first: [32], asked: 0 });
+    expect(epoch(net, books(80))).toEqual({ first: [32], asked: 3 });
+    expect(epoch(net, books(80))).toEqual({ first: [540], asked: 0 });
+  });
+
+  it('is taken by a leader that does not know why it is so long', () => {
+    const net = new Net(four);
+    epoch(net, books(80));
+    const chain = net.banks[0]!.next;
+    const index = chain.schedule[0]!;
+    net.banks[index] = new Bank({ ...four, index, secrets: four.secrets[index]!, chain });
+    expect(epoch(net, books(160))).toEqual({ first: [540], asked: 3 });
+  });
+
+  it('has a symbol for four records at most, however much the leader differed before', () => {
+    const net = new Net(four);
+    epoch(net, books(300));
+    expect(epoch(net, books(1)).first).toEqual([600]);
+  });
+
+  it('is not signed again in another length after a restart', () => {
+    const net = new Net(four).start().run().start().run(100);
+    const { from } = net.letters('commitment').at(-1)!;
+    net.restart(from);
+    net.post({ ...net.letters('open').at(-1)!, to: from });
+    net.run();
+    expect(net.output(from, 'sealed')).toHaveLength(2);
+    expect(net.outputs.flat().filter(({ type }) => type === 'evidence' || type === 'refused')).toEqual([]);
+  });
+});
+
+describe('a bank that has far fewer records than the leader', () => {
+  const small = () => new Net(four).leader(1);
+  const uneven = () => books(0).with(small(), ledger({}, 20));
+
+  it('lists its items, where symbols would be more', () => {
+    const net = new Net(four);
+    expect(epoch(net, uneven()).asked).toBe(1);
+    expect(net.letters('sketch').map(({ message }) => message.symbols.length)).toEqual([20 * 24]);
+  });
+
+  it.each<[string, (list: Uint8Array) => Uint8Array]>([
+    ['an item fewer', (list) => list.subarray(24)],
+    ['an item twice', (list) => list.slice().copyWithin(24, 0, 24)],
+    ['another version than it signed for', (list) => list.with(23, list[23]! ^ 1)],
+  ])('is given up on for a list with %s', (_, alter) => {
+    const lie = (letter: Letter): Letter[] => {
+      if (letter.message.type !== 'sketch') return [letter];
+      const part = { ...letter.message, symbols: alter(letter.message.symbols) };
+      return [{ ...letter, message: { ...part, signature: four.sign(letter.from, sketchStatement(part)) } }];
+    };
+    const net = new Net(four, { datasets: uneven(), byzantine: { [small()]: lie } }).start().run(400);
+    expect(net.letters('draft')[0]!.message.draft.header.inputs).toEqual(others(four, small()));
+  });
+});

@@ -1,0 +1,29 @@
+import { expect, it } from 'vitest';
+import { genesisChain } from '../../../src/protocol/config/chain.js';
+import { openInput } from '../../../src/protocol/proposal/commitment.js';
+import { openStatement } from '../../../src/protocol/wire/requests.js';
+import { consortium, Net, others } from '../fixtures/network.js';
+import { otherProof } from '../fixtures/other-proof.js';
+
+it('a leader that sends two different Opens is proven faulty once a bank sees both', async () => {
+  const fixture = await consortium(4, 1);
+  const leader = new Net(fixture).leader(0);
+  const [victim] = others(fixture, leader);
+  const net = new Net(fixture, {
+    byzantine: {
+      [leader]: (letter) => {
+        const { message, to } = letter;
+        if (message.type !== 'open' || to !== victim) return [letter];
+        const input = openInput(fixture.manifest, genesisChain(fixture.manifest), 0);
+        const open = { ...message, proof: otherProof(fixture.secrets[leader]!.vrf, input) };
+        return [{ ...letter, message: { ...open, signature: fixture.sign(leader, openStatement(open)) } }];
+      },
+    },
+  });
+  net.start().run();
+  const accused = others(fixture, leader).flatMap((bank) =>
+    net.output(bank, 'evidence').map(({ evidence }) => evidence.accused),
+  );
+  expect(new Set(accused)).toEqual(new Set([leader]));
+  expect(net.sealed(others(fixture, leader))).toBe(true);
+});

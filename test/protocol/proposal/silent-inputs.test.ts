@@ -1,0 +1,182 @@
+import fc from 'fast-check';
+import { beforeAll, describe, expect, it } from 'vitest';
+import { equalBytes, toHex } from '../../../src/crypto/encoding/bytes.js';
+import { buildConflictTable, encodeConflictTable } from '../../../src/data/conflict/conflict.js';
+import { OwnData } from '../../../src/protocol/dispersal/own-data.js';
+import type { Differences } from '../../../src/protocol/dispersal/records-digest.js';
+import {
+  type Attestations,
+  AttestationTally,
+  verifyAttestations,
+} from '../../../src/protocol/proposal/attestations.js';
+import { Collection } from '../../../src/protocol/proposal/collection.js';
+import { fitsColumn } from '../../../src/protocol/proposal/column.js';
+import { classRule, draftSalt, tableDigest } from '../../../src/protocol/proposal/draft.js';
+import { makeSketchPart } from '../../../src/protocol/proposal/following.js';
+import type { ReadDraft } from '../../../src/protocol/proposal/reading.js';
+import type { SilentInput } from '../../../src/protocol/proposal/silent-input.js';
+import {
+  acknowledgement,
+  attestation,
+  type Desk,
+  deskOf,
+  draftOf,
+  openView,
+  signDraft,
+} from '../fixtures/drafting.js';
+import { consortium, type Fixture, ledger } from '../fixtures/network.js';
+import { KEY, placeOf } from '../fixtures/slice-fixture.js';
+
+const ALL = [0, 1, 2, 3];
+const SILENT = 3;
+let fixture: Fixture;
+let desks: Desk[];
+let read: ReadDraft;
+let silent: SilentInput;
+beforeAll(async () => {
+  fixture = await consortium(4, 1, { initialSymbols: 64 });
+  // Bank 3 errs alone on one record, with bank 2 on another, and has one that nobody else has: of none is its version shown.
+  const books = [ledger(), ledger({ 0: 7 }), ledger({ 5: 7 }), ledger({ 5: 7, 9: 7 }, 25)];
+  desks = ALL.map((bank) => deskOf(fixture, bank, books[bank]!));
+  ({ read } = draftOf(fixture, desks, ALL));
+  silent = standing(0);
+});
+
+/** What a leader shows for the silent bank, having collected its sketch. */
+function standing(leader: number): SilentInput {
+  const { opened } = openView(fixture);
+  const own = desks[leader]!.context.own.keyed(opened.key);
+  const collection = new Collection({ self: leader, own, maxDifferences: 100 });
+  collection.addOwn(desks[leader]!.commitment);
+  const { context, commitment } = desks[SILENT]!;
+  const sketch = makeSketchPart(context, opened, 0, 0, 64);
+  expect(collection.add(SILENT, commitment, sketch)).toEqual({ state: 'decoded' });
+  return collection.silentInput(SILENT, read.table.rows, SILENT, () => sketch);
+}
+
+describe('the column of an input that attests nothing', () => {
+  const fits = (input: SilentInput, of = read) =>
+    [0, 1, 2].map((bank) => fitsColumn(desks[bank]!.context, of, input));
+
+  it('is what it signed for, as every other input finds, whoever leads', () => {
+    expect(silent.versions.length).toBeGreaterThan(0);
+    for (const leader of [0, 1, 2]) expect(fits(standing(leader))).toEqual([true, true, true]);
+  });
+
+  it('is not, with any row of the table otherwise', () => {
+    const { inputs } = read.draft.header;
+    const rule = classRule(fixture.manifest);
+    for (const [at, row] of read.table.rows.entries()) {
+      const rows = read.table.rows.map(({ id, column, digests }, i) => {
+        const held = column.map((version) =>
+          version === 0 ? null : (digests[version - 1] ?? new Uint8Array(16).fill(version)),
+        );
+        // It holds what the first bank holds, or nothing where both held the same.
+        if (i === at) held[SILENT] = column[SILENT] === column[0] ? null : held[0]!;
+        return [id, held] as const;
+      });
+      const table = encodeConflictTable(buildConflictTable(inputs.length, rows, rule), rule);
+      const salt = draftSalt(read.draft.saltProof);
+      const header = { ...read.draft.header, table: tableDigest(salt, table) };
+      const lie = signDraft(fixture, { ...read.draft, header, table }).read;
+      expect(fits(silent, lie), toHex(row.id)).toEqual([false, false, false]);
+    }
+  });
+
+  it('is not shown by other versions than it signed for, by fewer, more, or none', () => {
+    const { versions, records } = silent;
+    const flipped = versions.map((byte, i) => (i === 20 ? byte ^ 1 : byte));
+    const shown = read.table.rows.flatMap(({ digests }) => digests.filter((digest) => digest !== null))[0]!;
+    for (const other of [
+      new Uint8Array(0),
+      versions.subarray(16),
+      versions.subarray(0, versions.length - 1),
+      Uint8Array.of(...versions, ...versions.subarray(0, 16)),
+      flipped,
+      Uint8Array.of(...shown, ...versions.subarray(16)),
+    ])
+      expect(fits({ ...silent, versions: other })).toEqual([false, false, false]);
+    expect(fits({ ...silent, records: records.map((byte) => byte ^ 1) })).toEqual([false, false, false]);
+  });
+});
+
+describe('attestations of a quorum', () => {
+  const holdings = [{ dealer: 0, root: new Uint8Array(32).fill(1) }];
+  const tally = (...banks: number[]) => {
+    const votes = new AttestationTally(fixture.manifest, fixture.suite, read.draft.header);
+    for (const bank of banks) votes.add(bank, attestation(fixture, bank, read.draft.header, holdings));
+    return votes;
+  };
+  const verified = (attestations: Attestations) =>
+    verifyAttestations(fixture.manifest, fixture.suite, read.draft.header, attestations);
+
+  it('are enough with what the others had signed, and not without, nor are fewer', () => {
+    expect(tally(0, 1, 2).bundle([])).toBeNull();
+    expect(tally(0, 1).bundle([], () => silent)).toBeNull();
+    const bundle = tally(0, 1, 2).bundle([], () => silent)!;
+    expect(verified(bundle)!.agreed.holdings).toEqual(holdings);
+    expect(verified({ ...bundle, silent: [] })).toBeNull();
+  });
+
+  it('count the list of a silent input as it signed that', () => {
+    const said = acknowledgement(fixture, SILENT, read.draft.header, []);
+    const bundle = tally(0, 1, 2).bundle([said], () => silent)!;
+    expect([...verified(bundle)!.lists.keys()]).toEqual(ALL);
+    // Who attested needs no second word.
+    const attester = acknowledgement(fixture, 1, read.draft.header, []);
+    expect(tally(0, 1, 2).bundle([attester], () => silent)!.acknowledged).toEqual([]);
+    const [own] = bundle.acknowledged;
+    expect(
+      verified({ ...bundle, acknowledged: [{ ...own!, bank: 1, signature: attester.signature }] }),
+    ).toBeNull();
+  });
+
+  it('are refused with anything altered of what a silent input signed', () => {
+    const bundle = tally(0, 1, 2).bundle([], () => silent)!;
+    const flip = (bytes: Uint8Array) => bytes.map((byte, i) => (i === 3 ? byte ^ 1 : byte));
+    const bad: Record<string, readonly SilentInput[]> = {
+      'other records': [{ ...silent, records: flip(silent.records) }],
+      'other symbols': [{ ...silent, symbols: flip(silent.symbols) }],
+      'another signature': [{ ...silent, signature: flip(silent.signature) }],
+      'in the name of another bank': [{ ...silent, bank: 2 }],
+      'of a bank that is none': [{ ...silent, bank: 4 }],
+      twice: [silent, silent],
+    };
+    for (const [what, each] of Object.entries(bad))
+      expect(verified({ ...bundle, silent: each }), what).toBeNull();
+  });
+});
+
+describe('the digest of all records of a bank', () => {
+  const keyed = (errors: Record<number, number>, records: number) =>
+    new OwnData(ledger(errors, records), KEY, placeOf(fixture, 0, 0)).keyed(KEY);
+
+  it('is found from any other book and the differences, and is that of no other records', () => {
+    const book = fc.record({
+      errors: fc.dictionary(fc.nat(90).map(String), fc.integer({ min: 1000, max: 1009 }), { maxKeys: 5 }),
+      records: fc.integer({ min: 0, max: 90 }),
+    });
+    fc.assert(
+      fc.property(book, book, (a, b) => {
+        const [one, other] = [keyed(a.errors, a.records), keyed(b.errors, b.records)];
+        const differences = new Map<string, Uint8Array | null>();
+        for (const id of new Set([...one.ids, ...other.ids])) {
+          const [mine, theirs] = [one.find(id)?.version, other.find(id)?.version];
+          if (!mine || !theirs || !equalBytes(mine, theirs)) differences.set(id, theirs ?? null);
+        }
+        expect(one.digest.of(differences)).toEqual(other.digest.of());
+        expect(equalBytes(one.digest.of().digest, other.digest.of().digest)).toBe(differences.size === 0);
+      }),
+      { numRuns: 60 },
+    );
+  });
+
+  it('has room for differences that change nothing', () => {
+    const own = keyed({}, 40);
+    const none: Differences = new Map([
+      [own.ids[3]!, own.find(own.ids[3]!)!.version],
+      ['00'.repeat(8), null],
+    ]);
+    expect(own.digest.of(none)).toEqual(own.digest.of());
+  });
+});

@@ -1,0 +1,50 @@
+import { expect, it, vi } from 'vitest';
+import { CIRCUIT_DIGEST } from '../../../src/crypto/proofs/circuit-constants.js';
+import { developmentKey } from '../../../src/crypto/proofs/development-key.js';
+import { VerificationKey } from '../../../src/crypto/proofs/groth16.js';
+import { ceremonyKeys, expectCeremony } from '../../../src/node/service/proof-keys.js';
+import { propose } from '../../../src/protocol/config/joining.js';
+import { proposalDocument, readJoiningDocument } from '../../../src/protocol/config/joining-documents.js';
+import { developmentTerms } from '../../../src/protocol/config/proof-terms.js';
+import { proofKeyFacts } from '../../../src/report/text/proof-words.js';
+import { verifyCeremony } from '../../../src/zk/index.js';
+import { otherKey, proving } from './proving-fixture.js';
+
+// A ceremony for the whole circuit takes too long: its verification has tests of its own, and here only its answer counts.
+vi.mock('../../../src/zk/index.js', () => ({ verifyCeremony: vi.fn() }));
+
+it('a bank signs no other keys than a finished ceremony among the proposal’s banks shows', async () => {
+  const phases = [
+    ['bank-1', 'bank-0'],
+    ['bank-2', 'bank-3'],
+  ].map((contributors) => ({ contributors }));
+  const status = {
+    key: VerificationKey.decode(otherKey()),
+    circuit: CIRCUIT_DIGEST,
+    head: '11'.repeat(32),
+    phases,
+  };
+  const answers = (other: object) =>
+    vi.mocked(verifyCeremony).mockResolvedValue({ ...status, ...other } as never);
+  answers({});
+  const { manifest, suite } = await proving(await ceremonyKeys('c', []), { rehearsal: false });
+  const proposal = propose({ ...manifest.body, profile: 'shared' }, suite.bls);
+  expect(readJoiningDocument(proposalDocument(proposal))).toMatchObject({
+    proposal: { proofs: manifest.proofs },
+  });
+  expect(proofKeyFacts(proposal.proofs).join()).toMatch(/phase 1 by bank-0.*phase 2 by bank-2/);
+  await expectCeremony(proposal, 'c');
+  expect(verifyCeremony).toHaveBeenLastCalledWith(expect.anything(), proposal.banks);
+  await expect(expectCeremony(proposal, undefined)).rejects.toThrow(/--ceremony is needed/);
+  for (const other of [
+    { key: null },
+    { key: developmentKey() },
+    { practice: true },
+    { head: '22'.repeat(32) },
+    { phases: phases.toReversed() },
+  ]) {
+    answers(other);
+    await expect(expectCeremony(proposal, 'c')).rejects.toMatchObject({ code: 'USAGE_INVALID' });
+  }
+  expect(() => propose({ ...proposal, proofs: developmentTerms() }, suite.bls)).toThrow(/development keys/);
+});

@@ -1,0 +1,79 @@
+import { expect, it } from 'vitest';
+import { Dataset } from '../../../src/data/records/dataset.js';
+import { defineSchema } from '../../../src/data/schema/schema-json.js';
+import { reconcile } from '../../../src/protocol/local/reconcile.js';
+import { proofsTable } from '../../../src/report/html/tables.js';
+import { proofFacts, uncheckedInWords } from '../../../src/report/text/proof-words.js';
+import { simulate } from '../../../src/sim/run/simulate.js';
+import { LEDGER, ledger } from '../fixtures/network.js';
+
+const run = (adversary: string) =>
+  simulate({
+    banks: 5,
+    records: 10,
+    divergence: 0.2,
+    adversaries: [adversary],
+    proofs: 'required',
+    prover: 'stand-in',
+  });
+
+it.each([
+  ['forge-proof', [{ kind: 'false-proof', verified: true }], []],
+  ['false-row-commitment', [], ['a false row commitment']],
+  ['withhold-proof', [], []],
+])('%s is named and not summed, and all others are', async (adversary, evidence, reasons) => {
+  const report = await run(adversary);
+  const liar = report.perBank.find(({ honest }) => !honest)!;
+  expect(report.violations).toEqual([]);
+  expect(report.proofs!.filter(({ summed }) => !summed)).toMatchObject([
+    { bank: liar.id, state: 'unproven' },
+  ]);
+  expect([liar.evidence, report.suspicions.map(({ reason }) => reason)]).toEqual([evidence, reasons]);
+  expect(proofFacts(report).join()).toContain(`${liar.id}: no true proof, not summed`);
+  expect(proofsTable(report).markup).toContain('no true proof, not summed');
+});
+
+it('a false row that too few could tell before agreement leaves no totals', async () => {
+  const datasets = {
+    a: ledger(),
+    b: ledger(),
+    c: ledger({ 1: 7 }),
+    d: ledger({ 1: 8 }),
+    e: ledger({ 1: 9 }),
+    f: ledger({ 1: 6 }),
+  };
+  const adversaries = { b: 'false-row-commitment' };
+  const { report } = await reconcile({
+    schema: LEDGER,
+    datasets,
+    adversaries,
+    seed: 1,
+    proofs: 'required',
+    prover: 'stand-in',
+  });
+  expect(report.proofs![1]!.state).toBe('false-rows');
+  expect([report.violations, report.statistics]).toEqual([[], null]);
+  expect(report.statisticsWithheld).toContain('rows of b,');
+});
+
+it('what rests on rows that nobody can check is their number times the bounds', async () => {
+  const fields = {
+    id: { type: 'integer' },
+    amount: { type: 'decimal', scale: 2, min: '-1.50', max: '100' },
+    fee: { type: 'integer', optional: true, min: '3', max: '5' },
+    units: { type: 'integer' },
+  };
+  const schema = defineSchema({ name: 't', version: 1, absence: 'vote', key: ['id'], fields });
+  const book = (length: number) =>
+    Dataset.fromRecords(
+      schema,
+      Array.from({ length }, (_, i) => [BigInt(i), -150n, null, 1n]),
+    );
+  const datasets = { a: book(41), b: book(1), c: book(1), d: book(1) };
+  const { report } = await reconcile({ schema, datasets, seed: 1, proofs: 'required', prover: 'stand-in' });
+  expect(report.violations).toEqual([]);
+  expect(report.proofs![0]).toMatchObject({ summed: true, unchecked: 40, proofs: 4 });
+  expect(uncheckedInWords(report.proofs![0]!)).toBe(
+    'amount from -60.00 to 4,000.00, fee from 0 to 200, units from any (no min) to any (no max)',
+  );
+});

@@ -1,0 +1,25 @@
+import { bn254 } from '@noble/curves/bn254.js';
+import { joinBytes } from '../../../src/crypto/encoding/bytes.js';
+import { encodeG1, encodeG2 } from '../../../src/crypto/proofs/bn254-points.js';
+import { developmentKey } from '../../../src/crypto/proofs/development-key.js';
+import { developmentTerms, type ProofTerms } from '../../../src/protocol/config/proof-terms.js';
+import { consortium } from '../fixtures/network.js';
+
+/** Four banks that require proofs, under development keys. */
+export const proving = (terms: Partial<ProofTerms> = {}, more: Parameters<typeof consortium>[2] = {}) =>
+  consortium(4, 1, {
+    parameters: { statistics: 'aggregate' },
+    rehearsal: true,
+    proofs: { ...developmentTerms(), provingTime: 5000, ...terms },
+    ...more,
+  });
+
+/** A well-formed key that is not the development key. No proving key goes with it. */
+export const otherKey = (): Uint8Array =>
+  joinBytes([
+    encodeG1(bn254.G1.Point.BASE),
+    ...[2n, 1n, 3n].map((x) =>
+      encodeG2(bn254.G2.Point.fromAffine(bn254.G2.Point.BASE.toAffine()).multiplyUnsafe(x)),
+    ),
+    developmentKey().bytes.subarray(224),
+  ]);

@@ -1,0 +1,275 @@
+import { beforeAll, describe, expect, it } from 'vitest';
+import { decode, encode } from '../../../src/crypto/encoding/encoding.js';
+import { developmentKey, simulateProofs } from '../../../src/crypto/proofs/development-key.js';
+import { VerificationKey } from '../../../src/crypto/proofs/groth16.js';
+import { claimsOf, prepareStatistics, type Row } from '../../../src/crypto/proofs/statistics-proof.js';
+import { Dataset } from '../../../src/data/records/dataset.js';
+import type { NodeOptions } from '../../../src/node/host/node-options.js';
+import type { EpochContext } from '../../../src/protocol/context.js';
+import { OwnData, placeIn } from '../../../src/protocol/dispersal/own-data.js';
+import { type AcceptedSlices, acceptSlices } from '../../../src/protocol/dispersal/slice-check.js';
+import { headerOf } from '../../../src/protocol/dispersal/slice-store.js';
+import { evidenceCodec, verifyEvidence } from '../../../src/protocol/evidence/evidence.js';
+import { claimStatement } from '../../../src/protocol/evidence/false-proof.js';
+import { commitmentIn, type ReadDraft } from '../../../src/protocol/proposal/reading.js';
+import { findFalseClaim } from '../../../src/protocol/statistics/proof-check.js';
+import { Proving, proofMessage } from '../../../src/protocol/statistics/proving.js';
+import { ownRows, subjectOf } from '../../../src/protocol/statistics/rows.js';
+import { Outbox } from '../../../src/protocol/wire/outbox.js';
+import type { ProofMessage } from '../../../src/protocol/wire/proof-messages.js';
+import type { AttackContext } from '../../../src/sim/adversaries/strategy/adversary.js';
+import { altered } from '../../../src/sim/adversaries/strategy/forgery.js';
+import { readAs } from '../../../src/sim/adversaries/strategy/redealing.js';
+import { Cluster } from '../../node/cluster.js';
+import { Disk } from '../../node/storage/disk.js';
+import { consortium, type Fixture, LEDGER, ledger, Net } from '../fixtures/network.js';
+import { otherKey, proving } from './proving-fixture.js';
+
+let fixture: Fixture;
+/** The first draft of an epoch in which each bank errs on one record: four rows each, three of them named. */
+let read: ReadDraft;
+let slices: AcceptedSlices;
+const SECRET = new Uint8Array(32).fill(7);
+const ownOf = (bank: number) =>
+  new OwnData(fixture.datasets[bank]!, fixture.secrets[bank]!.vault, placeIn(fixture.manifest, bank, 0));
+
+beforeAll(async () => {
+  fixture = await proving();
+  const net = new Net(fixture).start().run(1000);
+  const { manifest, suite } = fixture;
+  read = readAs(
+    { manifest, suite, bank: net.banks[0] } as AttackContext,
+    net.letters('draft')[0]!.message.draft,
+  )!;
+  const { dealing } = net.letters('slices').find(({ from }) => from === 1)!.message;
+  slices = acceptSlices(manifest, suite, headerOf(read, 1, dealing), commitmentIn(read, 1)) as AcceptedSlices;
+});
+
+/** Bank 1 proves other rows than it has, as well as they can be proven. */
+function proofOf(alter = (rows: Row[]) => rows, subject = subjectOf(fixture.manifest, read, 1, ownOf(1))) {
+  const own = ownOf(1);
+  const { committed, witnesses } = prepareStatistics(
+    subject,
+    alter(ownRows(own, read, 1)),
+    own.statistics('aggregate').blinding,
+    SECRET,
+  );
+  const proof = { ...committed, proofs: simulateProofs(witnesses) };
+  return {
+    claim: claimsOf(subject, proof)![0]!,
+    message: proofMessage(subject, read, proof, (each) => fixture.sign(1, each)),
+  };
+}
+
+/** The proofs of bank 0, with a host that the test plays. */
+function verifier(room = 1 << 20) {
+  const outbox = new Outbox();
+  const context = {
+    ...fixture,
+    self: 0,
+    own: ownOf(0),
+    outbox,
+    chain: { epoch: 0 },
+    journal: { mute: () => false },
+    observe: () => {},
+    roomFor: () => room,
+  };
+  return { outbox, proofs: new Proving(context as unknown as EpochContext) };
+}
+
+/** Whether bank 0 holds the slices of bank 1 beside these messages, and what it suspects. */
+function judged(messages: readonly ProofMessage[], dealt = slices): string[] {
+  const { outbox, proofs } = verifier();
+  const told: string[] = [];
+  proofs.begin(read);
+  proofs.whenProven(dealt, () => told.push('held'));
+  for (const message of messages) proofs.onMessage(1, message);
+  for (let turn = 0; turn < 2; turn++)
+    for (const each of outbox.take().output) {
+      if (each.type === 'suspected') told.push(each.reason);
+      if (each.type === 'verify')
+        proofs.onAnswer({
+          type: 'verified',
+          job: each.job,
+          falseClaim: findFalseClaim(developmentKey(), each.claims, SECRET),
+        });
+    }
+  return told;
+}
+
+describe('slices are held', () => {
+  const NOT_ITS = 'statistics that are not those of its records';
+  it('with a true proof, which is verified once', () => {
+    const { message } = proofOf();
+    expect(judged([message, message])).toEqual(['held']);
+  });
+
+  it.each<[string, (rows: Row[]) => Row[], string]>([
+    ['a row fewer', (rows) => rows.slice(1), 'a proof of too few rows'],
+    ['a row more', (rows) => [...rows, { salt: SECRET, values: [0n] }], 'a malformed proof'],
+    ['rows in another order', (rows) => rows.toReversed(), 'a false row commitment'],
+    [
+      'another value in a row that nobody can check',
+      (rows) => rows.map((row) => (row.values[0] === 7n ? { ...row, values: [8n] } : row)),
+      NOT_ITS,
+    ],
+  ])('not with a proof of %s', (_, alter, reason) =>
+    expect(judged([proofOf(alter).message])).toEqual([reason]),
+  );
+
+  it('not with a proof under other bounds, other presence, or for another bank', () => {
+    const { binding, columns } = subjectOf(fixture.manifest, read, 1, ownOf(1));
+    const others = [{ min: -5n }, { max: 999n }, { mandatory: false }].map((rule) => ({
+      binding,
+      columns: [{ ...columns[0]!, ...rule }],
+    }));
+    for (const subject of [...others, subjectOf(fixture.manifest, read, 2, ownOf(1))])
+      expect(judged([proofOf(undefined, subject).message])).toEqual([NOT_ITS]);
+  });
+
+  it('not when their header names other rows than were proven', () =>
+    expect(judged([proofOf().message], { ...slices, namedRows: SECRET })).toEqual([
+      'a false row commitment',
+    ]));
+
+  it('not with junk or an unsigned proof, nor at a second try', () => {
+    const { message } = proofOf();
+    for (const junk of [
+      { proof: SECRET },
+      { proof: message.proof.slice(0, -1) },
+      { signatures: SECRET },
+      { signatures: altered(message.signatures) },
+    ])
+      expect(judged([{ ...message, ...junk }, message])).toEqual(['a malformed proof']);
+  });
+
+  it('not with a proof under another draft, for which the dealer is not blamed', () =>
+    expect(judged([{ ...proofOf().message, draft: SECRET }])).toEqual([]));
+});
+
+it('a proof that comes before its draft is kept if there is room', () => {
+  for (const room of [10, 1 << 20]) {
+    const { outbox, proofs } = verifier(room);
+    proofs.onMessage(1, proofOf().message);
+    expect(proofs.unchecked(1) > 0).toBe(room > 10);
+    proofs.begin(read);
+    expect(outbox.take().output.some(({ type }) => type === 'verify')).toBe(room > 10);
+  }
+});
+
+it('a bank proves only so often in an epoch, and says when it stops', () => {
+  const { outbox, proofs } = verifier();
+  for (let i = 0; i < 25; i++) {
+    proofs.begin(read);
+    proofs.close();
+  }
+  expect(outbox.take().output.map(({ type }) => type)).toEqual([...Array(24).fill('prove'), 'refused']);
+});
+
+it('the false claim of a batch is found, wherever it stands', () => {
+  const claims = Array.from({ length: 7 }, () => ({ signals: [], proof: SECRET }));
+  for (const [place, bad] of claims.entries())
+    expect(
+      findFalseClaim({ verify: () => false, verifyBatch: (some) => !some.includes(bad) }, claims, SECRET),
+    ).toBe(place);
+});
+
+it('a signed false proof is evidence, and none can be made of a true one', async () => {
+  const { manifest, suite, sign } = fixture;
+  const { claim, message } = proofOf();
+  const lie = { ...claim, signals: claim.signals.with(1, 5n) };
+  const honest = { kind: 'false-proof', accused: 1, epoch: 0, claim, signature: message.signatures } as const;
+  const evidence = { ...honest, claim: lie, signature: sign(1, claimStatement(0, lie)) };
+  verifyEvidence(manifest, decode(evidenceCodec, encode(evidenceCodec, evidence)), suite);
+  expect(() => verifyEvidence(manifest, honest, suite)).toThrow(/no-fault/);
+  for (const forged of [
+    { ...honest, claim: lie },
+    { ...honest, claim: { ...claim, proof: altered(claim.proof) } },
+    { ...honest, claim: { ...claim, signals: claim.signals.slice(1) } },
+    { ...evidence, accused: 2 },
+    { ...evidence, epoch: 1 },
+  ])
+    expect(() => verifyEvidence(manifest, forged, suite)).toThrow(/signature/);
+  const without = await consortium(4, 1);
+  expect(() => verifyEvidence(without.manifest, evidence, suite)).toThrow(/signature/);
+});
+
+it('an epoch is not begun with a number that cannot be proven', () => {
+  const dataset = Dataset.fromRecords(LEDGER, [[0n, 2n ** 63n, 'x']]);
+  expect(() => new Net(fixture).input(0, { type: 'start', dataset })).toThrow(/beyond 64 bits/);
+});
+
+it('a table too long to prove costs the totals, and no dealer its place', async () => {
+  const net = new Net(await proving({ maxRows: 3 })).start().run();
+  const { outcome, proofs, seal } = net.output(0, 'sealed')[0]!;
+  expect([outcome!.statistics, proofs![0]!.state, seal.agreed.holdings.length]).toEqual([
+    null,
+    'not-asked',
+    4,
+  ]);
+  expect(net.letters('release').filter(({ message }) => message.share)).toEqual([]);
+});
+
+it('equal books are proven without any work of the host', () => {
+  const net = new Net(fixture, { datasets: Array(4).fill(ledger()) }).start().run();
+  expect(net.output(0, 'sealed')[0]!.outcome!.statistics?.banks).toHaveLength(4);
+});
+
+it('a bank that restarts while it proves is asked for the same proof again, once it is shown the draft', () => {
+  const net = new Net(fixture).start().run(1000);
+  const bank = net.leader(1);
+  net.restart(bank);
+  net.run(13_000);
+  const [before, after] = net.output(bank, 'prove');
+  expect(after).toEqual(before);
+});
+
+describe('a node', () => {
+  const prover: NonNullable<NodeOptions['prover']> = {
+    key: developmentKey(),
+    prove: async (witnesses, progress) => {
+      progress?.(witnesses.length, witnesses.length);
+      return simulateProofs(witnesses);
+    },
+  };
+  const clusterOf = () => new Cluster(fixture, () => ({ fileSystem: new Disk(), directory: '/bank' }));
+  async function epoch(first = prover) {
+    const cluster = clusterOf();
+    const progress: string[] = [];
+    const onProving = (done: number, total: number) => progress.push(`${done}/${total}`);
+    for (const bank of [0, 1, 2, 3])
+      await cluster.open(bank, { log: 'new', onProving, prover: bank === 0 ? first : prover });
+    const [sealed] = await cluster.epoch((bank) => fixture.datasets[bank]!);
+    await cluster.close();
+    return { cluster, progress, sealed: sealed! };
+  }
+
+  it('does not open without a prover for the manifest’s keys', async () => {
+    for (const options of [{}, { prover: { ...prover, key: VerificationKey.decode(otherKey()) } }])
+      await expect(clusterOf().open(0, options)).rejects.toMatchObject({ code: 'NODE_PROVER_UNFIT' });
+  });
+
+  it('proves and verifies, and tells its listener no witness', async () => {
+    const { cluster, progress, sealed } = await epoch();
+    expect(progress).toEqual(Array(4).fill('1/1'));
+    expect(sealed.proofs).toEqual(
+      [0, 1, 2, 3].map((bank) => ({ bank, state: 'proven', rows: 4, unchecked: 1 })),
+    );
+    expect(sealed.outcome!.statistics?.totals.slice(0, 2)).toEqual([96n, 4n * 2760n - 60n + 28n]);
+    expect(cluster.output(0, 'prove')).toEqual([]);
+  });
+
+  it('signs nothing that a broken prover makes, and is named and not accused', async () => {
+    const { cluster, sealed } = await epoch({ ...prover, prove: async () => [new Uint8Array(128)] });
+    expect(cluster.output(0, 'refused')).toContainEqual({
+      type: 'refused',
+      from: 0,
+      code: 'NODE_PROVER_UNFIT',
+    });
+    expect([sealed.proofs![0]!.state, sealed.outcome!.statistics, sealed.seal.evidence]).toEqual([
+      'unproven',
+      null,
+      [],
+    ]);
+  });
+});

@@ -1,0 +1,349 @@
+/**
+ * Walks the routing table. For each cell a real bank replays a recorded epoch up to that phase, receives a probe, and replays the
+ * rest. The test never asks the bank for its phase or for a route: it recognises the phase by the bank's inputs and outputs, and
+ * sees a probe being handled by the refusal that it causes or, for types that are never refused, by its arrival at its consumer.
+ */
+import { isDeepStrictEqual } from 'node:util';
+import { afterEach, describe, expect, it, vi } from 'vitest';
+import { Bank } from '../../../src/protocol/bank.js';
+import { Agreement } from '../../../src/protocol/consensus/agreement.js';
+import { Releasing } from '../../../src/protocol/dispersal/releasing.js';
+import { SliceStore } from '../../../src/protocol/dispersal/slice-store.js';
+import { Accusations } from '../../../src/protocol/evidence/accusations.js';
+import { CatchingUp } from '../../../src/protocol/finalize/catching-up.js';
+import { Closing } from '../../../src/protocol/finalize/closing.js';
+import { Sealing } from '../../../src/protocol/finalize/sealing.js';
+import { Settlement } from '../../../src/protocol/finalize/settlement.js';
+import { Proving } from '../../../src/protocol/statistics/proving.js';
+import { Absence } from '../../../src/protocol/sync/absence.js';
+import { Copies } from '../../../src/protocol/sync/copies.js';
+import type { Effects, Input } from '../../../src/protocol/wire/effects.js';
+import type { Message, MessageOf, MessageType } from '../../../src/protocol/wire/messages.js';
+import { PHASES, type Phase, ROUTES, type Route } from '../../../src/protocol/wire/routing.js';
+import { textOf } from '../../package/documents.js';
+import { consortium, DELTA, ledger, Net, others } from '../fixtures/network.js';
+
+const fixture = await consortium(4, 1);
+const { manifest, secrets, suite } = fixture;
+const datasets = secrets.map(() => ledger({}, 2));
+const LEADERS = [0, 1].map((view) => new Net(fixture).leader(view));
+const [FOLLOWER, PEER] = others(fixture, ...LEADERS) as [number, number];
+const TYPES = Object.keys(ROUTES) as MessageType[];
+
+/** One input of a recorded bank, with its effects. */
+interface Step {
+  readonly input: Input;
+  readonly effects: Effects;
+}
+
+/** One process of one bank through a whole epoch. */
+interface Recording {
+  readonly bank: number;
+  /** The view that decided. */
+  readonly view: number;
+  /** The log that the process started with. */
+  readonly log: readonly Uint8Array[];
+  readonly steps: readonly Step[];
+  readonly net: Net;
+}
+
+/**
+ * Records an epoch that is decided in the given view. `FOLLOWER` gets no draft until it asks for the decided one, and gets the
+ * seal late, so that it passes through every phase.
+ * @param restarts whether the bank restarts after it gave up on view 0; only its second process is recorded
+ */
+function record(bank: number, view: 0 | 1, restarts = false): Recording {
+  let steps: Step[] = [];
+  let log: Uint8Array[] = [];
+  const net: Net = new Net(fixture, {
+    datasets,
+    onStep(index, input, effects) {
+      if (index === bank) steps.push({ input, effects });
+    },
+    delay({ to, message }) {
+      if (message.type === 'open' && message.view < view) return null;
+      if (message.type === 'timeout') return 100 + (message.justification ? DELTA : 0);
+      if (to !== FOLLOWER) return 100;
+      if (message.type === 'open') return 300;
+      if (['draft', 'forward', 'proposal'].includes(message.type)) return null;
+      return ['seal', 'cosigned', 'result'].includes(message.type) ? 5 * DELTA : 100;
+    },
+  }).start();
+  if (restarts) {
+    net.run(undefined, () => net.letters('timeout').some(({ from }) => from === bank));
+    steps = [];
+    log = [...net.logs[bank]!];
+    net.restart(bank);
+  }
+  net.run();
+  expect(net.output(bank, 'sealed')[0]!.seal.commit.slot.view).toBe(view);
+  return { bank, view, log, steps, net };
+}
+
+const RUNS = {
+  follower: record(FOLLOWER, 0),
+  leader: record(LEADERS[0]!, 0),
+  secondFollower: record(FOLLOWER, 1),
+  secondLeader: record(LEADERS[1]!, 1),
+  restarted: record(FOLLOWER, 1, true),
+};
+
+/** The events that begin the phases. */
+const EVENTS = {
+  started: ({ input }: Step) => input.type === 'start',
+  // A leader receives its own Open in the step in which it sends it.
+  opened: ({ input, effects }: Step) =>
+    [...(input.type === 'message' ? [input] : []), ...effects.send].some(
+      ({ bytes }) => fixture.decode(bytes).type === 'open',
+    ),
+  agreed: ({ effects }: Step) => effects.output.some(({ type }) => type === 'agreed'),
+  copied: ({ input }: Step) => input.type === 'message' && fixture.decode(input.bytes).type === 'draft-copy',
+  sealed: ({ effects }: Step) => effects.output.some(({ type }) => type === 'sealed'),
+};
+
+/** A moment of a recorded epoch at which a probe of some view arrives. */
+interface Moment {
+  readonly run: Recording;
+  /** The last event before the probe; null for a probe that precedes everything. */
+  readonly after: keyof typeof EVENTS | null;
+  readonly view: number;
+}
+
+/** The types that belong to one view. */
+const OF_A_VIEW: readonly MessageType[] = [
+  'commitment',
+  'symbols',
+  'sketch',
+  'draft',
+  'slices',
+  'proof',
+  'amendment',
+  'refusal',
+  'acknowledgement',
+  'proposal',
+  'repeat',
+  'vote',
+];
+
+/** The moments that belong to a column of the table: two where there are two ways to reach it. */
+function momentsOf(type: MessageType, phase: Phase): Moment[] {
+  const isForLeader = type === 'commitment' || type === 'sketch';
+  const first = isForLeader ? RUNS.leader : RUNS.follower;
+  const second = isForLeader ? RUNS.secondLeader : RUNS.secondFollower;
+  const hasView = OF_A_VIEW.includes(type);
+  switch (phase) {
+    case 'not-started':
+      return [{ run: first, after: null, view: 0 }];
+    case 'before-view':
+      return [
+        // Only a proposal of the view after the last one that the bank entered is buffered, and a restarted bank has entered none.
+        ...(['draft', 'proposal', 'repeat'].includes(type)
+          ? []
+          : [{ run: RUNS.restarted, after: 'started', view: 1 } as const]),
+        ...(hasView ? [{ run: second, after: 'started', view: 1 } as const] : []),
+      ];
+    case 'awaiting-open':
+      return [{ run: RUNS.follower, after: 'started', view: 0 }];
+    case 'open':
+      return [{ run: first, after: 'opened', view: 0 }];
+    case 'after-view':
+      return [
+        { run: RUNS.follower, after: 'agreed', view: 0 },
+        ...(hasView ? [{ run: second, after: 'opened', view: 0 } as const] : []),
+      ];
+    case 'settling':
+      return [{ run: RUNS.follower, after: 'copied', view: 0 }];
+    case 'finished':
+      return [{ run: first, after: 'sealed', view: 0 }];
+  }
+}
+
+/** A message that no honest bank sends and that does not change the course of the epoch, with the signs that it was handled. */
+interface Probe<T extends MessageType> {
+  readonly message: Omit<MessageOf<T>, 'type'>;
+  /** `PEER` when left out. */
+  readonly from?: number;
+  /** The code with which the bank refuses it. */
+  readonly refusal?: string;
+  /** The class and the method that receive it. */
+  readonly consumer?: readonly [{ prototype: object }, string];
+  /** The type of the message that the bank answers with in the same step. */
+  readonly answer?: MessageType;
+}
+
+const junk = (length: number): Uint8Array => new Uint8Array(length).fill(0xee);
+
+function probesFor(view: number): { [T in MessageType]: Probe<T> } {
+  const { net } = RUNS.follower;
+  const sent = <T extends MessageType>(type: T) => net.letters(type)[0]!.message;
+  const leader = LEADERS[view]!;
+  const epoch = 0;
+  const slot = { view, index: 0 };
+  const noSlot = { view, index: 200 };
+  const signature = junk(64);
+  const { seal } = net.output(PEER, 'sealed')[0]!;
+  const { value } = seal.commit;
+  const forged = { ...seal.commit, value: junk(32) };
+  const { commitment, sketch } = sent('commitment');
+  const open = { ...sent('open'), view, signature };
+  const header = { ...seal.header, slot };
+  const contents = {
+    ...sent('draft-copy').contents,
+    draft: { ...sent('draft-copy').contents.draft, header },
+  };
+  const draft = { draft: contents.draft, amendments: [], signature };
+  const statement = { type: 'slices', epoch, slot, body: junk(32) } as const;
+  const testimony = { statement, signature };
+  const recall = { epoch: 7, incarnation: junk(16) };
+  return {
+    open: { message: open, refusal: 'not-the-leader' },
+    commitment: {
+      message: { commitment: { ...commitment, signature }, sketch: { ...sketch, view } },
+      refusal: 'commitment-invalid',
+    },
+    symbols: {
+      message: { epoch, view, part: 1, symbols: junk(1), signature },
+      from: leader,
+      refusal: 'symbols-invalid',
+    },
+    sketch: { message: { ...sketch, view, signature }, refusal: 'sketch-invalid' },
+    draft: { message: draft, from: leader, refusal: 'draft-unsigned' },
+    slices: {
+      message: { ...sent('slices'), slot, envelope: { ...sent('slices').envelope, signature } },
+      consumer: [SliceStore, 'onSlices'],
+    },
+    proof: {
+      message: { epoch, slot, draft: junk(32), proof: junk(4), signatures: signature },
+      consumer: [Proving, 'onMessage'],
+    },
+    forward: { message: { open: { ...open, epoch: 1 }, draft, asks: false }, refusal: 'forward-invalid' },
+    amendment: {
+      message: { epoch, slot: noSlot, commitment, records: junk(32), rows: [], symbols: junk(0), signature },
+      refusal: 'amendment-invalid',
+    },
+    refusal: {
+      message: { epoch, slot, certificate: forged, amendments: [], acknowledgements: [] },
+      refusal: 'certificate-invalid',
+    },
+    acknowledgement: {
+      message: { epoch, slot: noSlot, draft: junk(32), bank: PEER, holdings: [], signature },
+      refusal: 'acknowledgement-invalid',
+    },
+    proposal: { message: { ...sent('proposal'), slot, header }, from: leader, refusal: 'no-such-slot' },
+    repeat: { message: { slot, contents, signature }, from: leader, refusal: 'draft-unsigned' },
+    notice: { message: { epoch, slot, subject: junk(32), signature }, refusal: 'notice-invalid' },
+    testimony: { message: { bank: PEER, testimony }, refusal: 'testimony-unsigned' },
+    vote: { message: { ...sent('vote'), slot: noSlot }, consumer: [Agreement, 'counts'] },
+    certificate: { message: { certificate: forged }, refusal: 'certificate-invalid' },
+    timeout: {
+      message: { epoch, view, certificate: forged, justification: null, proposal: null, signature: junk(96) },
+      consumer: [Agreement, 'onTimeout'],
+      answer: 'seal',
+    },
+    want: { message: { epoch, value: junk(32), signature }, consumer: [Copies, 'onWant'] },
+    'draft-copy': { message: { contents, dealings: [] }, consumer: [Copies, 'onDraftCopy'] },
+    release: {
+      message: { certificate: forged, slices: [], share: null },
+      refusal: 'certificate-invalid',
+      consumer: [Releasing, 'onRelease'],
+    },
+    missing: { message: { epoch, value, signature }, refusal: 'missing-invalid' },
+    fetch: { message: { epoch, value, ids: [], signature }, refusal: 'fetch-invalid' },
+    records: {
+      message: { epoch, records: [{ id: junk(8), record: junk(1) }] },
+      consumer: [Settlement, 'onRecords'],
+    },
+    compare: { message: { epoch, value, from: 0, count: 1, signature }, consumer: [CatchingUp, 'onCompare'] },
+    common: {
+      message: { epoch, value, from: 0, listed: false, symbols: junk(1) },
+      consumer: [CatchingUp, 'onCommon'],
+    },
+    result: { message: { ...sent('result'), root: junk(32) }, consumer: [Closing, 'onResult'] },
+    seal: { message: { seal: { ...seal, root: junk(32) } }, refusal: 'seal-invalid' },
+    cosigned: {
+      message: { certificate: forged, executors: [0], signature: junk(96) },
+      consumer: [Sealing, 'completed'],
+    },
+    evidence: {
+      message: { evidence: { kind: 'equivocation', accused: PEER, first: testimony, second: testimony } },
+      consumer: [Accusations, 'onEvidence'],
+    },
+    recall: { message: recall, consumer: [Absence, 'onRecall'] },
+    history: { message: { ...recall, epochs: [] }, consumer: [Absence, 'onHistory'] },
+    pruned: { message: { ...recall, first: 9, checkpoints: [] }, consumer: [Absence, 'onPruned'] },
+  };
+}
+
+const PROBES = [probesFor(0), probesFor(1)];
+
+/** Replays an epoch with a probe in it, and returns what the bank did with the probe. */
+function observe(type: MessageType, { run, after, view }: Moment): Route['action'] {
+  const probe: Probe<MessageType> = PROBES[view]![type];
+  const bytes = fixture.encode({ ...probe.message, type } as Message);
+  const message = fixture.decode(bytes);
+  let handled = 0;
+  if (probe.consumer) intercept(probe.consumer, message, () => handled++);
+  const bank = new Bank({ manifest, suite, index: run.bank, secrets: secrets[run.bank]!, log: run.log });
+  const feed = (input: Input): Effects => {
+    const effects = bank.step(input);
+    for (const output of effects.output)
+      if (output.type === 'refused' && output.code === probe.refusal) handled++;
+    return effects;
+  };
+  const position = after ? run.steps.findIndex(EVENTS[after]) + 1 : 0;
+  if (after) expect(position, `the recording has the event ${after}`).toBeGreaterThan(0);
+  for (const { input } of run.steps.slice(0, position)) feed(input);
+  expect(handled, 'the recording alone shows no sign of the probe').toBe(0);
+  const from = probe.from ?? PEER;
+  const kept = bank.unchecked(from);
+  const { send } = feed({ type: 'message', from, bytes });
+  const isAnswered = send.some(
+    (each) => each.to === from && fixture.decode(each.bytes).type === probe.answer,
+  );
+  if (handled > 0 || isAnswered) return 'handle';
+  const hasGrown = bank.unchecked(from) > kept;
+  for (const { input } of run.steps.slice(position)) {
+    feed(input);
+    if (handled > 0) return 'buffer';
+  }
+  expect(hasGrown, 'a message that is never handled takes no memory').toBe(false);
+  return 'drop';
+}
+
+/** Reports each call of a method that gets the probe, and lets all other calls through. */
+function intercept(
+  [owner, name]: readonly [{ prototype: object }, string],
+  probe: Message,
+  report: () => void,
+) {
+  const methods = owner.prototype as Record<string, (...args: unknown[]) => unknown>;
+  const original = methods[name]!;
+  const payload = probe.type === 'evidence' ? probe.evidence : probe;
+  vi.spyOn(methods, name).mockImplementation(function (this: unknown, ...args) {
+    if (!args.some((arg) => isDeepStrictEqual(arg, payload))) return original.apply(this, args);
+    report();
+    return null;
+  });
+}
+
+afterEach(() => vi.restoreAllMocks());
+
+describe('a real bank follows the routing table', () => {
+  it.each(TYPES)('for %s', (type) => {
+    for (const [column, phase] of PHASES.entries())
+      for (const moment of momentsOf(type, phase)) {
+        expect(observe(type, moment), `${phase}, after ${moment.after}`).toBe(ROUTES[type][column]!.action);
+        vi.restoreAllMocks();
+      }
+  });
+});
+
+it('the table in docs/protocol.md equals the one in the code', () => {
+  const cell = (route: Route): string =>
+    route.action === 'buffer' && route.store !== 'messages' ? `buffer (${route.store})` : route.action;
+  const line = (cells: readonly string[]): string => `| ${cells.join(' | ')} |`;
+  const head = line(['message', ...PHASES.map((phase) => `\`${phase}\``)]);
+  const text = textOf('docs/protocol.md');
+  const [, , ...rows] = text.slice(text.indexOf(head)).split('\n\n')[0]!.split('\n');
+  expect(rows).toEqual(TYPES.map((type) => line([`\`${type}\``, ...ROUTES[type].map(cell)])));
+});

@@ -1,0 +1,231 @@
+import { describe, expect, it } from 'vitest';
+import { type Decision, proposeDecision } from '../../../src/replication/decisions/decision.js';
+import type { DecisionOptions, DecisionResult } from '../../../src/replication/decisions/decision-host.js';
+import { DecisionManager } from '../../../src/replication/decisions/manager.js';
+import { type Bulletin, type DecisionChoice, Poll } from '../../../src/replication/decisions/poll.js';
+import { quorumRule, raftRule } from '../../../src/replication/decisions/rules.js';
+import type { DecisionAdversary } from '../../../src/sim/decisions/liars.js';
+import { Sitting } from '../../../src/sim/decisions/sitting.js';
+import { networkPreset } from '../../../src/sim/network/presets.js';
+import { Random } from '../../../src/sim/network/random.js';
+import { simulatedSeats } from '../../campaign/decisions/campaign.js';
+import { codeOf } from '../../code-of.js';
+
+const QUESTION = { id: 'q', subject: 'whether' };
+const LETTERS: Record<string, DecisionChoice> = { a: 'approve', r: 'reject', o: 'abstain' };
+const LIES: Record<string, DecisionAdversary> = { C: 'change-vote', T: 'two-faced' };
+
+/** Attempts between spaces, a letter a bank; `-` is absent. Gives the results of the honest banks. */
+function sat(attempts: string, options: Partial<DecisionOptions> = {}): DecisionResult[] {
+  const rows = attempts.split(' ').map((row) => [...row]);
+  const banks = rows[0]!.length;
+  const liars = new Map(
+    rows[0]!.flatMap((letter, bank) => (LIES[letter] ? [[bank, LIES[letter]] as const] : [])),
+  );
+  const sitting = new Sitting({
+    seats: simulatedSeats(banks),
+    question: { ...QUESTION, ...options },
+    liars,
+    network: networkPreset('synchronous', { banks }),
+    random: new Random(1),
+  });
+  for (const [i, row] of rows.entries()) {
+    for (const [bank, letter] of row.entries())
+      if (LETTERS[letter]) sitting.vote(bank, i + 1, LETTERS[letter]);
+    sitting.wait(30_000);
+  }
+  expect([...sitting.oracle.violations]).toEqual([]);
+  return [...sitting.decisions.values()].map(({ result }) => result);
+}
+
+describe('the published cases', () => {
+  it.each([
+    ['5 of 7 approve with f = 2', 'aaaaarr', 'approved', 5],
+    ['3 of 7 rejections block, whatever the others say', 'rrrooa-', 'blocked', 5],
+    ['2 of 7 rejections do not', 'rroaaaa', 'undecided', 5],
+    ['7 of 10 approve with f = 3', 'aaaaaaarrr', 'approved', 7],
+    ['4 to 3 of 7 is no decision', 'aaaarrr', 'blocked', 5],
+    ['10 nodes commit with 7 ready', 'aaaaaaaoo-', 'approved', 7],
+    ['and not with 6', 'aaaaaa----', 'timeout', 7],
+    ['4 tenants decide with one absent', 'aaa-', 'approved', 3],
+    ['a schema migration is blocked, mended and approved', 'aaaarrr aaaaaaa', 'approved', 5],
+    ['a rejection by 5 of 7 is final', 'rrrrraa aaaaaaa', 'rejected', 5],
+    ['abstentions decide nothing', 'oooo', 'undecided', 3],
+    ['f = 0', 'a', 'approved', 1],
+  ])('%s', (_, attempts, outcome, threshold) => {
+    const results = sat(attempts);
+    expect(results[0]).toMatchObject({ outcome, terms: { threshold, rounds: 3 }, byzantineSafe: true });
+    for (const { certificate } of results)
+      expect(certificate !== null).toBe(outcome === 'approved' || outcome === 'rejected');
+  });
+
+  it.each([3, 5, 7])(
+    'who changes its vote in %i rounds is proven faulty, and the threshold stays',
+    (rounds) => {
+      for (const [votes, outcome, byzantineSafe] of [
+        ['aaaaaCC', 'approved', true],
+        ['aaaaoCC', 'undecided', true],
+        ['aaaaCCC', 'undecided', false],
+      ] as const)
+        for (const result of sat(votes, { rounds })) {
+          expect(result).toMatchObject({ outcome, byzantineSafe });
+          expect(result.proofs.map(({ first }) => votes[first.bank]).join('')).toBe(
+            votes.replace(/[ao]/g, ''),
+          );
+        }
+    },
+  );
+
+  it('who tells two banks two things is found out when an attempt stalls', () => {
+    for (const { proofs } of sat('aroT')) expect(proofs).toMatchObject([{ first: { bank: 3 } }]);
+  });
+
+  it.each([
+    [raftRule, 4, 0, false],
+    [quorumRule(51), 4, 0, false],
+    [quorumRule(), 5, 2, true],
+    [quorumRule(100), 7, 6, true],
+  ])('a rule is worth what its threshold is: %o, %i of 7', (rule, threshold, liars, byzantineSafe) => {
+    const by = (count: number) => sat('a'.repeat(count).padEnd(7, 'o'), { rule })[0];
+    expect(by(threshold)).toMatchObject({ outcome: 'approved', liars, absent: 7 - threshold, byzantineSafe });
+    expect(by(threshold - 1)?.outcome).toBe('undecided');
+  });
+});
+
+const seats = simulatedSeats(4);
+const open = (log: readonly Uint8Array[] = []) => proposeDecision(seats[0]!, { ...QUESTION, log });
+const poll = new Poll(seats[0]!, open().result.terms);
+const others = (attempt: number, round: number, choice: DecisionChoice) =>
+  seats.slice(1).map((seat) => poll.sign(seat, { attempt, round, choice }, ''));
+const hear = (decision: Decision, parts: Partial<Bulletin>) =>
+  decision.step({ type: 'message', from: 1, bytes: poll.write(parts) });
+const vote = (decision: Decision, attempt: number, choice: DecisionChoice) =>
+  decision.step({ type: 'vote', attempt, choice, reason: '' });
+
+describe('a voter', () => {
+  it.each([
+    { rounds: 2 },
+    { rounds: 3.5 },
+    { id: '' },
+    { timeoutMs: 0 },
+    ...[2, 5, Number.NaN].map((t) => ({ rule: { name: `${t}`, threshold: () => t } })),
+  ])('refuses the terms %j', (wrong) => {
+    expect(codeOf(() => proposeDecision(seats[0]!, { ...QUESTION, ...wrong }))).toBe('DECISION_INVALID');
+  });
+
+  it.each([-1, 2])('refuses f = %i among 6', (faults) => {
+    expect(codeOf(() => proposeDecision(simulatedSeats(6, faults)[0]!, QUESTION))).toBe('TOO_MANY_FAULTS');
+  });
+
+  it('times out after 30 s, and then is quiet', () => {
+    const decision = open();
+    let waited = 0;
+    for (
+      let [timer] = vote(decision, 1, 'approve').timers;
+      timer;
+      [timer] = decision.step({ type: 'timer', id: timer.id }).timers
+    ) {
+      expect(decision.result.outcome).toBe('pending');
+      waited += timer.after!;
+    }
+    expect([waited, decision.result.outcome]).toEqual([30_000, 'timeout']);
+  });
+
+  it('gives up `blocked` for a certificate, and proves who told it otherwise', () => {
+    const decision = open();
+    vote(decision, 1, 'reject');
+    hear(decision, { votes: others(1, 1, 'approve').with(2, others(1, 1, 'reject')[2]!) });
+    expect(decision.result.outcome).toBe('blocked');
+    hear(decision, { quorum: others(1, 3, 'approve') });
+    expect(decision.result).toMatchObject({ outcome: 'approved', proofs: [{ first: { bank: 3 } }] });
+  });
+
+  it('keeps vote and lock over a crash, and yields to a later lock only', () => {
+    const before = open();
+    const after = open([
+      ...vote(before, 2, 'reject').persist,
+      ...hear(before, { quorum: others(2, 2, 'approve') }).persist,
+    ]);
+    expect(codeOf(() => vote(after, 2, 'approve'))).toBe('DECISION_INVALID');
+    hear(after, { quorum: others(1, 2, 'reject') });
+    hear(after, { quorum: others(3, 1, 'reject') });
+    vote(after, 4, 'reject');
+    expect(after.result.votes[0]).toMatchObject({
+      choice: 'approve',
+      reason: 'bound by the quorum of attempt 2; own opinion: reject',
+    });
+    hear(after, { quorum: others(3, 2, 'reject') });
+    expect(after.result.lockedOn).toBe('reject');
+  });
+
+  it('refuses the log of another bank, of other terms, or out of order', () => {
+    const logOf = (decision: Decision, attempt = 1) => vote(decision, attempt, 'approve').persist;
+    for (const log of [
+      logOf(proposeDecision(seats[1]!, QUESTION)),
+      logOf(proposeDecision(seats[0]!, { ...QUESTION, rounds: 5 })),
+      [...logOf(open(), 2), ...logOf(open())],
+    ])
+      expect(codeOf(() => open(log))).toBe('DECISION_LOG_INVALID');
+  });
+
+  it('is invited to an attempt by f + 1 banks, not by f', () => {
+    const decision = open();
+    expect(hear(decision, { votes: [others(9, 1, 'approve')[0]!] }).output).toEqual([]);
+    expect(hear(decision, { votes: [others(4, 1, 'approve')[1]!] }).output).toEqual([
+      { type: 'invited', attempt: 4 },
+    ]);
+  });
+
+  it('answers votes with the certificate once in a pause', () => {
+    const decision = open();
+    hear(decision, { quorum: others(1, 3, 'approve') });
+    decision.step({ type: 'timer', id: 'q' });
+    expect(
+      [2, 3, 4].map((attempt) => hear(decision, { votes: others(attempt, 1, 'reject') }).send.length),
+    ).toEqual([1, 0, 0]);
+  });
+
+  it('refuses a certificate that is cut or changed at any byte, and says so', () => {
+    const [decision, whole] = [open(), poll.write({ quorum: others(1, 3, 'approve') })];
+    for (const [i, byte] of whole.entries())
+      for (const bytes of [whole.subarray(0, i), whole.with(i, byte ^ 1)])
+        expect(decision.step({ type: 'message', from: 1, bytes })).toMatchObject({
+          persist: [],
+          output: [{ type: 'refused' }],
+        });
+  });
+});
+
+describe('a manager', () => {
+  it('has rules by name, a default, and one machine for an id', () => {
+    const manager = new DecisionManager(seats[0]!);
+    manager.register({ name: 'all', threshold: (banks) => banks });
+    expect([manager.defaultRule, manager.rules]).toEqual([
+      'byzantine',
+      ['byzantine', 'quorum', 'raft', 'all'],
+    ]);
+    expect(codeOf(() => manager.register({ ...raftRule, name: 'byzantine' }))).toBe('DECISION_INVALID');
+    expect(codeOf(() => manager.setDefault('none'))).toBe('DECISION_RULE_UNKNOWN');
+    manager.setDefault('all');
+    expect(manager.propose(QUESTION).result.terms.threshold).toBe(4);
+    expect(manager.route(poll.write({}))).toBeNull();
+    expect([manager.close('q'), manager.get('q')]).toEqual([true, null]);
+    expect(codeOf(() => manager.propose(QUESTION, 'raft'))).toBe('DECISION_INVALID');
+  });
+
+  it('remembers faulty voters beyond their decision, until it is cleared, which pardons nobody', () => {
+    const manager = new DecisionManager(seats[0]!);
+    const decision = manager.propose(QUESTION);
+    const change = (i: number) =>
+      hear(manager.route(poll.write({}))!, {
+        votes: [others(1, 1, 'approve')[i]!, others(1, 2, 'reject')[i]!],
+      });
+    change(0);
+    expect(manager.faultyVoters).toMatchObject([{ bank: 1, terms: { id: 'q' } }]);
+    manager.clearFaultyVoters();
+    change(1);
+    manager.close('q');
+    expect(manager.faultyVoters).toMatchObject([{ bank: 2 }]);
+    expect(decision.result.proofs).toHaveLength(2);
+  });
+});

@@ -1,0 +1,145 @@
+import * as fc from 'fast-check';
+import { describe, expect, it } from 'vitest';
+import { defineSchema } from '../../src/data/schema/schema-json.js';
+import { contested, explainJsonl, reconciledCsv } from '../../src/report/artifacts.js';
+import { csvLine, joinedNames, neutral } from '../../src/report/csv-text.js';
+import { parseCsv } from '../../src/sources/dialects/csv.js';
+
+const schema = defineSchema({
+  name: 'accounts',
+  version: 1,
+  absence: 'abstain',
+  key: ['id'],
+  fields: {
+    name: { type: 'string', optional: true },
+    id: { type: 'integer' },
+    balance: { type: 'decimal', scale: 2, optional: true },
+  },
+});
+const text = (pieces: Iterable<string>): string => [...pieces].join('');
+const keyDigest = new Uint8Array(32);
+
+describe('a line of CSV', () => {
+  it('quotes commas, quotes, line ends and outer space, and nothing else', () => {
+    expect(csvLine(['a', 'b,c', 'say "hi"', 'two\nlines', ' x', '', 'ü;'])).toBe(
+      'a,"b,c","say ""hi""","two\nlines"," x",,ü;\n',
+    );
+  });
+
+  it('is read back as it was written', () => {
+    const cell = fc.string({ unit: fc.constantFrom('a', '"', ',', '\n', '\r', ' ', 'é') });
+    fc.assert(
+      fc.property(fc.array(fc.array(cell, { minLength: 2, maxLength: 4 }), { minLength: 1 }), (rows) => {
+        expect([...parseCsv(rows.map(csvLine).join(''))].map(({ cells }) => cells)).toEqual(rows);
+      }),
+    );
+  });
+});
+
+describe('a cell of CSV', () => {
+  it('never holds what drives a terminal', () =>
+    expect(csvLine(['\u001b[2J', '\u009b31m', 'a\u0000b', 'a\tb'])).toBe(
+      '<U+001B>[2J,<U+009B>31m,a<U+0000>b,a\tb\n',
+    ));
+
+  it.each(['=1+1', '+1+1', '-1+1', '@SUM(A1)', '\t=1', '\r=1', '＝1', '-', '--5', '-5.', '+1e5'])(
+    'that a spreadsheet would run gets an apostrophe: %j',
+    (cell) => {
+      expect(neutral(cell)).toBe(`'${cell}`);
+      // One that has it already is another cell.
+      expect(neutral(`'${cell}`)).toBe(`''${cell}`);
+    },
+  );
+
+  it('for people has nothing that cannot be seen', () => {
+    expect(neutral('Z\u200bü\u00a0r\u202e\u00ad')).toBe('Z<U+200B>ü<U+00A0>r<U+202E><U+00AD>');
+    expect(neutral('\u200b=1')).toBe('<U+200B>=1');
+  });
+
+  it.each(['-5.00', '+7', '-0', '5', 'a=b', '', "'tis", ' =1', '1-2', '12.50'])('is left alone: %j', (cell) =>
+    expect(neutral(cell)).toBe(cell),
+  );
+
+  it('joins names so that no list reads as another', () => {
+    expect(joinedNames(['a', 'b c', 'd-1'])).toBe('a;b c;d-1');
+    expect(joinedNames(['a;b', 'c'])).toBe('"a;b";c');
+    const name = fc.string({ unit: fc.constantFrom('a', ';', '"', '|', ':', ' ', '\\'), minLength: 1 });
+    fc.assert(
+      fc.property(fc.array(name), fc.array(name), (some, others) => {
+        if (JSON.stringify(some) !== JSON.stringify(others))
+          expect(joinedNames(some)).not.toBe(joinedNames(others));
+      }),
+    );
+  });
+});
+
+describe('reconciled.csv', () => {
+  it('has the schema’s fields in its order and rows by the value of their key', () => {
+    const rows = [
+      { keyDigest, values: ['Ten, Inc', 10n, 1250n] },
+      { keyDigest, values: [null, 9n, -5n] },
+      { keyDigest, values: ['Minus', -1n, undefined] },
+    ];
+    expect(text(reconciledCsv(schema, rows))).toBe(
+      'name,id,balance\nMinus,-1,\n,9,-0.05\n"Ten, Inc",10,12.50\n',
+    );
+    expect(rows[0]!.values[1]).toBe(10n);
+  });
+
+  it('has what the banks hold, as it is, unless it is to be harmless in a spreadsheet', () => {
+    const rows = [{ keyDigest, values: ['=1+1', 1n, -5n] }];
+    expect(text(reconciledCsv(schema, rows))).toContain('\n=1+1,1,-0.05\n');
+    expect(text(reconciledCsv(schema, rows, { isNeutral: true }))).toContain("\n'=1+1,1,-0.05\n");
+  });
+});
+
+describe('contested fields', () => {
+  it('are those of disputed keys that somebody has otherwise, in order, values as in reconciled.csv', () => {
+    const each = {
+      key: '10',
+      field: 'balance',
+      value: 1250n,
+      rule: 'median',
+      supporters: ['a'],
+      dissenters: ['b'],
+      margin: 1,
+      class: 'disputed' as const,
+    };
+    const { class: _, ...decision } = each;
+    const explanations = [
+      each,
+      { ...each, class: 'settled' as const },
+      { ...each, field: 'name', value: null, dissenters: [] },
+      { ...each, key: '9', field: 'name', value: null },
+    ];
+    expect(contested(schema, explanations)).toEqual([
+      { ...decision, key: '9', field: 'name', value: '' },
+      { ...decision, value: '12.50' },
+    ]);
+  });
+});
+
+describe('explain.jsonl', () => {
+  it('has one object a line, by key and field, with values as text', () => {
+    const common = {
+      rule: 'settled',
+      supporters: ['a'],
+      dissenters: ['b'],
+      margin: 1,
+      class: 'settled' as const,
+    };
+    const lines = text(
+      explainJsonl(schema, [
+        { ...common, key: '10', field: 'balance', value: 1250n },
+        { ...common, key: '10', field: 'name', value: 'line\nbreak' },
+        { ...common, key: '9', field: 'name', value: null },
+      ]),
+    ).split('\n');
+    expect(lines.pop()).toBe('');
+    expect(lines.map((line) => JSON.parse(line))).toEqual([
+      { key: '9', field: 'name', value: null, ...common },
+      { key: '10', field: 'name', value: 'line\nbreak', ...common },
+      { key: '10', field: 'balance', value: '12.50', ...common },
+    ]);
+  });
+});

@@ -1,0 +1,167 @@
+import { describe, expect, it } from 'vitest';
+import { breaksCsv, compareKeyText } from '../../src/report/breaks-csv.js';
+import type { NamedBreak, NamedSide } from '../../src/report/outcome-details.js';
+import { parseCsv } from '../../src/sources/dialects/csv.js';
+
+const common: NamedBreak = {
+  id: 'ff00',
+  key: '1',
+  keyText: '1',
+  state: 'unresolved',
+  field: null,
+  reason: 'r',
+  holders: ['a', 'b'],
+  dissenters: [],
+  sides: [],
+  support: 2,
+};
+const side = (banks: string[], changes: Partial<NamedSide>): NamedSide => ({
+  banks,
+  holds: 'other',
+  hasRecord: true,
+  value: null,
+  ...changes,
+});
+const text = (breaks: readonly NamedBreak[], style = {}): string => [...breaksCsv(breaks, style)].join('');
+/** The cells of each break, by column. */
+const cellsOf = (breaks: readonly NamedBreak[], style = {}): Record<string, string>[] => {
+  const [head, ...rows] = [...parseCsv(text(breaks, style))].map(({ cells }) => cells);
+  return rows.map((cells) => Object.fromEntries(head!.map((column, i) => [column, cells[i]!])));
+};
+const sides = [
+  side(['a'], { holds: 'agreed', value: '7.00' }),
+  side(['b'], { value: '-9.00' }),
+  side(['c'], { holds: 'none', hasRecord: false }),
+  side(['d'], { holds: 'hidden' }),
+];
+
+describe('breaks.csv', () => {
+  it('has what needs a person first, then goes by key, and joins holders by semicolons', () => {
+    const breaks: NamedBreak[] = [
+      { ...common, key: '10', field: 'name' },
+      { ...common, key: '9' },
+      { ...common, state: 'divergent', reason: 'says "x"' },
+    ];
+    expect(text(breaks)).toBe(
+      'key,field,state,reason,holders,support,about,agreed,dissenters,sides,key_text,bank,mine,mine_is,candidates,difference,within_tolerance\n' +
+        '9,,unresolved,r,a;b,2,,,,,1,,,,,,\n' +
+        '10,name,unresolved,r,a;b,2,,,,,1,,,,,,\n' +
+        '1,,divergent,"says ""x""",a;b,2,,,,,1,,,,,,\n',
+    );
+  });
+
+  it('names an unvouched key by its id, and its text in a column of its own where that may be known', () => {
+    const unvouched: NamedBreak = { ...common, key: null, state: 'unvouched', keyText: '4711' };
+    expect(cellsOf([unvouched])).toMatchObject([{ key: 'ff00', key_text: '4711' }]);
+    // Even one whose text is given as that of any other key.
+    expect(cellsOf([{ ...unvouched, key: '4711' }])).toMatchObject([{ key: 'ff00' }]);
+    expect(text([{ ...unvouched, keyText: null }])).not.toContain('4711');
+  });
+
+  it('goes by the texts of keys, also where a column before has their ids', () => {
+    const unvouched = (id: string, keyText: string): NamedBreak => ({
+      ...common,
+      ...{ id, key: null, keyText, state: 'unvouched' },
+    });
+    const shown = cellsOf([unvouched('aa', '10'), unvouched('bb', '9')]);
+    expect(shown.map(({ key_text }) => key_text)).toEqual(['9', '10']);
+  });
+
+  it('shows a key that nobody can name by its id', () =>
+    expect(cellsOf([{ ...common, key: null }])).toMatchObject([{ key: 'ff00' }]));
+
+  it('tells every side, and a word where no value is shown', () => {
+    const [cells] = cellsOf([{ ...common, field: 'amount', sides }]);
+    expect(cells!.sides).toBe('"7.00": a | "-9.00": b | none: c | hidden: d');
+  });
+
+  it('tells records of which none won field by field', () => {
+    const record = [
+      ['owner', 'Ada'],
+      ['balance', ''],
+    ] as const;
+    const [cells] = cellsOf([{ ...common, sides: [side(['a'], { record })] }]);
+    expect(cells!.sides).toBe('{"owner":"Ada","balance":""}: a');
+  });
+
+  it('tells a bank its own value beside the agreed one, and nobody another’s as its own', () => {
+    const each: NamedBreak = { ...common, state: 'divergent', field: 'amount', agreed: '7.00', sides };
+    const own = (reportOf: string | null) => {
+      const { bank, mine, mine_is, agreed } = cellsOf([each], { reportOf })[0]!;
+      return [bank, mine, mine_is, agreed];
+    };
+    expect(own('a')).toEqual(['a', '7.00', 'agreed', '7.00']);
+    expect(own('b')).toEqual(['b', '-9.00', 'other', '7.00']);
+    expect(own('c')).toEqual(['c', '', 'none', '7.00']);
+    expect(own('away')).toEqual(['away', '', '', '7.00']);
+    expect(own(null)).toEqual(['', '', '', '7.00']);
+  });
+
+  it('says whose values are within tolerance of the agreed one: they differ, and are no dissenters', () => {
+    const near = [...sides, side(['e', 'f'], { holds: 'near', value: '7.01' })];
+    const each: NamedBreak = { ...common, state: 'divergent', field: 'amount', sides: near };
+    expect(cellsOf([each, { ...each, sides }]).map((cells) => cells.within_tolerance)).toEqual(['e;f', '']);
+  });
+
+  it('tells of a whole record which one was agreed, or that there is none, and what the bank itself holds', () => {
+    const record = (qty: string) => [['qty', qty]] as const;
+    const settled: NamedBreak = {
+      ...common,
+      state: 'divergent',
+      about: 'record',
+      agreedRecord: record('7'),
+      sides: [side(['a'], { holds: 'agreed', record: record('7') }), side(['b'], { holds: 'hidden' })],
+    };
+    expect(cellsOf([settled], { reportOf: 'a' })).toMatchObject([
+      { agreed: '{"qty":"7"}', mine: '{"qty":"7"}', mine_is: 'agreed', sides: 'agreed: a | hidden: b' },
+    ]);
+    const gone = [side(['a'], { record: record('6') }), side(['b'], { holds: 'agreed', hasRecord: false })];
+    expect(cellsOf([{ ...common, state: 'divergent', about: 'existence', sides: gone }])).toMatchObject([
+      { agreed: 'none', sides: '{"qty":"6"}: a | none: b' },
+    ]);
+    expect(cellsOf([{ ...common, sides: gone.slice(0, 1) }])).toMatchObject([{ agreed: '' }]);
+  });
+
+  it('lists candidates of what is open only, most voices first', () => {
+    const split = [
+      side(['a'], { value: '1' }),
+      side(['b', 'c'], { value: '2' }),
+      side(['e'], { holds: 'none', hasRecord: false }),
+      side(['f'], { holds: 'empty', value: '' }),
+    ];
+    const [open] = cellsOf([{ ...common, field: 'amount', sides: split }]);
+    expect(open!.candidates).toBe('"2": 2 | "1": 1');
+    expect(cellsOf([{ ...common, state: 'divergent', sides: split }])[0]!.candidates).toBe('');
+    // That there is no such key is a candidate where it is open whether it exists.
+    const [exists] = cellsOf([{ ...common, about: 'existence', sides: split.slice(1, 3) }]);
+    expect(exists!.candidates).toBe('"2": 2 | none: 1');
+  });
+
+  it('cannot be made to run in a spreadsheet, unless that is asked for; numbers stay numbers', () => {
+    const each: NamedBreak = { ...common, field: 'amount', key: '=1+1', agreed: '-5.00', reason: '@x' };
+    expect(cellsOf([each])).toMatchObject([{ key: "'=1+1", agreed: '-5.00', reason: "'@x" }]);
+    expect(cellsOf([each], { isNeutral: false })).toMatchObject([{ key: '=1+1', reason: '@x' }]);
+  });
+
+  it('keeps banks apart whose names hold what separates names', () => {
+    const [one] = cellsOf([{ ...common, holders: ['a;b'], sides: [side(['a;b'], { value: 'x' })] }]);
+    const [two] = cellsOf([{ ...common, holders: ['a', 'b'], sides: [side(['a', 'b'], { value: 'x' })] }]);
+    expect([one!.holders, two!.holders]).toEqual(['"a;b"', 'a;b']);
+    expect(one!.sides).not.toBe(two!.sides);
+  });
+});
+
+describe('keys', () => {
+  it('that are numbers go by size, whatever their signs and digits, others by their text', () => {
+    const sorted = ['-10', '-9.5', '-9.25', '0', '2.5', '2.25', '10', '9'].sort(compareKeyText);
+    expect(sorted).toEqual(['-10', '-9.5', '-9.25', '0', '2.25', '2.5', '9', '10']);
+    expect(['b', 'a', 'B'].sort(compareKeyText)).toEqual(['B', 'a', 'b']);
+    // Numbers beside others: 9 < 10 by size, 10 < 1a < 9 by text, which has no order.
+    for (const mixed of [
+      ['9', '10', '1a'],
+      ['1a', '10', '9'],
+      ['10', '1a', '9'],
+    ])
+      expect(mixed.sort(compareKeyText)).toEqual(['9', '10', '1a']);
+  });
+});

@@ -1,0 +1,157 @@
+import { describe, expect, it } from 'vitest';
+import { namesInShort } from '../../../src/report/html/breaks.js';
+import { differencesOf } from '../../../src/report/text/differences.js';
+import { aBreak, outside, page } from './report-page-fixture.js';
+import { sampleBank, sampleReport } from './sample-report.js';
+
+describe('the breaks', () => {
+  /** The text of "Who holds what" of one break. */
+  const sidesOf = (changes: object): string => {
+    const markup = outside(page(undefined, { breaks: [{ ...aBreak, ...changes }] }));
+    return /<ul class="sides">(.*?)<\/ul>/
+      .exec(markup)![1]!
+      .replace(/<[^>]+>/g, ' ')
+      .replace(/\s+/g, ' ')
+      .trim();
+  };
+
+  it('tell every side of each', () => {
+    const sides = [
+      { banks: ['a', 'b'], holds: 'other', hasRecord: true, value: '2.50' },
+      { banks: ['c'], holds: 'none', hasRecord: false, value: null },
+    ];
+    expect(sidesOf({ field: 'amount', state: 'unresolved', sides })).toBe('2.50 : a, b no record: c');
+  });
+
+  it('say of who holds a record that it is another one only where there is one besides', () => {
+    const side = (bank: string, holds: string, hasRecord: boolean) => ({
+      banks: [bank],
+      holds,
+      hasRecord,
+      value: null,
+    });
+    const gone = [side('a', 'other', true), side('b', 'agreed', false)];
+    expect(sidesOf({ sides: gone })).toBe('a record, hidden: a no record, as agreed: b');
+    const late = [side('a', 'other', true), side('b', 'agreed', true), side('c', 'none', false)];
+    expect(sidesOf({ sides: late })).toBe('another record, hidden: a the agreed record: b no record: c');
+    const open = [side('a', 'other', true), side('b', 'other', true)];
+    expect(sidesOf({ state: 'unresolved', sides: open })).toBe(
+      'a record, hidden: a another record, hidden: b',
+    );
+  });
+
+  it('count for each bank the keys on which it differs, each once', () => {
+    const perBank = [sampleBank('a'), sampleBank('b', { state: 'divergent' })];
+    const unresolved = { ...aBreak, key: '3', state: 'unresolved', dissenters: [] };
+    const again = { ...aBreak, field: 'amount' };
+    const breaks = [aBreak, again, { ...aBreak, key: '2' }, unresolved];
+    const text = outside(page(sampleReport({ perBank }), { breaks }));
+    expect(text).toMatch(/its records lost unusually often; differs on 2 keys</);
+    expect(text.match(/differs on/g)).toHaveLength(1);
+  });
+
+  it('tell the agreed value, how far the furthest is, and that none was agreed where one is open', () => {
+    const sides = [
+      { banks: ['a'], holds: 'agreed', hasRecord: true, value: '7.00' },
+      { banks: ['b'], holds: 'other', hasRecord: true, value: '9007.00' },
+      { banks: ['c'], holds: 'hidden', hasRecord: true, value: null },
+    ];
+    const each = {
+      ...aBreak,
+      field: 'amount',
+      agreed: '7.00',
+      sides,
+      difference: { units: 1n, text: '9000.00' },
+    };
+    const text = outside(page(undefined, { breaks: [each, { ...each, agreed: null, state: 'unresolved' }] }));
+    expect(text).toContain('<td class="value"><q>7.00</q></td>');
+    expect(text).toContain('<td class="number" data-value="9000">9,000.00</td>');
+    expect(text).toContain('<td class="value"><b class="odd">open</b></td>');
+    expect(text).toContain('<li>hidden: <span');
+    expect(text).not.toContain('>Mine<');
+    const own = (reportOf: string) => outside(page(undefined, { breaks: [each], reportOf }));
+    expect(own('b')).toContain('<td class="value"><q>9007.00</q></td><td class="value"><q>7.00</q></td>');
+    expect(own('b')).toContain('The report of b: its own records');
+    expect(own('away')).toContain('<td class="value">no input</td>');
+    expect(text).toContain('this run has the books of all banks');
+  });
+
+  it('show an unvouched key to whom it is known, with the id that others know it by', () => {
+    const unvouched = { ...aBreak, key: 'ff00', isId: true, state: 'unvouched' };
+    expect(outside(page(undefined, { breaks: [{ ...unvouched, keyText: '4711' }] }))).toContain(
+      '<code>4711</code> <span class="soft word">id <code>ff00</code>',
+    );
+    expect(outside(page(undefined, { breaks: [{ ...unvouched, keyText: null }] }))).toContain(
+      '<td data-id><code>ff00</code></td>',
+    );
+  });
+
+  it('never cut what needs a person before what does not, and count what is cut by state', () => {
+    const open = Array.from({ length: 5000 }, (_, i) => ({
+      ...aBreak,
+      key: `open-${i}`,
+      state: 'unresolved',
+    }));
+    const decided = Array.from({ length: 5000 }, (_, i) => ({ ...aBreak, key: `decided-${i}` }));
+    const text = outside(page(undefined, { breaks: [...decided, ...open] }));
+    expect(text.match(/<code>open-/g)).toHaveLength(5000);
+    const shown = text.match(/<code>decided-/g)!.length;
+    expect(text).toContain(`and ${(5000 - shown).toLocaleString('en')} more in breaks.csv: `);
+    expect(text.indexOf('open-4999')).toBeLessThan(text.indexOf('decided-0'));
+    const many = Array(40_000).fill({ ...aBreak, state: 'unresolved' });
+    expect(outside(page(undefined, { breaks: many }))).toMatch(/more in breaks.csv: [0-9,]+ unresolved/);
+    const alone = { breaks: many, hasFiles: false };
+    expect(outside(page(undefined, alone))).toMatch(/more; `--breaks FILE.csv` writes all/);
+    expect(outside(page(undefined, { ...alone, breaksFile: 'all.csv' }))).toMatch(/more in all.csv/);
+  });
+
+  it('add up by bank and by field', () => {
+    const differences = differencesOf({
+      rows: [],
+      tolerated: [{ id: new Uint8Array(8), field: 'amount', banks: ['a'] }],
+      breaks: [{ ...aBreak, id: '1', field: 'amount', difference: { units: 5n, text: '0.05' } }] as never,
+    });
+    const text = outside(page(undefined, { differences }));
+    expect(text).toContain('<section id="totals"');
+    expect(text).toContain(
+      '<td class="number" data-value="0.05">0.05<br><span class="soft">at <code>1</code>',
+    );
+    expect(text).toContain('Within tolerance');
+    expect(outside(page(undefined, { differences: null }))).not.toContain('id="totals"');
+  });
+
+  it('are sorted by state, and say which of the keys are ids', () => {
+    const text = outside(page(undefined, { breaks: [{ ...aBreak, isId: true }] }));
+    expect(text).toContain('<th scope="col" aria-sort="ascending">State</th>');
+    expect(text).toContain('<td data-id><code>1</code></td>');
+    expect(outside(page(undefined, { breaks: [aBreak] }))).not.toContain('<td data-id');
+  });
+
+  it('are searched by a labelled box that tells how many it shows', () => {
+    const markup = page(undefined, { breaks: [aBreak] });
+    expect(markup).toMatch(/<form class="search" role="search" data-searches="breaks" hidden>/);
+    expect(markup).toMatch(/<label>Search the breaks <input type="search"/);
+    expect(markup).toContain('<output role="status" aria-live="polite">');
+    expect(page(undefined, { breaks: [] })).toContain(
+      'no bank holds another record of a key than the agreed one',
+    );
+  });
+
+  it('name few banks, and count many', () => {
+    const names = Array.from({ length: 100 }, (_, i) => `b${i}`);
+    const short = (count: number, total: number, banks = total, scope: 'all inputs' | 'some' = 'some') =>
+      namesInShort(names.slice(0, count), names.slice(count, total), banks, scope).markup.replace(
+        /<[^>]+>/g,
+        '',
+      );
+    expect(short(2, 4)).toBe('b0, b1');
+    expect(short(6, 6)).toBe('b0, b1, b2, b3, b4, b5');
+    expect(short(97, 100)).toBe('all but b97, b98, b99');
+    expect(short(100, 100)).toBe('all 100 banks');
+    expect(short(40, 100)).toBe('b0, b1, b2, b3, b4 and 35 more');
+    // Banks that were no inputs hold nothing that is known: "all but" would count them.
+    expect(short(88, 89, 100, 'all inputs')).toBe('all other inputs (88)');
+    expect(short(89, 89, 100, 'all inputs')).toBe('all inputs (89)');
+    expect(short(8, 9, 100)).toBe('b0, b1, b2, b3, b4 and 3 more');
+  });
+});

@@ -1,0 +1,257 @@
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, expect, it } from 'vitest';
+import { messageTypeOf } from '../../../src/protocol/wire/message-codec.js';
+import { stepOf } from '../../../src/report/html/phases.js';
+import { hashSource } from '../../../src/report/html/scripts.js';
+import { STATE_WORD } from '../../../src/report/text/verdict.js';
+import { aBreak, aDecision, outside, page, scripts, statistics } from './report-page-fixture.js';
+import { sampleBank, sampleReport, sampleTimeline } from './sample-report.js';
+
+const everything = (): string =>
+  page(
+    sampleReport({
+      byEpoch: [sampleReport().byEpoch[0]!, sampleReport().byEpoch[0]!],
+      statistics,
+      suspicions: [{ bank: 'c', reason: 'r', by: ['a'] }],
+    }),
+    { breaks: [aBreak], decided: [aDecision], notices: ['n'] },
+  );
+
+const figures = (markup: string) =>
+  JSON.parse(scripts(markup).find(({ attributes }) => attributes.includes('json'))!.text);
+
+describe('the page', () => {
+  it('asks for nothing from anywhere, and its policy forbids it', () => {
+    const markup = everything();
+    expect(outside(markup)).not.toMatch(/https?:|\bsrc=|url\(|@import|<link|\shref="(?!#)|\sstyle=/);
+    expect(markup).not.toMatch(/sourceMappingURL/);
+    const policy = /Content-Security-Policy" content="([^"]*)"/.exec(markup)![1]!.replaceAll('&#39;', "'");
+    expect(policy).toMatch(/^default-src 'none'; script-src 'sha256-[^ ]+' 'sha256-[^ ]+' 'sha256-[^ ]+'; /);
+    expect(policy).not.toMatch(/unsafe|https?:|\*/);
+  });
+
+  it('names its scripts and its style in the policy by what they are', () => {
+    const markup = everything();
+    const policy = markup.replaceAll('&#39;', "'");
+    const code = scripts(markup).filter(({ attributes }) => !attributes.includes('json'));
+    expect(code).toHaveLength(3);
+    for (const { text } of code) expect(policy).toContain(hashSource(text));
+    expect(policy).toContain(hashSource(/<style>([\s\S]*)<\/style>/.exec(markup)![1]!));
+    expect(hashSource('alert(1)')).toBe("'sha256-bhHHL3z2vDgxUt0W3dWQOrprscmda2Y5pLsLg4GF+pI='");
+  });
+
+  it('is well-formed: every element is closed in order', () => {
+    const open: string[] = [];
+    const empty = new Set(['meta', 'input']);
+    for (const [, slash, name] of outside(everything())
+      .replace('<!doctype html>', '')
+      .matchAll(/<(\/?)([a-z0-9]+)[^>]*>/g)) {
+      if (slash) expect(open.pop()).toBe(name);
+      else if (!empty.has(name!)) open.push(name!);
+    }
+    expect(open).toEqual([]);
+  });
+
+  it('has no section and no bank state that the guide does not explain', () => {
+    const guide = readFileSync(join(import.meta.dirname, '../../../docs/reading-a-report.md'), 'utf8');
+    const explained = [...guide.matchAll(/^## (.*)$/gm)].flatMap(([, heading]) => [
+      heading!,
+      ...heading!.split(', '),
+    ]);
+    const titles = [...outside(everything()).matchAll(/<h2[^>]*>([^<]*)</g)].map(([, title]) => title!);
+    expect(titles).toHaveLength(16);
+    for (const title of titles) expect(explained).toContain(title.replace(/ \([0-9,]+\)$/, ''));
+    for (const word of Object.values(STATE_WORD)) expect(guide).toContain(`| ${word} |`);
+  });
+
+  it('has every id once, and labels and links lead to one', () => {
+    const markup = outside(everything());
+    const ids = [...markup.matchAll(/\sid="([^"]*)"/g)].map(([, id]) => id);
+    expect(new Set(ids).size).toBe(ids.length);
+    for (const [, id] of markup.matchAll(
+      /(?:href="#|aria-labelledby="|data-searches="|data-copies=")([^"]*)"/g,
+    ))
+      expect(ids).toContain(id);
+  });
+
+  it('shows states, evidence in words, every parameter and the command', () => {
+    const markup = page();
+    for (const text of [
+      'proven to have broken the protocol: signed two different Commitments in one epoch',
+      'latencyMinMs',
+      'divergence',
+      'npx concordat simulate',
+      '43× less than naive broadcast, 16× less than that compressed',
+      '11 to the seal',
+    ])
+      expect(markup).toContain(text);
+  });
+
+  it('shows statistics, outliers, suspicions, the rate limit and how disputed fields were decided', () => {
+    const markup = page(
+      sampleReport({ statistics, suspicions: [{ bank: 'c', reason: 'false share', by: ['a'] }] }),
+      { decided: [aDecision] },
+    );
+    for (const text of [
+      '<td class="number" data-value="-1234567.8">-1,234,567.80</td>',
+      'its mean of amount lies far from the others’',
+      'opened bank by bank',
+      'c: false share, say a; this is no proof',
+      'Disputed fields, decided (1)',
+      '<td>disclosureRateLimit</td><td><code>16384</code></td>',
+    ])
+      expect(markup).toContain(text);
+  });
+
+  it('has no section for what a run does not have', () => {
+    const bare = page(undefined, { timeline: null, breaks: null, decided: null });
+    expect(outside(bare)).not.toMatch(
+      /Column statistics|Suspicions|Disputed fields|Breaks|What went between/,
+    );
+    expect(page(sampleReport({ statistics: { ...statistics, fields: [], outliers: [] } }))).toContain(
+      'No field outside the key is a number',
+    );
+  });
+
+  it('does not call a run good that was not', () => {
+    const keys = { total: 9, unanimous: 9, settled: 0, disputed: 0, unvouched: 0, unresolved: 0 };
+    expect(page(sampleReport({ keys }))).toContain('✔ Agreed, all guarantees held');
+    expect(page()).toContain('! Agreed, 7 keys open; all guarantees held');
+    expect(page(sampleReport({ agreement: false }))).toContain('No agreement');
+    expect(page(sampleReport({ violations: ['x'] }))).toContain('A guarantee was broken');
+  });
+
+  it('does not blame the protocol when more lie than may, nor praise it for what was not reached', () => {
+    const perBank = ['a', 'b', 'c', 'd'].map((id, i) =>
+      sampleBank(id, { adversary: i < 2 ? 'silent' : null }),
+    );
+    const broken = page(sampleReport({ perBank, violations: ['x'] }));
+    expect(broken).toContain('✘ More banks lied than may');
+    expect(broken).toContain('2 banks lie and 1 may, so nothing was promised.');
+    expect(broken).not.toContain('A guarantee was broken');
+    const none = page(sampleReport({ agreement: false, certificateBytes: 0, resultRoot: '', accuracy: 0 }));
+    expect(outside(none)).not.toMatch(/than naive broadcast|in the certificate|true cells/);
+    expect(page(sampleReport({ faults: 0 }))).toContain('4 banks, none of which may lie: all are trusted');
+  });
+
+  it('does not say that everybody holds what nobody agreed on, or what is not there', () => {
+    const keys = { total: 0, unanimous: 0, settled: 0, disputed: 0, unvouched: 0, unresolved: 0 };
+    const failed = outside(page(sampleReport({ agreement: false, keys })));
+    expect(failed).not.toMatch(/id="differences"|everybody holds it/);
+    const empty = outside(page(sampleReport({ keys })));
+    expect(empty).toContain('None: no bank has a record.');
+    expect(empty).not.toContain('everybody holds it');
+    const all = { ...keys, total: 9, unanimous: 9 };
+    expect(outside(page(sampleReport({ keys: all })))).toContain('everybody holds it');
+  });
+
+  it('compares naive broadcast with nothing but the lower bound', () => {
+    const naive = page(sampleReport({ protocol: 'naive', lowerBoundBytes: 0 }), { timeline: null });
+    expect(outside(naive)).not.toContain('than naive broadcast');
+    expect(outside(naive)).not.toMatch(/guarantees held|in the colours of the timeline/);
+    expect(figures(naive).steps.lines).toEqual([]);
+  });
+});
+
+describe('the figures', () => {
+  it('are drawn for eyes, told in a sentence for who has none, and given as a table', () => {
+    const markup = outside(everything());
+    const canvases = [...markup.matchAll(/<canvas data-figure="([a-z]+)" role="img" aria-label="([^"]+)">/g)];
+    expect(canvases.map(([, name]) => name)).toEqual(['keys', 'timeline', 'steps', 'banks']);
+    expect(Object.keys(figures(everything()))).toEqual(['timeline', 'keys', 'steps', 'banks']);
+    for (const [, , finding] of canvases) expect(finding).toMatch(/[0-9].*\.$/);
+    expect(markup.match(/<\/canvas><\/div>\s*<noscript>.+<\/noscript>\s*<details>.*?<table/g)).toHaveLength(
+      4,
+    );
+  });
+
+  it('place every message by its sender, receiver and times', () => {
+    const { timeline } = figures(page());
+    expect(timeline).toMatchObject({ deltaMs: 100, endMs: 250, linked: true });
+    expect(timeline.steps).toEqual([
+      { name: 'open', phase: 'inputs' },
+      { name: 'commitment', phase: 'inputs' },
+      { name: 'draft', phase: 'draft' },
+    ]);
+    expect(timeline.flows).toEqual([
+      [0, 0, 1, 0, 40, 1, 158],
+      [0, 0, 2, 0, 50, 1, 158],
+      [1, 1, 0, 40, 90, 1, 4000],
+      [2, 0, 1, 100, 250, 1, 2000],
+    ]);
+    // By bank, too: when it first and last sent what.
+    expect(outside(page())).toMatch(
+      /<b>bank-01<\/b><\/td><td class="number" data-value="0">0\.00<\/td><td class="number" data-value="1">1\.00<.*?>3<.*?data-value="2316"/,
+    );
+    expect(outside(page())).toMatch(
+      /<b>bank-03<\/b><\/td><td class="number"><\/td><td class="number"><\/td>/,
+    );
+    expect(page()).toContain('4 messages of 3 types went between 4 banks in 2.50 Δ, which is 250 ms.');
+  });
+
+  it('do not claim receivers where they were merged', () => {
+    const flows = sampleTimeline().flows.map((flow) => ({ ...flow, to: null }));
+    const merged = page(undefined, { timeline: sampleTimeline({ flows, resolutionMs: 3 }) });
+    expect(figures(merged).timeline.linked).toBe(false);
+    expect(merged).toContain('Receivers are merged');
+    expect(page()).not.toContain('Receivers are merged');
+  });
+
+  it('divide all keys, and those that are not unanimous, without a rest', () => {
+    const { bars, parts } = figures(page()).keys as { bars: string[]; parts: { shares: number[] }[] };
+    expect(bars).toEqual(['all keys', 'not unanimous']);
+    for (const i of [0, 1])
+      expect(parts.reduce((sum, { shares }) => sum + shares[i]!, 0)).toBeCloseTo(100, 9);
+    const same = { total: 5, unanimous: 5, settled: 0, disputed: 0, unvouched: 0, unresolved: 0 };
+    expect(figures(page(sampleReport({ keys: same }))).keys.bars).toEqual(['all keys']);
+  });
+
+  it('set bytes beside naive broadcast and the lower bound, in all and for every bank', () => {
+    const { steps, banks } = figures(page());
+    expect(steps.rows.map(({ name }: { name: string }) => name)).toEqual([
+      'all steps',
+      'draft',
+      'commit-vote',
+      'open',
+    ]);
+    expect(steps.lines.map(({ bytes }: { bytes: number }) => bytes)).toEqual([24_400_000, 12_000]);
+    expect(banks.names).toEqual(['bank-01', 'bank-02', 'bank-03', 'bank-04']);
+    expect(banks.marks).toEqual(['', '', '', '✘']);
+    expect(figures(page()).timeline.marks).toEqual(banks.marks);
+    expect(banks.series.map(({ sizes }: { sizes: number[] }) => sizes)).toEqual([
+      Array(4).fill(12_345 + 67_890),
+      Array(4).fill(12_200_000),
+      [4000, 4000, 4000, 0],
+    ]);
+  });
+
+  it('of a run in which nothing happened are left out, without NaN or Infinity', () => {
+    const nothing = sampleReport({
+      bytes: { total: 0, maxPerBank: 0, byStep: {} },
+      messages: { total: 0, byStep: {} },
+      naive: { messages: 0, bytes: 0, compressedBytes: 0 },
+      lowerBoundBytes: 0,
+      keys: { total: 0, unanimous: 0, settled: 0, disputed: 0, unvouched: 0, unresolved: 0 },
+      perBank: [],
+      accuracy: null,
+      agreement: false,
+    });
+    const bare = page(nothing, { timeline: sampleTimeline({ flows: [], endMs: 0, deltaMs: 0 }) });
+    expect(figures(bare)).toEqual({});
+    for (const markup of [
+      bare,
+      page(sampleReport({ lowerBoundBytes: 1, naive: { messages: 0, bytes: 1, compressedBytes: null } })),
+    ])
+      expect(outside(markup)).not.toMatch(/NaN|Infinity|undefined/);
+  });
+
+  it('know every type of message that there is', () => {
+    const types = new Set(Array.from({ length: 256 }, (_, tag) => messageTypeOf(Uint8Array.of(tag))));
+    types.delete('unknown');
+    expect(types.size).toBeGreaterThan(20);
+    for (const type of types) expect(stepOf(type).meaning, type).not.toBe(stepOf('unknown').meaning);
+    expect(stepOf('constructor').meaning).toBe(stepOf('unknown').meaning);
+    expect(stepOf('records', 'naive').meaning).not.toBe(stepOf('records').meaning);
+  });
+});

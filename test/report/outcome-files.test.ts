@@ -1,0 +1,100 @@
+import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import type { SealedOutput } from '../../src/node/storage/store.js';
+import { readSeal } from '../../src/protocol/seal/documents.js';
+import { checkSeal } from '../../src/protocol/seal/seal.js';
+import { type BankResult, outcomeFiles, writeOutcome } from '../../src/report/outcome-files.js';
+import { parseCsv } from '../../src/sources/dialects/csv.js';
+import { codeOf } from '../code-of.js';
+import { consortium, type Fixture, ledger, Net } from '../protocol/fixtures/network.js';
+
+let directory: string;
+let fixture: Fixture;
+/** What bank 3 holds, whose record 4 is wrong, and what bank 1 does. */
+let own: BankResult;
+let other: BankResult;
+beforeAll(async () => {
+  directory = mkdtempSync(join(tmpdir(), 'concordat-outcome-'));
+  fixture = await consortium(4, 1, { parameters: { statistics: 'none' } });
+  const datasets = fixture.datasets.map((_, bank) => ledger(bank === 3 ? { 4: 987_654 } : {}));
+  const net = new Net(fixture, { datasets }).start().run();
+  const resultOf = (bank: number): BankResult => ({
+    manifest: fixture.manifest,
+    bank: `bank-${bank}`,
+    sealed: net.output(bank, 'sealed')[0] as SealedOutput,
+  });
+  [own, other] = [resultOf(3), resultOf(1)];
+});
+afterAll(() => rmSync(directory, { recursive: true, force: true }));
+
+const textOf = (result: BankResult, name: string, style = {}): string => {
+  const content = outcomeFiles(result, style).get(name)!;
+  return typeof content === 'string' ? content : [...content].join('');
+};
+const breaksOf = (result: BankResult): Record<string, string>[] => {
+  const [head, ...rows] = [...parseCsv(textOf(result, 'breaks.csv'))].map(({ cells }) => cells);
+  return rows.map((cells) => Object.fromEntries(head!.map((column, i) => [column, cells[i]!])));
+};
+
+describe('the files of a node’s outcome', () => {
+  it('are those of a rehearsal told to that bank, with a seal that holds', () => {
+    expect(textOf(own, 'reconciled.csv').split('\n')).toHaveLength(own.sealed.outcome!.rows.length + 2);
+    const [row] = breaksOf(own);
+    expect(row).toMatchObject({ state: 'divergent', bank: 'bank-3', mine_is: 'other', dissenters: 'bank-3' });
+    expect(row!.mine).toMatch(/987,?654/);
+    const seal = readSeal(JSON.parse(textOf(own, 'seal.json')), fixture.manifest);
+    expect(checkSeal(fixture.manifest, seal, fixture.suite).epoch).toBe(0);
+  });
+
+  it('tell a bank nothing of what others hold and was not opened', () => {
+    expect(breaksOf(other)).toMatchObject([{ about: 'record', mine_is: 'agreed', dissenters: 'bank-3' }]);
+    for (const name of outcomeFiles(other).keys()) expect(textOf(other, name)).not.toMatch(/987.?654/);
+  });
+
+  it('have a page that says whose it is, who had what part, and of no costs that nobody knows', () => {
+    const page = textOf(own, 'report.html');
+    for (const part of [
+      'The report of bank-3',
+      'key on which you differ: amount (1)',
+      'correct',
+      'voted for the inputs',
+      'sealed in epoch 0',
+    ])
+      expect(page.toLowerCase()).toContain(part.toLowerCase());
+    expect(page.replace(/<script[\s\S]*?<\/script>/g, '')).not.toMatch(/naive|message delays|Run it again/);
+  });
+
+  it('are refused where there is no outcome, and where it is not what was sealed', () => {
+    const { sealed } = own;
+    const changed = (change: object): string =>
+      codeOf(() => outcomeFiles({ ...own, sealed: { ...sealed, ...change } }));
+    expect(changed({ outcome: null })).toBe('OUTCOME_MISSING');
+    expect(changed({ outcome: { ...sealed.outcome!, root: new Uint8Array(32) } })).toBe('OUTCOME_UNSEALED');
+  });
+
+  it('are written beside what is there, all or none, and leave signals to their host', () => {
+    writeFileSync(join(directory, 'manifest.json'), 'the founding’s');
+    const heard = process.listenerCount('SIGTERM');
+    const paths = writeOutcome(directory, own);
+    expect(paths.map((path) => readFileSync(path, 'utf8').length > 0)).toEqual(paths.map(() => true));
+    expect(readdirSync(directory).sort()).toEqual(
+      [
+        'breaks.csv',
+        'explain.jsonl',
+        'manifest.json',
+        'reconciled.csv',
+        'report.html',
+        'seal.json',
+        'tree.json',
+      ].sort(),
+    );
+    expect(process.listenerCount('SIGTERM')).toBe(heard);
+    const before = readFileSync(join(directory, 'seal.json'));
+    const away = { ...own, sealed: { ...own.sealed, outcome: null } };
+    expect(codeOf(() => writeOutcome(directory, away))).toBe('OUTCOME_MISSING');
+    expect(codeOf(() => writeOutcome(join(directory, 'seal.json'), own))).toBe('OUTPUT_FAILED');
+    expect(readFileSync(join(directory, 'seal.json'))).toEqual(before);
+  });
+});

@@ -1,0 +1,63 @@
+import { describe, expect, it } from 'vitest';
+import { defineSchema } from '../../../src/data/schema/schema-json.js';
+import type { BankColumns } from '../../../src/node/datasets/tables.js';
+import { doubtsOf, doubtsTo } from '../../../src/report/text/doubts.js';
+import { readCsv } from '../../../src/sources/table/table-reader.js';
+import { differences } from './findings-fixture.js';
+
+const schema = defineSchema({
+  name: 'accounts',
+  version: 1,
+  absence: 'vote',
+  key: ['account'],
+  fields: {
+    account: { type: 'string' },
+    limit: { type: 'decimal', scale: 2, optional: true, columns: ['Limit'] },
+  },
+});
+const read = (bank: string, text: string): BankColumns => ({
+  bank,
+  columns: readCsv(schema, new TextEncoder().encode(text), { file: bank }).columns,
+});
+const without = (bank: string) => read(bank, 'account,Credit\nA1,5\n');
+const plain = read('a', 'account,Limit\nA1,5.00\n');
+const zeros = read('z', 'account,Limit\nA1,5.000\n');
+const differing = (field: string) =>
+  differences({ byField: [{ field, open: 0, decided: 1, tolerated: 0, largest: null, banks: [] }] });
+const texts = (files: readonly BankColumns[], found = differing('limit')) =>
+  doubtsOf(files, found).map(({ text }) => text);
+
+describe('a field is in doubt', () => {
+  it('when banks differ in it and some have no column for it', () =>
+    expect(texts([plain, without('b'), without('c')])).toEqual([
+      'See whether limit has another name in the files of b, c: none of their columns was taken for it',
+    ]));
+
+  it('when no file has it, though nobody differs: it is empty in the whole table', () =>
+    expect(texts([without('a'), without('b')], differences())[0]).toContain('empty in the whole table'));
+
+  it('when banks differ in it and zeros beyond its scale may stand behind a mark for thousands', () =>
+    expect(texts([plain, zeros])).toEqual([
+      'See whether limit of z is meant as it was read: "5.000" became 5.00',
+    ]));
+
+  it('and not when nothing hangs on it', () => {
+    expect(texts([plain, without('b'), zeros], differences())).toEqual([]);
+    expect(texts([plain, without('b'), zeros], differing('account'))).toEqual([]);
+    expect(texts([plain, plain])).toEqual([]);
+    expect(texts([])).toEqual([]);
+  });
+
+  it('and a bank is told so of its own file only', () => {
+    const doubts = doubtsOf([plain, without('b'), without('c'), zeros], differing('limit'));
+    expect(doubtsTo('a', doubts)).toEqual([]);
+    expect(doubtsTo('b', doubts)).toEqual([
+      {
+        field: 'limit',
+        banks: ['b'],
+        text: 'See whether limit has another name in your file: no column was taken for it',
+      },
+    ]);
+    expect(doubtsTo('z', doubts)[0]!.text).toContain('"5.000" became 5.00');
+  });
+});

@@ -1,0 +1,116 @@
+import { describe, expect, it } from 'vitest';
+import type { Report } from '../../../src/report/report.js';
+import { paintFor } from '../../../src/report/terminal/paint.js';
+import { lengthOf } from '../../../src/report/terminal/table.js';
+import { type Findings, rowsInWords, verdictOf } from '../../../src/report/text/findings.js';
+import { summarise } from '../../../src/report/text/summary.js';
+import { outside, page } from '../html/report-page-fixture.js';
+import { sampleBank } from '../html/sample-report.js';
+import { counts, differences, found, mostly, report } from './findings-fixture.js';
+
+const plain = paintFor({ isTTY: false }, {});
+const aDoubt = (bank: string) => ({ field: 'amount', banks: [bank], text: `see ${bank}` });
+
+describe('a run is good', () => {
+  it('when all is agreed, from all rows', () =>
+    expect(verdictOf(report(), found())).toEqual({ tone: 'good', mark: '✔', text: 'agreed' }));
+
+  it.each<[string, Partial<Report>, Partial<Findings>, string]>([
+    ['unresolved keys', { keys: counts({ unresolved: 1 }) }, {}, 'agreed, 1 key open'],
+    ['unvouched keys', { keys: counts({ unvouched: 2 }) }, {}, 'agreed, 2 keys open'],
+    ['rows left out', {}, { skippedRows: 3 }, 'agreed, 3 rows left out'],
+    ['nothing in any file', { keys: counts({ total: 0 }) }, {}, 'agreed, the table is empty'],
+    ['no row', {}, { differences: differences({ rows: 0 }) }, 'agreed, the table is empty'],
+    [
+      'a field that may be read wrongly',
+      {},
+      { doubts: [aDoubt('a'), aDoubt('b')] },
+      'agreed, 1 field in doubt',
+    ],
+  ])('and never with %s', (_, changes, others, text) => {
+    expect(verdictOf(report(changes), found(others))).toEqual({ tone: 'odd', mark: '!', text });
+    const lines = summarise(report(changes), 't', plain, found(others)).join('\n');
+    expect(lines).toContain(`! ${text}`);
+    expect(lines).not.toContain('✔');
+    const markup = outside(page(report(changes), { differences: differences(), ...others }));
+    expect(markup).not.toContain('✔');
+  });
+
+  it('and not without agreement, or with a violation, whatever else there is', () => {
+    expect(verdictOf(report({ agreement: false }), found()).mark).toBe('✘');
+    expect(verdictOf(report({ violations: ['x'] }), found({ skippedRows: 1 })).tone).toBe('bad');
+  });
+});
+
+describe('the first screen', () => {
+  it('tells rows, what is open, who differs most and in what, and what to do, before any cost', () => {
+    const keys = counts({ total: 100, unresolved: 2, unvouched: 3 });
+    const lines = summarise(
+      report({ keys }),
+      'accounts',
+      plain,
+      found({ differences: { ...mostly, rows: 97, rowsAgreed: 95 } }),
+    );
+    for (const line of lines) expect(lengthOf(line)).toBeLessThanOrEqual(80);
+    const screen = lines.slice(0, 24).join(' ').replace(/\s+/g, ' ');
+    for (const part of [
+      'Rows 95 agreed, 2 in part, of 100 keys',
+      'Open 5 keys: 2 unresolved, 3 unvouched',
+      'Differ most b on 40 keys: city (39)',
+      'and 2 other banks',
+      'Tolerated 12 values of amount within tolerance of the agreed ones: no breaks',
+      'Next Settle 2 unresolved keys with the holders, first in breaks.csv',
+      'Ask the holders about 3 unvouched keys that the others lack, in breaks.csv',
+      'Let b (40 keys), c (1), d (1), e (1) and 1 other bank correct or explain where they differ',
+    ])
+      expect(screen).toContain(part);
+    expect(lines.join('\n').indexOf('Next')).toBeLessThan(lines.join('\n').indexOf('Traffic'));
+  });
+
+  it('has the same on the page, and the costs below', () => {
+    const markup = outside(page(report({ keys: counts({ unresolved: 2 }) }), { differences: mostly }));
+    const [head, rest] = markup.split('<main');
+    for (const part of [
+      'rows agreed, of 9 keys',
+      'keys open, unresolved',
+      'b differs, more than any other: city (39)',
+    ])
+      expect(head).toContain(part);
+    expect(head).toContain('Settle 2 unresolved keys with the holders, first in breaks.csv');
+    expect(head).not.toMatch(/message delays|in the certificate/);
+    expect(rest).toContain('message delays to agree');
+  });
+
+  it('breaks a verdict that has no room beside the title', () => {
+    const keys = counts({ unresolved: 123_456 });
+    const lines = summarise(report({ keys }), 'title '.repeat(20), plain, found({ skippedRows: 123_456 }));
+    for (const line of lines) expect(lengthOf(line)).toBeLessThanOrEqual(80);
+    expect(lines).toContain('  ! agreed, 123,456 keys open, 123,456 rows left out');
+  });
+
+  it('does not call a bank what it calls a key', () => {
+    const perBank = [sampleBank('a', { state: 'divergent' })];
+    expect(summarise(report({ perBank }), 't', plain).join('\n')).toContain('≠ differs much');
+    const banks = /<section id="banks".*?<\/section>/s;
+    expect(banks.exec(outside(page(report({ perBank }))))![0]).not.toContain('divergent');
+  });
+});
+
+describe('rows', () => {
+  it('are agreed only where every field is', () =>
+    expect(
+      rowsInWords(report({ keys: counts({ unresolved: 2 }) }), differences({ rows: 9, rowsAgreed: 7 })),
+    ).toBe('7 agreed, 2 in part, of 9 keys'));
+
+  it('tell from keys that are open those that were agreed not to exist', () => {
+    const keys = counts({ total: 12, unresolved: 1, unvouched: 1 });
+    expect(rowsInWords(report({ keys }), differences({ rows: 9, rowsAgreed: 9 }))).toBe(
+      '9 agreed, of 12 keys; 1 agreed not to exist',
+    );
+    const none = differences({ rows: 10, rowsAgreed: 9 });
+    expect(rowsInWords(report({ keys }), none)).toBe(
+      '9 agreed, 1 in part, of 12 keys; 1 agreed not to exist',
+    );
+    expect(rowsInWords(report({ keys: counts() }), differences())).toBe('9 agreed, of 9 keys');
+  });
+});

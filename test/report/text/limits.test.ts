@@ -1,0 +1,119 @@
+import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { shareLimit } from '../../../src/cli/terminal/options.js';
+import { differencesOf } from '../../../src/report/text/differences.js';
+import { beyond, FAILURES, type Limits } from '../../../src/report/text/limits.js';
+import { concordat, refusal } from '../../cli/built.js';
+import { writeConsortium } from '../../cli/small-consortium.js';
+import { sampleReport } from '../html/sample-report.js';
+
+const keys = { total: 200, unanimous: 0, settled: 0, disputed: 0, unvouched: 0, unresolved: 0 };
+const aBreak = (id: string, state: string, field = 'f') =>
+  ({ id, key: id, state, field, holders: [], dissenters: [], sides: [] }) as never;
+const rows = [{ keyDigest: new Uint8Array(32), values: [1n] }];
+const three = [
+  aBreak('1', 'divergent'),
+  aBreak('1', 'divergent', 'g'),
+  aBreak('2', 'unresolved'),
+  aBreak('3', 'unvouched'),
+];
+const found = (limits: Limits, breaks = three, skipped = 0, table: typeof rows = rows): string[] =>
+  beyond(limits, sampleReport({ keys }), differencesOf({ breaks, tolerated: [], rows: table }), skipped);
+
+describe('a limit of breaks', () => {
+  it('counts keys, not the fields in which they break, and is kept by as many as it says', () => {
+    expect(found({ maxBreaks: shareLimit('3') })).toEqual([]);
+    expect(found({ maxBreaks: shareLimit('2') })).toEqual([
+      '3 keys of 200 have breaks, more than --max-breaks 2',
+    ]);
+    expect(found({ maxBreaks: shareLimit('0') }, [])).toEqual([]);
+    expect(found({ maxBreaks: shareLimit('0') }, three.slice(0, 2))).toHaveLength(1);
+  });
+
+  it('that is a share is one of all keys', () => {
+    expect(found({ maxBreaks: shareLimit('1.5%') })).toEqual([]);
+    expect(found({ maxBreaks: shareLimit('1.49%') })).toEqual([
+      '3 keys of 200 have breaks, more than --max-breaks 1.49%',
+    ]);
+  });
+});
+
+describe('a run fails on', () => {
+  it.each([
+    ['unresolved', '1 unresolved key'],
+    ['unvouched', '1 unvouched key'],
+    ['divergent', '1 divergent key'],
+    ['skipped', '2 rows left out'],
+    ['empty', 'the table is empty'],
+  ] as const)('%s when there is any, and on nothing else', (failure, text) => {
+    expect(found({ failOn: [failure] }, three, 2, [])).toEqual([`--fail-on ${failure}: ${text}`]);
+    expect(found({ failOn: [failure] }, [], 0)).toEqual([]);
+    const others = FAILURES.filter((each) => each !== failure);
+    expect(found({ failOn: others }, three, 2, []).join()).not.toContain(`--fail-on ${failure}`);
+  });
+
+  it('nothing unless it is asked to', () => expect(found({}, three, 2, [])).toEqual([]));
+});
+
+describe('the command', () => {
+  let cwd: string;
+  let files: string[];
+  beforeAll(() => {
+    cwd = mkdtempSync(`${tmpdir()}/concordat-limits-`);
+    files = writeConsortium(cwd);
+  });
+  afterAll(() => rmSync(cwd, { recursive: true, force: true }));
+  const run = (...options: string[]) =>
+    concordat(cwd, 'reconcile', '--schema', 'schema.json', '--seed', '1', ...options, ...files);
+
+  it('ends with 1 beyond a limit, says by how much, and has written its files', async () => {
+    const { code, stderr, stdout } = await run(
+      '--max-breaks',
+      '0',
+      '--fail-on',
+      'unresolved,divergent',
+      '--json',
+    );
+    expect(code).toBe(1);
+    expect(stderr).toBe(
+      'concordat: 1 key of 40 has breaks, more than --max-breaks 0\nconcordat: --fail-on divergent: 1 divergent key\n',
+    );
+    expect(JSON.parse(stdout).beyondLimits).toHaveLength(2);
+    expect(existsSync(join(cwd, 'out/reconciled.csv'))).toBe(true);
+  });
+
+  it('ends with 0 within them', async () => {
+    const { code, stderr } = await run(
+      '--max-breaks',
+      '2.5%',
+      '--fail-on',
+      'unresolved',
+      '--fail-on',
+      'skipped',
+    );
+    expect([code, stderr]).toEqual([0, '']);
+  });
+
+  it.each([
+    ['--max-breaks', '-1'],
+    ['--max-breaks', '101%'],
+    ['--max-breaks', 'few'],
+    ['--fail-on', 'anything'],
+    ['--fail-on', 'unresolved,'],
+    ['--fail-on', ''],
+  ])('refuses %s %j', async (option, value) => {
+    expect(refusal(await run(`${option}=${value}`), 2)).toContain(option);
+  });
+
+  it('does not let an empty table pass without a word', async () => {
+    for (const file of files) writeFileSync(join(cwd, file), 'id,owner,balance\n');
+    const { code, stderr, stdout } = await run();
+    expect([code, stderr]).toEqual([0, 'concordat: the agreed table is empty\n']);
+    expect(stdout).toContain('! agreed, the table is empty');
+    expect(stdout).not.toContain('✔');
+    const failed = await run('--fail-on', 'empty');
+    expect([failed.code, failed.stderr]).toEqual([1, 'concordat: --fail-on empty: the table is empty\n']);
+  });
+});

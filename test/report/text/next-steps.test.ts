@@ -1,0 +1,97 @@
+import { describe, expect, it } from 'vitest';
+import { nextSteps } from '../../../src/report/text/next-steps.js';
+import { sampleBank } from '../html/sample-report.js';
+import { counts, differences, found, mostly, report } from './findings-fixture.js';
+
+const bank = (name: string, keys: number, ...fields: [string, number][]) => ({
+  bank: name,
+  keys,
+  fields: fields.map(([field, count]) => ({ name: field, keys: count })),
+});
+
+describe('what to do next', () => {
+  it('is nothing only when there is nothing', () => {
+    expect(nextSteps(report(), found())).toEqual([
+      'Nothing: the table is complete, and no bank is known to differ from it',
+    ]);
+    expect(nextSteps(report(), found({ differences: null })).join()).not.toMatch(/complete|no bank/);
+  });
+
+  it('is for every bank that differs, not only for the one with the most keys', () => {
+    const steps = (...byBank: ReturnType<typeof bank>[]) =>
+      nextSteps(report(), found({ differences: differences({ byBank }) }));
+    expect(steps(bank('b', 40, ['city', 39], ['name', 2]))).toEqual([
+      'Let b correct or explain the 40 keys on which it differs: city (39), name (2)',
+    ]);
+    expect(steps(bank('b', 2, ['city', 2]), bank('c', 1, ['city', 1]))).toEqual([
+      'Let b (2 keys), c (1) correct or explain where they differ, in breaks.csv',
+    ]);
+    expect(nextSteps(report(), found({ differences: mostly })).join()).toContain('e (1) and 1 other bank');
+  });
+
+  it('names who is proven to lie, and does not ask it to correct its books', () => {
+    const perBank = [sampleBank('b', { state: 'faulty' })];
+    const [read, others] = nextSteps(report({ perBank }), found({ differences: mostly }));
+    expect(read).toBe('Read what is proven against b');
+    expect(others).toMatch(/^Let c \(1 key\), d \(1\), e \(1\), f \(1\) correct/);
+  });
+
+  it('asks after who was not heard of to the end, or could not be compared, few of them by name', () => {
+    const away = ['b1', 'b2', 'b3', 'b4', 'b5', 'b6'].map((id, i) =>
+      sampleBank(id, { state: i % 2 === 0 ? 'silent' : 'behind' }),
+    );
+    const tooDifferent = [{ bank: 'b6', from: ['a'], keys: 200, limit: 128 }];
+    expect(nextSteps(report({ perBank: away, tooDifferent }), found())).toEqual([
+      'Look whether the file of b6 is another one: it could not be compared',
+      'Find out why b1, b2, b3, b4 and 1 more did not take part to the end',
+    ]);
+  });
+
+  it('is said to the bank that is told, all that it differs in, and nothing that only others can do', () => {
+    const byBank = [bank('b', 3, ['qty', 1], ['records it lacks', 2]), bank('c', 9, ['qty', 9])];
+    const told = (reportOf: string) =>
+      nextSteps(report(), found({ differences: differences({ byBank, keys: 9 }), reportOf }));
+    expect(told('b')).toEqual([
+      'Correct or explain the 3 keys on which you differ: qty (1), records you lack (2)',
+    ]);
+    expect(told('a')).toEqual(['Nothing: the table is complete, and you hold nothing else']);
+  });
+
+  it('asks holders of unvouched keys by name, and a holder that is told to ask the others', () => {
+    const keys = counts({ unvouched: 5 });
+    const unvouchedOf = [
+      { name: 'd', keys: 4 },
+      { name: 'c', keys: 1 },
+    ];
+    const told = (reportOf: string | null) =>
+      nextSteps(report({ keys }), found({ differences: differences({ unvouchedOf }), reportOf }));
+    expect(told(null)).toEqual(['Ask d, c about 5 unvouched keys that the others lack, in breaks.csv']);
+    expect(told('a')).toEqual(told(null));
+    expect(told('d')).toEqual([
+      'Ask the others why they lack 4 unvouched keys that you hold, in breaks.csv',
+      'Ask c about 1 unvouched key that the others lack, in breaks.csv',
+    ]);
+  });
+
+  it('asks who claims what was never opened for it, by name and number of keys', () => {
+    const open = report({ keys: counts({ disputed: 3, unresolved: 3 }) });
+    const unopened = [{ bank: 'b', keys: 3 }];
+    expect(nextSteps(open, found({ differences: differences({ unopened }) }))).toContain(
+      'Ask b for its records of 3 disputed keys: it claims them, and they were not opened',
+    );
+    expect(nextSteps(open, found()).join()).not.toContain('not opened');
+  });
+
+  it('puts what may have been misread before who differs by it', () => {
+    const doubts = [{ field: 'city', banks: ['c'], text: 'See whether city is read as it is meant' }];
+    const [first, second] = nextSteps(report(), found({ differences: mostly, doubts }));
+    expect([first, second]).toEqual([doubts[0]!.text, expect.stringMatching(/^Let b /)]);
+  });
+
+  it('does not send to a table of a run that failed', () => {
+    const failed = report({ agreement: false, keys: counts({ unresolved: 5 }) });
+    expect(nextSteps(failed, found()).join()).not.toContain('breaks.csv');
+    const broken = report({ violations: ['x'], keys: counts({ unresolved: 5 }) });
+    expect(nextSteps(broken, found()).join()).toContain('Do not use this result');
+  });
+});

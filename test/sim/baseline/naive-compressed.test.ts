@@ -1,0 +1,57 @@
+import { brotliCompressSync, constants } from 'node:zlib';
+import { afterEach, describe, expect, it, vi } from 'vitest';
+import { Dataset, defineSchema } from '../../../src/data/index.js';
+import { type NaiveOptions, runNaive } from '../../../src/sim/baseline/naive.js';
+import { compressedNaiveBytes } from '../../../src/sim/baseline/naive-compressed.js';
+import { NaiveMail } from '../../../src/sim/baseline/naive-mail.js';
+import { generate } from '../../../src/sim/datasets/generate.js';
+import { networkPreset } from '../../../src/sim/network/presets.js';
+import { Random } from '../../../src/sim/network/random.js';
+
+const { datasets } = generate({
+  banks: 4,
+  records: 100,
+  divergence: 0.1,
+  honest: [0, 1, 2],
+  random: new Random(1),
+});
+const broadcast = (more: Partial<NaiveOptions> = {}): NaiveOptions => ({
+  datasets,
+  faults: 1,
+  network: networkPreset('synchronous', { banks: 4 }),
+  random: new Random(1),
+  ...more,
+});
+afterEach(() => vi.restoreAllMocks());
+
+describe('naive broadcast, compressed', () => {
+  it('takes brotli of the book of every bank that speaks for each other bank, and the digests as they are', () => {
+    const params = { [constants.BROTLI_PARAM_QUALITY]: 9, [constants.BROTLI_PARAM_LGWIN]: 14 };
+    const books = datasets.slice(1).flatMap((book) => new NaiveMail().recordMessages(book));
+    const saved = books.reduce(
+      (sum, book) => sum + book.length - brotliCompressSync(book, { params }).length,
+      0,
+    );
+    expect(compressedNaiveBytes(broadcast({ silent: [0] }))).toBe(
+      runNaive(broadcast({ silent: [0] })).bytes - 3 * saved,
+    );
+  });
+
+  it('is measured of large books only when asked for, and of small ones unless refused', () => {
+    const fields = { id: { type: 'integer' }, text: { type: 'string', maxLength: 1000 } };
+    const schema = defineSchema({ name: 'long', version: 1, absence: 'vote', key: ['id'], fields });
+    const book = Dataset.fromRecords(
+      schema,
+      Array.from({ length: 2200 }, (_, i) => [BigInt(i), 'a'.repeat(1000)]),
+    );
+    const large = { datasets: datasets.map(() => book) };
+    expect(compressedNaiveBytes(broadcast(large))).toBeNull();
+    expect(compressedNaiveBytes(broadcast(large), true)).toBeGreaterThan(0);
+    expect(compressedNaiveBytes(broadcast(), false)).toBeNull();
+  });
+
+  it('has no figure on a host without brotli', () => {
+    vi.spyOn(process, 'getBuiltinModule').mockReturnValue(undefined);
+    expect(compressedNaiveBytes(broadcast(), true)).toBeNull();
+  });
+});

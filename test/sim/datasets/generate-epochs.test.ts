@@ -1,0 +1,51 @@
+import { describe, expect, it } from 'vitest';
+import type { Dataset } from '../../../src/data/records/dataset.js';
+import { generate, generateEpochs } from '../../../src/sim/datasets/generate.js';
+import { Random } from '../../../src/sim/network/random.js';
+
+const options = {
+  banks: 4,
+  records: 200,
+  divergence: 0.04,
+  honest: [0, 1, 2, 3],
+  epochs: 3,
+  random: new Random(1),
+};
+
+/** The keys on which two books differ. */
+function differences(a: Dataset, b: Dataset): unknown[] {
+  const beyond = (one: Dataset, other: Dataset) =>
+    one.entries.filter(({ keyDigest, values }) => other.get(keyDigest)?.values.join() !== values.join());
+  return [...new Set([...beyond(a, b), ...beyond(b, a)].map(({ values }) => values[0]))];
+}
+
+describe('the books of several epochs', () => {
+  it('are each drawn by themselves without a change, and the first is with one too', () => {
+    const own = (epoch: number) =>
+      generate({ ...options, random: new Random(1).fork(`data/${epoch}`) }).datasets;
+    for (const epochs of [generateEpochs(options), generateEpochs({ ...options, change: 0.5 }).slice(0, 1)])
+      for (const [epoch, { datasets }] of epochs.entries())
+        expect(own(epoch).flatMap((book, bank) => differences(book, datasets[bank]!))).toEqual([]);
+  });
+
+  it.each([0, 0.1, 1])(
+    'differ from the ones before in the share %d, with as many errors on other keys',
+    (change) => {
+      const epochs = generateEpochs({ ...options, change });
+      const errors = epochs.map(({ truth, datasets }) =>
+        datasets.flatMap((book) => differences(book, truth)),
+      );
+      for (const epoch of [1, 2]) {
+        expect(differences(epochs[epoch]!.truth, epochs[epoch - 1]!.truth)).toHaveLength(200 * change);
+        expect(errors[epoch]).toHaveLength(8);
+        expect(errors[epoch]).not.toEqual(errors[epoch - 1]);
+      }
+    },
+  );
+
+  it('are refused for what is no share, or no number of epochs', () => {
+    for (const change of [-0.1, 1.1, NaN])
+      expect(() => generateEpochs({ ...options, change })).toThrow('change is');
+    expect(() => generateEpochs({ ...options, epochs: 0 })).toThrow('epochs is');
+  });
+});

@@ -1,0 +1,430 @@
+import { describe, expect, it } from 'vitest';
+import { concatBytes, toHex } from '../../../src/crypto/encoding/bytes.js';
+import { Dataset } from '../../../src/data/records/dataset.js';
+import { guessesBought } from '../../../src/protocol/oprf/dkg/terms.js';
+import type { TagBody } from '../../../src/protocol/oprf/messages.js';
+import { tagsTable } from '../../../src/report/html/tables.js';
+import { serving } from '../../../src/sim/adversaries/oprf/bad-server.js';
+import { guessing } from '../../../src/sim/adversaries/oprf/guessers.js';
+import { keysFrom } from '../../../src/sim/datasets/consortium.js';
+import { TagRounds } from '../../../src/sim/hosts/tag-rounds.js';
+import {
+  type Adversary,
+  adversaries,
+  adversaryNamed,
+  type Consortium,
+  createConsortium,
+  type EpochRecord,
+  networkPreset,
+  Random,
+  type SimulateOptions,
+  Simulation,
+  simulate,
+} from '../../../src/sim/index.js';
+import { TagWatch } from '../../../src/sim/invariants/tags.js';
+import { tagBodyOf } from '../../../src/sim/network/message-reader.js';
+import { type Guesser, GuessSearch, type Overheard } from '../../../src/sim/run/guess-search.js';
+import { calm } from '../../campaign/epochs/calm-scenario.js';
+import { drawScenario } from '../../campaign/epochs/draw-scenario.js';
+import { Campaign } from '../../campaign/epochs/run.js';
+import { CoalitionSearch, transcriptOf } from '../confidentiality/confidentiality-fixture.js';
+import { AMOUNT, booksOf, POSITIONS, run, simulationOf, suite, truthOf } from '../run/disputed-fixture.js';
+
+const alike = (banks: number, records: number) => booksOf(banks, records, (truth) => truth);
+const AMPLE = { budget: 4, allowance: 40 };
+
+describe('tags ahead of an epoch', () => {
+  it('leave agreement its delays, its messages and its result, and are asked again only for what changed', () => {
+    const books = (raised: bigint) =>
+      booksOf(4, 4, (truth, i, bank) =>
+        i < 2 ? truth.with(AMOUNT, i === 0 ? BigInt(100 * bank) : raised) : truth,
+      );
+    // With one latency the chain of messages does not depend on who leads.
+    const network = {
+      ...networkPreset('synchronous', { banks: 4 }),
+      latencyMs: { min: 9, max: 9 },
+      jitterMs: 0,
+    };
+    const [open, quorum] = [undefined, AMPLE].map((guessing) => {
+      const { simulation, record } = run(books(1n), {
+        guessing,
+        network,
+        parameters: { statistics: 'aggregate' },
+      });
+      const records = [record, simulation.runEpoch(books(2n))];
+      expect(simulation.oracle.violations).toEqual([]);
+      return records;
+    });
+    const figures = ({ delays, sealDelays, tookMs, traffic, sealed }: EpochRecord) => ({
+      delays: [delays.toSorted(), sealDelays.toSorted(), tookMs],
+      messages: traffic.total.messages,
+      rows: sealed[0]!.outcome!.rows.map(({ values }) => values.join()).sort(),
+    });
+    expect(quorum!.map(figures)).toEqual(open!.map(figures));
+    expect(quorum!.map(({ tags }) => tags!.asked.join())).toEqual(['8,8,8,8', '1,1,1,1']);
+  });
+
+  it('are paid once through crashes and a partition; what a budget does not cover waits for the next', () => {
+    const crashes = [0, 1, 2].map((bank) => ({ bank, step: 2 + bank, share: 0.5, downMs: 300 }));
+    const { simulation, record } = run(alike(4, 3), {
+      guessing: { budget: 3, allowance: 3, batchSize: 2, crashes },
+      network: networkPreset('partition', { banks: 4 }),
+    });
+    expect(record.tags).toMatchObject({ crashes: 6, got: [6, 6, 6, 6], periodsWaited: 1 });
+    expect([record.sealed[0]!.outcome!.rows.length, simulation.oracle.violations]).toEqual([3, []]);
+  });
+
+  it('delay the epoch on a day on which all banks exceed their budget, and the chain goes on', () => {
+    const { simulation, record } = run(alike(4, 1), {
+      guessing: { budget: 3, allowance: 0, maySitOut: true },
+    });
+    const records = [record, simulation.runEpoch(alike(4, 5)), simulation.runEpoch(alike(4, 5))];
+    expect(records.map(({ tags }) => tags!.periodsWaited)).toEqual([0, 2, 0]);
+    expect(records.map(({ sealed }) => sealed[0]!.outcome!.rows.length)).toEqual([1, 5, 5]);
+    expect(records.map(({ sealed }) => sealed[0]!.inputs.length)).toEqual([4, 4, 4]);
+    expect(simulation.oracle.violations).toEqual([]);
+  });
+
+  it('keep one short bank out while the others seal; it follows their seals and joins later', () => {
+    const books = booksOf(4, 4, (truth, i, bank) => (i === 0 || bank === 2 ? truth : null));
+    const { simulation, record } = run(books, { guessing: { budget: 3, allowance: 0, maySitOut: true } });
+    expect(simulation.chainOf(2).epoch).toBe(1);
+    const records = [record, simulation.runEpoch(books), simulation.runEpoch(books)];
+    expect(records.map(({ tags }) => [tags!.periodsWaited, tags!.sittingOut, tags!.got[2]])).toEqual([
+      [0, [2], 3],
+      [0, [2], 3],
+      [0, [], 2],
+    ]);
+    expect(records.map(({ sealed }) => sealed[0]!.inputs.join())).toEqual(['0,1,3', '0,1,3', '0,1,2,3']);
+    expect(simulation.oracle.violations).toEqual([]);
+  });
+
+  it('count a short bank towards f: beside a Byzantine one, the epoch waits for it', () => {
+    const books = booksOf(4, 2, (truth, i, bank) => (i === 0 || bank === 2 ? truth : null));
+    const { simulation, record } = run(books, {
+      guessing: { budget: 3, allowance: 0, maySitOut: true },
+      liars: { 3: 'silent' },
+    });
+    expect(record).toMatchObject({ complete: true, tags: { periodsWaited: 1, sittingOut: [] } });
+    expect(simulation.oracle.violations).toEqual([]);
+  });
+
+  it.each([
+    [false, 0],
+    [true, 4],
+  ])(
+    'under a successor (new key: %s) are asked again %i times, and a former share makes none',
+    (newKey, asked) => {
+      const books = alike(4, 2);
+      const first = simulationOf(books, { guessing: AMPLE });
+      const { manifest, secrets } = first.consortium;
+      const ids = manifest.banks.map(({ id }) => id);
+      const same = { schema: manifest.schema, faults: 1, suite, guessing: AMPLE };
+      const keys = secrets.map((each) => keysFrom(suite.bls, each));
+      const next = new Simulation(
+        {
+          ...same,
+          consortium: createConsortium({
+            ...same,
+            name: 'next',
+            ids,
+            keys,
+            random: new Random(2),
+            before: first.consortium,
+            newKey,
+          }),
+          banks: alike(4, 3).map((dataset, i) => ({ id: ids[i]!, dataset })),
+          adversaries: new Map([[1, adversaryNamed('old-key')]]),
+          // Its answers come before others: one that is not needed is not examined.
+          network: {
+            ...networkPreset('synchronous', { banks: 4 }),
+            latencyMs: { min: 9, max: 9 },
+            jitterMs: 0,
+          },
+          seed: 1,
+        },
+        first,
+      );
+      const { tags } = next.runEpoch();
+      expect([tags!.got[0], [...tags!.proven], next.oracle.violations]).toEqual([
+        2 + asked,
+        [[1, 'wrong-evaluation']],
+        [],
+      ]);
+    },
+  );
+});
+
+describe('liars about tags', () => {
+  /** Rounds without their epochs, in which the last banks lie. */
+  function rounds(banks: number, liars: number, adversary: Adversary, epochs = 1, epochsPerPeriod = 1) {
+    const [violations, sent]: [string[], TagBody[]] = [[], []];
+    const tagging = new TagRounds({
+      consortium: consortiumOf(banks),
+      guessing: { ...TIGHT, epochsPerPeriod, onSend: (_, __, bytes) => sent.push(tagBodyOf(bytes)!) },
+      adversaries: new Map(Array.from({ length: liars }, (_, i) => [banks - 1 - i, adversary])),
+      network: networkPreset('synchronous', { banks }),
+      ...{ suite, violations, random: new Random(1), epoch: 0, before: null, onTrace: () => {} },
+    });
+    const tags = Array.from(
+      { length: epochs },
+      (_, epoch) => tagging.run(epoch, alike(banks, 1), () => false).tags,
+    );
+    return { ...tags.at(-1)!, violations, sent };
+  }
+  const TIGHT = { budget: 3, allowance: 1 };
+  const made = new Map<number, Consortium>();
+  function consortiumOf(banks: number): Consortium {
+    const ids = Array.from({ length: banks }, (_, i) => `bank-${i}`);
+    const options = {
+      name: 'tags',
+      ids,
+      faults: (banks - 1) / 3,
+      schema: POSITIONS,
+      suite,
+      parameters: { delta: 101 },
+    };
+    if (!made.has(banks))
+      made.set(banks, createConsortium({ ...options, random: new Random(1), guessing: TIGHT }));
+    return made.get(banks)!;
+  }
+
+  it.each([
+    [4, 1, 2, 10],
+    [7, 2, 1, 13],
+  ])(
+    'of %i banks %i greedy guessers buy in %i epochs exactly the bound of %i',
+    (banks, faults, epochs, bound) => {
+      expect(guessesBought(banks, faults, TIGHT.allowance + epochs * TIGHT.budget)).toBe(bound);
+      expect(rounds(banks, faults, adversaryNamed('greedy-guesser'), epochs)).toMatchObject({
+        bought: bound,
+        guesses: bound,
+        violations: [],
+      });
+    },
+  );
+
+  it('confirm no more guesses in twenty epochs than the four periods allow in which these fall', () => {
+    const bound = guessesBought(4, 1, TIGHT.allowance + 4 * TIGHT.budget);
+    expect(rounds(4, 1, adversaryNamed('greedy-guesser'), 20, 5)).toMatchObject({
+      periods: 4,
+      guesses: bound,
+      violations: [],
+    });
+  });
+
+  it('ring the alarm when they are one more than f', () => {
+    expect(rounds(4, 2, adversaryNamed('greedy-guesser')).violations).toEqual([
+      'guessing: epoch 0: liars can test 16 guesses, where 6 is the bound',
+    ]);
+    expect(rounds(4, 2, adversaryNamed('silent'))).toMatchObject({
+      got: [0, 0, 0, 0],
+      violations: ['termination: epoch 0: banks wait for tags that no renewal brings'],
+    });
+  });
+
+  it('are not judged by shares that are not the key’s', () => {
+    const { manifest, shares } = consortiumOf(4);
+    const alarms: string[] = [];
+    const facts = {
+      manifest,
+      shares: shares!.toReversed(),
+      honest: [],
+      group: suite.ristretto,
+      batchSize: 1,
+    };
+    new TagWatch(facts, (_, what) => alarms.push(what));
+    expect(alarms).toEqual(['the shares are not those of the key']);
+  });
+
+  it.each([
+    ['wrong evaluation', ['wrong-evaluation']],
+    ['another key', ['wrong-evaluation']],
+    ['no proof', ['no-proof']],
+    ['slow', []],
+    ['stingy', []],
+    ['refusal', []],
+  ] as const)('a bad server (%s) keeps no tag from anybody, and is proven of %j', (lie, faults) => {
+    const { got, proven, violations } = rounds(4, 1, { name: lie, tags: serving([lie]) });
+    expect([got, [...proven.values()], violations]).toEqual([[2, 2, 2, 2], faults, []]);
+  });
+
+  it('a thief has requests answered again in their period and refused after it, and none charged', () => {
+    const { sent, violations } = rounds(4, 1, adversaryNamed('budget-thief'), 3, 2);
+    const left = (type: TagBody['type'], day: number) =>
+      new Set(
+        sent.flatMap((body) =>
+          body.type === type && 'left' in body && body.periodEnd === day * 86_400 && body.client < 3
+            ? [body.left]
+            : [],
+        ),
+      );
+    // Two tags and their check cost three of four evaluations.
+    expect([left('answer', 1), left('answer', 2)]).toEqual([new Set([1]), new Set()]);
+    expect([left('refusal', 2), violations]).toEqual([new Set([TIGHT.budget + TIGHT.allowance]), []]);
+  });
+
+  it.each(['book-of-guesses', 'false-witness'])(
+    '%s gets no more than its budget, and changes no row',
+    (name) => {
+      const { simulation, record } = run(alike(4, 5), {
+        guessing: { budget: 12, allowance: 0 },
+        liars: { 3: name },
+      });
+      const { rows, breaks } = record.sealed[0]!.outcome!;
+      expect(record.tags!.bought).toBe(name === 'false-witness' ? 10 : 12);
+      expect(new Set(breaks.flatMap(({ dissenters }) => dissenters))).toEqual(new Set(['bank-3']));
+      expect(rows.map(({ values }) => values)).toEqual(
+        record.datasets[0]!.entries.map(({ values }) => values),
+      );
+      expect(simulation.oracle.violations).toEqual([]);
+    },
+  );
+
+  it('cannot have a padded amendment passed on', () => {
+    const strategies = ['greedy-guesser', 'book-of-guesses', 'padded-amendment'];
+    const verdict = new Campaign(suite).run({
+      ...calm,
+      seed: 56,
+      banks: 5,
+      epochs: 2,
+      records: 10,
+      disputed: 0.5,
+      byzantine: [{ bank: 4, strategies, trigger: { kind: 'always' } }],
+      guessing: { budget: 30, allowance: 90 },
+    });
+    expect(verdict.violations).toEqual([]);
+    expect(verdict.acted).toContain('padded-amendment');
+  });
+
+  it('run with a Byzantine bank that is short of tags and whose digests are not those of its records', () => {
+    const verdict = new Campaign(suite).run({
+      ...calm,
+      records: 8,
+      byzantine: [
+        { bank: 3, strategies: ['book-of-guesses', 'false-row-commitment'], trigger: { kind: 'always' } },
+      ],
+      guessing: { budget: 4, allowance: 24 },
+    });
+    expect(verdict.violations).toEqual([]);
+  });
+
+  it('are drawn by the campaign under private, beside all others', () => {
+    const drawn = Array.from({ length: 3000 }, (_, seed) => drawScenario(seed)).filter(
+      ({ guessing }) => guessing,
+    );
+    const strategies = drawn.flatMap(({ byzantine }) => byzantine.flatMap((bank) => bank.strategies));
+    expect(new Set(strategies)).toEqual(new Set(Object.keys(adversaries)));
+  });
+});
+
+describe('a leader with a share and all the hashing it wants', () => {
+  // Each bank alone holds three accounts, with one of four amounts.
+  const books = booksOf(4, 12, (truth, i, bank) =>
+    i % 4 === bank ? truth.with(AMOUNT, BigInt(i % 3)) : null,
+  );
+  const candidates = Array.from(
+    { length: 48 },
+    (_, i) => Dataset.fromRecords(POSITIONS, [truthOf(i >> 2).with(AMOUNT, BigInt(i % 4))]).entries[0]!,
+  );
+  const search = new GuessSearch(candidates, suite.ristretto);
+
+  function attack(limits?: typeof AMPLE) {
+    const leader = simulationOf(books).chainOf(0).schedule[0]!;
+    const bought = new Map<string, Uint8Array>();
+    const tags = guessing({
+      guesses: () =>
+        [...books[leader]!.entries, ...candidates].flatMap(({ keyDigest, digest }) => [keyDigest, digest]),
+      onBought: (digest, witness) => bought.set(toHex(digest), witness),
+    });
+    const sent: Overheard['sent'][number][] = [];
+    const { simulation, record } = run(books, {
+      guessing: limits,
+      liars: { [leader]: { name: 'curious', tags } },
+      onSend: (from, to, bytes) => sent.push({ from, to, bytes }),
+    });
+    expect(simulation.oracle.violations).toEqual([]);
+    const secrets = books
+      .toSpliced(leader, 1)
+      .flatMap(({ entries }) => entries.map(({ digest }) => toHex(digest)));
+    const recovered = (means: Partial<Guesser>) => {
+      const { found, clear } = search.recover(
+        { consortium: simulation.consortium, suite, record, sent },
+        { banks: [leader], ...means },
+      );
+      return secrets.filter((digest) => found.has(digest) || clear.has(digest));
+    };
+    return { secrets, bought, recovered };
+  }
+
+  it('recovers every private record under the shared profile', () => {
+    const { secrets, recovered } = attack();
+    expect([secrets.length, recovered({})]).toEqual([9, secrets]);
+  });
+
+  it('recovers exactly what it bought under the private profile, and all only with 2f + 1 shares', () => {
+    const { secrets, bought, recovered } = attack({ budget: 9, allowance: 7 });
+    const paid = secrets.filter((digest) => bought.has(digest));
+    expect([bought.size, paid.length]).toEqual([guessesBought(4, 1, 16), 3]);
+    expect(recovered({ bought })).toEqual(paid);
+    expect(recovered({ reads: [0, 1, 2, 3], shares: [0, 1] })).toEqual([]);
+    expect(recovered({ shares: [0, 1, 2] })).toEqual(secrets);
+  });
+});
+
+describe('the search for leaks under tags', () => {
+  it('finds no plain digest and no witness beyond what is opened, and would', () => {
+    const books = booksOf(4, 6, (truth, i, bank) =>
+      i < 4 ? (i === bank ? truth : null) : truth.with(AMOUNT, BigInt(i === 4 ? 99 * bank : 1)),
+    );
+    const transcript = transcriptOf(books, { guessing: AMPLE });
+    const search = new CoalitionSearch(transcript);
+    expect([0, 1, 2, 3].flatMap((bank) => search.leaksTo([bank]))).toEqual([]);
+    const plain = books[0]!.entries.find(({ keyDigest }) => !books[1]!.get(keyDigest))!;
+    const bytes = concatBytes(plain.digest, transcript.books[0]!.tagging!.find(plain.keyDigest)!.witnesses!);
+    const leaky = new CoalitionSearch({
+      ...transcript,
+      sent: [{ from: 0, to: 1, bytes, message: null, afterCommit: true }],
+    });
+    expect(leaky.leaksTo([1]).map(({ what }) => what)).toEqual([
+      'record digest',
+      'key witness',
+      'record witness',
+    ]);
+  });
+});
+
+describe('a report of tags', () => {
+  it('has budgets, bound and bytes, and says for how many renewals the epoch waited', async () => {
+    const report = await simulate({
+      banks: 4,
+      records: 4,
+      divergence: 0,
+      profile: 'private',
+      tagBudget: 4,
+      tagAllowance: 2,
+    });
+    expect(report).toMatchObject({
+      violations: [],
+      accuracy: 1,
+      tags: { messages: 48, periodsWaited: 1, bound: { perPeriod: 6, soFar: 15 } },
+    });
+    expect(report.tags!.perBank[0]).toEqual({ bank: 'bank-1', asked: 8, got: 8 });
+    const table = JSON.stringify(tagsTable(report));
+    expect(table).toContain('1 lying bank can test 6 a day, 15 in all so far');
+    expect(table).toContain('Delayed: by 1 renewal of the budget');
+  });
+
+  it.each([
+    { profile: 'closed' },
+    { tagBudget: 5 },
+    { profile: 'private', tagBudget: 0 },
+    { profile: 'private', tagAllowance: -1 },
+    { profile: 'private', records: 60, tagBudget: 1, tagAllowance: 0 },
+    { profile: 'private', protocol: 'naive' },
+  ])('is refused for %j', async (options) => {
+    await expect(simulate({ records: 1, ...(options as SimulateOptions) })).rejects.toMatchObject({
+      code: 'OPTION_INVALID',
+    });
+  });
+});

@@ -1,0 +1,76 @@
+import { describe, expect, it } from 'vitest';
+import { encode } from '../../../src/crypto/encoding/encoding.js';
+import { Dealing, deal } from '../../../src/crypto/slices/slices.js';
+import { Dataset } from '../../../src/data/records/dataset.js';
+import { defineSchema } from '../../../src/data/schema/schema-json.js';
+import { payloadCodec } from '../../../src/protocol/dispersal/slice-payload.js';
+import type { Message } from '../../../src/protocol/wire/messages.js';
+import { KnowledgeWatch } from '../../../src/sim/invariants/knowledge.js';
+
+const schema = defineSchema({
+  name: 'accounts',
+  version: 1,
+  absence: 'abstain',
+  key: ['account'],
+  fields: { account: { type: 'integer' }, balance: { type: 'integer' } },
+});
+const [HOLDING, EMPTY] = [Dataset.fromRecords(schema, [[1n, 500n]]), Dataset.fromRecords(schema, [])];
+const record = HOLDING.entries[0]!.bytes;
+const ids = ['a', 'b', 'c', 'd', 'e', 'f', 'g'];
+const heldBy = (count: number): Dataset[] => ids.map((_, bank) => (bank < count ? HOLDING : EMPTY));
+
+/** A checker of seven banks, of which f and g are Byzantine. */
+function checker() {
+  const alarms: string[] = [];
+  const watch = new KnowledgeWatch(
+    { ids, faults: 2, schema, rateLimit: 100, honest: [0, 1, 2, 3, 4], timely: true },
+    { opensStatistics: false, witnessBytes: 0, viewKey: () => new Uint8Array(32) },
+    (_, what) => alarms.push(what),
+  );
+  return { watch, alarms };
+}
+
+describe('the checker of what banks can know', () => {
+  it('judges a record by the holders in its own epoch, however late it is sent', () => {
+    const { watch, alarms } = checker();
+    watch.beginEpoch(0, heldBy(2));
+    watch.beginEpoch(1, heldBy(3));
+    const records = [{ id: new Uint8Array(8), record }];
+    watch.onMessage(0, 4, { type: 'records', epoch: 1, records });
+    watch.onMessage(0, 1, { type: 'records', epoch: 0, records });
+    expect(alarms).toEqual([]);
+    watch.onMessage(0, 4, { type: 'records', epoch: 0, records });
+    expect(alarms).toEqual([expect.stringMatching(/^e can read a record of epoch 0 .* are a and b$/)]);
+  });
+
+  it('pools the key shares of the Byzantine banks, across epochs', () => {
+    const [shape, context] = [{ n: 7, k: 3, f: 2 }, new Uint8Array(4)];
+    const records = [{ index: 0, salt: new Uint8Array(32), record }];
+    const payload = encode(payloadCodec(1), { records, proof: [], statistics: null });
+    const { header, slices } = deal({ ...shape, payload, context, entropy: new Uint8Array(32) });
+    const { watch, alarms } = checker();
+    watch.beginEpoch(0, heldBy(1));
+    watch.onDealing(Dealing.accept(header, context, shape, payload.length));
+    for (const [to, slice] of slices.entries())
+      watch.onMessage(0, to, {
+        type: 'slices',
+        epoch: 0,
+        dealing: { dealing: header },
+        envelope: { slice },
+      } as Message);
+    watch.judge();
+    expect(alarms).toEqual([]);
+
+    // Two epochs later one honest bank releases its slice. That makes f + 1 shares for the coalition, and two for bank c.
+    for (const epoch of [1, 2]) watch.beginEpoch(epoch, heldBy(7));
+    const release = {
+      type: 'release',
+      certificate: { epoch: 0 },
+      slices: [{ dealer: 0, slice: slices[1] }],
+      share: null,
+    };
+    for (const to of [2, 6]) watch.onMessage(1, to, release as unknown as Message);
+    watch.judge();
+    expect(alarms).toEqual([expect.stringMatching(/^f and g can read a record of epoch 0/)]);
+  });
+});

@@ -1,0 +1,52 @@
+import { describe, expect, it } from 'vitest';
+import { Dataset, defineSchema } from '../../../src/data/index.js';
+import type { Message } from '../../../src/protocol/wire/messages.js';
+import { WeightWatch } from '../../../src/sim/invariants/weights.js';
+
+const schema = defineSchema({
+  name: 'accounts',
+  version: 1,
+  absence: 'vote',
+  key: ['id'],
+  fields: { id: { type: 'integer' } },
+});
+const books = [10, 20].map((size) =>
+  Dataset.fromRecords(
+    schema,
+    Array.from({ length: size }, (_, i) => [BigInt(i)]),
+  ),
+);
+
+function alarmsAt(messages: readonly Message[]): string[] {
+  const alarms: string[] = [];
+  const facts = { ids: ['a', 'b'], faults: 0, schema, rateLimit: 16, honest: [0, 1], timely: true };
+  const watch = new WeightWatch(facts, books, (guarantee, what) => alarms.push(`${guarantee}: ${what}`));
+  for (const message of messages) watch.onMessage(0, 1, message);
+  return alarms;
+}
+
+const common = (bytes: number) => ({ type: 'common', symbols: new Uint8Array(bytes) }) as unknown as Message;
+const records = (count: number) => ({ type: 'records', records: Array(count) }) as unknown as Message;
+const refusal = (bytes: number) =>
+  ({ type: 'refusal', amendments: [{ rows: [], symbols: new Uint8Array(bytes) }] }) as unknown as Message;
+
+describe('what an honest bank sends about twenty records', () => {
+  it('is as long as their list, and is given again a few times', () => {
+    expect(alarmsAt([common(24 * 20), records(40), records(40), refusal(512)])).toEqual([]);
+  });
+
+  it('is reported when it is longer', () => {
+    expect(alarmsAt([common(24 * 20 + 1)])).toEqual([
+      'bytes: a sends the common records in 481 bytes, where 480 suffice',
+    ]);
+    expect(alarmsAt([refusal(1e5)])).toEqual([
+      expect.stringMatching(/^bytes: a sends an amendment in 100000 bytes/),
+    ]);
+  });
+
+  it('is reported when records go to one bank over and over', () => {
+    expect(alarmsAt([records(40), records(40), records(1)])).toEqual([
+      'bytes: a sends what it gives b in 81 records, where 80 suffice',
+    ]);
+  });
+});

@@ -1,0 +1,134 @@
+import { beforeAll, describe, expect, it } from 'vitest';
+import { Dataset } from '../../../src/data/records/dataset.js';
+import { defineSchema } from '../../../src/data/schema/schema-json.js';
+import { type ReconcileOutcome, reconcile } from '../../../src/protocol/local/reconcile.js';
+
+const schema = defineSchema({
+  name: 'accounts',
+  version: 1,
+  absence: 'abstain',
+  key: ['account'],
+  fields: {
+    account: { type: 'string' },
+    balance: { type: 'decimal', scale: 2 },
+    opened: { type: 'date' },
+    seen: { type: 'timestamp', optional: true },
+  },
+});
+const book = (rows: Record<string, [string, string]>): Dataset =>
+  Dataset.fromObjects(
+    schema,
+    Object.entries(rows).map(([account, [balance, opened]]) => ({
+      account,
+      balance,
+      opened,
+      seen: account === 'open' ? `${opened}T00:00:00.${balance.replace('.', '')}Z` : undefined,
+    })),
+  );
+const common = { shared: ['1.00', '2020-01-01'], settled: ['12.50', '2020-01-05'] } as const;
+const all = { shared: [...common.shared], settled: [...common.settled] } as Record<string, [string, string]>;
+const datasets = {
+  north: book({ ...all, onlyNorth: ['77.77', '2020-01-01'], open: ['1.10', '2020-01-01'] }),
+  south: book({ ...all, open: ['2.20', '2020-01-01'] }),
+  east: book({ ...all, open: ['3.30', '2020-01-04'] }),
+  west: book({ ...all, settled: ['99.99', '2020-01-01'], open: ['4.40', '2020-01-01'] }),
+};
+const run = (options: object = {}): Promise<ReconcileOutcome> =>
+  reconcile({ schema, datasets, seed: 1, statistics: 'none', ...options });
+const inText = (value: unknown): string =>
+  JSON.stringify(value, (_, each) => (typeof each === 'bigint' ? String(each) : each));
+const about = ({ breaks }: ReconcileOutcome, key: string, field: string | null = null) =>
+  breaks.find((each) => each.keyText === key && each.field === field);
+
+let north: ReconcileOutcome;
+let west: ReconcileOutcome;
+let rehearsal: ReconcileOutcome;
+beforeAll(async () => {
+  [north, west, rehearsal] = await Promise.all([
+    run({ reportOf: 'north' }),
+    run({ reportOf: 'west' }),
+    run(),
+  ]);
+});
+
+describe('the report of a bank', () => {
+  it('has the same result as that of any other', () => {
+    expect([north.reportOf, west.reportOf, rehearsal.reportOf]).toEqual(['north', 'west', null]);
+    for (const { report } of [north, west]) expect(report.resultRoot).toBe(rehearsal.report.resultRoot);
+    expect(west.rows).toEqual(rehearsal.rows);
+  });
+
+  it('names the key of a record that it alone holds, and nobody else’s', () => {
+    const own = about(north, 'onlyNorth')!;
+    expect([own.state, own.key]).toEqual(['unvouched', null]);
+    expect(own.sides[0]).toMatchObject({
+      banks: ['north'],
+      record: [
+        ['balance', '77.77'],
+        ['opened', '2020-01-01'],
+        ['seen', ''],
+      ],
+    });
+    expect(about(west, 'onlyNorth')).toBeUndefined();
+    expect(west.breaks.find(({ id }) => id === own.id)).toMatchObject({ keyText: null, state: 'unvouched' });
+    expect(about(rehearsal, 'onlyNorth')!.id).toBe(own.id);
+  });
+
+  it('has its own value beside the agreed one where it lost, field by field', () => {
+    expect(about(west, 'settled', 'balance')).toMatchObject({
+      agreed: '12.50',
+      dissenters: ['west'],
+      difference: { units: 8749n, text: '87.49' },
+    });
+    expect(about(west, 'settled', 'opened')!.difference).toEqual({ units: 4n, text: '4 days' });
+  });
+
+  it('has the agreed record and its own where it may not know in what others differ', () => {
+    const agreed = [
+      ['balance', '12.50'],
+      ['opened', '2020-01-05'],
+      ['seen', ''],
+    ];
+    const settled = about(north, 'settled')!;
+    expect(settled.agreedRecord).toEqual(agreed);
+    expect(settled.sides.map(({ banks, holds, record }) => [banks.length, holds, record])).toEqual([
+      [3, 'agreed', agreed],
+      [1, 'other', undefined],
+    ]);
+    // Of a key that stays open nothing is called agreed.
+    expect(about(north, 'onlyNorth')).not.toHaveProperty('agreedRecord');
+  });
+
+  it('does not tell what others hold that was not opened, in no part of it', () => {
+    expect(inText(rehearsal.breaks)).toContain('99.99');
+    expect(inText([north.breaks, north.explanations])).not.toMatch(/99\.99|9999/);
+    expect(inText([west.breaks, west.explanations])).not.toMatch(/77\.77|7777|onlyNorth/);
+    expect(about(north, 'settled')).toMatchObject({
+      about: 'record',
+      dissenters: ['west'],
+      difference: null,
+    });
+  });
+
+  it('shows what was opened to all, and how far the candidates lie apart', () => {
+    for (const outcome of [north, west, rehearsal]) {
+      const open = about(outcome, 'open', 'balance')!;
+      expect([open.state, open.agreed]).toEqual(['unresolved', null]);
+      expect(open.sides.map(({ value }) => value).sort()).toEqual(['1.10', '2.20', '3.30', '4.40']);
+      expect(open.difference).toEqual({ units: 330n, text: '3.30' });
+      // 4 January, 330 ms against 1 January, 110 ms.
+      expect(about(outcome, 'open', 'seen')!.difference).toEqual({
+        units: 259_200_220n,
+        text: '259200.22 s',
+      });
+    }
+  });
+});
+
+describe('a report is refused', () => {
+  it('to a bank that is none, or lies', async () => {
+    const lies = { adversaries: { west: 'silent' }, reportOf: 'west' };
+    for (const options of [{ reportOf: 'nobody' }, lies])
+      await expect(run(options)).rejects.toMatchObject({ detail: { option: 'reportOf' } });
+  });
+});

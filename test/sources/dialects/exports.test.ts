@@ -1,0 +1,81 @@
+import { readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, expect, it } from 'vitest';
+import { isConcordatError } from '../../../src/crypto/encoding/error.js';
+import { defineSchema } from '../../../src/data/schema/schema-json.js';
+import { formatValue } from '../../../src/data/schema/value.js';
+import { defineDialect, PLAIN_DIALECT } from '../../../src/sources/dialects/dialect.js';
+import { type ReadTable, readCsv } from '../../../src/sources/table/table-reader.js';
+
+const FOLDER = join(import.meta.dirname, '../../../examples/exports');
+const json = (name: string): unknown => JSON.parse(readFileSync(join(FOLDER, name), 'utf8'));
+const schema = defineSchema(json('schema.json'));
+const exports = readdirSync(FOLDER)
+  .filter((name) => name.endsWith('.csv'))
+  .map((name) => name.slice(0, -'.csv'.length));
+
+const read = (name: string, dialect = defineDialect(json(`${name}.dialect.json`))): ReadTable =>
+  readCsv(schema, readFileSync(join(FOLDER, `${name}.csv`)), {
+    file: `${name}.csv`,
+    skipBadRows: true,
+    dialect,
+  });
+/** What a table says, by reference. */
+const records = ({ dataset }: ReadTable): string[][] =>
+  dataset.entries
+    .map(({ values }) => schema.fields.map((field, i) => formatValue(field, values[i]!)))
+    .sort(([a], [b]) => (a! < b! ? -1 : 1));
+
+describe('exports of the same two payments by sixteen systems', () => {
+  it('are all there', () => expect(exports).toHaveLength(16));
+
+  it.each(exports)('%s says the same as the others, whatever it leaves out', (name) => {
+    const table = read(name);
+    expect(table.badRows).toEqual([]);
+    const [first, second, ...more] = records(table);
+    expect(more).toEqual([]);
+    const [reference, booked, amount, bookedAt, payer, settled] = first!;
+    expect([reference, booked, amount]).toEqual(['R-1001', '2024-12-30', '1234.50']);
+    expect(['', '2024-12-30T07:30:00Z', '2024-12-30T07:30:00.123Z']).toContain(bookedAt);
+    expect(['', 'Müller & Söhne']).toContain(payer);
+    expect(['', 'true']).toContain(settled);
+    expect(second!.slice(0, 3)).toEqual(['R-1002', '2024-12-31', '-7.00']);
+    expect(['', '2024-12-30T23:00:00Z']).toContain(second![3]);
+    expect(['', 'Jörg Weiß']).toContain(second![4]);
+  });
+
+  /** What a person is told of each who has declared nothing. */
+  const HINTS: Readonly<Record<string, RegExp>> = {
+    'data-vendor': /looks like the header: declare "skipLines": 3/,
+    'db2-export': /looks like a record: where a file has no header, declare its "columns"/,
+    'direct-bank-de': /line 5 looks like the header: declare "delimiter": ";" and "skipLines": 4/,
+    'excel-sep': /"sep=": declare "skipLines": 1 and "delimiter": ";"/,
+    'excel-unicode-text': /declare "encoding": "utf-16"/,
+    'mysql-outfile': /"escape": "\\\\" in a dialect/,
+    'oracle-sqlplus': /"dateFormats": \["d-MMM-yy"\] makes it 2024-12-30/,
+    'postgres-csv': /"dropMicroseconds": true drops/,
+    'postgres-text': /declare "delimiter": "\\t"/,
+    'sap-list': /line 3 looks like the header: declare "delimiter": "\|" and "skipLines": 2/,
+    'savings-bank-de': /line 1 looks like the header: declare "delimiter": ";"/,
+    'statement-ch': /line 7 looks like the header: declare "delimiter": ";" and "skipLines": 6/,
+    'statement-fr': /line 6 looks like the header: declare "delimiter": ";" and "skipLines": 5/,
+    'statement-jp': /are not UTF-8: declare the "encoding"/,
+    'statement-pl': /line 5 looks like the header: declare "delimiter": ";" and "skipLines": 4/,
+    'statement-uk': /"dateFormats": \["d\/M\/yyyy"\] makes it 2024-12-30/,
+  };
+
+  it.each(exports)('%s is not misread where nothing is declared, and what to declare is said', (name) => {
+    let told: string;
+    try {
+      const table = read(name, PLAIN_DIALECT);
+      expect(table.badRows.length).toBeGreaterThan(0);
+      told = table.badRows
+        .flatMap(({ reason, more }) => [reason, ...more.map((cell) => cell.reason)])
+        .join('\n');
+    } catch (error) {
+      if (!isConcordatError(error)) throw error;
+      told = error.message;
+    }
+    expect(told).toMatch(HINTS[name]!);
+  });
+});

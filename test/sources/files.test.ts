@@ -1,0 +1,291 @@
+import { appendFileSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import fc from 'fast-check';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { defineSchema } from '../../src/data/index.js';
+import { formatDecimal, parseDecimal } from '../../src/data/schema/value.js';
+import type { Task } from '../../src/sources/apart.js';
+import { decode as duckdb } from '../../src/sources/decoders/duckdb.js';
+import { decode as parquet } from '../../src/sources/decoders/parquet.js';
+import { decode as xlsx } from '../../src/sources/decoders/xlsx.js';
+import { numberCell, shownBy } from '../../src/sources/decoders/xlsx-numbers.js';
+import { parseCsv } from '../../src/sources/dialects/csv.js';
+import { defineDialect } from '../../src/sources/dialects/dialect.js';
+import { openSource, readSource } from '../../src/sources/index.js';
+import { peers } from '../../src/sources/source-error.js';
+import { SourceFile } from '../../src/sources/source-file.js';
+import { readCellAt } from '../../src/sources/table/cell.js';
+import { build } from '../cli/built.js';
+import { Folder } from '../cli/folder.js';
+import { cellOf, drained, inDuckdb, rowsOf, sheetOf, writeBook, writeWorkbook } from './forms.js';
+
+const folder = new Folder();
+beforeAll(build);
+afterAll(() => folder.remove());
+const written = (name: string) => join(import.meta.dirname, 'written', name);
+const schema = defineSchema({
+  name: 'amounts',
+  version: 1,
+  absence: 'abstain',
+  key: ['id'],
+  fields: { id: { type: 'integer' }, amount: { type: 'decimal', scale: 3, optional: true } },
+});
+
+/** Runs a decoder to its end in this process, which is cheaper than one for each case. */
+async function decoded(
+  decode: typeof xlsx,
+  path: string,
+  more: Partial<Task> = {},
+  wanted = [0],
+): Promise<void> {
+  const file = new SourceFile(path);
+  try {
+    const decoder = await decode(file, {
+      path,
+      skipLines: 0,
+      footerRows: 0,
+      memoryMiB: 256,
+      ...more,
+    } as Task);
+    for await (const _ of decoder.batches(new Set(wanted)));
+  } finally {
+    file.close();
+  }
+}
+
+function altered(path: string, from: string | RegExp, to: string): string {
+  writeFileSync(folder.at('altered'), readFileSync(path, 'latin1').replace(from, to), 'latin1');
+  return folder.at('altered');
+}
+
+describe('a streamed CSV file', () => {
+  const textOf = (end: string) =>
+    `a,b${end}${Array.from({ length: 400 }, (_, i) => `${i},"${`é""${end}`.repeat(i)}"${end}`).join('')}`;
+
+  it.each([
+    ['\n', 'utf8', null],
+    ['\r', 'utf8', null],
+    ['\r\n', 'latin1', 'windows-1252'],
+    ['\n', 'latin1', null],
+  ] as const)(
+    'has the rows and lines of the whole text, with %j in %s declared as %s',
+    async (end, bytes, encoding) => {
+      writeFileSync(folder.at('long.csv'), textOf(end), bytes);
+      expect(await rowsOf(folder.at('long.csv'), { dialect: defineDialect({ encoding }) })).toEqual(
+        [...parseCsv(textOf(end))].slice(1),
+      );
+    },
+  );
+
+  it('is refused when it changes meanwhile', async () => {
+    const source = await openSource(folder.write('growing.csv', textOf('\n')));
+    appendFileSync(source.name, '1,2\n');
+    await expect(drained(source)).rejects.toThrow(/changed while/);
+  });
+});
+
+it.each([
+  ['csv', 'Total', /^$/],
+  ['csv', '2', /line 3 reads as a record/],
+  ['xlsx', '2', /line 3 reads as a record/],
+])('no record is taken for a footer in silence: %s that ends in %s', async (form, last, notice) => {
+  const book = {
+    types: { id: 'text', amount: 'text' },
+    rows: [
+      ['1', '5'],
+      [last, null],
+    ],
+  };
+  const source = await openSource(await writeBook(folder.at(`cut.${form}`), book), {
+    dialect: defineDialect({ footerRows: 1 }),
+  });
+  expect((await readSource(schema, source)).notices.join()).toMatch(notice);
+});
+
+describe('a workbook', () => {
+  it('of another writer is read with its days from 1904, formats, runs, gaps, title and footer', async () => {
+    const source = await openSource(`${written('mac.xlsx')}#Entries`, {
+      dialect: defineDialect({ skipLines: 1, footerRows: 1 }),
+    });
+    const rows = await drained(source);
+    expect(rows).toMatchObject([
+      {
+        line: 4,
+        cells: ['two runs', '2024-02-29', '2024-02-29T08:30:01.005', '-1234.56', '', '000123', '0', ''],
+      },
+    ]);
+    expect([...rows[0]!.faults!]).toEqual([[6, expect.stringContaining('yet to be computed')]]);
+    expect(source.notices.join()).toMatch(/hidden rows.*merged cells/);
+  });
+
+  it('has numbers that no dialect multiplies, and errors that are no empty cells', async () => {
+    const amounts = [
+      cellOf('decimal', '1.234'),
+      cellOf('text', '1.234'),
+      '<c t="e"><v>#N/A</v></c>',
+      '<c><f>A1</f></c>',
+      '<c t="s"><v>0</v></c>',
+    ];
+    const sheet = sheetOf([
+      ['id', 'amount'].map((name) => cellOf('text', name)),
+      ...amounts.map((cell, i) => [cellOf('bigint', `${i}`), cell]),
+    ]);
+    const source = await openSource(writeWorkbook(folder.at('german.xlsx'), sheet), {
+      dialect: defineDialect({ decimal: ',', thousands: '.' }),
+    });
+    const { dataset, badRows } = await readSource(schema, source, { skipBadRows: true });
+    expect(dataset.entries.map(({ values }) => values.join()).sort()).toEqual(['0,1234', '1,1234000']);
+    expect(badRows).toMatchObject([4, 5, 6].map((line) => ({ line, column: 'amount' })));
+    const mapped = defineDialect({ normalise: { amount: [{ map: { '1.234': '1234' } }] } });
+    expect(() =>
+      readCellAt(schema.fields[1]!, { line: 1, cells: ['1.234'], typed: [true] }, 0, mapped),
+    ).toThrow(/would change it/);
+  });
+
+  it('gives back every decimal of 15 digits, with however many its double is written', () => {
+    const most = 10n ** 15n - 1n;
+    fc.assert(
+      fc.property(
+        fc.bigInt(-most, most),
+        fc.nat(20),
+        fc.integer({ min: 15, max: 21 }),
+        (units, scale, digits) =>
+          parseDecimal(
+            numberCell(Number(formatDecimal(units, scale)).toPrecision(digits), 1, false) as string,
+            scale,
+          ) === units,
+      ),
+      { numRuns: 2000 },
+    );
+  });
+
+  it.each([
+    ['0.30000000000000004', '0.00'],
+    ['1.23456789012345E+19', 'General'],
+    ['0.1000000000000000000001', '0'],
+    ['1e999', '0'],
+    ['1e-999', '0'],
+    ['0x10', '0'],
+    ['60', 'yyyy-mm-dd'],
+    ['1e999', 'd/m/yy'],
+    ['45000.000000005', 'd/m/yy h:mm'],
+    ['100.5', '[h]:mm'],
+    ['12345', '00-00-00'],
+  ])('has no value for %s shown as %s', (stored, format) => {
+    expect(numberCell(stored, shownBy(164, format), false)).toHaveProperty('fault');
+  });
+
+  it.each(['"RM"#,##0.00', '\\R\\M#,##0.00', '#,##0.00\\ \\K\\s\\h', '[$Ksh-441]#,##0.00'])(
+    'takes the letters of a currency in %s for no date',
+    (format) => expect(numberCell('1234.5', shownBy(164, format), false)).toBe('1234.5'),
+  );
+
+  const one = sheetOf([['<c><v>777</v></c>']]);
+  it.each([
+    [/DOCTYPE/, `<!DOCTYPE worksheet>${one}`],
+    [/not XML/, one.slice(0, -12)],
+    [/within each other/, '<a>'.repeat(65)],
+    [/packed into/, one + ' '.repeat(2 ** 21)],
+    [/4096 columns/, one.replace('A1', 'XFD1')],
+    [/1048576 rows/, one.replace('r="1"', 'r="1048577"')],
+    [/cells are out of order/, one.replace('</row>', '<c r="A1"/></row>')],
+    [/rows are out of order/, one.replace('</row>', '</row><row r="1"/>')],
+    [/is empty/, sheetOf([])],
+  ])('is refused: %s', async (reason, sheet) => {
+    await expect(decoded(xlsx, writeWorkbook(folder.at('bad.xlsx'), sheet, 1))).rejects.toThrow(reason);
+  });
+
+  it('is refused with one digit changed, or with two sheets and none named', async () => {
+    await expect(
+      decoded(xlsx, altered(writeWorkbook(folder.at('bad.xlsx'), one), '777', '778')),
+    ).rejects.toThrow(/checksum/);
+    await expect(decoded(xlsx, written('mac.xlsx'))).rejects.toThrow(/"Cover", "Entries"/);
+  });
+});
+
+describe('a Parquet file', () => {
+  it.each(['old.parquet', 'new.parquet'])('of another writer is exact in every codec: %s', async (name) => {
+    expect(await rowsOf(written(name), {}, [0, 1, 2, 3, 4])).toMatchObject([
+      {
+        line: 1,
+        cells: [
+          'checked',
+          `-${'9'.repeat(58)}.01`,
+          '18446744073709551615',
+          '1969-12-31T23:59:59.999999999',
+          '',
+          '',
+          '',
+        ],
+        faults: new Map([[4, 'is not UTF-8']]),
+      },
+      { line: 2, cells: ['', '', '0', '1970-01-01T00:00:00.001', 'ok', '', ''] },
+      { line: 3, cells: ['a\0b', '1.28', '', '', '', '', ''] },
+    ]);
+  });
+
+  it('is refused for floats, lists, a changed letter, a lost end and a footer beyond its bound', async () => {
+    const path = written('old.parquet');
+    await expect(decoded(parquet, path, {}, [5])).rejects.toThrow(/"list" is nested/);
+    await expect(decoded(parquet, path, {}, [6])).rejects.toThrow(/"float" is DOUBLE/);
+    await expect(decoded(parquet, altered(path, 'checked', 'chucked'))).rejects.toThrow(/checksum/);
+    await expect(decoded(parquet, altered(path, /1$/, ''))).rejects.toThrow(/cut short/);
+    await expect(decoded(parquet, altered(path, /.PAR1$/s, 'zPAR1'))).rejects.toThrow(/bytes in its footer/);
+  });
+});
+
+describe('a DuckDB file', () => {
+  const path = folder.at('two.duckdb');
+  beforeAll(
+    async () =>
+      void (await inDuckdb(path, (db) => db.run('CREATE TABLE a (n double); CREATE TABLE b (n int)'))),
+  );
+
+  it.each([
+    [undefined, /main.a, main.b/],
+    ['FROM a', /"n" is DOUBLE/],
+    ['SELECT [1.5]', /no exact reading/],
+    ['DELETE FROM b', /no SELECT|read-only/],
+    ["FROM read_text('package.json')", /disabled/],
+    ["SELECT if(range = 150000, 'x', '1')::int FROM range(160000)", /broke off after \d+ of 160000/],
+  ])('refuses %s', async (query, reason) => {
+    await expect(decoded(duckdb, path, { query })).rejects.toThrow(reason);
+  });
+
+  it('that needs more memory than DuckDB grants is too large, as one that the watch ends', async () => {
+    await expect(
+      rowsOf(path, { query: 'SELECT len(list(range)) FROM range(1000000000)', memoryMiB: 600 }),
+    ).rejects.toMatchObject({
+      code: 'SOURCE_TOO_LARGE',
+      message: expect.stringContaining('needs more than'),
+    });
+  });
+
+  it('that takes too much memory or time ends its decoder, and not this process', async () => {
+    // DuckDB holds a constant once, far below its own limit; as 2,000 texts it is a gigabyte, which only the watch sees.
+    await expect(
+      rowsOf(path, { query: "SELECT repeat('x', 500000) FROM range(2000)", memoryMiB: 300 }),
+    ).rejects.toMatchObject({ code: 'SOURCE_TOO_LARGE', message: expect.stringContaining('was ended') });
+    await expect(
+      rowsOf(path, { query: 'FROM range(1000000000000000)', timeoutSeconds: 0.5 }),
+    ).rejects.toThrow(/gave nothing/);
+  });
+});
+
+it.each([
+  [{ from: 'a.csv', query: 'SELECT 1' }, /"query" does not apply/],
+  [{ from: 'a.duckdb#t', query: 'SELECT 1' }, /not both/],
+  [{ from: 'a.xlsx#A', sheet: 'B' }, /twice/],
+  [{ from: 'a.csv', password: 'hush' }, /"password" is missing, unknown/],
+  [{ from: 'a.parquet', timeoutSeconds: 0 }, /above 0/],
+  [{ from: 'a.parquet' }, /no such file/],
+  [{ from: 'postgres://db/x' }, /name a table/],
+  ['hush', /no JSON object$/],
+])('the description %j is refused', async (description, reason) => {
+  await expect(openSource(folder.write('a.source.json', description))).rejects.toThrow(reason);
+});
+
+it('a package that is missing is named', async () => {
+  const missing = Promise.reject(Object.assign(new Error(), { code: 'ERR_MODULE_NOT_FOUND' }));
+  await expect(peers('a', 'pg', missing)).rejects.toThrow('a: reading it needs: npm install pg');
+});

@@ -1,0 +1,254 @@
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { inspect } from 'node:util';
+import { asyncBufferFromFile, parquetReadObjects } from 'hyparquet';
+import { readSheet } from 'read-excel-file/node';
+import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
+import { Dataset, defineSchema } from '../../src/data/index.js';
+import { recordsRoot } from '../../src/data/records/records-root.js';
+import { readRecords } from '../../src/node/service/source.js';
+import type { Manifest } from '../../src/protocol/config/manifest.js';
+import { openSource, readSource } from '../../src/sources/index.js';
+import { build, concordat, ROOT, refusal } from '../cli/built.js';
+import { Folder } from '../cli/folder.js';
+import { CASES, code, IN_UTC, NO_VALUES, plainVerdict, storedType, verdicts } from './fidelity.js';
+import { type Book, creation, drained, inDuckdb, rowsOf, writeBook } from './forms.js';
+import { POSTGRES_BIN, PASSWORD as password, startPostgres } from './postgres-server.js';
+
+const folder = new Folder();
+let server: Awaited<ReturnType<typeof startPostgres>>;
+beforeAll(async () => {
+  build();
+  if (POSTGRES_BIN) server = await startPostgres();
+});
+afterAll(async () => {
+  vi.unstubAllEnvs();
+  await server?.stop();
+  folder.remove();
+});
+
+const FORMS = ['csv', 'xlsx', 'parquet', 'duckdb', ...(POSTGRES_BIN ? ['postgres'] : [])];
+
+async function written(form: string, name: string, book: Book): Promise<string> {
+  if (form !== 'postgres') return writeBook(folder.at(`${name}.${form}`), book);
+  await server.client.query(creation(name, book));
+  folder.write('password', `${password}\n`);
+  return folder.write(`${name}.source.json`, {
+    from: server.url,
+    table: `public.${name}`,
+    passwordFile: 'password',
+  });
+}
+
+describe('sixty values', () => {
+  const book = {
+    types: Object.fromEntries(CASES.map((each, i) => [`c${i}`, storedType(each)])),
+    rows: [CASES.map(({ text }) => text)],
+  };
+  const PLAIN: Record<string, (path: string) => Promise<unknown[]>> = {
+    xlsx: async (path) => (await readSheet(path))[1]!,
+    parquet: async (path) =>
+      Object.values((await parquetReadObjects({ file: await asyncBufferFromFile(path) }))[0]!),
+    duckdb: (path) =>
+      inDuckdb(path, async (db) => {
+        const values = [];
+        for (const column of Object.keys(book.types))
+          values.push(
+            await db
+              .runAndReadAll(`SELECT ${column} FROM book`)
+              .then((result) => result.getRowsJS()[0]![0])
+              .catch((error) => error),
+          );
+        return values;
+      }),
+    postgres: async () => {
+      vi.stubEnv('TZ', 'Etc/GMT-1');
+      return Object.values((await server.client.query('TABLE sixty').finally(vi.unstubAllEnvs)).rows[0]);
+    },
+  };
+
+  it('come through each source exact or refused, as the documentation lists them', async () => {
+    expect(CASES.length).toBe(60);
+    const columns = [CASES.map(storedType), CASES.map(({ text }) => code(text))];
+    for (const form of FORMS) {
+      const name = await written(form, 'sixty', book);
+      const found = verdicts((await rowsOf(name))[0]!, form === 'xlsx' ? IN_UTC : undefined);
+      const isBeyond = (type: string, text: string) =>
+        NO_VALUES.includes(text) ||
+        (form === 'xlsx' &&
+          (text === '1900-02-28' || (/decimal|bigint/.test(type) && text.replace(/\D/g, '').length > 15)));
+      expect(found, form).toEqual(
+        CASES.map(({ type, text }) => (isBeyond(type, text ?? '') ? 'refused' : 'exact')),
+      );
+      const plain = await PLAIN[form]?.(name);
+      columns.push(found, ...(plain ? [CASES.map((each, i) => plainVerdict(each, plain[i]))] : []));
+    }
+    const lines = CASES.map((_, i) => `| ${columns.map((column) => column[i]).join(' | ')} |`);
+    const page = join(ROOT, 'docs/fidelity.md');
+    if (process.env.UPDATE_GOLDEN && POSTGRES_BIN)
+      writeFileSync(page, `${readFileSync(page, 'utf8').split('---|\n')[0]}---|\n${lines.join('\n')}\n`);
+    for (const line of lines) expect(readFileSync(page, 'utf8')).toContain(line);
+  });
+});
+
+const SCHEMA = {
+  name: 'entries',
+  version: 1,
+  absence: 'abstain',
+  key: ['reference'],
+  fields: {
+    reference: { type: 'string' },
+    amount: { type: 'decimal', scale: 2 },
+    due: { type: 'date', optional: true },
+    booked: { type: 'timestamp' },
+    settled: { type: 'boolean' },
+  },
+};
+const schema = defineSchema(SCHEMA);
+const bookOf = (length: number): Book => ({
+  types: {
+    reference: 'text',
+    amount: 'decimal(18,2)',
+    due: 'date',
+    booked: 'timestamptz',
+    settled: 'boolean',
+    unread: 'float8',
+  },
+  rows: Array.from({ length }, (_, i) => {
+    const time = new Date((i - 500) * 987_654_321).toISOString();
+    return [
+      String(i).padStart(20, '0'),
+      `${(i - 900) * 7919}.${10 + (i % 90)}`,
+      i % 7 ? time.slice(0, 10) : null,
+      time,
+      String(i % 3 === 0),
+      String(i / 7),
+    ];
+  }),
+});
+const rootOf = ({ store, rows }: Dataset) => recordsRoot(store, rows);
+
+describe('one book', () => {
+  const book = bookOf(2100);
+  const objects = book.rows.map((row) =>
+    Object.fromEntries(Object.keys(SCHEMA.fields).map((name, i) => [name, row[i]!])),
+  );
+  const root = rootOf(Dataset.fromObjects(schema, objects));
+
+  it.each(FORMS)('has the same root as %s', async (form) => {
+    const source = await openSource(
+      await written(form, 'whole', book),
+      form === 'xlsx' ? { dialect: IN_UTC } : {},
+    );
+    expect(rootOf((await readSource(schema, source)).dataset)).toEqual(root);
+  });
+
+  it('is reconciled without a break by banks that each keep it otherwise', async () => {
+    const names = await Promise.all(FORMS.map((form) => written(form, `bank_${form}`, bookOf(5))));
+    folder.write('bank_xlsx.dialect.json', { zone: 'Z' });
+    const run = await concordat(
+      folder.path,
+      'reconcile',
+      '--schema',
+      folder.write('schema.json', SCHEMA),
+      '--max-breaks',
+      '0',
+
+      ...names.with(1, 'bank_xlsx.xlsx#Book'),
+    );
+    expect(run.code, run.stderr).toBe(0);
+    expect(folder.text('out/reconciled.csv').trim().split('\n').length).toBe(6);
+    expect(folder.text('out/report.html') + run.stdout).not.toContain('hush');
+  });
+
+  it('does not vote twice under two names', async () => {
+    const names = [
+      await written('csv', 'once', bookOf(1)),
+      folder.write('twice.source.json', { from: 'once.csv' }),
+    ];
+    expect(
+      refusal(
+        await concordat(folder.path, 'check', '--schema', folder.write('schema.json', SCHEMA), ...names),
+        2,
+      ),
+    ).toContain('are one file');
+  });
+});
+
+it.each([
+  'postgres://bank:hush@db/x#t',
+  'postgres://bank:1/hush#@db/x',
+  'postgres://db/x?p%61ssword=hush',
+  'mysql://bank:hush@db/x',
+  'postgres://bank:hush',
+])('the password in %s is refused and not repeated', async (url) => {
+  expect(refusal(await concordat(folder.path, 'reconcile', '--schema', 'none', url), 2)).toMatch(
+    /^(?!.*hush).*URL/,
+  );
+  const error = await openSource(folder.write('url.source.json', { from: url })).catch(inspect);
+  expect(error).toMatch(/^(?!.*hush).*SOURCE_INVALID/s);
+});
+
+describe.skipIf(!POSTGRES_BIN)('PostgreSQL', () => {
+  const open = (query: string, more = {}) => openSource(server.url, { query, password, ...more });
+
+  it('gives the rows of the moment at which it was opened', async () => {
+    await server.client.query('CREATE TABLE moving AS SELECT 1 AS n FROM generate_series(1, 9000)');
+    const source = await open('TABLE moving;');
+    await server.client.query('UPDATE moving SET n = 2; INSERT INTO moving VALUES (3)');
+    expect((await drained(source)).map(({ cells }) => cells[0]).join('')).toBe('1'.repeat(9000));
+  });
+
+  it('leaves out no rows that a policy hides, unless that is declared', async () => {
+    await server.client.query(`CREATE TABLE fenced AS SELECT generate_series(1, 9) AS n; CREATE USER clerk PASSWORD '${password}';
+      GRANT SELECT ON fenced TO clerk; ALTER TABLE fenced ENABLE ROW LEVEL SECURITY; CREATE POLICY few ON fenced USING (n < 3)`);
+    const from = `${server.url.replace('bank@', 'clerk@')}#fenced`;
+    await expect(rowsOf(from, { password })).rejects.toThrow(/"rowSecurity"/);
+    expect(
+      await rowsOf(folder.write('few.source.json', { from, rowSecurity: true }), { password }),
+    ).toHaveLength(2);
+  });
+
+  it('fetches no more than is asked for, and takes a lost connection for no end', async () => {
+    const source = await open('SELECT pg_backend_pid(), generate_series(1, 1e12)');
+    const batches = source.batches()[Symbol.asyncIterator]();
+    await server.client.query('SELECT pg_terminate_backend($1)', [(await batches.next()).value[0].cells[0]]);
+    await expect(batches.next()).rejects.toMatchObject({ code: 'SOURCE_UNREADABLE' });
+    await source.close();
+  });
+
+  it.each([
+    ['SELECT 1.5::float8 AS amount', /"amount" is double precision/, {}],
+    ['SELECT 1::money', /is money/, {}],
+    ['SELECT 1; COMMIT; CREATE TABLE made ()', /multiple commands/, {}],
+    ['SELECT 1 FROM pg_class FOR UPDATE', /read-only/, {}],
+    ['SELECT 1 / (5000 - generate_series(1, 6000))', /division by zero/, {}],
+    ['SELECT pg_sleep(100)', /timeout/, { timeoutSeconds: 0.3 }],
+    ['SELECT 1', /authentication failed/, { password: 'hush, wrong' }],
+    [`SELECT '${password}'::int`, /invalid input/, {}],
+  ])('refuses %s, without the password', async (query, reason, more) => {
+    const error = await open(query, more).then(drained).catch(inspect);
+    expect(error).toMatch(reason);
+    expect(error).toMatch(/^(?!.*hush).*SOURCE_/s);
+  });
+
+  it('asks for TLS of a host that is not known to be this machine', async () => {
+    await expect(openSource(`${server.url.replace('127.0.0.1', '127.1')}#t`, { password })).rejects.toThrow(
+      /SSL/,
+    );
+  });
+
+  it('is read by a node, by a URL with the number of the epoch', async () => {
+    await written('postgres', 'epoch_7', bookOf(3));
+    vi.stubEnv('PGPASSWORD', password);
+    const data = { source: `${server.url}#epoch_{epoch}`, skipBadRows: false };
+    const read = (more = {}) =>
+      readRecords(
+        { bank: 'a', data: { ...data, ...more } },
+        { schema, proofs: null } as unknown as Manifest,
+        7,
+      );
+    expect((await read()).dataset.size).toBe(3);
+    await expect(read({ maxAgeSeconds: 60 })).rejects.toThrow(/has no age/);
+  });
+});

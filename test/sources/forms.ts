@@ -1,0 +1,109 @@
+import { writeFileSync } from 'node:fs';
+import { type DuckDBConnection, DuckDBInstance } from '@duckdb/node-api';
+import { strToU8, zipSync } from 'fflate';
+import type { SourceRow } from '../../src/data/index.js';
+import { openSource, type Source, type SourceOptions } from '../../src/sources/index.js';
+
+/** All rows of a source, which is closed. */
+export async function drained(source: Source, wanted?: number[]): Promise<SourceRow[]> {
+  const rows: SourceRow[] = [];
+  try {
+    for await (const batch of source.batches(wanted && new Set(wanted))) rows.push(...batch);
+  } finally {
+    await source.close();
+  }
+  return rows;
+}
+
+export const rowsOf = async (name: string, options?: SourceOptions, wanted?: number[]) =>
+  drained(await openSource(name, options), wanted);
+
+export async function inDuckdb<T>(
+  path: string,
+  use: (connection: DuckDBConnection) => Promise<T>,
+): Promise<T> {
+  const instance = await DuckDBInstance.create(path, { threads: '1' });
+  const connection = await instance.connect();
+  try {
+    return await use(connection);
+  } finally {
+    connection.closeSync();
+    instance.closeSync();
+  }
+}
+
+export const quoted = (text: string | null, mark: string): string =>
+  text === null ? '' : mark + text.replaceAll(mark, mark + mark) + mark;
+export const literal = (text: string | null): string => quoted(text, "'") || 'NULL';
+
+/** The cell that holds a value of an SQL type: a number with the 17 digits of its double, as Excel writes it. */
+export function cellOf(type: string, text: string | null): string {
+  if (text === null) return '<c/>';
+  if (type === 'boolean') return `<c t="b"><v>${Number(text === 'true')}</v></c>`;
+  const style = { date: 1, timestamptz: 2 }[type] ?? 0;
+  const days = Date.parse(text) / 86_400_000 + 25_569;
+  const number = style === 0 ? Number(text) : days - Number(days < 61);
+  if (type !== 'text' && Number.isFinite(number) && (style === 0 || (number > 0 && !/\.\d{4}/.test(text))))
+    return `<c s="${style}"><v>${number.toPrecision(17)}</v></c>`;
+  const escaped = text
+    .replaceAll('_x', '_x005F_x')
+    .replaceAll('\r', '_x000D_')
+    .replaceAll('&', '&amp;')
+    .replaceAll('<', '&lt;');
+  return `<c t="inlineStr"><is><t xml:space="preserve">${escaped}</t></is></c>`;
+}
+
+const letters = (i: number): string =>
+  (i < 26 ? '' : letters(Math.floor(i / 26) - 1)) + String.fromCharCode(65 + (i % 26));
+export const sheetOf = (rows: string[][]): string =>
+  `<worksheet><sheetData>${rows.map((cells, row) => `<row r="${row + 1}">${cells.map((cell, i) => cell.replace('<c', `<c r="${letters(i)}${row + 1}"`)).join('')}</row>`).join('')}</sheetData></worksheet>`;
+
+/** A workbook around the XML of one sheet. */
+export function writeWorkbook(path: string, sheet: string, level: 0 | 1 = 0): string {
+  const base = 'http://schemas.openxmlformats.org/officeDocument/2006/relationships';
+  const relations = (targets: object) =>
+    `<Relationships>${Object.entries(targets)
+      .map(([type, target]) => `<Relationship Id="${type}" Type="${base}/${type}" Target="${target}"/>`)
+      .join('')}</Relationships>`;
+  const parts = {
+    '_rels/.rels': relations({ officeDocument: 'xl/workbook.xml' }),
+    'xl/_rels/workbook.xml.rels': relations({ worksheet: 'worksheets/sheet1.xml', styles: 'styles.xml' }),
+    'xl/workbook.xml': `<workbook xmlns:r="${base}"><sheets><sheet name="Book" sheetId="1" r:id="worksheet"/></sheets></workbook>`,
+    'xl/styles.xml':
+      '<styleSheet><cellXfs><xf numFmtId="0"/><xf numFmtId="14"/><xf numFmtId="22"/></cellXfs></styleSheet>',
+    'xl/worksheets/sheet1.xml': sheet,
+  };
+  writeFileSync(
+    path,
+    zipSync(Object.fromEntries(Object.entries(parts).map(([name, xml]) => [name, strToU8(xml)])), { level }),
+  );
+  return path;
+}
+
+/** A table as texts, with the SQL type of each column by its name. */
+export interface Book {
+  readonly types: Record<string, string>;
+  readonly rows: (string | null)[][];
+}
+
+export const creation = (table: string, { types, rows }: Book): string =>
+  `CREATE TABLE ${table} (${Object.entries(types).map((column) => column.join(' '))}); INSERT INTO ${table} VALUES ${rows.map((row) => `(${row.map(literal)})`)}`;
+
+/** Writes a book in the form that the name ends in. */
+export async function writeBook(path: string, book: Book): Promise<string> {
+  const [names, types] = [Object.keys(book.types), Object.values(book.types)];
+  const rows = [names, ...book.rows];
+  if (path.endsWith('.csv'))
+    writeFileSync(path, rows.map((row) => `${row.map((text) => quoted(text, '"'))}\r\n`).join(''));
+  else if (path.endsWith('.xlsx'))
+    writeWorkbook(
+      path,
+      sheetOf(rows.map((row, line) => row.map((text, i) => cellOf(line === 0 ? 'text' : types[i]!, text)))),
+    );
+  else if (path.endsWith('.duckdb')) await inDuckdb(path, (db) => db.run(creation('book', book)));
+  else
+    await inDuckdb(':memory:', (db) =>
+      db.run(`${creation('book', book)}; COPY book TO ${literal(path)} (ROW_GROUP_SIZE 2048)`),
+    );
+  return path;
+}

@@ -1,0 +1,69 @@
+import { execFileSync } from 'node:child_process';
+import { chownSync, existsSync, readdirSync } from 'node:fs';
+import { join } from 'node:path';
+import pg from 'pg';
+import { Folder } from '../cli/folder.js';
+import { reservePort } from '../ports.js';
+
+const DEBIAN = '/usr/lib/postgresql';
+/** The folder of PostgreSQL's programs, if this machine has them. */
+export const POSTGRES_BIN =
+  process.env.POSTGRES_BIN ??
+  (existsSync(DEBIAN) ? readdirSync(DEBIAN) : [])
+    .map((version) => join(DEBIAN, version, 'bin'))
+    .find((bin) => existsSync(join(bin, 'initdb')));
+
+export const PASSWORD = 'hush @/#%zz+ hush';
+
+/** A temporary cluster on loopback that asks for a password, and whose defaults for days and zones are not ours. */
+export async function startPostgres() {
+  const folder = new Folder();
+  const id = (flag: string) => Number(execFileSync('id', [flag, 'nobody']));
+  // It refuses to run as root.
+  const owner = process.getuid?.() === 0 ? { uid: id('-u'), gid: id('-g') } : null;
+  const secret = folder.write('password', PASSWORD);
+  if (owner) for (const path of [folder.path, secret]) chownSync(path, owner.uid, owner.gid);
+  const run = (program: string, ...args: string[]) =>
+    execFileSync(join(POSTGRES_BIN!, program), ['-D', 'data', ...args], {
+      cwd: folder.path,
+      stdio: 'pipe',
+      ...owner,
+    });
+  run(
+    'initdb',
+    '-U',
+    'bank',
+    '-A',
+    'scram-sha-256',
+    '--pwfile',
+    secret,
+    '-E',
+    'UTF8',
+    '--no-locale',
+    '--no-sync',
+  );
+  const port = await reservePort();
+  run(
+    'pg_ctl',
+    '-l',
+    'log',
+    '-o',
+    `-F -h 127.0.0.1 -p ${port} -k '' -c DateStyle=German -c TimeZone=Asia/Kolkata`,
+    'start',
+  );
+  const client = new pg.Client({
+    host: '127.0.0.1',
+    port,
+    user: 'bank',
+    password: PASSWORD,
+    database: 'postgres',
+  });
+  await client.connect();
+  await client.query("SET DateStyle = ISO; SET TimeZone = 'UTC'");
+  const stop = async () => {
+    await client.end();
+    run('pg_ctl', '-m', 'immediate', 'stop');
+    folder.remove();
+  };
+  return { url: `postgres://bank@127.0.0.1:${port}/postgres`, client, stop };
+}

@@ -1,0 +1,106 @@
+import fc from 'fast-check';
+import { describe, expect, it } from 'vitest';
+import { isConcordatError } from '../../../src/crypto/encoding/error.js';
+import { defineSchema } from '../../../src/data/schema/schema-json.js';
+import { formatValue } from '../../../src/data/schema/value.js';
+import { type Dialect, defineDialect, PLAIN_DIALECT } from '../../../src/sources/dialects/dialect.js';
+import { readCell } from '../../../src/sources/table/cell.js';
+
+const schema = defineSchema({
+  name: 's',
+  version: 1,
+  absence: 'vote',
+  key: ['integer'],
+  fields: {
+    integer: { type: 'integer' },
+    decimal: { type: 'decimal', scale: 2 },
+    date: { type: 'date', formats: ['d/M/yyyy', 'M/d/yyyy'] },
+    timestamp: { type: 'timestamp' },
+    boolean: { type: 'boolean' },
+    string: { type: 'string', maxLength: 3 },
+  },
+});
+type Type = 'integer' | 'decimal' | 'date' | 'timestamp' | 'boolean' | 'string';
+const fieldOf = (type: Type) => schema.fields.find(({ name }) => name === type)!;
+
+/** What is said after why the text is refused; empty when nothing, null when it is not refused. */
+function remedy(type: Type, text: string, dialect: Dialect = PLAIN_DIALECT): string | null {
+  try {
+    readCell(fieldOf(type), text, dialect);
+    return null;
+  } catch (error) {
+    if (!isConcordatError(error, 'VALUE_INVALID')) throw error;
+    return /; (.*)$/.exec(error.message)?.[1] ?? '';
+  }
+}
+
+describe('a refused cell', () => {
+  it.each<[Type, string, string]>([
+    ['decimal', '1.234,50', '"decimal": "," with "thousands": "." makes it 1234.50'],
+    ['decimal', '1234,5', '"decimal": "," makes it 1234.50'],
+    ['decimal', '1,500', '"thousands": "," makes it 1500.00, "decimal": "," makes it 1.50'],
+    ['decimal', "1'234", `"thousands": "'" makes it 1234.00`],
+    ['decimal', '(7)', '"negative": ["parentheses"] makes it -7.00'],
+    ['integer', '1.000', '"decimal": "," with "thousands": "." makes it 1000'],
+    ['decimal', '12.505', '"decimal": "," with "thousands": "." makes it 12505.00'],
+    ['decimal', '€ 5.00', 'a "replace" under "normalise" can take out what is no number'],
+    [
+      'date',
+      '11/12/2024',
+      '"dateFormats": ["d/M/yyyy"] makes it 2024-12-11, "dateFormats": ["M/d/yyyy"] makes it 2024-11-12',
+    ],
+    ['date', '31.12.2024', '"dateFormats": ["d.M.yyyy"] makes it 2024-12-31'],
+    ['date', '2024-12-31 00:00:00', '"dateFromMidnight": true reads the day of a moment at midnight'],
+    ['date', '45657', '"serialDates": true makes it 2024-12-31, as spreadsheets count days'],
+    ['date', '31DEC2024', '"dateFormats": ["dMMMyyyy"] makes it 2024-12-31'],
+    ['date', '2-Sept-2024', 'a "replace" under "normalise" can make its month one of Jan to Dec'],
+    ['timestamp', '2024-12-31 08:30', '"zone" says which offset is meant, as "+01:00"'],
+    [
+      'timestamp',
+      '31-DEC-24 08.30.00.123456 AM',
+      '"dateFormats": ["d-MMM-yy"] makes its day 2024-12-31, "zone" says which offset is meant, as "+01:00", "dropMicroseconds": true drops what is finer than a millisecond',
+    ],
+    ['boolean', 'wahr', 'a "map" under "normalise" can translate it'],
+  ])('of type %s, %j, is told with what would make a value of it', (type, text, said) =>
+    expect(remedy(type, text)).toBe(`in a dialect, ${said}`),
+  );
+
+  it('that is a date with a time of day has no dialect either: which day it is depends on the zone', () =>
+    expect(remedy('date', '2024-12-31 08:30:00')).toMatch(
+      /^a date has no time of day: have the day exported/,
+    ));
+
+  it('that is empty where a number must be may have its number among the debits', () =>
+    expect(remedy('decimal', ' ')).toContain('"debits" in a dialect names it'));
+
+  it('that a spreadsheet has shortened has lost digits, which no dialect brings back', () =>
+    expect(remedy('integer', '1.23E+11')).toContain('export the column in full'));
+
+  it.each<[Type, string]>([
+    ['decimal', 'x'],
+    ['decimal', '12.5055'],
+    ['decimal', '1.2.3'],
+    ['date', '2024-02-30'],
+    ['date', '31-Feb-24'],
+    ['timestamp', '2024-12-31'],
+    ['timestamp', '2024-12-31T23:59:60Z'],
+    ['string', 'long'],
+  ])('of type %s, %j, has no advice where none is known', (type, text) =>
+    expect(remedy(type, text)).toBe(''),
+  );
+
+  it('is the value that was promised, once what was said is declared', () => {
+    const texts = fc.stringMatching(/^[-(]?[0-9]{1,3}([.,' ][0-9]{3}){0,2}([.,][0-9]{1,3})?[-)]?$/);
+    fc.assert(
+      fc.property(texts, (text) => {
+        const said = remedy('decimal', text) ?? '';
+        for (const [, members, value] of said.matchAll(
+          /((?:"\w+": (?:"[^"]+"|\[[^\]]+\])(?: with )?)+) makes it ([-0-9.]+)/g,
+        )) {
+          const dialect = defineDialect(JSON.parse(`{${members!.replaceAll(' with ', ', ')}}`));
+          expect(formatValue(fieldOf('decimal'), readCell(fieldOf('decimal'), text, dialect))).toBe(value);
+        }
+      }),
+    );
+  });
+});

@@ -1,0 +1,21 @@
+import { expect, it } from 'vitest';
+import { gateOf, minuteOf } from '../../../tools/bench/truth/flights.js';
+
+it('times and gates are read in the forms that sources have, and remarks are no claims', () => {
+  const times = [
+    '12:05aJan 3',
+    '1/2/20 1:00 PM (-05:00)',
+    'Mon 20:00',
+    '12:00noon',
+    '12:00midnight',
+    'Cancelled',
+  ];
+  expect(times.map(minuteOf)).toEqual([5n, 780n, 1200n, 720n, 0n, null]);
+  expect(['Terminal A - 1', 'k2/T3', 'B-4', 'Terminal 3', '--'].map(gateOf)).toEqual([
+    '1',
+    'K2',
+    'B4',
+    null,
+    null,
+  ]);
+});

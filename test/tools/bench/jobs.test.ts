@@ -1,0 +1,66 @@
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { gzipSync } from 'node:zlib';
+import { afterAll, afterEach, describe, expect, it, vi } from 'vitest';
+import * as crypto from '../../../src/crypto/index.js';
+import * as data from '../../../src/data/index.js';
+import { OwnData } from '../../../src/protocol/dispersal/own-data.js';
+import * as protocol from '../../../src/protocol/index.js';
+import * as sim from '../../../src/sim/index.js';
+import { JOBS } from '../../../tools/bench/epochs/jobs.js';
+
+const build = { crypto, data, protocol, sim };
+const folder = mkdtempSync(join(tmpdir(), 'concordat-jobs-'));
+afterAll(() => rmSync(folder, { recursive: true, force: true }));
+afterEach(() => vi.restoreAllMocks());
+
+describe('what the benchmark has a build do', () => {
+  const calm = { banks: 4, records: 100, parameters: { statistics: 'none' } } as const;
+
+  it('counts delays to the seal from the trace as the simulator does, where a build does not tell them', async () => {
+    const told = await JOBS.course(build, calm);
+    const { runEpoch } = sim.Simulation.prototype;
+    vi.spyOn(sim.Simulation.prototype, 'runEpoch').mockImplementation(function (
+      this: sim.Simulation,
+      datasets,
+    ) {
+      return { ...runEpoch.call(this, datasets), sealDelays: undefined as never };
+    });
+    expect(await JOBS.course(build, calm)).toEqual(told);
+  });
+
+  it('silences the leaders of the second epoch, and refuses to take others for them', async () => {
+    const { schedule, deltas } = await JOBS.course(build, calm);
+    const silent = (view: number) =>
+      JOBS.course(build, { ...calm, fault: { kind: 'silent', banks: [schedule[view]!] } });
+    expect((await silent(0)).deltas).toBeGreaterThan(deltas);
+    await expect(silent(1)).rejects.toThrow('not the first leaders');
+  });
+
+  it('times one bank until it has both roots, of two books that differ in a hundredth', async () => {
+    const spies = [vi.spyOn(OwnData.prototype, 'dataRoot'), vi.spyOn(OwnData.prototype, 'common')];
+    const book = { records: 300, file: join(folder, 'book.csv') };
+    await JOBS.oneBank(build, book);
+    for (const { mock } of spies) {
+      const [first, next] = new Set(mock.contexts.map((own) => (own as OwnData).dataset));
+      const changed = next!.entries.filter(
+        ({ keyDigest, values }) => first!.get(keyDigest)!.values.join() !== values.join(),
+      );
+      expect([next!.size, changed.length]).toEqual([300, 3]);
+    }
+    expect((await JOBS.yardstick(build, book)).peakBytes).toBeGreaterThan(1e6);
+  });
+
+  it('times the check of a seal only if it holds', async () => {
+    const documents = await JOBS.seal(build, { banks: 2 });
+    expect((await JOBS.verify(build, documents)).seal.ms).toBeGreaterThan(0);
+    await expect(JOBS.verify(build, { ...documents, seal: null })).rejects.toThrow();
+  });
+
+  it('makes a bank of every source of flights, with its first word on each', async () => {
+    const claims = [...'abcd'].map((source) => `${source}\tXX-1\t9:00\t\t${source}\n${source}\tXX-1\t9:00\n`);
+    writeFileSync(join(folder, '20111201-claims.tsv.gz'), gzipSync(claims.join('')));
+    expect((await JOBS.flights(build, { folder })).epochs).toMatchObject([{ disputed: 1 }]);
+  });
+});

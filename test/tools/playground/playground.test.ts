@@ -1,0 +1,89 @@
+import { readFileSync } from 'node:fs';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { servePage } from '../../../src/cli/playground/server.js';
+import { loadBls } from '../../../src/crypto/bls/bls-load.js';
+import { OFFERED } from '../../../tools/playground/page/markup.js';
+import type { Film } from '../../../tools/playground/play/film.js';
+import { GALLERY } from '../../../tools/playground/play/gallery.js';
+import { play } from '../../../tools/playground/play/play.js';
+import { CALM, fragmentOf, readScenario } from '../../../tools/playground/play/scenario.js';
+
+const bls = await loadBls();
+const read = (fragment: string) =>
+  readScenario(fragment, (choice) => OFFERED[choice].map(([value]) => value));
+const filmsOf = (title: string) => play(read(fragmentOf(GALLERY[title]!.scenario)), bls);
+const storyOf = ({ story }: Film): string => story.map(({ text }) => text).join(' ');
+
+describe('a link', () => {
+  it('carries the whole scenario', () => {
+    const fragment =
+      'banks=31&liars=30&strategy=flood&second=silent&lead=last&records=2000&errors=20&disputes=10&statistics=aggregate&network=wan&latency=10&fault=forgery&seed=0';
+    expect(fragmentOf(read(fragment))).toBe(fragment);
+    expect(read('')).toEqual(CALM);
+  });
+
+  it.each([
+    'banks=32',
+    'banks=3',
+    'banks=4.5',
+    'banks=1e1',
+    'seed=',
+    'seed=-1',
+    'records=2001',
+    'liars=4',
+    'banks=4&banks=5',
+    '__proto__=1',
+    'strategy=constructor',
+    'strategy=forge-proof',
+    'fault=<img>',
+    '%',
+    `seed=${'0'.repeat(600)}`,
+  ])('is refused, not mended: %#', (fragment) => {
+    expect(() => read(fragment)).toThrow(expect.objectContaining({ code: 'SCENARIO_INVALID' }));
+  });
+});
+
+describe('the gallery says what happens', () => {
+  it.each([
+    ['Lying leader', /drafts.*thrown out.*had enough.*takes over/],
+    ['Partition', /tears.*heals.*It is decided/],
+    ['Collusion', /5 of 7/],
+    ['Withheld slices', /Not all slices have come.*put together/],
+    ['Forged statistics', /false share of the totals/],
+  ])('%s', (title, story) => {
+    const [film] = filmsOf(title);
+    expect(film!.sound).toBe(true);
+    expect(storyOf(film!)).toMatch(story);
+    expect(film!.findings.join()).toContain('100.0 %');
+    if (title === 'Forged statistics') expect(film!.findings.join()).toContain('4 banks add up to');
+    if (title !== 'Collusion') return;
+    const [one, other] = film!.liars.map((bank) => film!.own[bank]);
+    expect(one).toEqual(other);
+    expect(film!.changes.find(({ done }) => done)!.decided).not.toEqual(one);
+  });
+
+  it('Equivocation, which splits Raft alone; the films have every byte that the simulator counted', () => {
+    const films = [...filmsOf('Equivocation')];
+    expect(films.map(({ sound }) => sound)).toEqual([true, true, true, false]);
+    const { changes, liars } = films[0]!;
+    expect(new Set(changes.filter(({ proven }) => proven).map(({ bank }) => bank))).toEqual(new Set(liars));
+    for (const { flights, bytes } of films) expect(flights.bytes.reduce((a, b) => a + b)).toBe(bytes);
+  });
+
+  it('and too many liars are not called a success', () => {
+    const [film] = play(read('liars=3&strategy=collude&records=40'), bls);
+    expect(film!.sound).toBe(false);
+    expect(film!.findings.join()).not.toContain('100.0 %');
+  });
+});
+
+it('the server gives one page and nothing else, on loopback', async () => {
+  const { url, server } = await servePage('LICENSE', 0);
+  onTestFinished(() => void server.close());
+  expect(server.address()).toMatchObject({ address: '127.0.0.1' });
+  expect(await (await fetch(url)).text()).toBe(readFileSync('LICENSE', 'utf8'));
+  expect((await fetch(`${url}package.json`)).status).toBe(404);
+  expect((await fetch(url, { method: 'POST' })).status).toBe(405);
+  await expect(servePage('LICENSE', Number(new URL(url).port))).rejects.toThrow('cannot listen');
+  await expect(servePage('absent.html', 0)).rejects.toThrow('npm run build');
+});

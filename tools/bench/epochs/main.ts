@@ -1,0 +1,96 @@
+// Measures whole epochs with two builds, one after the other, and writes their sections of tools/bench/results.md.
+import { mkdtempSync, rmSync } from 'node:fs';
+import { constants, tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { Command, InvalidArgumentError } from 'commander';
+import { describeHost } from '../machine.js';
+import { RESULTS, writeSection } from '../sections.js';
+import { type Built, buildHere, buildOf } from './build.js';
+import { type Context, compareRows } from './comparison.js';
+import type { Run } from './jobs.js';
+import { once, runApart } from './runner.js';
+import { SECTIONS, SKIPPABLE } from './tables.js';
+
+interface Flags {
+  readonly against: string;
+  readonly now?: string;
+  readonly only?: readonly string[];
+  readonly skip?: readonly string[];
+  readonly out: string;
+}
+
+const someOf =
+  (known: readonly string[]) =>
+  (text: string, earlier: string[] = []): string[] => {
+    const names = text.split(',');
+    if (!names.every((name) => known.includes(name)))
+      throw new InvalidArgumentError(`There are ${known.join(', ')}.`);
+    return [...earlier, ...names];
+  };
+
+const reasonOf = (error: unknown): string => (error instanceof Error ? error.message : String(error));
+
+const runnerOf = ({ folder, name }: Built): Run =>
+  once((job, options) => {
+    console.error(`${name}: ${job} ${JSON.stringify(options).slice(0, 120)}`);
+    return runApart(folder, job, options);
+  });
+
+async function compare(flags: Flags): Promise<void> {
+  const scratch = mkdtempSync(join(tmpdir(), 'concordat-bench-'));
+  process.on('exit', () => rmSync(scratch, { recursive: true, force: true }));
+  for (const signal of ['SIGINT', 'SIGTERM'] as const)
+    process.on(signal, () => process.exit(128 + constants.signals[signal]));
+  const before = buildOf(flags.against, join(scratch, 'before'));
+  const now = flags.now === undefined ? buildHere() : buildOf(flags.now, join(scratch, 'now'));
+  const context: Context = {
+    before: runnerOf(before),
+    now: runnerOf(now),
+    skipped: new Set(flags.skip),
+    scratch,
+    flights: process.env.CONCORDAT_FLIGHTS,
+    onFailure: ({ what }, error) => {
+      console.error(`bench: ${what}: ${reasonOf(error)}`);
+      process.exitCode = 1;
+    },
+  };
+  const builds = `\`npm run bench -- --against\` measured this. *Before* is ${before.name}, *now* is ${now.name}. The machine:`;
+  for (const [name, { title, about, rows }] of Object.entries(SECTIONS)) {
+    if (flags.only && !flags.only.includes(name)) continue;
+    const section = [`# ${title}`, builds, describeHost(), about, await compareRows(rows, context)].join(
+      '\n\n',
+    );
+    console.log(`${section}\n`);
+    writeSection(flags.out, section);
+  }
+  console.log(`written to ${flags.out}`);
+}
+
+const command = new Command('npm run bench --')
+  .description('Compare the epochs of two builds. Without options: the cryptography beside its peers.')
+  .requiredOption(
+    '--against <commit|folder>',
+    'the build before: a commit, or a folder that is built already',
+  )
+  .option('--now <commit|folder>', 'the other build (default: the working tree, built first)')
+  .option(
+    '--only <section,…>',
+    `sections to replace, of ${Object.keys(SECTIONS).join(', ')}`,
+    someOf(Object.keys(SECTIONS)),
+  )
+  .option(
+    '--skip <row,…>',
+    `rows, and points of fits, to leave out, of ${SKIPPABLE.join(', ')}`,
+    someOf(SKIPPABLE),
+  )
+  .option('--out <file>', 'where the sections are written', RESULTS)
+  .addHelpText(
+    'after',
+    '\nThe flights are measured if CONCORDAT_FLIGHTS names the folder of 20111201-claims.tsv.gz.',
+  )
+  .exitOverride(({ exitCode }) => process.exit(exitCode === 0 ? 0 : 2));
+
+await compare(command.parse().opts<Flags>()).catch((error) => {
+  console.error(`bench: ${reasonOf(error)}`);
+  process.exitCode = 2;
+});

@@ -1,0 +1,164 @@
+import { createHash } from 'node:crypto';
+import { appendFileSync, readFileSync, writeFileSync } from 'node:fs';
+import type { Dataset, Schema } from '../../../src/data/index.js';
+import type { Bank, Input } from '../../../src/protocol/index.js';
+import type { Build } from './build.js';
+import { type Cost, meter } from './cost.js';
+
+/** Eight fields, about 100 canonical bytes a record. */
+export const FIELDS = {
+  payment: { type: 'integer' },
+  beneficiary: { type: 'string' },
+  account: { type: 'string' },
+  amount: { type: 'decimal', scale: 2 },
+  currency: { type: 'enum', values: ['EUR', 'USD', 'GBP'] },
+  valueDate: { type: 'date' },
+  bookedAt: { type: 'timestamp' },
+  cleared: { type: 'boolean' },
+} as const;
+/** One record of so many has another amount in the next epoch. */
+const CHANGE_EVERY = 100;
+const ROWS_AT_ONCE = 10_000;
+
+function row(place: number, isChanged: boolean): string {
+  const mixed = Math.imul(place + 1, 0x9e3779b1) >>> 0;
+  const booked = new Date(Date.UTC(2026, 0, 5) + mixed).toISOString();
+  return [
+    740_000_000_000 + 97 * place,
+    `Bergström & Kowalski Shipping ${mixed.toString(36)} AG`,
+    `XX00CNCD${String(mixed).padStart(26, String(place))}`,
+    `${(mixed % 1_000_000) + Number(isChanged)}.${10 + (mixed % 90)}`,
+    FIELDS.currency.values[mixed % 3],
+    booked.slice(0, 10),
+    booked,
+    mixed % 10 > 0,
+  ].join(',');
+}
+
+/** A book of so many records, and a file that may be written to hold it. */
+export interface Book {
+  readonly records: number;
+  readonly file: string;
+}
+
+/** In pieces, so that writing does not raise the peak of memory. */
+function writeTable({ file, records }: Book, rowAt: (place: number) => string): void {
+  writeFileSync(file, `${Object.keys(FIELDS).join(',')}\n`);
+  for (let from = 0; from < records; from += ROWS_AT_ONCE) {
+    const rows = Array.from({ length: Math.min(ROWS_AT_ONCE, records - from) }, (_, i) => rowAt(from + i));
+    appendFileSync(file, `${rows.join('\n')}\n`);
+  }
+}
+
+/** The least that anybody does with the file: lines split at commas, and one SHA-256 of each. */
+export async function yardstick(_: Build, book: Book): Promise<Cost> {
+  writeTable(book, (place) => row(place, false));
+  const cost = meter();
+  const lines = readFileSync(book.file, 'utf8').split('\n').slice(1, -1);
+  const digests = new Uint8Array(32 * lines.length);
+  let cells = 0;
+  for (const [place, line] of lines.entries()) {
+    cells += line.split(',').length;
+    digests.set(createHash('sha256').update(line).digest(), 32 * place);
+  }
+  if (cells !== Object.keys(FIELDS).length * book.records) throw new Error('the table was not read whole');
+  return cost();
+}
+
+/** One bank from its file to its first vote, and the same again after a hundredth of its records has changed. */
+export async function oneBank(build: Build, book: Book): Promise<{ first: Cost; next: Cost }> {
+  const { data } = build;
+  const schema = data.defineSchema({
+    name: 'payments',
+    version: 1,
+    absence: 'vote',
+    key: ['payment'],
+    fields: FIELDS,
+  });
+  const attest = await attesting(build, schema);
+  const read = (): Dataset => data.readCsv(schema, readFileSync(book.file), { file: 'book.csv' }).dataset;
+  writeTable(book, (place) => row(place, false));
+  const firstCost = meter();
+  const dataset = read();
+  attest(dataset, 0);
+  const first = firstCost();
+
+  // A build that cannot update a data set reads all of the next file, another one the changes.
+  const updates = 'update' in data.Dataset.prototype;
+  if (updates)
+    writeTable({ ...book, records: Math.ceil(book.records / CHANGE_EVERY) }, (i) =>
+      row(i * CHANGE_EVERY, true),
+    );
+  else writeTable(book, (place) => row(place, place % CHANGE_EVERY === 0));
+  const nextCost = meter();
+  attest(updates ? dataset.update({ records: read().entries.map(({ values }) => values) }) : read(), 1);
+  return { first, next: nextCost() };
+}
+
+/**
+ * Roots are not exported, a bank is. Alone in its consortium it needs no message to come to its first vote, which signs for its
+ * data root and the common root; it is stopped there, by the first BLS signature that it asks for.
+ */
+async function attesting(
+  { crypto, protocol, sim }: Build,
+  schema: Schema,
+): Promise<(dataset: Dataset, epoch: number) => void> {
+  const suite = protocol.defaultSuite(await crypto.bls.loadBls());
+  const { manifest, secrets } = sim.createConsortium({
+    name: 'alone',
+    ids: ['bank'],
+    faults: 0,
+    schema,
+    suite,
+    random: new sim.Random(1),
+    parameters: { statistics: 'none' },
+  });
+  const voted = new Error('the bank votes');
+  const stop = (): never => {
+    throw voted;
+  };
+  const bls = new Proxy(suite.bls, {
+    get: (real, name) => {
+      const member = name === 'sign' ? stop : Reflect.get(real, name);
+      return typeof member === 'function' ? member.bind(real) : member;
+    },
+  });
+  return (dataset, epoch) => {
+    const chain = { ...protocol.genesisChain(manifest), epoch };
+    const bank = new protocol.Bank({
+      manifest,
+      index: 0,
+      secrets: secrets[0]!,
+      suite: { ...suite, bls },
+      chain,
+    });
+    try {
+      runAlone(bank, dataset);
+    } catch (error) {
+      if (error === voted) return;
+      throw error;
+    }
+    throw new Error('a bank alone did not vote');
+  };
+}
+
+/** Far more than a bank alone takes to its first vote. */
+const MAX_STEPS = 20;
+
+/** Starts a bank, and lets its timers run out in their order. */
+function runAlone(bank: Bank, dataset: Dataset): void {
+  const due = new Map<string, number>();
+  let input: Input = { type: 'start', dataset };
+  for (let step = 0, now = 0; step < MAX_STEPS; step++) {
+    for (const { id, after } of bank.step(input).timers) {
+      if (after === null) due.delete(id);
+      else due.set(id, now + after);
+    }
+    const [next] = [...due].sort(([, a], [, b]) => a - b);
+    if (!next) return;
+    const [id, at] = next;
+    due.delete(id);
+    now = at;
+    input = { type: 'timer', id };
+  }
+}

@@ -1,0 +1,254 @@
+// What is compared, and the goals, which were set against commit 7a9596e.
+import { join } from 'node:path';
+import { byteSize, grouped } from '../../../src/report/text/amount.js';
+import type { SimulateOptions } from '../../../src/sim/index.js';
+import { duration, times } from '../table.js';
+import { type Context, exponent, type Figure, type Goal, type Row, type Section } from './comparison.js';
+import type { Course, CourseOptions } from './course.js';
+import type { Figures, Run } from './jobs.js';
+
+const atMost = (limit: number): Goal => ({ of: 'now', atMost: limit });
+const ratioAtMost = (limit: number): Goal => ({ of: 'ratio', atMost: limit });
+const size = (bytes: number): string => byteSize(Math.round(bytes));
+
+const CALM: CourseOptions = {
+  banks: 10,
+  records: 1000,
+  parameters: { statistics: 'aggregate' },
+};
+
+function delayRows(
+  id: string,
+  what: string,
+  [toCommit, toSeal]: readonly [number, number],
+  course: (run: Run) => Promise<Course>,
+): Row[] {
+  const row = (end: string, figure: 'toCommit' | 'toSeal', limit: number): Row => ({
+    id,
+    what: `${what}: to the ${end}`,
+    format: String,
+    goal: atMost(limit),
+    measure: async (run) => ({ value: (await course(run))[figure] }),
+  });
+  return [row('commit certificate', 'toCommit', toCommit), row('seal', 'toSeal', toSeal)];
+}
+
+const silentRow = (count: number, what: string, limit: number): Row => ({
+  id: `silent-${count}`,
+  what,
+  format: (deltas) => `${deltas.toFixed(1)}Δ`,
+  goal: atMost(limit),
+  measure: async (run) => {
+    const calm = await run('course', CALM);
+    const { deltas } = await run('course', {
+      ...CALM,
+      fault: { kind: 'silent', banks: calm.schedule.slice(0, count) },
+    });
+    return { value: deltas - calm.deltas, note: `${deltas.toFixed(1)}Δ in all` };
+  },
+});
+
+const delays: Section = {
+  title: 'Epochs: delays',
+  about: `Ten banks with 1,000 records, divergence 1%, on the synchronous network, in the epoch after a sealed one. Delays are the
+longest chain of messages from the first of the epoch to the last honest bank. Slices are those of the statistics. Lists differ where the bank that would lead
+last deals its slices to every other bank only. Silent leaders cost simulated time to the commit certificate, beyond that of
+the same epoch without them.`,
+  rows: [
+    ...delayRows('nothing-dealt', 'nothing is dealt', [4, 8], (run) =>
+      run('course', { ...CALM, parameters: { statistics: 'none' } }),
+    ),
+    ...delayRows('slices', 'with slices', [5, 8], (run) => run('course', CALM)),
+    ...delayRows('lists-differ', 'lists differ', [6, 9], async (run) => {
+      const { schedule } = await run('course', CALM);
+      return run('course', { ...CALM, fault: { kind: 'partial', banks: schedule.slice(-1) } });
+    }),
+    silentRow(1, 'the first leader is silent', 6),
+    silentRow(3, 'the first three leaders are silent', 20),
+  ],
+};
+
+type Shape = readonly [banks: number, records: number];
+
+const idOf = (shape: Shape): string => shape.join('x');
+const nameOf = (shape: Shape): string => shape.map((count) => grouped(count)).join(' × ');
+const twoEpochs = (run: Run, [banks, records]: Shape, more: SimulateOptions = {}): Promise<Figures> =>
+  run('simulate', { banks, records, epochs: 2, ...more });
+
+const bytesRow = (shape: Shape, limit: number, more: SimulateOptions = {}): Row => ({
+  id: idOf(shape),
+  what: nameOf(shape),
+  format: size,
+  goal: atMost(limit),
+  measure: async (run) => {
+    const [first, second] = (await twoEpochs(run, shape, more)).epochs;
+    return { value: second!.bytes, note: `first ${size(first!.bytes)}` };
+  },
+});
+
+const ofNaive = (ratio: number): string => `${ratio.toFixed(2)} × naive`;
+
+function overNaive({ epochs, naiveBytes }: Figures): Figure {
+  const { bytes } = epochs.at(-1)!;
+  const first = epochs.length > 1 ? `, first ${size(epochs[0]!.bytes)}` : '';
+  return { value: bytes / naiveBytes, note: `${size(bytes)}${first}` };
+}
+
+const disputedRow: Row = {
+  id: 'disputed',
+  what: 'a disputed key, 10 banks, 50 of 1,000',
+  format: size,
+  goal: atMost(8e3),
+  measure: async (run) => {
+    const calm = (await twoEpochs(run, [10, 1000])).epochs;
+    const { epochs } = await twoEpochs(run, [10, 1000], { disputed: 0.05 });
+    const [first, second] = epochs.map(
+      ({ bytes, disputed }, i) => (bytes - calm[i]!.bytes) / (disputed - calm[i]!.disputed),
+    );
+    return { value: second!, note: `first ${size(first!)}` };
+  },
+};
+
+const flightsRow: Row = {
+  id: 'flights',
+  what: 'the flights of 2011-12-01',
+  format: ofNaive,
+  goal: atMost(1.5),
+  measure: async (run, { flights }) =>
+    flights ? overNaive(await run('flights', { folder: flights })) : null,
+};
+
+const bytes: Section = {
+  title: 'Epochs: bytes',
+  about: `Banks × records: bytes on the wire in the second epoch of two, with the first beside it. Seed 1, divergence 1%, statistics in
+aggregate and no liar, unless said. Between the epochs 1% of the records change; a build without \`--change\` draws all anew.
+A disputed key costs what the run takes beyond the one without disputes, over their number. The flights
+(Li, Dong, Lyons, Meng and Srivastava, PVLDB 2013) are one epoch among their sources, every claim as the text that was given.`,
+  rows: [
+    {
+      id: '4x24',
+      what: '4 × 24, no differences',
+      format: ofNaive,
+      goal: atMost(1),
+      measure: async (run) => overNaive(await twoEpochs(run, [4, 24], { divergence: 0 })),
+    },
+    bytesRow([10, 1000], 75e3),
+    bytesRow([10, 10_000], 100e3),
+    {
+      ...bytesRow([10, 10_000], 550e3, { adversaries: ['falsify'] }),
+      id: 'falsify',
+      what: '10 × 10,000, three `falsify`',
+    },
+    bytesRow([31, 1000], 600e3),
+    bytesRow([100, 1000], 2.5e6),
+    disputedRow,
+    flightsRow,
+  ],
+};
+
+const million = ({ scratch }: Context) => ({ records: 1_000_000, file: join(scratch, 'book.csv') });
+
+/** The two figures of a cost: what they are called, and shown as. */
+const COSTS = { ms: { name: 'processor', format: duration }, peakBytes: { name: 'memory', format: size } };
+
+const bankRow = (figure: keyof typeof COSTS, goal: Goal): Row => ({
+  id: 'million',
+  what: `one bank, a million records: ${COSTS[figure].name}`,
+  format: COSTS[figure].format,
+  goal,
+  measure: async (run, context) => {
+    const value = (await run('oneBank', million(context))).first[figure];
+    const plain = (await context.now('yardstick', million(context)))[figure];
+    return { value, note: `${times(value / plain)} the yardstick's ${COSTS[figure].format(plain)}` };
+  },
+});
+
+const simulateRow = (shape: Shape, figure: keyof typeof COSTS, goal?: Goal): Row => ({
+  id: `simulate-${idOf(shape)}`,
+  what: `simulate ${nameOf(shape)}: ${COSTS[figure].name}`,
+  format: COSTS[figure].format,
+  ...(goal && { goal }),
+  measure: async (run) => ({
+    value: (await run('simulate', { banks: shape[0], records: shape[1] }))[figure],
+  }),
+});
+
+const work: Section = {
+  title: 'Epochs: work',
+  about: `Time of the processor in all threads, and the peak of resident memory, of one run in a process of its own. Goals for long
+times are ratios, as machines differ. One bank is timed from its CSV file to its first vote, alone in a consortium without
+statistics: data set, data root, sketch and common root. For its next epoch a new core is given the data set updated from a
+file of the changes, or, by a build that cannot update one, read anew. The yardstick splits the same file into cells and takes
+one SHA-256 a record. A simulation is one epoch, with its oracle and naive broadcast, uncompressed.`,
+  rows: [
+    bankRow('ms', ratioAtMost(12 / 97)),
+    bankRow('peakBytes', atMost(600e6)),
+    {
+      id: 'million',
+      what: 'its next epoch with 1% changed: processor, of the first',
+      format: (share) => `${(100 * share).toFixed(1)}%`,
+      goal: atMost(0.05),
+      measure: async (run, context) => {
+        const { first, next } = await run('oneBank', million(context));
+        return { value: next.ms / first.ms, note: duration(next.ms) };
+      },
+    },
+    simulateRow([100, 1000], 'ms', ratioAtMost(35 / 110)),
+    simulateRow([100, 1000], 'peakBytes'),
+    simulateRow([4, 100_000], 'ms', ratioAtMost(25 / 90)),
+    simulateRow([4, 100_000], 'peakBytes', atMost(1.2e9)),
+    {
+      id: 'verify',
+      what: 'verify a seal of 100 banks, keys checked before',
+      format: duration,
+      goal: atMost(500),
+      measure: async (run) => {
+        const { keys, seal } = await run('verify', await run('seal', { banks: 100 }));
+        return { value: seal.ms, note: `keys ${duration(keys.ms)}` };
+      },
+    },
+  ],
+};
+
+const BY_BANKS = [4, 10, 31, 100].map((banks): Shape => [banks, 1000]);
+const BY_RECORDS = [1000, 3000, 10_000].map((records): Shape => [10, records]);
+const GROWING: Readonly<Record<string, (figures: Figures) => number>> = {
+  bytes: ({ epochs }) => epochs.at(-1)!.bytes,
+  messages: ({ messages }) => messages,
+  processor: ({ ms }) => ms,
+};
+
+/** @param axis which of the two numbers of a shape varies */
+const scalingRows = (of: string, shapes: readonly Shape[], axis: 0 | 1): Row[] =>
+  Object.entries(GROWING).map(([name, figure]) => ({
+    id: `in-${of}`,
+    what: `${name}, in ${of}`,
+    format: (power) => power.toFixed(2).replace('-0.00', '0.00'),
+    hasNoRatio: true,
+    measure: async (run, { skipped }) => {
+      const kept = shapes.filter((shape) => !skipped.has(idOf(shape)));
+      if (kept.length < 2) return null;
+      const points: [number, number][] = [];
+      for (const shape of kept) points.push([shape[axis], figure(await twoEpochs(run, shape))]);
+      return { value: exponent(points), note: `at ${points.map(([x]) => x).join(', ')}` };
+    },
+  }));
+
+const scaling: Section = {
+  title: 'Epochs: scaling',
+  about: `The k of c · x^k, by least squares on logarithms: in banks with 1,000 records each, and in records among ten banks. Runs are
+as in the table of bytes; bytes and messages are of the second epoch, time is of the whole simulation. An exponent describes
+its range and no more: fixed costs lower it, and so does a default that changes with the size.`,
+  rows: [...scalingRows('banks', BY_BANKS, 0), ...scalingRows('records', BY_RECORDS, 1)],
+};
+
+/** By the names that `--only` takes. */
+export const SECTIONS = { delays, bytes, work, scaling };
+
+/** What `--skip` takes: rows, and points of the fits. */
+export const SKIPPABLE: readonly string[] = [
+  ...new Set([
+    ...Object.values(SECTIONS).flatMap(({ rows }) => rows.map(({ id }) => id)),
+    ...[...BY_BANKS, ...BY_RECORDS].map(idOf),
+  ]),
+];

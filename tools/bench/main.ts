@@ -1,0 +1,13 @@
+// Four benchmarks, each with its own sections of tools/bench/results.md.
+//
+//   npm run bench [-- SUBJECT…]         the cryptography beside its peers
+//   npm run bench -- --against COMMIT   whole epochs beside those of another build; --help says more
+//   npm run bench -- operations [PART…] the engines of replication: traffic, throughput, heap
+//   npm run bench -- scale [PART…] [--records N] [--folder F]   large books: csv, parquet, epoch, simulate
+//
+// `npm run bench -- truth` prints the table of docs/truth.md.
+const hasOptions = process.argv.slice(2).some((word) => word.startsWith('-'));
+if (process.argv[2] === 'operations') await import('./operations/main.js');
+else if (process.argv[2] === 'truth') await import('./truth/main.js');
+else if (process.argv[2] === 'scale') await import('./scale/main.js');
+else await (hasOptions ? import('./epochs/main.js') : import('./cryptography.js'));

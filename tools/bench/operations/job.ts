@@ -1,0 +1,102 @@
+import { mkdtempSync, rmSync } from 'node:fs';
+import { Session } from 'node:inspector/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { setTimeout } from 'node:timers/promises';
+import { loadBls } from '../../../src/crypto/bls/bls-load.js';
+import { type Clock, nodeClock } from '../../../src/node/host/transport.js';
+import { localTransports, ReplicaHost } from '../../../src/node/index.js';
+import { SqliteStore } from '../../../src/node/sqlite/index.js';
+import { defaultSuite } from '../../../src/protocol/signing/default-suite.js';
+import { BATCH_SIZE, type EngineName, MemoryStore, replicaSetup } from '../../../src/replication/index.js';
+import { paymentsOf, rehearsedBanks } from '../../../src/sim/comparison/workload.js';
+import { LEDGER } from '../../../src/sim/replication/ledger.js';
+
+// One measurement in a process of its own, printed as JSON: node --expose-gc job.js memory|sqlite|heap ENGINE
+const [job, engine] = process.argv.slice(2) as [string, EngineName];
+const UNDER_WAY = 16;
+
+const suite = defaultSuite(await loadBls());
+const { manifest, secrets } = rehearsedBanks(job === 'heap' ? 7 : 4, suite);
+const folder = mkdtempSync(join(tmpdir(), 'concordat-bench-'));
+process.on('exit', () => rmSync(folder, { recursive: true }));
+const transports = localTransports(manifest.size);
+/** Once there is a leader no timeout runs out: on a busy machine one would measure retries and view changes. */
+let slowness = 1;
+const clock: Clock = { after: (ms, ring) => nodeClock.after(ms * slowness, ring) };
+const hosts = await Promise.all(
+  secrets.map(async (own, index) =>
+    ReplicaHost.open({
+      ...replicaSetup(engine, { manifest, suite, index, secrets: own }),
+      machine: LEDGER,
+      clock,
+      store: job === 'memory' ? new MemoryStore() : await SqliteStore.open(join(folder, `${index}.db`)),
+      transport: transports[index]!,
+      onFailure: (failure) => {
+        throw failure;
+      },
+    }),
+  ),
+);
+
+let batches = 0;
+/** All banks submit, until every one of them has executed so many operations more. */
+async function flow(operations: number): Promise<void> {
+  const end = batches + operations / BATCH_SIZE;
+  const submit = async (host: ReplicaHost): Promise<void> => {
+    while (batches < end) await host.submit(paymentsOf(batches++, BATCH_SIZE), false);
+  };
+  await Promise.all(hosts.flatMap((host) => Array.from({ length: UNDER_WAY }, () => submit(host))));
+  while (hosts.some(({ status }) => status.applied !== hosts[0]!.status.applied)) await setTimeout(5);
+}
+
+async function memoryAfter(operations: number): Promise<NodeJS.MemoryUsage> {
+  await flow(operations);
+  // Buffers are freed some time after the collection that finds them dead.
+  for (let i = 0; i < 3; i++) {
+    await setTimeout(200);
+    globalThis.gc!();
+  }
+  return process.memoryUsage();
+}
+
+/** Shares of the samples by the room of the innermost function that is ours: what it calls of others counts for it. */
+async function profile(): Promise<Record<string, number>> {
+  const session = new Session();
+  session.connect();
+  await session.post('Profiler.enable');
+  await session.post('Profiler.start');
+  await flow(10_000);
+  const { nodes } = (await session.post('Profiler.stop')).profile;
+  const busy = nodes.filter(({ callFrame }) => callFrame.functionName !== '(idle)');
+  const all = busy.reduce((sum, { hitCount = 0 }) => sum + hitCount, 0);
+  const callers = new Map<number, string>();
+  const shares: Record<string, number> = {};
+  for (const { id, callFrame, children = [], hitCount = 0 } of busy) {
+    const own = /(?<!node_modules.*)\/src\/(\w+\/\w+)\//.exec(callFrame.url)?.[1];
+    const room = own ?? callers.get(id) ?? 'runtime and collection';
+    for (const child of children) callers.set(child, room);
+    shares[room] = (shares[room] ?? 0) + hitCount / all;
+  }
+  return shares;
+}
+
+async function speed(): Promise<object> {
+  const operations = 20_000;
+  await flow(10_000);
+  const [usage, start] = [process.cpuUsage(), performance.now()];
+  await flow(operations);
+  const { user, system } = process.cpuUsage(usage);
+  return {
+    perCore: (1e6 * operations) / (user + system),
+    perSecond: (1e3 * operations) / (performance.now() - start),
+    profile: job === 'memory' ? await profile() : {},
+  };
+}
+
+while (hosts.some(({ status }) => status.leader === null)) await setTimeout(5);
+slowness = 30;
+console.log(
+  JSON.stringify(job === 'heap' ? [await memoryAfter(20_000), await memoryAfter(80_000)] : await speed()),
+);
+for (const host of hosts) await host.close();

@@ -1,0 +1,158 @@
+import { randomBytes } from 'node:crypto';
+import { availableParallelism } from 'node:os';
+import { encode } from '../../src/crypto/encoding/encoding.js';
+import { decodeG1, decodeG2 } from '../../src/crypto/proofs/bn254-points.js';
+import { figuresOf } from '../../src/crypto/proofs/chunk.js';
+import {
+  claimsOf,
+  developmentKey,
+  linksTo,
+  prepareStatistics,
+  simulateProofs,
+  statisticsProofCodec,
+} from '../../src/crypto/proofs/proofs-exports.js';
+import { blinding, commit } from '../../src/crypto/sharing/pedersen.js';
+import { circuitInput } from '../../src/zk/prover/circuit-input.js';
+import { developmentZkey } from '../../src/zk/prover/development-zkey.js';
+import { openProver } from '../../src/zk/prover/prover.js';
+import { statisticsCircuit } from '../../src/zk/tools/compile.js';
+import type { SnarkjsProof } from '../../src/zk/tools/formats.js';
+import { loadSnarkjs, type Snarkjs } from '../../src/zk/tools/snarkjs.js';
+import { atMost, duration, type Row, type Table, timedRow, timedRows, times } from './table.js';
+
+const [PROVEN, BANKS, VERIFIED] = [250, 4, 1000];
+const COLUMN = { mandatory: true, min: -(2n ** 47n), max: 2n ** 47n };
+
+/** A bank with so many rows in the table, and no common records: these would change one subtraction. */
+function bankOf(count: number) {
+  const subject = { binding: randomBytes(32), columns: [COLUMN, COLUMN] };
+  const rows = Array.from({ length: count }, () => ({
+    salt: randomBytes(32),
+    values: subject.columns.map(() => BigInt(randomBytes(6).readIntBE(0, 6))),
+  }));
+  const r = blinding(randomBytes(48));
+  return {
+    subject,
+    commitment: commit(figuresOf(rows, 2), r),
+    ...prepareStatistics(subject, rows, r, randomBytes(32)),
+  };
+}
+
+function must(holds: boolean): void {
+  if (!holds) throw new Error('a true proof was refused');
+}
+
+async function onTheClock<T>(run: () => Promise<T>): Promise<[number, T]> {
+  const start = performance.now();
+  const result = await run();
+  return [performance.now() - start, result];
+}
+
+async function proving(snarkjs: Snarkjs, zkey: Uint8Array): Promise<Row[]> {
+  const prover = await openProver({ keys: 'development' });
+  const { wasm } = await statisticsCircuit();
+  const [ours, { witnesses, proof }] = await onTheClock(async () => {
+    const { committed, witnesses } = bankOf(PROVEN);
+    return { witnesses, proof: { ...committed, proofs: await prover.prove(witnesses) } };
+  });
+  const [theirs] = await onTheClock(async () => {
+    for (const witness of witnesses) await snarkjs.groth16.fullProve(circuitInput(witness), wasm, zkey);
+  });
+  const { length } = encode(statisticsProofCodec(PROVEN, 2), proof);
+  const once = { n: 1, middle: '', ratio: '', target: null };
+  return [
+    {
+      ...once,
+      what: `prove ${PROVEN} rows: from rows to verified proofs, processes started`,
+      median: duration(ours),
+      ratio: '1',
+      target: { text: '≤ 20 s', met: ours <= 20_000 },
+    },
+    {
+      ...once,
+      what: `prove ${PROVEN} rows: snarkjs's fullProve alone, its threads running`,
+      median: duration(theirs),
+      ratio: times(theirs / ours),
+    },
+    {
+      ...once,
+      what: 'the proof, with its row commitments',
+      median: `${length} bytes`,
+      target: { text: '≤ 12 kB', met: length <= 12_000 },
+    },
+  ];
+}
+
+function asJson(proof: Uint8Array): SnarkjsProof {
+  const [a, b, c] = [decodeG1(proof, 0, 'A'), decodeG2(proof, 32, 'B'), decodeG1(proof, 96, 'C')] as const;
+  return {
+    pi_a: [a.x, a.y].map(String),
+    pi_b: [b.x, b.y].map(({ c0, c1 }) => [c0, c1].map(String)),
+    pi_c: [c.x, c.y].map(String),
+  };
+}
+
+async function verifying(snarkjs: Snarkjs, zkey: Uint8Array): Promise<Row[]> {
+  const [key, secret, theirKey] = [
+    developmentKey(),
+    randomBytes(32),
+    await snarkjs.zKey.exportVerificationKey(zkey),
+  ] as const;
+  const banks = Array.from({ length: BANKS }, () => bankOf(VERIFIED)).map((bank) => ({
+    ...bank,
+    proof: { ...bank.committed, proofs: simulateProofs(bank.witnesses) },
+  }));
+  const allClaims = () => banks.flatMap(({ subject, proof }) => claimsOf(subject, proof)!);
+  const everything = (): void => {
+    must(key.verifyBatch(allClaims(), secret));
+    for (const { subject, proof, commitment } of banks)
+      must(linksTo(subject, proof, commitment, Array(6).fill(0n)));
+  };
+  const claims = allClaims();
+  const theirs = claims.map(({ proof }) => asJson(proof));
+  const effort = { rounds: 3 };
+  return [
+    await timedRow(`verify ${BANKS} banks of ${VERIFIED} rows: claims, one batch, links`, everything, {
+      ...effort,
+      target: atMost(3000),
+    }),
+    ...(await timedRows(
+      `verify their ${claims.length} Groth16 proofs`,
+      [
+        { by: 'in a batch', run: () => must(key.verifyBatch(claims, secret)) },
+        {
+          by: 'one by one',
+          run: () => must(claims.every((claim) => key.verify(claim))),
+          target: ({ ratio }) => ({ text: '≥ × 3', met: ratio >= 3 }),
+        },
+        {
+          by: 'snarkjs, one by one',
+          run: async () => {
+            for (const [i, { signals }] of claims.entries())
+              must(await snarkjs.groth16.verify(theirKey, signals, theirs[i]!));
+          },
+          target: ({ ratio }) => ({ text: '> × 1', met: ratio > 1 }),
+        },
+      ],
+      effort,
+    )),
+  ];
+}
+
+export async function measureProofs(): Promise<Table[]> {
+  const snarkjs = await loadSnarkjs();
+  const curve = await snarkjs.curves.getCurveFromName('bn128');
+  const zkey = new Uint8Array(developmentZkey());
+  try {
+    return [
+      {
+        title: 'Proofs of statistics',
+        about: `Two columns. Proving is timed once and on the clock, on ${availableParallelism()} cores, so it needs an idle machine. The proofs that are verified
+are made by the trapdoor of the development key; no verifier does less for them. Ours reads compressed points, snarkjs is given coordinates.`,
+        rows: [...(await proving(snarkjs, zkey)), ...(await verifying(snarkjs, zkey))],
+      },
+    ];
+  } finally {
+    await curve.terminate();
+  }
+}

@@ -1,0 +1,51 @@
+// The flights of Li, Dong, Lyons, Meng and Srivastava, "Truth Finding on the Deep Web", PVLDB 2013, as records.
+import { defineSchema, type Schema, type Value } from '../../../src/data/index.js';
+
+const time = { type: 'integer', optional: true, empty: 'abstain', tolerance: '10' };
+const gate = { type: 'string', optional: true, empty: 'abstain' };
+
+/** Times are minutes of the local day; as in the paper, ten of them make no difference. */
+export const FLIGHTS: Schema = defineSchema({
+  name: 'flights',
+  version: 1,
+  absence: 'abstain',
+  key: ['flight'],
+  fields: {
+    flight: { type: 'string' },
+    departs: time,
+    departed: time,
+    departureGate: gate,
+    arrives: time,
+    arrived: time,
+    arrivalGate: gate,
+  },
+});
+
+/** The first time of day in a text; null for "Cancelled" and the like. Dates and zones are not read. */
+export function minuteOf(text: string): bigint | null {
+  const found = /(\d{1,2}):(\d\d)\s*(a|p|noon|midnight)?/.exec(text.toLowerCase());
+  if (!found) return null;
+  const [hour, half] = [BigInt(found[1]!), found[3]];
+  return (
+    60n * (half ? (hour % 12n) + (half === 'p' || half === 'noon' ? 12n : 0n) : hour) + BigInt(found[2]!)
+  );
+}
+
+/** A gate without its terminal; null where the text names none. */
+export function gateOf(text: string): string | null {
+  const last = text.toUpperCase().split(' - ').at(-1)!.split('/')[0]!;
+  return /^[A-Z]{0,2}\d+[A-Z]?$/.exec(last.replace(/[^A-Z\d]/g, ''))?.[0] ?? null;
+}
+
+/** Records by flight, of lines that begin with it; of two on one flight the first counts. */
+export function recordsOf(lines: readonly (readonly string[])[]): Map<Value, Value[]> {
+  const records = new Map<Value, Value[]>();
+  for (const [flight, ...cells] of lines) {
+    if (!flight || records.has(flight)) continue;
+    const claims = FLIGHTS.fields
+      .slice(1)
+      .map(({ type }, i) => (type === 'string' ? gateOf : minuteOf)(cells[i] ?? ''));
+    records.set(flight, [flight, ...claims]);
+  }
+  return records;
+}

@@ -1,0 +1,121 @@
+// How often the result is true. Prints the table of docs/truth.md.
+//
+//   CONCORDAT_FLIGHTS=folder npm run bench -- truth [--rules-only] [--scored-only] [DAY…]
+//
+// --rules-only gives the rules what an epoch of honest banks would give them, without running one.
+// --scored-only takes the flights with a gold answer alone: the rules decide the same, and advice has less to learn from.
+import { deepStrictEqual } from 'node:assert';
+import { readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { parseArgs } from 'node:util';
+import { gunzipSync } from 'node:zlib';
+import { isOpened, parseValue, reconcileOutcome, type Value } from '../../../src/data/index.js';
+import { agree, compareValues } from '../../../src/data/resolve/claims.js';
+import { Dataset, reconcile } from '../../../src/index.js';
+import { maxFaults } from '../../../src/protocol/config/quorum.js';
+import { nameOutcome } from '../../../src/report/outcome-details.js';
+import { requestOf } from '../../../test/data/outcome/reconcile-fixture.js';
+import { recordsOf, FLIGHTS as schema } from './flights.js';
+
+const { values: flags, positionals } = parseArgs({
+  args: process.argv.slice(3),
+  options: { 'rules-only': { type: 'boolean' }, 'scored-only': { type: 'boolean' } },
+  allowPositionals: true,
+});
+const folder = process.env.CONCORDAT_FLIGHTS ?? '';
+if (folder === '') {
+  console.error(
+    'CONCORDAT_FLIGHTS must name a folder with DAY-claims.tsv.gz and DAY-truth.tsv: see docs/truth.md',
+  );
+  process.exit(2);
+}
+
+const linesOf = (file: Buffer): string[][] =>
+  file
+    .toString()
+    .split('\n')
+    .map((line) => line.split('\t').map((cell) => cell.trim()))
+    .filter(([first]) => first);
+
+async function resultOf(tables: readonly Value[][][]): Promise<ReturnType<typeof nameOutcome>> {
+  const faults = maxFaults(tables.length);
+  const request = requestOf(schema, faults, tables, { opened: ({ standing }) => isOpened(standing) });
+  const direct = nameOutcome(request, reconcileOutcome(request));
+  if (flags['rules-only']) return direct;
+  const datasets = tables.map((rows, i) => ({
+    id: request.banks[i]!,
+    dataset: Dataset.fromRecords(schema, rows),
+  }));
+  const result = await reconcile({
+    schema,
+    datasets,
+    seed: 1,
+    statistics: 'none',
+    compress: false,
+    reportOf: datasets[0]!.id,
+  });
+  deepStrictEqual([result.report.agreement, result.report.violations, result.rows], [true, [], direct.rows]);
+  return result;
+}
+
+/** Of a cell with a gold answer, whether each way is right; undefined where it has no answer. */
+type Cell = Record<'voted' | 'decided' | 'advised', boolean | undefined>;
+
+async function cellsOf(day: string): Promise<Cell[]> {
+  const lines = linesOf(gunzipSync(readFileSync(join(folder, `${day}-claims.tsv.gz`))));
+  const books = [...new Set(lines.map(([source]) => source))]
+    .sort()
+    .map((source) => recordsOf(lines.filter((line) => line[0] === source).map((line) => line.slice(1))));
+  const gold = recordsOf(linesOf(readFileSync(join(folder, `${day}-truth.tsv`))));
+  const isTaken = ([flight]: Value[]): boolean => !flags['scored-only'] || gold.has(flight!);
+  const { rows, breaks } = await resultOf(books.map((book) => [...book.values()].filter(isTaken)));
+  return [...gold].flatMap(([flight, truth]) =>
+    schema.fields.flatMap((field, f) => {
+      if (f === 0 || truth[f] === null) return [];
+      const same = (a: Value, b: Value): boolean => agree(a, b, field.tolerance);
+      const scored = (value: Value = null) => (value === null ? undefined : same(value, truth[f]!));
+      const claims = books.flatMap((book) => book.get(flight)?.[f] ?? []);
+      const near = (value: Value): number => claims.filter((each) => same(each, value)).length;
+      const exact = (value: Value): number => claims.filter((each) => each === value).length;
+      const [voted] = [...new Set(claims)].sort(
+        (a, b) => near(b) - near(a) || exact(b) - exact(a) || compareValues(a, b),
+      );
+      const { advice, sides } = breaks.find((each) => each.key === flight && each.field === field.name) ?? {};
+      const advised = advice && sides!.find(({ banks }) => banks.includes(advice.banks[0]!))!.value;
+      return {
+        voted: scored(voted),
+        decided: scored(rows.find(({ values }) => values[0] === flight)?.values[f]),
+        advised: scored(parseValue(field, advised ?? '')),
+      };
+    }),
+  );
+}
+
+const COLUMNS: Readonly<Record<string, (cell: Cell) => boolean | undefined>> = {
+  'plain voting': ({ voted }) => voted,
+  'the rules': ({ decided }) => decided,
+  'rules and advice': ({ decided, advised }) => decided ?? advised,
+  'advice alone': ({ advised }) => advised,
+  'voting on the advised cells': ({ voted, advised }) => (advised === undefined ? undefined : voted),
+};
+
+function print(name: string, cells: readonly Cell[]): void {
+  const scores = Object.values(COLUMNS).map((of) => {
+    const answers = cells.flatMap((cell) => of(cell) ?? []);
+    const right = answers.filter(Boolean).length;
+    return answers.length === 0
+      ? 'none'
+      : `${(right / answers.length).toFixed(3)} (${right}/${answers.length})`;
+  });
+  console.log(`| ${[name, cells.length, ...scores].join(' | ')} |`);
+}
+
+const found = readdirSync(folder).flatMap((name) => /^(\d+)-truth\.tsv$/.exec(name)?.[1] ?? []);
+console.log(`| day | gold cells | ${Object.keys(COLUMNS).join(' | ')} |\n|${'---|'.repeat(7)}`);
+const all: Cell[] = [];
+for (const day of positionals.length > 0 ? positionals : found.sort()) {
+  const cells = await cellsOf(day);
+  print(day, cells);
+  all.push(...cells);
+}
+print('all', all);

@@ -1,0 +1,120 @@
+// Loaded into each honest node before its own code. Shows the harness every message before it leaves, kills the process at a
+// chosen input, moves its wall clock, and reaches its page from inside its namespace. It decides nothing in the node's place.
+
+import { readFileSync, writeSync } from 'node:fs';
+import { request } from 'node:http';
+import { text } from 'node:stream/consumers';
+import { decodeFrame } from '../../dist/node/host/channels.js';
+import { WitnessFile } from '../../dist/node/oprf/witness-file.js';
+import { nodeFileSystem } from '../../dist/node/storage/file-system.js';
+import { FrameReader, frameHeader } from '../../dist/node/transport/frames.js';
+import { Link } from '../../dist/node/transport/link.js';
+import { Peer } from '../../dist/node/transport/peer.js';
+import { Bank } from '../../dist/protocol/bank.js';
+
+/** A pipe that is written synchronously, so that a kill loses nothing of it. */
+const TAP = 4;
+const tap = (line) => writeSync(TAP, `${line}\n`);
+let [steps, crash, offset, sendable] = [0, null, 0, Infinity];
+
+function die() {
+  tap('crash');
+  process.kill(process.pid, 'SIGKILL');
+}
+
+const { step } = Bank.prototype;
+Bank.prototype.step = function (input) {
+  const effects = step.call(this, input);
+  if (++steps !== crash?.step) return effects;
+  crash.due = crash.during;
+  if ((crash.during === 'persist' ? effects.persist : effects.send).length === 0) die();
+  if (crash.during === 'send') sendable = Math.floor(crash.share * (effects.send.length + 1));
+  return effects;
+};
+
+const { open } = nodeFileSystem;
+nodeFileSystem.open = async (...args) => {
+  const file = await open(...args);
+  const write = (bytes, at) =>
+    crash?.due === 'persist'
+      ? file.write(bytes.subarray(0, Math.floor(crash.share * bytes.length)), at).then(die)
+      : file.write(bytes, at);
+  return { ...file, write };
+};
+
+const { send } = Peer.prototype;
+Peer.prototype.send = function (bytes) {
+  if (crash?.due === 'send') setImmediate(die);
+  if (sendable-- <= 0) return;
+  tap(`>${Buffer.from(bytes).toString('base64')}`);
+  send.call(this, bytes);
+};
+
+/** What links were given to write, by what it was for: how many, their bytes, those of their frames, and writes. */
+const written = {};
+const PURPOSES = { 'start-barrier': 'roll call', cosignatures: 'receipts', receipts: 'receipts' };
+const readers = new WeakMap();
+const { write } = Link.prototype;
+Link.prototype.write = function (chunk) {
+  if (!readers.has(this)) readers.set(this, { reader: new FrameReader(() => null), acknowledged: 0 });
+  const state = readers.get(this);
+  const frames = [...state.reader.read(chunk)].map(({ kind, value, body }) => {
+    let what = 'other';
+    if (kind === 'message') what = PURPOSES[decodeFrame(body).channel] ?? 'messages';
+    if (kind === 'ack')
+      [what, state.acknowledged] = [value === state.acknowledged ? 'heartbeats' : 'acknowledgements', value];
+    // The channel byte counts as framing, so that the messages' bytes equal the simulator's.
+    const bytes = kind === 'message' ? decodeFrame(body).message.length : body.length;
+    book(what, { count: 1, bytes, frames: frameHeader(kind, value).length + body.length - bytes });
+    return what;
+  });
+  // A write is charged to a message if it has one, and to an acknowledgement only if that travels alone.
+  book(frames.includes('messages') ? 'messages' : (frames.at(-1) ?? 'messages'), { writes: 1 });
+  write.call(this, chunk);
+};
+
+function book(what, amounts) {
+  written[what] ??= { count: 0, bytes: 0, frames: 0, writes: 0 };
+  for (const [name, amount] of Object.entries(amounts)) written[what][name] += amount;
+}
+
+const now = Date.now;
+Date.now = () => now() + offset;
+globalThis.Date = new Proxy(Date, {
+  construct: (target, args, kind) => Reflect.construct(target, args.length > 0 ? args : [Date.now()], kind),
+});
+
+const orders = {
+  crash(point) {
+    [steps, crash] = [0, point];
+  },
+  /** When it is about to keep the tags of so many batches. */
+  dieWithTags(batches) {
+    const { add } = WitnessFile.prototype;
+    let left = batches;
+    WitnessFile.prototype.add = function (tags) {
+      return --left === 0 ? die() : add.call(this, tags);
+    };
+  },
+  jump(milliseconds) {
+    offset += milliseconds;
+  },
+  spent: () => ({ cpu: process.cpuUsage(), written }),
+  memory() {
+    globalThis.gc();
+    const { heapUsed, arrayBuffers, rss } = process.memoryUsage();
+    return { heap: heapUsed + arrayBuffers, rss };
+  },
+  http: ({ url, method }) =>
+    new Promise((resolve, reject) => {
+      const headers = { authorization: `Bearer ${readFileSync('token', 'utf8').trim()}` };
+      request(url, { method, headers }, (response) => resolve(text(response)))
+        .on('error', reject)
+        .end();
+    }).catch(() => null),
+};
+process.on('message', async ({ id, order, argument }) =>
+  process.send({ id, answer: await orders[order](argument) }),
+);
+process.on('disconnect', () => process.exit(1));
+process.channel?.unref();

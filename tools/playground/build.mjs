@@ -1,0 +1,77 @@
+// The second half of `npm run build`: bundles the playground into dist/playground/index.html, which needs no other file.
+import assert from 'node:assert/strict';
+import { createHash } from 'node:crypto';
+import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { join, resolve } from 'node:path';
+import { gzipSync } from 'node:zlib';
+import { build } from 'esbuild';
+import { html } from '../../dist/report/html/html.js';
+import { DARK, LIGHT } from '../../dist/report/html/style.js';
+import { importTypeScript } from '../import-typescript.mjs';
+
+const ROOT = resolve(import.meta.dirname, '../..');
+const { BODY } = await importTypeScript(join(ROOT, 'tools/playground/page/markup.ts'));
+const MOST_COMPRESSED = 1_500_000;
+/** Folders of the packages that are in the page. */
+const packages = new Set();
+
+async function bundle(name) {
+  const { outputFiles, metafile } = await build({
+    absWorkingDir: ROOT,
+    entryPoints: [`tools/playground/page/${name}`],
+    bundle: true,
+    minify: true,
+    platform: 'browser',
+    format: 'iife',
+    target: 'es2023',
+    metafile: true,
+    write: false,
+    logLevel: 'error',
+  });
+  for (const input of Object.keys(Object.values(metafile.outputs)[0].inputs)) {
+    const folder = /^[^(]*node_modules\/(@[^/]+\/)?[^/]+/.exec(input)?.[0];
+    if (folder) packages.add(resolve(ROOT, folder));
+  }
+  const [{ text }] = outputFiles;
+  assert(!/<\/?script|<\/style/i.test(text), `${name} cannot stand inside a page`);
+  return text;
+}
+
+function licenceOf(folder) {
+  const { name, version, license } = JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8'));
+  const file = readdirSync(folder).find((each) => /^licen[cs]e/i.test(each));
+  const text = `${name} ${version}\n\n${file ? readFileSync(join(folder, file), 'utf8') : license}`;
+  return `<pre>${text
+    .split(/\r?\n/)
+    .map((line) => html`${line}`.markup)
+    .join('\n')}</pre>`;
+}
+
+const [main, worker, sheet] = await Promise.all(['main.js', 'worker.js', 'style.css'].map(bundle));
+assert(
+  ![...packages].some((folder) => folder.includes('libsodium')),
+  'the playground must not include libsodium',
+);
+const style = `:root{color-scheme:light dark;${LIGHT.markup}}@media screen and (prefers-color-scheme:dark){:root{${DARK.markup}}}${sheet}`;
+const allowed = (text) => `'sha256-${createHash('sha256').update(text).digest('base64')}'`;
+const page = `<!doctype html>
+<html lang="en">
+<head>
+<meta charset="utf-8">
+<meta name="viewport" content="width=device-width, initial-scale=1">
+<meta http-equiv="Content-Security-Policy" content="default-src 'none'; script-src ${allowed(main)} 'wasm-unsafe-eval'; style-src ${allowed(style)}; worker-src blob:; img-src data:; base-uri 'none'; form-action 'none'">
+<title>Concordat playground</title>
+<link rel="icon" href="data:,">
+<style>${style}</style>
+</head>
+<body>${BODY.markup}
+<footer><details><summary>Software in this page, and its licences</summary>${[ROOT, ...[...packages].sort()].map(licenceOf).join('')}</details></footer>
+<script type="text/plain" id="simulator">${worker}</script>
+<script>${main}</script>
+</body>
+</html>
+`;
+const compressed = gzipSync(page).length;
+assert(compressed < MOST_COMPRESSED, `the playground has ${compressed} bytes compressed`);
+mkdirSync(join(ROOT, 'dist/playground'), { recursive: true });
+writeFileSync(join(ROOT, 'dist/playground/index.html'), page);

@@ -1,0 +1,136 @@
+// The fragment decides what is run: the form and the gallery only write it.
+import { maxFaults } from '../../../src/protocol/config/quorum.js';
+import { counted, duration } from '../../../src/report/text/amount.js';
+import { CALM, fragmentOf, readScenario } from '../play/scenario.js';
+import { $ } from './dom.js';
+import { showComparison } from './panels.js';
+import { load } from './player.js';
+
+const form = $('form');
+const fields = form.elements;
+const cards = [...document.querySelectorAll('.gallery a')];
+const source = URL.createObjectURL(new Blob([$('#simulator').textContent], { type: 'text/javascript' }));
+const films = new Map();
+let worker = null;
+let isBusy = false;
+
+const radioOf = (protocol) => $(`#protocols [value=${protocol}]`);
+const hintOf = (select) => select.selectedOptions[0].dataset.hint;
+// A browser takes 1e2 and 7.0 for whole numbers; a link has digits alone.
+const settingOf = (name) =>
+  fields[name].type === 'number' ? fields[name].valueAsNumber : fields[name].value;
+const chosen = () =>
+  `#${fragmentOf(Object.fromEntries(Object.keys(CALM).map((name) => [name, settingOf(name)])))}`;
+const read = (fragment) =>
+  readScenario(fragment, (name) => [...fields[name].options].map(({ value }) => value));
+
+function setStatus(text, busy = false) {
+  isBusy = busy;
+  if (!busy && document.activeElement === $('#stop')) $('#theatre').focus();
+  $('#stop').hidden = !busy;
+  $('#status').textContent = text;
+  $('#progress').textContent = '';
+}
+
+function stop(text) {
+  if (isBusy) {
+    worker.onmessage = null;
+    worker.terminate();
+    worker = null;
+  }
+  setStatus(text);
+}
+
+function watch(protocol) {
+  radioOf(protocol).checked = true;
+  $('#about').textContent = radioOf(protocol).dataset.hint;
+  load(films.get(protocol));
+}
+
+function explainForm() {
+  for (const select of form.querySelectorAll('select'))
+    $(`#hint-${select.name}`).textContent = hintOf(select);
+  $('#shared').textContent = '';
+  if (!fields.banks.validity.valid) return;
+  const banks = fields.banks.valueAsNumber;
+  fields.liars.max = banks - 1;
+  $('#bearable').textContent =
+    `${banks} banks bear ${counted(maxFaults(banks), 'liar')}. With more, nothing is promised: try it.`;
+}
+
+function fillForm(scenario) {
+  for (const [name, value] of Object.entries(scenario)) fields[name].value = value;
+  explainForm();
+  $('#fault').textContent = hintOf(fields.fault);
+}
+
+function compute(scenario) {
+  const began = performance.now();
+  worker ??= new Worker(source);
+  worker.onerror = ({ message = 'it could not be started' }) => {
+    stop('');
+    $('#problem').textContent = `The simulator failed: ${message}`;
+  };
+  worker.onmessage = ({ data: { progress, film, done } }) => {
+    if (progress) $('#progress').textContent = `${progress} …`;
+    if (done) setStatus(`All four protocols ran in your browser, in ${duration(performance.now() - began)}.`);
+    if (!film) return;
+    films.set(film.protocol, film);
+    radioOf(film.protocol).disabled = false;
+    showComparison(films);
+    if (films.size === 1) watch(film.protocol);
+  };
+  setStatus('Computing, with real signatures:', true);
+  worker.postMessage(scenario);
+}
+
+function run() {
+  stop('');
+  for (const protocol of films.keys()) radioOf(protocol).disabled = true;
+  films.clear();
+  showComparison(films);
+  load(null);
+  $('#problem').textContent = '';
+  for (const card of cards) card.ariaCurrent = String(card.hash === location.hash);
+  try {
+    const scenario = read(location.hash.slice(1));
+    const title = $('.gallery [aria-current=true] strong')?.textContent;
+    $('#title').textContent =
+      `${title ? `${title}: ` : ''}${scenario.banks} banks, ${scenario.liars > 0 ? counted(scenario.liars, 'liar') : 'all honest'}`;
+    fillForm(scenario);
+    compute(scenario);
+  } catch (error) {
+    $('#title').textContent = 'Nothing was run';
+    $('#problem').textContent = `This cannot be run: ${error.message}. Pick an attack, or make your own.`;
+  }
+}
+
+function runInView() {
+  run();
+  $('#theatre').focus({ preventScroll: true });
+  $('#theatre').scrollIntoView();
+}
+
+form.oninput = explainForm;
+form.onsubmit = (event) => {
+  event.preventDefault();
+  if (chosen() === location.hash) runInView();
+  else location.hash = chosen();
+};
+$('#share').onclick = async () => {
+  if (!form.reportValidity()) return;
+  const { href } = new URL(chosen(), location.href);
+  try {
+    await navigator.clipboard.writeText(href);
+    $('#shared').textContent = `Copied: ${href}`;
+  } catch {
+    $('#shared').textContent = `Copy this: ${href}`;
+  }
+};
+for (const card of cards) card.addEventListener('click', () => card.hash === location.hash && runInView());
+$('#stop').onclick = () => stop('Stopped.');
+$('#protocols').onchange = ({ target }) => watch(target.value);
+addEventListener('hashchange', runInView);
+fillForm(CALM);
+if (location.hash) runInView();
+else run();

@@ -1,0 +1,129 @@
+import { type Html, html } from '../../../src/report/html/html.js';
+import { adversaries } from '../../../src/sim/adversaries/adversaries.js';
+import { FAULTS } from '../../../src/sim/comparison/faults.js';
+import { GALLERY } from '../play/gallery.js';
+import { BOUNDS, CALM, type Choice, fragmentOf } from '../play/scenario.js';
+
+type Option = readonly [value: string, label: string, hint?: string];
+
+const STRATEGIES = Object.values(adversaries)
+  .filter(({ description = '' }) => !/^with (proofs|tags)/.test(description))
+  .map(({ name, description = '' }): Option => [name, name, description]);
+
+/** What can be chosen, in the form and by a link. */
+export const OFFERED: Readonly<Record<Choice, readonly Option[]>> = {
+  strategy: STRATEGIES,
+  second: [['same', 'the same'], ...STRATEGIES],
+  lead: [
+    ['first', 'first'],
+    ['last', 'last'],
+  ],
+  statistics: [
+    ['none', 'no'],
+    ['aggregate', 'yes'],
+  ],
+  network: [
+    ['synchronous', 'reliable'],
+    ['wan', 'worldwide'],
+    ['lossy', 'lossy'],
+    ['partition', 'torn for a while'],
+  ],
+  fault: Object.entries(FAULTS).map(([name, { description }]) => [name, name, description]),
+};
+
+const number = (name: keyof typeof BOUNDS, label: string): Html =>
+  html`<label>${label}<input type="number" name="${name}" required min="${BOUNDS[name][0]}" max="${BOUNDS[name][1]}" value="${CALM[name]}"></label>`;
+
+const choice = (name: Choice, label: string): Html =>
+  html`<label>${label}<select name="${name}" aria-describedby="hint-${name}">${OFFERED[name].map(
+    ([value, text, hint = '']) => html`<option value="${value}" data-hint="${hint}">${text}</option>`,
+  )}</select></label><p class="hint" id="hint-${name}"></p>`;
+
+const PROTOCOLS = [
+  ['concordat', 'Concordat', 'Finds where the books differ, agrees on that, and seals one result.'],
+  [
+    'naive',
+    'Naive',
+    'Everybody sends everything, unsigned and uncompressed. Same books and network; its liars only falsify books or keep silent.',
+  ],
+  [
+    'pbft',
+    'PBFT',
+    'The classic protocol against liars. It does another job: it puts transfers in one order, and compares no books.',
+  ],
+  [
+    'raft',
+    'Raft',
+    'The common protocol against crashes, which trusts its leader. It too only puts transfers in one order.',
+  ],
+] as const;
+
+const rows = (title: string, protocols: readonly (typeof PROTOCOLS)[number][]): Html =>
+  html`<tbody><tr><th colspan="5" scope="rowgroup" class="job">${title}</th></tr>${protocols.map(
+    ([id, name]) =>
+      html`<tr id="row-${id}"><th scope="row">${name}</th><td></td><td></td><td></td><td></td></tr>`,
+  )}</tbody>`;
+
+/** All of the page that does not depend on a run. */
+export const BODY = html`
+<header>
+<p class="brand">Concordat playground</p>
+<h1>Can banks agree when some of them lie?</h1>
+<p class="lead">Each bank keeps its own book of the same payments, and the books differ a little. The banks need one version, nobody is in charge,
+and some may cheat. This is called <em>Byzantine agreement</em>. It works while fewer than a third lie. Watch it happen, then try to break it.</p>
+<noscript><p>The simulator runs in your browser, and needs JavaScript.</p></noscript>
+</header>
+<main>
+<nav aria-labelledby="attacks"><h2 id="attacks">Pick an attack</h2><div class="gallery">${Object.entries(
+  GALLERY,
+).map(
+  ([title, { attack, defence, scenario }]) =>
+    html`<a href="#${fragmentOf(scenario)}"><strong>${title}</strong> ${attack} <span class="soft">${defence}</span></a>`,
+)}</div></nav>
+<section id="theatre" tabindex="-1" aria-labelledby="title">
+<div class="bar"><h2 id="title">The run</h2>
+<div id="protocols" role="radiogroup" aria-label="Protocol to watch">${PROTOCOLS.map(
+  ([id, name, hint]) =>
+    html`<label><input type="radio" name="protocol" value="${id}" data-hint="${hint}" disabled>${name}</label>`,
+)}</div></div>
+<p class="bad" id="problem" role="alert"></p>
+<p class="soft status"><span id="status" role="status"></span> <span id="progress"></span> <button id="stop" hidden>Stop</button></p>
+<div class="split" data-film hidden>
+<div>
+<div id="stage" role="img" aria-label="Banks in a ring, and messages flying between them. The story and the tables tell the same in words."><canvas></canvas><canvas></canvas><div id="banks"></div></div>
+<div class="controls"><button id="play" class="primary">Play</button><button id="back">Back</button><button id="step">Step</button><button id="end">End</button>
+<label>Speed <select id="speed"><option value="0.25">¼×</option><option value="1" selected>1×</option><option value="3">3×</option><option value="10">10×</option></select></label></div>
+<input id="position" type="range" min="0" value="0" aria-label="Moment of the run">
+<p id="chapter"></p>
+<p id="moment" class="hint"></p>
+</div>
+<div><p id="about" class="soft"></p><h3>What happens</h3><ol id="story"></ol>
+<div class="outcome"><h3>How it ends: <span id="verdict"></span></h3><p id="findings"></p></div>
+<p class="hint">Each dot is one message: the larger, the more bytes; its colour is that of its kind, below. The leader has a ring. Liars are square: you can see that, the banks cannot.</p></div>
+</div>
+</section>
+<div class="split panels" data-film hidden>
+<section><h2>Who holds what</h2><div class="scroll" tabindex="0" role="group" aria-label="Holdings"><table id="holdings"></table></div><p class="hint" id="holdings-note"></p></section>
+<section><h2>Where the bytes go</h2><ul id="kinds"></ul><p class="hint">What has arrived so far, by kind of message.</p></section>
+</div>
+<section><h2>Make your own</h2>
+<form><div class="fields">
+<fieldset><legend>Banks</legend>${number('banks', 'Banks')}${number('liars', 'Liars among them')}<p class="hint" id="bearable"></p>${choice('lead', 'Liars get to lead')}</fieldset>
+<fieldset><legend>Lies</legend>${choice('strategy', 'Strategy')}${choice('second', 'Every second liar')}${choice('fault', 'In PBFT and Raft')}</fieldset>
+<fieldset><legend>Data</legend>${number('records', 'Payments a book')}${number('errors', '% with one slip')}${number('disputes', '% in dispute')}${choice('statistics', 'Secret totals')}<p class="hint">Runs use the profile “shared”, in which liars can obtain any record.</p></fieldset>
+<fieldset><legend>Network</legend>${choice('network', 'Links')}${number('latency', 'Delay in ms')}${number('seed', 'Seed of chance')}</fieldset>
+</div><div class="controls"><button class="primary">Run</button><button type="button" id="share">Copy link</button><span id="shared" class="hint" role="status"></span></div></form>
+</section>
+<section><h2>Against naive broadcast, PBFT and Raft</h2>
+<div class="scroll" tabindex="0" role="group" aria-label="Comparison"><table id="comparison"><thead><tr><th>Protocol</th><th>Outcome</th><th>Bytes sent</th><th>Messages</th><th>Records shown to others</th></tr></thead>
+${rows('Reconciling the same books', PROTOCOLS.slice(0, 2))}${rows('Another job: putting transfers in order', PROTOCOLS.slice(2))}</table></div>
+<p class="hint">All four are run here; no figure comes from a formula. Compare within a pair, not across. PBFT and Raft, in this project’s implementations, order as many small
+transfers as a book has payments, among as many banks, on links of 50 ms of their own, with their clients’ messages left out. They do not meet your liars, but a fault of their own: <strong id="fault"></strong>.</p>
+</section>
+<section><h2>What is real here</h2><ul class="notes">
+<li><strong>Real:</strong> the code of a bank, every byte of every message, and all signatures. Nothing stands in for the cryptography; it runs in plain JavaScript, so 31 banks can take minutes.</li>
+<li><strong>Remembered:</strong> when several banks check or add up the very same signatures or commitments, that is computed once. Keys come from a public seed, are kept between runs, and their proofs of possession are not checked.</li>
+<li><strong>Simulated:</strong> payments, network and clock; computing takes no simulated time. A run is computed first and then played back slowly, long waits shortened. A lost or held message is drawn on its last way only, and of more than 2,000 at once a sample.</li>
+<li><strong>Left out:</strong> later days, restarts and zero-knowledge proofs, so strategies aimed at those find nothing to attack. One run shows what can happen, not that nothing else can. Nothing leaves your browser.</li>
+</ul></section>
+</main>`;

@@ -1,0 +1,139 @@
+import { toHex } from '../../../src/crypto/encoding/bytes.js';
+import { decode } from '../../../src/crypto/encoding/encoding.js';
+import { hash } from '../../../src/crypto/hashes/hash.js';
+import type { Suite } from '../../../src/protocol/signing/suite.js';
+import { readPeer } from '../../../src/replication/log/messages.js';
+import { BATCH_SIZE } from '../../../src/replication/operations/operation.js';
+import { messageCodec as pbft } from '../../../src/replication/pbft/messages.js';
+import { messageCodec as raft } from '../../../src/replication/raft/messages.js';
+import type { Step } from '../../../src/report/html/phases.js';
+import { counted, grouped } from '../../../src/report/text/amount.js';
+import { BEGIN_MS, EngineRuns, LATENCY_MS } from '../../../src/sim/comparison/engine-run.js';
+import { FAULTS } from '../../../src/sim/comparison/faults.js';
+import type { Consortium } from '../../../src/sim/datasets/consortium.js';
+import { bankName, Camera, type Film } from './film.js';
+import { SAMPLED } from './sample.js';
+import type { Scenario } from './scenario.js';
+
+type Engine = 'pbft' | 'raft';
+
+/** The type of a message between replicas; of PBFT's votes, their phase. */
+function labelOf(engine: Engine, bytes: Uint8Array): string {
+  const read = readPeer(bytes);
+  if (!(read instanceof Uint8Array)) return read.type;
+  if (engine === 'raft') return decode(raft, read).type;
+  const message = decode(pbft, read);
+  return message.type === 'vote' ? message.vote.kind : message.type;
+}
+
+const STEPS: Readonly<Record<string, Step>> = {
+  'pre-prepare': { phase: 'draft', meaning: 'the leader proposes the next batch' },
+  prepare: { phase: 'votes', meaning: 'a bank tells all others which batch it was shown' },
+  commit: { phase: 'slices', meaning: 'a bank tells all others that enough were shown the same' },
+  'view-change': { phase: 'view', meaning: 'a bank gives up on a leader' },
+  'new-view': { phase: 'view', meaning: 'the next leader takes over' },
+  append: { phase: 'draft', meaning: 'the leader dictates batches' },
+  appended: { phase: 'votes', meaning: 'a bank answers the leader, whom it believes' },
+  heartbeat: { phase: 'records', meaning: 'the leader shows that it is alive' },
+  vote: { phase: 'view', meaning: 'a bank stands for election' },
+  forward: { phase: 'records', meaning: 'a bank passes transfers on to the leader' },
+  checkpoint: { phase: 'result', meaning: 'a bank signs the balances that it has reached' },
+};
+const OTHER: Step = { phase: 'inputs', meaning: 'keeping in touch, catching up or finding a leader' };
+
+/** The oracle's alarms in plain words. */
+const ALARMS: Readonly<Record<string, string>> = {
+  order: 'Honest banks took different batches as final in one place.',
+  once: 'They differ on which batches were carried out.',
+  checkpoint: 'Their balances differ.',
+  state: 'Their balances differ.',
+  acknowledged: 'A client was told something other than what was done.',
+  validity: 'An honest bank took as final a batch that its supposed author never signed.',
+  termination: 'The run was given up after a long wait.',
+};
+
+/** PBFT or Raft as `concordat compare` runs them, on as many small transfers as a book has records. */
+export function filmEngine(
+  engine: Engine,
+  { banks, records, fault }: Scenario,
+  consortium: Consortium,
+  suite: Suite,
+  onDelivered: (count: number) => void,
+): Film {
+  const runs = new EngineRuns(engine, consortium, suite, { operations: records, batch: BATCH_SIZE });
+  const { leader } = runs;
+  const { description, lie, cutOffMs } = FAULTS[fault]!;
+  const camera = new Camera(LATENCY_MS, (label) => STEPS[label] ?? OTHER);
+  const logs = Array.from({ length: banks }, (): string[] => []);
+  let now = 0;
+  camera.tell(
+    0,
+    `${bankName(leader)} leads, and is handed transfers to put in order. In this run ${description}.`,
+    leader,
+  );
+  const row = runs.run(fault, {
+    onTrace: (event) => {
+      now = event.at - BEGIN_MS;
+      if (event.kind === 'crash') {
+        camera.tell(now, `${bankName(event.to)} crashes.`);
+        camera.change(now, event.to, { state: 'crashed' });
+      }
+      if (event.kind !== 'deliver' || event.sentAt < BEGIN_MS || Math.max(event.from, event.to) >= banks)
+        return;
+      const label = labelOf(engine, event.bytes);
+      const sentAt = event.sentAt - BEGIN_MS;
+      camera.deliver({ ...event, at: now, sentAt, label });
+      if (STEPS[label]) camera.tell(sentAt, `“${label}”: ${STEPS[label].meaning}.`);
+      if ((label === 'new-view' || label === 'append') && event.from !== leader)
+        camera.tell(sentAt, `${bankName(event.from)} takes over as leader.`, event.from);
+      onDelivered(camera.delivered);
+    },
+    onCommit: (bank, _, payload) => {
+      if (payload.length === 0) return;
+      const log = logs[bank]!;
+      log.push(toHex(hash('simulation', payload)).slice(0, 6));
+      camera.change(now, bank, {
+        state: counted(log.length, 'batch', 'batches'),
+        decided: log.slice(0, SAMPLED),
+      });
+    },
+  });
+  const sound = row.agreement && row.violations.length === 0;
+  const places = Math.min(SAMPLED, Math.max(...logs.map(({ length }) => length)));
+  return camera.film({
+    protocol: engine,
+    sound,
+    verdict: sound
+      ? 'One order at all honest banks'
+      : row.agreement
+        ? row.promised
+          ? 'A guarantee is broken'
+          : 'Misled by the liar'
+        : 'Honest banks disagree',
+    findings: [
+      `${grouped(row.answered)} of ${counted(records, 'transfer')} were answered.`,
+      ...new Set(
+        row.violations.map(
+          (violation) => ALARMS[violation.split(':')[0]!] ?? `The referee found: ${violation}.`,
+        ),
+      ),
+      ...(row.promised ? [] : ['Raft is made for crashes, and promises nothing against a liar.']),
+    ],
+    messages: row.messages,
+    bytes: row.bytes,
+    shown: 'every transfer',
+    banks,
+    liars: lie ? [leader] : [],
+    partitions: cutOffMs
+      ? [
+          {
+            fromMs: 0,
+            untilMs: cutOffMs,
+            groups: [[leader], [...logs.keys()].filter((bank) => bank !== leader)],
+          },
+        ]
+      : [],
+    columns: Array.from({ length: places }, (_, place) => `Fingerprint of batch ${place + 1}`),
+    own: logs.map(() => []),
+  });
+}

@@ -1,0 +1,241 @@
+import { toHex } from '../../../src/crypto/encoding/bytes.js';
+import { genesisChain, leaderOf } from '../../../src/protocol/config/chain.js';
+import type { Suite } from '../../../src/protocol/signing/suite.js';
+import type { Output } from '../../../src/protocol/wire/effects.js';
+import { stepOf } from '../../../src/report/html/phases.js';
+import { counted, grouped, groupedText, percent } from '../../../src/report/text/amount.js';
+import type { Adversary } from '../../../src/sim/adversaries/strategy/adversary.js';
+import { runNaive } from '../../../src/sim/baseline/naive.js';
+import type { Consortium } from '../../../src/sim/datasets/consortium.js';
+import type { Generated } from '../../../src/sim/datasets/generate.js';
+import { Simulation } from '../../../src/sim/hosts/simulation.js';
+import type { EpochRecord } from '../../../src/sim/metrics/epoch-record.js';
+import { accuracyOf, measureEpoch } from '../../../src/sim/metrics/measure.js';
+import { type NetworkModel, propagationBoundMs } from '../../../src/sim/network/network.js';
+import { Random } from '../../../src/sim/network/random.js';
+import { bankName, Camera, type Film } from './film.js';
+import { sampleOf } from './sample.js';
+
+/** One scenario, set up. */
+export interface Setting {
+  readonly consortium: Consortium;
+  readonly suite: Suite;
+  readonly network: NetworkModel;
+  readonly adversaries: ReadonlyMap<number, Adversary>;
+  readonly honest: readonly number[];
+  readonly data: Generated;
+  readonly seed: number;
+}
+
+const BEYOND = 'Agreement, but with too many liars to trust it';
+
+/** What it means when the first message of a type is sent. */
+const FIRST: Readonly<Record<string, string>> = {
+  commitment: 'Banks send the leader a short fingerprint of their books, not the books themselves.',
+  draft: 'From the fingerprints the leader drafts a list of where the books differ.',
+  refusal: 'A bank checks the draft and refuses to sign it.',
+  slices: 'Banks hand out slices: locked pieces of disputed records or totals. One alone opens nothing.',
+  proposal: 'Not all slices have come. The leader proposes to go on with those that have.',
+  vote: 'Banks vote with their signatures, in two rounds.',
+  timeout: 'A bank has had enough of this leader and asks for the next.',
+  release: 'Now that nobody can change their story, the slices are put together.',
+  fetch: 'A bank asks for the records that it lacks or has wrong.',
+  result: 'Banks compute the result and sign it.',
+};
+
+/** For who has not read the protocol: in the place of a report's words. */
+const PLAIN: Readonly<Record<string, string>> = {
+  open: 'the leader starts a round',
+  commitment: 'the fingerprint of a book',
+  symbols: 'asks for a longer fingerprint',
+  sketch: 'the rest of a fingerprint',
+  draft: 'the list of differences',
+  vote: 'a signature for a draft',
+  certificate: 'enough votes, rolled into one',
+  slices: 'locked pieces of a secret',
+  result: 'a signature for the result',
+  seal: 'the proof of what was agreed',
+  cosigned: 'the seal, in short',
+};
+
+const accuracyInWords = (accuracy: number | null): string =>
+  `${percent(accuracy ?? 0)} of the values match the true books, which only the simulator knows; an undecided value counts as wrong.`;
+
+function tellOutput(camera: Camera, at: number, output: Output, { manifest }: Consortium): void {
+  if (output.type === 'view') {
+    const leader = leaderOf(genesisChain(manifest), output.view);
+    const how =
+      output.view === 0
+        ? 'is drawn to lead: it chairs the round, but decides nothing alone'
+        : `takes over as leader, for attempt ${output.view + 1}`;
+    camera.tell(at, `${bankName(leader)} ${how}.`, leader);
+  } else if (output.type === 'agreed')
+    camera.tell(
+      at,
+      `At least ${manifest.quorum} of ${manifest.size} banks have signed the same draft. It is decided.`,
+    );
+  else if (output.type === 'sealed')
+    camera.tell(at, 'The result is sealed: signed so that anybody can check it later.');
+  else if (output.type === 'suspected')
+    camera.tell(at, `${bankName(output.bank)} is suspected, without proof: ${output.reason}.`);
+  else if (output.type === 'evidence') {
+    camera.tell(
+      at,
+      `${bankName(output.evidence.accused)} is caught: its own signature proves that it broke the rules.`,
+    );
+    camera.change(at, output.evidence.accused, { proven: true });
+  }
+}
+
+/** One epoch of the real protocol under the oracle. The story is that of the honest banks. */
+export function filmEpoch(
+  setting: Setting,
+  onDelivered: (count: number) => void,
+): { film: Film; record: EpochRecord } {
+  const { data, honest, ...options } = setting;
+  const { consortium, network, adversaries } = setting;
+  const { manifest } = consortium;
+  const camera = new Camera(propagationBoundMs(network), (label) => ({
+    ...stepOf(label),
+    ...(PLAIN[label] && { meaning: PLAIN[label] }),
+  }));
+  const outputs: { at: number; bank: number; output: Output }[] = [];
+  const simulation: Simulation = new Simulation({
+    ...options,
+    schema: data.schema,
+    faults: manifest.faults,
+    banks: manifest.banks.map(({ id }, bank) => ({ id, dataset: data.datasets[bank]! })),
+    onTrace: (event) => {
+      if (event.kind !== 'deliver') return;
+      camera.deliver(event);
+      const isTold = !adversaries.has(event.from) || event.label === 'draft';
+      if (isTold && FIRST[event.label]) camera.tell(event.sentAt, FIRST[event.label]!);
+      onDelivered(camera.delivered);
+    },
+    onOutput: (bank, output) => {
+      if (adversaries.has(bank)) return;
+      if (output.type === 'refused')
+        return camera.tell(
+          simulation.now,
+          `A message of ${bankName(output.from)} is checked and thrown out.`,
+        );
+      tellOutput(camera, simulation.now, output, consortium);
+      outputs.push({ at: simulation.now, bank, output });
+    },
+  });
+  const record = simulation.runEpoch();
+  const { of, ...sample } = sampleOf(data.truth, record.datasets);
+  for (const { at, bank, output } of outputs) {
+    if (output.type === 'view') camera.change(at, bank, { state: 'its own book' });
+    if (output.type === 'agreed') camera.change(at, bank, { state: 'the agreed draft' });
+    if (output.type !== 'sealed') continue;
+    const { seal, outcome } = output;
+    const absent = [...manifest.banks.keys()].filter((each) => !seal.header.inputs.includes(each));
+    if (absent.length > 0)
+      camera.tell(at, `It was reached without the book of ${absent.map(bankName).join(', ')}.`);
+    camera.change(
+      at,
+      bank,
+      outcome
+        ? { state: `result ${toHex(seal.root).slice(0, 6)}`, done: true, decided: of(outcome.rows) }
+        : { state: 'the seal alone' },
+    );
+  }
+  const { agreement, accuracy, keys, disclosed, statistics, statisticsWithheld } = measureEpoch(record, {
+    manifest,
+    honest,
+    truth: data.truth,
+  });
+  const { violations } = simulation.oracle;
+  const isBeyond = adversaries.size > manifest.faults;
+  const broken = isBeyond ? 'Too many liars: the guarantees fail' : 'A guarantee is broken';
+  const total = statistics?.fields.find(({ field }) => field === 'amount');
+  const film = camera.film({
+    protocol: 'concordat',
+    sound: agreement && violations.length === 0 && !isBeyond,
+    verdict: !agreement
+      ? 'No agreement'
+      : violations.length > 0
+        ? broken
+        : isBeyond
+          ? BEYOND
+          : 'All honest banks agree',
+    findings: [
+      isBeyond &&
+        `${manifest.size} banks bear ${counted(manifest.faults, 'liar')}; with ${adversaries.size} nothing is promised.`,
+      agreement &&
+        `Of ${counted(keys.total, 'payment')}, ${grouped(keys.unanimous)} matched, ${grouped(keys.settled)} had a clear majority, ${grouped(keys.disputed)} were in dispute and ${grouped(keys.unvouched)} had too few witnesses.`,
+      agreement && accuracyInWords(accuracy),
+      total &&
+        `The amounts of ${statistics!.banks.length} banks add up to ${groupedText(total.sum)}, as each bank stated its own.`,
+      statisticsWithheld,
+      violations.length === 0
+        ? 'The referee, who sees inside every bank, found no guarantee broken.'
+        : `The referee raised ${counted(violations.length, 'alarm')}; the first: ${violations[0]}.`,
+    ].filter((text) => typeof text === 'string'),
+    ...record.traffic.total,
+    shown: `${grouped(disclosed.rawRecords)} of ${grouped(disclosed.ofRecords)}`,
+    banks: manifest.size,
+    liars: [...adversaries.keys()],
+    partitions: network.partitions,
+    ...sample,
+  });
+  return { film, record };
+}
+
+/** Naive broadcast of the books of that epoch. Who was silent there is silent here; no other attack on messages applies. */
+export function filmNaive(
+  { consortium, network, adversaries, honest, data, seed }: Setting,
+  { datasets, traffic }: EpochRecord,
+): Film {
+  const camera = new Camera(propagationBoundMs(network), (label) => stepOf(label, 'naive'));
+  const silent = [...adversaries.keys()].filter((bank) => traffic.sent[bank]!.messages === 0);
+  const heard = datasets.map((_, bank) => new Set([bank]));
+  const lastAt = datasets.map(() => 0);
+  for (const bank of honest) camera.change(0, bank, { state: 'its own book' });
+  camera.tell(0, 'Every bank sends its whole book to every other.');
+  const result = runNaive({
+    datasets,
+    faults: consortium.manifest.faults,
+    network,
+    silent,
+    random: new Random(seed).fork('naive'),
+    onTrace: (event) => {
+      if (event.kind !== 'deliver') return;
+      const { at, from, to, label, sentAt } = event;
+      camera.deliver(event);
+      lastAt[to] = at;
+      if (label === 'digest')
+        camera.tell(sentAt, 'Each merges the books and tells the others a fingerprint of what it got.');
+      else if (!adversaries.has(to))
+        camera.change(at, to, { state: `records of ${heard[to]!.add(from).size} banks` });
+    },
+  });
+  const { of, ...sample } = sampleOf(data.truth, datasets);
+  if (result.digest)
+    for (const bank of honest)
+      camera.change(lastAt[bank]!, bank, {
+        state: `result ${toHex(result.digest).slice(0, 6)}`,
+        done: true,
+        decided: of(result.records),
+      });
+  const isBeyond = adversaries.size > consortium.manifest.faults;
+  const sizeOf = (books: typeof datasets): string => grouped(books.reduce((sum, { size }) => sum + size, 0));
+  return camera.film({
+    protocol: 'naive',
+    sound: result.agreed && !isBeyond,
+    verdict: !result.agreed ? 'No agreement' : isBeyond ? BEYOND : 'Agreement, with nothing to prove it',
+    findings: [
+      ...(result.agreed ? [accuracyInWords(accuracyOf(result.records, data.truth).accuracy)] : []),
+      ...(network.partitions.some(({ untilMs }) => result.timeMs < untilMs)
+        ? ['All was sent before the network tore.']
+        : []),
+    ],
+    ...result.traffic.total,
+    shown: `${sizeOf(datasets.filter((_, bank) => !silent.includes(bank)))} of ${sizeOf(datasets)}`,
+    banks: datasets.length,
+    liars: [...adversaries.keys()],
+    partitions: network.partitions,
+    ...sample,
+  });
+}
