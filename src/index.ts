@@ -13,9 +13,10 @@ export type { Resolver } from './data/resolve/resolve.js';
 export { partition } from './data/schema/partition.js';
 export type { Schema, SchemaError } from './data/schema/schema.js';
 export { defineSchema } from './data/schema/schema-json.js';
-export { type ReconcileOptions, type ReconcileOutcome, reconcile } from './protocol/local/reconcile.js';
+export type { Reconcile, ResultRules } from './protocol/local/result-rules.js';
 export type { VerifiedSeal } from './protocol/seal/seal.js';
 export { sealOverSeals, verifyPartitions, verifySeal } from './protocol/seal/verify-seal.js';
+export { type ReconcileOptions, type ReconcileOutcome, reconcile } from './reconcile.js';
 export type {
   Distance,
   NamedBreak,
@@ -23,7 +24,7 @@ export type {
   NamedRecord,
   NamedSide,
   OutcomeDetails,
-} from './report/outcome-details.js';
+} from './report/model/outcome-details.js';
 export type {
   BankReport,
   BankState,
@@ -33,7 +34,6 @@ export type {
   Report,
   StatisticsReport,
   SuspicionReport,
-} from './report/report.js';
-export type { Reconcile, ResultRules } from './sim/hosts/result-rules.js';
+} from './report/model/report.js';
 export type { Flow, Timeline } from './sim/metrics/timeline.js';
 export { type SimulateOptions, simulate } from './sim/run/simulate.js';

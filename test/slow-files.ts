@@ -88,7 +88,7 @@ export const SLOW_FILES: readonly string[] = [
   'test/sim/adversaries/greedy-leader.test.ts',
   'test/sim/adversaries/malformed.test.ts',
   'test/sim/adversaries/slow-leaders.test.ts',
-  'test/sim/datasets/rehearsal.test.ts',
+  'test/protocol/local/dry-run.test.ts',
   'test/campaign/epochs/campaign-costs.test.ts',
   'test/campaign/epochs/campaign-recovery.test.ts',
   'test/campaign/epochs/campaign.test.ts',

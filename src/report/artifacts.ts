@@ -1,6 +1,6 @@
 import type { Schema } from '../data/schema/schema.js';
 import { formatValue, type Value } from '../data/schema/value.js';
-import type { ReconcileOutcome } from '../protocol/local/reconcile.js';
+import type { ReconcileOutcome } from '../reconcile.js';
 import type { BadRow } from '../sources/table/table-error.js';
 import { compareKeyText } from './breaks-csv.js';
 import { csvLine, neutral } from './csv-text.js';

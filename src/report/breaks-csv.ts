@@ -1,5 +1,5 @@
 import { csvLine, joinedNames, neutral } from './csv-text.js';
-import type { NamedBreak, NamedRecord, NamedSide } from './outcome-details.js';
+import type { NamedBreak, NamedRecord, NamedSide } from './model/outcome-details.js';
 
 /** How breaks are written. */
 export interface BreaksStyle {

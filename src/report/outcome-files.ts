@@ -8,7 +8,7 @@ import { sealDocument } from '../protocol/seal/documents.js';
 import { replaceDirectory } from '../system/output.js';
 import { explainJsonl, jsonText, reconciledCsv } from './artifacts.js';
 import { breaksCsv } from './breaks-csv.js';
-import { nameOutcome } from './outcome-details.js';
+import { nameOutcome } from './model/outcome-details.js';
 import { outcomePage } from './outcome-page.js';
 import { advisedOf } from './text/advice.js';
 

@@ -4,14 +4,25 @@
  * @packageDocumentation
  */
 
-export { type ReconcileOptions, type ReconcileOutcome, reconcile } from '../protocol/local/reconcile.js';
+export { type BankKeys, type Consortium, createConsortium } from '../protocol/local/consortium.js';
+export type { EpochRecord, Suspicion, TooDifferent } from '../protocol/local/epoch-record.js';
+export { memoisedSuite, type Work } from '../protocol/local/memoised-suite.js';
+export type { OptionError } from '../protocol/local/option-error.js';
+export type { ProfileOptions } from '../protocol/local/options.js';
+export type { SimulatedProofs, SimulatedProver } from '../protocol/local/proof-host.js';
+export { Random, type RandomError } from '../protocol/local/random.js';
+export type { Reconcile, ResultRules } from '../protocol/local/result-rules.js';
+export type { Traffic, Volume } from '../protocol/local/traffic.js';
+export { type ReconcileOptions, type ReconcileOutcome, reconcile } from '../reconcile.js';
+export type { TagRecord, TagsReport } from '../report/model/oprf-report.js';
 export type {
   Distance,
   NamedBreak,
   NamedExplanation,
   NamedSide,
   OutcomeDetails,
-} from '../report/outcome-details.js';
+} from '../report/model/outcome-details.js';
+export type { ProofCost, ProofReport } from '../report/model/proofs-report.js';
 export type {
   BankReport,
   BankState,
@@ -21,7 +32,7 @@ export type {
   Report,
   StatisticsReport,
   SuspicionReport,
-} from '../report/report.js';
+} from '../report/model/report.js';
 export { adversaries, adversaryNamed } from './adversaries/adversaries.js';
 export {
   type AdversarialSend,
@@ -37,7 +48,6 @@ export { combined } from './adversaries/strategy/combined.js';
 export { type Trigger, triggered } from './adversaries/strategy/triggers.js';
 export { type CompareOptions, compare } from './comparison/compare.js';
 export type { Comparison, ComparisonRow, Expectation, OperationsRow } from './comparison/rows.js';
-export { type BankKeys, type Consortium, createConsortium } from './datasets/consortium.js';
 export { falsifyRecord, misstateField } from './datasets/falsify.js';
 export {
   type Generated,
@@ -55,16 +65,9 @@ export {
   simulateDecision,
 } from './decisions/simulate-decision.js';
 export type { CrashPoint, Outage } from './hosts/crash-point.js';
-export type { OptionError } from './hosts/option-error.js';
-export type { SimulatedProofs, SimulatedProver } from './hosts/proof-host.js';
-export type { Reconcile, ResultRules } from './hosts/result-rules.js';
 export { Simulation, type SimulationOptions } from './hosts/simulation.js';
 export type { SimulatedGuessing, TagCrash } from './hosts/tag-options.js';
 export { Oracle, type OracleFacts, type PrivacyFacts } from './invariants/oracle.js';
-export type { EpochRecord, Suspicion, TooDifferent } from './metrics/epoch-record.js';
-export type { ProofCost, ProofReport } from './metrics/proofs-report.js';
-export { memoisedSuite, type Work } from './metrics/suite.js';
-export type { TagRecord, TagsReport } from './metrics/tags-report.js';
 export type { Flow, Timeline } from './metrics/timeline.js';
 export {
   type Instability,
@@ -80,9 +83,7 @@ export {
   type NetworkPreset,
   networkPreset,
 } from './network/presets.js';
-export { Random, type RandomError } from './network/random.js';
 export { formatTraceEvent, TraceDigest, type TraceEvent } from './network/trace.js';
-export type { Traffic, Volume } from './network/traffic.js';
 export {
   type NodeEffects,
   type RunEnd,
@@ -92,6 +93,5 @@ export {
   type WorldError,
   type WorldOptions,
 } from './network/world.js';
-export type { ProfileOptions } from './run/guessing-options.js';
 export type { ProofOptions } from './run/proof-options.js';
 export { type SimulateOptions, simulate } from './run/simulate.js';

@@ -3,8 +3,8 @@
 const MODULES = [
   'protocol/index',
   'data/index',
-  'sim/datasets/consortium',
-  'sim/network/random',
+  'protocol/local/consortium',
+  'protocol/local/random',
   'crypto/bls/bls-load',
   'crypto/encoding/encoding',
   'protocol/proposal/draft',

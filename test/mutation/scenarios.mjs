@@ -59,7 +59,7 @@ export async function load(folder) {
       'sim/datasets/falsify',
       'sim/adversaries/strategy/lying-draft',
       'test/campaign/decisions/campaign',
-      'sim/network/random',
+      'protocol/local/random',
       'sim/adversaries/strategy/redealing',
       'test/campaign/replication/campaign',
       'test/campaign/replication/engines',

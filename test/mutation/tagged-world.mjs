@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { ristretto255 } from '@noble/curves/ed25519.js';
 
 const MODULES =
-  `protocol/index data/index sim/datasets/consortium sim/network/random sim/metrics/suite crypto/bls/bls-load
+  `protocol/index data/index protocol/local/consortium protocol/local/random protocol/local/memoised-suite crypto/bls/bls-load
   crypto/encoding/encoding crypto/encoding/bytes crypto/encoding/error crypto/oprf/voprf crypto/oprf/ristretto
   crypto/oprf/ristretto-load data/records/record data/oprf/witnessed protocol/proposal/draft protocol/proposal/commitment
   protocol/config/manifest protocol/wire/message-codec protocol/signing/statement protocol/dispersal/own-data

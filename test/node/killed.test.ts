@@ -10,7 +10,7 @@ import { decodeFrame } from '../../src/node/host/channels.js';
 import { Node } from '../../src/node/host/node.js';
 import { genesisChain } from '../../src/protocol/config/chain.js';
 import { Witness } from '../../src/protocol/evidence/evidence.js';
-import { Random } from '../../src/sim/network/random.js';
+import { Random } from '../../src/protocol/local/random.js';
 import type { Fixture } from '../protocol/fixtures/network.js';
 import { signedIn } from '../protocol/fixtures/signed.js';
 import { booksOf, founded, type Said, type Told } from './bank-process.js';

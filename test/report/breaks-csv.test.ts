@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { breaksCsv, compareKeyText } from '../../src/report/breaks-csv.js';
-import type { NamedBreak, NamedSide } from '../../src/report/outcome-details.js';
+import type { NamedBreak, NamedSide } from '../../src/report/model/outcome-details.js';
 import { parseCsv } from '../../src/sources/dialects/csv.js';
 
 const common: NamedBreak = {

@@ -3,9 +3,9 @@ import type * as bip39 from '@scure/bip39';
 import { vi } from 'vitest';
 import type { Bls } from '../../src/crypto/bls/bls.js';
 import type { loadBls } from '../../src/crypto/bls/bls-load.js';
+import type * as rehearsal from '../../src/protocol/local/dry-run-secrets.js';
+import type * as suites from '../../src/protocol/local/memoised-suite.js';
 import type { Suite } from '../../src/protocol/signing/suite.js';
-import type * as rehearsal from '../../src/sim/datasets/rehearsal-secrets.js';
-import type * as suites from '../../src/sim/metrics/suite.js';
 
 // Most of a small simulation is spent on making keys, proving their possession, signing and verifying. The same seed
 // makes the same keys, and each of these is a function of its arguments, so a file that simulates a hundred times has
@@ -28,7 +28,7 @@ vi.mock('@scure/bip39', async (original) => ({
     ),
 }));
 
-vi.mock('../../src/sim/datasets/rehearsal-secrets.js', async (original) => {
+vi.mock('../../src/protocol/local/dry-run-secrets.js', async (original) => {
   const actual = await original<typeof rehearsal>();
   const { BankSecrets } = await import('../../src/crypto/keys/keys.js');
   const known = new Map<string, unknown>();
@@ -76,7 +76,7 @@ function signsOnce(suite: Suite): Suite {
   };
 }
 
-vi.mock('../../src/sim/metrics/suite.js', async (original) => {
+vi.mock('../../src/protocol/local/memoised-suite.js', async (original) => {
   const actual = await original<typeof suites>();
   const known = new WeakMap<Bls, Suite>();
   return {
@@ -91,7 +91,7 @@ vi.mock('../../src/sim/metrics/suite.js', async (original) => {
 });
 
 export const { simulate } = await import('../../src/sim/run/simulate.js');
-export const { reconcile } = await import('../../src/protocol/local/reconcile.js');
+export const { reconcile } = await import('../../src/reconcile.js');
 export const { runConsortium } = await import('../../src/sim/run/run.js');
 export const { Simulation } = await import('../../src/sim/hosts/simulation.js');
 export const { loadBls: loadRememberingBls } = await import('../../src/crypto/bls/bls-load.js');

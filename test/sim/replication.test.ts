@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
 import { decode } from '../../src/crypto/encoding/encoding.js';
+import { Random } from '../../src/protocol/local/random.js';
 import { encodeEntry } from '../../src/replication/operations/entry.js';
 import { messageCodec } from '../../src/replication/raft/messages.js';
 import { Network } from '../../src/sim/network/network.js';
-import { Random } from '../../src/sim/network/random.js';
 import { payment, tally } from '../../src/sim/replication/ledger.js';
 import { ReplicationOracle } from '../../src/sim/replication/oracle.js';
 import { drawReplicationScenario, replicationNetworkOf } from '../../src/sim/replication/scenario.js';

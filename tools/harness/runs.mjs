@@ -6,11 +6,11 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { toHex } from '../../dist/crypto/encoding/bytes.js';
 import { loadLinks } from '../../dist/node/service/engine.js';
+import { drawKeys } from '../../dist/protocol/local/consortium.js';
+import { Random } from '../../dist/protocol/local/random.js';
 import { tagCost } from '../../dist/protocol/oprf/messages.js';
-import { drawKeys } from '../../dist/sim/datasets/consortium.js';
 import { Simulation } from '../../dist/sim/hosts/simulation.js';
 import { networkPreset } from '../../dist/sim/network/presets.js';
-import { Random } from '../../dist/sim/network/random.js';
 import { booksOf } from '../../test/campaign/epochs/change.js';
 import { drawScenario, networkOf } from '../../test/campaign/epochs/draw-scenario.js';
 

@@ -15,11 +15,11 @@ import { loadBls } from '../../dist/crypto/bls/bls-load.js';
 import { loadRistretto } from '../../dist/crypto/oprf/ristretto-load.js';
 import { nodeClock } from '../../dist/node/host/transport.js';
 import { TagHost } from '../../dist/node/oprf/tag-host.js';
+import { createConsortium } from '../../dist/protocol/local/consortium.js';
+import { Random } from '../../dist/protocol/local/random.js';
 import { defaultSuite } from '../../dist/protocol/signing/default-suite.js';
-import { createConsortium } from '../../dist/sim/datasets/consortium.js';
 import { Simulation } from '../../dist/sim/hosts/simulation.js';
 import { networkPreset } from '../../dist/sim/network/presets.js';
-import { Random } from '../../dist/sim/network/random.js';
 import { booksOf, idsOf } from '../../test/campaign/epochs/change.js';
 
 const number = (otherwise) => ({ type: 'string', default: String(otherwise) });

@@ -15,13 +15,13 @@ import { Bank } from '../../protocol/bank.js';
 import type { ChainState } from '../../protocol/config/chain.js';
 import type { Manifest } from '../../protocol/config/manifest.js';
 import { type Evidence, evidenceName } from '../../protocol/evidence/evidence.js';
+import { ProofHost, type SimulatedProver } from '../../protocol/local/proof-host.js';
+import { Random } from '../../protocol/local/random.js';
 import type { Seal } from '../../protocol/seal/seal.js';
 import { type Adversary, attackTools } from '../../sim/adversaries/strategy/adversary.js';
 import { BankNode } from '../../sim/hosts/bank-node.js';
-import { ProofHost, type SimulatedProver } from '../../sim/hosts/proof-host.js';
 import { StatementWatch } from '../../sim/invariants/statements.js';
 import { messageReader } from '../../sim/network/message-reader.js';
-import { Random } from '../../sim/network/random.js';
 import type { NodeEffects } from '../../sim/network/world.js';
 import { Referee } from './observer.js';
 

@@ -8,8 +8,8 @@ import type { Manifest } from '../../protocol/config/manifest.js';
 import { draftCodec } from '../../protocol/proposal/draft.js';
 import { registerIn } from '../../protocol/proposal/overrides.js';
 import { jsonText } from '../../report/artifacts.js';
-import { nameBreak } from '../../report/named-break.js';
-import { Masking } from '../../report/redaction.js';
+import { nameBreak } from '../../report/model/named-break.js';
+import { Masking } from '../../report/model/redaction.js';
 import type { SealedOutput } from '../storage/store.js';
 import { registerDocument } from './registers.js';
 

@@ -1,7 +1,7 @@
 import { quotedName } from '../../data/resolve/names.js';
 import type { Decision } from '../artifacts.js';
 import { isAgreedAbsent, ownSide, URGENCY } from '../breaks-csv.js';
-import type { NamedBreak, NamedRecord, NamedSide } from '../outcome-details.js';
+import type { NamedBreak, NamedRecord, NamedSide } from '../model/outcome-details.js';
 import { clipped as shortened } from '../terminal/printable.js';
 import { type Advised, patternInWords } from '../text/advice.js';
 import { counted, distance, grouped } from '../text/amount.js';

@@ -2,7 +2,7 @@ import { toHex } from '../../crypto/encoding/bytes.js';
 import { defaultDisclosureRateLimit } from '../../protocol/config/payload-size.js';
 import { contested } from '../artifacts.js';
 import { shownKey, sortedBreaks } from '../breaks-csv.js';
-import type { OutcomeDetails } from '../outcome-details.js';
+import type { OutcomeDetails } from '../model/outcome-details.js';
 import { advisedOf } from '../text/advice.js';
 import { differencesOf } from '../text/differences.js';
 import type { ShownBreak } from './breaks.js';

@@ -1,4 +1,4 @@
-import type { BankReport, KeyCounts, Report } from '../report.js';
+import type { BankReport, KeyCounts, Report } from '../model/report.js';
 import { against, byteSize, counted, grouped, percent, times } from '../text/amount.js';
 import { STATE_MARK } from '../text/verdict.js';
 import { type Html, html } from './html.js';

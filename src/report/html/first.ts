@@ -1,5 +1,5 @@
 import { quotedName } from '../../data/resolve/names.js';
-import type { Report } from '../report.js';
+import type { Report } from '../model/report.js';
 import { against, byteSize, counted, grouped, percent } from '../text/amount.js';
 import type { BankTotal, Differences } from '../text/differences.js';
 import type { Doubt } from '../text/doubts.js';

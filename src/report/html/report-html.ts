@@ -1,6 +1,6 @@
 import type { Timeline } from '../../sim/metrics/timeline.js';
 import type { Decision } from '../artifacts.js';
-import type { Report } from '../report.js';
+import type { Report } from '../model/report.js';
 import type { Advised } from '../text/advice.js';
 import { grouped } from '../text/amount.js';
 import type { Differences } from '../text/differences.js';

@@ -1,5 +1,5 @@
 import type { Decision } from '../artifacts.js';
-import type { Report } from '../report.js';
+import type { Report } from '../model/report.js';
 import type { Advised } from '../text/advice.js';
 import { grouped } from '../text/amount.js';
 import type { Differences } from '../text/differences.js';

@@ -1,4 +1,4 @@
-import type { BankReport, Report } from '../report.js';
+import type { BankReport, Report } from '../model/report.js';
 import { counted } from '../text/amount.js';
 import { differingInWords, skippedInWords } from '../text/findings.js';
 import { PROOF_STATES, proverInWords, uncheckedInWords } from '../text/proof-words.js';

@@ -1,7 +1,7 @@
 import type { BreakPattern } from '../../data/advice/patterns.js';
 import type { Advice } from '../../data/advice/trust.js';
 import { shownKey, sortedBreaks } from '../breaks-csv.js';
-import type { OutcomeDetails } from '../outcome-details.js';
+import type { OutcomeDetails } from '../model/outcome-details.js';
 import { counted, grouped } from './amount.js';
 
 /** What goes with advice wherever it is shown. */

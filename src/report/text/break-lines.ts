@@ -1,5 +1,5 @@
 import { URGENCY } from '../breaks-csv.js';
-import type { OutcomeDetails } from '../outcome-details.js';
+import type { OutcomeDetails } from '../model/outcome-details.js';
 import type { Paint } from '../terminal/paint.js';
 import { ADVICE_ONLY, patternInWords } from './advice.js';
 import { counted, grouped } from './amount.js';

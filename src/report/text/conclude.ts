@@ -1,4 +1,4 @@
-import type { Report } from '../report.js';
+import type { Report } from '../model/report.js';
 import { counted } from './amount.js';
 import { excessInWords } from './verdict.js';
 

@@ -1,5 +1,5 @@
 import { compareKeyText, shownKey } from '../breaks-csv.js';
-import type { Distance, NamedBreak, OutcomeDetails } from '../outcome-details.js';
+import type { Distance, NamedBreak, OutcomeDetails } from '../model/outcome-details.js';
 import { advisedOf } from './advice.js';
 
 /** A count of keys under a name. */

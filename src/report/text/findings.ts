@@ -1,5 +1,5 @@
 import { listedNames, quotedName } from '../../data/resolve/names.js';
-import type { BankReport, Report } from '../report.js';
+import type { BankReport, Report } from '../model/report.js';
 import { counted, grouped } from './amount.js';
 import { type BankTotal, type Differences, WHOLE } from './differences.js';
 import type { Doubt } from './doubts.js';

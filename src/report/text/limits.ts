@@ -1,5 +1,5 @@
 import type { ShareLimit } from '../../cli/terminal/options.js';
-import type { Report } from '../report.js';
+import type { Report } from '../model/report.js';
 import { counted, grouped } from './amount.js';
 import type { Differences } from './differences.js';
 

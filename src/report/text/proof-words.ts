@@ -1,7 +1,7 @@
 import { listedNames } from '../../data/resolve/names.js';
 import { type ProofTerms, proofTermsSummary } from '../../protocol/config/proof-terms.js';
-import type { ProofReport } from '../../sim/metrics/proofs-report.js';
-import type { Report } from '../report.js';
+import type { ProofReport } from '../model/proofs-report.js';
+import type { Report } from '../model/report.js';
 import { byteSize, counted, duration, groupedText } from './amount.js';
 
 /** What became of a bank's proof. */

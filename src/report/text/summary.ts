@@ -1,4 +1,4 @@
-import type { BankReport, KeyCounts, Report } from '../report.js';
+import type { BankReport, KeyCounts, Report } from '../model/report.js';
 import type { Paint } from '../terminal/paint.js';
 import { clipped, printable } from '../terminal/printable.js';
 import { type Cell, drawTable, lengthOf, stackedBar, wrapped } from '../terminal/table.js';

@@ -1,4 +1,4 @@
-import type { Report } from '../report.js';
+import type { Report } from '../model/report.js';
 import { byteSize, counted, grouped, perPeriod } from './amount.js';
 
 /** The warning of a run that opens statistics under the `private` profile. */

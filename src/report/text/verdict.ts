@@ -7,7 +7,7 @@ import type {
   Report,
   StatisticsReport,
   SuspicionReport,
-} from '../report.js';
+} from '../model/report.js';
 import { counted, grouped } from './amount.js';
 
 /** What a bank's state means, as a sentence for a reader who knows nothing of the protocol. */

@@ -1,10 +1,10 @@
 import { equalBytes } from '../../crypto/encoding/bytes.js';
 import type { Dataset, Entry } from '../../data/records/dataset.js';
 import { expectTolerance, quorum } from '../../protocol/config/quorum.js';
+import type { Random } from '../../protocol/local/random.js';
+import { maxBytesPerBank, type Traffic } from '../../protocol/local/traffic.js';
 import type { NetworkModel } from '../network/network.js';
-import type { Random } from '../network/random.js';
 import type { TraceEvent } from '../network/trace.js';
-import { maxBytesPerBank, type Traffic } from '../network/traffic.js';
 import { type NodeEffects, type RunEnd, type SimNode, World } from '../network/world.js';
 import { NaiveMail } from './naive-mail.js';
 import { NaiveUnion } from './naive-union.js';

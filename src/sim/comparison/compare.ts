@@ -1,10 +1,10 @@
 import { loadBls } from '../../crypto/bls/bls-load.js';
+import { memoisedSuite } from '../../protocol/local/memoised-suite.js';
+import { expectNames, integer, optionError } from '../../protocol/local/option-error.js';
 import { defaultSuite } from '../../protocol/signing/default-suite.js';
 import { BATCH_SIZE } from '../../replication/operations/operation.js';
 import { ENGINE_NAMES } from '../../replication/setup/setup.js';
-import type { Report } from '../../report/report.js';
-import { expectNames, integer, optionError } from '../hosts/option-error.js';
-import { memoisedSuite } from '../metrics/suite.js';
+import type { Report } from '../../report/model/report.js';
 import { simulate } from '../run/simulate.js';
 import { EngineRuns, LATENCY_MS, UPLINK_BYTES_PER_MS } from './engine-run.js';
 import { FAULTS } from './faults.js';

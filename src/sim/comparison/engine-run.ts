@@ -1,12 +1,12 @@
+import type { Consortium } from '../../protocol/local/consortium.js';
+import { Random } from '../../protocol/local/random.js';
+import { trafficBetween, type Volume } from '../../protocol/local/traffic.js';
 import type { Suite } from '../../protocol/signing/suite.js';
 import { CHECKPOINT_INTERVAL } from '../../replication/operations/executor.js';
 import { type EngineName, type ReplicaSetup, replicaSetup } from '../../replication/setup/setup.js';
-import type { Consortium } from '../datasets/consortium.js';
 import type { Partition } from '../network/network.js';
 import { networkPreset } from '../network/presets.js';
-import { Random } from '../network/random.js';
 import type { TraceEvent } from '../network/trace.js';
-import { trafficBetween, type Volume } from '../network/traffic.js';
 import { type SimNode, World } from '../network/world.js';
 import { ConductWatch } from '../replication/conduct-watch.js';
 import { FaultyNode } from '../replication/faulty-node.js';

@@ -1,12 +1,12 @@
 import { maxFaults } from '../../protocol/config/quorum.js';
+import { type Consortium, createConsortium } from '../../protocol/local/consortium.js';
+import { Random, xoshiro128 } from '../../protocol/local/random.js';
 import type { Suite } from '../../protocol/signing/suite.js';
 import type { StepEffects } from '../../protocol/wire/effects.js';
 import { Client, type ClientOptions, type ClientOutput } from '../../replication/client/client.js';
 import { encodeReply } from '../../replication/log/messages.js';
 import type { Operation } from '../../replication/operations/operation.js';
-import { type Consortium, createConsortium } from '../datasets/consortium.js';
 import { PAYMENTS } from '../datasets/generate.js';
-import { Random, xoshiro128 } from '../network/random.js';
 import type { NodeEffects, SimNode } from '../network/world.js';
 import { payment, tally } from '../replication/ledger.js';
 import type { ReplicationOracle } from '../replication/oracle.js';

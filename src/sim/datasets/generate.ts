@@ -6,7 +6,7 @@ import type { Schema } from '../../data/schema/schema.js';
 import { defineSchema } from '../../data/schema/schema-json.js';
 import type { Value } from '../../data/schema/value.js';
 import { maxFaults } from '../../protocol/config/quorum.js';
-import type { Random } from '../network/random.js';
+import type { Random } from '../../protocol/local/random.js';
 import { misstateField } from './falsify.js';
 import {
   addDisputes,

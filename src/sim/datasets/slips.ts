@@ -1,7 +1,7 @@
 import { settledBound } from '../../data/conflict/key-class.js';
 import type { Schema } from '../../data/schema/schema.js';
 import type { Value } from '../../data/schema/value.js';
-import type { Random } from '../network/random.js';
+import type { Random } from '../../protocol/local/random.js';
 import { misstateField, restateField } from './falsify.js';
 
 /**

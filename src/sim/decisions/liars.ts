@@ -1,6 +1,6 @@
+import type { Random } from '../../protocol/local/random.js';
 import type { Bulletin, DecisionVote, Poll } from '../../replication/decisions/poll.js';
 import type { DecisionSeat } from '../../replication/decisions/terms.js';
-import type { Random } from '../network/random.js';
 import type { NodeEffects, SimNode } from '../network/world.js';
 
 /**

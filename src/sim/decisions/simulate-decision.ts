@@ -2,6 +2,10 @@ import { loadBls } from '../../crypto/bls/bls-load.js';
 import { defineSchema } from '../../data/schema/schema-json.js';
 import type { Manifest } from '../../protocol/config/manifest.js';
 import { expectTolerance, maxFaults } from '../../protocol/config/quorum.js';
+import { createConsortium } from '../../protocol/local/consortium.js';
+import { expectNames, optionError } from '../../protocol/local/option-error.js';
+import { Random } from '../../protocol/local/random.js';
+import type { Traffic } from '../../protocol/local/traffic.js';
 import { defaultSuite } from '../../protocol/signing/default-suite.js';
 import { DECISION_TIMEOUT_MS } from '../../replication/decisions/decision.js';
 import type {
@@ -11,11 +15,7 @@ import type {
 } from '../../replication/decisions/decision-host.js';
 import type { DecisionChoice } from '../../replication/decisions/poll.js';
 import { decisionSeat } from '../../replication/decisions/terms.js';
-import { createConsortium } from '../datasets/consortium.js';
-import { expectNames, optionError } from '../hosts/option-error.js';
 import { type NetworkPreset, networkPreset } from '../network/presets.js';
-import { Random } from '../network/random.js';
-import type { Traffic } from '../network/traffic.js';
 import { DECISION_ADVERSARIES, type DecisionAdversary } from './liars.js';
 import { Sitting } from './sitting.js';
 

@@ -1,10 +1,10 @@
+import type { Random } from '../../protocol/local/random.js';
 import { type Decision, proposeDecision } from '../../replication/decisions/decision.js';
 import type { DecisionInput, DecisionOptions } from '../../replication/decisions/decision-host.js';
 import { type DecisionChoice, type DecisionVote, Poll } from '../../replication/decisions/poll.js';
 import type { DecisionSeat } from '../../replication/decisions/terms.js';
 import { DurableLog } from '../hosts/durable-log.js';
 import type { NetworkModel } from '../network/network.js';
-import type { Random } from '../network/random.js';
 import { type NodeEffects, type SimNode, World } from '../network/world.js';
 import { Coalition, type DecisionAdversary, IDLE } from './liars.js';
 import { DecisionOracle } from './oracle.js';

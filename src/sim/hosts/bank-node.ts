@@ -3,6 +3,7 @@ import type { Bank } from '../../protocol/bank.js';
 import type { BankOptions } from '../../protocol/bank-options.js';
 import type { ChainState } from '../../protocol/config/chain.js';
 import type { Manifest } from '../../protocol/config/manifest.js';
+import type { Reconcile } from '../../protocol/local/result-rules.js';
 import type { Effects, Input, Output, TimerRequest } from '../../protocol/wire/effects.js';
 import { messageTypeOf } from '../../protocol/wire/message-codec.js';
 import type { Message } from '../../protocol/wire/messages.js';
@@ -13,7 +14,6 @@ import { messageReader } from '../network/message-reader.js';
 import type { NodeEffects, SimNode } from '../network/world.js';
 import type { CrashPoint } from './crash-point.js';
 import { HostStore } from './host-store.js';
-import type { Reconcile } from './result-rules.js';
 
 /** What a simulated host does for its bank and what it reports. */
 export interface BankNodeOptions {

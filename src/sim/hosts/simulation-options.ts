@@ -2,15 +2,15 @@ import type { Dataset } from '../../data/records/dataset.js';
 import type { Schema } from '../../data/schema/schema.js';
 import type { ChainState } from '../../protocol/config/chain.js';
 import type { Parameters, VoteRoute } from '../../protocol/config/parameters.js';
+import type { BankKeys, Consortium } from '../../protocol/local/consortium.js';
+import type { SimulatedProofs } from '../../protocol/local/proof-host.js';
+import type { ResultRules } from '../../protocol/local/result-rules.js';
 import type { Suite } from '../../protocol/signing/suite.js';
 import type { Output } from '../../protocol/wire/effects.js';
 import type { Adversary } from '../adversaries/strategy/adversary.js';
-import type { BankKeys, Consortium } from '../datasets/consortium.js';
 import type { NetworkModel } from '../network/network.js';
 import type { TraceEvent } from '../network/trace.js';
 import type { CrashPoint, Outage } from './crash-point.js';
-import type { SimulatedProofs } from './proof-host.js';
-import type { ResultRules } from './result-rules.js';
 import type { SimulatedGuessing } from './tag-options.js';
 
 /** What a {@link Simulation} is made of. */

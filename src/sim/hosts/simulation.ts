@@ -5,6 +5,18 @@ import { Bank } from '../../protocol/bank.js';
 import type { BankOptions } from '../../protocol/bank-options.js';
 import { type ChainState, genesisChain } from '../../protocol/config/chain.js';
 import type { Manifest } from '../../protocol/config/manifest.js';
+import { type Consortium, createConsortium } from '../../protocol/local/consortium.js';
+import {
+  beginRecord,
+  type EpochRecord,
+  endRecord,
+  noteOutput,
+  type RunningEpoch,
+} from '../../protocol/local/epoch-record.js';
+import { countingSuite, memoisedSuite, type Work } from '../../protocol/local/memoised-suite.js';
+import { ProofHost, simulatedTerms } from '../../protocol/local/proof-host.js';
+import { Random } from '../../protocol/local/random.js';
+import { reconcileBy } from '../../protocol/local/result-rules.js';
 import { sketchKeyOf } from '../../protocol/proposal/commitment.js';
 import { differenceLimit } from '../../protocol/proposal/draft.js';
 import type { SuccessionSignature } from '../../protocol/reconfiguration/reconfiguration.js';
@@ -15,27 +27,15 @@ import { messageTypeOf } from '../../protocol/wire/message-codec.js';
 import type { Message, MessageType } from '../../protocol/wire/messages.js';
 import { INCARNATION_LENGTH } from '../../protocol/wire/requests.js';
 import { attackTools } from '../adversaries/strategy/adversary.js';
-import { type Consortium, createConsortium } from '../datasets/consortium.js';
 import { withVoteRoute } from '../datasets/vote-route.js';
 import { Oracle, type PrivacyFacts } from '../invariants/oracle.js';
-import {
-  beginRecord,
-  type EpochRecord,
-  endRecord,
-  noteOutput,
-  type RunningEpoch,
-} from '../metrics/epoch-record.js';
-import { countingSuite, memoisedSuite, type Work } from '../metrics/suite.js';
 import { messageReader } from '../network/message-reader.js';
 import { healedAtMs, isTimely } from '../network/network.js';
-import { Random } from '../network/random.js';
 import { TraceDigest } from '../network/trace.js';
 import { watchedNode } from '../network/watched-node.js';
 import { type NodeEffects, World } from '../network/world.js';
 import { BankNode } from './bank-node.js';
 import type { CrashPoint } from './crash-point.js';
-import { ProofHost, simulatedTerms } from './proof-host.js';
-import { reconcileBy } from './result-rules.js';
 import type { SimulationOptions } from './simulation-options.js';
 import { TagRounds } from './tag-rounds.js';
 

@@ -1,5 +1,5 @@
+import type { Random } from '../../protocol/local/random.js';
 import type { NetworkModel } from './network.js';
-import type { Random } from './random.js';
 
 /**
  * A calm network in which Δ is all but broken: each link has a delay of its own, of Δ − 1 ms at most. Rules that wait for the

@@ -1,5 +1,5 @@
+import type { Random } from '../../protocol/local/random.js';
 import type { Instability } from './network.js';
-import type { Random } from './random.js';
 
 /** Draws a period of asynchrony that ends at `untilMs`, or none. `delta` is Δ in milliseconds. */
 export function drawInstability(untilMs: number, delta: number, random: Random): Instability | null {

@@ -1,5 +1,5 @@
 import { ConcordatError } from '../../crypto/encoding/error.js';
-import type { Random } from './random.js';
+import type { Random } from '../../protocol/local/random.js';
 
 /** Why a network model was refused. */
 export type NetworkError = {

@@ -1,9 +1,9 @@
 import { ConcordatError } from '../../crypto/encoding/error.js';
-import { EventQueue } from './event-queue.js';
+import { EventQueue } from '../../protocol/local/event-queue.js';
+import type { Random } from '../../protocol/local/random.js';
+import { type Traffic, TrafficMeter } from '../../protocol/local/traffic.js';
 import { Network, type NetworkModel } from './network.js';
-import type { Random } from './random.js';
 import type { TraceEvent } from './trace.js';
-import { type Traffic, TrafficMeter } from './traffic.js';
 
 /** What a {@link World} throws when a node asks for what no host could do. */
 export type WorldError =

@@ -1,7 +1,7 @@
+import type { Random } from '../../protocol/local/random.js';
 import type { Authenticator } from '../../replication/engine/authenticator.js';
 import type { EngineFactory } from '../../replication/engine/engine.js';
 import { fromEngine } from '../../replication/log/messages.js';
-import type { Random } from '../network/random.js';
 import type { ReplicationScenario } from './scenario.js';
 
 /** An engine in a campaign: see `ENGINES`. */

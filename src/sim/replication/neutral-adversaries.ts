@@ -1,8 +1,8 @@
+import { Random } from '../../protocol/local/random.js';
 import { decodeReply, encodeReply, fromLog, readPeer } from '../../replication/log/messages.js';
 import { decodeEntry, encodeEntry } from '../../replication/operations/entry.js';
 import { signBatch } from '../../replication/operations/operation.js';
 import { encodeOutcomes } from '../../replication/operations/outcome.js';
-import { Random } from '../network/random.js';
 import type { Adversary, Letter } from './adversary.js';
 import { tally } from './ledger.js';
 

@@ -1,8 +1,8 @@
+import { Random } from '../../protocol/local/random.js';
 import type { CrashPoint } from '../hosts/crash-point.js';
 import { drawInstability } from '../network/instability.js';
 import type { Instability, NetworkModel, Partition } from '../network/network.js';
 import { networkPreset } from '../network/presets.js';
-import { Random } from '../network/random.js';
 
 /** A run of replication, as data. */
 export interface ReplicationScenario {

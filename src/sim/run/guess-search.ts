@@ -13,12 +13,12 @@ import { SketchKey } from '../../data/sketch/sketch-item.js';
 import { SketchItems } from '../../data/sketch/sketch-items.js';
 import { type ChainState, genesisChain } from '../../protocol/config/chain.js';
 import type { EpochContext } from '../../protocol/context.js';
+import type { Consortium } from '../../protocol/local/consortium.js';
+import type { EpochRecord } from '../../protocol/local/epoch-record.js';
 import { type Opened, openedBy } from '../../protocol/proposal/opening.js';
 import { readDraft } from '../../protocol/proposal/reading.js';
 import type { Suite } from '../../protocol/signing/suite.js';
-import type { Consortium } from '../datasets/consortium.js';
 import { keyOfShares } from '../invariants/tags.js';
-import type { EpochRecord } from '../metrics/epoch-record.js';
 import { messageReader } from '../network/message-reader.js';
 
 /** An epoch with all that was sent in it. */

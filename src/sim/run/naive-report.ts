@@ -1,14 +1,14 @@
 import { toHex } from '../../crypto/encoding/bytes.js';
 import { quorum } from '../../protocol/config/quorum.js';
-import type { EpochReport, Report } from '../../report/report.js';
+import { freshBytes } from '../../protocol/local/consortium.js';
+import { cryptographyOf } from '../../protocol/local/memoised-suite.js';
+import { Random } from '../../protocol/local/random.js';
+import { maxBytesPerBank, type Traffic } from '../../protocol/local/traffic.js';
+import { accuracyOf } from '../../report/model/epoch-report.js';
+import type { EpochReport, Report } from '../../report/model/report.js';
 import { type NaiveOptions, runNaive } from '../baseline/naive.js';
 import { compressedNaiveBytes } from '../baseline/naive-compressed.js';
-import { freshBytes } from '../datasets/consortium.js';
-import { accuracyOf } from '../metrics/measure.js';
-import { cryptographyOf } from '../metrics/suite.js';
 import { describeNetwork } from '../network/presets.js';
-import { Random } from '../network/random.js';
-import { maxBytesPerBank, type Traffic } from '../network/traffic.js';
 import type { RunOptions } from './run.js';
 
 /**

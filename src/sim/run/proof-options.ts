@@ -1,8 +1,8 @@
 import type { Schema } from '../../data/schema/schema.js';
 import type { Parameters } from '../../protocol/config/parameters.js';
 import { PROOFS_MODES, type ProofsMode, proofsConflict } from '../../protocol/config/proof-terms.js';
-import { optionError } from '../hosts/option-error.js';
-import type { SimulatedProver } from '../hosts/proof-host.js';
+import { optionError } from '../../protocol/local/option-error.js';
+import type { SimulatedProver } from '../../protocol/local/proof-host.js';
 
 /** Whether the banks of a run prove their statistics, and with what. */
 export interface ProofOptions {

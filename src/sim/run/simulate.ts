@@ -1,16 +1,21 @@
 import { MAX_BANKS } from '../../protocol/config/manifest.js';
 import { STATISTICS_MODES, type StatisticsMode } from '../../protocol/config/parameters.js';
 import { expectTolerance, maxFaults } from '../../protocol/config/quorum.js';
-import { type OutcomeDetails, outcomeDetails } from '../../report/outcome-details.js';
-import type { Report } from '../../report/report.js';
+import { expectNames, integer, optionError } from '../../protocol/local/option-error.js';
+import {
+  dryRunStatistics,
+  guessingOf,
+  loadSuite,
+  type ProfileOptions,
+} from '../../protocol/local/options.js';
+import { Random } from '../../protocol/local/random.js';
+import { describeRules, type ResultRules, resultRules } from '../../protocol/local/result-rules.js';
+import { type OutcomeDetails, outcomeDetails } from '../../report/model/outcome-details.js';
+import type { Report } from '../../report/model/report.js';
 import { adversaryNamed } from '../adversaries/adversaries.js';
 import type { Adversary } from '../adversaries/strategy/adversary.js';
 import { generateEpochs } from '../datasets/generate.js';
-import { expectNames, integer, optionError } from '../hosts/option-error.js';
-import { describeRules, type ResultRules, resultRules } from '../hosts/result-rules.js';
 import { NETWORK_PRESETS, type NetworkPreset, networkPreset } from '../network/presets.js';
-import { Random } from '../network/random.js';
-import { dryRunStatistics, guessingOf, loadSuite, type ProfileOptions } from './guessing-options.js';
 import { naiveReport } from './naive-report.js';
 import { type ProofOptions, proverOf } from './proof-options.js';
 import { compressOption, type RunOptions, rateLimitParameter, runConsortium } from './run.js';

@@ -12,6 +12,7 @@ import {
 } from '../../../src/protocol/consensus/certificate.js';
 import { VoteCollector } from '../../../src/protocol/consensus/votes.js';
 import { BLS_STATEMENTS } from '../../../src/protocol/evidence/testimony.js';
+import type { Random } from '../../../src/protocol/local/random.js';
 import { proposalStatement } from '../../../src/protocol/proposal/draft.js';
 import type { Slot } from '../../../src/protocol/signing/slot.js';
 import { type Statement, statementDigest } from '../../../src/protocol/signing/statement.js';
@@ -19,7 +20,6 @@ import type { Suite } from '../../../src/protocol/signing/suite.js';
 import type { Outgoing } from '../../../src/protocol/wire/effects.js';
 import { messageCodec } from '../../../src/protocol/wire/message-codec.js';
 import type { Message, MessageOf } from '../../../src/protocol/wire/messages.js';
-import type { Random } from '../../../src/sim/network/random.js';
 import type { EngineMessage } from './honest-node.js';
 
 /** What all liars of a run know and can do together: all that any of them heard, and every one's keys. */

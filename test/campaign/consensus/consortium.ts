@@ -8,9 +8,9 @@ import {
   manifestDigest,
 } from '../../../src/protocol/config/manifest.js';
 import { DEFAULT_PARAMETERS, type VoteRoute } from '../../../src/protocol/config/parameters.js';
+import { Random } from '../../../src/protocol/local/random.js';
 import { PAYMENTS } from '../../../src/sim/datasets/generate.js';
 import { withVoteRoute } from '../../../src/sim/datasets/vote-route.js';
-import { Random } from '../../../src/sim/network/random.js';
 import type { simulatedSuite } from './signatures.js';
 
 /** Banks that agree on values which mean nothing, with keys that only the simulation can sign with. */

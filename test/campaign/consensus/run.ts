@@ -1,4 +1,5 @@
 import { concatBytes, toHex } from '../../../src/crypto/encoding/bytes.js';
+import { Random } from '../../../src/protocol/local/random.js';
 import type { Effects, Outgoing } from '../../../src/protocol/wire/effects.js';
 import { messageTypeOf } from '../../../src/protocol/wire/message-codec.js';
 import { PAYMENTS } from '../../../src/sim/datasets/generate.js';
@@ -7,7 +8,6 @@ import { DurableLog } from '../../../src/sim/hosts/durable-log.js';
 import { StatementWatch } from '../../../src/sim/invariants/statements.js';
 import { messageReader } from '../../../src/sim/network/message-reader.js';
 import { healedAtMs, type NetworkModel } from '../../../src/sim/network/network.js';
-import { Random } from '../../../src/sim/network/random.js';
 import { watchedNode } from '../../../src/sim/network/watched-node.js';
 import { type NodeEffects, type SimNode, World } from '../../../src/sim/network/world.js';
 import { Cabal, lie } from './byzantine-node.js';

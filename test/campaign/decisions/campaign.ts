@@ -1,10 +1,10 @@
 import { maxFaults } from '../../../src/protocol/config/quorum.js';
+import { Random } from '../../../src/protocol/local/random.js';
 import { DECISION_CHOICES } from '../../../src/replication/decisions/poll.js';
 import type { DecisionSeat } from '../../../src/replication/decisions/terms.js';
 import { DECISION_ADVERSARIES, type DecisionAdversary } from '../../../src/sim/decisions/liars.js';
 import { Sitting } from '../../../src/sim/decisions/sitting.js';
 import { networkPreset } from '../../../src/sim/network/presets.js';
-import { Random } from '../../../src/sim/network/random.js';
 import { simulatedAuthenticators } from '../../../src/sim/replication/authenticators.js';
 
 /** A run of a decision, as data. */

@@ -6,6 +6,8 @@ import { type ChainState, chainCodec } from '../../../src/protocol/config/chain.
 import type { Manifest } from '../../../src/protocol/config/manifest.js';
 import { MIN_DIFFERENCES, type Parameters } from '../../../src/protocol/config/parameters.js';
 import { maxFaults } from '../../../src/protocol/config/quorum.js';
+import { type BankKeys, type Consortium, createConsortium } from '../../../src/protocol/local/consortium.js';
+import { Random } from '../../../src/protocol/local/random.js';
 import {
   assembleSuccession,
   Lineage,
@@ -16,10 +18,8 @@ import {
 import { sealedEpochCodec } from '../../../src/protocol/seal/sealed-epoch.js';
 import { statementDigest } from '../../../src/protocol/signing/statement.js';
 import type { Suite } from '../../../src/protocol/signing/suite.js';
-import { type BankKeys, type Consortium, createConsortium } from '../../../src/sim/datasets/consortium.js';
 import { type Generated, generate, generateEpochs } from '../../../src/sim/datasets/generate.js';
 import type { Simulation } from '../../../src/sim/hosts/simulation.js';
-import { Random } from '../../../src/sim/network/random.js';
 import { networkOf } from './draw-scenario.js';
 import { honestOf, type Scenario } from './scenario.js';
 

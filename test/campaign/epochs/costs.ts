@@ -1,4 +1,4 @@
-import type { EpochRecord } from '../../../src/sim/metrics/epoch-record.js';
+import type { EpochRecord } from '../../../src/protocol/local/epoch-record.js';
 
 /** What epochs took of some banks. */
 export interface Cost {

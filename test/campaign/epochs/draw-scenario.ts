@@ -1,12 +1,12 @@
 import { PROFILES, STATISTICS_MODES } from '../../../src/protocol/config/parameters.js';
 import { maxFaults } from '../../../src/protocol/config/quorum.js';
+import { Random } from '../../../src/protocol/local/random.js';
 import { adversaries, TAG_STRATEGIES } from '../../../src/sim/adversaries/adversaries.js';
 import type { Trigger } from '../../../src/sim/adversaries/strategy/triggers.js';
 import { farNetwork } from '../../../src/sim/network/far-links.js';
 import { drawInstability } from '../../../src/sim/network/instability.js';
 import type { NetworkModel, Partition } from '../../../src/sim/network/network.js';
 import { networkPreset } from '../../../src/sim/network/presets.js';
-import { Random } from '../../../src/sim/network/random.js';
 import { drawCrashes, drawRecovery } from './recovery.js';
 import { type ByzantineBank, honestOf, type Scenario } from './scenario.js';
 import { withPrivateProfile } from './tags.js';

@@ -1,6 +1,6 @@
+import { Random } from '../../../src/protocol/local/random.js';
 import { TAG_BATCH } from '../../../src/protocol/oprf/messages.js';
 import { TAG_STRATEGIES } from '../../../src/sim/adversaries/adversaries.js';
-import { Random } from '../../../src/sim/network/random.js';
 import { drawCrashes, drawSuccession } from './recovery.js';
 import { honestOf, type Scenario } from './scenario.js';
 

@@ -1,8 +1,8 @@
 import { ConcordatError } from '../../../src/crypto/encoding/error.js';
+import { Random } from '../../../src/protocol/local/random.js';
 import type { ClientOptions } from '../../../src/replication/client/client.js';
 import type { EngineError, EngineFactory } from '../../../src/replication/engine/engine.js';
 import type { Operation } from '../../../src/replication/operations/operation.js';
-import { Random } from '../../../src/sim/network/random.js';
 import { World } from '../../../src/sim/network/world.js';
 import type { CampaignEngine, Conduct, Plot } from '../../../src/sim/replication/adversary.js';
 import { simulatedAuthenticators } from '../../../src/sim/replication/authenticators.js';

@@ -2,6 +2,7 @@ import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { decode, encode } from '../../../src/crypto/encoding/encoding.js';
 import { unlessRefused } from '../../../src/crypto/encoding/error.js';
 import { maxFaults } from '../../../src/protocol/config/quorum.js';
+import { Random } from '../../../src/protocol/local/random.js';
 import { fromEngine } from '../../../src/replication/log/messages.js';
 import { proofOf, verifyPbftProof } from '../../../src/replication/pbft/evidence.js';
 import { pbft } from '../../../src/replication/pbft/index.js';
@@ -28,7 +29,6 @@ import {
   statementBytes,
   type Vote,
 } from '../../../src/replication/pbft/statements.js';
-import { Random } from '../../../src/sim/network/random.js';
 import {
   type Adversary,
   type CampaignEngine,

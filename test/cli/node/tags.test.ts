@@ -18,13 +18,13 @@ import type { Engine, Surroundings } from '../../../src/node/service/parts.js';
 import { Patience, RollCall } from '../../../src/node/service/roll-call.js';
 import { Term } from '../../../src/node/service/term.js';
 import { genesisChain } from '../../../src/protocol/config/chain.js';
+import { type Consortium, createConsortium, keysFrom } from '../../../src/protocol/local/consortium.js';
+import { Random } from '../../../src/protocol/local/random.js';
 import { tagEvidenceCodec } from '../../../src/protocol/oprf/evidence.js';
 import { batchId, signTagMessage } from '../../../src/protocol/oprf/messages.js';
 import { verifyTagTranscript } from '../../../src/protocol/oprf/transcript.js';
 import { manifestDocument } from '../../../src/protocol/seal/documents.js';
 import { graceOf } from '../../../src/protocol/sync/absence.js';
-import { type Consortium, createConsortium, keysFrom } from '../../../src/sim/datasets/consortium.js';
-import { Random } from '../../../src/sim/network/random.js';
 import { concordat } from '../built.js';
 import { BANKS, KEYS, MANIFEST, suite, until, World } from './world.js';
 

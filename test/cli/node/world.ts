@@ -20,9 +20,9 @@ import {
 } from '../../../src/protocol/config/joining.js';
 import type { Manifest } from '../../../src/protocol/config/manifest.js';
 import { DEFAULT_PARAMETERS } from '../../../src/protocol/config/parameters.js';
+import { Random } from '../../../src/protocol/local/random.js';
 import { manifestDocument } from '../../../src/protocol/seal/documents.js';
 import { defaultSuite } from '../../../src/protocol/signing/default-suite.js';
-import { Random } from '../../../src/sim/network/random.js';
 import { reservePort } from '../../ports.js';
 import { Folder } from '../folder.js';
 

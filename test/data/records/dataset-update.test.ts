@@ -5,8 +5,8 @@ import { Dataset, type Entry, entryOf } from '../../../src/data/records/dataset.
 import { encodeRecord, keyDigest, recordDigest } from '../../../src/data/records/record.js';
 import { defineSchema } from '../../../src/data/schema/schema-json.js';
 import type { Value } from '../../../src/data/schema/value.js';
+import { Random } from '../../../src/protocol/local/random.js';
 import { generate, PAYMENTS } from '../../../src/sim/datasets/generate.js';
-import { Random } from '../../../src/sim/network/random.js';
 
 const book = defineSchema({
   name: 'book',

@@ -6,8 +6,8 @@ import { encodeRecord } from '../../../src/data/records/record.js';
 import { schemaCodec } from '../../../src/data/schema/schema.js';
 import { defineSchema } from '../../../src/data/schema/schema-json.js';
 import { parseValue } from '../../../src/data/schema/value.js';
+import { Random } from '../../../src/protocol/local/random.js';
 import { falsifyRecord } from '../../../src/sim/datasets/falsify.js';
-import { Random } from '../../../src/sim/network/random.js';
 
 const schemaOf = (x: object) =>
   defineSchema({

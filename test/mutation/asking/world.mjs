@@ -11,8 +11,8 @@ const MODULES = [
   'data/schema/schema-json',
   'protocol/config/manifest',
   'protocol/signing/default-suite',
-  'sim/datasets/consortium',
-  'sim/network/random',
+  'protocol/local/consortium',
+  'protocol/local/random',
 ];
 
 /** What attacks need of the sources that `load` imports. */

@@ -6,9 +6,9 @@ import { defineSchema } from '../../../src/data/schema/schema-json.js';
 import type { TagEvent, TagOptions } from '../../../src/node/oprf/contract.js';
 import { TagHost } from '../../../src/node/oprf/tag-host.js';
 import type { ProcessName } from '../../../src/node/storage/processes.js';
+import { type Consortium, createConsortium, drawKeys } from '../../../src/protocol/local/consortium.js';
+import { Random } from '../../../src/protocol/local/random.js';
 import { defaultSuite } from '../../../src/protocol/signing/default-suite.js';
-import { type Consortium, createConsortium, drawKeys } from '../../../src/sim/datasets/consortium.js';
-import { Random } from '../../../src/sim/network/random.js';
 import { Disk } from '../storage/disk.js';
 
 export const suite = defaultSuite(await loadBls(), await loadRistretto());

@@ -7,7 +7,7 @@ import { OwnData, placeIn } from '../../../src/protocol/dispersal/own-data.js';
 import { type AcceptedSlices, acceptSlices } from '../../../src/protocol/dispersal/slice-check.js';
 import { slicesStatement } from '../../../src/protocol/dispersal/slice-header.js';
 import { badSlices } from '../../../src/protocol/evidence/slice-evidence.js';
-import { reconcile } from '../../../src/protocol/local/reconcile.js';
+import { reconcile } from '../../../src/reconcile.js';
 import { writeOutcome } from '../../../src/report/outcome-files.js';
 import { tagFacts } from '../../../src/report/text/tag-words.js';
 import { simulate } from '../../../src/sim/run/simulate.js';

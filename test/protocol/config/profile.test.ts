@@ -4,10 +4,10 @@ import { partition } from '../../../src/data/schema/partition.js';
 import { defineSchema } from '../../../src/data/schema/schema-json.js';
 import { readJoiningDocument } from '../../../src/protocol/config/joining-documents.js';
 import * as protocol from '../../../src/protocol/index.js';
+import { createConsortium } from '../../../src/protocol/local/consortium.js';
+import { rehearsalSecrets } from '../../../src/protocol/local/dry-run-secrets.js';
+import { Random } from '../../../src/protocol/local/random.js';
 import { tagCost } from '../../../src/protocol/oprf/messages.js';
-import { createConsortium } from '../../../src/sim/datasets/consortium.js';
-import { rehearsalSecrets } from '../../../src/sim/datasets/rehearsal-secrets.js';
-import { Random } from '../../../src/sim/network/random.js';
 
 const { oprfLimitsFor, privacyNotice } = protocol;
 const suite = protocol.defaultSuite(await loadBls());

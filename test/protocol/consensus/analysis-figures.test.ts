@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { encode } from '../../../src/crypto/encoding/encoding.js';
 import { STATISTICS_MODES, type StatisticsMode } from '../../../src/protocol/config/parameters.js';
 import { messageCodec } from '../../../src/protocol/wire/message-codec.js';
-import type { Report } from '../../../src/report/report.js';
+import type { Report } from '../../../src/report/model/report.js';
 import { simulate } from '../../../src/sim/run/simulate.js';
 
 const text = readFileSync(new URL('../../../docs/complexity.md', import.meta.url), 'utf8');

@@ -1,11 +1,11 @@
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { isConcordatError } from '../../../src/crypto/encoding/error.js';
 import { Bank } from '../../../src/protocol/bank.js';
+import { memoisedSuite } from '../../../src/protocol/local/memoised-suite.js';
+import { Random } from '../../../src/protocol/local/random.js';
 import type { Suite } from '../../../src/protocol/signing/suite.js';
 import type { Effects, Input } from '../../../src/protocol/wire/effects.js';
 import type { Message } from '../../../src/protocol/wire/messages.js';
-import { memoisedSuite } from '../../../src/sim/metrics/suite.js';
-import { Random } from '../../../src/sim/network/random.js';
 import { type Corpus, INCARNATION, type Life, resigned } from './hostile.js';
 import { mutate, mutateBytes } from './mutation.js';
 import { reproduction, type Target } from './target.js';

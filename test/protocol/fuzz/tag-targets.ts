@@ -4,8 +4,8 @@ import { ConcordatError, isConcordatError } from '../../../src/crypto/encoding/e
 import type { Schema } from '../../../src/data/schema/schema.js';
 import { generationOf } from '../../../src/protocol/config/proposal.js';
 import * as protocol from '../../../src/protocol/index.js';
+import { rehearsalSecrets } from '../../../src/protocol/local/dry-run-secrets.js';
 import { signTagMessage, type TagBody, tagMessageCodec } from '../../../src/protocol/oprf/messages.js';
-import { rehearsalSecrets } from '../../../src/sim/datasets/rehearsal-secrets.js';
 import { bytewise, CHEAP, coded, SIGNED, type Target } from './target.js';
 
 const filled = (byte: number): Uint8Array => new Uint8Array(32).fill(byte);

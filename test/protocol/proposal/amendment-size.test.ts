@@ -5,6 +5,7 @@ import { SketchDecoder } from '../../../src/data/sketch/sketch-decoder.js';
 import { FIRST_SYMBOLS, greatestEstimate, symbolsWithin } from '../../../src/data/sketch/sketch-estimate.js';
 import { SketchKey } from '../../../src/data/sketch/sketch-item.js';
 import { SketchItems } from '../../../src/data/sketch/sketch-items.js';
+import { Random } from '../../../src/protocol/local/random.js';
 import { commonSketch, makeAmendment, readAmendment } from '../../../src/protocol/proposal/amendment.js';
 import {
   areAmendmentsBounded,
@@ -12,7 +13,6 @@ import {
   symbolsToList,
 } from '../../../src/protocol/proposal/amendment-size.js';
 import { symbolCounts } from '../../../src/sim/invariants/symbol-counts.js';
-import { Random } from '../../../src/sim/network/random.js';
 import { deskOf, draftOf } from '../fixtures/drafting.js';
 import { consortium, type Fixture, LEDGER, ledger } from '../fixtures/network.js';
 

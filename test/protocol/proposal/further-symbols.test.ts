@@ -4,13 +4,13 @@ import { SketchDecoder } from '../../../src/data/sketch/sketch-decoder.js';
 import { symbolsWithin } from '../../../src/data/sketch/sketch-estimate.js';
 import { SketchKey } from '../../../src/data/sketch/sketch-item.js';
 import { SketchItems } from '../../../src/data/sketch/sketch-items.js';
+import { Random } from '../../../src/protocol/local/random.js';
 import {
   differenceSeen,
   furtherSymbols,
   leastKeys,
   MAX_PARTS,
 } from '../../../src/protocol/proposal/further-symbols.js';
-import { Random } from '../../../src/sim/network/random.js';
 
 /** Sketches of two sets that hold so many keys in different versions. */
 function pair(keys: number, seed: number): [Sketch, Sketch] {

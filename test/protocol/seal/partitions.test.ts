@@ -17,7 +17,7 @@ import {
   type PartitionsDocument,
   sealDocument,
 } from '../../../src/protocol/index.js';
-import { resultRules } from '../../../src/sim/hosts/result-rules.js';
+import { resultRules } from '../../../src/protocol/local/result-rules.js';
 import { networkPreset } from '../../../src/sim/network/presets.js';
 import { runConsortium } from '../../../src/sim/run/run.js';
 import { concordat, refusal } from '../../cli/built.js';

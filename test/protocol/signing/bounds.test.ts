@@ -1,14 +1,14 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import { loadBls } from '../../../src/crypto/bls/bls-load.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
+import type { EpochRecord } from '../../../src/protocol/local/epoch-record.js';
+import { Random } from '../../../src/protocol/local/random.js';
 import { defaultSuite } from '../../../src/protocol/signing/default-suite.js';
 import type { Suite } from '../../../src/protocol/signing/suite.js';
 import { type Adversary, defineAdversary } from '../../../src/sim/adversaries/strategy/adversary.js';
 import { generate } from '../../../src/sim/datasets/generate.js';
 import { Simulation } from '../../../src/sim/hosts/simulation.js';
-import type { EpochRecord } from '../../../src/sim/metrics/epoch-record.js';
 import { networkPreset } from '../../../src/sim/network/presets.js';
-import { Random } from '../../../src/sim/network/random.js';
 
 let suite: Suite;
 beforeAll(async () => {

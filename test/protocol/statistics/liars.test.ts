@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { Dataset } from '../../../src/data/records/dataset.js';
 import { defineSchema } from '../../../src/data/schema/schema-json.js';
-import { reconcile } from '../../../src/protocol/local/reconcile.js';
+import { reconcile } from '../../../src/reconcile.js';
 import { proofsTable } from '../../../src/report/html/tables.js';
 import { proofFacts, uncheckedInWords } from '../../../src/report/text/proof-words.js';
 import { simulate } from '../../../src/sim/run/simulate.js';

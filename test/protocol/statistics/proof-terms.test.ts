@@ -3,7 +3,7 @@ import { developmentKey } from '../../../src/crypto/proofs/development-key.js';
 import { Manifest } from '../../../src/protocol/config/manifest.js';
 import { defaultProvingTime, type ProofTerms } from '../../../src/protocol/config/proof-terms.js';
 import { manifestDocument, readManifest } from '../../../src/protocol/seal/documents.js';
-import { spoiltTotals } from '../../../src/sim/metrics/proofs-report.js';
+import { spoiltTotals } from '../../../src/report/model/proofs-report.js';
 import { simulate } from '../../../src/sim/run/simulate.js';
 import { LEDGER } from '../fixtures/network.js';
 import { otherKey, proving } from './proving-fixture.js';

@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { Random } from '../../../src/protocol/local/random.js';
 import { type Decision, proposeDecision } from '../../../src/replication/decisions/decision.js';
 import type { DecisionOptions, DecisionResult } from '../../../src/replication/decisions/decision-host.js';
 import { DecisionManager } from '../../../src/replication/decisions/manager.js';
@@ -7,7 +8,6 @@ import { quorumRule, raftRule } from '../../../src/replication/decisions/rules.j
 import type { DecisionAdversary } from '../../../src/sim/decisions/liars.js';
 import { Sitting } from '../../../src/sim/decisions/sitting.js';
 import { networkPreset } from '../../../src/sim/network/presets.js';
-import { Random } from '../../../src/sim/network/random.js';
 import { simulatedSeats } from '../../campaign/decisions/campaign.js';
 import { codeOf } from '../../code-of.js';
 

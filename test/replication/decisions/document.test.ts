@@ -1,13 +1,13 @@
 import { describe, expect, it } from 'vitest';
 import { loadBls } from '../../../src/crypto/bls/bls-load.js';
 import { defineSchema } from '../../../src/index.js';
+import { createConsortium } from '../../../src/protocol/local/consortium.js';
+import { Random } from '../../../src/protocol/local/random.js';
 import { defaultSuite } from '../../../src/protocol/signing/default-suite.js';
 import type { DecisionRecord } from '../../../src/replication/decisions/decision-host.js';
 import { decisionDocument, verifyDecision } from '../../../src/replication/decisions/document.js';
 import { type DecisionVote, Poll } from '../../../src/replication/decisions/poll.js';
 import { decisionSeat } from '../../../src/replication/decisions/terms.js';
-import { createConsortium } from '../../../src/sim/datasets/consortium.js';
-import { Random } from '../../../src/sim/network/random.js';
 import { codeOf } from '../../code-of.js';
 
 const schema = defineSchema({

@@ -1,4 +1,5 @@
 import { decode, encode } from '../../../src/crypto/encoding/encoding.js';
+import { Random } from '../../../src/protocol/local/random.js';
 import type { Engine, EngineInput, EngineOutput } from '../../../src/replication/engine/engine.js';
 import { pbft } from '../../../src/replication/pbft/index.js';
 import { messageCodec, type PbftMessage } from '../../../src/replication/pbft/messages.js';
@@ -9,7 +10,6 @@ import {
   digestOf,
   type PbftStatement,
 } from '../../../src/replication/pbft/statements.js';
-import { Random } from '../../../src/sim/network/random.js';
 import { simulatedAuthenticators } from '../../../src/sim/replication/authenticators.js';
 
 /** A message under way. */

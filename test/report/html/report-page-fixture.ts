@@ -1,5 +1,5 @@
 import { reportPage } from '../../../src/report/html/report-html.js';
-import type { Report } from '../../../src/report/report.js';
+import type { Report } from '../../../src/report/model/report.js';
 import { sampleReport, sampleTimeline } from './sample-report.js';
 
 export const page = (report: Report = sampleReport(), changes: object = {}): string =>

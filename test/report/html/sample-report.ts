@@ -1,4 +1,4 @@
-import type { BankReport, Report } from '../../../src/report/report.js';
+import type { BankReport, Report } from '../../../src/report/model/report.js';
 import type { Timeline } from '../../../src/sim/metrics/timeline.js';
 
 /** A timeline of a few messages between four banks. */

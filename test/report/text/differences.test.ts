@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import type { NamedBreak } from '../../../src/report/outcome-details.js';
+import type { NamedBreak } from '../../../src/report/model/outcome-details.js';
 import { detailsJson, differencesOf, WHOLE } from '../../../src/report/text/differences.js';
 
 const aBreak = (id: string, changes: Partial<NamedBreak> = {}): NamedBreak => ({

@@ -1,4 +1,4 @@
-import type { KeyCounts, Report } from '../../../src/report/report.js';
+import type { KeyCounts, Report } from '../../../src/report/model/report.js';
 import type { Differences } from '../../../src/report/text/differences.js';
 import type { Findings } from '../../../src/report/text/findings.js';
 import { sampleBank, sampleReport } from '../html/sample-report.js';

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import type { Report } from '../../../src/report/report.js';
+import type { Report } from '../../../src/report/model/report.js';
 import { paintFor } from '../../../src/report/terminal/paint.js';
 import { lengthOf } from '../../../src/report/terminal/table.js';
 import { type Findings, rowsInWords, verdictOf } from '../../../src/report/text/findings.js';

@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
+import { Random } from '../../../src/protocol/local/random.js';
 import type { MessageOf } from '../../../src/protocol/wire/messages.js';
 import type { Adversary, AttackContext } from '../../../src/sim/adversaries/strategy/adversary.js';
 import { combined } from '../../../src/sim/adversaries/strategy/combined.js';
 import { triggered } from '../../../src/sim/adversaries/strategy/triggers.js';
-import { Random } from '../../../src/sim/network/random.js';
 import { BOOKS, contextOf, leader, messagesIn, named, read, sentBy } from './attack-fixture.js';
 
 describe('combined', () => {

@@ -5,6 +5,7 @@ import type { Bank } from '../../../src/protocol/bank.js';
 import { nextChain } from '../../../src/protocol/config/chain.js';
 import { type Certificate, timeoutStatement } from '../../../src/protocol/consensus/certificate.js';
 import { verifyTestimony } from '../../../src/protocol/evidence/testimony.js';
+import { Random } from '../../../src/protocol/local/random.js';
 import { openInput, saltInput } from '../../../src/protocol/proposal/commitment.js';
 import { draftDigest, proposalStatement } from '../../../src/protocol/proposal/draft.js';
 import type { Statement } from '../../../src/protocol/signing/statement.js';
@@ -14,7 +15,6 @@ import type { Message, MessageOf } from '../../../src/protocol/wire/messages.js'
 import { openStatement } from '../../../src/protocol/wire/requests.js';
 import type { AdversarialSend, Adversary } from '../../../src/sim/adversaries/strategy/adversary.js';
 import { generate } from '../../../src/sim/datasets/generate.js';
-import { Random } from '../../../src/sim/network/random.js';
 import {
   BANKS,
   BOOKS,

@@ -10,12 +10,12 @@ import {
 } from '../../../src/protocol/dispersal/slice-check.js';
 import { digestParcel } from '../../../src/protocol/dispersal/slice-header.js';
 import { headerOf } from '../../../src/protocol/dispersal/slice-store.js';
+import { Random } from '../../../src/protocol/local/random.js';
 import { claimsOf, commitmentIn, type ReadDraft } from '../../../src/protocol/proposal/reading.js';
 import type { Message, MessageOf } from '../../../src/protocol/wire/messages.js';
 import { adversaries } from '../../../src/sim/adversaries/adversaries.js';
 import { ownData, readAs } from '../../../src/sim/adversaries/strategy/redealing.js';
 import { generate } from '../../../src/sim/datasets/generate.js';
-import { Random } from '../../../src/sim/network/random.js';
 import { expectGuarantees } from '../guarantees/guarantees.js';
 import { sealedBy } from '../guarantees/guarantees-facts.js';
 import { type Cell, type Liar, runCell, type Seen, suite } from '../guarantees/guarantees-run.js';

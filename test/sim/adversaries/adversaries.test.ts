@@ -6,6 +6,7 @@ import { Dataset } from '../../../src/data/records/dataset.js';
 import { genesisChain } from '../../../src/protocol/config/chain.js';
 import { ballotStatement } from '../../../src/protocol/consensus/certificate.js';
 import { verifyTestimony } from '../../../src/protocol/evidence/testimony.js';
+import { Random } from '../../../src/protocol/local/random.js';
 import { verifyCommitment } from '../../../src/protocol/proposal/commitment.js';
 import { classRule, draftDigest, isWhole, proposalStatement } from '../../../src/protocol/proposal/draft.js';
 import { resultStatement } from '../../../src/protocol/seal/seal.js';
@@ -17,7 +18,6 @@ import { adversaries } from '../../../src/sim/adversaries/adversaries.js';
 import type { Adversary, AttackContext } from '../../../src/sim/adversaries/strategy/adversary.js';
 import { generate, PAYMENTS } from '../../../src/sim/datasets/generate.js';
 import { networkPreset } from '../../../src/sim/network/presets.js';
-import { Random } from '../../../src/sim/network/random.js';
 import { loadRememberingBls, Simulation } from '../remembered.js';
 
 const suite = defaultSuite(await loadRememberingBls());

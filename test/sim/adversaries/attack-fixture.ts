@@ -1,5 +1,6 @@
 import type { Bank } from '../../../src/protocol/bank.js';
 import { genesisChain, leaderOf } from '../../../src/protocol/config/chain.js';
+import { Random } from '../../../src/protocol/local/random.js';
 import { defaultSuite } from '../../../src/protocol/signing/default-suite.js';
 import { messageTypeOf } from '../../../src/protocol/wire/message-codec.js';
 import type { MessageOf, MessageType } from '../../../src/protocol/wire/messages.js';
@@ -13,7 +14,6 @@ import {
 import { generate, PAYMENTS } from '../../../src/sim/datasets/generate.js';
 import { messageReader } from '../../../src/sim/network/message-reader.js';
 import { networkPreset } from '../../../src/sim/network/presets.js';
-import { Random } from '../../../src/sim/network/random.js';
 import { loadRememberingBls, Simulation } from '../remembered.js';
 
 export const suite = defaultSuite(await loadRememberingBls());

@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
+import { Random } from '../../../src/protocol/local/random.js';
 import { defaultSuite } from '../../../src/protocol/signing/default-suite.js';
 import { adversaries } from '../../../src/sim/adversaries/adversaries.js';
 import { generate } from '../../../src/sim/datasets/generate.js';
 import { networkPreset } from '../../../src/sim/network/presets.js';
-import { Random } from '../../../src/sim/network/random.js';
 import { loadRememberingBls, Simulation } from '../remembered.js';
 
 const suite = defaultSuite(await loadRememberingBls());

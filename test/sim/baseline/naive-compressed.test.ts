@@ -1,12 +1,12 @@
 import { brotliCompressSync, constants } from 'node:zlib';
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { Dataset, defineSchema } from '../../../src/data/index.js';
+import { Random } from '../../../src/protocol/local/random.js';
 import { type NaiveOptions, runNaive } from '../../../src/sim/baseline/naive.js';
 import { compressedNaiveBytes } from '../../../src/sim/baseline/naive-compressed.js';
 import { NaiveMail } from '../../../src/sim/baseline/naive-mail.js';
 import { generate } from '../../../src/sim/datasets/generate.js';
 import { networkPreset } from '../../../src/sim/network/presets.js';
-import { Random } from '../../../src/sim/network/random.js';
 
 const { datasets } = generate({
   banks: 4,

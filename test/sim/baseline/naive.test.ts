@@ -3,12 +3,12 @@ import { equalBytes, toHex } from '../../../src/crypto/encoding/bytes.js';
 import { decode } from '../../../src/crypto/encoding/encoding.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
 import { defineSchema } from '../../../src/data/schema/schema-json.js';
+import { Random } from '../../../src/protocol/local/random.js';
 import { type NaiveOptions, type NaiveResult, runNaive } from '../../../src/sim/baseline/naive.js';
 import { NaiveMail, naiveCodec } from '../../../src/sim/baseline/naive-mail.js';
 import { NaiveUnion } from '../../../src/sim/baseline/naive-union.js';
 import { generate } from '../../../src/sim/datasets/generate.js';
 import { NETWORK_PRESETS, networkPreset } from '../../../src/sim/network/presets.js';
-import { Random } from '../../../src/sim/network/random.js';
 
 const schemaOf = (absence: 'vote' | 'abstain') =>
   defineSchema({

@@ -7,8 +7,8 @@ import { MAX_INTEGER } from '../../../src/data/schema/field.js';
 import type { Schema } from '../../../src/data/schema/schema.js';
 import { defineSchema } from '../../../src/data/schema/schema-json.js';
 import type { Value } from '../../../src/data/schema/value.js';
+import { Random } from '../../../src/protocol/local/random.js';
 import { falsifyRecord, misstateField } from '../../../src/sim/datasets/falsify.js';
-import { Random } from '../../../src/sim/network/random.js';
 
 const schemaOf = (fields: Record<string, object>): Schema =>
   defineSchema({

@@ -5,6 +5,9 @@ import type { Manifest } from '../../../src/protocol/config/manifest.js';
 import { DEFAULT_PARAMETERS, type StatisticsMode } from '../../../src/protocol/config/parameters.js';
 import { maxFaults } from '../../../src/protocol/config/quorum.js';
 import type { Evidence } from '../../../src/protocol/evidence/evidence.js';
+import { createConsortium } from '../../../src/protocol/local/consortium.js';
+import type { EpochRecord } from '../../../src/protocol/local/epoch-record.js';
+import { Random } from '../../../src/protocol/local/random.js';
 import { defaultSuite } from '../../../src/protocol/signing/default-suite.js';
 import type { Message } from '../../../src/protocol/wire/messages.js';
 import { adversaryNamed } from '../../../src/sim/adversaries/adversaries.js';
@@ -13,11 +16,8 @@ import type {
   Adversary,
   AttackContext,
 } from '../../../src/sim/adversaries/strategy/adversary.js';
-import { createConsortium } from '../../../src/sim/datasets/consortium.js';
 import { generate } from '../../../src/sim/datasets/generate.js';
-import type { EpochRecord } from '../../../src/sim/metrics/epoch-record.js';
 import { networkPreset } from '../../../src/sim/network/presets.js';
-import { Random } from '../../../src/sim/network/random.js';
 import { loadRememberingBls, Simulation } from '../remembered.js';
 
 /** Shares no memory with the suite that the banks of a simulation use. */

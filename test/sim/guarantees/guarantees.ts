@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { evidenceName, verifyEvidence } from '../../../src/protocol/evidence/evidence.js';
-import type { BankState } from '../../../src/report/report.js';
-import { bankStates } from '../../../src/sim/metrics/bank-state.js';
+import { bankStates } from '../../../src/report/model/bank-state.js';
+import type { BankState } from '../../../src/report/model/report.js';
 import { PROVABLE, sealedBy } from './guarantees-facts.js';
 import { type Cell, type Liar, nameOf, runCell, type Seen, suite } from './guarantees-run.js';
 

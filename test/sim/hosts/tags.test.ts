@@ -1,12 +1,12 @@
 import { describe, expect, it } from 'vitest';
 import { concatBytes, toHex } from '../../../src/crypto/encoding/bytes.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
+import { keysFrom } from '../../../src/protocol/local/consortium.js';
 import { guessesBought } from '../../../src/protocol/oprf/dkg/terms.js';
 import type { TagBody } from '../../../src/protocol/oprf/messages.js';
 import { tagsTable } from '../../../src/report/html/tables.js';
 import { serving } from '../../../src/sim/adversaries/oprf/bad-server.js';
 import { guessing } from '../../../src/sim/adversaries/oprf/guessers.js';
-import { keysFrom } from '../../../src/sim/datasets/consortium.js';
 import { TagRounds } from '../../../src/sim/hosts/tag-rounds.js';
 import {
   type Adversary,

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import type { Report } from '../../../src/report/report.js';
+import type { Report } from '../../../src/report/model/report.js';
 import { simulate } from '../remembered.js';
 import { expectSound } from '../run/sound-report.js';
 

@@ -1,6 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { maxFaults, quorum } from '../../../src/protocol/config/quorum.js';
+import { Random } from '../../../src/protocol/local/random.js';
 import {
   healedAtMs,
   isTimely,
@@ -9,7 +10,6 @@ import {
   propagationBoundMs,
 } from '../../../src/sim/network/network.js';
 import { describeNetwork, NETWORK_PRESETS, networkPreset } from '../../../src/sim/network/presets.js';
-import { Random } from '../../../src/sim/network/random.js';
 
 const QUIET: NetworkModel = {
   name: 'test',

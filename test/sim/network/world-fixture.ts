@@ -1,6 +1,6 @@
+import { Random } from '../../../src/protocol/local/random.js';
 import type { NetworkModel } from '../../../src/sim/network/network.js';
 import { networkPreset } from '../../../src/sim/network/presets.js';
-import { Random } from '../../../src/sim/network/random.js';
 import { formatTraceEvent } from '../../../src/sim/network/trace.js';
 import { type NodeEffects, type SimNode, World, type WorldOptions } from '../../../src/sim/network/world.js';
 

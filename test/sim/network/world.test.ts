@@ -1,9 +1,9 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
-import { EventQueue } from '../../../src/sim/network/event-queue.js';
+import { EventQueue } from '../../../src/protocol/local/event-queue.js';
+import { Random } from '../../../src/protocol/local/random.js';
 import { networkPreset } from '../../../src/sim/network/presets.js';
-import { Random } from '../../../src/sim/network/random.js';
 import { TraceDigest, type TraceEvent } from '../../../src/sim/network/trace.js';
 import { type NodeEffects, type SimNode, World } from '../../../src/sim/network/world.js';
 import { ALL, both, NONE, node, PLAIN, send, timer, world } from './world-fixture.js';

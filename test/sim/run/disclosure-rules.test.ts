@@ -3,7 +3,7 @@ import { Dataset } from '../../../src/data/records/dataset.js';
 import { defineSchema } from '../../../src/data/schema/schema-json.js';
 import { defaultDisclosureRateLimit, MAX_PAYLOAD } from '../../../src/protocol/config/payload-size.js';
 import { payloadLimit } from '../../../src/protocol/dispersal/slice-payload.js';
-import { reconcile } from '../../../src/protocol/local/reconcile.js';
+import { reconcile } from '../../../src/reconcile.js';
 
 const schema = defineSchema({
   name: 'accounts',

@@ -5,7 +5,7 @@ import { Dataset } from '../../../src/data/records/dataset.js';
 import { formatKey } from '../../../src/data/records/record.js';
 import { defineSchema } from '../../../src/data/schema/schema-json.js';
 import type { Value } from '../../../src/data/schema/value.js';
-import type { ReconcileOutcome } from '../../../src/protocol/local/reconcile.js';
+import type { ReconcileOutcome } from '../../../src/reconcile.js';
 import { readCsv } from '../../../src/sources/table/table-reader.js';
 import { reconcile } from '../remembered.js';
 

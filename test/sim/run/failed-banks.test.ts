@@ -5,7 +5,7 @@ import { isConcordatError } from '../../../src/crypto/encoding/error.js';
 import { formatKey } from '../../../src/data/records/record.js';
 import { defineSchema } from '../../../src/data/schema/schema-json.js';
 import type { Value } from '../../../src/data/schema/value.js';
-import type { ReconcileOptions, ReconcileOutcome } from '../../../src/protocol/local/reconcile.js';
+import type { ReconcileOptions, ReconcileOutcome } from '../../../src/reconcile.js';
 import { PAYMENTS } from '../../../src/sim/datasets/generate.js';
 import { readCsv } from '../../../src/sources/table/table-reader.js';
 import { reconcile } from '../remembered.js';

@@ -7,9 +7,9 @@ import { reconcileOutcome } from '../../../src/data/outcome/outcome.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
 import type { Resolver } from '../../../src/data/resolve/resolve.js';
 import { defineSchema } from '../../../src/data/schema/schema-json.js';
-import type { ReconcileOptions, ReconcileOutcome } from '../../../src/protocol/local/reconcile.js';
+import type { Reconcile } from '../../../src/protocol/local/result-rules.js';
 import { defaultSuite } from '../../../src/protocol/signing/default-suite.js';
-import type { Reconcile } from '../../../src/sim/hosts/result-rules.js';
+import type { ReconcileOptions, ReconcileOutcome } from '../../../src/reconcile.js';
 import { networkPreset } from '../../../src/sim/network/presets.js';
 import { loadRememberingBls, reconcile, Simulation, simulate } from '../remembered.js';
 

@@ -1,13 +1,13 @@
 import { describe, expect, it } from 'vitest';
 import { isConcordatError } from '../../../src/crypto/encoding/error.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
+import { Random } from '../../../src/protocol/local/random.js';
 import { defaultSuite } from '../../../src/protocol/signing/default-suite.js';
-import type { Report } from '../../../src/report/report.js';
+import type { Report } from '../../../src/report/model/report.js';
 import { adversaryNamed } from '../../../src/sim/adversaries/adversaries.js';
 import { defineAdversary } from '../../../src/sim/adversaries/strategy/adversary.js';
 import { generate, PAYMENTS } from '../../../src/sim/datasets/generate.js';
 import { networkPreset } from '../../../src/sim/network/presets.js';
-import { Random } from '../../../src/sim/network/random.js';
 import type { SimulateOptions } from '../../../src/sim/run/simulate.js';
 import { loadRememberingBls, Simulation, simulate } from '../remembered.js';
 import { expectSound } from './sound-report.js';

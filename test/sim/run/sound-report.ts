@@ -1,5 +1,5 @@
 import { expect } from 'vitest';
-import type { Report } from '../../../src/report/report.js';
+import type { Report } from '../../../src/report/model/report.js';
 import { PAYMENTS } from '../../../src/sim/datasets/generate.js';
 
 /** What every report of a run with at most f liars must say: all guarantees held, and for whom. */

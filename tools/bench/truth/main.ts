@@ -13,7 +13,7 @@ import { isOpened, parseValue, reconcileOutcome, type Value } from '../../../src
 import { agree, compareValues } from '../../../src/data/resolve/claims.js';
 import { Dataset, reconcile } from '../../../src/index.js';
 import { maxFaults } from '../../../src/protocol/config/quorum.js';
-import { nameOutcome } from '../../../src/report/outcome-details.js';
+import { nameOutcome } from '../../../src/report/model/outcome-details.js';
 import { requestOf } from '../../../test/data/outcome/reconcile-fixture.js';
 import { recordsOf, FLIGHTS as schema } from './flights.js';
 

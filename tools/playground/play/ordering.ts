@@ -1,6 +1,7 @@
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { decode } from '../../../src/crypto/encoding/encoding.js';
 import { hash } from '../../../src/crypto/hashes/hash.js';
+import type { Consortium } from '../../../src/protocol/local/consortium.js';
 import type { Suite } from '../../../src/protocol/signing/suite.js';
 import { readPeer } from '../../../src/replication/log/messages.js';
 import { BATCH_SIZE } from '../../../src/replication/operations/operation.js';
@@ -10,7 +11,6 @@ import type { Step } from '../../../src/report/html/phases.js';
 import { counted, grouped } from '../../../src/report/text/amount.js';
 import { BEGIN_MS, EngineRuns, LATENCY_MS } from '../../../src/sim/comparison/engine-run.js';
 import { FAULTS } from '../../../src/sim/comparison/faults.js';
-import type { Consortium } from '../../../src/sim/datasets/consortium.js';
 import { bankName, Camera, type Film } from './film.js';
 import { SAMPLED } from './sample.js';
 import type { Scenario } from './scenario.js';

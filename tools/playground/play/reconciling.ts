@@ -1,18 +1,18 @@
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { genesisChain, leaderOf } from '../../../src/protocol/config/chain.js';
+import type { Consortium } from '../../../src/protocol/local/consortium.js';
+import type { EpochRecord } from '../../../src/protocol/local/epoch-record.js';
+import { Random } from '../../../src/protocol/local/random.js';
 import type { Suite } from '../../../src/protocol/signing/suite.js';
 import type { Output } from '../../../src/protocol/wire/effects.js';
 import { stepOf } from '../../../src/report/html/phases.js';
+import { accuracyOf, measureEpoch } from '../../../src/report/model/epoch-report.js';
 import { counted, grouped, groupedText, percent } from '../../../src/report/text/amount.js';
 import type { Adversary } from '../../../src/sim/adversaries/strategy/adversary.js';
 import { runNaive } from '../../../src/sim/baseline/naive.js';
-import type { Consortium } from '../../../src/sim/datasets/consortium.js';
 import type { Generated } from '../../../src/sim/datasets/generate.js';
 import { Simulation } from '../../../src/sim/hosts/simulation.js';
-import type { EpochRecord } from '../../../src/sim/metrics/epoch-record.js';
-import { accuracyOf, measureEpoch } from '../../../src/sim/metrics/measure.js';
 import { type NetworkModel, propagationBoundMs } from '../../../src/sim/network/network.js';
-import { Random } from '../../../src/sim/network/random.js';
 import { bankName, Camera, type Film } from './film.js';
 import { sampleOf } from './sample.js';
 

@@ -1,7 +1,7 @@
 import { concatBytes, utf8 } from '../../../crypto/encoding/bytes.js';
 import { Dataset } from '../../../data/records/dataset.js';
+import { Random } from '../../../protocol/local/random.js';
 import { misstateField } from '../../datasets/falsify.js';
-import { Random } from '../../network/random.js';
 import { defineAdversary } from '../strategy/adversary.js';
 
 /**

@@ -1,10 +1,10 @@
 import { concatBytes } from '../../../crypto/encoding/bytes.js';
 import { Dataset, type Entry } from '../../../data/records/dataset.js';
 import { leaderOf } from '../../../protocol/config/chain.js';
+import { Random } from '../../../protocol/local/random.js';
 import type { Message } from '../../../protocol/wire/messages.js';
 import { sketchStatement } from '../../../protocol/wire/requests.js';
 import { falsifyRecord } from '../../datasets/falsify.js';
-import { Random } from '../../network/random.js';
 import { type AttackContext, defineAdversary, type RecordsContext } from '../strategy/adversary.js';
 import { lyingDraft } from '../strategy/lying-draft.js';
 

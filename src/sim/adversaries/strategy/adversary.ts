@@ -6,12 +6,12 @@ import type { Bank } from '../../../protocol/bank.js';
 import type { BankOptions } from '../../../protocol/bank-options.js';
 import type { Manifest } from '../../../protocol/config/manifest.js';
 import { BLS_STATEMENTS } from '../../../protocol/evidence/testimony.js';
+import type { Random } from '../../../protocol/local/random.js';
 import { type Statement, statementDigest } from '../../../protocol/signing/statement.js';
 import type { Suite } from '../../../protocol/signing/suite.js';
 import type { Effects, Input } from '../../../protocol/wire/effects.js';
 import { messageCodec } from '../../../protocol/wire/message-codec.js';
 import type { Message } from '../../../protocol/wire/messages.js';
-import type { Random } from '../../network/random.js';
 import type { TagAttack } from './tag-attack.js';
 
 /** Why an adversary was refused. */

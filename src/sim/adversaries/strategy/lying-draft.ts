@@ -10,6 +10,7 @@ import {
   type TableRule,
 } from '../../../data/conflict/conflict.js';
 import { firstBits } from '../../../data/conflict/withheld-digests.js';
+import type { Random } from '../../../protocol/local/random.js';
 import {
   type Draft,
   draftDigest,
@@ -19,7 +20,6 @@ import {
   tableRule,
 } from '../../../protocol/proposal/draft.js';
 import type { MessageOf } from '../../../protocol/wire/messages.js';
-import type { Random } from '../../network/random.js';
 import type { AttackContext } from './adversary.js';
 
 /**

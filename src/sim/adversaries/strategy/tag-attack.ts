@@ -2,8 +2,8 @@ import type { Ristretto } from '../../../crypto/oprf/ristretto.js';
 import type { WitnessCache } from '../../../data/oprf/witness-cache.js';
 import type { Dataset } from '../../../data/records/dataset.js';
 import type { Manifest } from '../../../protocol/config/manifest.js';
+import type { Random } from '../../../protocol/local/random.js';
 import type { TagBody } from '../../../protocol/oprf/messages.js';
-import type { Random } from '../../network/random.js';
 
 /** A message about tags. */
 export interface TagSend {

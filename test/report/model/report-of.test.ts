@@ -1,7 +1,7 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import { Dataset } from '../../../src/data/records/dataset.js';
 import { defineSchema } from '../../../src/data/schema/schema-json.js';
-import { type ReconcileOutcome, reconcile } from '../../../src/protocol/local/reconcile.js';
+import { type ReconcileOutcome, reconcile } from '../../../src/reconcile.js';
 
 const schema = defineSchema({
   name: 'accounts',

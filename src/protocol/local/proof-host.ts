@@ -3,18 +3,18 @@ import type { ChunkWitness } from '../../crypto/proofs/chunk.js';
 import { simulateProofs, trapdoorProof } from '../../crypto/proofs/development-key.js';
 import type { Claim, Verifier } from '../../crypto/proofs/groth16.js';
 import type { Schema } from '../../data/schema/schema.js';
-import type { Manifest } from '../../protocol/config/manifest.js';
+import type { ProofCost } from '../../report/model/proofs-report.js';
+import type { Manifest } from '../config/manifest.js';
 import {
   developmentTerms,
   mostProvenRows,
   type ProofTerms,
   verificationKeyOf,
-} from '../../protocol/config/proof-terms.js';
-import { findFalseClaim } from '../../protocol/statistics/proof-check.js';
-import type { ProofAnswer, ProofRequest } from '../../protocol/wire/proof-messages.js';
-import type { ProofCost } from '../metrics/proofs-report.js';
-import type { Random } from '../network/random.js';
+} from '../config/proof-terms.js';
+import { findFalseClaim } from '../statistics/proof-check.js';
+import type { ProofAnswer, ProofRequest } from '../wire/proof-messages.js';
 import { optionError } from './option-error.js';
+import type { Random } from './random.js';
 
 /**
  * What makes a simulation's proofs, under the development keys: `await openProver({ keys: 'development' })` of `concordat/zk` for

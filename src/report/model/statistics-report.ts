@@ -6,7 +6,7 @@ import { masked } from '../../data/schema/sensitive.js';
 import { formatValue } from '../../data/schema/value.js';
 import type { Manifest } from '../../protocol/config/manifest.js';
 import { leastSummed } from '../../protocol/proposal/value.js';
-import type { StatisticsReport } from '../../report/report.js';
+import type { StatisticsReport } from './report.js';
 
 /** Why a sealed epoch has no totals where they were to be opened, as a sentence; null where it has, or was to have none. */
 export function statisticsWithheld(

@@ -1,17 +1,17 @@
-import { toHex } from '../crypto/encoding/bytes.js';
-import { type BreakPattern, breakPatterns } from '../data/advice/patterns.js';
-import { trust } from '../data/advice/trust.js';
-import type { Explanation, Outcome, OutcomeRow, Tolerated, Unopened } from '../data/outcome/outcome.js';
-import { formatKey } from '../data/records/record.js';
-import type { Schema } from '../data/schema/schema.js';
-import { hasSensitive } from '../data/schema/sensitive.js';
-import type { Value } from '../data/schema/value.js';
-import type { Parameters } from '../protocol/config/parameters.js';
-import { tellRevealed } from '../sim/metrics/revealed.js';
-import type { Timeline } from '../sim/metrics/timeline.js';
-import type { Run, RunOptions } from '../sim/run/run.js';
+import { toHex } from '../../crypto/encoding/bytes.js';
+import { type BreakPattern, breakPatterns } from '../../data/advice/patterns.js';
+import { trust } from '../../data/advice/trust.js';
+import type { Explanation, Outcome, OutcomeRow, Tolerated, Unopened } from '../../data/outcome/outcome.js';
+import { formatKey } from '../../data/records/record.js';
+import type { Schema } from '../../data/schema/schema.js';
+import { hasSensitive } from '../../data/schema/sensitive.js';
+import type { Value } from '../../data/schema/value.js';
+import type { Parameters } from '../../protocol/config/parameters.js';
+import type { Timeline } from '../../sim/metrics/timeline.js';
+import type { Run, RunOptions } from '../../sim/run/run.js';
 import { type NamedBreak, nameBreak } from './named-break.js';
 import { Masking } from './redaction.js';
+import { tellRevealed } from './revealed.js';
 
 export type { Distance, NamedBreak, NamedRecord, NamedSide } from './named-break.js';
 

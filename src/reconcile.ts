@@ -1,36 +1,31 @@
-import { toHex } from '../../crypto/encoding/bytes.js';
-import type { TreeOpening } from '../../data/outcome/result-tree.js';
-import { Dataset } from '../../data/records/dataset.js';
-import type { Schema } from '../../data/schema/schema.js';
-import { type OutcomeDetails, outcomeDetails } from '../../report/outcome-details.js';
-import type { Report } from '../../report/report.js';
-import { adversaryNamed } from '../../sim/adversaries/adversaries.js';
-import type { Adversary } from '../../sim/adversaries/strategy/adversary.js';
-import { expectNames, optionError } from '../../sim/hosts/option-error.js';
+import { toHex } from './crypto/encoding/bytes.js';
+import type { TreeOpening } from './data/outcome/result-tree.js';
+import { Dataset } from './data/records/dataset.js';
+import type { Schema } from './data/schema/schema.js';
+import { STATISTICS_MODES, type StatisticsMode } from './protocol/config/parameters.js';
+import { expectTolerance, maxFaults } from './protocol/config/quorum.js';
+import { expectNames, optionError } from './protocol/local/option-error.js';
+import { dryRunStatistics, guessingOf, loadSuite, type ProfileOptions } from './protocol/local/options.js';
 import {
   describeRules,
   expectFunctions,
   type ResultRules,
   resultRules,
-} from '../../sim/hosts/result-rules.js';
-import { networkPreset } from '../../sim/network/presets.js';
-import {
-  dryRunStatistics,
-  guessingOf,
-  loadSuite,
-  type ProfileOptions,
-} from '../../sim/run/guessing-options.js';
-import { type ProofOptions, proverOf } from '../../sim/run/proof-options.js';
-import { compressOption, type RunOptions, rateLimitParameter, runConsortium } from '../../sim/run/run.js';
-import { STATISTICS_MODES, type StatisticsMode } from '../config/parameters.js';
-import { expectTolerance, maxFaults } from '../config/quorum.js';
+} from './protocol/local/result-rules.js';
 import {
   type ManifestDocument,
   manifestDocument,
   type SealDocument,
   sealDocument,
-} from '../seal/documents.js';
-import { type RootSignature, signRoot } from '../seal/receipts/cose.js';
+} from './protocol/seal/documents.js';
+import { type RootSignature, signRoot } from './protocol/seal/receipts/cose.js';
+import { type OutcomeDetails, outcomeDetails } from './report/model/outcome-details.js';
+import type { Report } from './report/model/report.js';
+import { adversaryNamed } from './sim/adversaries/adversaries.js';
+import type { Adversary } from './sim/adversaries/strategy/adversary.js';
+import { networkPreset } from './sim/network/presets.js';
+import { type ProofOptions, proverOf } from './sim/run/proof-options.js';
+import { compressOption, type RunOptions, rateLimitParameter, runConsortium } from './sim/run/run.js';
 
 /** Options of {@link reconcile}. */
 export interface ReconcileOptions extends ResultRules, ProofOptions, ProfileOptions {

@@ -3,7 +3,7 @@ import type { ConflictRow } from '../../data/conflict/conflict.js';
 import type { ReconcileRequest } from '../../data/conflict/reconcile-request.js';
 import { type Outcome, tellOutcome } from '../../data/outcome/outcome.js';
 import type { Entry } from '../../data/records/dataset.js';
-import type { EpochRecord } from './epoch-record.js';
+import type { EpochRecord } from '../../protocol/local/epoch-record.js';
 
 /**
  * What there is to tell of a bank's result when the books of all are known, as in a rehearsal: a bank among others is told

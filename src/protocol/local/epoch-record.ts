@@ -1,12 +1,12 @@
 import { toHex } from '../../crypto/encoding/bytes.js';
 import type { ReconcileRequest } from '../../data/conflict/reconcile-request.js';
 import type { Dataset } from '../../data/records/dataset.js';
-import type { Evidence } from '../../protocol/evidence/evidence.js';
-import type { Output } from '../../protocol/wire/effects.js';
-import { type Traffic, trafficBetween } from '../network/traffic.js';
-import type { ProofCost } from './proofs-report.js';
-import type { Work } from './suite.js';
-import type { TagRecord } from './tags-report.js';
+import type { TagRecord } from '../../report/model/oprf-report.js';
+import type { ProofCost } from '../../report/model/proofs-report.js';
+import type { Evidence } from '../evidence/evidence.js';
+import type { Output } from '../wire/effects.js';
+import type { Work } from './memoised-suite.js';
+import { type Traffic, trafficBetween } from './traffic.js';
 
 /** What an epoch of a simulation left behind. */
 export interface EpochRecord {

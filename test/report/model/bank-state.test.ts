@@ -4,8 +4,8 @@ import {
   type ConflictTable,
   type Holdings,
 } from '../../../src/data/conflict/conflict.js';
-import { bankStates, divergentInputs } from '../../../src/sim/metrics/bank-state.js';
-import type { EpochRecord } from '../../../src/sim/metrics/epoch-record.js';
+import type { EpochRecord } from '../../../src/protocol/local/epoch-record.js';
+import { bankStates, divergentInputs } from '../../../src/report/model/bank-state.js';
 
 const RULE = { faults: 1, absence: 'vote' } as const;
 const digest = (n: number): Uint8Array => new Uint8Array(16).fill(n);

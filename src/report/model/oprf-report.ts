@@ -1,6 +1,6 @@
 import type { Manifest } from '../../protocol/config/manifest.js';
+import type { Volume } from '../../protocol/local/traffic.js';
 import { type GuessingTerms, guessesBought, tagThreshold } from '../../protocol/oprf/dkg/terms.js';
-import type { Volume } from '../network/traffic.js';
 
 /** What the rounds of tags ahead of an epoch left behind. */
 export interface TagRecord {

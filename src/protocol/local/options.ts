@@ -2,20 +2,15 @@ import { loadBls } from '../../crypto/bls/bls-load.js';
 import { equalBytes } from '../../crypto/encoding/bytes.js';
 import { loadRistretto } from '../../crypto/oprf/ristretto-load.js';
 import type { Dataset } from '../../data/records/dataset.js';
-import {
-  defaultStatistics,
-  PROFILES,
-  type Profile,
-  type StatisticsMode,
-} from '../../protocol/config/parameters.js';
-import { profileFault } from '../../protocol/config/profile.js';
-import type { ProofsMode } from '../../protocol/config/proof-terms.js';
-import type { GuessingLimits } from '../../protocol/oprf/dkg/terms.js';
-import { tagCost } from '../../protocol/oprf/messages.js';
-import { defaultSuite } from '../../protocol/signing/default-suite.js';
-import type { Suite } from '../../protocol/signing/suite.js';
-import { integer, optionError } from '../hosts/option-error.js';
-import type { SimulatedGuessing } from '../hosts/tag-options.js';
+import type { SimulatedGuessing } from '../../sim/hosts/tag-options.js';
+import { defaultStatistics, PROFILES, type Profile, type StatisticsMode } from '../config/parameters.js';
+import { profileFault } from '../config/profile.js';
+import type { ProofsMode } from '../config/proof-terms.js';
+import type { GuessingLimits } from '../oprf/dkg/terms.js';
+import { tagCost } from '../oprf/messages.js';
+import { defaultSuite } from '../signing/default-suite.js';
+import type { Suite } from '../signing/suite.js';
+import { integer, optionError } from './option-error.js';
 
 /** The privacy profile of a dry run, and its OPRF limits under `private`. */
 export interface ProfileOptions {

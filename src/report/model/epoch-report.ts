@@ -8,12 +8,12 @@ import type { Schema } from '../../data/schema/schema.js';
 import type { Value } from '../../data/schema/value.js';
 import type { Manifest } from '../../protocol/config/manifest.js';
 import { certificateCodec } from '../../protocol/consensus/certificate.js';
-import type { DifferenceReport, EpochReport, SuspicionReport } from '../../report/report.js';
-import { maxBytesPerBank, type Volume } from '../network/traffic.js';
-import type { EpochRecord } from './epoch-record.js';
+import type { EpochRecord } from '../../protocol/local/epoch-record.js';
+import { maxBytesPerBank, type Volume } from '../../protocol/local/traffic.js';
+import { tagsReport } from './oprf-report.js';
 import { proofReports, spoiltTotals } from './proofs-report.js';
+import type { DifferenceReport, EpochReport, SuspicionReport } from './report.js';
 import { statisticsReport, statisticsWithheld } from './statistics-report.js';
-import { tagsReport } from './tags-report.js';
 
 /** What an epoch is measured against. */
 export interface MeasureContext {

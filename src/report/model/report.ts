@@ -1,7 +1,7 @@
-import type { OutlierFigure } from '../data/records/outliers.js';
-import type { Profile, StatisticsMode } from '../protocol/config/parameters.js';
-import type { ProofReport } from '../sim/metrics/proofs-report.js';
-import type { TagsReport } from '../sim/metrics/tags-report.js';
+import type { OutlierFigure } from '../../data/records/outliers.js';
+import type { Profile, StatisticsMode } from '../../protocol/config/parameters.js';
+import type { TagsReport } from './oprf-report.js';
+import type { ProofReport } from './proofs-report.js';
 
 /** What a bank turned out to be, as the honest banks see it. */
 export type BankState = 'agreed' | 'silent' | 'divergent' | 'faulty' | 'behind';

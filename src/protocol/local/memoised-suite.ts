@@ -5,11 +5,11 @@ import { isConcordatError } from '../../crypto/encoding/error.js';
 import { hash } from '../../crypto/hashes/hash.js';
 import { SharingCommitments } from '../../crypto/sharing/verifiable-sharing.js';
 import { headerCodec } from '../../crypto/slices/dealing.js';
-import { methodsOf } from '../../protocol/signing/counting-suite.js';
-import type { DispersalScheme, Suite } from '../../protocol/signing/suite.js';
-import type { Report } from '../../report/report.js';
+import type { Report } from '../../report/model/report.js';
+import { methodsOf } from '../signing/counting-suite.js';
+import type { DispersalScheme, Suite } from '../signing/suite.js';
 
-export { countingSuite, methodsOf, type Work } from '../../protocol/signing/counting-suite.js';
+export { countingSuite, methodsOf, type Work } from '../signing/counting-suite.js';
 
 /**
  * A suite whose pure verifications are computed once for all simulated banks: each is a function of its arguments, so

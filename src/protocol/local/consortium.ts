@@ -3,19 +3,14 @@ import { equalBytes } from '../../crypto/encoding/bytes.js';
 import { hash } from '../../crypto/hashes/hash.js';
 import { type BankSecrets, deriveSecrets, generateMnemonic, publicKeys } from '../../crypto/keys/keys.js';
 import type { Schema } from '../../data/schema/schema.js';
-import {
-  genesisCommitment,
-  Manifest,
-  type ManifestBody,
-  manifestDigest,
-} from '../../protocol/config/manifest.js';
-import { DEFAULT_PARAMETERS, defaultStatistics, type Parameters } from '../../protocol/config/parameters.js';
-import type { ProofTerms } from '../../protocol/config/proof-terms.js';
-import { generateTagKey } from '../../protocol/oprf/dkg/in-process.js';
-import type { GuessingLimits } from '../../protocol/oprf/dkg/terms.js';
-import type { Suite } from '../../protocol/signing/suite.js';
-import type { Random } from '../network/random.js';
-import { rehearsalSecrets } from './rehearsal-secrets.js';
+import { genesisCommitment, Manifest, type ManifestBody, manifestDigest } from '../config/manifest.js';
+import { DEFAULT_PARAMETERS, defaultStatistics, type Parameters } from '../config/parameters.js';
+import type { ProofTerms } from '../config/proof-terms.js';
+import { generateTagKey } from '../oprf/dkg/in-process.js';
+import type { GuessingLimits } from '../oprf/dkg/terms.js';
+import type { Suite } from '../signing/suite.js';
+import { rehearsalSecrets } from './dry-run-secrets.js';
+import type { Random } from './random.js';
 
 /** A consortium with everybody's secrets: only a simulator has such a thing. */
 export interface Consortium {

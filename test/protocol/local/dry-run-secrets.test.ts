@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { ProvenKey } from '../../../src/crypto/bls/bls.js';
 import { provePossession } from '../../../src/crypto/bls/bls-core.js';
 import { deriveSecrets, generateMnemonic } from '../../../src/crypto/keys/keys.js';
-import { rehearsalSecrets } from '../../../src/sim/datasets/rehearsal-secrets.js';
+import { rehearsalSecrets } from '../../../src/protocol/local/dry-run-secrets.js';
 
 const entropy = Uint8Array.from({ length: 32 }, (_, i) => 7 * i);
 

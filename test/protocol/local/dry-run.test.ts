@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest';
 import { Dataset } from '../../../src/data/records/dataset.js';
 import { defineSchema } from '../../../src/data/schema/schema-json.js';
+import { createConsortium, freshKeys } from '../../../src/protocol/local/consortium.js';
+import { Random } from '../../../src/protocol/local/random.js';
 import { verifySeal } from '../../../src/protocol/seal/verify-seal.js';
 import { defaultSuite } from '../../../src/protocol/signing/default-suite.js';
-import { createConsortium, freshKeys } from '../../../src/sim/datasets/consortium.js';
-import { Random } from '../../../src/sim/network/random.js';
-import { loadRememberingBls, reconcile, simulate } from '../remembered.js';
+import { loadRememberingBls, reconcile, simulate } from '../../sim/remembered.js';
 
 const schema = defineSchema({
   name: 'accounts',

@@ -2,8 +2,8 @@ import { describe, expect, it } from 'vitest';
 import type { ProvenKey } from '../../../src/crypto/bls/bls.js';
 import { ConcordatError } from '../../../src/crypto/encoding/error.js';
 import type { DealingHeader } from '../../../src/crypto/slices/dealing.js';
+import { countingSuite, memoisedSuite } from '../../../src/protocol/local/memoised-suite.js';
 import type { Suite } from '../../../src/protocol/signing/suite.js';
-import { countingSuite, memoisedSuite } from '../../../src/sim/metrics/suite.js';
 
 /** A suite that says yes to everything and counts how often it was really asked. */
 function askedSuite(): { suite: Suite; asked: () => number } {

@@ -1,6 +1,6 @@
-import type { Schema } from '../data/schema/schema.js';
-import { MASK, masked, maskedKey } from '../data/schema/sensitive.js';
-import type { Value } from '../data/schema/value.js';
+import type { Schema } from '../../data/schema/schema.js';
+import { MASK, masked, maskedKey } from '../../data/schema/sensitive.js';
+import type { Value } from '../../data/schema/value.js';
 import type { NamedBreak, NamedRecord } from './named-break.js';
 
 /**

@@ -1,8 +1,8 @@
 import { equalBytes } from '../../crypto/encoding/bytes.js';
 import type { ConflictTable } from '../../data/conflict/conflict.js';
 import { mayAbstain } from '../../data/schema/field.js';
-import type { BankState } from '../../report/report.js';
-import type { EpochRecord } from './epoch-record.js';
+import type { EpochRecord } from '../../protocol/local/epoch-record.js';
+import type { BankState } from './report.js';
 
 /**
  * The state of every bank after an epoch. A bank that runs the protocol unaltered speaks for itself; of the others it

@@ -1,11 +1,11 @@
-import { toHex } from '../crypto/encoding/bytes.js';
-import type { Advice } from '../data/advice/trust.js';
-import type { Break, Side } from '../data/outcome/breaks.js';
-import type { OutcomeRow } from '../data/outcome/outcome.js';
-import { formatKey } from '../data/records/record.js';
-import type { Field } from '../data/schema/field.js';
-import type { Schema } from '../data/schema/schema.js';
-import { formatValue } from '../data/schema/value.js';
+import { toHex } from '../../crypto/encoding/bytes.js';
+import type { Advice } from '../../data/advice/trust.js';
+import type { Break, Side } from '../../data/outcome/breaks.js';
+import type { OutcomeRow } from '../../data/outcome/outcome.js';
+import { formatKey } from '../../data/records/record.js';
+import type { Field } from '../../data/schema/field.js';
+import type { Schema } from '../../data/schema/schema.js';
+import { formatValue } from '../../data/schema/value.js';
 
 /** Banks that hold the same of a key, or of a field where the break is about one. */
 export interface NamedSide {

@@ -3,7 +3,7 @@ import { Dataset } from '../../../src/data/records/dataset.js';
 import { columnStatistics, type OpenedStatistics } from '../../../src/data/records/statistics.js';
 import { defineSchema } from '../../../src/data/schema/schema-json.js';
 import { DEFAULT_PARAMETERS, type StatisticsMode } from '../../../src/protocol/config/parameters.js';
-import { statisticsReport } from '../../../src/sim/metrics/statistics-report.js';
+import { statisticsReport } from '../../../src/report/model/statistics-report.js';
 
 const schema = defineSchema({
   name: 'books',
