@@ -1,7 +1,6 @@
 #!/usr/bin/env node
 import { failureLine } from '../report/terminal/failure.js';
 import { systemReason } from '../system/system-reason.js';
-import { supervised } from './commands/supervised.js';
 
 /** Commands that compute for long. Others may ask for a password, which only this thread can. */
 const LONG = ['reconcile', 'check', 'simulate', 'compare', 'verify', 'receipt', 'manifest'];
@@ -20,8 +19,8 @@ process.stderr.on('error', () => {});
 // The code is set, and Node left to end by itself: exiting now could cut off what a pipe has not taken yet.
 const args = process.argv.slice(2);
 const code = LONG.includes(args[0] ?? '')
-  ? await supervised(args)
-  : await (await import('./commands/run.js')).run(args);
+  ? await (await import('./supervised.js')).supervised(args)
+  : await (await import('./program.js')).run(args);
 process.exitCode = isLost ? 2 : code;
 
 function reasonOf(error: unknown): string {

@@ -64,7 +64,7 @@ export function spawned(cwd: string, ...args: readonly string[]): Run {
  * time, and needs no build.
  */
 export async function concordat(cwd: string, ...args: readonly string[]): Promise<Run> {
-  const { run } = await import('../../src/cli/commands/run.js');
+  const { run } = await import('../../src/cli/program.js');
   const home = process.cwd();
   const written = { stdout: '', stderr: '' };
   const spies = (['stdout', 'stderr'] as const).map((name) =>

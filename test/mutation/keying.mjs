@@ -19,7 +19,7 @@ const MODULES = [
   'data/schema/schema-json',
   'crypto/bls/bls-load',
   'node/oprf/share-file',
-  'cli/tag-key/key-folder',
+  'node/setup/share-folder',
 ];
 
 const filled = (byte) => new Uint8Array(32).fill(byte);

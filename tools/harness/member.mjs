@@ -37,7 +37,7 @@ export class Member {
     clearTimeout(this.#restart);
     const log = existsSync(join(this.store, 'log')) ? [] : ['--log', this.lives === 0 ? 'new' : 'lost'];
     const words = this.liar
-      ? [MAIN, 'spar', ...this.liar]
+      ? [MAIN, 'attack', ...this.liar]
       : ['--expose-gc', '--import', PROBE, MAIN, 'node', ...log];
     const [command, ...args] = [...this.stage.network.at(this.index), process.execPath, ...words];
     const child = spawn(command, args, {

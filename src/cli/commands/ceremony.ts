@@ -23,7 +23,7 @@ import {
   verifyCeremony,
 } from '../../zk/ceremony/ceremony.js';
 import type { CeremonyOptions } from '../../zk/ceremony/ceremony-options.js';
-import { progressOn } from '../terminal/progress.js';
+import { progressOn } from '../progress.js';
 
 interface Flags {
   readonly json?: boolean;
@@ -32,12 +32,9 @@ interface Flags {
 const banksOf = (files: readonly string[]) => files.map((file) => readOneOf(file, ['keys']).keys);
 
 /** `concordat ceremony`: the keys of proofs, made by the banks in turn. */
-export function addCeremony(program: Command): void {
-  const ceremony = program
-    .command('ceremony')
-    .description('Make the keys for proofs of statistics, bank after bank.');
+export function define(command: Command): void {
   const part = (name: string, description: string): Command =>
-    ceremony
+    command
       .command(name)
       .description(description)
       .argument('<folder>', 'the ceremony, which goes from bank to bank')

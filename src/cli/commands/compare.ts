@@ -4,9 +4,8 @@ import { paintFor } from '../../report/terminal/paint.js';
 import { isSound } from '../../report/text/conclude.js';
 import { label } from '../../report/text/summary.js';
 import { expectFile, writeFile } from '../../system/output.js';
-import { commandLine } from '../terminal/command-line.js';
-import { names, wholeNumber } from '../terminal/options.js';
-import { progressOn } from '../terminal/progress.js';
+import { commandLine, names, wholeNumber } from '../options.js';
+import { progressOn } from '../progress.js';
 
 interface CompareFlags {
   readonly banks?: readonly number[];
@@ -19,10 +18,8 @@ interface CompareFlags {
 }
 
 /** `concordat compare`: all protocols in one simulator. */
-export function addCompare(program: Command): void {
-  program
-    .command('compare')
-    .description('Measure the protocols side by side, with and without faults.')
+export function define(command: Command): void {
+  command
     .option('--banks <n,…>', 'sizes of the consortium, 4 to 100 (default: 4,7,10,31)', (text) =>
       names(text).map(wholeNumber(4, 100)),
     )

@@ -13,6 +13,9 @@ import { bankFiles, maxKdfCostOption, type OpeningFlags, openKeystore } from '..
 import { PASSWORD_HELP } from '../../node/keys/secret-input.js';
 import { sharesBeside } from '../../node/oprf/share-file.js';
 import { loadPostQuantum } from '../../node/post-quantum/schemes.js';
+import { readPredecessor } from '../../node/setup/manifest-file.js';
+import { KeyFolder } from '../../node/setup/share-folder.js';
+import { chosenProfile } from '../../node/setup/terms.js';
 import { type JoiningKeys, joiningKeys } from '../../protocol/config/joining.js';
 import { keysDocument, readJoiningDocument } from '../../protocol/config/joining-documents.js';
 import type { Profile } from '../../protocol/config/parameters.js';
@@ -23,12 +26,9 @@ import { paintFor } from '../../report/terminal/paint.js';
 import { label } from '../../report/text/summary.js';
 import { usageError } from '../../system/errors.js';
 import { expectNew, PUBLIC_FILE, SECRET_FILE, writeNewFiles } from '../../system/new-files.js';
-import { SETTINGS } from '../creation/settings.js';
-import { chosenProfile } from '../creation/terms.js';
-import { expectName, newKeystore, showMnemonic } from '../files/new-keys.js';
-import { KeyFolder } from '../tag-key/key-folder.js';
-import { lostShareOption, readPredecessor, sharesOption, succeedsOption } from '../tag-key/options.js';
-import { oneOf, wholeNumber } from '../terminal/options.js';
+import { expectName, newKeystore, showMnemonic } from '../keystore.js';
+import { lostShareOption, oneOf, sharesOption, succeedsOption, wholeNumber } from '../options.js';
+import { SETTINGS } from '../settings.js';
 
 interface KeygenFlags extends OpeningFlags {
   readonly profile?: Profile;
@@ -72,10 +72,8 @@ terminal, and nowhere when there is none: then the keystore is the only copy.
 ${PASSWORD_HELP.trimStart()}`;
 
 /** `concordat keygen`: a bank's keys, encrypted, and what it publishes of them. */
-export function addKeygen(program: Command): void {
-  program
-    .command('keygen')
-    .description('Make the keys of a bank: an encrypted keystore and a public-key file.')
+export function define(command: Command): void {
+  command
     .option('--id <name>', 'name of the bank (default: from the file’s name)')
     .option('--words <n>', 'words of a new mnemonic', oneOf(['24']))
     .option('--mnemonic-file <file>', 'use the mnemonic in this file, `-` for standard input')

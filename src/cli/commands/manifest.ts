@@ -5,6 +5,9 @@ import { loadBls } from '../../crypto/bls/bls-load.js';
 import { toHex } from '../../crypto/encoding/bytes.js';
 import { readDocuments, toldAsJson } from '../../node/keys/bank-files.js';
 import { checkedScheme } from '../../node/post-quantum/schemes.js';
+import { complaining } from '../../node/setup/complaint.js';
+import { expectNoOther, readPredecessor } from '../../node/setup/manifest-file.js';
+import { banksOfOtherProfile, proofTerms, proposedTerms, type Settings } from '../../node/setup/terms.js';
 import { type JoiningKeys, joinManifest, openProposal, propose } from '../../protocol/config/joining.js';
 import { type JoiningDocument, proposalDocument } from '../../protocol/config/joining-documents.js';
 import type { Manifest } from '../../protocol/config/manifest.js';
@@ -22,12 +25,9 @@ import { label } from '../../report/text/summary.js';
 import { usageError } from '../../system/errors.js';
 import { readSchema } from '../../system/input.js';
 import { expectFile, writeFile } from '../../system/output.js';
-import { asOption, SETTINGS, type Settings } from '../creation/settings.js';
-import { banksOfOtherProfile, proofTerms, proposedTerms } from '../creation/terms.js';
-import { expectNoOther } from '../files/founding.js';
-import { complaining } from '../tag-key/complaint.js';
-import { newKeyOption, readPredecessor, succeedsOption } from '../tag-key/options.js';
-import { progressOn } from '../terminal/progress.js';
+import { newKeyOption, succeedsOption } from '../options.js';
+import { progressOn } from '../progress.js';
+import { asOption, SETTINGS } from '../settings.js';
 
 interface ManifestFlags extends Settings {
   readonly schema?: string;
@@ -52,11 +52,8 @@ const proposalOptions = (): Option[] => [
 ];
 
 /** `concordat manifest`: a proposal from public keys, or the manifest from all that the banks sent. */
-export function addManifest(program: Command): void {
-  const command = program
-    .command('manifest')
-    .description('Check what the banks of a consortium sent, and make its manifest.')
-    .argument('<file...>', 'public-key files, a proposal, reveals and signatures');
+export function define(command: Command): void {
+  command.argument('<file...>', 'public-key files, a proposal, reveals and signatures');
   for (const option of proposalOptions()) command.addOption(option);
   command
     .option('--out <manifest.json>', 'where the manifest is written', 'manifest.json')

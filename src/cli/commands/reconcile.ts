@@ -15,6 +15,7 @@ import {
 } from '../../node/datasets/tables.js';
 import { rehearsedProofs } from '../../node/service/proof-keys.js';
 import { SIGNERS_FILE, signaturesJson, TREE_FILE, treeJson } from '../../node/service/result-files.js';
+import { expectNoFounding } from '../../node/setup/manifest-file.js';
 import type { StatisticsMode } from '../../protocol/config/parameters.js';
 import type { ProofsMode } from '../../protocol/config/proof-terms.js';
 import type { ProfileOptions } from '../../protocol/local/options.js';
@@ -37,15 +38,14 @@ import { label, summarise } from '../../report/text/summary.js';
 import { outputError, usageError } from '../../system/errors.js';
 import { bankNames, readSchemaFile, type SchemaFile } from '../../system/input.js';
 import { expectDirectory, expectNoInput, type OutputFiles, writeDirectory } from '../../system/output.js';
-import { expectNoFounding } from '../files/founding.js';
-import { ADVERSARIES_HELP } from '../terminal/adversaries-help.js';
-import { commandLine } from '../terminal/command-line.js';
+import { ADVERSARIES_HELP } from '../adversaries-help.js';
 import {
   type Assignment,
   asOfOption,
   assignments,
   bankName,
   choice,
+  commandLine,
   compressOption,
   profileOption,
   proofsOption,
@@ -58,8 +58,8 @@ import {
   tagBudgetOption,
   whereOption,
   wholeNumber,
-} from '../terminal/options.js';
-import { progressOn } from '../terminal/progress.js';
+} from '../options.js';
+import { progressOn } from '../progress.js';
 
 interface ReconcileFlags extends Selection, ProfileOptions {
   readonly schema: string;
@@ -89,10 +89,8 @@ const DEFAULT_OUT = 'out';
 const UNMASKED = 'breaks-unmasked.csv';
 
 /** `concordat reconcile`: one epoch among the banks whose files are given. */
-export function addReconcile(program: Command): void {
-  program
-    .command('reconcile')
-    .description('Run one epoch among banks, one source a bank; its file names the bank.')
+export function define(command: Command): void {
+  command
     .argument(
       '<bank.csv...>',
       'one for each bank: CSV, .xlsx, .parquet, .duckdb, postgres://…#table or .source.json',

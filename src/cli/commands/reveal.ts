@@ -16,6 +16,7 @@ import {
 import { PASSWORD_HELP } from '../../node/keys/secret-input.js';
 import { sharesBeside } from '../../node/oprf/share-file.js';
 import { checkedScheme } from '../../node/post-quantum/schemes.js';
+import { KeyFolder } from '../../node/setup/share-folder.js';
 import { propose, revealShare } from '../../protocol/config/joining.js';
 import { revealDocument } from '../../protocol/config/joining-documents.js';
 import { privacyNotice } from '../../protocol/config/profile.js';
@@ -26,8 +27,7 @@ import { paintFor } from '../../report/terminal/paint.js';
 import { consortiumLines, privacyLines } from '../../report/text/consortium-lines.js';
 import { label } from '../../report/text/summary.js';
 import { outputError } from '../../system/errors.js';
-import { KeyFolder } from '../tag-key/key-folder.js';
-import { sharesOption } from '../tag-key/options.js';
+import { sharesOption } from '../options.js';
 
 interface RevealFlags extends OpeningFlags {
   readonly keystore: string;
@@ -45,10 +45,8 @@ is written beside the keystore is also the record of that; do not delete it.
 ${PASSWORD_HELP}`;
 
 /** `concordat reveal`: opens this bank's share of the genesis seed for a proposal. */
-export function addReveal(program: Command): void {
-  program
-    .command('reveal')
-    .description('Check a proposal and open this bank’s share of the genesis seed for it.')
+export function define(command: Command): void {
+  command
     .argument('<proposal.json>', 'the proposal that all banks have')
     .requiredOption('--keystore <file>', 'the bank’s keystore, its public-key file beside it')
     .option('--password-file <file>', 'the password is in this file')

@@ -16,6 +16,8 @@ import {
 import { PASSWORD_HELP } from '../../node/keys/secret-input.js';
 import { sharesBeside } from '../../node/oprf/share-file.js';
 import { expectCeremony } from '../../node/service/proof-keys.js';
+import { complaining } from '../../node/setup/complaint.js';
+import { KeyFolder } from '../../node/setup/share-folder.js';
 import { openProposal, propose, signManifest } from '../../protocol/config/joining.js';
 import { signatureDocument } from '../../protocol/config/joining-documents.js';
 import { keySharingOf } from '../../protocol/config/proposal.js';
@@ -25,9 +27,7 @@ import { paintFor } from '../../report/terminal/paint.js';
 import { consortiumLines, showPrivacyNotice } from '../../report/text/consortium-lines.js';
 import { label } from '../../report/text/summary.js';
 import { usageError } from '../../system/errors.js';
-import { complaining } from '../tag-key/complaint.js';
-import { KeyFolder } from '../tag-key/key-folder.js';
-import { sharesOption } from '../tag-key/options.js';
+import { sharesOption } from '../options.js';
 
 interface SignFlags extends OpeningFlags {
   readonly keystore: string;
@@ -37,10 +37,8 @@ interface SignFlags extends OpeningFlags {
 }
 
 /** `concordat sign`: this bank's signature of the manifest that a proposal and all shares make. */
-export function addSign(program: Command): void {
-  program
-    .command('sign')
-    .description('Sign the manifest that a proposal and the shares of all banks make.')
+export function define(command: Command): void {
+  command
     .argument('<file...>', 'the proposal that all banks have, and what each of them revealed')
     .requiredOption('--keystore <file>', 'the bank’s keystore; what it revealed is beside it')
     .option('--password-file <file>', 'the password is in this file')

@@ -17,10 +17,10 @@ import { label, summarise } from '../../report/text/summary.js';
 import { MAX_LATENCY_MS, NETWORK_PRESETS, type NetworkPreset } from '../../sim/network/presets.js';
 import { usageError } from '../../system/errors.js';
 import { expectFile, writeFile } from '../../system/output.js';
-import { ADVERSARIES_HELP } from '../terminal/adversaries-help.js';
-import { commandLine } from '../terminal/command-line.js';
+import { ADVERSARIES_HELP } from '../adversaries-help.js';
 import {
   choice,
+  commandLine,
   compressOption,
   decimalNumber,
   names,
@@ -32,8 +32,8 @@ import {
   tagAllowanceOption,
   tagBudgetOption,
   wholeNumber,
-} from '../terminal/options.js';
-import { progressOn } from '../terminal/progress.js';
+} from '../options.js';
+import { progressOn } from '../progress.js';
 
 interface SimulateFlags extends ProfileOptions {
   readonly banks: number;
@@ -60,10 +60,8 @@ interface SimulateFlags extends ProfileOptions {
 }
 
 /** `concordat simulate`: a consortium with generated data, a simulated network and adversaries. */
-export function addSimulate(program: Command): void {
-  program
-    .command('simulate')
-    .description('Run a consortium with generated data, a simulated network and lying banks.')
+export function define(command: Command): void {
+  command
     .option('--banks <n>', 'number of banks', wholeNumber(1, MAX_BANKS), 7)
     .option(
       '--faults <F>',

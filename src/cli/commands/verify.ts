@@ -3,33 +3,34 @@ import { type Command, Option } from 'commander';
 import { loadBls } from '../../crypto/bls/bls-load.js';
 import { toHex } from '../../crypto/encoding/bytes.js';
 import { ConcordatError, isConcordatError } from '../../crypto/encoding/error.js';
-import { listedNames } from '../../data/resolve/names.js';
 import { checkTagEvidence } from '../../node/oprf/documents.js';
+import { readResult } from '../../node/service/result-files.js';
 import type { Era } from '../../node/service/succession.js';
-import { type Manifest, manifestDigest } from '../../protocol/config/manifest.js';
-import { proofTermsSummary } from '../../protocol/config/proof-terms.js';
-import { evidenceName } from '../../protocol/evidence/evidence.js';
+import { COMPLAINT_FORMAT, toldComplaint } from '../../node/setup/complaint.js';
+import type { Manifest } from '../../protocol/config/manifest.js';
 import { readManifest, readSeal } from '../../protocol/seal/documents.js';
-import { checkPartitions, partitionBodies, type VerifiedPartitions } from '../../protocol/seal/partitions.js';
-import { checkSeal, type VerifiedSeal } from '../../protocol/seal/seal.js';
+import { checkPartitions } from '../../protocol/seal/partitions.js';
+import { sealedTree } from '../../protocol/seal/receipts/issuer.js';
+import type { Seal } from '../../protocol/seal/seal.js';
+import { checkSeal } from '../../protocol/seal/seal.js';
 import { defaultSuite } from '../../protocol/signing/default-suite.js';
 import type { Suite } from '../../protocol/signing/suite.js';
 import { verifyDecision } from '../../replication/decisions/document.js';
 import { jsonText } from '../../report/artifacts.js';
-import { type Paint, paintFor } from '../../report/terminal/paint.js';
+import { paintFor } from '../../report/terminal/paint.js';
 import { printable } from '../../report/terminal/printable.js';
-import { counted, grouped } from '../../report/text/amount.js';
+import { counted } from '../../report/text/amount.js';
 import { auditFacts, auditLines } from '../../report/text/audit-lines.js';
-import { proofKeyFacts, TRUSTED } from '../../report/text/proof-words.js';
+import { verifiedDecisionLines } from '../../report/text/decision.js';
+import { toldReceipt } from '../../report/text/receipt.js';
+import { asJson, lines, wholeJson, wholeLines } from '../../report/text/seal.js';
 import { label } from '../../report/text/summary.js';
-import { evidenceInWords, toleranceInWords } from '../../report/text/verdict.js';
+import { evidenceInWords } from '../../report/text/verdict.js';
 import { attributed } from '../../system/encoding-fault.js';
 import { type InputOutputError, inputError, usageError } from '../../system/errors.js';
 import { readJson, readSchema } from '../../system/input.js';
-import { verifiedDecisionLines } from '../decide/decision-lines.js';
-import { COMPLAINT_FORMAT, toldComplaint } from '../tag-key/complaint.js';
-import { progressOn } from '../terminal/progress.js';
-import { type CosignedFlags, expectClassical, type Held, verifyCosigned } from './verify-post-quantum.js';
+import { progressOn } from '../progress.js';
+import { type CosignedFlags, expectClassical, verifyCosigned } from './verify-post-quantum.js';
 
 interface VerifyFlags extends CosignedFlags {
   readonly manifest: string;
@@ -49,10 +50,8 @@ interface VerifyFlags extends CosignedFlags {
 }
 
 /** `concordat verify`: checks a seal and the evidence in it offline. */
-export function addVerify(program: Command): void {
-  program
-    .command('verify')
-    .description('Check a seal, a decision or an audit log offline.')
+export function define(command: Command): void {
+  command
     .argument('<seal.json>', 'the seal, or with --decision a decision.json')
     .requiredOption('--manifest <manifest.json>', 'the manifest of the consortium that made it')
     .option(
@@ -145,7 +144,6 @@ async function run(sealFile: string, flags: VerifyFlags): Promise<void> {
     }
     const paint = paintFor(process.stdout, process.env);
     if (flags.receipt) {
-      const { toldReceipt } = await import('../receipt/actions.js');
       const { json, verdict, facts } = attributed(sealFile, () => toldReceipt(manifest, sealJson, suite));
       const told = facts.flatMap(([name, text]) => label(name, text, paint));
       progress.clear();
@@ -194,12 +192,7 @@ async function run(sealFile: string, flags: VerifyFlags): Promise<void> {
     const result =
       flags.result === undefined
         ? null
-        : (await import('../receipt/actions.js')).sealedTable(
-            manifest,
-            readSeal(sealJson, manifest),
-            flags.result,
-            flags.tree,
-          );
+        : sealedTable(manifest, readSeal(sealJson, manifest), flags.result, flags.tree);
     const table = result
       ? label('Table', `${result.file} is the sealed result: ${counted(result.rows, 'row')}`, paint)
       : [];
@@ -245,139 +238,14 @@ function expectSchema(manifest: Manifest, file: string): void {
   });
 }
 
-const REHEARSAL =
-  'one process made the keys of all banks, and can make any such seal: it proves nothing to others';
-
-const accusations = (manifest: Manifest, seal: VerifiedSeal): { accused: string; kind: string }[] =>
-  seal.evidence.map((evidence) => ({
-    accused: manifest.banks[evidence.accused]!.id,
-    kind: evidenceName(evidence),
-  }));
-
-const overrideFacts = ({ overrides }: VerifiedSeal, where = ''): [string, string][] =>
-  overrides
-    ? [
-        [
-          'Overrides',
-          `${grouped(overrides.standing.length)} in edition ${overrides.edition}, signed by ${listedNames(overrides.signers)}${where}`,
-        ],
-      ]
-    : [];
-
-function wholeJson(manifest: Manifest, { seals, ...whole }: VerifiedPartitions): object {
-  const partitions = partitionBodies(manifest).map((body, i) => ({
-    ...asJson(manifest, seals[i]!),
-    consortiumId: toHex(manifestDigest(body)),
-    partition: body.schema.partition,
-  }));
-  return { valid: true, consortium: manifest.body.name, ...whole, partitions };
-}
-
-function wholeLines(manifest: Manifest, whole: VerifiedPartitions, paint: Paint): string[] {
-  const accused = whole.seals.flatMap((seal, i) =>
-    accusations(manifest, seal).map(
-      ({ accused, kind }) => `${accused} ${evidenceInWords(kind)} (partition ${i})`,
-    ),
-  );
-  const facts: [string, string][] = [
-    ['Consortium', `${manifest.body.name}, ${toleranceInWords(manifest.size, manifest.faults)}`],
-    ['Profile', manifest.profile],
-    ['Partitions', `${grouped(whole.seals.length)}, complete and disjoint`],
-    ['Epoch', grouped(whole.epoch)],
-    ['Root', whole.root],
-    ['Keys', keysInWords(whole)],
-    ['Inputs', `of every partition: ${listedNames(whole.inputs) || 'none'}`],
-    ...whole.seals.flatMap((seal, i) => overrideFacts(seal, ` (partition ${i})`)),
-    ['Evidence', accused.join('; ') || 'none'],
-    ...proofKeyFacts(manifest.body.proofs),
-  ];
-  return verdictLines(whole, facts, paint);
-}
-
-const keysInWords = ({ totals }: Pick<VerifiedSeal, 'totals'>): string =>
-  (['unanimous', 'settled', 'disputed', 'unvouched', 'unresolved'] as const)
-    .map((name) => `${grouped(totals[name])} ${name}`)
-    .join(', ');
-
-function asJson(manifest: Manifest, seal: VerifiedSeal): object {
-  return {
-    valid: true,
-    rehearsal: seal.rehearsal,
-    consortium: manifest.body.name,
-    profile: manifest.profile,
-    consortiumId: toHex(manifest.consortiumId),
-    ...(manifest.schema.partition && { partition: manifest.schema.partition }),
-    epoch: seal.epoch,
-    value: toHex(seal.value),
-    resultRoot: toHex(seal.resultRoot),
-    parent: toHex(seal.parent),
-    next: toHex(seal.next),
-    totals: seal.totals,
-    inputs: seal.inputs,
-    signers: seal.signers,
-    executors: seal.executors,
-    ...(seal.overrides && { overrides: seal.overrides }),
-    evidence: accusations(manifest, seal),
-    ...(manifest.proofs && { proofs: { ...proofTermsSummary(manifest.proofs), trusts: TRUSTED } }),
-  };
-}
-
-function lines(
+/** Proves that a file is the result of a seal that was checked. @throws `NOT_VERIFIED`, `INPUT_UNREADABLE` */
+export function sealedTable(
   manifest: Manifest,
-  seal: VerifiedSeal,
-  lineage: { founding: string; successions: number[] } | null,
-  held: Held,
-  paint: Paint,
-): string[] {
-  const evidence = accusations(manifest, seal).map(
-    ({ accused, kind }) => `${accused} ${evidenceInWords(kind)}`,
-  );
-  const facts: [string, string][] = [
-    ['Consortium', `${manifest.body.name}, ${toleranceInWords(manifest.size, manifest.faults)}`],
-    ['Profile', manifest.profile],
-    ['Epoch', grouped(seal.epoch)],
-    ['Result', toHex(seal.resultRoot)],
-    ['Keys', keysInWords(seal)],
-    ['Inputs', listedNames(seal.inputs)],
-    ['Decided by', listedNames(seal.signers)],
-    ['Computed by', listedNames(seal.executors)],
-    ...overrideFacts(seal),
-    ...held.facts,
-    ['Evidence', evidence.join('; ') || 'none'],
-    ...proofKeyFacts(manifest.body.proofs),
-    ...(manifest.proofs ? TRUSTED : []).map((text): [string, string] => ['Trusts', text]),
-    ['Value', toHex(seal.value)],
-    ['Parent', toHex(seal.parent)],
-    ['Next', toHex(seal.next)],
-  ];
-  const { partition } = manifest.schema;
-  if (partition)
-    facts.unshift([
-      'Partition',
-      `index ${partition.index} of ${partition.count}: it says nothing of keys in the others`,
-    ]);
-  if (lineage)
-    facts.push(
-      ['Founding', lineage.founding],
-      [
-        'Succeeded',
-        lineage.successions.map((epoch) => `in epoch ${epoch}`).join(', ') || 'not up to this epoch',
-      ],
-    );
-  return verdictLines(seal, facts, paint);
-}
-
-function verdictLines(
-  seal: Pick<VerifiedSeal, 'totals' | 'rehearsal'>,
-  facts: readonly [string, string][],
-  paint: Paint,
-): string[] {
-  const open = seal.totals.unvouched + seal.totals.unresolved;
-  return [
-    '',
-    `  ${paint.bold(open === 0 ? paint.green('✔ the seal is valid') : paint.yellow(`! the seal is valid, ${counted(open, 'key')} of its result ${open === 1 ? 'is' : 'are'} open`))}`,
-    ...(seal.rehearsal ? ['', ...label('Rehearsal', REHEARSAL, paint)] : []),
-    '',
-    ...facts.flatMap(([name, text]) => label(name, text, paint)),
-  ];
+  seal: Seal,
+  file: string,
+  treeFile?: string,
+): { file: string; rows: number; undecidedKeys: number } {
+  const result = attributed(file, readResult(manifest.schema, file, treeFile));
+  attributed(file, () => sealedTree({ manifest, seal, ...result }));
+  return { file, rows: result.rows.length, undecidedKeys: result.tree.undecided.length };
 }

@@ -1,8 +1,8 @@
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { Option } from 'commander';
-import { wholeNumber } from '../../cli/terminal/options.js';
-import { progressOn } from '../../cli/terminal/progress.js';
+import { wholeNumber } from '../../cli/options.js';
+import { progressOn } from '../../cli/progress.js';
 import type { Bls } from '../../crypto/bls/bls.js';
 import { isConcordatError } from '../../crypto/encoding/error.js';
 import { openBankKeystoreWith } from '../../crypto/keys/bank-keystore.js';

@@ -1,4 +1,4 @@
-import { progressOn } from '../../cli/terminal/progress.js';
+import { progressOn } from '../../cli/progress.js';
 import { equalBytes, fromHex } from '../../crypto/encoding/bytes.js';
 import type { ProofsMode, ProofTerms } from '../../protocol/config/proof-terms.js';
 import { type Proposal, type ProposedBank, proposalDigest } from '../../protocol/config/proposal.js';

@@ -1,4 +1,4 @@
-import { REHEARSAL_FACT } from '../../cli/terminal/say.js';
+import { REHEARSAL_FACT } from '../../cli/output.js';
 import { toHex } from '../../crypto/encoding/bytes.js';
 import type { Manifest } from '../../protocol/config/manifest.js';
 import type { VerifiedAudit } from '../../replication/operations/audit-export.js';

@@ -1,4 +1,4 @@
-import type { ShareLimit } from '../../cli/terminal/options.js';
+import type { ShareLimit } from '../../cli/options.js';
 import type { Report } from '../model/report.js';
 import { counted, grouped } from './amount.js';
 import type { Differences } from './differences.js';

@@ -1,8 +1,8 @@
 import { cpSync, existsSync, readdirSync, rmSync } from 'node:fs';
 import { readSheet } from 'read-excel-file/node';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import { personOf } from '../../../src/cli/breaks/keys.js';
 import { exported } from '../../../src/node/ledger/export.js';
+import { personOf } from '../../../src/node/ledger/person-keys.js';
 import { signedText } from '../../../src/node/ledger/statements.js';
 import { serveOperator } from '../../../src/node/operator/server.js';
 import { LocalSigner } from '../../../src/node/signer/local-signer.js';

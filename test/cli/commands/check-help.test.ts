@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
-import { CHECK_HELP } from '../../../src/cli/commands/check-help.js';
+import { CHECK_HELP } from '../../../src/cli/commands/check.js';
 import { defineSchema } from '../../../src/data/schema/schema-json.js';
 import { defineDialect, PLAIN_DIALECT } from '../../../src/sources/dialects/dialect.js';
 

@@ -1,7 +1,7 @@
 import { existsSync, rmSync } from 'node:fs';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest';
-import { run } from '../../../src/cli/commands/run.js';
-import { asOption, SETTINGS, type SettingName } from '../../../src/cli/creation/settings.js';
+import { run } from '../../../src/cli/program.js';
+import { asOption, SETTINGS } from '../../../src/cli/settings.js';
 import { loadBls } from '../../../src/crypto/bls/bls-load.js';
 import { fromHex } from '../../../src/crypto/encoding/bytes.js';
 import { CIRCUIT_DIGEST } from '../../../src/crypto/proofs/circuit-constants.js';
@@ -9,6 +9,7 @@ import { openKeystore, readOneOf } from '../../../src/node/keys/bank-files.js';
 import { readShare } from '../../../src/node/oprf/share-file.js';
 import { ceremonyKeys } from '../../../src/node/service/proof-keys.js';
 import { manifestIn } from '../../../src/node/service/succession.js';
+import type { SettingName } from '../../../src/node/setup/terms.js';
 import type { ManifestBody } from '../../../src/protocol/config/manifest.js';
 import { DEFAULT_PARAMETERS, type Parameters } from '../../../src/protocol/config/parameters.js';
 import { privacyNotice } from '../../../src/protocol/config/profile.js';

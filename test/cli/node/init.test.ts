@@ -1,5 +1,5 @@
 import { expect, it, vi } from 'vitest';
-import { run } from '../../../src/cli/commands/run.js';
+import { run } from '../../../src/cli/program.js';
 import { password, schema } from '../commands/joining-fixture.js';
 import { Folder } from '../folder.js';
 

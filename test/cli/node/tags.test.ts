@@ -1,10 +1,10 @@
 import { chmodSync, readdirSync, statSync, utimesSync } from 'node:fs';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
-import { askNodeForTag } from '../../../src/cli/receipt/ask-node.js';
 import { encode } from '../../../src/crypto/encoding/encoding.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
 import { Node } from '../../../src/node/host/node.js';
 import { type Clock, nodeClock } from '../../../src/node/host/transport.js';
+import { askNodeForTag } from '../../../src/node/operator/client.js';
 import { metricsText } from '../../../src/node/operator/metrics.js';
 import { TagDesk } from '../../../src/node/operator/oprf-status.js';
 import { faultsOf } from '../../../src/node/operator/past.js';

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { progressOn } from '../../../src/cli/terminal/progress.js';
+import { progressOn } from '../../../src/cli/progress.js';
 import { ConcordatError } from '../../../src/crypto/encoding/error.js';
 import { evidenceName } from '../../../src/protocol/evidence/evidence.js';
 import { REPEATABLE, STATEMENT_TYPES } from '../../../src/protocol/signing/statement.js';

@@ -1,6 +1,7 @@
 import { resolve } from 'node:path';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
-import { issue, sealedTable, toldReceipt } from '../../../src/cli/receipt/actions.js';
+import { issue } from '../../../src/cli/commands/receipt.js';
+import { sealedTable } from '../../../src/cli/commands/verify.js';
 import { signaturesJson } from '../../../src/node/service/result-files.js';
 import { dealSlices } from '../../../src/protocol/dispersal/dealer.js';
 import { OwnData, placeIn } from '../../../src/protocol/dispersal/own-data.js';
@@ -9,6 +10,7 @@ import { slicesStatement } from '../../../src/protocol/dispersal/slice-header.js
 import { badSlices } from '../../../src/protocol/evidence/slice-evidence.js';
 import { reconcile } from '../../../src/reconcile.js';
 import { writeOutcome } from '../../../src/report/outcome-files.js';
+import { toldReceipt } from '../../../src/report/text/receipt.js';
 import { tagFacts } from '../../../src/report/text/tag-words.js';
 import { simulate } from '../../../src/sim/run/simulate.js';
 import { Folder } from '../../cli/folder.js';
@@ -24,7 +26,7 @@ const { c, suite, schema, secrets, booksOf, under } = await (
 ).taggedWorlds(source);
 const { manifest, run, tagged, transcript } = under(5n);
 const askNodeForTag = vi.hoisted(() => vi.fn());
-vi.mock('../../../src/cli/receipt/ask-node.js', () => ({ askNodeForTag }));
+vi.mock('../../../src/node/operator/client.js', () => ({ askNodeForTag }));
 
 describe('an epoch under tags', () => {
   it.each(Object.keys(attacks))('withstands the attack: %s', (name) => expect(attacks[name]!()).toEqual([]));

@@ -2,7 +2,7 @@ import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { shareLimit } from '../../../src/cli/terminal/options.js';
+import { shareLimit } from '../../../src/cli/options.js';
 import { differencesOf } from '../../../src/report/text/differences.js';
 import { beyond, FAILURES, type Limits } from '../../../src/report/text/limits.js';
 import { concordat, refusal } from '../../cli/built.js';

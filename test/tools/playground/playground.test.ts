@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { servePage } from '../../../src/cli/playground/server.js';
+import { servePage } from '../../../src/cli/commands/playground.js';
 import { loadBls } from '../../../src/crypto/bls/bls-load.js';
 import { OFFERED } from '../../../tools/playground/page/markup.js';
 import type { Film } from '../../../tools/playground/play/film.js';

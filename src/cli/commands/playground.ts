@@ -1,0 +1,50 @@
+import { once } from 'node:events';
+import { readFile } from 'node:fs/promises';
+import { createServer, type Server } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { fileURLToPath } from 'node:url';
+import type { Command } from 'commander';
+import { inputError, usageError } from '../../system/errors.js';
+import { systemReason } from '../../system/system-reason.js';
+import { wholeNumber } from '../options.js';
+
+/** `concordat playground`: the simulator as a page. */
+export function define(command: Command): void {
+  command
+    .option('--port <n>', 'port on 127.0.0.1; 0 for any free one', wholeNumber(0, 65_535), 0)
+    .option('--json', 'print the address and the file as JSON')
+    .action(async ({ port, json }: { port: number; json?: boolean }) => {
+      const file = PAGE;
+      const { url } = await servePage(file, port);
+      process.stdout.write(
+        json
+          ? `${JSON.stringify({ url, file })}\n`
+          : `The playground is at ${url} until Ctrl-C.\nIt is one file, which also opens without a server:\n${file}\n`,
+      );
+    });
+}
+
+/** Where the build puts the playground. */
+export const PAGE = fileURLToPath(new URL('../../../dist/playground/index.html', import.meta.url));
+
+/**
+ * Serves one page on loopback. No request names a file.
+ * @throws `INPUT_UNREADABLE` without the page, `USAGE_INVALID` when the port cannot be listened on
+ */
+export async function servePage(file: string, port: number): Promise<{ url: string; server: Server }> {
+  const page = await readFile(file).catch((cause) =>
+    inputError(file, `${systemReason(cause)}; \`npm run build\` makes it`, {}, { cause }),
+  );
+  const server = createServer(({ method, url = '' }, response) => {
+    if (method !== 'GET' && method !== 'HEAD') response.writeHead(405, { allow: 'GET, HEAD' }).end();
+    else if (!/^\/(index\.html)?(\?|$)/.test(url)) response.writeHead(404).end();
+    else
+      response
+        .writeHead(200, { 'content-type': 'text/html; charset=utf-8', 'cache-control': 'no-cache' })
+        .end(page);
+  });
+  await once(server.listen(port, '127.0.0.1'), 'listening').catch((cause) =>
+    usageError(`cannot listen on 127.0.0.1:${port}: ${systemReason(cause)}`, { cause }),
+  );
+  return { url: `http://127.0.0.1:${(server.address() as AddressInfo).port}/`, server };
+}

@@ -1,0 +1,81 @@
+import type { Bls } from '../crypto/bls/bls.js';
+import { isConcordatError } from '../crypto/encoding/error.js';
+import { createBankKeystore } from '../crypto/keys/bank-keystore.js';
+import { type BankSecrets, deriveSecrets, generateMnemonic } from '../crypto/keys/keys.js';
+import { DEFAULT_KEYSTORE_COST } from '../crypto/keys/keystore.js';
+import { readMnemonic, readPassword } from '../node/keys/secret-input.js';
+import { jsonText } from '../report/artifacts.js';
+import { inputError, usageError } from '../system/errors.js';
+import { expectNew } from '../system/new-files.js';
+import { progressOn } from './progress.js';
+
+const random = (length: number): Uint8Array => crypto.getRandomValues(new Uint8Array(length));
+
+/** A name that can be part of a file's name on every system. */
+export function expectName(id: string, place = '--id'): string {
+  const name = id.normalize('NFC');
+  if (name === '' || !name.isWellFormed() || Buffer.byteLength(name) > 64 || /[/\\\p{Cc}]/u.test(name))
+    usageError(`${place}: the name of a bank has 1 to 64 bytes, without slashes and control characters`);
+  return name;
+}
+
+interface Made {
+  readonly text: string;
+  readonly secrets: BankSecrets;
+  readonly mnemonic: string;
+  readonly isNew: boolean;
+}
+
+/** Keys from a new or given mnemonic, and the text of their keystore, which is not written yet. */
+export async function newKeystore(
+  path: string,
+  flags: { readonly mnemonicFile?: string; readonly passwordFile?: string; readonly kdfCost?: number },
+  bls: Bls,
+): Promise<Made> {
+  expectNew(path);
+  const { mnemonicFile, passwordFile, kdfCost = DEFAULT_KEYSTORE_COST } = flags;
+  const mnemonic =
+    mnemonicFile === undefined ? generateMnemonic(random(32)) : await readMnemonic(mnemonicFile);
+  const secrets = secretsOf(mnemonic, mnemonicFile);
+  const password = await readPassword(passwordFile, true);
+  const progress = progressOn(process.stderr);
+  progress.show('encrypting the keystore');
+  try {
+    const text = jsonText(createBankKeystore(mnemonic, bls, { password, random, cost: kdfCost }));
+    return { text, secrets, mnemonic, isNew: mnemonicFile === undefined };
+  } catch (error) {
+    if (isConcordatError(error, 'KEYSTORE_PASSWORD_INVALID')) usageError(error.message);
+    throw error;
+  } finally {
+    progress.clear();
+  }
+}
+
+function secretsOf(mnemonic: string, file: string | undefined): BankSecrets {
+  try {
+    return deriveSecrets(mnemonic);
+  } catch (error) {
+    if (isConcordatError(error) && file !== undefined) inputError(file, error.message);
+    throw error;
+  }
+}
+
+/** On a terminal only: anywhere else the words would end in a log. */
+export function showMnemonic(mnemonic: string): void {
+  if (!process.stderr.isTTY) {
+    process.stderr.write(
+      'concordat: no terminal, so the mnemonic is not shown: keep a copy of the keystore and its password\n',
+    );
+    return;
+  }
+  const words = mnemonic.split(' ').map((word, i) => `${String(i + 1).padStart(2)} ${word.padEnd(10)}`);
+  const rows = Array.from({ length: 6 }, (_, r) => `    ${words.slice(4 * r, 4 * r + 4).join('')}`);
+  process.stderr.write(`
+  The mnemonic of this bank. It is shown this once; the keystore holds it
+  encrypted. Who has these words has the bank's keys, without any password:
+  write them on paper, in this order, and lock it away.
+
+${rows.join('\n')}
+
+`);
+}

@@ -1,0 +1,114 @@
+// The one list of settings with which a consortium is created. `concordat manifest` makes an option of each, and
+// `concordat node init` a member of consortium.json, so neither can lack a setting that the other has.
+
+import { Option } from 'commander';
+import * as v from 'valibot';
+import type { SettingName, Settings, Spelling } from '../node/setup/terms.js';
+import {
+  DEFAULT_PARAMETERS,
+  MIN_DIFFERENCES,
+  PROFILES,
+  STATISTICS_MODES,
+} from '../protocol/config/parameters.js';
+import { DEFAULT_PROFILE, MAX_STATED_RECORDS } from '../protocol/config/profile.js';
+import { DEFAULT_PROOF_LIMITS, MAX_PROVEN_ROWS, PROOFS_MODES } from '../protocol/config/proof-terms.js';
+import { DEFAULT_BUDGET_PERIOD } from '../protocol/oprf/dkg/terms.js';
+import { profileOption, proofsOption, rateLimitOption, statisticsOption, wholeNumber } from './options.js';
+
+const MAX_U32 = 2 ** 32 - 1;
+
+/** One setting, as a command-line option and as a JSON member. */
+interface Setting<T> {
+  readonly option: () => Option;
+  readonly member: v.GenericSchema<T>;
+}
+
+const whole = (least: number, most: number): v.GenericSchema<number> =>
+  v.custom<number>(
+    (value) => Number.isInteger(value) && Number(value) >= least && Number(value) <= most,
+    `must be a whole number from ${least} to ${most}`,
+  );
+
+/** 31 days. A successor cannot bring a renewal forward, so a period typed in milliseconds must not pass. */
+const MAX_PERIOD_SECONDS = 31 * 86_400;
+
+const number = (flags: string, help: string, least: number, most = MAX_U32): Setting<number> => ({
+  option: () => new Option(flags, help).argParser(wholeNumber(least, most)),
+  member: whole(least, most),
+});
+
+const text = (flags: string, help: string): Setting<string> => ({
+  option: () => new Option(flags, help),
+  member: v.string('must be a text'),
+});
+
+const choice = <const T extends readonly string[]>(option: () => Option, choices: T): Setting<T[number]> => ({
+  option,
+  member: v.picklist(choices, `must be one of ${choices.join(', ')}`),
+});
+
+/** Every setting, by its name in consortium.json. The option has the same name, with hyphens. */
+export const SETTINGS = {
+  profile: choice(() => profileOption(`${DEFAULT_PROFILE}, or as in --succeeds`), PROFILES),
+  records: number(
+    '--records <n>',
+    'records of the largest bank; private derives its OPRF budget and allowance from this number',
+    1,
+    MAX_STATED_RECORDS,
+  ),
+  name: text('--name <name>', 'name of the consortium (default: the schema’s)'),
+  faults: number('--faults <F>', 'Byzantine banks to tolerate (default: the most that are possible)', 0),
+  delta: number('--delta <ms>', `bound on a message’s delay (default: ${DEFAULT_PARAMETERS.delta})`, 1),
+  statistics: choice(statisticsOption, STATISTICS_MODES),
+  maxDifferences: number(
+    '--max-differences <n>',
+    `keys on which a bank may differ from the leader and still be an input (default: ${DEFAULT_PARAMETERS.maxDifferences})`,
+    MIN_DIFFERENCES,
+    2 ** 18,
+  ),
+  disclosureRateLimit: { option: rateLimitOption, member: whole(0, MAX_U32) },
+  tagBudget: number(
+    '--tag-budget <n>',
+    'OPRF evaluations that each bank grants each bank in a period; a new record takes two (default: records / 20, at least 16)',
+    1,
+  ),
+  tagAllowance: number(
+    '--tag-allowance <n>',
+    'further evaluations, granted once for each OPRF key, to tag a whole dataset (default: 2.1 × records)',
+    0,
+  ),
+  tagPeriod: number(
+    '--tag-period <seconds>',
+    `time after which the OPRF budget is renewed (default: ${DEFAULT_BUDGET_PERIOD}, one day)`,
+    1,
+    MAX_PERIOD_SECONDS,
+  ),
+  proofs: choice(proofsOption, PROOFS_MODES),
+  ceremony: text('--ceremony <folder>', 'with proofs: the finished ceremony that made their keys'),
+  provingTime: number(
+    '--proving-time <ms>',
+    `with proofs: time to make and verify them (default: ${DEFAULT_PROOF_LIMITS.provingTime}, more with more rows or columns)`,
+    1,
+  ),
+  provenRows: number(
+    '--proven-rows <n>',
+    `with proofs: differing keys beyond which an epoch has no totals (default: ${DEFAULT_PROOF_LIMITS.maxRows})`,
+    1,
+    MAX_PROVEN_ROWS,
+  ),
+  roles: text('--roles <roles.json>', 'who may submit which replicated operations (default: all may, all)'),
+} satisfies { readonly [K in SettingName]: Setting<ValueOf<K>> };
+
+type ValueOf<K extends SettingName> = NonNullable<Settings[K]>;
+
+/** The settings as optional members of consortium.json. */
+export const settingMembers = Object.fromEntries(
+  Object.entries(SETTINGS).map(([name, { member }]) => [name, v.optional(member)]),
+) as { readonly [K in SettingName]: v.OptionalSchema<v.GenericSchema<ValueOf<K>>, undefined> };
+
+/** Spells a setting as a command-line option: `--profile shared`. */
+export const asOption: Spelling = (name, value) =>
+  `${SETTINGS[name].option().long}${value === undefined ? '' : ` ${value}`}`;
+
+/** Spells a setting as a member of consortium.json: `"profile": "shared"`. */
+export const asMember: Spelling = (name, value) => `"${name}"${value === undefined ? '' : `: "${value}"`}`;

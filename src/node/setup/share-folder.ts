@@ -1,0 +1,100 @@
+import { randomBytes } from 'node:crypto';
+import { existsSync } from 'node:fs';
+import { toHex } from '../../crypto/encoding/bytes.js';
+import { encode } from '../../crypto/encoding/encoding.js';
+import { unlessRefused } from '../../crypto/encoding/error.js';
+import { identity } from '../../crypto/keys/identity.js';
+import type { BankSecrets } from '../../crypto/keys/keys.js';
+import type { ManifestBody } from '../../protocol/config/manifest.js';
+import { labelled } from '../../protocol/oprf/dkg/dleq.js';
+import type { KeyGeneration, KeySharing } from '../../protocol/oprf/dkg/generation.js';
+import { planCodec } from '../../protocol/oprf/dkg/messages.js';
+import { type KeyContribution, type KeyPredecessor, keyOffer } from '../../protocol/oprf/dkg/offer.js';
+import { formerPlace } from '../../protocol/oprf/dkg/rules.js';
+import { inputError } from '../../system/errors.js';
+import { writeOnce } from '../keys/bank-files.js';
+import {
+  eraseSecret,
+  fileOfBank,
+  oneTimeFile,
+  readSecret,
+  readShare,
+  shareFile,
+  writeSecret,
+  writeShare,
+} from '../oprf/share-file.js';
+
+/** One bank's side of a generation, in its folder of shares. It takes part in one at a time. All methods throw `InputOutputError`. */
+export class KeyFolder {
+  readonly #oneTime: string;
+  /** Names the plan for which the one-time secret has dealt. */
+  readonly #dealt: string;
+
+  constructor(
+    private readonly folder: string,
+    private readonly bank: string,
+    private readonly secrets: BankSecrets,
+  ) {
+    this.#oneTime = oneTimeFile(folder, bank);
+    this.#dealt = fileOfBank(folder, bank, 'dealt');
+  }
+
+  /** Begins a generation, and gives up any that is not finished. @param withoutShare it is lost, or not needed */
+  offer(predecessor: KeyPredecessor | null, withoutShare = false): Uint8Array {
+    const { folder, bank: id, secrets } = this;
+    const own = { id, identity: secrets.use('identity', (key) => identity.publicKey(key)) };
+    const holds = predecessor && !withoutShare && formerPlace(predecessor, own) >= 0;
+    if (holds && !existsSync(shareFile(folder, predecessor.guessing, id)))
+      inputError(
+        folder,
+        `it has no share of ${id} under the manifest in force: name the folder with --shares, or say --lost-share`,
+      );
+    const share = holds ? readShare(folder, predecessor, id, secrets) : null;
+    const oneTime = randomBytes(32);
+    this.#forget();
+    writeSecret(this.#oneTime, oneTime, secrets, predecessor?.guessing);
+    return keyOffer(id, { oneTime, share }, predecessor, secrets, identity);
+  }
+
+  /** What `deal` makes of the bank's contribution; never for a second plan, whose last mover would know this bank's part. */
+  dealing<T>({ plan, keepsKey, dealers }: KeyGeneration, deal: (contribution: KeyContribution) => T): T {
+    const { folder, bank, secrets } = this;
+    const oneTime = this.#readOneTime();
+    const reshares = keepsKey && dealers.some((dealer) => plan.banks[dealer]!.id === bank);
+    const dealt = deal({
+      oneTime,
+      share: reshares ? readShare(folder, plan.predecessor!, bank, secrets) : null,
+    });
+    const record = { plan: toHex(labelled('dealt', encode(planCodec, plan))) };
+    writeOnce(this.#dealt, record, `${bank} has dealt for other banks or one-time keys: all begin again`);
+    return dealt;
+  }
+
+  /** The bank's share under a manifest that is to be signed, as read back from its file. The one-time secret is gone then. */
+  receive(body: ManifestBody, sharing: KeySharing, predecessor?: KeyPredecessor | null): Uint8Array {
+    const { folder, bank, secrets } = this;
+    const index = body.banks.findIndex(({ id }) => id === bank);
+    const receive = () => sharing.receive(index, this.#readOneTime());
+    if (!existsSync(shareFile(folder, body.guessing!, bank)))
+      writeShare(folder, body.guessing!, bank, receive(), secrets, predecessor?.guessing);
+    const share = readShare(folder, body, bank, secrets);
+    // Where a command is repeated, the secret that is there may be that of a later generation.
+    if (unlessRefused(receive)) this.#forget();
+    return share;
+  }
+
+  #readOneTime(): Uint8Array {
+    if (!existsSync(this.#oneTime))
+      inputError(
+        this.folder,
+        `it has no one-time key of ${this.bank}: the bank has signed already, or began with other --shares`,
+      );
+    return readSecret(this.#oneTime, this.secrets);
+  }
+
+  /** In this order: the secret must never be there without the record of what it dealt for. */
+  #forget(): void {
+    eraseSecret(this.#oneTime);
+    eraseSecret(this.#dealt);
+  }
+}

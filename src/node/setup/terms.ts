@@ -1,0 +1,198 @@
+// Turns the settings of `concordat manifest` or of consortium.json into the terms of a proposal, and explains what is wrong
+// with them in the user's own spelling.
+import { listedNames } from '../../data/resolve/names.js';
+import { labelProblem } from '../../data/schema/field-check.js';
+import type { Schema } from '../../data/schema/schema.js';
+import type { Manifest } from '../../protocol/config/manifest.js';
+import {
+  DEFAULT_PARAMETERS,
+  defaultStatistics,
+  type Parameters,
+  type Profile,
+  type StatisticsMode,
+} from '../../protocol/config/parameters.js';
+import {
+  DEFAULT_PROFILE,
+  expectNoHashPartition,
+  oprfLimitsFor,
+  profileFault,
+} from '../../protocol/config/profile.js';
+import {
+  DEFAULT_PROOF_LIMITS,
+  defaultProvingTime,
+  type ProofsMode,
+  proofsConflict,
+} from '../../protocol/config/proof-terms.js';
+import type { Proposal, ProposedBank } from '../../protocol/config/proposal.js';
+import { expectTolerance, maxFaults } from '../../protocol/config/quorum.js';
+import type { GuessingLimits } from '../../protocol/oprf/dkg/terms.js';
+import { usageError } from '../../system/errors.js';
+import { readRolesFile } from '../../system/input.js';
+import { ceremonyKeys } from '../service/proof-keys.js';
+
+/** The settings with which a consortium is created. `concordat manifest --help` describes each. */
+export interface Settings {
+  readonly profile?: Profile | undefined;
+  readonly records?: number | undefined;
+  readonly name?: string | undefined;
+  readonly faults?: number | undefined;
+  readonly delta?: number | undefined;
+  readonly statistics?: StatisticsMode | undefined;
+  readonly maxDifferences?: number | undefined;
+  readonly disclosureRateLimit?: number | undefined;
+  readonly tagBudget?: number | undefined;
+  readonly tagAllowance?: number | undefined;
+  readonly tagPeriod?: number | undefined;
+  readonly proofs?: ProofsMode | undefined;
+  readonly ceremony?: string | undefined;
+  readonly provingTime?: number | undefined;
+  readonly provenRows?: number | undefined;
+  readonly roles?: string | undefined;
+}
+
+/** The name of a setting. */
+export type SettingName = keyof Settings;
+
+/** Formats a setting, with a value if one is given, as the user has to write it. Error messages use it. */
+export type Spelling = (name: SettingName, value?: string) => string;
+
+/** The terms that are known before any bank has published its keys. */
+export interface ProposedTerms extends Omit<Proposal, 'banks' | 'guessing' | 'proofs'> {
+  /** The OPRF limits, under the `private` profile. */
+  readonly guessing?: GuessingLimits;
+}
+
+/** The consortium that is being created. */
+interface Context {
+  readonly schema: Schema;
+  /** The banks, in the order in which they will be given to `propose`. */
+  readonly banks: readonly { readonly id: string }[];
+  /** The manifest in force, if this is its successor. */
+  readonly predecessor?: Manifest | undefined;
+  readonly spell: Spelling;
+}
+
+/**
+ * The profile that was asked for; otherwise that of the manifest in force, or `private` for a new consortium.
+ * @throws `USAGE_INVALID` for a `shared` successor of a `private` manifest
+ */
+export function chosenProfile(profile: Profile | undefined, predecessor: Manifest | undefined): Profile {
+  if (profile === 'shared' && predecessor?.profile === 'private')
+    usageError('--profile shared: the manifest in force is private, and so are its successors');
+  return profile ?? predecessor?.profile ?? DEFAULT_PROFILE;
+}
+
+/**
+ * Applies the defaults to the settings, and checks all that can be checked without the banks' keys.
+ * @throws `USAGE_INVALID`, `TOO_MANY_FAULTS`, `PROFILE_HASH_PARTITION`, `INPUT_UNREADABLE`
+ */
+export function proposedTerms(settings: Settings, context: Context): ProposedTerms {
+  const { schema, banks, predecessor, spell } = context;
+  const { faults = maxFaults(banks.length), name = schema.name, roles } = settings;
+  const problem = labelProblem(name, 256);
+  if (problem) usageError(`${spell('name')} ${problem}`);
+  expectTolerance(banks.length, faults);
+  const profile = chosenProfile(settings.profile, predecessor);
+  const unprotected = profileFault(profile, faults, spell('profile', 'shared'));
+  if (unprotected)
+    usageError(
+      predecessor?.profile === 'private'
+        ? 'a successor of a private manifest must tolerate a Byzantine bank, which takes 4 banks: with f = 0 private protects nothing'
+        : `the profile ${unprotected}`,
+    );
+  expectNoHashPartition(profile, schema);
+  const guessing = oprfLimits(settings, profile, context);
+  const parameters = parametersOf(settings, profile, predecessor);
+  expectProofSettings(settings, parameters, context);
+  return {
+    name,
+    faults,
+    schema,
+    profile,
+    parameters,
+    ...(guessing && { guessing }),
+    ...(roles !== undefined && { roles: readRolesFile(roles, banks) }),
+  };
+}
+
+/**
+ * A successor keeps the parameters that are not given. By default it opens no more statistics than its predecessor or its profile does.
+ * Every parameter is named here, so the compiler reports a new one that has no setting.
+ */
+function parametersOf(settings: Settings, profile: Profile, predecessor: Context['predecessor']): Parameters {
+  const defaults = predecessor?.parameters ?? DEFAULT_PARAMETERS;
+  const statistics = defaults.statistics === 'none' ? 'none' : defaultStatistics(profile);
+  return {
+    delta: settings.delta ?? defaults.delta,
+    statistics: settings.statistics ?? statistics,
+    maxDifferences: settings.maxDifferences ?? defaults.maxDifferences,
+    disclosureRateLimit: settings.disclosureRateLimit ?? defaults.disclosureRateLimit,
+  };
+}
+
+/** A limit that is given wins over one derived from `records`, and that wins over the limit of the manifest in force. */
+function oprfLimits(
+  { records, tagBudget, tagAllowance, tagPeriod }: Settings,
+  profile: Profile,
+  { predecessor, spell }: Context,
+): GuessingLimits | undefined {
+  if (profile === 'shared') {
+    if ((tagBudget ?? tagAllowance ?? tagPeriod) === undefined) return undefined;
+    usageError(
+      `${spell('tagBudget')}, ${spell('tagAllowance')} and ${spell('tagPeriod')} go with ${spell('profile', 'private')}`,
+    );
+  }
+  const defaults = records === undefined ? predecessor?.guessing : oprfLimitsFor(records);
+  const budget = tagBudget ?? defaults?.budget;
+  const allowance = tagAllowance ?? defaults?.allowance;
+  if (budget === undefined || allowance === undefined)
+    usageError(
+      `the private profile needs ${spell('records')}, the number of records of the largest bank, to derive its OPRF budget; if every member may see all records, choose ${spell('profile', 'shared')}`,
+    );
+  return { budget, allowance, period: tagPeriod ?? predecessor?.guessing?.period };
+}
+
+function expectProofSettings(settings: Settings, parameters: Parameters, { schema, spell }: Context): void {
+  const required = spell('proofs', 'required');
+  if (settings.proofs !== 'required') {
+    if ((settings.ceremony ?? settings.provingTime ?? settings.provenRows) === undefined) return;
+    usageError(
+      `${spell('ceremony')}, ${spell('provingTime')} and ${spell('provenRows')} go with ${required}`,
+    );
+  }
+  // Under `private` nothing but an explicit choice opens totals.
+  if (settings.statistics === undefined && parameters.statistics === 'none')
+    usageError(
+      `${required} proves totals, and the private profile opens none unless you add ${spell('statistics', 'aggregate')}`,
+    );
+  const conflict = proofsConflict(schema, parameters);
+  if (conflict) usageError(`${spell('proofs')} ${conflict}`);
+  if (settings.ceremony === undefined)
+    usageError(`${required} needs ${spell('ceremony')}: see \`concordat ceremony --help\``);
+}
+
+/** Names the banks that made their public-key files for the other profile, in a sentence; null if there are none. */
+export function banksOfOtherProfile(profile: Profile, banks: readonly ProposedBank[]): string | null {
+  const isPrivate = profile === 'private';
+  const ids = banks.filter(({ keyOffer }) => Boolean(keyOffer) !== isPrivate).map(({ id }) => id);
+  if (ids.length === 0) return null;
+  return `the profile is ${profile}, but ${listedNames(ids)} made keys for ${isPrivate ? 'shared' : 'private'}`;
+}
+
+/**
+ * The terms of proofs, with the keys of a ceremony among exactly these banks. {@link proposedTerms} has checked the settings.
+ * @throws as `ceremonyKeys`
+ */
+export async function proofTerms(
+  settings: Settings,
+  schema: Schema,
+  banks: readonly ProposedBank[],
+): Promise<Pick<Proposal, 'proofs'>> {
+  const {
+    ceremony,
+    provenRows: maxRows = DEFAULT_PROOF_LIMITS.maxRows,
+    provingTime = defaultProvingTime(schema, maxRows),
+  } = settings;
+  if (ceremony === undefined) return {};
+  return { proofs: { provingTime, maxRows, ...(await ceremonyKeys(ceremony, banks)) } };
+}

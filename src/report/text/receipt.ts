@@ -1,0 +1,50 @@
+import { REHEARSAL_FACT } from '../../cli/output.js';
+import { listedNames } from '../../data/resolve/names.js';
+import { MASK } from '../../data/schema/sensitive.js';
+import type { Manifest } from '../../protocol/config/manifest.js';
+import { checkReceipt } from '../../protocol/seal/receipts/check-receipt.js';
+import type { Suite } from '../../protocol/signing/suite.js';
+import { neutral } from '../csv-text.js';
+
+/** Checks a receipt, and says it for programs and for people, without sensitive values. @throws as `checkReceipt` */
+export function toldReceipt(
+  manifest: Manifest,
+  document: unknown,
+  suite: Suite,
+): { json: object; verdict: string; facts: [string, string][] } {
+  const verified = checkReceipt(manifest, document, suite);
+  const { fields, keyIndexes } = manifest.schema;
+  const { claim, undecidedFields } = verified;
+  const key = verified.key.map((text, i) => (fields[keyIndexes[i]!]!.sensitive ? MASK : text));
+  const cells = fields.flatMap(({ name, sensitive }) =>
+    claim.state === 'present' && !undecidedFields.includes(name)
+      ? [[name, sensitive ? MASK : claim.row[name]] as const]
+      : [],
+  );
+  // Quoted, and what cannot be seen written out: a key that only looks like another must not pass for it.
+  const quoted = (text: unknown): string => neutral(JSON.stringify(text));
+  const facts: [string, string][] = [
+    ['Consortium', manifest.body.name],
+    ['Epoch', String(verified.epoch)],
+    ['Result', verified.resultRoot],
+    ['Signed by', listedNames(verified.signers)],
+    ['Key', key.map(quoted).join(', ')],
+    ...cells.map(([name, text], i): [string, string] => [i === 0 ? 'Row' : '', `${name}: ${quoted(text)}`]),
+  ];
+  if (undecidedFields.length > 0) facts.push(['Undecided', undecidedFields.join(', ')]);
+  if (claim.state === 'undecided') facts.push(['Class', claim.class]);
+  if (claim.state === 'present' && claim.override)
+    facts.push(['Override', `number ${claim.override} decided what the books left open of this row`]);
+  if (verified.absentByOverride)
+    facts.push([
+      'Overrides',
+      `made ${verified.absentByOverride} of this epoch’s keys absent; this may be one`,
+    ]);
+  if (verified.rehearsal) facts.unshift(REHEARSAL_FACT);
+  const told = claim.state === 'present' ? { ...claim, row: Object.fromEntries(cells) } : claim;
+  return {
+    json: { valid: true, ...verified, key, claim: told },
+    verdict: `✔ the receipt is valid: its key is ${claim.state}`,
+    facts,
+  };
+}

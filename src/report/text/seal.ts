@@ -1,0 +1,149 @@
+import { toHex } from '../../crypto/encoding/bytes.js';
+import { listedNames } from '../../data/resolve/names.js';
+import { type Manifest, manifestDigest } from '../../protocol/config/manifest.js';
+import { proofTermsSummary } from '../../protocol/config/proof-terms.js';
+import { evidenceName } from '../../protocol/evidence/evidence.js';
+import { partitionBodies, type VerifiedPartitions } from '../../protocol/seal/partitions.js';
+import type { VerifiedSeal } from '../../protocol/seal/seal.js';
+import type { Paint } from '../terminal/paint.js';
+import { counted, grouped } from './amount.js';
+import { proofKeyFacts, TRUSTED } from './proof-words.js';
+import { label } from './summary.js';
+import { evidenceInWords, toleranceInWords } from './verdict.js';
+
+const REHEARSAL =
+  'one process made the keys of all banks, and can make any such seal: it proves nothing to others';
+
+const accusations = (manifest: Manifest, seal: VerifiedSeal): { accused: string; kind: string }[] =>
+  seal.evidence.map((evidence) => ({
+    accused: manifest.banks[evidence.accused]!.id,
+    kind: evidenceName(evidence),
+  }));
+
+const overrideFacts = ({ overrides }: VerifiedSeal, where = ''): [string, string][] =>
+  overrides
+    ? [
+        [
+          'Overrides',
+          `${grouped(overrides.standing.length)} in edition ${overrides.edition}, signed by ${listedNames(overrides.signers)}${where}`,
+        ],
+      ]
+    : [];
+
+export function wholeJson(manifest: Manifest, { seals, ...whole }: VerifiedPartitions): object {
+  const partitions = partitionBodies(manifest).map((body, i) => ({
+    ...asJson(manifest, seals[i]!),
+    consortiumId: toHex(manifestDigest(body)),
+    partition: body.schema.partition,
+  }));
+  return { valid: true, consortium: manifest.body.name, ...whole, partitions };
+}
+
+export function wholeLines(manifest: Manifest, whole: VerifiedPartitions, paint: Paint): string[] {
+  const accused = whole.seals.flatMap((seal, i) =>
+    accusations(manifest, seal).map(
+      ({ accused, kind }) => `${accused} ${evidenceInWords(kind)} (partition ${i})`,
+    ),
+  );
+  const facts: [string, string][] = [
+    ['Consortium', `${manifest.body.name}, ${toleranceInWords(manifest.size, manifest.faults)}`],
+    ['Profile', manifest.profile],
+    ['Partitions', `${grouped(whole.seals.length)}, complete and disjoint`],
+    ['Epoch', grouped(whole.epoch)],
+    ['Root', whole.root],
+    ['Keys', keysInWords(whole)],
+    ['Inputs', `of every partition: ${listedNames(whole.inputs) || 'none'}`],
+    ...whole.seals.flatMap((seal, i) => overrideFacts(seal, ` (partition ${i})`)),
+    ['Evidence', accused.join('; ') || 'none'],
+    ...proofKeyFacts(manifest.body.proofs),
+  ];
+  return verdictLines(whole, facts, paint);
+}
+
+const keysInWords = ({ totals }: Pick<VerifiedSeal, 'totals'>): string =>
+  (['unanimous', 'settled', 'disputed', 'unvouched', 'unresolved'] as const)
+    .map((name) => `${grouped(totals[name])} ${name}`)
+    .join(', ');
+
+export function asJson(manifest: Manifest, seal: VerifiedSeal): object {
+  return {
+    valid: true,
+    rehearsal: seal.rehearsal,
+    consortium: manifest.body.name,
+    profile: manifest.profile,
+    consortiumId: toHex(manifest.consortiumId),
+    ...(manifest.schema.partition && { partition: manifest.schema.partition }),
+    epoch: seal.epoch,
+    value: toHex(seal.value),
+    resultRoot: toHex(seal.resultRoot),
+    parent: toHex(seal.parent),
+    next: toHex(seal.next),
+    totals: seal.totals,
+    inputs: seal.inputs,
+    signers: seal.signers,
+    executors: seal.executors,
+    ...(seal.overrides && { overrides: seal.overrides }),
+    evidence: accusations(manifest, seal),
+    ...(manifest.proofs && { proofs: { ...proofTermsSummary(manifest.proofs), trusts: TRUSTED } }),
+  };
+}
+
+export function lines(
+  manifest: Manifest,
+  seal: VerifiedSeal,
+  lineage: { founding: string; successions: number[] } | null,
+  held: { readonly facts: readonly [string, string][] },
+  paint: Paint,
+): string[] {
+  const evidence = accusations(manifest, seal).map(
+    ({ accused, kind }) => `${accused} ${evidenceInWords(kind)}`,
+  );
+  const facts: [string, string][] = [
+    ['Consortium', `${manifest.body.name}, ${toleranceInWords(manifest.size, manifest.faults)}`],
+    ['Profile', manifest.profile],
+    ['Epoch', grouped(seal.epoch)],
+    ['Result', toHex(seal.resultRoot)],
+    ['Keys', keysInWords(seal)],
+    ['Inputs', listedNames(seal.inputs)],
+    ['Decided by', listedNames(seal.signers)],
+    ['Computed by', listedNames(seal.executors)],
+    ...overrideFacts(seal),
+    ...held.facts,
+    ['Evidence', evidence.join('; ') || 'none'],
+    ...proofKeyFacts(manifest.body.proofs),
+    ...(manifest.proofs ? TRUSTED : []).map((text): [string, string] => ['Trusts', text]),
+    ['Value', toHex(seal.value)],
+    ['Parent', toHex(seal.parent)],
+    ['Next', toHex(seal.next)],
+  ];
+  const { partition } = manifest.schema;
+  if (partition)
+    facts.unshift([
+      'Partition',
+      `index ${partition.index} of ${partition.count}: it says nothing of keys in the others`,
+    ]);
+  if (lineage)
+    facts.push(
+      ['Founding', lineage.founding],
+      [
+        'Succeeded',
+        lineage.successions.map((epoch) => `in epoch ${epoch}`).join(', ') || 'not up to this epoch',
+      ],
+    );
+  return verdictLines(seal, facts, paint);
+}
+
+function verdictLines(
+  seal: Pick<VerifiedSeal, 'totals' | 'rehearsal'>,
+  facts: readonly [string, string][],
+  paint: Paint,
+): string[] {
+  const open = seal.totals.unvouched + seal.totals.unresolved;
+  return [
+    '',
+    `  ${paint.bold(open === 0 ? paint.green('✔ the seal is valid') : paint.yellow(`! the seal is valid, ${counted(open, 'key')} of its result ${open === 1 ? 'is' : 'are'} open`))}`,
+    ...(seal.rehearsal ? ['', ...label('Rehearsal', REHEARSAL, paint)] : []),
+    '',
+    ...facts.flatMap(([name, text]) => label(name, text, paint)),
+  ];
+}

@@ -1,0 +1,35 @@
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { afterAll, expect, it } from 'vitest';
+import { manifestDocument } from '../../../src/protocol/seal/documents.js';
+import { consortium } from '../../protocol/fixtures/network.js';
+import { concordat } from '../built.js';
+
+const cwd = mkdtempSync(`${tmpdir()}/concordat-spar-`);
+afterAll(() => rmSync(cwd, { recursive: true }));
+
+it('nobody spars without naming the consortium as one for tests, without keys, or by what is no strategy', async () => {
+  const manifest = manifestDocument((await consortium(4, 1)).manifest);
+  const peers = Object.fromEntries([0, 1, 2, 3].map((i) => [`bank-${i}`, `127.0.0.1:${1 + i}`]));
+  const node = {
+    bank: 'bank-0',
+    keys: { signer: 'socket' },
+    listen: peers['bank-0'],
+    peers,
+    data: { source: 'books.csv' },
+  };
+  for (const [name, json] of Object.entries({ manifest, node }))
+    writeFileSync(`${cwd}/${name}.json`, JSON.stringify(json));
+  for (const [told, ...args] of [
+    ['consortium for tests', 'silent'],
+    ['consortium for tests', 'silent', '--staging=00'],
+    ['needs the keystore', 'silent', `--staging=${manifest.consortiumId}`],
+    ['no adversary', 'kind'],
+    ['--trigger', 'silent', '--trigger={'],
+    ['--trigger', 'silent', '--trigger={"kind":"after","heard":"rumour"}'],
+  ])
+    expect(await concordat(cwd, 'attack', ...args)).toMatchObject({
+      code: 2,
+      stderr: expect.stringContaining(told!),
+    });
+});

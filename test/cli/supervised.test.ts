@@ -1,0 +1,63 @@
+import { spawn } from 'node:child_process';
+import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { Phase } from '../../src/system/signals.js';
+import { build, ROOT } from './built.js';
+
+let cwd: string;
+beforeAll(() => {
+  build();
+  cwd = mkdtempSync(join(tmpdir(), 'concordat-supervised-'));
+});
+afterAll(() => rmSync(cwd, { recursive: true }));
+
+describe('a command that is computing', () => {
+  it.each([
+    ['SIGINT', 130],
+    ['SIGTERM', 143],
+  ] as const)('is stopped by %s at once, says that it wrote nothing, and has not', async (signal, code) => {
+    // The signal comes when the command's thread first tells of its progress.
+    const sender = `process.on('worker', (thread) => thread.once('message', () => process.kill(process.pid, '${signal}')))`;
+    const child = spawn(
+      process.execPath,
+      [
+        '--import',
+        `data:text/javascript,${sender}`,
+        join(ROOT, 'dist/cli/main.js'),
+        'simulate',
+        '--banks',
+        '100',
+        '--report',
+        'report.html',
+      ],
+      { cwd, stdio: ['ignore', 'pipe', 'pipe'] },
+    );
+    const written = { stdout: '', stderr: '' };
+    for (const name of ['stdout', 'stderr'] as const)
+      child[name].on('data', (chunk) => {
+        written[name] += chunk;
+      });
+    const ended = await new Promise((done) => child.on('close', (...end) => done(end)));
+    expect([ended, written]).toEqual([
+      [code, null],
+      { stdout: '', stderr: `concordat: stopped by ${signal}, nothing was written\n` },
+    ]);
+    expect(readdirSync(cwd)).toEqual([]);
+  });
+});
+
+describe('whether a signal or the writing comes first', () => {
+  it('is decided once: what writes is not stopped', () => {
+    const phase = new Phase();
+    phase.write();
+    phase.write();
+    expect(phase.stop()).toBe(false);
+  });
+
+  it('and what is stopped stays so', () => {
+    const phase = new Phase();
+    expect([phase.stop(), phase.stop()]).toEqual([true, true]);
+  });
+});

@@ -1,0 +1,62 @@
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { adversaries } from '../../src/sim/adversaries/adversaries.js';
+import { concordat } from './built.js';
+
+let cwd: string;
+beforeAll(() => {
+  cwd = mkdtempSync(`${tmpdir()}/concordat-usage-`);
+});
+afterAll(() => rmSync(cwd, { recursive: true, force: true }));
+
+describe('help', () => {
+  it.each([
+    [[]],
+    [['reconcile']],
+    [['check']],
+    [['simulate']],
+    [['verify']],
+    [['receipt']],
+    [['decide']],
+    [['keygen']],
+    [['manifest']],
+    [['ceremony']],
+    [['ceremony', 'contribute']],
+    [['node']],
+    [['node', 'run']],
+    [['node', 'check']],
+    [['node', 'init']],
+    [['reveal']],
+    [['log', 'compact']],
+    [['attack']],
+    [['playground']],
+    [['breaks']],
+    [['breaks', 'override']],
+    [['rotate']],
+    [['rotate', 'start']],
+    [['rotate', 'refresh']],
+    [['rotate', 'erase']],
+    [['sign']],
+    [['signer', 'run']],
+    [['signer', 'enrol']],
+  ])('of %j is on stdout and tells exit codes', async (command) => {
+    const { code, stdout, stderr } = await concordat(cwd, ...command, '--help');
+    expect([code, stderr]).toEqual([0, '']);
+    expect(stdout).toContain('Usage: concordat');
+    expect(stdout).toContain('Exit codes:');
+    for (const line of stdout.split('\n')) expect(line.length).toBeLessThanOrEqual(80);
+  });
+
+  it('lists the commands, and the adversaries where they can be named', async () => {
+    const { stdout } = await concordat(cwd, '--help');
+    for (const command of ['reconcile', 'simulate', 'verify']) expect(stdout).toContain(command);
+    for (const command of ['reconcile', 'simulate'])
+      expect((await concordat(cwd, command, '--help')).stdout).toContain('falsify');
+  });
+
+  it('keeps the names of adversaries apart from what they do', async () => {
+    const { stdout } = await concordat(cwd, 'simulate', '--help');
+    for (const name of Object.keys(adversaries)) expect(stdout).toMatch(new RegExp(`^  ${name}  +\\S`, 'm'));
+  });
+});
