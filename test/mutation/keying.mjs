@@ -1,26 +1,27 @@
 // Attacks on the making of the key of tags, among real banks of which d lies. Each gives what went wrong for the others: nothing,
 // where the rules hold.
+
 import { chmodSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-
-const MODULES = [
-  ...['generation', 'messages', 'offer', 'same-logarithm', 'terms'].map(
-    (name) => `protocol/oprf/dkg/${name}`,
-  ),
-  ...['ristretto', 'ristretto-noble'].map((name) => `crypto/oprf/${name}`),
-  'crypto/encoding/bytes',
-  'crypto/encoding/encoding',
-  'crypto/keys/identity',
-  'crypto/keys/keys',
-  'protocol/reconfiguration/reconfiguration',
-  'protocol/config/joining',
-  'protocol/config/parameters',
-  'data/schema/schema-json',
-  'crypto/bls/bls-load',
-  'node/oprf/share-file',
-  'node/setup/share-folder',
-];
+import { KeyFolder } from '../../src/cli/tag-key/key-folder.js';
+import { loadBls } from '../../src/crypto/bls/bls-load.js';
+import { equalBytes, joinBytes, uint64 } from '../../src/crypto/encoding/bytes.js';
+import { decode, encode } from '../../src/crypto/encoding/encoding.js';
+import { identity } from '../../src/crypto/keys/identity.js';
+import { BankSecrets } from '../../src/crypto/keys/keys.js';
+import { decodeScalar, encodeScalar, Scalars } from '../../src/crypto/oprf/ristretto.js';
+import { nobleRistretto } from '../../src/crypto/oprf/ristretto-noble.js';
+import { defineSchema } from '../../src/data/schema/schema-json.js';
+import { eraseShare, writeShare } from '../../src/node/oprf/share-file.js';
+import { joiningKeys, propose, revealShare, signManifest } from '../../src/protocol/config/joining.js';
+import { DEFAULT_PARAMETERS } from '../../src/protocol/config/parameters.js';
+import { labelled, proveLogarithm } from '../../src/protocol/oprf/dkg/dleq.js';
+import { KeyGeneration } from '../../src/protocol/oprf/dkg/generation.js';
+import { accusationCodec, dealtCodec, planCodec } from '../../src/protocol/oprf/dkg/messages.js';
+import { keyOffer, receiverSecret } from '../../src/protocol/oprf/dkg/offer.js';
+import { guessingTermsFault } from '../../src/protocol/oprf/dkg/terms.js';
+import { expectSameKind } from '../../src/protocol/reconfiguration/reconfiguration.js';
 
 const filled = (byte) => new Uint8Array(32).fill(byte);
 const unless = (holds, what) => (holds ? [] : [`key: ${what}`]);
@@ -41,19 +42,17 @@ function refusalOf(act) {
 }
 const refused = (code, act) => unless(refusalOf(act)?.code === code, `not refused with ${code}`);
 
-/** @param load imports a module by its path under `src`, without its ending */
-export async function keyAttacks(load) {
-  const c = Object.assign({}, ...(await Promise.all(MODULES.map(load))));
-  const [group, { identity }] = [c.nobleRistretto, c];
+export async function keyAttacks() {
+  const group = nobleRistretto;
   const all = [...'abcdefg'].map((id, i) => {
     const key = filled(i + 1);
-    const secrets = new c.BankSecrets({ bls: key, identity: key, vrf: key, x25519: key, vault: key });
+    const secrets = new BankSecrets({ bls: key, identity: key, vrf: key, x25519: key, vault: key });
     return { id, identity: identity.publicKey(key), secrets, oneTime: filled(i + 11), share: null };
   });
   const four = all.slice(0, 4);
-  const offerOf = (bank, predecessor) => c.keyOffer(bank.id, bank, predecessor, bank.secrets, identity);
+  const offerOf = (bank, predecessor) => keyOffer(bank.id, bank, predecessor, bank.secrets, identity);
   const planned = (banks, predecessor = null, more = {}) =>
-    new c.KeyGeneration(
+    new KeyGeneration(
       {
         context: filled(0),
         version: 1,
@@ -84,16 +83,16 @@ export async function keyAttacks(load) {
     four.map((bank, i) => ({ ...bank, share: sharing().receive(i, bank.oneTime), oneTime: filled(i + 21) })),
   );
   const refresh = once(() => dealt(holders(), old()));
-  const partsOf = (dealing) => c.decode(c.dealtCodec, dealing.subarray(0, -64));
+  const partsOf = (dealing) => decode(dealtCodec, dealing.subarray(0, -64));
   const contextOf = ({ plan }, dealer) =>
-    c.labelled('dealer', c.labelled('session', c.encode(c.planCodec, plan)), c.uint64(dealer));
-  const judged = (evidence, trusted = four) => c.KeyGeneration.judge(evidence, trusted, identity);
+    labelled('dealer', labelled('session', encode(planCodec, plan)), uint64(dealer));
+  const judged = (evidence, trusted = four) => KeyGeneration.judge(evidence, trusted, identity);
 
   /** What stops bank a when d signs a changed dealing. */
   function met({ banks, generation, dealings }, change) {
     const parts = partsOf(dealings[3]);
-    const body = c.encode(c.dealtCodec, { ...parts, ...change(parts) });
-    const forged = c.joinBytes([
+    const body = encode(dealtCodec, { ...parts, ...change(parts) });
+    const forged = joinBytes([
       body,
       identity.sign(four[3].secrets.identity, generation.dealingDigest(3, body)),
     ]);
@@ -104,7 +103,7 @@ export async function keyAttacks(load) {
     const verdict = evidence && judged(evidence);
     return unless(verdict?.accused === 'd' && verdict.fault === fault, `d is not convicted of ${fault}`);
   };
-  const plus = (scalar, more) => c.encodeScalar(c.Scalars.add(c.decodeScalar(scalar), more));
+  const plus = (scalar, more) => encodeScalar(Scalars.add(decodeScalar(scalar), more));
   /** A flawless dealing of the secret plus one. */
   const shifted = ({ commitments, padded }) => ({
     commitments: commitments.with(0, group.add(commitments[0], group.multiplyBase(1n))),
@@ -118,8 +117,8 @@ export async function keyAttacks(load) {
       generation,
       dealings: [dealing],
     } = founding();
-    const secret = c.receiverSecret(four[3].oneTime, null);
-    const { images, proof } = c.proveLogarithm(group, contextOf(generation, 0), secret, [
+    const secret = receiverSecret(four[3].oneTime, null);
+    const { images, proof } = proveLogarithm(group, contextOf(generation, 0), secret, [
       partsOf(dealing).ephemeral,
     ]);
     const accusation = {
@@ -128,7 +127,7 @@ export async function keyAttacks(load) {
       dealing,
       complaint: { bank: 3, shared: images[1], proof },
     };
-    const evidence = c.encode(c.accusationCodec, { ...accusation, ...change(accusation) });
+    const evidence = encode(accusationCodec, { ...accusation, ...change(accusation) });
     return unless(
       refusalOf(() => judged(evidence)),
       'an honest bank is convicted',
@@ -138,14 +137,12 @@ export async function keyAttacks(load) {
   const succeeding =
     (change, before = () => ({})) =>
     () =>
-      refused('SUCCESSION_GUESSING', () =>
-        c.expectSameKind({ body: old(before()) }, { body: old(change()) }),
-      );
+      refused('SUCCESSION_GUESSING', () => expectSameKind({ body: old(before()) }, { body: old(change()) }));
   const changedAt = (power, more) =>
     terms({ commitments: terms().commitments.with(power, group.multiplyBase(2n)), ...more });
 
-  const bls = await c.loadBls();
-  const schema = c.defineSchema({
+  const bls = await loadBls();
+  const schema = defineSchema({
     name: 'x',
     version: 1,
     absence: 'vote',
@@ -153,7 +150,7 @@ export async function keyAttacks(load) {
     fields: { k: { type: 'integer' }, v: { type: 'integer' } },
   });
   const published = once(() => ({
-    ...c.joiningKeys(bls, four[0].secrets, 'a', filled(0)),
+    ...joiningKeys(bls, four[0].secrets, 'a', filled(0)),
     keyOffer: offerOf(four[0], null),
     genesisShare: filled(0),
   }));
@@ -162,14 +159,14 @@ export async function keyAttacks(load) {
     profile: 'shared',
     faults: 0,
     schema,
-    parameters: c.DEFAULT_PARAMETERS,
+    parameters: DEFAULT_PARAMETERS,
     banks: [bank],
   });
 
   const onDisk = (attack) => () => {
     const folder = mkdtempSync(join(tmpdir(), 'concordat-'));
     try {
-      const own = new c.KeyFolder(folder, 'a', four[0].secrets);
+      const own = new KeyFolder(folder, 'a', four[0].secrets);
       const offers = founding().generation.plan.offers.with(0, own.offer(null));
       const deal = (generation) =>
         own.dealing(generation, (mine) => generation.deal(0, mine, four[0].secrets));
@@ -195,10 +192,7 @@ export async function keyAttacks(load) {
     'no scalar': convicted(founding, 'malformed', ({ padded }) => ({ padded: padded.with(0, filled(255)) })),
     'a complaint as an oracle': () => {
       const { ephemeral, proof } = partsOf(founding().dealings[1]);
-      const { complaint } = c.decode(
-        c.accusationCodec,
-        met(founding(), () => ({ ephemeral, proof })).evidence,
-      );
+      const { complaint } = decode(accusationCodec, met(founding(), () => ({ ephemeral, proof })).evidence);
       return unless(complaint === null, 'a publishes the key of the share that b sent it');
     },
     'a dealing withheld': () =>
@@ -261,18 +255,18 @@ export async function keyAttacks(load) {
     'new keys and the stolen share': succeeding(() => ({ banks: four.with(0, { ...all[4], id: 'a' }) })),
     'terms of a lower threshold': () =>
       [terms().commitments.slice(0, 2), terms().commitments.with(2, filled(0))].flatMap((commitments) =>
-        unless(c.guessingTermsFault(terms({ commitments }), 1), 'two shares make a tag'),
+        unless(guessingTermsFault(terms({ commitments }), 1), 'two shares make a tag'),
       ),
     'a proposal that ignores offers': () =>
-      refused('TAG_KEY_PLAN_INVALID', () => c.propose(proposed(published()), bls)),
+      refused('TAG_KEY_PLAN_INVALID', () => propose(proposed(published()), bls)),
     'a proposal stripped of offers': () =>
       refused('JOINING_KEYS_CHANGED', () =>
-        c.revealShare(proposed({ ...published(), keyOffer: undefined }), published(), bls, four[0].secrets),
+        revealShare(proposed({ ...published(), keyOffer: undefined }), published(), bls, four[0].secrets),
       ),
     'a signature without the share': () =>
       [undefined, filled(1)].flatMap((share) =>
         refused('TAG_KEY_NOT_OWN', () =>
-          c.signManifest(
+          signManifest(
             { ...proposed(published()), guessing: terms() },
             published(),
             four[0].secrets,
@@ -287,7 +281,7 @@ export async function keyAttacks(load) {
       return refused('OUTPUT_FAILED', () => deal(planned(four, null, { offers: late })));
     }),
     'a thief of the keystore': onDisk(({ own, offers }) =>
-      unless(!c.equalBytes(own.offer(null), offers[0]), 'the keystore gives the one-time key'),
+      unless(!equalBytes(own.offer(null), offers[0]), 'the keystore gives the one-time key'),
     ),
     'a thief after the ceremony': onDisk(({ folder, own, generation, deal }) => {
       const made = generation.combine(
@@ -300,7 +294,7 @@ export async function keyAttacks(load) {
     'a thief after an abandoned attempt': onDisk(({ folder, own }) => {
       const filesAfter = (guessing) => {
         own.offer(old({ guessing }), true);
-        c.eraseShare(folder, terms(), 'a', changedAt(1));
+        eraseShare(folder, terms(), 'a', changedAt(1));
         return readdirSync(folder).length;
       };
       return [
@@ -309,10 +303,10 @@ export async function keyAttacks(load) {
       ];
     }),
     'a thief after two abandoned steps': onDisk(({ folder, own }) => {
-      c.writeShare(folder, changedAt(2), 'a', filled(1), four[0].secrets, terms());
-      c.writeShare(folder, changedAt(0), 'a', filled(1), four[0].secrets, changedAt(2));
+      writeShare(folder, changedAt(2), 'a', filled(1), four[0].secrets, terms());
+      writeShare(folder, changedAt(0), 'a', filled(1), four[0].secrets, changedAt(2));
       own.offer(old({ guessing: changedAt(0) }), true);
-      c.eraseShare(folder, terms(), 'a', changedAt(1));
+      eraseShare(folder, terms(), 'a', changedAt(1));
       return unless(readdirSync(folder).length === 0, 'a share of no manifest stays for ever');
     }),
     'another user of the machine': onDisk(({ folder, generation, deal }) => {

@@ -1,25 +1,21 @@
-// Plants deliberate mistakes, one at a time, into a copy of the sources, and runs scenarios of the campaign on it until the
-// oracle raises the alarm that the mistake must raise. The same scenario on the sources as they are must raise none.
+// Runs the mutation tests. Each mutation is a deliberate fault in the sources. It is caught when one of its scenarios raises
+// the expected alarm with the fault, and no alarm without it.
 //
-//   node test/mutation/main.mjs [--only NAME[,NAME…]] [--seeds N] [--check]
+//   npm run mutation -- [--only NAME[,NAME…]] [--seeds N] [--check]
 //
-// With --check it only looks whether every mistake can still be planted. Exits 1 when one is missed or cannot be planted.
+// --check only tests that each mutation still applies. Exits with 1 if a mutation is missed or does not apply.
 import { spawnSync } from 'node:child_process';
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join, resolve } from 'node:path';
+import { join } from 'node:path';
 import { parseArgs } from 'node:util';
-import { build } from '../cli/built.js';
-import { planted, readSources, rebuild } from './apply.mjs';
-import { mistakes } from './mutations.mjs';
+import { applyMutation } from './apply.mjs';
+import { mutations } from './mutations.mjs';
 
-const HUNT = resolve(import.meta.dirname, './hunt.mjs');
-/** Milliseconds that one mistake may take. */
-const PATIENCE = 20 * 60_000;
+const RUN_ONE = join(import.meta.dirname, 'run-one.mjs');
+const TIMEOUT_MS = 20 * 60_000;
 
 function usage(reason) {
-  console.error(`planted: ${reason}`);
-  console.error('usage: node test/mutation/main.mjs [--only NAME[,NAME…]] [--seeds N] [--check]');
+  console.error(`mutation: ${reason}`);
+  console.error('usage: npm run mutation -- [--only NAME[,NAME…]] [--seeds N] [--check]');
   process.exit(2);
 }
 
@@ -30,7 +26,7 @@ function readOptions() {
       options: {
         only: { type: 'string' },
         seeds: { type: 'string', default: '500' },
-        check: { type: 'boolean' },
+        check: { type: 'boolean', default: false },
       },
     }));
   } catch (error) {
@@ -38,64 +34,49 @@ function readOptions() {
   }
   const seeds = Number(values.seeds);
   if (!Number.isSafeInteger(seeds) || seeds < 1) usage(`"${values.seeds}" is not a number of seeds`);
-  const names = values.only?.split(',') ?? mistakes.map(({ name }) => name);
-  const unknown = names.find((name) => mistakes.every((each) => each.name !== name));
-  if (unknown !== undefined) usage(`there is no mistake "${unknown}"`);
-  return { seeds, check: values.check ?? false, chosen: mistakes.filter(({ name }) => names.includes(name)) };
+  const names = values.only?.split(',') ?? mutations.map(({ name }) => name);
+  const unknown = names.find((name) => mutations.every((each) => each.name !== name));
+  if (unknown !== undefined) usage(`there is no mutation "${unknown}"`);
+  return { seeds, check: values.check, chosen: mutations.filter(({ name }) => names.includes(name)) };
 }
 
-/** Runs one mistake's scenarios in a process of its own: a mistake may well never end. */
-function hunt(folder, { name }, first, last) {
-  const args = [HUNT, folder, name, String(first), String(last)];
+/** Runs a mutation's scenarios in a child process, because mutated code may never terminate. */
+function runScenarios(version, { name }, first, last) {
+  const args = [RUN_ONE, version, name, String(first), String(last)];
   const { status, stdout, stderr, error } = spawnSync(process.execPath, args, {
     encoding: 'utf8',
-    timeout: PATIENCE,
+    timeout: TIMEOUT_MS,
   });
-  if (error || status !== 0) throw new Error(error ? error.message : stderr.trim().split('\n').at(-1));
+  if (error) throw error;
+  if (status !== 0) throw new Error(/^\w*Error\b.*/m.exec(stderr)?.[0] ?? stderr.trim());
   return JSON.parse(stdout);
 }
 
-/** What came of one mistake: whether it was caught, and in a line how. */
-function outcomeOf(mistake, sound, folder, seeds) {
-  const { seed, alarm, others } = hunt(folder, mistake, 1, seeds);
-  if (alarm === null)
-    return {
-      caught: false,
-      line: `MISSED in ${seeds} seeds${others.length > 0 ? `; ${others.join('; ')}` : ''}`,
-    };
-  const control = hunt(sound, mistake, seed, seed);
-  const false_ = control.alarm ?? control.others[0];
-  if (false_) return { caught: false, line: `the alarm rings without the mistake: ${false_}` };
-  return { caught: true, line: `seed ${seed}: ${alarm}` };
+/** Returns whether the mutation was caught, and one line that says how. */
+function testMutation(mutation, seeds) {
+  const { seed, alarm, others } = runScenarios('mutated', mutation, 1, seeds);
+  if (alarm === null) return { passed: false, line: [`MISSED in ${seeds} seeds`, ...others].join('; ') };
+  const control = runScenarios('original', mutation, seed, seed);
+  const falseAlarm = control.alarm ?? control.others[0];
+  if (falseAlarm) return { passed: false, line: `an alarm is raised without the mutation: ${falseAlarm}` };
+  return { passed: true, line: `seed ${seed}: ${alarm}` };
 }
 
 const { chosen, seeds, check } = readOptions();
-const sources = readSources();
-const folder = mkdtempSync(join(tmpdir(), 'concordat-planted-'));
-const counts = { caught: 0, missed: 0 };
-try {
-  const sound = join(folder, 'sound');
-  if (!check) build(sources, sound);
-  for (const mistake of chosen) {
-    const started = performance.now();
-    let outcome;
-    try {
-      const changed = planted(sources, mistake);
-      if (check) outcome = { caught: true, line: 'can be planted' };
-      else {
-        rebuild(sound, changed, join(folder, 'planted'));
-        outcome = outcomeOf(mistake, sound, join(folder, 'planted'), seeds);
-      }
-    } catch (error) {
-      outcome = { caught: false, line: `FAILED: ${error.message}` };
-    }
-    counts[outcome.caught ? 'caught' : 'missed']++;
-    const seconds = ((performance.now() - started) / 1000).toFixed(1);
-    console.log(`${mistake.name}: ${outcome.line}${check ? '' : ` (${seconds} s)`}`);
+let failures = 0;
+for (const mutation of chosen) {
+  const started = performance.now();
+  let outcome;
+  try {
+    applyMutation(mutation);
+    outcome = check ? { passed: true, line: 'applies' } : testMutation(mutation, seeds);
+  } catch (error) {
+    outcome = { passed: false, line: `FAILED: ${error.message}` };
   }
-} finally {
-  rmSync(folder, { recursive: true, force: true });
+  if (!outcome.passed) failures++;
+  const seconds = ((performance.now() - started) / 1000).toFixed(1);
+  console.log(`${mutation.name}: ${outcome.line}${check ? '' : ` (${seconds} s)`}`);
 }
-if (check) console.log(`${counts.caught} can be planted, ${counts.missed} cannot`);
-else console.log(`${counts.caught} caught, ${counts.missed} missed`);
-process.exitCode = counts.missed > 0 ? 1 : 0;
+const passes = chosen.length - failures;
+console.log(check ? `${passes} apply, ${failures} do not` : `${passes} caught, ${failures} missed`);
+process.exitCode = failures > 0 ? 1 : 0;

@@ -1,55 +1,57 @@
 // Attacks on overrides. Real banks begin an epoch whose chain has sealed override 1 (edition 1) and its reversal (edition 2);
 // one bank lies. Each attack gives what went wrong for the others: nothing, where the rules hold.
-const MODULES = [
-  'protocol/index',
-  'data/index',
-  'protocol/local/consortium',
-  'protocol/local/random',
-  'crypto/bls/bls-load',
-  'crypto/encoding/encoding',
-  'protocol/proposal/draft',
-  'protocol/wire/message-codec',
-  'protocol/signing/statement',
-];
 
-/** @param load imports a module by its path under `src`, without its ending */
-export async function overrideAttacks(load) {
-  const c = Object.assign({}, ...(await Promise.all(MODULES.map(load))));
-  const suite = c.defaultSuite(await c.loadBls());
-  const schema = c.defineSchema({
+import { loadBls } from '../../src/crypto/bls/bls-load.js';
+import { decode, encode } from '../../src/crypto/encoding/encoding.js';
+import { Dataset } from '../../src/data/records/dataset.js';
+import { defineSchema } from '../../src/data/schema/schema-json.js';
+import { Bank } from '../../src/protocol/bank.js';
+import { chainCodec, genesisChain, nextChain } from '../../src/protocol/config/chain.js';
+import { editionMark, nextRegister, signRegister } from '../../src/protocol/config/register.js';
+import { commitmentStatement } from '../../src/protocol/proposal/commitment.js';
+import { commitmentsDigest, draftDigest, proposalStatement } from '../../src/protocol/proposal/draft.js';
+import { defaultSuite } from '../../src/protocol/signing/default-suite.js';
+import { statementDigest } from '../../src/protocol/signing/statement.js';
+import { messageCodec } from '../../src/protocol/wire/message-codec.js';
+import { createConsortium } from '../../src/sim/datasets/consortium.js';
+import { Random } from '../../src/sim/network/random.js';
+
+export async function overrideAttacks() {
+  const suite = defaultSuite(await loadBls());
+  const schema = defineSchema({
     name: 'x',
     version: 1,
     absence: 'vote',
     key: ['k'],
     fields: { k: { type: 'integer' }, v: { type: 'integer' } },
   });
-  const { manifest, secrets } = c.createConsortium({
+  const { manifest, secrets } = createConsortium({
     name: 'x',
     ids: [...'abcd'],
     faults: 1,
     schema,
     suite,
-    random: new c.Random(1),
+    random: new Random(1),
     parameters: { statistics: 'none' },
   });
-  const codec = c.messageCodec(4);
+  const codec = messageCodec(4);
   const pen = (bank) => (digest) => suite.identity.sign(secrets[bank].identity, digest);
-  const sign = (bank, statement) => pen(bank)(c.statementDigest(manifest.consortiumId, statement));
-  const mark = ({ edition }) => c.editionMark(manifest.consortiumId, edition);
+  const sign = (bank, statement) => pen(bank)(statementDigest(manifest.consortiumId, statement));
+  const mark = ({ edition }) => editionMark(manifest.consortiumId, edition);
   const after = (last, change, signers = [0, 1]) =>
     signers.reduce(
-      (register, bank) => c.signRegister(manifest, last, register, bank, pen(bank)),
-      c.nextRegister(manifest, last, { until: 9, salt: new Uint8Array(32), ...change }),
+      (register, bank) => signRegister(manifest, last, register, bank, pen(bank)),
+      nextRegister(manifest, last, { until: 9, salt: new Uint8Array(32), ...change }),
     );
   const add = [{ cells: ['1', '5'], exists: true, reason: 'other' }];
   const first = after(null, { add });
   const reversal = after(first, { reverse: [1] });
   const next = after(reversal, { add });
-  const chain = { ...c.genesisChain(manifest), epoch: 5, overrides: mark(reversal) };
+  const chain = { ...genesisChain(manifest), epoch: 5, overrides: mark(reversal) };
   const [leader, second, third] = chain.schedule;
-  const dataset = c.Dataset.fromObjects(schema, [{ k: 1, v: 1 }]);
+  const dataset = Dataset.fromObjects(schema, [{ k: 1, v: 1 }]);
   const bankOf = (index, log = []) =>
-    new c.Bank({ manifest, index, secrets: secrets[index], suite, chain, log });
+    new Bank({ manifest, index, secrets: secrets[index], suite, chain, log });
 
   /** Up to the first vote or draft, or until nothing moves. */
   function run(offers, liar, lie, until = 'vote') {
@@ -61,11 +63,11 @@ export async function overrideAttacks(load) {
       seen.logs[from].push(...persist);
       seen.refusals.push(...output.flatMap(({ code, reason }) => code ?? reason ?? []));
       for (const { to, bytes } of send) {
-        const message = c.decode(codec, bytes);
+        const message = decode(codec, bytes);
         if (from !== liar && message.type === until) return { ...seen, reached: true };
         queue.push([
           to,
-          { type: 'message', from, bytes: from === liar ? c.encode(codec, lie(message)) : bytes },
+          { type: 'message', from, bytes: from === liar ? encode(codec, lie(message)) : bytes },
         ]);
       }
     }
@@ -74,7 +76,7 @@ export async function overrideAttacks(load) {
 
   function naming(commitment, register, overrides = mark(register)) {
     const named = { ...commitment, overrides, register };
-    return { ...named, signature: sign(named.bank, c.commitmentStatement(named)) };
+    return { ...named, signature: sign(named.bank, commitmentStatement(named)) };
   }
 
   /** A leader whose draft has this register, or none, whatever the others brought. */
@@ -87,12 +89,12 @@ export async function overrideAttacks(load) {
       const header = {
         ...message.draft.header,
         overrides: edition,
-        commitments: c.commitmentsDigest(commitments),
+        commitments: commitmentsDigest(commitments),
       };
       return {
         ...message,
         draft: { ...message.draft, header, commitments },
-        signature: sign(leader, c.proposalStatement(chain.epoch, header.slot, c.draftDigest(header))),
+        signature: sign(leader, proposalStatement(chain.epoch, header.slot, draftDigest(header))),
       };
     });
   const refusedDraft =
@@ -139,7 +141,7 @@ export async function overrideAttacks(load) {
       const sent = queue
         .filter(([to]) => to === second)
         .flatMap(([, input]) => bank.step({ ...input, registers: [next, reversal] }).send);
-      return sent.some(({ bytes }) => c.decode(codec, bytes).commitment?.overrides.number === 2)
+      return sent.some(({ bytes }) => decode(codec, bytes).commitment?.overrides.number === 2)
         ? []
         : ['overrides: a bank is lost to the epoch'];
     },
@@ -152,7 +154,7 @@ export async function overrideAttacks(load) {
         inputs: [],
         unopened: [],
       };
-      return c.decode(c.chainCodec, c.encode(c.chainCodec, c.nextChain(chain, link))).overrides?.number === 2
+      return decode(chainCodec, encode(chainCodec, nextChain(chain, link))).overrides?.number === 2
         ? []
         : ['overrides: the chain forgets a reversal'];
     },

@@ -1,4 +1,16 @@
 import { strategies } from './strategies.mjs';
+import { loadBls } from '../../src/crypto/bls/bls-load.js';
+import { loadRistretto } from '../../src/crypto/oprf/ristretto-load.js';
+import { maxFaults } from '../../src/protocol/config/quorum.js';
+import { defaultSuite } from '../../src/protocol/signing/default-suite.js';
+import { Random } from '../../src/sim/network/random.js';
+import { EngineCampaign } from '../campaign/consensus/run.js';
+import { drawEngineScenario } from '../campaign/consensus/scenario.js';
+import { drawDecisionScenario, runDecision } from '../campaign/decisions/campaign.js';
+import { drawPartitions } from '../campaign/epochs/draw-scenario.js';
+import { Campaign } from '../campaign/epochs/run.js';
+import { drawScenarioFor, runReplication } from '../campaign/replication/campaign.js';
+import { ENGINES } from '../campaign/replication/engines.js';
 
 /** An epoch in which nothing goes wrong but what a mistake's scenario adds. Small books: they differ and disagree enough. */
 const CALM = {
@@ -25,72 +37,24 @@ const CALM = {
 /** How long an epoch may take after everything has healed, in Δ: less than in a campaign, where views have grown long. */
 const PATIENCE = 200;
 
-/** What a compiled copy of the sources has to offer. */
-export async function load(folder) {
-  const from = (path) => import(new URL(`${path}.js`, `file://${folder}/`).href);
-  const modules = await Promise.all(
-    [
-      'crypto/bls/bls-load',
-      'crypto/oprf/ristretto-load',
-      'crypto/encoding/bytes',
-      'crypto/encoding/encoding',
-      'data/conflict/conflict',
-      'data/records/dataset',
-      'data/sketch/sketch',
-      'data/sketch/sketch-items',
-      'protocol/proposal/attestations',
-      'protocol/consensus/certificate',
-      'protocol/config/chain',
-      'protocol/proposal/commitment',
-      'protocol/signing/default-suite',
-      'protocol/proposal/draft',
-      'protocol/proposal/opening',
-      'protocol/config/quorum',
-      'protocol/proposal/reading',
-      'protocol/wire/requests',
-      'protocol/seal/seal',
-      'protocol/dispersal/slice-store',
-      'protocol/signing/slot',
-      'sim/adversaries/strategy/forged-ballot',
-      'sim/adversaries/strategy/adversary',
-      'test/campaign/consensus/run',
-      'test/campaign/epochs/run',
-      'test/campaign/epochs/draw-scenario',
-      'sim/datasets/falsify',
-      'sim/adversaries/strategy/lying-draft',
-      'test/campaign/decisions/campaign',
-      'protocol/local/random',
-      'sim/adversaries/strategy/redealing',
-      'test/campaign/replication/campaign',
-      'test/campaign/replication/engines',
-    ].map(from),
-  );
-  return Object.assign({}, ...modules);
-}
-
 /** What runs the scenarios of a mistake: `run(seed)` returns the violations that the oracle reports. */
-export async function runnerOf({ campaign, settings, rehearsal }, library) {
-  if (campaign === 'decisions')
-    return (seed) => library.runDecision(library.drawDecisionScenario(seed, settings)).violations;
+export async function runnerOf({ campaign, settings, rehearsal }) {
+  if (campaign === 'decisions') return (seed) => runDecision(drawDecisionScenario(seed, settings)).violations;
   if (campaign === 'engine') {
-    const engine = new library.EngineCampaign();
-    return (seed) => engine.run(engineScenario(seed, settings, library)).violations;
+    const engine = new EngineCampaign();
+    return (seed) => engine.run(engineScenario(seed, settings)).violations;
   }
   if (campaign === 'replication') {
     const { engine: name = 'raft', ...rest } = settings;
-    const engine = library.ENGINES[name];
-    return (seed) =>
-      library.runReplication(replicationScenario(engine, seed, rest, library), engine).violations;
+    const engine = ENGINES[name];
+    return (seed) => runReplication(replicationScenario(engine, seed, rest), engine).violations;
   }
-  const epochs = new library.Campaign(
-    library.defaultSuite(await library.loadBls(), await library.loadRistretto()),
-    PATIENCE,
-  );
+  const epochs = new Campaign(defaultSuite(await loadBls(), await loadRistretto()), PATIENCE);
   // Strategies may remember what they learned in the rehearsal: each is made once.
-  const own = strategies(library);
+  const own = strategies();
   return (seed) => {
-    if (rehearsal) epochs.run(epochScenario(seed, rehearsal, library, own));
-    return epochs.run(epochScenario(seed, settings, library, own)).violations;
+    if (rehearsal) epochs.run(epochScenario(seed, rehearsal, own));
+    return epochs.run(epochScenario(seed, settings, own)).violations;
   };
 }
 
@@ -98,13 +62,13 @@ export async function runnerOf({ campaign, settings, rehearsal }, library) {
  * The campaign's own scenario of the seed. `harsh`: four banks, one of which lies, on bad links, with so many `crashes`.
  * `isolated`: on good links, and the first leader is cut off at about the time at which it decides.
  */
-function engineScenario(seed, { harsh = false, isolated = false, crashes = 0 }, library) {
-  const drawn = library.drawEngineScenario(seed);
+function engineScenario(seed, { harsh = false, isolated = false, crashes = 0 }) {
+  const drawn = drawEngineScenario(seed);
   if (!harsh && !isolated) return drawn;
-  const random = new library.Random(seed).fork('planted');
+  const random = new Random(seed).fork('planted');
   const healsAtMs = 3000;
   // As the engine draws its leaders: the first one decides first, and the next one lies to those that did not hear of it.
-  const [first, ...others] = new library.Random(seed).fork('leaders').shuffle([0, 1, 2, 3]);
+  const [first, ...others] = new Random(seed).fork('leaders').shuffle([0, 1, 2, 3]);
   const [liar, ...honest] = isolated ? [...others, first] : random.shuffle([0, 1, 2, 3]);
   const sound = { loss: 0, duplicate: 0, reorder: 0, unstable: null };
   const fromMs = 20 + random.int(25);
@@ -120,17 +84,17 @@ function engineScenario(seed, { harsh = false, isolated = false, crashes = 0 }, 
     ...(isolated
       ? { ...sound, partitions: [cut] }
       : {
-          partitions: library.drawPartitions(4, healsAtMs, random),
+          partitions: drawPartitions(4, healsAtMs, random),
           unstable: { untilMs: healsAtMs, drop: 0.1, late: 0.4, lateMs: 60 * drawn.latencyMs },
         }),
   };
 }
 
 /** The campaign's own scenario of the seed, with so many short `crashes` within the first so many `steps` where there are any. */
-function replicationScenario(engine, seed, { crashes, steps, ...fixed }, library) {
-  const drawn = library.drawScenarioFor(engine, seed, fixed);
+function replicationScenario(engine, seed, { crashes, steps, ...fixed }) {
+  const drawn = drawScenarioFor(engine, seed, fixed);
   if (crashes === undefined) return drawn;
-  const random = new library.Random(seed).fork('planted');
+  const random = new Random(seed).fork('planted');
   return { ...drawn, crashes: crashPoints(crashes, [...Array(drawn.replicas).keys()], steps, random) };
 }
 
@@ -160,12 +124,11 @@ function crashPoints(count, honest, steps, random) {
 function epochScenario(
   seed,
   { liars = [], leads = false, awayMs = 0, misses = 0, loses = 0, ...settings },
-  library,
   own,
 ) {
   const banks = settings.banks ?? 4;
-  const faults = settings.faults ?? library.maxFaults(banks);
-  const places = new library.Random(seed).fork('planted').shuffle([...Array(banks).keys()]);
+  const faults = settings.faults ?? maxFaults(banks);
+  const places = new Random(seed).fork('planted').shuffle([...Array(banks).keys()]);
   const byzantine = places
     .slice(0, liars.length > 0 ? faults : 0)
     .sort((a, b) => a - b)

@@ -8,15 +8,15 @@ import { slandering } from './strategies/slandering.mjs';
 import { timingOut } from './strategies/timing-out.mjs';
 import { voting } from './strategies/voting.mjs';
 
-/** Byzantine strategies that only a mistake makes worth while, by name; `library` is what they are made with. */
-export const strategies = (library) => ({
-  ...forging(library),
-  ...committing(library),
-  ...leading(library),
-  ...dealing(library),
-  ...serving(library),
-  ...slandering(library),
-  ...acknowledging(library),
-  ...timingOut(library),
-  ...voting(library),
+/** Byzantine strategies that only a mistake makes worth while, by name. */
+export const strategies = () => ({
+  ...forging(),
+  ...committing(),
+  ...leading(),
+  ...dealing(),
+  ...serving(),
+  ...slandering(),
+  ...acknowledging(),
+  ...timingOut(),
+  ...voting(),
 });

@@ -1,33 +1,42 @@
 // Four real banks whose profile is `private`, under a key that is known here, so that books are tagged without asking.
+
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { ristretto255 } from '@noble/curves/ed25519.js';
-
-const MODULES =
-  `protocol/index data/index protocol/local/consortium protocol/local/random protocol/local/memoised-suite crypto/bls/bls-load
-  crypto/encoding/encoding crypto/encoding/bytes crypto/encoding/error crypto/oprf/voprf crypto/oprf/ristretto
-  crypto/oprf/ristretto-load data/records/record data/oprf/witnessed protocol/proposal/draft protocol/proposal/commitment
-  protocol/config/manifest protocol/wire/message-codec protocol/signing/statement protocol/dispersal/own-data
-  protocol/dispersal/dealer protocol/dispersal/slice-payload protocol/statistics/rows protocol/oprf/client protocol/oprf/server protocol/oprf/jobs
-  node/ledger/sightings node/ledger/promises node/ledger/following
-  node/ledger/key-witnesses`.split(/\s+/);
+import { loadBls } from '../../src/crypto/bls/bls-load.js';
+import { equalBytes } from '../../src/crypto/encoding/bytes.js';
+import { decode, encode } from '../../src/crypto/encoding/encoding.js';
+import { encodeScalar } from '../../src/crypto/oprf/ristretto.js';
+import { loadRistretto } from '../../src/crypto/oprf/ristretto-load.js';
+import { witnessOf } from '../../src/crypto/oprf/voprf.js';
+import { WitnessCache } from '../../src/data/oprf/witness-cache.js';
+import { reconcileOutcome } from '../../src/data/outcome/outcome.js';
+import { Dataset } from '../../src/data/records/dataset.js';
+import { defineSchema } from '../../src/data/schema/schema-json.js';
+import { ledgerFiles } from '../../src/node/ledger/sightings.js';
+import { Bank } from '../../src/protocol/bank.js';
+import { Manifest, manifestDigest } from '../../src/protocol/config/manifest.js';
+import { TagClient } from '../../src/protocol/oprf/client.js';
+import { runTagJob } from '../../src/protocol/oprf/jobs.js';
+import { TagServer } from '../../src/protocol/oprf/server.js';
+import { defaultSuite } from '../../src/protocol/signing/default-suite.js';
+import { messageCodec } from '../../src/protocol/wire/message-codec.js';
+import { createConsortium } from '../../src/sim/datasets/consortium.js';
+import { memoisedSuite } from '../../src/sim/metrics/suite.js';
+import { Random } from '../../src/sim/network/random.js';
 
 export function once(make) {
   let made;
   return () => (made ??= make());
 }
 
-/**
- * @param load imports a module by its path under `src`, without its ending
- * @param changes to the schema
- */
-export async function taggedWorlds(load, changes = {}) {
-  const c = Object.assign({}, ...(await Promise.all(MODULES.map(load))));
-  const suite = c.memoisedSuite(c.defaultSuite(await c.loadBls(), await c.loadRistretto()));
+/** @param changes properties that replace those of the default schema */
+export async function taggedWorlds(changes = {}) {
+  const suite = memoisedSuite(defaultSuite(await loadBls(), await loadRistretto()));
   const group = suite.ristretto;
-  const codec = c.messageCodec(4);
-  const schema = c.defineSchema({
+  const codec = messageCodec(4);
+  const schema = defineSchema({
     name: 'x',
     version: 1,
     absence: 'vote',
@@ -35,22 +44,22 @@ export async function taggedWorlds(load, changes = {}) {
     fields: { k: { type: 'integer' }, v: { type: 'integer' } },
     ...changes,
   });
-  const { manifest: open, secrets } = c.createConsortium({
+  const { manifest: open, secrets } = createConsortium({
     name: 'x',
     ids: [...'abcd'],
     faults: 1,
     schema,
     suite,
-    random: new c.Random(1),
+    random: new Random(1),
     parameters: { statistics: 'none' },
   });
   const pen = (bank) => (digest) => suite.identity.sign(secrets[bank].identity, digest);
-  const plain = (k, v = 1) => c.Dataset.fromObjects(schema, [{ k, v }]).entries[0];
+  const plain = (k, v = 1) => Dataset.fromObjects(schema, [{ k, v }]).entries[0];
 
   /** @param rows by key the values of the four, `-` for none */
   const booksOf = (rows) =>
     secrets.map((_, bank) =>
-      c.Dataset.fromObjects(
+      Dataset.fromObjects(
         schema,
         rows.flatMap((row, k) => (row[bank] === '-' ? [] : [{ k, v: row[bank] }])),
       ),
@@ -58,7 +67,7 @@ export async function taggedWorlds(load, changes = {}) {
 
   /** One epoch to its seal. `carry` gives what arrives of a message, or null. Timers run out when nothing else moves. */
   function epoch(manifest, datasets, { registers, carry = (message) => message } = {}) {
-    const banks = secrets.map((own, index) => new c.Bank({ manifest, index, secrets: own, suite }));
+    const banks = secrets.map((own, index) => new Bank({ manifest, index, secrets: own, suite }));
     const queue = datasets.map((dataset, bank) => [bank, { type: 'start', dataset, registers }]);
     const [seen, timers] = [{ manifest, datasets, sealed: [], requests: [], wire: [] }, new Map()];
     let now = 0;
@@ -68,13 +77,13 @@ export async function taggedWorlds(load, changes = {}) {
         timers.set(`${from} ${id}`, { from, id, at: now + (after ?? Infinity) });
       for (const { to, bytes } of effects.send) {
         seen.wire.push(bytes);
-        const message = carry(c.decode(codec, bytes), from, to);
-        if (message) queue.push([to, { type: 'message', from, bytes: c.encode(codec, message) }]);
+        const message = carry(decode(codec, bytes), from, to);
+        if (message) queue.push([to, { type: 'message', from, bytes: encode(codec, message) }]);
       }
       seen.sealed[from] ??= effects.output.find(({ type }) => type === 'sealed');
       for (const { request } of effects.output.filter(({ type }) => type === 'reconcile')) {
         seen.requests[from] = request;
-        queue.push([from, { type: 'reconciled', epoch: 0, outcome: c.reconcileOutcome(request) }]);
+        queue.push([from, { type: 'reconciled', epoch: 0, outcome: reconcileOutcome(request) }]);
       }
     };
     for (;;) {
@@ -94,18 +103,18 @@ export async function taggedWorlds(load, changes = {}) {
       parameters: { ...open.body.parameters, ...parameters },
       guessing: { version: 1, budget: 9, allowance: 0, period: 86_400, commitments },
     };
-    const manifest = c.Manifest.assemble(
+    const manifest = Manifest.assemble(
       body,
-      secrets.map((_, bank) => pen(bank)(c.manifestDigest(body))),
+      secrets.map((_, bank) => pen(bank)(manifestDigest(body))),
       suite,
     );
-    const witness = (digest) => c.witnessOf(group, key, digest);
+    const witness = (digest) => witnessOf(group, key, digest);
 
     /** @param instead pairs of a digest and the witness that this bank has for it */
     function tagged(book, instead = []) {
-      const cache = new c.WitnessCache(commitments[0]);
+      const cache = new WitnessCache(commitments[0]);
       for (const digest of book.entries.flatMap((entry) => [entry.keyDigest, entry.digest])) {
-        const [, has] = instead.find(([other]) => c.equalBytes(other, digest)) ?? [digest, witness(digest)];
+        const [, has] = instead.find(([other]) => equalBytes(other, digest)) ?? [digest, witness(digest)];
         cache.add(digest, has);
       }
       return cache.tagged(book);
@@ -121,19 +130,19 @@ export async function taggedWorlds(load, changes = {}) {
       });
       const servers = [1n, 2n, 3n, 4n].map(
         (x, bank) =>
-          new c.TagServer({
+          new TagServer({
             ...party(bank),
-            share: c.encodeScalar(key + 2n * x + 3n * x * x),
+            share: encodeScalar(key + 2n * x + 3n * x * x),
             counts: 'new',
           }),
       );
-      const client = new c.TagClient(party(0));
+      const client = new TagClient(party(0));
       const queue = [];
       const note = (who, effects) => queue.push(...effects.map((effect) => [who, effect]));
       note(client, client.askTranscript(digest));
       for (const [who, { type, id, job, to, bytes }] of queue) {
         const other = who === client ? servers[to] : client;
-        if (type === 'job') note(who, who.finish(id, c.runTagJob(group, job)));
+        if (type === 'job') note(who, who.finish(id, runTagJob(group, job)));
         if (type === 'send') note(other, other.receive(Math.max(0, servers.indexOf(who)), bytes));
       }
       return queue.find(([, { type }]) => type === 'transcript')[1].transcript;
@@ -152,12 +161,12 @@ export async function taggedWorlds(load, changes = {}) {
   function filed({ manifest, sealed }, bank, use) {
     const folder = mkdtempSync(join(tmpdir(), 'concordat-'));
     try {
-      for (const [name, text] of c.ledgerFiles(manifest, 'abcd'[bank], sealed[bank]))
+      for (const [name, text] of ledgerFiles(manifest, 'abcd'[bank], sealed[bank]))
         writeFileSync(join(folder, name), text);
       return use(new Map([[0, { folder, manifest, seal: sealed[bank].seal, owed: [0, 0, 0, 0] }]]));
     } finally {
       rmSync(folder, { recursive: true });
     }
   }
-  return { c, filed, suite, schema, open, secrets, pen, plain, booksOf, epoch, under };
+  return { filed, suite, schema, open, secrets, pen, plain, booksOf, epoch, under };
 }

@@ -1,19 +1,42 @@
 // Attacks on an epoch under tags. Each asserts what must hold for honest banks.
+
 import assert from 'node:assert/strict';
+import { concatBytes } from '@noble/hashes/utils.js';
+import { equalBytes, toHex } from '../../src/crypto/encoding/bytes.js';
+import { encode } from '../../src/crypto/encoding/encoding.js';
+import { tagOf as oprfOutputOf } from '../../src/crypto/oprf/voprf.js';
+import { carried, readCarried, witnessed } from '../../src/data/oprf/witnessed.js';
+import { reconcileOutcome } from '../../src/data/outcome/outcome.js';
+import { Dataset } from '../../src/data/records/dataset.js';
+import { follow } from '../../src/node/ledger/following.js';
+import { expectTrueWitnesses, withWitness } from '../../src/node/ledger/key-witnesses.js';
+import { judgePledge } from '../../src/node/ledger/promises.js';
+import { ledgerFiles } from '../../src/node/ledger/sightings.js';
+import { Bank } from '../../src/protocol/bank.js';
+import { genesisChain } from '../../src/protocol/config/chain.js';
+import { nextRegister, signRegister } from '../../src/protocol/config/register.js';
+import { dealSlices } from '../../src/protocol/dispersal/dealer.js';
+import { OwnData, placeIn } from '../../src/protocol/dispersal/own-data.js';
+import { checkPayload, payloadCodec, payloadLimit } from '../../src/protocol/dispersal/slice-payload.js';
+import { resultSalt } from '../../src/protocol/proposal/draft.js';
+import { checkReceipt } from '../../src/protocol/seal/receipts/check-receipt.js';
+import { signRoot } from '../../src/protocol/seal/receipts/cose.js';
+import { ReceiptIssuer } from '../../src/protocol/seal/receipts/issuer.js';
+import { subjectOf } from '../../src/protocol/statistics/rows.js';
 import { once, taggedWorlds } from './tagged-world.mjs';
 
 /** Keys 0 to 2 unanimous, 3 settled, 4 and 5 disputed, 6 voted out, 7 and 8 open as to their existence. */
 const ROWS = ['1111', '2222', '3333', '1112', '1122', '1121', '1---', '11--', '11--'];
 const MADE_UP = new Uint8Array(32).fill(9);
 
-/** Each gives what went wrong: nothing, where the rules hold. @param load as `taggedWorlds` takes it */
-export async function witnessAttacks(load) {
-  const worlds = await taggedWorlds(load);
-  const { c, suite, schema, open, secrets, pen, plain, booksOf, under, filed } = worlds;
+/** Each gives what went wrong: nothing, where the rules hold. */
+export async function witnessAttacks() {
+  const worlds = await taggedWorlds();
+  const { suite, schema, open, secrets, pen, plain, booksOf, under, filed } = worlds;
   const { manifest, witness, tagged, transcript, run } = under(5n);
   const other = under(6n);
   const keyOf = (k) => plain(k).keyDigest;
-  const tagOf = (k) => c.tagOf(keyOf(k), witness(keyOf(k)));
+  const tagOf = (k) => oprfOutputOf(keyOf(k), witness(keyOf(k)));
   const rowsOf = ({ rows }) =>
     rows
       .map(({ values }) => values.join('='))
@@ -22,7 +45,7 @@ export async function witnessAttacks(load) {
   const refuses = (code, act) =>
     assert.throws(act, (error) => error.code === code, `not refused with ${code}`);
   const override = { cells: ['8', '5'], exists: true, reason: 'other' };
-  const registerOf = (add, terms = manifest) => c.nextRegister(terms, null, { add, until: 9, salt: MADE_UP });
+  const registerOf = (add, terms = manifest) => nextRegister(terms, null, { add, until: 9, salt: MADE_UP });
 
   const honest = once(() => run(ROWS));
   /** d has key 0 and its record of key 5 under made-up witnesses; 8 is overridden. */
@@ -36,7 +59,7 @@ export async function witnessAttacks(load) {
       },
       registers: [
         [0, 1].reduce(
-          (register, bank) => c.signRegister(manifest, null, register, bank, pen(bank)),
+          (register, bank) => signRegister(manifest, null, register, bank, pen(bank)),
           registerOf([{ ...override, witness: witness(keyOf(8)) }]),
         ),
       ],
@@ -47,15 +70,15 @@ export async function witnessAttacks(load) {
   function oneResult({ sealed }) {
     for (const each of sealed)
       assert(
-        each?.outcome && c.equalBytes(each.outcome.root, each.seal.root),
+        each?.outcome && equalBytes(each.outcome.root, each.seal.root),
         'a bank lacks the sealed result',
       );
     return sealed[0].outcome;
   }
 
   function issuerOf({ sealed: [{ seal, outcome }] }) {
-    const signatures = secrets.flatMap((own, bank) => c.signRoot(manifest, seal, bank, own, suite) ?? []);
-    return new c.ReceiptIssuer({ manifest, seal, ...outcome }, signatures, suite);
+    const signatures = secrets.flatMap((own, bank) => signRoot(manifest, seal, bank, own, suite) ?? []);
+    return new ReceiptIssuer({ manifest, seal, ...outcome }, signatures, suite);
   }
   const absent = once(() =>
     issuerOf(troubled()).receipt(['99'], { absence: true, transcript: transcript(keyOf(99)) }),
@@ -82,8 +105,8 @@ export async function witnessAttacks(load) {
       seen,
       0,
       (epochs) =>
-        c.judgePledge(
-          { bank, key: c.toHex(tagOf(k)), wrong: null, epoch: -1, due: 0 },
+        judgePledge(
+          { bank, key: toHex(tagOf(k)), wrong: null, epoch: -1, due: 0 },
           manifest,
           epochs,
           0,
@@ -91,7 +114,7 @@ export async function witnessAttacks(load) {
         ).verdict,
     );
   const sighted = ({ manifest, sealed }) =>
-    JSON.parse(c.ledgerFiles(manifest, 'a', sealed[0]).get('sightings.json')).breaks.map((seen) => [
+    JSON.parse(ledgerFiles(manifest, 'a', sealed[0]).get('sightings.json')).breaks.map((seen) => [
       seen.secret.identity,
       seen,
     ]);
@@ -109,7 +132,7 @@ export async function witnessAttacks(load) {
     'a plain book, or one of another key'() {
       const [book] = booksOf(ROWS);
       const start = (terms, dataset) => () =>
-        new c.Bank({ manifest: terms, index: 0, secrets: secrets[0], suite }).step({
+        new Bank({ manifest: terms, index: 0, secrets: secrets[0], suite }).step({
           type: 'start',
           dataset,
         });
@@ -129,7 +152,7 @@ export async function witnessAttacks(load) {
         sealed: [{ draft, seal }],
       } = honest();
       assert.notDeepEqual(
-        c.reconcileOutcome({ ...request, salt: c.resultSalt(draft.saltProof) }).root,
+        reconcileOutcome({ ...request, salt: resultSalt(draft.saltProof) }).root,
         seal.root,
       );
     },
@@ -138,11 +161,11 @@ export async function witnessAttacks(load) {
       const [book] = booksOf(ROWS);
       const [one, two, guessed] = [[], [], [[plain(0).digest, MADE_UP]]].map(
         (instead, bank) =>
-          c.subjectOf(
+          subjectOf(
             manifest,
             read,
             1,
-            new c.OwnData(tagged(book, instead), MADE_UP, c.placeIn(manifest, bank, 0)),
+            new OwnData(tagged(book, instead), MADE_UP, placeIn(manifest, bank, 0)),
           ).binding,
       );
       assert.deepEqual(one, two);
@@ -151,48 +174,44 @@ export async function witnessAttacks(load) {
     'a true record under a made-up key witness'() {
       // Were the digests equal, U would not tell them apart, nor would a table once the id is ground.
       const [entry] = tagged(booksOf(['1111'])[0]).entries;
-      assert.deepEqual(c.readCarried(manifest, c.carried(entry)), entry);
-      const forged = c.readCarried(manifest, c.concatBytes(entry.bytes, MADE_UP, entry.witnesses.slice(32)));
+      assert.deepEqual(readCarried(manifest, carried(entry)), entry);
+      const forged = readCarried(manifest, concatBytes(entry.bytes, MADE_UP, entry.witnesses.slice(32)));
       assert.notDeepEqual(forged.digest, entry.digest);
     },
     'payloads with other witnesses, or none'() {
-      const own = new c.OwnData(tagged(booksOf(ROWS)[0]), MADE_UP, c.placeIn(manifest, 0, 0));
+      const own = new OwnData(tagged(booksOf(ROWS)[0]), MADE_UP, placeIn(manifest, 0, 0));
       const {
         records: [opened],
         items,
         proof,
       } = own.openings(MADE_UP, [own.keyed(MADE_UP).key.keyId(tagOf(4))]);
       const judged = (record) =>
-        c.checkPayload(
+        checkPayload(
           manifest,
           { dataRoot: own.dataRoot(), records: ROWS.length },
           { key: MADE_UP, items },
-          c.encode(c.payloadCodec(1), { records: [{ ...opened, record }], proof, statistics: null }),
+          encode(payloadCodec(1), { records: [{ ...opened, record }], proof, statistics: null }),
         ).verdict;
       const { record } = opened;
       assert.equal(judged(record), 'opened');
       for (const at of [-1, -64])
         assert.equal(judged(record.with(at, record.at(at) ^ 1)), 'contradicts-claims');
       for (const end of [0, -1, -64]) assert.notEqual(judged(record.slice(0, end)), 'opened');
-      assert.equal(
-        c.payloadLimit(manifest, 100) - c.payloadLimit(open, 100),
-        100 * 64,
-        'no room for witnesses',
-      );
+      assert.equal(payloadLimit(manifest, 100) - payloadLimit(open, 100), 100 * 64, 'no room for witnesses');
     },
     'the length of slices that are never opened'() {
       const dataset = tagged(
-        c.Dataset.fromObjects(schema, [
+        Dataset.fromObjects(schema, [
           { k: 0, v: 1 },
           { k: 1, v: 10n ** 18n },
         ]),
       );
-      const own = new c.OwnData(dataset, MADE_UP, c.placeIn(manifest, 0, 0));
+      const own = new OwnData(dataset, MADE_UP, placeIn(manifest, 0, 0));
       const statistics = own.statisticsCommitment('none');
       const commitment = { bank: 0, epoch: 0, dataRoot: own.dataRoot(), records: 2, statistics };
       const deal = { manifest, own, commitment, draft: MADE_UP, slot: { view: 0, index: 0 }, key: MADE_UP };
       const [short, long] = [0, 1].map((k) => {
-        const { parcels } = c.dealSlices({ ...deal, ids: [own.keyed(MADE_UP).key.keyId(tagOf(k))] });
+        const { parcels } = dealSlices({ ...deal, ids: [own.keyed(MADE_UP).key.keyId(tagOf(k))] });
         return parcels[1].slice.fragment.length;
       });
       assert.equal(short, long, 'slices show the length of a record');
@@ -201,7 +220,7 @@ export async function witnessAttacks(load) {
       assert.deepEqual(oneResult(other.run(ROWS, { carry: spoilt(64) })).root, oneResult(rekeyed()).root);
     },
     'other witnesses for a bank that catches up'() {
-      const late = c.genesisChain(manifest).schedule[3];
+      const late = genesisChain(manifest).schedule[3];
       const spoil = spoilt(1);
       const carry = (message, from, to) =>
         from === late && ['commitment', 'amendment'].includes(message.type) ? null : spoil(message, from, to);
@@ -217,18 +236,18 @@ export async function witnessAttacks(load) {
     },
     'a made-up witness for the caches of others'() {
       const { learnt } = troubled().sealed[2].outcome;
-      assert(learnt.some(({ digest }) => c.equalBytes(digest, plain(5).digest)));
+      assert(learnt.some(({ digest }) => equalBytes(digest, plain(5).digest)));
       for (const each of learnt) assert.deepEqual(each.witness, witness(each.digest));
     },
     'a key witness ground to the id of a row in which nothing else opens'() {
       const [request] = troubled().requests;
       const [row, open] = [...request.versions].find(([, each]) => each[0]?.values[0] === 5n);
-      const ground = c.witnessed(plain(1, 7), c.concatBytes(MADE_UP, MADE_UP));
+      const ground = witnessed(plain(1, 7), concatBytes(MADE_UP, MADE_UP));
       const versions = new Map(request.versions).set(
         row,
         open.map((_, v) => (v + 1 === row.column[3] ? ground : null)),
       );
-      assert.equal(rowsOf(c.reconcileOutcome({ ...request, versions })), '0=1 1=2 2=3 3=1 4= 8=5');
+      assert.equal(rowsOf(reconcileOutcome({ ...request, versions })), '0=1 1=2 2=3 3=1 4= 8=5');
     },
     'an override without the witness of its key, or twice under two'() {
       const [one, two] = [MADE_UP, witness(keyOf(8))].map((each) => ({ ...override, witness: each }));
@@ -237,13 +256,13 @@ export async function witnessAttacks(load) {
     },
     'an override with a false witness, to be co-signed'() {
       filed(honest(), 0, (epochs) => {
-        const proposed = c.withWitness({ epochs, manifest }, override);
+        const proposed = withWitness({ epochs, manifest }, override);
         assert.deepEqual(proposed.witness, witness(keyOf(8)));
-        c.expectTrueWitnesses({ epochs, manifest }, [proposed]);
+        expectTrueWitnesses({ epochs, manifest }, [proposed]);
         refuses('LEDGER_REFUSED', () =>
-          c.expectTrueWitnesses({ epochs, manifest }, [{ ...proposed, witness: MADE_UP }]),
+          expectTrueWitnesses({ epochs, manifest }, [{ ...proposed, witness: MADE_UP }]),
         );
-        refuses('LEDGER_REFUSED', () => c.withWitness({ epochs, manifest: other.manifest }, override));
+        refuses('LEDGER_REFUSED', () => withWitness({ epochs, manifest: other.manifest }, override));
       });
     },
     'a present key called absent by a made-up witness'() {
@@ -251,13 +270,13 @@ export async function witnessAttacks(load) {
       // Some of these fall into the gaps that this receipt shows.
       for (let i = 0; i < 200; i++)
         refuses('RECEIPT_NOT_PROVEN', () =>
-          c.checkReceipt(manifest, { ...gap, key: ['1'], witness: c.toHex(MADE_UP.with(0, i)) }, suite),
+          checkReceipt(manifest, { ...gap, key: ['1'], witness: toHex(MADE_UP.with(0, i)) }, suite),
         );
     },
     'a present key called absent by another transcript'() {
-      refuses('RECEIPT_NOT_PROVEN', () => c.checkReceipt(manifest, { ...absent(), key: ['1'] }, suite));
+      refuses('RECEIPT_NOT_PROVEN', () => checkReceipt(manifest, { ...absent(), key: ['1'] }, suite));
       refuses('TAGGING_NOT_PROVEN', () =>
-        c.checkReceipt(manifest, { ...absent(), transcript: c.toHex(other.transcript(keyOf(99))) }, suite),
+        checkReceipt(manifest, { ...absent(), transcript: toHex(other.transcript(keyOf(99))) }, suite),
       );
     },
     'receipts read for neighbours, or altered'() {
@@ -265,20 +284,20 @@ export async function witnessAttacks(load) {
       const row = issuer.receipt(['8']);
       const undecided = issuer.receipt(['7'], { transcript: transcript(keyOf(7)) });
       assert.deepEqual(
-        [row, undecided, absent()].map((each) => c.checkReceipt(manifest, each, suite).claim.state),
+        [row, undecided, absent()].map((each) => checkReceipt(manifest, each, suite).claim.state),
         ['present', 'undecided', 'absent'],
       );
       for (const secret of ROWS.flatMap((_, k) => [keyOf(k), witness(keyOf(k))]))
-        assert(!JSON.stringify(absent()).includes(c.toHex(secret)));
+        assert(!JSON.stringify(absent()).includes(toHex(secret)));
       refuses('RECEIPT_NEEDS_TAG', () => issuer.receipt(['99'], { absence: true }));
       const { transcript: _, ...bare } = undecided;
       for (const altered of [
-        { ...row, witness: c.toHex(MADE_UP) },
+        { ...row, witness: toHex(MADE_UP) },
         { ...row, key: ['1'] },
         bare,
-        { ...bare, witness: c.toHex(witness(keyOf(7))) },
+        { ...bare, witness: toHex(witness(keyOf(7))) },
       ])
-        refuses('RECEIPT_NOT_PROVEN', () => c.checkReceipt(manifest, altered, suite));
+        refuses('RECEIPT_NOT_PROVEN', () => checkReceipt(manifest, altered, suite));
     },
     'a promise kept by a new key'() {
       assert.deepEqual(
@@ -290,8 +309,8 @@ export async function witnessAttacks(load) {
     'a break cleared by a new key'() {
       const followed = new Map();
       const inputs = [0, 1, 2, 3];
-      c.follow(followed, manifest, { epoch: 0, inputs }, sighted(honest()), 0);
-      c.follow(followed, manifest, { epoch: 1, inputs }, sighted(rekeyed()), 1);
+      follow(followed, manifest, { epoch: 0, inputs }, sighted(honest()), 0);
+      follow(followed, manifest, { epoch: 1, inputs }, sighted(rekeyed()), 1);
       assert.deepEqual(
         [...followed.values()].map(({ since, cleared, keys }) => [since, cleared, keys.length]),
         Array(6).fill([0, null, 2]),

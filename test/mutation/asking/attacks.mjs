@@ -1,20 +1,20 @@
 import { isDeepStrictEqual } from 'node:util';
+import { isConcordatError } from '../../../src/crypto/encoding/error.js';
 import { onClients } from './on-clients.mjs';
 import { onServers } from './on-servers.mjs';
-import { libraryOf, World } from './world.mjs';
+import { World } from './world.mjs';
 
 /**
- * Attacks on the servers and clients of tags in the sources that `load` imports, by the property that each tries to break.
+ * Attacks on the servers and clients of tags, by the property that each tries to break.
  * Each takes a seed and returns what went wrong; what is thrown after something has is its consequence.
  */
-export async function askingAttacks(load) {
-  const lib = await libraryOf(load);
+export function askingAttacks() {
   const refusal = (action) => {
     try {
       action();
       return 'accepted';
     } catch (error) {
-      if (lib.isConcordatError(error)) return error.code;
+      if (isConcordatError(error)) return error.code;
       throw error;
     }
   };
@@ -25,9 +25,9 @@ export async function askingAttacks(load) {
         violations.push(`${what}: ${JSON.stringify(got)}, not ${JSON.stringify(wanted)}`);
     };
     let worlds = 0;
-    const world = (terms = {}) => new World(lib, 100 * seed + worlds++, want, terms);
+    const world = (terms = {}) => new World(100 * seed + worlds++, want, terms);
     try {
-      attack({ lib, seed, want, refusal, world });
+      attack({ seed, want, refusal, world });
     } catch (error) {
       if (violations.length === 0) throw error;
     }

@@ -1,4 +1,15 @@
-import { endOf, noon } from './world.mjs';
+import { joinBytes, toHex } from '../../../src/crypto/encoding/bytes.js';
+import { decode, encode } from '../../../src/crypto/encoding/encoding.js';
+import { blindEvaluate } from '../../../src/crypto/oprf/proof.js';
+import { GENERATOR, ORDER, unpack } from '../../../src/crypto/oprf/ristretto.js';
+import { blind } from '../../../src/crypto/oprf/threshold.js';
+import { hashToGroup, tagOf } from '../../../src/crypto/oprf/voprf.js';
+import { TagClient } from '../../../src/protocol/oprf/client.js';
+import { tagEvidenceCodec, verifyTagEvidence } from '../../../src/protocol/oprf/evidence.js';
+import { runTagJob } from '../../../src/protocol/oprf/jobs.js';
+import { signTagMessage, tagCost } from '../../../src/protocol/oprf/messages.js';
+import { tagTranscriptCodec, verifyTagTranscript } from '../../../src/protocol/oprf/transcript.js';
+import { endOf, group, noon } from './world.mjs';
 
 /** Two batches of three with their checks, and two inputs more. */
 const TEN = { budget: 10 };
@@ -14,7 +25,7 @@ const refusing = (reason, number) => (reply) => ({
 });
 
 /** Lies that are evidence, each with its name there. */
-function faultsOf({ group, unpack, joinBytes, GENERATOR, ORDER }) {
+function faultsOf() {
   const changing = (change) => (reply) =>
     reply.evaluated && { ...reply, evaluated: joinBytes(change(unpack(reply.evaluated))) };
   const moved = (by) =>
@@ -34,13 +45,13 @@ function faultsOf({ group, unpack, joinBytes, GENERATOR, ORDER }) {
 
 /** What servers try in order to keep tags from a client, to pass it wrong ones, or to read its inputs. */
 export const onClients = {
-  'a wrong answer gives evidence and no wrong tag'({ world, want, lib }) {
-    for (const [i, [fault, lie]] of faultsOf(lib).entries())
+  'a wrong answer gives evidence and no wrong tag'({ world, want }) {
+    for (const [i, [fault, lie]] of faultsOf().entries())
       for (const count of i === 1 ? [3, 1] : [3]) {
         const w = world();
         w.lies.set(3, lie).set(2, silent);
         w.run(w.client.ask(w.digests(count)), 1);
-        const proven = w.of('evidence').map(({ evidence }) => lib.verifyTagEvidence(w.manifest, evidence));
+        const proven = w.of('evidence').map(({ evidence }) => verifyTagEvidence(w.manifest, evidence));
         want(
           proven.map((each) => [each.server, each.fault]),
           [[3, fault]],
@@ -64,7 +75,7 @@ export const onClients = {
       refusing('stale', HUGE),
       refusing('period', HUGE),
       (reply) => ({ ...reply, left: HUGE }),
-      faultsOf(lib)[1][1],
+      faultsOf()[1][1],
     ];
     for (const [i, lie] of lies.entries()) {
       const isLarge = i === seed % lies.length;
@@ -77,7 +88,7 @@ export const onClients = {
       const lacking = lib
         .unpack(inputs)
         .slice(0, 8)
-        .filter((input) => !w.tags.has(lib.toHex(input)));
+        .filter((input) => !w.tags.has(toHex(input)));
       want(lacking.length, 0, 'covered inputs without a tag');
     }
   },
@@ -85,7 +96,6 @@ export const onClients = {
   'a batch that the budget cuts is completed in the next period, also by servers that are behind'({
     world,
     want,
-    lib,
   }) {
     const w = world(TEN);
     w.lies.set(3, refusing('budget', HUGE));
@@ -98,7 +108,7 @@ export const onClients = {
     want(progress(), ['asking', 5], 'while a server is behind');
     w.servers[2].advance(noon(1));
     w.run(w.client.tick());
-    want([...progress(), w.servers[2].meters()[0].total], ['done', 0, lib.tagCost(13, 3)], 'in the end');
+    want([...progress(), w.servers[2].meters()[0].total], ['done', 0, tagCost(13, 3)], 'in the end');
   },
 
   'a client that crashes, or gives up, pays once'({ world, want }) {
@@ -115,7 +125,7 @@ export const onClients = {
     want([w.tags.size, w.servers[1].meters()[0].total], [6, 8], 'tags and charge');
   },
 
-  'a server speaks for itself, and once for each request'({ world, want, lib }) {
+  'a server speaks for itself, and once for each request'({ world, want }) {
     const w = world();
     w.loss = 1;
     w.run(w.client.ask(w.digests(3)));
@@ -125,41 +135,38 @@ export const onClients = {
     want(types(3, answer), ['dropped'], 'an answer that another passes on');
     const refusal = refusing('budget', endOf(0))(w.read(answer));
     want(
-      types(1, lib.signTagMessage(w.party(1), { ...refusal, client: 3 })),
+      types(1, signTagMessage(w.party(1), { ...refusal, client: 3 })),
       ['dropped'],
       'a refusal of another client',
     );
-    want(types(1, lib.signTagMessage(w.party(3), refusal)), ['dropped'], 'a forged refusal');
+    want(types(1, signTagMessage(w.party(3), refusal)), ['dropped'], 'a forged refusal');
     want(
-      [0, 1].flatMap(() => types(1, lib.signTagMessage(w.party(1), refusal))),
+      [0, 1].flatMap(() => types(1, signTagMessage(w.party(1), refusal))),
       ['refused'],
       'two replies',
     );
   },
 
-  'requests do not show that inputs are equal'({ world, want, lib }) {
+  'requests do not show that inputs are equal'({ world, want }) {
     const w = world();
     const input = w.digests(1);
-    const other = new lib.TagClient(w.party(2));
+    const other = new TagClient(w.party(2));
     const effects = [
-      w.client.ask(lib.joinBytes([input, input])),
+      w.client.ask(joinBytes([input, input])),
       w.client.ask(input),
       w.client.askTranscript(input),
       other.ask(input),
     ];
     const jobs = effects.flat().flatMap(({ job }) => job ?? []);
-    const seen = [
-      lib.hashToGroup(lib.group, input),
-      ...jobs.flatMap((job) => lib.unpack(lib.runTagJob(lib.group, job).blinded)),
-    ];
-    want(new Set(seen.map(lib.toHex)).size, 7, 'different elements');
-    want(new Set(jobs.map(({ batch }) => lib.toHex(batch.seed))).size, 4, 'different seeds');
+    const seen = [hashToGroup(group, input), ...jobs.flatMap((job) => unpack(runTagJob(group, job).blinded))];
+    want(new Set(seen.map(toHex)).size, 7, 'different elements');
+    want(new Set(jobs.map(({ batch }) => toHex(batch.seed))).size, 4, 'different seeds');
   },
 
-  'an honest server cannot be framed'({ world, want, refusal, lib }) {
+  'an honest server cannot be framed'({ world, want, refusal }) {
     const w = world(TEN);
     // It pays for ten, and never looks at the last.
-    const blinded = lib.joinBytes([w.elements(10), new Uint8Array(32)]);
+    const blinded = joinBytes([w.elements(10), new Uint8Array(32)]);
     w.serve(w.request(blinded));
     const answer = w.effects.at(-1).bytes;
     w.buy(1);
@@ -170,7 +177,7 @@ export const onClients = {
       'a refusal': { blinded, answer: w.effects.at(-1).bytes },
     };
     const verdict = (manifest, frame) =>
-      refusal(() => lib.verifyTagEvidence(manifest, lib.encode(lib.tagEvidenceCodec, frame)));
+      refusal(() => verifyTagEvidence(manifest, encode(tagEvidenceCodec, frame)));
     for (const [name, frame] of Object.entries(frames))
       want(verdict(w.manifest, frame), 'TAGGING_NOT_PROVEN', name);
     want(
@@ -180,38 +187,36 @@ export const onClients = {
     );
   },
 
-  'a transcript proves the true tag and no other'({ world, want, refusal, lib }) {
+  'a transcript proves the true tag and no other'({ world, want, refusal }) {
     const w = world();
     const input = w.digests(1);
     w.run(w.client.askTranscript(input));
     const [{ transcript }] = w.of('transcript');
-    const witness = w.tags.get(lib.toHex(input));
+    const witness = w.tags.get(toHex(input));
     for (const { manifest } of [w, world({ sharing: 1 })])
       want(
-        lib.verifyTagTranscript(manifest, transcript),
-        { input, witness, tag: lib.tagOf(input, witness) },
+        verifyTagTranscript(manifest, transcript),
+        { input, witness, tag: tagOf(input, witness) },
         'proven',
       );
-    const real = lib.decode(lib.tagTranscriptCodec, transcript);
+    const real = decode(tagTranscriptCodec, transcript);
     const [first, second] = real.shares;
     const forgeries = {
       'another input': { inputs: w.digests(1) },
       'another seed': { seed: w.digests(1) },
       'too few shares': { shares: [first, second] },
       'a share twice': { shares: [first, second, first] },
-      'another evaluation': { shares: real.shares.with(0, { ...first, evaluated: lib.GENERATOR }) },
+      'another evaluation': { shares: real.shares.with(0, { ...first, evaluated: GENERATOR }) },
       'a lower threshold': { shares: [first], commitments: real.commitments.slice(0, 1) },
       nothing: { shares: [], commitments: [] },
       'a key of its own': {
-        commitments: [lib.GENERATOR],
-        shares: [{ holder: 0, ...lib.blindEvaluate(lib.group, 1n, lib.blind(lib.group, real)) }],
+        commitments: [GENERATOR],
+        shares: [{ holder: 0, ...blindEvaluate(group, 1n, blind(group, real)) }],
       },
     };
     for (const [name, forged] of Object.entries(forgeries))
       want(
-        refusal(() =>
-          lib.verifyTagTranscript(w.manifest, lib.encode(lib.tagTranscriptCodec, { ...real, ...forged })),
-        ),
+        refusal(() => verifyTagTranscript(w.manifest, encode(tagTranscriptCodec, { ...real, ...forged }))),
         'TAGGING_NOT_PROVEN',
         name,
       );

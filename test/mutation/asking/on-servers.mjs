@@ -1,3 +1,10 @@
+import {
+  decodeScalar,
+  encodeScalar,
+  GENERATOR,
+  Scalars,
+  unpack,
+} from '../../../src/crypto/oprf/ristretto.js';
 import { DAY, endOf, noon } from './world.mjs';
 
 const SMALL = { budget: 4, allowance: 3 };
@@ -100,7 +107,7 @@ export const onServers = {
     want(later.servers[1].meters()[6].left, 1, 'left to the newcomer');
   },
 
-  'a server without its own counts and share fails safe'({ world, want, refusal, lib }) {
+  'a server without its own counts and share fails safe'({ world, want, refusal }) {
     const w = world(SMALL);
     const counts = w.servers[1].counts();
     const later = world({ ...SMALL, version: 2 }).servers[1].counts();
@@ -111,7 +118,7 @@ export const onServers = {
         'unusable counts',
       );
     for (const wrong of [
-      { share: lib.encodeScalar(w.shares[2]) },
+      { share: encodeScalar(w.shares[2]) },
       { counts: undefined },
       { bank: 4 },
       { now: Number.NaN },
@@ -181,9 +188,9 @@ export const onServers = {
     );
   },
 
-  'only elements are evaluated, and proofs keep the share'({ world, want, lib }) {
+  'only elements are evaluated, and proofs keep the share'({ world, want }) {
     const w = world();
-    const highBit = lib.GENERATOR.with(31, lib.GENERATOR[31] | 128);
+    const highBit = GENERATOR.with(31, GENERATOR[31] | 128);
     for (const bytes of [
       new Uint8Array(0),
       new Uint8Array(32),
@@ -194,10 +201,10 @@ export const onServers = {
       want(w.serve(w.request(bytes)), 'malformed', 'what is no element');
     const [[c, s], [d, t]] = [0, 1].map(() => {
       w.buy(1);
-      return lib.unpack(w.read(w.effects.at(-1).bytes).proof).map(lib.decodeScalar);
+      return unpack(w.read(w.effects.at(-1).bytes).proof).map(decodeScalar);
     });
     want(
-      lib.Scalars.div(lib.Scalars.sub(s, t), lib.Scalars.sub(d, c)) === w.shares[1],
+      Scalars.div(Scalars.sub(s, t), Scalars.sub(d, c)) === w.shares[1],
       false,
       'two proofs give the share',
     );

@@ -1,66 +1,62 @@
 // Servers and one client of tags on a network that reorders. The key is dealt here, so that every tag can be held to it.
 
-const MODULES = [
-  ...['encoding/bytes', 'encoding/encoding', 'encoding/error', 'bls/bls-load'].map(
-    (name) => `crypto/${name}`,
-  ),
-  ...['ristretto', 'ristretto-load', 'voprf', 'proof', 'threshold'].map((name) => `crypto/oprf/${name}`),
-  ...['client', 'server', 'messages', 'jobs', 'evidence', 'transcript'].map(
-    (name) => `protocol/oprf/${name}`,
-  ),
-  'data/schema/schema-json',
-  'protocol/config/manifest',
-  'protocol/signing/default-suite',
-  'protocol/local/consortium',
-  'protocol/local/random',
-];
+import { loadBls } from '../../../src/crypto/bls/bls-load.js';
+import { joinBytes, toHex } from '../../../src/crypto/encoding/bytes.js';
+import { decode } from '../../../src/crypto/encoding/encoding.js';
+import { encodeScalar, ORDER, scalarFromUniform, unpack } from '../../../src/crypto/oprf/ristretto.js';
+import { loadRistretto } from '../../../src/crypto/oprf/ristretto-load.js';
+import { tagOf, witnessOf } from '../../../src/crypto/oprf/voprf.js';
+import { defineSchema } from '../../../src/data/schema/schema-json.js';
+import { Manifest, manifestDigest } from '../../../src/protocol/config/manifest.js';
+import { TagClient } from '../../../src/protocol/oprf/client.js';
+import { runTagJob } from '../../../src/protocol/oprf/jobs.js';
+import { isTagRequest, signTagMessage, tagMessageCodec } from '../../../src/protocol/oprf/messages.js';
+import { TagServer } from '../../../src/protocol/oprf/server.js';
+import { defaultSuite } from '../../../src/protocol/signing/default-suite.js';
+import { createConsortium } from '../../../src/sim/datasets/consortium.js';
+import { Random } from '../../../src/sim/network/random.js';
 
-/** What attacks need of the sources that `load` imports. */
-export async function libraryOf(load) {
-  const lib = Object.assign({}, ...(await Promise.all(MODULES.map(load))));
-  const suite = lib.defaultSuite(await lib.loadBls(), await lib.loadRistretto());
-  const group = suite.ristretto;
-  const fields = { account: { type: 'integer' }, balance: { type: 'integer' } };
-  const schema = lib.defineSchema({ name: 'a', version: 1, absence: 'abstain', key: ['account'], fields });
-  const draw = (name) => lib.scalarFromUniform(new lib.Random(1).fork(name).bytes(64));
-  const made = new Map();
-  const once = (name, make) => made.get(name) ?? made.set(name, make()).get(name);
+const suite = defaultSuite(await loadBls(), await loadRistretto());
+export const group = suite.ristretto;
+const fields = { account: { type: 'integer' }, balance: { type: 'integer' } };
+const schema = defineSchema({ name: 'a', version: 1, absence: 'abstain', key: ['account'], fields });
+const draw = (name) => scalarFromUniform(new Random(1).fork(name).bytes(64));
+const made = new Map();
+const once = (name, make) => made.get(name) ?? made.set(name, make()).get(name);
 
-  function found({
-    faults = 1,
-    budget = 100,
-    allowance = 0,
-    period = DAY,
-    version = 1,
-    sharing = 0,
-    isReversed = false,
-  }) {
-    const ids = Array.from({ length: 3 * faults + 1 }, (_, i) => `bank-${i}`);
-    const open = once(faults, () =>
-      lib.createConsortium({ name: 'tags', ids, faults, schema, suite, random: new lib.Random(1) }),
-    );
-    const ordered = (list) => (isReversed ? list.toReversed() : list);
-    const key = draw(`key ${version}`);
-    const polynomial = [key, ...Array.from({ length: 2 * faults }, (_, i) => draw(`${sharing} ${i}`))];
-    const guessing = { version, budget, allowance, period, commitments: polynomial.map(group.multiplyBase) };
-    const { parameters, banks } = open.manifest;
-    const body = {
-      name: 'tags',
-      faults,
-      schema,
-      parameters,
-      rehearsal: true,
-      banks: ordered(banks),
-      guessing,
-    };
-    const secrets = ordered(open.secrets);
-    const signatures = secrets.map((each) => suite.identity.sign(each.identity, lib.manifestDigest(body)));
-    const shares = ids.map((_, i) =>
-      polynomial.reduceRight((sum, each) => (sum * BigInt(i + 1) + each) % lib.ORDER),
-    );
-    return { manifest: lib.Manifest.assemble(body, signatures, suite), secrets, key, shares };
-  }
-  return { ...lib, suite, group, found: (terms) => once(JSON.stringify(terms), () => found(terms)) };
+function createManifest({
+  faults = 1,
+  budget = 100,
+  allowance = 0,
+  period = DAY,
+  version = 1,
+  sharing = 0,
+  isReversed = false,
+}) {
+  const ids = Array.from({ length: 3 * faults + 1 }, (_, i) => `bank-${i}`);
+  const open = once(faults, () =>
+    createConsortium({ name: 'tags', ids, faults, schema, suite, random: new Random(1) }),
+  );
+  const ordered = (list) => (isReversed ? list.toReversed() : list);
+  const key = draw(`key ${version}`);
+  const polynomial = [key, ...Array.from({ length: 2 * faults }, (_, i) => draw(`${sharing} ${i}`))];
+  const guessing = { version, budget, allowance, period, commitments: polynomial.map(group.multiplyBase) };
+  const { parameters, banks } = open.manifest;
+  const body = {
+    name: 'tags',
+    faults,
+    schema,
+    parameters,
+    rehearsal: true,
+    banks: ordered(banks),
+    guessing,
+  };
+  const secrets = ordered(open.secrets);
+  const signatures = secrets.map((each) => suite.identity.sign(each.identity, manifestDigest(body)));
+  const shares = ids.map((_, i) =>
+    polynomial.reduceRight((sum, each) => (sum * BigInt(i + 1) + each) % ORDER),
+  );
+  return { manifest: Manifest.assemble(body, signatures, suite), secrets, key, shares };
 }
 
 /** The default period, in seconds. */
@@ -83,8 +79,12 @@ export class World {
   #pending = [];
   #sequence = 0;
 
-  constructor(lib, seed, want, terms) {
-    Object.assign(this, { lib, want, random: new lib.Random(seed) }, lib.found(terms));
+  constructor(seed, want, terms) {
+    Object.assign(
+      this,
+      { want, random: new Random(seed) },
+      once(JSON.stringify(terms), () => createManifest(terms)),
+    );
     for (const bank of this.shares.keys()) this.restart(bank);
     this.restartClient();
   }
@@ -94,14 +94,14 @@ export class World {
       manifest: this.manifest,
       bank,
       secrets: this.secrets[bank],
-      identity: this.lib.suite.identity,
+      identity: suite.identity,
       now: noon(0),
     };
   }
 
   restart(bank, options = {}) {
-    const share = this.lib.encodeScalar(this.shares[bank]);
-    this.servers[bank] = new this.lib.TagServer({
+    const share = encodeScalar(this.shares[bank]);
+    this.servers[bank] = new TagServer({
       ...this.party(bank),
       share,
       counts: this.disks[bank] ?? 'new',
@@ -110,7 +110,7 @@ export class World {
   }
 
   restartClient() {
-    this.client = new this.lib.TagClient({ ...this.party(0), batchSize: 3 });
+    this.client = new TagClient({ ...this.party(0), batchSize: 3 });
   }
 
   digests(count) {
@@ -118,9 +118,7 @@ export class World {
   }
 
   elements(count) {
-    return this.lib.joinBytes(
-      Array.from({ length: count }, () => this.lib.group.fromUniform(this.random.bytes(64))),
-    );
+    return joinBytes(Array.from({ length: count }, () => group.fromUniform(this.random.bytes(64))));
   }
 
   of(type) {
@@ -128,13 +126,13 @@ export class World {
   }
 
   read(bytes) {
-    return this.lib.decode(this.lib.tagMessageCodec, bytes).body;
+    return decode(tagMessageCodec, bytes).body;
   }
 
   /** A request of bank 0 to bank 1, but for `changes`. */
   request(blinded, changes = {}, signer = changes.client ?? 0) {
     const heading = { client: 0, server: 1, periodEnd: endOf(0), version: this.manifest.guessing.version };
-    return this.lib.signTagMessage(this.party(signer), {
+    return signTagMessage(this.party(signer), {
       type: 'request',
       ...heading,
       sequence: ++this.#sequence,
@@ -149,7 +147,7 @@ export class World {
     for (const effect of effects) {
       if (effect.type === 'persist') this.disks[1] = effect.counts;
       if (effect.type === 'job')
-        effects.push(...this.servers[1].finish(effect.id, this.lib.runTagJob(this.lib.group, effect.job)));
+        effects.push(...this.servers[1].finish(effect.id, runTagJob(group, effect.job)));
     }
     this.effects.push(...effects);
     const last = effects.at(-1);
@@ -172,7 +170,6 @@ export class World {
   }
 
   #carry(bank, machine, effects) {
-    const { lib } = this;
     this.effects.push(...effects);
     for (const effect of effects) {
       if (effect.type === 'persist') this.disks[bank] = effect.counts;
@@ -184,23 +181,22 @@ export class World {
           this.#carry(
             bank,
             machine,
-            machine.finish(effect.id, lib.runTagJob(lib.group, structuredClone(effect.job))),
+            machine.finish(effect.id, runTagJob(group, structuredClone(effect.job))),
           ),
         );
     }
   }
 
   #send(from, { to, bytes }) {
-    const isRequest = this.lib.isTagRequest(bytes);
+    const isRequest = isTagRequest(bytes);
     const lie = isRequest ? undefined : this.lies.get(from)?.(this.read(bytes));
     if (lie === null || this.random.bytes(1)[0] < 256 * this.loss) return;
-    const sent = lie ? this.lib.signTagMessage(this.party(from), lie) : bytes;
+    const sent = lie ? signTagMessage(this.party(from), lie) : bytes;
     const machine = isRequest ? this.servers[to] : this.client;
     this.#pending.push(() => this.#carry(to, machine, machine.receive(from, sent)));
   }
 
   #judge({ inputs, witnesses, tags }) {
-    const { unpack, witnessOf, tagOf, toHex, group } = this.lib;
     for (const [i, input] of unpack(inputs).entries()) {
       const witness = witnessOf(group, this.key, input);
       const isRight = `${unpack(witnesses)[i]} ${unpack(tags)[i]}` === `${witness} ${tagOf(input, witness)}`;

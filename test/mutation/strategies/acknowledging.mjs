@@ -1,6 +1,7 @@
+import { defineAdversary } from '../../../src/sim/adversaries/strategy/adversary.js';
+
 /** Strategies that bend what banks say of slices under a draft that takes one of them in. */
-export function acknowledging(library) {
-  const { defineAdversary } = library;
+export function acknowledging() {
   const honestOf = ({ manifest, accomplices }) =>
     [...manifest.banks.keys()].filter((bank) => !accomplices.includes(bank));
 

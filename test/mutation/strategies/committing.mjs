@@ -1,5 +1,9 @@
+import { Dataset } from '../../../src/data/records/dataset.js';
+import { commitmentStatement } from '../../../src/protocol/proposal/commitment.js';
+import { defineAdversary } from '../../../src/sim/adversaries/strategy/adversary.js';
+
 /** Strategies that commit to more than one thing. */
-export function committing({ commitmentStatement, Dataset, defineAdversary }) {
+export function committing() {
   /**
    * As leader drafts without one honest bank, to which the others then show its Commitment, and lets the view run out; commits to
    * something else in the next one.

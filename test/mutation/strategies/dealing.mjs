@@ -1,5 +1,9 @@
+import { toHex } from '../../../src/crypto/encoding/bytes.js';
+import { defineAdversary } from '../../../src/sim/adversaries/strategy/adversary.js';
+import { dealFrom, ownData, redealing } from '../../../src/sim/adversaries/strategy/redealing.js';
+
 /** Strategies of dealers that hold what they deal together with as few as possible, and then keep it. */
-export function dealing({ defineAdversary, toHex, redealing, dealFrom, ownData }) {
+export function dealing() {
   const hoarder = (name, fewer) =>
     defineAdversary({
       name,

@@ -1,6 +1,9 @@
+import { toHex } from '../../../src/crypto/encoding/bytes.js';
+import { ballotStatement, timeoutStatement } from '../../../src/protocol/consensus/certificate.js';
+import { defineAdversary } from '../../../src/sim/adversaries/strategy/adversary.js';
+
 /** Strategies that show proofs of what was never decided, or of something that was decided elsewhere. */
-export function forging(library) {
-  const { ballotStatement, defineAdversary, timeoutStatement } = library;
+export function forging() {
   const honestOf = ({ manifest, accomplices }) =>
     [...manifest.banks.keys()].filter((bank) => !accomplices.includes(bank));
   const show = (context, to, message) => ({ to, bytes: context.encode(message) });
@@ -64,7 +67,7 @@ export function forging(library) {
   /** The last commit certificate of each consortium, by its id. */
   const known = new Map();
   const importing = oncePerEpoch('importing', ({ manifest, heard }) => {
-    const id = library.toHex(manifest.consortiumId);
+    const id = toHex(manifest.consortiumId);
     const certificate = commitIn(heard);
     if (certificate) known.set(id, certificate);
     const [, foreign] = [...known].find(([other]) => other !== id) ?? [];

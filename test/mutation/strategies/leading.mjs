@@ -1,6 +1,18 @@
+import { decode as decodeWith } from '../../../src/crypto/encoding/encoding.js';
+import { buildConflictTable, conflictTableCodec } from '../../../src/data/conflict/conflict.js';
+import { AttestationTally } from '../../../src/protocol/proposal/attestations.js';
+import { classRule, draftSalt, symbolsDigest } from '../../../src/protocol/proposal/draft.js';
+import { defineAdversary } from '../../../src/sim/adversaries/strategy/adversary.js';
+import { ballotOn, blindVote } from '../../../src/sim/adversaries/strategy/forged-ballot.js';
+import {
+  holdingsOf,
+  lyingDraft,
+  signedDraft,
+  withTable,
+} from '../../../src/sim/adversaries/strategy/lying-draft.js';
+
 /** Strategies of leaders that bend the rules of thin drafts. */
-export function leading(library) {
-  const { defineAdversary } = library;
+export function leading() {
   const victimOf = ({ memory, random, manifest, accomplices }) => {
     const honest = [...manifest.banks.keys()].filter((bank) => !accomplices.includes(bank));
     const victim = memory.get('victim') ?? random.pick(honest);
@@ -46,16 +58,16 @@ export function leading(library) {
           drafted && forged?.view !== drafted.draft.header.slot.view ? forge(drafted, context) : null;
         if (lie) {
           const { header } = lie.draft;
-          const tally = new library.AttestationTally(manifest, suite, header);
-          tally.add(index, library.blindVote({ header }, context));
+          const tally = new AttestationTally(manifest, suite, header);
+          tally.add(index, blindVote({ header }, context));
           forged = { view: header.slot.view, header, tally };
           memory.set('forged', forged);
           said.push(lie);
         }
         if (!forged) return outgoing;
         if (heard?.type === 'vote' && input.type === 'message' && heard.slot.view === forged.view) {
-          const silentInput = vouches ? (bank) => signedFor(bank, sketches.get(bank), library) : null;
-          const answer = library.ballotOn(forged, input.from, heard, context, silentInput);
+          const silentInput = vouches ? (bank) => signedFor(bank, sketches.get(bank)) : null;
+          const answer = ballotOn(forged, input.from, heard, context, silentInput);
           if (answer) said.push(answer);
         }
         const others = [...manifest.banks.keys()].filter((bank) => bank !== index);
@@ -92,12 +104,12 @@ export function leading(library) {
   return {
     'deaf-leader': deafLeader,
     'passing-leader': passingLeader,
-    'insistent-leader': forgingLeader('insistent-leader', library.lyingDraft, () => true, true),
+    'insistent-leader': forgingLeader('insistent-leader', lyingDraft, () => true, true),
     'undecided-leader': undecidedLeader,
-    'persuasive-leader': forgingLeader('persuasive-leader', library.lyingDraft),
+    'persuasive-leader': forgingLeader('persuasive-leader', lyingDraft),
     'forking-leader': forgingLeader('forking-leader', ({ draft }, context) => {
       const header = { ...draft.header, parent: context.random.bytes(32) };
-      return library.signedDraft({ ...draft, header }, context);
+      return signedDraft({ ...draft, header }, context);
     }),
     'misleading-leader': forgingLeader(
       'misleading-leader',
@@ -106,16 +118,15 @@ export function leading(library) {
         const symbols = context.random.bytes(draft.symbols.length);
         const header = {
           ...draft.header,
-          symbols: library.symbolsDigest(library.draftSalt(draft.saltProof), symbols),
+          symbols: symbolsDigest(draftSalt(draft.saltProof), symbols),
         };
-        return library.signedDraft({ ...draft, header, symbols }, context);
+        return signedDraft({ ...draft, header, symbols }, context);
       },
       (context) => !hearsNothingOf(['commitment', 'sketch'], context),
     ),
     'misquoting-leader': forgingLeader(
       'misquoting-leader',
-      (message, context) =>
-        message.draft.header.amended.length > 0 ? misquoted(message, context, library) : null,
+      (message, context) => (message.draft.header.amended.length > 0 ? misquoted(message, context) : null),
       (context) => !hearsNothingOf(['commitment', 'sketch'], context),
     ),
   };
@@ -137,18 +148,18 @@ function withoutCore(send, message, view, encode) {
 }
 
 /** The draft with the class of a bank that it takes in turned round in one row. */
-function misquoted(message, context, library) {
+function misquoted(message, context) {
   const { draft, amendments } = message;
   const { manifest, random } = context;
   const { inputs, amended } = draft.header;
-  const rule = library.classRule(manifest);
-  const codec = library.conflictTableCodec(inputs.length, rule, Number.MAX_SAFE_INTEGER);
-  const { rows } = library.decode(codec, draft.table);
+  const rule = classRule(manifest);
+  const codec = conflictTableCodec(inputs.length, rule, Number.MAX_SAFE_INTEGER);
+  const { rows } = decodeWith(codec, draft.table);
   const place = inputs.indexOf(amended[0]);
-  const holdings = rows.map((row) => [row.id, library.holdingsOf(row, random)]);
+  const holdings = rows.map((row) => [row.id, holdingsOf(row, random)]);
   const [, held] = random.pick(holdings);
   held[place] = held[place] === null ? held.find((digest) => digest !== null) : null;
-  const table = library.buildConflictTable(inputs.length, holdings, rule);
-  const lie = library.withTable(draft, table, rule);
-  return { ...library.signedDraft(lie, context), amendments };
+  const table = buildConflictTable(inputs.length, holdings, rule);
+  const lie = withTable(draft, table, rule);
+  return { ...signedDraft(lie, context), amendments };
 }

@@ -1,9 +1,17 @@
-/** Strategies after the decision: of who serves records, asks for them, or collects results. */
-export function serving(library) {
-  const { Dataset, Random, defineAdversary, misstateField } = library;
+import { fromHex } from '../../../src/crypto/encoding/bytes.js';
+import { Dataset, entryOf } from '../../../src/data/records/dataset.js';
+import { Sketch } from '../../../src/data/sketch/sketch.js';
+import { SketchItems } from '../../../src/data/sketch/sketch-items.js';
+import { fetchStatement } from '../../../src/protocol/wire/requests.js';
+import { defineAdversary } from '../../../src/sim/adversaries/strategy/adversary.js';
+import { draftsSeen, ownData, readAs } from '../../../src/sim/adversaries/strategy/redealing.js';
+import { misstateField } from '../../../src/sim/datasets/falsify.js';
+import { Random } from '../../../src/sim/network/random.js';
 
+/** Strategies after the decision: of who serves records, asks for them, or collects results. */
+export function serving() {
   const falsified = (dataset, bytes, random) => {
-    const entry = library.entryOf(dataset.schema, bytes);
+    const entry = entryOf(dataset.schema, bytes);
     const values = misstateField(dataset.schema, entry.values, random);
     return Dataset.fromRecords(dataset.schema, [values]).entries[0].bytes;
   };
@@ -40,14 +48,14 @@ export function serving(library) {
     name: 'false-common',
     attack: (outgoing, context) => {
       const { decode, encode, heard, dataset } = context;
-      const drafts = library.draftsSeen(outgoing, context);
+      const drafts = draftsSeen(outgoing, context);
       return outgoing.map((send) => {
         const message = decode(send.bytes);
         if (message.type !== 'common' || heard?.type !== 'compare') return send;
-        const read = library.readAs(context, [...drafts.values()].at(-1));
-        const { key, ids } = library.ownData(context).keyed(read.opened.key);
+        const read = readAs(context, [...drafts.values()].at(-1));
+        const { key, ids } = ownData(context).keyed(read.opened.key);
         const kept = dataset.entries.filter((_, i) => !read.rows.has(ids[i])).slice(1);
-        const sketch = new library.Sketch(library.SketchItems.fromRecords(key, kept));
+        const sketch = new Sketch(SketchItems.fromRecords(key, kept));
         const symbols = sketch.symbols(heard.from, heard.count);
         return { ...send, bytes: encode({ ...message, listed: false, symbols }) };
       });
@@ -59,15 +67,15 @@ export function serving(library) {
     name: 'greedy',
     attack: (outgoing, context) => {
       const { manifest, index, bank, heard, encode, sign, memory } = context;
-      const drafts = library.draftsSeen(outgoing, context);
+      const drafts = draftsSeen(outgoing, context);
       const decided = heard?.type === 'certificate' || heard?.type === 'release' ? heard.certificate : null;
       const draft = [...drafts.values()].at(-1);
       if (decided?.phase !== 'commit' || !draft || memory.has('asked')) return outgoing;
       memory.set('asked', true);
-      const read = library.readAs(context, draft);
-      const { ids } = library.ownData(context).keyed(read.opened.key);
-      const fetch = { epoch: bank.chain.epoch, value: decided.value, ids: ids.map(library.fromHex) };
-      const bytes = encode({ type: 'fetch', ...fetch, signature: sign(library.fetchStatement(fetch)) });
+      const read = readAs(context, draft);
+      const { ids } = ownData(context).keyed(read.opened.key);
+      const fetch = { epoch: bank.chain.epoch, value: decided.value, ids: ids.map(fromHex) };
+      const bytes = encode({ type: 'fetch', ...fetch, signature: sign(fetchStatement(fetch)) });
       // The commit certificate comes to others a moment later than to this bank.
       const after = manifest.parameters.delta;
       const others = [...manifest.banks.keys()].filter((to) => to !== index);

@@ -1,6 +1,16 @@
+import { toHex } from '../../../src/crypto/encoding/bytes.js';
+import { ballotStatement } from '../../../src/protocol/consensus/certificate.js';
+import { headerOf } from '../../../src/protocol/dispersal/slice-store.js';
+import { draftDigest, proposalStatement } from '../../../src/protocol/proposal/draft.js';
+import { commitmentIn } from '../../../src/protocol/proposal/reading.js';
+import { resultStatement } from '../../../src/protocol/seal/seal.js';
+import { compareSlots } from '../../../src/protocol/signing/slot.js';
+import { openStatement, sketchStatement, symbolsStatement } from '../../../src/protocol/wire/requests.js';
+import { defineAdversary } from '../../../src/sim/adversaries/strategy/adversary.js';
+import { draftsSeen, readAs } from '../../../src/sim/adversaries/strategy/redealing.js';
+
 /** Strategies that accuse honest banks. */
-export function slandering(library) {
-  const { ballotStatement, defineAdversary } = library;
+export function slandering() {
   const honestOf = ({ manifest, accomplices }) =>
     [...manifest.banks.keys()].filter((bank) => !accomplices.includes(bank));
 
@@ -39,15 +49,15 @@ export function slandering(library) {
   /** What an honest bank deals, beside a Commitment that it never made. */
   const slanderBySlices = accuser('slander-by-slices', (context) => {
     const { heard, input, accomplices } = context;
-    const drafts = library.draftsSeen([], context);
+    const drafts = draftsSeen([], context);
     if (heard?.type !== 'slices' || input.type !== 'message' || accomplices.includes(input.from)) return null;
     for (const draft of drafts.values()) {
       const { slot } = draft.header;
       if (slot.view !== heard.slot.view || slot.index !== heard.slot.index) continue;
-      const read = library.readAs(context, draft);
+      const read = readAs(context, draft);
       if (!read) continue;
-      const header = library.headerOf(read, input.from, heard.dealing);
-      const commitment = library.commitmentIn(read, input.from);
+      const header = headerOf(read, input.from, heard.dealing);
+      const commitment = commitmentIn(read, input.from);
       const forged = { ...commitment, statistics: new Uint8Array(32).fill(7) };
       return {
         kind: 'bad-shares',
@@ -63,7 +73,7 @@ export function slandering(library) {
   /** An honest leader's Open, in which there is no fault. */
   const slanderByProof = accuser('slander-by-proof', ({ heard, input, accomplices }) => {
     if (heard?.type !== 'open' || input.type !== 'message' || accomplices.includes(input.from)) return null;
-    const testimony = { statement: library.openStatement(heard), signature: heard.signature };
+    const testimony = { statement: openStatement(heard), signature: heard.signature };
     return { kind: 'bad-proof', accused: input.from, testimony };
   });
 
@@ -71,15 +81,14 @@ export function slandering(library) {
   const signedIn = (heard) => {
     if (heard?.type === 'draft') {
       const { header } = heard.draft;
-      const statement = library.proposalStatement(header.epoch, header.slot, library.draftDigest(header));
+      const statement = proposalStatement(header.epoch, header.slot, draftDigest(header));
       return { statement, signature: heard.signature };
     }
     if (heard?.type === 'commitment')
-      return { statement: library.sketchStatement(heard.sketch), signature: heard.sketch.signature };
+      return { statement: sketchStatement(heard.sketch), signature: heard.sketch.signature };
     if (heard?.type === 'result')
-      return { statement: library.resultStatement(heard.epoch, heard), signature: heard.signature };
-    if (heard?.type === 'symbols')
-      return { statement: library.symbolsStatement(heard), signature: heard.signature };
+      return { statement: resultStatement(heard.epoch, heard), signature: heard.signature };
+    if (heard?.type === 'symbols') return { statement: symbolsStatement(heard), signature: heard.signature };
     return heard?.type === 'vote' ? { vote: heard } : null;
   };
 
@@ -105,14 +114,12 @@ export function slandering(library) {
     'slander-by-places': slanderByPairs('slander-by-places', (one, other) => {
       if (!other || one.statement.type === 'symbols') return null;
       const [{ slot, epoch }, past] = [one.statement, other.statement];
-      const elsewhere = epoch !== past.epoch || (slot && library.compareSlots(slot, past.slot) !== 0);
+      const elsewhere = epoch !== past.epoch || (slot && compareSlots(slot, past.slot) !== 0);
       return elsewhere ? [one, other] : null;
     }),
     /** Two requests, of which it may sign as many as it likes. */
     'slander-by-requests': slanderByPairs('slander-by-requests', (one, other) =>
-      other &&
-      one.statement.type === 'symbols' &&
-      library.toHex(one.statement.body) !== library.toHex(other.statement.body)
+      other && one.statement.type === 'symbols' && toHex(one.statement.body) !== toHex(other.statement.body)
         ? [one, other]
         : null,
     ),

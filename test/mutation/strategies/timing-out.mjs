@@ -1,5 +1,9 @@
+import { leaderOf } from '../../../src/protocol/config/chain.js';
+import { timeoutStatement } from '../../../src/protocol/consensus/certificate.js';
+import { defineAdversary } from '../../../src/sim/adversaries/strategy/adversary.js';
+
 /** Strategies around the end of a view. */
-export function timingOut({ defineAdversary, leaderOf, timeoutStatement }) {
+export function timingOut() {
   /**
    * As leader of view 0 shows what was prepared to one bank alone, and hands the next leader its own timeout, which reports
    * nothing, before that bank can hand it one which does: the two then hold different proofs that the view is over.

@@ -1,5 +1,8 @@
+import { ballotStatement } from '../../../src/protocol/consensus/certificate.js';
+import { defineAdversary } from '../../../src/sim/adversaries/strategy/adversary.js';
+
 /** Liars among banks that vote to all. */
-export const voting = ({ defineAdversary, ballotStatement }) => ({
+export const voting = () => ({
   /** Attests to the others as an electorate of one, in the last slot of the view. */
   'lone-elector': defineAdversary({
     name: 'lone-elector',

@@ -1,4 +1,3 @@
-import { resolve } from 'node:path';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { issue } from '../../../src/cli/commands/receipt.js';
 import { sealedTable } from '../../../src/cli/commands/verify.js';
@@ -15,15 +14,19 @@ import { tagFacts } from '../../../src/report/text/tag-words.js';
 import { simulate } from '../../../src/sim/run/simulate.js';
 import { Folder } from '../../cli/folder.js';
 import { consortium, Net } from '../fixtures/network.js';
+import { fromHex } from '../../../src/crypto/encoding/bytes.js';
+import { verifyEvidence } from '../../../src/protocol/evidence/evidence.js';
+import { commitmentStatement } from '../../../src/protocol/proposal/commitment.js';
+import { manifestDocument } from '../../../src/protocol/seal/documents.js';
+import { signRoot } from '../../../src/protocol/seal/receipts/cose.js';
+import { createConsortium } from '../../../src/sim/datasets/consortium.js';
+import { Random } from '../../../src/sim/network/random.js';
+import { taggedWorlds } from '../../mutation/tagged-world.mjs';
+import { witnessAttacks } from '../../mutation/witnessing.mjs';
 
-const load = (path: string) => import(/* @vite-ignore */ resolve(import.meta.dirname, '../../..', path));
-const source = (path: string) => load(`src/${path}.ts`);
-const attacks: Record<string, () => string[]> = await (
-  await load('test/mutation/witnessing.mjs')
-).witnessAttacks(source);
-const { c, suite, schema, secrets, booksOf, under } = await (
-  await load('test/mutation/tagged-world.mjs')
-).taggedWorlds(source);
+const attacks: Record<string, () => string[]> = await witnessAttacks();
+// biome-ignore lint/suspicious/noExplicitAny: the fixture is untyped JavaScript
+const { suite, schema, secrets, booksOf, under }: any = await taggedWorlds();
 const { manifest, run, tagged, transcript } = under(5n);
 const askNodeForTag = vi.hoisted(() => vi.fn());
 vi.mock('../../../src/node/operator/client.js', () => ({ askNodeForTag }));
@@ -72,13 +75,13 @@ describe('an epoch under tags', () => {
     const made = [
       await simulate({ banks: 4, records: 1, profile: 'private' }),
       (await reconcile(four)).report,
-      c.createConsortium({
+      createConsortium({
         name: 'x',
         ids: [...'abcd'],
         faults: 1,
         schema,
         suite,
-        random: new c.Random(1),
+        random: new Random(1),
         guessing: { budget: 1, allowance: 0 },
       }).manifest,
       (await reconcile({ ...four, statistics: 'open' })).report,
@@ -101,8 +104,8 @@ describe('an epoch under tags', () => {
       records: own.dataset.size,
       statistics: own.statisticsCommitment('none'),
     };
-    const commitment = { ...said, signature: sign(0, c.commitmentStatement(said)) };
-    const ids = [c.fromHex(own.keyed(key).ids[0])];
+    const commitment = { ...said, signature: sign(0, commitmentStatement(said)) };
+    const ids = [fromHex(own.keyed(key).ids[0]!)];
     const evidence = () => {
       const { header, claims, parcels } = dealSlices({
         manifest: terms,
@@ -126,7 +129,7 @@ describe('an epoch under tags', () => {
     openings.records[0]!.record.fill(9, -32);
     own.openings = () => openings;
     expect(evidence()).toMatchObject({ accused: 0 });
-    c.verifyEvidence(terms, evidence(), suite);
+    verifyEvidence(terms, evidence()!, suite);
   });
 
   it('leaves files that verify, and receipts of absence', async () => {
@@ -139,9 +142,9 @@ describe('an epoch under tags', () => {
     const [sealed] = run(['1111', '1122', '3333', '4445']).sealed;
     const { seal } = sealed;
     writeOutcome(folder.at('o'), { manifest, bank: 'a', sealed });
-    folder.write('o/manifest.json', JSON.stringify(c.manifestDocument(manifest)));
+    folder.write('o/manifest.json', JSON.stringify(manifestDocument(manifest)));
     const signatures = [0, 1, 2, 3].flatMap(
-      (bank) => c.signRoot(manifest, seal, bank, secrets[bank], suite) ?? [],
+      (bank) => signRoot(manifest, seal, bank, secrets[bank], suite) ?? [],
     );
     folder.write('o/signers.json', signaturesJson(manifest.banks, signatures));
     const verified = () => sealedTable(manifest, seal, folder.at('o/reconciled.csv'));

@@ -1,11 +1,7 @@
-import { resolve } from 'node:path';
 import { describe, expect, it } from 'vitest';
+import { askingAttacks } from '../../mutation/asking/attacks.mjs';
 
-const from = (path: string) => import(/* @vite-ignore */ resolve(import.meta.dirname, '../../..', path));
-const { askingAttacks } = await from('test/mutation/asking/attacks.mjs');
-const attacks: Record<string, (seed: number) => string[]> = await askingAttacks((path: string) =>
-  from(`src/${path}.ts`),
-);
+const attacks: Record<string, (seed: number) => string[]> = askingAttacks();
 /** Schedules of each attack. */
 const SEEDS = Number(process.env.ASKING_SEEDS ?? 1);
 

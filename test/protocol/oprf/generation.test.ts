@@ -1,4 +1,3 @@
-import { resolve } from 'node:path';
 import { ristretto255 } from '@noble/curves/ed25519.js';
 import { describe, expect, it } from 'vitest';
 import { loadBls } from '../../../src/crypto/bls/bls-load.js';
@@ -7,11 +6,10 @@ import { BankSecrets } from '../../../src/crypto/keys/keys.js';
 import { lagrange } from '../../../src/crypto/oprf/interpolation.js';
 import { loadRistretto } from '../../../src/crypto/oprf/ristretto-load.js';
 import * as protocol from '../../../src/protocol/index.js';
+import { keyAttacks } from '../../mutation/keying.mjs';
 import { LEDGER } from '../fixtures/network.js';
 
-const load = (path: string) => import(/* @vite-ignore */ resolve(import.meta.dirname, '../../..', path));
-const { keyAttacks } = await load('test/mutation/keying.mjs');
-const attacks: Record<string, () => string[]> = await keyAttacks((path: string) => load(`src/${path}.ts`));
+const attacks: Record<string, () => string[]> = await keyAttacks();
 const suite = protocol.defaultSuite(await loadBls(), await loadRistretto());
 const filled = (byte: number) => new Uint8Array(32).fill(byte);
 const all = [...'defgabc'].map((id, i) => {

@@ -1,4 +1,3 @@
-import { resolve } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { decode, encode } from '../../../src/crypto/encoding/encoding.js';
@@ -16,13 +15,10 @@ import { sealDocument } from '../../../src/protocol/seal/documents.js';
 import { checkReceipt } from '../../../src/protocol/seal/receipts/check-receipt.js';
 import { signRoot } from '../../../src/protocol/seal/receipts/cose.js';
 import { ReceiptIssuer } from '../../../src/protocol/seal/receipts/issuer.js';
+import { overrideAttacks } from '../../mutation/overriding.mjs';
 import { consortium, LEDGER, Net } from '../fixtures/network.js';
 
-const load = (path: string) => import(/* @vite-ignore */ resolve(import.meta.dirname, '../../..', path));
-const { overrideAttacks } = await load('test/mutation/overriding.mjs');
-const attacks: Record<string, () => string[]> = await overrideAttacks((path: string) =>
-  load(`src/${path}.ts`),
-);
+const attacks: Record<string, () => string[]> = await overrideAttacks();
 const fixture = await consortium(4, 1, { parameters: { statistics: 'none' } });
 const { manifest, suite, secrets } = fixture;
 const terms = { until: 3, salt: new Uint8Array(32).fill(7) };
