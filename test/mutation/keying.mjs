@@ -4,7 +4,6 @@
 import { chmodSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { KeyFolder } from '../../src/cli/tag-key/key-folder.js';
 import { loadBls } from '../../src/crypto/bls/bls-load.js';
 import { equalBytes, joinBytes, uint64 } from '../../src/crypto/encoding/bytes.js';
 import { decode, encode } from '../../src/crypto/encoding/encoding.js';
@@ -14,6 +13,7 @@ import { decodeScalar, encodeScalar, Scalars } from '../../src/crypto/oprf/ristr
 import { nobleRistretto } from '../../src/crypto/oprf/ristretto-noble.js';
 import { defineSchema } from '../../src/data/schema/schema-json.js';
 import { eraseShare, writeShare } from '../../src/node/oprf/share-file.js';
+import { KeyFolder } from '../../src/node/setup/share-folder.js';
 import { joiningKeys, propose, revealShare, signManifest } from '../../src/protocol/config/joining.js';
 import { DEFAULT_PARAMETERS } from '../../src/protocol/config/parameters.js';
 import { labelled, proveLogarithm } from '../../src/protocol/oprf/dkg/dleq.js';

@@ -1,9 +1,8 @@
-import { strategies } from './strategies.mjs';
 import { loadBls } from '../../src/crypto/bls/bls-load.js';
 import { loadRistretto } from '../../src/crypto/oprf/ristretto-load.js';
 import { maxFaults } from '../../src/protocol/config/quorum.js';
+import { Random } from '../../src/protocol/local/random.js';
 import { defaultSuite } from '../../src/protocol/signing/default-suite.js';
-import { Random } from '../../src/sim/network/random.js';
 import { EngineCampaign } from '../campaign/consensus/run.js';
 import { drawEngineScenario } from '../campaign/consensus/scenario.js';
 import { drawDecisionScenario, runDecision } from '../campaign/decisions/campaign.js';
@@ -11,6 +10,7 @@ import { drawPartitions } from '../campaign/epochs/draw-scenario.js';
 import { Campaign } from '../campaign/epochs/run.js';
 import { drawScenarioFor, runReplication } from '../campaign/replication/campaign.js';
 import { ENGINES } from '../campaign/replication/engines.js';
+import { strategies } from './strategies.mjs';
 
 /** An epoch in which nothing goes wrong but what a mistake's scenario adds. Small books: they differ and disagree enough. */
 const CALM = {

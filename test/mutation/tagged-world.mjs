@@ -17,14 +17,14 @@ import { defineSchema } from '../../src/data/schema/schema-json.js';
 import { ledgerFiles } from '../../src/node/ledger/sightings.js';
 import { Bank } from '../../src/protocol/bank.js';
 import { Manifest, manifestDigest } from '../../src/protocol/config/manifest.js';
+import { createConsortium } from '../../src/protocol/local/consortium.js';
+import { memoisedSuite } from '../../src/protocol/local/memoised-suite.js';
+import { Random } from '../../src/protocol/local/random.js';
 import { TagClient } from '../../src/protocol/oprf/client.js';
 import { runTagJob } from '../../src/protocol/oprf/jobs.js';
 import { TagServer } from '../../src/protocol/oprf/server.js';
 import { defaultSuite } from '../../src/protocol/signing/default-suite.js';
 import { messageCodec } from '../../src/protocol/wire/message-codec.js';
-import { createConsortium } from '../../src/sim/datasets/consortium.js';
-import { memoisedSuite } from '../../src/sim/metrics/suite.js';
-import { Random } from '../../src/sim/network/random.js';
 
 export function once(make) {
   let made;

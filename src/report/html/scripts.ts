@@ -17,7 +17,7 @@ export function pageScripts(drawing?: URL): readonly PageScript[] {
   return [
     inline('classic', chartLibrary()),
     inline('module', drawing ? readFileSync(drawing, 'utf8') : own('charts.js')),
-    inline('module', own('tables.js')),
+    inline('module', own('sortable-tables.js')),
   ];
 }
 

@@ -68,7 +68,7 @@ export const onClients = {
       }
   },
 
-  'f liars keep no tag that the budget covers'({ world, want, lib, seed }) {
+  'f liars keep no tag that the budget covers'({ world, want, seed }) {
     const lies = [
       silent,
       refusing('budget', endOf(0)),
@@ -85,8 +85,7 @@ export const onClients = {
       w.loss = (i + seed) % 3 === 0 ? 0.2 : 0;
       const inputs = w.digests(14);
       w.run(w.client.ask(inputs), w.loss > 0 ? 40 : 2);
-      const lacking = lib
-        .unpack(inputs)
+      const lacking = unpack(inputs)
         .slice(0, 8)
         .filter((input) => !w.tags.has(toHex(input)));
       want(lacking.length, 0, 'covered inputs without a tag');

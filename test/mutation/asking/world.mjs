@@ -8,13 +8,13 @@ import { loadRistretto } from '../../../src/crypto/oprf/ristretto-load.js';
 import { tagOf, witnessOf } from '../../../src/crypto/oprf/voprf.js';
 import { defineSchema } from '../../../src/data/schema/schema-json.js';
 import { Manifest, manifestDigest } from '../../../src/protocol/config/manifest.js';
+import { createConsortium } from '../../../src/protocol/local/consortium.js';
+import { Random } from '../../../src/protocol/local/random.js';
 import { TagClient } from '../../../src/protocol/oprf/client.js';
 import { runTagJob } from '../../../src/protocol/oprf/jobs.js';
 import { isTagRequest, signTagMessage, tagMessageCodec } from '../../../src/protocol/oprf/messages.js';
 import { TagServer } from '../../../src/protocol/oprf/server.js';
 import { defaultSuite } from '../../../src/protocol/signing/default-suite.js';
-import { createConsortium } from '../../../src/sim/datasets/consortium.js';
-import { Random } from '../../../src/sim/network/random.js';
 
 const suite = defaultSuite(await loadBls(), await loadRistretto());
 export const group = suite.ristretto;

@@ -2,11 +2,11 @@ import { fromHex } from '../../../src/crypto/encoding/bytes.js';
 import { Dataset, entryOf } from '../../../src/data/records/dataset.js';
 import { Sketch } from '../../../src/data/sketch/sketch.js';
 import { SketchItems } from '../../../src/data/sketch/sketch-items.js';
+import { Random } from '../../../src/protocol/local/random.js';
 import { fetchStatement } from '../../../src/protocol/wire/requests.js';
 import { defineAdversary } from '../../../src/sim/adversaries/strategy/adversary.js';
 import { draftsSeen, ownData, readAs } from '../../../src/sim/adversaries/strategy/redealing.js';
 import { misstateField } from '../../../src/sim/datasets/falsify.js';
-import { Random } from '../../../src/sim/network/random.js';
 
 /** Strategies after the decision: of who serves records, asks for them, or collects results. */
 export function serving() {

@@ -1,28 +1,28 @@
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { issue } from '../../../src/cli/commands/receipt.js';
 import { sealedTable } from '../../../src/cli/commands/verify.js';
+import { fromHex } from '../../../src/crypto/encoding/bytes.js';
 import { signaturesJson } from '../../../src/node/service/result-files.js';
 import { dealSlices } from '../../../src/protocol/dispersal/dealer.js';
 import { OwnData, placeIn } from '../../../src/protocol/dispersal/own-data.js';
 import { type AcceptedSlices, acceptSlices } from '../../../src/protocol/dispersal/slice-check.js';
 import { slicesStatement } from '../../../src/protocol/dispersal/slice-header.js';
+import { verifyEvidence } from '../../../src/protocol/evidence/evidence.js';
 import { badSlices } from '../../../src/protocol/evidence/slice-evidence.js';
+import { createConsortium } from '../../../src/protocol/local/consortium.js';
+import { Random } from '../../../src/protocol/local/random.js';
+import { commitmentStatement } from '../../../src/protocol/proposal/commitment.js';
+import { manifestDocument } from '../../../src/protocol/seal/documents.js';
+import { signRoot } from '../../../src/protocol/seal/receipts/cose.js';
 import { reconcile } from '../../../src/reconcile.js';
 import { writeOutcome } from '../../../src/report/outcome-files.js';
 import { toldReceipt } from '../../../src/report/text/receipt.js';
 import { tagFacts } from '../../../src/report/text/tag-words.js';
 import { simulate } from '../../../src/sim/run/simulate.js';
 import { Folder } from '../../cli/folder.js';
-import { consortium, Net } from '../fixtures/network.js';
-import { fromHex } from '../../../src/crypto/encoding/bytes.js';
-import { verifyEvidence } from '../../../src/protocol/evidence/evidence.js';
-import { commitmentStatement } from '../../../src/protocol/proposal/commitment.js';
-import { manifestDocument } from '../../../src/protocol/seal/documents.js';
-import { signRoot } from '../../../src/protocol/seal/receipts/cose.js';
-import { createConsortium } from '../../../src/sim/datasets/consortium.js';
-import { Random } from '../../../src/sim/network/random.js';
 import { taggedWorlds } from '../../mutation/tagged-world.mjs';
 import { witnessAttacks } from '../../mutation/witnessing.mjs';
+import { consortium, Net } from '../fixtures/network.js';
 
 const attacks: Record<string, () => string[]> = await witnessAttacks();
 // biome-ignore lint/suspicious/noExplicitAny: the fixture is untyped JavaScript
