@@ -11,7 +11,7 @@ import { importTypeScript } from '../import-typescript.mjs';
 
 const ROOT = resolve(import.meta.dirname, '../..');
 const { BODY } = await importTypeScript(join(ROOT, 'tools/playground/page/markup.ts'));
-const MOST_COMPRESSED = 1_500_000;
+const MAX_COMPRESSED_BYTES = 1_500_000;
 /** Folders of the packages that are in the page. */
 const packages = new Set();
 
@@ -72,6 +72,6 @@ const page = `<!doctype html>
 </html>
 `;
 const compressed = gzipSync(page).length;
-assert(compressed < MOST_COMPRESSED, `the playground has ${compressed} bytes compressed`);
+assert(compressed < MAX_COMPRESSED_BYTES, `the playground has ${compressed} bytes compressed`);
 mkdirSync(join(ROOT, 'dist/playground'), { recursive: true });
 writeFileSync(join(ROOT, 'dist/playground/index.html'), page);

@@ -1,5 +1,5 @@
-// `npm run playground:measure [-- frames|blocking]`: the built playground in headless Chromium, drawn without a GPU.
-// Times by the clock depend on what else the machine does; processor times far less.
+// Measures the built playground in headless Chromium without a GPU. Arguments choose the parts: `frames`,
+// `blocking`. Wall-clock times depend on the machine's load; processor times far less.
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { availableParallelism, loadavg } from 'node:os';
@@ -21,17 +21,17 @@ const browser = await chromium.launch({
   chromiumSandbox: process.getuid?.() !== 0,
   args: ['--disable-gpu'],
 });
-const tell = (what, value) => console.log(`${value.toFixed(1).padStart(9)}  ${what}`);
+const report = (what, value) => console.log(`${value.toFixed(1).padStart(9)}  ${what}`);
 const sum = (values) => values.reduce((a, b) => a + b, 0);
 const most = (values) => values.reduce((a, b) => Math.max(a, b));
 
 try {
   console.log(`Chromium ${browser.version()}, ${availableParallelism()} cores, load ${loadavg()[0]}`);
-  tell('kB by gzip', gzipSync(readFileSync(PAGE)).length / 1000);
+  report('kB by gzip', gzipSync(readFileSync(PAGE)).length / 1000);
   for (const part of asked) {
     const page = await browser.newPage({ viewport: { width: 1280, height: 900 } });
     page.setDefaultTimeout(1_800_000);
-    // A link that is refused: the page is there, and nothing runs yet.
+    // This link is refused, so the page loads and nothing runs yet.
     await page.goto(`${PAGE}#banks=0`);
     await PARTS[part](page);
     await page.close();
@@ -40,7 +40,7 @@ try {
   await browser.close();
 }
 
-/** Until all four protocols have run. */
+/** Waits until all four protocols have run. */
 async function compute(page, fragment) {
   await page.evaluate(
     (hash) =>
@@ -54,13 +54,13 @@ async function compute(page, fragment) {
   assert.equal(await page.evaluate(() => document.querySelector('#problem').textContent), '');
 }
 
-/** Of all the browser's processes, in milliseconds. */
+/** Returns the processor time of all the browser's processes, in milliseconds. */
 async function processorTime() {
   const { processInfo } = await (await browser.newBrowserCDPSession()).send('SystemInfo.getProcessInfo');
   return 1000 * sum(processInfo.map(({ cpuTime }) => cpuTime));
 }
 
-/** The times of the frames until the film has ended. */
+/** Collects the times of the frames until playback ends. */
 function framesToEnd(page) {
   return page.evaluate(async () => {
     const times = [];
@@ -70,7 +70,10 @@ function framesToEnd(page) {
   });
 }
 
-/** Chromium's own record of the tasks on the page's main thread; `dur` by the clock, `tdur` of processor, in microseconds. */
+/**
+ * Returns Chromium's trace of the tasks on the page's main thread. `dur` is wall-clock and `tdur` processor
+ * time, in microseconds.
+ */
 async function tasksDuring(page, action) {
   await browser.startTracing(page, {
     categories: ['disabled-by-default-devtools.timeline', 'blink.user_timing'],
@@ -98,9 +101,9 @@ async function frames(page) {
   const [thread, all] = [await threadTime(), await processorTime()];
   const times = await framesToEnd(page);
   console.log(`10 banks, played to the end in ${times.length} frames`);
-  tell('frames a second', (1000 * (times.length - 1)) / (times.at(-1) - times[0]));
-  tell('ms of processor a frame, main thread', ((await threadTime()) - thread) / times.length);
-  tell('ms of processor a frame, whole browser', ((await processorTime()) - all) / times.length);
+  report('frames a second', (1000 * (times.length - 1)) / (times.at(-1) - times[0]));
+  report('ms of processor a frame, main thread', ((await threadTime()) - thread) / times.length);
+  report('ms of processor a frame, whole browser', ((await processorTime()) - all) / times.length);
 }
 
 async function blocking(page) {
@@ -113,11 +116,11 @@ async function blocking(page) {
   console.log(
     `31 banks × 1,000 records, four protocols computed and one played: ${await page.textContent('#verdict')}`,
   );
-  tell('s by the clock', (performance.now() - began) / 1000);
-  tell('s of processor, whole browser', ((await processorTime()) - used) / 1000);
-  tell(
+  report('s by the clock', (performance.now() - began) / 1000);
+  report('s of processor, whole browser', ((await processorTime()) - used) / 1000);
+  report(
     `ms of processor, longest of ${tasks.length} main-thread tasks`,
     most(tasks.map(({ tdur }) => tdur)) / 1000,
   );
-  tell('ms by the clock, longest task', most(tasks.map(({ dur }) => dur)) / 1000);
+  report('ms by the clock, longest task', most(tasks.map(({ dur }) => dur)) / 1000);
 }

@@ -3,23 +3,23 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import { servePage } from '../../../src/cli/commands/playground.js';
 import { loadBls } from '../../../src/crypto/bls/bls-load.js';
 import { OFFERED } from '../../../tools/playground/page/markup.js';
-import type { Film } from '../../../tools/playground/play/film.js';
 import { GALLERY } from '../../../tools/playground/play/gallery.js';
 import { play } from '../../../tools/playground/play/play.js';
-import { CALM, fragmentOf, readScenario } from '../../../tools/playground/play/scenario.js';
+import type { RecordedTrace } from '../../../tools/playground/play/recorded-trace.js';
+import { DEFAULT_SCENARIO, fragmentOf, readScenario } from '../../../tools/playground/play/scenario.js';
 
 const bls = await loadBls();
 const read = (fragment: string) =>
   readScenario(fragment, (choice) => OFFERED[choice].map(([value]) => value));
-const filmsOf = (title: string) => play(read(fragmentOf(GALLERY[title]!.scenario)), bls);
-const storyOf = ({ story }: Film): string => story.map(({ text }) => text).join(' ');
+const tracesOf = (title: string) => play(read(fragmentOf(GALLERY[title]!.scenario)), bls);
+const storyOf = ({ story }: RecordedTrace): string => story.map(({ text }) => text).join(' ');
 
 describe('a link', () => {
   it('carries the whole scenario', () => {
     const fragment =
       'banks=31&liars=30&strategy=flood&second=silent&lead=last&records=2000&errors=20&disputes=10&statistics=aggregate&network=wan&latency=10&fault=forgery&seed=0';
     expect(fragmentOf(read(fragment))).toBe(fragment);
-    expect(read('')).toEqual(CALM);
+    expect(read('')).toEqual(DEFAULT_SCENARIO);
   });
 
   it.each([
@@ -38,7 +38,7 @@ describe('a link', () => {
     'fault=<img>',
     '%',
     `seed=${'0'.repeat(600)}`,
-  ])('is refused, not mended: %#', (fragment) => {
+  ])('is refused, not corrected: %#', (fragment) => {
     expect(() => read(fragment)).toThrow(expect.objectContaining({ code: 'SCENARIO_INVALID' }));
   });
 });
@@ -51,29 +51,31 @@ describe('the gallery says what happens', () => {
     ['Withheld slices', /Not all slices have come.*put together/],
     ['Forged statistics', /false share of the totals/],
   ])('%s', (title, story) => {
-    const [film] = filmsOf(title);
-    expect(film!.sound).toBe(true);
-    expect(storyOf(film!)).toMatch(story);
-    expect(film!.findings.join()).toContain('100.0 %');
-    if (title === 'Forged statistics') expect(film!.findings.join()).toContain('4 banks add up to');
+    const [trace] = tracesOf(title);
+    expect(trace!.sound).toBe(true);
+    expect(storyOf(trace!)).toMatch(story);
+    expect(trace!.findings.join()).toContain('100.0 %');
+    if (title === 'Forged statistics') expect(trace!.findings.join()).toContain('4 banks add up to');
     if (title !== 'Collusion') return;
-    const [one, other] = film!.liars.map((bank) => film!.own[bank]);
+    const [one, other] = trace!.byzantine.map((bank) => trace!.own[bank]);
     expect(one).toEqual(other);
-    expect(film!.changes.find(({ done }) => done)!.decided).not.toEqual(one);
+    expect(trace!.changes.find(({ done }) => done)!.decided).not.toEqual(one);
   });
 
-  it('Equivocation, which splits Raft alone; the films have every byte that the simulator counted', () => {
-    const films = [...filmsOf('Equivocation')];
-    expect(films.map(({ sound }) => sound)).toEqual([true, true, true, false]);
-    const { changes, liars } = films[0]!;
-    expect(new Set(changes.filter(({ proven }) => proven).map(({ bank }) => bank))).toEqual(new Set(liars));
-    for (const { flights, bytes } of films) expect(flights.bytes.reduce((a, b) => a + b)).toBe(bytes);
+  it('Equivocation, which splits Raft alone; the traces have every byte that the simulator counted', () => {
+    const traces = [...tracesOf('Equivocation')];
+    expect(traces.map(({ sound }) => sound)).toEqual([true, true, true, false]);
+    const { changes, byzantine } = traces[0]!;
+    expect(new Set(changes.filter(({ proven }) => proven).map(({ bank }) => bank))).toEqual(
+      new Set(byzantine),
+    );
+    for (const { flights, bytes } of traces) expect(flights.bytes.reduce((a, b) => a + b)).toBe(bytes);
   });
 
-  it('and too many liars are not called a success', () => {
-    const [film] = play(read('liars=3&strategy=collude&records=40'), bls);
-    expect(film!.sound).toBe(false);
-    expect(film!.findings.join()).not.toContain('100.0 %');
+  it('and too many Byzantine banks are not called a success', () => {
+    const [trace] = play(read('liars=3&strategy=collude&records=40'), bls);
+    expect(trace!.sound).toBe(false);
+    expect(trace!.findings.join()).not.toContain('100.0 %');
   });
 });
 

@@ -1,14 +1,14 @@
-/** The first element that a selector finds. */
+/** Returns the first element that matches a selector. */
 export const $ = (selector) => document.querySelector(selector);
 
-/** A new element. Text stays text. */
+/** Creates an element. Strings among the children become text nodes, never markup. */
 export function element(tag, properties, ...children) {
   const made = Object.assign(document.createElement(tag), properties);
   made.append(...children);
   return made;
 }
 
-/** Sets properties, and spares the page a layout where they are so already. */
+/** Sets only the properties that differ, which avoids a needless layout. */
 export function update(node, properties) {
   for (const [name, value] of Object.entries(properties)) if (node[name] !== value) node[name] = value;
 }

@@ -1,7 +1,8 @@
-// The fragment decides what is run: the form and the gallery only write it.
+// The script of the playground page. The URL fragment alone decides what is run; the form and the gallery
+// only write it.
 import { maxFaults } from '../../../src/protocol/config/quorum.js';
 import { counted, duration } from '../../../src/report/text/amount.js';
-import { CALM, fragmentOf, readScenario } from '../play/scenario.js';
+import { DEFAULT_SCENARIO, fragmentOf, readScenario } from '../play/scenario.js';
 import { $ } from './dom.js';
 import { showComparison } from './panels.js';
 import { load } from './player.js';
@@ -10,17 +11,17 @@ const form = $('form');
 const fields = form.elements;
 const cards = [...document.querySelectorAll('.gallery a')];
 const source = URL.createObjectURL(new Blob([$('#simulator').textContent], { type: 'text/javascript' }));
-const films = new Map();
+const traces = new Map();
 let worker = null;
 let isBusy = false;
 
 const radioOf = (protocol) => $(`#protocols [value=${protocol}]`);
 const hintOf = (select) => select.selectedOptions[0].dataset.hint;
-// A browser takes 1e2 and 7.0 for whole numbers; a link has digits alone.
+// A number input accepts 1e2 and 7.0 as whole numbers, but a link must have digits only.
 const settingOf = (name) =>
   fields[name].type === 'number' ? fields[name].valueAsNumber : fields[name].value;
 const chosen = () =>
-  `#${fragmentOf(Object.fromEntries(Object.keys(CALM).map((name) => [name, settingOf(name)])))}`;
+  `#${fragmentOf(Object.fromEntries(Object.keys(DEFAULT_SCENARIO).map((name) => [name, settingOf(name)])))}`;
 const read = (fragment) =>
   readScenario(fragment, (name) => [...fields[name].options].map(({ value }) => value));
 
@@ -44,7 +45,7 @@ function stop(text) {
 function watch(protocol) {
   radioOf(protocol).checked = true;
   $('#about').textContent = radioOf(protocol).dataset.hint;
-  load(films.get(protocol));
+  load(traces.get(protocol));
 }
 
 function explainForm() {
@@ -71,14 +72,14 @@ function compute(scenario) {
     stop('');
     $('#problem').textContent = `The simulator failed: ${message}`;
   };
-  worker.onmessage = ({ data: { progress, film, done } }) => {
+  worker.onmessage = ({ data: { progress, trace, done } }) => {
     if (progress) $('#progress').textContent = `${progress} …`;
     if (done) setStatus(`All four protocols ran in your browser, in ${duration(performance.now() - began)}.`);
-    if (!film) return;
-    films.set(film.protocol, film);
-    radioOf(film.protocol).disabled = false;
-    showComparison(films);
-    if (films.size === 1) watch(film.protocol);
+    if (!trace) return;
+    traces.set(trace.protocol, trace);
+    radioOf(trace.protocol).disabled = false;
+    showComparison(traces);
+    if (traces.size === 1) watch(trace.protocol);
   };
   setStatus('Computing, with real signatures:', true);
   worker.postMessage(scenario);
@@ -86,9 +87,9 @@ function compute(scenario) {
 
 function run() {
   stop('');
-  for (const protocol of films.keys()) radioOf(protocol).disabled = true;
-  films.clear();
-  showComparison(films);
+  for (const protocol of traces.keys()) radioOf(protocol).disabled = true;
+  traces.clear();
+  showComparison(traces);
   load(null);
   $('#problem').textContent = '';
   for (const card of cards) card.ariaCurrent = String(card.hash === location.hash);
@@ -131,6 +132,6 @@ for (const card of cards) card.addEventListener('click', () => card.hash === loc
 $('#stop').onclick = () => stop('Stopped.');
 $('#protocols').onchange = ({ target }) => watch(target.value);
 addEventListener('hashchange', runInView);
-fillForm(CALM);
+fillForm(DEFAULT_SCENARIO);
 if (location.hash) runInView();
 else run();

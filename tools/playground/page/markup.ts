@@ -2,7 +2,7 @@ import { type Html, html } from '../../../src/report/html/html.js';
 import { adversaries } from '../../../src/sim/adversaries/adversaries.js';
 import { FAULTS } from '../../../src/sim/comparison/faults.js';
 import { GALLERY } from '../play/gallery.js';
-import { BOUNDS, CALM, type Choice, fragmentOf } from '../play/scenario.js';
+import { BOUNDS, type Choice, DEFAULT_SCENARIO, fragmentOf } from '../play/scenario.js';
 
 type Option = readonly [value: string, label: string, hint?: string];
 
@@ -10,7 +10,7 @@ const STRATEGIES = Object.values(adversaries)
   .filter(({ description = '' }) => !/^with (proofs|tags)/.test(description))
   .map(({ name, description = '' }): Option => [name, name, description]);
 
-/** What can be chosen, in the form and by a link. */
+/** The allowed values of each choice, in the form and in a link. */
 export const OFFERED: Readonly<Record<Choice, readonly Option[]>> = {
   strategy: STRATEGIES,
   second: [['same', 'the same'], ...STRATEGIES],
@@ -32,7 +32,7 @@ export const OFFERED: Readonly<Record<Choice, readonly Option[]>> = {
 };
 
 const number = (name: keyof typeof BOUNDS, label: string): Html =>
-  html`<label>${label}<input type="number" name="${name}" required min="${BOUNDS[name][0]}" max="${BOUNDS[name][1]}" value="${CALM[name]}"></label>`;
+  html`<label>${label}<input type="number" name="${name}" required min="${BOUNDS[name][0]}" max="${BOUNDS[name][1]}" value="${DEFAULT_SCENARIO[name]}"></label>`;
 
 const choice = (name: Choice, label: string): Html =>
   html`<label>${label}<select name="${name}" aria-describedby="hint-${name}">${OFFERED[name].map(
@@ -64,7 +64,7 @@ const rows = (title: string, protocols: readonly (typeof PROTOCOLS)[number][]): 
       html`<tr id="row-${id}"><th scope="row">${name}</th><td></td><td></td><td></td><td></td></tr>`,
   )}</tbody>`;
 
-/** All of the page that does not depend on a run. */
+/** The static markup of the page, which does not depend on a run. */
 export const BODY = html`
 <header>
 <p class="brand">Concordat playground</p>
@@ -88,7 +88,7 @@ and some may cheat. This is called <em>Byzantine agreement</em>. It works while 
 )}</div></div>
 <p class="bad" id="problem" role="alert"></p>
 <p class="soft status"><span id="status" role="status"></span> <span id="progress"></span> <button id="stop" hidden>Stop</button></p>
-<div class="split" data-film hidden>
+<div class="split" data-trace hidden>
 <div>
 <div id="stage" role="img" aria-label="Banks in a ring, and messages flying between them. The story and the tables tell the same in words."><canvas></canvas><canvas></canvas><div id="banks"></div></div>
 <div class="controls"><button id="play" class="primary">Play</button><button id="back">Back</button><button id="step">Step</button><button id="end">End</button>
@@ -102,7 +102,7 @@ and some may cheat. This is called <em>Byzantine agreement</em>. It works while 
 <p class="hint">Each dot is one message: the larger, the more bytes; its colour is that of its kind, below. The leader has a ring. Liars are square: you can see that, the banks cannot.</p></div>
 </div>
 </section>
-<div class="split panels" data-film hidden>
+<div class="split panels" data-trace hidden>
 <section><h2>Who holds what</h2><div class="scroll" tabindex="0" role="group" aria-label="Holdings"><table id="holdings"></table></div><p class="hint" id="holdings-note"></p></section>
 <section><h2>Where the bytes go</h2><ul id="kinds"></ul><p class="hint">What has arrived so far, by kind of message.</p></section>
 </div>

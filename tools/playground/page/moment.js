@@ -1,6 +1,7 @@
-/** How many of these ascending numbers are at most `time`. */
+/** Counts the entries of an ascending list that are at most `time`. */
 export function countUpTo(times, time) {
-  let [low, high] = [0, times.length];
+  let low = 0;
+  let high = times.length;
   while (low < high) {
     const middle = (low + high) >> 1;
     if (times[middle] <= time) low = middle + 1;
@@ -9,28 +10,36 @@ export function countUpTo(times, time) {
   return low;
 }
 
-/** How things stand in a film at a time: each bank, the bytes of each kind, the place in the story, the network. */
-export function momentOf(film, time) {
-  const chapter = film.story.findLastIndex(({ at }) => at <= time);
-  const leader = film.story.findLast((told) => told.at <= time && 'leader' in told)?.leader;
-  const banks = Array.from({ length: film.banks }, () => ({ state: '–', decided: [], sent: 0, received: 0 }));
-  for (const change of film.changes) if (change.at <= time) Object.assign(banks[change.bank], change);
+/**
+ * Returns the state of a recorded trace at a time: the banks, the bytes by kind of message, the position in
+ * the narration and the network partition.
+ */
+export function momentOf(trace, time) {
+  const chapter = trace.story.findLastIndex(({ at }) => at <= time);
+  const leader = trace.story.findLast((entry) => entry.at <= time && 'leader' in entry)?.leader;
+  const banks = Array.from({ length: trace.banks }, () => ({
+    state: '–',
+    decided: [],
+    sent: 0,
+    received: 0,
+  }));
+  for (const change of trace.changes) if (change.at <= time) Object.assign(banks[change.bank], change);
   for (const [index, bank] of banks.entries())
     bank.roles = [
       index === leader && 'leader',
-      film.liars.includes(index) && 'liar',
+      trace.byzantine.includes(index) && 'liar',
       bank.proven && 'caught',
       bank.done && 'done',
       bank.state === 'crashed' && 'crashed',
     ].filter(Boolean);
-  const { arrives, from, to, kind, bytes } = film.flights;
+  const { arrives, from, to, kind, bytes } = trace.flights;
   const arrived = countUpTo(arrives, time);
-  const kinds = film.kinds.map(() => 0);
+  const kinds = trace.kinds.map(() => 0);
   for (let i = 0; i < arrived; i++) {
     kinds[kind[i]] += bytes[i];
     banks[from[i]].sent += bytes[i];
     banks[to[i]].received += bytes[i];
   }
-  const partition = film.partitions.find(({ fromMs, untilMs }) => fromMs <= time && time < untilMs);
+  const partition = trace.partitions.find(({ fromMs, untilMs }) => fromMs <= time && time < untilMs);
   return { chapter, banks, kinds, arrived, partition };
 }

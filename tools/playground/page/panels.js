@@ -1,40 +1,42 @@
+// The panels around the stage. Each `…Panel` function builds its elements for a recorded trace, and returns a
+// function that updates them for a moment.
 import { byteSize, duration, grouped } from '../../../src/report/text/amount.js';
-import { bankName } from '../play/film.js';
+import { bankName } from '../play/recorded-trace.js';
 import { $, element, update } from './dom.js';
 import { momentOf } from './moment.js';
 
 const verdictOf = ({ sound, verdict }) =>
   element('span', { className: sound ? 'good' : 'bad' }, `${sound ? '✔' : '✘'} ${verdict}`);
 
-/** Sets up the story of a film; returns what shows a moment of it, as the two below do. */
-export function storyPanel(film, seek) {
-  const buttons = film.story.map(({ at, text }) =>
+/** Builds the narration, whose sentences are buttons that seek to their time. */
+export function storyPanel(trace, seek) {
+  const buttons = trace.story.map(({ at, text }) =>
     element('button', { onclick: () => seek(at) }, element('span', {}, `${duration(at)} `), text),
   );
   const list = $('#story');
   list.replaceChildren(...buttons.map((button) => element('li', {}, button)));
-  $('#verdict').replaceChildren(verdictOf(film));
-  $('#findings').textContent = film.findings.join(' ');
+  $('#verdict').replaceChildren(verdictOf(trace));
+  $('#findings').textContent = trace.findings.join(' ');
   let shown;
   return ({ chapter }) => {
     if (chapter === shown) return;
     shown = chapter;
-    const isNow = ({ at }) => at === film.story[chapter]?.at;
-    $('#chapter').textContent = film.story
+    const isNow = ({ at }) => at === trace.story[chapter]?.at;
+    $('#chapter').textContent = trace.story
       .filter(isNow)
       .map(({ text }) => text)
       .join(' ');
     for (const [i, button] of buttons.entries())
-      update(button, { className: i <= chapter ? 'past' : '', ariaCurrent: String(isNow(film.story[i])) });
+      update(button, { className: i <= chapter ? 'past' : '', ariaCurrent: String(isNow(trace.story[i])) });
     if (!list.matches(':focus-within'))
       list.scrollTop = (buttons[chapter]?.offsetTop ?? 0) - list.clientHeight / 2;
   };
 }
 
-/** A row for each bank. */
-export function holdingsPanel(film) {
-  const titles = ['Holds', ...film.columns, 'Bytes out, in'];
-  const rows = film.own.map(() =>
+/** Builds the table with one row for each bank. */
+export function holdingsPanel(trace) {
+  const titles = ['Holds', ...trace.columns, 'Bytes out, in'];
+  const rows = trace.own.map(() =>
     element('tr', {}, element('th', { scope: 'row' }), ...titles.map(() => element('td'))),
   );
   $('#holdings').replaceChildren(
@@ -42,14 +44,14 @@ export function holdingsPanel(film) {
     element('tbody', {}, ...rows),
   );
   $('#holdings-note').textContent =
-    film.own[0].length > 0
+    trace.own[0].length > 0
       ? 'The entries on which the books differ most. A version that lacks a majority is underlined; one that the result replaces is struck out. Of a liar only the book is shown.'
       : 'The first batches that each bank has taken as final. Two fingerprints in one column mean that banks disagree.';
   const cellOf = (own, decided, column) => {
     if (!own) return [decided ?? '–'];
     if (decided) return [own === decided ? '' : element('del', {}, own), element('ins', {}, decided)];
     return [
-      2 * film.own.filter((book) => book[column] === own).length > film.banks
+      2 * trace.own.filter((book) => book[column] === own).length > trace.banks
         ? own
         : element('mark', {}, own),
     ];
@@ -66,15 +68,15 @@ export function holdingsPanel(film) {
       if (shown[bank] === decided.join()) continue;
       shown[bank] = decided.join();
       for (const [i, cell] of cells.entries())
-        cell.replaceChildren(...cellOf(film.own[bank][i], decided[i], i));
+        cell.replaceChildren(...cellOf(trace.own[bank][i], decided[i], i));
     }
   };
 }
 
-/** A bar for each kind of message. */
-export function bytesPanel(film) {
-  const most = Math.max(1, ...momentOf(film, Infinity).kinds);
-  const items = film.kinds.map(({ name, phase, meaning }) => {
+/** Builds one bar for each kind of message. */
+export function bytesPanel(trace) {
+  const most = Math.max(1, ...momentOf(trace, Infinity).kinds);
+  const items = trace.kinds.map(({ name, phase, meaning }) => {
     const gauge = element('span', { className: 'gauge' });
     gauge.style.background = `var(--${phase})`;
     return element(
@@ -94,17 +96,17 @@ export function bytesPanel(film) {
   };
 }
 
-/** The table of all protocols, as far as they have run. Bars are scaled within a pair. */
-export function showComparison(films) {
+/** Fills the comparison table with the protocols that have run so far. Bars are scaled within each pair. */
+export function showComparison(traces) {
   for (const body of $('#comparison').tBodies) {
     const rows = [...body.rows].slice(1);
-    const pair = rows.map(({ id }) => films.get(id.replace('row-', '')));
-    for (const [i, film] of pair.entries()) {
+    const pair = rows.map(({ id }) => traces.get(id.replace('row-', '')));
+    for (const [i, trace] of pair.entries()) {
       const gauge = element('span', { className: 'gauge' });
-      if (film)
-        gauge.style.width = `${(8 * film.bytes) / Math.max(...pair.map((each) => each?.bytes ?? 0))}rem`;
-      const cells = film
-        ? [[verdictOf(film)], [byteSize(film.bytes), gauge], [grouped(film.messages)], [film.shown]]
+      if (trace)
+        gauge.style.width = `${(8 * trace.bytes) / Math.max(...pair.map((each) => each?.bytes ?? 0))}rem`;
+      const cells = trace
+        ? [[verdictOf(trace)], [byteSize(trace.bytes), gauge], [grouped(trace.messages)], [trace.shown]]
         : [['not run yet'], [], [], []];
       for (const [column, content] of cells.entries()) rows[i].cells[column + 1].replaceChildren(...content);
     }

@@ -1,21 +1,22 @@
-// The simulator's thread: a scenario in, progress and four films out. It is stopped by being ended.
+// The simulator's worker. It receives a scenario, and posts progress and four recorded traces. The page stops
+// it by terminating it.
 import { nobleBls } from '../../../src/crypto/bls/bls-noble.js';
 import { play } from '../play/play.js';
 
 const PROGRESS_MS = 200;
-let toldAt = 0;
+let postedAt = 0;
 
 function onProgress(progress) {
-  if (performance.now() - toldAt < PROGRESS_MS) return;
-  toldAt = performance.now();
+  if (performance.now() - postedAt < PROGRESS_MS) return;
+  postedAt = performance.now();
   postMessage({ progress });
 }
 
 addEventListener('message', ({ data: scenario }) => {
-  for (const film of play(scenario, nobleBls, onProgress))
+  for (const trace of play(scenario, nobleBls, onProgress))
     postMessage(
-      { film },
-      [film.stops, ...Object.values(film.flights)].map(({ buffer }) => buffer),
+      { trace },
+      [trace.stops, ...Object.values(trace.flights)].map(({ buffer }) => buffer),
     );
   postMessage({ done: true });
 });

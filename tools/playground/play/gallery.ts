@@ -1,14 +1,17 @@
 import type { Scenario } from './scenario.js';
 
-/** An attack in two sentences: what is tried, and what comes of it. Tests hold each run to the second. */
-export interface Exhibit {
+/**
+ * An attack on the page, in two sentences: what is tried, and why it fails. Tests check that the run matches
+ * the second.
+ */
+export interface GalleryEntry {
   readonly attack: string;
   readonly defence: string;
   readonly scenario: Partial<Scenario>;
 }
 
-/** By title. */
-export const GALLERY: Readonly<Record<string, Exhibit>> = {
+/** The attacks that the page offers, by title. */
+export const GALLERY: Readonly<Record<string, GalleryEntry>> = {
   Equivocation: {
     attack: 'A bank tells half of the others one thing and the rest another.',
     defence: 'It signed both, so the two messages together prove that it lied.',

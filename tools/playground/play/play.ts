@@ -9,18 +9,21 @@ import { defaultSuite } from '../../../src/protocol/signing/default-suite.js';
 import { adversaryNamed } from '../../../src/sim/adversaries/adversaries.js';
 import { generate, PAYMENTS } from '../../../src/sim/datasets/generate.js';
 import { networkPreset } from '../../../src/sim/network/presets.js';
-import type { Film } from './film.js';
-import { filmEngine } from './ordering.js';
-import { filmEpoch, filmNaive } from './reconciling.js';
+import { recordEngine } from './record-engine.js';
+import { recordEpoch, recordNaive } from './record-epoch.js';
+import type { RecordedTrace } from './recorded-trace.js';
 import type { Scenario } from './scenario.js';
 
-/** Of each bank, the same in every run, and made once. */
+/** The keys of each bank. They are the same in every run, so they are generated once. */
 const KEYS: BankKeys[] = [];
 
-/** Real keys, of secrets that are drawn as they are: deriving them from mnemonics takes longer than an epoch. */
+/**
+ * Returns real keys from seeded random secrets. Deriving the secrets from mnemonics would take longer than an
+ * epoch.
+ */
 function keysOf(bls: Bls, bank: number): BankKeys {
   const random = new Random(`playground/${bank}`);
-  // With a first byte of zero it is below the order of the BLS group.
+  // A first byte of zero keeps the secret below the order of the BLS group.
   const secret = (): Uint8Array => random.bytes(32).fill(0, 0, 1);
   KEYS[bank] ??= keysFrom(
     bls,
@@ -30,23 +33,26 @@ function keysOf(bls: Bls, bank: number): BankKeys {
 }
 
 /**
- * Runs Concordat, naive broadcast, PBFT and Raft, each when its film is asked for. The same scenario gives the same films.
- * @param scenario as `readScenario` gives it
+ * Runs Concordat, naive broadcast, PBFT and Raft lazily, and yields a recorded trace of each. The same
+ * scenario gives the same traces.
+ * @param scenario a scenario that `readScenario` has validated
  */
 export function* play(
   scenario: Scenario,
   bls: Bls,
   onProgress: (text: string) => void = () => {},
-): Generator<Film> {
+): Generator<RecordedTrace> {
   const { banks, liars, records, seed, strategy, second, statistics } = scenario;
   const all = Array.from({ length: banks }, (_, bank) => bank);
   const keys = all.map((bank) => {
     onProgress(`making the keys of bank ${bank + 1}`);
     return keysOf(bls, bank);
   });
-  const [faults, random, suite] = [maxFaults(banks), new Random(seed), defaultSuite(bls)];
+  const faults = maxFaults(banks);
+  const random = new Random(seed);
+  const suite = defaultSuite(bls);
   const network = networkPreset(scenario.network, { banks, latencyMs: scenario.latency });
-  const founding = {
+  const setup = {
     name: 'Playground',
     ids: all.map((bank) => `bank-${bank + 1}`),
     faults,
@@ -55,11 +61,11 @@ export function* play(
     random,
     keys,
   };
-  const consortium = createConsortium({ ...founding, parameters: { delta: network.deltaMs, statistics } });
+  const consortium = createConsortium({ ...setup, parameters: { delta: network.deltaMs, statistics } });
   const { schedule } = genesisChain(consortium.manifest);
-  const lying = (scenario.lead === 'first' ? schedule : schedule.toReversed()).slice(0, liars);
+  const byzantine = (scenario.lead === 'first' ? schedule : schedule.toReversed()).slice(0, liars);
   const adversaries = new Map(
-    lying.map((bank, i) => [bank, adversaryNamed(i % 2 === 1 && second !== 'same' ? second : strategy)]),
+    byzantine.map((bank, i) => [bank, adversaryNamed(i % 2 === 1 && second !== 'same' ? second : strategy)]),
   );
   const honest = all.filter((bank) => !adversaries.has(bank));
   const data = generate({
@@ -71,16 +77,16 @@ export function* play(
     random,
     honest,
   });
-  const setting = { consortium, suite, network, adversaries, honest, data, seed };
-  const { film, record } = filmEpoch(setting, (count) => onProgress(`Concordat, message ${count}`));
-  yield film;
+  const prepared = { consortium, suite, network, adversaries, honest, data, seed };
+  const { trace, record } = recordEpoch(prepared, (count) => onProgress(`Concordat, message ${count}`));
+  yield trace;
   onProgress('naive broadcast');
-  yield filmNaive(setting, record);
+  yield recordNaive(prepared, record);
   // The engines have a network of their own, and the default Δ.
-  const ordering = createConsortium(founding);
-  const remembering = memoisedSuite(suite);
+  const ordering = createConsortium(setup);
+  const memoised = memoisedSuite(suite);
   for (const engine of ['pbft', 'raft'] as const)
-    yield filmEngine(engine, scenario, ordering, remembering, (count) =>
+    yield recordEngine(engine, scenario, ordering, memoised, (count) =>
       onProgress(`PBFT and Raft, message ${count}`),
     );
 }

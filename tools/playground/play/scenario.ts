@@ -1,7 +1,10 @@
 import { ConcordatError } from '../../../src/crypto/encoding/error.js';
 import type { NetworkPreset } from '../../../src/sim/network/presets.js';
 
-/** The numbers of a scenario, least and most. `errors` and `disputes` are percent of the records, `latency` milliseconds. */
+/**
+ * The minimum and maximum of each number in a scenario. `errors` and `disputes` are percentages of the
+ * records, and `latency` is in milliseconds.
+ */
 export const BOUNDS = {
   banks: [4, 31],
   liars: [0, 30],
@@ -12,25 +15,25 @@ export const BOUNDS = {
   seed: [0, 999_999],
 } as const;
 
-/** All that decides a run. */
+/** All settings of a run. Their names appear in links, so they must not change. */
 export interface Scenario extends Readonly<Record<keyof typeof BOUNDS, number>> {
   /** The name of an adversary. */
   readonly strategy: string;
-  /** That of every second liar, or `same`. */
+  /** The adversary of every second Byzantine bank, or `same`. */
   readonly second: string;
-  /** Where the liars stand in the order of leaders. */
+  /** The position of the Byzantine banks in the leader schedule. */
   readonly lead: 'first' | 'last';
   readonly statistics: 'none' | 'aggregate';
   readonly network: NetworkPreset;
-  /** What PBFT and Raft are run under. */
+  /** The fault under which PBFT and Raft run. */
   readonly fault: string;
 }
 
-/** The members of a scenario that are one of a list. */
+/** The settings whose value is chosen from a list. */
 export type Choice = Exclude<keyof Scenario, keyof typeof BOUNDS>;
 
-/** What a link leaves out. Links that people have kept depend on it. */
-export const CALM: Scenario = {
+/** The values of the settings that a link leaves out. Saved links depend on them. */
+export const DEFAULT_SCENARIO: Scenario = {
   banks: 4,
   liars: 0,
   strategy: 'equivocate',
@@ -53,15 +56,16 @@ function refuse(reason: string): never {
 }
 
 /**
- * The scenario of a link's fragment, without its `#`. Nothing is clamped or skipped, and no error repeats the link's words.
- * @param offered the values that a choice can have
+ * Parses the fragment of a link, without its `#`. Invalid settings are refused, never clamped or skipped, and
+ * no error message repeats text from the link.
+ * @param offered returns the allowed values of a choice
  * @throws `SCENARIO_INVALID`
  */
 export function readScenario(fragment: string, offered: (choice: Choice) => readonly string[]): Scenario {
   if (fragment.length > MAX_FRAGMENT) refuse(`the link has more than ${MAX_FRAGMENT} characters of settings`);
   const given: Record<string, string | number> = {};
   for (const [name, text] of new URLSearchParams(fragment)) {
-    if (!Object.hasOwn(CALM, name)) refuse('the link has a setting that this page does not know');
+    if (!Object.hasOwn(DEFAULT_SCENARIO, name)) refuse('the link has a setting that this page does not know');
     if (Object.hasOwn(given, name)) refuse(`“${name}” is given twice`);
     if (Object.hasOwn(BOUNDS, name)) {
       const [least, most] = BOUNDS[name as keyof typeof BOUNDS];
@@ -71,15 +75,15 @@ export function readScenario(fragment: string, offered: (choice: Choice) => read
     } else if (offered(name as Choice).includes(text)) given[name] = text;
     else refuse(`“${name}” is none of those on offer`);
   }
-  const scenario = { ...CALM, ...given };
+  const scenario = { ...DEFAULT_SCENARIO, ...given };
   if (scenario.liars >= scenario.banks) refuse('there must be fewer liars than banks');
   return scenario;
 }
 
-/** The one fragment of a scenario: the banks, and whatever else is not as in {@link CALM}. */
+/** Returns the canonical fragment of a scenario: `banks`, and every other setting that differs from its default. */
 export function fragmentOf(scenario: Partial<Scenario>): string {
-  return Object.entries({ ...CALM, ...scenario })
-    .filter(([name, value]) => name === 'banks' || value !== CALM[name as keyof Scenario])
+  return Object.entries({ ...DEFAULT_SCENARIO, ...scenario })
+    .filter(([name, value]) => name === 'banks' || value !== DEFAULT_SCENARIO[name as keyof Scenario])
     .map(([name, value]) => `${name}=${encodeURIComponent(value)}`)
     .join('&');
 }

@@ -11,13 +11,13 @@ import type { Step } from '../../../src/report/html/phases.js';
 import { counted, grouped } from '../../../src/report/text/amount.js';
 import { BEGIN_MS, EngineRuns, LATENCY_MS } from '../../../src/sim/comparison/engine-run.js';
 import { FAULTS } from '../../../src/sim/comparison/faults.js';
-import { bankName, Camera, type Film } from './film.js';
-import { SAMPLED } from './sample.js';
+import { bankName, type RecordedTrace, TraceRecorder } from './recorded-trace.js';
+import { SAMPLE_SIZE } from './sample.js';
 import type { Scenario } from './scenario.js';
 
 type Engine = 'pbft' | 'raft';
 
-/** The type of a message between replicas; of PBFT's votes, their phase. */
+/** Returns the type of a message between replicas, or the phase if it is a PBFT vote. */
 function labelOf(engine: Engine, bytes: Uint8Array): string {
   const read = readPeer(bytes);
   if (!(read instanceof Uint8Array)) return read.type;
@@ -41,7 +41,7 @@ const STEPS: Readonly<Record<string, Step>> = {
 };
 const OTHER: Step = { phase: 'inputs', meaning: 'keeping in touch, catching up or finding a leader' };
 
-/** The oracle's alarms in plain words. */
+/** The invariant checker's alarms in plain words. */
 const ALARMS: Readonly<Record<string, string>> = {
   order: 'Honest banks took different batches as final in one place.',
   once: 'They differ on which batches were carried out.',
@@ -52,21 +52,23 @@ const ALARMS: Readonly<Record<string, string>> = {
   termination: 'The run was given up after a long wait.',
 };
 
-/** PBFT or Raft as `concordat compare` runs them, on as many small transfers as a book has records. */
-export function filmEngine(
+/**
+ * Records PBFT or Raft as `concordat compare` runs them, on as many small transfers as a dataset has records.
+ */
+export function recordEngine(
   engine: Engine,
   { banks, records, fault }: Scenario,
   consortium: Consortium,
   suite: Suite,
   onDelivered: (count: number) => void,
-): Film {
+): RecordedTrace {
   const runs = new EngineRuns(engine, consortium, suite, { operations: records, batch: BATCH_SIZE });
   const { leader } = runs;
   const { description, lie, cutOffMs } = FAULTS[fault]!;
-  const camera = new Camera(LATENCY_MS, (label) => STEPS[label] ?? OTHER);
+  const recorder = new TraceRecorder(LATENCY_MS, (label) => STEPS[label] ?? OTHER);
   const logs = Array.from({ length: banks }, (): string[] => []);
   let now = 0;
-  camera.tell(
+  recorder.narrate(
     0,
     `${bankName(leader)} leads, and is handed transfers to put in order. In this run ${description}.`,
     leader,
@@ -75,32 +77,32 @@ export function filmEngine(
     onTrace: (event) => {
       now = event.at - BEGIN_MS;
       if (event.kind === 'crash') {
-        camera.tell(now, `${bankName(event.to)} crashes.`);
-        camera.change(now, event.to, { state: 'crashed' });
+        recorder.narrate(now, `${bankName(event.to)} crashes.`);
+        recorder.change(now, event.to, { state: 'crashed' });
       }
       if (event.kind !== 'deliver' || event.sentAt < BEGIN_MS || Math.max(event.from, event.to) >= banks)
         return;
       const label = labelOf(engine, event.bytes);
       const sentAt = event.sentAt - BEGIN_MS;
-      camera.deliver({ ...event, at: now, sentAt, label });
-      if (STEPS[label]) camera.tell(sentAt, `“${label}”: ${STEPS[label].meaning}.`);
+      recorder.deliver({ ...event, at: now, sentAt, label });
+      if (STEPS[label]) recorder.narrate(sentAt, `“${label}”: ${STEPS[label].meaning}.`);
       if ((label === 'new-view' || label === 'append') && event.from !== leader)
-        camera.tell(sentAt, `${bankName(event.from)} takes over as leader.`, event.from);
-      onDelivered(camera.delivered);
+        recorder.narrate(sentAt, `${bankName(event.from)} takes over as leader.`, event.from);
+      onDelivered(recorder.delivered);
     },
     onCommit: (bank, _, payload) => {
       if (payload.length === 0) return;
       const log = logs[bank]!;
       log.push(toHex(hash('simulation', payload)).slice(0, 6));
-      camera.change(now, bank, {
+      recorder.change(now, bank, {
         state: counted(log.length, 'batch', 'batches'),
-        decided: log.slice(0, SAMPLED),
+        decided: log.slice(0, SAMPLE_SIZE),
       });
     },
   });
   const sound = row.agreement && row.violations.length === 0;
-  const places = Math.min(SAMPLED, Math.max(...logs.map(({ length }) => length)));
-  return camera.film({
+  const places = Math.min(SAMPLE_SIZE, Math.max(...logs.map(({ length }) => length)));
+  return recorder.finish({
     protocol: engine,
     sound,
     verdict: sound
@@ -123,7 +125,7 @@ export function filmEngine(
     bytes: row.bytes,
     shown: 'every transfer',
     banks,
-    liars: lie ? [leader] : [],
+    byzantine: lie ? [leader] : [],
     partitions: cutOffMs
       ? [
           {

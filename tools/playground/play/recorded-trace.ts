@@ -1,69 +1,82 @@
+// The recorded trace of a run. The simulator runs to its end in a worker, and the page plays the recording
+// back.
 import type { Step } from '../../../src/report/html/phases.js';
 import type { Partition } from '../../../src/sim/network/network.js';
 import type { TraceEvent } from '../../../src/sim/network/trace.js';
 
-/** How things stand with a bank. */
-export interface Standing {
+/** The state of one bank, as the page shows it. */
+export interface BankDisplay {
   readonly state: string;
-  /** What it has decided for each column of the film; null for nothing yet. */
+  /** The value that the bank has decided for each of the summary's `columns`; null while it has none. */
   readonly decided: readonly (string | null)[];
   readonly done: boolean;
-  /** Whether an honest bank holds proof against it. */
+  /** Whether an honest bank holds evidence against this bank. */
   readonly proven: boolean;
 }
 
-/** What came of a run. */
-export interface Summary {
+/** The outcome of a run. */
+export interface RunSummary {
   readonly protocol: string;
   readonly sound: boolean;
   readonly verdict: string;
-  /** Sentences. */
+  /** Sentences that explain the verdict. */
   readonly findings: readonly string[];
-  /** As sent, with transmissions that were lost. */
+  /** The number of messages sent, including transmissions that were lost. */
   readonly messages: number;
   readonly bytes: number;
-  /** Which records other banks could read, in words. */
+  /** The records that other banks could read, as text for the comparison table. */
   readonly shown: string;
   readonly banks: number;
-  readonly liars: readonly number[];
+  readonly byzantine: readonly number[];
   readonly partitions: readonly Partition[];
-  /** A few records or entries to follow, and each bank's own version of them. */
+  /**
+   * The titles of a few record fields or log entries that the page follows. `own` has each bank's version of
+   * them.
+   */
   readonly columns: readonly string[];
   readonly own: readonly (readonly string[])[];
 }
 
-/** A run, recorded to be played back. Times are simulated milliseconds; all lists are in their order. */
-export interface Film extends Summary {
-  /** Every delivery, by arrival, in columns, which cross from a worker at no cost. `kind` is a place in `kinds`. */
+/**
+ * A run, recorded for playback. Times are simulated milliseconds, and all lists are in chronological order.
+ */
+export interface RecordedTrace extends RunSummary {
+  /**
+   * All deliveries by arrival time, stored as typed columns so that a worker can transfer them without
+   * copying. `kind` is an index into `kinds`.
+   */
   readonly flights: Readonly<Record<(typeof COLUMNS)[number], Float64Array>>;
   readonly kinds: readonly (Step & { readonly name: string })[];
-  /** No flight takes longer: a message that was held, queued or lost is shown on its last way. */
+  /**
+   * The longest flight that is drawn. Of a message that was held, queued or retransmitted, only this last
+   * stretch is shown.
+   */
   readonly flightMs: number;
-  /** Every moment at which something happens. */
+  /** The times at which something happens. The player steps from one to the next. */
   readonly stops: Float64Array;
-  readonly changes: readonly ({ readonly at: number; readonly bank: number } & Partial<Standing>)[];
-  /** What happens, in sentences; `leader` leads from then on. */
+  readonly changes: readonly ({ readonly at: number; readonly bank: number } & Partial<BankDisplay>)[];
+  /** The narration. An entry with `leader` names the bank that leads from then on. */
   readonly story: readonly { readonly at: number; readonly text: string; readonly leader?: number }[];
 }
 
 const COLUMNS = ['leaves', 'arrives', 'from', 'to', 'kind', 'bytes'] as const;
 
-/** What the page calls a bank. */
+/** Returns the name that the page gives to a bank. */
 export const bankName = (bank: number): string => `Bank ${bank + 1}`;
 
-/** Makes a film of a trace. */
-export class Camera {
+/** Collects the deliveries, state changes and narration of a run into a {@link RecordedTrace}. */
+export class TraceRecorder {
   readonly #flights: Record<(typeof COLUMNS)[number], number>[] = [];
   readonly #labels: string[] = [];
-  readonly #changes: Film['changes'][number][] = [];
-  readonly #story = new Map<string, Film['story'][number]>();
+  readonly #changes: RecordedTrace['changes'][number][] = [];
+  readonly #story = new Map<string, RecordedTrace['story'][number]>();
 
   constructor(
     private readonly flightMs: number,
     private readonly stepOf: (label: string) => Step,
   ) {}
 
-  /** Deliveries so far. */
+  /** The number of deliveries so far. */
   get delivered(): number {
     return this.#flights.length;
   }
@@ -81,24 +94,27 @@ export class Camera {
     });
   }
 
-  change(at: number, bank: number, standing: Partial<Standing>): void {
-    this.#changes.push({ at, bank, ...standing });
+  change(at: number, bank: number, display: Partial<BankDisplay>): void {
+    this.#changes.push({ at, bank, ...display });
   }
 
-  /** Each sentence is told once, at the earliest time given. */
-  tell(at: number, text: string, leader?: number): void {
+  /**
+   * Adds a sentence to the narration. A sentence that is added several times appears once, at its earliest
+   * time.
+   */
+  narrate(at: number, text: string, leader?: number): void {
     if (at < (this.#story.get(text)?.at ?? Infinity))
       this.#story.set(text, { at, text, ...(leader !== undefined && { leader }) });
   }
 
-  film(summary: Summary): Film {
+  finish(summary: RunSummary): RecordedTrace {
     this.#changes.sort((a, b) => a.at - b.at);
     const end = Math.max(this.#flights.at(-1)?.arrives ?? 0, this.#changes.at(-1)?.at ?? 0);
     for (const { fromMs, untilMs } of summary.partitions) {
-      if (fromMs <= end) this.tell(fromMs, 'The network tears: messages across the gap are held up.');
-      if (untilMs <= end) this.tell(untilMs, 'The network heals.');
+      if (fromMs <= end) this.narrate(fromMs, 'The network tears: messages across the gap are held up.');
+      if (untilMs <= end) this.narrate(untilMs, 'The network heals.');
     }
-    this.tell(
+    this.narrate(
       Math.max(end, ...[...this.#story.values()].map(({ at }) => at)),
       `The end. ${summary.verdict}.`,
     );
@@ -112,7 +128,7 @@ export class Camera {
       ...summary,
       flights: Object.fromEntries(
         COLUMNS.map((name) => [name, Float64Array.from(this.#flights, (flight) => flight[name])]),
-      ) as Film['flights'],
+      ) as RecordedTrace['flights'],
       kinds: this.#labels.map((name) => ({ name, ...this.stepOf(name) })),
       flightMs: this.flightMs,
       stops: Float64Array.from(new Set(moments)).sort(),

@@ -13,11 +13,11 @@ import { runNaive } from '../../../src/sim/baseline/naive.js';
 import type { Generated } from '../../../src/sim/datasets/generate.js';
 import { Simulation } from '../../../src/sim/hosts/simulation.js';
 import { type NetworkModel, propagationBoundMs } from '../../../src/sim/network/network.js';
-import { bankName, Camera, type Film } from './film.js';
+import { bankName, type RecordedTrace, TraceRecorder } from './recorded-trace.js';
 import { sampleOf } from './sample.js';
 
-/** One scenario, set up. */
-export interface Setting {
+/** The consortium, network and data that were built from a scenario. */
+export interface PreparedScenario {
   readonly consortium: Consortium;
   readonly suite: Suite;
   readonly network: NetworkModel;
@@ -27,10 +27,10 @@ export interface Setting {
   readonly seed: number;
 }
 
-const BEYOND = 'Agreement, but with too many liars to trust it';
+const TOO_MANY_FAULTS_VERDICT = 'Agreement, but with too many liars to trust it';
 
-/** What it means when the first message of a type is sent. */
-const FIRST: Readonly<Record<string, string>> = {
+/** The sentence that is narrated when the first message of a type is sent. */
+const FIRST_MESSAGE_NARRATION: Readonly<Record<string, string>> = {
   commitment: 'Banks send the leader a short fingerprint of their books, not the books themselves.',
   draft: 'From the fingerprints the leader drafts a list of where the books differ.',
   refusal: 'A bank checks the draft and refuses to sign it.',
@@ -43,8 +43,8 @@ const FIRST: Readonly<Record<string, string>> = {
   result: 'Banks compute the result and sign it.',
 };
 
-/** For who has not read the protocol: in the place of a report's words. */
-const PLAIN: Readonly<Record<string, string>> = {
+/** Descriptions of messages for readers who do not know the protocol. They replace those of the report. */
+const PLAIN_MEANINGS: Readonly<Record<string, string>> = {
   open: 'the leader starts a round',
   commitment: 'the fingerprint of a book',
   symbols: 'asks for a longer fingerprint',
@@ -61,43 +61,45 @@ const PLAIN: Readonly<Record<string, string>> = {
 const accuracyInWords = (accuracy: number | null): string =>
   `${percent(accuracy ?? 0)} of the values match the true books, which only the simulator knows; an undecided value counts as wrong.`;
 
-function tellOutput(camera: Camera, at: number, output: Output, { manifest }: Consortium): void {
+function narrateOutput(recorder: TraceRecorder, at: number, output: Output, { manifest }: Consortium): void {
   if (output.type === 'view') {
     const leader = leaderOf(genesisChain(manifest), output.view);
     const how =
       output.view === 0
         ? 'is drawn to lead: it chairs the round, but decides nothing alone'
         : `takes over as leader, for attempt ${output.view + 1}`;
-    camera.tell(at, `${bankName(leader)} ${how}.`, leader);
+    recorder.narrate(at, `${bankName(leader)} ${how}.`, leader);
   } else if (output.type === 'agreed')
-    camera.tell(
+    recorder.narrate(
       at,
       `At least ${manifest.quorum} of ${manifest.size} banks have signed the same draft. It is decided.`,
     );
   else if (output.type === 'sealed')
-    camera.tell(at, 'The result is sealed: signed so that anybody can check it later.');
+    recorder.narrate(at, 'The result is sealed: signed so that anybody can check it later.');
   else if (output.type === 'suspected')
-    camera.tell(at, `${bankName(output.bank)} is suspected, without proof: ${output.reason}.`);
+    recorder.narrate(at, `${bankName(output.bank)} is suspected, without proof: ${output.reason}.`);
   else if (output.type === 'evidence') {
-    camera.tell(
+    recorder.narrate(
       at,
       `${bankName(output.evidence.accused)} is caught: its own signature proves that it broke the rules.`,
     );
-    camera.change(at, output.evidence.accused, { proven: true });
+    recorder.change(at, output.evidence.accused, { proven: true });
   }
 }
 
-/** One epoch of the real protocol under the oracle. The story is that of the honest banks. */
-export function filmEpoch(
-  setting: Setting,
+/**
+ * Records one epoch of the real protocol under the invariant checker. The narration follows the honest banks.
+ */
+export function recordEpoch(
+  prepared: PreparedScenario,
   onDelivered: (count: number) => void,
-): { film: Film; record: EpochRecord } {
-  const { data, honest, ...options } = setting;
-  const { consortium, network, adversaries } = setting;
+): { trace: RecordedTrace; record: EpochRecord } {
+  const { data, honest, ...options } = prepared;
+  const { consortium, network, adversaries } = prepared;
   const { manifest } = consortium;
-  const camera = new Camera(propagationBoundMs(network), (label) => ({
+  const recorder = new TraceRecorder(propagationBoundMs(network), (label) => ({
     ...stepOf(label),
-    ...(PLAIN[label] && { meaning: PLAIN[label] }),
+    ...(PLAIN_MEANINGS[label] && { meaning: PLAIN_MEANINGS[label] }),
   }));
   const outputs: { at: number; bank: number; output: Output }[] = [];
   const simulation: Simulation = new Simulation({
@@ -107,37 +109,38 @@ export function filmEpoch(
     banks: manifest.banks.map(({ id }, bank) => ({ id, dataset: data.datasets[bank]! })),
     onTrace: (event) => {
       if (event.kind !== 'deliver') return;
-      camera.deliver(event);
-      const isTold = !adversaries.has(event.from) || event.label === 'draft';
-      if (isTold && FIRST[event.label]) camera.tell(event.sentAt, FIRST[event.label]!);
-      onDelivered(camera.delivered);
+      recorder.deliver(event);
+      const isNarrated = !adversaries.has(event.from) || event.label === 'draft';
+      if (isNarrated && FIRST_MESSAGE_NARRATION[event.label])
+        recorder.narrate(event.sentAt, FIRST_MESSAGE_NARRATION[event.label]!);
+      onDelivered(recorder.delivered);
     },
     onOutput: (bank, output) => {
       if (adversaries.has(bank)) return;
       if (output.type === 'refused')
-        return camera.tell(
+        return recorder.narrate(
           simulation.now,
           `A message of ${bankName(output.from)} is checked and thrown out.`,
         );
-      tellOutput(camera, simulation.now, output, consortium);
+      narrateOutput(recorder, simulation.now, output, consortium);
       outputs.push({ at: simulation.now, bank, output });
     },
   });
   const record = simulation.runEpoch();
-  const { of, ...sample } = sampleOf(data.truth, record.datasets);
+  const { valuesIn, ...sample } = sampleOf(data.truth, record.datasets);
   for (const { at, bank, output } of outputs) {
-    if (output.type === 'view') camera.change(at, bank, { state: 'its own book' });
-    if (output.type === 'agreed') camera.change(at, bank, { state: 'the agreed draft' });
+    if (output.type === 'view') recorder.change(at, bank, { state: 'its own book' });
+    if (output.type === 'agreed') recorder.change(at, bank, { state: 'the agreed draft' });
     if (output.type !== 'sealed') continue;
     const { seal, outcome } = output;
     const absent = [...manifest.banks.keys()].filter((each) => !seal.header.inputs.includes(each));
     if (absent.length > 0)
-      camera.tell(at, `It was reached without the book of ${absent.map(bankName).join(', ')}.`);
-    camera.change(
+      recorder.narrate(at, `It was reached without the book of ${absent.map(bankName).join(', ')}.`);
+    recorder.change(
       at,
       bank,
       outcome
-        ? { state: `result ${toHex(seal.root).slice(0, 6)}`, done: true, decided: of(outcome.rows) }
+        ? { state: `result ${toHex(seal.root).slice(0, 6)}`, done: true, decided: valuesIn(outcome.rows) }
         : { state: 'the seal alone' },
     );
   }
@@ -150,7 +153,7 @@ export function filmEpoch(
   const isBeyond = adversaries.size > manifest.faults;
   const broken = isBeyond ? 'Too many liars: the guarantees fail' : 'A guarantee is broken';
   const total = statistics?.fields.find(({ field }) => field === 'amount');
-  const film = camera.film({
+  const trace = recorder.finish({
     protocol: 'concordat',
     sound: agreement && violations.length === 0 && !isBeyond,
     verdict: !agreement
@@ -158,7 +161,7 @@ export function filmEpoch(
       : violations.length > 0
         ? broken
         : isBeyond
-          ? BEYOND
+          ? TOO_MANY_FAULTS_VERDICT
           : 'All honest banks agree',
     findings: [
       isBeyond &&
@@ -176,24 +179,27 @@ export function filmEpoch(
     ...record.traffic.total,
     shown: `${grouped(disclosed.rawRecords)} of ${grouped(disclosed.ofRecords)}`,
     banks: manifest.size,
-    liars: [...adversaries.keys()],
+    byzantine: [...adversaries.keys()],
     partitions: network.partitions,
     ...sample,
   });
-  return { film, record };
+  return { trace, record };
 }
 
-/** Naive broadcast of the books of that epoch. Who was silent there is silent here; no other attack on messages applies. */
-export function filmNaive(
-  { consortium, network, adversaries, honest, data, seed }: Setting,
+/**
+ * Records naive broadcast of the same epoch's datasets. Banks that were silent in the epoch are silent here
+ * too; no other attack on messages applies.
+ */
+export function recordNaive(
+  { consortium, network, adversaries, honest, data, seed }: PreparedScenario,
   { datasets, traffic }: EpochRecord,
-): Film {
-  const camera = new Camera(propagationBoundMs(network), (label) => stepOf(label, 'naive'));
+): RecordedTrace {
+  const recorder = new TraceRecorder(propagationBoundMs(network), (label) => stepOf(label, 'naive'));
   const silent = [...adversaries.keys()].filter((bank) => traffic.sent[bank]!.messages === 0);
-  const heard = datasets.map((_, bank) => new Set([bank]));
+  const senders = datasets.map((_, bank) => new Set([bank]));
   const lastAt = datasets.map(() => 0);
-  for (const bank of honest) camera.change(0, bank, { state: 'its own book' });
-  camera.tell(0, 'Every bank sends its whole book to every other.');
+  for (const bank of honest) recorder.change(0, bank, { state: 'its own book' });
+  recorder.narrate(0, 'Every bank sends its whole book to every other.');
   const result = runNaive({
     datasets,
     faults: consortium.manifest.faults,
@@ -203,28 +209,32 @@ export function filmNaive(
     onTrace: (event) => {
       if (event.kind !== 'deliver') return;
       const { at, from, to, label, sentAt } = event;
-      camera.deliver(event);
+      recorder.deliver(event);
       lastAt[to] = at;
       if (label === 'digest')
-        camera.tell(sentAt, 'Each merges the books and tells the others a fingerprint of what it got.');
+        recorder.narrate(sentAt, 'Each merges the books and tells the others a fingerprint of what it got.');
       else if (!adversaries.has(to))
-        camera.change(at, to, { state: `records of ${heard[to]!.add(from).size} banks` });
+        recorder.change(at, to, { state: `records of ${senders[to]!.add(from).size} banks` });
     },
   });
-  const { of, ...sample } = sampleOf(data.truth, datasets);
+  const { valuesIn, ...sample } = sampleOf(data.truth, datasets);
   if (result.digest)
     for (const bank of honest)
-      camera.change(lastAt[bank]!, bank, {
+      recorder.change(lastAt[bank]!, bank, {
         state: `result ${toHex(result.digest).slice(0, 6)}`,
         done: true,
-        decided: of(result.records),
+        decided: valuesIn(result.records),
       });
   const isBeyond = adversaries.size > consortium.manifest.faults;
-  const sizeOf = (books: typeof datasets): string => grouped(books.reduce((sum, { size }) => sum + size, 0));
-  return camera.film({
+  const sizeOf = (some: typeof datasets): string => grouped(some.reduce((sum, { size }) => sum + size, 0));
+  return recorder.finish({
     protocol: 'naive',
     sound: result.agreed && !isBeyond,
-    verdict: !result.agreed ? 'No agreement' : isBeyond ? BEYOND : 'Agreement, with nothing to prove it',
+    verdict: !result.agreed
+      ? 'No agreement'
+      : isBeyond
+        ? TOO_MANY_FAULTS_VERDICT
+        : 'Agreement, with nothing to prove it',
     findings: [
       ...(result.agreed ? [accuracyInWords(accuracyOf(result.records, data.truth).accuracy)] : []),
       ...(network.partitions.some(({ untilMs }) => result.timeMs < untilMs)
@@ -234,7 +244,7 @@ export function filmNaive(
     ...result.traffic.total,
     shown: `${sizeOf(datasets.filter((_, bank) => !silent.includes(bank)))} of ${sizeOf(datasets)}`,
     banks: datasets.length,
-    liars: [...adversaries.keys()],
+    byzantine: [...adversaries.keys()],
     partitions: network.partitions,
     ...sample,
   });
