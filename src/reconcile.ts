@@ -4,13 +4,13 @@ import { Dataset } from './data/records/dataset.js';
 import type { Schema } from './data/schema/schema.js';
 import { STATISTICS_MODES, type StatisticsMode } from './protocol/config/parameters.js';
 import { expectTolerance, maxFaults } from './protocol/config/quorum.js';
-import { expectNames, optionError } from './protocol/local/option-error.js';
-import { dryRunStatistics, guessingOf, loadSuite, type ProfileOptions } from './protocol/local/options.js';
+import { expectKnownOptions, optionError } from './protocol/local/option-error.js';
+import { dryRunStatistics, loadSuite, oprfLimitsOf, type ProfileOptions } from './protocol/local/options.js';
 import {
   describeRules,
   expectFunctions,
   type ResultRules,
-  resultRules,
+  resultRulesOf,
 } from './protocol/local/result-rules.js';
 import {
   type ManifestDocument,
@@ -76,8 +76,8 @@ const OPTIONS: Readonly<Record<keyof ReconcileOptions, true>> = {
   proofs: true,
   prover: true,
   profile: true,
-  tagBudget: true,
-  tagAllowance: true,
+  oprfBudget: true,
+  oprfAllowance: true,
   seed: true,
   reportOf: true,
   functions: true,
@@ -129,7 +129,7 @@ export interface ReconcileOutcome extends OutcomeDetails {
  * ```
  */
 export async function reconcile(options: ReconcileOptions): Promise<ReconcileOutcome> {
-  expectNames(options, OPTIONS);
+  expectKnownOptions(options, OPTIONS);
   const { schema, datasets = {}, seed = null } = options;
   const { statistics = dryRunStatistics(options) } = options;
   const banks = Array.isArray(datasets)
@@ -178,8 +178,8 @@ export async function reconcile(options: ReconcileOptions): Promise<ReconcileOut
       ...rateLimitParameter(options.disclosureRateLimit),
     },
     prover: proverOf(options, schema, { statistics }),
-    guessing: guessingOf(options, faults, [banks.map(({ dataset }) => dataset)]),
-    rules: resultRules(options),
+    guessing: oprfLimitsOf(options, faults, [banks.map(({ dataset }) => dataset)]),
+    rules: resultRulesOf(options),
     suite: await loadSuite(options),
     seed,
     honestKnown: false,

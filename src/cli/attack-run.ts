@@ -17,7 +17,7 @@ import { Bank } from '../protocol/bank.js';
 import type { ChainState } from '../protocol/config/chain.js';
 import type { Manifest } from '../protocol/config/manifest.js';
 import { type Evidence, evidenceName } from '../protocol/evidence/evidence.js';
-import { ProofHost, type SimulatedProver } from '../protocol/local/proof-host.js';
+import { type DryRunProver, ProofHost } from '../protocol/local/proof-host.js';
 import { Random } from '../protocol/local/random.js';
 import type { Seal } from '../protocol/seal/seal.js';
 import { extendChain, sealedEpochCodec } from '../protocol/seal/sealed-epoch.js';
@@ -180,7 +180,7 @@ export class Bout {
     this.#round = { epoch, dataset };
     if (this.#node?.bank.next.epoch === epoch) return;
     // What `openProver` gives proves synchronously as well.
-    const prover = proving.prover as SimulatedProver | undefined;
+    const prover = proving.prover as DryRunProver | undefined;
     const proofs = new ProofHost(manifest, prover && { prover }, fork('proofs'));
     this.#timers.clear();
     this.#node = new BankNode({

@@ -165,16 +165,16 @@ export const profileOption = (defaultProfile = 'shared'): Option =>
     `shared: any member can run a dictionary attack, and Byzantine members can obtain any record; private: guesses cost a limited budget, and only keys that f + 1 honest banks hold can be disclosed (default: ${defaultProfile})`,
   ).argParser(oneOf(PROFILES));
 
-/** `--tag-budget`, of the same. */
+/** `--oprf-budget`, of the same. */
 export const tagBudgetOption = (): Option =>
   new Option(
-    '--tag-budget <n>',
+    '--oprf-budget <n>',
     'evaluations that each bank grants each in a period; a record takes two (default: what changes take, 16 at least)',
   ).argParser(wholeNumber(1, 2 ** 32 - 1));
 
-/** `--tag-allowance`, of the same. */
+/** `--oprf-allowance`, of the same. */
 export const tagAllowanceOption = (): Option =>
-  new Option('--tag-allowance <n>', 'more of them, once (default: what the largest book takes)').argParser(
+  new Option('--oprf-allowance <n>', 'more of them, once (default: what the largest book takes)').argParser(
     wholeNumber(0, 2 ** 32 - 1),
   );
 

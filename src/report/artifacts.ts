@@ -3,7 +3,7 @@ import { formatValue, type Value } from '../data/schema/value.js';
 import type { ReconcileOutcome } from '../reconcile.js';
 import type { BadRow } from '../sources/table/table-error.js';
 import { compareKeyText } from './breaks-csv.js';
-import { csvLine, neutral } from './csv-text.js';
+import { csvLine, neutralise } from './csv-text.js';
 
 type Row = Pick<ReconcileOutcome['rows'][number], 'values'>;
 type Explanation = ReconcileOutcome['explanations'][number];
@@ -27,12 +27,12 @@ export function* reconciledCsv(
 
 /** How cells are written that a spreadsheet would take for formulas. */
 export interface CellStyle {
-  /** Whether they are made harmless, see {@link neutral}. */
+  /** Whether they are made harmless, see {@link neutralise}. */
   readonly isNeutral: boolean;
 }
 
 const lineOf = (cells: readonly string[], { isNeutral }: CellStyle): string =>
-  csvLine(isNeutral ? cells.map(neutral) : cells);
+  csvLine(isNeutral ? cells.map(neutralise) : cells);
 
 /** `rejects.csv`: rows that were left out, file by file, in the order of each; a line for each cell at fault. */
 export function* rejectsCsv(
@@ -56,7 +56,7 @@ export function* explainJsonl(schema: Schema, explanations: readonly Explanation
 }
 
 /** One field of a disputed key on which its holders differed, and how it was decided. */
-export interface Decision {
+export interface ContestedField {
   readonly key: string;
   readonly field: string;
   /** As reconciled.csv has it. */
@@ -68,7 +68,7 @@ export interface Decision {
 }
 
 /** The contested fields of the disputed keys that were decided, in the order of explain.jsonl. */
-export function contested(schema: Schema, explanations: readonly Explanation[]): Decision[] {
+export function contestedFields(schema: Schema, explanations: readonly Explanation[]): ContestedField[] {
   return sortedExplanations(schema, explanations).flatMap((each) => {
     const { key, field, value, rule, supporters, dissenters, margin } = each;
     if (each.class !== 'disputed' || dissenters.length === 0) return [];

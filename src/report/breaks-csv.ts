@@ -1,11 +1,11 @@
-import { csvLine, joinedNames, neutral } from './csv-text.js';
+import { csvLine, joinedNames, neutralise } from './csv-text.js';
 import type { NamedBreak, NamedRecord, NamedSide } from './model/outcome-details.js';
 
 /** How breaks are written. */
 export interface BreaksStyle {
   /** Name of the bank to which they are told; null, the default, where the books of all banks are shown. */
   readonly reportOf?: string | null;
-  /** Whether cells that a spreadsheet would run are made harmless, see {@link neutral}; by default they are. */
+  /** Whether cells that a spreadsheet would run are made harmless, see {@link neutralise}; by default they are. */
   readonly isNeutral?: boolean;
 }
 
@@ -47,7 +47,7 @@ export function* breaksCsv(breaks: readonly NamedBreak[], style: BreaksStyle = {
       each.difference?.text ?? '',
       joinedNames(each.sides.flatMap(({ holds, banks }) => (holds === 'near' ? banks : []))),
     ];
-    yield csvLine(isNeutral ? cells.map(neutral) : cells);
+    yield csvLine(isNeutral ? cells.map(neutralise) : cells);
   }
 }
 

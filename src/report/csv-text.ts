@@ -9,11 +9,11 @@ export function csvLine(cells: readonly string[]): string {
   return `${cells.map(csvCell).join(',')}\n`;
 }
 
-const writtenOut = (character: string): string =>
+const escapeCodePoint = (character: string): string =>
   `<U+${character.codePointAt(0)!.toString(16).toUpperCase().padStart(4, '0')}>`;
 
 function csvCell(cell: string): string {
-  const text = cell.replace(/(?![\t\r\n])\p{Cc}/gu, writtenOut);
+  const text = cell.replace(/(?![\t\r\n])\p{Cc}/gu, escapeCodePoint);
   return /[",\r\n]|^\s|\s$/.test(text) ? `"${text.replaceAll('"', '""')}"` : text;
 }
 
@@ -23,8 +23,8 @@ function csvCell(cell: string): string {
  * written differently. Numbers, such as `-5.00`, stay numbers. What cannot be seen (see `printable`) is written out: two cells
  * that differ in nothing else would look alike.
  */
-export function neutral(cell: string): string {
-  const shown = cell.replace(/[\p{Cf}\p{Zl}\p{Zp}]|(?! )\p{Zs}/gu, writtenOut);
+export function neutralise(cell: string): string {
+  const shown = cell.replace(/[\p{Cf}\p{Zl}\p{Zp}]|(?! )\p{Zs}/gu, escapeCodePoint);
   return isFormula(shown) ? `'${shown}` : shown;
 }
 

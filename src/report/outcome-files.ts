@@ -10,7 +10,7 @@ import { explainJsonl, jsonText, reconciledCsv } from './artifacts.js';
 import { breaksCsv } from './breaks-csv.js';
 import { nameOutcome } from './model/outcome-details.js';
 import { outcomePage } from './outcome-page.js';
-import { advisedOf } from './text/advice.js';
+import { analysisOf } from './text/advice.js';
 
 /** Why an epoch has no files. */
 export type OutcomeError =
@@ -80,7 +80,7 @@ export function outcomeFiles(
         ] as const)
       : []),
     ['explain.jsonl', explainJsonl(schema, details.explanations)],
-    ...(advice ? [['advice.json', jsonText({ version: 1, ...advisedOf(details) })] as const] : []),
+    ...(advice ? [['advice.json', jsonText({ version: 1, ...analysisOf(details) })] as const] : []),
     ['seal.json', jsonText(sealDocument(manifest, seal))],
     ...(outcome.tree
       ? [

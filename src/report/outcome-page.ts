@@ -3,9 +3,9 @@ import type { Outcome } from '../data/outcome/outcome.js';
 import type { SealedOutput } from '../node/storage/store.js';
 import type { Manifest } from '../protocol/config/manifest.js';
 import { evidenceName } from '../protocol/evidence/evidence.js';
-import { contested } from './artifacts.js';
+import { contestedFields } from './artifacts.js';
 import { shownBreaks } from './html/details.js';
-import { drawn, keysFigure } from './html/figures.js';
+import { figureMarkup, keysFigure } from './html/figures.js';
 import { firstScreen, REHEARSAL, type Told } from './html/first.js';
 import { type Html, html } from './html/html.js';
 import { pageShell, type Section } from './html/page-shell.js';
@@ -15,7 +15,7 @@ import { parametersTable, statisticsTable } from './html/tables.js';
 import type { nameOutcome } from './model/outcome-details.js';
 import type { BankState } from './model/report.js';
 import { statisticsReport, statisticsWithheld } from './model/statistics-report.js';
-import { advisedOf } from './text/advice.js';
+import { analysisOf } from './text/advice.js';
 import { type Differences, differencesOf } from './text/differences.js';
 import { differingInWords } from './text/findings.js';
 import { evidenceInWords } from './text/verdict.js';
@@ -49,16 +49,16 @@ export function outcomePage({ manifest, bank, sealed, details }: NamedResult): s
   const sections: Section[] = [
     ...resultSections({
       breaks: shownBreaks(details.breaks),
-      decided: contested(details.schema, details.explanations),
+      decided: contestedFields(details.schema, details.explanations),
       differences,
-      advised: advisedOf(details),
+      analysis: analysisOf(details),
       banks: manifest.size,
       keys: told.keys,
       rest: ' in breaks.csv',
       explained: ' in explain.jsonl',
       reportOf: bank,
     }),
-    ...(figure ? [{ id: 'keys', title: 'What became of the keys', content: drawn(figure) }] : []),
+    ...(figure ? [{ id: 'keys', title: 'What became of the keys', content: figureMarkup(figure) }] : []),
     { id: 'banks', title: 'Banks', content: partsTable(manifest, sealed, differences) },
     ...(statistics
       ? [{ id: 'statistics', title: 'Column statistics', content: statisticsTable(statistics) }]

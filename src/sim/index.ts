@@ -5,16 +5,16 @@
  */
 
 export { type BankKeys, type Consortium, createConsortium } from '../protocol/local/consortium.js';
-export type { EpochRecord, Suspicion, TooDifferent } from '../protocol/local/epoch-record.js';
+export type { EpochRecord, ExcessDifference, Suspicion } from '../protocol/local/epoch-record.js';
 export { memoisedSuite, type Work } from '../protocol/local/memoised-suite.js';
 export type { OptionError } from '../protocol/local/option-error.js';
 export type { ProfileOptions } from '../protocol/local/options.js';
-export type { SimulatedProofs, SimulatedProver } from '../protocol/local/proof-host.js';
+export type { DryRunProofs, DryRunProver } from '../protocol/local/proof-host.js';
 export { Random, type RandomError } from '../protocol/local/random.js';
 export type { Reconcile, ResultRules } from '../protocol/local/result-rules.js';
 export type { Traffic, Volume } from '../protocol/local/traffic.js';
 export { type ReconcileOptions, type ReconcileOutcome, reconcile } from '../reconcile.js';
-export type { TagRecord, TagsReport } from '../report/model/oprf-report.js';
+export type { OprfRecord, OprfReport } from '../report/model/oprf-report.js';
 export type {
   Distance,
   NamedBreak,

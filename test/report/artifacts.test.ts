@@ -1,8 +1,8 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { defineSchema } from '../../src/data/schema/schema-json.js';
-import { contested, explainJsonl, reconciledCsv } from '../../src/report/artifacts.js';
-import { csvLine, joinedNames, neutral } from '../../src/report/csv-text.js';
+import { contestedFields, explainJsonl, reconciledCsv } from '../../src/report/artifacts.js';
+import { csvLine, joinedNames, neutralise } from '../../src/report/csv-text.js';
 import { parseCsv } from '../../src/sources/dialects/csv.js';
 
 const schema = defineSchema({
@@ -45,19 +45,19 @@ describe('a cell of CSV', () => {
   it.each(['=1+1', '+1+1', '-1+1', '@SUM(A1)', '\t=1', '\r=1', '＝1', '-', '--5', '-5.', '+1e5'])(
     'that a spreadsheet would run gets an apostrophe: %j',
     (cell) => {
-      expect(neutral(cell)).toBe(`'${cell}`);
+      expect(neutralise(cell)).toBe(`'${cell}`);
       // One that has it already is another cell.
-      expect(neutral(`'${cell}`)).toBe(`''${cell}`);
+      expect(neutralise(`'${cell}`)).toBe(`''${cell}`);
     },
   );
 
   it('for people has nothing that cannot be seen', () => {
-    expect(neutral('Z\u200bü\u00a0r\u202e\u00ad')).toBe('Z<U+200B>ü<U+00A0>r<U+202E><U+00AD>');
-    expect(neutral('\u200b=1')).toBe('<U+200B>=1');
+    expect(neutralise('Z\u200bü\u00a0r\u202e\u00ad')).toBe('Z<U+200B>ü<U+00A0>r<U+202E><U+00AD>');
+    expect(neutralise('\u200b=1')).toBe('<U+200B>=1');
   });
 
   it.each(['-5.00', '+7', '-0', '5', 'a=b', '', "'tis", ' =1', '1-2', '12.50'])('is left alone: %j', (cell) =>
-    expect(neutral(cell)).toBe(cell),
+    expect(neutralise(cell)).toBe(cell),
   );
 
   it('joins names so that no list reads as another', () => {
@@ -112,7 +112,7 @@ describe('contested fields', () => {
       { ...each, field: 'name', value: null, dissenters: [] },
       { ...each, key: '9', field: 'name', value: null },
     ];
-    expect(contested(schema, explanations)).toEqual([
+    expect(contestedFields(schema, explanations)).toEqual([
       { ...decision, key: '9', field: 'name', value: '' },
       { ...decision, value: '12.50' },
     ]);

@@ -34,8 +34,8 @@ vi.mock('../../src/protocol/local/dry-run-secrets.js', async (original) => {
   const known = new Map<string, unknown>();
   return {
     ...actual,
-    rehearsalSecrets: (entropy: Uint8Array) =>
-      new BankSecrets(remember(known, hex(entropy), () => actual.rehearsalSecrets(entropy))),
+    dryRunSecrets: (entropy: Uint8Array) =>
+      new BankSecrets(remember(known, hex(entropy), () => actual.dryRunSecrets(entropy))),
   };
 });
 

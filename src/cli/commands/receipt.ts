@@ -14,8 +14,11 @@ import {
 } from '../../node/service/result-files.js';
 import { readManifest, readSeal } from '../../protocol/seal/documents.js';
 import { ReceiptIssuer } from '../../protocol/seal/receipts/issuer.js';
-import type { ReceiptDocument } from '../../protocol/seal/receipts/receipt.js';
-import { type ReceiptError, readReceipt } from '../../protocol/seal/receipts/receipt.js';
+import {
+  type ReceiptDocument,
+  type ReceiptError,
+  readReceipt,
+} from '../../protocol/seal/receipts/receipt.js';
 import { defaultSuite } from '../../protocol/signing/default-suite.js';
 import { jsonText } from '../../report/artifacts.js';
 import { printable } from '../../report/terminal/printable.js';

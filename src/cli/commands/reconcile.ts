@@ -29,10 +29,10 @@ import { counted } from '../../report/text/amount.js';
 import { breakLines } from '../../report/text/break-lines.js';
 import { conclude, isSound } from '../../report/text/conclude.js';
 import { detailsJson, differencesOf } from '../../report/text/differences.js';
-import { type Doubt, doubtsOf, doubtsTo } from '../../report/text/doubts.js';
+import { type ParseWarning, parseWarningsFor, parseWarningsOf } from '../../report/text/doubts.js';
 import type { Findings } from '../../report/text/findings.js';
 import { expectKnownBanks } from '../../report/text/known-banks.js';
-import { beyond, FAILURES, type Failure } from '../../report/text/limits.js';
+import { exceededLimits, FAILURES, type Failure } from '../../report/text/limits.js';
 import { groupedNotices, skippedLines } from '../../report/text/notices.js';
 import { label, summarise } from '../../report/text/summary.js';
 import { outputError, usageError } from '../../system/errors.js';
@@ -183,8 +183,8 @@ async function run(bankFiles: readonly string[], flags: ReconcileFlags): Promise
       ...(flags.disclosureRateLimit === undefined ? {} : { disclosureRateLimit: flags.disclosureRateLimit }),
       ...(await rehearsedProofs(flags.proofs, progress.show)),
       ...(flags.profile && { profile: flags.profile }),
-      ...(flags.tagBudget && { tagBudget: flags.tagBudget }),
-      ...(flags.tagAllowance === undefined ? {} : { tagAllowance: flags.tagAllowance }),
+      ...(flags.oprfBudget && { oprfBudget: flags.oprfBudget }),
+      ...(flags.oprfAllowance === undefined ? {} : { oprfAllowance: flags.oprfAllowance }),
       ...(flags.compress && { compress: true }),
       ...(flags.seed === undefined ? {} : { seed: flags.seed }),
       ...(flags.for === undefined ? {} : { reportOf: flags.for }),
@@ -223,7 +223,7 @@ async function run(bankFiles: readonly string[], flags: ReconcileFlags): Promise
 }
 
 const beyondOf = (outcome: ReconcileOutcome, { badRows }: Tables, flags: ReconcileFlags): string[] =>
-  beyond(flags, outcome.report, differencesOf(outcome), badRows.length);
+  exceededLimits(flags, outcome.report, differencesOf(outcome), badRows.length);
 
 /** A line on stderr and exit code 1 for each limit that the result is beyond, and a word where there is no result. */
 function concludeLimits(outcome: ReconcileOutcome, tables: Tables, flags: ReconcileFlags): void {
@@ -361,17 +361,17 @@ function page(outcome: ReconcileOutcome, tables: Tables, out: string, paint: Pai
 }
 
 /** What was perhaps misread, as far as whoever is told may know it. */
-function doubtsIn(outcome: ReconcileOutcome, { columns }: Tables): Doubt[] {
-  const doubts = doubtsOf(columns, differencesOf(outcome));
+function doubtsIn(outcome: ReconcileOutcome, { columns }: Tables): ParseWarning[] {
+  const doubts = parseWarningsOf(columns, differencesOf(outcome));
   const { reportOf = null } = outcome;
-  return reportOf === null ? doubts : doubtsTo(reportOf, doubts);
+  return reportOf === null ? doubts : parseWarningsFor(reportOf, doubts);
 }
 
 const findingsOf = (outcome: ReconcileOutcome, tables: Tables): Findings => ({
   differences: differencesOf(outcome),
   skippedRows: tables.badRows.length,
   skippedOf: tables.skippedOf,
-  doubts: doubtsIn(outcome, tables),
+  parseWarnings: doubtsIn(outcome, tables),
   place: 'breaks.csv',
   reportOf: outcome.reportOf ?? null,
 });

@@ -1,5 +1,5 @@
 import { jsonText } from '../../report/artifacts.js';
-import { csvLine, joinedNames, neutral } from '../../report/csv-text.js';
+import { csvLine, joinedNames, neutralise } from '../../report/csv-text.js';
 import { printable } from '../../report/terminal/printable.js';
 import { usageError } from '../../system/errors.js';
 import type { LedgerLine } from './ledger.js';
@@ -51,7 +51,7 @@ export async function exported(
   ];
   return format === 'xlsx'
     ? workbook(rows)
-    : Buffer.from(rows.map((row) => csvLine(row.map((cell) => neutral(String(cell))))).join(''));
+    : Buffer.from(rows.map((row) => csvLine(row.map((cell) => neutralise(String(cell))))).join(''));
 }
 
 const OOXML = 'http://schemas.openxmlformats.org';

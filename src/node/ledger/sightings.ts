@@ -9,7 +9,7 @@ import { draftCodec } from '../../protocol/proposal/draft.js';
 import { registerIn } from '../../protocol/proposal/overrides.js';
 import { jsonText } from '../../report/artifacts.js';
 import { nameBreak } from '../../report/model/named-break.js';
-import { Masking } from '../../report/model/redaction.js';
+import { Redactor } from '../../report/model/redaction.js';
 import type { SealedOutput } from '../storage/store.js';
 import { registerDocument } from './registers.js';
 
@@ -64,10 +64,10 @@ export function ledgerFiles(
   if (!outcome || toHex(outcome.root) !== toHex(seal.root)) return files;
   const { schema } = manifest;
   const decided = new Set(manifest.guessing && outcome.explanations.map((each) => toHex(each.keyDigest)));
-  const masking = new Masking(schema);
+  const masking = new Redactor(schema);
   const breaks = outcome.breaks.flatMap((found): Sighting[] => {
     const plain = nameBreak(schema, found, () => undefined);
-    const shown = masking.masked(plain);
+    const shown = masking.redact(plain);
     // After masking, so that keys are numbered as in breaks.csv.
     if (!found.entry) return [];
     const field = found.field ?? `(${found.about})`;

@@ -1,5 +1,5 @@
 import { type Html, type HtmlValue, html } from '../../report/html/html.js';
-import { dataTable, type Head } from '../../report/html/table.js';
+import { type ColumnHead, dataTable } from '../../report/html/table.js';
 
 /** A row; by its id the page knows it again when others have come before it. */
 export interface Row {
@@ -8,8 +8,8 @@ export interface Row {
 }
 
 /** A table whose rows become cards on a narrow screen. */
-export function table(caption: string, heads: readonly Head[], rows: readonly Row[]): Html {
-  const cell = (head: Head, value: HtmlValue = ''): Html =>
+export function table(caption: string, heads: readonly ColumnHead[], rows: readonly Row[]): Html {
+  const cell = (head: ColumnHead, value: HtmlValue = ''): Html =>
     html`<td data-title="${String(head)}" class="${typeof head === 'string' ? '' : 'number'}">${value === '' ? '' : html`<div>${value}</div>`}</td>`;
   const lines = rows.map(
     ({ id, cells }) =>

@@ -11,7 +11,7 @@ import type { RootSignature } from '../../protocol/seal/receipts/cose.js';
 import type { SealedResult } from '../../protocol/seal/receipts/issuer.js';
 import { receiptError, writtenValue } from '../../protocol/seal/receipts/receipt.js';
 import { type CellStyle, compareKeys, jsonText, reconciledCsv } from '../../report/artifacts.js';
-import { neutral } from '../../report/csv-text.js';
+import { neutralise } from '../../report/csv-text.js';
 import { parseCsv } from '../../sources/dialects/csv.js';
 import { inputError } from '../../system/errors.js';
 import { readInput, readJsonText } from '../../system/input.js';
@@ -103,7 +103,7 @@ function cellValue(
   isNeutral: boolean,
 ): Value | undefined {
   if (cell === '') return noted === 'empty' ? '' : field.optional && !noted ? null : undefined;
-  const text = isNeutral && cell.startsWith("'") && neutral(cell.slice(1)) === cell ? cell.slice(1) : cell;
+  const text = isNeutral && cell.startsWith("'") && neutralise(cell.slice(1)) === cell ? cell.slice(1) : cell;
   if (!text.includes('<U+')) return writtenValue(field, text);
   const literal = new Set(Array.isArray(noted) ? noted : []);
   let saved = 0;

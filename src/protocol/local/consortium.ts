@@ -9,7 +9,7 @@ import type { ProofTerms } from '../config/proof-terms.js';
 import { generateTagKey } from '../oprf/dkg/in-process.js';
 import type { GuessingLimits } from '../oprf/dkg/terms.js';
 import type { Suite } from '../signing/suite.js';
-import { rehearsalSecrets } from './dry-run-secrets.js';
+import { dryRunSecrets } from './dry-run-secrets.js';
 import type { Random } from './random.js';
 
 /** A consortium with everybody's secrets: only a simulator has such a thing. */
@@ -32,7 +32,7 @@ export interface BankKeys {
 
 /** Keys from a mnemonic that `random` decides: whoever knows its seed has them. */
 export function drawKeys(bls: Bls, random: Random): BankKeys {
-  return keysFrom(bls, rehearsalSecrets(random.bytes(32)));
+  return keysFrom(bls, dryRunSecrets(random.bytes(32)));
 }
 
 /** Keys from a mnemonic that nobody can guess, made of the platform's cryptographic randomness. */
@@ -46,18 +46,18 @@ export function freshBytes(): Uint8Array {
 }
 
 /** The BLS keys of those that were made here, of their secrets. */
-const possessed = new WeakMap<BankKeys, ProvenKey>();
+const ownProvenKeys = new WeakMap<BankKeys, ProvenKey>();
 
 /** The keys that belong to these secrets. */
 export function keysFrom(bls: Bls, secrets: BankSecrets): BankKeys {
   const keys = { secrets, publicKeys: publicKeys(bls, secrets) };
-  possessed.set(keys, secrets.use('bls', ProvenKey.ofSecret));
+  ownProvenKeys.set(keys, secrets.use('bls', ProvenKey.ofSecret));
   return keys;
 }
 
 /** A suite that spends no pairing on whether somebody has a secret that this process has. */
-function knowing(suite: Suite, keys: readonly BankKeys[]): Suite {
-  const own = keys.flatMap((each) => possessed.get(each) ?? []);
+function trustingOwnKeys(suite: Suite, keys: readonly BankKeys[]): Suite {
+  const own = keys.flatMap((each) => ownProvenKeys.get(each) ?? []);
   const proveKey: Bls['proveKey'] = (key, possession) =>
     own.find(({ bytes }) => equalBytes(bytes, key)) ?? suite.bls.proveKey(key, possession);
   return { ...suite, bls: Object.create(suite.bls, { proveKey: { value: proveKey } }) };
@@ -111,7 +111,7 @@ export function createConsortium(options: {
   const { ids, faults, schema, suite, random, guessing, before, newKey } = options;
   const keys = options.keys ?? ids.map((id) => drawKeys(suite.bls, random.fork(`mnemonic/${id}`)));
   const shares = ids.map((id) => random.fork(`genesis/${id}`).bytes(32));
-  const tagKey =
+  const oprfKey =
     guessing &&
     generateTagKey(
       {
@@ -139,7 +139,7 @@ export function createConsortium(options: {
       ...options.parameters,
     },
     ...(options.proofs && { proofs: options.proofs }),
-    ...(tagKey && { guessing: tagKey.terms }),
+    ...(oprfKey && { guessing: oprfKey.terms }),
     rehearsal: true,
     banks: ids.map((id, i) => ({
       id,
@@ -152,8 +152,8 @@ export function createConsortium(options: {
   const secrets = keys.map((each) => each.secrets);
   const signatures = secrets.map((secret) => suite.identity.sign(secret.identity, digest));
   return {
-    manifest: Manifest.assemble(body, signatures, knowing(suite, keys)),
+    manifest: Manifest.assemble(body, signatures, trustingOwnKeys(suite, keys)),
     secrets,
-    ...(tagKey && { shares: tagKey.shares }),
+    ...(oprfKey && { shares: oprfKey.shares }),
   };
 }

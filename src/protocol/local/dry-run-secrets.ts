@@ -7,7 +7,7 @@ import { sha256 } from '../../crypto/hashes/sha256.js';
 import { BankSecrets, deriveSecrets, generateMnemonic, KEY_PATHS } from '../../crypto/keys/keys.js';
 
 /** The indices of a path, 4 bytes each. */
-const stepsOf = (path: string): Uint8Array[] =>
+const pathIndices = (path: string): Uint8Array[] =>
   path
     .split('/')
     .slice(1)
@@ -23,7 +23,7 @@ function blsChild(host: NodeCrypto, parent: Uint8Array, index: Uint8Array): Uint
 
 /** SLIP-0010 on ed25519. */
 const edwardsKey = (seed: Uint8Array, path: string): Uint8Array =>
-  stepsOf(path)
+  pathIndices(path)
     .reduce(
       (node, index) =>
         hmac(sha512, node.subarray(32), concatBytes(Uint8Array.of(0), node.subarray(0, 32), index)),
@@ -35,13 +35,13 @@ const edwardsKey = (seed: Uint8Array, path: string): Uint8Array =>
  * What `deriveSecrets` gives for the mnemonic of these 32 bytes, by the host's PBKDF2 and HKDF where it has them: a simulation
  * makes the keys of all banks. Not for keys that are to be secret, since nothing is overwritten on the way.
  */
-export function rehearsalSecrets(entropy: Uint8Array): BankSecrets {
+export function dryRunSecrets(entropy: Uint8Array): BankSecrets {
   const mnemonic = generateMnemonic(entropy);
   const host = nodeCrypto();
   if (!host) return deriveSecrets(mnemonic);
   const seed = Uint8Array.from(host.pbkdf2Sync(mnemonic, 'mnemonic', 2048, 64, 'sha512'));
   return new BankSecrets({
-    bls: stepsOf(KEY_PATHS.bls).reduce((key, index) => blsChild(host, key, index), hkdfModR(seed)),
+    bls: pathIndices(KEY_PATHS.bls).reduce((key, index) => blsChild(host, key, index), hkdfModR(seed)),
     identity: edwardsKey(seed, KEY_PATHS.identity),
     vrf: edwardsKey(seed, KEY_PATHS.vrf),
     x25519: edwardsKey(seed, KEY_PATHS.x25519),

@@ -1,7 +1,7 @@
 import { toHex } from '../../crypto/encoding/bytes.js';
 import type { ReconcileRequest } from '../../data/conflict/reconcile-request.js';
 import type { Dataset } from '../../data/records/dataset.js';
-import type { TagRecord } from '../../report/model/oprf-report.js';
+import type { OprfRecord } from '../../report/model/oprf-report.js';
 import type { ProofCost } from '../../report/model/proofs-report.js';
 import type { Evidence } from '../evidence/evidence.js';
 import type { Output } from '../wire/effects.js';
@@ -41,15 +41,15 @@ export interface EpochRecord {
   /** Records that left their bank, for one other or, disputed, for all: for each bank, key digests (hex). */
   readonly disclosed: readonly ReadonlySet<string>[];
   /** Banks of which any honest bank heard anything in this epoch. */
-  readonly heard: ReadonlySet<number>;
+  readonly senders: ReadonlySet<number>;
   /** Those of which one heard something after the first honest bank saw the inputs agreed. */
-  readonly heardLate: ReadonlySet<number>;
+  readonly lateSenders: ReadonlySet<number>;
   /** Evidence held by each bank. */
   readonly evidence: readonly (readonly Evidence[])[];
   /** What banks held against others and cannot prove, in the order in which it came up. */
   readonly suspicions: readonly Suspicion[];
   /** Pairs of banks that differ on more keys than they may, as honest leaders found. */
-  readonly tooDifferent: readonly TooDifferent[];
+  readonly tooDifferent: readonly ExcessDifference[];
   /** Crashes and restarts of honest banks. */
   readonly crashes: number;
   /** How many of them tore an entry of the log. */
@@ -61,7 +61,7 @@ export interface EpochRecord {
   /** By bank; zeros where no proofs are required. */
   readonly proofCosts?: readonly ProofCost[];
   /** Under the private profile; `datasets` are then tagged. */
-  readonly tags?: TagRecord;
+  readonly oprf?: OprfRecord;
 }
 
 /** A bank's suspicion of another. It proves nothing. */
@@ -75,7 +75,7 @@ export interface Suspicion {
 }
 
 /** A leader's finding that another bank's records and its own differ on more keys than they may. */
-export interface TooDifferent {
+export interface ExcessDifference {
   /** Index of the leader. */
   readonly by: number;
   /** Index of the other bank. */
@@ -100,17 +100,17 @@ export interface RunningEpoch {
   views: number;
   readonly proposals: Set<string>;
   readonly disclosed: Set<string>[];
-  readonly heard: Set<number>;
-  readonly heardLate: Set<number>;
+  readonly senders: Set<number>;
+  readonly lateSenders: Set<number>;
   someoneAgreed: boolean;
   readonly suspicions: Suspicion[];
-  readonly tooDifferent: TooDifferent[];
+  readonly tooDifferent: ExcessDifference[];
   crashes: number;
   torn: number;
   lost: number;
   readonly caughtUp: Set<number>;
   readonly proofCosts: readonly ProofCost[];
-  readonly tags?: TagRecord;
+  readonly oprf?: OprfRecord;
   /** Banks whose outage has begun in this epoch. */
   readonly stopped: Set<number>;
   /** What had been sent, and done by each bank, before it began. */
@@ -120,7 +120,7 @@ export interface RunningEpoch {
 
 /** Nothing of an epoch has happened yet. */
 export function beginRecord(
-  begun: Pick<RunningEpoch, 'epoch' | 'datasets' | 'before' | 'tags'> & { readonly work: readonly Work[] },
+  begun: Pick<RunningEpoch, 'epoch' | 'datasets' | 'before' | 'oprf'> & { readonly work: readonly Work[] },
 ): RunningEpoch {
   const { datasets, work, ...rest } = begun;
   return {
@@ -135,8 +135,8 @@ export function beginRecord(
     views: 0,
     proposals: new Set(),
     disclosed: datasets.map(() => new Set<string>()),
-    heard: new Set(),
-    heardLate: new Set(),
+    senders: new Set(),
+    lateSenders: new Set(),
     someoneAgreed: false,
     suspicions: [],
     tooDifferent: [],
@@ -154,7 +154,7 @@ export function beginRecord(
  * Notes what a bank reported of the epoch that is going on.
  * @param from which bank, and how many message delays had led it there
  */
-export function noteOutput(
+export function recordOutput(
   running: RunningEpoch,
   { bank, isHonest, delays }: { readonly bank: number; readonly isHonest: boolean; readonly delays: number },
   output: Output,

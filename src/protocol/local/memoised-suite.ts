@@ -58,12 +58,12 @@ export function memoisedSuite(suite: Suite): Suite {
       verify: (key, message, signature) =>
         once('identity', [key, message, signature], () => identity.verify(key, message, signature)),
     },
-    dispersal: rememberedDispersal(dispersal, once),
+    dispersal: memoisedDispersal(dispersal, once),
   };
 }
 
 /** Decodes each header once, the refused ones too: refusing one is as dear as taking it. */
-function rememberedDispersal(
+function memoisedDispersal(
   dispersal: DispersalScheme,
   once: <T>(operation: string, parts: readonly Uint8Array[], compute: () => T) => T,
 ): DispersalScheme {

@@ -13,7 +13,10 @@ export type OptionError = {
  * Refuses options that there are not: one whose name is misspelt would be taken for its default.
  * @param known every option there is
  */
-export function expectNames<O extends object>(options: O, known: Readonly<Record<keyof O, true>>): void {
+export function expectKnownOptions<O extends object>(
+  options: O,
+  known: Readonly<Record<keyof O, true>>,
+): void {
   for (const name of Object.keys(options))
     if (!Object.hasOwn(known, name))
       optionError(name, `is no option; there are ${Object.keys(known).join(', ')}`);
@@ -25,7 +28,7 @@ export function optionError(option: string, reason: string): never {
 }
 
 /** The value of an option, which is a whole number within bounds. */
-export function integer(option: string, value: number, least: number, most: number): number {
+export function integerOption(option: string, value: number, least: number, most: number): number {
   if (!Number.isSafeInteger(value) || value < least || value > most)
     optionError(option, `is ${value}, not a whole number from ${least} to ${most}`);
   return value;

@@ -10,16 +10,16 @@ import type { GuessingLimits } from '../oprf/dkg/terms.js';
 import { tagCost } from '../oprf/messages.js';
 import { defaultSuite } from '../signing/default-suite.js';
 import type { Suite } from '../signing/suite.js';
-import { integer, optionError } from './option-error.js';
+import { integerOption, optionError } from './option-error.js';
 
 /** The privacy profile of a dry run, and its OPRF limits under `private`. */
 export interface ProfileOptions {
   /** The privacy profile; `shared` by default. Under `private` the banks generate an OPRF key and tag their records first. */
   readonly profile?: Profile;
   /** Evaluations that a server grants each bank in a period, of which each epoch has its own; by default what the changes of any book take, and 16 at least. */
-  readonly tagBudget?: number;
+  readonly oprfBudget?: number;
   /** And once, for the first tagging; by default what the largest book takes. */
-  readonly tagAllowance?: number;
+  readonly oprfAllowance?: number;
 }
 
 /** The largest budget or allowance that a manifest can state. */
@@ -43,14 +43,14 @@ function costAfter(before: Dataset, book: Dataset): number {
  * @param epochs the books of each epoch
  * @throws `OPTION_INVALID`
  */
-export function guessingOf(
-  { profile = 'shared', tagBudget, tagAllowance }: ProfileOptions,
+export function oprfLimitsOf(
+  { profile = 'shared', oprfBudget, oprfAllowance }: ProfileOptions,
   faults: number,
   epochs: readonly (readonly Dataset[])[],
 ): SimulatedGuessing | undefined {
   if (!PROFILES.includes(profile)) optionError('profile', 'is neither shared nor private');
   if (profile === 'shared') {
-    for (const [option, value] of Object.entries({ tagBudget, tagAllowance }))
+    for (const [option, value] of Object.entries({ oprfBudget, oprfAllowance }))
       if (value !== undefined) optionError(option, 'has no effect unless the profile is private');
     return undefined;
   }
@@ -60,15 +60,15 @@ export function guessingOf(
     .slice(1)
     .map((books, e) => Math.max(...books.map((book, i) => costAfter(epochs[e]![i]!, book))));
   const first = Math.max(...epochs[0]!.map(({ size }) => tagCost(2 * size)));
-  const budget = integer(
-    'tagBudget',
-    tagBudget ?? Math.max(LEAST_DEFAULT_BUDGET, ...changes),
+  const budget = integerOption(
+    'oprfBudget',
+    oprfBudget ?? Math.max(LEAST_DEFAULT_BUDGET, ...changes),
     1,
     MAX_EVALUATIONS,
   );
-  const allowance = integer('tagAllowance', tagAllowance ?? first, 0, MAX_EVALUATIONS);
+  const allowance = integerOption('oprfAllowance', oprfAllowance ?? first, 0, MAX_EVALUATIONS);
   if (Math.max(first - allowance, ...changes) > MAX_PERIODS * budget)
-    optionError('tagBudget', `is so small that an epoch would wait for more than ${MAX_PERIODS} renewals`);
+    optionError('oprfBudget', `is so small that an epoch would wait for more than ${MAX_PERIODS} renewals`);
   return { budget, allowance };
 }
 
@@ -87,5 +87,5 @@ export const dryRunStatistics = ({
 /** What a report's parameters say of the profile. */
 export const describeGuessing = (limits: GuessingLimits | undefined): Record<string, string | number> =>
   limits
-    ? { profile: 'private', tagBudget: limits.budget, tagAllowance: limits.allowance }
+    ? { profile: 'private', oprfBudget: limits.budget, oprfAllowance: limits.allowance }
     : { profile: 'shared' };

@@ -21,7 +21,7 @@ import type { Random } from './random.js';
  * real ones. `'stand-in'` checks the circuit's relation in plain arithmetic and makes a proof by the keys' trapdoor, which it
  * verifies by making it again: that tests the protocol, and says nothing of the circuit or of what proofs cost.
  */
-export type SimulatedProver =
+export type DryRunProver =
   | 'stand-in'
   | {
       /** One proof for each witness. */
@@ -29,9 +29,9 @@ export type SimulatedProver =
     };
 
 /** How a simulation that requires proofs comes by them. */
-export interface SimulatedProofs {
+export interface DryRunProofs {
   /** What proves. */
-  readonly prover: SimulatedProver;
+  readonly prover: DryRunProver;
   /** As in the manifest's terms; by default as many as can be. */
   readonly maxRows?: number;
   /** Milliseconds by which the work is measured; nothing is without it. */
@@ -41,11 +41,7 @@ export interface SimulatedProofs {
 }
 
 /** Development keys, and ten Δ for proofs: long enough that a wait which forgot them would show. */
-export const simulatedTerms = (
-  { maxRows }: SimulatedProofs,
-  schema: Schema,
-  deltaMs: number,
-): ProofTerms => ({
+export const dryRunProofTerms = ({ maxRows }: DryRunProofs, schema: Schema, deltaMs: number): ProofTerms => ({
   ...developmentTerms(),
   maxRows: maxRows ?? mostProvenRows(schema),
   provingTime: Math.ceil(10 * deltaMs),
@@ -57,7 +53,7 @@ export class ProofHost {
 
   constructor(
     private readonly manifest: Manifest,
-    private readonly options: SimulatedProofs | undefined,
+    private readonly options: DryRunProofs | undefined,
     private readonly random: Random,
   ) {
     if (manifest.proofs && !options) optionError('proofs', 'is missing, and the manifest requires them');

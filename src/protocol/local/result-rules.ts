@@ -35,7 +35,7 @@ export interface ResultRules {
  * The function that these rules make.
  * @throws `OPTION_INVALID` for rules beside a `reconcile` that would ignore them
  */
-export function reconcileBy({ functions, decide, reconcile }: ResultRules): Reconcile {
+export function reconcileFunctionOf({ functions, decide, reconcile }: ResultRules): Reconcile {
   if (reconcile) {
     for (const [option, rule] of Object.entries({ functions, decide }))
       if (rule) optionError(option, 'has no effect beside reconcile, which computes the whole result');
@@ -49,7 +49,7 @@ export function reconcileBy({ functions, decide, reconcile }: ResultRules): Reco
 }
 
 /** The rules among these options, and nothing else. */
-export function resultRules({ functions, decide, reconcile }: ResultRules): ResultRules {
+export function resultRulesOf({ functions, decide, reconcile }: ResultRules): ResultRules {
   return { ...(functions && { functions }), ...(decide && { decide }), ...(reconcile && { reconcile }) };
 }
 

@@ -3,14 +3,14 @@ import type { Paint } from '../terminal/paint.js';
 import { type Cell, type Column, drawTable, wrapped } from '../terminal/table.js';
 import { isSound } from '../text/conclude.js';
 import {
+  type AnyRow,
   behaviour,
+  type ComparisonPart,
   distinct,
-  expected,
   faultInWords,
   type Measure,
-  type Part,
   partsOf,
-  type Row,
+  textbookValue,
 } from './words.js';
 
 const WIDTH = 78;
@@ -31,17 +31,17 @@ export function comparisonLines(comparison: Comparison, paint: Paint): string[] 
     .map((line) => line && `  ${line}`);
 }
 
-function measured({ calm, protocols }: Part, measure: Measure, paint: Paint): string[] {
-  const formulas = calm
+function measured({ faultFree, protocols }: ComparisonPart, measure: Measure, paint: Paint): string[] {
+  const formulas = faultFree
     .slice(0, protocols.length)
     .map((row) => `${row.protocol}: ${row.textbook[measure.key]!.formula}`);
-  const cell = (row: Row): Cell => {
-    const textbook = expected(row, measure);
-    return { text: measure.shown(row[measure.key]!) + (textbook && ` (${textbook})`) };
+  const cell = (row: AnyRow): Cell => {
+    const textbook = textbookValue(row, measure);
+    return { text: measure.format(row[measure.key]!) + (textbook && ` (${textbook})`) };
   };
-  const rows = distinct(calm, 'banks').map((banks) => [
+  const rows = distinct(faultFree, 'banks').map((banks) => [
     { text: String(banks) },
-    ...calm.filter((row) => row.banks === banks).map(cell),
+    ...faultFree.filter((row) => row.banks === banks).map(cell),
   ]);
   return [
     ...formulas.map(
@@ -51,7 +51,7 @@ function measured({ calm, protocols }: Part, measure: Measure, paint: Paint): st
   ];
 }
 
-function underFaults({ faulty, protocols }: Part, paint: Paint): string[] {
+function underFaults({ faulty, protocols }: ComparisonPart, paint: Paint): string[] {
   const rows = faulty.map((runs) => [
     { text: runs[0]!.fault },
     { text: String(runs[0]!.banks) },

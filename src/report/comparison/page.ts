@@ -1,19 +1,19 @@
 import type { Comparison } from '../../sim/comparison/rows.js';
-import { drawn, type Figure, legendItem } from '../html/figures.js';
+import { type Figure, figureMarkup, legendItem } from '../html/figures.js';
 import { type Html, html } from '../html/html.js';
 import { pageShell, type Section } from '../html/page-shell.js';
-import { dataTable, number } from '../html/table.js';
+import { dataTable, numberCell } from '../html/table.js';
 import { byteSize, counted } from '../text/amount.js';
 import { isSound } from '../text/conclude.js';
 import {
+  type AnyRow,
   behaviour,
+  type ComparisonPart,
   distinct,
-  expected,
   faultInWords,
   type Measure,
-  type Part,
   partsOf,
-  type Row,
+  textbookValue,
 } from './words.js';
 
 /** Told apart by shape as well as by colour. */
@@ -29,7 +29,7 @@ export function comparisonPage(comparison: Comparison, command: string): string 
   const figures = parts.map((part) => part.measures.map((measure) => figureOf(part, measure)));
   const sections = parts.flatMap((part, i): Section[] => {
     const plots = figures[i]!.map(
-      (figure, j) => html`<div><h3>${part.measures[j]!.title}</h3>${drawn(figure)}</div>`,
+      (figure, j) => html`<div><h3>${part.measures[j]!.title}</h3>${figureMarkup(figure)}</div>`,
     );
     const content = html`<p>${part.setting} Points are measured; dashed lines are the textbook’s formulas.</p><div class="plots">${plots}</div><p class="soft">${part.note}</p>`;
     const faults = {
@@ -41,7 +41,7 @@ export function comparisonPage(comparison: Comparison, command: string): string 
   });
   const rows = [...comparison.operations, ...comparison.reconciliation];
   const broken = rows.filter((row) => row.promised && !isSound(row)).length;
-  const tiles = parts[0]!.calm
+  const tiles = parts[0]!.faultFree
     .slice(-parts[0]!.protocols.length)
     .map(
       (row) =>
@@ -57,22 +57,22 @@ export function comparisonPage(comparison: Comparison, command: string): string 
   });
 }
 
-function figureOf({ id, calm, protocols }: Part, measure: Measure): Figure {
-  const { key, title, shown } = measure;
-  const last = calm.slice(-protocols.length);
-  const rows = calm.map(
+function figureOf({ id, faultFree, protocols }: ComparisonPart, measure: Measure): Figure {
+  const { key, title, format: shown } = measure;
+  const last = faultFree.slice(-protocols.length);
+  const rows = faultFree.map(
     (row) =>
-      html`<tr><td>${row.protocol}</td>${number(row.banks)}<td class="number" data-value="${row[key]!}">${shown(row[key]!)}</td><td class="number" data-value="${row.textbook[key]!.value ?? 0}">${expected(row, measure) || row.textbook[key]!.formula}</td></tr>`,
+      html`<tr><td>${row.protocol}</td>${numberCell(row.banks)}<td class="number" data-value="${row[key]!}">${shown(row[key]!)}</td><td class="number" data-value="${row.textbook[key]!.value ?? 0}">${textbookValue(row, measure) || row.textbook[key]!.formula}</td></tr>`,
   );
   return {
     name: `curves-${id}-${key}`,
     finding: `${title} among ${last[0]!.banks} banks: ${last.map((row) => `${row.protocol} ${shown(row[key]!)}`).join('; ')}.`,
     data: {
-      banks: distinct(calm, 'banks'),
+      banks: distinct(faultFree, 'banks'),
       isLinear: key === 'delays',
       isBytes: key === 'bytes' || key === 'certificateBytes',
       series: protocols.map((name, i) => {
-        const own = calm.filter(({ protocol }) => protocol === name);
+        const own = faultFree.filter(({ protocol }) => protocol === name);
         return {
           name,
           ...LOOKS[i],
@@ -86,8 +86,8 @@ function figureOf({ id, calm, protocols }: Part, measure: Measure): Figure {
   };
 }
 
-function underFaults({ faulty, protocols, title }: Part): Html {
-  const cell = (row: Row): Html => {
+function underFaults({ faulty, protocols, title }: ComparisonPart): Html {
+  const cell = (row: AnyRow): Html => {
     const facts = [
       counted(row.messages, 'message'),
       row.viewChanges && counted(row.viewChanges, 'view change'),

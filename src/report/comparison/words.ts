@@ -3,28 +3,28 @@ import type { Comparison, ComparisonRow, OperationsRow } from '../../sim/compari
 import { byteSize, counted, duration, grouped } from '../text/amount.js';
 
 /** A row of either kind. */
-export type Row = ComparisonRow & Partial<OperationsRow>;
+export type AnyRow = ComparisonRow & Partial<OperationsRow>;
 
 /** A figure that protocols are compared by. */
 export interface Measure {
   readonly key: 'messages' | 'bytes' | 'delays' | 'certificateBytes' | 'throughput';
   readonly title: string;
-  readonly shown: (value: number) => string;
+  readonly format: (value: number) => string;
 }
 
 const COMMON: readonly Measure[] = [
-  { key: 'messages', title: 'Messages', shown: grouped },
-  { key: 'bytes', title: 'Bytes', shown: byteSize },
-  { key: 'delays', title: 'Delays', shown: grouped },
+  { key: 'messages', title: 'Messages', format: grouped },
+  { key: 'bytes', title: 'Bytes', format: byteSize },
+  { key: 'delays', title: 'Delays', format: grouped },
   {
     key: 'certificateBytes',
     title: 'Certificate',
-    shown: (bytes) => (bytes === 0 ? 'none' : byteSize(bytes)),
+    format: (bytes) => (bytes === 0 ? 'none' : byteSize(bytes)),
   },
 ];
 
 /** One half of a comparison, as both terminal and page tell it. */
-export interface Part {
+export interface ComparisonPart {
   readonly id: string;
   readonly title: string;
   /** What was run. */
@@ -34,20 +34,24 @@ export interface Part {
   readonly measures: readonly Measure[];
   readonly protocols: readonly string[];
   /** Runs without a fault. */
-  readonly calm: readonly Row[];
+  readonly faultFree: readonly AnyRow[];
   /** The others: of each fault and size one for each protocol. */
-  readonly faulty: readonly (readonly Row[])[];
+  readonly faulty: readonly (readonly AnyRow[])[];
 }
 
 /** Those that have rows. */
-export function partsOf({ parameters: p, operations, reconciliation }: Comparison): readonly Part[] {
+export function partsOf({
+  parameters: p,
+  operations,
+  reconciliation,
+}: Comparison): readonly ComparisonPart[] {
   return [
     {
       id: 'operations',
       title: 'Operations in one order',
       setting: `${counted(p.operations, 'operation')} of two banks in batches of ${p.batch}; links of ${p.latencyMs} ms, uplinks of ${p.uplinkBytesPerMs / 125} Mbit/s.`,
       note: 'n banks, q a quorum, e entries, P their bytes. Messages and bytes are those between banks, with the checkpoints, heartbeats and notices of commit that textbooks leave out. Linear decides entries that wait together in one block, and so can stay below its formula; PBFT does not. Delays run from the request of the first batch to its answer. The certificate is that of a checkpoint. Operations a second are in simulated time, in which computing is free; a short workload is bound by delays, not by uplinks.',
-      measures: [...COMMON, { key: 'throughput', title: 'Operations/s', shown: grouped } as const],
+      measures: [...COMMON, { key: 'throughput', title: 'Operations/s', format: grouped } as const],
       ...sorted(operations),
     },
     {
@@ -58,19 +62,19 @@ export function partsOf({ parameters: p, operations, reconciliation }: Compariso
       measures: COMMON,
       ...sorted(reconciliation),
     },
-  ].filter(({ calm }) => calm.length > 0);
+  ].filter(({ faultFree }) => faultFree.length > 0);
 }
 
 /** The values of a member, each once, in their order. */
-export const distinct = <K extends keyof Row>(rows: readonly Row[], key: K): Row[K][] => [
+export const distinct = <K extends keyof AnyRow>(rows: readonly AnyRow[], key: K): AnyRow[K][] => [
   ...new Set(rows.map((row) => row[key])),
 ];
 
-function sorted(rows: readonly Row[]): Pick<Part, 'protocols' | 'calm' | 'faulty'> {
+function sorted(rows: readonly AnyRow[]): Pick<ComparisonPart, 'protocols' | 'faultFree' | 'faulty'> {
   const faulty = rows.filter(({ fault }) => fault !== 'none');
   return {
     protocols: distinct(rows, 'protocol'),
-    calm: rows.filter(({ fault }) => fault === 'none'),
+    faultFree: rows.filter(({ fault }) => fault === 'none'),
     faulty: distinct(faulty, 'fault').flatMap((fault) =>
       distinct(faulty, 'banks').map((banks) =>
         faulty.filter((row) => row.fault === fault && row.banks === banks),
@@ -79,14 +83,14 @@ function sorted(rows: readonly Row[]): Pick<Part, 'protocols' | 'calm' | 'faulty
   };
 }
 
-const BOOK_FAULTS: Readonly<Record<string, string>> = {
+const DATASET_FAULTS: Readonly<Record<string, string>> = {
   silent: 'f banks say nothing',
   falsify: 'f banks falsify records',
 };
 
 /** What a fault is. */
 export const faultInWords = (fault: string): string =>
-  FAULTS[fault]?.description ?? BOOK_FAULTS[fault] ?? fault;
+  FAULTS[fault]?.description ?? DATASET_FAULTS[fault] ?? fault;
 
 const BROKEN: Readonly<Record<string, string>> = {
   termination: 'stalls',
@@ -95,7 +99,7 @@ const BROKEN: Readonly<Record<string, string>> = {
 };
 
 /** What came of a run, in two words or three. */
-export function behaviour({ agreement, violations, durationMs, delays }: Row): string {
+export function behaviour({ agreement, violations, durationMs, delays }: AnyRow): string {
   const kind = violations[0]?.split(':')[0];
   if (!agreement) return '✘ disagreement';
   if (kind !== undefined) return `✘ ${BROKEN[kind] ?? kind}`;
@@ -103,7 +107,7 @@ export function behaviour({ agreement, violations, durationMs, delays }: Row): s
 }
 
 /** The textbook's value of a figure; empty where it has none. */
-export function expected(row: Row, { key, shown }: Measure): string {
+export function textbookValue(row: AnyRow, { key, format: shown }: Measure): string {
   const value = row.textbook[key]?.value ?? null;
   return value === null ? '' : shown(value);
 }

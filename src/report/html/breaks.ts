@@ -1,12 +1,12 @@
 import { quotedName } from '../../data/resolve/names.js';
-import type { Decision } from '../artifacts.js';
+import type { ContestedField } from '../artifacts.js';
 import { isAgreedAbsent, ownSide, URGENCY } from '../breaks-csv.js';
 import type { NamedBreak, NamedRecord, NamedSide } from '../model/outcome-details.js';
 import { clipped as shortened } from '../terminal/printable.js';
-import { type Advised, patternInWords } from '../text/advice.js';
+import { type BreakAnalysis, patternInWords } from '../text/advice.js';
 import { counted, distance, grouped } from '../text/amount.js';
 import { type Html, html } from './html.js';
-import { dataTable, type Head, number, rowsWithin } from './table.js';
+import { type ColumnHead, dataTable, numberCell, rowsWithin } from './table.js';
 
 /** A break as the page shows it. */
 export type ShownBreak = Pick<
@@ -102,7 +102,7 @@ export function breaksTable(breaks: readonly ShownBreak[], context: BreaksContex
   const states = URGENCY.filter((state) => breaks.some((each) => each.state === state));
   const meanings = states.map((state) => html`<li><b>${state}</b>: ${STATES[state]}</li>`);
   const cut = [...open.slice(openRows.length), ...decided.slice(decidedRows.length)];
-  const heads: readonly Head[] = [
+  const heads: readonly ColumnHead[] = [
     ...['Key', 'Field', 'State'],
     ...(reportOf === null ? [] : ['Mine']),
     ...(['Agreed', 'Who holds what', ['Difference'], 'Reason'] as const),
@@ -207,19 +207,19 @@ const listed = (names: readonly string[]): Html =>
   })}`;
 
 /** How contested fields of disputed keys were decided. */
-export function decisionsTable(decided: readonly Decision[], banks: number, rest: string): Html {
+export function decisionsTable(decided: readonly ContestedField[], banks: number, rest: string): Html {
   const rows = rowsWithin(MAX_MARKUP / 2, decisionRows(decided, banks));
   return html`${dataTable(['Key', 'Field', 'Value', 'Rule', 'Supported by', 'Otherwise', ['Margin']], rows, 'Decisions on disputed fields', { id: 'decisions', isLong: true, stacks: true })}${omitted(decided.length - rows.length, rest)}`;
 }
 
-function* decisionRows(decided: readonly Decision[], banks: number): Generator<Html> {
+function* decisionRows(decided: readonly ContestedField[], banks: number): Generator<Html> {
   for (const { key, field, value, rule, supporters, dissenters, margin } of decided) {
-    yield html`<tr><td><code>${clipped(key)}</code></td><td class="word">${field}</td><td>${clipped(value)}</td><td class="word">${rule}</td><td>${namesInShort(supporters, dissenters, banks, 'some')}</td><td>${namesInShort(dissenters, supporters, banks, 'some')}</td>${number(margin)}</tr>`;
+    yield html`<tr><td><code>${clipped(key)}</code></td><td class="word">${field}</td><td>${clipped(value)}</td><td class="word">${rule}</td><td>${namesInShort(supporters, dissenters, banks, 'some')}</td><td>${namesInShort(dissenters, supporters, banks, 'some')}</td>${numberCell(margin)}</tr>`;
   }
 }
 
 /** Transformations that make a bank's values of the agreed ones. */
-export function patternsList({ patterns }: Advised): Html {
+export function patternsList({ patterns }: BreakAnalysis): Html {
   const items = rowsWithin(
     MAX_MARKUP / 4,
     patterns.map((each) => html`<li>${patternInWords(each)}</li>`),
@@ -228,7 +228,7 @@ export function patternsList({ patterns }: Advised): Html {
 }
 
 /** What the rule `trust` would believe. */
-export function adviceTable({ advice: { note, cells } }: Advised, all: number): Html {
+export function adviceTable({ advice: { note, cells } }: BreakAnalysis, all: number): Html {
   const rows = rowsWithin(
     MAX_MARKUP / 4,
     cells.map(

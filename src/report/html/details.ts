@@ -1,9 +1,9 @@
 import { toHex } from '../../crypto/encoding/bytes.js';
 import { defaultDisclosureRateLimit } from '../../protocol/config/payload-size.js';
-import { contested } from '../artifacts.js';
+import { contestedFields } from '../artifacts.js';
 import { shownKey, sortedBreaks } from '../breaks-csv.js';
 import type { OutcomeDetails } from '../model/outcome-details.js';
-import { advisedOf } from '../text/advice.js';
+import { analysisOf } from '../text/advice.js';
 import { differencesOf } from '../text/differences.js';
 import type { ShownBreak } from './breaks.js';
 import type { ReportPage } from './report-html.js';
@@ -24,10 +24,10 @@ export function pageDetails(
   return {
     reportOf,
     differences: differencesOf(details),
-    advised: advisedOf(details),
+    advised: analysisOf(details),
     timeline,
     breaks: shownBreaks(breaks),
-    decided: contested(schema, explanations),
+    decided: contestedFields(schema, explanations),
     parameters: {
       ...chosen,
       ...parameters,

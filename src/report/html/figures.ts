@@ -1,9 +1,9 @@
 import type { BankReport, KeyCounts, Report } from '../model/report.js';
-import { against, byteSize, counted, grouped, percent, times } from '../text/amount.js';
+import { byteSize, comparedWith, counted, grouped, percent, ratio } from '../text/amount.js';
 import { STATE_MARK } from '../text/verdict.js';
 import { type Html, html } from './html.js';
 import { stepOf } from './phases.js';
-import { dataTable, number, size } from './table.js';
+import { bytesCell, dataTable, numberCell } from './table.js';
 
 /** A drawing of the page, what it shows in words, and the same figures as a table. */
 export interface Figure {
@@ -18,7 +18,7 @@ export interface Figure {
 }
 
 /** The figure as markup: the canvas, its legend above and its table below. */
-export function drawn({ name, finding, legend, table }: Figure): Html {
+export function figureMarkup({ name, finding, legend, table }: Figure): Html {
   return html`${legend}<div class="chart"><canvas data-figure="${name}" role="img" aria-label="${finding}"></canvas></div>
 <noscript><p class="soft">${finding}</p></noscript>
 <details><summary>The figures as a table</summary>${table}</details>`;
@@ -75,7 +75,7 @@ export function keysFigure(keys: KeyCounts): Figure | null {
       ['Class', ['Keys'], ['Share']],
       parts.map(
         ({ name, count }) =>
-          html`<tr><td>${name}</td>${number(count)}<td class="number">${percent(count / total)}</td></tr>`,
+          html`<tr><td>${name}</td>${numberCell(count)}<td class="number">${percent(count / total)}</td></tr>`,
       ),
       'Keys by class',
     ),
@@ -97,8 +97,8 @@ export function stepsFigure(report: Report): Figure | null {
     `${name}: ${byteSize(size)} in ${counted(count, 'message')}`;
   const largest = steps[0];
   const compared = [
-    protocol === 'naive' || !agreement ? null : against(bytes.total, naive.bytes, 'naive broadcast'),
-    agreement ? (times(bytes.total, lowerBoundBytes)?.concat(' the lower bound') ?? null) : null,
+    protocol === 'naive' || !agreement ? null : comparedWith(bytes.total, naive.bytes, 'naive broadcast'),
+    agreement ? (ratio(bytes.total, lowerBoundBytes)?.concat(' the lower bound') ?? null) : null,
   ].filter((part) => part !== null);
   return {
     name: 'steps',
@@ -121,7 +121,7 @@ export function stepsFigure(report: Report): Figure | null {
       ['Step', 'What it carries', ['Messages'], ['Bytes']],
       steps.map(
         ({ name, size: bytes, count, meaning }) =>
-          html`<tr><td><b>${name}</b></td><td>${meaning}</td>${number(count)}${size(bytes)}</tr>`,
+          html`<tr><td><b>${name}</b></td><td>${meaning}</td>${numberCell(count)}${bytesCell(bytes)}</tr>`,
       ),
       'Messages and bytes of every step',
     ),
@@ -176,7 +176,7 @@ export function banksFigure({ perBank, protocol }: Report): Figure | null {
       ['Bank', ['Sent'], ['Received'], ['By naive broadcast'], ['Lower bound']],
       perBank.map(
         ({ id, bytesSent, bytesReceived, naiveBytes, lowerBoundBytes }) =>
-          html`<tr><td><b>${id}</b></td>${size(bytesSent)}${size(bytesReceived)}${size(naiveBytes)}${lowerBoundBytes === null ? html`<td class="number">none</td>` : size(lowerBoundBytes)}</tr>`,
+          html`<tr><td><b>${id}</b></td>${bytesCell(bytesSent)}${bytesCell(bytesReceived)}${bytesCell(naiveBytes)}${lowerBoundBytes === null ? html`<td class="number">none</td>` : bytesCell(lowerBoundBytes)}</tr>`,
       ),
       'Bytes of every bank',
     ),

@@ -1,16 +1,16 @@
 import { quotedName } from '../../data/resolve/names.js';
 import type { Report } from '../model/report.js';
-import { against, byteSize, counted, grouped, percent } from '../text/amount.js';
+import { byteSize, comparedWith, counted, grouped, percent } from '../text/amount.js';
 import type { BankTotal, Differences } from '../text/differences.js';
-import type { Doubt } from '../text/doubts.js';
+import type { ParseWarning } from '../text/doubts.js';
 import {
   type Findings,
   fewNames,
-  type Judged,
+  fieldsInWords,
   openKeys,
+  type ResultSummary,
   restOfRows,
   verdictOf,
-  whatInWords,
 } from '../text/findings.js';
 import { nextSteps } from '../text/next-steps.js';
 import { excessInWords, toleranceInWords } from '../text/verdict.js';
@@ -18,7 +18,7 @@ import { type Html, html } from './html.js';
 
 /** What the first screen tells of a run. */
 export interface Told
-  extends Judged,
+  extends ResultSummary,
     Pick<Report, 'protocol' | 'banks' | 'quorum' | 'profile' | 'seed' | 'accuracy' | 'resultRoot'> {}
 
 /** What the first screen is made of: see the page. */
@@ -31,7 +31,7 @@ export interface FirstScreen {
   readonly held?: string;
   readonly differences?: Differences | null;
   readonly skippedRows?: number;
-  readonly doubts?: readonly Doubt[];
+  readonly doubts?: readonly ParseWarning[];
   readonly hasFiles: boolean;
   readonly reportOf?: string | null;
 }
@@ -73,7 +73,7 @@ const findingsOf = ({
   reportOf,
   differences,
   skippedRows,
-  doubts,
+  parseWarnings: doubts,
   place: hasFiles ? 'breaks.csv' : 'the table of breaks',
 });
 
@@ -111,7 +111,7 @@ const ownTile = (own: BankTotal | undefined): [string, string] =>
   own
     ? [
         grouped(own.keys),
-        `${own.keys === 1 ? 'key' : 'keys'} on which you differ: ${whatInWords(own, 'you')}`,
+        `${own.keys === 1 ? 'key' : 'keys'} on which you differ: ${fieldsInWords(own, 'you')}`,
       ]
     : ['0', 'keys on which you differ'];
 
@@ -119,7 +119,7 @@ const ownTile = (own: BankTotal | undefined): [string, string] =>
 function mostTile(most: BankTotal, all: readonly BankTotal[], isShared: boolean): string {
   const keys = most.keys === 1 ? 'key' : 'keys';
   if (!isShared)
-    return `${keys} on which ${quotedName(most.bank)} differs, more than any other: ${whatInWords(most)}`;
+    return `${keys} on which ${quotedName(most.bank)} differs, more than any other: ${fieldsInWords(most)}`;
   const equal = all.filter((each) => each.keys === most.keys);
   return `${keys} on which each of ${counted(equal.length, 'bank')} differs, more than any other: ${fewNames(equal.map(({ bank }) => bank))}`;
 }
@@ -142,8 +142,8 @@ const tileList = (shown: readonly (readonly [string, string])[]): Html =>
 export function costTiles(report: Report): Html {
   const { bytes, naive, rounds, views, messages, disclosed, agreement, certificateBytes } = report;
   const isNaive = report.protocol === 'naive';
-  const saving = isNaive || !agreement ? null : against(bytes.total, naive.bytes, 'naive broadcast');
-  const compressed = saving && against(bytes.total, naive.compressedBytes ?? 0, 'that compressed');
+  const saving = isNaive || !agreement ? null : comparedWith(bytes.total, naive.bytes, 'naive broadcast');
+  const compressed = saving && comparedWith(bytes.total, naive.compressedBytes ?? 0, 'that compressed');
   const toSeal = report.roundsToSeal === null ? '' : `; ${grouped(report.roundsToSeal)} to the seal`;
   const shown: [string, string][] = [
     [byteSize(bytes.total), compressed ? `${saving}, ${compressed}` : (saving ?? 'on the wire')],

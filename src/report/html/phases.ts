@@ -14,13 +14,13 @@ export const PHASES = {
 export type Phase = keyof typeof PHASES;
 
 /** A step's phase, and in a few words what its messages are. */
-export interface Step {
+export interface StepInfo {
   readonly phase: Phase;
   readonly meaning: string;
 }
 
 /** Every message type of the protocol; a test sees to it that none is missing. */
-const STEPS: Readonly<Record<string, Step>> = {
+const STEPS: Readonly<Record<string, StepInfo>> = {
   open: { phase: 'inputs', meaning: 'the leader’s fresh key for this view’s sketches' },
   commitment: { phase: 'inputs', meaning: 'a bank’s commitment to its records, with its sketch' },
   symbols: { phase: 'inputs', meaning: 'the leader asks for a longer sketch' },
@@ -57,13 +57,13 @@ const STEPS: Readonly<Record<string, Step>> = {
 };
 
 /** Naive broadcast has two steps of its own. */
-const NAIVE: Readonly<Record<string, Step>> = {
+const NAIVE: Readonly<Record<string, StepInfo>> = {
   digest: { phase: 'result', meaning: 'the digest of the union that a bank computed' },
   records: { phase: 'records', meaning: 'a bank’s whole data set' },
 };
 
 /** What is known of a step of this protocol; of bytes that are no message, that they are none. */
-export function stepOf(name: string, protocol = 'concordat'): Step {
+export function stepOf(name: string, protocol = 'concordat'): StepInfo {
   const known = protocol === 'naive' ? NAIVE : STEPS;
   return Object.hasOwn(known, name)
     ? known[name]!

@@ -1,13 +1,13 @@
 import type { Timeline } from '../../sim/metrics/timeline.js';
-import type { Decision } from '../artifacts.js';
+import type { ContestedField } from '../artifacts.js';
 import type { Report } from '../model/report.js';
-import type { Advised } from '../text/advice.js';
+import type { BreakAnalysis } from '../text/advice.js';
 import { grouped } from '../text/amount.js';
 import type { Differences } from '../text/differences.js';
-import type { Doubt } from '../text/doubts.js';
+import type { ParseWarning } from '../text/doubts.js';
 import { suspicionInWords } from '../text/verdict.js';
 import type { ShownBreak } from './breaks.js';
-import { banksFigure, drawn, type Figure, keysFigure, stepsFigure } from './figures.js';
+import { banksFigure, type Figure, figureMarkup, keysFigure, stepsFigure } from './figures.js';
 import { costTiles, firstScreen } from './first.js';
 import { type Html, html } from './html.js';
 import { pageShell, type Section } from './page-shell.js';
@@ -15,10 +15,10 @@ import { resultSections } from './result-sections.js';
 import {
   banksTable,
   epochsTable,
+  oprfTable,
   parametersTable,
   proofsTable,
   statisticsTable,
-  tagsTable,
 } from './tables.js';
 import { timelineFigure, timelineNote } from './timeline.js';
 
@@ -34,7 +34,7 @@ export interface ReportPage {
   /** The breaks, or null where the run has none to show. */
   readonly breaks: readonly ShownBreak[] | null;
   /** The contested fields of disputed keys that were decided, or null where the run has none to show. */
-  readonly decided: readonly Decision[] | null;
+  readonly decided: readonly ContestedField[] | null;
   /** What decided the run and is not in the report, by name; nothing by default. */
   readonly parameters?: Readonly<Record<string, string | number | boolean>>;
   /** One sentence each on how the inputs were read. */
@@ -48,13 +48,13 @@ export interface ReportPage {
   /** Rows of the banks' files that were left out; none by default. */
   readonly skippedRows?: number;
   /** Fields that may have been read otherwise than they were meant; none when left out. */
-  readonly doubts?: readonly Doubt[];
+  readonly doubts?: readonly ParseWarning[];
   /** How many of each bank's, by its name; none when left out. */
   readonly skippedOf?: ReadonlyMap<string, number>;
   /** What the breaks come to; null or left out where there is nothing to add up. */
   readonly differences?: Differences | null;
   /** The rules behind breaks, and advice for open cells; none when left out. */
-  readonly advised?: Advised | undefined;
+  readonly advised?: BreakAnalysis | undefined;
 }
 
 /**
@@ -87,7 +87,7 @@ function sectionsOf(page: ReportPage, figures: Figures): Section[] {
       // Without agreement there is nothing from which anybody could differ.
       breaks: report.agreement ? breaks : null,
       decided,
-      advised: page.advised,
+      analysis: page.advised,
       differences: page.differences ?? null,
       banks: report.banks,
       keys: report.keys,
@@ -98,7 +98,7 @@ function sectionsOf(page: ReportPage, figures: Figures): Section[] {
     figures.keys && {
       id: 'keys',
       title: 'What became of the keys',
-      content: html`${drawn(figures.keys)}${keysNote(report)}`,
+      content: html`${figureMarkup(figures.keys)}${keysNote(report)}`,
     },
     {
       id: 'banks',
@@ -122,22 +122,22 @@ function sectionsOf(page: ReportPage, figures: Figures): Section[] {
       ? { id: 'statistics', title: 'Column statistics', content: html`<p>${report.statisticsWithheld}</p>` }
       : null,
     report.proofs ? { id: 'proofs', title: 'Proofs of statistics', content: proofsTable(report) } : null,
-    report.tags ? { id: 'tags', title: 'Tags and guesses', content: tagsTable(report) } : null,
+    report.oprf ? { id: 'tags', title: 'Tags and guesses', content: oprfTable(report) } : null,
     { id: 'cost', title: 'What it cost', content: costTiles(report) },
     figures.timeline && {
       id: 'timeline',
       title: 'What went between the banks',
-      content: html`${drawn(figures.timeline)}${timelineNote(timeline!)}`,
+      content: html`${figureMarkup(figures.timeline)}${timelineNote(timeline!)}`,
     },
     figures.steps && {
       id: 'steps',
       title: 'Bytes by step',
-      content: html`${drawn(figures.steps)}${report.protocol === 'naive' ? SCALE_NOTE : COMPARISON_NOTE}`,
+      content: html`${figureMarkup(figures.steps)}${report.protocol === 'naive' ? SCALE_NOTE : COMPARISON_NOTE}`,
     },
     figures.banks && {
       id: 'traffic',
       title: 'Bytes by bank',
-      content: html`${drawn(figures.banks)}${SCALE_NOTE}`,
+      content: html`${figureMarkup(figures.banks)}${SCALE_NOTE}`,
     },
     report.byEpoch.length > 1
       ? { id: 'epochs', title: 'Epochs', content: epochsTable(report.byEpoch) }

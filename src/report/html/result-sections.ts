@@ -1,6 +1,6 @@
-import type { Decision } from '../artifacts.js';
+import type { ContestedField } from '../artifacts.js';
 import type { Report } from '../model/report.js';
-import type { Advised } from '../text/advice.js';
+import type { BreakAnalysis } from '../text/advice.js';
 import { grouped } from '../text/amount.js';
 import type { Differences } from '../text/differences.js';
 import { adviceTable, breaksTable, decisionsTable, patternsList, type ShownBreak } from './breaks.js';
@@ -12,11 +12,11 @@ export interface ShownResult {
   /** Null where there is none to show. */
   readonly breaks: readonly ShownBreak[] | null;
   /** The contested fields of disputed keys that were decided; null where there is none to show. */
-  readonly decided: readonly Decision[] | null;
+  readonly decided: readonly ContestedField[] | null;
   /** What the breaks come to; null where there is nothing to add up. */
   readonly differences: Differences | null;
   /** The rules behind breaks, and advice for open cells; none when left out. */
-  readonly advised?: Advised | undefined;
+  readonly analysis?: BreakAnalysis | undefined;
   /** How many banks there are. */
   readonly banks: number;
   readonly keys: Pick<Report['keys'], 'total' | 'unanimous'>;
@@ -29,7 +29,7 @@ export interface ShownResult {
 
 /** Who differs in what, every break, and how disputed fields were decided, as far as there is such a thing. */
 export function resultSections(result: ShownResult): Section[] {
-  const { advised, breaks, decided, differences, banks, keys, rest, reportOf } = result;
+  const { analysis: advised, breaks, decided, differences, banks, keys, rest, reportOf } = result;
   const isHeldByAll = keys.unanimous === keys.total;
   const context = { banks, rest, isHeldByAll, isEmpty: keys.total === 0, reportOf };
   return [

@@ -2,18 +2,18 @@ import { byteSize, grouped, groupedText } from '../text/amount.js';
 import { type Html, html } from './html.js';
 
 /** A column's head: its title, alone in an array when the column is of numbers. */
-export type Head = string | readonly [string];
+export type ColumnHead = string | readonly [string];
 
 /** A cell of a count. It sorts by the count, not by its text. */
-export const number = (value: number): Html =>
+export const numberCell = (value: number): Html =>
   html`<td class="number" data-value="${value}">${grouped(value)}</td>`;
 
 /** A cell of a size in bytes. */
-export const size = (bytes: number): Html =>
+export const bytesCell = (bytes: number): Html =>
   html`<td class="number" data-value="${bytes}">${byteSize(bytes)}</td>`;
 
 /** A cell of a decimal number in text; empty without one. */
-export const decimal = (text: string | null): Html => {
+export const decimalCell = (text: string | null): Html => {
   if (text === null) return html`<td class="number"></td>`;
   const value = Number(text);
   const sorted = Number.isFinite(value) ? html` data-value="${value}"` : html``;
@@ -38,7 +38,7 @@ export interface TableOptions {
  * @param caption what the table holds, for who does not see it
  */
 export function dataTable(
-  heads: readonly Head[],
+  heads: readonly ColumnHead[],
   rows: readonly Html[],
   caption: string,
   { id = '', isLong = false, stacks = false, sortedBy = '' }: TableOptions = {},

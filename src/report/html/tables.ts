@@ -2,7 +2,7 @@ import type { BankReport, Report } from '../model/report.js';
 import { counted } from '../text/amount.js';
 import { differingInWords, skippedInWords } from '../text/findings.js';
 import { PROOF_STATES, proverInWords, uncheckedInWords } from '../text/proof-words.js';
-import { tagFacts } from '../text/tag-words.js';
+import { oprfFacts } from '../text/tag-words.js';
 import {
   evidenceOf,
   outlierInWords,
@@ -11,7 +11,7 @@ import {
   STATISTICS_IN_WORDS,
 } from '../text/verdict.js';
 import { type Html, html } from './html.js';
-import { dataTable, decimal, number, size } from './table.js';
+import { bytesCell, dataTable, decimalCell, numberCell } from './table.js';
 
 const COLOURS: Readonly<Record<string, string>> = { agreed: 'good', faulty: 'bad', silent: 'soft' };
 
@@ -37,7 +37,7 @@ export function banksTable(
       ...(keys === 0 ? [] : [differingInWords(keys)]),
       ...(skippedOf.has(bank.id) ? [skippedInWords(skippedOf.get(bank.id)!)] : []),
     ].join('; ');
-    return html`<tr><td><b>${bank.id}</b>${adversary}</td><td class="${COLOURS[bank.state] ?? 'odd'}"><b>${STATE_WORD[bank.state]}</b></td><td class="wide">${why}</td>${size(bank.bytesSent)}${size(bank.bytesReceived)}${number(bank.disclosed)}${number(bank.signatures)}${number(bank.verifications)}</tr>`;
+    return html`<tr><td><b>${bank.id}</b>${adversary}</td><td class="${COLOURS[bank.state] ?? 'odd'}"><b>${STATE_WORD[bank.state]}</b></td><td class="wide">${why}</td>${bytesCell(bank.bytesSent)}${bytesCell(bank.bytesReceived)}${numberCell(bank.disclosed)}${numberCell(bank.signatures)}${numberCell(bank.verifications)}</tr>`;
   });
   return dataTable(
     ['Bank', 'State', 'In words', ['Sent'], ['Received'], ['Disclosed'], ['Signatures'], ['Verifications']],
@@ -57,7 +57,7 @@ const meaningOf = ({ state }: BankReport, keys: number): string =>
 export function statisticsTable({ mode, banks, fields, outliers }: NonNullable<Report['statistics']>): Html {
   const rows = fields.map(
     ({ field, count, sum, mean }) =>
-      html`<tr><td>${field}</td>${decimal(count)}${decimal(sum)}${decimal(mean)}</tr>`,
+      html`<tr><td>${field}</td>${decimalCell(count)}${decimalCell(sum)}${decimalCell(mean)}</tr>`,
   );
   const odd = outliers.map((outlier) => html`<li>${outlierInWords(outlier)}</li>`);
   const intro = html`<p class="soft">Over the records of ${counted(banks.length, 'bank')}, ${STATISTICS_IN_WORDS[mode]}, as each committed to them. That a commitment is true to its bank's records is proven only where proofs are required, and an outlier is no accusation.</p>`;
@@ -72,7 +72,7 @@ export function statisticsTable({ mode, banks, fields, outliers }: NonNullable<R
 export function epochsTable(epochs: Report['byEpoch']): Html {
   const rows = epochs.map(
     (epoch) =>
-      html`<tr>${number(epoch.epoch)}<td>${epoch.agreement ? 'yes' : 'no'}</td>${number(epoch.rounds)}${epoch.roundsToSeal === null ? html`<td class="number">none</td>` : number(epoch.roundsToSeal)}${number(epoch.views)}${number(epoch.slots)}${number(epoch.messages.total)}${size(epoch.bytes.total)}${number(epoch.keys.total)}<td><code>${epoch.resultRoot.slice(0, 16)}</code></td></tr>`,
+      html`<tr>${numberCell(epoch.epoch)}<td>${epoch.agreement ? 'yes' : 'no'}</td>${numberCell(epoch.rounds)}${epoch.roundsToSeal === null ? html`<td class="number">none</td>` : numberCell(epoch.roundsToSeal)}${numberCell(epoch.views)}${numberCell(epoch.slots)}${numberCell(epoch.messages.total)}${bytesCell(epoch.bytes.total)}${numberCell(epoch.keys.total)}<td><code>${epoch.resultRoot.slice(0, 16)}</code></td></tr>`,
   );
   return dataTable(
     [
@@ -108,7 +108,7 @@ export function parametersTable(
 export function proofsTable(report: Report): Html {
   const rows = (report.proofs ?? []).map(
     (each) =>
-      html`<tr><td><b>${each.bank}</b></td><td>${PROOF_STATES[each.state]}${each.summed ? '' : ', not summed'}</td>${number(each.rows)}${number(each.provingMs)}${number(each.verifyingMs)}${size(each.bytes)}${number(each.unchecked)}<td class="wide">${uncheckedInWords(each)}</td></tr>`,
+      html`<tr><td><b>${each.bank}</b></td><td>${PROOF_STATES[each.state]}${each.summed ? '' : ', not summed'}</td>${numberCell(each.rows)}${numberCell(each.provingMs)}${numberCell(each.verifyingMs)}${bytesCell(each.bytes)}${numberCell(each.unchecked)}<td class="wide">${uncheckedInWords(each)}</td></tr>`,
   );
   const heads = [
     'Bank',
@@ -124,10 +124,10 @@ export function proofsTable(report: Report): Html {
 }
 
 /** What tags cost and bound, and who got how many. */
-export function tagsTable(report: Report): Html {
-  const facts = tagFacts(report).map(([name, text]) => html`<li>${name ? `${name}: ` : ''}${text}</li>`);
-  const rows = (report.tags?.perBank ?? []).map(
-    ({ bank, asked, got }) => html`<tr><td><b>${bank}</b></td>${number(asked)}${number(got)}</tr>`,
+export function oprfTable(report: Report): Html {
+  const facts = oprfFacts(report).map(([name, text]) => html`<li>${name ? `${name}: ` : ''}${text}</li>`);
+  const rows = (report.oprf?.perBank ?? []).map(
+    ({ bank, asked, got }) => html`<tr><td><b>${bank}</b></td>${numberCell(asked)}${numberCell(got)}</tr>`,
   );
   const heads = ['Bank', ['Tags asked for'], ['Got']] as const;
   return html`<ul>${facts}</ul>${dataTable(heads, rows, 'Tags of each bank', { isLong: rows.length > 12 })}`;

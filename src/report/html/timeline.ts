@@ -4,7 +4,7 @@ import { counted, grouped } from '../text/amount.js';
 import { bankAxis, type Figure } from './figures.js';
 import { type Html, html } from './html.js';
 import { PHASES, type Phase, stepOf } from './phases.js';
-import { dataTable, decimal, number, size } from './table.js';
+import { bytesCell, dataTable, decimalCell, numberCell } from './table.js';
 
 /** When and between whom what went; null when nothing did. */
 export function timelineFigure(timeline: Timeline, report: Report): Figure | null {
@@ -56,9 +56,9 @@ function senderTable({ flows, deltaMs }: Timeline, { perBank }: Report): Html {
     const sum = (figure: 'messages' | 'bytes'): number => own.reduce((all, flow) => all + flow[figure], 0);
     const times = own.map(({ sentMs }) => sentMs);
     const [first, last] = [Math.min(...times), Math.max(...times)].map((ms) =>
-      decimal(own.length === 0 ? null : inDelta(ms, deltaMs)),
+      decimalCell(own.length === 0 ? null : inDelta(ms, deltaMs)),
     );
-    return html`<tr><td><b>${id}</b></td>${first!}${last!}${number(sum('messages'))}${size(sum('bytes'))}</tr>`;
+    return html`<tr><td><b>${id}</b></td>${first!}${last!}${numberCell(sum('messages'))}${bytesCell(sum('bytes'))}</tr>`;
   });
   return dataTable(
     ['Bank', ['First sent, Δ'], ['Last sent, Δ'], ['Messages'], ['Bytes']],
@@ -104,7 +104,7 @@ const inDelta = (ms: number, deltaMs: number): string => (ms / Math.max(1, delta
 
 function stepRow(step: StepTimes, deltaMs: number): Html {
   const { name, meaning, sentMs, arrivedMs, senders, messages, bytes } = step;
-  return html`<tr><td><b>${name}</b></td><td>${meaning}</td><td class="number">${inDelta(sentMs, deltaMs)}</td><td class="number">${inDelta(arrivedMs, deltaMs)}</td>${number(senders.size)}${number(messages)}${size(bytes)}</tr>`;
+  return html`<tr><td><b>${name}</b></td><td>${meaning}</td><td class="number">${inDelta(sentMs, deltaMs)}</td><td class="number">${inDelta(arrivedMs, deltaMs)}</td>${numberCell(senders.size)}${numberCell(messages)}${bytesCell(bytes)}</tr>`;
 }
 
 /** How to read the figure: with the links of few banks, or the senders of many. */

@@ -1,7 +1,7 @@
 import { distance, grouped } from '../text/amount.js';
 import type { Differences, FieldTotal, Tally } from '../text/differences.js';
 import { type Html, html } from './html.js';
-import { dataTable, number } from './table.js';
+import { dataTable, numberCell } from './table.js';
 
 /** Names that are listed with their counts. */
 const MAX_LISTED = 4;
@@ -10,11 +10,11 @@ const MAX_LISTED = 4;
 export function totalsTables({ byBank, byField, tolerated }: Differences): Html {
   const banks = byBank.map(
     ({ bank, keys, fields }) =>
-      html`<tr><td><b>${bank}</b></td>${number(keys)}<td class="wide">${tallies(fields)}</td></tr>`,
+      html`<tr><td><b>${bank}</b></td>${numberCell(keys)}<td class="wide">${tallies(fields)}</td></tr>`,
   );
   const fields = byField.map(
     (each) =>
-      html`<tr><td class="word">${each.field ?? 'whole record'}</td>${number(each.open)}${number(each.decided)}${tolerated > 0 ? number(each.tolerated) : html``}${largestCell(each)}<td class="wide">${tallies(each.banks)}</td></tr>`,
+      html`<tr><td class="word">${each.field ?? 'whole record'}</td>${numberCell(each.open)}${numberCell(each.decided)}${tolerated > 0 ? numberCell(each.tolerated) : html``}${largestCell(each)}<td class="wide">${tallies(each.banks)}</td></tr>`,
   );
   const heads = [
     'Field',

@@ -24,9 +24,9 @@ export function bankStates(
     : new Set<number>();
   return record.sealed.map((sealed, bank) => {
     if (faulty.has(bank)) return 'faulty';
-    const known = honest.includes(bank) || inputs.has(bank) || record.heard.has(bank);
+    const known = honest.includes(bank) || inputs.has(bank) || record.senders.has(bank);
     if (!known) return 'silent';
-    if (!sealed) return honest.includes(bank) || record.heardLate.has(bank) ? 'behind' : 'silent';
+    if (!sealed) return honest.includes(bank) || record.lateSenders.has(bank) ? 'behind' : 'silent';
     if (!sealed.outcome) return 'behind';
     const same = equalBytes(sealed.outcome.root, sealed.seal.root);
     return outliers.has(bank) || !same ? 'divergent' : 'agreed';

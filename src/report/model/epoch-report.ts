@@ -10,8 +10,8 @@ import type { Manifest } from '../../protocol/config/manifest.js';
 import { certificateCodec } from '../../protocol/consensus/certificate.js';
 import type { EpochRecord } from '../../protocol/local/epoch-record.js';
 import { maxBytesPerBank, type Volume } from '../../protocol/local/traffic.js';
-import { tagsReport } from './oprf-report.js';
-import { proofReports, spoiltTotals } from './proofs-report.js';
+import { oprfReport } from './oprf-report.js';
+import { proofReports, totalsWithheldByProofs } from './proofs-report.js';
 import type { DifferenceReport, EpochReport, SuspicionReport } from './report.js';
 import { statisticsReport, statisticsWithheld } from './statistics-report.js';
 
@@ -62,8 +62,8 @@ export function measureEpoch(record: EpochRecord, context: MeasureContext): Epoc
     statistics: statisticsReport(manifest, outcome?.statistics ?? null),
     ...(proven && { proofs: proofReports(manifest, proven, record.proofCosts!) }),
     statisticsWithheld:
-      (proven && spoiltTotals(manifest, proven)) ?? statisticsWithheld(manifest, outcome ?? null),
-    ...(record.tags && { tags: tagsReport(manifest, manifest.guessing!, record.tags) }),
+      (proven && totalsWithheldByProofs(manifest, proven)) ?? statisticsWithheld(manifest, outcome ?? null),
+    ...(record.oprf && { oprf: oprfReport(manifest, manifest.guessing!, record.oprf) }),
     suspicions: suspicionsOf(record, honest, manifest),
     tooDifferent: tooDifferentOf(record, manifest),
     ...accuracyOf(outcome?.rows ?? [], truth),

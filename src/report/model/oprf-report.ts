@@ -3,7 +3,7 @@ import type { Volume } from '../../protocol/local/traffic.js';
 import { type GuessingTerms, guessesBought, tagThreshold } from '../../protocol/oprf/dkg/terms.js';
 
 /** What the rounds of tags ahead of an epoch left behind. */
-export interface TagRecord {
+export interface OprfRecord {
   /** By bank, the tags that its book lacked. */
   readonly asked: readonly number[];
   /** How many of them it got. */
@@ -19,7 +19,7 @@ export interface TagRecord {
   /** Budget periods under this manifest so far, with the current one. */
   readonly periods: number;
   /** Tags that liars have bought in all of them, for their books or as guesses, as the oracle counts. */
-  readonly bought: number;
+  readonly byzantineOutputs: number;
   /** The most that they could have made of the evaluations on the wire. */
   readonly guesses: number;
   /** Servers against which an honest bank has evidence from any of them, and what it proves. */
@@ -27,7 +27,7 @@ export interface TagRecord {
 }
 
 /** Tags of one epoch, under the private profile. */
-export interface TagsReport {
+export interface OprfReport {
   /** Servers that a tag takes: 2f + 1. */
   readonly threshold: number;
   /** Evaluations that a server grants each bank in a period. */
@@ -41,7 +41,7 @@ export interface TagsReport {
   /** The most guesses that f banks can buy: with one period's budgets, and with all budgets and allowances up to this epoch. */
   readonly bound: { readonly perPeriod: number; readonly soFar: number };
   /** Tags that the banks which were made to lie have bought up to this epoch, those of their books included. */
-  readonly boughtByLiars: number;
+  readonly byzantineOutputs: number;
   /** Messages ahead of the epoch. They are not among the epoch's own. */
   readonly messages: number;
   /** Their bytes, likewise. */
@@ -55,11 +55,11 @@ export interface TagsReport {
 }
 
 /** The figures of an epoch's rounds. */
-export function tagsReport(
+export function oprfReport(
   { banks, faults }: Pick<Manifest, 'banks' | 'faults'>,
   { budget, allowance, period }: GuessingTerms,
-  { asked, got, volume, bought, periods, periodsWaited }: TagRecord,
-): TagsReport {
+  { asked, got, volume, byzantineOutputs: bought, periods, periodsWaited }: OprfRecord,
+): OprfReport {
   return {
     threshold: tagThreshold(faults),
     budget,
@@ -70,7 +70,7 @@ export function tagsReport(
       perPeriod: guessesBought(banks.length, faults, budget),
       soFar: guessesBought(banks.length, faults, allowance + periods * budget),
     },
-    boughtByLiars: bought,
+    byzantineOutputs: bought,
     ...volume,
     perBank: banks.map(({ id }, i) => ({
       bank: id,

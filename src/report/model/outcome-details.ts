@@ -10,8 +10,8 @@ import type { Parameters } from '../../protocol/config/parameters.js';
 import type { Timeline } from '../../sim/metrics/timeline.js';
 import type { Run, RunOptions } from '../../sim/run/run.js';
 import { type NamedBreak, nameBreak } from './named-break.js';
-import { Masking } from './redaction.js';
-import { tellRevealed } from './revealed.js';
+import { Redactor } from './redaction.js';
+import { explainWithAllRecords } from './revealed.js';
 
 export type { Distance, NamedBreak, NamedRecord, NamedSide } from './named-break.js';
 
@@ -56,10 +56,10 @@ export function outcomeDetails(
   { schema, adversaries, reportOf = null }: Pick<RunOptions, 'schema' | 'adversaries' | 'reportOf'>,
 ): OutcomeDetails {
   const ids = simulation.consortium.manifest.banks.map(({ id }) => id);
-  const isTold = (i: number): boolean => (reportOf === null ? !adversaries.has(i) : ids[i] === reportOf);
-  const bank = last.sealed.findIndex((output, i) => output?.outcome && isTold(i));
+  const isReader = (i: number): boolean => (reportOf === null ? !adversaries.has(i) : ids[i] === reportOf);
+  const bank = last.sealed.findIndex((output, i) => output?.outcome && isReader(i));
   const outcome = last.sealed[bank]?.outcome;
-  const revealed = outcome && reportOf === null ? tellRevealed(last, bank, outcome, ids) : null;
+  const revealed = outcome && reportOf === null ? explainWithAllRecords(last, bank, outcome, ids) : null;
   return {
     ...(outcome ? nameOutcome(simulation.consortium.manifest, outcome, revealed ?? outcome) : NOTHING),
     reportOf,
@@ -73,12 +73,12 @@ const NOTHING = { rows: [], breaks: [], patterns: [], tolerated: [], unopened: [
 
 /**
  * An outcome as people read it.
- * @param told what there is to tell of it, where that is not what the outcome itself has
+ * @param visible what there is to tell of it, where that is not what the outcome itself has
  */
 export function nameOutcome(
   { schema, faults }: { readonly schema: Schema; readonly faults: number },
   outcome: Outcome,
-  told: Pick<Outcome, 'breaks' | 'tolerated' | 'explanations'> = outcome,
+  visible: Pick<Outcome, 'breaks' | 'tolerated' | 'explanations'> = outcome,
 ): Pick<
   OutcomeDetails,
   'schema' | 'rows' | 'breaks' | 'unmaskedBreaks' | 'patterns' | 'tolerated' | 'unopened' | 'explanations'
@@ -98,24 +98,24 @@ export function nameOutcome(
   const named = {
     schema,
     rows,
-    breaks: told.breaks
+    breaks: visible.breaks
       .map((each) => nameBreak(schema, each, (key) => byKey.get(toHex(key))))
       .map(withAdvice),
-    patterns: breakPatterns(schema, told.breaks),
-    tolerated: told.tolerated ?? [],
+    patterns: breakPatterns(schema, visible.breaks),
+    tolerated: visible.tolerated ?? [],
     unopened,
-    explanations: nameExplanations(schema, rows, told.explanations),
+    explanations: nameExplanations(schema, rows, visible.explanations),
   };
   if (!hasSensitive(schema)) return named;
-  const masking = new Masking(schema);
+  const redactor = new Redactor(schema);
   return {
     ...named,
-    breaks: named.breaks.map((each) => masking.masked(each)),
-    unmaskedBreaks: named.breaks.map((each) => masking.labelled(each)),
+    breaks: named.breaks.map((each) => redactor.redact(each)),
+    unmaskedBreaks: named.breaks.map((each) => redactor.relabel(each)),
     explanations: named.explanations.map((each) => ({
       ...each,
-      key: masking.key(each.key),
-      value: masking.value(each.field, each.value),
+      key: redactor.key(each.key),
+      value: redactor.value(each.field, each.value),
     })),
   };
 }

@@ -67,7 +67,7 @@ export function proofReports(
 }
 
 /** Why proofs cost an epoch the totals that it would have had; null where they did not. */
-export function spoiltTotals(
+export function totalsWithheldByProofs(
   { banks }: Pick<Manifest, 'banks'>,
   { proofs = [], seal }: Extract<Output, { type: 'sealed' }>,
 ): string | null {

@@ -7,7 +7,7 @@ import type { NamedBreak, NamedRecord } from './named-break.js';
  * Takes sensitive values out of what is told of one outcome. Keys with a sensitive part get running numbers, in place of their
  * ids too: an id is a hash of the key, against which whoever knows the epoch's sketch key can test guesses.
  */
-export class Masking {
+export class Redactor {
   readonly #numbers = new Map<string, number>();
   readonly #hidesKeys: boolean;
 
@@ -26,19 +26,19 @@ export class Masking {
   }
 
   /** A break with all its values, under the `key` and `id` that it has when masked. */
-  labelled(each: NamedBreak): NamedBreak {
+  relabel(each: NamedBreak): NamedBreak {
     if (!this.#hidesKeys) return each;
     const id = this.#number(each.keyText ? `=${each.keyText}` : each.id);
     return { ...each, id, key: each.key && this.key(each.key) };
   }
 
   /** A break without sensitive values, or distances between them. Who holds the same is still told. */
-  masked(each: NamedBreak): NamedBreak {
+  redact(each: NamedBreak): NamedBreak {
     const field = this.#field(each.field);
     const record = (pairs: NamedRecord): NamedRecord =>
       pairs.map(([name, text]) => [name, masked(this.#field(name), text)]);
     return {
-      ...this.labelled(each),
+      ...this.relabel(each),
       // What a function of the host threw may quote anything that it was given.
       reason: each.reason.replace(/ failed: .*/s, ' failed'),
       ...(each.keyText && { keyText: this.key(each.keyText) }),

@@ -1,6 +1,6 @@
 import type { OutlierFigure } from '../../data/records/outliers.js';
 import type { Profile, StatisticsMode } from '../../protocol/config/parameters.js';
-import type { TagsReport } from './oprf-report.js';
+import type { OprfReport } from './oprf-report.js';
 import type { ProofReport } from './proofs-report.js';
 
 /** What a bank turned out to be, as the honest banks see it. */
@@ -146,7 +146,7 @@ export interface EpochReport {
   /** What each input proved; left out unless proofs are required and an honest bank has the result. */
   readonly proofs?: readonly ProofReport[];
   /** Left out unless the profile is `private`. */
-  readonly tags?: TagsReport;
+  readonly oprf?: OprfReport;
   /** By bank, then reason. */
   readonly suspicions: readonly SuspicionReport[];
   /** By bank. Such a bank is no input under these leaders, and nothing is promised to it. */

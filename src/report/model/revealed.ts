@@ -10,7 +10,7 @@ import type { EpochRecord } from '../../protocol/local/epoch-record.js';
  * of the others' records only what was opened to it. The result is the same. Null where the host computed the result by
  * itself, or nothing is known of what it was computed from.
  */
-export function tellRevealed(
+export function explainWithAllRecords(
   record: Pick<EpochRecord, 'datasets' | 'requests'>,
   bank: number,
   outcome: Outcome,

@@ -31,7 +31,7 @@ export function drawTable(
 ): string[] {
   const texts = rows.map((row) => row.map(({ text }) => printable(text)));
   const widths = columns.map(({ title }, c) =>
-    Math.max(lengthOf(title), ...texts.map((row) => lengthOf(row[c] ?? ''))),
+    Math.max(widthOf(title), ...texts.map((row) => widthOf(row[c] ?? ''))),
   );
   const total = widths.reduce((sum, w) => sum + w + 3, 1);
   const shrinking = columns.findIndex(({ shrinks }) => shrinks);
@@ -68,7 +68,7 @@ function brokenRow(row: readonly string[], shrinking: number, widths: readonly n
 }
 
 /** Code points of a text. */
-export function lengthOf(text: string): number {
+export function widthOf(text: string): number {
   return [...text].length;
 }
 
@@ -77,7 +77,7 @@ export function wrapped(text: string, width: number): string[] {
   const lines: string[] = [];
   let line = '';
   for (const word of text.split(' ')) {
-    if (line !== '' && lengthOf(line) + 1 + lengthOf(word) > width) {
+    if (line !== '' && widthOf(line) + 1 + widthOf(word) > width) {
       lines.push(line);
       line = word;
     } else line = line === '' ? word : `${line} ${word}`;

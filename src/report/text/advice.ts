@@ -8,7 +8,7 @@ import { counted, grouped } from './amount.js';
 export const ADVICE_ONLY = 'advice only: not agreed, not sealed, and a lying bank can steer it';
 
 /** What is made of the breaks beyond what was agreed. */
-export interface Advised {
+export interface BreakAnalysis {
   readonly patterns: readonly BreakPattern[];
   readonly advice: {
     readonly note: string;
@@ -17,7 +17,10 @@ export interface Advised {
 }
 
 /** Keys and values are the texts of the breaks, so advice shows nothing that they do not. */
-export function advisedOf({ breaks, patterns = [] }: Pick<OutcomeDetails, 'breaks' | 'patterns'>): Advised {
+export function analysisOf({
+  breaks,
+  patterns = [],
+}: Pick<OutcomeDetails, 'breaks' | 'patterns'>): BreakAnalysis {
   const cells = sortedBreaks(breaks.filter(({ advice }) => advice)).map((each) => {
     const advice = each.advice!;
     const side = each.sides.find(({ banks }) => banks.includes(advice.banks[0]!));

@@ -36,17 +36,17 @@ export function byteSize(bytes: number): string {
 }
 
 /** How many times `more` is `less`, as `43×` or `1.7×`; null when either is nothing. */
-export function times(more: number, less: number): string | null {
+export function ratio(more: number, less: number): string | null {
   if (more <= 0 || less <= 0) return null;
   const ratio = more / less;
   return `${ratio < 9.95 ? ratio.toFixed(1) : grouped(Math.round(ratio))}×`;
 }
 
 /** `bytes` set against a baseline: `43× less than naive broadcast`. Null when either is nothing. */
-export function against(bytes: number, baseline: number, name: string): string | null {
+export function comparedWith(bytes: number, baseline: number, name: string): string | null {
   return bytes <= baseline
-    ? (times(baseline, bytes)?.concat(` less than ${name}`) ?? null)
-    : (times(bytes, baseline)?.concat(` more than ${name}`) ?? null);
+    ? (ratio(baseline, bytes)?.concat(` less than ${name}`) ?? null)
+    : (ratio(bytes, baseline)?.concat(` more than ${name}`) ?? null);
 }
 
 /** A count with its noun: `1 view`, `3 views`. */

@@ -1,6 +1,6 @@
 import { compareKeyText, shownKey } from '../breaks-csv.js';
 import type { Distance, NamedBreak, OutcomeDetails } from '../model/outcome-details.js';
-import { advisedOf } from './advice.js';
+import { analysisOf } from './advice.js';
 
 /** A count of keys under a name. */
 export interface Tally {
@@ -29,7 +29,7 @@ export interface BankTotal {
   readonly bank: string;
   /** Each key once. */
   readonly keys: number;
-  /** In which fields, most keys first; see {@link WHOLE} for what is no field. */
+  /** In which fields, most keys first; see {@link WHOLE_RECORD} for what is no field. */
   readonly fields: readonly Tally[];
 }
 
@@ -61,7 +61,7 @@ export interface Differences {
 }
 
 /** What a bank differs in where it is no field. */
-export const WHOLE = {
+export const WHOLE_RECORD = {
   lacks: 'records it lacks',
   extra: 'records agreed not to exist',
   record: 'records that are hidden',
@@ -137,8 +137,8 @@ function bankTotals(breaks: readonly NamedBreak[]): BankTotal[] {
 }
 
 function wholeOf({ about, holders }: NamedBreak, bank: string): string {
-  if (about !== 'existence') return WHOLE.record;
-  return holders.includes(bank) ? WHOLE.extra : WHOLE.lacks;
+  if (about !== 'existence') return WHOLE_RECORD.record;
+  return holders.includes(bank) ? WHOLE_RECORD.extra : WHOLE_RECORD.lacks;
 }
 
 /** Keys under names, each counted once under each. */
@@ -169,6 +169,6 @@ export function detailsJson(details: OutcomeDetails): object {
   return {
     reportOf: details.reportOf ?? null,
     differences: { ...rest, byField: fields },
-    ...advisedOf(details),
+    ...analysisOf(details),
   };
 }

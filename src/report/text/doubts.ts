@@ -3,7 +3,7 @@ import type { BankColumns } from '../../node/datasets/tables.js';
 import type { Differences } from './differences.js';
 
 /** A field that may have been read otherwise than some banks meant it, and on which the result depends. */
-export interface Doubt {
+export interface ParseWarning {
   readonly field: string;
   /** Names of these banks. */
   readonly banks: readonly string[];
@@ -16,7 +16,7 @@ export interface Doubt {
  * found, and decimals whose surplus digits are all zeros, which a mark for thousands would explain. Only where it matters: in
  * a field on which banks differ, or that is empty in the whole table since no file has it.
  */
-export function doubtsOf(files: readonly BankColumns[], { byField }: Differences): Doubt[] {
+export function parseWarningsOf(files: readonly BankColumns[], { byField }: Differences): ParseWarning[] {
   const differs = new Set(
     byField.filter(({ open, decided }) => open + decided > 0).map(({ field }) => field),
   );
@@ -25,7 +25,7 @@ export function doubtsOf(files: readonly BankColumns[], { byField }: Differences
     const without = files.filter(({ columns }) => columns[f]!.column === null).map(({ bank }) => bank);
     const isNowhere = without.length === files.length;
     if (!isNowhere && !differs.has(field)) return [];
-    const surplus = files.flatMap(({ bank, columns }): Doubt[] => {
+    const surplus = files.flatMap(({ bank, columns }): ParseWarning[] => {
       const first = columns[f]!.surplus?.first;
       if (!first) return [];
       const text = `See whether ${field} of ${listedNames([bank])} is meant as it was read: ${JSON.stringify(first.text.trim())} became ${first.value}`;
@@ -40,7 +40,7 @@ export function doubtsOf(files: readonly BankColumns[], { byField }: Differences
 }
 
 /** The doubts about one bank's own file, which are all that it may be told. */
-export const doubtsTo = (reader: string, doubts: readonly Doubt[]): Doubt[] =>
+export const parseWarningsFor = (reader: string, doubts: readonly ParseWarning[]): ParseWarning[] =>
   doubts
     .filter(({ banks }) => banks.includes(reader))
     .map((doubt) => ({

@@ -1,13 +1,13 @@
 import { listedNames, quotedName } from '../../data/resolve/names.js';
 import type { BankReport, Report } from '../model/report.js';
 import { counted, grouped } from './amount.js';
-import { type BankTotal, type Differences, WHOLE } from './differences.js';
-import type { Doubt } from './doubts.js';
+import { type BankTotal, type Differences, WHOLE_RECORD } from './differences.js';
+import type { ParseWarning } from './doubts.js';
 import { excessInWords } from './verdict.js';
 
 /** What a run is judged by. */
-export interface Judged
-  extends Pick<Report, 'agreement' | 'violations' | 'faults' | 'keys' | 'tooDifferent' | 'tags'> {
+export interface ResultSummary
+  extends Pick<Report, 'agreement' | 'violations' | 'faults' | 'keys' | 'tooDifferent'> {
   readonly perBank: readonly Pick<BankReport, 'id' | 'state' | 'adversary'>[];
 }
 
@@ -22,7 +22,7 @@ export interface Findings {
   /** The bank to which it is told; null or left out where it is told to whoever has the books of all. */
   readonly reportOf?: string | null;
   /** Fields that may have been read otherwise than they were meant, and on which the result depends. None when left out. */
-  readonly doubts?: readonly Doubt[];
+  readonly parseWarnings?: readonly ParseWarning[];
   /** Where a person finds the breaks, e.g. `breaks.csv`. */
   readonly place: string;
 }
@@ -40,10 +40,13 @@ export interface Verdict {
 }
 
 /** Keys that the result leaves open: unresolved, in a field or in whole, and unvouched. */
-export const openKeys = ({ keys }: Pick<Judged, 'keys'>): number => keys.unresolved + keys.unvouched;
+export const openKeys = ({ keys }: Pick<ResultSummary, 'keys'>): number => keys.unresolved + keys.unvouched;
 
 /** The verdict on a run: good only where the table is complete, and made from all rows of all files as they were meant. */
-export function verdictOf(report: Judged, { differences, skippedRows, doubts = [] }: Findings): Verdict {
+export function verdictOf(
+  report: ResultSummary,
+  { differences, skippedRows, parseWarnings: doubts = [] }: Findings,
+): Verdict {
   if (!report.agreement) return { tone: 'bad', mark: '✘', text: 'no agreement' };
   if (report.violations.length > 0) {
     const isExcess = excessInWords(report) !== null;
@@ -64,11 +67,11 @@ export function verdictOf(report: Judged, { differences, skippedRows, doubts = [
 }
 
 /** How much of the table was agreed, as a sentence. */
-export const rowsInWords = (report: Pick<Judged, 'keys'>, differences: Differences): string =>
+export const rowsInWords = (report: Pick<ResultSummary, 'keys'>, differences: Differences): string =>
   `${grouped(differences.rowsAgreed)} agreed${restOfRows(report, differences)}`;
 
 /** What became of the keys that are no agreed row, as the end of a sentence: `, 1 in part, of 9 keys`. */
-export function restOfRows({ keys }: Pick<Judged, 'keys'>, { rowsAgreed, rows }: Differences): string {
+export function restOfRows({ keys }: Pick<ResultSummary, 'keys'>, { rowsAgreed, rows }: Differences): string {
   const partly = rows - rowsAgreed;
   const partlyAgreed = partly === 0 ? '' : `, ${grouped(partly)} in part`;
   const gone = keys.total - rows - Math.max(0, openKeys({ keys }) - partly);
@@ -77,7 +80,7 @@ export function restOfRows({ keys }: Pick<Judged, 'keys'>, { rowsAgreed, rows }:
 }
 
 /** What stays open, as a sentence; null where nothing does. */
-export function openInWords(report: Pick<Judged, 'keys'>): string | null {
+export function openInWords(report: Pick<ResultSummary, 'keys'>): string | null {
   const { unresolved, unvouched } = report.keys;
   if (unresolved + unvouched === 0) return null;
   const all = counted(unresolved + unvouched, 'key');
@@ -89,24 +92,24 @@ export function openInWords(report: Pick<Judged, 'keys'>): string | null {
 const MAX_FIELDS = 3;
 
 /** Most banks that a sentence names. */
-export const MAX_BANKS = 4;
+export const MAX_NAMED_BANKS = 4;
 
-/** Names in a sentence: the first {@link MAX_BANKS}, and how many more there are. */
+/** Names in a sentence: the first {@link MAX_NAMED_BANKS}, and how many more there are. */
 export function fewNames(names: readonly string[]): string {
-  const rest = names.length - MAX_BANKS;
+  const rest = names.length - MAX_NAMED_BANKS;
   return rest > 0
-    ? `${listedNames(names.slice(0, MAX_BANKS))} and ${grouped(rest)} more`
+    ? `${listedNames(names.slice(0, MAX_NAMED_BANKS))} and ${grouped(rest)} more`
     : listedNames(names);
 }
 
 /** On how many keys a bank differs, and in what mostly. */
 export const bankInWords = (total: BankTotal): string =>
-  `${quotedName(total.bank)} on ${counted(total.keys, 'key')}: ${whatInWords(total)}`;
+  `${quotedName(total.bank)} on ${counted(total.keys, 'key')}: ${fieldsInWords(total)}`;
 
 /** In what a bank differs mostly, with on how many keys: `qty (2), records it lacks (1)`; also as said to the bank itself. */
-export function whatInWords({ fields }: BankTotal, whom: 'it' | 'you' = 'it'): string {
+export function fieldsInWords({ fields }: BankTotal, whom: 'it' | 'you' = 'it'): string {
   const nameOf = (name: string): string =>
-    name === WHOLE.lacks && whom === 'you' ? 'records you lack' : name;
+    name === WHOLE_RECORD.lacks && whom === 'you' ? 'records you lack' : name;
   const named = fields.slice(0, MAX_FIELDS).map(({ name, keys }) => `${nameOf(name)} (${grouped(keys)})`);
   const rest = fields.length - MAX_FIELDS;
   return `${named.join(', ')}${rest > 0 ? ` and ${grouped(rest)} more` : ''}`;

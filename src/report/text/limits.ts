@@ -16,9 +16,9 @@ export interface Limits {
 }
 
 /** What of a sound result is beyond the limits, a sentence each; empty when nothing is. */
-export function beyond(
+export function exceededLimits(
   { maxBreaks, failOn = [] }: Limits,
-  report: Pick<Report, 'keys' | 'tags'>,
+  report: Pick<Report, 'keys'>,
   differences: Differences,
   skippedRows: number,
 ): string[] {
@@ -29,10 +29,10 @@ export function beyond(
       `${counted(differences.keys, 'key')} of ${grouped(keys.total)} ${differences.keys === 1 ? 'has' : 'have'} breaks, more than --max-breaks ${maxBreaks.text}`,
     );
   const counts: Readonly<Record<Failure, string | null>> = {
-    unresolved: told(differences.unresolved, 'unresolved key'),
-    unvouched: told(differences.unvouched, 'unvouched key'),
-    divergent: told(differences.divergent, 'divergent key'),
-    skipped: told(skippedRows, 'row left out', 'rows left out'),
+    unresolved: countedOrNull(differences.unresolved, 'unresolved key'),
+    unvouched: countedOrNull(differences.unvouched, 'unvouched key'),
+    divergent: countedOrNull(differences.divergent, 'divergent key'),
+    skipped: countedOrNull(skippedRows, 'row left out', 'rows left out'),
     empty: differences.rows === 0 ? 'the table is empty' : null,
   };
   for (const failure of FAILURES) {
@@ -42,5 +42,5 @@ export function beyond(
   return found;
 }
 
-const told = (count: number, noun: string, nouns?: string): string | null =>
+const countedOrNull = (count: number, noun: string, nouns?: string): string | null =>
   count === 0 ? null : counted(count, noun, nouns);

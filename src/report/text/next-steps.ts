@@ -2,17 +2,17 @@ import { listedNames, quotedName } from '../../data/resolve/names.js';
 import { counted, grouped } from './amount.js';
 import { isSound } from './conclude.js';
 import type { BankTotal, Differences, Tally } from './differences.js';
-import { type Findings, fewNames, type Judged, MAX_BANKS, whatInWords } from './findings.js';
+import { type Findings, fewNames, fieldsInWords, MAX_NAMED_BANKS, type ResultSummary } from './findings.js';
 
 /** What is left to do, the most urgent first, as sentences; never empty. */
-export function nextSteps(report: Judged, findings: Findings): string[] {
+export function nextSteps(report: ResultSummary, findings: Findings): string[] {
   if (!isSound(report))
     return [
       report.agreement
         ? 'Do not use this result: what is broken stands with the violations'
         : 'Find out which banks were not heard of, or differ too much, and run it again',
     ];
-  const { differences, skippedRows, doubts = [], reportOf = null } = findings;
+  const { differences, skippedRows, parseWarnings: doubts = [], reportOf = null } = findings;
   const steps = [
     ...(report.keys.total === 0 ? ['Look whether these are the right files: none has a row'] : []),
     ...(skippedRows > 0
@@ -32,7 +32,10 @@ export function nextSteps(report: Judged, findings: Findings): string[] {
 }
 
 /** What was not decided needs people of several banks. */
-function stepsOfOpenKeys({ keys }: Judged, { differences, place, reportOf = null }: Findings): string[] {
+function stepsOfOpenKeys(
+  { keys }: ResultSummary,
+  { differences, place, reportOf = null }: Findings,
+): string[] {
   const steps: string[] = [];
   if (keys.unresolved > 0)
     steps.push(
@@ -57,7 +60,7 @@ const holdersInWords = (holders: readonly Tally[]): string =>
   holders.length === 0 ? 'the holders' : fewNames(holders.map(({ name }) => name));
 
 /** Banks that did not do their part. */
-function stepsOfBanks({ perBank, tooDifferent }: Judged): string[] {
+function stepsOfBanks({ perBank, tooDifferent }: ResultSummary): string[] {
   const proven = provenIn({ perBank });
   const unlike = tooDifferent.map(({ bank }) => bank);
   const away = perBank
@@ -72,19 +75,19 @@ function stepsOfBanks({ perBank, tooDifferent }: Judged): string[] {
   ];
 }
 
-const provenIn = ({ perBank }: Pick<Judged, 'perBank'>): string[] =>
+const provenIn = ({ perBank }: Pick<ResultSummary, 'perBank'>): string[] =>
   perBank.filter(({ state }) => state === 'faulty').map(({ id }) => id);
 
 /** What was decided against somebody: every such bank has something to do, not only the one with the most keys. */
 function stepsOfDifferences(
-  report: Judged,
+  report: ResultSummary,
   { byBank }: Differences,
   { place, reportOf = null }: Findings,
 ): string[] {
   if (reportOf !== null) {
     const own = byBank.find(({ bank }) => bank === reportOf);
     return own
-      ? [`Correct or explain ${differingKeys(own)} on which you differ: ${whatInWords(own, 'you')}`]
+      ? [`Correct or explain ${differingKeys(own)} on which you differ: ${fieldsInWords(own, 'you')}`]
       : [];
   }
   const proven = provenIn(report);
@@ -93,12 +96,12 @@ function stepsOfDifferences(
   if (!first) return [];
   if (banks.length === 1)
     return [
-      `Let ${quotedName(first.bank)} correct or explain ${differingKeys(first)} on which it differs: ${whatInWords(first)}`,
+      `Let ${quotedName(first.bank)} correct or explain ${differingKeys(first)} on which it differs: ${fieldsInWords(first)}`,
     ];
   const named = banks
-    .slice(0, MAX_BANKS)
+    .slice(0, MAX_NAMED_BANKS)
     .map(({ bank, keys }, i) => `${quotedName(bank)} (${i === 0 ? counted(keys, 'key') : grouped(keys)})`);
-  const rest = banks.length - MAX_BANKS;
+  const rest = banks.length - MAX_NAMED_BANKS;
   return [
     `Let ${named.join(', ')}${rest > 0 ? ` and ${counted(rest, 'other bank')}` : ''} correct or explain where they differ, in ${place}`,
   ];

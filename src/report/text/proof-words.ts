@@ -63,7 +63,7 @@ export function proofKeyFacts(terms: ProofTerms | undefined): [string, string][]
 }
 
 /** What the reader of a seal takes on trust where proofs are required. */
-export const TRUSTED: readonly string[] = [
+export const PROOF_TRUST_ASSUMPTIONS: readonly string[] = [
   'the signers, that they checked the proofs against their records: a seal holds neither, nor says whether there were totals',
   'the manifest, for where the keys come from; and that nobody knows their trapdoor',
   'each bank, within the schema’s bounds, for its rows that nobody else can check',

@@ -4,7 +4,7 @@ import { MASK } from '../../data/schema/sensitive.js';
 import type { Manifest } from '../../protocol/config/manifest.js';
 import { checkReceipt } from '../../protocol/seal/receipts/check-receipt.js';
 import type { Suite } from '../../protocol/signing/suite.js';
-import { neutral } from '../csv-text.js';
+import { neutralise } from '../csv-text.js';
 
 /** Checks a receipt, and says it for programs and for people, without sensitive values. @throws as `checkReceipt` */
 export function toldReceipt(
@@ -22,7 +22,7 @@ export function toldReceipt(
       : [],
   );
   // Quoted, and what cannot be seen written out: a key that only looks like another must not pass for it.
-  const quoted = (text: unknown): string => neutral(JSON.stringify(text));
+  const quoted = (text: unknown): string => neutralise(JSON.stringify(text));
   const facts: [string, string][] = [
     ['Consortium', manifest.body.name],
     ['Epoch', String(verified.epoch)],

@@ -7,7 +7,7 @@ import { partitionBodies, type VerifiedPartitions } from '../../protocol/seal/pa
 import type { VerifiedSeal } from '../../protocol/seal/seal.js';
 import type { Paint } from '../terminal/paint.js';
 import { counted, grouped } from './amount.js';
-import { proofKeyFacts, TRUSTED } from './proof-words.js';
+import { PROOF_TRUST_ASSUMPTIONS, proofKeyFacts } from './proof-words.js';
 import { label } from './summary.js';
 import { evidenceInWords, toleranceInWords } from './verdict.js';
 
@@ -84,7 +84,9 @@ export function asJson(manifest: Manifest, seal: VerifiedSeal): object {
     executors: seal.executors,
     ...(seal.overrides && { overrides: seal.overrides }),
     evidence: accusations(manifest, seal),
-    ...(manifest.proofs && { proofs: { ...proofTermsSummary(manifest.proofs), trusts: TRUSTED } }),
+    ...(manifest.proofs && {
+      proofs: { ...proofTermsSummary(manifest.proofs), trusts: PROOF_TRUST_ASSUMPTIONS },
+    }),
   };
 }
 
@@ -111,7 +113,7 @@ export function lines(
     ...held.facts,
     ['Evidence', evidence.join('; ') || 'none'],
     ...proofKeyFacts(manifest.body.proofs),
-    ...(manifest.proofs ? TRUSTED : []).map((text): [string, string] => ['Trusts', text]),
+    ...(manifest.proofs ? PROOF_TRUST_ASSUMPTIONS : []).map((text): [string, string] => ['Trusts', text]),
     ['Value', toHex(seal.value)],
     ['Parent', toHex(seal.parent)],
     ['Next', toHex(seal.next)],

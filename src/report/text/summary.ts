@@ -1,8 +1,8 @@
 import type { BankReport, KeyCounts, Report } from '../model/report.js';
 import type { Paint } from '../terminal/paint.js';
 import { clipped, printable } from '../terminal/printable.js';
-import { type Cell, drawTable, lengthOf, stackedBar, wrapped } from '../terminal/table.js';
-import { against, byteSize, counted, duration, grouped, groupedText, percent, times } from './amount.js';
+import { type Cell, drawTable, stackedBar, widthOf, wrapped } from '../terminal/table.js';
+import { byteSize, comparedWith, counted, duration, grouped, groupedText, percent, ratio } from './amount.js';
 import { isSound } from './conclude.js';
 import {
   bankInWords,
@@ -17,7 +17,7 @@ import {
 } from './findings.js';
 import { nextSteps } from './next-steps.js';
 import { proofFacts } from './proof-words.js';
-import { tagFacts } from './tag-words.js';
+import { oprfFacts } from './tag-words.js';
 import {
   differenceInWords,
   evidenceOf,
@@ -94,7 +94,7 @@ function headline(report: Report, title: string, paint: Paint, findings: Finding
   const colour = { good: paint.green, odd: paint.yellow, bad: paint.red }[tone];
   const shown = clipped(printable(title), MAX_TITLE);
   const verdict = `${mark} ${text}`;
-  const isOneLine = lengthOf(shown) + lengthOf(verdict) + 5 <= WIDTH;
+  const isOneLine = widthOf(shown) + widthOf(verdict) + 5 <= WIDTH;
   return [
     ...(isOneLine
       ? [`  ${paint.bold(shown)}   ${colour(verdict)}`]
@@ -214,7 +214,7 @@ export function label(name: string, text: string, paint: Paint): string[] {
 
 function compressedLine({ bytes, naive: { compressedBytes } }: Report): string {
   if (compressedBytes === null) return 'not measured against it compressed: --compress does that';
-  return `${against(bytes.total, compressedBytes, 'naive broadcast compressed')} (${byteSize(compressedBytes)})`;
+  return `${comparedWith(bytes.total, compressedBytes, 'naive broadcast compressed')} (${byteSize(compressedBytes)})`;
 }
 
 /** The figures; a run without a result has no accuracy, and saved nothing on what it did not achieve. */
@@ -223,8 +223,8 @@ function factLines(report: Report, paint: Paint): string[] {
   const isNaive = protocol === 'naive';
   const delays = agreement ? counted(report.rounds, 'message delay') : 'none';
   const broken = excessInWords(report) === null ? 'Violation' : 'Not held';
-  const saving = agreement && !isNaive ? against(bytes.total, naive.bytes, 'naive broadcast') : null;
-  const bound = agreement ? times(bytes.total, lowerBoundBytes) : null;
+  const saving = agreement && !isNaive ? comparedWith(bytes.total, naive.bytes, 'naive broadcast') : null;
+  const bound = agreement ? ratio(bytes.total, lowerBoundBytes) : null;
   const facts: [string, string][] = [
     [
       'Agreement',
@@ -253,7 +253,7 @@ function factLines(report: Report, paint: Paint): string[] {
   ]);
   facts.push(...statisticsFacts(report.statistics));
   if (report.statisticsWithheld !== null) facts.push(['Statistics', report.statisticsWithheld]);
-  facts.push(...proofFacts(report), ...tagFacts(report));
+  facts.push(...proofFacts(report), ...oprfFacts(report));
   if (report.resultRoot !== '') {
     if (report.accuracy !== null) facts.push(['Accuracy', accuracyOf(report)]);
     facts.push(['Result', report.resultRoot]);

@@ -6,9 +6,18 @@ const STATISTICS_LEAK =
   'statistics are opened: a series of totals reveals a single changed balance exactly, a leader can isolate a bank that it may leave out, and a Byzantine bank can shift the sum at will; --statistics none closes that';
 
 /** What tags cost and what they bound, as labelled lines; none under the `shared` profile. */
-export function tagFacts({ tags, bytes, faults, statistics }: Report): [string, string][] {
+export function oprfFacts({ oprf: tags, bytes, faults, statistics }: Report): [string, string][] {
   if (!tags) return [];
-  const { threshold, budget, allowance, period, periodsWaited, bound, boughtByLiars, perBank } = tags;
+  const {
+    threshold,
+    budget,
+    allowance,
+    period,
+    periodsWaited,
+    bound,
+    byzantineOutputs: boughtByLiars,
+    perBank,
+  } = tags;
   const sum = (figure: 'asked' | 'got') => grouped(perBank.reduce((total, each) => total + each[figure], 0));
   const bought = boughtByLiars > 0 ? `; liars bought ${counted(boughtByLiars, 'tag')}` : '';
   const facts: [string, string][] = [
@@ -30,7 +39,7 @@ export function tagFacts({ tags, bytes, faults, statistics }: Report): [string, 
   if (periodsWaited > 0)
     facts.push([
       'Delayed',
-      `by ${counted(periodsWaited, 'renewal')} of the budget; raise --tag-budget or --tag-allowance to avoid that`,
+      `by ${counted(periodsWaited, 'renewal')} of the budget; raise --oprf-budget or --oprf-allowance to avoid that`,
     ]);
   return facts;
 }

@@ -1,6 +1,6 @@
 import { loadBls } from '../../crypto/bls/bls-load.js';
 import { memoisedSuite } from '../../protocol/local/memoised-suite.js';
-import { expectNames, integer, optionError } from '../../protocol/local/option-error.js';
+import { expectKnownOptions, integerOption, optionError } from '../../protocol/local/option-error.js';
 import { defaultSuite } from '../../protocol/signing/default-suite.js';
 import { BATCH_SIZE } from '../../replication/operations/operation.js';
 import { ENGINE_NAMES } from '../../replication/setup/setup.js';
@@ -37,7 +37,7 @@ const BOOK_FAULTS = ['none', 'silent', 'falsify'];
  * @throws `OPTION_INVALID`
  */
 export async function compare(options: CompareOptions = {}): Promise<Comparison> {
-  expectNames(options, {
+  expectKnownOptions(options, {
     banks: true,
     batch: true,
     operations: true,
@@ -47,12 +47,14 @@ export async function compare(options: CompareOptions = {}): Promise<Comparison>
   });
   const { banks: given = [4, 7, 10, 31], onProgress } = options;
   if (!Array.isArray(given) || given.length === 0) optionError('banks', 'is no list of sizes');
-  const sizes = [...new Set(given.map((banks) => integer('banks', banks, 4, 100)))].sort((a, b) => a - b);
+  const sizes = [...new Set(given.map((banks) => integerOption('banks', banks, 4, 100)))].sort(
+    (a, b) => a - b,
+  );
   const parameters = {
-    operations: integer('operations', options.operations ?? 1000, 1, 100_000),
-    batch: integer('batch', options.batch ?? BATCH_SIZE, 1, BATCH_SIZE),
-    records: integer('records', options.records ?? 1000, 0, 1_000_000),
-    faultsUpTo: integer('faultsUpTo', options.faultsUpTo ?? 7, 0, 100),
+    operations: integerOption('operations', options.operations ?? 1000, 1, 100_000),
+    batch: integerOption('batch', options.batch ?? BATCH_SIZE, 1, BATCH_SIZE),
+    records: integerOption('records', options.records ?? 1000, 0, 1_000_000),
+    faultsUpTo: integerOption('faultsUpTo', options.faultsUpTo ?? 7, 0, 100),
     latencyMs: LATENCY_MS,
     uplinkBytesPerMs: UPLINK_BYTES_PER_MS,
   };

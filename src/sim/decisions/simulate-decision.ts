@@ -3,7 +3,7 @@ import { defineSchema } from '../../data/schema/schema-json.js';
 import type { Manifest } from '../../protocol/config/manifest.js';
 import { expectTolerance, maxFaults } from '../../protocol/config/quorum.js';
 import { createConsortium } from '../../protocol/local/consortium.js';
-import { expectNames, optionError } from '../../protocol/local/option-error.js';
+import { expectKnownOptions, optionError } from '../../protocol/local/option-error.js';
 import { Random } from '../../protocol/local/random.js';
 import type { Traffic } from '../../protocol/local/traffic.js';
 import { defaultSuite } from '../../protocol/signing/default-suite.js';
@@ -65,7 +65,7 @@ export interface SimulatedDecision {
  * @throws `OptionError`, `DecisionError`, `TOO_MANY_FAULTS`
  */
 export async function simulateDecision(options: SimulateDecisionOptions): Promise<SimulatedDecision> {
-  expectNames(options, {
+  expectKnownOptions(options, {
     id: true,
     subject: true,
     rule: true,

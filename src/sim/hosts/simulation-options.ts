@@ -3,7 +3,7 @@ import type { Schema } from '../../data/schema/schema.js';
 import type { ChainState } from '../../protocol/config/chain.js';
 import type { Parameters, VoteRoute } from '../../protocol/config/parameters.js';
 import type { BankKeys, Consortium } from '../../protocol/local/consortium.js';
-import type { SimulatedProofs } from '../../protocol/local/proof-host.js';
+import type { DryRunProofs } from '../../protocol/local/proof-host.js';
 import type { ResultRules } from '../../protocol/local/result-rules.js';
 import type { Suite } from '../../protocol/signing/suite.js';
 import type { Output } from '../../protocol/wire/effects.js';
@@ -36,7 +36,7 @@ export interface SimulationOptions extends ResultRules {
   /** @internal Lowers the first symbol count of every bank, for campaigns and tests: see `BankOptions.initialSymbols`. */
   readonly initialSymbols?: number | undefined;
   /** Where statistics are to be proven. */
-  readonly proofs?: SimulatedProofs | undefined;
+  readonly proofs?: DryRunProofs | undefined;
   /** For the private profile. Books are given plain, and banks buy their tags ahead of each epoch. */
   readonly guessing?: SimulatedGuessing | undefined;
   /**

@@ -10,13 +10,13 @@ import {
   beginRecord,
   type EpochRecord,
   endRecord,
-  noteOutput,
   type RunningEpoch,
+  recordOutput,
 } from '../../protocol/local/epoch-record.js';
 import { countingSuite, memoisedSuite, type Work } from '../../protocol/local/memoised-suite.js';
-import { ProofHost, simulatedTerms } from '../../protocol/local/proof-host.js';
+import { dryRunProofTerms, ProofHost } from '../../protocol/local/proof-host.js';
 import { Random } from '../../protocol/local/random.js';
-import { reconcileBy } from '../../protocol/local/result-rules.js';
+import { reconcileFunctionOf } from '../../protocol/local/result-rules.js';
 import { sketchKeyOf } from '../../protocol/proposal/commitment.js';
 import { differenceLimit } from '../../protocol/proposal/draft.js';
 import type { SuccessionSignature } from '../../protocol/reconfiguration/reconfiguration.js';
@@ -96,7 +96,7 @@ export class Simulation {
         parameters: { delta: network.deltaMs, ...options.parameters },
         keys: options.keys,
         guessing: options.guessing,
-        proofs: options.proofs && simulatedTerms(options.proofs, schema, network.deltaMs),
+        proofs: options.proofs && dryRunProofTerms(options.proofs, schema, network.deltaMs),
       });
     this.consortium = { ...consortium, manifest: withVoteRoute(consortium.manifest, options.voteRoute) };
     const { manifest, secrets } = this.consortium;
@@ -155,7 +155,7 @@ export class Simulation {
       });
     this.#beginEpoch(banks.map(({ dataset }) => dataset));
     this.#read = messageReader(manifest.size);
-    const reconcile = reconcileBy(options);
+    const reconcile = reconcileFunctionOf(options);
     const proofs = new ProofHost(manifest, options.proofs, this.#random.fork('proofs'));
     this.#nodes = secrets.map((secret, index) => {
       const adversary = adversaries.get(index) ?? null;
@@ -340,7 +340,7 @@ export class Simulation {
     this.#current = beginRecord({
       epoch: this.#epoch,
       datasets: committed,
-      ...tagged,
+      ...(tagged && { datasets: tagged.datasets, oprf: tagged.tags }),
       before: this.#world?.traffic ?? null,
       work: this.#work,
     });
@@ -348,7 +348,7 @@ export class Simulation {
 
   /** Honest banks that lack tags, and so only serve others and follow the seal of this epoch. */
   get #sittingOut(): readonly number[] {
-    return this.#current.tags?.sittingOut ?? [];
+    return this.#current.oprf?.sittingOut ?? [];
   }
 
   /** Lets the banks that sit out fetch the seal of this epoch. */
@@ -387,7 +387,7 @@ export class Simulation {
     if (output.type === 'sealed' && isHonest) this.#tags?.learn(bank, output.outcome?.learnt);
     // Who was away, or is behind, still speaks of earlier ones.
     if ('epoch' in output && output.epoch !== this.#epoch) return;
-    noteOutput(this.#current, { bank, isHonest, delays: this.#world.depthOf(bank) }, output);
+    recordOutput(this.#current, { bank, isHonest, delays: this.#world.depthOf(bank) }, output);
   }
 
   /** Who learns of an earlier epoch only now was down when it was sealed. */
@@ -425,8 +425,8 @@ export class Simulation {
 
   #onDeliver(from: number, to: number, message: Message | null): void {
     if (!this.options.adversaries.has(to)) {
-      this.#current.heard.add(from);
-      if (this.#current.someoneAgreed) this.#current.heardLate.add(from);
+      this.#current.senders.add(from);
+      if (this.#current.someoneAgreed) this.#current.lateSenders.add(from);
     }
     if (!message) return; // bytes that an adversary made up
     if (message.type === 'draft') this.#current.proposals.add(slotName(message.draft.header.slot));

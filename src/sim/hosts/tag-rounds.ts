@@ -10,7 +10,7 @@ import type { TagFault } from '../../protocol/oprf/evidence.js';
 import { signTagMessage, TAG_BATCH } from '../../protocol/oprf/messages.js';
 import { periodEndAt, type TagParty, termsOf } from '../../protocol/oprf/party.js';
 import type { Suite } from '../../protocol/signing/suite.js';
-import type { TagRecord } from '../../report/model/oprf-report.js';
+import type { OprfRecord } from '../../report/model/oprf-report.js';
 import type { Adversary } from '../adversaries/strategy/adversary.js';
 import type { TagAttackContext } from '../adversaries/strategy/tag-attack.js';
 import { TagWatch } from '../invariants/tags.js';
@@ -112,7 +112,7 @@ export class TagRounds {
     books: readonly Dataset[],
     isAway: (bank: number) => boolean,
     spare = 0,
-  ): { datasets: Dataset[]; tags: TagRecord } {
+  ): { datasets: Dataset[]; tags: OprfRecord } {
     const { adversaries, guessing } = this.options;
     this.#epoch = epoch;
     if (this.#period.epochs >= (guessing?.epochsPerPeriod ?? 1)) this.#nextPeriod();
@@ -173,7 +173,7 @@ export class TagRounds {
         volume,
         crashes,
         guesses,
-        bought,
+        byzantineOutputs: bought,
         proven,
         periods,
       },

@@ -66,7 +66,7 @@ export class TimelineRecorder {
   }
 
   /** Takes the next event. A message of an earlier epoch does not count. */
-  note(event: TraceEvent): void {
+  record(event: TraceEvent): void {
     if (event.kind !== 'deliver' || event.sentAt < this.#start) return;
     const arrivedMs = event.at - this.#start;
     this.#end = Math.max(this.#end, arrivedMs);

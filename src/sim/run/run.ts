@@ -8,7 +8,7 @@ import type { EpochRecord } from '../../protocol/local/epoch-record.js';
 import { cryptographyOf } from '../../protocol/local/memoised-suite.js';
 import { optionError } from '../../protocol/local/option-error.js';
 import { describeGuessing } from '../../protocol/local/options.js';
-import type { SimulatedProver } from '../../protocol/local/proof-host.js';
+import type { DryRunProver } from '../../protocol/local/proof-host.js';
 import { Random } from '../../protocol/local/random.js';
 import type { ResultRules } from '../../protocol/local/result-rules.js';
 import type { Suite } from '../../protocol/signing/suite.js';
@@ -39,7 +39,7 @@ export interface RunOptions {
   readonly manifestParameters: Pick<Parameters, 'statistics'> & Partial<Parameters>;
   readonly suite: Suite;
   /** Where proofs are required. */
-  readonly prover?: SimulatedProver | undefined;
+  readonly prover?: DryRunProver | undefined;
   /** Under the private profile. */
   readonly guessing?: SimulatedGuessing | undefined;
   /** Decides keys, schedule and network; null for keys, and all else, that nobody can guess and no run repeats. */
@@ -124,7 +124,7 @@ export function runConsortium(options: RunOptions): Run {
       onSend: () => onProgress?.(`asking for tags of epoch ${epochNow + 1}, ${++aboutTags} messages sent`),
     },
     onTrace: (event) => {
-      recorder.note(event);
+      recorder.record(event);
       if (event.kind === 'deliver' && ++delivered % PROGRESS_EVERY === 0)
         onProgress?.(`epoch ${epochNow + 1} of ${epochs.length}, ${delivered} messages delivered`);
     },
@@ -195,11 +195,11 @@ function bankReports(
   const { manifest } = simulation.consortium;
   const bounds = lowerBounds(last, honest);
   const held = new Map(honest.flatMap((bank) => last.evidence[bank]!.map((e) => [e.accused, e] as const)));
-  const states = bankStates(last, honest, new Set([...held.keys(), ...(last.tags?.proven.keys() ?? [])]));
+  const states = bankStates(last, honest, new Set([...held.keys(), ...(last.oprf?.proven.keys() ?? [])]));
   return options.epochs[0]!.map(({ id }, bank) => {
     const adversary = options.adversaries.get(bank);
     const evidence = held.get(bank);
-    const asServer = last.tags?.proven.get(bank);
+    const asServer = last.oprf?.proven.get(bank);
     const work = last.work[bank]!;
     return {
       id,

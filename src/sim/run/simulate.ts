@@ -1,15 +1,15 @@
 import { MAX_BANKS } from '../../protocol/config/manifest.js';
 import { STATISTICS_MODES, type StatisticsMode } from '../../protocol/config/parameters.js';
 import { expectTolerance, maxFaults } from '../../protocol/config/quorum.js';
-import { expectNames, integer, optionError } from '../../protocol/local/option-error.js';
+import { expectKnownOptions, integerOption, optionError } from '../../protocol/local/option-error.js';
 import {
   dryRunStatistics,
-  guessingOf,
   loadSuite,
+  oprfLimitsOf,
   type ProfileOptions,
 } from '../../protocol/local/options.js';
 import { Random } from '../../protocol/local/random.js';
-import { describeRules, type ResultRules, resultRules } from '../../protocol/local/result-rules.js';
+import { describeRules, type ResultRules, resultRulesOf } from '../../protocol/local/result-rules.js';
 import { type OutcomeDetails, outcomeDetails } from '../../report/model/outcome-details.js';
 import type { Report } from '../../report/model/report.js';
 import { adversaryNamed } from '../adversaries/adversaries.js';
@@ -96,8 +96,8 @@ const OPTIONS: Readonly<Record<keyof SimulateOptions, true>> = {
   proofs: true,
   prover: true,
   profile: true,
-  tagBudget: true,
-  tagAllowance: true,
+  oprfBudget: true,
+  oprfAllowance: true,
   protocol: true,
   decide: true,
   reconcile: true,
@@ -123,12 +123,12 @@ const OPTIONS: Readonly<Record<keyof SimulateOptions, true>> = {
  * ```
  */
 export async function simulate(options: SimulateOptions = {}): Promise<Report> {
-  expectNames(options, OPTIONS);
-  const banks = integer('banks', options.banks ?? 7, 1, MAX_BANKS);
-  const faults = integer('faults', options.faults ?? maxFaults(banks), 0, banks);
+  expectKnownOptions(options, OPTIONS);
+  const banks = integerOption('banks', options.banks ?? 7, 1, MAX_BANKS);
+  const faults = integerOption('faults', options.faults ?? maxFaults(banks), 0, banks);
   expectTolerance(banks, faults);
   const named = (options.adversaries ?? []).map(adversaryNamed);
-  const byzantine = integer(
+  const byzantine = integerOption(
     'actualFaults',
     options.actualFaults ?? (named.length > 0 ? faults : 0),
     0,
@@ -136,9 +136,9 @@ export async function simulate(options: SimulateOptions = {}): Promise<Report> {
   );
   if (byzantine > 0 && named.length === 0)
     optionError('actualFaults', 'is above 0, but no adversary is named');
-  const records = integer('records', options.records ?? 1000, 1, 10_000_000);
-  const epochs = integer('epochs', options.epochs ?? 1, 1, 10_000);
-  const seed = integer('seed', options.seed ?? 1, 0, Number.MAX_SAFE_INTEGER);
+  const records = integerOption('records', options.records ?? 1000, 1, 10_000_000);
+  const epochs = integerOption('epochs', options.epochs ?? 1, 1, 10_000);
+  const seed = integerOption('seed', options.seed ?? 1, 0, Number.MAX_SAFE_INTEGER);
   const divergence = share('divergence', options.divergence ?? 0.01);
   const disputed = share('disputed', options.disputed ?? 0);
   const noise = share('noise', options.noise ?? 0);
@@ -155,7 +155,7 @@ export async function simulate(options: SimulateOptions = {}): Promise<Report> {
   if (protocol !== 'concordat' && protocol !== 'naive')
     optionError('protocol', 'is neither concordat nor naive');
   const latency = options.latencyMs;
-  if (latency !== undefined) integer('latencyMs', latency, 0, 60_000);
+  if (latency !== undefined) integerOption('latencyMs', latency, 0, 60_000);
 
   const random = new Random(seed);
   const places = random.fork('byzantine').shuffle(Array.from({ length: banks }, (_, i) => i));
@@ -185,12 +185,12 @@ export async function simulate(options: SimulateOptions = {}): Promise<Report> {
     network,
     manifestParameters,
     prover: proverOf(options, data[0]!.schema, manifestParameters),
-    guessing: guessingOf(
+    guessing: oprfLimitsOf(
       options,
       faults,
       data.map(({ datasets }) => datasets),
     ),
-    rules: resultRules(options),
+    rules: resultRulesOf(options),
     suite,
     seed,
     honestKnown: true,

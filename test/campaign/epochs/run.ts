@@ -7,7 +7,7 @@ import type { EpochRecord } from '../../../src/protocol/local/epoch-record.js';
 import { methodsOf } from '../../../src/protocol/local/memoised-suite.js';
 import { Random } from '../../../src/protocol/local/random.js';
 import type { Suite } from '../../../src/protocol/signing/suite.js';
-import type { TagRecord } from '../../../src/report/model/oprf-report.js';
+import type { OprfRecord } from '../../../src/report/model/oprf-report.js';
 import { strategyOf } from '../../../src/sim/adversaries/strategy/observed.js';
 import { Simulation, type SimulationOptions } from '../../../src/sim/hosts/simulation.js';
 import { slowestNetwork } from '../../../src/sim/network/far-links.js';
@@ -35,7 +35,7 @@ export interface Verdict {
   /** Whether keys were disputed. */
   readonly disputed: boolean;
   /** The rounds of tags, under the private profile. */
-  readonly tags: readonly TagRecord[];
+  readonly tags: readonly OprfRecord[];
   /** Strategies that were there, and of these the ones that did something which their bank's core would not have. */
   readonly strategies: ReadonlySet<string>;
   readonly acted: ReadonlySet<string>;
@@ -82,7 +82,7 @@ export class Campaign {
       lost: records.reduce((sum, { lost }) => sum + lost, 0),
       caughtUp: new Set(records.flatMap(({ caughtUp }) => [...caughtUp])).size,
       disputed: sealed.some(({ seal }) => seal.totals.disputed > 0),
-      tags: records.flatMap(({ tags }) => tags ?? []),
+      tags: records.flatMap(({ oprf }) => oprf ?? []),
       succeeded: this.#succeeded,
       strategies: new Set(scenario.byzantine.flatMap(({ strategies }) => strategies)),
       acted,

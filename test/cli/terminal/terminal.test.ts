@@ -6,16 +6,16 @@ import { REPEATABLE, STATEMENT_TYPES } from '../../../src/protocol/signing/state
 import { exitCodeOf, failureLine } from '../../../src/report/terminal/failure.js';
 import { paintFor } from '../../../src/report/terminal/paint.js';
 import { printable } from '../../../src/report/terminal/printable.js';
-import { drawTable, lengthOf, stackedBar } from '../../../src/report/terminal/table.js';
+import { drawTable, stackedBar, widthOf } from '../../../src/report/terminal/table.js';
 import {
-  against,
   byteSize,
+  comparedWith,
   distance,
   duration,
   grouped,
   groupedText,
   percent,
-  times,
+  ratio,
 } from '../../../src/report/text/amount.js';
 import { label, summarise } from '../../../src/report/text/summary.js';
 import { evidenceInWords } from '../../../src/report/text/verdict.js';
@@ -61,10 +61,10 @@ describe('amounts', () => {
     ]));
 
   it('ratios are never shown for nothing', () => {
-    expect([times(43, 1), times(1.7, 1), times(1, 0), times(0, 1)]).toEqual(['43×', '1.7×', null, null]);
-    expect(against(10, 430, 'naive')).toBe('43× less than naive');
-    expect(against(20, 10, 'naive')).toBe('2.0× more than naive');
-    expect(against(0, 10, 'naive')).toBeNull();
+    expect([ratio(43, 1), ratio(1.7, 1), ratio(1, 0), ratio(0, 1)]).toEqual(['43×', '1.7×', null, null]);
+    expect(comparedWith(10, 430, 'naive')).toBe('43× less than naive');
+    expect(comparedWith(20, 10, 'naive')).toBe('2.0× more than naive');
+    expect(comparedWith(0, 10, 'naive')).toBeNull();
   });
 
   it('a share is 100 % or 0 % only when it is', () => {
@@ -241,7 +241,7 @@ describe('a table', () => {
 
   it('shortens what does not fit', () => {
     const lines = drawTable(columns, [[{ text: 'a' }, { text: '1' }, { text: 'x'.repeat(200) }]], 40, plain);
-    expect(new Set(lines.map(lengthOf))).toEqual(new Set([40]));
+    expect(new Set(lines.map(widthOf))).toEqual(new Set([40]));
     expect(lines[3]).toContain('x… │');
   });
 
@@ -262,7 +262,7 @@ describe('a table', () => {
 describe('the summary', () => {
   it('fits 80 columns and says what matters', () => {
     const lines = summarise(sampleReport(), 'accounts', plain);
-    for (const line of lines) expect(lengthOf(line)).toBeLessThanOrEqual(80);
+    for (const line of lines) expect(widthOf(line)).toBeLessThanOrEqual(80);
     const text = lines.join('\n');
     for (const part of [
       '! agreed, 7 keys open',
@@ -282,14 +282,14 @@ describe('the summary', () => {
     const name = 'ü'.repeat(32);
     const perBank = [sampleBank(name, { adversary: 'equivocate' }), sampleBank('b', { state: 'silent' })];
     const lines = summarise(sampleReport({ perBank }), 'title '.repeat(20), plain);
-    for (const line of lines) expect(lengthOf(line)).toBeLessThanOrEqual(80);
+    for (const line of lines) expect(widthOf(line)).toBeLessThanOrEqual(80);
     expect(lines.join('\n')).toContain(`${'ü'.repeat(23)}…`);
     expect(lines.join('\n')).toContain('! agreed, 7 keys open');
   });
 
   it('breaks long hex within, and never a path', () => {
     const lines = label('Key', 'ab'.repeat(96), plain);
-    for (const line of lines) expect(lengthOf(line)).toBeLessThanOrEqual(80);
+    for (const line of lines) expect(widthOf(line)).toBeLessThanOrEqual(80);
     expect(lines.map((line) => line.slice(14)).join('')).toBe('ab'.repeat(96));
     expect(label('Written', `/tmp/${'x'.repeat(100)}`, plain)).toHaveLength(1);
   });
@@ -298,7 +298,7 @@ describe('the summary', () => {
     const perBank = Array.from({ length: 100 }, (_, i) => sampleBank(`bank-${i}-${'x'.repeat(30)}`));
     perBank[70] = sampleBank('bank-70', { state: 'silent' });
     const lines = summarise(sampleReport({ banks: 100, perBank }), 'accounts', plain);
-    for (const line of lines) expect(lengthOf(line)).toBeLessThanOrEqual(80);
+    for (const line of lines) expect(widthOf(line)).toBeLessThanOrEqual(80);
     expect(lines.join('\n')).toContain('· silent');
     expect(lines.join('\n')).toContain('and 99 other banks');
   });
@@ -320,7 +320,7 @@ describe('the summary', () => {
       't',
       plain,
     );
-    for (const line of lines) expect(lengthOf(line)).toBeLessThanOrEqual(80);
+    for (const line of lines) expect(widthOf(line)).toBeLessThanOrEqual(80);
     const text = lines.join('\n').replace(/\s+/g, ' ');
     for (const part of [
       'of the disputed, 3 decided, 5 unresolved',
@@ -369,7 +369,7 @@ describe('the summary', () => {
     const report = sampleReport({ faults: 0, banks: 3 });
     const lines = summarise(report, 't', plain);
     expect(lines.join('\n')).toContain('3 banks, none of which may lie: all are trusted');
-    for (const line of lines) expect(lengthOf(line)).toBeLessThanOrEqual(80);
+    for (const line of lines) expect(widthOf(line)).toBeLessThanOrEqual(80);
   });
 
   it('says how to get the compressed baseline where it was not measured', () => {

@@ -17,7 +17,7 @@ import { signRoot } from '../../../src/protocol/seal/receipts/cose.js';
 import { reconcile } from '../../../src/reconcile.js';
 import { writeOutcome } from '../../../src/report/outcome-files.js';
 import { toldReceipt } from '../../../src/report/text/receipt.js';
-import { tagFacts } from '../../../src/report/text/tag-words.js';
+import { oprfFacts } from '../../../src/report/text/tag-words.js';
 import { simulate } from '../../../src/sim/run/simulate.js';
 import { Folder } from '../../cli/folder.js';
 import { taggedWorlds } from '../../mutation/tagged-world.mjs';
@@ -62,7 +62,7 @@ describe('an epoch under tags', () => {
       prover: 'stand-in',
     });
     expect(report.proofs!.map(({ state }) => state)).toEqual(Array(4).fill('proven'));
-    expect(tagFacts(report).join()).toContain('statistics are opened');
+    expect(oprfFacts(report).join()).toContain('statistics are opened');
   });
 
   it('opens no statistics that nobody asked for', async () => {

@@ -5,7 +5,7 @@ import { defineSchema } from '../../../src/data/schema/schema-json.js';
 import { readJoiningDocument } from '../../../src/protocol/config/joining-documents.js';
 import * as protocol from '../../../src/protocol/index.js';
 import { createConsortium } from '../../../src/protocol/local/consortium.js';
-import { rehearsalSecrets } from '../../../src/protocol/local/dry-run-secrets.js';
+import { dryRunSecrets } from '../../../src/protocol/local/dry-run-secrets.js';
 import { Random } from '../../../src/protocol/local/random.js';
 import { tagCost } from '../../../src/protocol/oprf/messages.js';
 
@@ -15,7 +15,7 @@ const fields = { account: { type: 'integer' }, balance: { type: 'integer' } } as
 const schema = defineSchema({ name: 'x', version: 1, absence: 'abstain', key: ['account'], fields });
 const filled = (byte: number) => new Uint8Array(32).fill(byte);
 const banks = [...'abcd'].map((id, i) => {
-  const secrets = rehearsalSecrets(filled(i));
+  const secrets = dryRunSecrets(filled(i));
   const keyOffer = protocol.keyOffer(
     id,
     { oneTime: filled(100 + i), share: null },

@@ -4,7 +4,7 @@ import { ConcordatError, isConcordatError } from '../../../src/crypto/encoding/e
 import type { Schema } from '../../../src/data/schema/schema.js';
 import { generationOf } from '../../../src/protocol/config/proposal.js';
 import * as protocol from '../../../src/protocol/index.js';
-import { rehearsalSecrets } from '../../../src/protocol/local/dry-run-secrets.js';
+import { dryRunSecrets } from '../../../src/protocol/local/dry-run-secrets.js';
 import { signTagMessage, type TagBody, tagMessageCodec } from '../../../src/protocol/oprf/messages.js';
 import { bytewise, CHEAP, coded, SIGNED, type Target } from './target.js';
 
@@ -16,7 +16,7 @@ const [CLIENT, LIAR] = [0, 3];
 function found(schema: Schema, suite: protocol.Suite) {
   const members = [...'abcd'].map((id, i) => ({
     id,
-    secrets: rehearsalSecrets(filled(i)),
+    secrets: dryRunSecrets(filled(i)),
     oneTime: filled(100 + i),
     share: null,
   }));

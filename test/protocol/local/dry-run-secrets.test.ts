@@ -2,12 +2,12 @@ import { expect, it } from 'vitest';
 import { ProvenKey } from '../../../src/crypto/bls/bls.js';
 import { provePossession } from '../../../src/crypto/bls/bls-core.js';
 import { deriveSecrets, generateMnemonic } from '../../../src/crypto/keys/keys.js';
-import { rehearsalSecrets } from '../../../src/protocol/local/dry-run-secrets.js';
+import { dryRunSecrets } from '../../../src/protocol/local/dry-run-secrets.js';
 
 const entropy = Uint8Array.from({ length: 32 }, (_, i) => 7 * i);
 
 it('a simulated bank has the secrets that a real one derives from its mnemonic', () => {
-  const [simulated, real] = [rehearsalSecrets(entropy), deriveSecrets(generateMnemonic(entropy))];
+  const [simulated, real] = [dryRunSecrets(entropy), deriveSecrets(generateMnemonic(entropy))];
   for (const purpose of ['bls', 'identity', 'vrf', 'x25519', 'vault'] as const)
     expect(simulated[purpose]).toEqual(real[purpose]);
 });

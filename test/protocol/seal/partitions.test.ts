@@ -17,7 +17,7 @@ import {
   type PartitionsDocument,
   sealDocument,
 } from '../../../src/protocol/index.js';
-import { resultRules } from '../../../src/protocol/local/result-rules.js';
+import { resultRulesOf } from '../../../src/protocol/local/result-rules.js';
 import { networkPreset } from '../../../src/sim/network/presets.js';
 import { runConsortium } from '../../../src/sim/run/run.js';
 import { concordat, refusal } from '../../cli/built.js';
@@ -93,7 +93,7 @@ function sealed(schema: Schema, id: bigint, { epochs = 1, seed = 1 } = {}) {
     adversaries: new Map(),
     network: networkPreset('synchronous', { banks: 4 }),
     manifestParameters: { statistics: 'none' },
-    rules: resultRules({}),
+    rules: resultRulesOf({}),
     honestKnown: false,
     parameters: {},
     compress: false,

@@ -3,7 +3,7 @@ import { developmentKey } from '../../../src/crypto/proofs/development-key.js';
 import { Manifest } from '../../../src/protocol/config/manifest.js';
 import { defaultProvingTime, type ProofTerms } from '../../../src/protocol/config/proof-terms.js';
 import { manifestDocument, readManifest } from '../../../src/protocol/seal/documents.js';
-import { spoiltTotals } from '../../../src/report/model/proofs-report.js';
+import { totalsWithheldByProofs } from '../../../src/report/model/proofs-report.js';
 import { simulate } from '../../../src/sim/run/simulate.js';
 import { LEDGER } from '../fixtures/network.js';
 import { otherKey, proving } from './proving-fixture.js';
@@ -79,7 +79,7 @@ it('the default time grows with the proofs that a liar can make an honest bank o
 
 it('lost totals are laid to who lied, and not to the holder of a version that stayed shut', () => {
   const told = (...states: string[]) =>
-    spoiltTotals(
+    totalsWithheldByProofs(
       { banks: [{ id: 'honest' }, { id: 'liar' }] } as never,
       {
         proofs: states.map((state, bank) => ({ bank, state })),

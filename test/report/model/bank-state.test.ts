@@ -77,8 +77,8 @@ describe('the state of a bank', () => {
     ({
       sealed: [full, full, full, full],
       requests: [],
-      heard: new Set([0, 1, 2, 3]),
-      heardLate: new Set([0, 1, 2, 3]),
+      senders: new Set([0, 1, 2, 3]),
+      lateSenders: new Set([0, 1, 2, 3]),
       ...change,
     }) as unknown as EpochRecord;
   const states = (change: Partial<Record<keyof EpochRecord, unknown>>, faulty: number[] = []) =>
@@ -95,13 +95,13 @@ describe('the state of a bank', () => {
 
   it('is faulty by proof alone, whatever else it did', () => {
     expect(states({}, [3])[3]).toBe('faulty');
-    expect(states({ sealed: [full, full, full, undefined], heard: new Set() }, [3])[3]).toBe('faulty');
+    expect(states({ sealed: [full, full, full, undefined], senders: new Set() }, [3])[3]).toBe('faulty');
   });
 
   it('is silent for a bank that nobody honest heard, though it may have sealed for itself', () => {
     const left = { ...full, inputs: [0, 1, 2], table: tableOf(repeat(3, [1, 1, 2])) };
     expect(
-      states({ sealed: [left, left, left, left], heard: new Set([0, 1]), heardLate: new Set() })[3],
+      states({ sealed: [left, left, left, left], senders: new Set([0, 1]), lateSenders: new Set() })[3],
     ).toBe('silent');
   });
 
@@ -116,13 +116,18 @@ describe('the state of a bank', () => {
   });
 
   it('is silent for a bank that fell silent before the inputs were agreed', () => {
-    expect(states({ sealed: [full, full, full, undefined], heardLate: new Set([0, 1, 2]) })[3]).toBe(
+    expect(states({ sealed: [full, full, full, undefined], lateSenders: new Set([0, 1, 2]) })[3]).toBe(
       'silent',
     );
   });
 
   it('accuses nobody when nobody sealed', () => {
     const none = [undefined, undefined, undefined, undefined];
-    expect(states({ sealed: none, heardLate: new Set() })).toEqual(['behind', 'behind', 'behind', 'silent']);
+    expect(states({ sealed: none, lateSenders: new Set() })).toEqual([
+      'behind',
+      'behind',
+      'behind',
+      'silent',
+    ]);
   });
 });

@@ -104,8 +104,8 @@ describe('an epoch in which nobody sealed', () => {
     suspicions: [],
     sealDelays: [undefined, undefined],
     tooDifferent: [],
-    heard: new Set<number>(),
-    heardLate: new Set<number>(),
+    senders: new Set<number>(),
+    lateSenders: new Set<number>(),
     evidence: [[], []],
   } as unknown as EpochRecord;
 

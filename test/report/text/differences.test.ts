@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { NamedBreak } from '../../../src/report/model/outcome-details.js';
-import { detailsJson, differencesOf, WHOLE } from '../../../src/report/text/differences.js';
+import { detailsJson, differencesOf, WHOLE_RECORD } from '../../../src/report/text/differences.js';
 
 const aBreak = (id: string, changes: Partial<NamedBreak> = {}): NamedBreak => ({
   id,
@@ -65,8 +65,10 @@ describe('the totals', () => {
       ['c', 3],
       ['a', 1],
     ]);
-    expect(byBank[0]!.fields.map(({ name }) => name)).toEqual(['amount', WHOLE.lacks, WHOLE.extra].sort());
-    expect(byBank[1]!.fields[1]).toEqual({ name: WHOLE.record, keys: 1 });
+    expect(byBank[0]!.fields.map(({ name }) => name)).toEqual(
+      ['amount', WHOLE_RECORD.lacks, WHOLE_RECORD.extra].sort(),
+    );
+    expect(byBank[1]!.fields[1]).toEqual({ name: WHOLE_RECORD.record, keys: 1 });
     expect(byField.map(({ field, decided }) => [field, decided])).toEqual([
       [null, 3],
       ['amount', 3],

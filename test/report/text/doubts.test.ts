@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { defineSchema } from '../../../src/data/schema/schema-json.js';
 import type { BankColumns } from '../../../src/node/datasets/tables.js';
-import { doubtsOf, doubtsTo } from '../../../src/report/text/doubts.js';
+import { parseWarningsFor, parseWarningsOf } from '../../../src/report/text/doubts.js';
 import { readCsv } from '../../../src/sources/table/table-reader.js';
 import { differences } from './findings-fixture.js';
 
@@ -25,7 +25,7 @@ const zeros = read('z', 'account,Limit\nA1,5.000\n');
 const differing = (field: string) =>
   differences({ byField: [{ field, open: 0, decided: 1, tolerated: 0, largest: null, banks: [] }] });
 const texts = (files: readonly BankColumns[], found = differing('limit')) =>
-  doubtsOf(files, found).map(({ text }) => text);
+  parseWarningsOf(files, found).map(({ text }) => text);
 
 describe('a field is in doubt', () => {
   it('when banks differ in it and some have no column for it', () =>
@@ -49,15 +49,15 @@ describe('a field is in doubt', () => {
   });
 
   it('and a bank is told so of its own file only', () => {
-    const doubts = doubtsOf([plain, without('b'), without('c'), zeros], differing('limit'));
-    expect(doubtsTo('a', doubts)).toEqual([]);
-    expect(doubtsTo('b', doubts)).toEqual([
+    const doubts = parseWarningsOf([plain, without('b'), without('c'), zeros], differing('limit'));
+    expect(parseWarningsFor('a', doubts)).toEqual([]);
+    expect(parseWarningsFor('b', doubts)).toEqual([
       {
         field: 'limit',
         banks: ['b'],
         text: 'See whether limit has another name in your file: no column was taken for it',
       },
     ]);
-    expect(doubtsTo('z', doubts)[0]!.text).toContain('"5.000" became 5.00');
+    expect(parseWarningsFor('z', doubts)[0]!.text).toContain('"5.000" became 5.00');
   });
 });

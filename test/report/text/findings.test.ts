@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { Report } from '../../../src/report/model/report.js';
 import { paintFor } from '../../../src/report/terminal/paint.js';
-import { lengthOf } from '../../../src/report/terminal/table.js';
+import { widthOf } from '../../../src/report/terminal/table.js';
 import { type Findings, rowsInWords, verdictOf } from '../../../src/report/text/findings.js';
 import { summarise } from '../../../src/report/text/summary.js';
 import { outside, page } from '../html/report-page-fixture.js';
@@ -24,7 +24,7 @@ describe('a run is good', () => {
     [
       'a field that may be read wrongly',
       {},
-      { doubts: [aDoubt('a'), aDoubt('b')] },
+      { parseWarnings: [aDoubt('a'), aDoubt('b')] },
       'agreed, 1 field in doubt',
     ],
   ])('and never with %s', (_, changes, others, text) => {
@@ -51,7 +51,7 @@ describe('the first screen', () => {
       plain,
       found({ differences: { ...mostly, rows: 97, rowsAgreed: 95 } }),
     );
-    for (const line of lines) expect(lengthOf(line)).toBeLessThanOrEqual(80);
+    for (const line of lines) expect(widthOf(line)).toBeLessThanOrEqual(80);
     const screen = lines.slice(0, 24).join(' ').replace(/\s+/g, ' ');
     for (const part of [
       'Rows 95 agreed, 2 in part, of 100 keys',
@@ -84,7 +84,7 @@ describe('the first screen', () => {
   it('breaks a verdict that has no room beside the title', () => {
     const keys = counts({ unresolved: 123_456 });
     const lines = summarise(report({ keys }), 'title '.repeat(20), plain, found({ skippedRows: 123_456 }));
-    for (const line of lines) expect(lengthOf(line)).toBeLessThanOrEqual(80);
+    for (const line of lines) expect(widthOf(line)).toBeLessThanOrEqual(80);
     expect(lines).toContain('  ! agreed, 123,456 keys open, 123,456 rows left out');
   });
 

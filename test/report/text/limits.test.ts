@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { shareLimit } from '../../../src/cli/options.js';
 import { differencesOf } from '../../../src/report/text/differences.js';
-import { beyond, FAILURES, type Limits } from '../../../src/report/text/limits.js';
+import { exceededLimits, FAILURES, type Limits } from '../../../src/report/text/limits.js';
 import { concordat, refusal } from '../../cli/built.js';
 import { writeConsortium } from '../../cli/small-consortium.js';
 import { sampleReport } from '../html/sample-report.js';
@@ -20,7 +20,12 @@ const three = [
   aBreak('3', 'unvouched'),
 ];
 const found = (limits: Limits, breaks = three, skipped = 0, table: typeof rows = rows): string[] =>
-  beyond(limits, sampleReport({ keys }), differencesOf({ breaks, tolerated: [], rows: table }), skipped);
+  exceededLimits(
+    limits,
+    sampleReport({ keys }),
+    differencesOf({ breaks, tolerated: [], rows: table }),
+    skipped,
+  );
 
 describe('a limit of breaks', () => {
   it('counts keys, not the fields in which they break, and is kept by as many as it says', () => {

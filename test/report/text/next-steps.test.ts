@@ -84,7 +84,7 @@ describe('what to do next', () => {
 
   it('puts what may have been misread before who differs by it', () => {
     const doubts = [{ field: 'city', banks: ['c'], text: 'See whether city is read as it is meant' }];
-    const [first, second] = nextSteps(report(), found({ differences: mostly, doubts }));
+    const [first, second] = nextSteps(report(), found({ differences: mostly, parseWarnings: doubts }));
     expect([first, second]).toEqual([doubts[0]!.text, expect.stringMatching(/^Let b /)]);
   });
 

@@ -4,7 +4,7 @@ import { Dataset } from '../../../src/data/records/dataset.js';
 import { keysFrom } from '../../../src/protocol/local/consortium.js';
 import { guessesBought } from '../../../src/protocol/oprf/dkg/terms.js';
 import type { TagBody } from '../../../src/protocol/oprf/messages.js';
-import { tagsTable } from '../../../src/report/html/tables.js';
+import { oprfTable } from '../../../src/report/html/tables.js';
 import { serving } from '../../../src/sim/adversaries/oprf/bad-server.js';
 import { guessing } from '../../../src/sim/adversaries/oprf/guessers.js';
 import { TagRounds } from '../../../src/sim/hosts/tag-rounds.js';
@@ -61,7 +61,7 @@ describe('tags ahead of an epoch', () => {
       rows: sealed[0]!.outcome!.rows.map(({ values }) => values.join()).sort(),
     });
     expect(quorum!.map(figures)).toEqual(open!.map(figures));
-    expect(quorum!.map(({ tags }) => tags!.asked.join())).toEqual(['8,8,8,8', '1,1,1,1']);
+    expect(quorum!.map(({ oprf: tags }) => tags!.asked.join())).toEqual(['8,8,8,8', '1,1,1,1']);
   });
 
   it('are paid once through crashes and a partition; what a budget does not cover waits for the next', () => {
@@ -70,7 +70,7 @@ describe('tags ahead of an epoch', () => {
       guessing: { budget: 3, allowance: 3, batchSize: 2, crashes },
       network: networkPreset('partition', { banks: 4 }),
     });
-    expect(record.tags).toMatchObject({ crashes: 6, got: [6, 6, 6, 6], periodsWaited: 1 });
+    expect(record.oprf).toMatchObject({ crashes: 6, got: [6, 6, 6, 6], periodsWaited: 1 });
     expect([record.sealed[0]!.outcome!.rows.length, simulation.oracle.violations]).toEqual([3, []]);
   });
 
@@ -79,7 +79,7 @@ describe('tags ahead of an epoch', () => {
       guessing: { budget: 3, allowance: 0, maySitOut: true },
     });
     const records = [record, simulation.runEpoch(alike(4, 5)), simulation.runEpoch(alike(4, 5))];
-    expect(records.map(({ tags }) => tags!.periodsWaited)).toEqual([0, 2, 0]);
+    expect(records.map(({ oprf: tags }) => tags!.periodsWaited)).toEqual([0, 2, 0]);
     expect(records.map(({ sealed }) => sealed[0]!.outcome!.rows.length)).toEqual([1, 5, 5]);
     expect(records.map(({ sealed }) => sealed[0]!.inputs.length)).toEqual([4, 4, 4]);
     expect(simulation.oracle.violations).toEqual([]);
@@ -90,7 +90,7 @@ describe('tags ahead of an epoch', () => {
     const { simulation, record } = run(books, { guessing: { budget: 3, allowance: 0, maySitOut: true } });
     expect(simulation.chainOf(2).epoch).toBe(1);
     const records = [record, simulation.runEpoch(books), simulation.runEpoch(books)];
-    expect(records.map(({ tags }) => [tags!.periodsWaited, tags!.sittingOut, tags!.got[2]])).toEqual([
+    expect(records.map(({ oprf: tags }) => [tags!.periodsWaited, tags!.sittingOut, tags!.got[2]])).toEqual([
       [0, [2], 3],
       [0, [2], 3],
       [0, [], 2],
@@ -105,7 +105,7 @@ describe('tags ahead of an epoch', () => {
       guessing: { budget: 3, allowance: 0, maySitOut: true },
       liars: { 3: 'silent' },
     });
-    expect(record).toMatchObject({ complete: true, tags: { periodsWaited: 1, sittingOut: [] } });
+    expect(record).toMatchObject({ complete: true, oprf: { periodsWaited: 1, sittingOut: [] } });
     expect(simulation.oracle.violations).toEqual([]);
   });
 
@@ -145,7 +145,7 @@ describe('tags ahead of an epoch', () => {
         },
         first,
       );
-      const { tags } = next.runEpoch();
+      const { oprf: tags } = next.runEpoch();
       expect([tags!.got[0], [...tags!.proven], next.oracle.violations]).toEqual([
         2 + asked,
         [[1, 'wrong-evaluation']],
@@ -272,7 +272,7 @@ describe('liars about tags', () => {
         liars: { 3: name },
       });
       const { rows, breaks } = record.sealed[0]!.outcome!;
-      expect(record.tags!.bought).toBe(name === 'false-witness' ? 10 : 12);
+      expect(record.oprf!.byzantineOutputs).toBe(name === 'false-witness' ? 10 : 12);
       expect(new Set(breaks.flatMap(({ dissenters }) => dissenters))).toEqual(new Set(['bank-3']));
       expect(rows.map(({ values }) => values)).toEqual(
         record.datasets[0]!.entries.map(({ values }) => values),
@@ -401,26 +401,26 @@ describe('a report of tags', () => {
       records: 4,
       divergence: 0,
       profile: 'private',
-      tagBudget: 4,
-      tagAllowance: 2,
+      oprfBudget: 4,
+      oprfAllowance: 2,
     });
     expect(report).toMatchObject({
       violations: [],
       accuracy: 1,
-      tags: { messages: 48, periodsWaited: 1, bound: { perPeriod: 6, soFar: 15 } },
+      oprf: { messages: 48, periodsWaited: 1, bound: { perPeriod: 6, soFar: 15 } },
     });
-    expect(report.tags!.perBank[0]).toEqual({ bank: 'bank-1', asked: 8, got: 8 });
-    const table = JSON.stringify(tagsTable(report));
+    expect(report.oprf!.perBank[0]).toEqual({ bank: 'bank-1', asked: 8, got: 8 });
+    const table = JSON.stringify(oprfTable(report));
     expect(table).toContain('1 lying bank can test 6 a day, 15 in all so far');
     expect(table).toContain('Delayed: by 1 renewal of the budget');
   });
 
   it.each([
     { profile: 'closed' },
-    { tagBudget: 5 },
-    { profile: 'private', tagBudget: 0 },
-    { profile: 'private', tagAllowance: -1 },
-    { profile: 'private', records: 60, tagBudget: 1, tagAllowance: 0 },
+    { oprfBudget: 5 },
+    { profile: 'private', oprfBudget: 0 },
+    { profile: 'private', oprfAllowance: -1 },
+    { profile: 'private', records: 60, oprfBudget: 1, oprfAllowance: 0 },
     { profile: 'private', protocol: 'naive' },
   ])('is refused for %j', async (options) => {
     await expect(simulate({ records: 1, ...(options as SimulateOptions) })).rejects.toMatchObject({

@@ -15,7 +15,7 @@ const deliver = (changes: Partial<Extract<TraceEvent, { kind: 'deliver' }>> = {}
 });
 const recorded = (banks: number, events: readonly TraceEvent[], deltaMs = 100): Timeline => {
   const recorder = new TimelineRecorder(banks, deltaMs);
-  for (const event of events) recorder.note(event);
+  for (const event of events) recorder.record(event);
   return recorder.timeline;
 };
 const total = ({ flows }: Timeline): [number, number] =>
@@ -47,11 +47,11 @@ describe('a timeline', () => {
 
   it('begins anew with each epoch, and leaves out what was sent before it', () => {
     const recorder = new TimelineRecorder(4, 100);
-    recorder.note(deliver());
+    recorder.record(deliver());
     recorder.begin(1000);
     expect(recorder.timeline).toMatchObject({ endMs: 0, flows: [] });
-    recorder.note(deliver({ sentAt: 999, at: 1001 }));
-    recorder.note(deliver({ sentAt: 1000, at: 1040 }));
+    recorder.record(deliver({ sentAt: 999, at: 1001 }));
+    recorder.record(deliver({ sentAt: 1000, at: 1040 }));
     expect(recorder.timeline.flows).toMatchObject([{ sentMs: 0, arrivedMs: 40 }]);
   });
 

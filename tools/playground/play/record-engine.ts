@@ -7,7 +7,7 @@ import { readPeer } from '../../../src/replication/log/messages.js';
 import { BATCH_SIZE } from '../../../src/replication/operations/operation.js';
 import { messageCodec as pbft } from '../../../src/replication/pbft/messages.js';
 import { messageCodec as raft } from '../../../src/replication/raft/messages.js';
-import type { Step } from '../../../src/report/html/phases.js';
+import type { StepInfo } from '../../../src/report/html/phases.js';
 import { counted, grouped } from '../../../src/report/text/amount.js';
 import { BEGIN_MS, EngineRuns, LATENCY_MS } from '../../../src/sim/comparison/engine-run.js';
 import { FAULTS } from '../../../src/sim/comparison/faults.js';
@@ -26,7 +26,7 @@ function labelOf(engine: Engine, bytes: Uint8Array): string {
   return message.type === 'vote' ? message.vote.kind : message.type;
 }
 
-const STEPS: Readonly<Record<string, Step>> = {
+const STEPS: Readonly<Record<string, StepInfo>> = {
   'pre-prepare': { phase: 'draft', meaning: 'the leader proposes the next batch' },
   prepare: { phase: 'votes', meaning: 'a bank tells all others which batch it was shown' },
   commit: { phase: 'slices', meaning: 'a bank tells all others that enough were shown the same' },
@@ -39,7 +39,7 @@ const STEPS: Readonly<Record<string, Step>> = {
   forward: { phase: 'records', meaning: 'a bank passes transfers on to the leader' },
   checkpoint: { phase: 'result', meaning: 'a bank signs the balances that it has reached' },
 };
-const OTHER: Step = { phase: 'inputs', meaning: 'keeping in touch, catching up or finding a leader' };
+const OTHER: StepInfo = { phase: 'inputs', meaning: 'keeping in touch, catching up or finding a leader' };
 
 /** The invariant checker's alarms in plain words. */
 const ALARMS: Readonly<Record<string, string>> = {

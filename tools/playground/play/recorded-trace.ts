@@ -1,6 +1,7 @@
 // The recorded trace of a run. The simulator runs to its end in a worker, and the page plays the recording
 // back.
-import type { Step } from '../../../src/report/html/phases.js';
+
+import type { StepInfo } from '../../../src/report/html/phases.js';
 import type { Partition } from '../../../src/sim/network/network.js';
 import type { TraceEvent } from '../../../src/sim/network/trace.js';
 
@@ -46,7 +47,7 @@ export interface RecordedTrace extends RunSummary {
    * copying. `kind` is an index into `kinds`.
    */
   readonly flights: Readonly<Record<(typeof COLUMNS)[number], Float64Array>>;
-  readonly kinds: readonly (Step & { readonly name: string })[];
+  readonly kinds: readonly (StepInfo & { readonly name: string })[];
   /**
    * The longest flight that is drawn. Of a message that was held, queued or retransmitted, only this last
    * stretch is shown.
@@ -73,7 +74,7 @@ export class TraceRecorder {
 
   constructor(
     private readonly flightMs: number,
-    private readonly stepOf: (label: string) => Step,
+    private readonly stepOf: (label: string) => StepInfo,
   ) {}
 
   /** The number of deliveries so far. */
