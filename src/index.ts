@@ -7,7 +7,7 @@
  * @packageDocumentation
  */
 export { ConcordatError, isConcordatError } from './crypto/encoding/error.js';
-export type { DecideKey } from './data/outcome/decide-key.js';
+export type { DecideKey } from './data/outcome/host-rules.js';
 export { Dataset, type DatasetError } from './data/records/dataset.js';
 export type { Resolver } from './data/resolve/resolve.js';
 export { partition } from './data/schema/partition.js';

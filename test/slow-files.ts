@@ -36,7 +36,7 @@ export const SLOW_FILES: readonly string[] = [
   'test/crypto/sharing/pedersen.test.ts',
   'test/crypto/slices/erasure.test.ts',
   'test/data/conflict/conflict.test.ts',
-  'test/sources/table/table-reader.test.ts',
+  'test/sources/readers/csv/read-csv.test.ts',
   'test/data/sketch/sketch-decoder.test.ts',
   'test/model/engine.test.ts',
   'test/model/removals.test.ts',

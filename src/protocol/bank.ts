@@ -1,6 +1,6 @@
 import { decode } from '../crypto/encoding/encoding.js';
 import { type ConcordatError, isConcordatError } from '../crypto/encoding/error.js';
-import { expectTaggedUnder } from '../data/oprf/tagged-records.js';
+import { expectOprfKey } from '../data/oprf/tagged-records.js';
 import { FIRST_SYMBOLS } from '../data/sketch/sketch-estimate.js';
 import type { BankOptions } from './bank-options.js';
 import { type ChainState, genesisChain } from './config/chain.js';
@@ -218,7 +218,7 @@ export class Bank {
 
   #start({ dataset, registers = [] }: Extract<Input, { type: 'start' }>): void {
     if (this.#journal.forgotten) return;
-    expectTaggedUnder(this.options.manifest.guessing?.commitments[0], dataset);
+    expectOprfKey(this.options.manifest.guessing?.commitments[0], dataset);
     expectProvable(this.options.manifest, dataset);
     if (this.#epoch) {
       const next = this.#epoch.next();

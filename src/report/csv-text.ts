@@ -1,4 +1,4 @@
-import { quotedName } from '../data/resolve/names.js';
+import { quotedName } from '../data/resolve/bank-names.js';
 
 /**
  * One line of CSV (RFC 4180), quoted where a cell holds a comma, a quote, a line end, or space at an end that readers

@@ -1,13 +1,13 @@
 import { fork } from 'node:child_process';
 import { ConcordatError } from '../crypto/encoding/error.js';
-import { boundsOf, statementOf } from './choices.js';
 import { PLAIN_DIALECT } from './dialects/dialect.js';
+import { limitsOf, queryOf } from './options.js';
 import type { Source, SourceOptions } from './source.js';
 import type { SourceError } from './source-error.js';
 import type { SourceRow } from './table/source-row.js';
 
 /** What a decoder is to open. */
-export interface Task {
+export interface DecoderTask {
   readonly kind: 'xlsx' | 'parquet' | 'duckdb';
   readonly path: string;
   readonly sheet: string | undefined;
@@ -19,39 +19,43 @@ export interface Task {
 }
 
 /** The text of a cell, or why it has none. */
-export type Cell = string | { readonly fault: string };
+export type DecodedCell = string | { readonly fault: string };
 
 /** Rows by column: cells joined by U+0000, which is fast to send; or as a list; null for a column that is not wanted. */
-export interface Columns {
+export interface ColumnBatch {
   readonly first: number;
   readonly count: number;
   readonly typed: readonly boolean[];
-  readonly columns: readonly (string | readonly Cell[] | null)[];
+  readonly columns: readonly (string | readonly DecodedCell[] | null)[];
 }
 
 /** A decoder answers its task with a header, and each list of wanted columns with a batch; after the last, with notices. */
-export interface Answer {
+export interface DecoderReply {
   readonly header?: SourceRow;
-  readonly batch?: Columns | SourceRow[];
+  readonly batch?: ColumnBatch | SourceRow[];
   readonly notices?: readonly string[];
   readonly footer?: readonly SourceRow[];
   readonly error?: Omit<SourceError, 'source'>;
 }
 
 /** The built program, from the sources too. */
-const PROGRAM = new URL('../../dist/sources/decoders/main.js', import.meta.url);
+const PROGRAM = new URL('../../dist/sources/sandbox/main.js', import.meta.url);
 
 /**
  * A file that is decoded in a process of its own. Decoders of binary formats believe the sizes that a file states: one that is led
  * to take all memory, to loop or to crash must not take a node with it.
  */
-export async function openApart(kind: Task['kind'], path: string, options: SourceOptions): Promise<Source> {
-  const { timeoutMs, memoryMiB } = boundsOf(path, options);
+export async function openApart(
+  kind: DecoderTask['kind'],
+  path: string,
+  options: SourceOptions,
+): Promise<Source> {
+  const { timeoutMs, memoryMiB } = limitsOf(path, options);
   const { dialect = PLAIN_DIALECT, sheet } = options;
   const { skipLines, footerRows, columns } = dialect;
-  const query = statementOf(path, options);
+  const query = queryOf(path, options);
   const { ask, close } = startDecoder(timeoutMs, memoryMiB);
-  const sound = async (asked: Promise<Answer>): Promise<Answer> => {
+  const sound = async (asked: Promise<DecoderReply>): Promise<DecoderReply> => {
     const answer = await asked;
     if (!answer.error) return answer;
     await close();
@@ -85,8 +89,8 @@ function startDecoder(timeoutMs: number, memoryMiB: number) {
     serialization: 'advanced',
     stdio: ['ignore', 'ignore', 'ignore', 'ipc'],
   });
-  let hear = (_: Answer): void => {};
-  let last: Answer | undefined;
+  let hear = (_: DecoderReply): void => {};
+  let last: DecoderReply | undefined;
   const fail = (code: SourceError['code'], reason: string): void => {
     last ??= { error: { code, reason } };
     hear(last);
@@ -102,13 +106,13 @@ function startDecoder(timeoutMs: number, memoryMiB: number) {
       resolve();
     });
   });
-  child.on('message', (answer) => hear(answer as Answer));
+  child.on('message', (answer) => hear(answer as DecoderReply));
   const close = (): Promise<void> => {
     fail('SOURCE_UNREADABLE', 'it is closed');
     child.kill('SIGKILL');
     return ended;
   };
-  const ask = async (message: Task | ReadonlySet<number>): Promise<Answer> =>
+  const ask = async (message: DecoderTask | ReadonlySet<number>): Promise<DecoderReply> =>
     last ??
     new Promise((resolve) => {
       const timer = setTimeout(() => {
@@ -128,7 +132,7 @@ function startDecoder(timeoutMs: number, memoryMiB: number) {
   return { ask, close };
 }
 
-function rowsOf({ first, count, typed, columns }: Columns): SourceRow[] {
+function rowsOf({ first, count, typed, columns }: ColumnBatch): SourceRow[] {
   const lists = columns.map((column) => (typeof column === 'string' ? column.split('\0') : column));
   const rows: SourceRow[] = [];
   for (let row = 0; row < count; row++) {

@@ -3,8 +3,9 @@
  *
  * @packageDocumentation
  */
-export { openCsv } from './csv.js';
+
 export { openSource } from './open.js';
+export { openCamt053, openMt940 } from './readers/bank-statements/open.js';
+export { openCsv } from './readers/csv/open.js';
 export { type ReadSourceOptions, readSource, type Source, type SourceOptions } from './source.js';
 export type { SourceError } from './source-error.js';
-export { openCamt053, openMt940 } from './statements.js';

@@ -57,20 +57,20 @@ export function splitName(name: string): Location {
 /** Where a name leads, through its description if it is one; paths in that hold from its folder. @throws `SourceError` */
 export function locate(name: string): Location {
   if (isUrl(name) || !DESCRIPTION.test(name)) return splitName(name);
-  const { from: target, passwordFile, ...said } = readDescription(name);
+  const { from: target, passwordFile, ...described } = readDescription(name);
   const { from, options } = splitName(isUrl(target) ? target : resolve(dirname(name), target));
-  if (Object.keys(options).some((member) => member in said))
+  if (Object.keys(options).some((member) => member in described))
     sourceError('SOURCE_INVALID', name, 'it names a sheet or table twice');
   const secret =
     passwordFile === undefined
       ? {}
-      : { password: smallText(resolve(dirname(name), passwordFile)).replace(/\r?\n$/, '') };
-  return { from, options: { ...options, ...said, ...secret } };
+      : { password: readSmallFile(resolve(dirname(name), passwordFile)).replace(/\r?\n$/, '') };
+  return { from, options: { ...options, ...described, ...secret } };
 }
 
 /** No error repeats a value of the file: it might be a password in the wrong place. */
 function readDescription(name: string): v.InferOutput<typeof description> {
-  const written = smallText(name);
+  const written = readSmallFile(name);
   try {
     return v.parse(description, JSON.parse(written));
   } catch (error) {
@@ -86,7 +86,7 @@ function readDescription(name: string): v.InferOutput<typeof description> {
   }
 }
 
-function smallText(path: string): string {
+function readSmallFile(path: string): string {
   const file = new SourceFile(path);
   try {
     if (file.size > MAX_DESCRIPTION_BYTES)

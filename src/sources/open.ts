@@ -1,18 +1,18 @@
 import { extname } from 'node:path';
-import { expectChoices } from './choices.js';
-import { openCsv } from './csv.js';
-import { openDuckdb } from './duckdb.js';
 import { isUrl, locate } from './locate.js';
-import { openParquet } from './parquet.js';
-import { openPostgres } from './postgres.js';
+import { expectSupportedOptions } from './options.js';
+import { openCamt053, openMt940 } from './readers/bank-statements/open.js';
+import { openCsv } from './readers/csv/open.js';
+import { openDuckdb } from './readers/duckdb/open.js';
+import { openParquet } from './readers/parquet/open.js';
+import { openPostgres } from './readers/postgres/open.js';
+import { openXlsx } from './readers/xlsx/open.js';
 import type { Source, SourceOptions } from './source.js';
-import { openCamt053, openMt940 } from './statements.js';
-import { openXlsx } from './xlsx.js';
 
 type Opener = (path: string, options: SourceOptions) => Promise<Source>;
 
 /** Readers of files that have more than rows of text, and check their options themselves. */
-const BINARY: Readonly<Record<string, Opener>> = {
+const BINARY_READERS: Readonly<Record<string, Opener>> = {
   '.xlsx': openXlsx,
   '.xlsm': openXlsx,
   '.parquet': openParquet,
@@ -20,7 +20,7 @@ const BINARY: Readonly<Record<string, Opener>> = {
 };
 
 /** Readers of texts by the ending of their names, in small letters. */
-const BY_ENDING: Readonly<Record<string, Opener>> = {
+const TEXT_READERS: Readonly<Record<string, Opener>> = {
   '.csv': openCsv,
   '.xml': openCamt053,
   '.sta': openMt940,
@@ -38,7 +38,7 @@ export async function openSource(name: string, options: SourceOptions = {}): Pro
   const { from, options: named } = locate(name);
   const all = { ...options, ...named };
   const ending = extname(from).toLowerCase();
-  const open = isUrl(from) ? openPostgres : BINARY[ending];
-  if (!open) expectChoices(name, all, 'layout');
-  return { ...(await (open ?? BY_ENDING[ending] ?? openCsv)(from, all)), name };
+  const open = isUrl(from) ? openPostgres : BINARY_READERS[ending];
+  if (!open) expectSupportedOptions(name, all, 'layout');
+  return { ...(await (open ?? TEXT_READERS[ending] ?? openCsv)(from, all)), name };
 }

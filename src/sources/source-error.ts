@@ -33,7 +33,7 @@ export function sourceFailed(source: string, error: unknown): never {
 }
 
 /** Optional packages, loaded; `SOURCE_PACKAGE_MISSING` says what to install. */
-export async function peers<T>(source: string, names: string, loading: Promise<T>): Promise<T> {
+export async function importOptional<T>(source: string, names: string, loading: Promise<T>): Promise<T> {
   try {
     return await loading;
   } catch (error) {

@@ -1,10 +1,10 @@
 import type { Schema } from '../data/schema/schema.js';
 import { type Dialect, PLAIN_DIALECT } from './dialects/dialect.js';
-import type { SourceRow, TableHead } from './table/source-row.js';
-import { type ReadTable, TableFilling } from './table/table-filling.js';
+import type { SourceRow, TableInfo } from './table/source-row.js';
+import { type ReadTable, TableLoader } from './table/table-loader.js';
 
 /** A table that is open, to be read once. Whoever opened it closes it, or hands it to {@link readSource}, which does. */
-export interface Source extends TableHead {
+export interface Source extends TableInfo {
   /** How its texts are written; the plain dialect where left out. */
   readonly dialect?: Dialect | undefined;
   /**
@@ -58,7 +58,7 @@ export async function readSource(
   options: ReadSourceOptions = {},
 ): Promise<ReadTable> {
   try {
-    const table = new TableFilling(
+    const table = new TableLoader(
       schema,
       source,
       source.dialect ?? PLAIN_DIALECT,

@@ -8,7 +8,7 @@ import { defineSchema } from '../data/schema/schema-json.js';
 import { readRoles } from '../protocol/config/role-documents.js';
 import type { Role } from '../protocol/config/roles.js';
 import { stemOf } from '../sources/locate.js';
-import { MAX_TABLE_BYTES } from '../sources/table/table-reader.js';
+import { MAX_TABLE_BYTES } from '../sources/readers/csv/read-csv.js';
 import { inputError, usageError } from './errors.js';
 import { jsonFault } from './json-fault.js';
 import { jsonPlace } from './json-place.js';

@@ -10,7 +10,7 @@ import { decode, encode } from '../../src/crypto/encoding/encoding.js';
 import { encodeScalar } from '../../src/crypto/oprf/ristretto.js';
 import { loadRistretto } from '../../src/crypto/oprf/ristretto-load.js';
 import { witnessOf } from '../../src/crypto/oprf/voprf.js';
-import { WitnessCache } from '../../src/data/oprf/witness-cache.js';
+import { OprfElementCache } from '../../src/data/oprf/element-cache.js';
 import { reconcileOutcome } from '../../src/data/outcome/outcome.js';
 import { Dataset } from '../../src/data/records/dataset.js';
 import { defineSchema } from '../../src/data/schema/schema-json.js';
@@ -112,12 +112,12 @@ export async function taggedWorlds(changes = {}) {
 
     /** @param instead pairs of a digest and the witness that this bank has for it */
     function tagged(book, instead = []) {
-      const cache = new WitnessCache(commitments[0]);
+      const cache = new OprfElementCache(commitments[0]);
       for (const digest of book.entries.flatMap((entry) => [entry.keyDigest, entry.digest])) {
         const [, has] = instead.find(([other]) => equalBytes(other, digest)) ?? [digest, witness(digest)];
         cache.add(digest, has);
       }
-      return cache.tagged(book);
+      return cache.withOprfOutputs(book);
     }
 
     function transcript(digest) {

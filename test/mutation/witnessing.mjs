@@ -5,7 +5,6 @@ import { concatBytes } from '@noble/hashes/utils.js';
 import { equalBytes, toHex } from '../../src/crypto/encoding/bytes.js';
 import { encode } from '../../src/crypto/encoding/encoding.js';
 import { tagOf as oprfOutputOf } from '../../src/crypto/oprf/voprf.js';
-import { carried, readCarried, witnessed } from '../../src/data/oprf/witnessed.js';
 import { reconcileOutcome } from '../../src/data/outcome/outcome.js';
 import { Dataset } from '../../src/data/records/dataset.js';
 import { follow } from '../../src/node/ledger/following.js';
@@ -60,7 +59,7 @@ export async function witnessAttacks() {
       registers: [
         [0, 1].reduce(
           (register, bank) => signRegister(manifest, null, register, bank, pen(bank)),
-          registerOf([{ ...override, witness: witness(keyOf(8)) }]),
+          registerOf([{ ...override, oprfElement: witness(keyOf(8)) }]),
         ),
       ],
     }),
@@ -136,9 +135,9 @@ export async function witnessAttacks() {
           type: 'start',
           dataset,
         });
-      refuses('DATASET_NOT_TAGGED', start(manifest, book));
-      refuses('DATASET_NOT_TAGGED', start(manifest, other.tagged(book)));
-      refuses('DATASET_TAGGED', start(open, tagged(book)));
+      refuses('DATASET_OPRF_REQUIRED', start(manifest, book));
+      refuses('DATASET_OPRF_REQUIRED', start(manifest, other.withOprfOutputs(book)));
+      refuses('DATASET_NOT_PLAIN', start(open, tagged(book)));
     },
     'a search of all messages'() {
       const has = (bytes) => honest().wire.some((message) => Buffer.from(message).includes(bytes));
@@ -174,8 +173,11 @@ export async function witnessAttacks() {
     'a true record under a made-up key witness'() {
       // Were the digests equal, U would not tell them apart, nor would a table once the id is ground.
       const [entry] = tagged(booksOf(['1111'])[0]).entries;
-      assert.deepEqual(readCarried(manifest, carried(entry)), entry);
-      const forged = readCarried(manifest, concatBytes(entry.bytes, MADE_UP, entry.witnesses.slice(32)));
+      assert.deepEqual(decodeWireRecord(manifest, encodeWireRecord(entry)), entry);
+      const forged = decodeWireRecord(
+        manifest,
+        concatBytes(entry.bytes, MADE_UP, entry.oprfElements.slice(32)),
+      );
       assert.notDeepEqual(forged.digest, entry.digest);
     },
     'payloads with other witnesses, or none'() {
@@ -235,14 +237,14 @@ export async function witnessAttacks() {
       assert.deepEqual(breaks.find(({ reason }) => reason.includes('another tag'))?.dissenters, ['d']);
     },
     'a made-up witness for the caches of others'() {
-      const { learnt } = troubled().sealed[2].outcome;
+      const { learnedElements: learnt } = troubled().sealed[2].outcome;
       assert(learnt.some(({ digest }) => equalBytes(digest, plain(5).digest)));
-      for (const each of learnt) assert.deepEqual(each.witness, witness(each.digest));
+      for (const each of learnt) assert.deepEqual(each.oprfElement, witness(each.digest));
     },
     'a key witness ground to the id of a row in which nothing else opens'() {
       const [request] = troubled().requests;
       const [row, open] = [...request.versions].find(([, each]) => each[0]?.values[0] === 5n);
-      const ground = witnessed(plain(1, 7), concatBytes(MADE_UP, MADE_UP));
+      const ground = oprfEntry(plain(1, 7), concatBytes(MADE_UP, MADE_UP));
       const versions = new Map(request.versions).set(
         row,
         open.map((_, v) => (v + 1 === row.column[3] ? ground : null)),
@@ -250,17 +252,17 @@ export async function witnessAttacks() {
       assert.equal(rowsOf(reconcileOutcome({ ...request, versions })), '0=1 1=2 2=3 3=1 4= 8=5');
     },
     'an override without the witness of its key, or twice under two'() {
-      const [one, two] = [MADE_UP, witness(keyOf(8))].map((each) => ({ ...override, witness: each }));
+      const [one, two] = [MADE_UP, witness(keyOf(8))].map((each) => ({ ...override, oprfElement: each }));
       for (const how of [[[override]], [[one], open], [[one, two]]])
         refuses('REGISTER_INVALID', () => registerOf(...how));
     },
     'an override with a false witness, to be co-signed'() {
       filed(honest(), 0, (epochs) => {
         const proposed = withWitness({ epochs, manifest }, override);
-        assert.deepEqual(proposed.witness, witness(keyOf(8)));
+        assert.deepEqual(proposed.oprfElement, witness(keyOf(8)));
         expectTrueWitnesses({ epochs, manifest }, [proposed]);
         refuses('LEDGER_REFUSED', () =>
-          expectTrueWitnesses({ epochs, manifest }, [{ ...proposed, witness: MADE_UP }]),
+          expectTrueWitnesses({ epochs, manifest }, [{ ...proposed, oprfElement: MADE_UP }]),
         );
         refuses('LEDGER_REFUSED', () => withWitness({ epochs, manifest: other.manifest }, override));
       });

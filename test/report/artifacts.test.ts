@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { defineSchema } from '../../src/data/schema/schema-json.js';
 import { contestedFields, explainJsonl, reconciledCsv } from '../../src/report/artifacts.js';
 import { csvLine, joinedNames, neutralise } from '../../src/report/csv-text.js';
-import { parseCsv } from '../../src/sources/dialects/csv.js';
+import { parseCsv } from '../../src/sources/readers/csv/parser.js';
 
 const schema = defineSchema({
   name: 'accounts',

@@ -6,7 +6,7 @@ import type { SealedOutput } from '../../src/node/storage/store.js';
 import { readSeal } from '../../src/protocol/seal/documents.js';
 import { checkSeal } from '../../src/protocol/seal/seal.js';
 import { type BankResult, outcomeFiles, writeOutcome } from '../../src/report/outcome-files.js';
-import { parseCsv } from '../../src/sources/dialects/csv.js';
+import { parseCsv } from '../../src/sources/readers/csv/parser.js';
 import { codeOf } from '../code-of.js';
 import { consortium, type Fixture, ledger, Net } from '../protocol/fixtures/network.js';
 

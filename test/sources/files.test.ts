@@ -4,15 +4,15 @@ import fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { defineSchema } from '../../src/data/index.js';
 import { formatDecimal, parseDecimal } from '../../src/data/schema/value.js';
-import type { Task } from '../../src/sources/apart.js';
-import { decode as duckdb } from '../../src/sources/decoders/duckdb.js';
-import { decode as parquet } from '../../src/sources/decoders/parquet.js';
-import { decode as xlsx } from '../../src/sources/decoders/xlsx.js';
-import { numberCell, shownBy } from '../../src/sources/decoders/xlsx-numbers.js';
-import { parseCsv } from '../../src/sources/dialects/csv.js';
+import type { DecoderTask } from '../../src/sources/apart.js';
 import { defineDialect } from '../../src/sources/dialects/dialect.js';
 import { openSource, readSource } from '../../src/sources/index.js';
-import { peers } from '../../src/sources/source-error.js';
+import { parseCsv } from '../../src/sources/readers/csv/parser.js';
+import { decode as duckdb } from '../../src/sources/readers/duckdb/decoder.js';
+import { decode as parquet } from '../../src/sources/readers/parquet/decoder.js';
+import { decode as xlsx } from '../../src/sources/readers/xlsx/decoder.js';
+import { numberCell, numberFormatOf } from '../../src/sources/readers/xlsx/numbers.js';
+import { importOptional } from '../../src/sources/source-error.js';
 import { SourceFile } from '../../src/sources/source-file.js';
 import { readCellAt } from '../../src/sources/table/cell.js';
 import { build } from '../cli/built.js';
@@ -35,7 +35,7 @@ const schema = defineSchema({
 async function decoded(
   decode: typeof xlsx,
   path: string,
-  more: Partial<Task> = {},
+  more: Partial<DecoderTask> = {},
   wanted = [0],
 ): Promise<void> {
   const file = new SourceFile(path);
@@ -46,7 +46,7 @@ async function decoded(
       footerRows: 0,
       memoryMiB: 256,
       ...more,
-    } as Task);
+    } as DecoderTask);
     for await (const _ of decoder.batches(new Set(wanted)));
   } finally {
     file.close();
@@ -172,12 +172,12 @@ describe('a workbook', () => {
     ['100.5', '[h]:mm'],
     ['12345', '00-00-00'],
   ])('has no value for %s shown as %s', (stored, format) => {
-    expect(numberCell(stored, shownBy(164, format), false)).toHaveProperty('fault');
+    expect(numberCell(stored, numberFormatOf(164, format), false)).toHaveProperty('fault');
   });
 
   it.each(['"RM"#,##0.00', '\\R\\M#,##0.00', '#,##0.00\\ \\K\\s\\h', '[$Ksh-441]#,##0.00'])(
     'takes the letters of a currency in %s for no date',
-    (format) => expect(numberCell('1234.5', shownBy(164, format), false)).toBe('1234.5'),
+    (format) => expect(numberCell('1234.5', numberFormatOf(164, format), false)).toBe('1234.5'),
   );
 
   const one = sheetOf([['<c><v>777</v></c>']]);
@@ -287,5 +287,5 @@ it.each([
 
 it('a package that is missing is named', async () => {
   const missing = Promise.reject(Object.assign(new Error(), { code: 'ERR_MODULE_NOT_FOUND' }));
-  await expect(peers('a', 'pg', missing)).rejects.toThrow('a: reading it needs: npm install pg');
+  await expect(importOptional('a', 'pg', missing)).rejects.toThrow('a: reading it needs: npm install pg');
 });

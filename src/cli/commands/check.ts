@@ -13,7 +13,7 @@ import { clipped, printable } from '../../report/terminal/printable.js';
 import { drawTable } from '../../report/terminal/table.js';
 import { counted, grouped } from '../../report/text/amount.js';
 import { type Dialect, PLAIN_DIALECT } from '../../sources/dialects/dialect.js';
-import type { ColumnReading } from '../../sources/table/column-reading.js';
+import type { ColumnSummary } from '../../sources/table/column-summary.js';
 import type { BadRow } from '../../sources/table/table-error.js';
 import { placeOf } from '../../system/errors.js';
 import { bankNames, readSchemaFile } from '../../system/input.js';
@@ -162,7 +162,7 @@ function fileLines({ file, dialect, declaredIn, table, failure }: FileReading, p
   ];
 }
 
-function columnCells({ field, column, values, empty, bad, samples }: ColumnReading): { text: string }[] {
+function columnCells({ field, column, values, empty, bad, samples }: ColumnSummary): { text: string }[] {
   const shown = samples.map(({ text, value }) => {
     const [written, read] = [clipped(text, MAX_SAMPLE), clipped(value, MAX_SAMPLE)];
     return value === text ? written : `${written} → ${value === '' ? '(none)' : read}`;

@@ -7,12 +7,12 @@ import { printable } from '../../report/terminal/printable.js';
 import { counted } from '../../report/text/amount.js';
 import { defineDialect } from '../../sources/dialects/dialect.js';
 import { inferSchema } from '../../sources/inference/infer.js';
-import { csvSample, type Sample } from '../../sources/inference/sample.js';
+import { csvSample, type TableSample } from '../../sources/inference/sample.js';
 import { openSource } from '../../sources/open.js';
+import { STATEMENT_SCHEMAS, statementSchema } from '../../sources/readers/bank-statements/schemas.js';
+import { MAX_TABLE_BYTES } from '../../sources/readers/csv/read-csv.js';
 import type { SourceError } from '../../sources/source-error.js';
-import { STATEMENT_SCHEMAS, statementSchema } from '../../sources/statements/schemas.js';
 import type { SourceRow } from '../../sources/table/source-row.js';
-import { MAX_TABLE_BYTES } from '../../sources/table/table-reader.js';
 import { inputError } from '../../system/errors.js';
 import { bankNames, readInput, readJson, sizeOfInput } from '../../system/input.js';
 import { expectNew, PUBLIC_FILE, writeNewFiles } from '../../system/new-files.js';
@@ -56,7 +56,7 @@ export function ready(name: string, flags: SchemaFlags): void {
 /** `concordat schema infer`. */
 export async function infer(files: readonly string[], flags: InferFlags): Promise<void> {
   if (flags.out !== undefined) expectNew(flags.out);
-  const samples: Sample[] = [];
+  const samples: TableSample[] = [];
   for (const [i, bank] of bankNames(files).entries())
     samples.push(await sampleOf(bank, files[i]!, flags.rows));
   const proposed = inferSchema(flags.name, samples);
@@ -75,17 +75,17 @@ function deliver(schema: object, { out, json }: SchemaFlags, told: readonly stri
   );
 }
 
-async function sampleOf(bank: string, file: string, limit: number): Promise<Sample> {
+async function sampleOf(bank: string, file: string, limit: number): Promise<TableSample> {
   const beside = dialectBeside(file);
   const isDeclared = existsSync(beside);
-  const declared = (isDeclared ? readJson(beside) : {}) as Sample['dialect'];
+  const declared = (isDeclared ? readJson(beside) : {}) as TableSample['dialect'];
   try {
     const sample =
       /\.(csv|tsv|txt)$/i.test(file) && sizeOfInput(file) <= MAX_TABLE_BYTES
         ? csvSample({ bank, file }, readInput(file), declared, limit)
         : await sourceSample(bank, file, declared, limit);
     const doubt = `${beside} counts instead of what is proposed here. Has it all of that?`;
-    return isDeclared ? { ...sample, doubts: [...sample.doubts, doubt] } : sample;
+    return isDeclared ? { ...sample, questions: [...sample.questions, doubt] } : sample;
   } catch (cause) {
     if (!isConcordatError(cause) || 'file' in cause.detail || 'source' in cause.detail) throw cause;
     return inputError(cause.code === 'DIALECT_INVALID' ? beside : file, cause.message, {}, { cause });
@@ -96,10 +96,10 @@ async function sampleOf(bank: string, file: string, limit: number): Promise<Samp
 async function sourceSample(
   bank: string,
   name: string,
-  dialect: Sample['dialect'],
+  dialect: TableSample['dialect'],
   limit: number,
   inexact: readonly string[] = [],
-): Promise<Sample> {
+): Promise<TableSample> {
   const source = await openSource(name, { dialect: defineDialect(dialect) });
   const wanted = source.header.cells.flatMap((column, c) => (inexact.includes(column) ? [] : [c]));
   const rows: SourceRow[] = [];
@@ -124,8 +124,8 @@ async function sourceSample(
     columns: source.header.cells,
     inexact,
     rows: rows.slice(0, limit),
-    isWhole: rows.length <= limit,
+    isComplete: rows.length <= limit,
     dialect,
-    doubts,
+    questions: doubts,
   };
 }

@@ -1,7 +1,7 @@
 // Dong, Berti-Equille and Srivastava, "Integrating Conflicting Data: The Role of Source Dependence", PVLDB 2009.
 
 /** One question. */
-export interface Item {
+export interface DataItem {
   /** The field that it is about; null for a whole record, which tells of copying in every field. */
   readonly field: number | null;
   /** For each answer, the sources (numbers from 0) that give exactly it. No source gives two. */
@@ -11,7 +11,7 @@ export interface Item {
 /** n: false values that an item can have. */
 const FALSE_VALUES = 100;
 /** 1 − ε: the accuracy that every source begins with. */
-const FIRST_ACCURACY = 0.8;
+const INITIAL_ACCURACY = 0.8;
 /** The iteration need not converge. */
 const MAX_ROUNDS = 7;
 
@@ -25,9 +25,9 @@ export class AccuCopy {
   /** Takes time in proportion to the pairs of sources that answer one item, over all items. */
   constructor(
     private readonly sources: number,
-    items: readonly Item[],
+    items: readonly DataItem[],
   ) {
-    this.accuracy = new Float64Array(sources).fill(FIRST_ACCURACY);
+    this.accuracy = new Float64Array(sources).fill(INITIAL_ACCURACY);
     let beliefs = items.map((item) => this.#beliefs(item));
     for (let round = 0; round < MAX_ROUNDS; round++) {
       this.#learnDependence(items, beliefs);
@@ -49,7 +49,7 @@ export class AccuCopy {
   }
 
   /** The probability of each answer, if one of them is true. */
-  #beliefs({ field, answers }: Item): number[] {
+  #beliefs({ field, answers }: DataItem): number[] {
     const votes = answers.map((holders) => this.votes(field, holders));
     const most = Math.max(...votes);
     const odds = votes.map((vote) => Math.exp(vote - most));
@@ -58,8 +58,8 @@ export class AccuCopy {
   }
 
   /** One imagined answer keeps an accuracy off 0 and 1. Gives the greatest change. */
-  #learnAccuracy(items: readonly Item[], beliefs: readonly number[][]): number {
-    const right = new Float64Array(this.sources).fill(FIRST_ACCURACY);
+  #learnAccuracy(items: readonly DataItem[], beliefs: readonly number[][]): number {
+    const right = new Float64Array(this.sources).fill(INITIAL_ACCURACY);
     const given = new Float64Array(this.sources).fill(1);
     for (const [i, item] of items.entries())
       for (const [v, holders] of item.answers.entries())
@@ -74,7 +74,7 @@ export class AccuCopy {
   }
 
   /** A rate for each pair and field, where the paper has one for all copiers. One imagined difference keeps it off 1. */
-  #learnDependence(items: readonly Item[], beliefs: readonly number[][]): void {
+  #learnDependence(items: readonly DataItem[], beliefs: readonly number[][]): void {
     const { sources } = this;
     const count = (field: number | null, shared: Float64Array, differing: Float64Array): void => {
       for (const [i, item] of items.entries()) {

@@ -20,7 +20,7 @@ export interface BreakPattern {
 }
 
 /** Fewer rows are slips, not a rule. */
-const LEAST_ROWS = 3;
+const MIN_ROWS = 3;
 
 /**
  * The rules behind breaks, those with the most rows first. A value counts for the first transformation that makes it of the
@@ -58,6 +58,6 @@ export function breakPatterns(
         transformations.map(({ name, words }, t) => ({ bank, field, rule: name, words, rows: rows[t]!, of })),
       ),
     )
-    .filter(({ rows }) => rows >= LEAST_ROWS)
+    .filter(({ rows }) => rows >= MIN_ROWS)
     .sort((a, b) => b.rows - a.rows || compareValues(a.bank, b.bank));
 }

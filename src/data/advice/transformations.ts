@@ -12,7 +12,7 @@ export interface Transformation {
   readonly explains: (agreed: Value, held: Value, field: Field) => boolean;
 }
 
-const numbers =
+const numericRule =
   (test: (agreed: bigint, held: bigint) => boolean): Transformation['explains'] =>
   (agreed, held, { type }) =>
     (type === 'integer' || type === 'decimal') &&
@@ -20,28 +20,28 @@ const numbers =
     typeof held === 'bigint' &&
     test(agreed, held);
 
-const alike =
+const textRule =
   (form: (text: string) => string): Transformation['explains'] =>
   (agreed, held) =>
     typeof agreed === 'string' && typeof held === 'string' && form(agreed) === form(held);
 
 const abs = (value: bigint): bigint => (value < 0n ? -value : value);
 
-const factors = (factor: bigint, words: string): Transformation[] => [
+const scaleErrors = (factor: bigint, words: string): Transformation[] => [
   {
     name: `times-${factor}`,
     words: `${words} times too large`,
-    explains: numbers((agreed, held) => held === agreed * factor),
+    explains: numericRule((agreed, held) => held === agreed * factor),
   },
   {
     name: `divided-by-${factor}`,
     words: `${words} times too small`,
     // Division loses digits, by rounding or cutting. Where fewer than two are left, too many numbers would fit.
-    explains: numbers((agreed, held) => abs(held * factor - agreed) < (abs(held) < 10n ? 1n : factor)),
+    explains: numericRule((agreed, held) => abs(held * factor - agreed) < (abs(held) < 10n ? 1n : factor)),
   },
 ];
 
-function isSwapped(agreed: Value, held: Value, { type }: Field): boolean {
+function hasDayAndMonthSwapped(agreed: Value, held: Value, { type }: Field): boolean {
   if ((type !== 'date' && type !== 'timestamp') || typeof agreed !== 'bigint') return false;
   const unit = type === 'date' ? 1n : DAY_MS;
   const time = ((agreed % unit) + unit) % unit;
@@ -52,15 +52,23 @@ function isSwapped(agreed: Value, held: Value, { type }: Field): boolean {
 
 /** The transformations that are tried by default, in this order. Two at once are not looked for. */
 export const TRANSFORMATIONS: readonly Transformation[] = Object.freeze([
-  ...factors(100n, '100'),
-  ...factors(1000n, '1,000'),
-  { name: 'sign', words: 'with the opposite sign', explains: numbers((agreed, held) => held === -agreed) },
-  { name: 'day-month', words: 'with day and month swapped', explains: isSwapped },
-  { name: 'trailing-spaces', words: 'with other trailing spaces', explains: alike((text) => text.trimEnd()) },
+  ...scaleErrors(100n, '100'),
+  ...scaleErrors(1000n, '1,000'),
+  {
+    name: 'sign',
+    words: 'with the opposite sign',
+    explains: numericRule((agreed, held) => held === -agreed),
+  },
+  { name: 'day-month', words: 'with day and month swapped', explains: hasDayAndMonthSwapped },
+  {
+    name: 'trailing-spaces',
+    words: 'with other trailing spaces',
+    explains: textRule((text) => text.trimEnd()),
+  },
   {
     name: 'padding',
     words: 'with other leading zeros or spaces',
-    explains: alike((text) => text.trimStart().replace(/^0+(?=.)/, '')),
+    explains: textRule((text) => text.trimStart().replace(/^0+(?=.)/, '')),
   },
-  { name: 'case', words: 'in other letter case', explains: alike((text) => text.toUpperCase()) },
+  { name: 'case', words: 'in other letter case', explains: textRule((text) => text.toUpperCase()) },
 ]);

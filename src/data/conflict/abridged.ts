@@ -21,7 +21,7 @@ const viewOf = (id: Uint8Array): DataView => new DataView(id.buffer, id.byteOffs
 const lowBits = (rows: number): number => 32 - (bitsFor(rows + 2) - 1);
 
 /** Whether so many places are shorter as a list than as a bit for each input. */
-const isListed = (places: number, inputs: number): boolean => places * bitsFor(inputs) < inputs;
+const isListShorter = (places: number, inputs: number): boolean => places * bitsFor(inputs) < inputs;
 
 /**
  * The bytes of a table for each of its readers, by the reader's place in C. Among ten inputs a row in which one differs takes 9
@@ -51,7 +51,7 @@ export function abridgeTable({ inputs, rows }: ConflictTable): (place: number) =
     for (const { column, digests, prefixes } of rows) {
       for (const [v, digest] of digests.entries())
         if (digest && column[place] !== v + 1) unknown.bytes(digest);
-      for (const prefix of prefixes?.of ?? []) if (prefix) unknown.bytes(prefix);
+      for (const prefix of prefixes?.values ?? []) if (prefix) unknown.bytes(prefix);
     }
     return concatBytes(writer.view(), unknown.view());
   };
@@ -68,7 +68,7 @@ function writeColumn(
   out.gamma(versions);
   out.bits(base, 1);
   out.gamma(places.length);
-  if (isListed(places.length, inputs)) for (const place of places) out.bits(place, bitsFor(inputs));
+  if (isListShorter(places.length, inputs)) for (const place of places) out.bits(place, bitsFor(inputs));
   else for (const version of column) out.bits(version === base ? 0 : 1, 1);
   for (const place of places) out.bits(Math.max(0, column[place]! - 1), bitsFor(versions));
 }
@@ -77,7 +77,7 @@ function readColumn(bits: BitReader, inputs: number, versions: number): number[]
   const base = bits.bits(1);
   const column = new Array<number>(inputs).fill(base);
   const length = bits.gamma(inputs);
-  const places = isListed(length, inputs)
+  const places = isListShorter(length, inputs)
     ? Array.from({ length }, () => bits.below(inputs))
     : [...column.keys()].filter(() => bits.bits(1) === 1);
   for (const place of places) {
@@ -88,13 +88,13 @@ function readColumn(bits: BitReader, inputs: number, versions: number): number[]
 }
 
 /** Who restores an abridged table. */
-export interface TableReader {
+export interface TableRecipient {
   /** |C|. */
   readonly inputs: number;
   /** Its place in C. */
-  readonly place: number;
+  readonly position: number;
   /** Its own keyed version digest for a key id, or null. */
-  readonly held: (id: Uint8Array) => Uint8Array | null;
+  readonly ownDigest: (id: Uint8Array) => Uint8Array | null;
 }
 
 /**
@@ -106,7 +106,7 @@ export interface TableReader {
  */
 export function restoreTable(
   bytes: Uint8Array,
-  { inputs, place, held }: TableReader,
+  { inputs, position: place, ownDigest: held }: TableRecipient,
   rule: ClassRule,
   maxRows: number,
 ): ConflictTable {
@@ -133,8 +133,8 @@ export function restoreTable(
       return held(id) ?? encodingError({ code: 'ENCODING_OUT_OF_RANGE', what: 'own version' });
     });
     const prefix = (isShown: boolean) => (isShown ? null : reader.bytes(Math.ceil(first / 8), 'first bits'));
-    const prefixes = first === 0 ? null : { bits: first, of: shown.map(prefix) };
-    return { id, column, digests, prefixes, standing: classify(column, rule) };
+    const prefixes = first === 0 ? null : { bits: first, values: shown.map(prefix) };
+    return { id, column, digests, prefixes, classification: classify(column, rule) };
   });
   reader.finish();
   return { inputs, rows };

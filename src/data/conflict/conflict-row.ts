@@ -1,4 +1,4 @@
-import type { Standing } from './key-class.js';
+import type { KeyClassification } from './key-class.js';
 
 /** Bytes of a keyed key id. */
 export const KEY_ID_LENGTH = 8;
@@ -20,7 +20,7 @@ export interface ConflictRow {
   /** What is shown of withheld digests all the same; null where that is nothing. */
   readonly prefixes: DigestPrefixes | null;
   /** What the columns say about this key. */
-  readonly standing: Standing;
+  readonly classification: KeyClassification;
 }
 
 /** The first bits of a row's withheld digests: as many as it takes to see that no settled key is hidden behind them. */
@@ -28,7 +28,7 @@ export interface DigestPrefixes {
   /** How many bits, from 1 to 128. */
   readonly bits: number;
   /** Those of version v at `v − 1`, in as few bytes as hold them, the rest of the last one zero; null where a digest is shown. */
-  readonly of: readonly (Uint8Array | null)[];
+  readonly values: readonly (Uint8Array | null)[];
 }
 
 /** The conflict table T: every key on which the inputs differ, in order of id. All else they hold is identical. */

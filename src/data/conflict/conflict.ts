@@ -15,9 +15,15 @@ import {
   KEY_ID_LENGTH,
   VERSION_DIGEST_LENGTH,
 } from './conflict-row.js';
-import { type DisclosureTerms, planDisclosures } from './disclosure.js';
+import { type DisclosureLimits, planDisclosures } from './disclosure.js';
 import { type ClassRule, classify } from './key-class.js';
-import { areLeastPrefixes, firstBits, mayBeVersion, prefixesOf, shownVersions } from './withheld-digests.js';
+import {
+  areMinimalPrefixes,
+  firstBits,
+  mayBeVersion,
+  minimalPrefixes,
+  shownVersions,
+} from './withheld-digests.js';
 
 export {
   type ConflictRow,
@@ -30,7 +36,7 @@ export {
 /** What decides which digests a table shows. */
 export interface TableRule extends ClassRule {
   /** What bounds forced disclosures, and so closes rows; left out where nothing does. */
-  readonly disclosure?: DisclosureTerms;
+  readonly disclosure?: DisclosureLimits;
 }
 
 /** What each input holds under one key id: a keyed version digest, or null for absence. */
@@ -63,10 +69,14 @@ export const isUnanimous = (held: Holdings): boolean => {
 };
 
 /** A row whose digests are still to come. */
-type BareRow = { -readonly [Part in keyof ConflictRow]: ConflictRow[Part] };
+type MutableRow = { -readonly [Part in keyof ConflictRow]: ConflictRow[Part] };
 
 /** Which versions of each row show a digest, in the order of the rows. */
-function shownIn(inputs: number, rows: readonly BareRow[], { faults, disclosure }: TableRule): boolean[][] {
+function shownVersionsByRow(
+  inputs: number,
+  rows: readonly MutableRow[],
+  { faults, disclosure }: TableRule,
+): boolean[][] {
   const plan = disclosure ? planDisclosures({ inputs, rows }, { faults, ...disclosure }) : null;
   return rows.map((row) => shownVersions(row, plan));
 }
@@ -82,22 +92,22 @@ export function buildConflictTable(
   holdings: Iterable<readonly [id: Uint8Array, holdings: Holdings]>,
   rule: TableRule,
 ): ConflictTable {
-  const rows: BareRow[] = [];
-  const digests = new Map<BareRow, readonly Uint8Array[]>();
+  const rows: MutableRow[] = [];
+  const digests = new Map<MutableRow, readonly Uint8Array[]>();
   for (const [id, held] of holdings) {
     if (isUnanimous(held)) continue;
     const { column, versions } = numberVersions(held);
-    const standing = classify(column, rule);
-    const row = { id, column, digests: versions.map(() => null), prefixes: null, standing };
+    const classification = classify(column, rule);
+    const row = { id, column, digests: versions.map(() => null), prefixes: null, classification };
     digests.set(row, versions);
     rows.push(row);
   }
   rows.sort((a, b) => compareBytes(a.id, b.id));
-  for (const [i, shown] of shownIn(inputs, rows, rule).entries()) {
+  for (const [i, shown] of shownVersionsByRow(inputs, rows, rule).entries()) {
     const row = rows[i]!;
     const versions = digests.get(row)!;
     row.digests = versions.map((version, v) => (shown[v] ? version : null));
-    row.prefixes = prefixesOf(row, versions, shown, rule);
+    row.prefixes = minimalPrefixes(row, versions, shown, rule);
   }
   return { inputs, rows };
 }
@@ -151,7 +161,7 @@ export function conflictTableCodec(inputs: number, rule: TableRule, maxRows: num
     }
     if (base !== largestGroup(column, versions) || !isCanonicalNumbering(column, versions)) refuse();
     const digests = new Array<null>(versions).fill(null);
-    return { id: rowId, column, digests, prefixes: null, standing: classify(column, rule) };
+    return { id: rowId, column, digests, prefixes: null, classification: classify(column, rule) };
   };
 
   const rows = list<ConflictRow>({ write: writeRow, read: readRow }, maxRows, 'conflict rows');
@@ -161,11 +171,11 @@ export function conflictTableCodec(inputs: number, rule: TableRule, maxRows: num
       for (const row of table.rows) writeDigests(writer, row);
     },
     read: (reader) => {
-      const read: BareRow[] = rows.read(reader);
+      const read: MutableRow[] = rows.read(reader);
       for (let i = 1; i < read.length; i++)
         if (compareBytes(read[i - 1]!.id, read[i]!.id) >= 0)
           encodingError({ code: 'ENCODING_NOT_CANONICAL', what: 'conflict rows', offset: reader.offset });
-      for (const [i, shown] of shownIn(inputs, read, rule).entries())
+      for (const [i, shown] of shownVersionsByRow(inputs, read, rule).entries())
         readDigests(reader, read[i]!, shown, rule);
       return { inputs, rows: read };
     },
@@ -176,12 +186,12 @@ function writeDigests(writer: Writer, { digests, prefixes }: ConflictRow): void 
   for (const shown of digests) if (shown !== null) digest.write(writer, shown);
   if (!prefixes) return;
   varint.write(writer, prefixes.bits);
-  for (const prefix of prefixes.of) if (prefix) prefixCodec(prefixes.bits).write(writer, prefix);
+  for (const prefix of prefixes.values) if (prefix) prefixCodec(prefixes.bits).write(writer, prefix);
 }
 
-function readDigests(reader: Reader, row: BareRow, shown: readonly boolean[], rule: ClassRule): void {
+function readDigests(reader: Reader, row: MutableRow, shown: readonly boolean[], rule: ClassRule): void {
   row.digests = shown.map((isShown) => (isShown ? digest.read(reader) : null));
-  if (areLeastPrefixes(row, null, shown, rule)) return;
+  if (areMinimalPrefixes(row, null, shown, rule)) return;
   const { offset } = reader;
   const refuse = (): never =>
     encodingError({ code: 'ENCODING_NOT_CANONICAL', what: 'withheld digests', offset });
@@ -189,19 +199,19 @@ function readDigests(reader: Reader, row: BareRow, shown: readonly boolean[], ru
   if (bits < 1 || bits > 8 * VERSION_DIGEST_LENGTH) refuse();
   const of = shown.map((isShown) => (isShown ? null : prefixCodec(bits).read(reader)));
   if (of.some((prefix) => prefix && !equalBytes(prefix, firstBits(prefix, bits)))) refuse();
-  row.prefixes = { bits, of };
-  if (!areLeastPrefixes(row, row.prefixes, shown, rule)) refuse();
+  row.prefixes = { bits, values: of };
+  if (!areMinimalPrefixes(row, row.prefixes, shown, rule)) refuse();
 }
 
 const prefixCodec = (bits: number): Codec<Uint8Array> => fixed(Math.ceil(bits / 8), 'first bits of a digest');
 
 /** The version (or absence, 0) that most inputs have; the smallest number among equals. */
 export function largestGroup(column: readonly number[], versions: number): number {
-  const support = supports(column, versions);
+  const support = countSupport(column, versions);
   return support.indexOf(Math.max(...support));
 }
 
-function supports(column: readonly number[], versions: number): number[] {
+function countSupport(column: readonly number[], versions: number): number[] {
   const counts = new Array<number>(versions + 1).fill(0);
   for (const version of column) counts[version]!++;
   return counts;
@@ -209,7 +219,7 @@ function supports(column: readonly number[], versions: number): number[] {
 
 /** Whether versions are numbered by support, then by first holder, each at least once. */
 function isCanonicalNumbering(column: readonly number[], versions: number): boolean {
-  const support = supports(column, versions);
+  const support = countSupport(column, versions);
   for (let version = 1; version <= versions; version++) {
     if (support[version] === 0) return false;
     if (version === 1) continue;

@@ -1,10 +1,10 @@
 import type { ConflictRow, ConflictTable } from './conflict-row.js';
-import { isOpened, type Standing } from './key-class.js';
+import { isOpened, type KeyClassification } from './key-class.js';
 
 /**
  * The reason why a row that would otherwise be disclosed stays closed.
- * - `too-few-holders`: fewer inputs hold its key than {@link DisclosureTerms.minHolders} demands.
- * - `rate-limit`: too many of its holders have reached their {@link DisclosureTerms.rateLimit} in this epoch.
+ * - `too-few-holders`: fewer inputs hold its key than {@link DisclosureLimits.minHolders} demands.
+ * - `rate-limit`: too many of its holders have reached their {@link DisclosureLimits.rateLimit} in this epoch.
  */
 export type ClosedReason = 'too-few-holders' | 'rate-limit';
 
@@ -26,7 +26,7 @@ export interface DisclosurePlan {
 }
 
 /** The limits on the records that a conflict table can make banks disclose. */
-export interface DisclosureTerms {
+export interface DisclosureLimits {
   /**
    * The holder threshold: the number of inputs that must hold a key, in any version, before a record under it leaves a bank.
    * It is 2f + 1 under the `private` profile. When it is left out, the classes of keys alone decide, which takes f + 1 holders.
@@ -38,11 +38,11 @@ export interface DisclosureTerms {
    * For each input, the number of records by which its rate limit is lowered because it claimed versions in earlier epochs
    * that never opened. All are zero when it is left out.
    */
-  readonly owed?: readonly number[];
+  readonly penalties?: readonly number[];
 }
 
 /** The limits on disclosure, together with the fault tolerance. */
-export interface DisclosureRule extends DisclosureTerms {
+export interface DisclosureRule extends DisclosureLimits {
   /** f. */
   readonly faults: number;
 }
@@ -70,38 +70,38 @@ export interface DealtVersion {
  * Not guaranteed: the rate limit is renewed in every epoch, so it keeps no record secret. Honest disputes are not served first.
  */
 export function planDisclosures(table: ConflictTable, rule: DisclosureRule): DisclosurePlan {
-  const { faults, minHolders = 0, rateLimit, owed = [] } = rule;
+  const { faults, minHolders = 0, rateLimit, penalties: owed = [] } = rule;
   const dealers = new Map<ConflictRow, readonly (readonly number[])[]>();
   const servers = new Map<ConflictRow, readonly number[]>();
   const closed = new Map<ConflictRow, ClosedReason>();
-  const left = Array.from({ length: table.inputs }, (_, input) => rateLimit - (owed[input] ?? 0));
+  const remaining = Array.from({ length: table.inputs }, (_, input) => rateLimit - (owed[input] ?? 0));
   /** The holders of each version that are below their rate limit, by version − 1. */
-  const ableOf = ({ column, digests }: ConflictRow): number[][] => {
-    const able: number[][] = digests.map(() => []);
+  const eligibleHolders = ({ column, digests }: ConflictRow): number[][] => {
+    const eligible: number[][] = digests.map(() => []);
     for (const [input, version] of column.entries())
-      if (version > 0 && left[input]! > 0) able[version - 1]!.push(input);
-    return able;
+      if (version > 0 && remaining[input]! > 0) eligible[version - 1]!.push(input);
+    return eligible;
   };
   const charge = (inputs: readonly number[]): void => {
-    for (const input of inputs) left[input]!--;
+    for (const input of inputs) remaining[input]!--;
   };
   for (const row of table.rows) {
-    const { standing, column } = row;
-    if (!isOpened(standing) && !hasWinner(standing)) continue;
-    if (standing.held < minHolders) {
+    const { classification, column } = row;
+    if (!isOpened(classification) && !hasWinner(classification)) continue;
+    if (classification.holderCount < minHolders) {
       closed.set(row, 'too-few-holders');
-    } else if (isOpened(standing)) {
-      const able = ableOf(row);
-      const withheld = column.filter((version) => version > 0 && able[version - 1]!.length === 0).length;
-      if (withheld > faults || able.flat().length <= faults) {
+    } else if (isOpened(classification)) {
+      const eligible = eligibleHolders(row);
+      const withheld = column.filter((version) => version > 0 && eligible[version - 1]!.length === 0).length;
+      if (withheld > faults || eligible.flat().length <= faults) {
         closed.set(row, 'rate-limit');
         continue;
       }
-      const dealing = able.map((supporters) => supporters.slice(0, faults + 1));
+      const dealing = eligible.map((supporters) => supporters.slice(0, faults + 1));
       dealers.set(row, dealing);
       charge(dealing.flat());
-    } else if (standing.support < 2 * faults + 1) {
-      const serving = ableOf(row)[standing.winner! - 1]!;
+    } else if (classification.support < 2 * faults + 1) {
+      const serving = eligibleHolders(row)[classification.winner! - 1]!;
       if (serving.length <= faults) {
         closed.set(row, 'rate-limit');
         continue;
@@ -114,7 +114,8 @@ export function planDisclosures(table: ConflictTable, rule: DisclosureRule): Dis
 }
 
 /** Whether a key is settled by a record, not by absence. */
-const hasWinner = (standing: Standing): boolean => standing.class === 'settled' && standing.winner! > 0;
+const hasWinner = (classification: KeyClassification): boolean =>
+  classification.class === 'settled' && classification.winner! > 0;
 
 /** What input `input` deals under a plan of this table, in the order of the rows. */
 export function dealtBy(table: ConflictTable, plan: DisclosurePlan, input: number): DealtVersion[] {

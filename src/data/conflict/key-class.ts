@@ -1,12 +1,12 @@
 import { majorityBound } from '../resolve/majority.js';
-import type { Absence } from '../schema/schema.js';
+import type { AbsencePolicy } from '../schema/schema.js';
 
 /** What decides the class of a key. */
 export interface ClassRule {
   /** f, the number of Byzantine banks to bear. */
   readonly faults: number;
   /** What it means that a bank lacks a record: a vote for absence, or no say. */
-  readonly absence: Absence;
+  readonly absence: AbsencePolicy;
   /**
    * Whether records may make no claim for some field, so that two that differ may both be right as far as they go; false
    * when it is left out. A version then settles a key only if at most f banks hold another: what these claim beyond it, no
@@ -24,15 +24,15 @@ export interface ClassRule {
 export type KeyClass = 'settled' | 'unvouched' | 'disputed';
 
 /** What the columns of the conflict table say about one key. */
-export interface Standing {
+export interface KeyClassification {
   /** `unanimous` never: such keys are not in the table. */
   readonly class: KeyClass;
   /** The winning version's number, 0 when absence won, null when nothing did. */
   readonly winner: number | null;
   /** h: the banks whose word counts, by the schema's absence rule. */
-  readonly holders: number;
+  readonly voterCount: number;
   /** Inputs that have the record in any version. */
-  readonly held: number;
+  readonly holderCount: number;
   /** Support of the best supported version. */
   readonly support: number;
   /**
@@ -48,8 +48,8 @@ export interface Standing {
  * holders, s supporters include at least s − L honest ones of h − L; s > (h + f)/2 ≥ (h + L)/2 gives
  * s − L > (h − L)/2: the winner has more than half of the honest holders, whoever the liars are.
  */
-export function settledBound(holders: number, faults: number): number {
-  return Math.max(Math.ceil((holders + faults + 1) / 2), faults + 1);
+export function settledBound(voters: number, faults: number): number {
+  return Math.max(Math.ceil((voters + faults + 1) / 2), faults + 1);
 }
 
 /**
@@ -61,7 +61,7 @@ export function settledBound(holders: number, faults: number): number {
 export const existenceBound = (inputs: number, faults: number): number => majorityBound(inputs, faults);
 
 /** Whether versions of a key are opened to be decided field by field: it is disputed, and it is agreed to exist. */
-export const isOpened = ({ class: keyClass, exists }: Pick<Standing, 'class' | 'exists'>): boolean =>
+export const isOpened = ({ class: keyClass, exists }: Pick<KeyClassification, 'class' | 'exists'>): boolean =>
   keyClass === 'disputed' && exists === true;
 
 function existence(held: number, inputs: number, { faults, absence }: ClassRule): boolean | null {
@@ -75,7 +75,7 @@ function existence(held: number, inputs: number, { faults, absence }: ClassRule)
  * Classifies a key from its column.
  * @param column for each input 0 (absent) or the number of its version
  */
-export function classify(column: readonly number[], rule: ClassRule): Standing {
+export function classify(column: readonly number[], rule: ClassRule): KeyClassification {
   const counts = new Map<number, number>();
   for (const version of column) counts.set(version, (counts.get(version) ?? 0) + 1);
   const held = column.length - (counts.get(0) ?? 0);
@@ -92,7 +92,7 @@ export function classify(column: readonly number[], rule: ClassRule): Standing {
   }
   const isPartial = rule.abstains === true && winner > 0 && held - support > rule.faults;
   if (support >= settledBound(holders, rule.faults) && !isPartial)
-    return { class: 'settled', winner, holders, held, support, exists };
+    return { class: 'settled', winner, voterCount: holders, holderCount: held, support, exists };
   const unsettled = held <= rule.faults ? 'unvouched' : 'disputed';
-  return { class: unsettled, winner: null, holders, held, support, exists };
+  return { class: unsettled, winner: null, voterCount: holders, holderCount: held, support, exists };
 }

@@ -1,6 +1,6 @@
+import type { ReconcileRequest } from '../outcome/request.js';
 import type { Entry } from '../records/dataset.js';
 import type { ConflictRow } from './conflict.js';
-import type { ReconcileRequest } from './reconcile-request.js';
 
 /**
  * The record that an input holds in a row, where whoever asks knows it: its version is open to all, or is the one that

@@ -1,7 +1,7 @@
 import { equalBytes, toHex } from '../../crypto/encoding/bytes.js';
 import { type ConflictRow, type DigestPrefixes, VERSION_DIGEST_LENGTH } from './conflict-row.js';
 import type { DisclosurePlan } from './disclosure.js';
-import { type ClassRule, classify, isOpened, type Standing } from './key-class.js';
+import { type ClassRule, classify, isOpened, type KeyClassification } from './key-class.js';
 
 /** Bits of a version digest. */
 const DIGEST_BITS = 8 * VERSION_DIGEST_LENGTH;
@@ -13,12 +13,12 @@ const DIGEST_BITS = 8 * VERSION_DIGEST_LENGTH;
  * @param plan null where nothing is closed
  */
 export function shownVersions(
-  row: Pick<ConflictRow, 'digests' | 'standing'>,
+  row: Pick<ConflictRow, 'digests' | 'classification'>,
   plan: DisclosurePlan | null,
 ): boolean[] {
-  const { class: keyClass, winner }: Standing = row.standing;
+  const { class: keyClass, winner }: KeyClassification = row.classification;
   if (plan?.closed.has(row as ConflictRow)) return row.digests.map(() => false);
-  if (isOpened(row.standing)) {
+  if (isOpened(row.classification)) {
     const dealers = plan?.dealers.get(row as ConflictRow);
     return row.digests.map((_, v) => !dealers || dealers[v]!.length > 0);
   }
@@ -61,7 +61,7 @@ function mayHideSettled(
  *
  * @param digests of all versions, withheld or not
  */
-export function prefixesOf(
+export function minimalPrefixes(
   row: Pick<ConflictRow, 'column'>,
   digests: readonly Uint8Array[],
   shown: readonly boolean[],
@@ -70,20 +70,20 @@ export function prefixesOf(
   for (let bits = 0; bits <= DIGEST_BITS; bits++) {
     const of = digests.map((digest, v) => (shown[v] ? null : firstBits(digest, bits)));
     if (!mayHideSettled(row, shown, (version) => toHex(of[version - 1]!), rule))
-      return bits === 0 ? null : { bits, of };
+      return bits === 0 ? null : { bits, values: of };
   }
   return null; // all bits tell the versions apart, and the row is what its column says
 }
 
-/** Whether these are the prefixes that {@link prefixesOf} gives for some digests: as long as they must be, and no longer. */
-export function areLeastPrefixes(
+/** Whether these are the prefixes that {@link minimalPrefixes} gives for some digests: as long as they must be, and no longer. */
+export function areMinimalPrefixes(
   row: Pick<ConflictRow, 'column'>,
   prefixes: DigestPrefixes | null,
   shown: readonly boolean[],
   rule: ClassRule,
 ): boolean {
   const hidesAt = (bits: number): boolean =>
-    mayHideSettled(row, shown, (version) => toHex(firstBits(prefixes!.of[version - 1]!, bits)), rule);
+    mayHideSettled(row, shown, (version) => toHex(firstBits(prefixes!.values[version - 1]!, bits)), rule);
   if (!prefixes) return !mayHideSettled(row, shown, () => '', rule);
   return hidesAt(prefixes.bits - 1) && !hidesAt(prefixes.bits);
 }
@@ -100,5 +100,5 @@ export function mayBeVersion(
   const shown = digests[version - 1];
   if (shown) return equalBytes(shown, digest);
   if (digests.some((other) => other !== null && equalBytes(other, digest))) return false;
-  return !prefixes || equalBytes(prefixes.of[version - 1]!, firstBits(digest, prefixes.bits));
+  return !prefixes || equalBytes(prefixes.values[version - 1]!, firstBits(digest, prefixes.bits));
 }

@@ -2,16 +2,16 @@ import { equalBytes, toHex } from '../../crypto/encoding/bytes.js';
 import type { ConflictRow } from '../conflict/conflict.js';
 import { existenceBound, settledBound } from '../conflict/key-class.js';
 import { anyRecord, knownRecord } from '../conflict/known-records.js';
-import type { ReconcileRequest } from '../conflict/reconcile-request.js';
 import type { Entry } from '../records/dataset.js';
+import { listedNames } from '../resolve/bank-names.js';
 import { agree } from '../resolve/claims.js';
-import { listedNames } from '../resolve/names.js';
 import { isAbstention, mayAbstain } from '../schema/field.js';
 import type { Value } from '../schema/value.js';
 import type { KeyDecision } from './decide.js';
+import type { ReconcileRequest } from './request.js';
 
 /** Inputs that hold the same version of a key. */
-export interface Side {
+export interface BreakSide {
   /** Their names. */
   readonly banks: readonly string[];
   /**
@@ -46,7 +46,7 @@ export interface Break {
   /** Names of the inputs that are known to differ from what won; empty where nothing did. */
   readonly dissenters: readonly string[];
   /** Every input is in one of them: those with a record in the order of the table's versions, then those without. */
-  readonly sides: readonly Side[];
+  readonly sides: readonly BreakSide[];
   /** The number of the override that decided it, where one did. */
   readonly override?: number;
   /** Support of the best supported version. */
@@ -54,7 +54,7 @@ export interface Break {
 }
 
 /** Numbers that differ from the agreed one by no more than the field's tolerance: no break. */
-export interface Tolerated {
+export interface ToleratedDifference {
   /** The key's id under the agreed draft's key. */
   readonly id: Uint8Array;
   /** The name of the field. */
@@ -75,13 +75,13 @@ export type RowDecision =
   | { readonly type: 'open' };
 
 /** What there is to tell of one row. */
-export interface Differences {
+export interface RowFindings {
   readonly breaks: readonly Break[];
-  readonly tolerated: readonly Tolerated[];
+  readonly tolerated: readonly ToleratedDifference[];
 }
 
 /** Names of the inputs in this version (0: absent) of a row. */
-export function inVersion(
+export function banksWithVersion(
   request: ReconcileRequest,
   row: ConflictRow,
   test: (version: number) => boolean,
@@ -94,98 +94,102 @@ export function inVersion(
  * their field's tolerance of the agreed one, which are told apart, empty fields that are no claims, and, where absence is no
  * say, that some lack the key.
  */
-export function differencesIn(request: ReconcileRequest, row: ConflictRow, result: RowDecision): Differences {
+export function differencesIn(request: ReconcileRequest, row: ConflictRow, result: RowDecision): RowFindings {
   if (result.type === 'open') return { breaks: [openBreak(request, row)], tolerated: [] };
   if (result.type === 'absent') return { breaks: [absentBreak(request, row)], tolerated: [] };
-  const found = new RowDifferences(request, row, result);
+  const found = new RowComparison(request, row, result);
   return { breaks: found.breaks, tolerated: found.tolerated };
 }
 
 /** What all breaks of a row have in common. */
-const commonOf = (request: ReconcileRequest, row: ConflictRow) => ({
+const sharedMembers = (request: ReconcileRequest, row: ConflictRow) => ({
   id: row.id,
   entry: anyRecord(request, row),
-  holders: inVersion(request, row, (version) => version !== 0),
-  support: row.standing.support,
+  holders: banksWithVersion(request, row, (version) => version !== 0),
+  support: row.classification.support,
 });
 
 /** One side for each version, with what is known of it, and one for who lacks the key. */
 function sidesOf(
   request: ReconcileRequest,
   row: ConflictRow,
-  holds: (version: number, entry: Entry | null) => Side['holds'],
-): Side[] {
+  holds: (version: number, entry: Entry | null) => BreakSide['holds'],
+): BreakSide[] {
   const found = [...new Set(row.column)].sort((a, b) => (a || Infinity) - (b || Infinity));
   return found.map((version) => {
     const entry = version === 0 ? null : knownRecord(request, row, row.column.indexOf(version));
-    return { banks: inVersion(request, row, (v) => v === version), holds: holds(version, entry), entry };
+    return {
+      banks: banksWithVersion(request, row, (v) => v === version),
+      holds: holds(version, entry),
+      entry,
+    };
   });
 }
 
 /** A row of which nothing was decided. */
 function openBreak(request: ReconcileRequest, row: ConflictRow): Break {
-  const { standing } = row;
+  const { classification } = row;
   const { banks, faults } = request;
   const common = {
-    ...commonOf(request, row),
+    ...sharedMembers(request, row),
     field: null,
     dissenters: [],
     sides: sidesOf(request, row, (version) => (version === 0 ? 'none' : 'other')),
   };
   const whole = { ...common, about: 'record' as const, state: 'unresolved' as const };
-  const voices = `best version has ${standing.support} of ${standing.holders} voices`;
+  const voices = `best version has ${classification.support} of ${classification.voterCount} voices`;
   const closed = request.closed.get(row);
   if (closed === 'too-few-holders')
     return {
       ...whole,
-      reason: `held by too few: ${standing.held} of ${banks.length} hold it, and the private profile discloses a key only if ${2 * faults + 1} do`,
+      reason: `held by too few: ${classification.holderCount} of ${banks.length} hold it, and the private profile discloses a key only if ${2 * faults + 1} do`,
     };
   if (closed === 'rate-limit')
     return {
       ...whole,
       reason: `${voices}; it stays closed in this epoch: its holders reached the disclosure rate limit`,
     };
-  if (standing.class === 'unvouched')
+  if (classification.class === 'unvouched')
     return {
       ...common,
       about: 'existence',
       state: 'unvouched',
-      reason: `held by ${standing.held} of ${banks.length} banks; ${faults + 1} must hold it before an honest one is sure to`,
+      reason: `held by ${classification.holderCount} of ${banks.length} banks; ${faults + 1} must hold it before an honest one is sure to`,
     };
-  if (standing.exists === null)
+  if (classification.exists === null)
     return {
       ...whole,
       about: 'existence',
-      reason: `${standing.held} of ${banks.length} hold it, ${banks.length - standing.held} do not; ${existenceBound(banks.length, faults)} decide whether it exists`,
+      reason: `${classification.holderCount} of ${banks.length} hold it, ${banks.length - classification.holderCount} do not; ${existenceBound(banks.length, faults)} decide whether it exists`,
     };
-  const bound = settledBound(standing.holders, faults);
+  const bound = settledBound(classification.voterCount, faults);
   return { ...whole, reason: `${voices}, ${bound} settle it; its versions were not opened` };
 }
 
 /** The break of a key that was agreed not to exist: its holders differ. */
 function absentBreak(request: ReconcileRequest, row: ConflictRow): Break {
-  const common = commonOf(request, row);
-  const absent = request.banks.length - row.standing.held;
+  const common = sharedMembers(request, row);
+  const absent = request.banks.length - row.classification.holderCount;
   return {
     ...common,
     field: null,
     about: 'existence',
     state: 'divergent',
-    reason: `${absent} of ${request.banks.length} do not hold it; ${verb(common.holders, 'holds', 'hold')} it`,
+    reason: `${absent} of ${request.banks.length} do not hold it; ${namesWithVerb(common.holders, 'holds', 'hold')} it`,
     dissenters: common.holders,
     sides: sidesOf(request, row, (version) => (version === 0 ? 'agreed' : 'other')),
   };
 }
 
 /** `a, b differ`. */
-const verb = (names: readonly string[], one: string, many: string): string =>
+const namesWithVerb = (names: readonly string[], one: string, many: string): string =>
   `${listedNames(names)} ${names.length === 1 ? one : many}`;
 
 /** Who differs from the record that was agreed for a row, and in what. */
-class RowDifferences {
+class RowComparison {
   readonly breaks: Break[] = [];
-  readonly tolerated: Tolerated[] = [];
-  readonly #common: ReturnType<typeof commonOf>;
+  readonly tolerated: ToleratedDifference[] = [];
+  readonly #common: ReturnType<typeof sharedMembers>;
   readonly #keyDigest: Uint8Array;
   readonly #records = new Map<number, Entry | null>();
 
@@ -194,14 +198,14 @@ class RowDifferences {
     private readonly row: ConflictRow,
     private readonly result: Extract<RowDecision, { type: 'settled' | 'decided' }>,
   ) {
-    this.#common = commonOf(request, row);
+    this.#common = sharedMembers(request, row);
     this.#keyDigest = result.type === 'settled' ? result.winner.keyDigest : result.decision.keyDigest;
     request.schema.fields.forEach((_, f) => {
-      if (!request.schema.keyIndexes.includes(f)) this.#field(f);
+      if (!request.schema.keyIndexes.includes(f)) this.#compareField(f);
     });
-    this.#hidden();
-    this.#twins();
-    this.#lacking();
+    this.#reportHidden();
+    this.#reportFalseElements();
+    this.#reportMissing();
   }
 
   /** The record of a version that is known and of this key: two keys may, with luck and work, have one id. */
@@ -220,7 +224,7 @@ class RowDifferences {
     return result.type === 'settled' ? result.winner.values[f]! : result.decision.values[f];
   }
 
-  #holds(f: number, version: number): Side['holds'] {
+  #holds(f: number, version: number): BreakSide['holds'] {
     if (version === 0) return 'none';
     const entry = this.#record(version);
     if (!entry) return 'hidden';
@@ -232,39 +236,39 @@ class RowDifferences {
     return agree(value, agreed, field.tolerance) ? 'near' : 'other';
   }
 
-  #field(f: number): void {
+  #compareField(f: number): void {
     const { request, row, result } = this;
     const field = request.schema.fields[f]!;
-    const named = (holds: Side['holds']): string[] =>
-      inVersion(request, row, (version) => version !== 0 && this.#holds(f, version) === holds);
-    const tell = (rest: Pick<Break, 'state' | 'reason' | 'dissenters' | 'agreed'>): void => {
+    const named = (holds: BreakSide['holds']): string[] =>
+      banksWithVersion(request, row, (version) => version !== 0 && this.#holds(f, version) === holds);
+    const report = (rest: Pick<Break, 'state' | 'reason' | 'dissenters' | 'agreed'>): void => {
       const sides = sidesOf(request, row, (version) => this.#holds(f, version));
       this.breaks.push({ ...this.#common, field: field.name, about: 'field', sides, ...rest });
     };
-    const left =
+    const unresolved =
       result.type === 'decided' ? result.decision.unresolved.find((each) => each.field === field.name) : null;
-    if (left) {
-      tell({ state: 'unresolved', reason: left.reason, dissenters: [] });
+    if (unresolved) {
+      report({ state: 'unresolved', reason: unresolved.reason, dissenters: [] });
       return;
     }
     const near = named('near');
     if (near.length > 0) this.tolerated.push({ id: row.id, field: field.name, banks: near });
     const dissenters = named('other');
     if (dissenters.length === 0) return;
-    const silent = named('empty').length;
-    const claim = silent === 0 ? '' : `, ${silent} claim none`;
+    const abstentions = named('empty').length;
+    const claim = abstentions === 0 ? '' : `, ${abstentions} claim none`;
     const agreed = this.#agreed(f);
     const what = agreed === null ? 'leave it empty, as agreed' : 'hold the agreed value';
-    const reason = `${named('agreed').length} of ${row.standing.held} ${what}${claim}; ${verb(dissenters, 'differs', 'differ')}`;
-    tell({ state: 'divergent', reason, dissenters, agreed });
+    const reason = `${named('agreed').length} of ${row.classification.holderCount} ${what}${claim}; ${namesWithVerb(dissenters, 'differs', 'differ')}`;
+    report({ state: 'divergent', reason, dissenters, agreed });
   }
 
   /** Inputs whose records nobody here knows, where that is all that can be said of the row, or they are sure to differ. */
-  #hidden(): void {
+  #reportHidden(): void {
     const { request, row, result } = this;
-    const { support, held, winner } = row.standing;
+    const { support, holderCount: held, winner } = row.classification;
     const isHidden = (version: number) => version !== 0 && this.#record(version) === null;
-    const hidden = inVersion(request, row, isHidden);
+    const hidden = banksWithVersion(request, row, isHidden);
     const isSettled = result.type === 'settled';
     // Another version may only claim less, where an empty field is no claim.
     const isSure = isSettled && !mayAbstain(request.schema);
@@ -275,8 +279,8 @@ class RowDifferences {
       about: 'record',
       state: 'divergent',
       reason: isSettled
-        ? `${support} of ${held} hold one version; ${isSure ? verb(hidden, 'differs', 'differ') : `${verb(hidden, 'holds', 'hold')} another, which may only claim less`}`
-        : `decided without what ${verb(hidden, 'holds', 'hold')}, which was not opened`,
+        ? `${support} of ${held} hold one version; ${isSure ? namesWithVerb(hidden, 'differs', 'differ') : `${namesWithVerb(hidden, 'holds', 'hold')} another, which may only claim less`}`
+        : `decided without what ${namesWithVerb(hidden, 'holds', 'hold')}, which was not opened`,
       dissenters: isSure ? hidden : [],
       sides: sidesOf(request, row, (version) => {
         if (version === 0) return 'none';
@@ -287,26 +291,27 @@ class RowDifferences {
   }
 
   /** Versions that are one record under two tags. No field shows that; a version with more than f holders has the true one. */
-  #twins(): void {
+  #reportFalseElements(): void {
     const { request, row } = this;
-    if (!this.#common.entry?.witnesses) return;
+    if (!this.#common.entry?.oprfElements) return;
     const texts = row.digests.map((_, v) => this.#record(v + 1)).map((entry) => entry && toHex(entry.bytes));
     /** Versions are in order of support: the first with these bytes, unless it is this one; else 0. */
-    const twinOf = (version: number): number => {
+    const originalOf = (version: number): number => {
       const first = texts[version - 1] ? texts.indexOf(texts[version - 1]!) + 1 : 0;
       return first === version ? 0 : first;
     };
-    const twins = inVersion(request, row, (version) => twinOf(version) > 0);
-    if (twins.length === 0) return;
+    const duplicates = banksWithVersion(request, row, (version) => originalOf(version) > 0);
+    if (duplicates.length === 0) return;
     const isFalse = (version: number): boolean =>
-      twinOf(version) > 0 && inVersion(request, row, (v) => v === twinOf(version)).length > request.faults;
+      originalOf(version) > 0 &&
+      banksWithVersion(request, row, (v) => v === originalOf(version)).length > request.faults;
     this.breaks.push({
       ...this.#common,
       field: null,
       about: 'record',
       state: 'divergent',
-      reason: `${verb(twins, 'holds', 'hold')} the record of other banks under another tag: one of the witnesses is false`,
-      dissenters: inVersion(request, row, isFalse),
+      reason: `${namesWithVerb(duplicates, 'holds', 'hold')} the record of other banks under another tag: one of the witnesses is false`,
+      dissenters: banksWithVersion(request, row, isFalse),
       sides: sidesOf(request, row, (version) => {
         if (version === 0) return 'none';
         if (!this.#record(version)) return 'hidden';
@@ -317,16 +322,16 @@ class RowDifferences {
   }
 
   /** Where absence is a vote, those who lack a key that exists differ. */
-  #lacking(): void {
+  #reportMissing(): void {
     const { request, row } = this;
-    const lacking = inVersion(request, row, (version) => version === 0);
+    const lacking = banksWithVersion(request, row, (version) => version === 0);
     if (request.schema.absence !== 'vote' || lacking.length === 0) return;
     this.breaks.push({
       ...this.#common,
       field: null,
       about: 'existence',
       state: 'divergent',
-      reason: `${row.standing.held} of ${request.banks.length} hold it; ${verb(lacking, 'lacks', 'lack')} it`,
+      reason: `${row.classification.holderCount} of ${request.banks.length} hold it; ${namesWithVerb(lacking, 'lacks', 'lack')} it`,
       dissenters: lacking,
       sides: sidesOf(request, row, (version) => (version === 0 ? 'none' : 'agreed')),
     });

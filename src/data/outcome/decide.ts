@@ -1,12 +1,11 @@
 import { toHex } from '../../crypto/encoding/bytes.js';
 import { isConcordatError } from '../../crypto/encoding/error.js';
 import type { ConflictRow } from '../conflict/conflict.js';
-import type { ReconcileRequest } from '../conflict/reconcile-request.js';
-import { keyWitness } from '../oprf/witnessed.js';
+import { keyElementOf } from '../oprf/wire-record.js';
 import type { Entry } from '../records/dataset.js';
 import { canonicalClaims, decided, unresolved } from '../resolve/claims.js';
 import {
-  type Claim,
+  type FieldClaim,
   type HostFunctions,
   majority,
   type Resolution,
@@ -14,7 +13,8 @@ import {
 } from '../resolve/resolve.js';
 import { type Field, isAbstention } from '../schema/field.js';
 import { checkValue, type Value } from '../schema/value.js';
-import type { HostAnswer } from './decide-key.js';
+import type { HostAnswer } from './host-rules.js';
+import type { ReconcileRequest } from './request.js';
 
 /** How one field came to its value. */
 export interface FieldDecision {
@@ -37,7 +37,7 @@ export interface KeyDecision {
   /** SHA-256 of the key, 32 bytes. */
   readonly keyDigest: Uint8Array;
   /** What opens it, where it is a tag; 32 bytes. */
-  readonly witness?: Uint8Array;
+  readonly oprfElement?: Uint8Array;
   /** `undefined` where a field stays open. */
   readonly values: readonly (Value | undefined)[];
   /** How each decided field came about. */
@@ -72,22 +72,22 @@ export function decideFields(
   versions: readonly (Entry | null)[],
   rules: HostRules = {},
 ): KeyDecision | null {
-  const open = ofOneKey(row, versions);
+  const open = versionsOfMajorityKey(row, versions);
   const first = open.find((entry) => entry !== null);
   if (!first) return null;
   // Liars can open any key under a made-up tag with this row's id: a tag is true once an honest bank is among those behind it.
-  if (first.witnesses && row.column.filter((version) => open[version - 1]).length <= request.faults)
+  if (first.oprfElements && row.column.filter((version) => open[version - 1]).length <= request.faults)
     return null;
   const answer = rules.decide?.(row, open);
   const closed = open.filter((entry) => entry === null).length;
   const suffix = closed === 0 ? '' : `; ${closed} of ${open.length} versions were not opened`;
   const values: (Value | undefined)[] = [];
   const fields: FieldDecision[] = [];
-  const left: { field: string; reason: string }[] = [];
+  const openFields: { field: string; reason: string }[] = [];
   request.schema.fields.forEach((field, f) => {
     const resolution = request.schema.keyIndexes.includes(f)
-      ? keyOf(request, row, first.values[f]!)
-      : checked(field, resolve({ request, row, open, rules }, f, answer));
+      ? resolveKeyField(request, row, first.values[f]!)
+      : validateResolution(field, resolve({ request, row, open, rules }, f, answer));
     if (resolution.state === 'decided') {
       const names = (inputs: readonly number[]): string[] => inputs.map((input) => request.banks[input]!);
       values.push(resolution.value);
@@ -101,10 +101,10 @@ export function decideFields(
       });
     } else {
       values.push(undefined);
-      left.push({ field: field.name, reason: resolution.reason + suffix });
+      openFields.push({ field: field.name, reason: resolution.reason + suffix });
     }
   });
-  return { keyDigest: first.keyDigest, ...keyWitness(first), values, fields, unresolved: left };
+  return { keyDigest: first.keyDigest, ...keyElementOf(first), values, fields, unresolved: openFields };
 }
 
 /**
@@ -113,7 +113,7 @@ export function decideFields(
  * view's key before the banks fix their records, and among a million keys of its victim one collides after 2^44 tries.
  * At most f holders are liars, so as soon as more than f honest ones are open it is the liars' versions that do not count.
  */
-function ofOneKey(row: ConflictRow, versions: readonly (Entry | null)[]): (Entry | null)[] {
+function versionsOfMajorityKey(row: ConflictRow, versions: readonly (Entry | null)[]): (Entry | null)[] {
   const holders = new Map<string, number>();
   const names = row.digests.map((_, v) => {
     const entry = versions[v] ?? null;
@@ -145,7 +145,7 @@ function resolve(dispute: Dispute, f: number, answer: HostAnswer | undefined): R
   const versionOf = (input: number): Entry | null => open[(row.column[input] ?? 0) - 1] ?? null;
   const withholds = (input: number): boolean => (row.column[input] ?? 0) > 0 && versionOf(input) === null;
   const withheld = row.column.filter((_, input) => withholds(input)).length;
-  if (claims.length === 0 && field.empty === 'abstain') return unclaimed(withheld, request.faults);
+  if (claims.length === 0 && field.empty === 'abstain') return resolveUnclaimed(withheld, request.faults);
   return resolveField(field, claims, {
     faults: request.faults,
     bankIds: request.banks,
@@ -168,7 +168,7 @@ function resolve(dispute: Dispute, f: number, answer: HostAnswer | undefined): R
  * may all be liars, who could as well claim what only they say, and leave the field open; were it open for that, one liar
  * that withholds could open every such field.
  */
-const unclaimed = (withheld: number, faults: number): Resolution =>
+const resolveUnclaimed = (withheld: number, faults: number): Resolution =>
   withheld <= faults
     ? {
         state: 'decided',
@@ -184,7 +184,7 @@ const unclaimed = (withheld: number, faults: number): Resolution =>
  * Who says what about one field: inputs with the same value of it stand together, whatever else they differ in. An empty
  * field is a claim unless the schema says that it is none.
  */
-function claimsOf({ request: { schema }, row, open }: Dispute, field: number): Claim[] {
+function claimsOf({ request: { schema }, row, open }: Dispute, field: number): FieldClaim[] {
   const claims = new Map<Value, number[]>();
   row.column.forEach((version, input) => {
     const entry = open[version - 1];
@@ -199,13 +199,13 @@ function claimsOf({ request: { schema }, row, open }: Dispute, field: number): C
 }
 
 /** A value of the key, which all holders have: they are more than f, or the key would not be agreed to exist. */
-function keyOf({ faults, banks }: ReconcileRequest, row: ConflictRow, value: Value): Resolution {
+function resolveKeyField({ faults, banks }: ReconcileRequest, row: ConflictRow, value: Value): Resolution {
   const holders = banks.flatMap((_, input) => (row.column[input]! > 0 ? [input] : []));
   return majority([{ value, banks: holders }], { faults, bankIds: banks, withheld: 0, tolerance: null });
 }
 
 /** A decision by code of the host may be for a value that the field cannot have: then there is none. */
-function checked(field: Field, resolution: Resolution): Resolution {
+function validateResolution(field: Field, resolution: Resolution): Resolution {
   if (resolution.state === 'unresolved') return resolution;
   try {
     checkValue(field, resolution.value);

@@ -5,22 +5,28 @@ import { rootOfLeaves } from '../../crypto/merkle/merkle-layers.js';
 import type { ConflictRow } from '../conflict/conflict.js';
 import { isOpened, type KeyClass, settledBound } from '../conflict/key-class.js';
 import { knownRecord } from '../conflict/known-records.js';
-import type { ReconcileRequest } from '../conflict/reconcile-request.js';
-import { keyWitness } from '../oprf/witnessed.js';
+import { keyElementOf } from '../oprf/wire-record.js';
 import type { Entry } from '../records/dataset.js';
 import { recordDigest } from '../records/record.js';
 import { encodeStatistics, type OpenedStatistics } from '../records/statistics.js';
 import { agree } from '../resolve/claims.js';
 import { isAbstention } from '../schema/field.js';
 import type { Value } from '../schema/value.js';
-import { type Break, differencesIn, inVersion, type RowDecision, type Tolerated } from './breaks.js';
+import { annotateOverride, applyOverride } from './apply-override.js';
+import {
+  type Break,
+  banksWithVersion,
+  differencesIn,
+  type RowDecision,
+  type ToleratedDifference,
+} from './breaks.js';
 import { decideFields, type FieldDecision, type HostRules } from './decide.js';
-import { hostDecider, type ReconcileRules } from './decide-key.js';
-import { type Learnt, learntIn } from './learnt.js';
-import { overridden, withOverride } from './overriding.js';
+import { hostDecider, type ReconcileRules } from './host-rules.js';
+import { type LearnedElement, learnedElementsOf } from './learnt.js';
+import type { ReconcileRequest } from './request.js';
 import { ResultLeaves, rowDigest, type TreeOpening, type TreeRow, type UndecidedKey } from './result-tree.js';
 
-export type { Break, Side, Tolerated } from './breaks.js';
+export type { Break, BreakSide, ToleratedDifference } from './breaks.js';
 
 /** How many keys of the union fell into which class. `unresolved` counts the disputed keys left without a decision. */
 export interface Totals {
@@ -50,7 +56,7 @@ export interface OutcomeRow {
   /** SHA-256 of the key's canonical bytes, 32 bytes; under the private profile the tag of that. */
   readonly keyDigest: Uint8Array;
   /** What opens that tag, 32 bytes. */
-  readonly witness?: Uint8Array;
+  readonly oprfElement?: Uint8Array;
   /** Values in the schema's order; `undefined` where a field could not be decided. */
   readonly values: readonly (Value | undefined)[];
 }
@@ -66,7 +72,7 @@ export interface Explanation extends FieldDecision {
 }
 
 /** A bank that claims versions which were to be opened and never were. */
-export interface Unopened {
+export interface UnopenedVersions {
   /** Its name. */
   readonly bank: string;
   /** Keys of which it claims such a version. */
@@ -96,15 +102,15 @@ export interface Outcome {
    */
   readonly breaks: readonly Break[];
   /** Numbers that are not the agreed ones and within their field's tolerance of them: no breaks, and counted apart. */
-  readonly tolerated?: readonly Tolerated[];
+  readonly tolerated?: readonly ToleratedDifference[];
   /**
    * Whose versions of disputed keys, which were to be opened, no bank could open, in the order of the inputs. Their rate limit in
    * the next epochs is lowered by them. No proof of a fault: slices of an honest bank stay out of W too where the network is
    * late.
    */
-  readonly unopened?: readonly Unopened[];
+  readonly unopened?: readonly UnopenedVersions[];
   /** Witnesses that this bank need not buy when it takes over what others hold, if there are any. */
-  readonly learnt?: readonly Learnt[];
+  readonly learnedElements?: readonly LearnedElement[];
   /** What became of each row of the table: what breaks are told from. */
   readonly decisions?: ReadonlyMap<ConflictRow, RowDecision>;
   /** How the fields of settled and disputed keys came to their values; nothing of unanimous keys. */
@@ -135,19 +141,19 @@ export function reconcileOutcome(request: ReconcileRequest, rules: ReconcileRule
 
   const addRecord = (entry: Entry): void => {
     const { keyDigest, values } = entry;
-    rows.push({ keyDigest, values, ...keyWitness(entry) });
-    leaves.push({ keyDigest, digest: entry.witnesses ? recordDigest(schema, entry.bytes) : entry.digest });
+    rows.push({ keyDigest, values, ...keyElementOf(entry) });
+    leaves.push({ keyDigest, digest: entry.oprfElements ? recordDigest(schema, entry.bytes) : entry.digest });
   };
-  const addDecided = ({ keyDigest, values, witness }: OutcomeRow): void => {
-    rows.push({ keyDigest, values, ...(witness && { witness }) });
+  const addDecided = ({ keyDigest, values, oprfElement: witness }: OutcomeRow): void => {
+    rows.push({ keyDigest, values, ...(witness && { oprfElement: witness }) });
     leaves.push({ keyDigest, digest: rowDigest(schema, values) });
   };
 
   for (const entry of request.common) addRecord(entry);
   for (const row of table.rows) {
-    const keyClass = request.closed.has(row) ? 'disputed' : row.standing.class;
+    const keyClass = request.closed.has(row) ? 'disputed' : row.classification.class;
     const ruled = decideRow(request, row, host);
-    const result = overridden(request, row, ruled);
+    const result = applyOverride(request, row, ruled);
     decisions.set(row, result);
     totals[keyClass]++;
     if (result.type === 'settled') addRecord(result.winner);
@@ -166,7 +172,7 @@ export function reconcileOutcome(request: ReconcileRequest, rules: ReconcileRule
   if (request.overrides)
     for (const [place, { override }] of leaves.entries())
       if (override) byOverride.rows.push([place, override]);
-  const learnt = learntIn(request);
+  const learnedElements = learnedElementsOf(request);
   const tree: TreeOpening = {
     ...(byOverride.rows.length + byOverride.absent > 0 && { overridden: byOverride }),
     secret: hash('result-salt', request.salt),
@@ -182,11 +188,11 @@ export function reconcileOutcome(request: ReconcileRequest, rules: ReconcileRule
     statistics,
     rows,
     decisions,
-    ...(learnt.length > 0 && { learnt }),
+    ...(learnedElements.length > 0 && { learnedElements }),
     unopened: (request.unopened ?? []).flatMap((keys, input) =>
       keys > 0 ? [{ bank: request.banks[input]!, keys }] : [],
     ),
-    ...tellOutcome(request, decisions),
+    ...describeOutcome(request, decisions),
   };
 }
 
@@ -194,13 +200,13 @@ export function reconcileOutcome(request: ReconcileRequest, rules: ReconcileRule
  * What there is to tell of a result, by what is known to whoever asks: breaks, what is tolerated, and explanations. The
  * result itself does not depend on it.
  */
-export function tellOutcome(
+export function describeOutcome(
   request: ReconcileRequest,
   decisions: ReadonlyMap<ConflictRow, RowDecision>,
-): Pick<Outcome, 'breaks' | 'explanations'> & { readonly tolerated: readonly Tolerated[] } {
+): Pick<Outcome, 'breaks' | 'explanations'> & { readonly tolerated: readonly ToleratedDifference[] } {
   const differences = [...decisions].map(([row, result]) => {
     const { breaks, tolerated } = differencesIn(request, row, result);
-    return { breaks: breaks.map((each) => withOverride(request, row, result, each)), tolerated };
+    return { breaks: breaks.map((each) => annotateOverride(request, row, result, each)), tolerated };
   });
   return {
     breaks: differences.flatMap(({ breaks }) => breaks),
@@ -210,15 +216,15 @@ export function tellOutcome(
 }
 
 function decideRow(request: ReconcileRequest, row: ConflictRow, host: HostRules): RowDecision {
-  const { standing } = row;
+  const { classification } = row;
   if (request.closed.has(row)) return { type: 'open' };
-  if (standing.exists === false) return { type: 'absent' };
+  if (classification.exists === false) return { type: 'absent' };
   const versions = request.versions.get(row) ?? [];
-  if (standing.class === 'settled') {
-    const winner = versions[standing.winner! - 1];
+  if (classification.class === 'settled') {
+    const winner = versions[classification.winner! - 1];
     return winner ? { type: 'settled', winner } : { type: 'open' };
   }
-  const decision = isOpened(standing) ? decideFields(request, row, versions, host) : null;
+  const decision = isOpened(classification) ? decideFields(request, row, versions, host) : null;
   return decision ? { type: 'decided', decision } : { type: 'open' };
 }
 
@@ -227,7 +233,7 @@ function explain(request: ReconcileRequest, row: ConflictRow, result: RowDecisio
   if (result.type !== 'decided') return [];
   const { keyDigest, fields } = result.decision;
   const { versions } = request;
-  const hidden = inVersion(request, row, (v) => v !== 0 && !versions.get(row)?.[v - 1]);
+  const hidden = banksWithVersion(request, row, (v) => v !== 0 && !versions.get(row)?.[v - 1]);
   const { keyIndexes } = request.schema;
   return fields.map((field, f) => ({
     ...field,
@@ -247,7 +253,7 @@ function explainSettled(request: ReconcileRequest, row: ConflictRow, winner: Ent
     const hidden: string[] = [];
     for (const [input, version] of row.column.entries()) {
       if (version === 0) continue;
-      const entry = version === row.standing.winner ? winner : knownRecord(request, row, input);
+      const entry = version === row.classification.winner ? winner : knownRecord(request, row, input);
       // Whoever makes no claim for the field is neither for its value nor against it.
       if (entry && isAbstention(field, entry.values[f]!) && winner.values[f] !== null) continue;
       const side = isKey
@@ -268,7 +274,7 @@ function explainSettled(request: ReconcileRequest, row: ConflictRow, winner: Ent
       supporters,
       dissenters,
       hidden,
-      margin: row.standing.support - settledBound(row.standing.holders, faults),
+      margin: row.classification.support - settledBound(row.classification.voterCount, faults),
     };
   });
 }

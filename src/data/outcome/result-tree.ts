@@ -105,8 +105,9 @@ export function rowDigest(schema: Schema, values: readonly (Value | undefined)[]
 export const rowContent = (digest: Uint8Array, override: number | undefined): Uint8Array =>
   override === undefined ? digest : concatBytes(digest, uint64(override));
 
-const NOTHING = new Uint8Array(0);
-const nth = (hashes: Uint8Array, index: number): Uint8Array => hashes.subarray(32 * index, 32 * index + 32);
+const EMPTY = new Uint8Array(0);
+const hashAt = (hashes: Uint8Array, index: number): Uint8Array =>
+  hashes.subarray(32 * index, 32 * index + 32);
 
 /** The leaves of a result: the root of RFC 9162 over them is the result root. Keeps 64 bytes a leaf. */
 export class ResultLeaves {
@@ -137,7 +138,7 @@ export class ResultLeaves {
 
   /** Opens one commitment, and tells nothing of another salt. */
   salt(index: number): Uint8Array {
-    return nth(this.#salts, index);
+    return hashAt(this.#salts, index);
   }
 
   /** The bytes of a {@link TreeEntry}. */
@@ -159,7 +160,7 @@ export class ResultLeaves {
     writeNumber(this.size, memory, at + 5);
     if (name.length < 32) memory.fill(0, at + 9, at + 41);
     memory.set(name, at + 9);
-    memory.set(nth(this.#commitments, index), at + 41);
+    memory.set(hashAt(this.#commitments, index), at + 41);
     return at + ENTRY_LENGTH;
   }
 
@@ -169,7 +170,7 @@ export class ResultLeaves {
       const name = concatBytes(opening.idKey, new Uint8Array(12));
       writeNumber(rows.length, name, 16);
       writeNumber(opening.overridden?.absent ?? 0, name, 20);
-      return { kind: LEAF.head, name, content: NOTHING };
+      return { kind: LEAF.head, name, content: EMPTY };
     }
     const row = rows[index - 1];
     if (row)
@@ -180,6 +181,6 @@ export class ResultLeaves {
       };
     const key = opening.undecided[index - 1 - rows.length];
     if (key) return { kind: LEAF.undecided, name: key.id, content: classContent(key.unvouched) };
-    return { kind: LEAF.statistics, name: NOTHING, content: opening.statisticsRoot };
+    return { kind: LEAF.statistics, name: EMPTY, content: opening.statisticsRoot };
   }
 }

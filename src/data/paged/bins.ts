@@ -1,26 +1,33 @@
 import { hashEach } from '../../crypto/hashes/hash.js';
-import { inKeyOrder } from '../records/key-order.js';
+import { sortByKey } from '../records/key-order.js';
 import { DIGEST } from '../records/record-store.js';
 import type { Schema } from '../schema/schema.js';
-import { copyWords, DIGEST_WORDS, Growing, type Pages, PRINT_WORDS, wordsOf } from './paged-records.js';
+import {
+  copyWords,
+  DIGEST_WORDS,
+  FINGERPRINT_WORDS,
+  GrowableBuffer,
+  type Pages,
+  wordsOf,
+} from './paged-records.js';
 
 /** One for each first byte of a key digest. */
 export const BINS = 256;
 /** The words of a record in a bin: key digest, record digest, fingerprint, line, length, then canonical bytes up to a word. */
-const PRINT = 2 * DIGEST_WORDS;
-const LINE = PRINT + PRINT_WORDS;
+const FINGERPRINT = 2 * DIGEST_WORDS;
+const LINE = FINGERPRINT + FINGERPRINT_WORDS;
 const LENGTH = LINE + 1;
 const HEAD = LENGTH + 1;
 /** Bytes of a bin from which on they go to a page. */
 const PAGE_BYTES = 2 ** 16;
 /** Records that are hashed together. */
 const BATCH = 256;
-const NO_PRINT = new Int32Array(PRINT_WORDS);
+const NO_FINGERPRINT = new Int32Array(FINGERPRINT_WORDS);
 
 const wordsFor = (length: number): number => HEAD + ((length + 3) >>> 2);
 
 /** Records one after the other, each known by the word at which it begins; its key digest stands there. */
-export class Bin extends Growing {
+export class Bin extends GrowableBuffer {
   line(at: number): number {
     return this.words[at + LINE]! >>> 0;
   }
@@ -33,16 +40,16 @@ export class Bin extends Growing {
 /** A distribution sort: records are hashed, and dealt by key digest into bins, of which one at a time is sorted in memory. */
 export class Bins {
   readonly #bins = Array.from({ length: BINS }, () => ({
-    rest: new Growing(),
+    rest: new GrowableBuffer(),
     pages: [] as number[],
     count: 0,
   }));
   readonly #batch = new Bin();
-  readonly #keys = new Growing();
+  readonly #keys = new GrowableBuffer();
   readonly #starts = new Int32Array(BATCH + 1);
   readonly #keyStarts = new Int32Array(BATCH + 1);
   readonly #hashes = new Uint8Array(2 * DIGEST * BATCH);
-  #waiting = 0;
+  #batchSize = 0;
 
   constructor(
     private readonly schema: Schema,
@@ -52,24 +59,24 @@ export class Bins {
   /** Takes copies of a record's canonical bytes and of those of its key. */
   add(record: Uint8Array, key: Uint8Array, line: number, print: Int32Array | null): void {
     const batch = this.#batch;
-    const at = batch.take(4 * wordsFor(record.length)) >>> 2;
-    copyWords(print ?? NO_PRINT, 0, batch.words, at + PRINT, PRINT_WORDS);
+    const at = batch.allocate(4 * wordsFor(record.length)) >>> 2;
+    copyWords(print ?? NO_FINGERPRINT, 0, batch.words, at + FINGERPRINT, FINGERPRINT_WORDS);
     batch.words[at + LINE] = line;
     batch.words[at + LENGTH] = record.length;
     batch.bytes.set(record, 4 * (at + HEAD));
-    const to = this.#keys.take(key.length);
+    const to = this.#keys.allocate(key.length);
     this.#keys.bytes.set(key, to);
-    this.#starts[++this.#waiting] = batch.used >>> 2;
-    this.#keyStarts[this.#waiting] = this.#keys.used;
-    if (this.#waiting === BATCH) this.#deal();
+    this.#starts[++this.#batchSize] = batch.used >>> 2;
+    this.#keyStarts[this.#batchSize] = this.#keys.used;
+    if (this.#batchSize === BATCH) this.#distribute();
   }
 
   /** Loads a bin, once, and returns where its records begin, in order of key digest. */
   load(number: number, into: Bin): Uint32Array {
-    if (this.#waiting > 0) this.#deal();
+    if (this.#batchSize > 0) this.#distribute();
     const { rest, pages, count } = this.#bins[number]!;
     const append = (bytes: Uint8Array): void => {
-      const to = into.take(bytes.length);
+      const to = into.allocate(bytes.length);
       into.bytes.set(bytes, to);
     };
     into.drain();
@@ -82,12 +89,12 @@ export class Bins {
       places[i] = i;
       copyWords(into.words, at, keys, DIGEST_WORDS * i, DIGEST_WORDS);
     }
-    const order = inKeyOrder({ keyDigests: new Uint8Array(keys.buffer) }, places);
+    const order = sortByKey({ keyDigests: new Uint8Array(keys.buffer) }, places);
     for (let i = 0; i < count; i++) order[i] = starts[order[i]!]!;
     return order;
   }
 
-  #deal(): void {
+  #distribute(): void {
     const [batch, starts, keyStarts, keys] = [this.#batch, this.#starts, this.#keyStarts, this.#keys.drain()];
     const writeKey = (i: number, memory: Uint8Array, at: number): number => {
       let end = at;
@@ -99,27 +106,27 @@ export class Bins {
       memory.set(record, at);
       return at + record.length;
     };
-    hashEach('key', [this.schema.digest], this.#waiting, writeKey, this.#hashes);
+    hashEach('key', [this.schema.digest], this.#batchSize, writeKey, this.#hashes);
     hashEach(
       'record',
       [this.schema.digest],
-      this.#waiting,
+      this.#batchSize,
       writeRecord,
       this.#hashes.subarray(DIGEST * BATCH),
     );
     const hashes = wordsOf(this.#hashes);
-    for (let i = 0; i < this.#waiting; i++) {
+    for (let i = 0; i < this.#batchSize; i++) {
       const bin = this.#bins[this.#hashes[DIGEST * i]!]!;
       const length = starts[i + 1]! - starts[i]!;
-      const to = bin.rest.take(4 * length) >>> 2;
+      const to = bin.rest.allocate(4 * length) >>> 2;
       const { words } = bin.rest;
       copyWords(hashes, DIGEST_WORDS * i, words, to, DIGEST_WORDS);
       copyWords(hashes, DIGEST_WORDS * (BATCH + i), words, to + DIGEST_WORDS, DIGEST_WORDS);
-      copyWords(batch.words, starts[i]! + PRINT, words, to + PRINT, length - PRINT);
+      copyWords(batch.words, starts[i]! + FINGERPRINT, words, to + FINGERPRINT, length - FINGERPRINT);
       bin.count++;
       if (bin.rest.used >= PAGE_BYTES) bin.pages.push(this.scratch.append(bin.rest.drain()));
     }
     batch.drain();
-    this.#waiting = 0;
+    this.#batchSize = 0;
   }
 }

@@ -1,40 +1,40 @@
-import { type PagedRecords, PRINT_WORDS } from './paged-records.js';
+import { FINGERPRINT_WORDS, type PagedRecords } from './paged-records.js';
 
 /**
  * The records of the last reading by the fingerprints of their rows, and which of them have come again: an open hash table.
  * Fingerprints are under a secret key, so no file makes it slow.
  */
-export class KnownRows {
+export class PreviousRows {
   /** By row of the last reading, the line in which it came again; 0 where it has not. */
   readonly lines: Uint32Array;
-  readonly #prints: Int32Array;
+  readonly #fingerprints: Int32Array;
   /** Row + 1, or 0. At most half full. */
   readonly #slots: Int32Array;
 
   constructor(records: PagedRecords) {
-    const prints = records.prints();
+    const prints = records.fingerprints();
     const slots = new Int32Array(2 ** Math.ceil(Math.log2(2 * records.size + 1)));
     const mask = slots.length - 1;
-    for (let row = 0, at = 0; row < records.size; row++, at += PRINT_WORDS) {
+    for (let row = 0, at = 0; row < records.size; row++, at += FINGERPRINT_WORDS) {
       if ((prints[at]! | prints[at + 1]! | prints[at + 2]! | prints[at + 3]!) === 0) continue;
       let slot = prints[at]! & mask;
       while (slots[slot] !== 0) slot = (slot + 1) & mask;
       slots[slot] = row + 1;
     }
     this.lines = new Uint32Array(records.size);
-    this.#prints = prints;
+    this.#fingerprints = prints;
     this.#slots = slots;
   }
 
   /** Notes that a row has come again. False for one that is new, or has come before: that one is a duplicate. */
   keep(print: Int32Array, line: number): boolean {
-    const prints = this.#prints;
+    const prints = this.#fingerprints;
     const mask = this.#slots.length - 1;
     for (let slot = print[0]! & mask; this.#slots[slot] !== 0; slot = (slot + 1) & mask) {
       const row = this.#slots[slot]! - 1;
       let same = 0;
-      while (same < PRINT_WORDS && prints[PRINT_WORDS * row + same] === print[same]) same++;
-      if (same < PRINT_WORDS) continue;
+      while (same < FINGERPRINT_WORDS && prints[FINGERPRINT_WORDS * row + same] === print[same]) same++;
+      if (same < FINGERPRINT_WORDS) continue;
       if (this.lines[row] !== 0) return false;
       this.lines[row] = line;
       return this.lines[row] !== 0;

@@ -1,4 +1,10 @@
-import { DIGEST, type DigestBlock, type Entry, entryAt, type Records } from '../records/record-store.js';
+import {
+  DIGEST,
+  type DigestBlock,
+  type Entry,
+  entryAt,
+  type RecordStorage,
+} from '../records/record-store.js';
 import type { Schema } from '../schema/schema.js';
 
 /**
@@ -13,14 +19,14 @@ export interface Pages {
 }
 
 /** Rows of a block, which is three pages: key and record digests; offsets and canonical bytes; fingerprints. */
-const BLOCK = 512;
-const [DIGESTS, BYTES, PRINTS, COLUMNS] = [0, 1, 2, 3];
+const BLOCK_ROWS = 512;
+const [DIGESTS, BYTES, FINGERPRINTS, COLUMNS] = [0, 1, 2, 3];
 /** Blocks of a column that stay in memory. */
-const CACHED = 16;
+const CACHED_BLOCKS = 16;
 /** Words of 32 bits of a digest. */
 export const DIGEST_WORDS = DIGEST / 4;
 /** Words of the fingerprint of the row that a record was read from; all zero for none. */
-export const PRINT_WORDS = 4;
+export const FINGERPRINT_WORDS = 4;
 
 /** The same memory as words, in the machine's order of bytes. */
 export const wordsOf = (bytes: Uint8Array): Int32Array =>
@@ -32,13 +38,13 @@ export function copyWords(from: Int32Array, at: number, into: Int32Array, to: nu
 }
 
 /** Bytes that grow, also seen as words. */
-export class Growing {
+export class GrowableBuffer {
   bytes: Uint8Array = new Uint8Array(0);
   words: Int32Array = new Int32Array(0);
   used = 0;
 
   /** Takes so many more bytes, and returns where they begin. */
-  take(length: number): number {
+  allocate(length: number): number {
     const at = this.used;
     this.used += length;
     if (this.used > this.bytes.length) {
@@ -64,8 +70,8 @@ interface Page extends DigestBlock {
 }
 
 /** Records in order of key digest on pages, of which a few are in memory. */
-export class PagedRecords implements Records {
-  readonly #cache = new Array<Page | null>(COLUMNS * CACHED).fill(null);
+export class PagedRecords implements RecordStorage {
+  readonly #cache = new Array<Page | null>(COLUMNS * CACHED_BLOCKS).fill(null);
   readonly #entries = new Map<number, Entry>();
 
   /** @param pages as a {@link PageWriter} wrote so many records of this schema */
@@ -95,22 +101,22 @@ export class PagedRecords implements Records {
   }
 
   /** The fingerprints of all rows. */
-  prints(): Int32Array {
-    const prints = new Int32Array(PRINT_WORDS * this.size);
-    for (let row = 0; row < this.size; row += BLOCK)
-      prints.set(this.#page(row, PRINTS).words, PRINT_WORDS * row);
+  fingerprints(): Int32Array {
+    const prints = new Int32Array(FINGERPRINT_WORDS * this.size);
+    for (let row = 0; row < this.size; row += BLOCK_ROWS)
+      prints.set(this.#page(row, FINGERPRINTS).words, FINGERPRINT_WORDS * row);
     return prints;
   }
 
   /** Hands the rows from one up to another to a writer, as they are. */
   copy(from: number, to: number, writer: PageWriter): void {
     for (let row = from; row < to; ) {
-      const count = Math.min(to - row, BLOCK - (row % BLOCK), writer.room);
+      const count = Math.min(to - row, BLOCK_ROWS - (row % BLOCK_ROWS), writer.freeRows);
       writer.addRun(
         this.#page(row, DIGESTS),
         this.#page(row, BYTES),
-        this.#page(row, PRINTS),
-        row % BLOCK,
+        this.#page(row, FINGERPRINTS),
+        row % BLOCK_ROWS,
         count,
       );
       row += count;
@@ -123,9 +129,9 @@ export class PagedRecords implements Records {
   }
 
   #page(row: number, column: number): Page {
-    const first = row - (row % BLOCK);
-    const number = COLUMNS * (first / BLOCK) + column;
-    const slot = number % (COLUMNS * CACHED);
+    const first = row - (row % BLOCK_ROWS);
+    const number = COLUMNS * (first / BLOCK_ROWS) + column;
+    const slot = number % (COLUMNS * CACHED_BLOCKS);
     const known = this.#cache[slot];
     if (known?.first === first) return known;
     const bytes = this.pages.read(number);
@@ -134,7 +140,7 @@ export class PagedRecords implements Records {
       bytes,
       words: wordsOf(bytes),
       keyDigests: bytes,
-      digests: bytes.subarray(DIGEST * BLOCK),
+      digests: bytes.subarray(DIGEST * BLOCK_ROWS),
     };
     this.#cache[slot] = page;
     return page;
@@ -144,69 +150,69 @@ export class PagedRecords implements Records {
 /** Writes records, which come in order of key digest, on pages that were empty. */
 export class PageWriter {
   size = 0;
-  readonly #digests = new Int32Array(2 * DIGEST_WORDS * BLOCK);
-  readonly #prints = new Int32Array(PRINT_WORDS * BLOCK);
-  readonly #bytes = new Growing();
+  readonly #digests = new Int32Array(2 * DIGEST_WORDS * BLOCK_ROWS);
+  readonly #fingerprints = new Int32Array(FINGERPRINT_WORDS * BLOCK_ROWS);
+  readonly #bytes = new GrowableBuffer();
 
   constructor(private readonly pages: Pages) {
     this.#begin();
   }
 
   /** Rows that the block under way has room for. */
-  get room(): number {
-    return BLOCK - (this.size % BLOCK);
+  get freeRows(): number {
+    return BLOCK_ROWS - (this.size % BLOCK_ROWS);
   }
 
   /** @param words from `at` on the key digest, the record digest and the fingerprint */
   add(words: Int32Array, at: number, record: Uint8Array): void {
-    const row = this.size % BLOCK;
+    const row = this.size % BLOCK_ROWS;
     copyWords(words, at, this.#digests, DIGEST_WORDS * row, DIGEST_WORDS);
-    copyWords(words, at + DIGEST_WORDS, this.#digests, DIGEST_WORDS * (BLOCK + row), DIGEST_WORDS);
-    copyWords(words, at + 2 * DIGEST_WORDS, this.#prints, PRINT_WORDS * row, PRINT_WORDS);
-    const to = this.#bytes.take(record.length);
+    copyWords(words, at + DIGEST_WORDS, this.#digests, DIGEST_WORDS * (BLOCK_ROWS + row), DIGEST_WORDS);
+    copyWords(words, at + 2 * DIGEST_WORDS, this.#fingerprints, FINGERPRINT_WORDS * row, FINGERPRINT_WORDS);
+    const to = this.#bytes.allocate(record.length);
     this.#bytes.bytes.set(record, to);
     this.#bytes.words[row + 1] = to + record.length;
     this.#added(1);
   }
 
-  /** Neighbouring rows of another block, no more than there is {@link room} for. */
+  /** Neighbouring rows of another block, no more than there is {@link freeRows} for. */
   addRun(digests: Page, records: Page, prints: Page, from: number, count: number): void {
-    const row = this.size % BLOCK;
-    for (const half of [0, BLOCK]) {
+    const row = this.size % BLOCK_ROWS;
+    for (const half of [0, BLOCK_ROWS]) {
       const at = DIGEST_WORDS * (half + from);
       this.#digests.set(digests.words.subarray(at, at + DIGEST_WORDS * count), DIGEST_WORDS * (half + row));
     }
-    this.#prints.set(
-      prints.words.subarray(PRINT_WORDS * from, PRINT_WORDS * (from + count)),
-      PRINT_WORDS * row,
+    this.#fingerprints.set(
+      prints.words.subarray(FINGERPRINT_WORDS * from, FINGERPRINT_WORDS * (from + count)),
+      FINGERPRINT_WORDS * row,
     );
     const start = records.words[from]!;
     const run = records.bytes.subarray(start, records.words[from + count]!);
-    const to = this.#bytes.take(run.length);
+    const to = this.#bytes.allocate(run.length);
     this.#bytes.bytes.set(run, to);
     for (let i = 1; i <= count; i++) this.#bytes.words[row + i] = to + records.words[from + i]! - start;
     this.#added(count);
   }
 
   end(schema: Schema): PagedRecords {
-    if (this.room < BLOCK) this.#flush(BLOCK - this.room);
+    if (this.freeRows < BLOCK_ROWS) this.#flush(BLOCK_ROWS - this.freeRows);
     return new PagedRecords(schema, this.pages, this.size);
   }
 
   #added(count: number): void {
     this.size += count;
-    if (this.room === BLOCK) this.#flush(BLOCK);
+    if (this.freeRows === BLOCK_ROWS) this.#flush(BLOCK_ROWS);
   }
 
   #flush(rows: number): void {
-    this.pages.append(new Uint8Array(this.#digests.buffer, 0, DIGEST * (BLOCK + rows)));
+    this.pages.append(new Uint8Array(this.#digests.buffer, 0, DIGEST * (BLOCK_ROWS + rows)));
     this.pages.append(this.#bytes.drain());
-    this.pages.append(new Uint8Array(this.#prints.buffer, 0, 4 * PRINT_WORDS * rows));
+    this.pages.append(new Uint8Array(this.#fingerprints.buffer, 0, 4 * FINGERPRINT_WORDS * rows));
     this.#begin();
   }
 
   #begin(): void {
-    this.#bytes.take(4 * (BLOCK + 1));
+    this.#bytes.allocate(4 * (BLOCK_ROWS + 1));
     this.#bytes.words[0] = this.#bytes.used;
   }
 }

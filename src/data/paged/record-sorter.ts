@@ -3,35 +3,35 @@ import { Dataset } from '../records/dataset.js';
 import { DIGEST } from '../records/record-store.js';
 import type { Schema } from '../schema/schema.js';
 import { BINS, Bin, Bins } from './bins.js';
-import { KnownRows } from './known-rows.js';
+import { PreviousRows } from './known-rows.js';
 import { type PagedRecords, type Pages, PageWriter } from './paged-records.js';
 
 /** Where a book is sorted and kept. */
-export interface Paging {
+export interface SorterStorage {
   /** Empty; takes the records. */
   readonly pages: Pages;
   /** Empty; not needed after the last row is sorted. */
   readonly scratch: Pages;
   /** The secret key of fingerprints, 16 bytes; null where nothing is kept for a later reading. */
-  readonly printKey: Uint8Array | null;
+  readonly fingerprintKey: Uint8Array | null;
   /** The last reading by the same rules and under that key. */
-  readonly earlier: PagedRecords | null;
+  readonly previous: PagedRecords | null;
 }
 
 /** One of the rows that have one key. */
-export interface Twin {
+export interface KeyedRow {
   readonly line: number;
   readonly record: Uint8Array;
 }
 
 /** A row that cannot be read, but for its key. */
-export interface Suspect {
+export interface UnreadableRow {
   readonly line: number;
   readonly keyDigest: Uint8Array;
 }
 
 /** Whether a key is kept that has several rows (in order of line) or a suspect one. Only if all of them are one record. */
-export type Judge = (twins: readonly Twin[], suspect: Suspect | undefined) => boolean;
+export type DuplicateHandler = (twins: readonly KeyedRow[], suspect: UnreadableRow | undefined) => boolean;
 
 function compare(a: Uint8Array, from: number, b: Uint8Array, at: number): number {
   for (let i = 0; i < DIGEST; i++) if (a[from + i] !== b[at + i]) return a[from + i]! - b[at + i]!;
@@ -44,29 +44,29 @@ export class RecordSorter {
   readonly bins: Bins;
   /** Rows that were not read again. */
   kept = 0;
-  readonly #known: KnownRows | null;
+  readonly #previousRows: PreviousRows | null;
   readonly #writer: PageWriter;
   /** The first row of the last reading that is not merged yet. */
-  #old = 0;
+  #nextPrevious = 0;
 
   constructor(
     private readonly schema: Schema,
-    readonly paging: Paging,
+    readonly storage: SorterStorage,
   ) {
-    this.bins = new Bins(schema, paging.scratch);
-    this.#known = paging.earlier && new KnownRows(paging.earlier);
-    this.#writer = new PageWriter(paging.pages);
+    this.bins = new Bins(schema, storage.scratch);
+    this.#previousRows = storage.previous && new PreviousRows(storage.previous);
+    this.#writer = new PageWriter(storage.pages);
   }
 
   /** Keeps the record of a row that the last reading had too; false where the row is to be read. */
   keep(print: Int32Array, line: number): boolean {
-    if (!this.#known?.keep(print, line)) return false;
+    if (!this.#previousRows?.keep(print, line)) return false;
     this.kept++;
     return true;
   }
 
   /** Merges what is new with what was kept; the records of rows that did not come again are gone. */
-  end(suspects: readonly Suspect[], judge: Judge): Dataset {
+  end(suspects: readonly UnreadableRow[], judge: DuplicateHandler): Dataset {
     const waiting = [...suspects].sort((a, b) => compareBytes(b.keyDigest, a.keyDigest) || b.line - a.line);
     const bin = new Bin();
     for (let number = 0; number < BINS; number++) {
@@ -76,35 +76,35 @@ export class RecordSorter {
         let to = from + 1;
         while (to < order.length && compare(bin.bytes, 4 * at, bin.bytes, 4 * order[to]!) === 0) to++;
         while (waiting.length > 0 && compare(waiting.at(-1)!.keyDigest, 0, bin.bytes, 4 * at) < 0)
-          this.#onlyKept(waiting.pop()!, judge);
+          this.#checkKeptRow(waiting.pop()!, judge);
         const isSuspect =
           waiting.length > 0 && compare(waiting.at(-1)!.keyDigest, 0, bin.bytes, 4 * at) === 0;
-        const kept = this.#upTo(bin.bytes, 4 * at);
+        const kept = this.#copyUpTo(bin.bytes, 4 * at);
         const isAlone = to === from + 1 && !kept && !isSuspect;
         if (
           isAlone ||
-          judge(twinsOf(bin, order.subarray(from, to), kept), isSuspect ? waiting.pop() : undefined)
+          judge(rowsOfKey(bin, order.subarray(from, to), kept), isSuspect ? waiting.pop() : undefined)
         )
           this.#writer.add(bin.words, at, bin.record(at));
         from = to;
       }
     }
-    while (waiting.length > 0) this.#onlyKept(waiting.pop()!, judge);
-    if (this.paging.earlier) this.#copy(this.paging.earlier.size);
+    while (waiting.length > 0) this.#checkKeptRow(waiting.pop()!, judge);
+    if (this.storage.previous) this.#copy(this.storage.previous.size);
     return Dataset.sorted(this.schema, this.#writer.end(this.schema));
   }
 
   /** A suspect key that no new row has. */
-  #onlyKept(suspect: Suspect, judge: Judge): void {
-    const kept = this.#upTo(suspect.keyDigest, 0);
-    if (kept && judge([kept], suspect)) this.#old--;
+  #checkKeptRow(suspect: UnreadableRow, judge: DuplicateHandler): void {
+    const kept = this.#copyUpTo(suspect.keyDigest, 0);
+    if (kept && judge([kept], suspect)) this.#nextPrevious--;
   }
 
   /** Writes the kept records below a key digest. One that has it is passed over, and returned. */
-  #upTo(key: Uint8Array, at: number): Twin | null {
-    const { earlier } = this.paging;
+  #copyUpTo(key: Uint8Array, at: number): KeyedRow | null {
+    const { previous: earlier } = this.storage;
     if (!earlier) return null;
-    let row = this.#old;
+    let row = this.#nextPrevious;
     let order = -1;
     for (; row < earlier.size; row++) {
       const { first, keyDigests } = earlier.digestsAround(row);
@@ -112,23 +112,23 @@ export class RecordSorter {
       if (order >= 0) break;
     }
     this.#copy(row);
-    const line = order === 0 ? this.#known!.lines[this.#old++]! : 0;
+    const line = order === 0 ? this.#previousRows!.lines[this.#nextPrevious++]! : 0;
     return line === 0 ? null : { line, record: earlier.bytes(row) };
   }
 
   #copy(end: number): void {
-    const { lines } = this.#known!;
-    for (let from = this.#old; from < end; ) {
+    const { lines } = this.#previousRows!;
+    for (let from = this.#nextPrevious; from < end; ) {
       let to = from;
       while (to < end && lines[to] !== 0) to++;
-      this.paging.earlier!.copy(from, to, this.#writer);
+      this.storage.previous!.copy(from, to, this.#writer);
       from = to + 1;
     }
-    this.#old = end;
+    this.#nextPrevious = end;
   }
 }
 
-function twinsOf(bin: Bin, starts: Uint32Array, kept: Twin | null): Twin[] {
-  const twins = Array.from(starts, (at): Twin => ({ line: bin.line(at), record: bin.record(at) }));
+function rowsOfKey(bin: Bin, starts: Uint32Array, kept: KeyedRow | null): KeyedRow[] {
+  const twins = Array.from(starts, (at): KeyedRow => ({ line: bin.line(at), record: bin.record(at) }));
   return twins.concat(kept ?? []).sort((a, b) => a.line - b.line);
 }

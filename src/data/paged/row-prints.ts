@@ -4,7 +4,7 @@ import { SipHasher } from '../../crypto/hashes/siphash.js';
  * Fingerprints of rows as their source gives them: SipHash-2-4-128, under a key that whoever writes rows does not know, of the
  * cells that are read, each after its length and whether it is typed.
  */
-export class RowPrints {
+export class RowFingerprinter {
   readonly #hasher: SipHasher;
   readonly #units: Uint16Array;
 
@@ -19,7 +19,7 @@ export class RowPrints {
   }
 
   /** Four words, until the next call; null for a row of more than some 30,000 letters. */
-  of(cells: readonly string[], typed: readonly boolean[] | undefined): Int32Array | null {
+  fingerprint(cells: readonly string[], typed: readonly boolean[] | undefined): Int32Array | null {
     const units = this.#units;
     let at = 0;
     for (const column of this.columns) {

@@ -1,11 +1,11 @@
 import { ConcordatError, isConcordatError } from '../../crypto/encoding/error.js';
 import type { Field } from '../schema/field.js';
+import { redactKey } from '../schema/redaction.js';
 import type { Schema } from '../schema/schema.js';
-import { maskedKey } from '../schema/sensitive.js';
 import { readValue, type Value, valueError } from '../schema/value.js';
-import { inKeyOrder, KeyIndex, placeOf } from './key-order.js';
+import { KeyIndex, searchKey, sortByKey } from './key-order.js';
 import { decodeRecord, formatKey, keyDigest, recordDigest, writeRecord } from './record.js';
-import { DIGEST, type Entry, RecordStore, type Records } from './record-store.js';
+import { DIGEST, type Entry, type RecordStorage, RecordStore } from './record-store.js';
 
 export type { Entry } from './record-store.js';
 
@@ -28,9 +28,9 @@ export type DatasetError =
   /** No record has the key digest that stands in this place, from 0, of those to be removed. */
   | { readonly code: 'DATASET_KEY_UNKNOWN'; readonly place: number }
   /** It is not tagged under the key that the manifest names. */
-  | { readonly code: 'DATASET_NOT_TAGGED' }
+  | { readonly code: 'DATASET_OPRF_REQUIRED' }
   /** It is tagged, and this is done with the plain one. */
-  | { readonly code: 'DATASET_TAGGED' };
+  | { readonly code: 'DATASET_NOT_PLAIN' };
 
 /** What {@link Dataset.update} changes. */
 export interface DatasetChanges {
@@ -41,7 +41,7 @@ export interface DatasetChanges {
 }
 
 /** What a tagged data set was made from. */
-export interface Tagging {
+export interface OprfOrigin {
   /** The consortium's key that its tags are under, 32 bytes. */
   readonly publicKey: Uint8Array;
   /** The whole book, under plain digests. */
@@ -87,15 +87,20 @@ export class Dataset {
   /** What its records are checked and ordered by. */
   readonly schema: Schema;
   /** @internal where its records are, perhaps among those of others */
-  readonly store: Records;
+  readonly store: RecordStorage;
   /** @internal the rows of the store that are its records, in order of key digest */
   readonly rows: Uint32Array;
-  /** Null unless `WitnessCache.tagged` made it: then tags stand wherever digests are spoken of. */
-  readonly tagging: Tagging | null;
+  /** Null unless `OprfElementCache.tagged` made it: then tags stand wherever digests are spoken of. */
+  readonly oprf: OprfOrigin | null;
   #entries: readonly Entry[] | undefined;
 
-  private constructor(schema: Schema, store: Records, rows: Uint32Array, tagging: Tagging | null = null) {
-    this.tagging = tagging;
+  private constructor(
+    schema: Schema,
+    store: RecordStorage,
+    rows: Uint32Array,
+    tagging: OprfOrigin | null = null,
+  ) {
+    this.oprf = tagging;
     this.schema = schema;
     this.store = store;
     this.rows = rows;
@@ -117,7 +122,7 @@ export class Dataset {
 
   /** The record with this key digest (32 bytes), found by halving. */
   get(keyDigest: Uint8Array): Entry | undefined {
-    const row = this.rows[placeOf(this.store, this.rows, keyDigest)];
+    const row = this.rows[searchKey(this.store, this.rows, keyDigest)];
     return row === undefined ? undefined : this.store.entry(row);
   }
 
@@ -138,13 +143,13 @@ export class Dataset {
       find: (values: readonly Value[]) => number | null,
     ) => void,
   ): Dataset {
-    const { add, drop, find, end } = Dataset.begin(schema);
+    const { add, drop, find, end } = Dataset.builder(schema);
     fill(add, drop, find);
     return end();
   }
 
   /** @internal as {@link Dataset.build}, for records that come over time */
-  static begin(schema: Schema) {
+  static builder(schema: Schema) {
     const store = new RecordStore(schema);
     const index = new KeyIndex(store);
     const dropped = new Set<number>();
@@ -163,14 +168,14 @@ export class Dataset {
       const earlier = index.find(key);
       if (earlier >= 0) {
         const identical = !dropped.has(earlier) && store.holds(earlier, bytes);
-        duplicateKey(store.size, earlier, maskedKey(schema, formatKey(schema, values)), identical);
+        throwDuplicateKey(store.size, earlier, redactKey(schema, formatKey(schema, values)), identical);
       }
       index.add(store.add(bytes, key));
     };
     const end = (): Dataset => {
       const all = new Uint32Array(store.size).map((_, row) => row);
       const rows = dropped.size === 0 ? all : all.filter((row) => !dropped.has(row));
-      return new Dataset(schema, store, inKeyOrder(store, rows));
+      return new Dataset(schema, store, sortByKey(store, rows));
     };
     return { add, drop, find, end };
   }
@@ -181,7 +186,7 @@ export class Dataset {
    * cause; `DATASET_DUPLICATE_KEY` when two rows have the same key.
    */
   static fromRecords(schema: Schema, rows: Iterable<readonly Value[]>): Dataset {
-    return Dataset.build(schema, (add) => eachRow(rows, add));
+    return Dataset.build(schema, (add) => forEachRow(rows, add));
   }
 
   /**
@@ -190,7 +195,7 @@ export class Dataset {
    * the new one lacks. One that is on disk is copied into memory first.
    *
    * @throws {@link DatasetError} `DATASET_ROW_INVALID` and `DATASET_DUPLICATE_KEY` as {@link Dataset.fromRecords} does, of the
-   * records given; `DATASET_KEY_UNKNOWN`; `DATASET_TAGGED`
+   * records given; `DATASET_KEY_UNKNOWN`; `DATASET_NOT_PLAIN`
    * @example
    * ```ts
    * import { Dataset, defineSchema } from 'concordat';
@@ -215,51 +220,51 @@ export class Dataset {
     if (!(store instanceof RecordStore))
       return Dataset.sorted(schema, RecordStore.of(schema, store, this.rows)).update({ records, removed });
     const rows = this.rows.slice();
-    const gone = new Uint8Array(rows.length);
+    const isRemoved = new Uint8Array(rows.length);
     for (const [place, key] of [...removed].entries()) {
-      const held = placeOf(store, this.rows, key);
-      if (held < 0) keyUnknown(place);
-      gone[held] = 1;
+      const held = searchKey(store, this.rows, key);
+      if (held < 0) throwKeyUnknown(place);
+      isRemoved[held] = 1;
     }
     const changes = Dataset.fromRecords(schema, records);
     /** Rows that were not there, with the places before which they stand; both in order. */
     const [added, before]: number[][] = [[], []];
     for (const row of changes.rows) {
       const key = changes.store.digestsAround(row).keyDigests.subarray(DIGEST * row, DIGEST * (row + 1));
-      const held = placeOf(store, this.rows, key);
+      const held = searchKey(store, this.rows, key);
       const bytes = changes.store.bytes(row);
       if (held < 0) {
         added!.push(store.add(bytes, key));
         before!.push(-1 - held);
       } else {
-        gone[held] = 0;
+        isRemoved[held] = 0;
         if (!store.holds(rows[held]!, bytes)) rows[held] = store.add(bytes, key);
       }
     }
-    return Dataset.#of(schema, store, merged(rows, gone, added!, before!));
+    return Dataset.#compacted(schema, store, mergeRows(rows, isRemoved, added!, before!));
   }
 
   /** @internal A data set of all rows of a store, which has every key once and in order. */
-  static sorted(schema: Schema, store: Records): Dataset {
+  static sorted(schema: Schema, store: RecordStorage): Dataset {
     const rows = new Uint32Array(store.size);
     for (let row = 0; row < rows.length; row++) rows[row] = row;
     return new Dataset(schema, store, rows);
   }
 
   /** @internal A data set of rows whose digests are tags, in the order of these. */
-  static tagged(store: Records, rows: Uint32Array, tagging: Tagging): Dataset {
+  static withOprfOutputs(store: RecordStorage, rows: Uint32Array, tagging: OprfOrigin): Dataset {
     return new Dataset(tagging.plain.schema, store, rows, tagging);
   }
 
   /** @internal A data set of records as they are, whatever their digests say: a liar's. */
-  static claimed(schema: Schema, entries: readonly Entry[]): Dataset {
+  static unchecked(schema: Schema, entries: readonly Entry[]): Dataset {
     const store = new RecordStore(schema);
-    for (const entry of entries) store.addClaim(entry);
-    return new Dataset(schema, store, inKeyOrder(store, Uint32Array.from(entries.keys())));
+    for (const entry of entries) store.addUnchecked(entry);
+    return new Dataset(schema, store, sortByKey(store, Uint32Array.from(entries.keys())));
   }
 
   /** A data set of these rows, in a store of its own where most of the other one would be kept in vain. */
-  static #of(schema: Schema, store: RecordStore, rows: Uint32Array): Dataset {
+  static #compacted(schema: Schema, store: RecordStore, rows: Uint32Array): Dataset {
     if (store.size <= 2 * rows.length + SPARE_ROWS) return new Dataset(schema, store, rows);
     return Dataset.sorted(schema, RecordStore.of(schema, store, rows));
   }
@@ -278,24 +283,24 @@ export class Dataset {
       return Object.hasOwn(row, field.name) ? row[field.name] : null;
     };
     return Dataset.build(schema, (add) =>
-      eachRow(rows, (row) => add(schema.fields.map((field) => readProperty(field, property(row, field))))),
+      forEachRow(rows, (row) => add(schema.fields.map((field) => readProperty(field, property(row, field))))),
     );
   }
 }
 
-/** The data set, unless it is tagged. @throws {@link DatasetError} `DATASET_TAGGED` */
+/** The data set, unless it is tagged. @throws {@link DatasetError} `DATASET_NOT_PLAIN` */
 export function expectPlain(dataset: Dataset): Dataset {
-  if (!dataset.tagging) return dataset;
+  if (!dataset.oprf) return dataset;
   throw new ConcordatError<DatasetError>(
-    { code: 'DATASET_TAGGED' },
+    { code: 'DATASET_NOT_PLAIN' },
     'the data set is tagged: take `tagging.plain`, and tag what comes of it',
   );
 }
 
 /** Rows without those that are gone, and with others before these places. */
-function merged(
+function mergeRows(
   rows: Uint32Array,
-  gone: Uint8Array,
+  isRemoved: Uint8Array,
   added: readonly number[],
   before: readonly number[],
 ): Uint32Array {
@@ -303,12 +308,12 @@ function merged(
   let [end, next] = [0, 0];
   for (let place = 0; place <= rows.length; place++) {
     for (; before[next] === place; next++) out[end++] = added[next]!;
-    if (place < rows.length && gone[place] === 0) out[end++] = rows[place]!;
+    if (place < rows.length && isRemoved[place] === 0) out[end++] = rows[place]!;
   }
   return out.slice(0, end);
 }
 
-function keyUnknown(place: number): never {
+function throwKeyUnknown(place: number): never {
   throw new ConcordatError<DatasetError>(
     { code: 'DATASET_KEY_UNKNOWN', place },
     `no record has key digest ${place} of those to be removed`,
@@ -316,7 +321,7 @@ function keyUnknown(place: number): never {
 }
 
 /** Adds every row, and tells what is wrong with one by its number. */
-function eachRow<R>(rows: Iterable<R>, add: (row: R) => void): void {
+function forEachRow<R>(rows: Iterable<R>, add: (row: R) => void): void {
   let row = 0;
   for (const each of rows) {
     try {
@@ -330,7 +335,7 @@ function eachRow<R>(rows: Iterable<R>, add: (row: R) => void): void {
   }
 }
 
-function duplicateKey(row: number, earlier: number, key: string, identical: boolean): never {
+function throwDuplicateKey(row: number, earlier: number, key: string, identical: boolean): never {
   throw new ConcordatError<DatasetError>(
     { code: 'DATASET_DUPLICATE_KEY', row, earlier, key, identical },
     `row ${row}: row ${earlier} has the key ${JSON.stringify(key)} too`,

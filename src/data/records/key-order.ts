@@ -1,4 +1,4 @@
-import { DIGEST, type Records } from './record-store.js';
+import { DIGEST, type RecordStorage } from './record-store.js';
 
 type Keys = { readonly keyDigests: Uint8Array };
 
@@ -18,7 +18,7 @@ function compareKey({ keyDigests }: Keys, row: number, bytes: Uint8Array, at: nu
  * and whose lower ones its place. Where digests begin alike, which takes as many tries as there are such beginnings, the
  * whole of them is compared.
  */
-export function inKeyOrder(store: Keys, rows: Uint32Array): Uint32Array {
+export function sortByKey(store: Keys, rows: Uint32Array): Uint32Array {
   const places = 2 ** Math.ceil(Math.log2(rows.length + 1));
   const beginnings = 2 ** 53 / places;
   const { keyDigests } = store;
@@ -42,7 +42,7 @@ export function inKeyOrder(store: Keys, rows: Uint32Array): Uint32Array {
 }
 
 /** The place of the row with this key digest among rows in key order, by halving; −1 − the place where it would be. */
-export function placeOf(store: Records, rows: Uint32Array, keyDigest: Uint8Array): number {
+export function searchKey(store: RecordStorage, rows: Uint32Array, keyDigest: Uint8Array): number {
   let [low, high] = [0, rows.length];
   // Anything but a digest is nowhere, wherever it would be.
   if (keyDigest.length !== DIGEST) return -1;

@@ -11,7 +11,7 @@ import { MAX_RECORD_BYTES } from './record.js';
  * @param fields ascending places of fields in the schema
  * @param visit is told which of `fields`, from 0; an absent value is passed over
  */
-export function eachNumber(
+export function forEachNumber(
   { schema, store, rows }: Dataset,
   fields: readonly number[],
   visit: (which: number, value: bigint) => void,
@@ -25,7 +25,7 @@ export function eachNumber(
     for (let place = 0; place < walked.length; place++) {
       const field = walked[place]!;
       if (field.optional && record[at++] === 0) continue;
-      const end = endOf(field, record, at);
+      const end = valueEnd(field, record, at);
       const which = wanted[place]!;
       if (which >= 0)
         visit(which, smallInteger(record, at) ?? integerCodec.read(new Reader(record.subarray(at, end))));
@@ -35,7 +35,7 @@ export function eachNumber(
 }
 
 /** Where a value ends that begins at `at`: see `encodeRecord`. */
-function endOf({ type }: Field, record: Uint8Array, at: number): number {
+function valueEnd({ type }: Field, record: Uint8Array, at: number): number {
   if (type === 'boolean' || type === 'enum') return at + 1;
   if (type !== 'string') return at + 1 + record[at]!;
   let [length, scale, from] = [0, 1, at];

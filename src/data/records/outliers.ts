@@ -24,7 +24,7 @@ const SPREADS = 5n;
 /** The spread is at least one part in so many of the median: copies that nearly agree have a MAD of zero. */
 const TOLERANCE = 1000n;
 /** And at least this much, whatever the median. */
-const LEAST: Readonly<Record<OutlierFigure, bigint>> = { count: 2n, mean: 1n };
+const MIN_SPREAD: Readonly<Record<OutlierFigure, bigint>> = { count: 2n, mean: 1n };
 
 /**
  * Banks whose column statistics are outliers: for each column, those whose count of values or mean lies farther from the
@@ -52,7 +52,7 @@ export function statisticsOutliers(
       return values > 0n ? { n: own[FIGURES * f + 1] ?? 0n, d: values } : null;
     });
     const flag = (figures: readonly (Fraction | null)[], figure: OutlierFigure): StatisticsOutlier[] =>
-      farFromMedian(figures, LEAST[figure]).map((bank) => ({ bank, field: name, figure }));
+      farFromMedian(figures, MIN_SPREAD[figure]).map((bank) => ({ bank, field: name, figure }));
     return [...flag(count, 'count'), ...flag(mean, 'mean')];
   });
 }

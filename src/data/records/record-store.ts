@@ -14,13 +14,13 @@ export interface Entry {
   /** The record's values, in the order of the schema's fields. */
   readonly values: readonly Value[];
   /** In a tagged data set what opens the two tags, the key's first: 64 bytes, as secret as the record. */
-  readonly witnesses?: Uint8Array;
+  readonly oprfElements?: Uint8Array;
 }
 
 /** Bytes of a digest. */
 export const DIGEST = 32;
 /** Records stand in pieces of this size, none in two of them: whatever the number of records, nothing large is copied. */
-const PIECE = 2 ** 20;
+const CHUNK_BYTES = 2 ** 20;
 
 /** Digests of neighbouring rows, 32 bytes a row, from row `first` on. */
 export interface DigestBlock {
@@ -30,7 +30,7 @@ export interface DigestBlock {
 }
 
 /** Records by row, in memory or on pages. A row never changes. Reading is cheap in order of key digest. */
-export interface Records {
+export interface RecordStorage {
   readonly size: number;
   /** The digests of a row and its neighbours. The first call after rows were added may hash. */
   digestsAround(row: number): DigestBlock;
@@ -43,7 +43,7 @@ export interface Records {
 }
 
 /** The record of a row as a new object. */
-export function entryAt(schema: Schema, records: Records, row: number): Entry {
+export function entryAt(schema: Schema, records: RecordStorage, row: number): Entry {
   const { first, keyDigests, digests } = records.digestsAround(row);
   const at = DIGEST * (row - first);
   const bytes = records.bytes(row);
@@ -59,17 +59,17 @@ export function entryAt(schema: Schema, records: Records, row: number): Entry {
  * Canonical bytes and digests of records in flat arrays, by row: as objects a million of them take gigabytes. It only
  * grows, so that data sets which differ in little share one.
  */
-export class RecordStore implements Records {
+export class RecordStore implements RecordStorage {
   /** Rows held. */
   size = 0;
   /** SHA-256 of each row's key, 32 bytes a row. Longer than there are rows; only this class writes to it. */
   keyDigests = new Uint8Array(8 * DIGEST);
   /** Records that were asked for as objects. */
   readonly #entries = new Map<number, Entry>();
-  readonly #pieces: Uint8Array[] = [new Uint8Array(1024)];
+  readonly #chunks: Uint8Array[] = [new Uint8Array(1024)];
   /** Bytes used of the last piece. */
   #used = 0;
-  /** Where each row's bytes begin: the piece's number times {@link PIECE}, and the place in it. */
+  /** Where each row's bytes begin: the piece's number times {@link CHUNK_BYTES}, and the place in it. */
   #starts = new Float64Array(8);
   #lengths = new Uint32Array(8);
   #digests = new Uint8Array(0);
@@ -83,17 +83,17 @@ export class RecordStore implements Records {
   add(bytes: Uint8Array, keyDigest: Uint8Array): number {
     const row = this.size++;
     this.#block = null;
-    if (row === this.#lengths.length) this.#makeRoom();
-    this.#starts[row] = this.#place(bytes.length);
+    if (row === this.#lengths.length) this.#grow();
+    this.#starts[row] = this.#allocate(bytes.length);
     this.#lengths[row] = bytes.length;
-    const piece = this.#pieces.at(-1)!;
+    const piece = this.#chunks.at(-1)!;
     piece.set(bytes, this.#used - bytes.length);
     for (let i = 0, at = DIGEST * row; i < DIGEST; i++) this.keyDigests[at + i] = keyDigest[i]!;
     return row;
   }
 
   /** Adds a record as it is, under digests that may be none of its bytes: a liar's. */
-  addClaim({ keyDigest, digest, bytes }: Entry): void {
+  addUnchecked({ keyDigest, digest, bytes }: Entry): void {
     const row = this.add(bytes, keyDigest);
     this.digests.set(digest, DIGEST * row);
   }
@@ -103,7 +103,7 @@ export class RecordStore implements Records {
     const [first, count] = [this.#digested, this.size - this.#digested];
     if (count > 0) {
       if (this.#digests.length < this.keyDigests.length)
-        this.#digests = grown(new Uint8Array(this.keyDigests.length), this.#digests);
+        this.#digests = copyInto(new Uint8Array(this.keyDigests.length), this.#digests);
       const out = this.#digests.subarray(DIGEST * first, DIGEST * this.size);
       const write = (index: number, memory: Uint8Array, at: number) => this.write(first + index, memory, at);
       hashEach('record', [this.schema.digest], count, write, out);
@@ -127,7 +127,7 @@ export class RecordStore implements Records {
   }
 
   /** A store of these rows alone, in this order. */
-  static of(schema: Schema, records: Records, rows: Uint32Array): RecordStore {
+  static of(schema: Schema, records: RecordStorage, rows: Uint32Array): RecordStore {
     const store = new RecordStore(schema);
     store.#digests = new Uint8Array(DIGEST * rows.length);
     for (const row of rows) {
@@ -164,36 +164,36 @@ export class RecordStore implements Records {
 
   #find(row: number): { readonly piece: Uint8Array; readonly at: number } {
     const start = this.#starts[row]!;
-    return { piece: this.#pieces[Math.floor(start / PIECE)]!, at: start % PIECE };
+    return { piece: this.#chunks[Math.floor(start / CHUNK_BYTES)]!, at: start % CHUNK_BYTES };
   }
 
   /** Takes so many bytes of the last piece, or of a new one; returns where they begin. */
-  #place(length: number): number {
-    let last = this.#pieces.at(-1)!;
-    if (this.#used + length > last.length && last.length < PIECE) {
+  #allocate(length: number): number {
+    let last = this.#chunks.at(-1)!;
+    if (this.#used + length > last.length && last.length < CHUNK_BYTES) {
       // Most data sets are small: the piece grows up to its full size.
-      last = grown(new Uint8Array(Math.min(PIECE, 2 * (last.length + length))), last);
-      this.#pieces[this.#pieces.length - 1] = last;
+      last = copyInto(new Uint8Array(Math.min(CHUNK_BYTES, 2 * (last.length + length))), last);
+      this.#chunks[this.#chunks.length - 1] = last;
     }
     if (this.#used + length > last.length) {
-      this.#pieces.push(new Uint8Array(PIECE));
+      this.#chunks.push(new Uint8Array(CHUNK_BYTES));
       this.#used = 0;
     }
-    const start = PIECE * (this.#pieces.length - 1) + this.#used;
+    const start = CHUNK_BYTES * (this.#chunks.length - 1) + this.#used;
     this.#used += length;
     return start;
   }
 
-  #makeRoom(): void {
+  #grow(): void {
     const rows = 2 * this.#lengths.length;
-    this.#starts = grown(new Float64Array(rows), this.#starts);
-    this.#lengths = grown(new Uint32Array(rows), this.#lengths);
-    this.keyDigests = grown(new Uint8Array(DIGEST * rows), this.keyDigests);
+    this.#starts = copyInto(new Float64Array(rows), this.#starts);
+    this.#lengths = copyInto(new Uint32Array(rows), this.#lengths);
+    this.keyDigests = copyInto(new Uint8Array(DIGEST * rows), this.keyDigests);
   }
 }
 
 /** An array with what a shorter one has. */
-export function grown<A extends { set(from: A): void }>(larger: A, from: A): A {
+export function copyInto<A extends { set(from: A): void }>(larger: A, from: A): A {
   larger.set(from);
   return larger;
 }

@@ -83,7 +83,7 @@ export function encodeRecord(schema: Schema, values: readonly Value[]): Uint8Arr
 export function writeRecord(schema: Schema, values: readonly Value[]): Uint8Array {
   expectWidth(schema, values);
   const cells = codecsOf(schema);
-  const writer = begin(records);
+  const writer = begin(recordWriter);
   for (let i = 0; i < cells.length; i++) {
     checkValue(schema.fields[i]!, values[i]!);
     cells[i]!.write(writer, values[i]!);
@@ -93,8 +93,8 @@ export function writeRecord(schema: Schema, values: readonly Value[]): Uint8Arra
 }
 
 /** What records are written with, and what their keys are: a new writer for each takes as long as the writing. */
-const records = new Writer();
-const keys = new Writer();
+const recordWriter = new Writer();
+const keyWriter = new Writer();
 
 function begin(writer: Writer): Writer {
   writer.clear();
@@ -174,7 +174,7 @@ export function keyDigest(schema: Schema, values: readonly Value[]): Uint8Array 
  */
 export function writeKey(schema: Schema, values: readonly Value[]): Uint8Array {
   const cells = codecsOf(schema);
-  const writer = begin(keys);
+  const writer = begin(keyWriter);
   for (const i of schema.keyIndexes) {
     const value = values[i] ?? null;
     checkValue(schema.fields[i]!, value);

@@ -1,13 +1,13 @@
 import { joinBytes } from '../../crypto/encoding/bytes.js';
 import { MAX_WRITTEN } from '../../crypto/hashes/sha256.js';
 import { layerAbove, leafHash, leafHashes } from '../../crypto/merkle/merkle-layers.js';
-import { DIGEST, type Entry, type Records } from './record-store.js';
+import { DIGEST, type Entry, type RecordStorage } from './record-store.js';
 
 /** Digests by row; those of a row never change. */
-type Digests = Pick<Records, 'digestsAround'>;
+type Digests = Pick<RecordStorage, 'digestsAround'>;
 
 /** Buckets of a new tree that are hashed together: their digests are on few pages. */
-const AT_ONCE = 256;
+const BUCKETS_PER_BATCH = 256;
 /** Most records of a bucket on average. */
 const BUCKET_SIZE = 8;
 
@@ -29,13 +29,13 @@ class BucketTree {
   }
 
   rootOf(rows: Uint32Array): Uint8Array {
-    if (this.#rows) this.#mend(rows, this.#changed(this.#rows, rows));
+    if (this.#rows) this.#update(rows, this.#changed(this.#rows, rows));
     else this.#build(rows);
     this.#rows = rows;
     return this.#nodes.slice(DIGEST, 2 * DIGEST);
   }
 
-  #mend(rows: Uint32Array, { buckets, bounds }: Stale): void {
+  #update(rows: Uint32Array, { buckets, bounds }: StaleBuckets): void {
     let places = buckets.map((bucket) => (1 << this.bits) + bucket);
     this.#put(places, this.#leaves(rows, bounds));
     for (let level = 0; level < this.bits; level++) {
@@ -64,9 +64,9 @@ class BucketTree {
 
   #build(rows: Uint32Array): void {
     const count = 1 << this.bits;
-    for (let first = 0, place = 0; first < count; first += AT_ONCE) {
+    for (let first = 0, place = 0; first < count; first += BUCKETS_PER_BATCH) {
       const bounds: number[] = [];
-      for (let bucket = first; bucket < Math.min(count, first + AT_ONCE); bucket++) {
+      for (let bucket = first; bucket < Math.min(count, first + BUCKETS_PER_BATCH); bucket++) {
         const from = place;
         while (this.#bucketAt(rows, place) === bucket) place++;
         bounds.push(from, place);
@@ -77,8 +77,8 @@ class BucketTree {
       this.#nodes.set(layerAbove(this.#nodes.subarray(at, 2 * at)), at / 2);
   }
 
-  #changed(before: Uint32Array, rows: Uint32Array): Stale {
-    const stale: Stale = { buckets: [], bounds: [] };
+  #changed(before: Uint32Array, rows: Uint32Array): StaleBuckets {
+    const stale: StaleBuckets = { buckets: [], bounds: [] };
     for (let old = 0, place = 0; old < before.length || place < rows.length; ) {
       if (before[old] === rows[place]) {
         old++;
@@ -123,7 +123,7 @@ class BucketTree {
 }
 
 /** Buckets to be hashed, ascending, and for each the places at which its records begin and end. */
-interface Stale {
+interface StaleBuckets {
   readonly buckets: number[];
   readonly bounds: number[];
 }

@@ -5,7 +5,7 @@ import { type Field, MAX_FIELDS, MAX_NAME_BYTES } from '../schema/field.js';
 import { integerCodec } from '../schema/integer.js';
 import type { Schema } from '../schema/schema.js';
 import type { Dataset } from './dataset.js';
-import { eachNumber } from './number-columns.js';
+import { forEachNumber } from './number-columns.js';
 
 /** Why numbers are no statistics of a commitment. The numbers themselves may be secret and are never named. */
 export type StatisticsError =
@@ -37,7 +37,7 @@ export function columnStatistics(dataset: Dataset): bigint[] {
   const { schema } = dataset;
   const fields = statisticsFields(schema).map((field) => schema.fields.indexOf(field));
   const figures = new Array<bigint>(FIGURES * fields.length).fill(0n);
-  eachNumber(dataset, fields, (which, value) => {
+  forEachNumber(dataset, fields, (which, value) => {
     if (value >= BOUND || value <= -BOUND) return;
     const at = FIGURES * which;
     figures[at]!++;

@@ -1,5 +1,5 @@
+import { listedNames } from './bank-names.js';
 import { canonicalClaims, decided, type Resolver, unresolved } from './claims.js';
-import { listedNames } from './names.js';
 
 /**
  * The value of the first of these banks that claims one.

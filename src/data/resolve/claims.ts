@@ -2,7 +2,7 @@ import { ConcordatError } from '../../crypto/encoding/error.js';
 import type { Value } from '../schema/value.js';
 
 /** One value of a field, and the banks that say so. */
-export interface Claim {
+export interface FieldClaim {
   /** The value that they claim; null for none. */
   readonly value: Value;
   /** Places of the banks among the inputs. */
@@ -59,7 +59,7 @@ export type Resolution =
  * A rule that resolves one field of a disputed record. It must be deterministic and must not depend on the order of the
  * claims: every executor has to come to the same result.
  */
-export type Resolver = (claims: readonly Claim[], context: ResolveContext) => Resolution;
+export type Resolver = (claims: readonly FieldClaim[], context: ResolveContext) => Resolution;
 
 /** What {@link canonicalClaims} throws. */
 export type ClaimError = { readonly code: 'CLAIM_BANK_TWICE'; readonly bank: number };
@@ -82,7 +82,7 @@ export function compareValues(a: Value, b: Value): number {
  * left out.
  * @throws `CLAIM_BANK_TWICE` when a bank claims two values: it would have two voices.
  */
-export function canonicalClaims(claims: readonly Claim[]): Claim[] {
+export function canonicalClaims(claims: readonly FieldClaim[]): FieldClaim[] {
   const values = new Map<Value, Set<number>>();
   const seen = new Map<number, Value>();
   for (const { value, banks } of claims)
@@ -101,7 +101,7 @@ export function canonicalClaims(claims: readonly Claim[]): Claim[] {
 }
 
 /** h: how many banks claim anything. */
-export const claimants = (claims: readonly Claim[]): number =>
+export const countClaimants = (claims: readonly FieldClaim[]): number =>
   claims.reduce((sum, { banks }) => sum + banks.length, 0);
 
 /** Whether two values support each other: they are equal, or numbers at most `tolerance` apart. */
@@ -111,7 +111,11 @@ export function agree(a: Value, b: Value, tolerance: bigint | null): boolean {
 }
 
 /** The banks whose value supports `value`, ascending. */
-export const supportersOf = (value: Value, claims: readonly Claim[], tolerance: bigint | null): number[] =>
+export const supportersOf = (
+  value: Value,
+  claims: readonly FieldClaim[],
+  tolerance: bigint | null,
+): number[] =>
   claims
     .filter((claim) => agree(claim.value, value, tolerance))
     .flatMap(({ banks }) => banks)
@@ -122,7 +126,7 @@ export function decided(
   rule: string,
   value: Value,
   margin: number,
-  claims: readonly Claim[],
+  claims: readonly FieldClaim[],
   { tolerance }: Pick<ResolveContext, 'tolerance'>,
 ): Resolution {
   const supporters = supportersOf(value, claims, tolerance);

@@ -1,4 +1,10 @@
-import { type Claim, type Resolution, type ResolveContext, type Resolver, unresolved } from './claims.js';
+import {
+  type FieldClaim,
+  type Resolution,
+  type ResolveContext,
+  type Resolver,
+  unresolved,
+} from './claims.js';
 
 /**
  * Rules of the host, by the name a schema calls them by. Each must be deterministic, and the same at every bank: no
@@ -38,7 +44,7 @@ function messageOf(error: unknown): string {
 export function resolveByHost(
   name: string,
   rule: Resolver,
-  claims: readonly Claim[],
+  claims: readonly FieldClaim[],
   context: ResolveContext,
 ): Resolution {
   const title = `function "${name}"`;
@@ -65,14 +71,14 @@ function readResolution(answer: unknown, inputs: number): Resolution | null {
   if (state === 'unresolved') return typeof reason === 'string' ? unresolved(reason) : null;
   if (state !== 'decided' || !isValue(value)) return null;
   if (typeof rule !== 'string' || typeof margin !== 'number' || !Number.isSafeInteger(margin)) return null;
-  if (!arePlaces(supporters, inputs) || !arePlaces(dissenters, inputs)) return null;
+  if (!areInputIndexes(supporters, inputs) || !areInputIndexes(dissenters, inputs)) return null;
   return { state, value, rule, supporters: [...supporters], dissenters: [...dissenters], margin };
 }
 
 const isValue = (value: unknown): value is bigint | string | boolean | null =>
   value === null || ['bigint', 'string', 'boolean'].includes(typeof value);
 
-const arePlaces = (places: unknown, inputs: number): places is number[] =>
+const areInputIndexes = (places: unknown, inputs: number): places is number[] =>
   Array.isArray(places) &&
   places.length <= inputs &&
   places.every((place) => Number.isInteger(place) && place >= 0 && place < inputs);

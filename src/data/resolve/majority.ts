@@ -1,8 +1,8 @@
 import {
-  type Claim,
   canonicalClaims,
-  claimants,
+  countClaimants,
   decided,
+  type FieldClaim,
   type Resolver,
   supportersOf,
   unresolved,
@@ -36,7 +36,7 @@ export const majorityBound = (holders: number, faults: number): number =>
  */
 export const majority: Resolver = (given, context) => {
   const claims = canonicalClaims(given);
-  const holders = claimants(claims) + context.withheld;
+  const holders = countClaimants(claims) + context.withheld;
   const best = bestSupported(claims, context.tolerance);
   if (!best) return unresolved('nobody claims a value');
   const bound = majorityBound(holders, context.faults);
@@ -47,10 +47,10 @@ export const majority: Resolver = (given, context) => {
 
 /** The claim with most support, then most exact claimants, then the smallest value. Claims are canonical. */
 function bestSupported(
-  claims: readonly Claim[],
+  claims: readonly FieldClaim[],
   tolerance: bigint | null,
-): { readonly claim: Claim; readonly support: number } | null {
-  let best: { claim: Claim; support: number } | null = null;
+): { readonly claim: FieldClaim; readonly support: number } | null {
+  let best: { claim: FieldClaim; support: number } | null = null;
   for (const claim of claims) {
     const support = supportersOf(claim.value, claims, tolerance).length;
     const better =

@@ -1,12 +1,12 @@
 import type { Field } from '../schema/field.js';
 import { authority } from './authority.js';
-import { type Claim, type Resolution, type ResolveContext, unresolved } from './claims.js';
+import { type FieldClaim, type Resolution, type ResolveContext, unresolved } from './claims.js';
 import { type HostFunctions, resolveByHost } from './host.js';
 import { latest } from './latest.js';
 import { majority } from './majority.js';
-import { median, trimmedMean } from './order.js';
+import { median, trimmedMean } from './order-statistics.js';
 
-export type { Claim, ClaimError, Resolution, ResolveContext, Resolver } from './claims.js';
+export type { ClaimError, FieldClaim, Resolution, ResolveContext, Resolver } from './claims.js';
 export type { HostFunctions } from './host.js';
 export { authority, latest, majority, median, trimmedMean };
 
@@ -40,7 +40,7 @@ export interface ResolveEnvironment {
  */
 export function resolveField(
   field: Pick<Field, 'resolve' | 'tolerance'>,
-  claims: readonly Claim[],
+  claims: readonly FieldClaim[],
   environment: ResolveEnvironment,
 ): Resolution {
   const { resolve, tolerance } = field;

@@ -57,16 +57,19 @@ export function partitionProblem({ index, count, bounds }: Partition, field: Fie
 }
 
 /** What of a schema says where a key belongs. */
-interface Divided {
+interface PartitionedSchema {
   readonly fields: readonly Field[];
   readonly keyIndexes: readonly number[];
   readonly partition?: Partition;
 }
 
-const parsed = new WeakMap<Partition, readonly Value[]>();
+const parsedBounds = new WeakMap<Partition, readonly Value[]>();
 
 /** The partition of a record whose key is checked. */
-export function rangeOf({ fields, keyIndexes, partition }: Divided, values: readonly Value[]): number {
+export function rangeOf(
+  { fields, keyIndexes, partition }: PartitionedSchema,
+  values: readonly Value[],
+): number {
   if (!partition) return 0;
   if (partition.bounds.length === 0) {
     const digest = hash('partition', ...keyIndexes.map((f) => utf8(formatValue(fields[f]!, values[f]!))));
@@ -74,12 +77,12 @@ export function rangeOf({ fields, keyIndexes, partition }: Divided, values: read
     return Math.floor((point * partition.count) / 2 ** 32);
   }
   const f = keyIndexes[0]!;
-  if (!parsed.has(partition))
-    parsed.set(
+  if (!parsedBounds.has(partition))
+    parsedBounds.set(
       partition,
       partition.bounds.map((bound) => parseValue(fields[f]!, bound)),
     );
-  const bounds = parsed.get(partition)!;
+  const bounds = parsedBounds.get(partition)!;
   let [low, high] = [0, bounds.length];
   while (low < high) {
     const middle = (low + high) >> 1;
@@ -90,7 +93,7 @@ export function rangeOf({ fields, keyIndexes, partition }: Divided, values: read
 }
 
 /** @throws `VALUE_INVALID` for a record of another partition */
-export function expectInRange(schema: Divided, values: readonly Value[]): void {
+export function expectInRange(schema: PartitionedSchema, values: readonly Value[]): void {
   if (!schema.partition) return;
   const [found, { index }] = [rangeOf(schema, values), schema.partition];
   if (found !== index)

@@ -8,7 +8,7 @@ const POINT = 0x2e;
 const MINUS = 0x2d;
 
 /** Digits that a number holds whatever they are. */
-const MOST_DIGITS = 15;
+const MAX_EXACT_DIGITS = 15;
 
 /** The number that so many digits from `from` on are; NaN when one of them is none. */
 function digits(text: string, from: number, count: number): number {
@@ -27,7 +27,7 @@ export function plainDecimal(text: string, scale: number): bigint | null {
   return units === null ? null : BigInt(units);
 }
 
-const POWERS = Array.from({ length: MOST_DIGITS + 1 }, (_, i) => Number(10n ** BigInt(i)));
+const POWERS = Array.from({ length: MAX_EXACT_DIGITS + 1 }, (_, i) => Number(10n ** BigInt(i)));
 
 /** {@link plainDecimal} as a whole number of at most 15 digits, which is exact. */
 export function plainUnits(text: string, scale: number): number | null {
@@ -35,7 +35,7 @@ export function plainUnits(text: string, scale: number): number | null {
   const point = text.indexOf('.', start);
   const whole = (point < 0 ? text.length : point) - start;
   const fraction = point < 0 ? 0 : text.length - point - 1;
-  if (whole < 1 || fraction > scale || whole + scale > MOST_DIGITS || (point >= 0 && fraction === 0))
+  if (whole < 1 || fraction > scale || whole + scale > MAX_EXACT_DIGITS || (point >= 0 && fraction === 0))
     return null;
   const units = digits(text, start, whole) * POWERS[scale]!;
   const magnitude =

@@ -113,7 +113,7 @@ type FieldJson = v.InferOutput<typeof fieldShape>;
  * ```
  */
 export function defineSchema(json: unknown): Schema {
-  const { fields, asOf, questions, ...rest } = checked(schemaShape, json, '');
+  const { fields, asOf, questions, ...rest } = parseShape(schemaShape, json, '');
   if (questions.length > 0)
     schemaError(
       'questions',
@@ -124,22 +124,22 @@ export function defineSchema(json: unknown): Schema {
   return buildSchema({
     ...rest,
     fields: Object.entries(fields).map(([name, field]) => ({
-      ...defineField(name, checked(fieldShape, field, `fields.${name}`)),
+      ...defineField(name, parseShape(fieldShape, field, `fields.${name}`)),
       ...(name === asOf && { asOf: true }),
     })),
   });
 }
 
-function checked<S extends v.GenericSchema>(shape: S, input: unknown, root: string): v.InferOutput<S> {
+function parseShape<S extends v.GenericSchema>(shape: S, input: unknown, root: string): v.InferOutput<S> {
   if (!isPlainObject(input)) schemaError(root, 'is not an object');
   const result = v.safeParse(shape, input, { abortEarly: true });
   if (result.success) return result.output;
   const first = result.issues[0];
-  return schemaError(pathOf(root, first.path ?? []), inWords(first));
+  return schemaError(pathOf(root, first.path ?? []), describeIssue(first));
 }
 
 /** What a shape expects of a value, without the notation of the validator; rules with words of their own keep them. */
-function inWords({ expected, received, message }: v.BaseIssue<unknown>): string {
+function describeIssue({ expected, received, message }: v.BaseIssue<unknown>): string {
   if (!/^Invalid (key|type)/.test(message) || expected === null) return message;
   if (received === 'undefined') return 'is missing';
   if (expected === 'never') return 'is unknown';

@@ -24,10 +24,10 @@ export function schemaError(path: string, reason: string): never {
  * What an absent record means. `vote`: the table is replicated, so a bank that lacks a key says that it should not be
  * there. `abstain`: views are partial, so a bank that lacks a key says nothing about it.
  */
-export type Absence = 'vote' | 'abstain';
+export type AbsencePolicy = 'vote' | 'abstain';
 
 /** How the banks work breaks off. */
-export interface BreakTerms {
+export interface BreakPolicy {
   /** Reason codes: 1 to 64, each of up to 32 letters, digits, `_` and `-`. */
   readonly reasons: readonly string[];
   /** Banks that must sign an override, up to 256; f + 1 must, whatever this says. More than there are forbids overrides. */
@@ -47,7 +47,7 @@ export interface SchemaBody {
   /** 1 to 2^32 − 1. */
   readonly version: number;
   /** What it means that a bank lacks a record: a vote for absence (`vote`), or no say (`abstain`). */
-  readonly absence: Absence;
+  readonly absence: AbsencePolicy;
   /** Names of the fields that identify a record, in the order in which they are hashed. */
   readonly key: readonly string[];
   /** In the order of the reconciled table. */
@@ -55,7 +55,7 @@ export interface SchemaBody {
   /** The range of keys that it is confined to; left out for a whole table. */
   readonly partition?: Partition;
   /** Left out where the defaults hold. */
-  readonly breaks?: BreakTerms;
+  readonly breaks?: BreakPolicy;
 }
 
 /**
@@ -81,7 +81,7 @@ export function buildSchema(body: SchemaBody): Schema {
   checkAsOf(body);
   const keyIndexes = checkKey(body);
   const { partition, breaks } = body;
-  if (breaks) checkBreakTerms(breaks);
+  if (breaks) checkBreakPolicy(breaks);
   const misfit = partition && partitionProblem(partition, body.fields[keyIndexes[0]!]!);
   if (misfit) schemaError('partition', misfit);
   const digest = hash('schema', encode(bodyCodec, body));
@@ -131,7 +131,7 @@ function checkFields({ fields }: SchemaBody): void {
   }
 }
 
-function checkBreakTerms({ reasons, overrideBanks }: BreakTerms): void {
+function checkBreakPolicy({ reasons, overrideBanks }: BreakPolicy): void {
   if (reasons.length === 0 || reasons.length > 64) schemaError('breaks.reasons', 'has not 1 to 64 codes');
   for (const [i, code] of reasons.entries())
     if (!/^\w[\w-]{0,31}$/.test(code) || reasons.indexOf(code) < i)
@@ -197,7 +197,7 @@ const plainCodec: Codec<SchemaBody> = {
 
 const bodyCodec = extended<SchemaBody, 'breaks'>(
   'breaks',
-  struct<BreakTerms>({
+  struct<BreakPolicy>({
     reasons: list(text(32, 'reason'), 64, 'reasons') as Codec<readonly string[]>,
     overrideBanks: u32,
   }),

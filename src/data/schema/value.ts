@@ -5,7 +5,7 @@ import { compileDateFormat, type DateReader } from './date-format.js';
 import { type Field, MAX_INTEGER } from './field.js';
 import { composed, normaliseText } from './normalise.js';
 import { plainDecimal } from './plain-forms.js';
-import { MASK } from './sensitive.js';
+import { REDACTED } from './redaction.js';
 
 /**
  * A cell. By the field's type: integer, the number; decimal, the number times 10^scale; date, days since 1970-01-01;
@@ -30,7 +30,7 @@ const MIN_TIME = MIN_DAY * DAY_MS;
 const MAX_TIME = (MAX_DAY + 1n) * DAY_MS - 1n;
 
 /** Text as an error shows it: quoted, at most 40 characters. */
-export const shown = (text: string): string =>
+export const quoteText = (text: string): string =>
   JSON.stringify(text.length > 40 ? `${text.slice(0, 40)}…` : text);
 
 /**
@@ -62,7 +62,7 @@ export function checkValue(field: Field, value: Value): void {
       break;
     case 'enum':
       if (typeof value !== 'string' || !field.values.includes(value))
-        valueError(field.name, `is none of ${field.values.map(shown).join(', ')}`);
+        valueError(field.name, `is none of ${field.values.map(quoteText).join(', ')}`);
       break;
     case 'string':
       checkText(field.name, value, field.maxLength);
@@ -139,7 +139,7 @@ export function readValue(field: Field, text: string): Value {
   return parseValue(field, normaliseText(field.normalise, text));
 }
 
-const quoted = (field: Field, text: string): string => (field.sensitive ? MASK : shown(text));
+const quoted = (field: Field, text: string): string => (field.sensitive ? REDACTED : quoteText(text));
 
 function readKind(field: Field, text: string): Value {
   switch (field.type) {
@@ -203,7 +203,7 @@ function readDate({ name, formats, pivot, sensitive }: DateField, text: string):
     return readDay(name, formats, pivot, text);
   } catch (error) {
     if (!sensitive) throw error;
-    return valueError(name, `${MASK} is two days in ${formats.join(', ')}`);
+    return valueError(name, `${REDACTED} is two days in ${formats.join(', ')}`);
   }
 }
 
@@ -234,7 +234,7 @@ export function readDay(
     else if (first.day !== day)
       valueError(
         field,
-        `${shown(text)} is two days: ${formatDay(first.day)} as ${first.format}, ${formatDay(day)} as ${format}`,
+        `${quoteText(text)} is two days: ${formatDay(first.day)} as ${first.format}, ${formatDay(day)} as ${format}`,
       );
   }
   return first?.day ?? null;

@@ -1,8 +1,8 @@
 import { fromHex, toHex } from '../../crypto/encoding/bytes.js';
 import { littleEndian32 } from '../../crypto/hashes/siphash.js';
 import { KEY_ID_LENGTH } from '../conflict/conflict.js';
-import { ITEM_LANES, lanesToBytes } from './sketch-item.js';
 import type { SketchItems } from './sketch-items.js';
+import { ITEM_LANES, lanesToBytes } from './sketch-key.js';
 
 /**
  * The key ids of the items of a data set, and who has which: an open hash table over the two lanes of an id. Who knows the
@@ -40,7 +40,7 @@ export class KeyIds {
   }
 
   /** The first four bytes of the id at a position, as a big-endian number. */
-  beginning(position: number): number {
+  prefix(position: number): number {
     const lane = this.#lanes[ITEM_LANES * position]!;
     return ((lane << 24) | ((lane & 0xff00) << 8) | ((lane >>> 8) & 0xff00) | (lane >>> 24)) >>> 0;
   }

@@ -1,14 +1,14 @@
 import type { Sketch } from './sketch.js';
 import { estimateDifferences } from './sketch-estimate.js';
+import { ItemTable, SketchItems } from './sketch-items.js';
 import {
+  HASH_LANES,
   ITEM_LANES,
   lanesToBytes,
   SKETCH_ITEM_LENGTH,
   type SketchError,
   sketchError,
-  TAG_LANES,
-} from './sketch-item.js';
-import { ItemTable, SketchItems } from './sketch-items.js';
+} from './sketch-key.js';
 import { Cursors } from './sketch-mapping.js';
 import { decodeSymbols, MAX_SKETCH_SYMBOLS, SYMBOL_LANES, Symbols } from './sketch-symbols.js';
 
@@ -38,7 +38,7 @@ export class SketchDecoder {
   readonly #local: Sketch;
   readonly #limit: number;
   /** Remote symbols minus local symbols, minus the items found. */
-  readonly #rest = new Symbols();
+  readonly #residual = new Symbols();
   /** Counts of the difference before anything was found, less what is taken for granted: the estimate is made from them. */
   readonly #counts: number[] = [];
   readonly #found = new ItemTable(0);
@@ -47,7 +47,7 @@ export class SketchDecoder {
   readonly #sides: (1 | -1)[] = [];
   readonly #remoteOnly: Uint8Array[] = [];
   readonly #localOnly: Uint8Array[] = [];
-  readonly #tag = new Uint32Array(TAG_LANES);
+  readonly #hash = new Uint32Array(HASH_LANES);
   #complete = false;
   /** Items that were not found but taken for granted: the first of those found. */
   #assumed = 0;
@@ -66,7 +66,7 @@ export class SketchDecoder {
 
   /** Symbols accepted so far; the next to ask for. */
   get received(): number {
-    return this.#rest.length;
+    return this.#residual.length;
   }
 
   /** Whether every difference is found: nothing is left in any symbol. Needs at least one symbol. */
@@ -116,7 +116,7 @@ export class SketchDecoder {
   assume(items: readonly Uint8Array[]): void {
     const { table } = SketchItems.fromItems(this.#local.items.key, items);
     for (let i = 0; i < table.size; i++)
-      this.#remember(table.lanes, i * ITEM_LANES, table.tags, i * TAG_LANES, 1);
+      this.#remember(table.lanes, i * ITEM_LANES, table.hashes, i * HASH_LANES, 1);
     this.#assumed = this.#found.size;
   }
 
@@ -144,7 +144,7 @@ export class SketchDecoder {
     const from = this.received;
     const to = from + remote.length;
     const local = this.#local.first(to);
-    const rest = this.#rest;
+    const rest = this.#residual;
     rest.extend(to);
     for (let symbol = from; symbol < to; symbol++) {
       rest.counts[symbol] = remote.counts[symbol - from]! - local.counts[symbol]!;
@@ -152,20 +152,20 @@ export class SketchDecoder {
         rest.lanes[symbol * SYMBOL_LANES + lane] =
           remote.lanes[(symbol - from) * SYMBOL_LANES + lane]! ^ local.lanes[symbol * SYMBOL_LANES + lane]!;
     }
-    for (let i = 0; i < this.#assumed; i++) this.#takeOut(i, null);
+    for (let i = 0; i < this.#assumed; i++) this.#subtract(i, null);
     for (let symbol = from; symbol < to; symbol++) this.#counts.push(rest.counts[symbol]!);
-    for (let i = this.#assumed; i < this.#found.size; i++) this.#takeOut(i, null);
+    for (let i = this.#assumed; i < this.#found.size; i++) this.#subtract(i, null);
   }
 
   /** Moves the cursor of a found item to the end of the symbols, taking it out of each it passes. */
-  #takeOut(found: number, changed: number[] | null): void {
+  #subtract(found: number, changed: number[] | null): void {
     const cursors = this.#cursors;
-    const { lanes, tags } = this.#found;
+    const { lanes, hashes: tags } = this.#found;
     const sign = this.#sides[found] === 1 ? -1 : 1;
-    for (; cursors.next[found]! < this.#rest.length; cursors.advance(found)) {
+    for (; cursors.next[found]! < this.#residual.length; cursors.advance(found)) {
       const symbol = cursors.next[found]!;
-      this.#rest.mix(symbol, lanes, found * ITEM_LANES, tags[found * TAG_LANES]!, sign);
-      const count = this.#rest.counts[symbol];
+      this.#residual.mix(symbol, lanes, found * ITEM_LANES, tags[found * HASH_LANES]!, sign);
+      const count = this.#residual.counts[symbol];
       if (count === 1 || count === -1) changed?.push(symbol);
     }
   }
@@ -175,38 +175,38 @@ export class SketchDecoder {
     for (let symbol = this.received - 1; symbol >= from; symbol--) pending.push(symbol);
     for (let symbol = pending.pop(); symbol !== undefined; symbol = pending.pop()) {
       if (!this.#isPure(symbol)) continue;
-      const count = this.#rest.counts[symbol] as 1 | -1;
+      const count = this.#residual.counts[symbol] as 1 | -1;
       this.#accept(symbol, count);
-      this.#takeOut(this.#found.size - 1, pending);
+      this.#subtract(this.#found.size - 1, pending);
     }
   }
 
   /** Whether a symbol holds one item: its count says so, the checksum fits, and that item is mapped there. */
   #isPure(symbol: number): boolean {
-    const { counts, lanes } = this.#rest;
+    const { counts, lanes } = this.#residual;
     if (counts[symbol] !== 1 && counts[symbol] !== -1) return false;
     const at = symbol * SYMBOL_LANES;
-    this.#local.items.key.tag(lanes, at, this.#tag);
-    if (this.#tag[0] !== lanes[at + ITEM_LANES]) return false;
+    this.#local.items.key.hashItem(lanes, at, this.#hash);
+    if (this.#hash[0] !== lanes[at + ITEM_LANES]) return false;
     const cursors = this.#cursors;
     const found = this.#found.size;
-    cursors.start(found, this.#tag, 0);
+    cursors.start(found, this.#hash, 0);
     while (cursors.next[found]! < symbol) cursors.advance(found);
     return cursors.next[found] === symbol;
   }
 
   /** Records the one item of a symbol, unless that contradicts what is known. */
   #accept(symbol: number, side: 1 | -1): void {
-    const lanes = this.#rest.lanes;
+    const lanes = this.#residual.lanes;
     const at = symbol * SYMBOL_LANES;
-    const held = this.#local.items.table.has(lanes, at, this.#tag, 0);
+    const held = this.#local.items.table.has(lanes, at, this.#hash, 0);
     // An item both sides hold cancels before peeling; one that neither holds was made up, or taken out too often.
     if (side === 1 && held) this.#fail('held-by-both');
     if (side === -1 && !held) this.#fail('held-by-neither');
     // Each item found empties a symbol for good. Without this bound, and without remembering items, crafted symbols
     // could give and take one item for ever.
     if (this.#found.size - this.#assumed === this.received) this.#fail('more-items-than-symbols');
-    if (!this.#remember(lanes, at, this.#tag, 0, side)) this.#fail('twice');
+    if (!this.#remember(lanes, at, this.#hash, 0, side)) this.#fail('twice');
     (side === 1 ? this.#remoteOnly : this.#localOnly).push(lanesToBytes(lanes, at, SKETCH_ITEM_LENGTH));
   }
 
@@ -215,12 +215,12 @@ export class SketchDecoder {
     if (!this.#found.add(lanes, from, tags, at)) return false;
     const found = this.#found.size - 1;
     this.#sides.push(side);
-    this.#cursors.start(found, this.#found.tags, found);
+    this.#cursors.start(found, this.#found.hashes, found);
     return true;
   }
 
   #isEmpty(): boolean {
-    for (let symbol = 0; symbol < this.received; symbol++) if (!this.#rest.isEmpty(symbol)) return false;
+    for (let symbol = 0; symbol < this.received; symbol++) if (!this.#residual.isEmpty(symbol)) return false;
     return true;
   }
 

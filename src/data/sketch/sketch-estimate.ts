@@ -34,9 +34,9 @@ const SYMBOLS_PER_DIFFERENCE = 1.4;
 /** Small differences have a long tail: two items may share all but their 50th symbol. */
 const SMALL_DIFFERENCE_SYMBOLS = 32;
 /** Standard errors by which the estimate may be too low: one in 700 estimates is lower. */
-const CAUTION = 3;
+const UNDERESTIMATE_SIGMAS = 3;
 /** Standard errors by which it may be too high, before somebody is said to differ too much, or to send too much. */
-const CERTAINTY = 6;
+const OVERESTIMATE_SIGMAS = 6;
 
 /**
  * How many symbols to have in all, from symbol 0 on, so that decoding succeeds with probability above 99.8%, over the
@@ -52,7 +52,7 @@ const CERTAINTY = 6;
  * @returns at most {@link MAX_SKETCH_SYMBOLS}, at least `received`
  */
 export function symbolsFor(estimate: number, received: number = FIRST_SYMBOLS): number {
-  const differences = estimate / quantile(received, -CAUTION);
+  const differences = estimate / quantile(received, -UNDERESTIMATE_SIGMAS);
   const wanted = Math.ceil(SYMBOLS_PER_DIFFERENCE * differences) + SMALL_DIFFERENCE_SYMBOLS;
   return Math.min(MAX_SKETCH_SYMBOLS, Math.max(received, wanted));
 }
@@ -61,8 +61,8 @@ export function symbolsFor(estimate: number, received: number = FIRST_SYMBOLS): 
  * Symbols worth sending unasked where there were so many differences the last time, and they come by chance: room for three
  * standard deviations of such a count more, and never fewer than small differences take.
  */
-export function symbolsAgain(differences: number): number {
-  const wanted = SYMBOLS_PER_DIFFERENCE * (differences + CAUTION * Math.sqrt(differences));
+export function symbolsForRepeat(differences: number): number {
+  const wanted = SYMBOLS_PER_DIFFERENCE * (differences + UNDERESTIMATE_SIGMAS * Math.sqrt(differences));
   return Math.max(SMALL_DIFFERENCE_SYMBOLS, Math.ceil(wanted) + SMALL_DIFFERENCE_SYMBOLS / 2);
 }
 
@@ -72,8 +72,8 @@ export function symbolsAgain(differences: number): number {
  * @param estimate from the decoder
  * @param received symbols the estimate was made from
  */
-export function leastDifferences(estimate: number, received: number): number {
-  return estimate / quantile(received, CERTAINTY);
+export function minDifferences(estimate: number, received: number): number {
+  return estimate / quantile(received, OVERESTIMATE_SIGMAS);
 }
 
 /**
@@ -82,14 +82,14 @@ export function leastDifferences(estimate: number, received: number): number {
  * @param differences the size of the difference
  * @param received symbols that the estimate is made from
  */
-export function greatestEstimate(differences: number, received: number): number {
-  return differences * quantile(received, CERTAINTY);
+export function maxEstimate(differences: number, received: number): number {
+  return differences * quantile(received, OVERESTIMATE_SIGMAS);
 }
 
 /** Symbols a difference is given room for, where differences are bounded and not estimated: half as many again as it takes. */
-const ROOM = 2;
+const BOUNDED_SYMBOLS_PER_DIFFERENCE = 2;
 /** As above for few differences: sixteen, of eight keys, are then listed from 160 symbols. */
-const ROOM_FOR_FEW = 128;
+const BOUNDED_EXTRA_SYMBOLS = 128;
 
 /**
  * Symbols, from symbol 0 on, that list the differences of so many keys but with negligible probability. A key that both
@@ -97,8 +97,8 @@ const ROOM_FOR_FEW = 128;
  *
  * @param keys on which two sets differ at most
  */
-export function symbolsWithin(keys: number): number {
-  return Math.min(MAX_SKETCH_SYMBOLS, 2 * ROOM * keys + ROOM_FOR_FEW);
+export function symbolsForBound(keys: number): number {
+  return Math.min(MAX_SKETCH_SYMBOLS, 2 * BOUNDED_SYMBOLS_PER_DIFFERENCE * keys + BOUNDED_EXTRA_SYMBOLS);
 }
 
 /** The estimate over the true number at so many standard errors from its mean (Wilson-Hilferty). */

@@ -1,14 +1,14 @@
 import { compareBytes, expectBytes, joinBytes } from '../../crypto/encoding/bytes.js';
 import { littleEndian32 } from '../../crypto/hashes/siphash.js';
-import { DIGEST, type DigestBlock, type Records } from '../records/record-store.js';
+import { DIGEST, type DigestBlock, type RecordStorage } from '../records/record-store.js';
 import {
+  HASH_LANES,
   ITEM_LANES,
   lanesToBytes,
   SKETCH_ITEM_LENGTH,
   type SketchKey,
   sketchError,
-  TAG_LANES,
-} from './sketch-item.js';
+} from './sketch-key.js';
 
 /**
  * A growing set of items with their tags, in flat arrays, and an index to find one by its bytes.
@@ -21,8 +21,8 @@ export class ItemTable {
   size = 0;
   /** Items, {@link ITEM_LANES} lanes each. */
   lanes: Uint32Array;
-  /** Their tags, {@link TAG_LANES} lanes each. */
-  tags: Uint32Array;
+  /** Their tags, {@link HASH_LANES} lanes each. */
+  hashes: Uint32Array;
   /** Position + 1 of an item, or 0. At most half full. */
   #slots: Int32Array;
 
@@ -30,7 +30,7 @@ export class ItemTable {
   constructor(capacity: number) {
     const room = Math.max(8, capacity);
     this.lanes = new Uint32Array(room * ITEM_LANES);
-    this.tags = new Uint32Array(room * TAG_LANES);
+    this.hashes = new Uint32Array(room * HASH_LANES);
     this.#slots = new Int32Array(2 ** Math.ceil(Math.log2(2 * room)));
   }
 
@@ -46,7 +46,7 @@ export class ItemTable {
     if (this.#slots[slot] !== 0) return false;
     const position = this.size++;
     for (let i = 0; i < ITEM_LANES; i++) this.lanes[position * ITEM_LANES + i] = lanes[from + i]!;
-    for (let i = 0; i < TAG_LANES; i++) this.tags[position * TAG_LANES + i] = tag[at + i]!;
+    for (let i = 0; i < HASH_LANES; i++) this.hashes[position * HASH_LANES + i] = tag[at + i]!;
     this.#slots[slot] = position + 1;
     return true;
   }
@@ -71,14 +71,14 @@ export class ItemTable {
   }
 
   #grow(): void {
-    const { lanes, tags, size } = this;
+    const { lanes, hashes: tags, size } = this;
     this.lanes = new Uint32Array(2 * lanes.length);
     this.lanes.set(lanes);
-    this.tags = new Uint32Array(2 * tags.length);
-    this.tags.set(tags);
+    this.hashes = new Uint32Array(2 * tags.length);
+    this.hashes.set(tags);
     this.#slots = new Int32Array(2 * this.#slots.length);
     for (let position = 0; position < size; position++)
-      this.#slots[this.#slot(lanes, position * ITEM_LANES, tags, position * TAG_LANES)] = position + 1;
+      this.#slots[this.#slot(lanes, position * ITEM_LANES, tags, position * HASH_LANES)] = position + 1;
   }
 }
 
@@ -123,7 +123,7 @@ export class SketchItems {
    * @throws `SKETCH_DUPLICATE_ITEM`, as {@link SketchItems.fromRecords} does
    * @internal
    */
-  static fromStore(key: SketchKey, store: Records, rows: Uint32Array): SketchItems {
+  static fromStore(key: SketchKey, store: RecordStorage, rows: Uint32Array): SketchItems {
     let [last, keys, records]: [DigestBlock?, DataView?, DataView?] = [];
     return SketchItems.#build(key, rows.length, (i, lanes) => {
       const block = store.digestsAround(rows[i]!);
@@ -164,20 +164,20 @@ export class SketchItems {
 
   /** The items of this set that another one under the same key lacks, 24 bytes each. */
   without(other: SketchItems): Uint8Array[] {
-    const { size, lanes, tags } = this.table;
+    const { size, lanes, hashes: tags } = this.table;
     const places = Array.from({ length: size }, (_, i) => i);
     return places
-      .filter((i) => !other.table.has(lanes, i * ITEM_LANES, tags, i * TAG_LANES))
+      .filter((i) => !other.table.has(lanes, i * ITEM_LANES, tags, i * HASH_LANES))
       .map((i) => this.table.bytes(i));
   }
 
   static #build(key: SketchKey, size: number, load: (i: number, lanes: Uint32Array) => void): SketchItems {
     const table = new ItemTable(size);
     const lanes = new Uint32Array(ITEM_LANES);
-    const tag = new Uint32Array(TAG_LANES);
+    const tag = new Uint32Array(HASH_LANES);
     for (let i = 0; i < size; i++) {
       load(i, lanes);
-      key.tag(lanes, 0, tag);
+      key.hashItem(lanes, 0, tag);
       if (!table.add(lanes, 0, tag, 0)) sketchError({ code: 'SKETCH_DUPLICATE_ITEM', position: i });
     }
     return new SketchItems(key, table);

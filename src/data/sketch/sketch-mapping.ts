@@ -1,4 +1,4 @@
-import { TAG_LANES } from './sketch-item.js';
+import { HASH_LANES } from './sketch-key.js';
 
 /**
  * The coded symbols each item is mapped to: Yang, Gilad, Alizadeh, "Practical Rateless Set Reconciliation" (SIGCOMM
@@ -35,8 +35,8 @@ export class Cursors {
   start(at: number, tags: Uint32Array, position: number): void {
     if (at >= this.next.length) this.#grow();
     this.next[at] = 0;
-    const low = tags[position * TAG_LANES + 2]!;
-    const high = tags[position * TAG_LANES + 3]!;
+    const low = tags[position * HASH_LANES + 2]!;
+    const high = tags[position * HASH_LANES + 3]!;
     // The generator's one bad state is zero.
     this.#state[2 * at] = low === 0 && high === 0 ? 1 : low;
     this.#state[2 * at + 1] = high;

@@ -1,5 +1,5 @@
 import { littleEndian32 } from '../../crypto/hashes/siphash.js';
-import { ITEM_LANES, SKETCH_ITEM_LENGTH, sketchError } from './sketch-item.js';
+import { ITEM_LANES, SKETCH_ITEM_LENGTH, sketchError } from './sketch-key.js';
 
 /** Lanes of a symbol: the XOR of its items, then the XOR of their checksums. */
 export const SYMBOL_LANES = ITEM_LANES + 1;

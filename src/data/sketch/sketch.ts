@@ -1,5 +1,5 @@
-import { ITEM_LANES, sketchError, TAG_LANES } from './sketch-item.js';
 import type { SketchItems } from './sketch-items.js';
+import { HASH_LANES, ITEM_LANES, sketchError } from './sketch-key.js';
 import { Cursors } from './sketch-mapping.js';
 import { encodeSymbols, MAX_SKETCH_SYMBOLS, Symbols } from './sketch-symbols.js';
 
@@ -20,7 +20,7 @@ export class Sketch {
   constructor(items: SketchItems) {
     this.items = items;
     this.#cursors = new Cursors(items.size);
-    for (let i = 0; i < items.size; i++) this.#cursors.start(i, items.table.tags, i);
+    for (let i = 0; i < items.size; i++) this.#cursors.start(i, items.table.hashes, i);
   }
 
   /**
@@ -45,11 +45,11 @@ export class Sketch {
     const symbols = this.#symbols;
     if (length <= symbols.length) return symbols;
     symbols.extend(length);
-    const { lanes, tags } = this.items.table;
+    const { lanes, hashes: tags } = this.items.table;
     const cursors = this.#cursors;
     for (let i = 0; i < this.items.size; i++) {
       for (; cursors.next[i]! < length; cursors.advance(i))
-        symbols.mix(cursors.next[i]!, lanes, i * ITEM_LANES, tags[i * TAG_LANES]!, 1);
+        symbols.mix(cursors.next[i]!, lanes, i * ITEM_LANES, tags[i * HASH_LANES]!, 1);
     }
     return symbols;
   }

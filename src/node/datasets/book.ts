@@ -10,7 +10,7 @@ import { RecordSorter } from '../../data/paged/record-sorter.js';
 import type { Schema } from '../../data/schema/schema.js';
 import { PLAIN_DIALECT } from '../../sources/dialects/dialect.js';
 import type { Source } from '../../sources/source.js';
-import { type ReadTable, TableFilling } from '../../sources/table/table-filling.js';
+import { type ReadTable, TableLoader } from '../../sources/table/table-loader.js';
 import { systemCode } from '../storage/log-error.js';
 import { onDisk, PageFile, StorageFault } from './page-file.js';
 
@@ -92,10 +92,10 @@ async function readOnce(
     const sorter = new RecordSorter(schema, {
       pages,
       scratch,
-      printKey: state === undefined ? null : Buffer.from(printKey, 'hex'),
-      earlier: about && new PagedRecords(schema, last!.pages, about.size),
+      fingerprintKey: state === undefined ? null : Buffer.from(printKey, 'hex'),
+      previous: about && new PagedRecords(schema, last!.pages, about.size),
     });
-    const filling = new TableFilling(schema, source, source.dialect ?? PLAIN_DIALECT, skipBadRows, sorter);
+    const filling = new TableLoader(schema, source, source.dialect ?? PLAIN_DIALECT, skipBadRows, sorter);
     for await (const rows of source.batches(filling.wanted)) filling.add(rows);
     const table = filling.end();
     last?.pages.close();

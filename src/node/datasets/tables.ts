@@ -14,9 +14,9 @@ import {
 } from '../../sources/dialects/dialect.js';
 import { isUrl, type Location, locate, splitName, stemOf } from '../../sources/locate.js';
 import { openSource } from '../../sources/open.js';
-import type { ColumnReading } from '../../sources/table/column-reading.js';
+import type { ReadTable } from '../../sources/readers/csv/read-csv.js';
+import type { ColumnSummary } from '../../sources/table/column-summary.js';
 import type { BadRow } from '../../sources/table/table-error.js';
-import type { ReadTable } from '../../sources/table/table-reader.js';
 import { inputError, placeOf, unreadable, usageError } from '../../system/errors.js';
 import { readJson, type SchemaFile, sizeOfInput } from '../../system/input.js';
 import { readBook } from './book.js';
@@ -24,7 +24,7 @@ import { readBook } from './book.js';
 /** How the file of a bank was read, column by column. */
 export interface BankColumns {
   readonly bank: string;
-  readonly columns: readonly ColumnReading[];
+  readonly columns: readonly ColumnSummary[];
 }
 
 /** A bank's file, and the dialect that it is read in. */

@@ -1,8 +1,8 @@
 import type { BankSecrets } from '../../crypto/keys/keys.js';
 import type { Prover } from '../../crypto/proofs/chunk.js';
 import type { VerificationKey } from '../../crypto/proofs/groth16.js';
-import type { ReconcileRequest } from '../../data/conflict/reconcile-request.js';
 import type { Outcome } from '../../data/outcome/outcome.js';
+import type { ReconcileRequest } from '../../data/outcome/request.js';
 import type { Suite } from '../../protocol/signing/suite.js';
 import type { Output } from '../../protocol/wire/effects.js';
 import type { TagOptions } from '../oprf/contract.js';

@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { fromHex, toHex } from '../../crypto/encoding/bytes.js';
-import { type Override, readOverride } from '../../data/conflict/override.js';
+import { type Override, readOverride } from '../../data/outcome/override.js';
 import { readShaped } from './folders.js';
 import type { Ledger } from './ledger.js';
 import { haveSameTags } from './promises.js';
@@ -19,7 +19,7 @@ function witnessesIn({ epochs, manifest }: Epochs): (override: Proposed) => stri
     .findLast((each) => existsSync(each));
   const breaks = file ? readShaped(sightingsShape, file).breaks : [];
   const known = new Map(breaks.flatMap(({ secret }) => (secret.opening ? [secret.opening] : [])));
-  return ({ witness: _, ...plain }) =>
+  return ({ oprfElement: _, ...plain }) =>
     known.get(toHex(readOverride(manifest.schema, { ...plain, number: 0 }).keyDigest));
 }
 
@@ -29,7 +29,7 @@ export function withWitness(ledger: Epochs, override: Proposed): Proposed {
   const witness =
     witnessesIn(ledger)(override) ??
     refused('the profile is private: a bank proposes overrides only for keys that its last breaks name');
-  return { ...override, witness: fromHex(witness) };
+  return { ...override, oprfElement: fromHex(witness) };
 }
 
 /**
@@ -41,7 +41,7 @@ export function expectTrueWitnesses(ledger: Epochs, overrides: readonly Override
   const find = witnessesIn(ledger);
   for (const each of overrides) {
     const known = find(each);
-    if (known && each.witness && known !== toHex(each.witness))
+    if (known && each.oprfElement && known !== toHex(each.oprfElement))
       refused(`override ${each.number} has a false witness of its key`);
   }
   return overrides.filter((each) => !find(each)).map(({ number }) => number);

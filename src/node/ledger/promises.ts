@@ -5,7 +5,7 @@ import { equalBytes, equalOrAbsent, fromHex, toHex } from '../../crypto/encoding
 import { decode } from '../../crypto/encoding/encoding.js';
 import { unlessRefused } from '../../crypto/encoding/error.js';
 import { conflictTableCodec } from '../../data/conflict/conflict.js';
-import { SketchKey } from '../../data/sketch/sketch-item.js';
+import { SketchKey } from '../../data/sketch/sketch-key.js';
 import type { Manifest } from '../../protocol/config/manifest.js';
 import { sketchKeyOf } from '../../protocol/proposal/commitment.js';
 import { draftCodec, draftDigest, isWhole, maxTableRows, tableRule } from '../../protocol/proposal/draft.js';
@@ -94,7 +94,7 @@ function byTable(
   const id = key.keyId(fromHex(pledge.key));
   const row = table.rows.find((each) => equalBytes(each.id, id));
   if (!row) return ['kept', 'no two banks differ on the key'];
-  const { standing } = row;
+  const { classification: standing } = row;
   const version = row.column[place]!;
   if (version === 0) {
     if (standing.exists === false) return ['kept', 'it lacks the key, as agreed'];

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import * as v from 'valibot';
 import { fromHex, toHex } from '../../crypto/encoding/bytes.js';
 import { decode, encode } from '../../crypto/encoding/encoding.js';
-import { masked } from '../../data/schema/sensitive.js';
+import { redactValue } from '../../data/schema/redaction.js';
 import type { Manifest } from '../../protocol/config/manifest.js';
 import {
   checkContents,
@@ -30,12 +30,12 @@ export function registerSummary(
   const shown = (cell: string | null, f: number) =>
     cell === null
       ? []
-      : [[schema.fields[f]!.name, unmasked ? cell : masked(schema.fields[f], cell)] as const];
+      : [[schema.fields[f]!.name, unmasked ? cell : redactValue(schema.fields[f], cell)] as const];
   return {
     edition: edition.number,
     until: edition.until,
     signers: edition.signatures.map(({ bank }) => banks[bank]?.id ?? `#${bank}`),
-    overrides: overrides.map(({ cells, witness: _, ...rest }) => ({
+    overrides: overrides.map(({ cells, oprfElement: _, ...rest }) => ({
       ...rest,
       values: Object.fromEntries(cells.flatMap(shown)),
     })),

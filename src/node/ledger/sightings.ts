@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import * as v from 'valibot';
 import { toHex } from '../../crypto/encoding/bytes.js';
 import { encode } from '../../crypto/encoding/encoding.js';
-import { keyWitness } from '../../data/oprf/witnessed.js';
+import { keyElementOf } from '../../data/oprf/wire-record.js';
 import { keyDigest } from '../../data/records/record.js';
 import type { Manifest } from '../../protocol/config/manifest.js';
 import { draftCodec } from '../../protocol/proposal/draft.js';
@@ -78,7 +78,7 @@ export function ledgerFiles(
     const facts = [found.state, plain.agreed, differing.map((side) => JSON.stringify(side)).sort()];
     const own = found.sides.find(({ banks }) => banks.includes(bank))?.entry;
     const vouched = own ?? (decided.has(toHex(found.entry.keyDigest)) ? found.entry : null);
-    const witness = vouched && keyWitness(vouched).witness;
+    const witness = vouched && keyElementOf(vouched).oprfElement;
     return [
       {
         secret: {

@@ -3,7 +3,7 @@ import { readdir, readFile, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import * as v from 'valibot';
-import { parseCsv } from '../../sources/dialects/csv.js';
+import { parseCsv } from '../../sources/readers/csv/parser.js';
 import { systemReason } from '../../system/system-reason.js';
 
 /** What is served of an epoch's folder, and nothing else is. */

@@ -7,7 +7,7 @@ import { text } from 'node:stream/consumers';
 import { pipeline } from 'node:stream/promises';
 import { fromHex, toHex } from '../../crypto/encoding/bytes.js';
 import { isConcordatError } from '../../crypto/encoding/error.js';
-import { hasSensitive } from '../../data/schema/sensitive.js';
+import { hasSensitive } from '../../data/schema/redaction.js';
 import { failureLine } from '../../report/terminal/failure.js';
 import { usageError } from '../../system/errors.js';
 import { systemReason } from '../../system/system-reason.js';

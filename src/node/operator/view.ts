@@ -1,5 +1,5 @@
 import { toHex } from '../../crypto/encoding/bytes.js';
-import { hasSensitive } from '../../data/schema/sensitive.js';
+import { hasSensitive } from '../../data/schema/redaction.js';
 import { type Html, html } from '../../report/html/html.js';
 import type { Section } from '../../report/html/page-shell.js';
 import { printable } from '../../report/terminal/printable.js';

@@ -51,7 +51,7 @@ export class Buying {
   /** Buys what the book lacks, in the place of whatever was being bought. */
   async buy(book: Dataset): Promise<TagReport> {
     const { end, bought } = await this.#begin(book, (errand) => {
-      const { digests, total } = this.file.cache.lacking(book);
+      const { digests, total } = this.file.cache.missing(book);
       errand.total = total;
       if (total === 0) return [];
       this.context.tell({ type: 'progress', done: 0, total });
@@ -193,7 +193,7 @@ export class Buying {
     else if (effect.type === 'tags' && errand?.book) {
       const [witnesses, tags] = [piecesOf(effect.witnesses), piecesOf(effect.tags)];
       errand.bought += await this.file.add(
-        piecesOf(effect.inputs).map((digest, i) => ({ digest, witness: witnesses[i]!, tag: tags[i]! })),
+        piecesOf(effect.inputs).map((digest, i) => ({ digest, oprfElement: witnesses[i]!, tag: tags[i]! })),
       );
       if (!effect.isPart) {
         [errand.quietMs, errand.refusedMs] = [0, 0];

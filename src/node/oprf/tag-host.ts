@@ -160,7 +160,7 @@ export class TagHost implements NodeTags {
 
   /** Keeps the witnesses that came with other banks' records. */
   learn(outcome: Outcome | null): void {
-    const learnt = outcome?.learnt;
+    const learnt = outcome?.learnedElements;
     if (learnt) void this.#buying.withFile((file) => file.add(learnt));
   }
 
@@ -190,7 +190,7 @@ export class TagHost implements NodeTags {
 
   /** Before any budget is spent on it. */
   #expectBook(book: Dataset): Dataset {
-    if (book.tagging || !equalBytes(book.schema.digest, this.node.manifest.schema.digest))
+    if (book.oprf || !equalBytes(book.schema.digest, this.node.manifest.schema.digest))
       throw tagHostError(
         'TAGS_UNFIT',
         'a node takes plain records of the schema of its manifest, and tags them itself',

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { equalBytes } from '../../crypto/encoding/bytes.js';
 import { bytes, type Decoded, decode, encode, struct, u53, union } from '../../crypto/encoding/encoding.js';
-import { WitnessCache } from '../../data/oprf/witness-cache.js';
+import { OprfElementCache } from '../../data/oprf/element-cache.js';
 import type { Dataset } from '../../data/records/dataset.js';
 import { termsOf } from '../../protocol/oprf/party.js';
 import { LogFile } from '../storage/log-file.js';
@@ -35,13 +35,13 @@ const nameOf = (piece: Uint8Array): string => Buffer.from(piece).toString('latin
 
 /** The file `witnesses`: what a bank has bought under one key, appended batch by batch. One call at a time. */
 export class WitnessFile {
-  readonly cache: WitnessCache;
+  readonly cache: OprfElementCache;
   largest = 0;
   #file: LogFile | null = null;
   #begun: Uint8Array[] = [];
 
   constructor(private readonly context: Pick<TagContext, 'fs' | 'options' | 'party' | 'name' | 'tell'>) {
-    this.cache = new WitnessCache(termsOf(context.party.manifest).commitments[0]!);
+    this.cache = new OprfElementCache(termsOf(context.party.manifest).commitments[0]!);
   }
 
   /** Of a damaged file what stands before the damage is kept. */
@@ -57,9 +57,11 @@ export class WitnessFile {
   }
 
   /** @returns how many were new */
-  async add(all: Iterable<{ digest: Uint8Array; witness: Uint8Array; tag?: Uint8Array }>): Promise<number> {
+  async add(
+    all: Iterable<{ digest: Uint8Array; oprfElement: Uint8Array; tag?: Uint8Array }>,
+  ): Promise<number> {
     const { size } = this.cache;
-    for (const { digest, witness, tag } of all) this.cache.add(digest, witness, tag);
+    for (const { digest, oprfElement, tag } of all) this.cache.add(digest, oprfElement, tag);
     if (this.cache.size > size) await this.#append({ type: 'witnesses', rows: this.cache.toBytes(size) });
     return this.cache.size - size;
   }
@@ -78,7 +80,7 @@ export class WitnessFile {
       .map((inputs) => ({
         inputs,
         owed: piecesOf(inputs)
-          .filter((each) => !this.cache.witness(each))
+          .filter((each) => !this.cache.get(each))
           .map(nameOf),
       }))
       .filter(({ owed }) => owed.length > 0);
@@ -93,10 +95,10 @@ export class WitnessFile {
     return [...again, new Uint8Array(Buffer.from([...rest].join(''), 'latin1'))];
   }
 
-  /** The book under tags, for an epoch. @throws `WITNESSES_LACKING` */
+  /** The book under tags, for an epoch. @throws `OPRF_ELEMENTS_MISSING` */
   async take(book: Dataset): Promise<Dataset> {
     const { cache } = this;
-    const tagged = cache.tagged(book);
+    const tagged = cache.withOprfOutputs(book);
     if (book.size > this.largest) await this.note({ type: 'largest', records: book.size });
     // Tags are dear: an export that is cut short or wrong for a day must not cost those of the real book.
     const isUsual = tagged.size >= 0.9 * this.largest;

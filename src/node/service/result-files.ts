@@ -12,7 +12,7 @@ import type { SealedResult } from '../../protocol/seal/receipts/issuer.js';
 import { receiptError, writtenValue } from '../../protocol/seal/receipts/receipt.js';
 import { type CellStyle, compareKeys, jsonText, reconciledCsv } from '../../report/artifacts.js';
 import { neutralise } from '../../report/csv-text.js';
-import { parseCsv } from '../../sources/dialects/csv.js';
+import { parseCsv } from '../../sources/readers/csv/parser.js';
 import { inputError } from '../../system/errors.js';
 import { readInput, readJsonText } from '../../system/input.js';
 
@@ -88,7 +88,7 @@ export function treeJson(schema: Schema, rows: Rows, tree: TreeOpening, { isNeut
     statisticsRoot: toHex(tree.statisticsRoot),
     undecided: tree.undecided.map(({ id, unvouched }) => ({ id: toHex(id), unvouched })),
     ...(tree.overridden && { overridden: tree.overridden }),
-    ...(rows[0]?.witness && { witnesses: inOrder().map(({ witness }) => toHex(witness!)) }),
+    ...(rows[0]?.oprfElement && { witnesses: inOrder().map(({ oprfElement: witness }) => toHex(witness!)) }),
     neutralised: isNeutral,
     cells,
   };
@@ -155,7 +155,7 @@ export function readResult(
       const first = rows.length * fields.length;
       const witness = witnesses?.[rows.length];
       rows.push({
-        ...(witness && { witness }),
+        ...(witness && { oprfElement: witness }),
         values: fields.map((field, f) => cellValue(field, cells[f]!, notes.get(first + f), isNeutral)),
       });
     }

@@ -1,6 +1,6 @@
 // Turns the settings of `concordat manifest` or of consortium.json into the terms of a proposal, and explains what is wrong
 // with them in the user's own spelling.
-import { listedNames } from '../../data/resolve/names.js';
+import { listedNames } from '../../data/resolve/bank-names.js';
 import { labelProblem } from '../../data/schema/field-check.js';
 import type { Schema } from '../../data/schema/schema.js';
 import type { Manifest } from '../../protocol/config/manifest.js';

@@ -45,7 +45,7 @@ export interface Parameters {
   readonly disclosureRateLimit: number | null;
 }
 
-/** Below this, a decoder would take fewer symbols (`symbolsWithin`) than the 256 that a Commitment or a thin draft carries. */
+/** Below this, a decoder would take fewer symbols (`symbolsForBound`) than the 256 that a Commitment or a thin draft carries. */
 export const MIN_DIFFERENCES = 32;
 /** Above this, four symbols a difference, the most a leader takes, would exceed what a sketch can give. */
 const MAX_DIFFERENCES = 1 << 18;

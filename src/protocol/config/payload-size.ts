@@ -1,5 +1,5 @@
 import { HASH_LENGTH } from '../../crypto/merkle/merkle.js';
-import { WITNESS } from '../../data/oprf/witnessed.js';
+import { OPRF_ELEMENT_LENGTH } from '../../data/oprf/wire-record.js';
 import { longestRecord } from '../../data/records/record.js';
 import { statisticsFields } from '../../data/records/statistics.js';
 import type { Schema } from '../../data/schema/schema.js';
@@ -35,5 +35,5 @@ export const openedStatisticsLength = (schema: Schema): number => 32 * (statisti
  */
 export function defaultDisclosureRateLimit(schema: Schema): number {
   const room = MAX_PAYLOAD - PAYLOAD_OVERHEAD - openedStatisticsLength(schema);
-  return Math.floor(room / (longestOpening(schema) + 2 * WITNESS));
+  return Math.floor(room / (longestOpening(schema) + 2 * OPRF_ELEMENT_LENGTH));
 }

@@ -16,7 +16,7 @@ import {
 import { ConcordatError } from '../../crypto/encoding/error.js';
 import { extended } from '../../crypto/encoding/extended.js';
 import { hash } from '../../crypto/hashes/hash.js';
-import { type Override, readOverride } from '../../data/conflict/override.js';
+import { type Override, readOverride } from '../../data/outcome/override.js';
 import { reasonsOf } from '../../data/schema/schema.js';
 import type { Suite } from '../signing/suite.js';
 import type { Manifest } from './manifest.js';
@@ -79,10 +79,10 @@ const terms = {
 };
 const termsCodec = struct<Omit<Edition, 'contents' | 'signatures'>>(terms);
 const overridesCodec = listOf(
-  extended<Override, 'witness'>(
-    'witness',
+  extended<Override, 'oprfElement'>(
+    'oprfElement',
     fixed(32, 'witness'),
-    struct<Omit<Override, 'witness'>>({
+    struct<Omit<Override, 'oprfElement'>>({
       number: varint,
       exists: bool,
       cells: listOf(nullable(text(MAX_REGISTER_BYTES, 'cell')), MAX_REGISTER_BYTES, 'cells'),
@@ -183,11 +183,11 @@ export function checkContents({ schema, guessing }: Manifest, register: Register
     refuse('its overrides are misnumbered');
   if (overrides.some(({ reason }) => !reasonsOf(schema).includes(reason)))
     refuse(`a reason is none of ${reasonsOf(schema).join(', ')}`);
-  if (overrides.some(({ witness }) => !witness !== !guessing))
+  if (overrides.some(({ oprfElement: witness }) => !witness !== !guessing))
     refuse('an override has the witness of its key under the private profile, and only there');
   if (
-    new Set(overrides.map(({ witness: _, ...plain }) => toHex(readOverride(schema, plain).keyDigest))).size <
-    overrides.length
+    new Set(overrides.map(({ oprfElement: _, ...plain }) => toHex(readOverride(schema, plain).keyDigest)))
+      .size < overrides.length
   )
     refuse('a key has two overrides: reverse the first');
   return register;

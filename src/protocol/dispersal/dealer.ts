@@ -9,7 +9,7 @@ import {
   type VerifiableSharing,
 } from '../../crypto/sharing/verifiable-sharing.js';
 import { deal } from '../../crypto/slices/slices.js';
-import { witnessBytes } from '../../data/oprf/witnessed.js';
+import { oprfElementBytes } from '../../data/oprf/wire-record.js';
 import { longestRecord } from '../../data/records/record.js';
 import type { Manifest } from '../config/manifest.js';
 import { MAX_PAYLOAD } from '../config/payload-size.js';
@@ -133,7 +133,7 @@ const PADDING_STEP = 64;
  */
 function paddedRecordLength(manifest: Manifest, own: OwnData): number {
   const rounded = PADDING_STEP * Math.ceil(own.longestRecord() / PADDING_STEP);
-  return Math.min(rounded, longestRecord(manifest.schema)) + witnessBytes(manifest);
+  return Math.min(rounded, longestRecord(manifest.schema)) + oprfElementBytes(manifest);
 }
 
 /** @param commitment to the statistics: coefficients that served for others would tell the difference of the two */

@@ -6,15 +6,15 @@ import { type HashDomain, keyedHash } from '../../crypto/hashes/hash.js';
 import * as merkle from '../../crypto/merkle/merkle.js';
 import { leafHashes } from '../../crypto/merkle/merkle-layers.js';
 import * as pedersen from '../../crypto/sharing/pedersen.js';
-import { carried } from '../../data/oprf/witnessed.js';
+import { encodeWireRecord } from '../../data/oprf/wire-record.js';
 import type { Dataset, Entry } from '../../data/records/dataset.js';
-import { DIGEST, type Records } from '../../data/records/record-store.js';
+import { DIGEST, type RecordStorage } from '../../data/records/record-store.js';
 import { copyDigest, recordsRoot } from '../../data/records/records-root.js';
 import { columnStatistics, statisticsToScalars } from '../../data/records/statistics.js';
 import { KeyIds } from '../../data/sketch/key-ids.js';
 import { Sketch } from '../../data/sketch/sketch.js';
-import { SketchKey } from '../../data/sketch/sketch-item.js';
 import { SketchItems } from '../../data/sketch/sketch-items.js';
+import { SketchKey } from '../../data/sketch/sketch-key.js';
 import type { Manifest } from '../config/manifest.js';
 import type { StatisticsMode } from '../config/parameters.js';
 import { RecordsDigest } from './records-digest.js';
@@ -111,7 +111,7 @@ export class OwnData implements Erasable {
       records: found.map(({ index, entry }) => ({
         index,
         salt: this.#salts(index, 1),
-        record: carried(entry),
+        record: encodeWireRecord(entry),
       })),
       items: found.map(({ entry }) => keyed.key.item(entry.keyDigest, entry.digest)),
       proof: indices.length === 0 ? [] : this.#dataTree().multiproof(indices),
@@ -211,7 +211,7 @@ export class CommonRecords {
   #entries: readonly Entry[] | undefined;
 
   constructor(
-    private readonly store: Records,
+    private readonly store: RecordStorage,
     private readonly keyed: KeyedRecords,
     private readonly excluded: ReadonlySet<string>,
   ) {
@@ -252,7 +252,7 @@ export class KeyedRecords {
   /** Digests of all records held, and of books that differ from them. */
   readonly digest: RecordsDigest;
   readonly key: SketchKey;
-  readonly #store: Records;
+  readonly #store: RecordStorage;
   /** Places in key-digest order of the records held, ascending; null when all are. */
   readonly #places: Uint32Array | null;
   /** Rows of the records held. */

@@ -70,7 +70,7 @@ export class RecordsDigest {
     if (known) return known;
     const places: number[][] = Array.from({ length: 2 ** bits }, () => []);
     for (let place = 0; place < this.items.size; place++)
-      places[bucketOf(this.ids.beginning(place), bits)]!.push(place);
+      places[bucketOf(this.ids.prefix(place), bits)]!.push(place);
     const buckets = { places, digests: new Array<Uint8Array | undefined>(places.length) };
     this.#known.set(bits, buckets);
     return buckets;

@@ -21,7 +21,7 @@ import {
   sliceCodecOf,
   sliceDigestCodec,
 } from '../../crypto/slices/dealing.js';
-import { SKETCH_ITEM_LENGTH } from '../../data/sketch/sketch-item.js';
+import { SKETCH_ITEM_LENGTH } from '../../data/sketch/sketch-key.js';
 import { MAX_BANKS, type Manifest } from '../config/manifest.js';
 import { type Slot, slotCodec } from '../signing/slot.js';
 import type { Statement } from '../signing/statement.js';

@@ -15,10 +15,15 @@ import { unlessRefused } from '../../crypto/encoding/error.js';
 import { scalar } from '../../crypto/groups/group-codec.js';
 import { HASH_LENGTH, leafHash, verifyMultiproof } from '../../crypto/merkle/merkle.js';
 import * as pedersen from '../../crypto/sharing/pedersen.js';
-import { bareRecord, MAX_CARRIED_BYTES, readCarried, witnessBytes } from '../../data/oprf/witnessed.js';
+import {
+  decodeWireRecord,
+  MAX_WIRE_RECORD_BYTES,
+  oprfElementBytes,
+  withoutOprfElements,
+} from '../../data/oprf/wire-record.js';
 import type { Entry } from '../../data/records/dataset.js';
 import { scalarsToStatistics } from '../../data/records/statistics.js';
-import { SketchKey } from '../../data/sketch/sketch-item.js';
+import { SketchKey } from '../../data/sketch/sketch-key.js';
 import type { Manifest } from '../config/manifest.js';
 import {
   longestOpening,
@@ -61,7 +66,7 @@ export interface Payload {
 const recordCodec = struct<OpenedRecord>({
   index: varint,
   salt: fixed(32, 'salt'),
-  record: bytes(MAX_CARRIED_BYTES, 'record'),
+  record: bytes(MAX_WIRE_RECORD_BYTES, 'record'),
 });
 const statisticsCodec = struct<StatisticsOpening>({
   values: list(scalar, pedersen.MAX_VALUES, 'statistics') as Codec<readonly bigint[]>,
@@ -114,7 +119,7 @@ export function payloadLimit(
   { schema, statistics, guessing }: Pick<Manifest, 'schema' | 'guessing' | 'statistics'>,
   records: number,
 ): number {
-  const each = longestOpening(schema) + witnessBytes({ guessing });
+  const each = longestOpening(schema) + oprfElementBytes({ guessing });
   const opened = statistics === 'open' ? openedStatisticsLength(schema) : 0;
   return Math.min(MAX_PAYLOAD, PAYLOAD_OVERHEAD + records * each + opened);
 }
@@ -160,7 +165,7 @@ export function checkPayload(
   const parts = unlessRefused(() => decodePadded(count, payload));
   if (!parts || !isComplete(manifest, claims, parts)) return { verdict: 'malformed' };
   if (!isUnderRoot(manifest, commitment, parts)) return { verdict: 'not-under-root' };
-  const entries = parts.records.map(({ record }) => readCarried(manifest, record));
+  const entries = parts.records.map(({ record }) => decodeWireRecord(manifest, record));
   if (!entries.every((entry) => entry !== null)) return { verdict: 'malformed' };
   const { statistics } = parts;
   if (statistics && !pedersen.verify(commitment.statistics, statistics.values, statistics.blinding))
@@ -191,7 +196,9 @@ function isUnderRoot(
     verifyMultiproof({
       indices: ascending.map(({ index }) => index),
       size,
-      leaves: ascending.map(({ salt, record }) => recordLeaf({ salt, record: bareRecord(manifest, record) })),
+      leaves: ascending.map(({ salt, record }) =>
+        recordLeaf({ salt, record: withoutOprfElements(manifest, record) }),
+      ),
       proof,
       root: dataRoot,
     });

@@ -1,13 +1,13 @@
 import { compareBytes, equalBytes, fromHex, toHex } from '../../crypto/encoding/bytes.js';
 import { isConcordatError } from '../../crypto/encoding/error.js';
-import { readCarried } from '../../data/oprf/witnessed.js';
+import { decodeWireRecord } from '../../data/oprf/wire-record.js';
 import type { Entry } from '../../data/records/dataset.js';
 import { entriesRoot } from '../../data/records/records-root.js';
 import type { Sketch } from '../../data/sketch/sketch.js';
 import { SketchDecoder } from '../../data/sketch/sketch-decoder.js';
-import { FIRST_SYMBOLS, symbolsFor, symbolsWithin } from '../../data/sketch/sketch-estimate.js';
-import { SKETCH_ITEM_LENGTH } from '../../data/sketch/sketch-item.js';
+import { FIRST_SYMBOLS, symbolsFor, symbolsForBound } from '../../data/sketch/sketch-estimate.js';
 import { SketchItems } from '../../data/sketch/sketch-items.js';
+import { SKETCH_ITEM_LENGTH } from '../../data/sketch/sketch-key.js';
 import { decodeSymbols, encodeSymbols, MIN_SYMBOL_LENGTH } from '../../data/sketch/sketch-symbols.js';
 import { authentic, type EpochContext } from '../context.js';
 import { commonSketch } from '../proposal/amendment.js';
@@ -154,7 +154,7 @@ export class CatchingUp {
     const { key } = this.context.own.keyed(this.read.opened.key);
     for (const { id, record } of records) {
       const wanted = this.#lacking.get(toHex(id));
-      const entry = wanted === undefined ? null : readCarried(this.context.manifest, record);
+      const entry = wanted === undefined ? null : decodeWireRecord(this.context.manifest, record);
       if (!entry || toHex(key.item(entry.keyDigest, entry.digest)) !== wanted) continue;
       this.#lacking.delete(toHex(id));
       this.#fetched.push(entry);
@@ -224,7 +224,7 @@ export class CatchingUp {
   }
 
   #limit(): number {
-    return symbolsWithin(this.context.manifest.parameters.maxDifferences);
+    return symbolsForBound(this.context.manifest.parameters.maxDifferences);
   }
 
   #compare(count: number): void {

@@ -1,9 +1,9 @@
 import { toHex } from '../../crypto/encoding/bytes.js';
 import type { ConflictRow } from '../../data/conflict/conflict.js';
-import type { ReconcileRequest } from '../../data/conflict/reconcile-request.js';
 import type { Outcome } from '../../data/outcome/outcome.js';
+import type { ReconcileRequest } from '../../data/outcome/request.js';
 import type { Entry } from '../../data/records/dataset.js';
-import { idKeyOf } from '../../data/sketch/sketch-item.js';
+import { idKeyOf } from '../../data/sketch/sketch-key.js';
 import type { ChainState } from '../config/chain.js';
 import type { Certificate } from '../consensus/certificate.js';
 import { AGREEMENT_TIMERS } from '../consensus/pacemaker.js';

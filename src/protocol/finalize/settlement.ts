@@ -1,6 +1,6 @@
 import { equalBytes, toHex } from '../../crypto/encoding/bytes.js';
 import type { ConflictRow } from '../../data/conflict/conflict.js';
-import { carried, readCarried } from '../../data/oprf/witnessed.js';
+import { decodeWireRecord, encodeWireRecord } from '../../data/oprf/wire-record.js';
 import type { Entry } from '../../data/records/dataset.js';
 import { authentic, type EpochContext } from '../context.js';
 import type { ReadDraft } from '../proposal/reading.js';
@@ -132,7 +132,7 @@ export class Settlement {
     let news = false;
     for (const { id, record } of message.records) {
       const entry =
-        !this.complete && this.read.rows.has(toHex(id)) && readCarried(this.context.manifest, record);
+        !this.complete && this.read.rows.has(toHex(id)) && decodeWireRecord(this.context.manifest, record);
       if (!entry) continue;
       const item = toHex(this.#keyed.key.item(entry.keyDigest, entry.digest));
       if (!this.#wanted.delete(item)) continue;
@@ -154,7 +154,7 @@ export class Settlement {
     let size = 0;
     for (const [i, entry] of entries.entries()) {
       const { keyDigest } = entry;
-      const bytes = carried(entry);
+      const bytes = encodeWireRecord(entry);
       records.push({ id: this.#keyed.key.keyId(keyDigest), record: bytes });
       size += bytes.length;
       outbox.output({ type: 'disclosed', epoch: chain.epoch, to, keyDigest });
@@ -207,7 +207,10 @@ export class Settlement {
 }
 
 const weightOf = (entries: readonly Entry[]): number =>
-  entries.reduce((sum, { bytes, witnesses }) => sum + bytes.length + (witnesses?.length ?? 0), 0);
+  entries.reduce(
+    (sum, { bytes, oprfElements: witnesses }) => sum + bytes.length + (witnesses?.length ?? 0),
+    0,
+  );
 
 /** Of holders, ascending, the next after a bank in the ring of indices: few messages, and no holder serves everybody. */
 const nextAfter = (bank: number, holders: readonly number[]): number | undefined =>
@@ -218,7 +221,7 @@ function handedUnder({ table, plan, draft }: ReadDraft): Handed[] {
   const { inputs } = draft.header;
   const banksAt = (places: readonly number[]): number[] => places.map((place) => inputs[place]!);
   return table.rows.flatMap((row) => {
-    const version = row.standing.winner;
+    const version = row.classification.winner;
     // A closed row has no digest: nobody asks for it, and nobody hands it out.
     if (!version || !row.digests[version - 1]) return [];
     const serving = plan.servers.get(row);

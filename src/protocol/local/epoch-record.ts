@@ -1,5 +1,5 @@
 import { toHex } from '../../crypto/encoding/bytes.js';
-import type { ReconcileRequest } from '../../data/conflict/reconcile-request.js';
+import type { ReconcileRequest } from '../../data/outcome/request.js';
 import type { Dataset } from '../../data/records/dataset.js';
 import type { OprfRecord } from '../../report/model/oprf-report.js';
 import type { ProofCost } from '../../report/model/proofs-report.js';

@@ -1,6 +1,6 @@
-import type { ReconcileRequest } from '../../data/conflict/reconcile-request.js';
-import type { DecideKey } from '../../data/outcome/decide-key.js';
+import type { DecideKey } from '../../data/outcome/host-rules.js';
 import { type Outcome, reconcileOutcome } from '../../data/outcome/outcome.js';
+import type { ReconcileRequest } from '../../data/outcome/request.js';
 import type { Resolver } from '../../data/resolve/resolve.js';
 import type { Schema } from '../../data/schema/schema.js';
 import { optionError } from './option-error.js';

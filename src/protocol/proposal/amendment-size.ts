@@ -4,12 +4,12 @@ import { Sketch } from '../../data/sketch/sketch.js';
 import { SketchDecoder } from '../../data/sketch/sketch-decoder.js';
 import {
   FIRST_SYMBOLS,
-  greatestEstimate,
+  maxEstimate,
   symbolsFor,
-  symbolsWithin,
+  symbolsForBound,
 } from '../../data/sketch/sketch-estimate.js';
-import type { SketchKey } from '../../data/sketch/sketch-item.js';
 import { SketchItems } from '../../data/sketch/sketch-items.js';
+import type { SketchKey } from '../../data/sketch/sketch-key.js';
 import { MAX_SYMBOL_LENGTH } from '../../data/sketch/sketch-symbols.js';
 import type { Amendment } from '../wire/view-messages.js';
 import type { ReadDraft } from './reading.js';
@@ -38,7 +38,7 @@ export function symbolsToList(key: SketchKey, decoder: SketchDecoder): number {
     if (few.complete) break;
   }
   const keys = new Set([...localOnly, ...remoteOnly].map((item) => toHex(item.subarray(0, KEY_ID_LENGTH))));
-  return Math.min(count, symbolsWithin(keys.size));
+  return Math.min(count, symbolsForBound(keys.size));
 }
 
 /**
@@ -46,9 +46,9 @@ export function symbolsToList(key: SketchKey, decoder: SketchDecoder): number {
  * many at most, but with negligible probability. A liar that pads its own would have all others pass on what it likes.
  */
 export function symbolsAllowed(keys: number): number {
-  const sure = symbolsWithin(keys);
+  const sure = symbolsForBound(keys);
   if (sure <= FIRST_SYMBOLS) return sure;
-  return Math.max(sure, 2 * symbolsFor(greatestEstimate(2 * keys, FIRST_SYMBOLS), FIRST_SYMBOLS));
+  return Math.max(sure, 2 * symbolsFor(maxEstimate(2 * keys, FIRST_SYMBOLS), FIRST_SYMBOLS));
 }
 
 /**
@@ -62,7 +62,7 @@ export function areAmendmentsBounded(
 ): boolean {
   const { amended, commonRecords } = draft.header;
   // Neither the sender's book nor the common records of the draft that it amended have a key that this draft lacks.
-  const forBothBooks = symbolsWithin(2 * (commonRecords + rows.size));
+  const forBothBooks = symbolsForBound(2 * (commonRecords + rows.size));
   const bytes = MAX_SYMBOL_LENGTH * Math.min(symbolsAllowed(rows.size), forBothBooks);
   return (
     amendments.length === amended.length &&

@@ -4,7 +4,7 @@ import type { ConflictRow } from '../../data/conflict/conflict.js';
 import { mayBeVersion } from '../../data/conflict/withheld-digests.js';
 import { Sketch } from '../../data/sketch/sketch.js';
 import { SketchDecoder } from '../../data/sketch/sketch-decoder.js';
-import { symbolsWithin } from '../../data/sketch/sketch-estimate.js';
+import { symbolsForBound } from '../../data/sketch/sketch-estimate.js';
 import { SketchItems } from '../../data/sketch/sketch-items.js';
 import { MAX_SYMBOL_LENGTH } from '../../data/sketch/sketch-symbols.js';
 import type { Manifest } from '../config/manifest.js';
@@ -28,7 +28,7 @@ export function commonSketch(context: EpochContext, read: Pick<ReadDraft, 'opene
 /** Symbols of any sketch that one bank takes from another about a draft, at most: no more than fit into a message. */
 function symbolLimit(manifest: Manifest): number {
   const fitting = Math.floor(MAX_SKETCH_BYTES / MAX_SYMBOL_LENGTH);
-  return Math.min(symbolsWithin(differenceLimit(manifest)), fitting);
+  return Math.min(symbolsForBound(differenceLimit(manifest)), fitting);
 }
 
 /** What an amendment says of a bank's records apart from symbols: the digest of all, and those in the rows of the table. */
@@ -60,7 +60,7 @@ export function makeAmendment(
   let wanted = symbolsAllowed(0);
   try {
     decoder.add(read.draft.symbols);
-    const most = symbolsWithin(keyed.size + read.draft.header.commonRecords);
+    const most = symbolsForBound(keyed.size + read.draft.header.commonRecords);
     wanted = Math.min(symbolsToList(keyed.key, decoder), most);
   } catch (error) {
     if (!isConcordatError(error)) throw error;
@@ -112,7 +112,7 @@ export function readAmendment(
   if (differences.size > differenceLimit(manifest)) return null;
   if (decoder.received > symbolsAllowed(differences.size)) return null;
   // An estimate from few symbols allows far more than would list both books whole, where an honest bank stops.
-  if (decoder.received > symbolsWithin(decoder.remoteCount + read.draft.header.commonRecords)) return null;
+  if (decoder.received > symbolsForBound(decoder.remoteCount + read.draft.header.commonRecords)) return null;
   // Keys of the table are not under U: what the sender does not name of them, it lacks.
   for (const [id, version] of differencesInRows(context, read, claimed)) differences.set(id, version);
   return equalBytes(keyed.digest.of(differences).digest, records) ? differences : null;

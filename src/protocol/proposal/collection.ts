@@ -8,7 +8,7 @@ import {
   type TableRule,
 } from '../../data/conflict/conflict.js';
 import { SketchDecoder } from '../../data/sketch/sketch-decoder.js';
-import { symbolsWithin } from '../../data/sketch/sketch-estimate.js';
+import { symbolsForBound } from '../../data/sketch/sketch-estimate.js';
 import { SketchItems } from '../../data/sketch/sketch-items.js';
 import type { KeyedRecords } from '../dispersal/own-data.js';
 import type { Differences } from '../dispersal/records-digest.js';
@@ -126,7 +126,7 @@ export class Collection {
 
   #answer(commitment: SignedCommitment, sketch: SketchPart | null, differences: Differences | null): Answer {
     const { own, maxDifferences } = this.options;
-    const decoder = new SketchDecoder(own.sketch, symbolsWithin(maxDifferences));
+    const decoder = new SketchDecoder(own.sketch, symbolsForBound(maxDifferences));
     return { commitment, sketch, decoder, parts: 0, due: 0, further: 0, overdue: false, differences };
   }
 

@@ -1,4 +1,4 @@
-import { FIRST_SYMBOLS, symbolsAgain, symbolsWithin } from '../../data/sketch/sketch-estimate.js';
+import { FIRST_SYMBOLS, symbolsForBound, symbolsForRepeat } from '../../data/sketch/sketch-estimate.js';
 import type { EpochContext } from '../context.js';
 import { differenceLimit } from './draft.js';
 
@@ -28,8 +28,8 @@ export function firstSymbols(
   const median = items.toSorted((a, b) => a - b)[inputs.length >> 1]!;
   const most = mostFirstSymbols(own.dataset.size, initialSymbols);
   return Math.min(
-    symbolsAgain(Math.max(items[mine]!, median)),
+    symbolsForRepeat(Math.max(items[mine]!, median)),
     most,
-    symbolsWithin(differenceLimit(manifest)),
+    symbolsForBound(differenceLimit(manifest)),
   );
 }

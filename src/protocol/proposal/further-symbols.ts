@@ -1,5 +1,5 @@
 import type { SketchDecoder } from '../../data/sketch/sketch-decoder.js';
-import { leastDifferences, symbolsFor, symbolsWithin } from '../../data/sketch/sketch-estimate.js';
+import { minDifferences, symbolsFor, symbolsForBound } from '../../data/sketch/sketch-estimate.js';
 
 /** Times that a leader may ask one bank for more symbols in a view. */
 export const MAX_PARTS = 3;
@@ -27,7 +27,7 @@ export function furtherSymbols(
   { estimate, surplus, received }: { estimate: number; surplus: number; received: number },
   keys: number,
 ): number | null {
-  const limit = symbolsWithin(keys);
+  const limit = symbolsForBound(keys);
   if (surelyKeys({ estimate, surplus, received }) > keys || received >= limit) return null;
   const wanted = Math.min(symbolsFor(estimate, received), MOST_PER_DIFFERENCE * estimate + MOST_BESIDES);
   const least = Math.ceil(received * (1 + LEAST_MORE));
@@ -56,7 +56,7 @@ export function differenceSeen(decoder: SketchDecoder): {
 
 /** Keys on which two sides differ at least, whatever luck the estimate had. */
 export const surelyKeys = (seen: { estimate: number; surplus: number; received: number }): number =>
-  leastKeys({ estimate: leastDifferences(seen.estimate, seen.received), surplus: seen.surplus });
+  leastKeys({ estimate: minDifferences(seen.estimate, seen.received), surplus: seen.surplus });
 
 /** Keys on which two sides differ at least: one that both hold in different versions is two differences. */
 export function leastKeys({ estimate, surplus }: { estimate: number; surplus: number }): number {

@@ -8,8 +8,8 @@ import {
   type TableRule,
 } from '../../data/conflict/conflict.js';
 import { type DisclosurePlan, dealtBy, planDisclosures } from '../../data/conflict/disclosure.js';
-import { readOverride } from '../../data/conflict/override.js';
-import type { ReconcileRequest } from '../../data/conflict/reconcile-request.js';
+import { readOverride } from '../../data/outcome/override.js';
+import type { ReconcileRequest } from '../../data/outcome/request.js';
 import type { Manifest } from '../config/manifest.js';
 import type { EpochContext } from '../context.js';
 import type { Claims } from '../dispersal/slice-header.js';

@@ -1,6 +1,6 @@
 import { isConcordatError } from '../../crypto/encoding/error.js';
 import { SketchDecoder } from '../../data/sketch/sketch-decoder.js';
-import { symbolsWithin } from '../../data/sketch/sketch-estimate.js';
+import { symbolsForBound } from '../../data/sketch/sketch-estimate.js';
 import { leaderOf } from '../config/chain.js';
 import type { EpochContext } from '../context.js';
 import type { MessageOf } from '../wire/messages.js';
@@ -36,7 +36,10 @@ export class Showing {
     private readonly opened: Opened,
   ) {
     const { manifest, own } = context;
-    this.#decoder = new SketchDecoder(own.keyed(opened.key).sketch, symbolsWithin(differenceLimit(manifest)));
+    this.#decoder = new SketchDecoder(
+      own.keyed(opened.key).sketch,
+      symbolsForBound(differenceLimit(manifest)),
+    );
     this.#shown = firstSymbols(context, leaderOf(context.chain, opened.view));
   }
 

@@ -2,7 +2,7 @@ import { areAscending, bitmapCodec } from '../../crypto/encoding/bitmap.js';
 import { concatBytes, equalBytes } from '../../crypto/encoding/bytes.js';
 import { type Codec, encode, fixed, list, struct, varint } from '../../crypto/encoding/encoding.js';
 import { ConcordatError } from '../../crypto/encoding/error.js';
-import { type Totals, totalsCodec, type Unopened } from '../../data/outcome/outcome.js';
+import { type Totals, totalsCodec, type UnopenedVersions } from '../../data/outcome/outcome.js';
 import { parentOf } from '../config/chain.js';
 import { MAX_BANKS, type Manifest } from '../config/manifest.js';
 import { isCertified } from '../config/register.js';
@@ -139,7 +139,7 @@ export interface VerifiedSeal {
   /** Names of the executors that signed the result. */
   readonly executors: readonly string[];
   /** Inputs that claimed versions which were to be opened and never were: no proof of a fault. */
-  readonly unopened: readonly Unopened[];
+  readonly unopened: readonly UnopenedVersions[];
   /** The edition of overrides under which the result was computed; left out where there was none. */
   readonly overrides?: {
     /** Its number. */

@@ -4,7 +4,7 @@ import { isValue } from '../../crypto/proofs/chunk.js';
 import { type Row, rowCommitment, type Subject } from '../../crypto/proofs/statistics-proof.js';
 import type { ConflictRow } from '../../data/conflict/conflict-row.js';
 import type { Dataset } from '../../data/records/dataset.js';
-import { eachNumber } from '../../data/records/number-columns.js';
+import { forEachNumber } from '../../data/records/number-columns.js';
 import type { Entry } from '../../data/records/record-store.js';
 import { statisticsFields } from '../../data/records/statistics.js';
 import type { Schema } from '../../data/schema/schema.js';
@@ -103,7 +103,7 @@ export function expectProvable({ proofs, schema }: Manifest, dataset: Dataset): 
   if (!proofs) return;
   const fields = statisticsFields(schema);
   const places = fields.map((field) => schema.fields.indexOf(field));
-  eachNumber(dataset, places, (which, value) => {
+  forEachNumber(dataset, places, (which, value) => {
     if (!isValue(value))
       valueError(
         fields[which]!.name,

@@ -14,8 +14,8 @@ import {
   varint,
 } from '../../crypto/encoding/encoding.js';
 import type { Slice } from '../../crypto/slices/slices.js';
-import { MAX_CARRIED_BYTES } from '../../data/oprf/witnessed.js';
-import { SKETCH_ITEM_LENGTH } from '../../data/sketch/sketch-item.js';
+import { MAX_WIRE_RECORD_BYTES } from '../../data/oprf/wire-record.js';
+import { SKETCH_ITEM_LENGTH } from '../../data/sketch/sketch-key.js';
 import { checkpointsCodec } from '../config/chain.js';
 import { certificateCodec, PHASES, timeoutCertificateCodec } from '../consensus/certificate.js';
 import { dealingPartCodec, sliceCodecs } from '../dispersal/slice-header.js';
@@ -188,7 +188,7 @@ export function messageCodec(banks: number): Codec<Message> {
   const released = struct<{ dealer: number; slice: Slice }>({ dealer: u16, slice });
   const record = struct<{ id: Uint8Array; record: Uint8Array }>({
     id: fixed(8, 'key id'),
-    record: bytes(MAX_CARRIED_BYTES, 'record'),
+    record: bytes(MAX_WIRE_RECORD_BYTES, 'record'),
   });
   return union<MessageTypes>({
     open,

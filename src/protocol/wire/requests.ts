@@ -1,7 +1,7 @@
 import { concatBytes, uint64 } from '../../crypto/encoding/bytes.js';
 import { encode, fixed, list, nullable } from '../../crypto/encoding/encoding.js';
 import { hash } from '../../crypto/hashes/hash.js';
-import { SKETCH_ITEM_LENGTH } from '../../data/sketch/sketch-item.js';
+import { SKETCH_ITEM_LENGTH } from '../../data/sketch/sketch-key.js';
 import { MAX_TABLE_ROWS } from '../proposal/draft.js';
 import { sketchedStatement } from '../proposal/silent-input.js';
 import type { Statement } from '../signing/statement.js';

@@ -1,4 +1,4 @@
-import { quotedName } from '../../data/resolve/names.js';
+import { quotedName } from '../../data/resolve/bank-names.js';
 import type { ContestedField } from '../artifacts.js';
 import { isAgreedAbsent, ownSide, URGENCY } from '../breaks-csv.js';
 import type { NamedBreak, NamedRecord, NamedSide } from '../model/outcome-details.js';

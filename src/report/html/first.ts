@@ -1,4 +1,4 @@
-import { quotedName } from '../../data/resolve/names.js';
+import { quotedName } from '../../data/resolve/bank-names.js';
 import type { Report } from '../model/report.js';
 import { byteSize, comparedWith, counted, grouped, percent } from '../text/amount.js';
 import type { BankTotal, Differences } from '../text/differences.js';

@@ -45,11 +45,11 @@ export function divergentInputs(
 ): Set<number> {
   const lost = inputs.map(
     (_, i) =>
-      table.rows.filter(({ standing, column }) => {
+      table.rows.filter(({ classification: standing, column }) => {
         if (standing.class !== 'settled' || column[i] === standing.winner) return false;
         return (
           (column[i] !== 0 && !(isPartial && standing.winner !== 0)) ||
-          (column[i] === 0 && standing.holders === table.inputs)
+          (column[i] === 0 && standing.voterCount === table.inputs)
         );
       }).length,
   );

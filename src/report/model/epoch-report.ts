@@ -185,7 +185,7 @@ export function accuracyOf(
   /** What was decided of each record of the truth. */
   const decided = new Map<readonly Value[], readonly (Value | undefined)[]>();
   let inventedRows = 0;
-  for (const { keyDigest: name, values, witness } of rows) {
+  for (const { keyDigest: name, values, oprfElement: witness } of rows) {
     const entry = truth.get(witness ? keyDigest(truth.schema, values as readonly Value[]) : name);
     if (entry) decided.set(entry.values, values);
     else inventedRows++;

@@ -1,6 +1,6 @@
 import { toHex } from '../../crypto/encoding/bytes.js';
-import type { Advice } from '../../data/advice/trust.js';
-import type { Break, Side } from '../../data/outcome/breaks.js';
+import type { Advice } from '../../data/advice/truth-discovery.js';
+import type { Break, BreakSide } from '../../data/outcome/breaks.js';
 import type { OutcomeRow } from '../../data/outcome/outcome.js';
 import { formatKey } from '../../data/records/record.js';
 import type { Field } from '../../data/schema/field.js';
@@ -11,8 +11,8 @@ import { formatValue } from '../../data/schema/value.js';
 export interface NamedSide {
   /** Names of inputs, in the order of the inputs. */
   readonly banks: readonly string[];
-  /** See {@link Side}. */
-  readonly holds: Side['holds'];
+  /** See {@link BreakSide}. */
+  readonly holds: BreakSide['holds'];
   /** Whether these banks hold a record of the key: where it was agreed not to exist, those who agree hold none. */
   readonly hasRecord: boolean;
   /** The field's text as reconciled.csv would have it; null where the version was not opened, or no field is meant. */

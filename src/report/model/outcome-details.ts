@@ -1,10 +1,16 @@
 import { toHex } from '../../crypto/encoding/bytes.js';
 import { type BreakPattern, breakPatterns } from '../../data/advice/patterns.js';
-import { trust } from '../../data/advice/trust.js';
-import type { Explanation, Outcome, OutcomeRow, Tolerated, Unopened } from '../../data/outcome/outcome.js';
+import { discoverTruth } from '../../data/advice/truth-discovery.js';
+import type {
+  Explanation,
+  Outcome,
+  OutcomeRow,
+  ToleratedDifference,
+  UnopenedVersions,
+} from '../../data/outcome/outcome.js';
 import { formatKey } from '../../data/records/record.js';
+import { hasSensitive } from '../../data/schema/redaction.js';
 import type { Schema } from '../../data/schema/schema.js';
-import { hasSensitive } from '../../data/schema/sensitive.js';
 import type { Value } from '../../data/schema/value.js';
 import type { Parameters } from '../../protocol/config/parameters.js';
 import type { Timeline } from '../../sim/metrics/timeline.js';
@@ -39,9 +45,9 @@ export interface OutcomeDetails {
   /** The rules behind them, as far as whoever is told knows the records. */
   readonly patterns?: readonly BreakPattern[];
   /** Numbers within their field's tolerance of the agreed one, by row and field: no breaks. */
-  readonly tolerated: readonly Tolerated[];
+  readonly tolerated: readonly ToleratedDifference[];
   /** Banks whose versions of disputed keys were to be opened and could not be. */
-  readonly unopened?: readonly Unopened[];
+  readonly unopened?: readonly UnopenedVersions[];
   /** Which rule decided each value in dispute, and who supported it; empty without agreement. */
   readonly explanations: readonly NamedExplanation[];
   /** What the manifest of the run lays down, defaults included. */
@@ -86,7 +92,7 @@ export function nameOutcome(
   const { rows, unopened = [] } = outcome;
   const byKey = new Map(rows.map((row) => [toHex(row.keyDigest), row]));
   const advised = new Map(
-    trust(schema, outcome, faults).map(({ id, field, value: _, ...advice }) => [
+    discoverTruth(schema, outcome, faults).map(({ id, field, value: _, ...advice }) => [
       `${toHex(id)} ${field}`,
       advice,
     ]),

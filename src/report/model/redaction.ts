@@ -1,5 +1,5 @@
+import { REDACTED, redactKey, redactValue } from '../../data/schema/redaction.js';
 import type { Schema } from '../../data/schema/schema.js';
-import { MASK, masked, maskedKey } from '../../data/schema/sensitive.js';
 import type { Value } from '../../data/schema/value.js';
 import type { NamedBreak, NamedRecord } from './named-break.js';
 
@@ -17,12 +17,12 @@ export class Redactor {
 
   /** The text of a key; different for different keys. */
   key(text: string): string {
-    return this.#hidesKeys ? `${maskedKey(this.schema, text)} ${this.#number(`=${text}`)}` : text;
+    return this.#hidesKeys ? `${redactKey(this.schema, text)} ${this.#number(`=${text}`)}` : text;
   }
 
   /** A value of the named field. */
   value(field: string, value: Value): Value {
-    return value !== null && this.#field(field)?.sensitive ? MASK : value;
+    return value !== null && this.#field(field)?.sensitive ? REDACTED : value;
   }
 
   /** A break with all its values, under the `key` and `id` that it has when masked. */
@@ -36,18 +36,18 @@ export class Redactor {
   redact(each: NamedBreak): NamedBreak {
     const field = this.#field(each.field);
     const record = (pairs: NamedRecord): NamedRecord =>
-      pairs.map(([name, text]) => [name, masked(this.#field(name), text)]);
+      pairs.map(([name, text]) => [name, redactValue(this.#field(name), text)]);
     return {
       ...this.relabel(each),
       // What a function of the host threw may quote anything that it was given.
       reason: each.reason.replace(/ failed: .*/s, ' failed'),
       ...(each.keyText && { keyText: this.key(each.keyText) }),
-      ...(each.agreed && { agreed: masked(field, each.agreed) }),
+      ...(each.agreed && { agreed: redactValue(field, each.agreed) }),
       ...(each.agreedRecord && { agreedRecord: record(each.agreedRecord) }),
       ...(field?.sensitive && { difference: null }),
       sides: each.sides.map((side) => ({
         ...side,
-        value: side.value && masked(field, side.value),
+        value: side.value && redactValue(field, side.value),
         ...(side.record && { record: record(side.record) }),
       })),
     };

@@ -1,7 +1,7 @@
 import { equalBytes, toHex } from '../../crypto/encoding/bytes.js';
 import type { ConflictRow } from '../../data/conflict/conflict.js';
-import type { ReconcileRequest } from '../../data/conflict/reconcile-request.js';
-import { type Outcome, tellOutcome } from '../../data/outcome/outcome.js';
+import { describeOutcome, type Outcome } from '../../data/outcome/outcome.js';
+import type { ReconcileRequest } from '../../data/outcome/request.js';
 import type { Entry } from '../../data/records/dataset.js';
 import type { EpochRecord } from '../../protocol/local/epoch-record.js';
 
@@ -15,10 +15,10 @@ export function explainWithAllRecords(
   bank: number,
   outcome: Outcome,
   ids: readonly string[],
-): ReturnType<typeof tellOutcome> | null {
+): ReturnType<typeof describeOutcome> | null {
   const request = record.requests[bank];
   if (!request || !outcome.decisions) return null;
-  return tellOutcome({ ...request, revealed: revealedRecords(record, request, ids) }, outcome.decisions);
+  return describeOutcome({ ...request, revealed: revealedRecords(record, request, ids) }, outcome.decisions);
 }
 
 /**

@@ -1,8 +1,8 @@
 import type { Outcome } from '../../data/outcome/outcome.js';
 import { statisticsOutliers } from '../../data/records/outliers.js';
 import { FIGURES, type OpenedStatistics, statisticsFields } from '../../data/records/statistics.js';
-import { divideHalfEven } from '../../data/resolve/order.js';
-import { masked } from '../../data/schema/sensitive.js';
+import { divideHalfEven } from '../../data/resolve/order-statistics.js';
+import { redactValue } from '../../data/schema/redaction.js';
 import { formatValue } from '../../data/schema/value.js';
 import type { Manifest } from '../../protocol/config/manifest.js';
 import { leastSummed } from '../../protocol/proposal/value.js';
@@ -38,8 +38,8 @@ export function statisticsReport(
       return {
         field: field.name,
         count: String(count),
-        sum: masked(field, formatValue(field, sum)),
-        mean: count > 0n ? masked(field, formatValue(field, divideHalfEven(sum, count))) : null,
+        sum: redactValue(field, formatValue(field, sum)),
+        mean: count > 0n ? redactValue(field, formatValue(field, divideHalfEven(sum, count))) : null,
       };
     }),
     outliers: outliers.map(({ bank, field, figure }) => ({ bank: opened.banks[bank]!, field, figure })),

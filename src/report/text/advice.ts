@@ -1,5 +1,5 @@
 import type { BreakPattern } from '../../data/advice/patterns.js';
-import type { Advice } from '../../data/advice/trust.js';
+import type { Advice } from '../../data/advice/truth-discovery.js';
 import { shownKey, sortedBreaks } from '../breaks-csv.js';
 import type { OutcomeDetails } from '../model/outcome-details.js';
 import { counted, grouped } from './amount.js';

@@ -1,5 +1,5 @@
 import { toHex } from '../../crypto/encoding/bytes.js';
-import { listedNames } from '../../data/resolve/names.js';
+import { listedNames } from '../../data/resolve/bank-names.js';
 import { defaultDisclosureRateLimit } from '../../protocol/config/payload-size.js';
 import { schemeOf } from '../../protocol/config/post-quantum-keys.js';
 import { type PrivacyTerms, privacyNotice, profileOf } from '../../protocol/config/profile.js';

@@ -1,4 +1,4 @@
-import { listedNames } from '../../data/resolve/names.js';
+import { listedNames } from '../../data/resolve/bank-names.js';
 import type { BankColumns } from '../../node/datasets/tables.js';
 import type { Differences } from './differences.js';
 

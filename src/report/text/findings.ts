@@ -1,4 +1,4 @@
-import { listedNames, quotedName } from '../../data/resolve/names.js';
+import { listedNames, quotedName } from '../../data/resolve/bank-names.js';
 import type { BankReport, Report } from '../model/report.js';
 import { counted, grouped } from './amount.js';
 import { type BankTotal, type Differences, WHOLE_RECORD } from './differences.js';

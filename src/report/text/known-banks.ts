@@ -1,4 +1,4 @@
-import { listedNames } from '../../data/resolve/names.js';
+import { listedNames } from '../../data/resolve/bank-names.js';
 import type { Schema } from '../../data/schema/schema.js';
 import { usageError } from '../../system/errors.js';
 

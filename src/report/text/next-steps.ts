@@ -1,4 +1,4 @@
-import { listedNames, quotedName } from '../../data/resolve/names.js';
+import { listedNames, quotedName } from '../../data/resolve/bank-names.js';
 import { counted, grouped } from './amount.js';
 import { isSound } from './conclude.js';
 import type { BankTotal, Differences, Tally } from './differences.js';

@@ -1,4 +1,4 @@
-import { listedNames } from '../../data/resolve/names.js';
+import { listedNames } from '../../data/resolve/bank-names.js';
 import type { Tables } from '../../node/datasets/tables.js';
 import { placeOf } from '../../system/errors.js';
 import { counted, grouped } from './amount.js';

@@ -1,4 +1,4 @@
-import { listedNames } from '../../data/resolve/names.js';
+import { listedNames } from '../../data/resolve/bank-names.js';
 import { type ProofTerms, proofTermsSummary } from '../../protocol/config/proof-terms.js';
 import type { ProofReport } from '../model/proofs-report.js';
 import type { Report } from '../model/report.js';

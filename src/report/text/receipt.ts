@@ -1,6 +1,6 @@
 import { REHEARSAL_FACT } from '../../cli/output.js';
-import { listedNames } from '../../data/resolve/names.js';
-import { MASK } from '../../data/schema/sensitive.js';
+import { listedNames } from '../../data/resolve/bank-names.js';
+import { REDACTED } from '../../data/schema/redaction.js';
 import type { Manifest } from '../../protocol/config/manifest.js';
 import { checkReceipt } from '../../protocol/seal/receipts/check-receipt.js';
 import type { Suite } from '../../protocol/signing/suite.js';
@@ -15,10 +15,10 @@ export function toldReceipt(
   const verified = checkReceipt(manifest, document, suite);
   const { fields, keyIndexes } = manifest.schema;
   const { claim, undecidedFields } = verified;
-  const key = verified.key.map((text, i) => (fields[keyIndexes[i]!]!.sensitive ? MASK : text));
+  const key = verified.key.map((text, i) => (fields[keyIndexes[i]!]!.sensitive ? REDACTED : text));
   const cells = fields.flatMap(({ name, sensitive }) =>
     claim.state === 'present' && !undecidedFields.includes(name)
-      ? [[name, sensitive ? MASK : claim.row[name]] as const]
+      ? [[name, sensitive ? REDACTED : claim.row[name]] as const]
       : [],
   );
   // Quoted, and what cannot be seen written out: a key that only looks like another must not pass for it.

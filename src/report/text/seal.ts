@@ -1,5 +1,5 @@
 import { toHex } from '../../crypto/encoding/bytes.js';
-import { listedNames } from '../../data/resolve/names.js';
+import { listedNames } from '../../data/resolve/bank-names.js';
 import { type Manifest, manifestDigest } from '../../protocol/config/manifest.js';
 import { proofTermsSummary } from '../../protocol/config/proof-terms.js';
 import { evidenceName } from '../../protocol/evidence/evidence.js';

@@ -1,4 +1,4 @@
-import { listedNames } from '../../data/resolve/names.js';
+import { listedNames } from '../../data/resolve/bank-names.js';
 import type { StatisticsMode } from '../../protocol/config/parameters.js';
 import type {
   BankReport,

@@ -1,5 +1,5 @@
 import { toHex } from '../../crypto/encoding/bytes.js';
-import { witnessBytes } from '../../data/oprf/witnessed.js';
+import { oprfElementBytes } from '../../data/oprf/wire-record.js';
 import type { Dataset } from '../../data/records/dataset.js';
 import { Bank } from '../../protocol/bank.js';
 import type { BankOptions } from '../../protocol/bank-options.js';
@@ -384,7 +384,7 @@ export class Simulation {
     const isHonest = !this.options.adversaries.has(bank);
     if (output.type === 'succession') this.#signed = output.signed;
     if (output.type === 'sealed' && isHonest) this.#noteSealed(bank, output.epoch);
-    if (output.type === 'sealed' && isHonest) this.#tags?.learn(bank, output.outcome?.learnt);
+    if (output.type === 'sealed' && isHonest) this.#tags?.learn(bank, output.outcome?.learnedElements);
     // Who was away, or is behind, still speaks of earlier ones.
     if ('epoch' in output && output.epoch !== this.#epoch) return;
     recordOutput(this.#current, { bank, isHonest, delays: this.#world.depthOf(bank) }, output);
@@ -442,7 +442,7 @@ function privacyFacts(options: SimulationOptions, manifest: Manifest): PrivacyFa
   const chosen = options.consortium ? manifest.statistics : options.parameters?.statistics;
   return {
     opensStatistics: (chosen ?? 'none') !== 'none' || options.proofs !== undefined,
-    witnessBytes: witnessBytes(manifest),
+    witnessBytes: oprfElementBytes(manifest),
     viewKey: (saltProof) => sketchKeyOf(manifest, options.suite.vrf.proofToHash(saltProof)),
   };
 }

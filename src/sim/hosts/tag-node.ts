@@ -1,5 +1,5 @@
 import { type Ristretto, unpack } from '../../crypto/oprf/ristretto.js';
-import type { WitnessCache } from '../../data/oprf/witness-cache.js';
+import type { OprfElementCache } from '../../data/oprf/element-cache.js';
 import { DIGEST } from '../../data/records/record-store.js';
 import { TagClient } from '../../protocol/oprf/client.js';
 import type { TagCountsSource } from '../../protocol/oprf/counts.js';
@@ -16,7 +16,7 @@ import type { TagCrash } from './tag-options.js';
 
 /** What the host of a bank stores of tags. */
 export interface TagDisk {
-  readonly cache: WitnessCache;
+  readonly cache: OprfElementCache;
   counts: TagCountsSource;
 }
 
@@ -118,7 +118,7 @@ export class TagNode implements SimNode {
     const effects: TagEffect[] = [];
     for (let at = 0; at < wanted.length; at += DIGEST * batchSize) {
       const batch = wanted.subarray(at, at + DIGEST * batchSize);
-      if (!disk.cache.witness(batch.subarray(-DIGEST)))
+      if (!disk.cache.get(batch.subarray(-DIGEST)))
         effects.push(...this.#worked(this.#client, this.#client.ask(batch)));
     }
     this.#wait();

@@ -1,7 +1,7 @@
 import { equalBytes } from '../../crypto/encoding/bytes.js';
 import { decodeScalar, type Ristretto } from '../../crypto/oprf/ristretto.js';
-import { WitnessCache } from '../../data/oprf/witness-cache.js';
-import type { Learnt } from '../../data/outcome/learnt.js';
+import { OprfElementCache } from '../../data/oprf/element-cache.js';
+import type { LearnedElement } from '../../data/outcome/learnt.js';
 import { Dataset } from '../../data/records/dataset.js';
 import { DIGEST } from '../../data/records/record-store.js';
 import type { Consortium } from '../../protocol/local/consortium.js';
@@ -51,13 +51,13 @@ const idle = (): NodeEffects => ({ send: [], timers: [] });
 const AWAY: SimNode = { start: idle, message: idle, timer: idle };
 
 /** The records of a dataset that have both witnesses, under their tags. */
-function taggedPart(dataset: Dataset, cache: WitnessCache): Dataset {
-  if (cache.lacking(dataset).total === 0) return cache.tagged(dataset);
+function taggedPart(dataset: Dataset, cache: OprfElementCache): Dataset {
+  if (cache.missing(dataset).total === 0) return cache.withOprfOutputs(dataset);
   const covered = dataset.entries.filter(
-    ({ keyDigest, digest }) => cache.witness(keyDigest) && cache.witness(digest),
+    ({ keyDigest, digest }) => cache.get(keyDigest) && cache.get(digest),
   );
   // A Byzantine bank's digests need not be those of its values, so they must not be computed again.
-  return cache.tagged(Dataset.claimed(dataset.schema, covered));
+  return cache.withOprfOutputs(Dataset.unchecked(dataset.schema, covered));
 }
 
 /**
@@ -119,7 +119,7 @@ export class TagRounds {
     const lacking = () =>
       books.map((book, bank) => {
         if (isAway(bank)) return null;
-        return book.tagging ? new Uint8Array(0) : this.#disks[bank]!.cache.lacking(book).digests;
+        return book.oprf ? new Uint8Array(0) : this.#disks[bank]!.cache.missing(book).digests;
       });
     const count = (digests: Uint8Array | null | undefined) => (digests?.length ?? 0) / DIGEST;
     const pretended = books.map(() => this.#emptyCache());
@@ -153,7 +153,7 @@ export class TagRounds {
     if (short.length > spare) this.#alarm('termination', 'banks wait for tags that no renewal brings');
     this.#period.epochs++;
     const datasets = books.map((book, bank) => {
-      if (book.tagging) return book;
+      if (book.oprf) return book;
       const [{ cache }, lies] = [this.#disks[bank]!, pretended[bank]!];
       if (lies.size > 0) lies.load(cache.toBytes());
       const tagged = taggedPart(book, lies.size > 0 ? lies : cache);
@@ -181,8 +181,8 @@ export class TagRounds {
   }
 
   /** An honest bank keeps the witnesses that came with records of others. */
-  learn(bank: number, learnt: readonly Learnt[] = []): void {
-    for (const { digest, witness } of learnt) {
+  learn(bank: number, learnt: readonly LearnedElement[] = []): void {
+    for (const { digest, oprfElement: witness } of learnt) {
       this.#watch.onWitness(bank, digest, witness);
       this.#disks[bank]!.cache.add(digest, witness);
     }
@@ -201,7 +201,7 @@ export class TagRounds {
   #exchange(
     books: readonly Dataset[],
     wanted: readonly (Uint8Array | null)[],
-    pretended: readonly WitnessCache[],
+    pretended: readonly OprfElementCache[],
   ) {
     const { consortium, guessing, network, suite, random, onTrace } = this.options;
     const { manifest, secrets, shares } = consortium;
@@ -250,7 +250,7 @@ export class TagRounds {
     return { nodes, traffic: world.traffic };
   }
 
-  #liar(party: TagParty, book: Dataset, pretended: WitnessCache): TagNodeOptions['liar'] {
+  #liar(party: TagParty, book: Dataset, pretended: OprfElementCache): TagNodeOptions['liar'] {
     const { adversaries, consortium, random } = this.options;
     const { bank: index, now, manifest } = party;
     const epoch = this.#epoch;
@@ -292,8 +292,8 @@ export class TagRounds {
     return effects;
   }
 
-  #emptyCache(): WitnessCache {
-    return new WitnessCache(this.options.consortium.manifest.guessing!.commitments[0]!);
+  #emptyCache(): OprfElementCache {
+    return new OprfElementCache(this.options.consortium.manifest.guessing!.commitments[0]!);
   }
 
   readonly #alarm = (guarantee: string, what: string): void => {

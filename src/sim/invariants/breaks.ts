@@ -1,7 +1,7 @@
 import { equalBytes, toHex } from '../../crypto/encoding/bytes.js';
 import type { ConflictRow } from '../../data/conflict/conflict.js';
-import type { ReconcileRequest } from '../../data/conflict/reconcile-request.js';
 import type { Break, Outcome } from '../../data/outcome/outcome.js';
+import type { ReconcileRequest } from '../../data/outcome/request.js';
 import type { Value } from '../../data/schema/value.js';
 import type { OracleFacts } from './facts.js';
 import { type Keys, standingOf, type TrueKey } from './keys.js';

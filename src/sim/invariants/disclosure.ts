@@ -67,7 +67,7 @@ export class DisclosureWatch {
     for (const [bank, { versions }] of epoch.requests)
       for (const [row, entries] of versions) {
         const id = toHex(row.id);
-        const { class: keyClass, winner } = row.standing;
+        const { class: keyClass, winner } = row.classification;
         const open = entries.filter((entry, v) => entry && (keyClass !== 'settled' || v + 1 !== winner));
         const held = row.column.map((version) => (version === 0 ? null : `${version}`));
         const standing = standingOf(held, this.facts);
@@ -113,7 +113,7 @@ export class DisclosureWatch {
   #ownRecord(bank: number, sent: Uint8Array): Entry | undefined {
     const book = this.datasets[bank]!;
     // Under tags two witnesses follow it.
-    const record = book.tagging ? sent.subarray(0, -64) : sent;
+    const record = book.oprf ? sent.subarray(0, -64) : sent;
     let values: Value[];
     try {
       values = decodeRecord(this.facts.schema, record);
@@ -122,7 +122,7 @@ export class DisclosureWatch {
       throw error;
     }
     const key = keyDigest(this.facts.schema, values);
-    const own = book.tagging?.find(key) ?? (book.tagging?.plain ?? book).get(key);
+    const own = book.oprf?.find(key) ?? (book.oprf?.plain ?? book).get(key);
     return own && equalBytes(own.bytes, record) ? own : undefined;
   }
 

@@ -1,5 +1,5 @@
 import { toHex } from '../../crypto/encoding/bytes.js';
-import type { ReconcileRequest } from '../../data/conflict/reconcile-request.js';
+import type { ReconcileRequest } from '../../data/outcome/request.js';
 import type { Slot } from '../../protocol/signing/slot.js';
 import type { Message } from '../../protocol/wire/messages.js';
 import { type Alarm, nameKey, type OracleFacts } from './facts.js';

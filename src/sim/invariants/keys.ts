@@ -1,6 +1,6 @@
 import { toHex } from '../../crypto/encoding/bytes.js';
 import type { ConflictRow, ConflictTable } from '../../data/conflict/conflict.js';
-import type { ReconcileRequest } from '../../data/conflict/reconcile-request.js';
+import type { ReconcileRequest } from '../../data/outcome/request.js';
 import type { Dataset, Entry } from '../../data/records/dataset.js';
 import { nameKey, type OracleFacts } from './facts.js';
 

@@ -5,8 +5,8 @@ import { checkSlice, open } from '../../crypto/slices/slices.js';
 import { type Dataset, type Entry, entryOf } from '../../data/records/dataset.js';
 import { Sketch } from '../../data/sketch/sketch.js';
 import { SketchDecoder } from '../../data/sketch/sketch-decoder.js';
-import { SketchKey } from '../../data/sketch/sketch-item.js';
 import { SketchItems } from '../../data/sketch/sketch-items.js';
+import { SketchKey } from '../../data/sketch/sketch-key.js';
 import { MAX_CLAIMS } from '../../protocol/dispersal/slice-header.js';
 import { decodePadded } from '../../protocol/dispersal/slice-payload.js';
 import type { Message, MessageOf } from '../../protocol/wire/messages.js';
@@ -69,7 +69,7 @@ export class KnowledgeWatch {
   /** Notes what each bank holds in an epoch. */
   beginEpoch(epoch: number, datasets: readonly Dataset[]): void {
     this.#epochs.set(epoch, {
-      datasets: datasets.map((dataset) => dataset.tagging?.plain ?? dataset),
+      datasets: datasets.map((dataset) => dataset.oprf?.plain ?? dataset),
       dispersals: new Map(),
       saltProofs: new Map(),
     });

@@ -1,7 +1,7 @@
 import { toHex } from '../../crypto/encoding/bytes.js';
 import type { Dealing } from '../../crypto/slices/dealing.js';
-import type { ReconcileRequest } from '../../data/conflict/reconcile-request.js';
 import type { Outcome } from '../../data/outcome/outcome.js';
+import type { ReconcileRequest } from '../../data/outcome/request.js';
 import type { Dataset } from '../../data/records/dataset.js';
 import type { Seal } from '../../protocol/seal/seal.js';
 import type { Output } from '../../protocol/wire/effects.js';

@@ -1,4 +1,4 @@
-import type { ReconcileRequest } from '../../data/conflict/reconcile-request.js';
+import type { ReconcileRequest } from '../../data/outcome/request.js';
 import type { Dataset } from '../../data/records/dataset.js';
 import { statisticsFields } from '../../data/records/statistics.js';
 import type { Field } from '../../data/schema/field.js';

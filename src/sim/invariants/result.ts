@@ -1,5 +1,5 @@
-import type { ReconcileRequest } from '../../data/conflict/reconcile-request.js';
 import type { OutcomeRow } from '../../data/outcome/outcome.js';
+import type { ReconcileRequest } from '../../data/outcome/request.js';
 import type { Dataset } from '../../data/records/dataset.js';
 import type { Field } from '../../data/schema/field.js';
 import type { Schema } from '../../data/schema/schema.js';
@@ -117,7 +117,7 @@ function overlooked(
   values: readonly (Value | undefined)[] | undefined,
 ): string[] {
   // A tag is known to be true only with more than f holders that open it, and liars need not.
-  const isTagged = [...truth.entries.values()].some(({ witnesses }) => witnesses);
+  const isTagged = [...truth.entries.values()].some(({ oprfElements: witnesses }) => witnesses);
   const sure = truth.held.filter((version) => version !== null && truth.entries.has(version));
   if (!values && isTagged && sure.length <= faults) return [];
   if (!values) return [`left ${nameKey(key)} open though its versions are open`];

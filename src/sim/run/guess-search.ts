@@ -4,13 +4,13 @@ import type { Ristretto } from '../../crypto/oprf/ristretto.js';
 import { witnessOf } from '../../crypto/oprf/voprf.js';
 import { isAbridged } from '../../data/conflict/abridged.js';
 import type { ConflictTable } from '../../data/conflict/conflict-row.js';
-import { WITNESS, witnessed } from '../../data/oprf/witnessed.js';
+import { OPRF_ELEMENT_LENGTH, oprfEntry } from '../../data/oprf/wire-record.js';
 import type { Entry } from '../../data/records/dataset.js';
 import { keyDigest, recordDigest } from '../../data/records/record.js';
 import { Sketch } from '../../data/sketch/sketch.js';
 import { SketchDecoder } from '../../data/sketch/sketch-decoder.js';
-import { SketchKey } from '../../data/sketch/sketch-item.js';
 import { SketchItems } from '../../data/sketch/sketch-items.js';
+import { SketchKey } from '../../data/sketch/sketch-key.js';
 import { type ChainState, genesisChain } from '../../protocol/config/chain.js';
 import type { EpochContext } from '../../protocol/context.js';
 import type { Consortium } from '../../protocol/local/consortium.js';
@@ -72,13 +72,13 @@ export class GuessSearch {
       .flatMap((bank) => [...(record.requests[bank]?.versions.values() ?? [])].flat())
       .filter((entry) => entry !== null);
     const known = new Map(bought);
-    for (const { bytes, values, witnesses } of [
+    for (const { bytes, values, oprfElements: witnesses } of [
       ...given,
       ...banks.flatMap((bank) => record.datasets[bank]!.entries),
     ]) {
       if (!witnesses) continue;
-      known.set(toHex(keyDigest(schema, values)), witnesses.subarray(0, WITNESS));
-      known.set(toHex(recordDigest(schema, bytes)), witnesses.subarray(WITNESS));
+      known.set(toHex(keyDigest(schema, values)), witnesses.subarray(0, OPRF_ELEMENT_LENGTH));
+      known.set(toHex(recordDigest(schema, bytes)), witnesses.subarray(OPRF_ELEMENT_LENGTH));
     }
     const namings = [...this.offline(consortium, shares), namingBy((digest) => known.get(toHex(digest)))];
     const found = new Set<string>();
@@ -118,7 +118,7 @@ const namingBy =
   (witness: (digest: Uint8Array) => Uint8Array | undefined): Naming =>
   (candidate) => {
     const [ofKey, ofRecord] = [witness(candidate.keyDigest), witness(candidate.digest)];
-    return ofKey && ofRecord ? witnessed(candidate, concatBytes(ofKey, ofRecord)) : null;
+    return ofKey && ofRecord ? oprfEntry(candidate, concatBytes(ofKey, ofRecord)) : null;
   };
 
 /** For each view its key, and the ids with version digests (hex) in what these banks sent and got. */

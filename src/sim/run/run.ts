@@ -148,7 +148,7 @@ export function runConsortium(options: RunOptions): Run {
   }
   onProgress?.('measuring naive broadcast on the same data');
   const broadcast = (): NaiveOptions => ({
-    datasets: last!.datasets.map((dataset) => dataset.tagging?.plain ?? dataset),
+    datasets: last!.datasets.map((dataset) => dataset.oprf?.plain ?? dataset),
     faults,
     network,
     random: new Random(seed).fork('naive'),

@@ -9,10 +9,10 @@ import {
 } from '../../data/schema/field.js';
 import { stepsIssue } from '../../data/schema/field-check.js';
 import { defineSteps, isPlainObject } from '../../data/schema/normalise-json.js';
+import { ENCODINGS, type Encoding } from '../encodings/encodings.js';
+import { MAX_CELLS } from '../readers/csv/parser.js';
 import { CONDITION_FORM, parseCondition } from './condition.js';
-import { MAX_CELLS } from './csv.js';
 import { type Debits, debitsProblem } from './debits.js';
-import { ENCODINGS, type Encoding } from './table-encoding.js';
 
 /** Why a dialect was refused. */
 export type DialectError = {
@@ -116,7 +116,7 @@ export const PLAIN_DIALECT: Dialect = {
 export const DELIMITERS: readonly string[] = [',', ';', '\t', '|', '~', '^', '\u0001'];
 
 /** Most lines or rows that may be declared to be none of the table's. */
-const MAX_AROUND = 1000;
+const MAX_SKIPPED_ROWS = 1000;
 const MAX_NULLS = 32;
 const MAX_COLUMN_LENGTH = 256;
 
@@ -216,9 +216,9 @@ function listOf(
 }
 
 function count(value: unknown): string | null {
-  return Number.isInteger(value) && (value as number) >= 0 && (value as number) <= MAX_AROUND
+  return Number.isInteger(value) && (value as number) >= 0 && (value as number) <= MAX_SKIPPED_ROWS
     ? null
-    : `is not a whole number from 0 to ${MAX_AROUND}`;
+    : `is not a whole number from 0 to ${MAX_SKIPPED_ROWS}`;
 }
 
 /**

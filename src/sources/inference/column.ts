@@ -4,8 +4,8 @@ import { DEFAULT_PIVOT, MAX_SCALE } from '../../data/schema/field.js';
 import { NULL_WORD } from '../../data/schema/plain-forms.js';
 import { type Dialect, defineDialect, PLAIN_DIALECT } from '../dialects/dialect.js';
 import { plainNumber } from '../dialects/plain-number.js';
-import { USUAL_FORMATS } from '../table/cell-remedy.js';
-import type { Sample } from './sample.js';
+import { USUAL_FORMATS } from '../table/cell-hint.js';
+import type { TableSample } from './sample.js';
 
 /** A cell that is not empty, without space around it. */
 interface Cell {
@@ -16,17 +16,17 @@ interface Cell {
 }
 
 /** What the cells of one column of one file may be. */
-export interface Guess {
+export interface ColumnGuess {
   /** Null where no cell has a value. */
   readonly type: 'string' | 'integer' | 'decimal' | 'date' | 'timestamp' | 'boolean' | null;
   readonly scale?: number;
   readonly format?: string;
-  readonly doubts: readonly string[];
+  readonly questions: readonly string[];
 }
 
 /** Longer cells are texts. */
-const LONGEST = 80;
-const MARKS = [
+const MAX_PARSED_LENGTH = 80;
+const SEPARATORS = [
   ['.', null],
   [',', null],
   ['.', ','],
@@ -43,7 +43,10 @@ const FORMATS = [
 ];
 
 /** A guess for each column of a sample whose rows are as wide as its header, and the dialect in which all of them hold. */
-export function guessColumns(sample: Sample): { guesses: Guess[]; dialect: Record<string, unknown> } {
+export function guessColumns(sample: TableSample): {
+  guesses: ColumnGuess[];
+  dialect: Record<string, unknown>;
+} {
   const given = defineDialect(sample.dialect);
   const columns = sample.columns.map((_, c) =>
     sample.rows
@@ -64,17 +67,17 @@ export function guessColumns(sample: Sample): { guesses: Guess[]; dialect: Recor
   const marks = isMarked
     ? [given]
     : ranked(
-        MARKS.map(([decimal, thousands]) => ({ ...given, decimal, thousands })),
+        SEPARATORS.map(([decimal, thousands]) => ({ ...given, decimal, thousands })),
         plainNumber,
       );
   const formats =
     given.dateFormats.length > 0
       ? given.dateFormats.map(reader)
       : ranked(FORMATS, ({ read }, text) => read(text, DEFAULT_PIVOT));
-  const guesses = columns.map((cells, c): Guess => {
-    if (cells.length === 0) return { type: null, doubts: [] };
-    if (all(cells, (text) => /^(true|false|yes|no)$/i.exec(text))) return { type: 'boolean', doubts: [] };
-    if (all(cells, parseTimestamp)) return { type: 'timestamp', doubts: [] };
+  const guesses = columns.map((cells, c): ColumnGuess => {
+    if (cells.length === 0) return { type: null, questions: [] };
+    if (all(cells, (text) => /^(true|false|yes|no)$/i.exec(text))) return { type: 'boolean', questions: [] };
+    if (all(cells, parseTimestamp)) return { type: 'timestamp', questions: [] };
     return (
       asDate(cells, formats) ??
       asNumber(cells, written[c]!.length > 0 ? marks : [PLAIN_DIALECT]) ??
@@ -95,35 +98,35 @@ export function guessColumns(sample: Sample): { guesses: Guess[]; dialect: Recor
 }
 
 const all = (cells: readonly Cell[], read: (text: string) => unknown): boolean =>
-  cells.every(({ text }) => text.length <= LONGEST && read(text) !== null);
+  cells.every(({ text }) => text.length <= MAX_PARSED_LENGTH && read(text) !== null);
 
 /** The question, with the line of the first cell that raises it; none if no cell does. */
 function ask(cells: readonly Cell[], pattern: RegExp, question: string): string[] {
-  const cell = cells.find(({ text }) => text.length <= LONGEST && pattern.test(text));
+  const cell = cells.find(({ text }) => text.length <= MAX_PARSED_LENGTH && pattern.test(text));
   return cell ? [`Line ${cell.line} ${question}`] : [];
 }
 
-function asDate(cells: readonly Cell[], formats: typeof FORMATS): Guess | null {
-  if (all(cells, parseDay)) return { type: 'date', doubts: [] };
+function asDate(cells: readonly Cell[], formats: typeof FORMATS): ColumnGuess | null {
+  if (all(cells, parseDay)) return { type: 'date', questions: [] };
   const [format, ...rivals] = formats
     .filter(({ read }) => all(cells, (text) => parseDay(text) ?? read(text, DEFAULT_PIVOT)))
     .map((each) => each.format);
   if (format === undefined) return null;
-  const doubts = ask(
+  const questions = ask(
     cells,
     /^\d+$/,
     `has digits alone. Is it a day in ${format}, as proposed, or a number or reference?`,
   );
   if (rivals.length > 0)
-    doubts.push(
+    questions.push(
       `Every day can be read as ${format} and as ${rivals.join(' and as ')}. Is it the first, as proposed in "dateFormats"?`,
     );
   if (!format.includes('yyyy'))
-    doubts.push('Years have two digits. Are they from 1969 to 2068? If not, set "pivot".');
-  return { type: 'date', format, doubts };
+    questions.push('Years have two digits. Are they from 1969 to 2068? If not, set "pivot".');
+  return { type: 'date', format, questions };
 }
 
-function asNumber(cells: readonly Cell[], [marks, ...rivals]: readonly Dialect[]): Guess | null {
+function asNumber(cells: readonly Cell[], [marks, ...rivals]: readonly Dialect[]): ColumnGuess | null {
   const plain = (text: string) => plainNumber(marks!, text);
   if (!all(cells, plain)) return null;
   const scale = cells.reduce((most, { text }) => Math.max(most, plain(text)!.split('.')[1]?.length ?? 0), 0);
@@ -138,8 +141,8 @@ function asNumber(cells: readonly Cell[], [marks, ...rivals]: readonly Dialect[]
     /^-?\d{16,}$/,
     'has 16 digits or more. Is it a reference, so a "string", and did it never pass through a spreadsheet, which keeps 15?',
   );
-  const doubts = [...zeros, ...long];
-  if (scale === 0 && doubts.length > 0) return { type: 'string', doubts };
+  const questions = [...zeros, ...long];
+  if (scale === 0 && questions.length > 0) return { type: 'string', questions };
   if (
     rivals.some(
       (rival) =>
@@ -147,18 +150,18 @@ function asNumber(cells: readonly Cell[], [marks, ...rivals]: readonly Dialect[]
         cells.some(({ text }) => plainNumber(rival, text) !== plain(text)),
     )
   )
-    doubts.push(
+    questions.push(
       `The mark in these numbers may be a decimal one or one for thousands. Is "decimal" "${marks!.decimal}", as proposed?`,
     );
   if (all(cells, (text) => /^[345]\d{4}$/.exec(text)))
-    doubts.push(
+    questions.push(
       'All numbers could be days as spreadsheets count them. Are they integers, as proposed? If not, see "serialDates".',
     );
-  return { type: scale === 0 ? 'integer' : 'decimal', scale, doubts };
+  return { type: scale === 0 ? 'integer' : 'decimal', scale, questions };
 }
 
-function asText(cells: readonly Cell[], marks: readonly Dialect[]): Guess {
-  const doubts = [
+function asText(cells: readonly Cell[], marks: readonly Dialect[]): ColumnGuess {
+  const questions = [
     ...ask(
       cells,
       NULL_WORD,
@@ -185,12 +188,12 @@ function asText(cells: readonly Cell[], marks: readonly Dialect[]): Guess {
     'times (see "zone", "dateFromMidnight", "dropMicroseconds")': (text) => timeParts(text) !== null,
   };
   for (const [kind, fits] of Object.entries(kinds)) {
-    const others = cells.filter(({ text }) => text.length > LONGEST || !fits(text));
+    const others = cells.filter(({ text }) => text.length > MAX_PARSED_LENGTH || !fits(text));
     if (2 * others.length > cells.length) continue;
     const but = others[0] ? `not that in line ${others[0].line}` : 'no one way of writing reads them all';
-    doubts.push(
+    questions.push(
       `${cells.length - others.length} of ${cells.length} cells look like ${kind}, but ${but}. Is it a text, as proposed?`,
     );
   }
-  return { type: 'string', doubts };
+  return { type: 'string', questions };
 }

@@ -4,9 +4,9 @@ import { DEFAULT_STRING_BYTES, MAX_STRING_BYTES } from '../../data/schema/field.
 import { columnKey } from '../../data/schema/normalise.js';
 import { defineSchema } from '../../data/schema/schema-json.js';
 import { defineDialect } from '../dialects/dialect.js';
-import { TableFilling } from '../table/table-filling.js';
-import { type Guess, guessColumns } from './column.js';
-import type { Sample } from './sample.js';
+import { TableLoader } from '../table/table-loader.js';
+import { type ColumnGuess, guessColumns } from './column.js';
+import type { TableSample } from './sample.js';
 
 /** What a person has to settle. */
 export interface Question {
@@ -32,16 +32,16 @@ type FieldJson = { type: string; optional?: true; [member: string]: unknown };
 interface Column {
   readonly bank: string;
   readonly header: string;
-  readonly guess: Guess;
+  readonly guess: ColumnGuess;
   /** By row; empty for a word that is declared to be nothing. */
   readonly texts: readonly string[];
 }
 
 /** Fields among which a key of two is looked for. */
-const PAIRED = 8;
+const MAX_PAIR_FIELDS = 8;
 
 /** Proposes one schema for these samples. Columns are one field if their headers match; nothing else joins them. */
-export function inferSchema(name: string, samples: readonly Sample[]): ProposedSchema {
+export function inferSchema(name: string, samples: readonly TableSample[]): ProposedSchema {
   const questions: Question[] = [];
   const asking = (about: string) => (question: string) => void questions.push({ about, question });
   const dialects = new Map<string, object>();
@@ -60,7 +60,7 @@ export function inferSchema(name: string, samples: readonly Sample[]): ProposedS
     if (!field.optional && field.type !== 'decimal' && field.type !== 'boolean')
       mayIdentify.set(called, columns);
   }
-  const [key = [], ...others] = keysAmong(mayIdentify);
+  const [key = [], ...others] = candidateKeys(mayIdentify);
   asking('key')(
     key.length === 0
       ? 'No field or pair was found that tells all rows apart. Which fields identify a record?'
@@ -78,7 +78,7 @@ export function inferSchema(name: string, samples: readonly Sample[]): ProposedS
   );
   const schema = { name, version: 1, absence: 'abstain', key, fields } as const;
   for (const sample of key.length > 0 ? samples : []) {
-    const fault = trial(schema, dialects.get(sample.bank) ?? {}, sample);
+    const fault = trialRead(schema, dialects.get(sample.bank) ?? {}, sample);
     if (fault !== null)
       asking(`dialects.${sample.bank}`)(
         `What is proposed does not read the sample (${fault}). What does \`concordat check\` say, once the rest is settled?`,
@@ -88,10 +88,10 @@ export function inferSchema(name: string, samples: readonly Sample[]): ProposedS
 }
 
 /** Reads a sample as it will be read; says where that fails, if it does. */
-function trial(schema: object, dialect: object, { bank, columns, rows }: Sample): string | null {
+function trialRead(schema: object, dialect: object, { bank, columns, rows }: TableSample): string | null {
   try {
     const head = { name: bank, header: { line: 1, cells: columns }, notices: [] };
-    const table = new TableFilling(defineSchema(schema), head, defineDialect(dialect), true);
+    const table = new TableLoader(defineSchema(schema), head, defineDialect(dialect), true);
     table.add(rows);
     const [bad] = table.end().badRows;
     return bad ? `line ${bad.line}` : null;
@@ -101,10 +101,10 @@ function trial(schema: object, dialect: object, { bank, columns, rows }: Sample)
   }
 }
 
-function columnsOf(sample: Sample, ask: (question: string) => void) {
+function columnsOf(sample: TableSample, ask: (question: string) => void) {
   const { bank, columns: headers } = sample;
-  for (const doubt of sample.doubts) ask(doubt);
-  if (!sample.isWhole)
+  for (const doubt of sample.questions) ask(doubt);
+  if (!sample.isComplete)
     ask(`Only the first ${sample.rows.length} rows were looked at. Are the others like them?`);
   if (headers.some((header) => /^[-+]?\d[\d.,/-]*$/.test(header.trim())))
     ask('The first row has a number. Is it a header? If not, declare the "columns" and infer again.');
@@ -147,12 +147,12 @@ function fieldName(header: string, taken: object): string {
 
 function fieldOf(
   columns: readonly Column[],
-  samples: readonly Sample[],
+  samples: readonly TableSample[],
   ask: (question: string) => void,
 ): FieldJson {
   const banksOf = new Map<string, string[]>();
   for (const { bank, guess } of columns)
-    for (const doubt of guess.doubts) banksOf.set(doubt, [...(banksOf.get(doubt) ?? []), bank]);
+    for (const doubt of guess.questions) banksOf.set(doubt, [...(banksOf.get(doubt) ?? []), bank]);
   for (const [doubt, banks] of banksOf) ask(`${banks.join(', ')}: ${doubt}`);
   const field: FieldJson = { ...kindOf(columns, ask), columns: [columns[0]!.header] };
   const some = (holds: (text: string) => boolean): boolean => columns.some(({ texts }) => texts.some(holds));
@@ -199,7 +199,7 @@ function kindOf(columns: readonly Column[], ask: (question: string) => void): Fi
 }
 
 /** Single fields whose texts differ in all rows of each sample; failing that, pairs. */
-function keysAmong(fields: ReadonlyMap<string, readonly Column[]>): string[][] {
+function candidateKeys(fields: ReadonlyMap<string, readonly Column[]>): string[][] {
   const isUnique = (key: string[]): boolean =>
     fields.get(key[0]!)!.every(({ texts }, s) => {
       const seen = new Set<string>();
@@ -211,5 +211,5 @@ function keysAmong(fields: ReadonlyMap<string, readonly Column[]>): string[][] {
   const single = names.map((name) => [name]).filter(isUnique);
   return single.length > 0
     ? single
-    : names.flatMap((a, i) => names.slice(i + 1, PAIRED).map((b) => [a, b])).filter(isUnique);
+    : names.flatMap((a, i) => names.slice(i + 1, MAX_PAIR_FIELDS).map((b) => [a, b])).filter(isUnique);
 }

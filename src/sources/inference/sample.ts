@@ -1,27 +1,27 @@
 import { isConcordatError } from '../../crypto/encoding/error.js';
-import { type CsvRow, parseCsv } from '../dialects/csv.js';
 import { DELIMITERS, type Dialect, defineDialect } from '../dialects/dialect.js';
+import { decodeTable } from '../encodings/decode-text.js';
+import { type CsvRow, parseCsv } from '../readers/csv/parser.js';
 import type { SourceRow } from '../table/source-row.js';
 import { tableError } from '../table/table-error.js';
-import { decodeTable } from '../table/table-text.js';
 
 /** The first rows of a bank's table. */
-export interface Sample {
+export interface TableSample {
   readonly bank: string;
   readonly columns: readonly string[];
   /** Those of them that were not read, since their types have no exact values. */
   readonly inexact?: readonly string[];
   readonly rows: readonly SourceRow[];
   /** Whether the table has no more. */
-  readonly isWhole: boolean;
+  readonly isComplete: boolean;
   /** What `defineDialect` takes: what was declared, and what had to be assumed to get at the rows. */
   readonly dialect: Readonly<Record<string, unknown>>;
   /** Questions about what was assumed. */
-  readonly doubts: readonly string[];
+  readonly questions: readonly string[];
 }
 
 /** Rows by which delimiters are compared. */
-const TRIED = 50;
+const DELIMITER_TEST_ROWS = 50;
 
 /**
  * At most `limit` rows of a CSV file.
@@ -31,22 +31,22 @@ const TRIED = 50;
 export function csvSample(
   { bank, file }: { readonly bank: string; readonly file: string },
   bytes: Uint8Array,
-  declared: Sample['dialect'],
+  declared: TableSample['dialect'],
   limit: number,
-): Sample {
+): TableSample {
   const given = defineDialect(declared);
   const dialect = { ...declared };
-  const doubts: string[] = [];
+  const questions: string[] = [];
   const { text, more, notices } = decodeTable(file, bytes, given.encoding);
   if (notices.length > 0) {
     dialect.encoding = 'windows-1252';
-    doubts.push('The file is not UTF-8. Is its "encoding" windows-1252, as proposed?');
+    questions.push('The file is not UTF-8. Is its "encoding" windows-1252, as proposed?');
   }
   const fitting =
     'delimiter' in declared ? [] : DELIMITERS.filter((delimiter) => isTable(text, { ...given, delimiter }));
   if (fitting.some((delimiter) => delimiter !== ',')) {
     dialect.delimiter = fitting[0];
-    doubts.push(
+    questions.push(
       `Rows have as many cells as the header with ${fitting.map((each) => JSON.stringify(each)).join(' and with ')}. Is the "delimiter" ${JSON.stringify(fitting[0])}, as proposed?`,
     );
   }
@@ -62,9 +62,9 @@ export function csvSample(
     bank,
     columns,
     rows: rows.slice(0, Math.min(count, limit)),
-    isWhole: count <= limit,
+    isComplete: count <= limit,
     dialect,
-    doubts,
+    questions,
   };
 }
 
@@ -73,7 +73,7 @@ function isTable(text: string, dialect: Dialect): boolean {
   const widths: number[] = [];
   try {
     for (const { cells } of parseCsv(text, dialect, dialect.skipLines))
-      if (widths.push(cells.length) === TRIED) break;
+      if (widths.push(cells.length) === DELIMITER_TEST_ROWS) break;
   } catch (error) {
     if (!isConcordatError(error)) throw error;
     return false;

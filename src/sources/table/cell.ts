@@ -4,8 +4,8 @@ import { DEFAULT_PIVOT, type Field } from '../../data/schema/field.js';
 import { normaliseText } from '../../data/schema/normalise.js';
 import {
   parseValue,
+  quoteText,
   readDay,
-  shown,
   type Value,
   type ValueError,
   valueError,
@@ -13,7 +13,7 @@ import {
 import { type Dialect, PLAIN_DIALECT } from '../dialects/dialect.js';
 import { plainNumber } from '../dialects/plain-number.js';
 import { serialDay } from '../dialects/serial-day.js';
-import { remedyFor } from './cell-remedy.js';
+import { cellHint } from './cell-hint.js';
 import type { SourceRow } from './source-row.js';
 
 /**
@@ -31,14 +31,14 @@ export function readCell(field: Field, text: string, dialect: Dialect): Value {
     return dialect === PLAIN_DIALECT ? parseValue(field, normalised) : readAs(field, normalised, dialect);
   } catch (error) {
     if (!isConcordatError(error, 'VALUE_INVALID')) throw error;
-    const remedy = remedyFor(field, normalised.trim(), dialect);
+    const remedy = cellHint(field, normalised.trim(), dialect);
     if (remedy === null) throw error;
     return valueError(field.name, `${(error as ConcordatError<ValueError>).detail.reason}; ${remedy}`);
   }
 }
 
 /** Dialects without their marks in numbers. */
-const unmarked = new WeakMap<Dialect, Dialect>([[PLAIN_DIALECT, PLAIN_DIALECT]]);
+const withoutSeparators = new WeakMap<Dialect, Dialect>([[PLAIN_DIALECT, PLAIN_DIALECT]]);
 
 /**
  * {@link readCell} of a cell in its row. What the source held as a number is not read as the bank writes texts: its 1.234 is
@@ -52,9 +52,10 @@ export function readCellAt(field: Field, row: SourceRow, column: number, dialect
   if (!row.typed?.[column] || (field.type !== 'decimal' && field.type !== 'integer'))
     return readCell(field, text, dialect);
   if (normalisedCell(field, text, dialect) !== text && /[.-]/.test(text))
-    valueError(field.name, `${shown(text)} is a number in its source, and "normalise" would change it`);
-  if (!unmarked.has(dialect)) unmarked.set(dialect, { ...dialect, decimal: '.', thousands: null });
-  return readCell(field, text, unmarked.get(dialect)!);
+    valueError(field.name, `${quoteText(text)} is a number in its source, and "normalise" would change it`);
+  if (!withoutSeparators.has(dialect))
+    withoutSeparators.set(dialect, { ...dialect, decimal: '.', thousands: null });
+  return readCell(field, text, withoutSeparators.get(dialect)!);
 }
 
 function normalisedCell(field: Field, text: string, dialect: Dialect): string {
@@ -90,7 +91,7 @@ function readAs(field: Field, text: string, dialect: Dialect): Value {
           day: (day) => readDay(field.name, dialect.dateFormats, DEFAULT_PIVOT, day),
           zone: dialect.zone,
           isTruncated: dialect.dropMicroseconds,
-        }) ?? valueError(field.name, `${shown(trimmed)} is not a time ${expectedTime(dialect)}`)
+        }) ?? valueError(field.name, `${quoteText(trimmed)} is not a time ${expectedTime(dialect)}`)
       );
     default:
       return parseValue(field, text);
@@ -99,9 +100,11 @@ function readAs(field: Field, text: string, dialect: Dialect): Value {
 
 function numberOf({ name }: Field, text: string, dialect: Dialect): string {
   const plain =
-    plainNumber(dialect, text) ?? valueError(name, `${shown(text)} is not a number as the dialect has them`);
+    plainNumber(dialect, text) ??
+    valueError(name, `${quoteText(text)} is not a number as the dialect has them`);
   if (!Object.hasOwn(dialect.impliedDecimals, name)) return plain;
-  if (plain.includes('.')) valueError(name, `${shown(text)} has a fraction, which is declared to be implied`);
+  if (plain.includes('.'))
+    valueError(name, `${quoteText(text)} has a fraction, which is declared to be implied`);
   const digits = dialect.impliedDecimals[name]!;
   const padded = plain.replace('-', '').padStart(digits + 1, '0');
   return `${plain.startsWith('-') ? '-' : ''}${padded.slice(0, -digits)}.${padded.slice(-digits)}`;
@@ -113,7 +116,7 @@ function withoutMidnight(field: string, text: string): string {
   if (parts === null) return text;
   return parts.seconds === 0 && parts.fraction === ''
     ? parts.day
-    : valueError(field, `${shown(text)} has a time of day`);
+    : valueError(field, `${quoteText(text)} has a time of day`);
 }
 
 function dayOf(field: Extract<Field, { type: 'date' }>, text: string, dialect: Dialect): Value {
@@ -123,12 +126,12 @@ function dayOf(field: Extract<Field, { type: 'date' }>, text: string, dialect: D
   if (day !== null && serial !== null && day !== serial)
     valueError(
       field.name,
-      `${shown(text)} is two days: ${formatDay(day)}, and ${formatDay(serial)} as a spreadsheet's number`,
+      `${quoteText(text)} is two days: ${formatDay(day)}, and ${formatDay(serial)} as a spreadsheet's number`,
     );
   return (
     day ??
     serial ??
-    valueError(field.name, `${shown(text)} is not a date in ${['yyyy-MM-dd', ...formats].join(', ')}`)
+    valueError(field.name, `${quoteText(text)} is not a date in ${['yyyy-MM-dd', ...formats].join(', ')}`)
   );
 }
 

@@ -1,13 +1,13 @@
 import { ConcordatError } from '../../crypto/encoding/error.js';
+import { hasSensitive } from '../../data/schema/redaction.js';
 import type { Schema } from '../../data/schema/schema.js';
-import { hasSensitive } from '../../data/schema/sensitive.js';
-import { type CsvRow, type CsvSyntaxError, parseCsv } from '../dialects/csv.js';
 import type { Dialect } from '../dialects/dialect.js';
-import { malformedHint, missingHint } from './header-hint.js';
-import type { TableHead } from './source-row.js';
+import { redactNotice, type TableText } from '../encodings/decode-text.js';
+import { malformedHint, missingHint } from '../readers/csv/header-hint.js';
+import { type CsvRow, type CsvSyntaxError, parseCsv } from '../readers/csv/parser.js';
+import type { TableInfo } from './source-row.js';
 import { tableError } from './table-error.js';
-import { type TableText, withoutWord } from './table-text.js';
-import type { TextInPieces } from './text-pieces.js';
+import type { ChunkedText } from './text-pieces.js';
 
 /**
  * The header of a CSV text, and its rows as they are asked for.
@@ -19,10 +19,10 @@ export function csvTable(
   source: TableText,
   dialect: Dialect,
   schema?: Schema,
-): TableHead & { readonly rows: Generator<CsvRow> } {
+): TableInfo & { readonly rows: Generator<CsvRow> } {
   const { text } = source;
   // Without a schema nobody knows what is sensitive.
-  const notices = schema && !hasSensitive(schema) ? source.notices : source.notices.map(withoutWord);
+  const notices = schema && !hasSensitive(schema) ? source.notices : source.notices.map(redactNotice);
   // Names of columns in another encoding than it was read in match nothing.
   const hinted = (hint: typeof missingHint) => (): string | null =>
     [schema && hint(schema, text, dialect), ...notices].filter(Boolean).join('; ') || null;
@@ -50,7 +50,7 @@ function headerRow(rows: Generator<CsvRow>, file: string, { columns, skipLines }
 /** The rows of a text, with the file's name in what is thrown, and what to declare where the text looks otherwise. */
 function* rowsOf(
   file: string,
-  { text, more }: TextInPieces,
+  { text, more }: ChunkedText,
   dialect: Dialect,
   hinted: () => string | null,
 ): Generator<CsvRow> {

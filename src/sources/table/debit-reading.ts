@@ -1,5 +1,5 @@
 import type { Field } from '../../data/schema/field.js';
-import { shown, type Value, valueError } from '../../data/schema/value.js';
+import { quoteText, type Value, valueError } from '../../data/schema/value.js';
 import type { Debits } from '../dialects/debits.js';
 import type { Dialect } from '../dialects/dialect.js';
 import { readCellAt } from './cell.js';
@@ -40,7 +40,7 @@ export function readDebit(
     if (value === null || debits.credit.includes(mark)) return value;
     if (debits.debit.includes(mark)) return belowZero(value);
     at.place = other;
-    return valueError(field.name, `${shown(mark)} is declared neither a mark of debits nor of credits`);
+    return valueError(field.name, `${quoteText(mark)} is declared neither a mark of debits nor of credits`);
   }
   if (cells[other]!.trim() === '') return read(own);
   if (cells[own]!.trim() === '') return belowZero(read(other));

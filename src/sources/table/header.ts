@@ -1,11 +1,11 @@
 import { columnKey } from '../../data/schema/normalise.js';
 import type { Schema } from '../../data/schema/schema.js';
-import type { CsvRow } from '../dialects/csv.js';
 import type { Dialect } from '../dialects/dialect.js';
+import type { CsvRow } from '../readers/csv/parser.js';
 import { tableError } from './table-error.js';
 
 /** Where a file has the schema's fields. */
-export interface Header {
+export interface ColumnMapping {
   /** The column names as the file has them. */
   readonly names: readonly string[];
   /** For each field of the schema its column, or −1 when the file lacks an optional one. */
@@ -31,7 +31,7 @@ export function matchHeader(
   row: CsvRow,
   debits: Dialect['debits'] = {},
   hint: () => string | null = () => null,
-): Header {
+): ColumnMapping {
   const fieldOf = fieldsByColumn(schema);
 
   const columnOf = schema.fields.map(() => -1);

@@ -5,7 +5,7 @@ import type { Schema } from '../../data/schema/schema.js';
 import { parseValue, type Value } from '../../data/schema/value.js';
 import { CONDITION_FORM, type Condition, parseCondition } from '../dialects/condition.js';
 import { type Dialect, PLAIN_DIALECT } from '../dialects/dialect.js';
-import { fieldsByColumn, type Header } from './header.js';
+import { type ColumnMapping, fieldsByColumn } from './header.js';
 import type { SourceRow } from './source-row.js';
 import { tableError } from './table-error.js';
 
@@ -32,7 +32,7 @@ export class RowFilter {
    */
   constructor(
     private readonly schema: Schema,
-    private readonly header: Header,
+    private readonly header: ColumnMapping,
     private readonly file: string,
     private readonly dialect: Pick<Dialect, 'where' | 'nulls'>,
     private readonly read: (field: number, row: SourceRow) => Value,

@@ -14,7 +14,7 @@ export interface SourceRow {
 }
 
 /** What is known of a table before its rows are read. */
-export interface TableHead {
+export interface TableInfo {
   /** What errors and notices call it; never holds a password. */
   readonly name: string;
   /** The names of the columns. */

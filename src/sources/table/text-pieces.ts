@@ -1,12 +1,12 @@
-import { isUtf8 } from '../dialects/encoding-place.js';
-import { decodeStrictly } from '../dialects/table-encoding.js';
+import { decodeStrictly } from '../encodings/encodings.js';
+import { isUtf8 } from '../encodings/error-position.js';
 
 /** Bytes that become text at once: that of a whole file would take up to twice as much memory as the file, beside it. */
-const PIECE = 2 ** 20;
+const CHUNK_BYTES = 2 ** 20;
 const LF = 0x0a;
 
 /** A text of which the rest may not be there yet. */
-export interface TextInPieces {
+export interface ChunkedText {
   /** Its beginning, up to the end of a line, or all of it. */
   readonly text: string;
   /** The next piece, up to the end of a line, and null after the last; left out where `text` is all. */
@@ -14,8 +14,8 @@ export interface TextInPieces {
 }
 
 /** The text of a file in UTF-8 without its byte-order mark, in pieces when it is long; null when it is not UTF-8. */
-export function utf8InPieces(bytes: Uint8Array): TextInPieces | null {
-  if (bytes.length <= PIECE) {
+export function decodeUtf8InChunks(bytes: Uint8Array): ChunkedText | null {
+  if (bytes.length <= CHUNK_BYTES) {
     const text = decodeStrictly('utf-8', bytes);
     return text === null ? null : { text };
   }
@@ -26,7 +26,7 @@ export function utf8InPieces(bytes: Uint8Array): TextInPieces | null {
   const more = (): string | null => {
     if (end === bytes.length) return null;
     const from = end;
-    const line = bytes.indexOf(LF, Math.min(from + PIECE, bytes.length) - 1);
+    const line = bytes.indexOf(LF, Math.min(from + CHUNK_BYTES, bytes.length) - 1);
     end = line < 0 ? bytes.length : line + 1;
     return decoder.decode(bytes.subarray(from, end));
   };

@@ -9,7 +9,7 @@ import {
 } from '../../../src/data/index.js';
 import { readRecords } from '../../../src/node/service/source.js';
 import type { Manifest } from '../../../src/protocol/index.js';
-import { TableFilling } from '../../../src/sources/table/table-filling.js';
+import { TableLoader } from '../../../src/sources/table/table-loader.js';
 import { concordat, ROOT, refusal } from '../built.js';
 import { Folder } from '../folder.js';
 
@@ -77,7 +77,7 @@ describe('rows are chosen', () => {
     ['fee != NULL', '124'],
   ])('by %s, whatever the scale of a number and the word for nothing', (condition, expected) => {
     const head = { name: 'a', header: { line: 1, cells: ['fee', 'k', 'day', 'Name'] }, notices: [] };
-    const table = new TableFilling(
+    const table = new TableLoader(
       schema,
       head,
       defineDialect({ nulls: ['NULL'], where: [condition] }),

@@ -3,12 +3,12 @@ import { AccuCopy } from '../../../src/data/advice/accu-copy.js';
 import {
   breakPatterns,
   defineSchema,
+  discoverTruth,
   isOpened,
   parseValue,
   reconcileOutcome,
   type Schema,
   TRANSFORMATIONS,
-  trust,
   type Value,
 } from '../../../src/data/index.js';
 import { requestOf } from '../outcome/reconcile-fixture.js';
@@ -28,7 +28,7 @@ const NUMBER = schemaOf({ type: 'integer' });
 function outcomeOf(schema: Schema, rows: readonly (string | readonly Value[])[], self = 0, opens = true) {
   const tables = [...rows[0]!].map((_, bank) => rows.map((row, id) => [BigInt(id), row[bank]!]));
   return reconcileOutcome({
-    ...requestOf(schema, 1, tables, { self, opened: (row) => opens && isOpened(row.standing) }),
+    ...requestOf(schema, 1, tables, { self, opened: (row) => opens && isOpened(row.classification) }),
     self,
   });
 }
@@ -80,7 +80,7 @@ describe('the rules behind breaks', () => {
 
 describe('trust', () => {
   const advised = (rows: string[], self = 0, opens = true) =>
-    trust(TEXT, outcomeOf(TEXT, rows, self, opens), 1);
+    discoverTruth(TEXT, outcomeOf(TEXT, rows, self, opens), 1);
 
   it('believes who erred less, also at a bank that erred, and is silent on decided cells', () => {
     const rows = [...times(9, 'xaaa'), ...times(9, 'axaa'), 'ppqq'];

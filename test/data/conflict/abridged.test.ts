@@ -24,7 +24,12 @@ function tableOf(inputs: number, count: number, versions: number, rateLimit: num
   const held = new Map(rows.map(([id, holdings]) => [toHex(id), holdings]));
   const table = buildConflictTable(inputs, rows, rule);
   const restore = (bytes: Uint8Array, place: number, most = count) =>
-    restoreTable(bytes, { inputs, place, held: (id) => held.get(toHex(id))?.[place] ?? null }, rule, most);
+    restoreTable(
+      bytes,
+      { inputs, position: place, ownDigest: (id) => held.get(toHex(id))?.[place] ?? null },
+      rule,
+      most,
+    );
   return { table, rule, restore, partOf: abridgeTable(table) };
 }
 const anyTable = fc

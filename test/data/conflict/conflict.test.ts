@@ -90,7 +90,10 @@ describe('a conflict table', () => {
   it('shows every digest of a disputed key, the winner of a settled one, and none of an unvouched one', () => {
     const shown = (holdings: Holdings, rule: ClassRule): [string, (number | null)[]] => {
       const [only] = build(holdings.length, [holdings], rule).rows;
-      return [only!.standing.class, only!.digests.map((digest) => digest && Number(`0x${toHex(digest)}`))];
+      return [
+        only!.classification.class,
+        only!.digests.map((digest) => digest && Number(`0x${toHex(digest)}`)),
+      ];
     };
     expect(shown(held(4, 4, 5, 5), VOTE)).toEqual(['disputed', [4, 5]]);
     expect(shown(held(4, 5, 4, 4), VOTE)).toEqual(['settled', [4, null]]);
@@ -126,7 +129,7 @@ describe('the bytes of a table', () => {
   it('are read when they are canonical', () => {
     const [only] = read(good, 4, VOTE).rows as [ConflictRow];
     expect(only.column).toEqual([1, 1, 2, 1]);
-    expect(only.standing).toEqual({
+    expect(only.classification).toEqual({
       class: 'settled',
       winner: 1,
       holders: 4,

@@ -6,13 +6,13 @@ import {
   type Holdings,
 } from '../../../src/data/conflict/conflict.js';
 import { dealtBy, planDisclosures } from '../../../src/data/conflict/disclosure.js';
-import type { Absence } from '../../../src/data/schema/schema.js';
+import type { AbsencePolicy } from '../../../src/data/schema/schema.js';
 
 /** A table of rows given as columns; row i has the key id i, and equal numbers from 1 are equal versions. */
 function tableOf(
   faults: number,
   columns: readonly (readonly number[])[],
-  absence: Absence = 'vote',
+  absence: AbsencePolicy = 'vote',
 ): ConflictTable {
   const digest = (version: number) => (version === 0 ? null : new Uint8Array(16).fill(version));
   const idOf = (row: number) => Uint8Array.of(0, 0, 0, 0, 0, 0, row >> 8, row & 255);
@@ -76,7 +76,11 @@ describe('what is dealt by an input', () => {
 
 describe('the rate limit', () => {
   const disputed = [1, 2, 3, 1];
-  const beyond = (columns: readonly (readonly number[])[], rateLimit: number, absence: Absence = 'vote') => {
+  const beyond = (
+    columns: readonly (readonly number[])[],
+    rateLimit: number,
+    absence: AbsencePolicy = 'vote',
+  ) => {
     const table = tableOf(1, columns, absence);
     const plan = planDisclosures(table, { faults: 1, rateLimit });
     expect([...plan.dealers.keys()].some((row) => plan.closed.has(row))).toBe(false);
@@ -118,7 +122,11 @@ describe('the rate limit', () => {
     const others = [0, 0, 0, 0, 1, 2, 2];
     const table = tableOf(2, [settled, others, settled], 'abstain');
     const { closed } = planDisclosures(table, { faults: 2, rateLimit: 1 });
-    expect(table.rows.map(({ standing }) => standing.class)).toEqual(['settled', 'disputed', 'settled']);
+    expect(table.rows.map(({ classification: standing }) => standing.class)).toEqual([
+      'settled',
+      'disputed',
+      'settled',
+    ]);
     expect(table.rows.map((row) => closed.has(row))).toEqual([false, false, true]);
   });
 
@@ -131,7 +139,7 @@ describe('the rate limit', () => {
   it('is charged for a settled winner with 2f supporters, and not for one with 2f + 1', () => {
     const of = (support: number) => Array.from({ length: 9 }, (_, i) => (i < support ? 1 : 0));
     const table = tableOf(2, [of(4), of(5)], 'abstain');
-    expect(table.rows.map(({ standing }) => standing.class)).toEqual(['settled', 'settled']);
+    expect(table.rows.map(({ classification: standing }) => standing.class)).toEqual(['settled', 'settled']);
     const { closed } = planDisclosures(table, { faults: 2, rateLimit: 0 });
     expect(table.rows.map((row) => closed.has(row))).toEqual([true, false]);
   });
@@ -175,10 +183,10 @@ describe('a plan', () => {
         for (let input = 0; input < table.inputs; input++) {
           const fetched = table.rows.filter(
             (row) =>
-              row.standing.class === 'settled' &&
-              row.standing.winner! > 0 &&
-              row.standing.support <= 2 * faults &&
-              row.column[input] === row.standing.winner &&
+              row.classification.class === 'settled' &&
+              row.classification.winner! > 0 &&
+              row.classification.support <= 2 * faults &&
+              row.column[input] === row.classification.winner &&
               !plan.closed.has(row),
           );
           const dealt = dealtBy(table, plan, input);
@@ -195,7 +203,7 @@ describe('a plan', () => {
         const table = tableOf(faults, columns, absence);
         const plan = planDisclosures(table, { faults, rateLimit });
         for (const row of table.rows) {
-          const disputed = row.standing.class === 'disputed' && row.standing.exists === true;
+          const disputed = row.classification.class === 'disputed' && row.classification.exists === true;
           expect(plan.dealers.has(row)).toBe(disputed && !plan.closed.has(row));
           const dealers = plan.dealers.get(row);
           const left = row.column.filter((version) => version > 0 && dealers?.[version - 1]?.length === 0);
@@ -245,10 +253,10 @@ describe('a bank that has used up its rate limit', () => {
   const planOf = (
     columns: readonly (readonly number[])[],
     owed: readonly number[],
-    absence: Absence = 'vote',
+    absence: AbsencePolicy = 'vote',
   ) => {
     const table = tableOf(1, columns, absence);
-    const { dealers, servers, closed } = planDisclosures(table, { faults: 1, rateLimit: 1, owed });
+    const { dealers, servers, closed } = planDisclosures(table, { faults: 1, rateLimit: 1, penalties: owed });
     return table.rows.map((row) => (closed.has(row) ? 'closed' : (dealers.get(row) ?? servers.get(row))));
   };
 
@@ -265,7 +273,7 @@ describe('a bank that has used up its rate limit', () => {
     expect(planOf(two, [0, 0], 'abstain')).toEqual([[0, 1]]);
     expect(planOf(two, [1, 0], 'abstain')).toEqual(['closed']);
     const table = tableOf(2, [[1, 1, 1, 1, 0, 0, 0]], 'abstain');
-    const plan = planDisclosures(table, { faults: 2, rateLimit: 1, owed: [0, 1] });
+    const plan = planDisclosures(table, { faults: 2, rateLimit: 1, penalties: [0, 1] });
     expect([...plan.servers.values()]).toEqual([[0, 2, 3]]);
   });
 
@@ -285,7 +293,7 @@ describe('a bank that has used up its rate limit', () => {
 });
 
 describe('the holder threshold', () => {
-  const closedIn = (column: readonly number[], absence: Absence, rateLimit = PLENTY) => {
+  const closedIn = (column: readonly number[], absence: AbsencePolicy, rateLimit = PLENTY) => {
     const table = tableOf(1, [column], absence);
     const { closed, dealers, servers } = planDisclosures(table, { faults: 1, minHolders: 3, rateLimit });
     if (closed.size > 0) expect(dealers.size + servers.size).toBe(0);

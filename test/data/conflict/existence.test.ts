@@ -16,7 +16,7 @@ const positions = (absence: 'vote' | 'abstain') =>
     fields: { isin: { type: 'string' }, qty: { type: 'integer' } },
   });
 const VOTE = positions('vote');
-const opened = ({ standing }: ConflictRow): boolean => isOpened(standing);
+const opened = ({ classification: standing }: ConflictRow): boolean => isOpened(standing);
 
 /** Books of holdings as `key: quantity`. */
 const booksOf = (books: readonly Readonly<Record<string, number>>[]): Value[][][] =>
@@ -135,7 +135,7 @@ describe('where absence is a vote, existence', () => {
     const digest = new Uint8Array(16).fill(7);
     const held = [digest, digest, digest, null, null, null, null];
     const table = buildConflictTable(7, [[new Uint8Array(8), held]], rule);
-    expect(table.rows[0]!.standing).toMatchObject({ class: 'disputed', exists: false });
+    expect(table.rows[0]!.classification).toMatchObject({ class: 'disputed', exists: false });
     expect(table.rows[0]!.digests).toEqual([null]);
     expect(planDisclosures(table, { faults: 2, rateLimit: 9 }).dealers.size).toBe(0);
   });

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import { type ClassRule, classify, settledBound } from '../../../src/data/conflict/key-class.js';
-import type { Absence } from '../../../src/data/schema/schema.js';
+import type { AbsencePolicy } from '../../../src/data/schema/schema.js';
 
-const ABSENCES: readonly Absence[] = ['vote', 'abstain'];
+const ABSENCES: readonly AbsencePolicy[] = ['vote', 'abstain'];
 
 /** Every column of `inputs` banks in which versions are numbered from 1 without gaps. */
 function* columns(inputs: number): Generator<number[]> {
@@ -26,7 +26,7 @@ function winsAmongHonest(
   column: readonly number[],
   version: number,
   liars: number,
-  absence: Absence,
+  absence: AbsencePolicy,
 ): boolean {
   const honest = column.filter((held, i) => !((liars >> i) & 1) && (absence === 'vote' || held !== 0));
   return 2 * honest.filter((held) => held === version).length > honest.length;
@@ -79,7 +79,7 @@ describe('a settled key', () => {
   it('never has two winners', () => {
     expect(
       counterexamples((column, rule) => {
-        const { class: kind, holders, support } = classify(column, rule);
+        const { class: kind, voterCount: holders, support } = classify(column, rule);
         return kind === 'settled' && holders - support >= support;
       }),
     ).toEqual([]);
@@ -132,7 +132,7 @@ describe('every key', () => {
   it('counts holders by the rule of absence, and held records by the records', () => {
     expect(
       counterexamples((column, rule) => {
-        const { holders, held } = classify(column, rule);
+        const { voterCount: holders, holderCount: held } = classify(column, rule);
         const records = column.filter((version) => version !== 0).length;
         return held !== records || holders !== (rule.absence === 'vote' ? column.length : records);
       }),
@@ -141,7 +141,7 @@ describe('every key', () => {
 });
 
 describe('worked examples', () => {
-  const of = (column: number[], faults: number, absence: Absence) => {
+  const of = (column: number[], faults: number, absence: AbsencePolicy) => {
     const { class: kind, winner } = classify(column, { faults, absence });
     return `${kind} ${winner}`;
   };

@@ -11,13 +11,13 @@ import {
   type Holdings,
   type TableRule,
 } from '../../../src/data/conflict/conflict.js';
-import type { Absence } from '../../../src/data/schema/schema.js';
-import { SketchKey } from '../../../src/data/sketch/sketch-item.js';
+import type { AbsencePolicy } from '../../../src/data/schema/schema.js';
+import { SketchKey } from '../../../src/data/sketch/sketch-key.js';
 import { digest } from '../sketch/sketch-fixture.js';
 
 /** Nothing may be disclosed, so every row that would disclose anything is closed. */
 const SHUT = { rateLimit: 0 };
-const ruleOf = (faults: number, absence: Absence = 'vote'): TableRule => ({
+const ruleOf = (faults: number, absence: AbsencePolicy = 'vote'): TableRule => ({
   faults,
   absence,
   disclosure: SHUT,
@@ -61,7 +61,11 @@ describe('a row that the rate limit closed', () => {
     for (const row of tableOf(ruleOf(1), ...rows).rows)
       expect(row.digests.every((d) => d === null)).toBe(true);
     const [settled] = tableOf(ruleOf(1, 'abstain'), [1, 1, 0, 0]).rows;
-    expect([settled!.standing.class, settled!.digests, settled!.prefixes]).toEqual(['settled', [null], null]);
+    expect([settled!.classification.class, settled!.digests, settled!.prefixes]).toEqual([
+      'settled',
+      [null],
+      null,
+    ]);
   });
 
   it('shows nothing at all of a key that fewer hold than settle one for free', () => {
@@ -152,7 +156,7 @@ describe('a key that most honest banks hold alike', () => {
         });
         const table = buildConflictTable(claimed.length, [[id(1), claimed.map((n) => digests[n]!)]], rule);
         const [row] = table.rows;
-        const isClosed = row?.standing.class === 'disputed';
+        const isClosed = row?.classification.class === 'disputed';
         const honest = claimed.flatMap((_, bank) => (liars.includes(bank) ? [] : [bank]));
         const numbers = claimed.map(() => 1);
         if (isClosed) expect(isAttested(table, rule, numbers, honest)).toBe(false);

@@ -1,7 +1,7 @@
 import type { ConflictRow } from '../../../src/data/conflict/conflict.js';
-import type { ReconcileRequest } from '../../../src/data/conflict/reconcile-request.js';
-import type { DecideKey } from '../../../src/data/outcome/decide-key.js';
+import type { DecideKey } from '../../../src/data/outcome/host-rules.js';
 import { type Outcome, reconcileOutcome } from '../../../src/data/outcome/outcome.js';
+import type { ReconcileRequest } from '../../../src/data/outcome/request.js';
 import type { Schema } from '../../../src/data/schema/schema.js';
 import { defineSchema } from '../../../src/data/schema/schema-json.js';
 import type { Value } from '../../../src/data/schema/value.js';

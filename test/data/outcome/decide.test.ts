@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { decideFields } from '../../../src/data/outcome/decide.js';
-import type { DecideKey, DisputedKey } from '../../../src/data/outcome/decide-key.js';
+import type { DecideKey, DisputedKey } from '../../../src/data/outcome/host-rules.js';
 import { reconcileOutcome } from '../../../src/data/outcome/outcome.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
 import {
@@ -91,7 +91,7 @@ describe('a disputed key of which versions are not open', () => {
           opened: (one, version) => one.column.indexOf(version) < honest.length || !withheld[version],
         });
         const [only] = request.table.rows;
-        if (only?.standing.class !== 'disputed') return;
+        if (only?.classification.class !== 'disputed') return;
         const decision = decideFields(request, only, request.versions.get(only)!);
         const owner = decision?.values[1];
         if (owner !== undefined) expect(honest).toContain(owner);
@@ -158,7 +158,7 @@ describe('a function of the host over disputed keys', () => {
       [row('Ada', 1n), [2n, 'Bob', 5n, null, null]],
     ];
     const request = requestOf(schema, 1, tables, { opened: () => true });
-    const classes = request.table.rows.map(({ standing }) => standing.class).sort();
+    const classes = request.table.rows.map(({ classification: standing }) => standing.class).sort();
     expect(classes).toEqual(['settled', 'unvouched']);
     decide(unasked, request);
     decide(unasked, requestFor(split, { opened: () => false }));

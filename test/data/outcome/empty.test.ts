@@ -3,7 +3,7 @@ import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { decode, encode } from '../../../src/crypto/encoding/encoding.js';
 import type { ConflictRow } from '../../../src/data/conflict/conflict.js';
 import { classify, isOpened } from '../../../src/data/conflict/key-class.js';
-import { type Outcome, reconcileOutcome, tellOutcome } from '../../../src/data/outcome/outcome.js';
+import { describeOutcome, type Outcome, reconcileOutcome } from '../../../src/data/outcome/outcome.js';
 import { type Schema, schemaCodec } from '../../../src/data/schema/schema.js';
 import { defineSchema } from '../../../src/data/schema/schema-json.js';
 import type { Value } from '../../../src/data/schema/value.js';
@@ -24,7 +24,7 @@ const contacts = (empty: Empty, resolve: object | string = 'majority'): Schema =
     },
   });
 const ABSTAIN = contacts('abstain');
-const opened = ({ standing }: ConflictRow): boolean => isOpened(standing);
+const opened = ({ classification: standing }: ConflictRow): boolean => isOpened(standing);
 
 /** The outcome over one record, of which each bank has this phone and amount; undefined for a bank that lacks it. */
 function outcomeOf(
@@ -38,7 +38,7 @@ function outcomeOf(
   );
   const request = { ...requestOf(schema, faults, tables, options), self: 0 };
   const outcome = reconcileOutcome(request);
-  return { ...outcome, ...tellOutcome(request, outcome.decisions!) };
+  return { ...outcome, ...describeOutcome(request, outcome.decisions!) };
 }
 const told = ({ breaks }: Outcome) =>
   breaks.map(({ field, state, dissenters }) => [field, state, dissenters.join()].join(' '));

@@ -1,12 +1,12 @@
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { buildConflictTable, type ConflictRow } from '../../../src/data/conflict/conflict.js';
-import type { ReconcileRequest } from '../../../src/data/conflict/reconcile-request.js';
+import type { ReconcileRequest } from '../../../src/data/outcome/request.js';
 import { Dataset, type Entry } from '../../../src/data/records/dataset.js';
 import type { OpenedStatistics } from '../../../src/data/records/statistics.js';
 import { mayAbstain } from '../../../src/data/schema/field.js';
 import type { Schema } from '../../../src/data/schema/schema.js';
 import type { Value } from '../../../src/data/schema/value.js';
-import { idKeyOf, SketchKey } from '../../../src/data/sketch/sketch-item.js';
+import { idKeyOf, SketchKey } from '../../../src/data/sketch/sketch-key.js';
 
 const VIEW_KEY = new Uint8Array(32).fill(5);
 const KEY = new SketchKey(VIEW_KEY);
@@ -55,7 +55,7 @@ export function requestOf(
       row,
       row.digests.map((_, i) => {
         const holder = row.column.indexOf(i + 1);
-        const visible = row.standing.winner === i + 1 || opened(row, i + 1);
+        const visible = row.classification.winner === i + 1 || opened(row, i + 1);
         return visible ? datasets[holder]!.get(keyDigest)! : null;
       }),
     );

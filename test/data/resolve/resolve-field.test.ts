@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { type Claim, type Resolver, resolveField } from '../../../src/data/resolve/resolve.js';
+import { type FieldClaim, type Resolver, resolveField } from '../../../src/data/resolve/resolve.js';
 import { claim } from './resolve-fixture.js';
 
 describe('a field', () => {
@@ -115,7 +115,7 @@ describe('a field', () => {
     const vandal: Resolver = (given, { bankIds }) => {
       (bankIds as string[]).length = 0;
       (given[0]!.banks as number[]).push(2);
-      (given as Claim[]).pop();
+      (given as FieldClaim[]).pop();
       return { state: 'unresolved', reason: 'done' };
     };
     const resolve = { function: 'vandal' };

@@ -1,8 +1,9 @@
-import type { Claim, ResolveContext, Resolver } from '../../../src/data/resolve/resolve.js';
+import type { FieldClaim, ResolveContext, Resolver } from '../../../src/data/resolve/resolve.js';
 import type { Value } from '../../../src/data/schema/value.js';
 
 /** Claims of banks 0, 1, … in this order. */
-export const claim = (...values: Value[]): Claim[] => values.map((value, bank) => ({ value, banks: [bank] }));
+export const claim = (...values: Value[]): FieldClaim[] =>
+  values.map((value, bank) => ({ value, banks: [bank] }));
 
 export const context = (faults: number, more: Partial<ResolveContext> = {}): ResolveContext => ({
   faults,
@@ -17,7 +18,7 @@ export const dated = (faults: number, ...instants: (bigint | null)[]): ResolveCo
 
 export const decidedBy = (
   rule: Resolver,
-  claims: readonly Claim[],
+  claims: readonly FieldClaim[],
   given: ResolveContext,
 ): Value | undefined => {
   const resolution = rule(claims, given);

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import { Sketch } from '../../../src/data/sketch/sketch.js';
 import { SketchDecoder } from '../../../src/data/sketch/sketch-decoder.js';
-import { ITEM_LANES, SketchKey, TAG_LANES } from '../../../src/data/sketch/sketch-item.js';
 import { SketchItems } from '../../../src/data/sketch/sketch-items.js';
+import { HASH_LANES, ITEM_LANES, SketchKey } from '../../../src/data/sketch/sketch-key.js';
 import { Cursors } from '../../../src/data/sketch/sketch-mapping.js';
 import { encodeSymbols, Symbols } from '../../../src/data/sketch/sketch-symbols.js';
 import { exchange, failureOf } from './sketch-decoder-fixture.js';
@@ -10,7 +10,7 @@ import { digest, hexes, itemsOf, key, record, records, sketch } from './sketch-f
 
 describe('items whose tags bind nothing: any sum of some is as good as one', () => {
   class Unbound extends SketchKey {
-    override tag(lanes: Uint32Array, from: number, out: Uint32Array): void {
+    override hashItem(lanes: Uint32Array, from: number, out: Uint32Array): void {
       const item = lanes[from]!;
       out.set([0, item, Math.imul(item + 1, 0x9e3779b1), Math.imul(item + 7, 0x85ebca6b)]);
     }
@@ -45,10 +45,10 @@ describe('records chosen to cancel under a known key', () => {
   /** 28 bytes as bits, and one that is always set: item, checksum and parity. Null unless in symbol 0 alone. */
   const vectorOf = (under: SketchKey, i: number): bigint | null => {
     const lanes = new Uint32Array(ITEM_LANES);
-    const tag = new Uint32Array(TAG_LANES);
+    const tag = new Uint32Array(HASH_LANES);
     const pair = record(i);
     under.itemLanes(pair.keyDigest, pair.digest, lanes, 0);
-    under.tag(lanes, 0, tag);
+    under.hashItem(lanes, 0, tag);
     const cursors = new Cursors(1);
     cursors.start(0, tag, 0);
     cursors.advance(0);

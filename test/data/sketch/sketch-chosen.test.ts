@@ -3,8 +3,8 @@ import { describe, expect, it } from 'vitest';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { SketchDecoder } from '../../../src/data/sketch/sketch-decoder.js';
 import { FIRST_SYMBOLS } from '../../../src/data/sketch/sketch-estimate.js';
-import { ITEM_LANES, type SketchKey, TAG_LANES } from '../../../src/data/sketch/sketch-item.js';
 import type { DigestPair } from '../../../src/data/sketch/sketch-items.js';
+import { HASH_LANES, ITEM_LANES, type SketchKey } from '../../../src/data/sketch/sketch-key.js';
 import { Cursors } from '../../../src/data/sketch/sketch-mapping.js';
 import { hexes, itemsOf, key, record, records, sketch } from './sketch-fixture.js';
 
@@ -16,8 +16,8 @@ const CHOSEN = 30;
 function placed(under: SketchKey, { keyDigest, digest }: DigestPair): { tag: Uint32Array; symbols: string } {
   const lanes = new Uint32Array(ITEM_LANES);
   under.itemLanes(keyDigest, digest, lanes, 0);
-  const tag = new Uint32Array(TAG_LANES);
-  under.tag(lanes, 0, tag);
+  const tag = new Uint32Array(HASH_LANES);
+  under.hashItem(lanes, 0, tag);
   const cursors = new Cursors(1);
   const mapped: number[] = [];
   for (cursors.start(0, tag, 0); cursors.next[0]! < AIM; cursors.advance(0)) mapped.push(cursors.next[0]!);

@@ -4,8 +4,8 @@ import { concatBytes } from '../../../src/crypto/encoding/bytes.js';
 import { Sketch } from '../../../src/data/sketch/sketch.js';
 import { SketchDecoder } from '../../../src/data/sketch/sketch-decoder.js';
 import { FIRST_SYMBOLS, symbolsFor } from '../../../src/data/sketch/sketch-estimate.js';
-import { ITEM_LANES, type SketchKey, TAG_LANES } from '../../../src/data/sketch/sketch-item.js';
 import { SketchItems } from '../../../src/data/sketch/sketch-items.js';
+import { HASH_LANES, ITEM_LANES, type SketchKey } from '../../../src/data/sketch/sketch-key.js';
 import { Cursors } from '../../../src/data/sketch/sketch-mapping.js';
 import { encodeSymbols, MAX_SKETCH_SYMBOLS, Symbols } from '../../../src/data/sketch/sketch-symbols.js';
 import { sweep } from '../../sweep.js';
@@ -225,8 +225,8 @@ describe('a decoder against a sender who knows the key', () => {
     const pair = record(i);
     const lanes = new Uint32Array(ITEM_LANES);
     under.itemLanes(pair.keyDigest, pair.digest, lanes, 0);
-    const tag = new Uint32Array(TAG_LANES);
-    under.tag(lanes, 0, tag);
+    const tag = new Uint32Array(HASH_LANES);
+    under.hashItem(lanes, 0, tag);
     const cursors = new Cursors(1);
     const mapped: number[] = [];
     for (cursors.start(0, tag, 0); cursors.next[0]! < limit; cursors.advance(0))

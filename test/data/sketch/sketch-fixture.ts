@@ -1,8 +1,8 @@
 import { sha256 } from '@noble/hashes/sha2.js';
 import { concatBytes, toHex, uint64, utf8 } from '../../../src/crypto/encoding/bytes.js';
 import { Sketch } from '../../../src/data/sketch/sketch.js';
-import { SketchKey } from '../../../src/data/sketch/sketch-item.js';
 import { type DigestPair, SketchItems } from '../../../src/data/sketch/sketch-items.js';
+import { SketchKey } from '../../../src/data/sketch/sketch-key.js';
 
 /** 32 bytes that depend on a name and a number. */
 export const digest = (name: string, i: number): Uint8Array => sha256(concatBytes(utf8(name), uint64(i)));

@@ -1,7 +1,7 @@
 // The decoder of sketch symbols against bytes that are wrong in each way they can be.
 import { concatBytes } from '../../../src/crypto/encoding/bytes.js';
 import { SketchDecoder } from '../../../src/data/sketch/sketch-decoder.js';
-import { SketchKey } from '../../../src/data/sketch/sketch-item.js';
+import { SketchKey } from '../../../src/data/sketch/sketch-key.js';
 import { decodeSymbols } from '../../../src/data/sketch/sketch-symbols.js';
 import { about, describeVerifier, flip, holds, junk } from '../../crypto/fixtures/refusals.js';
 import { digest, key, records, sketch } from './sketch-fixture.js';

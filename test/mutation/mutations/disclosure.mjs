@@ -65,8 +65,8 @@ export const disclosure = [
     edits: [
       {
         file: 'data/conflict/disclosure.ts',
-        find: 'if (version > 0 && left[input]! > 0) able[version - 1]!.push(input);',
-        replace: 'if (version > 0) able[version - 1]!.push(input);',
+        find: 'if (version > 0 && remaining[input]! > 0) eligible[version - 1]!.push(input);',
+        replace: 'if (version > 0) eligible[version - 1]!.push(input);',
       },
     ],
   }),
@@ -78,8 +78,8 @@ export const disclosure = [
     edits: [
       {
         file: 'data/conflict/disclosure.ts',
-        find: 'if (version > 0 && left[input]! > 0) able[version - 1]!.push(input);',
-        replace: 'if (version > 0 && left[input]! >= 0) able[version - 1]!.push(input);',
+        find: 'if (version > 0 && remaining[input]! > 0) eligible[version - 1]!.push(input);',
+        replace: 'if (version > 0 && remaining[input]! >= 0) eligible[version - 1]!.push(input);',
       },
     ],
   }),

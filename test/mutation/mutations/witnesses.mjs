@@ -5,7 +5,7 @@ export const witnesses = [
     does: 'starts with any data set',
     attack: 'a plain book, or one of another key',
     file: 'protocol/bank.ts',
-    find: 'expectTaggedUnder(this.options.manifest.guessing?.commitments[0], dataset);',
+    find: 'expectOprfKey(this.options.manifest.guessing?.commitments[0], dataset);',
     replace: '',
   },
   {
@@ -13,14 +13,14 @@ export const witnesses = [
     does: 'takes tags of another key',
     attack: 'a plain book, or one of another key',
     file: 'data/oprf/tagged-records.ts',
-    find: '!equalBytes(dataset.tagging.publicKey, publicKey)',
+    find: '!equalBytes(dataset.oprf.publicKey, publicKey)',
     replace: 'false',
   },
   {
     name: 'witness-key-unbound',
     does: 'leaves the key’s tag out of the digest',
     attack: 'a true record under a made-up key witness',
-    file: 'data/oprf/witnessed.ts',
+    file: 'data/oprf/wire-record.ts',
     find: 'concatBytes(keyDigest, recordTag)',
     replace: 'recordTag',
     also: [
@@ -56,7 +56,7 @@ export const witnesses = [
     does: 'hashes witnesses into leaves of the data root',
     attack: 'payloads with other witnesses, or none',
     file: 'protocol/dispersal/slice-payload.ts',
-    find: 'bareRecord(manifest, record)',
+    find: 'withoutOprfElements(manifest, record)',
     replace: 'record',
   },
   {
@@ -64,7 +64,7 @@ export const witnesses = [
     does: 'bounds payloads without witnesses',
     attack: 'payloads with other witnesses, or none',
     file: 'protocol/dispersal/slice-payload.ts',
-    find: ' + witnessBytes({ guessing })',
+    find: ' + oprfElementBytes({ guessing })',
     replace: '',
   },
   {
@@ -72,15 +72,15 @@ export const witnesses = [
     does: 'has no break for one record under two tags',
     attack: 'a book with made-up witnesses',
     file: 'data/outcome/breaks.ts',
-    find: 'this.#twins();',
+    find: 'this.#reportFalseElements();',
     replace: '',
   },
   {
     name: 'witness-override-plain',
     does: 'looks for an override’s row by the plain digest',
     attack: 'a book with made-up witnesses',
-    file: 'data/conflict/override.ts',
-    find: 'keyName(digest, witness)',
+    file: 'data/outcome/override.ts',
+    find: 'keyDigestOrOprfOutput(digest, witness)',
     replace: 'digest',
   },
   {
@@ -112,7 +112,7 @@ export const witnesses = [
     does: 'tells the keys of overrides apart by their tags',
     attack: 'an override without the witness of its key, or twice under two',
     file: 'protocol/config/register.ts',
-    find: 'witness: _, ',
+    find: 'oprfElement: _, ',
     replace: '',
   },
   {
@@ -120,7 +120,7 @@ export const witnesses = [
     does: 'co-signs a witness that it knows to be false',
     attack: 'an override with a false witness, to be co-signed',
     file: 'node/ledger/key-witnesses.ts',
-    find: 'known !== toHex(each.witness)',
+    find: 'known !== toHex(each.oprfElement)',
     replace: 'false',
   },
   {

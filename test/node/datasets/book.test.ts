@@ -13,7 +13,7 @@ import { PageFile, StorageFault } from '../../../src/node/datasets/page-file.js'
 import { OwnData } from '../../../src/protocol/dispersal/own-data.js';
 import { defineDialect, PLAIN_DIALECT } from '../../../src/sources/dialects/dialect.js';
 import { inBatches, readSource, type Source } from '../../../src/sources/source.js';
-import type { ReadTable } from '../../../src/sources/table/table-filling.js';
+import type { ReadTable } from '../../../src/sources/table/table-loader.js';
 
 const schemaOf = (scale: number) =>
   defineSchema({

@@ -230,14 +230,14 @@ export const ATTACKS: Record<string, (rig: Rig) => Promise<void>> = {
     for (let day = 0; day < 8; day++) {
       const [today, file] = [book(400, BigInt(day)), await opened()];
       await file.add(
-        piecesOf(file.cache.lacking(today).digests).map((digest) => ({
+        piecesOf(file.cache.missing(today).digests).map((digest) => ({
           digest,
-          witness: digest,
+          oprfElement: digest,
           tag: digest,
         })),
       );
       await file.take(book(0));
-      same(file.cache.lacking(today).total, 0, 'waste: an empty export cost the tags of the book');
+      same(file.cache.missing(today).total, 0, 'waste: an empty export cost the tags of the book');
       await file.take(today);
     }
     const file = await opened();

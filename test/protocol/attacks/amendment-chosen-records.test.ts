@@ -25,7 +25,7 @@ it('no two keys that a leader lacks make an honest amendment unreadable', async 
   let pair: readonly number[] = [];
   for (let i = 0; i < size && pair.length === 0; i++) {
     const path: number[] = [];
-    for (walk.start(0, table.tags, i); walk.next[0]! < sharedSymbols; walk.advance(0))
+    for (walk.start(0, table.hashes, i); walk.next[0]! < sharedSymbols; walk.advance(0))
       path.push(walk.next[0]!);
     const twin = seen.get(path.join());
     if (twin !== undefined) pair = [twin, i];

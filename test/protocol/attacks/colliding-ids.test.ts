@@ -3,7 +3,7 @@
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { equalBytes, toHex } from '../../../src/crypto/encoding/bytes.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
-import { SketchKey } from '../../../src/data/sketch/sketch-item.js';
+import { SketchKey } from '../../../src/data/sketch/sketch-key.js';
 import {
   commonSketch,
   fitsAmendment,

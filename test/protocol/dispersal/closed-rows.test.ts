@@ -25,7 +25,9 @@ it('the winner of a settled row that the rate limit closed is neither asked for 
     const datasets = [book([1, 2, 3]), book([1, 2, 3]), book([1, 2]), book([1, 2])];
     const net = new Net(fixture, { datasets }).start().run();
     const { rows } = net.output(0, 'sealed')[0]!.table!;
-    expect(rows.map(({ standing }) => [standing.class, standing.support])).toEqual([['settled', 2]]);
+    expect(rows.map(({ classification: standing }) => [standing.class, standing.support])).toEqual([
+      ['settled', 2],
+    ]);
     const shut = disclosureRateLimit === 0;
     expect(net.letters('fetch')).toEqual([]);
     expect(net.letters('records').length > 0).toBe(!shut);

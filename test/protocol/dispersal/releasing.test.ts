@@ -72,7 +72,9 @@ describe('slices', () => {
     for (const bank of others(fixture)) {
       const { request } = net.output(bank, 'reconcile')[0]!;
       expect(request.statistics!.banks).toHaveLength(N);
-      const disputed = request.table.rows.filter(({ standing }) => standing.class === 'disputed');
+      const disputed = request.table.rows.filter(
+        ({ classification: standing }) => standing.class === 'disputed',
+      );
       expect(disputed).toHaveLength(1);
       for (const version of request.versions.get(disputed[0]!)!) expect(version).not.toBeNull();
     }

@@ -6,7 +6,7 @@ import * as pedersen from '../../../src/crypto/sharing/pedersen.js';
 import type { Slice } from '../../../src/crypto/slices/slices.js';
 import { type Entry, entryOf } from '../../../src/data/records/dataset.js';
 import { encodeRecord } from '../../../src/data/records/record.js';
-import { SketchKey } from '../../../src/data/sketch/sketch-item.js';
+import { SketchKey } from '../../../src/data/sketch/sketch-key.js';
 import { MAX_PAYLOAD } from '../../../src/protocol/config/payload-size.js';
 import { acceptSlices, dealingShape, openSlices } from '../../../src/protocol/dispersal/slice-check.js';
 import {

@@ -1,7 +1,7 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
-import { symbolsWithin } from '../../../src/data/sketch/sketch-estimate.js';
+import { symbolsForBound } from '../../../src/data/sketch/sketch-estimate.js';
 import { HOLDER_PATIENCE } from '../../../src/protocol/finalize/catching-up.js';
 import type { Message, MessageOf } from '../../../src/protocol/wire/messages.js';
 import { compareStatement } from '../../../src/protocol/wire/requests.js';
@@ -258,7 +258,7 @@ describe('an input', () => {
 
   it('serves one bank no more than the list of the common records, twice at once', () => {
     const net = run();
-    const limit = symbolsWithin(fixture.manifest.parameters.maxDifferences);
+    const limit = symbolsForBound(fixture.manifest.parameters.maxDifferences);
     for (const change of [
       { count: limit + 1 },
       { from: limit, count: 1 },

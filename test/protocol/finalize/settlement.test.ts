@@ -60,7 +60,7 @@ describe('a holder of settled records', () => {
 
   it('hands out nothing disputed, nothing unvouched, and nothing it does not hold as the result has it', () => {
     const net = agreed();
-    const classes = new Set(net.output(0, 'sealed')[0]!.table!.rows.map((row) => row.standing.class));
+    const classes = new Set(net.output(0, 'sealed')[0]!.table!.rows.map((row) => row.classification.class));
     expect([...classes].sort()).toEqual(['disputed', 'settled']);
     const [from, to] = [0, 6] as const;
     const all = new Set<string>();
@@ -195,7 +195,7 @@ describe('the rate limit on what a bank can be made to disclose', () => {
     const net = await epoch(0);
     const rows = net
       .output(0, 'sealed')[0]!
-      .table!.rows.filter(({ standing }) => standing.class === 'disputed');
+      .table!.rows.filter(({ classification: standing }) => standing.class === 'disputed');
     const value = net.output(0, 'agreed')[0]!.value;
     const fetch = { epoch: 0, value, ids: rows.map(({ id }) => id) };
     for (const from of others(net.fixture, 3)) {

@@ -9,8 +9,8 @@ import { schemaCodec } from '../../../src/data/schema/schema.js';
 import { defineSchema } from '../../../src/data/schema/schema-json.js';
 import { Sketch } from '../../../src/data/sketch/sketch.js';
 import { SketchDecoder } from '../../../src/data/sketch/sketch-decoder.js';
-import { SketchKey } from '../../../src/data/sketch/sketch-item.js';
 import { SketchItems } from '../../../src/data/sketch/sketch-items.js';
+import { SketchKey } from '../../../src/data/sketch/sketch-key.js';
 import { chainCodec, genesisChain } from '../../../src/protocol/config/chain.js';
 import {
   type JoiningKeys,
@@ -54,7 +54,7 @@ import { sealedEpochCodec } from '../../../src/protocol/seal/sealed-epoch.js';
 import type { Suite } from '../../../src/protocol/signing/suite.js';
 import type { Message, MessageType } from '../../../src/protocol/wire/messages.js';
 import { logEntryCodec } from '../../../src/protocol/wire/write-ahead-log.js';
-import { readCsv } from '../../../src/sources/table/table-reader.js';
+import { readCsv } from '../../../src/sources/readers/csv/read-csv.js';
 import { everyType, everyTypeJson } from '../../data/schema/schemas.js';
 import type { Corpus } from './hostile.js';
 import { mutate } from './mutation.js';

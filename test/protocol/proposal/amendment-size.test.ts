@@ -2,9 +2,9 @@ import { beforeAll, describe, expect, it } from 'vitest';
 import { Dataset } from '../../../src/data/records/dataset.js';
 import { Sketch } from '../../../src/data/sketch/sketch.js';
 import { SketchDecoder } from '../../../src/data/sketch/sketch-decoder.js';
-import { FIRST_SYMBOLS, greatestEstimate, symbolsWithin } from '../../../src/data/sketch/sketch-estimate.js';
-import { SketchKey } from '../../../src/data/sketch/sketch-item.js';
+import { FIRST_SYMBOLS, maxEstimate, symbolsForBound } from '../../../src/data/sketch/sketch-estimate.js';
 import { SketchItems } from '../../../src/data/sketch/sketch-items.js';
+import { SketchKey } from '../../../src/data/sketch/sketch-key.js';
 import { Random } from '../../../src/protocol/local/random.js';
 import { commonSketch, makeAmendment, readAmendment } from '../../../src/protocol/proposal/amendment.js';
 import {
@@ -105,7 +105,7 @@ describe('the symbols of an amendment', () => {
     };
     const bounded = (change: object): boolean => areAmendmentsBounded(amended, [{ ...amendment, ...change }]);
     expect(bounded({})).toBe(true);
-    expect(bounded({ symbols: new Uint8Array(40 * symbolsWithin(1)) })).toBe(false);
+    expect(bounded({ symbols: new Uint8Array(40 * symbolsForBound(1)) })).toBe(false);
     expect(bounded({ rows: new Array(302).fill(new Uint8Array(24)) })).toBe(false);
     expect(areAmendmentsBounded(amended, [])).toBe(false);
     expect(areAmendmentsBounded(again, [amendment])).toBe(again.draft.header.amended.length === 1);
@@ -113,6 +113,6 @@ describe('the symbols of an amendment', () => {
 });
 
 it('an estimate is hardly ever above the greatest that a difference gives', () => {
-  for (const received of [8, 64, 256]) expect(greatestEstimate(100, received)).toBeGreaterThan(100);
-  expect(greatestEstimate(100, 256)).toBeLessThan(greatestEstimate(100, 8));
+  for (const received of [8, 64, 256]) expect(maxEstimate(100, received)).toBeGreaterThan(100);
+  expect(maxEstimate(100, 256)).toBeLessThan(maxEstimate(100, 8));
 });

@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
 import { Sketch } from '../../../src/data/sketch/sketch.js';
 import { SketchDecoder } from '../../../src/data/sketch/sketch-decoder.js';
-import { symbolsWithin } from '../../../src/data/sketch/sketch-estimate.js';
-import { SketchKey } from '../../../src/data/sketch/sketch-item.js';
+import { symbolsForBound } from '../../../src/data/sketch/sketch-estimate.js';
 import { SketchItems } from '../../../src/data/sketch/sketch-items.js';
+import { SketchKey } from '../../../src/data/sketch/sketch-key.js';
 import { Random } from '../../../src/protocol/local/random.js';
 import {
   differenceSeen,
@@ -29,7 +29,7 @@ function pair(keys: number, seed: number): [Sketch, Sketch] {
 
 /** Lets a leader decode a bank's sketch: parts asked for, symbols received, and whether all was found. */
 function collect([leader, bank]: [Sketch, Sketch], first: number, limit: number) {
-  const most = symbolsWithin(limit);
+  const most = symbolsForBound(limit);
   const seenByLeader = new SketchDecoder(leader, most);
   const seenByBank = new SketchDecoder(bank, most);
   seenByLeader.add(bank.symbols(0, first));
@@ -63,7 +63,7 @@ describe('further symbols', () => {
   it('are counted alike by who shows and who is shown, and are none beyond the bound', () => {
     const { complete, received } = collect(pair(400, 1), 256, 200);
     expect(complete).toBe(false);
-    expect(received).toBeLessThanOrEqual(symbolsWithin(200));
+    expect(received).toBeLessThanOrEqual(symbolsForBound(200));
   });
 
   it('are no more than three for each difference, and sixteen for each that the leader showed', () => {

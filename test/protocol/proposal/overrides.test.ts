@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { decode, encode } from '../../../src/crypto/encoding/encoding.js';
-import { readOverride } from '../../../src/data/conflict/override.js';
+import { readOverride } from '../../../src/data/outcome/override.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
 import { buildSchema, schemaCodec } from '../../../src/data/schema/schema.js';
 import {

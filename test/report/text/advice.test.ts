@@ -1,5 +1,5 @@
 import { afterAll, expect, it } from 'vitest';
-import { MASK } from '../../../src/data/schema/sensitive.js';
+import { REDACTED } from '../../../src/data/schema/redaction.js';
 import { concordat } from '../../cli/built.js';
 import { Folder } from '../../cli/folder.js';
 
@@ -48,6 +48,6 @@ it('another bank is not told the rule, from which it could compute hidden values
 
 it('advice on a sensitive field names banks and no value', async () => {
   const { advice } = JSON.parse(await told(['--json'], true));
-  expect(advice.cells).toMatchObject([{ value: MASK, banks: ['a', 'b'] }]);
+  expect(advice.cells).toMatchObject([{ value: REDACTED, banks: ['a', 'b'] }]);
   expect(folder.text('out/report.html')).not.toContain('>7771<');
 });

@@ -185,7 +185,7 @@ describe('copycat', () => {
       return listed && !(held && equalBytes(listed, held));
     });
     expect(copied).toHaveLength(1);
-    const { column, standing } = copied[0]!;
+    const { column, classification: standing } = copied[0]!;
     expect(standing.class).toBe('disputed');
     const version = column[inputs.indexOf(liar.bank)];
     expect(inputs.filter((bank, i) => bank !== liar.bank && column[i] === version)).toHaveLength(1);

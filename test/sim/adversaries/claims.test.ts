@@ -21,7 +21,9 @@ describe('a leader that lists one record as several', () => {
     expect(simulation.oracle.violations).toEqual([]);
     expect([...refused]).toContain('column-wrong');
     const { table, outcome } = record.sealed[honest[0]!]!;
-    expect(table!.rows.map(({ standing }) => standing.class)).toEqual(new Array(5).fill('settled'));
+    expect(table!.rows.map(({ classification: standing }) => standing.class)).toEqual(
+      new Array(5).fill('settled'),
+    );
     expect(outcome!.totals).toMatchObject({ settled: 5, unresolved: 0 });
   });
 });

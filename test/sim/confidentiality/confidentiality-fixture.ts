@@ -2,7 +2,7 @@ import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { encode } from '../../../src/crypto/encoding/encoding.js';
 import { headerCodec, open, type Slice } from '../../../src/crypto/slices/slices.js';
 import { isAbridged } from '../../../src/data/conflict/abridged.js';
-import type { ReconcileRequest } from '../../../src/data/conflict/reconcile-request.js';
+import type { ReconcileRequest } from '../../../src/data/outcome/request.js';
 import type { Dataset } from '../../../src/data/records/dataset.js';
 import { genesisChain } from '../../../src/protocol/config/chain.js';
 import type { Manifest } from '../../../src/protocol/config/manifest.js';

@@ -381,7 +381,7 @@ describe('the search for leaks under tags', () => {
     const search = new CoalitionSearch(transcript);
     expect([0, 1, 2, 3].flatMap((bank) => search.leaksTo([bank]))).toEqual([]);
     const plain = books[0]!.entries.find(({ keyDigest }) => !books[1]!.get(keyDigest))!;
-    const bytes = concatBytes(plain.digest, transcript.books[0]!.tagging!.find(plain.keyDigest)!.witnesses!);
+    const bytes = concatBytes(plain.digest, transcript.books[0]!.oprf!.find(plain.keyDigest)!.oprfElements!);
     const leaky = new CoalitionSearch({
       ...transcript,
       sent: [{ from: 0, to: 1, bytes, message: null, afterCommit: true }],

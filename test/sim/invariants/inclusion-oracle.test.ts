@@ -64,7 +64,7 @@ function expectIncluded({ simulation, record, honest, outputs }: ReturnType<type
     const { table, versions } = requestOf(outputs[bank]!);
     for (const row of table.rows)
       for (const [place, version] of row.column.entries())
-        if (row.standing.class === 'disputed' && version > 0 && honest.includes(inputs[place]!))
+        if (row.classification.class === 'disputed' && version > 0 && honest.includes(inputs[place]!))
           expect(versions.get(row)![version - 1]).not.toBeNull();
   }
 }

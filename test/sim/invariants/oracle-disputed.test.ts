@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
-import type { ReconcileRequest } from '../../../src/data/conflict/reconcile-request.js';
+import type { ReconcileRequest } from '../../../src/data/outcome/request.js';
 import { Dataset, type Entry } from '../../../src/data/records/dataset.js';
 import type { Value } from '../../../src/data/schema/value.js';
 import type { Output } from '../../../src/protocol/wire/effects.js';

@@ -2,7 +2,7 @@ import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { ell2 } from '../../../src/crypto/hashes/vrf.js';
 import { buildConflictTable } from '../../../src/data/conflict/conflict.js';
 import { planDisclosures } from '../../../src/data/conflict/disclosure.js';
-import type { ReconcileRequest } from '../../../src/data/conflict/reconcile-request.js';
+import type { ReconcileRequest } from '../../../src/data/outcome/request.js';
 import type { Dataset, Entry } from '../../../src/data/records/dataset.js';
 import type { Schema } from '../../../src/data/schema/schema.js';
 import { defineSchema } from '../../../src/data/schema/schema-json.js';
@@ -61,7 +61,7 @@ export function requestOf(facts: OracleFacts, books: readonly Dataset[], bank: n
     const own = books[bank]!.get(entry!.keyDigest);
     if (own) local.set(row, own);
     const open = (version: number) =>
-      row.standing.class === 'disputed' ? plan.dealers.has(row) : row.standing.winner === version;
+      row.classification.class === 'disputed' ? plan.dealers.has(row) : row.classification.winner === version;
     versions.set(
       row,
       row.digests.map((_, v) =>

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
-import type { ReconcileRequest } from '../../../src/data/conflict/reconcile-request.js';
+import type { ReconcileRequest } from '../../../src/data/outcome/request.js';
 import type { Dataset } from '../../../src/data/records/dataset.js';
 import { keyDigest } from '../../../src/data/records/record.js';
 import {
@@ -35,7 +35,7 @@ function expectOpenedOnce({ table, versions, closed }: ReconcileRequest, { recor
     (bank) => new Set(record.datasets[bank]!.entries.map(({ digest }) => toHex(digest))),
   );
   const trusted = [...inputs.keys()].filter((place) => honest.includes(inputs[place]!));
-  const disputed = table.rows.filter(({ standing }) => standing.class === 'disputed');
+  const disputed = table.rows.filter(({ classification: standing }) => standing.class === 'disputed');
   const wrong = disputed.filter((row) => {
     const opened = versions.get(row)!.map((entry) => entry && toHex(entry.digest));
     const there = opened.filter((digest) => digest !== null);
@@ -56,7 +56,7 @@ function expectDisclosed({ simulation, record, honest, outputs }: Ran): void {
   const { inputs } = record.sealed[honest[0]!]!;
   const { faults } = simulation.consortium.manifest;
   const dealt = inputs.map(() => 0);
-  for (const { column, standing } of table.rows) {
+  for (const { column, classification: standing } of table.rows) {
     if (standing.class !== 'disputed') continue;
     for (const version of new Set(column.filter((each) => each > 0)))
       for (const place of [...column.keys()].filter((i) => column[i] === version).slice(0, faults + 1))

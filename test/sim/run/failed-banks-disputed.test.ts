@@ -6,7 +6,7 @@ import { formatKey } from '../../../src/data/records/record.js';
 import { defineSchema } from '../../../src/data/schema/schema-json.js';
 import type { Value } from '../../../src/data/schema/value.js';
 import type { ReconcileOutcome } from '../../../src/reconcile.js';
-import { readCsv } from '../../../src/sources/table/table-reader.js';
+import { readCsv } from '../../../src/sources/readers/csv/read-csv.js';
 import { reconcile } from '../remembered.js';
 
 const folder = new URL('../../../examples/failed-banks/', import.meta.url);

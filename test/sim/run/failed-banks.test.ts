@@ -7,7 +7,7 @@ import { defineSchema } from '../../../src/data/schema/schema-json.js';
 import type { Value } from '../../../src/data/schema/value.js';
 import type { ReconcileOptions, ReconcileOutcome } from '../../../src/reconcile.js';
 import { PAYMENTS } from '../../../src/sim/datasets/generate.js';
-import { readCsv } from '../../../src/sources/table/table-reader.js';
+import { readCsv } from '../../../src/sources/readers/csv/read-csv.js';
 import { reconcile } from '../remembered.js';
 
 const folder = new URL('../../../examples/failed-banks/', import.meta.url);

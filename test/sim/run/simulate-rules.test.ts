@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { isConcordatError } from '../../../src/crypto/encoding/error.js';
-import type { ReconcileRequest } from '../../../src/data/conflict/reconcile-request.js';
-import type { DecideKey } from '../../../src/data/outcome/decide-key.js';
+import type { DecideKey } from '../../../src/data/outcome/host-rules.js';
 import { reconcileOutcome } from '../../../src/data/outcome/outcome.js';
+import type { ReconcileRequest } from '../../../src/data/outcome/request.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
 import type { Resolver } from '../../../src/data/resolve/resolve.js';
 import { defineSchema } from '../../../src/data/schema/schema-json.js';

@@ -6,8 +6,8 @@ import { defineSchema } from '../../../src/data/schema/schema-json.js';
 import { formatValue } from '../../../src/data/schema/value.js';
 import { type Dialect, defineDialect, PLAIN_DIALECT } from '../../../src/sources/dialects/dialect.js';
 import { plainNumber } from '../../../src/sources/dialects/plain-number.js';
+import { readCsv } from '../../../src/sources/readers/csv/read-csv.js';
 import { readCell } from '../../../src/sources/table/cell.js';
-import { readCsv } from '../../../src/sources/table/table-reader.js';
 
 const field = (json: object): Field =>
   defineSchema({

@@ -5,7 +5,7 @@ import { isConcordatError } from '../../../src/crypto/encoding/error.js';
 import { defineSchema } from '../../../src/data/schema/schema-json.js';
 import { formatValue } from '../../../src/data/schema/value.js';
 import { defineDialect, PLAIN_DIALECT } from '../../../src/sources/dialects/dialect.js';
-import { type ReadTable, readCsv } from '../../../src/sources/table/table-reader.js';
+import { type ReadTable, readCsv } from '../../../src/sources/readers/csv/read-csv.js';
 
 const FOLDER = join(import.meta.dirname, '../../../examples/exports');
 const json = (name: string): unknown => JSON.parse(readFileSync(join(FOLDER, name), 'utf8'));

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { defineSchema } from '../../../src/data/schema/schema-json.js';
 import { formatValue } from '../../../src/data/schema/value.js';
-import { readCsv } from '../../../src/sources/table/table-reader.js';
+import { readCsv } from '../../../src/sources/readers/csv/read-csv.js';
 
 const folder = new URL('../../../examples/failed-banks/', import.meta.url);
 const schema = defineSchema(JSON.parse(readFileSync(new URL('schema.json', folder), 'utf8')));

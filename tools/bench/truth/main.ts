@@ -39,7 +39,9 @@ const linesOf = (file: Buffer): string[][] =>
 
 async function resultOf(tables: readonly Value[][][]): Promise<ReturnType<typeof nameOutcome>> {
   const faults = maxFaults(tables.length);
-  const request = requestOf(schema, faults, tables, { opened: ({ standing }) => isOpened(standing) });
+  const request = requestOf(schema, faults, tables, {
+    opened: ({ classification: standing }) => isOpened(standing),
+  });
   const direct = nameOutcome(request, reconcileOutcome(request));
   if (flags['rules-only']) return direct;
   const datasets = tables.map((rows, i) => ({

@@ -13,7 +13,7 @@ import {
   type TreeEntry,
 } from '../../../data/outcome/result-tree.js';
 import type { Schema } from '../../../data/schema/schema.js';
-import { keyIdUnder } from '../../../data/sketch/sketch-item.js';
+import { keyIdUnder } from '../../../data/sketch/sketch-key.js';
 import type { Manifest } from '../../config/manifest.js';
 import { defaultSuite } from '../../signing/default-suite.js';
 import type { Suite } from '../../signing/suite.js';

@@ -1,12 +1,12 @@
 import { compareBytes, equalBytes, toHex } from '../../../crypto/encoding/bytes.js';
 import { ConcordatError } from '../../../crypto/encoding/error.js';
 import { MerkleTree } from '../../../crypto/merkle/merkle.js';
-import { keyName } from '../../../data/oprf/witnessed.js';
+import { keyDigestOrOprfOutput } from '../../../data/oprf/wire-record.js';
 import type { OutcomeRow } from '../../../data/outcome/outcome.js';
 import { ResultLeaves, rowDigest, type TreeOpening } from '../../../data/outcome/result-tree.js';
 import { keyDigest } from '../../../data/records/record.js';
 import { formatValue, type Value } from '../../../data/schema/value.js';
-import { keyIdUnder } from '../../../data/sketch/sketch-item.js';
+import { keyIdUnder } from '../../../data/sketch/sketch-key.js';
 import type { Manifest } from '../../config/manifest.js';
 import type { Suite } from '../../signing/suite.js';
 import type { Seal } from '../seal.js';
@@ -28,7 +28,7 @@ export interface SealedResult {
   /** Its seal, which is not checked here. */
   readonly seal: Seal;
   /** All rows, in any order. */
-  readonly rows: readonly Pick<OutcomeRow, 'values' | 'witness'>[];
+  readonly rows: readonly Pick<OutcomeRow, 'values' | 'oprfElement'>[];
   /** `tree` of the outcome. */
   readonly tree: TreeOpening;
 }
@@ -36,13 +36,13 @@ export interface SealedResult {
 /** Builds the tree of a result again. @throws `RESULT_NOT_SEALED` unless it has the seal's root; `ValueError` */
 export function sealedTree({ manifest: { schema }, seal, rows: given, tree }: SealedResult) {
   const rows = given
-    .map(({ values, witness }) => {
+    .map(({ values, oprfElement: witness }) => {
       const plain = keyDigest(schema, values as Value[]);
       return {
         values,
         witness,
         plain,
-        keyDigest: keyName(plain, witness),
+        keyDigest: keyDigestOrOprfOutput(plain, witness),
         digest: rowDigest(schema, values),
       };
     })

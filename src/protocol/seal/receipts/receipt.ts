@@ -9,8 +9,8 @@ import type { Schema } from '../../../data/schema/schema.js';
 import {
   formatValue,
   parseValue,
+  quoteText,
   readValue,
-  shown,
   type Value,
   valueError,
 } from '../../../data/schema/value.js';
@@ -129,7 +129,7 @@ export function readReceipt(json: unknown): ReceiptDocument {
   if (read.success) return read.output;
   return receiptError(
     'RECEIPT_MALFORMED',
-    `this is not a receipt: see ${shown(v.getDotPath(read.issues[0]) ?? 'format')}`,
+    `this is not a receipt: see ${quoteText(v.getDotPath(read.issues[0]) ?? 'format')}`,
   );
 }
 

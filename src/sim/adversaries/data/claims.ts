@@ -95,7 +95,7 @@ export const keySplitter = defineAdversary({
   description:
     'as leader lists banks that hold one record in several versions, so that a settled key seems to be in dispute',
   attack: forging((draft, seen, context) =>
-    withHoldings(draft, seen, context, ({ standing }, held) => {
+    withHoldings(draft, seen, context, ({ classification: standing }, held) => {
       if (standing.class !== 'settled' || !standing.winner) return null;
       // As alike as can be: the first bits are right.
       return held.map((digest) => digest && concatBytes(digest.subarray(0, 12), context.random.bytes(4)));

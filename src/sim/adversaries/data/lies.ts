@@ -98,6 +98,6 @@ export const falseAttestation = defineAdversary({
     const entries = dataset.entries.map((entry, i) =>
       random.next() < MISCLAIMED_SHARE ? { ...committed[i]!, digest: claimed[i]!.digest } : entry,
     );
-    return Dataset.claimed(dataset.schema, entries);
+    return Dataset.unchecked(dataset.schema, entries);
   },
 });

@@ -42,7 +42,7 @@ export const miscounting =
     if (!chosen || !field) return dataset;
     const values = restateField(schema, chosen.entry.values, schema.fields.indexOf(field), random);
     const lie = { ...Dataset.fromRecords(schema, [values]).entries[0]!, digest: chosen.entry.digest };
-    const book = Dataset.claimed(schema, entries.with(chosen.place, lie));
+    const book = Dataset.unchecked(schema, entries.with(chosen.place, lie));
     const truth = columnStatistics(dataset);
     excesses.set(
       book,
@@ -61,7 +61,7 @@ function forged(message: MessageOf<'proof'>, read: ReadDraft, context: AttackCon
   const proof = decode(statisticsProofCodec(rows.length, width), message.proof);
   if (rows.length === 0) return message;
   const figures = figuresOf(rows, width).map(
-    (x, i) => (x + ORDER + (excesses.get(dataset.tagging?.plain ?? dataset)?.[i] ?? 0n)) % ORDER,
+    (x, i) => (x + ORDER + (excesses.get(dataset.oprf?.plain ?? dataset)?.[i] ?? 0n)) % ORDER,
   );
   const each = chunkCount(rows.length, 1);
   // The first chunk of a pair of columns has all its figures; every blinding is 1.

@@ -1,7 +1,7 @@
 import { toHex } from '../../../crypto/encoding/bytes.js';
 import { Sketch } from '../../../data/sketch/sketch.js';
-import { SketchKey } from '../../../data/sketch/sketch-item.js';
 import { SketchItems } from '../../../data/sketch/sketch-items.js';
+import { SketchKey } from '../../../data/sketch/sketch-key.js';
 import { openedBy } from '../../../protocol/proposal/opening.js';
 import type { MessageOf } from '../../../protocol/wire/messages.js';
 import { symbolsStatement } from '../../../protocol/wire/requests.js';

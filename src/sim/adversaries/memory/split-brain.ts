@@ -56,8 +56,8 @@ function twins({ bank, create, index, manifest, random }: CoreContext): Core {
 
 const shortened = ({ dataset, ...input }: Extract<Input, { type: 'start' }>): Input => ({
   ...input,
-  dataset: dataset.tagging
-    ? Dataset.tagged(dataset.store, dataset.rows.slice(1), dataset.tagging)
+  dataset: dataset.oprf
+    ? Dataset.withOprfOutputs(dataset.store, dataset.rows.slice(1), dataset.oprf)
     : Dataset.fromRecords(
         dataset.schema,
         dataset.entries.slice(1).map(({ values }) => values),

@@ -2,7 +2,7 @@ import { toHex } from '../../../crypto/encoding/bytes.js';
 import { blindEvaluate } from '../../../crypto/oprf/proof.js';
 import { decodeScalar } from '../../../crypto/oprf/ristretto.js';
 import { witnessOf } from '../../../crypto/oprf/voprf.js';
-import { WITNESS } from '../../../data/oprf/witnessed.js';
+import { OPRF_ELEMENT_LENGTH } from '../../../data/oprf/wire-record.js';
 import { defineAdversary } from '../strategy/adversary.js';
 import { answering } from './bad-server.js';
 import { honestServers, requestTo } from './requests.js';
@@ -25,7 +25,7 @@ export const oldKey = defineAdversary({
     const { book, former, group, manifest, random, pretend } = context;
     for (const entry of book.entries.filter(() => random.chance(0.5)))
       for (const digest of [entry.keyDigest, entry.digest]) {
-        const witness = former ? former.cache.witness(digest) : witnessOf(group, FOREIGN_KEY, digest);
+        const witness = former ? former.cache.get(digest) : witnessOf(group, FOREIGN_KEY, digest);
         if (witness) pretend(digest, witness);
       }
     const version = manifest.guessing!.version - 1;
@@ -44,7 +44,7 @@ export const falseWitness = defineAdversary({
   tags: (outgoing, { begins, book, common, pretend }) => {
     const makeUp = (digest: Uint8Array, share: number): void => {
       const choice = common.fork(toHex(digest));
-      if (choice.chance(share)) pretend(digest, choice.bytes(WITNESS));
+      if (choice.chance(share)) pretend(digest, choice.bytes(OPRF_ELEMENT_LENGTH));
     };
     for (const { keyDigest, digest } of begins ? book.entries : []) {
       makeUp(keyDigest, FALSE_KEYS);
@@ -57,7 +57,7 @@ export const falseWitness = defineAdversary({
       const message = manifest.guessing && decode(send.bytes);
       if (message?.type !== 'records') return send;
       const records = message.records.map(({ id, record }) => {
-        const at = record.length - 1 - random.int(2 * WITNESS);
+        const at = record.length - 1 - random.int(2 * OPRF_ELEMENT_LENGTH);
         return { id, record: record.map((byte, i) => (i === at ? byte ^ 1 : byte)) };
       });
       return { ...send, bytes: encode({ ...message, records }) };

@@ -74,7 +74,7 @@ function falseTable({ inputs, rows }: ConflictTable, rule: TableRule, random: Ra
 export function holdingsOf(row: ConflictRow, random: Random): (Uint8Array | null)[] {
   const madeUp = (v: number): Uint8Array => {
     const digest = random.bytes(16);
-    const { bits = 0, of = [] } = row.prefixes ?? {};
+    const { bits = 0, values: of = [] } = row.prefixes ?? {};
     for (const [i, byte] of firstBits(digest, bits).entries()) digest[i]! ^= byte ^ of[v]![i]!;
     return digest;
   };

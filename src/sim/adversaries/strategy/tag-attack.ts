@@ -1,5 +1,5 @@
 import type { Ristretto } from '../../../crypto/oprf/ristretto.js';
-import type { WitnessCache } from '../../../data/oprf/witness-cache.js';
+import type { OprfElementCache } from '../../../data/oprf/element-cache.js';
 import type { Dataset } from '../../../data/records/dataset.js';
 import type { Manifest } from '../../../protocol/config/manifest.js';
 import type { Random } from '../../../protocol/local/random.js';
@@ -28,7 +28,7 @@ export interface TagAttackContext {
   /** The shares of all liars, by index. */
   readonly shares: ReadonlyMap<number, bigint>;
   /** What it had under the manifest before, if there was one. */
-  readonly former: { readonly share: Uint8Array; readonly cache: WitnessCache } | null;
+  readonly former: { readonly share: Uint8Array; readonly cache: OprfElementCache } | null;
   /** The last messages of honest banks to anybody, under earlier manifests too. */
   readonly overheard: readonly Uint8Array[];
   /** Whether this is its first step in this round. */

@@ -1,0 +1,183 @@
+import { decodeWindows1252 } from '../dialects/windows-1252.js';
+import { tableError } from '../table/table-error.js';
+import { type ChunkedText, decodeUtf8InChunks } from '../table/text-pieces.js';
+import { decodeStrictly, type Encoding } from './encodings.js';
+import { hasUtf8Bom, hasUtf16Bom, legacyFault, utf8Fault, utf16Fault } from './error-position.js';
+
+/** The text of a table file. */
+export interface TableText extends ChunkedText {
+  /** What was done beyond the letter of the file, without its name. */
+  readonly notices: readonly string[];
+}
+
+/** How files of other kinds begin, and what they are. */
+const KINDS: readonly (readonly [magic: string, kind: string])[] = [
+  [
+    'PK\u0003\u0004',
+    'a ZIP archive, as spreadsheets (.xlsx, .ods) are: name it .xlsx, or save the sheet as CSV',
+  ],
+  ['\u00d0\u00cf\u0011\u00e0', 'an old spreadsheet (.xls): save the sheet as CSV'],
+  ['\u001f\u008b', 'compressed (gzip): unpack it first'],
+  ['BZh', 'compressed (bzip2): unpack it first'],
+  ['\u00fd7zXZ', 'compressed (xz): unpack it first'],
+  ['(\u00b5/\u00fd', 'compressed (zstd): unpack it first'],
+  ['7z\u00bc\u00af', 'an archive (7z): unpack it first'],
+  ['PAR1', 'Parquet: name it .parquet, or export it as CSV'],
+  ['SQLite format 3', 'a database (SQLite): export the table as CSV'],
+  ['%PDF', 'a PDF'],
+  ['{\\rtf', 'a document (RTF)'],
+  ['{1:F01', 'a SWIFT message: name it .sta if it is an MT940'],
+];
+
+/** Beginnings of texts that are no tables, after a byte-order mark and white space. */
+const TEXTS: readonly (readonly [pattern: RegExp, kind: string])[] = [
+  [/^<\?xml|^<Document[\s>]/, 'XML: convert it to CSV, or name it .xml if it is camt.053'],
+  [/^<(!doctype |html|head|body|meta|style|div)/i, 'HTML, perhaps a page that says why there is no file'],
+  [/^<table/i, 'HTML, as some programs call a spreadsheet: open it in one, and save the sheet as CSV'],
+  [/^OFXHEADER|^<OFX>/, 'an OFX statement: convert it to CSV'],
+  [/^!(Type|Account|Option):/i, 'QIF: convert it to CSV'],
+  [/^01,[^,\n]*,[^,\n]*,[0-9]{6},[0-9]{4},/, 'BAI2: convert it to CSV'],
+  [/^101 [0-9 ]{9}[0-9 ]{10}[0-9]{6}/, 'NACHA: convert it to CSV'],
+  [/^UNA.{6}|^UNB\+/, 'an EDIFACT message: convert it to CSV'],
+  [/^:20:[^\n]*\r?\n:(21|25)/, 'an MT940 statement: name it .sta'],
+  [/^[{[]\s*["{[]/, 'JSON: convert it to CSV'],
+];
+
+/**
+ * The text of a file in the encoding that was declared for it.
+ *
+ * With none declared: UTF-8, with or without a byte-order mark. A file that is not UTF-8 anywhere is read as windows-1252,
+ * with a notice; one that is UTF-8 but for some bytes is refused with the place of the first, since another encoding would
+ * turn all its other letters into something else.
+ *
+ * @throws {@link TableError} `CSV_ENCODING` with the place of the first byte that is none of the encoding's;
+ * `CSV_NOT_A_TABLE` for a file of another kind, such as a spreadsheet.
+ */
+export function decodeTable(file: string, bytes: Uint8Array, encoding: Encoding | null): TableText {
+  const start = String.fromCharCode(...bytes.subarray(0, 16));
+  for (const [magic, kind] of KINDS) if (start.startsWith(magic)) return notATable(file, kind);
+  const decoded = decodeText(file, bytes, encoding);
+  const beginning = decoded.text.slice(0, 200).trimStart();
+  for (const [pattern, kind] of TEXTS) if (pattern.test(beginning)) return notATable(file, kind);
+  return decoded;
+}
+
+/** As {@link decodeTable}, of a text of any kind. */
+export function decodeText(file: string, bytes: Uint8Array, encoding: Encoding | null): TableText {
+  return encoding === null
+    ? decodeUndeclared(file, bytes)
+    : { ...decodeDeclared(file, bytes, encoding), notices: [] };
+}
+
+/** A notice of {@link decodeText} without the word of the file that it quotes. */
+export const redactNotice = (notice: string): string => notice.replace(/: ".*"\)/s, ')');
+
+function notATable(file: string, kind: string): never {
+  return tableError({ code: 'CSV_NOT_A_TABLE', file, kind });
+}
+
+function decodeDeclared(file: string, bytes: Uint8Array, encoding: Encoding): ChunkedText {
+  switch (encoding) {
+    case 'utf-8': {
+      const text = decodeUtf8InChunks(bytes);
+      if (text !== null) return text;
+      const { offset, line } = utf8Fault(bytes);
+      return notEncoded(file, bytes, offset, line, 'is not UTF-8');
+    }
+    case 'utf-16': {
+      if (!hasUtf16Bom(bytes))
+        return notEncoded(file, bytes, 0, 1, 'is no byte-order mark: declare utf-16le or utf-16be');
+      return { text: utf16(file, bytes, bytes[0] === 0xff) };
+    }
+    case 'utf-16le':
+    case 'utf-16be':
+      return { text: utf16(file, bytes, encoding === 'utf-16le') };
+    default: {
+      if (hasUtf16Bom(bytes) || hasUtf8Bom(bytes))
+        return notEncoded(file, bytes, 0, 1, `is a byte-order mark, which ${encoding} has none of`);
+      const text = decodeStrictly(encoding, bytes);
+      if (text !== null) return { text };
+      const { offset, line } = legacyFault(bytes, encoding);
+      return notEncoded(file, bytes, offset, line, `is not ${encoding}`);
+    }
+  }
+}
+
+function utf16(file: string, bytes: Uint8Array, isLittle: boolean): string {
+  const text = decodeStrictly(isLittle ? 'utf-16le' : 'utf-16be', bytes);
+  if (text !== null) return text;
+  const { offset, line } = utf16Fault(bytes, isLittle);
+  return notEncoded(file, bytes, offset, line, 'is not well-formed UTF-16');
+}
+
+function decodeUndeclared(file: string, bytes: Uint8Array): TableText {
+  if (hasUtf16Bom(bytes))
+    return notEncoded(file, bytes, 0, 1, 'begins UTF-16: declare "encoding": "utf-16" in a dialect');
+  const zero = bytes.indexOf(0);
+  if (zero >= 0 && zero < 4)
+    return notEncoded(
+      file,
+      bytes,
+      zero,
+      1,
+      'is zero, as in UTF-16: declare "encoding": "utf-16le" or "utf-16be"',
+    );
+  const text = decodeUtf8InChunks(bytes);
+  if (text !== null) return { ...text, notices: [] };
+  if (isEbcdic(bytes)) return notATable(file, 'in EBCDIC, as mainframes write: convert it to UTF-8');
+  const { offset, line, letters, faults } = utf8Fault(bytes);
+  // A few sequences of another encoding can be taken for letters of UTF-8.
+  if (letters > 0 && faults > letters)
+    return notEncoded(
+      file,
+      bytes,
+      offset,
+      line,
+      'and most others outside ASCII are not UTF-8: declare the "encoding" in a dialect',
+    );
+  if (letters > 0)
+    return notEncoded(
+      file,
+      bytes,
+      offset,
+      line,
+      `is not UTF-8, while ${letters} other ${letters === 1 ? 'letter is' : 'letters are'}: mend it, or declare the "encoding" in a dialect`,
+    );
+  const word = decodeWindows1252(wordAt(bytes, offset));
+  return {
+    text: decodeWindows1252(bytes),
+    notices: [
+      `not UTF-8, read as windows-1252 (first at line ${line}: ${JSON.stringify(word)}); if letters are wrong, declare the "encoding"`,
+    ],
+  };
+}
+
+/** Digits and most letters of EBCDIC are above ASCII, and its space and line ends are other bytes than there. */
+function isEbcdic(bytes: Uint8Array): boolean {
+  const start = bytes.subarray(0, 4096);
+  const high = start.reduce((count, byte) => count + (byte >= 0x80 ? 1 : 0), 0);
+  return 2 * high > start.length && !start.includes(0x20) && !start.includes(0x0a);
+}
+
+/** Most bytes that are shown on either side of one that is no ASCII. */
+const AROUND = 12;
+
+/** What stands around a byte up to spaces and marks, for a person to see whether its letter is right. */
+function wordAt(bytes: Uint8Array, offset: number): Uint8Array {
+  const isOfWord = (byte: number | undefined): boolean =>
+    byte !== undefined && (byte >= 0x80 || /[A-Za-z0-9]/.test(String.fromCharCode(byte)));
+  let [from, to] = [offset, offset + 1];
+  while (from > 0 && offset - from < AROUND && isOfWord(bytes[from - 1])) from--;
+  while (to < bytes.length && to - offset < AROUND && isOfWord(bytes[to])) to++;
+  return bytes.subarray(from, to);
+}
+
+function notEncoded(
+  file: string,
+  bytes: Uint8Array,
+  offset: number,
+  line: number | null,
+  reason: string,
+): never {
+  return tableError({ code: 'CSV_ENCODING', file, line, offset, byte: bytes[offset] ?? null, reason });
+}

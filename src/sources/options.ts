@@ -1,0 +1,39 @@
+import type { SourceOptions } from './source.js';
+import { sourceError } from './source-error.js';
+
+/** The bounds of a reading, with their defaults. @throws `SOURCE_INVALID` */
+export function limitsOf(
+  name: string,
+  { timeoutSeconds = 300, memoryMiB = 1024 }: SourceOptions,
+): { timeoutMs: number; memoryMiB: number } {
+  if (!(timeoutSeconds > 0 && timeoutSeconds <= 86_400))
+    sourceError('SOURCE_INVALID', name, '"timeoutSeconds" must be above 0 and at most 86400');
+  if (!Number.isSafeInteger(memoryMiB) || memoryMiB < 1)
+    sourceError('SOURCE_INVALID', name, '"memoryMiB" must be a whole number above 0');
+  return { timeoutMs: Math.ceil(1000 * timeoutSeconds), memoryMiB };
+}
+
+/** Refuses a choice of rows that this kind of source would not heed: `layout` is what a dialect says of header and footer. */
+export function expectSupportedOptions(
+  name: string,
+  options: SourceOptions,
+  ...supported: ('sheet' | 'table' | 'query' | 'layout')[]
+): void {
+  const refuse = (member: string) =>
+    sourceError('SOURCE_INVALID', name, `"${member}" does not apply to this kind of source`);
+  for (const member of ['sheet', 'table', 'query'] as const)
+    if (options[member] !== undefined && !supported.includes(member)) refuse(member);
+  for (const member of ['skipLines', 'footerRows', 'columns'] as const)
+    if (options.dialect?.[member] && !supported.includes('layout')) refuse(member);
+}
+
+/** The statement that reads all of a table, given by the parts of its name. */
+export const selectAll = (parts: readonly string[]): string =>
+  `SELECT * FROM ${parts.map((part) => `"${part.replaceAll('"', '""')}"`).join('.')}`;
+
+/** The statement that was chosen, if one was. @throws `SOURCE_INVALID` */
+export function queryOf(name: string, { table, query }: SourceOptions): string | undefined {
+  if (table === undefined) return query?.trim().replace(/;$/, '');
+  if (query !== undefined) sourceError('SOURCE_INVALID', name, 'give a table or a query, not both');
+  return selectAll(table.split('.'));
+}

@@ -1,0 +1,95 @@
+import { decodeText, redactNotice } from '../../encodings/decode-text.js';
+import type { Encoding } from '../../encodings/encodings.js';
+import { expectSupportedOptions } from '../../options.js';
+import { inBatches, type Source, type SourceOptions } from '../../source.js';
+import { importOptional, sourceError } from '../../source-error.js';
+import { SourceFile } from '../../source-file.js';
+import { MAX_TABLE_BYTES } from '../csv/read-csv.js';
+import { Diagnostics, statementTable } from './bank-statement.js';
+import { CAMT053_TEXTS, Camt053Parser } from './camt053.js';
+import { MT940_TEXTS, parseMt940 } from './mt940.js';
+
+/** An entry of MT940 may be of 20 bytes, and is an object in memory. */
+const MAX_MT940_BYTES = 2 ** 25;
+const CHUNK_LENGTH = 2 ** 18;
+
+/**
+ * The entries of a file of SWIFT MT940 statements, of up to 32 MiB. All of it is read, and checked against its balances, before
+ * a row is given. `statementSchema` has schemas for them.
+ * @throws `BankStatementError`, `SourceError`, `TableError`
+ */
+export async function openMt940(path: string, { dialect }: SourceOptions = {}): Promise<Source> {
+  expectSupportedOptions(path, { dialect });
+  const { text, notices } = textOf(path, MAX_MT940_BYTES, dialect?.encoding ?? null);
+  const remarks = new Diagnostics(path);
+  const { header, rows } = statementTable(parseMt940(text, remarks), MT940_TEXTS, remarks);
+  return {
+    name: path,
+    header,
+    dialect,
+    notices: [...notices, ...remarks.notices],
+    batches: () => inBatches(rows),
+    close: async () => {},
+  };
+}
+
+/**
+ * As {@link openMt940}, of ISO 20022 camt.053.001.02 or .08, up to 256 MiB; documents that each begin with `<?xml` may follow one
+ * another. Needs the package `saxes`. A document type is refused, so no entity of one is expanded or fetched.
+ * @throws `BankStatementError`, `SourceError`, `TableError`
+ */
+export async function openCamt053(path: string, { dialect }: SourceOptions = {}): Promise<Source> {
+  expectSupportedOptions(path, { dialect });
+  const { SaxesParser } = await importOptional(path, 'saxes', import('saxes'));
+  const { text } = textOf(path, MAX_TABLE_BYTES, dialect?.encoding ?? 'utf-8');
+  const remarks = new Diagnostics(path);
+  const camt = new Camt053Parser(remarks);
+  let before = 0;
+  for (let from = 0, to = 0; from < text.length; from = to) {
+    const next = text.indexOf('<?xml ', from + 1);
+    to = next < 0 ? text.length : next;
+    const document = text.slice(from, text[to - 1] === '\ufeff' ? to - 1 : to);
+    const parser = new SaxesParser({ xmlns: true });
+    const line = (): number => before + parser.line;
+    // The parser's own words may quote the text.
+    parser.on('error', () =>
+      remarks.refuse(line(), `not well-formed XML, or cut short, at column ${parser.column}`),
+    );
+    parser.on('doctype', () => remarks.refuse(line(), 'a statement has no document type'));
+    parser.on('opentag', ({ uri, local, attributes }) =>
+      camt.open(line(), uri, local, attributes.Ccy?.value),
+    );
+    parser.on('text', (piece) => camt.text(piece));
+    parser.on('cdata', (piece) => camt.text(piece));
+    parser.on('closetag', () => camt.close());
+    for (let at = 0; at < document.length; at += CHUNK_LENGTH) {
+      parser.write(document.slice(at, at + CHUNK_LENGTH));
+      await new Promise(setImmediate);
+    }
+    const lines = parser.line - 1;
+    parser.close();
+    before += lines;
+  }
+  const { header, rows } = statementTable(camt.end(), CAMT053_TEXTS, remarks);
+  return {
+    name: path,
+    header,
+    dialect,
+    notices: remarks.notices,
+    batches: () => inBatches(rows),
+    close: async () => {},
+  };
+}
+
+function textOf(path: string, limit: number, encoding: Encoding | null): { text: string; notices: string[] } {
+  const file = new SourceFile(path);
+  try {
+    if (file.size > limit) sourceError('SOURCE_TOO_LARGE', path, `it is larger than ${limit} bytes`);
+    const { text, more, notices } = decodeText(path, file.read(0, file.size), encoding);
+    const pieces = [text];
+    for (let piece = more?.(); typeof piece === 'string'; piece = more?.()) pieces.push(piece);
+    return { text: pieces.join(''), notices: notices.map(redactNotice) };
+  } finally {
+    file.close();
+  }
+}

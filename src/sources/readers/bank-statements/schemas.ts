@@ -1,0 +1,38 @@
+import { schemaError } from '../../../data/schema/schema.js';
+import { CAMT053_TEXTS } from './camt053.js';
+import { MT940_TEXTS } from './mt940.js';
+
+/** Names of the ready schemas for account statements. */
+export const STATEMENT_SCHEMAS: readonly string[] = ['statement', 'statement-by-amount', 'camt053', 'mt940'];
+
+/**
+ * A ready schema as `defineSchema` takes it. `statement` has what both formats say alike; `statement-by-amount` does without
+ * references; `camt053` and `mt940` add the texts of one format, as sensitive fields. Amounts have three decimals.
+ * @throws {@link SchemaError} for another name
+ */
+export function statementSchema(name: string): Record<string, unknown> {
+  if (!STATEMENT_SCHEMAS.includes(name)) schemaError('name', `is none of ${STATEMENT_SCHEMAS.join(', ')}`);
+  const amount = { type: 'decimal', scale: 3 };
+  const key = {
+    account: { type: 'string' },
+    currency: { type: 'string', maxLength: 3 },
+    booked: { type: 'date' },
+    ...(name === 'statement-by-amount'
+      ? { amount, amount_occurrence: { type: 'integer' } }
+      : { reference: { type: 'string' }, occurrence: { type: 'integer' } }),
+  };
+  const text = { type: 'string', optional: true, empty: 'abstain' };
+  const texts = { camt053: CAMT053_TEXTS, mt940: MT940_TEXTS }[name];
+  const own = texts?.map((column) => [
+    column,
+    { ...text, maxLength: 4096, normalise: ['nfc', 'trim'], sensitive: true },
+  ]);
+  const fields = {
+    ...key,
+    amount,
+    value_date: { type: 'date', optional: true },
+    reversal: { type: 'boolean' },
+    ...(own && { owner_reference: text, code: text, ...Object.fromEntries(own) }),
+  };
+  return { name, version: 1, absence: 'vote', key: Object.keys(key), asOf: 'booked', fields };
+}

@@ -1,0 +1,123 @@
+import { columnKey } from '../../../data/schema/normalise.js';
+import type { Schema } from '../../../data/schema/schema.js';
+import { DELIMITERS, type Dialect } from '../../dialects/dialect.js';
+import { fieldsByColumn } from '../../table/header.js';
+import { type CsvRow, parseCsv } from './parser.js';
+
+/** Lines in which a header is looked for, after a file did not begin with one. */
+const SCANNED_LINES = 30;
+/** What is looked at of a file, in UTF-16 units: hints must not cost as much as reading. */
+const SCANNED_LENGTH = 65_536;
+
+/**
+ * What a file looks like whose first row is not the schema's header: another delimiter, lines before the header, no header at
+ * all. It is only said, never acted on. Null when nothing better is seen.
+ */
+export function missingHint(schema: Schema, text: string, dialect: Dialect): string | null {
+  const start = text.slice(0, SCANNED_LENGTH);
+  const separator = /^sep=(.)\r?\n/i.exec(start)?.[1];
+  if (separator !== undefined && dialect.skipLines === 0)
+    return `the first line is a spreadsheet's "sep=": declare "skipLines": 1 and "delimiter": ${JSON.stringify(separator)}`;
+  const header = likelyHeader(schema, start, dialect);
+  return header === null ? noHeaderHint(schema, start, dialect) : headerHint(header, dialect);
+}
+
+interface LikelyHeader {
+  /** Cells that are names of the schema's columns. */
+  readonly matched: number;
+  readonly delimiter: string;
+  readonly line: number;
+}
+
+/** The line with most names of the schema's columns, with any delimiter; null when there is none. */
+function likelyHeader(schema: Schema, start: string, dialect: Dialect): LikelyHeader | null {
+  const fieldOf = fieldsByColumn(schema);
+  const matches = (row: CsvRow): number => row.cells.filter((cell) => fieldOf.has(columnKey(cell))).length;
+  let best: LikelyHeader | null = null;
+  for (const delimiter of [dialect.delimiter, ...DELIMITERS])
+    for (const row of firstRows(start, delimiter, dialect)) {
+      const matched = matches(row);
+      if (matched > (best?.matched ?? 0)) best = { matched, delimiter, line: row.line };
+    }
+  return best;
+}
+
+function headerHint({ delimiter, line }: LikelyHeader, dialect: Dialect): string | null {
+  const declare = [
+    ...(delimiter === dialect.delimiter ? [] : [`"delimiter": ${JSON.stringify(delimiter)}`]),
+    ...(line === dialect.skipLines + 1 ? [] : [`"skipLines": ${line - 1}`]),
+  ];
+  return declare.length === 0
+    ? null
+    : `line ${line} looks like the header: declare ${declare.join(' and ')} in a dialect`;
+}
+
+/** What a file without such a line looks like: records from its first line on, or no delimiter in it. */
+function noHeaderHint(schema: Schema, start: string, dialect: Dialect): string | null {
+  const needed = schema.fields.filter(({ optional }) => !optional).length;
+  const widest = [dialect.delimiter, ...DELIMITERS]
+    .map((delimiter) => ({ delimiter, cells: firstRows(start, delimiter, dialect)[0]?.cells ?? [] }))
+    .reduce((best, each) => (each.cells.length > best.cells.length ? each : best));
+  if (needed > 1 && widest.cells.length === 1)
+    return DELIMITERS.some((delimiter) => widest.cells[0]!.includes(delimiter))
+      ? 'its first line is one cell in quotes: export it again without quotes around whole lines'
+      : 'its first line has no delimiter that is known: columns of fixed width have to be separated first';
+  // Headers have names; a number among them is a record's.
+  if (!widest.cells.some((cell) => /^[-+(]?[0-9][-0-9.,:/ ]*\)?$/.test(cell.trim()))) return null;
+  const delimiter =
+    widest.delimiter === dialect.delimiter ? '' : ` and "delimiter": ${JSON.stringify(widest.delimiter)}`;
+  return `its first line looks like a record: where a file has no header, declare its "columns"${delimiter} in a dialect`;
+}
+
+/** What to declare for a text whose quotes are not those of the dialect; null when nothing is seen. */
+export function malformedHint(schema: Schema, text: string, dialect: Dialect): string | null {
+  const start = text.slice(0, SCANNED_LENGTH);
+  const header = likelyHeader(schema, start, dialect);
+  const hint = header && headerHint(header, dialect);
+  if (hint !== null) return hint;
+  const mark = /^[^\n]*"([;\t|~^])"/.exec(start)?.[1];
+  if (mark !== undefined && mark !== dialect.delimiter)
+    return `between quotes stands another mark: declare "delimiter": ${JSON.stringify(mark)} in a dialect`;
+  const { quote } = dialect;
+  return quote !== null && dialect.escape === null && text.includes(`\\${quote}`)
+    ? 'quotes after a backslash are read with "escape": "\\\\" in a dialect'
+    : null;
+}
+
+function firstRows(text: string, delimiter: string, dialect: Dialect): CsvRow[] {
+  const rows: CsvRow[] = [];
+  try {
+    for (const row of parseCsv(text, { ...dialect, delimiter })) {
+      if (rows.length === SCANNED_LINES) break;
+      rows.push(row);
+    }
+  } catch {
+    // Cut off in the middle of a cell, or no CSV with this delimiter: what was read before counts.
+  }
+  return rows;
+}
+
+/** The column name of a file that is most like one of a field's, null when none is alike in half of its letters. */
+export function nearestColumn(unknown: readonly string[], columns: readonly string[]): string | null {
+  let nearest: { name: string; share: number } | null = null;
+  for (const name of unknown)
+    for (const column of columns) {
+      const [a, b] = [columnKey(name).slice(0, 64), columnKey(column).slice(0, 64)];
+      if (a === '') continue;
+      const share = editDistance(a, b) / Math.max(a.length, b.length);
+      if (share <= 0.5 && share < (nearest?.share ?? 1)) nearest = { name, share };
+    }
+  return nearest?.name ?? null;
+}
+
+/** Letters to insert, delete or replace to make one text of the other (Levenshtein). */
+function editDistance(a: string, b: string): number {
+  let row = Array.from({ length: b.length + 1 }, (_, i) => i);
+  for (let i = 1; i <= a.length; i++) {
+    const next = [i];
+    for (let j = 1; j <= b.length; j++)
+      next.push(Math.min(row[j]! + 1, next[j - 1]! + 1, row[j - 1]! + (a[i - 1] === b[j - 1] ? 0 : 1)));
+    row = next;
+  }
+  return row[b.length]!;
+}

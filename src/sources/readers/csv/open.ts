@@ -1,0 +1,97 @@
+import { isUtf8 } from 'node:buffer';
+import { PLAIN_DIALECT } from '../../dialects/dialect.js';
+import { decodeTable, type TableText } from '../../encodings/decode-text.js';
+import { decodeStrictly, type Encoding, type LegacyEncoding } from '../../encodings/encodings.js';
+import { legacyFault, utf8Fault } from '../../encodings/error-position.js';
+import { inBatches, type Source, type SourceOptions } from '../../source.js';
+import { SourceFile } from '../../source-file.js';
+import { csvTable } from '../../table/csv-table.js';
+import { tableError } from '../../table/table-error.js';
+import { MAX_TABLE_BYTES } from './read-csv.js';
+
+const CHUNK_BYTES = 2 ** 16;
+const MAX_LINE_BYTES = 2 ** 24;
+
+/**
+ * A CSV file of any size, read as `readCsv` reads bytes. It is streamed, unless it is in UTF-16, or in an encoding other than
+ * UTF-8 that is not declared: such a file is read whole, up to 256 MiB.
+ * @throws `SourceError`, `TableError`
+ */
+export async function openCsv(path: string, options: SourceOptions = {}): Promise<Source> {
+  const { dialect = PLAIN_DIALECT, schema } = options;
+  const file = new SourceFile(path);
+  try {
+    const { rows, ...head } = csvTable(path, textOf(file, dialect.encoding), dialect, schema);
+    return { ...head, dialect, batches: () => inBatches(rows), close: async () => file.close() };
+  } catch (error) {
+    file.close();
+    throw error;
+  }
+}
+
+function textOf(file: SourceFile, declared: Encoding | null): TableText {
+  const whole = () => decodeTable(file.name, file.read(0, file.size), declared);
+  const fits = file.size <= MAX_TABLE_BYTES;
+  const encoding = declared ?? 'utf-8';
+  if (encoding === 'utf-16' || encoding === 'utf-16le' || encoding === 'utf-16be')
+    return fits
+      ? whole()
+      : tableError({
+          code: 'CSV_TOO_LARGE',
+          file: file.name,
+          line: null,
+          what: 'file',
+          limit: MAX_TABLE_BYTES,
+        });
+  if (file.size <= CHUNK_BYTES || (fits && encoding === 'utf-8' && !isAllUtf8(file))) return whole();
+  const pieces = chunksOf(file);
+  const { bytes } = pieces.next().value as Chunk;
+  const first = decodeTable(file.name, bytes, isUtf8(bytes) ? declared : encoding);
+  const next = (): string | null => {
+    const piece = pieces.next();
+    return piece.done ? null : decodeChunk(file.name, piece.value, encoding);
+  };
+  return { ...first, more: () => first.more?.() ?? next() };
+}
+
+interface Chunk {
+  readonly bytes: Buffer;
+  readonly offset: number;
+}
+
+/** Whole lines: but for UTF-16, no encoding has the byte of a line end within a letter. */
+function* chunksOf(file: SourceFile): Generator<Chunk> {
+  for (let offset = 0, length = CHUNK_BYTES; offset < file.size; ) {
+    const bytes = file.read(offset, Math.min(offset + length, file.size));
+    // A CR in the last place may have its LF after it.
+    const end =
+      offset + length >= file.size
+        ? bytes.length
+        : bytes.lastIndexOf(0x0a) + 1 || bytes.lastIndexOf(0x0d, -2) + 1;
+    if (end > 0) yield { bytes: bytes.subarray(0, end), offset };
+    offset += end;
+    length = end > 0 ? CHUNK_BYTES : 2 * length;
+    if (length > MAX_LINE_BYTES)
+      tableError({ code: 'CSV_TOO_LARGE', file: file.name, line: null, what: 'row', limit: MAX_LINE_BYTES });
+  }
+}
+
+function isAllUtf8(file: SourceFile): boolean {
+  for (const { bytes } of chunksOf(file)) if (!isUtf8(bytes)) return false;
+  return true;
+}
+
+function decodeChunk(file: string, { bytes, offset }: Chunk, encoding: LegacyEncoding | 'utf-8'): string {
+  const text = encoding === 'utf-8' && isUtf8(bytes) ? bytes.toString() : decodeStrictly(encoding, bytes);
+  if (text !== null) return text;
+  const at = (encoding === 'utf-8' ? utf8Fault(bytes) : legacyFault(bytes, encoding)).offset;
+  const reason = `is not ${encoding}: mend it, or declare the "encoding" in a dialect`;
+  return tableError({
+    code: 'CSV_ENCODING',
+    file,
+    line: null,
+    offset: offset + at,
+    byte: bytes[at] ?? null,
+    reason,
+  });
+}

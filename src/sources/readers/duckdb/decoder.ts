@@ -1,0 +1,77 @@
+import { resolve } from 'node:path';
+import { type DuckDBConnection, DuckDBInstance, StatementType } from '@duckdb/node-api';
+import type { DecoderTask } from '../../apart.js';
+import { selectAll } from '../../options.js';
+import { type Decoder, expectAtMost, MAX_ROWS, packColumns } from '../../sandbox/decoder.js';
+import { columnTypeError, sourceError } from '../../source-error.js';
+import type { SourceFile } from '../../source-file.js';
+
+const TYPED = /^(U?(TINYINT|SMALLINT|INTEGER|BIGINT|HUGEINT)|BIGNUM|DECIMAL\([\d, ]+\)|DATE|TIME[A-Z_ ]*)$/;
+const TEXT = /^(VARCHAR|BOOLEAN|UUID|ENUM\(.*\))$/s;
+
+/** A table or query of a DuckDB file, each value cast to text by DuckDB. */
+export async function decode(
+  file: SourceFile,
+  { path, query: chosen, memoryMiB }: DecoderTask,
+): Promise<Decoder> {
+  // It would open files of other kinds too, and guess their types.
+  if (file.read(8, 12).toString() !== 'DUCK') throw new Error('it is not a DuckDB file');
+  const instance = await DuckDBInstance.create(resolve(path), {
+    access_mode: 'READ_ONLY',
+    temp_directory: '',
+    autoinstall_known_extensions: 'false',
+    autoload_known_extensions: 'false',
+    enable_external_access: 'false',
+    memory_limit: `${Math.ceil(memoryMiB / 2)}MiB`,
+    threads: '1',
+  });
+  const connection = await instance.connect();
+  await connection.run('SET lock_configuration = true; BEGIN');
+  const query = chosen ?? (await onlyTable(connection, path));
+  const statement = await connection.prepare(query);
+  if (statement.statementType !== StatementType.SELECT)
+    sourceError('SOURCE_INVALID', path, 'the query is no SELECT');
+  const names = Array.from({ length: statement.columnCount }, (_, i) => statement.columnName(i));
+  const types = names.map((_, i) => statement.columnType(i).toString());
+  const typed = types.map((type) => TYPED.test(type));
+  const from = `FROM (${query}\n) AS records(${names.map((_, i) => `c${i}`).join(', ')})`;
+  return {
+    header: { line: 1, cells: names },
+    async *batches(wanted) {
+      for (const i of wanted)
+        if (!typed[i] && !TEXT.test(types[i]!)) columnTypeError(path, names[i]!, types[i]!);
+      const total = Number((await connection.runAndReadAll(`SELECT count(*) ${from}`)).value(0, 0));
+      expectAtMost(total, MAX_ROWS, 'rows');
+      // Behind a mark, since the package drops a U+FEFF at the beginning of a text.
+      const texts = names.map((_, i) => (wanted.has(i) ? `'.' || coalesce(c${i}::VARCHAR, '')` : 'NULL'));
+      let read = 0;
+      for await (const chunk of await connection.stream(`SELECT ${texts.join(', ')} ${from}`)) {
+        const columns = names.map((_, i) =>
+          wanted.has(i) ? chunk.getColumnValues(i).map((text) => (text as string).slice(1)) : null,
+        );
+        yield { first: read + 1, count: chunk.rowCount, typed, columns: packColumns(columns) };
+        read += chunk.rowCount;
+        if (read > total) break;
+      }
+      // A stream that fails ends like one that is complete.
+      if (read !== total)
+        throw new Error(
+          `the query broke off after ${read} of ${total} rows; run it in DuckDB to see why, and if it ends well there, raise "memoryMiB"`,
+        );
+      return [];
+    },
+  };
+}
+
+async function onlyTable(connection: DuckDBConnection, path: string): Promise<string> {
+  const found = await connection.runAndReadAll(
+    'SELECT table_schema, table_name FROM information_schema.tables ORDER BY ALL LIMIT 20',
+  );
+  const tables = found.getRows() as string[][];
+  if (tables.length === 1) return selectAll(tables[0]!);
+  return sourceError(
+    'SOURCE_INVALID',
+    path,
+    `name a table after a #; it has ${tables.map((parts) => parts.join('.')).join(', ') || 'none'}`,
+  );
+}

@@ -1,0 +1,194 @@
+import { brotliDecompressSync, crc32, gunzipSync } from 'node:zlib';
+import { decompress } from 'fzstd';
+import type { ColumnMetaData, Compressors, RowGroup, SchemaTree } from 'hyparquet';
+import { parquetHeader, readPage } from 'hyparquet/src/column.js';
+import { DEFAULT_PARSERS } from 'hyparquet/src/convert.js';
+import { parquetMetadata, parquetSchema } from 'hyparquet/src/metadata.js';
+import type { DecodedCell } from '../../apart.js';
+import { type Decoder, expectAtMost, MAX_ROWS, packColumns } from '../../sandbox/decoder.js';
+import { columnTypeError } from '../../source-error.js';
+import type { SourceFile } from '../../source-file.js';
+import { formatterOf, type PhysicalValue, typeOf, utf8, type ValueFormatter } from './types.js';
+
+const MAX_FOOTER_BYTES = 2 ** 26;
+const MAX_HEADER_BYTES = 2 ** 16;
+const MAX_PAGE_BYTES = 2 ** 28;
+const MAX_PAGE_VALUES = 2 ** 24;
+const ROWS = 2048;
+
+const compressors: Compressors = {
+  GZIP: (bytes, length) => gunzipSync(bytes, { maxOutputLength: length + 1 }),
+  BROTLI: (bytes, length) => brotliDecompressSync(bytes, { maxOutputLength: length + 1 }),
+  ZSTD: (bytes) => decompress(bytes),
+};
+
+function damaged(what: string): never {
+  throw new Error(`it is damaged: ${what}`);
+}
+
+/** A Parquet file. The package unpacks pages to physical values; what they mean is decided here, since it would make floats. */
+export async function decode(file: SourceFile): Promise<Decoder> {
+  const tail = file.read(file.size - 8, file.size);
+  if (tail.toString('latin1', 4) !== 'PAR1')
+    throw new Error('it is not Parquet, is cut short, or is encrypted');
+  const length = tail.readUInt32LE();
+  expectAtMost(length, MAX_FOOTER_BYTES, 'bytes in its footer');
+  const metadata = parquetMetadata(file.read(file.size - 8 - length, file.size).buffer, {
+    geoparquet: false,
+  });
+  const total = Number(metadata.num_rows);
+  expectAtMost(total, MAX_ROWS, 'rows');
+  const counts = metadata.row_groups.map((group) => Number(group.num_rows));
+  if (counts.some((count) => count < 0) || counts.reduce((sum, count) => sum + count, 0) !== total)
+    damaged('its groups have not as many rows as it says');
+  // Spark marks so the files in which it counted old days by the Julian calendar.
+  const isHybrid = metadata.key_value_metadata?.some(({ key }) =>
+    /^org\.apache\.spark\.legacy(DateTime|INT96)$/.test(key),
+  );
+  const root = parquetSchema(metadata);
+  return {
+    header: { line: 1, cells: root.children.map(({ element }) => element.name) },
+    async *batches(wanted) {
+      const writers = root.children.map((column, i) =>
+        wanted.has(i) ? exactFormatter(file, column, isHybrid) : null,
+      );
+      const typed = writers.map((write) => write !== utf8);
+      let first = 1;
+      for (const group of metadata.row_groups) {
+        const chunks = writers.map(
+          (write, i) => write && new ColumnChunk(file, group, [root, root.children[i]!], write),
+        );
+        for (let left = Number(group.num_rows); left > 0; left -= ROWS) {
+          const count = Math.min(left, ROWS);
+          yield {
+            first,
+            count,
+            typed,
+            columns: packColumns(chunks.map((chunk) => chunk?.take(count) ?? null)),
+          };
+          first += count;
+        }
+      }
+      return [];
+    },
+  };
+}
+
+function exactFormatter(
+  file: SourceFile,
+  { element, children }: SchemaTree,
+  isHybrid = false,
+): ValueFormatter {
+  if (children.length > 0 || element.repetition_type === 'REPEATED')
+    columnTypeError(file.name, element.name, 'nested');
+  const write = formatterOf(element) ?? columnTypeError(file.name, element.name, typeOf(element));
+  if (!isHybrid || !/^(DATE|TIMESTAMP|INT96)/.test(typeOf(element))) return write;
+  return (value) => {
+    const cell = write(value);
+    return typeof cell === 'string' && cell < '1900'
+      ? { fault: "is before 1900 in Spark's legacy calendar" }
+      : cell;
+  };
+}
+
+/** One column of one group of rows, of which one page is in memory. */
+class ColumnChunk {
+  readonly #meta: ColumnMetaData;
+  readonly #end: number;
+  #offset: number;
+  #remaining: number;
+  #dictionary: DecodedCell[] | undefined;
+  #values: ArrayLike<unknown> = [];
+  #isFormatted = false;
+  #at = 0;
+
+  constructor(
+    private readonly file: SourceFile,
+    group: RowGroup,
+    private readonly path: [root: SchemaTree, column: SchemaTree],
+    private readonly write: ValueFormatter,
+  ) {
+    const { name, type } = path[1].element;
+    const [chunk, twin] = group.columns.filter(({ meta_data }) => meta_data?.path_in_schema[0] === name);
+    const meta = chunk?.meta_data;
+    if (!meta || twin || chunk.file_path || meta.type !== type || meta.num_values !== group.num_rows)
+      damaged(`column ${JSON.stringify(name)} does not fit its group`);
+    this.#meta = meta;
+    this.#remaining = Number(group.num_rows);
+    this.#offset = Number(meta.dictionary_page_offset || meta.data_page_offset);
+    this.#end = this.#offset + Number(meta.total_compressed_size);
+  }
+
+  take(count: number): DecodedCell[] {
+    const cells: DecodedCell[] = [];
+    while (cells.length < count) {
+      while (this.#at === this.#values.length) this.#nextPage();
+      const value = this.#values[this.#at++];
+      if (value === undefined) damaged('a value is not in its page or dictionary');
+      if (value === null) cells.push('');
+      else cells.push(this.#isFormatted ? (value as DecodedCell) : this.write(value as PhysicalValue));
+    }
+    return cells;
+  }
+
+  #nextPage(): void {
+    const { header, reader } = this.#readPage();
+    const page =
+      header.data_page_header ??
+      header.data_page_header_v2 ??
+      header.dictionary_page_header ??
+      damaged('a page has no header');
+    expectAtMost(page.num_values, MAX_PAGE_VALUES, 'values in a page');
+    const {
+      converted_type: _converted,
+      logical_type: _logical,
+      type: _type,
+      ...element
+    } = this.path[1].element;
+    const { type, codec, path_in_schema: pathInSchema } = this.#meta;
+    const how = {
+      type,
+      codec,
+      element,
+      pathInSchema,
+      schemaPath: this.path,
+      parsers: DEFAULT_PARSERS,
+      compressors,
+      utf8: false,
+    };
+    const values: ArrayLike<PhysicalValue> = readPage(reader, header, how, this.#dictionary, 0).data ?? [];
+    if (values.length !== page.num_values) damaged('a page has not as many values as it says');
+    if (header.type === 'DICTIONARY_PAGE') {
+      this.#dictionary = Array.from(values, (value) => this.write(value));
+      return;
+    }
+    this.#isFormatted = page.encoding.endsWith('_DICTIONARY');
+    if (this.#isFormatted && !this.#dictionary) damaged('a dictionary is missing');
+    this.#remaining -= values.length;
+    if (this.#remaining < 0) damaged('a column has more values than rows');
+    this.#values = values;
+    this.#at = 0;
+  }
+
+  #readPage() {
+    if (this.#offset >= this.#end) damaged('a column has fewer values than rows');
+    const start = {
+      view: new DataView(
+        this.file.read(this.#offset, Math.min(this.#end, this.#offset + MAX_HEADER_BYTES)).buffer,
+      ),
+      offset: 0,
+    };
+    const header = parquetHeader(start);
+    expectAtMost(
+      Math.max(header.compressed_page_size, header.uncompressed_page_size),
+      MAX_PAGE_BYTES,
+      'bytes in a page',
+    );
+    const from = this.#offset + start.offset;
+    this.#offset = from + header.compressed_page_size;
+    const bytes = this.file.read(from, this.#offset);
+    if (header.crc !== undefined && header.crc >>> 0 !== crc32(bytes))
+      damaged(`the page at byte ${from} fails its checksum`);
+    return { header, reader: { view: new DataView(bytes.buffer), offset: 0 } };
+  }
+}

@@ -1,0 +1,113 @@
+import type { SchemaElement } from 'hyparquet';
+import { DAY_MS, formatDay, MAX_DAY, MIN_DAY } from '../../../data/schema/date.js';
+import { formatDecimal } from '../../../data/schema/value.js';
+import type { DecodedCell } from '../../apart.js';
+
+/** A value of a physical type. */
+export type PhysicalValue = number | bigint | boolean | Uint8Array;
+/** The exact text of a stored value. */
+export type ValueFormatter = (value: PhysicalValue) => DecodedCell;
+
+const OUT_OF_RANGE = { fault: 'is not within the years 1 to 9999' };
+const DIGITS = { MILLIS: 3, MICROS: 6, NANOS: 9 };
+const JULIAN_DAY_OF_1970 = 2_440_588n;
+const MAX_DECIMAL_BYTES = 64;
+const MAX_SCALE = 154;
+
+/** What a column says that it is: its logical type, else the older converted one, else the physical. */
+export const typeOf = (element: SchemaElement): string =>
+  element.logical_type?.type ?? element.converted_type ?? element.type ?? 'nested';
+
+/** How the values of a column are written (Parquet's "Logical Types"); null for a type that has no exact text. */
+export function formatterOf(element: SchemaElement): ValueFormatter | null {
+  const { type, logical_type: logical } = element;
+  const name = typeOf(element);
+  if (type === 'FLOAT' || type === 'DOUBLE') return null;
+  if (name === 'DECIMAL')
+    return decimalFormatter((logical?.type === 'DECIMAL' ? logical.scale : element.scale) ?? 0);
+  if (type === 'INT32' || type === 'INT64') return integerFormatter(element, type === 'INT32' ? 32 : 64);
+  if (name === 'BOOLEAN') return String;
+  if (name === 'INT96') return int96;
+  if (name === 'UUID')
+    return (value) => hex(value as Uint8Array).replace(/^(.{8})(.{4})(.{4})(.{4})/, '$1-$2-$3-$4-');
+  return /^(STRING|UTF8|ENUM|JSON|BYTE_ARRAY)$/.test(name) ? utf8 : null;
+}
+
+function integerFormatter(element: SchemaElement, bits: number): ValueFormatter | null {
+  const { logical_type: logical } = element;
+  const name = typeOf(element);
+  if (logical?.type === 'TIMESTAMP')
+    return timestampFormatter(DIGITS[logical.unit], logical.isAdjustedToUTC ? 'Z' : '');
+  if (name === 'TIMESTAMP_MILLIS') return timestampFormatter(3, 'Z');
+  if (name === 'TIMESTAMP_MICROS') return timestampFormatter(6, 'Z');
+  if (name === 'DATE') return (value) => day(Number(value));
+  if (name.startsWith('UINT') || (logical?.type === 'INTEGER' && !logical.isSigned))
+    return (value) => BigInt.asUintN(bits, BigInt(value as number)).toString();
+  return /^(INTEGER|INT_?\d+|NULL)$/.test(name) ? String : null;
+}
+
+const strict = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
+
+/** The writer of texts. */
+export function utf8(value: PhysicalValue): DecodedCell {
+  try {
+    return strict.decode(value as Uint8Array);
+  } catch {
+    return { fault: 'is not UTF-8' };
+  }
+}
+
+const hex = (bytes: Uint8Array): string => Buffer.from(bytes).toString('hex');
+
+function decimalFormatter(scale: number): ValueFormatter | null {
+  if (!(scale >= 0 && scale <= MAX_SCALE)) return null;
+  return (value) => {
+    if (typeof value !== 'object') return formatDecimal(BigInt(value), scale);
+    if (value.length === 0 || value.length > MAX_DECIMAL_BYTES)
+      return { fault: `is a decimal of ${value.length} bytes` };
+    return formatDecimal(BigInt.asIntN(8 * value.length, BigInt(`0x${hex(value)}`)), scale);
+  };
+}
+
+/** A book has few days, and many rows of each. */
+const days = new Map<number, DecodedCell>();
+
+function day(count: number): DecodedCell {
+  let text = days.get(count);
+  if (text === undefined) {
+    text = count < MIN_DAY || count > MAX_DAY ? OUT_OF_RANGE : formatDay(BigInt(count));
+    if (days.size < 2 ** 16) days.set(count, text);
+  }
+  return text;
+}
+
+const TWO_DIGITS = Array.from({ length: 60 }, (_, i) => String(i).padStart(2, '0'));
+
+/** Of a count of 10^-digits seconds since 1970. Those within one day are below 2^53. */
+function timestampFormatter(digits: number, zone: string): ValueFormatter {
+  const second = 10 ** digits;
+  const whole = 86_400n * BigInt(second);
+  return (value) => {
+    const rest = Number((value as bigint) % whole);
+    const date = day(Number((value as bigint) / whole) - (rest < 0 ? 1 : 0));
+    if (typeof date !== 'string') return date;
+    const ofDay = rest < 0 ? rest + 86_400 * second : rest;
+    const part = ofDay % second;
+    const seconds = (ofDay - part) / second;
+    const fraction =
+      part === 0
+        ? ''
+        : `.${String(part)
+            .padStart(digits, '0')
+            .replace(/(000)+$/, '')}`;
+    return `${date}T${TWO_DIGITS[Math.floor(seconds / 3600)]}:${TWO_DIGITS[Math.floor(seconds / 60) % 60]}:${TWO_DIGITS[seconds % 60]}${fraction}${zone}`;
+  };
+}
+
+/** Spark means UTC by these, and Impala the local time: the file does not say, so a dialect must. */
+const local = timestampFormatter(9, '');
+const int96: ValueFormatter = (value) =>
+  local(
+    (((value as bigint) >> 64n) - JULIAN_DAY_OF_1970) * DAY_MS * 1_000_000n +
+      BigInt.asUintN(64, value as bigint),
+  );

@@ -1,0 +1,169 @@
+import type { DecodedCell, DecoderTask } from '../../apart.js';
+import { type Decoder, expectAtMost, MAX_BATCH_LENGTH } from '../../sandbox/decoder.js';
+import type { SourceFile } from '../../source-file.js';
+import type { SourceRow } from '../../table/source-row.js';
+import { MAX_CELLS } from '../csv/parser.js';
+import { Archive, type Attributes, type Visitor } from './archive.js';
+import { numberCell } from './numbers.js';
+import { isTrue, readWorkbook, unescaped, type Workbook } from './workbook.js';
+
+const MAX_SHEET_ROWS = 2 ** 20;
+/** Of all cells, an empty one as one: few bytes can name a long shared text, or a far column. */
+const MAX_SHEET_LENGTH = 2 ** 30;
+
+/** A sheet of a workbook. Its header is the first row with anything in it, after the rows that a dialect skips. */
+export async function decode(file: SourceFile, task: DecoderTask): Promise<Decoder> {
+  if (file.read(0, 2).toString() !== 'PK') throw new Error('it is no .xlsx workbook, or one with a password');
+  const archive = await Archive.open(task.path);
+  const book = await readWorkbook(archive, task);
+  const sheet = new Sheet(book, task.skipLines);
+  const steps = archive.steps(book.sheet, sheet);
+  const { rows } = sheet;
+  while (rows.length === 0 && !(await steps.next()).done);
+  const header = task.columns ? { line: task.skipLines + 1, cells: task.columns } : rows.shift();
+  if (!header) throw new Error('the sheet is empty');
+  return {
+    header,
+    footer: rows,
+    async *batches() {
+      let total = 0;
+      do {
+        for (const { cells } of rows) while (cells.length < header.cells.length) cells.push('');
+        const batch = rows.splice(0, Math.max(0, rows.length - task.footerRows));
+        let length = 0;
+        for (const { cells } of batch) length += cells.reduce((sum, cell) => sum + cell.length, cells.length);
+        total += length;
+        expectAtMost(length, MAX_BATCH_LENGTH, 'characters in one batch of rows');
+        expectAtMost(total, MAX_SHEET_LENGTH, 'characters in its cells');
+        if (batch.length > 0) yield batch;
+      } while (!(await steps.next()).done);
+      return [...sheet.notices].map(([what, first]) => `${what}, the first ${first}`);
+    },
+  };
+}
+
+interface Row extends SourceRow {
+  readonly cells: string[];
+  readonly typed: boolean[];
+  faults?: Map<number, string>;
+}
+
+/** Gathers rows from the elements of a sheet (ECMA-376 part 1, 18.3.1). */
+class Sheet implements Visitor {
+  readonly rows: Row[] = [];
+  readonly notices = new Map<string, string>();
+  #row: Row = { line: 0, cells: [], typed: [] };
+  #column = -1;
+  #cell: Attributes = {};
+  #stored: string | null = null;
+  #isFormula = false;
+
+  constructor(
+    private readonly book: Workbook,
+    private readonly skip: number,
+  ) {}
+
+  open(name: string, attributes: Attributes, parent: string | undefined): void {
+    if (name === 'row' && parent === 'sheetData') this.#openRow(attributes);
+    else if (name === 'c' && parent === 'row') this.#openCell(attributes);
+    else if (name === 'f' && parent === 'c') this.#isFormula = true;
+    else if (name === 'mergeCell')
+      this.#note(
+        'merged cells are read one by one, not as they are shown',
+        `at ${attributes.ref?.slice(0, 24)}`,
+      );
+  }
+
+  close(name: string, text: string, parent: string | undefined): void {
+    if (this.#row.line <= this.skip) return;
+    if (name === 'v') this.#stored = unescaped(text);
+    else if (name === 't' && parent !== 'rPh') this.#stored = (this.#stored ?? '') + unescaped(text);
+    else if (name === 'c' && parent === 'row') this.#put(this.#value());
+    else if (name === 'row' && parent === 'sheetData' && this.#row.cells.length > 0)
+      this.rows.push(this.#row);
+  }
+
+  #note(what: string, first = `in row ${this.#row.line}`): void {
+    if (!this.notices.has(what)) this.notices.set(what, first);
+  }
+
+  #openRow({ r, hidden }: Attributes): void {
+    const line = Number(r ?? this.#row.line + 1);
+    if (!Number.isInteger(line) || line <= this.#row.line)
+      throw new Error(`rows are out of order after row ${this.#row.line}`);
+    expectAtMost(line, MAX_SHEET_ROWS, 'rows');
+    this.#row = { line, cells: [], typed: [] };
+    this.#column = -1;
+    if (line === MAX_SHEET_ROWS)
+      this.#note('the sheet is full, so rows may have been cut off', `after row ${line}`);
+    if (isTrue(hidden)) this.#note('hidden rows are read like others');
+  }
+
+  #openCell(attributes: Attributes): void {
+    const column = attributes.r === undefined ? this.#column + 1 : columnOf(attributes.r, this.#row.line);
+    if (column <= this.#column) throw new Error(`cells are out of order in row ${this.#row.line}`);
+    this.#column = column;
+    this.#cell = attributes;
+    this.#stored = null;
+    this.#isFormula = false;
+  }
+
+  #value(): DecodedCell {
+    const { t = 'n', s = '0' } = this.#cell;
+    const stored = this.#stored;
+    if (this.#isFormula) {
+      if (this.book.isUncomputed || stored === null || (stored === '' && t !== 'str'))
+        return { fault: 'is a formula that is yet to be computed: save the workbook from a spreadsheet' };
+      this.#note('formulas are read as the results that were saved');
+    }
+    return stored ? cellOf(this.book, t, Number(s), stored) : '';
+  }
+
+  #put(cell: DecodedCell): void {
+    if (cell === '') return;
+    const row = this.#row;
+    expectAtMost(this.#column + 1, MAX_CELLS, 'columns');
+    while (row.cells.length < this.#column) {
+      row.cells.push('');
+      row.typed.push(false);
+    }
+    row.typed.push(['n', 'd'].includes(this.#cell.t ?? 'n'));
+    row.cells.push(typeof cell === 'string' ? cell : (this.#stored ?? ''));
+    if (typeof cell !== 'string') row.faults = (row.faults ?? new Map()).set(this.#column, cell.fault);
+  }
+}
+
+function cellOf(book: Workbook, type: string, style: number, stored: string): DecodedCell {
+  switch (type) {
+    case 'n': {
+      const shown = book.styles[style] ?? (style === 0 ? 1 : null);
+      return shown === null
+        ? { fault: 'has a format that the workbook lacks' }
+        : numberCell(stored, shown, book.is1904);
+    }
+    case 's':
+      return (
+        book.strings[/^\d+$/.test(stored) ? Number(stored) : -1] ?? {
+          fault: 'is a text that the workbook lacks',
+        }
+      );
+    case 'b':
+      return /^(0|1|true|false)$/.test(stored)
+        ? String(isTrue(stored))
+        : { fault: 'is marked as a boolean, and is none' };
+    case 'inlineStr':
+    case 'str':
+    case 'd':
+      return stored;
+    default:
+      return { fault: 'is an error of the spreadsheet' };
+  }
+}
+
+/** From 0, of a reference such as `AB12`; −1 for what is none in this row. */
+function columnOf(reference: string, line: number): number {
+  const [, letters = '', row] = /^([A-Z]{1,3})(\d+)$/.exec(reference) ?? [];
+  return Number(row) === line
+    ? [...letters].reduce((sum, letter) => 26 * sum + letter.charCodeAt(0) - 64, 0) - 1
+    : -1;
+}

@@ -1,0 +1,81 @@
+import { DAY_MS, formatDay, formatTimestamp } from '../../../data/schema/date.js';
+import { formatDecimal } from '../../../data/schema/value.js';
+import type { DecodedCell } from '../../apart.js';
+import { serialDay } from '../../dialects/serial-day.js';
+
+/** What a format makes of a number: a day, a day with a time, a time alone, digits in a pattern, or so many digits at least. */
+export type NumberFormat = 'day' | 'moment' | 'time' | 'pattern' | number;
+
+/** Every decimal of so many digits comes back from the nearest double. */
+const DIGITS = 15;
+const DAYS_TO_1904 = 1462;
+const DAY = Number(DAY_MS);
+
+/** Of a number format (ECMA-376 part 1, 18.8.30 and 31), by its code where the workbook has one. */
+export function numberFormatOf(id: number, code: string | undefined): NumberFormat {
+  if (code === undefined) return builtIn(id);
+  const bare = code.replace(/"[^"]*"|[\\_*].|\[(?![hms]+\])[^\]]*\]|General/gi, ' ').split(';')[0]!;
+  // Beside places for digits, letters are those of a currency.
+  if (!/[#0?]/.test(bare.replace(/s\]?[.,]0+/i, 's'))) {
+    if (/[hs[]/i.test(bare)) return /[dy]/i.test(bare) ? 'moment' : 'time';
+    return /[dmy]/i.test(bare) ? 'day' : 1;
+  }
+  if (/^0+$/.test(code)) return code.length;
+  return /^[^#?.]*0[^#?.]*0[^#?.]*$/.test(bare) ? 'pattern' : 1;
+}
+
+function builtIn(id: number): NumberFormat {
+  const among = (...ranges: [number, number][]) => ranges.some(([from, to]) => id >= from && id <= to);
+  if (id === 22 || id === 77) return 'moment';
+  if (among([18, 21], [32, 33], [45, 47], [75, 80])) return 'time';
+  return among([14, 17], [27, 36], [50, 58], [71, 81]) ? 'day' : 1;
+}
+
+const significant = (text: string): string => text.replace(/e.*|\D/gi, '').replace(/^0+|0+$/g, '');
+
+/**
+ * The text of a number cell. A sheet holds doubles, and writes 1.1 as 1.1000000000000001: such a cell is the one decimal of at
+ * most 15 digits that has this double, and a fault where there is none.
+ */
+export function numberCell(stored: string, format: NumberFormat, is1904: boolean): DecodedCell {
+  if (stored.length > 100 || !/^[-+]?(\d+\.?\d*|\.\d+)(e[-+]?\d{1,3})?$/i.test(stored))
+    return { fault: 'is marked as a number, and is none' };
+  const value = Number(stored);
+  if (format === 'time') return { fault: 'is a time without a day' };
+  if (format === 'pattern')
+    return { fault: 'is a number that its format shows as another text: store it as text' };
+  if (typeof format === 'string') return dayCell(value, format, is1904);
+  const written = significant(stored);
+  if (written === '') return '0'.repeat(format);
+  const shortest = value.toExponential();
+  const digits = significant(shortest);
+  if (
+    digits.length > DIGITS ||
+    Math.abs(value) >= 10 ** DIGITS ||
+    significant(value.toExponential(written.length - 1)) !== written
+  )
+    return {
+      fault: `is a number of more than the ${DIGITS} digits that a spreadsheet keeps: store it as text, or ROUND it`,
+    };
+  const scale = digits.length - 1 - Number(shortest.split('e')[1]);
+  const plain =
+    scale > 0 ? formatDecimal(BigInt(digits), scale) : (digits + '0'.repeat(-scale)).padStart(format, '0');
+  return value < 0 ? `-${plain}` : plain;
+}
+
+function dayCell(serial: number, format: 'day' | 'moment', is1904: boolean): DecodedCell {
+  const milliseconds = Math.round(serial * DAY);
+  const day =
+    serial < 0 ? null : serialDay(String(Math.floor(milliseconds / DAY) + (is1904 ? DAYS_TO_1904 : 0)));
+  if (day === null)
+    return {
+      fault: 'is not between March 1900 and 9999, where spreadsheets agree on days: store it as text',
+    };
+  // Some write 15 digits of a day's number: a millisecond must be within the last of them.
+  if (Math.abs(serial - milliseconds / DAY) > 10 ** (String(Math.floor(serial)).length - DIGITS))
+    return { fault: 'is a time between two milliseconds' };
+  const ofDay = milliseconds % DAY;
+  return ofDay === 0 && format === 'day'
+    ? formatDay(day)
+    : formatTimestamp(day * DAY_MS + BigInt(ofDay)).slice(0, -1);
+}

@@ -1,0 +1,107 @@
+import { posix } from 'node:path';
+import type { DecoderTask } from '../../apart.js';
+import { expectAtMost } from '../../sandbox/decoder.js';
+import { sourceError } from '../../source-error.js';
+import type { Archive } from './archive.js';
+import { type NumberFormat, numberFormatOf } from './numbers.js';
+
+/** What the cells of a sheet are read by. */
+export interface Workbook {
+  /** The part that has the sheet. */
+  readonly sheet: string;
+  readonly strings: readonly string[];
+  readonly styles: readonly NumberFormat[];
+  readonly is1904: boolean;
+  /** Whether it says that the results of its formulas are still to be computed; libraries write zeros there. */
+  readonly isUncomputed: boolean;
+}
+
+/** An `xsd:boolean`. */
+export const isTrue = (text: string | undefined): boolean => text === '1' || text === 'true';
+
+/** An `ST_Xstring`: `_x000D_` is a carriage return. */
+export const unescaped = (text: string): string =>
+  text.replace(/_x([0-9A-Fa-f]{4})_/g, (_, hex) => String.fromCharCode(Number.parseInt(hex, 16)));
+
+/** Finds the sheet that is meant, and reads what its cells refer to. */
+export async function readWorkbook(archive: Archive, { path, sheet }: DecoderTask): Promise<Workbook> {
+  const main = (await relations(archive, '/')).find(({ type }) => type === 'officeDocument')?.part;
+  if (!main) throw new Error('it is no workbook');
+  const related = await relations(archive, main);
+  const sheets: { name: string | undefined; id: string | undefined }[] = [];
+  let [is1904, isUncomputed] = [false, false];
+  await archive.visit(main, {
+    open(name, attributes, parent) {
+      if (name === 'workbookPr' && parent === 'workbook') is1904 = isTrue(attributes.date1904);
+      if (name === 'calcPr') isUncomputed = isTrue(attributes.fullCalcOnLoad);
+      if (name === 'sheet')
+        sheets.push({
+          name: attributes.name,
+          id: Object.entries(attributes).find(([key]) => key.endsWith(':id'))?.[1],
+        });
+    },
+  });
+  const [chosen, other] = sheets.filter(({ name }) => sheet === undefined || name === sheet);
+  const part = chosen && related.find(({ id }) => id === chosen.id)?.part;
+  if (!part || other)
+    sourceError(
+      'SOURCE_INVALID',
+      path,
+      `name a sheet after a #; it has ${
+        sheets
+          .slice(0, 20)
+          .map(({ name }) => JSON.stringify(name))
+          .join(', ') || 'none'
+      }`,
+    );
+  const [strings, styles] = ['sharedStrings', 'styles'].map(
+    (wanted) => related.find(({ type }) => type === wanted)?.part,
+  );
+  return {
+    sheet: part,
+    is1904,
+    isUncomputed,
+    strings: strings ? await readStrings(archive, strings) : [],
+    styles: styles ? await readStyles(archive, styles) : [],
+  };
+}
+
+async function relations(archive: Archive, of: string) {
+  const { dir, base } = posix.parse(of);
+  const found: { id: string | undefined; type: string; part: string }[] = [];
+  await archive.visit(posix.join(dir, '_rels', `${base}.rels`), {
+    open(_, { Id, Type, Target }) {
+      if (Type && Target)
+        found.push({ id: Id, type: posix.basename(Type), part: posix.resolve(dir, Target) });
+    },
+  });
+  return found;
+}
+
+async function readStrings(archive: Archive, part: string): Promise<string[]> {
+  const strings: string[] = [];
+  let runs = '';
+  await archive.visit(part, {
+    close(name, text, parent) {
+      // `rPh` says how the text is spoken.
+      if (name === 't' && parent !== 'rPh') runs += unescaped(text);
+      if (name !== 'si') return;
+      strings.push(runs);
+      runs = '';
+    },
+  });
+  return strings;
+}
+
+async function readStyles(archive: Archive, part: string): Promise<NumberFormat[]> {
+  const codes = new Map<number, string>();
+  const formats: number[] = [];
+  await archive.visit(part, {
+    open(name, { numFmtId = '0', formatCode = '' }, parent) {
+      expectAtMost(formatCode.length, 512, 'characters in a number format');
+      if (name === 'numFmt' && parent === 'numFmts') codes.set(Number(numFmtId), formatCode);
+      if (name === 'xf' && parent === 'cellXfs') formats.push(Number(numFmtId));
+    },
+  });
+  return formats.map((id) => numberFormatOf(id, codes.get(id)));
+}

@@ -1,0 +1,117 @@
+import { formatDay, parseDay, type TimeParts, timeParts } from '../../data/schema/date.js';
+import { compileDateFormat } from '../../data/schema/date-format.js';
+import { DEFAULT_PIVOT, type Field } from '../../data/schema/field.js';
+import { formatValue, parseDecimal } from '../../data/schema/value.js';
+import type { Dialect } from '../dialects/dialect.js';
+import { plainNumber } from '../dialects/plain-number.js';
+import { serialDay } from '../dialects/serial-day.js';
+
+/**
+ * What to do about a cell that is no value of its field: above all what to declare, where the text would be one in another
+ * dialect; null where nothing is known. It is only said, never done: most such texts have another reading too.
+ * @param text without space around it
+ */
+export function cellHint(field: Field, text: string, dialect: Dialect): string | null {
+  if (text === '' && field.type === 'decimal')
+    return 'where debits have a column of their own, "debits" in a dialect names it';
+  if (text === '' || text.length > 64) return null;
+  switch (field.type) {
+    case 'integer':
+    case 'decimal':
+      return numberHint(field, text, dialect);
+    case 'date':
+      return dateHint(text, dialect);
+    case 'timestamp':
+      return timeHint(text, dialect);
+    case 'boolean':
+    case 'enum':
+      return 'in a dialect, a "map" under "normalise" can translate it';
+    default:
+      return null;
+  }
+}
+
+type NumberField = Extract<Field, { type: 'integer' | 'decimal' }>;
+
+function numberHint(field: NumberField, text: string, dialect: Dialect): string | null {
+  if (/^[-+]?[0-9]+([.,][0-9]+)?[eE][-+]?[0-9]+$/.test(text))
+    return 'it is the short form of a spreadsheet, which may have lost digits: export the column in full';
+  const found = otherNumbers(field, text, dialect);
+  if (found.length > 0) return `in a dialect, ${found.join(', ')}`;
+  const bare = text.replace(/^[\p{L}\p{Sc}'\s]+|[\p{L}\p{Sc}%\s]+$/gu, '');
+  const isNumber =
+    bare !== text && (plainNumber(dialect, bare) ?? otherNumbers(field, bare, dialect)[0]) !== undefined;
+  return isNumber ? 'in a dialect, a "replace" under "normalise" can take out what is no number' : null;
+}
+
+/** The first two numbers that a text is with other marks, each with what to declare. */
+function otherNumbers(field: NumberField, text: string, dialect: Dialect): string[] {
+  if (!/^[-+(]?[0-9.,' \u00a0\u2009\u202f]+[-)]?$/.test(text)) return [];
+  const found = new Map<string, string>();
+  const { negative } = dialect;
+  for (const signs of [negative, [...negative, 'parentheses'], [...negative, 'trailing']])
+    for (const decimal of dialect.decimal === ',' ? [',', '.'] : ['.', ','])
+      for (const thousands of [dialect.thousands, null, ',', '.', "'", ' ']) {
+        const other = { ...dialect, negative: signs as Dialect['negative'], decimal, thousands };
+        const plain = decimal === thousands ? null : plainNumber(other, text);
+        if (plain === null || (field.type === 'integer' && plain.includes('.'))) continue;
+        const value = parseDecimal(plain, field.type === 'decimal' ? field.scale : 0);
+        if (value === null || found.has(formatValue(field, value))) continue;
+        const declared = (['decimal', 'thousands', 'negative'] as const)
+          .filter((member) => other[member] !== dialect[member])
+          .map((member) => `"${member}": ${JSON.stringify(other[member])}`);
+        if (declared.length === 0) return []; // it is read as it stands, and refused for its size
+        found.set(formatValue(field, value), declared.join(' with '));
+      }
+  return [...found].slice(0, 2).map(([value, declared]) => `${declared} makes it ${value}`);
+}
+
+/** Ways to write a day that banks' files have; each is an example of its kind. */
+export const USUAL_FORMATS = [
+  ...['d.M.yyyy', 'd/M/yyyy', 'M/d/yyyy', 'd-M-yyyy', 'yyyy/M/d', 'yyyy.M.d', 'yyyyMMdd'],
+  ...['d.M.yy', 'd/M/yy', 'M/d/yy', 'd-MMM-yy', 'd-MMM-yyyy', 'd MMM yyyy', 'MMM d, yyyy'],
+  ...['dMMMyyyy', 'dMMMyy', 'yyyy.M.d.', 'd.M.yyyy.'],
+].map((format) => ({ format, read: compileDateFormat(format) }));
+
+function dateHint(text: string, dialect: Dialect): string | null {
+  const parts = timeParts(text);
+  if (parts !== null) {
+    if (parts.seconds > 0 || parts.fraction !== '')
+      return 'a date has no time of day: have the day exported alone, or make the field a timestamp';
+    return dialect.dateFromMidnight
+      ? null
+      : 'in a dialect, "dateFromMidnight": true reads the day of a moment at midnight';
+  }
+  const formats = formatHints(text, 'it');
+  if (formats.length > 0) return `in a dialect, ${formats.join(', ')}`;
+  const month = /^[0-9]{1,4}\W*(\p{L}{3,})\W*[0-9]{2,4}$/u.exec(text)?.[1];
+  if (month !== undefined && !/^(jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec)$/i.test(month))
+    return 'in a dialect, a "replace" under "normalise" can make its month one of Jan to Dec';
+  const day = !dialect.serialDates && /^[0-9]{5}$/.test(text) ? serialDay(text) : null;
+  return day === null
+    ? null
+    : `in a dialect, "serialDates": true makes it ${formatDay(day)}, as spreadsheets count days`;
+}
+
+/** Which formats would read a day, one for each reading. */
+function formatHints(text: string, what: string): string[] {
+  const found = new Map<bigint, string>();
+  for (const { format, read } of USUAL_FORMATS) {
+    const day = read(text, DEFAULT_PIVOT);
+    if (day !== null && !found.has(day)) found.set(day, format);
+  }
+  return [...found].map(([day, format]) => `"dateFormats": ["${format}"] makes ${what} ${formatDay(day)}`);
+}
+
+function timeHint(text: string, dialect: Dialect): string | null {
+  const parts = timeParts(text);
+  const remedies = parts === null ? [] : [...timePartHints(parts, dialect)];
+  return remedies.length === 0 ? null : `in a dialect, ${remedies.join(', ')}`;
+}
+
+function* timePartHints({ day, zone, fraction }: TimeParts, dialect: Dialect): Generator<string> {
+  if (parseDay(day) === null && dialect.dateFormats.length === 0) yield* formatHints(day, 'its day');
+  if (zone === null && dialect.zone === null) yield '"zone" says which offset is meant, as "+01:00"';
+  if (fraction.length > 3 && !dialect.dropMicroseconds)
+    yield '"dropMicroseconds": true drops what is finer than a millisecond';
+}

@@ -1,0 +1,177 @@
+import { MAX_RECORD_BYTES } from '../../data/records/record.js';
+import { dayNumber } from '../../data/schema/date.js';
+import type { Field } from '../../data/schema/field.js';
+import { writeSafeInteger } from '../../data/schema/integer.js';
+import { composed, normaliseText } from '../../data/schema/normalise.js';
+import { isNullWord, plainDay, plainTime, plainUnits } from '../../data/schema/plain-forms.js';
+import type { Schema } from '../../data/schema/schema.js';
+import { type Dialect, PLAIN_DIALECT } from '../dialects/dialect.js';
+
+/** Writes the canonical bytes of a text that is not empty; returns where they end, or −1 if it is not of the plain form. */
+type CellWriter = (text: string, bytes: Uint8Array, at: number) => number;
+
+/** What a dialect may declare that has no bearing on what a cell in a plain form means. */
+const IRRELEVANT_SETTINGS: readonly string[] = [
+  'where',
+  'delimiter',
+  'quote',
+  'escape',
+  'encoding',
+  'skipLines',
+  'columns',
+  'footerRows',
+  'dateFormats',
+  'zone',
+  'dropMicroseconds',
+];
+/** Longest text: its length in bytes has two bytes. */
+const MAX_TEXT = 4096;
+
+/**
+ * Rows whose cells are all in the plain forms, from text straight to canonical bytes, without a bigint or an array of values.
+ * It gives what `readCell` and `encodeRecord` give, or nothing: it refuses no row, it leaves it to them.
+ */
+export class PlainRowEncoder {
+  readonly #bytes = new Uint8Array(MAX_RECORD_BYTES + 4 * MAX_TEXT);
+  readonly #key = new Uint8Array(MAX_RECORD_BYTES);
+  readonly #starts: Int32Array;
+  readonly #fields: readonly { column: number; optional: boolean; write: CellWriter }[] | null;
+
+  constructor(
+    private readonly schema: Schema,
+    columnOf: readonly number[],
+    dialect: Dialect,
+  ) {
+    const isPlain = Object.entries(dialect).every(
+      ([name, value]) =>
+        IRRELEVANT_SETTINGS.includes(name) ||
+        JSON.stringify(value) === JSON.stringify(PLAIN_DIALECT[name as keyof Dialect]),
+    );
+    this.#starts = new Int32Array(schema.fields.length + 1);
+    this.#fields = isPlain
+      ? schema.fields.map((field, i) => ({
+          column: columnOf[i]!,
+          optional: field.optional && normaliseText(field.normalise, '') === '',
+          write: cellWriter(field),
+        }))
+      : null;
+  }
+
+  /** The canonical bytes of a row, until the next call. A value is null just where its cell is empty, and none is a word for null. */
+  record(cells: readonly string[]): Uint8Array | null {
+    const fields = this.#fields;
+    if (!fields) return null;
+    const bytes = this.#bytes;
+    let at = 0;
+    for (let i = 0; i < fields.length; i++) {
+      const { column, optional, write } = fields[i]!;
+      const text = column < 0 ? '' : cells[column]!;
+      if (text.length > 0) at = write(text, bytes, at);
+      else if (optional) bytes[at++] = 0;
+      else return null;
+      if (at < 0 || at > MAX_RECORD_BYTES) return null;
+      this.#starts[i + 1] = at;
+    }
+    return bytes.subarray(0, at);
+  }
+
+  /** The canonical bytes of that row's key. */
+  key(): Uint8Array {
+    let end = 0;
+    for (const i of this.schema.keyIndexes)
+      for (let at = this.#starts[i]!; at < this.#starts[i + 1]!; at++) this.#key[end++] = this.#bytes[at]!;
+    return this.#key.subarray(0, end);
+  }
+}
+
+function cellWriter(field: Field): CellWriter {
+  const write = kindWriter(field);
+  const { normalise, optional } = field;
+  if (normalise.length === 0 && !optional) return write;
+  const isText = field.type === 'string' || field.type === 'enum';
+  return (cell, bytes, at) => {
+    const text = normalise.length === 0 ? cell : normaliseText(normalise, cell);
+    if (text === '' || (!isText && text !== cell)) return -1;
+    if (optional) bytes[at] = 1;
+    return write(text, bytes, optional ? at + 1 : at);
+  };
+}
+
+function kindWriter(field: Field): CellWriter {
+  switch (field.type) {
+    case 'integer':
+    case 'decimal': {
+      const scale = field.type === 'decimal' ? field.scale : 0;
+      // Bounds that a number rounds are far beyond 15 digits.
+      const [min, max] = [Number(field.min ?? -Infinity), Number(field.max ?? Infinity)];
+      return (text, bytes, at) => {
+        const units = plainUnits(text, scale);
+        return units === null || units < min || units > max ? -1 : writeSafeInteger(units, bytes, at);
+      };
+    }
+    case 'date':
+      return (text, bytes, at) => {
+        const day = text.length === 10 ? dayOf(text) : null;
+        return day === null ? -1 : writeSafeInteger(day, bytes, at);
+      };
+    case 'timestamp':
+      return (text, bytes, at) => {
+        const time = plainTime(text);
+        const day = dayOf(text);
+        return time === null || day === null ? -1 : writeSafeInteger(86_400_000 * day + time, bytes, at);
+      };
+    case 'boolean':
+      return indexWriter(['false', 'true']);
+    case 'enum': {
+      const isPlain = (text: string): boolean =>
+        text === text.trim() &&
+        !isNullWord(text) &&
+        writeText(text, MAX_TEXT, new Uint8Array(3 * text.length + 2), 0) > 0;
+      return indexWriter(field.values.map((value) => (isPlain(value) ? value : '')));
+    }
+    case 'string': {
+      const { maxLength } = field;
+      return (text, bytes, at) =>
+        text.length > MAX_TEXT || isNullWord(text) ? -1 : writeText(text, maxLength, bytes, at);
+    }
+  }
+}
+
+function dayOf(text: string): number | null {
+  const parts = plainDay(text);
+  return parts && dayNumber(parts[0], parts[1], parts[2]);
+}
+
+const indexWriter =
+  (texts: readonly string[]): CellWriter =>
+  (text, bytes, at) => {
+    const place = texts.indexOf(text);
+    bytes[at] = place;
+    return place < 0 ? -1 : at + 1;
+  };
+
+/** Length and UTF-8 of a text in form C without controls and surrogates. */
+function writeText(text: string, maxLength: number, bytes: Uint8Array, at: number): number {
+  let end = at + 1;
+  let mayCompose = false;
+  for (let i = 0, units = text.length; i < units; i++) {
+    const unit = text.charCodeAt(i);
+    if (unit >= 0x20 && unit < 0x7f) {
+      bytes[end++] = unit;
+      continue;
+    }
+    if (unit < 0xa0 || unit >> 11 === 0xd800 >> 11) return -1;
+    mayCompose ||= unit >= 0x300;
+    if (unit >= 0x800) bytes[end++] = 0xe0 | (unit >> 12);
+    bytes[end++] = unit < 0x800 ? 0xc0 | (unit >> 6) : 0x80 | ((unit >> 6) & 63);
+    bytes[end++] = 0x80 | (unit & 63);
+  }
+  const length = end - at - 1;
+  if (length > maxLength || (mayCompose && composed(text) !== text)) return -1;
+  bytes[at] = length;
+  if (length < 128) return end;
+  bytes.copyWithin(at + 2, at + 1, end);
+  bytes[at] = length | 128;
+  bytes[at + 1] = length >> 7;
+  return end + 1;
+}

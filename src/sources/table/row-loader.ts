@@ -1,0 +1,316 @@
+import { equalBytes } from '../../crypto/encoding/bytes.js';
+import { ConcordatError, isConcordatError } from '../../crypto/encoding/error.js';
+import type { KeyedRow, UnreadableRow } from '../../data/paged/record-sorter.js';
+import type { Dataset, DatasetError } from '../../data/records/dataset.js';
+import { decodeRecord, formatKey, keyDigest } from '../../data/records/record.js';
+import { rangeOf } from '../../data/schema/key-range.js';
+import { hasSensitive, REDACTED, redactedReason, redactKey } from '../../data/schema/redaction.js';
+import type { Schema } from '../../data/schema/schema.js';
+import type { Value, ValueError } from '../../data/schema/value.js';
+import type { Dialect } from '../dialects/dialect.js';
+import { readCellAt } from './cell.js';
+import { ColumnSummariser, type ColumnSummary } from './column-summary.js';
+import { readDebit } from './debit-reading.js';
+import type { ColumnMapping } from './header.js';
+import { SorterInput } from './sorter-input.js';
+import type { SourceRow } from './source-row.js';
+import { type BadCell, type BadRow, tableError } from './table-error.js';
+
+/** What fills a data set in memory, see {@link Dataset.build}. */
+type DatasetBuilder = ReturnType<typeof Dataset.builder>;
+
+/** UTF-16 units of a bad cell that are kept to be shown. */
+const MAX_CELL_SHOWN = 200;
+/** Most bad rows at the end of a file that are taken for a footer. */
+const MAX_FOOTER = 5;
+/** Most rows that may be bad: a file with more is not the one that was meant, and each takes memory. */
+export const MAX_BAD_ROWS = 100_000;
+
+/** The rows of one table as they are read: what became of each. */
+export class RowLoader {
+  /** Lines of the rows in the data set, by their number there. */
+  readonly #lines: number[] = [];
+  readonly #bad: BadRow[] = [];
+  readonly #columns: readonly ColumnSummariser[];
+  /** Keys of rows that cannot be read, with their lines: what such a row holds is not known, and a twin of it may be wrong. */
+  readonly #unreadable: { readonly values: readonly Value[]; readonly line: number }[] = [];
+  #lastKeyed = 0;
+  /** Numbers of cells that rows have, the first two. */
+  readonly #widths = new Set<number>();
+  readonly #repeated = new RowCounter();
+  readonly #skipped = new RowCounter();
+  readonly #otherPartition = new RowCounter();
+
+  constructor(
+    private readonly schema: Schema,
+    private readonly header: ColumnMapping,
+    private readonly file: string,
+    private readonly dialect: Dialect,
+    private readonly target: DatasetBuilder | SorterInput,
+  ) {
+    this.#columns = schema.fields.map((field) => new ColumnSummariser(field, dialect));
+  }
+
+  get firstBad(): BadRow | undefined {
+    return this.#bad[0];
+  }
+
+  /** In the order of the file. */
+  get badRows(): BadRow[] {
+    return this.#bad.sort((a, b) => a.line - b.line);
+  }
+
+  get columns(): ColumnSummary[] {
+    const { columnOf, names } = this.header;
+    const columns = this.#columns.map((column, i) => column.summary(names[columnOf[i]!]?.trim() ?? null));
+    if (!hasSensitive(this.schema)) return columns;
+    const bad = new Set(this.#bad.map(({ line }) => line));
+    return columns.map((each) => ({ ...each, samples: each.samples.filter(({ line }) => !bad.has(line)) }));
+  }
+
+  get notices(): string[] {
+    return [
+      ...this.#skipped.notice('row without a record is', 'rows without a record are', 'passed over'),
+      ...this.#otherPartition.notice(
+        'row of another partition is',
+        'rows of other partitions are',
+        'passed over',
+      ),
+      ...this.#repeated.notice(
+        'row repeats an earlier one',
+        'rows repeat earlier ones',
+        'whole and count once',
+      ),
+    ];
+  }
+
+  /** Adds a row's record, or notes what is wrong with the row. */
+  add(row: SourceRow): void {
+    const { names } = this.header;
+    if (!row.faults && isFillerRow(row)) {
+      this.#skipped.add(row.line);
+      return;
+    }
+    if (this.#widths.size < 2) this.#widths.add(row.cells.length);
+    if (row.cells.length !== names.length) {
+      this.#refuse(row.line, `the row has ${cells(row.cells.length)}, the header has ${names.length}`);
+      return;
+    }
+    if (this.target instanceof SorterInput && this.target.tryAddUnparsed(row)) this.#count(row);
+    else this.#addValues(row);
+  }
+
+  /** Tells the columns of a row that was taken without its values; one that is to be shown is read after all. */
+  #count(row: SourceRow): void {
+    const { columnOf, debitOf } = this.header;
+    const { line, cells, typed } = row;
+    this.#lastKeyed = line;
+    for (let i = 0; i < columnOf.length; i++) {
+      const place = columnOf[i]!;
+      if (place < 0 || (debitOf[i]! < 0 && this.#columns[i]!.count(cells[place]!, typed?.[place] === true)))
+        continue;
+      const at = { place };
+      const value = this.#valueOf(i, row, at);
+      this.#columns[i]!.add(line, cells[at.place]!, value, typed?.[at.place]);
+    }
+  }
+
+  #addValues(row: SourceRow): void {
+    const { values, faults } = this.#read(row);
+    const hasKey = this.schema.keyIndexes.every((i) => values[i] !== undefined);
+    if (hasKey) this.#lastKeyed = row.line;
+    const { partition } = this.schema;
+    if (partition && hasKey && rangeOf(this.schema, values as Value[]) !== partition.index) {
+      this.#otherPartition.add(row.line);
+      return;
+    }
+    const [first, ...more] = faults;
+    if (first) {
+      this.#refuse(row.line, first.reason, first, more);
+      if (hasKey) this.#unreadable.push({ values: values.map((value) => value ?? null), line: row.line });
+      return;
+    }
+    try {
+      if (this.target instanceof SorterInput) this.target.add(row, values as Value[]);
+      else {
+        this.target.add(values as Value[]);
+        this.#lines.push(row.line);
+      }
+    } catch (error) {
+      if (!(error instanceof ConcordatError)) throw error;
+      const detail = error.detail as ValueError | DatasetError | { readonly code: 'ENCODING_TOO_LARGE' };
+      if (detail.code === 'DATASET_DUPLICATE_KEY') this.#onDuplicate(row.line, detail);
+      else this.#refuse(row.line, detail.code === 'VALUE_INVALID' ? detail.reason : error.message);
+    }
+  }
+
+  /** To be called after the last row: drops records under whose key another row could not be read, and looks for a footer. */
+  end(): Dataset {
+    this.#hintAtFooter();
+    this.#hintAtWidth();
+    if (this.target instanceof SorterInput) {
+      const suspects = this.#unreadable.map(({ values, line }) => ({
+        line,
+        keyDigest: keyDigest(this.schema, values),
+      }));
+      return this.target.sorter.end(suspects, (twins, suspect) => this.#resolveDuplicates(twins, suspect));
+    }
+    for (const { values, line } of this.#unreadable) {
+      const twin = this.target.find(values);
+      if (twin !== null && this.target.drop(twin))
+        this.#refuse(this.#lines[twin]!, unreadableDuplicate(line));
+    }
+    return this.target.end();
+  }
+
+  /** Of all rows under one key at once, what a data set in memory is told of them one by one. */
+  #resolveDuplicates([first, ...later]: readonly KeyedRow[], suspect: UnreadableRow | undefined): boolean {
+    const { schema } = this;
+    let key: string | null = null;
+    for (const { line, record } of later) {
+      if (key === null && equalBytes(record, first!.record)) {
+        this.#repeated.add(line);
+        continue;
+      }
+      const isIn = key === null;
+      key ??= redactKey(schema, formatKey(schema, decodeRecord(schema, record)));
+      this.#refuseConflict(line, first!.line, key, isIn);
+    }
+    if (key === null && suspect) this.#refuse(first!.line, unreadableDuplicate(suspect.line));
+    return key === null && !suspect;
+  }
+
+  /** Says of rows after the last one that has a key that they may be a footer. */
+  #hintAtFooter(): void {
+    const after = this.#bad.findIndex(({ line }) => line > this.#lastKeyed);
+    const count = this.#bad.length - after;
+    if (this.#lastKeyed === 0 || after < 0 || count > MAX_FOOTER) return;
+    const first = this.#bad[after]!;
+    this.#bad[after] = {
+      ...first,
+      reason: `${first.reason}; if it is no record, "footerRows": ${count} in a dialect passes ${count === 1 ? 'it' : 'them'} over`,
+    };
+  }
+
+  /** Says so where all rows have one number of cells, and the header another: some programs end rows, but not the header, in a comma. */
+  #hintAtWidth(): void {
+    const [first] = this.#bad;
+    if (!first || this.#widths.size !== 1 || this.#widths.has(this.header.names.length)) return;
+    const [width] = this.#widths;
+    this.#bad[0] = {
+      ...first,
+      reason: `${first.reason}; all rows have ${width}: in a dialect, "columns" can name as many, and "skipLines" pass the header over`,
+    };
+  }
+
+  /** The values of a row, undefined where a cell is none of its field's, and what is wrong with these cells. */
+  #read(row: SourceRow): { values: (Value | undefined)[]; faults: BadCell[] } {
+    const { names, columnOf } = this.header;
+    const { line, cells } = row;
+    const faults: BadCell[] = [];
+    const values = this.schema.fields.map((_, i) => {
+      if (columnOf[i]! < 0) return null;
+      // The column that is being read, which may be that of debits.
+      const at = { place: columnOf[i]! };
+      try {
+        const value = this.#valueOf(i, row, at);
+        this.#columns[i]!.add(line, cells[at.place]!, value, row.typed?.[at.place]);
+        return value;
+      } catch (error) {
+        if (!isConcordatError(error, 'VALUE_INVALID')) throw error;
+        const text = cells[at.place]!;
+        // Whatever its column: what cannot be read there may have slipped out of a sensitive one.
+        const isHidden = (text.trim() !== '' || row.faults?.has(at.place)) && hasSensitive(this.schema);
+        const reason = isHidden
+          ? redactedReason(this.schema.fields[i]!)
+          : (error as ConcordatError<ValueError>).detail.reason;
+        const cell = isHidden ? REDACTED : text.slice(0, MAX_CELL_SHOWN);
+        this.#columns[i]!.refuse(line, cell, reason);
+        faults.push({ column: names[at.place]!.trim(), cell, reason });
+        return undefined;
+      }
+    });
+    return { values, faults };
+  }
+
+  /** The value of a field that has a column, without a note of it. @throws {@link ValueError} */
+  peek(field: number, row: SourceRow): Value {
+    return this.#valueOf(field, row, { place: this.header.columnOf[field]! });
+  }
+
+  /** The value of a field; `at` has the column that it, or what is wrong with it, is in. */
+  #valueOf(i: number, row: SourceRow, at: { place: number }): Value {
+    const field = this.schema.fields[i]!;
+    const other = this.header.debitOf[i]!;
+    if (other < 0) return readCellAt(field, row, at.place, this.dialect);
+    const debits = this.dialect.debits[field.name]!;
+    return readDebit(field, debits, { row, own: at.place, other }, this.dialect, at);
+  }
+
+  #onDuplicate(
+    line: number,
+    { earlier, key, identical }: Extract<DatasetError, { code: 'DATASET_DUPLICATE_KEY' }>,
+  ): void {
+    const other = this.#lines[earlier]!;
+    if (identical) {
+      this.#repeated.add(line);
+      return;
+    }
+    this.#refuseConflict(line, other, key, (this.target as DatasetBuilder).drop(earlier));
+  }
+
+  #refuseConflict(line: number, other: number, key: string, wasIn: boolean): void {
+    this.#refuse(line, `line ${other} has the key ${JSON.stringify(key)} too, and differs`);
+    // Noted once, however many rows have the key.
+    if (wasIn) this.#refuse(other, `line ${line} has the key ${JSON.stringify(key)} too, and differs`);
+  }
+
+  #refuse(line: number, reason: string, cell: BadCell | null = null, more: readonly BadCell[] = []): void {
+    const { file } = this;
+    if (this.#bad.length === MAX_BAD_ROWS)
+      tableError({ code: 'CSV_TOO_MANY_BAD_ROWS', file, line, limit: MAX_BAD_ROWS });
+    this.#bad.push({ file, line, column: cell?.column ?? null, cell: cell?.cell ?? null, reason, more });
+  }
+}
+
+const unreadableDuplicate = (line: number): string => `line ${line} has the same key, and cannot be read`;
+const cells = (count: number): string => (count === 1 ? 'one cell' : `${count} cells`);
+
+/**
+ * Whether a row cannot be a record, whatever the schema: spreadsheets write rows of empty cells, which no key is, database tools
+ * draw lines under headers, and DOS ended files with a U+001A.
+ */
+function isFillerRow({ cells }: SourceRow): boolean {
+  // Nearly every row begins with a digit or a letter.
+  const first = cells[0]?.charCodeAt(0) ?? 0;
+  if ((first >= 0x30 && first <= 0x39) || ((first | 0x20) >= 0x61 && (first | 0x20) <= 0x7a)) return false;
+  if (cells.every((cell) => cell.trim() === '' || cell === DOS_END)) return true;
+  return (
+    RULER.test(cells[0]!) &&
+    /---|===|\*\*\*|___/.test(cells.join(' ')) &&
+    cells.every((cell) => RULER.test(cell))
+  );
+}
+
+const DOS_END = '\u001a';
+const RULER = /^[-=+*_ ]*$/;
+
+/** How many rows something is so of, and the first. */
+class RowCounter {
+  #count = 0;
+  #first = 0;
+
+  add(line: number): void {
+    if (this.#count++ === 0 || line < this.#first) this.#first = line;
+  }
+
+  notice(one: string, many: string, what: string): string[] {
+    return this.#count === 0
+      ? []
+      : [
+          this.#count === 1
+            ? `1 ${one} ${what}, in line ${this.#first}`
+            : `${this.#count} ${many} ${what}, the first in line ${this.#first}`,
+        ];
+  }
+}

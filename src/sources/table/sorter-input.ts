@@ -1,0 +1,81 @@
+import type { RecordSorter } from '../../data/paged/record-sorter.js';
+import { RowFingerprinter } from '../../data/paged/row-prints.js';
+import { writeKey, writeRecord } from '../../data/records/record.js';
+import { rangeOf } from '../../data/schema/key-range.js';
+import { isNullWord } from '../../data/schema/plain-forms.js';
+import type { Schema } from '../../data/schema/schema.js';
+import { readValue, type Value } from '../../data/schema/value.js';
+import type { Dialect } from '../dialects/dialect.js';
+import { PlainRowEncoder } from './plain-row-encoder.js';
+
+/** As much of a source's row as matters here. */
+interface Row {
+  readonly line: number;
+  readonly cells: readonly string[];
+  readonly typed?: readonly boolean[];
+  readonly faults?: unknown;
+}
+
+/** The three ways of a row into a sorter, the cheapest first: known from the last reading, all plain, or as values. */
+export class SorterInput {
+  readonly #plain: PlainRowEncoder;
+  readonly #fingerprinter: RowFingerprinter | null;
+  #fingerprint: Int32Array | null = null;
+
+  /** @param places by field its column and that of its debits, −1 for none */
+  constructor(
+    private readonly schema: Schema,
+    private readonly places: { readonly columnOf: readonly number[]; readonly debitOf: readonly number[] },
+    dialect: Dialect,
+    readonly sorter: RecordSorter,
+  ) {
+    const { fingerprintKey: printKey } = sorter.storage;
+    this.#plain = new PlainRowEncoder(schema, places.columnOf, dialect);
+    this.#fingerprinter =
+      printKey &&
+      new RowFingerprinter(
+        printKey,
+        [...places.columnOf, ...places.debitOf].filter((column) => column >= 0),
+      );
+  }
+
+  /** Whether the row is taken without its values. Then, debits aside, a value is null just where a cell is empty, and no word for null. */
+  tryAddUnparsed({ line, cells, typed, faults }: Row): boolean {
+    this.#fingerprint = null;
+    if (faults) return false;
+    this.#fingerprint = this.#fingerprinter?.fingerprint(cells, typed) ?? null;
+    if (this.#fingerprint && this.sorter.keep(this.#fingerprint, line)) return true;
+    const record = this.#plain.record(cells);
+    if (!record || !this.#isInRange(cells)) return false;
+    this.sorter.bins.add(record, this.#plain.key(), line, this.#fingerprint);
+    return true;
+  }
+
+  /** Whether a plain row is of the schema's partition. */
+  #isInRange(cells: readonly string[]): boolean {
+    const { partition, fields, keyIndexes } = this.schema;
+    if (!partition) return true;
+    const values: Value[] = [];
+    for (const i of keyIndexes) values[i] = readValue(fields[i]!, cells[this.places.columnOf[i]!]!);
+    return rangeOf(this.schema, values) === partition.index;
+  }
+
+  /**
+   * Adds the row that was just not taken. It is remembered only if what {@link tryAddUnparsed} promises holds of it.
+   * @throws as `encodeRecord` does
+   */
+  add({ line, cells }: Row, values: readonly Value[]): void {
+    const { columnOf, debitOf } = this.places;
+    const isOrdinary = values.every(
+      (value, i) =>
+        debitOf[i]! >= 0 ||
+        ((value === null) === !cells[columnOf[i]!] && !(typeof value === 'string' && isNullWord(value))),
+    );
+    this.sorter.bins.add(
+      writeRecord(this.schema, values),
+      writeKey(this.schema, values),
+      line,
+      isOrdinary ? this.#fingerprint : null,
+    );
+  }
+}

@@ -1,0 +1,126 @@
+import { isConcordatError } from '../../crypto/encoding/error.js';
+import type { RecordSorter } from '../../data/paged/record-sorter.js';
+import { Dataset } from '../../data/records/dataset.js';
+import type { Schema } from '../../data/schema/schema.js';
+import { type Dialect, expectDialectFields } from '../dialects/dialect.js';
+import { nearestColumn } from '../readers/csv/header-hint.js';
+import { type ColumnSummary, columnNotice } from './column-summary.js';
+import { type ColumnMapping, matchHeader } from './header.js';
+import { cellDialect, RowFilter } from './row-filter.js';
+import { RowLoader } from './row-loader.js';
+import { SorterInput } from './sorter-input.js';
+import type { SourceRow, TableInfo } from './source-row.js';
+import { type BadRow, tableError } from './table-error.js';
+
+/** A table as read. */
+export interface ReadTable {
+  /** The records of all rows that were read. */
+  readonly dataset: Dataset;
+  /** One sentence each on what was done beyond the letter of the file, or what a person should look at. */
+  readonly notices: readonly string[];
+  /** Rows left out, in the order of the file; always empty without `skipBadRows`. */
+  readonly badRows: readonly BadRow[];
+  /** How the column of each field was read, in the order of the schema. */
+  readonly columns: readonly ColumnSummary[];
+}
+
+/** Rows of any source on their way into a data set, by the rules and with the errors that `readCsv` states. */
+export class TableLoader {
+  readonly #header: ColumnMapping;
+  readonly #rows: RowLoader;
+  readonly #filter: RowFilter;
+
+  constructor(
+    private readonly schema: Schema,
+    private readonly head: TableInfo,
+    dialect: Dialect,
+    private readonly skipBadRows: boolean,
+    /** Where records go that are not to be in memory. */
+    sorter?: RecordSorter,
+  ) {
+    expectDialectFields(dialect, schema.fields);
+    this.#header = matchHeader(schema, head.name, head.header, dialect.debits, head.hint);
+    const filling = sorter ? new SorterInput(schema, this.#header, dialect, sorter) : Dataset.builder(schema);
+    this.#rows = new RowLoader(schema, this.#header, head.name, cellDialect(dialect), filling);
+    this.#filter = new RowFilter(schema, this.#header, head.name, dialect, (f, row) =>
+      this.#rows.peek(f, row),
+    );
+  }
+
+  /** The columns that are read, from 0. */
+  get wanted(): ReadonlySet<number> {
+    return new Set(
+      [...this.#header.columnOf, ...this.#header.debitOf, ...this.#filter.columns].filter(
+        (column) => column >= 0,
+      ),
+    );
+  }
+
+  add(rows: Iterable<SourceRow>): void {
+    for (const row of rows) {
+      if (!this.#filter.keeps(row)) continue;
+      this.#rows.add(row);
+      this.#expectGood();
+    }
+  }
+
+  #expectGood(): void {
+    const bad = this.#rows.firstBad;
+    if (bad && !this.skipBadRows) tableError({ code: 'CSV_ROW_INVALID', ...bad });
+  }
+
+  end(): ReadTable {
+    const { schema, head } = this;
+    const dataset = this.#rows.end();
+    this.#expectGood();
+    const { columns, badRows, notices: ofRows } = this.#rows;
+    const notices = [
+      ...head.notices,
+      ...headerNotices(schema, this.#header),
+      ...columns.flatMap((column, i) => columnNotice(column, schema.fields[i]!) ?? []),
+      ...this.#filter.notices,
+      ...ofRows,
+      ...this.#footerNotice(),
+      ...(dataset.size === 0 ? ['has no records'] : []),
+    ].map((notice) => `${head.name}: ${notice}`);
+    return { dataset, notices, badRows, columns };
+  }
+
+  /** An export that was cut off has a record where its total should be. It is only said, since a total may read as one too. */
+  #footerNotice(): string[] {
+    const lost = this.head.footer?.find((row) => this.#readsAsRecord(row));
+    return lost
+      ? [`line ${lost.line} reads as a record, and is passed over by "footerRows": is the export cut short?`]
+      : [];
+  }
+
+  #readsAsRecord(row: SourceRow): boolean {
+    const { names, columnOf } = this.#header;
+    if (row.cells.length !== names.length) return false;
+    try {
+      for (const [f, column] of columnOf.entries()) if (column >= 0) this.#rows.peek(f, row);
+      return true;
+    } catch (error) {
+      if (!isConcordatError(error, 'VALUE_INVALID')) throw error;
+      return false;
+    }
+  }
+}
+
+/** What the header has too much or too little of, that is no fault. */
+function headerNotices(schema: Schema, { unknown, columnOf }: ColumnMapping): string[] {
+  const notices: string[] = [];
+  if (unknown.length > 0) {
+    const names = unknown.map((name) => JSON.stringify(name.trim()));
+    notices.push(`ignored ${names.length === 1 ? 'column' : 'columns'} ${names.join(', ')}`);
+  }
+  for (const [i, { name, columns }] of schema.fields.entries()) {
+    if (columnOf[i]! >= 0) continue;
+    const nearest = nearestColumn(unknown, columns);
+    notices.push(
+      `no column for the optional "${name}", so every row lacks it (looked for ${columns.map((column) => JSON.stringify(column)).join(', ')})` +
+        (nearest === null ? '' : `; the column most like it is ${JSON.stringify(nearest.trim())}`),
+    );
+  }
+  return notices;
+}

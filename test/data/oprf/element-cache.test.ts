@@ -1,0 +1,73 @@
+import { describe, expect, it } from 'vitest';
+import { compareBytes, concatBytes } from '../../../src/crypto/encoding/bytes.js';
+import { hash } from '../../../src/crypto/hashes/hash.js';
+import { OprfElementCache } from '../../../src/data/oprf/element-cache.js';
+import { oprfEntry } from '../../../src/data/oprf/wire-record.js';
+import { PageWriter, wordsOf } from '../../../src/data/paged/paged-records.js';
+import { Dataset } from '../../../src/data/records/dataset.js';
+import { LEDGER, ledger } from '../../protocol/fixtures/network.js';
+
+const KEY = new Uint8Array(32).fill(1);
+const witnessOf = (digest: Uint8Array) => hash('simulation', digest);
+const code = (name: string) => expect.objectContaining({ code: name });
+function bought(book: Dataset, cache = new OprfElementCache(KEY)): OprfElementCache {
+  const { digests } = cache.missing(book);
+  for (let at = 0; at < digests.length; at += 32) {
+    const digest = digests.subarray(at, at + 32);
+    cache.add(digest, witnessOf(digest));
+  }
+  return cache;
+}
+const book = ledger();
+
+describe('a cache of witnesses', () => {
+  it('gives the entries that a receiver computes, in order of key tag, also of a book on pages', () => {
+    const large = ledger({}, 600);
+    const pages: Uint8Array[] = [];
+    const writer = new PageWriter({
+      append: (bytes) => pages.push(bytes.slice()) - 1,
+      read: (page) => pages[page]!,
+    });
+    for (const { keyDigest, digest, bytes } of large.entries)
+      writer.add(wordsOf(concatBytes(keyDigest, digest, new Uint8Array(16))), 0, bytes);
+    const expected = large.entries
+      .map((entry) => oprfEntry(entry, concatBytes(witnessOf(entry.keyDigest), witnessOf(entry.digest))))
+      .sort((a, b) => compareBytes(a.keyDigest, b.keyDigest));
+    for (const each of [large, Dataset.sorted(LEDGER, writer.end(LEDGER))])
+      expect(bought(each).withOprfOutputs(each).entries).toEqual(expected);
+  });
+
+  it('lacks one witness for a changed record and two for a new one', () =>
+    expect(bought(book).missing(ledger({ 3: 1 }, 25)).total).toBe(3));
+
+  it('tags no data set of which a record lacks a witness', () => {
+    expect(() => bought(book).withOprfOutputs(ledger({ 3: 1 }))).toThrow(
+      expect.objectContaining({ detail: { code: 'OPRF_ELEMENTS_MISSING', lacking: 1 } }),
+    );
+  });
+
+  it('forgets what is of no use but the latest, and leaves earlier data sets as they were', () => {
+    const next = ledger({ 1: 1, 2: 1, 3: 1 });
+    const cache = bought(next, bought(book));
+    const before = cache.withOprfOutputs(book);
+    expect([cache.prune(next, 1), cache.prune(next), cache.missing(next).total]).toEqual([2, 1, 0]);
+    expect(before.entries).toEqual(bought(book).withOprfOutputs(book).entries);
+  });
+
+  it('is read back from its parts, and not from cut ones or those of another key', () => {
+    const [cache, copy] = [bought(book), new OprfElementCache(KEY)];
+    for (const part of [cache.toBytes(0, 9), cache.toBytes(7)]) copy.load(part);
+    expect(copy.toBytes()).toEqual(cache.toBytes());
+    for (const end of [0, 31, -1, -32])
+      expect(() => copy.load(cache.toBytes().slice(0, end))).toThrow(code('OPRF_ELEMENTS_MALFORMED'));
+    expect(() => new OprfElementCache(KEY.with(0, 2)).load(cache.toBytes())).toThrow(
+      code('OPRF_ELEMENTS_OTHER_KEY'),
+    );
+  });
+
+  it('lets no plain digest into a tagged data set, and tags no tag', () => {
+    const cache = bought(book);
+    expect(() => cache.withOprfOutputs(book).update({})).toThrow(code('DATASET_NOT_PLAIN'));
+    expect(() => cache.missing(cache.withOprfOutputs(book))).toThrow(code('DATASET_NOT_PLAIN'));
+  });
+});

@@ -1,0 +1,186 @@
+import fc from 'fast-check';
+import { describe, expect, it } from 'vitest';
+import { concatBytes, utf8 } from '../../../src/crypto/encoding/bytes.js';
+import { ConcordatError } from '../../../src/crypto/encoding/error.js';
+import { decodeTable } from '../../../src/sources/encodings/decode-text.js';
+import { ENCODINGS, type Encoding } from '../../../src/sources/encodings/encodings.js';
+
+const text = (bytes: Uint8Array, encoding: Encoding | null = null) =>
+  decodeTable('b.csv', bytes, encoding).text;
+const refused = (detail: object) =>
+  expect.objectContaining({ detail: expect.objectContaining({ file: 'b.csv', ...detail }) });
+const utf16 = (value: string, isLittle: boolean): Uint8Array =>
+  Uint8Array.from(
+    [...value].flatMap((_, i) => {
+      const unit = value.charCodeAt(i);
+      return isLittle ? [unit & 255, unit >> 8] : [unit >> 8, unit & 255];
+    }),
+  );
+
+describe('the text of a file without a declared encoding', () => {
+  it('is UTF-8 with or without a mark', () => {
+    expect(text(utf8('a,é'))).toBe('a,é');
+    expect(text(utf8('\ufeffa,é'))).toBe('a,é');
+  });
+
+  it('keeps its encoding when one byte is none of UTF-8 while other letters are, and the byte is named', () => {
+    const bytes = concatBytes(
+      utf8('id,name\r\n1,Müller\r\n2,Zoë\r\n3,caf'),
+      Uint8Array.of(0xe9),
+      utf8('\r\n4,x'),
+    );
+    expect(() => text(bytes)).toThrow(refused({ code: 'CSV_ENCODING', line: 4, offset: 33, byte: 0xe9 }));
+    expect(() => text(bytes)).toThrow(
+      /^b\.csv:4: byte 0xe9 at offset 33 is not UTF-8, while 2 other letters are/,
+    );
+  });
+
+  it('is refused where most bytes outside ASCII are of another encoding, even if some pass for letters', () => {
+    const bytes = Uint8Array.of(0xc3, 0xa9, 0x0a, 0x8b, 0xe0, 0x8a, 0x7a);
+    expect(() => text(bytes)).toThrow(
+      /^b\.csv:2: byte 0x8b at offset 3 and most others outside ASCII are not UTF-8: declare/,
+    );
+  });
+
+  it('is windows-1252, with a notice, where no letter is one of UTF-8', () => {
+    const bytes = concatBytes(utf8('id\n'), Uint8Array.of(0x80, 0xe9), utf8('\n'));
+    expect(decodeTable('b.csv', bytes, null)).toEqual({
+      text: 'id\n€é\n',
+      notices: [
+        'not UTF-8, read as windows-1252 (first at line 2: "€é"); if letters are wrong, declare the "encoding"',
+      ],
+    });
+  });
+
+  it.each([
+    ['overlong', [0xc0, 0xaf]],
+    ['a surrogate', [0xed, 0xa0, 0x80]],
+    ['beyond the last plane', [0xf4, 0x90, 0x80, 0x80]],
+    ['cut off', [0xe2, 0x82]],
+    ['a continuation alone', [0x80]],
+  ])('names the place of bytes that are %s', (_, bad) => {
+    const bytes = concatBytes(utf8('é\n\n'), Uint8Array.from(bad));
+    expect(() => text(bytes)).toThrow(refused({ code: 'CSV_ENCODING', line: 3, offset: 4, byte: bad[0] }));
+  });
+
+  it('refuses UTF-16, and says what to declare', () => {
+    for (const isLittle of [true, false]) {
+      expect(() => text(utf16('\ufeffid,name', isLittle))).toThrow(/declare "encoding": "utf-16"/);
+      expect(() => text(utf16('id,name', isLittle))).toThrow(/declare "encoding": "utf-16le" or "utf-16be"/);
+    }
+  });
+});
+
+describe('the text of a file with a declared encoding', () => {
+  it.each<[Encoding, Uint8Array]>([
+    ['utf-8', utf8('\ufeffé,€')],
+    ['utf-16', utf16('\ufeffé,€', true)],
+    ['utf-16', utf16('\ufeffé,€', false)],
+    ['utf-16le', utf16('é,€', true)],
+    ['utf-16be', utf16('é,€', false)],
+    ['windows-1252', Uint8Array.of(0xe9, 0x2c, 0x80)],
+    ['iso-8859-1', Uint8Array.of(0xe9, 0x2c, 0x80)],
+    ['iso-8859-15', Uint8Array.of(0xe9, 0x2c, 0xa4)],
+    ['windows-1250', Uint8Array.of(0xe9, 0x2c, 0x80)],
+  ])('is read in %s', (encoding, bytes) => expect(text(bytes, encoding)).toBe('é,€'));
+
+  it.each<[Encoding, number[], string]>([
+    ['iso-8859-2', [0xa3, 0xf3, 0x64, 0xbc], 'Łódź'],
+    ['windows-1250', [0xa3, 0xf3, 0x64, 0x9f], 'Łódź'],
+    ['windows-1251', [0xcc, 0xe8, 0xf0], 'Мир'],
+    ['windows-1253', [0xc1, 0xe8], 'Αθ'],
+    ['windows-1254', [0xdd, 0xfe], 'İş'],
+    ['windows-1257', [0xd0, 0xfe], 'Šž'],
+    ['shift_jis', [0x8b, 0xe0, 0x8a, 0x7a], '金額'],
+    ['euc-jp', [0xb6, 0xe2, 0xb3, 0xdb], '金額'],
+    ['euc-kr', [0xb1, 0xdd, 0xbe, 0xd7], '금액'],
+    ['big5', [0xaa, 0xf7, 0xc3, 0x42], '金額'],
+    ['gb18030', [0xbd, 0xf0, 0xb6, 0xee], '金额'],
+  ])('of one or two bytes a letter, is read in %s', (encoding, bytes, letters) =>
+    expect(text(Uint8Array.from(bytes), encoding)).toBe(letters),
+  );
+
+  it('names the first place that is none of the encoding, past letters that hold its bytes', () => {
+    const japanese = [0x8b, 0xe0, 0x0a, 0x8a, 0x7a, 0x41];
+    for (const bad of [[0x8b, 0x20], [0x8b], [0xfd]])
+      expect(() => text(Uint8Array.from([...japanese, ...bad, 0x0a, 0x42]), 'shift_jis')).toThrow(
+        refused({ code: 'CSV_ENCODING', line: 2, offset: 6, byte: bad[0] }),
+      );
+    const units = [0x41, 0x0a, 0xd83d, 0xde00, 0xd83d, 0x42].flatMap((unit) => [unit & 255, unit >> 8]);
+    expect(() => text(Uint8Array.from(units), 'utf-16le')).toThrow(
+      refused({ code: 'CSV_ENCODING', line: 2, offset: 8 }),
+    );
+  });
+
+  it.each<[string, Encoding, Uint8Array]>([
+    ['UTF-8 that is none', 'utf-8', Uint8Array.of(0x61, 0xe9)],
+    ['UTF-16 without a mark', 'utf-16', utf16('a', true)],
+    ['UTF-16 of odd length', 'utf-16le', Uint8Array.of(0x61, 0, 0x62)],
+    ['half a surrogate pair', 'utf-16be', Uint8Array.of(0xd8, 0x3d)],
+    ['windows-1252 with a mark of UTF-8', 'windows-1252', utf8('\ufeffa')],
+    ['windows-1252 with a mark of UTF-16', 'windows-1252', utf16('\ufeffa', true)],
+  ])('is never %s', (_, encoding, bytes) =>
+    expect(() => text(bytes, encoding)).toThrow(refused({ code: 'CSV_ENCODING' })),
+  );
+});
+
+describe('a file of another kind', () => {
+  it.each<[string, string]>([
+    ['PK\u0003\u0004\u0014', 'ZIP'],
+    ['\u00d0\u00cf\u0011\u00e0\u00a1', 'spreadsheet'],
+    ['\u001f\u008b\b', 'gzip'],
+    ['BZh91AY', 'bzip2'],
+    ['\u00fd7zXZ\0', 'xz'],
+    ['(\u00b5/\u00fd$', 'zstd'],
+    ['7z\u00bc\u00af\u0027', '7z'],
+    ['PAR1\u0015', 'Parquet'],
+    ['SQLite format 3\0', 'SQLite'],
+    ['%PDF-1.7', 'PDF'],
+    ['{\\rtf1', 'RTF'],
+    ['{1:F01BANKDEFFAXXX', 'SWIFT'],
+    ['<?xml version="1.0"?>', 'XML'],
+    ['  <Document xmlns="x">', 'XML'],
+    ['<!DOCTYPE html>', 'HTML'],
+    [':20:STATEMENT\r\n:25:1', 'MT940'],
+    ['<table><tr><td>', 'HTML, as some programs'],
+    ['OFXHEADER:100\r\n', 'OFX'],
+    ['!Type:Bank\nD12/31/2024', 'QIF'],
+    ['01,122099999,123456789,040621,0200,1,65,,2/', 'BAI2'],
+    ['101 091000019 1234567892412310830A094101FEDERAL', 'NACHA'],
+    ["UNA:+.? 'UNB+UNOA:3", 'EDIFACT'],
+    ['[{"id":1}]', 'JSON'],
+    ['{"rows":[]}', 'JSON'],
+  ])('is refused by what it is: %j', (start, kind) => {
+    const bytes = Uint8Array.from(start, (c) => c.charCodeAt(0));
+    for (const encoding of [null, 'windows-1252', 'utf-8'] as const)
+      expect(() => text(bytes, encoding)).toThrow(
+        encoding === 'utf-8' && /[\u0080-\u00ff]/.test(start)
+          ? refused({ code: 'CSV_NOT_A_TABLE' })
+          : refused({ code: 'CSV_NOT_A_TABLE', kind: expect.stringContaining(kind) }),
+      );
+  });
+
+  it('is refused where mainframes wrote it', () => {
+    // "reference,amount" and a line end in code page 500.
+    const hex = '998586859985958385' + '6b' + '8194968495a3' + '25';
+    const bytes = Uint8Array.from(hex.match(/../g)!, (byte) => Number.parseInt(byte, 16));
+    expect(() => text(bytes)).toThrow(/^b\.csv: the file is in EBCDIC/);
+  });
+
+  it('is not seen in tables that only begin alike', () => {
+    for (const table of ['[id],name\n', 'PK,name\n1,2', '{id},x', 'BZ,h\n', '%,x\n'])
+      expect(text(utf8(table))).toBe(table);
+  });
+});
+
+it('never throws anything but a typed error, whatever the bytes and what is declared', () => {
+  fc.assert(
+    fc.property(fc.uint8Array({ maxLength: 40 }), fc.constantFrom(null, ...ENCODINGS), (bytes, encoding) => {
+      try {
+        expect(typeof text(bytes, encoding)).toBe('string');
+      } catch (error) {
+        expect(error).toBeInstanceOf(ConcordatError);
+      }
+    }),
+  );
+});

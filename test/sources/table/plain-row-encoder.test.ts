@@ -1,0 +1,118 @@
+import { expect, it } from 'vitest';
+import { toHex } from '../../../src/crypto/encoding/bytes.js';
+import { SipHasher, sipHash128 } from '../../../src/crypto/hashes/siphash.js';
+import { RowFingerprinter } from '../../../src/data/paged/row-prints.js';
+import { writeKey, writeRecord } from '../../../src/data/records/record.js';
+import { defineSchema } from '../../../src/data/schema/schema-json.js';
+import { defineDialect, PLAIN_DIALECT } from '../../../src/sources/dialects/dialect.js';
+import { readCell } from '../../../src/sources/table/cell.js';
+import { PlainRowEncoder } from '../../../src/sources/table/plain-row-encoder.js';
+
+const TEXTS = [
+  ...[7, 8, 15, 23, 31, 32, 39, 47, 48].flatMap((bits) =>
+    [-1, 0, 1].flatMap((by) => [`${2 ** bits + by}`, `-${2 ** bits + by}`]),
+  ),
+  ...[
+    '',
+    ' ',
+    '0',
+    '-0',
+    '-0.00',
+    '-',
+    '1.',
+    '.5',
+    '1.5',
+    '1.234',
+    '1,234',
+    '007',
+    '1e3',
+    '999999999999999',
+    '9007199254740993',
+  ],
+  ...['0001-01-01', '0000-01-01', '9999-12-31', '2023-02-29', '2024-02-29', '1969-12-31'].flatMap((day) =>
+    ['', 'T00:00:00Z', 'T23:59:59.999Z', 'T23:59:60Z', 'T24:00:00Z', 'T01:00:00+01:00'].map(
+      (time) => day + time,
+    ),
+  ),
+  ...[
+    'true',
+    'false',
+    'a',
+    ' a',
+    'A',
+    'é',
+    'e\u0301',
+    '\u212b',
+    '\u07ff\u0800€',
+    '😀',
+    '\ud800',
+    '\u007f',
+    '\u0085',
+    '\t',
+    '\u0000',
+  ],
+  ...[127, 128, 300, 301].map((length) => 'x'.repeat(length)),
+  'é'.repeat(151),
+];
+const DIALECTS = [
+  PLAIN_DIALECT,
+  ...[
+    { delimiter: ';', zone: '+02:00', dateFormats: ['d.M.yyyy'] },
+    { decimal: ',', thousands: '.' },
+    { nulls: ['0', 'a'] },
+  ].map((json) => defineDialect(json)),
+];
+
+it.each([
+  { type: 'integer' },
+  { type: 'integer', min: '-128', max: '127' },
+  { type: 'decimal', scale: 3 },
+  { type: 'date' },
+  { type: 'timestamp' },
+  { type: 'boolean' },
+  { type: 'enum', values: ['A', 'a', 'é'] },
+  { type: 'string', maxLength: 300 },
+  { type: 'string', normalise: ['trim', 'upper'] },
+])('the short way gives the bytes of the general one, or nothing: %j', (kind) => {
+  let taken = 0;
+  for (const optional of [false, true]) {
+    const fields = { cell: { ...kind, optional }, id: { type: 'integer' }, part: { type: 'string' } };
+    const schema = defineSchema({ name: 'cells', version: 1, absence: 'vote', key: ['part', 'id'], fields });
+    for (const dialect of DIALECTS) {
+      const plain = new PlainRowEncoder(schema, [0, 1, 2], dialect);
+      for (const cells of TEXTS.map((text) => [text, '5', 'p'])) {
+        const record = plain.record(cells);
+        if (!record) continue;
+        const values = schema.fields.map((field, i) => readCell(field, cells[i]!, dialect));
+        expect([record, plain.key()].map(toHex), cells[0]).toEqual(
+          [writeRecord(schema, values), writeKey(schema, values)].map(toHex),
+        );
+        taken++;
+      }
+    }
+  }
+  expect(taken).toBeGreaterThan(8);
+});
+
+const key = Uint8Array.from({ length: 16 }, (_, i) => i);
+
+it('a fingerprint is SipHash at every length', () => {
+  const hasher = new SipHasher(key);
+  for (const words of [0, 1, 5, 31, 32, 33, 8000]) {
+    const message = new Uint8Array(8 * words).map((_, i) => 7 * i);
+    hasher.message.set(new Uint32Array(message.buffer));
+    expect(new Uint8Array(hasher.hash(words).slice().buffer)).toEqual(sipHash128(key, message));
+  }
+});
+
+it('fingerprints tell where a cell ends and whether it is typed; a row that is too long has none', () => {
+  const prints = new RowFingerprinter(key, [0, 1]);
+  const all = [
+    ['ab', ''],
+    ['a', 'b'],
+    ['a', 'b\0'],
+    ['a', '\u0162'],
+  ].flatMap((cells) => [undefined, [true]].map((typed) => prints.fingerprint(cells, typed)!.join()));
+  expect(new Set(all).size).toBe(8);
+  expect(prints.fingerprint(['x'.repeat(32_000), ''], undefined)).toBeNull();
+});
