@@ -21,7 +21,7 @@ import {
 import { type RootSignature, signRoot } from './protocol/seal/receipts/cose.js';
 import { type OutcomeDetails, outcomeDetails } from './report/model/outcome-details.js';
 import type { Report } from './report/model/report.js';
-import { adversaryNamed } from './sim/adversaries/adversaries.js';
+import { resolveAdversary } from './sim/adversaries/adversaries.js';
 import type { Adversary } from './sim/adversaries/strategy/adversary.js';
 import { networkPreset } from './sim/network/presets.js';
 import { type ProofOptions, proverOf } from './sim/run/proof-options.js';
@@ -159,7 +159,7 @@ export async function reconcile(options: ReconcileOptions): Promise<ReconcileOut
     const index = banks.findIndex((bank) => bank.id === id);
     if (index < 0)
       optionError('adversaries', `names "${id}", which is none of ${banks.map((b) => b.id).join(', ')}`);
-    adversaries.set(index, adversaryNamed(adversary));
+    adversaries.set(index, resolveAdversary(adversary));
   }
   const { reportOf = null } = options;
   const told = banks.findIndex(({ id }) => id === reportOf);

@@ -10,7 +10,7 @@ export async function strategiesBefore(folder) {
   const from = (path) => import(join(folder, 'dist', `${path}.js`));
   const [
     { defineAdversary },
-    { dealFrom, draftsSeen, ownData, readAs, redealing },
+    { dealFrom, trackDrafts, ownData, readAs, redealing },
     { deal },
     { claimsDigest, dealingContext, slicesStatement },
     { dealingShape },
@@ -37,9 +37,10 @@ export async function strategiesBefore(folder) {
     memory.set(name, bank.chain.epoch);
     return news;
   };
-  const decidedBy = (heard) =>
-    (heard?.type === 'certificate' || heard?.type === 'release') && heard.certificate.phase === 'commit'
-      ? heard.certificate.value
+  const decidedBy = (received) =>
+    (received?.type === 'certificate' || received?.type === 'release') &&
+    received.certificate.phase === 'commit'
+      ? received.certificate.value
       : null;
   const altering = (type, alter) => (outgoing, context) =>
     outgoing.map((send) => {
@@ -51,7 +52,7 @@ export async function strategiesBefore(folder) {
 
   const strategies = {
     'early-slices-flood': (outgoing, context) => {
-      if (context.heard?.type !== 'open' || !once(context, 'flooded')) return outgoing;
+      if (context.received?.type !== 'open' || !once(context, 'flooded')) return outgoing;
       const { bank, index, manifest, encode } = context;
       const { epoch } = bank.chain;
       const slice = { index: 0, fragment: new Uint8Array(1 << 23), proof: [], share: 1n };
@@ -69,9 +70,9 @@ export async function strategiesBefore(folder) {
       return [...outgoing, ...flood];
     },
     beggar: (outgoing, context) => {
-      const { heard, bank, encode, sign } = context;
-      const value = decidedBy(heard) ?? (heard?.type === 'seal' ? heard.seal.commit.value : null);
-      if (!value || !once(context, `begged/${heard.type === 'seal'}`)) return outgoing;
+      const { received, bank, encode, sign } = context;
+      const value = decidedBy(received) ?? (received?.type === 'seal' ? received.seal.commit.value : null);
+      if (!value || !once(context, `begged/${received.type === 'seal'}`)) return outgoing;
       const { epoch } = bank.chain;
       const messages = [
         { type: 'want', epoch, value, signature: sign(requests.wantStatement({ epoch, value })) },
@@ -131,8 +132,8 @@ export async function strategiesBefore(folder) {
         return { header, parcel: { slice: slice && { ...slice, fragment }, share } };
       };
     }),
-    'padded-amendment': (outgoing, context) => {
-      const drafts = draftsSeen(outgoing, context);
+    'padded-inclusion-request': (outgoing, context) => {
+      const drafts = trackDrafts(outgoing, context);
       const said = outgoing.filter(({ bytes }) => context.decode(bytes).type !== 'commitment');
       const pad = altering('amendment', (message) => {
         const { epoch, slot } = message;
@@ -146,9 +147,9 @@ export async function strategiesBefore(folder) {
       return pad(said, context);
     },
     'long-sketch': (outgoing, context) => {
-      const { heard, manifest, suite, bank, sign } = context;
-      if (heard?.type !== 'open') return outgoing;
-      const opened = openedBy({ manifest, suite, chain: bank.chain }, heard.view, heard.proof);
+      const { received, manifest, suite, bank, sign } = context;
+      if (received?.type !== 'open') return outgoing;
+      const opened = openedBy({ manifest, suite, chain: bank.chain }, received.view, received.proof);
       const lengthen = altering('commitment', (message) => {
         const symbols = ownData(context).keyed(opened.key).sketch.symbols(0, MANY);
         symbols.fill(7, symbols.length - 20);
@@ -158,10 +159,10 @@ export async function strategiesBefore(folder) {
       return lengthen(outgoing, context);
     },
     straggler: (outgoing, context) => {
-      const { bank, manifest, heard, encode, sign, decode } = context;
-      const drafts = draftsSeen(outgoing, context);
+      const { bank, manifest, received, encode, sign, decode } = context;
+      const drafts = trackDrafts(outgoing, context);
       const kept = outgoing.filter(({ bytes }) => !['commitment', 'amendment'].includes(decode(bytes).type));
-      const value = decidedBy(heard);
+      const value = decidedBy(received);
       const draft = [...drafts.values()].at(-1);
       if (!value || !draft || !once(context, 'strayed')) return kept;
       const { epoch } = bank.chain;
@@ -179,9 +180,9 @@ export async function strategiesBefore(folder) {
       return [...kept, ...asking];
     },
     'greedy-leader': (outgoing, context) => {
-      const { heard, input, encode, sign } = context;
-      if (heard?.type !== 'commitment') return outgoing;
-      const { epoch, view } = heard.sketch;
+      const { received, input, encode, sign } = context;
+      if (received?.type !== 'commitment') return outgoing;
+      const { epoch, view } = received.sketch;
       const asked = { epoch, view, count: 2 * context.manifest.parameters.maxDifferences - 256 };
       const bytes = encode({ type: 'symbols', ...asked, signature: sign(requests.symbolsStatement(asked)) });
       const sent = outgoing.filter((send) => context.decode(send.bytes).type !== 'symbols');

@@ -25,7 +25,7 @@ const { before, only, records, seeds } = parseArgs({
 /** Times an honest run's bytes that a liar may cost in a view. */
 const MOST = 5;
 /** Bytes of one sender that a bank may keep before it can check them. */
-const MOST_KEPT = 2 ** 25;
+const MAX_BUFFERED_BYTES = 2 ** 25;
 /** Strategies that may cost more: docs/costs.md says why. */
 const EXCEPTIONS = new Set(['straggler', 'greedy-leader']);
 const BANKS = [0, 1, 2, 3];
@@ -52,7 +52,7 @@ for (const name of names) {
   cells.push(most('views'), most('slower').toFixed(1));
   console.log(`| \`${name}\` | ${cells.join(' | ')} | ${kept.toLocaleString('en')} |`);
   const isTooMuch = after.some((cost) => cost.times > MOST * cost.views);
-  if ((isTooMuch && !EXCEPTIONS.has(name)) || kept > MOST_KEPT) process.exitCode = 1;
+  if ((isTooMuch && !EXCEPTIONS.has(name)) || kept > MAX_BUFFERED_BYTES) process.exitCode = 1;
 }
 
 /** What a version of the package has to offer, with one consortium for all runs, whose keys take long to make. */
@@ -107,11 +107,11 @@ function run({ sim, suite, network, consortium }, strategy, liar, books, seed = 
       sent[from] += bytes.length;
     },
   });
-  const { oracle } = simulation;
-  const onKept = oracle.onKept?.bind(oracle);
-  oracle.onKept = (bank, of, bytes) => {
+  const { checker } = simulation;
+  const onBuffered = checker.onBuffered?.bind(checker);
+  checker.onBuffered = (bank, of, bytes) => {
     kept = Math.max(kept, bytes);
-    onKept?.(bank, of, bytes);
+    onBuffered?.(bank, of, bytes);
   };
   const epochs = [simulation.runEpoch(), simulation.runEpoch(books[1])];
   return {

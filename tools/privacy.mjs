@@ -24,8 +24,8 @@ import { signRoot } from '../dist/protocol/seal/receipts/cose.js';
 import { ReceiptIssuer } from '../dist/protocol/seal/receipts/issuer.js';
 import { sealCodec } from '../dist/protocol/seal/seal.js';
 import { defaultSuite } from '../dist/protocol/signing/default-suite.js';
-import { guessing } from '../dist/sim/adversaries/oprf/guessers.js';
-import { combined } from '../dist/sim/adversaries/strategy/combined.js';
+import { guessingAttack } from '../dist/sim/adversaries/oprf/guessers.js';
+import { combineAdversaries } from '../dist/sim/adversaries/strategy/combined.js';
 import { adversaries, networkPreset, Random, Simulation } from '../dist/sim/index.js';
 import { GuessSearch } from '../dist/sim/run/guess-search.js';
 
@@ -102,14 +102,14 @@ function run(profile, byzantine = new Map(), afterEpoch = () => {}) {
     network: networkPreset('synchronous', { banks: BANKS }),
     suite,
     seed: 1,
-    guessing: profile === 'private' ? LIMITS : undefined,
+    oprf: profile === 'private' ? LIMITS : undefined,
     onSend: (from, to, bytes) => sent.push({ from, to, bytes }),
   });
   const epochs = [];
   for (const epoch of upTo(EPOCHS)) {
     const chain = simulation.chainOf(0);
     const record = simulation.runEpoch(epoch === 0 ? undefined : datasetsIn(epoch));
-    if (simulation.oracle.violations.length > 0) throw new Error(simulation.oracle.violations[0]);
+    if (simulation.checker.violations.length > 0) throw new Error(simulation.checker.violations[0]);
     epochs.push({ consortium: simulation.consortium, suite, chain, record, sent });
     sent = [];
     afterEpoch(epochs);
@@ -163,16 +163,16 @@ function byzantineBanks(profile, banks, strategies) {
   const guesser = {
     name: 'guesser',
     records: (dataset, { index }) => committed.set(index, dataset).get(index),
-    tags: guessing({
+    oprf: guessingAttack({
       guesses: () =>
         [
           ...[...committed.values()].flatMap(({ entries }) => entries),
           ...secrets.flatMap(({ account }) => (known.has(account) ? [] : candidates[account])),
         ].flatMap(({ keyDigest, digest }) => [keyDigest, digest]),
-      onBought: (digest, witness) => bought.set(toHex(digest), witness),
+      onEvaluated: (digest, witness) => bought.set(toHex(digest), witness),
     }),
   };
-  const strategy = combined([...strategies.map((name) => adversaries[name]), guesser]);
+  const strategy = combineAdversaries([...strategies.map((name) => adversaries[name]), guesser]);
   const epochs = run(profile, new Map(banks.map((bank) => [bank, strategy])), (sofar) => {
     const led = sofar.findLast(({ chain }) => banks.includes(chain.schedule[0]));
     if (profile !== 'private' || !led) return;
@@ -250,7 +250,7 @@ function outsider(profile) {
 
 const ATTACKERS = {
   'a curious member': curiousMember,
-  'a Byzantine leader': (profile) => byzantineBanks(profile, [6], ['two-opens']),
+  'a Byzantine leader': (profile) => byzantineBanks(profile, [6], ['two-new-views']),
   'f colluding banks': (profile) => byzantineBanks(profile, [5, 6], ['key-lister']),
   'an outsider': outsider,
 };

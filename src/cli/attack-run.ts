@@ -27,10 +27,10 @@ import { messageCodec } from '../protocol/wire/message-codec.js';
 import type { Message } from '../protocol/wire/messages.js';
 import { INCARNATION_LENGTH } from '../protocol/wire/requests.js';
 import type { CheckpointOffer } from '../protocol/wire/settling-messages.js';
-import { type Adversary, attackTools } from '../sim/adversaries/strategy/adversary.js';
+import { type Adversary, createAttackTools } from '../sim/adversaries/strategy/adversary.js';
 import { BankNode } from '../sim/hosts/bank-node.js';
-import { StatementWatch } from '../sim/invariants/statements.js';
-import { messageReader } from '../sim/network/message-reader.js';
+import { EquivocationChecker } from '../sim/invariants/statements.js';
+import { createMessageReader } from '../sim/network/message-reader.js';
 import type { NodeEffects } from '../sim/network/world.js';
 
 /** What a sparring partner is to do. */
@@ -62,8 +62,8 @@ export class Bout {
   readonly #links: PeerTransport;
   readonly #roll: RollCall;
   readonly #referee: Referee;
-  readonly #statements: StatementWatch;
-  readonly #read: ReturnType<typeof messageReader>;
+  readonly #statements: EquivocationChecker;
+  readonly #read: ReturnType<typeof createMessageReader>;
   readonly #timers = new Timers(nodeClock, (id) => this.#step((node) => node.timer(id)));
   readonly #played: Played[] = [];
   readonly #violations = new Set<string>();
@@ -86,9 +86,9 @@ export class Bout {
     const ids = manifest.banks.map(({ id }) => id);
     this.#manifest = manifest;
     this.#roll = new RollCall(manifest);
-    this.#read = messageReader(manifest.size);
+    this.#read = createMessageReader(manifest.size);
     this.#referee = new Referee(manifest, setup.suite, chain, (seal) => this.#onSealed(seal));
-    this.#statements = new StatementWatch({ ids }, (guarantee, text) =>
+    this.#statements = new EquivocationChecker({ ids }, (guarantee, text) =>
       this.#violations.add(`${guarantee}: ${text}`),
     );
     this.#links = makeLinks({
@@ -174,7 +174,7 @@ export class Bout {
       index,
       accomplices,
       random: fork(`records/${epoch}/${index}`),
-      common: fork(`accomplices/${epoch}`),
+      sharedRandom: fork(`accomplices/${epoch}`),
     };
     const dataset = adversary.records?.(books, lying) ?? books;
     this.#round = { epoch, dataset };
@@ -196,7 +196,7 @@ export class Bout {
         suite,
         accomplices,
         random: fork(`attack/${epoch}/${index}`),
-        ...attackTools(manifest, secrets, suite),
+        ...createAttackTools(manifest, secrets, suite),
       },
       reconcile: reconcileOutcome,
       prove: (request) => ({

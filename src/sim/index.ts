@@ -33,24 +33,24 @@ export type {
   StatisticsReport,
   SuspicionReport,
 } from '../report/model/report.js';
-export { adversaries, adversaryNamed } from './adversaries/adversaries.js';
+export { adversaries, resolveAdversary } from './adversaries/adversaries.js';
 export {
   type AdversarialSend,
   type Adversary,
   type AdversaryError,
   type AttackContext,
-  type Core,
+  type ByzantineCore,
   type CoreContext,
   defineAdversary,
   type RecordsContext,
 } from './adversaries/strategy/adversary.js';
-export { combined } from './adversaries/strategy/combined.js';
-export { type Trigger, triggered } from './adversaries/strategy/triggers.js';
+export { combineAdversaries } from './adversaries/strategy/combined.js';
+export { type Trigger, withTrigger } from './adversaries/strategy/triggers.js';
 export { type CompareOptions, compare } from './comparison/compare.js';
 export type { Comparison, ComparisonRow, Expectation, OperationsRow } from './comparison/rows.js';
 export { falsifyRecord, misstateField } from './datasets/falsify.js';
 export {
-  type Generated,
+  type GeneratedDatasets,
   type GenerateEpochsOptions,
   type GenerateError,
   type GenerateOptions,
@@ -66,8 +66,8 @@ export {
 } from './decisions/simulate-decision.js';
 export type { CrashPoint, Outage } from './hosts/crash-point.js';
 export { Simulation, type SimulationOptions } from './hosts/simulation.js';
-export type { SimulatedGuessing, TagCrash } from './hosts/tag-options.js';
-export { Oracle, type OracleFacts, type PrivacyFacts } from './invariants/oracle.js';
+export type { OprfCrashPoint, SimulatedOprfOptions } from './hosts/tag-options.js';
+export { type CheckerFacts, InvariantChecker, type PrivacyFacts } from './invariants/oracle.js';
 export type { Flow, Timeline } from './metrics/timeline.js';
 export {
   type Instability,

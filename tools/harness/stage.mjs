@@ -22,8 +22,8 @@ import { manifestDocument, readSeal } from '../../dist/protocol/seal/documents.j
 import { checkSeal } from '../../dist/protocol/seal/seal.js';
 import { defaultSuite } from '../../dist/protocol/signing/default-suite.js';
 import { csvLine } from '../../dist/report/csv-text.js';
-import { StatementWatch, saidIn } from '../../dist/sim/invariants/statements.js';
-import { messageReader } from '../../dist/sim/network/message-reader.js';
+import { EquivocationChecker, signaturesIn } from '../../dist/sim/invariants/statements.js';
+import { createMessageReader } from '../../dist/sim/network/message-reader.js';
 import { booksOf, idsOf, parametersOf } from '../../test/campaign/epochs/change.js';
 import { DISK, Member } from './member.mjs';
 import { Network } from './network.mjs';
@@ -61,8 +61,10 @@ export class Stage {
     const { transport, namespaces } = this.options;
     const ids = idsOf(banks);
     this.scenario = scenario;
-    this.#watch = new StatementWatch({ ids }, (guarantee, text) => this.faults.add(`${guarantee}: ${text}`));
-    this.#read = messageReader(banks);
+    this.#watch = new EquivocationChecker({ ids }, (guarantee, text) =>
+      this.faults.add(`${guarantee}: ${text}`),
+    );
+    this.#read = createMessageReader(banks);
     this.network = new Network(banks, namespaces, new Random(seed).fork('network'));
     const keys = this.#found(ids);
     const manifest = manifestDocument(this.consortium.manifest);
@@ -167,7 +169,7 @@ export class Stage {
     const message = this.#read(bytes);
     if (!message) return this.expect(false, `bank-${bank} sent what is no message`);
     this.sent = { messages: this.sent.messages + 1, bytes: this.sent.bytes + bytes.length };
-    if (saidIn(message).length > 0) this.signers.add(bank);
+    if (signaturesIn(message).length > 0) this.signers.add(bank);
     this.#watch.onMessage(bank, message);
   }
 

@@ -7,7 +7,7 @@ import { inspect } from '../../node/service/inspect.js';
 import { messageTypeOf } from '../../protocol/wire/message-codec.js';
 import type { MessageType } from '../../protocol/wire/messages.js';
 import { jsonText } from '../../report/artifacts.js';
-import { strategyOf } from '../../sim/adversaries/strategy/observed.js';
+import { createTrackedAdversary } from '../../sim/adversaries/strategy/observed.js';
 import { usageError } from '../../system/errors.js';
 import { expectFile, replaceFile } from '../../system/output.js';
 import { STOP_SIGNALS } from '../../system/signals.js';
@@ -62,7 +62,7 @@ const triggerSchema = v.pipe(
     v.strictObject({ kind: v.literal('chance'), share: v.pipe(v.number(), v.minValue(0), v.maxValue(1)) }),
     v.strictObject({
       kind: v.literal('after'),
-      heard: v.custom<MessageType>(isType, 'heard is no type of message'),
+      received: v.custom<MessageType>(isType, 'received is not a message type'),
     }),
   ]),
 );
@@ -73,7 +73,7 @@ export async function spar(strategies: readonly string[], flags: SparFlags): Pro
   if (!trigger.success) usageError(`--trigger: ${trigger.issues[0].message}`);
   const say = sayBeside(flags);
   const acted = new Set<string>();
-  const adversary = strategyOf({ strategies, trigger: trigger.output }, acted);
+  const adversary = createTrackedAdversary({ strategies, trigger: trigger.output }, acted);
   expectFile(flags.report);
   // It needs no store, and touches none.
   const { setup, mistakes } = await inspect(flags.config, { log: 'init' });

@@ -2,7 +2,7 @@ import { loadBls } from '../../crypto/bls/bls-load.js';
 import { equalBytes } from '../../crypto/encoding/bytes.js';
 import { loadRistretto } from '../../crypto/oprf/ristretto-load.js';
 import type { Dataset } from '../../data/records/dataset.js';
-import type { SimulatedGuessing } from '../../sim/hosts/tag-options.js';
+import type { SimulatedOprfOptions } from '../../sim/hosts/tag-options.js';
 import { defaultStatistics, PROFILES, type Profile, type StatisticsMode } from '../config/parameters.js';
 import { profileFault } from '../config/profile.js';
 import type { ProofsMode } from '../config/proof-terms.js';
@@ -47,7 +47,7 @@ export function oprfLimitsOf(
   { profile = 'shared', oprfBudget, oprfAllowance }: ProfileOptions,
   faults: number,
   epochs: readonly (readonly Dataset[])[],
-): SimulatedGuessing | undefined {
+): SimulatedOprfOptions | undefined {
   if (!PROFILES.includes(profile)) optionError('profile', 'is neither shared nor private');
   if (profile === 'shared') {
     for (const [option, value] of Object.entries({ oprfBudget, oprfAllowance }))

@@ -1,9 +1,9 @@
 import { ConcordatError } from '../../crypto/encoding/error.js';
-import { claimant, keyLister, keySplitter, lateClaimant, twoOpens } from './data/claims.js';
+import { claimant, keyLister, keySplitter, lateClaimant, twoNewViews } from './data/claims.js';
 import { copycat } from './data/copycat.js';
 import { feignedLack } from './data/disclosure.js';
 import { disputeStorm } from './data/dispute-storm.js';
-import { censor, lateThin, reticent } from './data/inclusion.js';
+import { censor, lateInclusion, reticent } from './data/inclusion.js';
 import { collude, falseAttestation, falsify, garbageSketch, lyingLeader } from './data/lies.js';
 import { falseRowCommitment, forgeProof, withholdProof } from './data/proofs.js';
 import { badShares, corruptSlices, evidenceBomb, splitSlices } from './data/slices.js';
@@ -27,17 +27,17 @@ import { flood } from './messages/flood.js';
 import { crash, delay, drip, silent, withholdSlices } from './messages/omission.js';
 import { selectiveSend } from './messages/selective-send.js';
 import { certificateEcho, privateVote, splitVote } from './messages/votes.js';
-import { heavyProof, heavySlices, longSketch, paddedAmendment, straggler } from './messages/weight.js';
+import { heavyProof, heavySlices, longSketch, paddedInclusionRequest, straggler } from './messages/weight.js';
 import { badServer } from './oprf/bad-server.js';
 import { budgetThief } from './oprf/budget-thief.js';
-import { falseWitness, oldKey } from './oprf/false-tags.js';
-import { bookOfGuesses, greedyGuesser } from './oprf/guessers.js';
+import { falseOprfElement, oldKey } from './oprf/false-tags.js';
+import { greedyGuesser, guessedRecords } from './oprf/guessers.js';
 import type { Adversary, AdversaryError } from './strategy/adversary.js';
 
-const OF_TAGS = [greedyGuesser, bookOfGuesses, badServer, budgetThief, oldKey, falseWitness];
+const OPRF_ADVERSARIES = [greedyGuesser, guessedRecords, badServer, budgetThief, oldKey, falseOprfElement];
 
 /** Names of the strategies that act only under the private profile. */
-export const TAG_STRATEGIES: readonly string[] = OF_TAGS.map(({ name }) => name);
+export const OPRF_STRATEGIES: readonly string[] = OPRF_ADVERSARIES.map(({ name }) => name);
 
 /** The built-in strategies by name. */
 export const adversaries: Readonly<Record<string, Adversary>> = Object.freeze(
@@ -60,7 +60,7 @@ export const adversaries: Readonly<Record<string, Adversary>> = Object.freeze(
       falseAttestation,
       censor,
       twoFaced,
-      lateThin,
+      lateInclusion,
       copycat,
       feignedLack,
       forgeStats,
@@ -82,7 +82,7 @@ export const adversaries: Readonly<Record<string, Adversary>> = Object.freeze(
       beggar,
       claimant,
       lateClaimant,
-      twoOpens,
+      twoNewViews,
       keyLister,
       keySplitter,
       reticent,
@@ -90,7 +90,7 @@ export const adversaries: Readonly<Record<string, Adversary>> = Object.freeze(
       confide,
       heavyProof,
       heavySlices,
-      paddedAmendment,
+      paddedInclusionRequest,
       longSketch,
       straggler,
       swapJustification,
@@ -101,7 +101,7 @@ export const adversaries: Readonly<Record<string, Adversary>> = Object.freeze(
       forgeProof,
       falseRowCommitment,
       withholdProof,
-      ...OF_TAGS,
+      ...OPRF_ADVERSARIES,
     ].map((adversary) => [adversary.name, adversary]),
   ),
 );
@@ -110,7 +110,7 @@ export const adversaries: Readonly<Record<string, Adversary>> = Object.freeze(
  * The strategy of this name, or the one given.
  * @throws {@link AdversaryError} `ADVERSARY_UNKNOWN`, naming those there are.
  */
-export function adversaryNamed(adversary: string | Adversary): Adversary {
+export function resolveAdversary(adversary: string | Adversary): Adversary {
   if (typeof adversary !== 'string') return adversary;
   const known = Object.keys(adversaries);
   const found = Object.hasOwn(adversaries, adversary) ? adversaries[adversary] : undefined;

@@ -3,7 +3,7 @@ import { type NaiveOptions, runNaive } from './naive.js';
 
 const QUALITY = 9;
 /** Canonical bytes that are compressed without being asked for, at most: less than a second's work. */
-const UNASKED_BYTES = 2 << 20;
+const DEFAULT_COMPRESSION_LIMIT = 2 << 20;
 
 /**
  * Bytes on the wire of naive broadcast in which every message of records is compressed by brotli (RFC 7932) at quality 9.
@@ -24,7 +24,7 @@ function isSmall({ datasets }: NaiveOptions): boolean {
   for (const { entries } of new Set(datasets))
     for (const { bytes } of entries) {
       size += bytes.length;
-      if (size > UNASKED_BYTES) return false;
+      if (size > DEFAULT_COMPRESSION_LIMIT) return false;
     }
   return true;
 }

@@ -43,7 +43,7 @@ export const naiveCodec: Codec<NaiveMessage> = union<NaiveWire>({
  * Encodes the messages of one naive broadcast, each once. Receivers get the very bytes that the sender made, so what
  * they say is looked up here and not decoded again by each: a simulation of many banks would do little else.
  */
-export class NaiveMail {
+export class NaiveMessages {
   readonly #messages = new WeakMap<Uint8Array, NaiveMessage>();
   readonly #chunks = new Map<Dataset, readonly Uint8Array[]>();
 

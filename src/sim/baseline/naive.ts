@@ -6,7 +6,7 @@ import { maxBytesPerBank, type Traffic } from '../../protocol/local/traffic.js';
 import type { NetworkModel } from '../network/network.js';
 import type { TraceEvent } from '../network/trace.js';
 import { type NodeEffects, type RunEnd, type SimNode, World } from '../network/world.js';
-import { NaiveMail } from './naive-mail.js';
+import { NaiveMessages } from './naive-mail.js';
 import { NaiveUnion } from './naive-union.js';
 
 /** What {@link runNaive} is told. */
@@ -64,28 +64,28 @@ export function runNaive(options: NaiveOptions): NaiveResult {
   const { datasets, faults, network, random } = options;
   expectTolerance(datasets.length, faults);
   const silent = new Set(options.silent ?? []);
-  const mail = new NaiveMail(options.pack);
+  const messages = new NaiveMessages(options.pack);
   const union = new NaiveUnion(datasets);
   const nodes = datasets.map(
     (_, self) =>
-      new NaiveBank({ datasets, self, quorum: quorum(datasets.length, faults), network, mail, union }),
+      new NaiveBank({ datasets, self, quorum: quorum(datasets.length, faults), network, messages, union }),
   );
   const world = new World({
     nodes: nodes.map((node, i) => (silent.has(i) ? SILENT : node)),
     network,
     random,
-    label: (bytes) => mail.read(bytes).type,
+    label: (bytes) => messages.read(bytes).type,
     ...(options.onTrace && { onTrace: options.onTrace }),
   });
   const end = world.run({ maxTimeMs: Number.MAX_SAFE_INTEGER, maxEvents: MAX_EVENTS });
-  const speaking = nodes.filter((_, i) => !silent.has(i));
-  const digest = speaking[0]?.agreedDigest ?? null;
-  const agreed = end === 'quiet' && digest !== null && speaking.every((node) => node.holds(digest));
+  const active = nodes.filter((_, i) => !silent.has(i));
+  const digest = active[0]?.agreedDigest ?? null;
+  const agreed = end === 'quiet' && digest !== null && active.every((node) => node.holds(digest));
   const { traffic } = world;
   return {
     agreed,
     digest: agreed ? digest : null,
-    records: agreed ? speaking[0]!.records : [],
+    records: agreed ? active[0]!.records : [],
     ...traffic.total,
     maxPerBank: maxBytesPerBank(traffic),
     traffic,
@@ -103,7 +103,7 @@ interface NaiveBankOptions {
   readonly self: number;
   readonly quorum: number;
   readonly network: NetworkModel;
-  readonly mail: NaiveMail;
+  readonly messages: NaiveMessages;
   readonly union: NaiveUnion;
 }
 
@@ -144,14 +144,14 @@ class NaiveBank implements SimNode {
   }
 
   start(): NodeEffects {
-    const { datasets, self, mail } = this.options;
+    const { datasets, self, messages: mail } = this.options;
     const chunks = mail.recordMessages(datasets[self]!);
     const { send, timers } = this.#proceed();
     return { send: [...chunks.flatMap((chunk) => this.#toAll(chunk)), ...send], timers };
   }
 
   message(from: number, bytes: Uint8Array): NodeEffects {
-    const message = this.options.mail.read(bytes);
+    const message = this.options.messages.read(bytes);
     if (message.type === 'digest') {
       // The network may reorder what a bank said first and what it said in the end.
       if (message.round > (this.#digests[from]?.round ?? 0)) this.#digests[from] = message;
@@ -176,7 +176,7 @@ class NaiveBank implements SimNode {
   }
 
   #publish(): NodeEffects['send'] {
-    const { self, mail, union } = this.options;
+    const { self, messages: mail, union } = this.options;
     const { digest, records } = union.of(this.#complete);
     const round = (this.#digests[self]?.round ?? 0) + 1;
     this.#digests[self] = { round, digest };
@@ -186,7 +186,7 @@ class NaiveBank implements SimNode {
 
   /** 2Δ, and the time in which an uplink carries a data set like this bank's own to all others. */
   #patienceMs(): number {
-    const { datasets, self, network, mail } = this.options;
+    const { datasets, self, network, messages: mail } = this.options;
     const size = mail.recordMessages(datasets[self]!).reduce((sum, chunk) => sum + chunk.length, 0);
     const upload = Math.ceil((size * (datasets.length - 1)) / network.bandwidthBytesPerMs);
     return 2 * network.deltaMs + upload;

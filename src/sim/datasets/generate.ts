@@ -11,11 +11,11 @@ import { misstateField } from './falsify.js';
 import {
   addDisputes,
   addNoise,
+  type BankErrors,
   dissentersNeeded,
-  drawSlips,
+  drawErrors,
+  type ErrorSource,
   MAX_NOISE,
-  type SlipSource,
-  type Slips,
 } from './slips.js';
 
 /** What {@link generate} throws. */
@@ -53,7 +53,7 @@ export interface GenerateOptions {
 }
 
 /** A consortium's books, and what should be in them. */
-export interface Generated {
+export interface GeneratedDatasets {
   /** The schema of a book of payments. */
   readonly schema: Schema;
   /** One for each bank; a bank that does not err, Byzantine ones included, has `truth` itself. */
@@ -100,9 +100,9 @@ function paymentsWith(absence: Schema['absence']): Schema {
  *
  * @throws {@link GenerateError}
  */
-export function generate(options: GenerateOptions): Generated {
+export function generate(options: GenerateOptions): GeneratedDatasets {
   checkOptions(options);
-  return booksOf(drawTruth(options), options);
+  return datasetsOf(drawTruth(options), options);
 }
 
 /** What {@link generateEpochs} is told. */
@@ -122,7 +122,7 @@ export interface GenerateEpochsOptions extends GenerateOptions {
  *
  * @throws {@link GenerateError}
  */
-export function generateEpochs(options: GenerateEpochsOptions): Generated[] {
+export function generateEpochs(options: GenerateEpochsOptions): GeneratedDatasets[] {
   const { epochs, change } = options;
   checkOptions(options);
   checkCount('epochs', epochs);
@@ -130,8 +130,9 @@ export function generateEpochs(options: GenerateEpochsOptions): Generated[] {
   let last: Truth | undefined;
   return Array.from({ length: epochs }, (_, epoch) => {
     const own = { ...options, random: options.random.fork(`data/${epoch}`) };
-    last = last && change !== undefined ? changed(last, change, own.random.fork('changes')) : drawTruth(own);
-    return booksOf(last, own);
+    last =
+      last && change !== undefined ? changeTruth(last, change, own.random.fork('changes')) : drawTruth(own);
+    return datasetsOf(last, own);
   });
 }
 
@@ -147,29 +148,29 @@ function drawTruth(options: GenerateOptions): Truth {
   return { rows, truth: Dataset.fromRecords(schema, rows) };
 }
 
-function changed({ rows: earlier, truth }: Truth, share: number, random: Random): Truth {
+function changeTruth({ rows: earlier, truth }: Truth, share: number, random: Random): Truth {
   const rows = [...earlier];
   const places = random.shuffle([...rows.keys()]).slice(0, Math.round(rows.length * share));
   for (const place of places) rows[place] = misstateField(truth.schema, rows[place]!, random);
   return { rows, truth: truth.update({ records: places.map((place) => rows[place]!) }) };
 }
 
-function booksOf({ rows, truth }: Truth, options: GenerateOptions): Generated {
+function datasetsOf({ rows, truth }: Truth, options: GenerateOptions): GeneratedDatasets {
   const { banks, honest } = options;
   const { schema } = truth;
-  const slips = slipsIn({ schema, rows, honest }, options);
+  const slips = drawAllErrors({ schema, rows, honest }, options);
   const datasets = Array.from({ length: banks }, (_, bank) => {
     const own = slips.get(bank);
-    return own ? truth.update(changesBy(schema, rows, own)) : truth;
+    return own ? truth.update(toChanges(schema, rows, own)) : truth;
   });
   return { schema, datasets, truth };
 }
 
-function slipsIn(source: SlipSource, options: GenerateOptions): Slips {
+function drawAllErrors(source: ErrorSource, options: GenerateOptions): BankErrors {
   const { banks, records, random, divergence, disputed = 0, noise = 0 } = options;
   const draw = random.fork('slips');
   const extra = (place: number): Value[] => payment(place, draw);
-  const { slips, places } = drawSlips(source, Math.round(records * divergence), extra, draw);
+  const { slips, places } = drawErrors(source, Math.round(records * divergence), extra, draw);
   const others = random
     .fork('disputes')
     .shuffle([...source.rows.keys()].filter((place) => !places.has(place)));
@@ -185,7 +186,7 @@ function slipsIn(source: SlipSource, options: GenerateOptions): Slips {
 }
 
 /** What a bank's slips change of the truth: records altered or added, and, where one is null, missing. */
-function changesBy(
+function toChanges(
   schema: Schema,
   rows: readonly Value[][],
   slips: ReadonlyMap<number, readonly Value[] | null>,

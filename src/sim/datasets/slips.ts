@@ -8,10 +8,10 @@ import { misstateField, restateField } from './falsify.js';
  * What the banks have wrong: for each its rows by their place in the truth, null where it lacks the row; beyond the
  * truth, extras.
  */
-export type Slips = Map<number, Map<number, readonly Value[] | null>>;
+export type BankErrors = Map<number, Map<number, readonly Value[] | null>>;
 
 /** What slips are drawn from. */
-export interface SlipSource {
+export interface ErrorSource {
   readonly schema: Schema;
   /** Rows of the truth. */
   readonly rows: readonly (readonly Value[])[];
@@ -20,7 +20,7 @@ export interface SlipSource {
 }
 
 /** The slips of one bank, to be added to. */
-function slipsOf(slips: Slips, bank: number): Map<number, readonly Value[] | null> {
+function errorsOf(slips: BankErrors, bank: number): Map<number, readonly Value[] | null> {
   const own = slips.get(bank) ?? new Map<number, readonly Value[] | null>();
   slips.set(bank, own);
   return own;
@@ -32,16 +32,16 @@ function slipsOf(slips: Slips, bank: number): Map<number, readonly Value[] | nul
  * @param extra makes the record of a key that the truth lacks
  * @returns the slips, and the places of the truth that were drawn
  */
-export function drawSlips(
-  { schema, rows, honest }: SlipSource,
+export function drawErrors(
+  { schema, rows, honest }: ErrorSource,
   wrong: number,
   extra: (place: number) => readonly Value[],
   random: Random,
-): { readonly slips: Slips; readonly places: ReadonlySet<number> } {
-  const slips: Slips = new Map();
+): { readonly slips: BankErrors; readonly places: ReadonlySet<number> } {
+  const slips: BankErrors = new Map();
   const places = random.shuffle([...rows.keys()]).slice(0, wrong);
   for (const [i, place] of places.entries()) {
-    const own = slipsOf(slips, random.pick(honest));
+    const own = errorsOf(slips, random.pick(honest));
     if (i % 4 === 1) own.set(place, null);
     else if (i % 4 === 3) own.set(rows.length + i, extra(rows.length + i));
     else own.set(place, misstateField(schema, rows[place]!, random));
@@ -61,8 +61,8 @@ export const dissentersNeeded = (banks: number, faults: number): number =>
  * fields. So most banks have every single field right, though hardly two have the same record.
  */
 export function addDisputes(
-  slips: Slips,
-  { schema, rows, honest }: SlipSource,
+  slips: BankErrors,
+  { schema, rows, honest }: ErrorSource,
   places: readonly number[],
   dissenters: number,
   random: Random,
@@ -75,7 +75,7 @@ export function addDisputes(
       .slice(0, dissenters)
       .entries()) {
       const row = restateField(schema, rows[place]!, order[i % order.length]!, random);
-      slipsOf(slips, bank).set(place, row);
+      errorsOf(slips, bank).set(place, row);
     }
   }
 }
@@ -88,8 +88,8 @@ export const MAX_NOISE = 5;
  * otherwise. Up to eleven banks are off by different amounts.
  */
 export function addNoise(
-  slips: Slips,
-  { rows, honest }: SlipSource,
+  slips: BankErrors,
+  { rows, honest }: ErrorSource,
   places: readonly number[],
   field: number,
   random: Random,
@@ -98,7 +98,7 @@ export function addNoise(
   for (const place of places) {
     const drawn = random.shuffle([...offsets]);
     for (const [i, bank] of honest.entries()) {
-      const own = slipsOf(slips, bank);
+      const own = errorsOf(slips, bank);
       const row = own.has(place) ? own.get(place)! : rows[place]!;
       if (row !== null) own.set(place, row.with(field, (row[field] as bigint) + drawn[i % drawn.length]!));
     }

@@ -8,12 +8,17 @@ import type { Effects, Input, Output, TimerRequest } from '../../protocol/wire/e
 import { messageTypeOf } from '../../protocol/wire/message-codec.js';
 import type { Message } from '../../protocol/wire/messages.js';
 import type { ProofAnswer, ProofRequest } from '../../protocol/wire/proof-messages.js';
-import type { AdversarialSend, Adversary, AttackContext, Core } from '../adversaries/strategy/adversary.js';
+import type {
+  AdversarialSend,
+  Adversary,
+  AttackContext,
+  ByzantineCore,
+} from '../adversaries/strategy/adversary.js';
 import { wholeDraft } from '../adversaries/strategy/lying-draft.js';
-import { messageReader } from '../network/message-reader.js';
+import { createMessageReader } from '../network/message-reader.js';
 import type { NodeEffects, SimNode } from '../network/world.js';
 import type { CrashPoint } from './crash-point.js';
-import { HostStore } from './host-store.js';
+import { SimulatedStore } from './host-store.js';
 
 /** What a simulated host does for its bank and what it reports. */
 export interface BankNodeOptions {
@@ -38,7 +43,7 @@ export interface BankNodeOptions {
   /** Everything of an {@link AttackContext} that this node does not know by itself; null for an honest bank. */
   readonly tools: Omit<
     AttackContext,
-    'bank' | 'dataset' | 'input' | 'heard' | 'step' | 'now' | 'memory' | 'stop'
+    'bank' | 'dataset' | 'input' | 'received' | 'step' | 'now' | 'memory' | 'stop'
   > | null;
   readonly now: () => number;
   readonly onOutput: (bank: number, output: Output) => void;
@@ -49,7 +54,7 @@ export interface BankNodeOptions {
 /** The driver of one bank in a simulation: store, adversary and reconcile function between the core and the network. */
 export class BankNode implements SimNode {
   /** Written to before anything of the same step is sent. */
-  readonly #store: HostStore;
+  readonly #store: SimulatedStore;
   /** The records of each epoch that this bank is to take part in. */
   readonly #books = new Map<number, Dataset>();
   readonly #memory = new Map<string, unknown>();
@@ -58,7 +63,7 @@ export class BankNode implements SimNode {
   readonly #answers = new Map<string, ProofAnswer>();
   readonly #read: (bytes: Uint8Array) => Message | null;
   /** What an adversary has put in the place of the bank's core. */
-  readonly #replaced: Core | undefined;
+  readonly #replaced: ByzantineCore | undefined;
   readonly #crashes = new Map<number, CrashPoint>();
   #bank: Bank;
   /** The last epoch that this bank was told to begin. */
@@ -71,12 +76,12 @@ export class BankNode implements SimNode {
   constructor(private readonly options: BankNodeOptions) {
     const { create, tools, adversary, crashes, manifest, chain, dataset } = options;
     this.#dataset = dataset;
-    this.#store = new HostStore(manifest, chain, options.keepEpochs);
+    this.#store = new SimulatedStore(manifest, chain, options.keepEpochs);
     this.#bank = create();
     this.#started = chain.epoch - 1;
     for (const crash of crashes) this.#crashes.set(crash.step, crash);
     this.#replaced = (tools && adversary?.core?.({ ...tools, bank: this.#bank, create })) ?? undefined;
-    this.#read = options.tools ? messageReader(manifest.size) : () => null;
+    this.#read = options.tools ? createMessageReader(manifest.size) : () => null;
   }
 
   /** The bank's core; another one after a crash. */
@@ -85,7 +90,7 @@ export class BankNode implements SimNode {
   }
 
   /** Whether nothing crashes for now; what would have crashed meanwhile does not later on. */
-  set calm(calm: boolean) {
+  set crashesDisabled(calm: boolean) {
     this.#calm = calm;
   }
 
@@ -97,14 +102,14 @@ export class BankNode implements SimNode {
 
   /** Begins an epoch with these records, at once or when the ones before are over. */
   startEpoch(epoch: number, dataset: Dataset): NodeEffects {
-    this.give(epoch, dataset);
+    this.provideDataset(epoch, dataset);
     if (!this.#replaced) return this.#carryOut([]);
     this.#dataset = dataset;
     return this.#carryOut([{ type: 'start', dataset }]);
   }
 
   /** Has the records of an epoch ready for a bank that is down. */
-  give(epoch: number, dataset: Dataset): void {
+  provideDataset(epoch: number, dataset: Dataset): void {
     this.#books.set(epoch, dataset);
   }
 
@@ -126,12 +131,12 @@ export class BankNode implements SimNode {
   }
 
   /** The answer to whoever asks what was sealed from an epoch on. */
-  page(epoch: number): readonly Uint8Array[] {
-    return this.#store.page(epoch);
+  historyPage(epoch: number): readonly Uint8Array[] {
+    return this.#store.historyPage(epoch);
   }
 
   /** Signs that another manifest succeeds this one from an epoch on, if it may: see the output `succession`. */
-  succeed(successor: Manifest, epoch: number): NodeEffects {
+  signReconfiguration(successor: Manifest, epoch: number): NodeEffects {
     return this.#carryOut([{ type: 'succeed', successor, epoch }]);
   }
 
@@ -155,11 +160,11 @@ export class BankNode implements SimNode {
     const timers: { id: string; after: number | null }[] = [];
     for (let next = inputs.shift() ?? this.#due(); next; next = inputs.shift() ?? this.#due()) {
       const context = this.#attackContext(next);
-      if (context && this.options.adversary?.hears?.(context) === false) continue;
+      if (context && this.options.adversary?.accepts?.(context) === false) continue;
       const effects = (this.#replaced ?? this.#bank).step(next);
       const crash = this.#crashes.get(this.#steps);
       if (crash && !this.#calm) return this.#crash(crash, effects, send);
-      this.#store.keep(effects, this.#bank.chain);
+      this.#store.save(effects, this.#bank.chain);
       send.push(...this.#tamper(context, effects));
       timers.push(...effects.timers, ...effects.output.flatMap((output) => this.#beginProof(output)));
       for (const output of effects.output) inputs.push(...this.#onOutput(output));
@@ -202,7 +207,7 @@ export class BankNode implements SimNode {
       case 'reconcile':
         return [{ type: 'reconciled', epoch: output.epoch, outcome: this.options.reconcile(output.request) }];
       case 'recall':
-        return [this.#store.answer(output.request)];
+        return [this.#store.answerHistoryRequest(output.request)];
       case 'forgotten':
         this.#started = this.#bank.chain.epoch - 1;
         return [];
@@ -238,7 +243,7 @@ export class BankNode implements SimNode {
       bank: this.#bank,
       dataset: this.#dataset,
       input,
-      get heard() {
+      get received() {
         const message = input.type === 'message' ? read(input.bytes) : null;
         return message?.type === 'draft' ? { ...message, draft: wholeDraft(message.draft, this) } : message;
       },

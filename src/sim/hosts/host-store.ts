@@ -18,29 +18,29 @@ import { DurableLog } from './durable-log.js';
  * sealed epoch for banks that were away. As the host for Node.js does, it drops from the log what a later epoch has no use
  * for, and must not need it again.
  */
-export class HostStore {
+export class SimulatedStore {
   #log = new DurableLog();
   readonly #sealed = new Map<number, Uint8Array>();
   #chain: ChainState;
   #checkpoints: readonly ChainState[] = [];
   /** Seals of earlier epochs are not handed out: they were pruned or skipped. */
-  #first = 0;
+  #firstAvailable = 0;
 
-  /** @param begin where this bank's first epoch under this manifest is in the chain */
+  /** @param initialChain where this bank's first epoch under this manifest is in the chain */
   constructor(
     private readonly manifest: Manifest,
-    private readonly begin: ChainState,
+    private readonly initialChain: ChainState,
     private readonly keepEpochs = Infinity,
   ) {
-    this.#chain = begin;
+    this.#chain = initialChain;
   }
 
   /** Stores what a step asked for, after which the bank's epoch is `chain`. */
-  keep({ persist, output }: Pick<Effects, 'persist' | 'output'>, chain: ChainState): void {
+  save({ persist, output }: Pick<Effects, 'persist' | 'output'>, chain: ChainState): void {
     for (const event of output)
       if (event.type === 'sealed' && !this.#sealed.has(event.epoch))
         this.#sealed.set(event.epoch, encodeSealedEpoch(this.manifest, event));
-    for (const event of output) if (event.type === 'skipped') this.#first = event.chain.epoch;
+    for (const event of output) if (event.type === 'skipped') this.#firstAvailable = event.chain.epoch;
     if (chain.epoch > this.#chain.epoch) this.#advance(chain, persist);
     else this.#log.append(persist);
   }
@@ -55,7 +55,7 @@ export class HostStore {
     chain: ChainState,
   ): { readonly sent: readonly T[]; readonly torn: boolean } {
     const done = crashDuring(point, effects, {
-      append: () => this.keep(effects, chain),
+      append: () => this.save(effects, chain),
       tear: (entries, share) => this.#log.tear(entries, share),
     });
     if (point.disk) this.#lose(point.disk);
@@ -68,13 +68,18 @@ export class HostStore {
   }
 
   /** What the bank is given for another that asks what was sealed. */
-  answer(request: RecallRequest): Input {
-    if (request.epoch >= this.#first) return { type: 'recalled', request, epochs: this.page(request.epoch) };
-    return { type: 'pruned', request, offer: { first: this.#first, checkpoints: this.#checkpoints } };
+  answerHistoryRequest(request: RecallRequest): Input {
+    if (request.epoch >= this.#firstAvailable)
+      return { type: 'recalled', request, epochs: this.historyPage(request.epoch) };
+    return {
+      type: 'pruned',
+      request,
+      offer: { first: this.#firstAvailable, checkpoints: this.#checkpoints },
+    };
   }
 
   /** A page of what was sealed from an epoch on. */
-  page(epoch: number): Uint8Array[] {
+  historyPage(epoch: number): Uint8Array[] {
     const known = [];
     for (let next = epoch; this.#sealed.has(next); next++) known.push(this.#sealed.get(next)!);
     return pageOf(known);
@@ -87,14 +92,14 @@ export class HostStore {
     this.#log.replace([floor, ...kept, ...persist]);
     this.#chain = chain;
     this.#checkpoints = checkpointsAt(chain, this.#checkpoints);
-    this.#first = Math.max(this.#first, chain.epoch - this.keepEpochs);
+    this.#firstAvailable = Math.max(this.#firstAvailable, chain.epoch - this.keepEpochs);
   }
 
   #lose(disk: NonNullable<CrashPoint['disk']>): void {
     this.#log = new DurableLog();
     this.#sealed.clear();
-    [this.#first, this.#checkpoints] = [0, []];
-    this.#chain = this.begin;
+    [this.#firstAvailable, this.#checkpoints] = [0, []];
+    this.#chain = this.initialChain;
     if (disk === 'lost') this.#log.append(logOfLost(this.manifest.size));
   }
 }

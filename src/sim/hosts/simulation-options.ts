@@ -11,7 +11,7 @@ import type { Adversary } from '../adversaries/strategy/adversary.js';
 import type { NetworkModel } from '../network/network.js';
 import type { TraceEvent } from '../network/trace.js';
 import type { CrashPoint, Outage } from './crash-point.js';
-import type { SimulatedGuessing } from './tag-options.js';
+import type { SimulatedOprfOptions } from './tag-options.js';
 
 /** What a {@link Simulation} is made of. */
 export interface SimulationOptions extends ResultRules {
@@ -38,7 +38,7 @@ export interface SimulationOptions extends ResultRules {
   /** Where statistics are to be proven. */
   readonly proofs?: DryRunProofs | undefined;
   /** For the private profile. Books are given plain, and banks buy their tags ahead of each epoch. */
-  readonly guessing?: SimulatedGuessing | undefined;
+  readonly oprf?: SimulatedOprfOptions | undefined;
   /**
    * Whether the oracle holds the run to the promises of the `private` profile. The default is true under `private` only. Set it
    * under `shared` to see which of these promises an attack breaks there.

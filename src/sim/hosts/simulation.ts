@@ -26,25 +26,25 @@ import type { Output } from '../../protocol/wire/effects.js';
 import { messageTypeOf } from '../../protocol/wire/message-codec.js';
 import type { Message, MessageType } from '../../protocol/wire/messages.js';
 import { INCARNATION_LENGTH } from '../../protocol/wire/requests.js';
-import { attackTools } from '../adversaries/strategy/adversary.js';
+import { createAttackTools } from '../adversaries/strategy/adversary.js';
 import { withVoteRoute } from '../datasets/vote-route.js';
-import { Oracle, type PrivacyFacts } from '../invariants/oracle.js';
-import { messageReader } from '../network/message-reader.js';
+import { InvariantChecker, type PrivacyFacts } from '../invariants/oracle.js';
+import { createMessageReader } from '../network/message-reader.js';
 import { healedAtMs, isTimely } from '../network/network.js';
 import { TraceDigest } from '../network/trace.js';
-import { watchedNode } from '../network/watched-node.js';
+import { observeNode } from '../network/watched-node.js';
 import { type NodeEffects, World } from '../network/world.js';
 import { BankNode } from './bank-node.js';
 import type { CrashPoint } from './crash-point.js';
 import type { SimulationOptions } from './simulation-options.js';
-import { TagRounds } from './tag-rounds.js';
+import { OprfRounds } from './tag-rounds.js';
 
 export type { SimulationOptions };
 
 /** Messages that do not lengthen the chain that leads to agreement: gossip about faults. */
-const SIDE_MESSAGES: ReadonlySet<string> = new Set<MessageType>(['evidence', 'notice']);
+const GOSSIP_TYPES: ReadonlySet<string> = new Set<MessageType>(['evidence', 'notice']);
 /** Simulated milliseconds after which an epoch that has not ended counts as stuck, in Δ. */
-const PATIENCE = 2000;
+const DEFAULT_PATIENCE = 2000;
 /** Events of one epoch, at most, for each pair of banks. */
 const MAX_EVENTS_PER_PAIR = 20_000;
 
@@ -56,30 +56,30 @@ export class Simulation {
   /** The manifest and everybody's secrets. */
   readonly consortium: Consortium;
   /** What watches the run, and holds what it found broken. */
-  readonly oracle: Oracle;
+  readonly checker: InvariantChecker;
   readonly #nodes: readonly BankNode[];
   readonly #world: World;
   readonly #work: readonly Work[];
   readonly #trace = new TraceDigest();
   readonly #read: (bytes: Uint8Array) => Message | null;
   readonly #random: Random;
-  readonly #tags: TagRounds | null;
+  readonly #oprfRounds: OprfRounds | null;
   /** The epoch that this simulation began with. */
-  readonly #first: number;
+  readonly #firstEpoch: number;
   #epoch: number;
   #current!: RunningEpoch;
   /** Which honest bank has told its host that which epoch is sealed. */
-  readonly #sealings = new Set<string>();
+  readonly #reportedSeals = new Set<string>();
   /** What the last bank that was asked signed of a succession. */
-  #signed: SuccessionSignature | null = null;
+  #reconfigurationSignature: SuccessionSignature | null = null;
 
   /**
    * Sets up the banks, which buy their first tags; nothing else is sent before the first {@link Simulation.runEpoch}.
-   * @param before the simulation of the manifest before, from which banks keep their witnesses and counts
+   * @param previous the simulation of the manifest before, from which banks keep their witnesses and counts
    */
   constructor(
     private readonly options: SimulationOptions,
-    before?: Simulation,
+    previous?: Simulation,
   ) {
     const { schema, banks, faults, adversaries, network, seed } = options;
     this.#random = new Random(seed);
@@ -95,15 +95,15 @@ export class Simulation {
         random: this.#random.fork('consortium'),
         parameters: { delta: network.deltaMs, ...options.parameters },
         keys: options.keys,
-        guessing: options.guessing,
+        guessing: options.oprf,
         proofs: options.proofs && dryRunProofTerms(options.proofs, schema, network.deltaMs),
       });
     this.consortium = { ...consortium, manifest: withVoteRoute(consortium.manifest, options.voteRoute) };
     const { manifest, secrets } = this.consortium;
     const chain = options.chain ?? genesisChain(manifest);
-    this.#first = chain.epoch;
+    this.#firstEpoch = chain.epoch;
     this.#epoch = chain.epoch;
-    this.oracle = new Oracle({
+    this.checker = new InvariantChecker({
       ids: banks.map(({ id }) => id),
       faults,
       schema,
@@ -121,26 +121,23 @@ export class Simulation {
         slowestMs: () => this.#world?.slowestMs ?? 0,
       },
       timely:
-        isTimely(network) &&
-        !options.crashes?.length &&
-        !options.outages?.length &&
-        !options.guessing?.maySitOut,
+        isTimely(network) && !options.crashes?.length && !options.outages?.length && !options.oprf?.maySitOut,
     });
-    this.#tags =
+    this.#oprfRounds =
       manifest.guessing &&
-      new TagRounds({
+      new OprfRounds({
         ...options,
         consortium: this.consortium,
         random: this.#random.fork('tags'),
         epoch: chain.epoch,
-        before: before ? before.#tags : null,
-        violations: this.oracle.violations,
-        onTrace: this.#trace.note,
+        previous: previous ? previous.#oprfRounds : null,
+        violations: this.checker.violations,
+        onTrace: this.#trace.record,
       });
     this.#work = banks.map(() => ({ signatures: 0, verifications: 0 }));
-    const watched = reportingDealings(suite, this.oracle);
+    const watched = withDealingReports(suite, this.checker);
     const counted = this.#work.map((work) => countingSuite(watched, work));
-    const lives = this.#random.fork('lives');
+    const incarnations = this.#random.fork('lives');
     const create = (index: number, restart?: Pick<BankOptions, 'log' | 'chain'>): Bank =>
       new Bank({
         manifest,
@@ -150,11 +147,11 @@ export class Simulation {
         initialSymbols: options.initialSymbols,
         chain,
         // A liar does not stop when it meets its own signatures.
-        ...(!adversaries.has(index) && { incarnation: lives.bytes(INCARNATION_LENGTH) }),
+        ...(!adversaries.has(index) && { incarnation: incarnations.bytes(INCARNATION_LENGTH) }),
         ...restart,
       });
     this.#beginEpoch(banks.map(({ dataset }) => dataset));
-    this.#read = messageReader(manifest.size);
+    this.#read = createMessageReader(manifest.size);
     const reconcile = reconcileFunctionOf(options);
     const proofs = new ProofHost(manifest, options.proofs, this.#random.fork('proofs'));
     this.#nodes = secrets.map((secret, index) => {
@@ -177,7 +174,7 @@ export class Simulation {
           suite,
           accomplices: [...adversaries.keys()],
           random: this.#random.fork(`attack/${index}`),
-          ...attackTools(manifest, secret, suite),
+          ...createAttackTools(manifest, secret, suite),
         },
         now: () => this.#world.now,
         onOutput: (from, output) => this.#onOutput(from, output),
@@ -185,16 +182,16 @@ export class Simulation {
       });
     });
     this.#world = new World({
-      nodes: this.#nodes.map((node, index) => watchedNode(node, (effects) => this.#watch(index, effects))),
+      nodes: this.#nodes.map((node, index) => observeNode(node, (effects) => this.#observe(index, effects))),
       network,
       random: this.#random.fork('network'),
       label: messageTypeOf,
-      countsAsDelay: (label) => !SIDE_MESSAGES.has(label),
+      countsAsDelay: (label) => !GOSSIP_TYPES.has(label),
       startAt: (index) => options.startsMs?.[index] ?? 0,
       onTrace: (event) => {
-        this.#trace.note(event);
+        this.#trace.record(event);
         options.onTrace?.(event);
-        if (event.kind === 'restart') this.oracle.onRestart(event.to);
+        if (event.kind === 'restart') this.checker.onRestart(event.to);
         if (event.kind === 'deliver') this.#onDeliver(event.from, event.to, this.#read(event.bytes));
       },
     });
@@ -214,28 +211,28 @@ export class Simulation {
   runEpoch(datasets?: readonly Dataset[]): EpochRecord {
     if (datasets) {
       this.#beginEpoch(datasets);
-      this.#world.restartDepths();
+      this.#world.resetDepths();
       for (const i of this.#nodes.keys())
         this.#world.after(this.options.startsMs?.[i], () => this.#startBank(i));
     }
-    const { banks, network, crashesUntilMs = Infinity, patience = PATIENCE } = this.options;
+    const { banks, network, crashesUntilMs = Infinity, patience = DEFAULT_PATIENCE } = this.options;
     const began = this.#world.now;
     const provingMs = this.consortium.manifest.proofs?.provingTime ?? 0;
     const limit = began + patience * (network.deltaMs + provingMs) + healedAtMs(network);
     const maxEvents = MAX_EVENTS_PER_PAIR * banks.length ** 2;
     const until = (): boolean => {
-      for (const node of this.#nodes) node.calm = this.#world.now >= crashesUntilMs;
+      for (const node of this.#nodes) node.crashesDisabled = this.#world.now >= crashesUntilMs;
       this.#stopBanks(this.#world.now - began);
       return this.#isOver();
     };
     this.#world.run({ until, maxTimeMs: limit, maxEvents });
     const tookMs = this.#world.now - began;
     this.#stopBanks(Infinity);
-    for (const node of this.#nodes) node.calm = true;
+    for (const node of this.#nodes) node.crashesDisabled = true;
     if (this.#isOver()) this.#followSeal(limit, maxEvents);
     // Let what is under way arrive: a straggler's seal, evidence, a liar's late message.
     this.#world.run({ maxTimeMs: this.#world.now + 4 * network.deltaMs, maxEvents });
-    this.oracle.endEpoch();
+    this.checker.endEpoch();
     this.#epoch++;
     return endRecord(this.#current, {
       complete: this.#isOver(),
@@ -265,22 +262,22 @@ export class Simulation {
 
   /** What a bank's host answers to whoever asks what was sealed from the first epoch on, encoded. */
   sealedEpochs(bank: number): readonly Uint8Array[] {
-    return this.#nodes[bank]!.page(this.#first);
+    return this.#nodes[bank]!.historyPage(this.#firstEpoch);
   }
 
   /**
    * Asks an honest bank to sign that another manifest succeeds this one from an epoch on.
    * @throws `JOURNAL_CONFLICT` when the bank has signed what contradicts that
    */
-  succeed(bank: number, successor: Manifest, epoch: number): SuccessionSignature | null {
-    this.#signed = null;
-    this.#world.inject(bank, this.#watch(bank, this.#nodes[bank]!.succeed(successor, epoch)));
-    return this.#signed;
+  signReconfiguration(bank: number, successor: Manifest, epoch: number): SuccessionSignature | null {
+    this.#reconfigurationSignature = null;
+    this.#world.inject(bank, this.#observe(bank, this.#nodes[bank]!.signReconfiguration(successor, epoch)));
+    return this.#reconfigurationSignature;
   }
 
   /** Whether all honest banks have done what they owe in this epoch. */
   #isOver(): boolean {
-    return this.#honest().every((bank) => this.#current.finished.has(bank) || this.oracle.excuses(bank));
+    return this.#honest().every((bank) => this.#current.finished.has(bank) || this.checker.isExcused(bank));
   }
 
   /** Tells a bank to begin the epoch; one that is back begins with what it missed. */
@@ -288,20 +285,20 @@ export class Simulation {
     const dataset = this.#current.datasets[bank]!;
     const node = this.#nodes[bank]!;
     const outages = (this.options.outages ?? []).filter((each) => each.bank === bank);
-    const place = this.#epoch - this.#first;
+    const place = this.#epoch - this.#firstEpoch;
     if (this.#absent(1).has(bank) || this.#sittingOut.includes(bank)) return;
     if (!this.#world.isDown(bank)) {
-      this.#world.inject(bank, this.#watch(bank, node.startEpoch(this.#epoch, dataset)));
+      this.#world.inject(bank, this.#observe(bank, node.startEpoch(this.#epoch, dataset)));
       return;
     }
-    node.give(this.#epoch, dataset);
+    node.provideDataset(this.#epoch, dataset);
     if (outages.some(({ until }) => until === place)) this.#world.restart(bank, 0);
   }
 
   /** Takes down banks whose outage begins, so many milliseconds into the epoch. */
   #stopBanks(elapsed: number): void {
     for (const { bank, from, afterMs } of this.options.outages ?? []) {
-      if (from !== this.#epoch - this.#first || elapsed < afterMs || this.#current.stopped.has(bank))
+      if (from !== this.#epoch - this.#firstEpoch || elapsed < afterMs || this.#current.stopped.has(bank))
         continue;
       this.#current.stopped.add(bank);
       this.#world.stop(bank);
@@ -323,20 +320,20 @@ export class Simulation {
         index,
         accomplices: [...adversaries.keys()],
         random,
-        common,
+        sharedRandom: common,
         datasets,
-        ...(this.consortium.manifest.proofs && { isProven: true }),
-        ...(this.#tags && { isTagged: true }),
+        ...(this.consortium.manifest.proofs && { requiresProofs: true }),
+        ...(this.#oprfRounds && { isPrivate: true }),
       });
     });
-    const tagged = this.#tags?.run(
+    const tagged = this.#oprfRounds?.run(
       this.#epoch,
       committed,
       (bank) => this.#absent(1).has(bank),
-      this.#spare(),
+      this.#maxSittingOut(),
     );
     const absent = new Set([...this.#absent(), ...(tagged?.tags.sittingOut ?? [])]);
-    this.oracle.beginEpoch(this.#epoch, tagged?.datasets ?? committed, absent);
+    this.checker.beginEpoch(this.#epoch, tagged?.datasets ?? committed, absent);
     this.#current = beginRecord({
       epoch: this.#epoch,
       datasets: committed,
@@ -357,21 +354,21 @@ export class Simulation {
     if (banks.length === 0) return;
     for (const bank of banks)
       if (!this.#world.isDown(bank))
-        this.#world.inject(bank, this.#watch(bank, this.#nodes[bank]!.catchUp()));
+        this.#world.inject(bank, this.#observe(bank, this.#nodes[bank]!.catchUp()));
     const until = () => banks.every((bank) => this.chainOf(bank).epoch > this.#epoch);
     this.#world.run({ until, maxTimeMs, maxEvents });
   }
 
   /** How many banks may sit out. They count towards f, like Byzantine banks and those that go down or lose their disk. */
-  #spare(): number {
-    const { guessing, faults, adversaries, outages = [], crashes = [] } = this.options;
+  #maxSittingOut(): number {
+    const { oprf: guessing, faults, adversaries, outages = [], crashes = [] } = this.options;
     if (!guessing?.maySitOut || outages.length > 0) return 0;
     return Math.max(0, faults - adversaries.size - crashes.filter(({ disk }) => disk).length);
   }
 
   /** Banks that are down in this epoch, and went down at least so many epochs before it. */
   #absent(ago = 0): Set<number> {
-    const place = this.#epoch - this.#first;
+    const place = this.#epoch - this.#firstEpoch;
     const outages = (this.options.outages ?? []).filter(
       ({ from, until }) => from + ago <= place && place < until,
     );
@@ -379,12 +376,12 @@ export class Simulation {
   }
 
   #onOutput(bank: number, output: Output): void {
-    this.oracle.onOutput(bank, output);
+    this.checker.onOutput(bank, output);
     this.options.onOutput?.(bank, output);
     const isHonest = !this.options.adversaries.has(bank);
-    if (output.type === 'succession') this.#signed = output.signed;
+    if (output.type === 'succession') this.#reconfigurationSignature = output.signed;
     if (output.type === 'sealed' && isHonest) this.#noteSealed(bank, output.epoch);
-    if (output.type === 'sealed' && isHonest) this.#tags?.learn(bank, output.outcome?.learnedElements);
+    if (output.type === 'sealed' && isHonest) this.#oprfRounds?.learn(bank, output.outcome?.learnedElements);
     // Who was away, or is behind, still speaks of earlier ones.
     if ('epoch' in output && output.epoch !== this.#epoch) return;
     recordOutput(this.#current, { bank, isHonest, delays: this.#world.depthOf(bank) }, output);
@@ -393,9 +390,9 @@ export class Simulation {
   /** Who learns of an earlier epoch only now was down when it was sealed. */
   #noteSealed(bank: number, epoch: number): void {
     const name = `${bank}/${epoch}`;
-    if (epoch !== this.#epoch && !this.#sealings.has(name) && !this.oracle.excuses(bank))
+    if (epoch !== this.#epoch && !this.#reportedSeals.has(name) && !this.checker.isExcused(bank))
       this.#current.caughtUp.add(bank);
-    this.#sealings.add(name);
+    this.#reportedSeals.add(name);
   }
 
   /** The bank has the epoch to finish once more. */
@@ -405,21 +402,21 @@ export class Simulation {
     if (torn) this.#current.torn++;
     if (disk !== 'lost') return;
     this.#current.lost++;
-    this.oracle.onLoss(bank);
-    this.#tags?.lose(bank);
+    this.checker.onStorageLoss(bank);
+    this.#oprfRounds?.loseStorage(bank);
   }
 
   /** Shows the oracle messages as they are sent: what a bank may say depends on what it knows then. */
-  #watch(index: number, effects: NodeEffects): NodeEffects {
+  #observe(index: number, effects: NodeEffects): NodeEffects {
     for (const { to, bytes } of effects.send) {
       this.options.onSend?.(index, to, bytes);
       const message = this.#read(bytes);
-      if (message) this.oracle.onMessage(index, to, message);
+      if (message) this.checker.onMessage(index, to, message);
       if (message?.type === 'proof') this.#current.proofCosts[index]!.bytes = bytes.length;
     }
     if (!this.options.adversaries.has(index))
-      for (const liar of this.options.adversaries.keys())
-        this.oracle.onKept(index, liar, this.#nodes[index]!.bank.unchecked(liar));
+      for (const byzantine of this.options.adversaries.keys())
+        this.checker.onBuffered(index, byzantine, this.#nodes[index]!.bank.unchecked(byzantine));
     return effects;
   }
 
@@ -442,13 +439,13 @@ function privacyFacts(options: SimulationOptions, manifest: Manifest): PrivacyFa
   const chosen = options.consortium ? manifest.statistics : options.parameters?.statistics;
   return {
     opensStatistics: (chosen ?? 'none') !== 'none' || options.proofs !== undefined,
-    witnessBytes: oprfElementBytes(manifest),
+    oprfElementBytes: oprfElementBytes(manifest),
     viewKey: (saltProof) => sketchKeyOf(manifest, options.suite.vrf.proofToHash(saltProof)),
   };
 }
 
 /** Wraps a suite so that the oracle is told of each dealing header that a bank decodes. */
-function reportingDealings(suite: Suite, oracle: Oracle): Suite {
+function withDealingReports(suite: Suite, oracle: InvariantChecker): Suite {
   const dealing: Suite['dispersal']['dealing'] = (...header) => {
     const accepted = suite.dispersal.dealing(...header);
     oracle.onDealing(accepted);

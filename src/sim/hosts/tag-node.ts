@@ -8,39 +8,39 @@ import { runTagJob } from '../../protocol/oprf/jobs.js';
 import { isTagRequest, type TagBody } from '../../protocol/oprf/messages.js';
 import type { TagParty } from '../../protocol/oprf/party.js';
 import { TagServer } from '../../protocol/oprf/server.js';
-import type { TagAttack, TagAttackContext, TagSend } from '../adversaries/strategy/tag-attack.js';
-import type { TagWatch } from '../invariants/tags.js';
-import { tagBodyOf } from '../network/message-reader.js';
+import type { OprfAttack, OprfAttackContext, OprfSend } from '../adversaries/strategy/tag-attack.js';
+import type { OprfChecker } from '../invariants/tags.js';
+import { oprfBodyOf } from '../network/message-reader.js';
 import type { NodeEffects, SimNode } from '../network/world.js';
-import type { TagCrash } from './tag-options.js';
+import type { OprfCrashPoint } from './tag-options.js';
 
 /** What the host of a bank stores of tags. */
-export interface TagDisk {
+export interface OprfStorage {
   readonly cache: OprfElementCache;
   counts: TagCountsSource;
 }
 
 /** One bank in one round. */
-export interface TagNodeOptions {
+export interface OprfNodeOptions {
   /** At the time of the round, which does not pass while it lasts. */
   readonly party: TagParty;
   readonly share: Uint8Array;
-  readonly disk: TagDisk;
+  readonly storage: OprfStorage;
   readonly group: Ristretto;
   readonly batchSize: number;
   /** The digests that it lacks, joined. */
   readonly wanted: Uint8Array;
-  readonly crashes: readonly TagCrash[];
+  readonly crashes: readonly OprfCrashPoint[];
   /** Milliseconds for which faults may keep a client from getting anything. */
-  readonly troubleMs: number;
-  readonly watch: TagWatch;
+  readonly disruptionMs: number;
+  readonly checker: OprfChecker;
   readonly onEvidence: (server: number, evidence: Uint8Array) => void;
   /** Delivers what a liar sends under another's name. */
-  readonly spoof: (send: Required<TagSend>) => void;
+  readonly spoof: (send: Required<OprfSend>) => void;
   /** Null for an honest bank. */
-  readonly liar: {
-    readonly attack: TagAttack | undefined;
-    readonly tools: Omit<TagAttackContext, 'begins' | 'heard' | 'later' | 'cancel'>;
+  readonly byzantine: {
+    readonly attack: OprfAttack | undefined;
+    readonly tools: Omit<OprfAttackContext, 'isFirstStep' | 'received' | 'later' | 'cancel'>;
   } | null;
 }
 
@@ -53,7 +53,7 @@ const PATIENCE = 24;
  * The host of a bank's server and client of tags for one round. It starts from its disk every time, so that nothing carries a
  * bound but what was persisted. Jobs take no time.
  */
-export class TagNode implements SimNode {
+export class OprfNode implements SimNode {
   /** How often it has crashed. */
   crashes = 0;
   #server!: TagServer;
@@ -65,7 +65,7 @@ export class TagNode implements SimNode {
   #steps = 0;
   #quietMs = 0;
 
-  constructor(private readonly options: TagNodeOptions) {
+  constructor(private readonly options: OprfNodeOptions) {
     this.#deltaMs = options.party.manifest.parameters.delta;
   }
 
@@ -85,10 +85,10 @@ export class TagNode implements SimNode {
   }
 
   message(from: number, bytes: Uint8Array, isSpoofed = false): NodeEffects {
-    const { watch, party } = this.options;
-    const heard = tagBodyOf(bytes);
+    const { checker: watch, party } = this.options;
+    const heard = oprfBodyOf(bytes);
     watch.onDeliver(from, party.bank, bytes);
-    if (heard?.type === 'request' && !isSpoofed) watch.onAsked(from, party.bank, heard);
+    if (heard?.type === 'request' && !isSpoofed) watch.onRequest(from, party.bank, heard);
     const machine = isTagRequest(bytes) ? this.#server : this.#client;
     return this.#step(this.#worked(machine, machine.receive(from, bytes)), heard);
   }
@@ -96,25 +96,25 @@ export class TagNode implements SimNode {
   timer(id: string): NodeEffects {
     if (id !== 'tick') return this.#due.get(id)!();
     this.#quietMs += TICK * this.#deltaMs;
-    const isOver = this.#quietMs > this.options.troubleMs + PATIENCE * this.#deltaMs;
+    const isOver = this.#quietMs > this.options.disruptionMs + PATIENCE * this.#deltaMs;
     if (isOver || this.#client.status.state !== 'asking') return this.#effects([]);
     this.#wait();
     return this.#step(this.#worked(this.#client, this.#client.tick()));
   }
 
   #boot(): void {
-    const { party, share, disk, batchSize, watch } = this.options;
+    const { party, share, storage: disk, batchSize, checker: watch } = this.options;
     this.#server = new TagServer({ ...party, share, counts: disk.counts });
     this.#client = new TagClient({ ...party, batchSize });
     if (disk.counts !== 'lost') return;
     // Stored at once, as a node does: the time without grants runs from the first start after the loss.
     disk.counts = this.#server.counts();
-    watch.onLoss(party.bank);
+    watch.onStorageLoss(party.bank);
   }
 
   /** After a crash the batches are cut as before it, which makes them free. */
   #enter(begins: boolean): NodeEffects {
-    const { disk, wanted, batchSize } = this.options;
+    const { storage: disk, wanted, batchSize } = this.options;
     const effects: TagEffect[] = [];
     for (let at = 0; at < wanted.length; at += DIGEST * batchSize) {
       const batch = wanted.subarray(at, at + DIGEST * batchSize);
@@ -135,7 +135,7 @@ export class TagNode implements SimNode {
   }
 
   #step(effects: readonly TagEffect[], heard: TagBody | null = null, begins = false): NodeEffects {
-    const { crashes, liar, watch, party } = this.options;
+    const { crashes, byzantine: liar, checker: watch, party } = this.options;
     this.#steps++;
     const crash = crashes.find(({ step }) => step === this.#steps);
     const done = crash ? effects.slice(0, Math.floor(crash.share * (effects.length + 1))) : effects;
@@ -143,7 +143,8 @@ export class TagNode implements SimNode {
     const sends = done.filter((effect) => effect.type === 'send');
     if (liar)
       return this.#effects(
-        liar.attack?.(sends, { ...liar.tools, ...this.#powers(), heard, begins }) ?? sends,
+        liar.attack?.(sends, { ...liar.tools, ...this.#powers(), received: heard, isFirstStep: begins }) ??
+          sends,
       );
     // An answer that was charged and did not leave is one that the network lost: it may be fetched in any period.
     for (const effect of done[0]?.type === 'persist' ? effects : done)
@@ -153,29 +154,29 @@ export class TagNode implements SimNode {
   }
 
   #keep(effect: TagEffect): void {
-    const { disk, watch, party, liar, onEvidence } = this.options;
+    const { storage: disk, checker: watch, party, byzantine: liar, onEvidence } = this.options;
     if (effect.type === 'persist') disk.counts = effect.counts;
     if (effect.type === 'evidence' && !liar) onEvidence(effect.server, effect.evidence);
     if (effect.type !== 'tags') return;
     const [witnesses, tags] = [unpack(effect.witnesses, 'witnesses'), unpack(effect.tags, 'tags')];
     for (const [i, digest] of unpack(effect.inputs, 'inputs').entries()) {
-      watch.onWitness(party.bank, digest, witnesses[i]!);
+      watch.onElement(party.bank, digest, witnesses[i]!);
       disk.cache.add(digest, witnesses[i]!, tags[i]!);
     }
     this.#quietMs = 0;
     this.#wait();
   }
 
-  #powers(): Pick<TagAttackContext, 'later' | 'cancel'> {
+  #powers(): Pick<OprfAttackContext, 'later' | 'cancel'> {
     return {
       later: (deltas, action) => this.#later(deltas, () => this.#effects(action())),
       cancel: () => this.#client.cancel(),
     };
   }
 
-  #effects(sends: readonly TagSend[]): NodeEffects {
+  #effects(sends: readonly OprfSend[]): NodeEffects {
     const { party, spoof } = this.options;
-    const send: TagSend[] = [];
+    const send: OprfSend[] = [];
     for (const { to, bytes, as } of sends) {
       if (as !== undefined) spoof({ to, bytes, as });
       else if (to === party.bank) this.#later(0, () => this.message(to, bytes));

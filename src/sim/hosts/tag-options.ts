@@ -1,7 +1,7 @@
 import type { GuessingLimits } from '../../protocol/oprf/dkg/terms.js';
 
 /** A moment at which an honest bank's host crashes while tags are asked for, ahead of every epoch. */
-export interface TagCrash {
+export interface OprfCrashPoint {
   /** Index of the bank. */
   readonly bank: number;
   /** The input over which it crashes, counted from 1 in each round. */
@@ -13,7 +13,7 @@ export interface TagCrash {
 }
 
 /** How a simulation runs under the private profile. A consortium that it is given has its own limits. */
-export interface SimulatedGuessing extends GuessingLimits {
+export interface SimulatedOprfOptions extends GuessingLimits {
   /** Inputs in a request; as many as there may be, when left out. */
   readonly batchSize?: number;
   /** Epochs that are begun in one budget period, unless one has to wait; 1 when left out. */
@@ -24,7 +24,7 @@ export interface SimulatedGuessing extends GuessingLimits {
    */
   readonly maySitOut?: boolean;
   /** None, when left out. */
-  readonly crashes?: readonly TagCrash[];
+  readonly crashes?: readonly OprfCrashPoint[];
   /** Is told of every message about tags when it is sent. */
   readonly onSend?: (from: number, to: number, bytes: Uint8Array) => void;
 }

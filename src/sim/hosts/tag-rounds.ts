@@ -12,21 +12,21 @@ import { periodEndAt, type TagParty, termsOf } from '../../protocol/oprf/party.j
 import type { Suite } from '../../protocol/signing/suite.js';
 import type { OprfRecord } from '../../report/model/oprf-report.js';
 import type { Adversary } from '../adversaries/strategy/adversary.js';
-import type { TagAttackContext } from '../adversaries/strategy/tag-attack.js';
-import { TagWatch } from '../invariants/tags.js';
-import { tagBodyOf } from '../network/message-reader.js';
+import type { OprfAttackContext } from '../adversaries/strategy/tag-attack.js';
+import { OprfChecker } from '../invariants/tags.js';
+import { oprfBodyOf } from '../network/message-reader.js';
 import { healedAtMs, type NetworkModel } from '../network/network.js';
 import type { TraceEvent } from '../network/trace.js';
-import { watchedNode } from '../network/watched-node.js';
+import { observeNode } from '../network/watched-node.js';
 import { type NodeEffects, type SimNode, World } from '../network/world.js';
-import { type TagDisk, TagNode, type TagNodeOptions } from './tag-node.js';
-import type { SimulatedGuessing } from './tag-options.js';
+import { OprfNode, type OprfNodeOptions, type OprfStorage } from './tag-node.js';
+import type { SimulatedOprfOptions } from './tag-options.js';
 
-/** What {@link TagRounds} runs with. */
-export interface TagRoundsOptions {
+/** What {@link OprfRounds} runs with. */
+export interface OprfRoundsOptions {
   /** With a key of tags. */
   readonly consortium: Consortium;
-  readonly guessing?: SimulatedGuessing | undefined;
+  readonly oprf?: SimulatedOprfOptions | undefined;
   readonly adversaries: ReadonlyMap<number, Adversary>;
   readonly network: NetworkModel;
   readonly suite: Suite;
@@ -34,24 +34,24 @@ export interface TagRoundsOptions {
   /** The first epoch. */
   readonly epoch: number;
   /** Those of the manifest before: banks keep their disks. */
-  readonly before: TagRounds | null;
+  readonly previous: OprfRounds | null;
   /** Where the oracle's findings go. */
   readonly violations: string[];
   readonly onTrace: (event: TraceEvent) => void;
 }
 
 /** Messages that liars keep of those they overhear. */
-const OVERHEARD = 1024;
+const MAX_INTERCEPTED = 1024;
 /** Events of a round for each pair of banks, at most. */
 const MAX_EVENTS_PER_PAIR = 200_000;
 /** Periods in a row without a new tag after which an epoch stops waiting. A server that lost its counts grants nothing for two. */
-const MAX_BARREN_PERIODS = 3;
+const MAX_STALLED_PERIODS = 3;
 /** A bank that is down for the whole round. */
 const idle = (): NodeEffects => ({ send: [], timers: [] });
 const AWAY: SimNode = { start: idle, message: idle, timer: idle };
 
 /** The records of a dataset that have both witnesses, under their tags. */
-function taggedPart(dataset: Dataset, cache: OprfElementCache): Dataset {
+function recordsWithOprfOutputs(dataset: Dataset, cache: OprfElementCache): Dataset {
   if (cache.missing(dataset).total === 0) return cache.withOprfOutputs(dataset);
   const covered = dataset.entries.filter(
     ({ keyDigest, digest }) => cache.get(keyDigest) && cache.get(digest),
@@ -65,13 +65,13 @@ function taggedPart(dataset: Dataset, cache: OprfElementCache): Dataset {
  * period while too many are short. A round has a clock of its own, from 0: what the network's
  * model has of partitions and instability strikes every round, and the epochs as it would without them.
  */
-export class TagRounds {
+export class OprfRounds {
   readonly #group: Ristretto;
   readonly #batchSize: number;
-  readonly #watch: TagWatch;
-  readonly #disks: TagDisk[];
-  readonly #former: TagAttackContext['former'][] = [];
-  readonly #overheard: Uint8Array[];
+  readonly #checker: OprfChecker;
+  readonly #storages: OprfStorage[];
+  readonly #former: OprfAttackContext['former'][] = [];
+  readonly #intercepted: Uint8Array[];
   readonly #memory = new Map<string, unknown>();
   readonly #proven = new Map<number, TagFault['fault']>();
   #epoch: number;
@@ -79,22 +79,22 @@ export class TagRounds {
   /** The current budget period: its start in milliseconds, and the epochs that were begun in it. */
   #period: { readonly start: number; epochs: number };
 
-  constructor(private readonly options: TagRoundsOptions) {
-    const { consortium, guessing, adversaries, before, epoch } = options;
+  constructor(private readonly options: OprfRoundsOptions) {
+    const { consortium, oprf: guessing, adversaries, previous: before, epoch } = options;
     const { manifest, shares = [] } = consortium;
     this.#epoch = epoch;
     this.#period = before ? { ...before.#period } : { start: 0, epochs: 0 };
     this.#group = options.suite.ristretto;
     this.#batchSize = guessing?.batchSize ?? TAG_BATCH;
-    this.#overheard = before ? [...before.#overheard] : [];
+    this.#intercepted = before ? [...before.#intercepted] : [];
     const honest = [...manifest.banks.keys()].filter((bank) => !adversaries.has(bank));
     const facts = { manifest, shares, honest, group: this.#group, batchSize: this.#batchSize };
-    this.#watch = new TagWatch(facts, this.#alarm, before ? before.#watch : undefined);
-    this.#disks = manifest.banks.map(({ id }, bank): TagDisk => {
+    this.#checker = new OprfChecker(facts, this.#alarm, before ? before.#checker : undefined);
+    this.#storages = manifest.banks.map(({ id }, bank): OprfStorage => {
       const cache = this.#emptyCache();
       const place = before?.options.consortium.manifest.banks.findIndex((each) => each.id === id) ?? -1;
       if (!before || place < 0) return { cache, counts: 'new' };
-      const old = before.#disks[place]!;
+      const old = before.#storages[place]!;
       this.#former[bank] = { share: before.options.consortium.shares![place]!, cache: old.cache };
       return { ...old, ...(!equalBytes(old.cache.publicKey, cache.publicKey) && { cache }) };
     });
@@ -102,37 +102,40 @@ export class TagRounds {
 
   /**
    * Runs rounds, one in each period, until the epoch can begin. Byzantine banks bring whichever records they have tags for.
-   * @param books plain, by bank; one that is tagged already stays as it is
+   * @param plainDatasets plain, by bank; one that is tagged already stays as it is
    * @param isAway whether a bank is down throughout
-   * @param spare how many honest banks may sit the epoch out
+   * @param maxSittingOut how many honest banks may sit the epoch out
    * @returns for a bank that is away or sits out, a dataset that it is never given
    */
   run(
     epoch: number,
-    books: readonly Dataset[],
+    plainDatasets: readonly Dataset[],
     isAway: (bank: number) => boolean,
-    spare = 0,
+    maxSittingOut = 0,
   ): { datasets: Dataset[]; tags: OprfRecord } {
-    const { adversaries, guessing } = this.options;
+    const { adversaries, oprf: guessing } = this.options;
     this.#epoch = epoch;
     if (this.#period.epochs >= (guessing?.epochsPerPeriod ?? 1)) this.#nextPeriod();
     const lacking = () =>
-      books.map((book, bank) => {
+      plainDatasets.map((dataset, bank) => {
         if (isAway(bank)) return null;
-        return book.oprf ? new Uint8Array(0) : this.#disks[bank]!.cache.missing(book).digests;
+        return dataset.oprf ? new Uint8Array(0) : this.#storages[bank]!.cache.missing(dataset).digests;
       });
     const count = (digests: Uint8Array | null | undefined) => (digests?.length ?? 0) / DIGEST;
-    const pretended = books.map(() => this.#emptyCache());
+    const forged = plainDatasets.map(() => this.#emptyCache());
     const volume = { messages: 0, bytes: 0 };
     let wanted = lacking();
     const asked = wanted.map(count);
     let crashes = 0;
     let periodsWaited = 0;
-    let barren = 0;
+    let stalledPeriods = 0;
     let short: number[];
     for (;;) {
-      this.#watch.begin(wanted, periodEndAt(termsOf(this.options.consortium.manifest), this.#period.start));
-      const { nodes, traffic } = this.#exchange(books, wanted, pretended);
+      this.#checker.beginRound(
+        wanted,
+        periodEndAt(termsOf(this.options.consortium.manifest), this.#period.start),
+      );
+      const { nodes, traffic } = this.#exchange(plainDatasets, wanted, forged);
       volume.messages += traffic.total.messages;
       volume.bytes += traffic.total.bytes;
       const left = lacking();
@@ -140,28 +143,29 @@ export class TagRounds {
       const honest = [...nodes.keys()].filter((bank) => nodes[bank] && !adversaries.has(bank));
       for (const bank of honest) {
         crashes += nodes[bank]!.crashes;
-        this.#watch.judgeBank(bank, got[bank]!, nodes[bank]!.charged);
+        this.#checker.checkBank(bank, got[bank]!, nodes[bank]!.charged);
       }
-      this.#watch.judgeLiars();
+      this.#checker.checkGuessBound();
       wanted = left;
       short = honest.filter((bank) => count(left[bank]) > 0);
-      barren = honest.some((bank) => got[bank]! > 0) ? 0 : barren + 1;
-      if (short.length <= spare || barren > MAX_BARREN_PERIODS) break;
+      stalledPeriods = honest.some((bank) => got[bank]! > 0) ? 0 : stalledPeriods + 1;
+      if (short.length <= maxSittingOut || stalledPeriods > MAX_STALLED_PERIODS) break;
       this.#nextPeriod();
       periodsWaited++;
     }
-    if (short.length > spare) this.#alarm('termination', 'banks wait for tags that no renewal brings');
+    if (short.length > maxSittingOut)
+      this.#alarm('termination', 'banks wait for tags that no renewal brings');
     this.#period.epochs++;
-    const datasets = books.map((book, bank) => {
-      if (book.oprf) return book;
-      const [{ cache }, lies] = [this.#disks[bank]!, pretended[bank]!];
-      if (lies.size > 0) lies.load(cache.toBytes());
-      const tagged = taggedPart(book, lies.size > 0 ? lies : cache);
-      if (!adversaries.has(bank)) this.#watch.judgeDataset(bank, tagged);
+    const datasets = plainDatasets.map((dataset, bank) => {
+      if (dataset.oprf) return dataset;
+      const [{ cache }, forgedCache] = [this.#storages[bank]!, forged[bank]!];
+      if (forgedCache.size > 0) forgedCache.load(cache.toBytes());
+      const tagged = recordsWithOprfOutputs(dataset, forgedCache.size > 0 ? forgedCache : cache);
+      if (!adversaries.has(bank)) this.#checker.checkDataset(bank, tagged);
       return tagged;
     });
     const got = asked.map((total, bank) => total - count(wanted[bank]));
-    const { guesses, bought, periods } = this.#watch;
+    const { guesses, confirmedGuesses: bought, periods } = this.#checker;
     const proven = new Map(this.#proven);
     return {
       datasets,
@@ -183,14 +187,14 @@ export class TagRounds {
   /** An honest bank keeps the witnesses that came with records of others. */
   learn(bank: number, learnt: readonly LearnedElement[] = []): void {
     for (const { digest, oprfElement: witness } of learnt) {
-      this.#watch.onWitness(bank, digest, witness);
-      this.#disks[bank]!.cache.add(digest, witness);
+      this.#checker.onElement(bank, digest, witness);
+      this.#storages[bank]!.cache.add(digest, witness);
     }
   }
 
   /** A bank loses its disk in the epoch under way. */
-  lose(bank: number): void {
-    this.#disks[bank] = { cache: this.#emptyCache(), counts: 'lost' };
+  loseStorage(bank: number): void {
+    this.#storages[bank] = { cache: this.#emptyCache(), counts: 'lost' };
   }
 
   #nextPeriod(): void {
@@ -199,15 +203,15 @@ export class TagRounds {
   }
 
   #exchange(
-    books: readonly Dataset[],
+    plainDatasets: readonly Dataset[],
     wanted: readonly (Uint8Array | null)[],
-    pretended: readonly OprfElementCache[],
+    forged: readonly OprfElementCache[],
   ) {
-    const { consortium, guessing, network, suite, random, onTrace } = this.options;
+    const { consortium, oprf: guessing, network, suite, random, onTrace } = this.options;
     const { manifest, secrets, shares } = consortium;
     this.#round++;
     const crashes = (guessing?.crashes ?? []).filter(({ bank }) => !this.options.adversaries.has(bank));
-    const nodes = wanted.map((digests, bank): TagNode | null => {
+    const nodes = wanted.map((digests, bank): OprfNode | null => {
       if (!digests) return null;
       const party = {
         manifest,
@@ -216,33 +220,33 @@ export class TagRounds {
         identity: suite.identity,
         now: this.#period.start,
       };
-      return new TagNode({
+      return new OprfNode({
         party,
         share: shares![bank]!,
-        disk: this.#disks[bank]!,
+        storage: this.#storages[bank]!,
         group: this.#group,
         batchSize: this.#batchSize,
         wanted: digests,
         crashes: crashes.filter((crash) => crash.bank === bank),
-        troubleMs: crashes.reduce((sum, { downMs }) => sum + downMs, healedAtMs(network)),
-        watch: this.#watch,
-        liar: this.#liar(party, books[bank]!, pretended[bank]!),
+        disruptionMs: crashes.reduce((sum, { downMs }) => sum + downMs, healedAtMs(network)),
+        checker: this.#checker,
+        byzantine: this.#attackOf(party, plainDatasets[bank]!, forged[bank]!),
         onEvidence: (server, evidence) => {
-          const proven = this.#watch.onEvidence(bank, server, evidence);
+          const proven = this.#checker.onEvidence(bank, server, evidence);
           if (proven) this.#proven.set(server, proven.fault);
         },
         spoof: ({ as, to, bytes }) =>
           world.after(1, () => {
             if (nodes[to] && !world.isDown(to))
-              world.inject(to, this.#see(to, nodes[to].message(as, bytes, true)));
+              world.inject(to, this.#observe(to, nodes[to].message(as, bytes, true)));
           }),
       });
     });
     const world: World = new World({
-      nodes: nodes.map((node, bank) => watchedNode(node ?? AWAY, (effects) => this.#see(bank, effects))),
+      nodes: nodes.map((node, bank) => observeNode(node ?? AWAY, (effects) => this.#observe(bank, effects))),
       network,
       random: random.fork(`network/${this.#round}`),
-      label: (bytes) => tagBodyOf(bytes)?.type ?? 'noise',
+      label: (bytes) => oprfBodyOf(bytes)?.type ?? 'noise',
       onTrace,
     });
     if (world.run({ maxTimeMs: Infinity, maxEvents: MAX_EVENTS_PER_PAIR * nodes.length ** 2 }) !== 'quiet')
@@ -250,44 +254,48 @@ export class TagRounds {
     return { nodes, traffic: world.traffic };
   }
 
-  #liar(party: TagParty, book: Dataset, pretended: OprfElementCache): TagNodeOptions['liar'] {
+  #attackOf(party: TagParty, dataset: Dataset, forged: OprfElementCache): OprfNodeOptions['byzantine'] {
     const { adversaries, consortium, random } = this.options;
     const { bank: index, now, manifest } = party;
     const epoch = this.#epoch;
     if (!adversaries.has(index)) return null;
     return {
-      attack: adversaries.get(index)!.tags,
+      attack: adversaries.get(index)!.oprf,
       tools: {
         index,
         epoch,
         round: this.#round,
         periodEnd: periodEndAt(termsOf(manifest), now),
         manifest,
-        book,
+        dataset,
         group: this.#group,
         shares: new Map(
-          [...adversaries.keys()].map((liar) => [liar, decodeScalar(consortium.shares![liar]!)]),
+          [...adversaries.keys()].map((accomplice) => [
+            accomplice,
+            decodeScalar(consortium.shares![accomplice]!),
+          ]),
         ),
         former: this.#former[index] ?? null,
-        overheard: this.#overheard,
+        intercepted: this.#intercepted,
         random: random.fork(`attack/${this.#round}/${index}`),
-        common: random.fork(`accomplices/${epoch}`),
+        sharedRandom: random.fork(`accomplices/${epoch}`),
         memory: this.#memory,
         sign: (body) => signTagMessage(party, body),
-        bought: (digest, witness) => {
-          this.#watch.onWitness(index, digest, witness);
-          this.#disks[index]!.cache.add(digest, witness);
+        storeElement: (digest, witness) => {
+          this.#checker.onElement(index, digest, witness);
+          this.#storages[index]!.cache.add(digest, witness);
         },
-        pretend: (digest, witness) => pretended.add(digest, witness),
+        forgeElement: (digest, witness) => forged.add(digest, witness),
       },
     };
   }
 
-  #see(from: number, effects: NodeEffects): NodeEffects {
-    const { guessing, adversaries } = this.options;
+  #observe(from: number, effects: NodeEffects): NodeEffects {
+    const { oprf: guessing, adversaries } = this.options;
     for (const { to, bytes } of effects.send) {
       guessing?.onSend?.(from, to, bytes);
-      if (!adversaries.has(from) && this.#overheard.push(bytes) > OVERHEARD) this.#overheard.shift();
+      if (!adversaries.has(from) && this.#intercepted.push(bytes) > MAX_INTERCEPTED)
+        this.#intercepted.shift();
     }
     return effects;
   }

@@ -1,13 +1,13 @@
 import { equalBytes } from '../../crypto/encoding/bytes.js';
 import { commitmentStatement, type SignedCommitment } from '../../protocol/proposal/commitment.js';
 import type { Message } from '../../protocol/wire/messages.js';
-import type { Alarm, OracleFacts } from './facts.js';
+import type { Alarm, CheckerFacts } from './facts.js';
 
 /**
  * Watches that who commits twice is accused: an honest bank that shows two Commitments of one bank and epoch in its drafts
  * holds the proof. Asked only if nothing crashed, as what was heard before a crash is no longer known.
  */
-export class AccountabilityWatch {
+export class AccountabilityChecker {
   /** What each bank was shown to have committed to, by who showed it, epoch and bank. */
   readonly #shown = new Map<string, Uint8Array>();
   /** Who committed twice, and which honest bank knows it. */
@@ -15,7 +15,7 @@ export class AccountabilityWatch {
   readonly #accused = new Set<number>();
 
   constructor(
-    private readonly facts: OracleFacts,
+    private readonly facts: CheckerFacts,
     private readonly alarm: Alarm,
   ) {}
 
@@ -36,7 +36,7 @@ export class AccountabilityWatch {
   }
 
   /** The end of an epoch. */
-  judge(): void {
+  check(): void {
     const { ids, timely } = this.facts;
     for (const [bank, by] of this.#proven)
       if (timely && !this.#accused.has(bank))

@@ -1,6 +1,6 @@
 import { equalBytes } from '../../crypto/encoding/bytes.js';
 import type { Dataset } from '../../data/records/dataset.js';
-import type { OracleFacts } from './facts.js';
+import type { CheckerFacts } from './facts.js';
 
 /**
  * Honest banks of which inclusion and a result are not asked: they differ from more than f honest banks on more keys than
@@ -8,8 +8,8 @@ import type { OracleFacts } from './facts.js';
  *
  * @param datasets what each bank committed to, by index
  */
-export function beyondBounds(
-  { honest, faults, maxDifferences = Number.POSITIVE_INFINITY }: OracleFacts,
+export function findOutliers(
+  { honest, faults, maxDifferences = Number.POSITIVE_INFINITY }: CheckerFacts,
   datasets: readonly Dataset[],
 ): ReadonlySet<number> {
   const beyond = honest.filter((bank) => {
@@ -22,12 +22,12 @@ export function beyondBounds(
 
   function differ(a: Dataset, b: Dataset): number {
     // No more keys than both have: then there is nothing to count.
-    return a.size + b.size <= maxDifferences ? 0 : keysApart(a, b);
+    return a.size + b.size <= maxDifferences ? 0 : countDifferingKeys(a, b);
   }
 }
 
 /** Keys that one of them lacks, or that they hold in different versions. */
-export function keysApart(a: Dataset, b: Dataset): number {
+export function countDifferingKeys(a: Dataset, b: Dataset): number {
   let [common, alike] = [0, 0];
   for (const entry of a.entries) {
     const other = b.get(entry.keyDigest);

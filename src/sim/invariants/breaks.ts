@@ -3,13 +3,13 @@ import type { ConflictRow } from '../../data/conflict/conflict.js';
 import type { Break, Outcome } from '../../data/outcome/outcome.js';
 import type { ReconcileRequest } from '../../data/outcome/request.js';
 import type { Value } from '../../data/schema/value.js';
-import type { OracleFacts } from './facts.js';
-import { type Keys, standingOf, type TrueKey } from './keys.js';
+import type { CheckerFacts } from './facts.js';
+import { classifyKey, type GroundTruth, type TrueKey } from './keys.js';
 import { decidedIn } from './rows.js';
 
 /** One row of the table with all that there is to compare its breaks with. */
-interface Subject {
-  readonly facts: OracleFacts;
+interface RowUnderCheck {
+  readonly facts: CheckerFacts;
   readonly request: ReconcileRequest;
   readonly row: ConflictRow;
   /** The truth about its key, as far as an honest input holds it. */
@@ -26,9 +26,9 @@ interface Subject {
  *
  * @param truth by key digest (hex), and the key digests of the rows
  */
-export function faultsOfBreaks(
-  facts: OracleFacts,
-  { keys, keyOfRow }: Pick<Keys, 'keys' | 'keyOfRow'>,
+export function checkBreaks(
+  facts: CheckerFacts,
+  { keys, keyOfRow }: Pick<GroundTruth, 'keys' | 'keyOfRow'>,
   request: ReconcileRequest,
   outcome: Outcome,
 ): string[] {
@@ -45,22 +45,25 @@ export function faultsOfBreaks(
     const breaks = byRow.get(id) ?? [];
     byRow.delete(id);
     const subject = { facts, request, row, truth: keys.get(key), values: decided.get(key), breaks };
-    for (const fault of [...missing(subject), ...breaks.flatMap((each) => wrongly(subject, each))])
+    for (const fault of [
+      ...unreportedDifferences(subject),
+      ...breaks.flatMap((each) => falseStatements(subject, each)),
+    ])
       faults.push(`${fault} (row ${id})`);
   }
   for (const id of byRow.keys()) faults.push(`tells of a break that is not in the table (row ${id})`);
   return faults;
 }
 
-function standingIn({ facts, row }: Subject) {
-  return standingOf(
+function classifyRow({ facts, row }: RowUnderCheck) {
+  return classifyKey(
     row.column.map((version) => (version === 0 ? null : `${version}`)),
     facts,
   );
 }
 
 /** Whether a version has the bytes of another one, which takes a false witness. */
-function isTwin({ request, row }: Subject, version: number): boolean {
+function isTwin({ request, row }: RowUnderCheck, version: number): boolean {
   const entries = request.versions.get(row) ?? [];
   const own = entries[version - 1];
   return entries.some((other) => own && other && other !== own && equalBytes(other.bytes, own.bytes));
@@ -68,7 +71,7 @@ function isTwin({ request, row }: Subject, version: number): boolean {
 
 /** An honest input's values in a row, undefined for a liar, null where it lacks the key. */
 function valuesOf(
-  { facts, request, row, truth }: Subject,
+  { facts, request, row, truth }: RowUnderCheck,
   place: number,
 ): readonly Value[] | null | undefined {
   if (row.column[place] === 0) return null;
@@ -86,7 +89,7 @@ const isNear = (a: Value, b: Value, tolerance: bigint | null): boolean =>
     b - a <= tolerance);
 
 /** Whether a bank's value of a field is not the decided one, nor within tolerance of it, nor an empty cell that is no claim. */
-function differs({ facts, values }: Subject, f: number, own: readonly Value[]): boolean {
+function differs({ facts, values }: RowUnderCheck, f: number, own: readonly Value[]): boolean {
   const agreed = values?.[f];
   const { tolerance, empty } = facts.schema.fields[f]!;
   if (empty === 'abstain' && own[f] === null) return false;
@@ -94,9 +97,9 @@ function differs({ facts, values }: Subject, f: number, own: readonly Value[]): 
 }
 
 /** Differences that no break tells. */
-function missing(subject: Subject): string[] {
+function unreportedDifferences(subject: RowUnderCheck): string[] {
   const { facts, request, row, values, breaks } = subject;
-  const { exists } = standingIn(subject);
+  const { exists } = classifyRow(subject);
   const closed = request.closed.has(row);
   const named = (about: Break['about'], field: string | null): ReadonlySet<string> =>
     new Set(breaks.flatMap((each) => (each.about === about && each.field === field ? each.dissenters : [])));
@@ -114,14 +117,15 @@ function missing(subject: Subject): string[] {
     if (!own) return;
     const isShown = Boolean(request.versions.get(row)?.[version - 1]) || place === request.self;
     facts.schema.fields.forEach((field, f) => {
-      const isTold = named('field', field.name).has(bank) || (!isShown && named('record', null).has(bank));
+      const isReported =
+        named('field', field.name).has(bank) || (!isShown && named('record', null).has(bank));
       // A version that is not shown is told as such, or its holder is on a hidden side of another break of the key.
       const isHidden =
         !isShown &&
         breaks.some(({ sides }) =>
           sides.some(({ holds, banks }) => holds === 'hidden' && banks.includes(bank)),
         );
-      if (differs(subject, f, own) && !isTold && !isHidden)
+      if (differs(subject, f, own) && !isReported && !isHidden)
         faults.push(`does not say that ${bank} differs in ${field.name}`);
     });
   });
@@ -129,13 +133,13 @@ function missing(subject: Subject): string[] {
 }
 
 /** What a break says that is not so. */
-function wrongly(subject: Subject, { about, field, dissenters, sides }: Break): string[] {
+function falseStatements(subject: RowUnderCheck, { about, field, dissenters, sides }: Break): string[] {
   const { facts, request, row, values } = subject;
   const faults: string[] = [];
   const listed = sides.flatMap(({ banks }) => banks);
   if (listed.length !== request.banks.length || new Set([...listed, ...request.banks]).size !== listed.length)
     faults.push('tells a break in which not every input has its one side');
-  const { exists, class: keyClass, winner } = standingIn(subject);
+  const { exists, class: keyClass, winner } = classifyRow(subject);
   const f = facts.schema.fields.findIndex(({ name }) => name === field);
   for (const bank of dissenters) {
     const place = request.banks.indexOf(bank);

@@ -1,10 +1,14 @@
 import { equalBytes } from '../../crypto/encoding/bytes.js';
 import { type ChainState, parentOf } from '../../protocol/config/chain.js';
 import type { Seal } from '../../protocol/seal/seal.js';
-import type { Alarm, OracleFacts } from './facts.js';
+import type { Alarm, CheckerFacts } from './facts.js';
 
 /** By index, what banks owe in an epoch for versions that they claimed in others and that never opened. */
-export function owedIn({ ids }: OracleFacts, seals: ReadonlyMap<number, Seal>, epoch: number): number[] {
+export function debtsInEpoch(
+  { ids }: CheckerFacts,
+  seals: ReadonlyMap<number, Seal>,
+  epoch: number,
+): number[] {
   let owed = ids.map(() => 0);
   for (let earlier = 0; earlier < epoch; earlier++) {
     const seal = seals.get(earlier);
@@ -18,19 +22,19 @@ export function owedIn({ ids }: OracleFacts, seals: ReadonlyMap<number, Seal>, e
 
 /** Whoever follows the protocol opens what it claims, where the network is in time: it owes nothing. */
 export function checkDebts(
-  { ids, honest, timely }: OracleFacts,
+  { ids, honest, timely }: CheckerFacts,
   { header, unopened }: Seal,
-  excuses: (bank: number) => boolean,
+  isExcused: (bank: number) => boolean,
   alarm: Alarm,
 ): void {
   for (const [place, bank] of header.inputs.entries())
-    if (timely && honest.includes(bank) && !excuses(bank) && unopened[place])
+    if (timely && honest.includes(bank) && !isExcused(bank) && unopened[place])
       alarm('inclusion', `honest ${ids[bank]} is to pay for versions that it opened`);
 }
 
 /** A checkpoint that an honest bank goes on at follows the seal before it, and has the debts that all seals add up to. */
 export function checkCheckpoint(
-  facts: OracleFacts,
+  facts: CheckerFacts,
   seals: ReadonlyMap<number, Seal>,
   bank: number,
   { epoch, parent, owed }: ChainState,
@@ -38,6 +42,6 @@ export function checkCheckpoint(
 ): void {
   const seal = seals.get(epoch - 1);
   const follows = seal && equalBytes(parent, parentOf(epoch - 1, seal.commit.value, seal.root));
-  if (!follows || owed.join() !== owedIn(facts, seals, epoch).join())
+  if (!follows || owed.join() !== debtsInEpoch(facts, seals, epoch).join())
     alarm('agreement', `${facts.ids[bank]} goes on at a false checkpoint of epoch ${epoch}`);
 }

@@ -4,8 +4,8 @@ import type { Dataset, Entry } from '../../data/records/dataset.js';
 import { decodeRecord, keyDigest } from '../../data/records/record.js';
 import type { Value } from '../../data/schema/value.js';
 import type { Message } from '../../protocol/wire/messages.js';
-import type { Alarm, OracleFacts } from './facts.js';
-import { type EpochFacts, isOpenable, type Keys, standingOf } from './keys.js';
+import type { Alarm, CheckerFacts } from './facts.js';
+import { classifyKey, type EpochFacts, type GroundTruth, isOpenable } from './keys.js';
 
 /** A raw record that one honest bank sent to another bank. */
 interface Disclosure {
@@ -19,16 +19,16 @@ interface Disclosure {
  * Watches in one epoch what honest banks let out. Raw records go to a bank that lacks them, when their version is settled;
  * slices stay where they were dealt until the inputs are agreed, and hold nothing but what is disputed within the rate limit.
  *
- * These rules hold in both profiles and follow the agreed table. `KnowledgeWatch` checks the promises of `private` without it.
+ * These rules hold in both profiles and follow the agreed table. `PrivacyChecker` checks the promises of `private` without it.
  * It reads messages as they are meant: what else a message may hide is for a search through all bytes to find.
  */
-export class DisclosureWatch {
+export class DisclosureChecker {
   readonly #disclosures: Disclosure[] = [];
   /** Key digests (hex) by honest bank, of records that it says it opened to everybody. */
   readonly #opened = new Map<number, Set<string>>();
 
   constructor(
-    private readonly facts: OracleFacts,
+    private readonly facts: CheckerFacts,
     private readonly datasets: readonly Dataset[],
     private readonly alarm: Alarm,
   ) {}
@@ -57,8 +57,8 @@ export class DisclosureWatch {
    * Judges the epoch.
    * @param truth null when nobody sealed: what was settled is then not known
    */
-  judge(epoch: EpochFacts | null, truth: Keys | null): void {
-    this.judgeRecords(epoch, truth);
+  check(epoch: EpochFacts | null, truth: GroundTruth | null): void {
+    this.checkRecords(epoch, truth);
     if (!epoch || !truth) return;
     for (const [bank, keys] of this.#opened)
       for (const key of keys)
@@ -70,21 +70,21 @@ export class DisclosureWatch {
         const { class: keyClass, winner } = row.classification;
         const open = entries.filter((entry, v) => entry && (keyClass !== 'settled' || v + 1 !== winner));
         const held = row.column.map((version) => (version === 0 ? null : `${version}`));
-        const standing = standingOf(held, this.facts);
+        const standing = classifyKey(held, this.facts);
         if (open.length > 0 && (!isOpenable(standing) || truth.closed.has(id)))
           this.alarm('confidentiality', `${this.#name(bank)} was given versions of a row that stays shut`);
       }
   }
 
   /** Judges the records that were sent since this was called last: those who are behind are served in the next epoch, too. */
-  judgeRecords(epoch: EpochFacts | null, truth: Keys | null): void {
-    for (const disclosure of this.#disclosures.splice(0)) this.#judgeRecord(disclosure, epoch, truth);
+  checkRecords(epoch: EpochFacts | null, truth: GroundTruth | null): void {
+    for (const disclosure of this.#disclosures.splice(0)) this.#checkRecord(disclosure, epoch, truth);
   }
 
-  #judgeRecord(
+  #checkRecord(
     { from, to, record, afterAgreement }: Disclosure,
     epoch: EpochFacts | null,
-    truth: Keys | null,
+    truth: GroundTruth | null,
   ): void {
     const entry = this.#ownRecord(from, record);
     if (!entry) return; // not its own record: nothing of its data left it
@@ -102,7 +102,7 @@ export class DisclosureWatch {
   }
 
   /** Whether the table makes a bank open its version of a key: it is disputed, agreed to exist, not shut, and the bank among those who are to. */
-  #mayOpen(bank: number, name: string, { inputs, requests }: EpochFacts, truth: Keys): boolean {
+  #mayOpen(bank: number, name: string, { inputs, requests }: EpochFacts, truth: GroundTruth): boolean {
     const key = truth.keys.get(name);
     if (requests.size === 0) return true; // nobody told of a table
     if (!key?.row || !isOpenable(key) || key.closed) return false;
@@ -111,9 +111,9 @@ export class DisclosureWatch {
 
   /** A bank's own record of these bytes; undefined when it has none. */
   #ownRecord(bank: number, sent: Uint8Array): Entry | undefined {
-    const book = this.datasets[bank]!;
+    const dataset = this.datasets[bank]!;
     // Under tags two witnesses follow it.
-    const record = book.oprf ? sent.subarray(0, -64) : sent;
+    const record = dataset.oprf ? sent.subarray(0, -64) : sent;
     let values: Value[];
     try {
       values = decodeRecord(this.facts.schema, record);
@@ -122,7 +122,7 @@ export class DisclosureWatch {
       throw error;
     }
     const key = keyDigest(this.facts.schema, values);
-    const own = book.oprf?.find(key) ?? (book.oprf?.plain ?? book).get(key);
+    const own = dataset.oprf?.find(key) ?? (dataset.oprf?.plain ?? dataset).get(key);
     return own && equalBytes(own.bytes, record) ? own : undefined;
   }
 

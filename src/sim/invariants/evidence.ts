@@ -1,15 +1,15 @@
-import type { Alarm, OracleFacts } from './facts.js';
+import type { Alarm, CheckerFacts } from './facts.js';
 
 /**
  * Watches that proofs spread: who finds one sends it to all, so that a bank which one honest bank can prove faulty is
  * proven to every honest bank at the end of an epoch. Asked only if Δ held and nothing crashed: evidence is sent once.
  */
-export class EvidenceWatch {
+export class EvidenceChecker {
   /** Honest banks that hold a proof, by the bank that it is against. */
   readonly #holders = new Map<number, Set<number>>();
 
   constructor(
-    private readonly facts: OracleFacts,
+    private readonly facts: CheckerFacts,
     private readonly alarm: Alarm,
   ) {}
 
@@ -19,7 +19,7 @@ export class EvidenceWatch {
   }
 
   /** The end of an epoch. */
-  judge(): void {
+  check(): void {
     const { honest, ids, timely } = this.facts;
     if (!timely) return;
     for (const [accused, holders] of this.#holders) {

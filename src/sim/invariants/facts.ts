@@ -1,18 +1,18 @@
 import type { Schema } from '../../data/schema/schema.js';
 import type { Profile } from '../../protocol/config/parameters.js';
 
-/** The facts that the checker of the `private` profile's promises needs beside {@link OracleFacts}. */
+/** The facts that the checker of the `private` profile's promises needs beside {@link CheckerFacts}. */
 export interface PrivacyFacts {
   /** Whether the consortium explicitly chose to open statistics. */
   readonly opensStatistics: boolean;
   /** The bytes of OPRF elements that follow a record on the wire. */
-  readonly witnessBytes: number;
+  readonly oprfElementBytes: number;
   /** Derives a view's sketch key from the salt proof in its Open, as every bank can. */
   readonly viewKey: (saltProof: Uint8Array) => Uint8Array;
 }
 
 /** What the oracle is told of a consortium. It trusts nothing else. */
-export interface OracleFacts {
+export interface CheckerFacts {
   /** Every bank's name, by index. */
   readonly ids: readonly string[];
   /** f, the faults to bear. */

@@ -2,32 +2,32 @@ import { toHex } from '../../crypto/encoding/bytes.js';
 import type { ReconcileRequest } from '../../data/outcome/request.js';
 import type { Slot } from '../../protocol/signing/slot.js';
 import type { Message } from '../../protocol/wire/messages.js';
-import { type Alarm, nameKey, type OracleFacts } from './facts.js';
-import { isOpenable, type Keys } from './keys.js';
+import { type Alarm, type CheckerFacts, nameKey } from './facts.js';
+import { type GroundTruth, isOpenable } from './keys.js';
 
 /**
  * Whose data must be an input, whoever leads, as long as Δ holds: all honest banks', or that of q + f banks, which are more
  * than 2f + 1; so that liars are fewer than half of the other inputs.
  *
- * @param beyond honest banks that differ too much to be inputs
+ * @param outliers honest banks that differ too much to be inputs
  */
 export function checkInputs(
-  facts: OracleFacts,
+  facts: CheckerFacts,
   inputs: readonly number[],
-  beyond: ReadonlySet<number>,
+  outliers: ReadonlySet<number>,
   alarm: Alarm,
 ): void {
   const { honest, faults, ids } = facts;
   const quorum = Math.ceil((ids.length + faults + 1) / 2);
-  const left = honest.filter((bank) => !inputs.includes(bank) && !beyond.has(bank));
+  const left = honest.filter((bank) => !inputs.includes(bank) && !outliers.has(bank));
   if (left.length > 0 && inputs.length < quorum + faults)
     alarm(
       'inclusion',
       `honest ${left.map((bank) => ids[bank]).join(', ')} left out of ${inputs.length} inputs`,
     );
-  const liars = inputs.filter((bank) => !honest.includes(bank)).length;
-  if (beyond.size === 0 && liars > 0 && 2 * liars >= inputs.length - 1)
-    alarm('inclusion', `${liars} of ${inputs.length} inputs lie, which is half of the others`);
+  const byzantine = inputs.filter((bank) => !honest.includes(bank)).length;
+  if (outliers.size === 0 && byzantine > 0 && 2 * byzantine >= inputs.length - 1)
+    alarm('inclusion', `${byzantine} of ${inputs.length} inputs lie, which is half of the others`);
 }
 
 /**
@@ -37,14 +37,14 @@ export function checkInputs(
  * @returns whether all of them are there
  */
 export function checkVersions(
-  facts: OracleFacts,
-  truth: Keys,
+  facts: CheckerFacts,
+  truth: GroundTruth,
   bank: number,
   request: ReconcileRequest,
   alarm: Alarm,
 ): boolean {
   const name = facts.ids[bank];
-  let whole = true;
+  let isComplete = true;
   const closed = new Set([...request.closed.keys()].map((row) => toHex(row.id)));
   if (closed.size !== truth.closed.size || [...closed].some((id) => !truth.closed.has(id)))
     alarm('result', `${name} shuts other rows than the disclosure rules do`);
@@ -64,20 +64,20 @@ export function checkVersions(
       if (opened && toHex(opened.digest) !== digest)
         alarm('result', `${name} was given another version of ${nameKey(key)} than its holders have`);
       if (opened) continue;
-      whole = false;
+      isComplete = false;
       if (facts.timely && opening.has(version))
         alarm('inclusion', `${name} was not given a version of ${nameKey(key)} that an honest input holds`);
     }
   }
-  return whole;
+  return isComplete;
 }
 
 /** Watches in one epoch how many slots honest leaders use. */
-export class SlotWatch {
+export class SlotChecker {
   readonly #used = new Map<string, Set<number>>();
 
   constructor(
-    private readonly facts: OracleFacts,
+    private readonly facts: CheckerFacts,
     private readonly alarm: Alarm,
   ) {}
 
@@ -101,11 +101,11 @@ export class SlotWatch {
    * left out of it, W, and W once more for each of them that acknowledges to some. Slots follow one another: a view has no more
    * than may be needed.
    *
-   * @param beyond how many honest banks differ too much: each may cost as many slots as a liar
+   * @param outliers how many honest banks differ too much: each may cost as many slots as a liar
    */
-  judge(beyond = 0): void {
-    const liars = this.facts.ids.length - this.facts.honest.length + beyond;
-    const bound = 1 + (liars > 0 ? 2 + liars : 0);
+  check(outliers = 0): void {
+    const faulty = this.facts.ids.length - this.facts.honest.length + outliers;
+    const bound = 1 + (faulty > 0 ? 2 + faulty : 0);
     if (!this.facts.timely) return;
     for (const [name, indices] of this.#used) {
       const [leader, view] = name.split('/').map(Number) as [number, number];

@@ -2,10 +2,10 @@ import { toHex } from '../../crypto/encoding/bytes.js';
 import type { ConflictRow, ConflictTable } from '../../data/conflict/conflict.js';
 import type { ReconcileRequest } from '../../data/outcome/request.js';
 import type { Dataset, Entry } from '../../data/records/dataset.js';
-import { nameKey, type OracleFacts } from './facts.js';
+import { type CheckerFacts, nameKey } from './facts.js';
 
 /** What the inputs make of a key: the same classes as the protocol's, worked out anew. */
-export interface Standing {
+export interface KeyClassification {
   readonly class: 'unanimous' | 'settled' | 'unvouched' | 'disputed';
   /** The version of a unanimous or settled key; null for none, and for absence. */
   readonly winner: string | null;
@@ -19,7 +19,7 @@ export interface Standing {
 }
 
 /** One key of the union of the honest inputs. */
-export interface TrueKey extends Standing {
+export interface TrueKey extends KeyClassification {
   /** What each input holds, in the order of the inputs: the digest of its record (hex), null when it lacks the key. */
   readonly held: readonly (string | null)[];
   /** The versions that honest inputs hold, by digest. */
@@ -49,7 +49,7 @@ export interface EpochFacts {
  * it committed to nor what it has; where no table was told of, what it committed to. The table is believed about liars
  * only: what it says of honest banks is checked against their data, and a key that it conceals is found.
  */
-export class Keys {
+export class GroundTruth {
   /** By key digest (hex): all keys that an honest input holds, and without a table all keys. */
   readonly keys: ReadonlyMap<string, TrueKey>;
   /** Key digests (hex) by row id (hex), as far as honest banks' records tell. */
@@ -61,7 +61,7 @@ export class Keys {
   /** What is wrong with the table. */
   readonly faults: readonly string[];
 
-  constructor(facts: OracleFacts, epoch: EpochFacts) {
+  constructor(facts: CheckerFacts, epoch: EpochFacts) {
     const { honest } = facts;
     const { inputs, datasets, requests } = epoch;
     const table = [...requests.values()][0]?.table ?? null;
@@ -70,7 +70,7 @@ export class Keys {
     this.keyOfRow = keysOfRows([...requests.values()]);
     this.disclosing = table ? disclosingIn(table, facts, epoch) : new Map();
     this.closed = new Set([...this.disclosing].flatMap(([id, places]) => (places.length === 0 ? [id] : [])));
-    if (table?.rows.some((row) => showsShut(row, this.disclosing.get(toHex(row.id)))))
+    if (table?.rows.some((row) => revealsClosedVersion(row, this.disclosing.get(toHex(row.id)))))
       wrong.push('the table shows versions that stay shut');
     const rowOfKey = new Map([...this.keyOfRow].map(([id, key]) => [key, rows.get(id) ?? null]));
     const isTrusted = inputs.map((bank) => honest.includes(bank));
@@ -81,14 +81,14 @@ export class Keys {
       (place) => !table || isTrusted[place]!,
     )) {
       const row = rowOfKey.get(key) ?? null;
-      if (row && !isListed(row, held, isTrusted))
+      if (row && !matchesHonestInputs(row, held, isTrusted))
         wrong.push(`the table has ${nameKey(key)} otherwise than honest banks`);
       const claimed = table
         ? held.map((own, place) => (isTrusted[place] ? own : claimOf(row, held, isTrusted, place)))
         : held;
-      const standing = standingOf(claimed, facts);
-      const told = [...requests.keys()].some((bank) => claimed[inputs.indexOf(bank)]);
-      if (table && told && !row && standing.class !== 'unanimous')
+      const standing = classifyKey(claimed, facts);
+      const isHeldByReporter = [...requests.keys()].some((bank) => claimed[inputs.indexOf(bank)]);
+      if (table && isHeldByReporter && !row && standing.class !== 'unanimous')
         wrong.push(`the table conceals ${nameKey(key)}`);
       const closed = row !== null && this.closed.has(toHex(row.id));
       if (closed && standing.class === 'settled' && standing.support > 2 * facts.faults)
@@ -101,10 +101,10 @@ export class Keys {
 }
 
 /** Classifies a key from what each input holds under it. */
-export function standingOf(
+export function classifyKey(
   held: readonly (string | null)[],
-  { faults, schema }: Pick<OracleFacts, 'faults' | 'schema'>,
-): Standing {
+  { faults, schema }: Pick<CheckerFacts, 'faults' | 'schema'>,
+): KeyClassification {
   const { absence, fields } = schema;
   const abstains = fields.some(({ empty }) => empty === 'abstain');
   const support = new Map<string | null, number>();
@@ -113,11 +113,11 @@ export function standingOf(
     return { class: 'unanimous', winner: held[0]!, support: held.length, exists: true };
   const holders = held.length - (support.get(null) ?? 0);
   const exists = existenceOf(held.length, holders, faults, absence);
-  const voices = absence === 'vote' ? held.length : holders;
+  const votes = absence === 'vote' ? held.length : holders;
   for (const [winner, count] of support)
     if (
       (winner !== null || absence === 'vote') &&
-      2 * count > voices + faults &&
+      2 * count > votes + faults &&
       count > faults &&
       // Where an empty field is no claim, others may be right in what they add, if more than f say it.
       (winner === null || !abstains || holders - count <= faults)
@@ -132,14 +132,14 @@ function existenceOf(
   faults: number,
   absence: 'vote' | 'abstain',
 ): boolean | null {
-  const decides = (voices: number): boolean => voices > faults && 2 * voices > inputs;
+  const decides = (votes: number): boolean => votes > faults && 2 * votes > inputs;
   if (absence === 'abstain') return holders > faults ? true : null;
   if (decides(holders)) return true;
   return decides(inputs - holders) ? false : null;
 }
 
 /** Whether the versions of a key are opened: it is disputed, and exists. */
-export const isOpenable = ({ class: keyClass, exists }: Standing): boolean =>
+export const isOpenable = ({ class: keyClass, exists }: KeyClassification): boolean =>
   keyClass === 'disputed' && exists === true;
 
 /**
@@ -149,7 +149,7 @@ export const isOpenable = ({ class: keyClass, exists }: Standing): boolean =>
  */
 function disclosingIn(
   table: ConflictTable,
-  facts: OracleFacts,
+  facts: CheckerFacts,
   { inputs, owed = [] }: EpochFacts,
 ): Map<string, readonly number[]> {
   const { faults } = facts;
@@ -160,18 +160,18 @@ function disclosingIn(
     .sort((a, b) => (a.id < b.id ? -1 : 1));
   for (const { row, id } of ordered) {
     const held = row.column.map((version) => (version === 0 ? null : `${version}`));
-    const standing = standingOf(held, facts);
+    const standing = classifyKey(held, facts);
     const narrow = standing.class === 'settled' && standing.winner !== null && standing.support <= 2 * faults;
     if (!isOpenable(standing) && !narrow) continue;
     const relevant = [...held.keys()].filter((place) =>
       narrow ? held[place] === standing.winner : held[place] !== null,
     );
     const able = relevant.filter((place) => allowance[place]! > 0);
-    const shut = relevant.filter((place) => !able.some((other) => held[other] === held[place]));
+    const exhausted = relevant.filter((place) => !able.some((other) => held[other] === held[place]));
     const isProtected =
       facts.profile === 'private' && held.filter((version) => version !== null).length <= 2 * faults;
-    const isOut = !isProtected && able.length > faults && (narrow || shut.length <= faults);
-    const places = !isOut
+    const isDisclosed = !isProtected && able.length > faults && (narrow || exhausted.length <= faults);
+    const places = !isDisclosed
       ? []
       : narrow
         ? able
@@ -183,7 +183,10 @@ function disclosingIn(
 }
 
 /** Whether a row shows the digest of a version that nobody opens or hands out, though it may have to be. */
-const showsShut = ({ column, digests }: ConflictRow, places: readonly number[] | undefined): boolean =>
+const revealsClosedVersion = (
+  { column, digests }: ConflictRow,
+  places: readonly number[] | undefined,
+): boolean =>
   places !== undefined &&
   digests.some((digest, v) => digest !== null && !places.some((place) => column[place] === v + 1));
 
@@ -221,7 +224,7 @@ function heldKeys(
  * Whether a row says of honest banks what they hold: who holds nothing, and who holds the same. Of two versions that show no
  * digest a leader may say anything.
  */
-function isListed(
+function matchesHonestInputs(
   { column, digests }: ConflictRow,
   held: readonly (string | null)[],
   isTrusted: readonly boolean[],

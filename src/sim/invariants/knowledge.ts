@@ -10,13 +10,13 @@ import { SketchKey } from '../../data/sketch/sketch-key.js';
 import { MAX_CLAIMS } from '../../protocol/dispersal/slice-header.js';
 import { decodePadded } from '../../protocol/dispersal/slice-payload.js';
 import type { Message, MessageOf } from '../../protocol/wire/messages.js';
-import type { Alarm, OracleFacts, PrivacyFacts } from './facts.js';
+import type { Alarm, CheckerFacts, PrivacyFacts } from './facts.js';
 
 /** A set of banks that share what they receive: one honest bank, or all Byzantine banks together. */
 type Party = readonly number[];
 
 /** The traffic of one honest dealer in one epoch, under all drafts. */
-interface Dispersal {
+interface DealerTraffic {
   /** The fragment roots (hex) of its dealings that are not known to be harmless. */
   readonly roots: Set<string>;
   /** Every slice that was sent, by the dealer or in a release, with its receiver. */
@@ -28,7 +28,7 @@ interface EpochKnowledge {
   /** Each bank's records under their plain digests. */
   readonly datasets: readonly Dataset[];
   /** By dealer. */
-  readonly dispersals: Map<number, Dispersal>;
+  readonly dispersals: Map<number, DealerTraffic>;
   /** By view, the salt proofs (by their hex) of all Opens that were sent. */
   readonly saltProofs: Map<number, Map<string, Uint8Array>>;
 }
@@ -38,7 +38,7 @@ interface EpochKnowledge {
  *
  * - A record reaches a bank that lacks it only if 2f + 1 banks can hold its key in that epoch. With b Byzantine banks, which may
  *   claim any key, that takes 2f + 1 − b honest holders, and so at least f + 1.
- * - No sketch is made of plain digests, against which guesses could be tested without an OPRF evaluation. `TagWatch` counts
+ * - No sketch is made of plain digests, against which guesses could be tested without an OPRF evaluation. `OprfChecker` counts
  *   the evaluations.
  * - No statistics are opened unless the consortium chose them.
  *
@@ -46,7 +46,7 @@ interface EpochKnowledge {
  * no output of a bank, so a mistake in these cannot hide a leak. A dealing counts as known to a party once f + 1 of its key shares
  * were sent to that party, whether or not its draft was agreed, and however many epochs apart the shares were sent.
  */
-export class KnowledgeWatch {
+export class PrivacyChecker {
   readonly #parties: readonly Party[];
   /** The honest holders that a key needs before its records may leave a bank. */
   readonly #threshold: number;
@@ -56,7 +56,7 @@ export class KnowledgeWatch {
   readonly #reported = new Set<string>();
 
   constructor(
-    private readonly facts: OracleFacts,
+    private readonly facts: CheckerFacts,
     private readonly privacy: PrivacyFacts,
     private readonly alarm: Alarm,
   ) {
@@ -83,7 +83,7 @@ export class KnowledgeWatch {
 
   /** Notes a message of any bank and of any epoch, when it is sent. */
   onMessage(from: number, to: number, message: Message): void {
-    if (message.type === 'open') this.#onOpen(message);
+    if (message.type === 'open') this.#onNewView(message);
     if (!this.facts.honest.includes(from)) return;
     if (message.type === 'commitment') this.#onSketch(from, message);
     if (message.type === 'slices') this.#onSlices(from, to, message);
@@ -97,15 +97,15 @@ export class KnowledgeWatch {
   }
 
   /** Opens the dealings of all epochs so far, and checks who has enough shares of those that hold protected records. */
-  judge(): void {
+  check(): void {
     for (const [epoch, { dispersals }] of this.#epochs)
       for (const [dealer, dispersal] of dispersals)
         for (const root of dispersal.roots)
           for (const dealing of this.#dealings.get(root) ?? [])
-            this.#judgeDealing(epoch, dealer, dispersal, dealing);
+            this.#checkDealing(epoch, dealer, dispersal, dealing);
   }
 
-  #onOpen({ epoch, view, saltProof }: MessageOf<'open'>): void {
+  #onNewView({ epoch, view, saltProof }: MessageOf<'open'>): void {
     const views = this.#epochs.get(epoch)?.saltProofs;
     views?.set(view, (views.get(view) ?? new Map()).set(toHex(saltProof), saltProof));
   }
@@ -140,14 +140,14 @@ export class KnowledgeWatch {
       this.#dispersal(certificate.epoch, dealer)?.slices.push({ to, slice });
   }
 
-  #dispersal(epoch: number, dealer: number): Dispersal | undefined {
+  #dispersal(epoch: number, dealer: number): DealerTraffic | undefined {
     const dispersals = this.#epochs.get(epoch)?.dispersals;
     if (!dispersals || !this.facts.honest.includes(dealer)) return undefined;
     if (!dispersals.has(dealer)) dispersals.set(dealer, { roots: new Set(), slices: [] });
     return dispersals.get(dealer);
   }
 
-  #judgeDealing(epoch: number, dealer: number, { roots, slices }: Dispersal, dealing: Dealing): void {
+  #checkDealing(epoch: number, dealer: number, { roots, slices }: DealerTraffic, dealing: Dealing): void {
     const distinct = new Map(slices.map(({ slice }) => [slice.share, slice]));
     const opening = open(dealing, [...distinct.values()]);
     if (opening.verdict !== 'opened') return;
@@ -170,7 +170,7 @@ export class KnowledgeWatch {
 
   /** The record in these bytes, if an honest bank holds it in that epoch and too few honest banks hold its key. */
   #protectedEntry(epoch: number, carried: Uint8Array): Entry | null {
-    const bytes = carried.subarray(0, Math.max(0, carried.length - this.privacy.witnessBytes));
+    const bytes = carried.subarray(0, Math.max(0, carried.length - this.privacy.oprfElementBytes));
     const entry = unlessRefused(() => entryOf(this.facts.schema, bytes));
     if (!entry || !this.facts.honest.some((bank) => this.#holds(epoch, bank, entry))) return null;
     return this.#honestHolders(epoch, entry).length < this.#threshold ? entry : null;

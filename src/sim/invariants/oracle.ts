@@ -6,43 +6,43 @@ import type { Dataset } from '../../data/records/dataset.js';
 import type { Seal } from '../../protocol/seal/seal.js';
 import type { Output } from '../../protocol/wire/effects.js';
 import { type EpochMessage, epochOf, type Message } from '../../protocol/wire/messages.js';
-import { AccountabilityWatch } from './accountability.js';
-import { AnswerWatch } from './answers.js';
-import { beyondBounds } from './bounds.js';
-import { faultsOfBreaks } from './breaks.js';
-import { checkCheckpoint, checkDebts, owedIn } from './debts.js';
-import { DisclosureWatch } from './disclosure.js';
-import { EvidenceWatch } from './evidence.js';
-import { nameKey, type OracleFacts } from './facts.js';
-import { checkInputs, checkVersions, SlotWatch } from './inclusion.js';
-import { type EpochFacts, Keys } from './keys.js';
-import { KnowledgeWatch } from './knowledge.js';
-import { checkProven } from './proofs.js';
-import { RecoveryWatch } from './recovery.js';
-import { faultsOfRows, openedFalsely } from './result.js';
+import { AccountabilityChecker } from './accountability.js';
+import { ResponseRateChecker } from './answers.js';
+import { findOutliers } from './bounds.js';
+import { checkBreaks } from './breaks.js';
+import { checkCheckpoint, checkDebts, debtsInEpoch } from './debts.js';
+import { DisclosureChecker } from './disclosure.js';
+import { EvidenceChecker } from './evidence.js';
+import { type CheckerFacts, nameKey } from './facts.js';
+import { checkInputs, checkVersions, SlotChecker } from './inclusion.js';
+import { type EpochFacts, GroundTruth } from './keys.js';
+import { PrivacyChecker } from './knowledge.js';
+import { checkProofs } from './proofs.js';
+import { RecoveryChecker } from './recovery.js';
+import { checkRows, checkStatistics } from './result.js';
 import { DistinctRows } from './rows.js';
-import { ScheduleWatch } from './schedule.js';
-import { StatementWatch } from './statements.js';
-import { SymbolWatch } from './symbols.js';
-import { TimeWatch } from './time.js';
-import { WeightWatch } from './weights.js';
+import { ScheduleChecker } from './schedule.js';
+import { EquivocationChecker } from './statements.js';
+import { SketchChecker } from './symbols.js';
+import { TimingChecker } from './time.js';
+import { MessageSizeChecker } from './weights.js';
 
-export type { OracleFacts, PrivacyFacts } from './facts.js';
+export type { CheckerFacts, PrivacyFacts } from './facts.js';
 
 /** An epoch that has ended, as far as what is said in it later can be judged. */
-interface Judged {
+interface EndedEpoch {
   readonly epoch: number;
   /** Honest banks that saw its inputs agreed. */
   readonly agreed: Set<number>;
-  readonly disclosures: DisclosureWatch;
-  readonly judgeRecords: () => void;
+  readonly disclosures: DisclosureChecker;
+  readonly checkRecords: () => void;
 }
 
 /** A broken run can break a guarantee once a record; the first hundred tell enough. */
 const MAX_VIOLATIONS = 100;
 
 /** Bytes of one sender that a bank may keep before it can check them: four times the longest slices among four banks. */
-const MOST_KEPT = 2 ** 25;
+const MAX_BUFFERED_BYTES = 2 ** 25;
 
 /**
  * The independent judge of a simulation: it checks the guarantees against the ground truth, which only a simulator
@@ -51,7 +51,7 @@ const MOST_KEPT = 2 ** 25;
  *
  * Agreement and integrity are checked at every event, the others when an epoch ends.
  */
-export class Oracle {
+export class InvariantChecker {
   /** What was found broken, one sentence each: guarantee, epoch, facts. */
   readonly violations: string[] = [];
   readonly #honest: ReadonlySet<number>;
@@ -65,43 +65,43 @@ export class Oracle {
   /** By epoch, the first seal that an honest bank took. */
   readonly #seals = new Map<number, Seal>();
   #views = 0;
-  #disclosures: DisclosureWatch;
+  #disclosures: DisclosureChecker;
   /** The epoch before, in which some may still be served. */
-  #before: Judged | null = null;
-  #judged: Judged | null = null;
-  #slots: SlotWatch;
-  #symbols: SymbolWatch;
+  #previous: EndedEpoch | null = null;
+  #ended: EndedEpoch | null = null;
+  #slots: SlotChecker;
+  #symbols: SketchChecker;
   /** Honest banks that differ from others too much for anything to be promised to them. */
-  #beyond: ReadonlySet<number> = new Set();
-  #time: TimeWatch;
-  #weights: WeightWatch;
-  readonly #statements: StatementWatch;
-  readonly #recoveries: RecoveryWatch;
-  readonly #schedule: ScheduleWatch;
+  #outliers: ReadonlySet<number> = new Set();
+  #timing: TimingChecker;
+  #sizes: MessageSizeChecker;
+  readonly #equivocations: EquivocationChecker;
+  readonly #recoveries: RecoveryChecker;
+  readonly #schedule: ScheduleChecker;
   /** Of every epoch so far, the value and the root (hex) that honest banks saw first. */
   readonly #decided = new Map<number, { value?: string; root?: string }>();
   /** Banks that are down in this epoch. */
   #absent: ReadonlySet<number> = new Set();
-  readonly #accountability: AccountabilityWatch;
-  readonly #evidence: EvidenceWatch;
-  readonly #answers: AnswerWatch;
-  readonly #knowledge: KnowledgeWatch | undefined;
+  readonly #accountability: AccountabilityChecker;
+  readonly #evidence: EvidenceChecker;
+  readonly #responses: ResponseRateChecker;
+  readonly #privacy: PrivacyChecker | undefined;
 
   /** An oracle that knows what no bank does: who is honest, and what the network does. */
-  constructor(private readonly facts: OracleFacts) {
+  constructor(private readonly facts: CheckerFacts) {
     this.#honest = new Set(facts.honest);
-    this.#disclosures = new DisclosureWatch(facts, [], this.#alarm);
-    this.#slots = new SlotWatch(facts, this.#alarm);
-    this.#symbols = new SymbolWatch(facts, this.#alarm);
-    this.#time = new TimeWatch(facts, this.#alarm);
-    this.#weights = new WeightWatch(facts, [], this.#alarm);
-    this.#statements = new StatementWatch(facts, this.#alarm);
-    this.#recoveries = new RecoveryWatch(facts, this.#alarm);
-    this.#schedule = new ScheduleWatch(facts, this.#alarm);
-    this.#accountability = new AccountabilityWatch(facts, this.#alarm);
-    this.#evidence = new EvidenceWatch(facts, this.#alarm);
-    this.#answers = new AnswerWatch(facts, this.#alarm);
-    this.#knowledge = facts.privacy && new KnowledgeWatch(facts, facts.privacy, this.#alarm);
+    this.#disclosures = new DisclosureChecker(facts, [], this.#alarm);
+    this.#slots = new SlotChecker(facts, this.#alarm);
+    this.#symbols = new SketchChecker(facts, this.#alarm);
+    this.#timing = new TimingChecker(facts, this.#alarm);
+    this.#sizes = new MessageSizeChecker(facts, [], this.#alarm);
+    this.#equivocations = new EquivocationChecker(facts, this.#alarm);
+    this.#recoveries = new RecoveryChecker(facts, this.#alarm);
+    this.#schedule = new ScheduleChecker(facts, this.#alarm);
+    this.#accountability = new AccountabilityChecker(facts, this.#alarm);
+    this.#evidence = new EvidenceChecker(facts, this.#alarm);
+    this.#responses = new ResponseRateChecker(facts, this.#alarm);
+    this.#privacy = facts.privacy && new PrivacyChecker(facts, facts.privacy, this.#alarm);
   }
 
   /**
@@ -111,9 +111,9 @@ export class Oracle {
    */
   beginEpoch(epoch: number, datasets: readonly Dataset[], absent: ReadonlySet<number> = new Set()): void {
     this.#absent = absent;
-    this.#knowledge?.beginEpoch(epoch, datasets);
-    this.#before = this.#judged;
-    this.#judged = null;
+    this.#privacy?.beginEpoch(epoch, datasets);
+    this.#previous = this.#ended;
+    this.#ended = null;
     this.#epoch = epoch;
     this.#datasets = datasets;
     this.#values = new Map();
@@ -121,17 +121,17 @@ export class Oracle {
     this.#requests = new Map();
     this.#inputs = null;
     this.#views = 0;
-    this.#disclosures = new DisclosureWatch(this.facts, datasets, this.#alarm);
-    this.#slots = new SlotWatch(this.facts, this.#alarm);
-    this.#symbols = new SymbolWatch(this.facts, this.#alarm);
-    this.#beyond = beyondBounds(this.facts, datasets);
-    this.#time = new TimeWatch(this.facts, this.#alarm, this.#beyond.size);
-    this.#weights = new WeightWatch(this.facts, datasets, this.#alarm);
+    this.#disclosures = new DisclosureChecker(this.facts, datasets, this.#alarm);
+    this.#slots = new SlotChecker(this.facts, this.#alarm);
+    this.#symbols = new SketchChecker(this.facts, this.#alarm);
+    this.#outliers = findOutliers(this.facts, datasets);
+    this.#timing = new TimingChecker(this.facts, this.#alarm, this.#outliers.size);
+    this.#sizes = new MessageSizeChecker(this.facts, datasets, this.#alarm);
   }
 
   /** An honest bank loses all that it had stored. */
-  onLoss(bank: number): void {
-    this.#recoveries.onLoss(bank, this.#epoch);
+  onStorageLoss(bank: number): void {
+    this.#recoveries.onStorageLoss(bank, this.#epoch);
   }
 
   /** The host of an honest bank is up again. */
@@ -140,8 +140,8 @@ export class Oracle {
   }
 
   /** Whether this bank need not finish the epoch: it is down, or counts to the faults because it lost its log. */
-  excuses(bank: number): boolean {
-    return this.#absent.has(bank) || this.#recoveries.excuses(bank, this.#epoch);
+  isExcused(bank: number): boolean {
+    return this.#absent.has(bank) || this.#recoveries.isExcused(bank, this.#epoch);
   }
 
   /** Something that a bank's core reported. Only honest banks' reports count. */
@@ -154,37 +154,37 @@ export class Oracle {
     if (output.type === 'sealed' && !this.#seals.has(output.epoch))
       this.#seals.set(output.epoch, output.seal);
     if ('epoch' in output && output.epoch !== this.#epoch) {
-      this.#onEarlier(bank, output);
+      this.#onEarlierEpoch(bank, output);
       return;
     }
     if (output.type === 'view') {
       this.#views = Math.max(this.#views, output.view + 1);
-      this.#time.onView(bank, output.view);
+      this.#timing.onView(bank, output.view);
     }
     if (output.type === 'agreed') this.#onAgreed(bank, output);
     if (output.type === 'reconcile') this.#requests.set(bank, output.request);
     if (output.type === 'sealed') this.#onSealed(bank, output);
     if (output.type === 'sealed')
-      checkProven(this.facts, this.#datasets, this.#requests.get(bank), output, this.#alarm);
+      checkProofs(this.facts, this.#datasets, this.#requests.get(bank), output, this.#alarm);
     if (output.type === 'disclosed' && output.to === null)
       this.#disclosures.onOpened(bank, output.keyDigest, this.#values.has(bank));
   }
 
   /** A message as a bank sends it, not as it arrives. Only what honest banks send counts. */
   onMessage(from: number, to: number, message: Message): void {
-    this.#knowledge?.onMessage(from, to, message);
-    if (isOfAnEpoch(message) && epochOf(message) === this.#epoch) {
+    this.#privacy?.onMessage(from, to, message);
+    if (isEpochMessage(message) && epochOf(message) === this.#epoch) {
       this.#symbols.onMessage(from, to, message);
-      this.#time.onMessage(from, to, message);
+      this.#timing.onMessage(from, to, message);
     }
     if (!this.#honest.has(from)) return;
-    this.#answers.onMessage(from, to, message);
-    this.#weights.onMessage(from, to, message);
-    this.#statements.onMessage(from, message);
+    this.#responses.onMessage(from, to, message);
+    this.#sizes.onMessage(from, to, message);
+    this.#equivocations.onMessage(from, message);
     this.#accountability.onMessage(from, message);
     this.#recoveries.onMessage(from, message);
-    if (!isOfAnEpoch(message)) return;
-    const before = this.#before;
+    if (!isEpochMessage(message)) return;
+    const before = this.#previous;
     const epoch = epochOf(message);
     if (before && epoch === before.epoch)
       before.disclosures.onMessage(from, to, message, before.agreed.has(from));
@@ -195,49 +195,49 @@ export class Oracle {
 
   /** Notes the public header of a dealing that a bank has decoded, so that the oracle can open the slices on the wire. */
   onDealing(dealing: Dealing): void {
-    this.#knowledge?.onDealing(dealing);
+    this.#privacy?.onDealing(dealing);
   }
 
   /** An honest bank keeps so many bytes of what another one sent and nobody can check yet. */
-  onKept(bank: number, of: number, bytes: number): void {
-    if (bytes > MOST_KEPT)
+  onBuffered(bank: number, of: number, bytes: number): void {
+    if (bytes > MAX_BUFFERED_BYTES)
       this.#violated('memory', `${this.#name(bank)} keeps ${bytes} bytes that ${this.#name(of)} sent early`);
   }
 
   /** Judges the epoch that just ended. */
   endEpoch(): void {
     this.#checkTermination();
-    this.#slots.judge(this.#beyond.size);
-    this.#accountability.judge();
-    this.#evidence.judge();
-    this.#knowledge?.judge();
+    this.#slots.check(this.#outliers.size);
+    this.#accountability.check();
+    this.#evidence.check();
+    this.#privacy?.check();
     const disclosures = this.#disclosures;
     const seal = this.#seals.get(this.#epoch);
     const epoch = this.#inputs && {
       datasets: this.#datasets,
       inputs: this.#inputs,
       requests: this.#requests,
-      owed: owedIn(this.facts, this.#seals, this.#epoch),
+      owed: debtsInEpoch(this.facts, this.#seals, this.#epoch),
     };
     if (seal) {
-      checkDebts(this.facts, seal, (bank) => this.excuses(bank), this.#alarm);
+      checkDebts(this.facts, seal, (bank) => this.isExcused(bank), this.#alarm);
       // Among fewer than f + 3, a curious bank and f Byzantine ones subtract their own figures and get those of one bank.
       const summed = seal.agreed.summed.length;
       if (summed > 0 && summed < this.facts.faults + 3)
         this.#alarm('confidentiality', `totals over ${summed} banks tell what one of them has`);
     }
-    const truth = epoch && new Keys(this.facts, epoch);
+    const truth = epoch && new GroundTruth(this.facts, epoch);
     if (epoch && truth) {
-      if (this.facts.timely) checkInputs(this.facts, epoch.inputs, this.#beyond, this.#alarm);
+      if (this.facts.timely) checkInputs(this.facts, epoch.inputs, this.#outliers, this.#alarm);
       this.#checkResults(epoch, truth);
     }
-    disclosures.judge(epoch, truth);
-    this.#before?.judgeRecords();
-    this.#judged = {
+    disclosures.check(epoch, truth);
+    this.#previous?.checkRecords();
+    this.#ended = {
       epoch: this.#epoch,
       agreed: new Set(this.#values.keys()),
       disclosures,
-      judgeRecords: () => disclosures.judgeRecords(epoch, truth),
+      checkRecords: () => disclosures.checkRecords(epoch, truth),
     };
   }
 
@@ -256,8 +256,8 @@ export class Oracle {
   }
 
   /** What a bank that was away, or is behind, reports of an epoch that is over. */
-  #onEarlier(bank: number, output: Output): void {
-    const before = this.#before;
+  #onEarlierEpoch(bank: number, output: Output): void {
+    const before = this.#previous;
     if (output.type === 'agreed') {
       if (output.epoch === before?.epoch) before.agreed.add(bank);
       this.#checkDecided(bank, output.epoch, 'value', output.value);
@@ -296,7 +296,7 @@ export class Oracle {
     this.#values.set(bank, toHex(value));
     this.#noteDecided(this.#epoch, 'value', value);
     this.#slots.onSlot(slot);
-    if (!this.excuses(bank)) this.#time.onAgreed(bank);
+    if (!this.isExcused(bank)) this.#timing.onAgreed(bank);
   }
 
   #onSealed(bank: number, { seal, outcome, inputs }: Extract<Output, { type: 'sealed' }>): void {
@@ -309,7 +309,7 @@ export class Oracle {
     this.#checkSigners(bank, seal);
     this.#noteDecided(this.#epoch, 'root', seal.root);
     this.#sealed.set(bank, { root, outcome });
-    if (!this.excuses(bank)) this.#time.onSealed(bank);
+    if (!this.isExcused(bank)) this.#timing.onSealed(bank);
     this.#inputs ??= inputs;
   }
 
@@ -329,21 +329,21 @@ export class Oracle {
     const names = (banks: readonly number[]): string => banks.map((b) => this.#name(b)).join(', ');
     // With fewer than a quorum whose records can be compared nothing is agreed, and that is no fault.
     const { honest, ids, faults } = this.facts;
-    if (this.#beyond.size > 0 && 2 * (honest.length - this.#beyond.size) <= ids.length + faults) return;
-    const open = honest.filter((bank) => !this.#sealed.has(bank) && !this.excuses(bank));
+    if (this.#outliers.size > 0 && 2 * (honest.length - this.#outliers.size) <= ids.length + faults) return;
+    const open = honest.filter((bank) => !this.#sealed.has(bank) && !this.isExcused(bank));
     if (open.length > 0) this.#violated('termination', `${names(open)} did not seal`);
     if (!this.facts.timely) return;
     const behind = [...this.#sealed.keys()].filter(
-      (bank) => !this.#sealed.get(bank)!.outcome && !this.#beyond.has(bank),
+      (bank) => !this.#sealed.get(bank)!.outcome && !this.#outliers.has(bank),
     );
     if (behind.length > 0) this.#violated('termination', `${names(behind)} sealed without the result`);
     // Each Byzantine leader may cost a view, and each that differs too much; so many may stand before another one.
-    const bound = ids.length - honest.length + this.#beyond.size + 1;
+    const bound = ids.length - honest.length + this.#outliers.size + 1;
     if (this.#views > bound) this.#violated('termination', `${this.#views} views, where ${bound} suffice`);
   }
 
   /** Recomputes from the raw inputs what must be decided, and compares each honest bank's result with it. */
-  #checkResults(epoch: EpochFacts, truth: Keys): void {
+  #checkResults(epoch: EpochFacts, truth: GroundTruth): void {
     const { inputs, requests } = epoch;
     for (const fault of truth.faults) this.#violated('result', fault);
     for (const [key, { class: keyClass, held, winner }] of truth.keys) {
@@ -359,21 +359,21 @@ export class Oracle {
       const request = requests.get(bank);
       const whole = request && checkVersions(this.facts, truth, bank, request, this.#alarm);
       if (request)
-        for (const fault of openedFalsely(this.facts, this.#datasets, request))
+        for (const fault of checkStatistics(this.facts, this.#datasets, request))
           this.#violated('result', `${this.#name(bank)} ${fault}`);
       if (!outcome || this.facts.decides === 'host') continue;
-      const rows = distinct.first(outcome.rows);
-      const judge = () => faultsOfRows(this.facts, truth.keys, inputs, rows, whole === true);
-      for (const fault of distinct.judged(rows, whole === true, judge))
+      const rows = distinct.canonical(outcome.rows);
+      const judge = () => checkRows(this.facts, truth.keys, inputs, rows, whole === true);
+      for (const fault of distinct.checkOnce(rows, whole === true, judge))
         this.#violated('result', `${this.#name(bank)} ${fault}`);
-      for (const fault of request ? faultsOfBreaks(this.facts, truth, request, { ...outcome, rows }) : [])
+      for (const fault of request ? checkBreaks(this.facts, truth, request, { ...outcome, rows }) : [])
         this.#violated('breaks', `${this.#name(bank)} ${fault}`);
     }
-    if (!this.facts.decides || this.facts.decides === 'schema') this.#checkAlike(truth);
+    if (!this.facts.decides || this.facts.decides === 'schema') this.#checkSameDecisions(truth);
   }
 
   /** Disputed keys may be decided this way or that, but alike: the roots that banks sealed do not say so by themselves. */
-  #checkAlike({ keys }: Keys): void {
+  #checkSameDecisions({ keys }: GroundTruth): void {
     let first: { readonly bank: number; readonly rows: string } | null = null;
     for (const [bank, { outcome }] of this.#sealed) {
       if (!outcome) continue;
@@ -399,5 +399,5 @@ export class Oracle {
   }
 }
 
-const isOfAnEpoch = (message: Message): message is EpochMessage =>
+const isEpochMessage = (message: Message): message is EpochMessage =>
   !['evidence', 'recall', 'history', 'pruned'].includes(message.type);

@@ -1,13 +1,13 @@
 import type { Slot } from '../../protocol/signing/slot.js';
 import type { Message, MessageOf } from '../../protocol/wire/messages.js';
-import type { Alarm, OracleFacts } from './facts.js';
+import type { Alarm, CheckerFacts } from './facts.js';
 
 /** What one bank has signed in one epoch, as far as it bounds what it may still sign. */
-interface Course {
+interface VotingHistory {
   readonly voted: Set<string>;
   highest: Slot | null;
   /** The highest view that it gave up on; −1 before the first. */
-  ended: number;
+  timedOutView: number;
 }
 
 /**
@@ -15,43 +15,43 @@ interface Course {
  * time not below one, and not at all in a view that they gave up on. Agreement rests on it, and a bank that breaks it may do
  * so for long before two values are decided. A vote that is sent again is none.
  */
-export class OrderWatch {
-  readonly #courses = new Map<string, Course>();
+export class VoteOrderChecker {
+  readonly #histories = new Map<string, VotingHistory>();
 
   constructor(
-    private readonly facts: Pick<OracleFacts, 'ids'>,
+    private readonly facts: Pick<CheckerFacts, 'ids'>,
     private readonly alarm: Alarm,
   ) {}
 
   /** A message of an honest bank, when it is sent. */
   onMessage(from: number, message: Message): void {
     if (message.type === 'timeout') {
-      const course = this.#courseOf(from, message.epoch);
-      course.ended = Math.max(course.ended, message.view);
+      const history = this.#historyOf(from, message.epoch);
+      history.timedOutView = Math.max(history.timedOutView, message.view);
     }
     if (message.type === 'vote') this.#onVote(from, message);
   }
 
   #onVote(from: number, { phase, epoch, slot }: MessageOf<'vote'>): void {
-    const course = this.#courseOf(from, epoch);
+    const history = this.#historyOf(from, epoch);
     const place = `${phase} ${epoch}/${name(slot)}`;
-    if (course.voted.has(place)) return;
-    course.voted.add(place);
+    if (history.voted.has(place)) return;
+    history.voted.add(place);
     const bank = `honest ${this.facts.ids[from]}`;
-    if (slot.view <= course.ended)
+    if (slot.view <= history.timedOutView)
       this.alarm('agreement', `${bank} votes in a view that it gave up on: ${place}`);
-    const { highest } = course;
+    const { highest } = history;
     const above = highest ? slot.view - highest.view || slot.index - highest.index : 1;
     if (above < 0 || (above === 0 && phase === 'prepare'))
       this.alarm('agreement', `${bank} votes after ${name(highest!)}: ${place}`);
-    if (above > 0) course.highest = slot;
+    if (above > 0) history.highest = slot;
   }
 
-  #courseOf(bank: number, epoch: number): Course {
+  #historyOf(bank: number, epoch: number): VotingHistory {
     const key = `${bank}/${epoch}`;
-    const course = this.#courses.get(key) ?? { voted: new Set(), highest: null, ended: -1 };
-    this.#courses.set(key, course);
-    return course;
+    const history = this.#histories.get(key) ?? { voted: new Set(), highest: null, timedOutView: -1 };
+    this.#histories.set(key, history);
+    return history;
   }
 }
 

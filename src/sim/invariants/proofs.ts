@@ -3,16 +3,16 @@ import type { Dataset } from '../../data/records/dataset.js';
 import { statisticsFields } from '../../data/records/statistics.js';
 import type { Field } from '../../data/schema/field.js';
 import type { Output } from '../../protocol/wire/effects.js';
-import type { Alarm, OracleFacts } from './facts.js';
+import type { Alarm, CheckerFacts } from './facts.js';
 
 /**
  * What proofs promise, from the books and without the code that proves. Take from the totals the books of honest banks, and for
  * each liar the common records and the versions that the table names: what is left must be figures that the liars' other rows can
  * have within the schema's bounds, so nothing where there are none. And no honest bank is named as unproven while Δ holds.
  */
-export function checkProven(
-  { provenRows, schema, ids, honest, timely }: OracleFacts,
-  books: readonly Dataset[],
+export function checkProofs(
+  { provenRows, schema, ids, honest, timely }: CheckerFacts,
+  datasets: readonly Dataset[],
   request: ReconcileRequest | undefined,
   { proofs = [], inputs, outcome }: Extract<Output, { type: 'sealed' }>,
   alarm: Alarm,
@@ -31,7 +31,7 @@ export function checkProven(
   let free = 0n;
   const known = statistics.banks.flatMap((id) => {
     const bank = ids.indexOf(id);
-    if (honest.includes(bank)) return books[bank]!.entries;
+    if (honest.includes(bank)) return datasets[bank]!.entries;
     const named = rows.flatMap((row) => {
       const version = row.column[inputs.indexOf(bank)];
       if (!version) return [];
@@ -46,13 +46,13 @@ export function checkProven(
     );
     const left = (power: number) =>
       numbers.reduce((rest, x) => rest - x ** BigInt(power), statistics.totals[3 * i + power]!);
-    if (!canBe(field, free, left(0), left(1), left(2)))
+    if (!isFeasible(field, free, left(0), left(1), left(2)))
       alarm('proofs', `the totals of ${field.name} are not those of the books`);
   }
 }
 
 /** Necessary for so many rows to have these figures: the bounds, Cauchy and Schwarz, and Σ (x − min)(max − x) ≥ 0. */
-function canBe(
+function isFeasible(
   { optional, min = -(2n ** 63n), max = 2n ** 63n }: Field,
   rows: bigint,
   count: bigint,

@@ -1,10 +1,10 @@
 import type { Output } from '../../protocol/wire/effects.js';
 import type { Message } from '../../protocol/wire/messages.js';
-import type { Alarm, OracleFacts } from './facts.js';
-import { saidIn } from './statements.js';
+import type { Alarm, CheckerFacts } from './facts.js';
+import { signaturesIn } from './statements.js';
 
 /** A bank that lost its disk. */
-interface Loss {
+interface StorageLoss {
   /** The epoch in which it did. */
   readonly epoch: number;
   /** Whether it is up again; what it was sending when it crashed it had signed with its log. */
@@ -17,16 +17,16 @@ interface Loss {
  * Watches banks that lost all that they had stored: until they have asked enough others, and then up to the epoch that they
  * name, they may have signed anything and sign nothing. Until then they count to the faults that are borne.
  */
-export class RecoveryWatch {
-  readonly #losses = new Map<number, Loss>();
+export class RecoveryChecker {
+  readonly #losses = new Map<number, StorageLoss>();
 
   constructor(
-    private readonly facts: OracleFacts,
+    private readonly facts: CheckerFacts,
     private readonly alarm: Alarm,
   ) {}
 
   /** An honest bank loses its disk in this epoch. */
-  onLoss(bank: number, epoch: number): void {
+  onStorageLoss(bank: number, epoch: number): void {
     this.#losses.set(bank, { epoch, restarted: false, through: null });
   }
 
@@ -52,13 +52,13 @@ export class RecoveryWatch {
   onMessage(from: number, message: Message): void {
     const loss = this.#losses.get(from);
     if (!loss?.restarted) return;
-    for (const { place, epoch } of saidIn(message))
+    for (const { place, epoch } of signaturesIn(message))
       if (loss.through === null || epoch <= loss.through)
         this.alarm('integrity', `${this.#name(from)} lost its log and signs: ${place}`);
   }
 
   /** Whether nothing is asked of a bank in this epoch but to say nothing. */
-  excuses(bank: number, epoch: number): boolean {
+  isExcused(bank: number, epoch: number): boolean {
     const loss = this.#losses.get(bank);
     if (!loss) return false;
     // An epoch is enough for it to hear the others: from then on, whoever waits for it waits until it has.

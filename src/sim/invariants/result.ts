@@ -4,7 +4,7 @@ import type { Dataset } from '../../data/records/dataset.js';
 import type { Field } from '../../data/schema/field.js';
 import type { Schema } from '../../data/schema/schema.js';
 import type { Value } from '../../data/schema/value.js';
-import { nameKey, type OracleFacts } from './facts.js';
+import { type CheckerFacts, nameKey } from './facts.js';
 import { isOpenable, type TrueKey } from './keys.js';
 import { decidedIn } from './rows.js';
 
@@ -27,8 +27,8 @@ interface Claim {
  * @param inputs in the order in which the truth tells what they hold
  * @param opened whether all versions that honest inputs hold are open: then what they make certain must be decided
  */
-export function faultsOfRows(
-  facts: OracleFacts,
+export function checkRows(
+  facts: CheckerFacts,
   keys: ReadonlyMap<string, TrueKey>,
   inputs: readonly number[],
   rows: readonly OutcomeRow[],
@@ -47,8 +47,8 @@ export function faultsOfRows(
     } else if (!isOpenable(truth) || truth.closed) {
       if (values) open(key);
     } else if (facts.decides !== 'functions') {
-      if (values) faults.push(...unexplained(facts, key, truth, inputs, values));
-      if (opened) faults.push(...overlooked(facts, key, truth, inputs, values));
+      if (values) faults.push(...unsupportedFields(facts, key, truth, inputs, values));
+      if (opened) faults.push(...overlookedMajorities(facts, key, truth, inputs, values));
     }
   }
   for (const key of decided.keys()) if (!keys.has(key)) open(key);
@@ -56,8 +56,8 @@ export function faultsOfRows(
 }
 
 /** Fields of a disputed key whose value the inputs do not bear out. */
-function unexplained(
-  { schema, faults, ids, honest }: OracleFacts,
+function unsupportedFields(
+  { schema, faults, ids, honest }: CheckerFacts,
   key: string,
   truth: TrueKey,
   inputs: readonly number[],
@@ -65,16 +65,16 @@ function unexplained(
 ): string[] {
   return schema.fields.flatMap((field, f) => {
     const value = values[f];
-    const claims = claimsOf(honest, truth, inputs, f).filter((claim) => !isNoClaim(field, claim));
+    const claims = claimsOf(honest, truth, inputs, f).filter((claim) => !abstains(field, claim));
     const isKey = schema.keyIndexes.includes(f);
     const right = isKey
       ? claims.some(({ value: own }) => own === value)
-      : value === undefined || isBorneOut(field, value, claims, faults, ids);
+      : value === undefined || isSupported(field, value, claims, faults, ids);
     return right ? [] : [`decided field ${field.name} of ${nameKey(key)} as no rule decides it`];
   });
 }
 
-function isBorneOut(
+function isSupported(
   { resolve, tolerance, empty }: Field,
   value: Value,
   claims: readonly Claim[],
@@ -102,28 +102,30 @@ function isBorneOut(
   }
   if ('latest' in resolve) return honest.some(isNear);
   if ('authority' in resolve) {
-    const word = resolve.authority.flatMap((id) => claims.filter(({ bank }) => ids[bank] === id))[0];
-    return word !== undefined && (word.value === undefined || word.value === value);
+    const authoritative = resolve.authority.flatMap((id) => claims.filter(({ bank }) => ids[bank] === id))[0];
+    return (
+      authoritative !== undefined && (authoritative.value === undefined || authoritative.value === value)
+    );
   }
   return true;
 }
 
 /** What honest holders that outvote all others say by majority, and the result does not. */
-function overlooked(
-  { schema, faults, honest }: OracleFacts,
+function overlookedMajorities(
+  { schema, faults, honest }: CheckerFacts,
   key: string,
   truth: TrueKey,
   inputs: readonly number[],
   values: readonly (Value | undefined)[] | undefined,
 ): string[] {
   // A tag is known to be true only with more than f holders that open it, and liars need not.
-  const isTagged = [...truth.entries.values()].some(({ oprfElements: witnesses }) => witnesses);
+  const hasOprfOutputs = [...truth.entries.values()].some(({ oprfElements: witnesses }) => witnesses);
   const sure = truth.held.filter((version) => version !== null && truth.entries.has(version));
-  if (!values && isTagged && sure.length <= faults) return [];
+  if (!values && hasOprfOutputs && sure.length <= faults) return [];
   if (!values) return [`left ${nameKey(key)} open though its versions are open`];
   return schema.fields.flatMap((field, f) => {
     if (field.resolve !== 'majority' || schema.keyIndexes.includes(f)) return [];
-    const claims = claimsOf(honest, truth, inputs, f).filter((claim) => !isNoClaim(field, claim));
+    const claims = claimsOf(honest, truth, inputs, f).filter((claim) => !abstains(field, claim));
     const support = new Map<Value, number>();
     for (const { honest: isHonest, value } of claims)
       if (isHonest) support.set(value as Value, (support.get(value as Value) ?? 0) + 1);
@@ -135,7 +137,7 @@ function overlooked(
 }
 
 /** Whether an honest input says nothing of the field; a liar may say anything. */
-const isNoClaim = ({ empty }: Field, { honest, value }: Claim): boolean =>
+const abstains = ({ empty }: Field, { honest, value }: Claim): boolean =>
   honest && value === null && empty === 'abstain';
 
 function claimsOf(
@@ -153,8 +155,8 @@ function claimsOf(
 }
 
 /** Statistics in a request that are not those of the honest banks they are said to be of, in words. */
-export function openedFalsely(
-  { ids, honest, schema }: OracleFacts,
+export function checkStatistics(
+  { ids, honest, schema }: CheckerFacts,
   datasets: readonly Dataset[],
   { statistics }: ReconcileRequest,
 ): string[] {

@@ -14,7 +14,7 @@ export function decidedIn(rows: readonly OutcomeRow[]): DecidedRows {
 }
 
 /** Whether two results decide the same keys in the same way, in the same order. */
-const areAlike = (a: readonly OutcomeRow[], b: readonly OutcomeRow[]): boolean =>
+const areEqual = (a: readonly OutcomeRow[], b: readonly OutcomeRow[]): boolean =>
   a.length === b.length &&
   a.every(({ keyDigest, values }, i) => {
     const other = b[i]!;
@@ -34,18 +34,18 @@ export class DistinctRows {
   readonly #faults = [new Map<unknown, readonly string[]>(), new Map<unknown, readonly string[]>()] as const;
 
   /** The first list with the same rows as these, perhaps themselves. */
-  first(rows: readonly OutcomeRow[]): readonly OutcomeRow[] {
-    const alike = this.#lists.find((list) => areAlike(list, rows));
+  canonical(rows: readonly OutcomeRow[]): readonly OutcomeRow[] {
+    const alike = this.#lists.find((list) => areEqual(list, rows));
     if (!alike) this.#lists.push(rows);
     return alike ?? rows;
   }
 
   /**
-   * What `judge` finds wrong with rows that {@link first} gave, found once.
+   * What `judge` finds wrong with rows that {@link canonical} gave, found once.
    * @param opened whether all versions were open to the bank: then more is asked of its result
    */
-  judged(rows: readonly OutcomeRow[], opened: boolean, judge: () => readonly string[]): readonly string[] {
-    const faults = this.#faults[opened ? 1 : 0].get(rows) ?? judge();
+  checkOnce(rows: readonly OutcomeRow[], opened: boolean, check: () => readonly string[]): readonly string[] {
+    const faults = this.#faults[opened ? 1 : 0].get(rows) ?? check();
     this.#faults[opened ? 1 : 0].set(rows, faults);
     return faults;
   }

@@ -2,19 +2,19 @@ import { compareBytes, uint64 } from '../../crypto/encoding/bytes.js';
 import { hash } from '../../crypto/hashes/hash.js';
 import { ell2 } from '../../crypto/hashes/vrf.js';
 import type { Seal } from '../../protocol/seal/seal.js';
-import type { Alarm, OracleFacts } from './facts.js';
+import type { Alarm, CheckerFacts } from './facts.js';
 
 /**
  * Watches the order of leaders: every epoch's is the one that the seal before it leads to. It is drawn from the output of
  * the leader whose draft was agreed, and who led a view below that draft's own comes last. Written from that sentence, not
  * from the chain, which has to come to the same.
  */
-export class ScheduleWatch {
+export class ScheduleChecker {
   /** The order that the first honest bank's seal of the epoch before leads to, by epoch. */
   readonly #expected = new Map<number, string>();
 
   constructor(
-    private readonly facts: OracleFacts,
+    private readonly facts: CheckerFacts,
     private readonly alarm: Alarm,
   ) {}
 

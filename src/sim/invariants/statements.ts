@@ -1,14 +1,14 @@
 import { equalBytes } from '../../crypto/encoding/bytes.js';
 import type { Slot } from '../../protocol/signing/slot.js';
 import { epochOf, type Message } from '../../protocol/wire/messages.js';
-import type { Alarm, OracleFacts } from './facts.js';
-import { OrderWatch } from './order.js';
+import type { Alarm, CheckerFacts } from './facts.js';
+import { VoteOrderChecker } from './order.js';
 
 /** Something that may be said in one way only: where, and what was said. */
-interface Said {
+interface SentSignature {
   readonly epoch: number;
   readonly place: string;
-  readonly word: Uint8Array;
+  readonly signature: Uint8Array;
 }
 
 /**
@@ -16,24 +16,24 @@ interface Said {
  * epoch and however often it restarts. The protocol's own evidence needs one bank that heard both; this sees all that is
  * sent.
  */
-export class StatementWatch {
-  readonly #said = new Map<string, Uint8Array>();
-  readonly #order: OrderWatch;
+export class EquivocationChecker {
+  readonly #signatures = new Map<string, Uint8Array>();
+  readonly #order: VoteOrderChecker;
 
   constructor(
-    private readonly facts: Pick<OracleFacts, 'ids'>,
+    private readonly facts: Pick<CheckerFacts, 'ids'>,
     private readonly alarm: Alarm,
   ) {
-    this.#order = new OrderWatch(facts, alarm);
+    this.#order = new VoteOrderChecker(facts, alarm);
   }
 
   /** A message of an honest bank, when it is sent. */
   onMessage(from: number, message: Message): void {
     this.#order.onMessage(from, message);
-    for (const { place, word } of saidIn(message)) {
+    for (const { place, signature: word } of signaturesIn(message)) {
       const name = `${from}/${place}`;
-      const earlier = this.#said.get(name);
-      if (!earlier) this.#said.set(name, word);
+      const earlier = this.#signatures.get(name);
+      if (!earlier) this.#signatures.set(name, word);
       else if (!equalBytes(earlier, word))
         this.alarm('integrity', `honest ${this.facts.ids[from]} contradicts itself: ${place}`);
     }
@@ -43,39 +43,39 @@ export class StatementWatch {
 const at = ({ view, index }: Slot): string => `${view}.${index}`;
 
 /** What a message signs in its sender's own name. Signatures here are deterministic: another one is another statement. */
-export function saidIn(message: Message): Said[] {
-  const said = (epoch: number, kind: string, where: string, word: Uint8Array): Said => ({
+export function signaturesIn(message: Message): SentSignature[] {
+  const signed = (epoch: number, kind: string, where: string, signature: Uint8Array): SentSignature => ({
     epoch,
     place: `${kind} ${epoch}${where && `/${where}`}`,
-    word,
+    signature,
   });
   switch (message.type) {
     case 'commitment': {
       const { sketch, commitment } = message;
       return [
-        said(commitment.epoch, 'commitment', '', commitment.signature),
-        said(sketch.epoch, 'sketch', `${sketch.view}.${sketch.part}`, sketch.signature),
+        signed(commitment.epoch, 'commitment', '', commitment.signature),
+        signed(sketch.epoch, 'sketch', `${sketch.view}.${sketch.part}`, sketch.signature),
       ];
     }
     case 'sketch':
-      return [said(message.epoch, 'sketch', `${message.view}.${message.part}`, message.signature)];
+      return [signed(message.epoch, 'sketch', `${message.view}.${message.part}`, message.signature)];
     case 'open':
     case 'timeout':
-      return [said(message.epoch, message.type, `${message.view}`, message.signature)];
+      return [signed(message.epoch, message.type, `${message.view}`, message.signature)];
     case 'vote':
-      return [said(message.epoch, message.phase, at(message.slot), message.signature)];
+      return [signed(message.epoch, message.phase, at(message.slot), message.signature)];
     case 'result':
-      return [said(message.epoch, 'result', '', message.signature)];
+      return [signed(message.epoch, 'result', '', message.signature)];
     case 'slices':
-      return [said(message.epoch, 'slices', at(message.slot), message.dealing.signature)];
+      return [signed(message.epoch, 'slices', at(message.slot), message.dealing.signature)];
     case 'acknowledgement':
     case 'amendment':
-      return [said(message.epoch, message.type, at(message.slot), message.signature)];
+      return [signed(message.epoch, message.type, at(message.slot), message.signature)];
     case 'draft':
-      return [said(epochOf(message), 'proposal', at(message.draft.header.slot), message.signature)];
+      return [signed(epochOf(message), 'proposal', at(message.draft.header.slot), message.signature)];
     case 'repeat':
     case 'proposal':
-      return [said(epochOf(message), 'proposal', at(message.slot), message.signature)];
+      return [signed(epochOf(message), 'proposal', at(message.slot), message.signature)];
     default:
       return [];
   }

@@ -1,22 +1,22 @@
 import { estimateDifferences } from '../../data/sketch/sketch-estimate.js';
 import type { Message } from '../../protocol/wire/messages.js';
-import type { Alarm, OracleFacts } from './facts.js';
+import type { Alarm, CheckerFacts } from './facts.js';
 import { symbolCounts } from './symbol-counts.js';
 
 /** Further symbols that a bank may show for each difference it may see, and besides: three and 64, and twice a quarter more. */
-const PER_DIFFERENCE = 5;
-const BESIDES = 100;
+const SYMBOLS_PER_DIFFERENCE = 5;
+const EXTRA_SYMBOLS = 100;
 /** Further symbols for each that the leader has shown; or so many, if it has shown few. */
-const FOR_EACH = 16;
-const AT_ONCE = 1 << 12;
+const SYMBOLS_PER_LEADER_SYMBOL = 16;
+const MIN_PART_LIMIT = 1 << 12;
 /** Further symbols beyond one for each record, and the bytes of an item in the list that is given in place of more. */
-const BEYOND = 128;
-const ITEM = 24;
+const SYMBOLS_BEYOND_RECORDS = 128;
+const ITEM_BYTES = 24;
 /** Ways to read what a leader said of itself, if it contradicts itself. */
 const MAX_READINGS = 64;
 
 /** What passed between a leader and one bank in a view. */
-interface Passed {
+interface SymbolExchange {
   /** Counts of the symbols that the bank has shown. */
   counts: number[];
   /** Of these, the ones that travelled with its Commitment. */
@@ -30,11 +30,11 @@ interface Passed {
  * leader may lack, as far as its own symbols tell, nor of what it showed itself. It looks at the counts in the messages of
  * both, and at nothing that the bank computed.
  */
-export class SymbolWatch {
-  readonly #passed = new Map<string, Passed>();
+export class SketchChecker {
+  readonly #exchanges = new Map<string, SymbolExchange>();
 
   constructor(
-    private readonly facts: OracleFacts,
+    private readonly facts: CheckerFacts,
     private readonly alarm: Alarm,
   ) {}
 
@@ -43,20 +43,20 @@ export class SymbolWatch {
     if (message.type === 'symbols') this.#onRequest(from, to, message);
     if (!this.facts.honest.includes(from)) return;
     if (message.type === 'commitment') {
-      const passed = this.#between(to, from, message.sketch.view);
-      if (passed.first > 0) return; // said again after a restart
-      passed.counts = [...(symbolCounts(message.sketch.symbols, true) ?? [])];
-      passed.first = passed.counts.length;
+      const exchange = this.#between(to, from, message.sketch.view);
+      if (exchange.first > 0) return; // said again after a restart
+      exchange.counts = [...(symbolCounts(message.sketch.symbols, true) ?? [])];
+      exchange.first = exchange.counts.length;
     }
     if (message.type === 'sketch') this.#onPart(from, to, message);
   }
 
   #onRequest(from: number, to: number, { view, part, symbols }: Extract<Message, { type: 'symbols' }>): void {
-    const passed = this.#between(from, to, view);
+    const exchange = this.#between(from, to, view);
     const counts = symbolCounts(symbols, part === 1);
-    if (!counts || passed.readings.length >= MAX_READINGS) return;
-    const before = part === 1 ? [{ parts: 0, counts: [] }] : passed.readings;
-    passed.readings.push(
+    if (!counts || exchange.readings.length >= MAX_READINGS) return;
+    const before = part === 1 ? [{ parts: 0, counts: [] }] : exchange.readings;
+    exchange.readings.push(
       ...before
         .filter(({ parts }) => parts === part - 1)
         .map((reading) => ({ parts: part, counts: [...reading.counts, ...counts] })),
@@ -64,34 +64,34 @@ export class SymbolWatch {
   }
 
   #onPart(from: number, to: number, { view, part, symbols }: Extract<Message, { type: 'sketch' }>): void {
-    const passed = this.#between(to, from, view);
-    const records = passed.counts[0] ?? 0;
-    const isList = symbols.length === ITEM * records;
+    const exchange = this.#between(to, from, view);
+    const records = exchange.counts[0] ?? 0;
+    const isList = symbols.length === ITEM_BYTES * records;
     const given = isList ? [] : (symbolCounts(symbols, false) ?? []);
-    const readings = passed.readings.filter(({ parts }) => parts <= part);
+    const readings = exchange.readings.filter(({ parts }) => parts <= part);
     const differences = readings.map(({ counts }) =>
-      estimateDifferences(counts.map((count, i) => count - (passed.counts[i] ?? 0))),
+      estimateDifferences(counts.map((count, i) => count - (exchange.counts[i] ?? 0))),
     );
     const most = Math.max(0, ...differences);
     const shown = Math.max(0, ...readings.map(({ counts }) => counts.length));
-    passed.counts.push(...given);
-    const further = isList ? records : passed.counts.length - passed.first;
+    exchange.counts.push(...given);
+    const further = isList ? records : exchange.counts.length - exchange.first;
     const who = `${this.facts.ids[from]} shows ${this.facts.ids[to]}`;
-    if (further > PER_DIFFERENCE * most + BESIDES)
+    if (further > SYMBOLS_PER_DIFFERENCE * most + EXTRA_SYMBOLS)
       this.alarm(
         'confidentiality',
         `${who} ${further} further symbols, where they seem to differ in ${most}`,
       );
-    if (given.length > Math.max(AT_ONCE, FOR_EACH * shown))
+    if (given.length > Math.max(MIN_PART_LIMIT, SYMBOLS_PER_LEADER_SYMBOL * shown))
       this.alarm('confidentiality', `${who} ${given.length} symbols at once, for ${shown} that it was shown`);
-    if (further > records + BEYOND)
+    if (further > records + SYMBOLS_BEYOND_RECORDS)
       this.alarm('bytes', `${who} ${further} further symbols of ${records} records`);
   }
 
-  #between(leader: number, bank: number, view: number): Passed {
+  #between(leader: number, bank: number, view: number): SymbolExchange {
     const name = `${leader}/${bank}/${view}`;
-    const passed = this.#passed.get(name) ?? { counts: [], first: 0, readings: [] };
-    this.#passed.set(name, passed);
-    return passed;
+    const exchange = this.#exchanges.get(name) ?? { counts: [], first: 0, readings: [] };
+    this.#exchanges.set(name, exchange);
+    return exchange;
   }
 }

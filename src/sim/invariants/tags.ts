@@ -14,7 +14,7 @@ import { type TagRequest, tagMessageCodec } from '../../protocol/oprf/messages.j
 import type { Alarm } from './facts.js';
 
 /** What the oracle is told of the key of tags. */
-export interface TagFacts {
+export interface OprfFacts {
   readonly manifest: Manifest;
   /** Of all banks: the oracle alone ever has the key. */
   readonly shares: readonly Uint8Array[];
@@ -25,7 +25,7 @@ export interface TagFacts {
 }
 
 /** Evaluations by budget period; of a batch that comes again, only those that are new. */
-class Tally {
+class EvaluationCounter {
   total = 0;
   readonly batches = new Map<string, number>();
   readonly #periods = new Map<number, number>();
@@ -51,9 +51,9 @@ class Tally {
 }
 
 /** What went between a server and a client under one key. */
-interface Dealings {
-  readonly asked: Tally;
-  readonly granted: Tally;
+interface EvaluationAccount {
+  readonly asked: EvaluationCounter;
+  readonly granted: EvaluationCounter;
 }
 
 /** What the shares of these banks make: the key, if they are enough. */
@@ -64,54 +64,59 @@ export const keyOfShares = (shares: readonly Uint8Array[], holders: readonly num
   );
 
 /** Bytes of an element. */
-const ELEMENT = 32;
+const ELEMENT_BYTES = 32;
 
 /**
  * Watches how tags are bought. It counts what is on the wire, believes neither a server's counts nor the period that it names, and
  * computes tags from the whole key.
  */
-export class TagWatch {
+export class OprfChecker {
   readonly #terms: GuessingTerms;
   readonly #key: bigint;
   /** By the names of server and client: it outlasts a manifest as the key does. */
-  readonly #dealings: Map<string, Dealings>;
-  readonly #truths = new Map<string, Uint8Array>();
+  readonly #accounts: Map<string, EvaluationAccount>;
+  readonly #trueElements = new Map<string, Uint8Array>();
   /** The periods under this manifest, each named by its end; the last is the current one. */
   readonly #periods: number[] = [];
   /** The message that each server is answering. */
-  readonly #heard: { readonly from: number; readonly bytes: Uint8Array }[] = [];
+  readonly #lastReceived: { readonly from: number; readonly bytes: Uint8Array }[] = [];
   /** Requests that honest banks sent. */
   readonly #genuine = new Set<string>();
   /** Servers that lost their counts under this key, by name, with the last period in which they need not grant anything. */
   readonly #lost: Map<string, number>;
   /** By honest server, its evaluations for liars under this manifest. */
-  readonly #forLiars = new Map<number, number>();
+  readonly #byzantineEvaluations = new Map<number, number>();
   /** Digests whose true witnesses liars have made. */
   readonly #confirmed = new Set<string>();
   /** By honest bank in this round: how many tags it wants, its credit at each honest server, and what it has asked for. */
-  #buyers = new Map<
+  #clients = new Map<
     number,
-    { wanted: number; credits: Map<number, number>; asked: Tally; bare: Uint8Array | undefined }
+    {
+      wanted: number;
+      credits: Map<number, number>;
+      asked: EvaluationCounter;
+      unblinded: Uint8Array | undefined;
+    }
   >();
 
-  /** @param before the watch of the manifest before */
+  /** @param previous the watch of the manifest before */
   constructor(
-    private readonly facts: TagFacts,
+    private readonly facts: OprfFacts,
     private readonly alarm: Alarm,
-    before?: TagWatch,
+    previous?: OprfChecker,
   ) {
     const { manifest, shares, group } = facts;
     const keyOf = (count: number): bigint => keyOfShares(shares, [...Array(count).keys()]);
     this.#terms = manifest.guessing!;
     this.#key = keyOf(manifest.size);
-    const isKept = before && before.#key === this.#key;
-    this.#dealings = isKept ? before.#dealings : new Map();
-    this.#lost = isKept ? before.#lost : new Map();
+    const isKept = previous && previous.#key === this.#key;
+    this.#accounts = isKept ? previous.#accounts : new Map();
+    this.#lost = isKept ? previous.#lost : new Map();
     if (!equalBytes(group.multiplyBase(this.#key), this.#terms.commitments[0]!))
       alarm('tags', 'the shares are not those of the key');
     if (manifest.faults > 0 && keyOf(2 * manifest.faults) === this.#key)
       alarm('guessing', '2f shares make the key');
-    for (const { id } of isKept ? before.facts.manifest.banks : [])
+    for (const { id } of isKept ? previous.facts.manifest.banks : [])
       if (manifest.banks.every((bank) => bank.id !== id))
         alarm('guessing', `${id} has left with a share of the key`);
   }
@@ -120,7 +125,7 @@ export class TagWatch {
   get guesses(): number {
     const { manifest, honest } = this.facts;
     const needed = Math.max(1, 2 * manifest.faults + 1 - (manifest.size - honest.length));
-    const counts = [...this.#forLiars.values()];
+    const counts = [...this.#byzantineEvaluations.values()];
     const isEnough = (guesses: number) =>
       counts.reduce((sum, count) => sum + Math.min(count, guesses), 0) >= needed * guesses;
     let most = 0;
@@ -129,7 +134,7 @@ export class TagWatch {
   }
 
   /** The true tags that liars have made of them. */
-  get bought(): number {
+  get confirmedGuesses(): number {
     return this.#confirmed.size;
   }
 
@@ -147,46 +152,46 @@ export class TagWatch {
    * @param wanted by bank, the digests that it lacks, joined; null for one that is down
    * @param periodEnd the end of the period in which they do, by the true time
    */
-  begin(wanted: readonly (Uint8Array | null)[], periodEnd: number): void {
+  beginRound(wanted: readonly (Uint8Array | null)[], periodEnd: number): void {
     const { honest, group } = this.facts;
     const present = honest.filter((bank) => wanted[bank]);
     if (periodEnd !== this.#period) this.#periods.push(periodEnd);
-    for (const { asked } of this.#dealings.values()) asked.batches.clear();
-    this.#buyers = new Map();
+    for (const { asked } of this.#accounts.values()) asked.batches.clear();
+    this.#clients = new Map();
     for (const client of present) {
       const credits = new Map(present.map((server) => [server, this.#credit(server, client)]));
       const digests = wanted[client]!;
-      const count = digests.length / ELEMENT;
-      const bare = count > 0 ? hashToGroup(group, digests.subarray(0, ELEMENT)) : undefined;
-      this.#buyers.set(client, { wanted: count, credits, asked: new Tally(), bare });
+      const count = digests.length / ELEMENT_BYTES;
+      const bare = count > 0 ? hashToGroup(group, digests.subarray(0, ELEMENT_BYTES)) : undefined;
+      this.#clients.set(client, { wanted: count, credits, asked: new EvaluationCounter(), unblinded: bare });
     }
   }
 
   /** A server starts without its counts: it owes nothing in this period and the next, and never an allowance. */
-  onLoss(bank: number): void {
+  onStorageLoss(bank: number): void {
     this.#lost.set(this.#name(bank), this.#period + this.#terms.period);
-    for (const { credits } of this.#buyers.values()) credits.delete(bank);
+    for (const { credits } of this.#clients.values()) credits.delete(bank);
   }
 
   /** A message arrives. */
   onDeliver(from: number, to: number, bytes: Uint8Array): void {
-    this.#heard[to] = { from, bytes };
+    this.#lastReceived[to] = { from, bytes };
   }
 
   /** A request arrives that did come from this bank. */
-  onAsked(client: number, server: number, { blinded }: TagRequest): void {
-    this.#between(server, client).asked.add(this.#period, blinded, blinded.length / ELEMENT);
+  onRequest(client: number, server: number, { blinded }: TagRequest): void {
+    this.#between(server, client).asked.add(this.#period, blinded, blinded.length / ELEMENT_BYTES);
   }
 
   /** An honest bank sends a message, also to itself. */
   onSend(from: number, bytes: Uint8Array): void {
     const { body } = decode(tagMessageCodec, bytes);
-    if (body.type === 'answer') this.#onAnswer(from, body.client, body.evaluated.length / ELEMENT);
+    if (body.type === 'answer') this.#onAnswer(from, body.client, body.evaluated.length / ELEMENT_BYTES);
     if (body.type !== 'request') return;
-    const { asked, bare } = this.#buyers.get(from)!;
+    const { asked, unblinded: bare } = this.#clients.get(from)!;
     this.#genuine.add(toHex(hash('simulation', bytes)));
-    asked.add(0, body.blinded, body.blinded.length / ELEMENT);
-    if (bare && equalBytes(bare, body.blinded.subarray(0, ELEMENT)))
+    asked.add(0, body.blinded, body.blinded.length / ELEMENT_BYTES);
+    if (bare && equalBytes(bare, body.blinded.subarray(0, ELEMENT_BYTES)))
       this.alarm('confidentiality', `${this.#name(from)} asks for a tag without blinding`);
   }
 
@@ -201,8 +206,8 @@ export class TagWatch {
   }
 
   /** A bank takes a witness for true: an honest one must be right, and a liar that is has tested a guess. */
-  onWitness(bank: number, digest: Uint8Array, witness: Uint8Array): void {
-    const isTrue = equalBytes(witness, this.#witness(digest));
+  onElement(bank: number, digest: Uint8Array, element: Uint8Array): void {
+    const isTrue = equalBytes(element, this.#trueElement(digest));
     if (this.facts.honest.includes(bank)) {
       if (!isTrue) this.alarm('tags', `${this.#name(bank)} takes a false witness`);
     } else if (isTrue) this.#confirmed.add(toHex(digest));
@@ -213,8 +218,8 @@ export class TagWatch {
    * @param got tags that it has now and lacked before
    * @param charged by client, what its server says it has charged under this key
    */
-  judgeBank(bank: number, got: number, charged: readonly number[]): void {
-    const { wanted, credits, asked } = this.#buyers.get(bank)!;
+  checkBank(bank: number, got: number, charged: readonly number[]): void {
+    const { wanted, credits, asked } = this.#clients.get(bank)!;
     const credit = [...credits.values()].sort((a, b) => b - a)[2 * this.facts.manifest.faults] ?? 0;
     // Every batch ends with an element that checks the others.
     const due = Math.min(wanted, credit - Math.floor(credit / (this.facts.batchSize + 1)));
@@ -228,28 +233,29 @@ export class TagWatch {
   }
 
   /** Judges the tags of an honest bank's dataset. */
-  judgeDataset(bank: number, book: Dataset): void {
-    const tag = (digest: Uint8Array) => tagOf(digest, this.#witness(digest));
+  checkDataset(bank: number, dataset: Dataset): void {
+    const outputOf = (digest: Uint8Array) => tagOf(digest, this.#trueElement(digest));
     const isTrue = (entry: Entry): boolean => {
-      const key = tag(keyDigest(book.schema, entry.values));
-      const both = concatBytes(key, tag(recordDigest(book.schema, entry.bytes)));
+      const key = outputOf(keyDigest(dataset.schema, entry.values));
+      const both = concatBytes(key, outputOf(recordDigest(dataset.schema, entry.bytes)));
       return equalBytes(entry.keyDigest, key) && equalBytes(entry.digest, hash('tagged-record', both));
     };
-    if (!book.entries.every(isTrue)) this.alarm('tags', `${this.#name(bank)} has a record under a false tag`);
+    if (!dataset.entries.every(isTrue))
+      this.alarm('tags', `${this.#name(bank)} has a record under a false tag`);
   }
 
   /** Judges what the liars have bought so far: each of f has so much at n − f servers, and a guess takes f + 1 of these. */
-  judgeLiars(): void {
+  checkGuessBound(): void {
     const { size, faults } = this.facts.manifest;
     const credit = this.#terms.allowance + this.periods * this.#terms.budget;
     const most = Math.floor((faults * (size - faults) * credit) / (faults + 1));
-    const guesses = Math.max(this.guesses, this.bought);
+    const guesses = Math.max(this.guesses, this.confirmedGuesses);
     if (guesses > most)
       this.alarm('guessing', `liars can test ${guesses} guesses, where ${most} is the bound`);
   }
 
   #onAnswer(server: number, client: number, count: number): void {
-    const { from, bytes } = this.#heard[server]!;
+    const { from, bytes } = this.#lastReceived[server]!;
     const request = decode(tagMessageCodec, bytes).body as TagRequest;
     const { budget, allowance, version } = this.#terms;
     const isHonest = this.facts.honest.includes(client);
@@ -264,7 +270,8 @@ export class TagWatch {
     const { granted } = this.#between(server, client);
     const fresh = granted.add(this.#period, request.blinded, count);
     if (granted.beyond(budget) > allowance) wrong('more than budget and allowance');
-    if (!isHonest) this.#forLiars.set(server, (this.#forLiars.get(server) ?? 0) + fresh);
+    if (!isHonest)
+      this.#byzantineEvaluations.set(server, (this.#byzantineEvaluations.get(server) ?? 0) + fresh);
   }
 
   /** The least that a server must still grant a client in this period. */
@@ -277,16 +284,18 @@ export class TagWatch {
     return Math.max(0, budget - asked.within(this.#period)) + Math.max(0, allowance - drawn);
   }
 
-  #witness(digest: Uint8Array): Uint8Array {
+  #trueElement(digest: Uint8Array): Uint8Array {
     const name = toHex(digest);
-    if (!this.#truths.has(name)) this.#truths.set(name, witnessOf(this.facts.group, this.#key, digest));
-    return this.#truths.get(name)!;
+    if (!this.#trueElements.has(name))
+      this.#trueElements.set(name, witnessOf(this.facts.group, this.#key, digest));
+    return this.#trueElements.get(name)!;
   }
 
-  #between(server: number, client: number): Dealings {
+  #between(server: number, client: number): EvaluationAccount {
     const name = `${this.#name(server)}\0${this.#name(client)}`;
-    if (!this.#dealings.has(name)) this.#dealings.set(name, { asked: new Tally(), granted: new Tally() });
-    return this.#dealings.get(name)!;
+    if (!this.#accounts.has(name))
+      this.#accounts.set(name, { asked: new EvaluationCounter(), granted: new EvaluationCounter() });
+    return this.#accounts.get(name)!;
   }
 
   #name(bank: number): string {

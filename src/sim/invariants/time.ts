@@ -1,5 +1,5 @@
 import type { Message } from '../../protocol/wire/messages.js';
-import type { Alarm, OracleFacts } from './facts.js';
+import type { Alarm, CheckerFacts } from './facts.js';
 
 /**
  * Watches how long an epoch takes when Δ holds. Written from the documented bounds, without the protocol's own functions.
@@ -9,7 +9,7 @@ import type { Alarm, OracleFacts } from './facts.js';
  * f + 1 inputs), settled records (3Δ for each of f + 1 holders) and the seal (4Δ for each of f + 1 collectors), and some more.
  * Where proofs are required, a view in which a draft was sent may take `provingTime` longer, once. Nothing else may.
  */
-export class TimeWatch {
+export class TimingChecker {
   readonly #began: number;
   /** By bank and view: when an honest bank entered it, until it gives up on it; and whether anybody sent it an Open. */
   readonly #entered = new Map<string, number>();
@@ -19,12 +19,12 @@ export class TimeWatch {
 
   /**
    * The epoch begins now.
-   * @param beyond how many honest banks differ too much to lead: each may cost a view, as a liar does
+   * @param outliers how many honest banks differ too much to lead: each may cost a view, as a liar does
    */
   constructor(
-    private readonly facts: OracleFacts,
+    private readonly facts: CheckerFacts,
     private readonly alarm: Alarm,
-    private readonly beyond = 0,
+    private readonly outliers = 0,
   ) {
     this.#began = facts.clock?.now() ?? 0;
   }
@@ -45,39 +45,39 @@ export class TimeWatch {
     const since = this.#entered.get(`${from}/${view}`);
     if (since === undefined) return;
     this.#entered.delete(`${from}/${view}`);
-    const deltas = this.#opened.has(`${from}/${view}`) ? 28 + this.#proving(view) : 3;
+    const deltas = this.#opened.has(`${from}/${view}`) ? 28 + this.#provingAllowance(view) : 3;
     const bound = deltas * 2 ** Math.max(0, view - this.facts.faults);
     this.#expect(from, `gave up on view ${view}`, bound, since);
   }
 
   /** An honest bank saw the inputs agreed. */
   onAgreed(bank: number): void {
-    this.#expect(bank, 'agreed', this.#agreement());
+    this.#expect(bank, 'agreed', this.#consensusBound());
   }
 
   /** An honest bank ended the epoch. */
   onSealed(bank: number): void {
-    this.#expect(bank, 'sealed', this.#agreement() + this.#closing());
+    this.#expect(bank, 'sealed', this.#consensusBound() + this.#finalizationBound());
   }
 
   /** In Δ. */
-  #agreement(): number {
+  #consensusBound(): number {
     const { ids, honest, faults } = this.facts;
     let bound = 0;
     // Views 0 to f are equally long, and then each is twice as long as the one before.
-    for (let view = 0; view <= ids.length - honest.length + this.beyond; view++)
-      bound += (30 + this.#proving(view)) * 2 ** Math.max(0, view - faults);
+    for (let view = 0; view <= ids.length - honest.length + this.outliers; view++)
+      bound += (30 + this.#provingAllowance(view)) * 2 ** Math.max(0, view - faults);
     return bound;
   }
 
   /** The time that a view may spend on proofs, in Δ. */
-  #proving(view: number): number {
+  #provingAllowance(view: number): number {
     const { clock } = this.facts;
     return clock?.provingMs && this.#drafted.has(view) ? clock.provingMs / clock.deltaMs : 0;
   }
 
   /** In Δ. */
-  #closing(): number {
+  #finalizationBound(): number {
     return 11 + (12 + 3 + 4) * (this.facts.faults + 1) + 20;
   }
 

@@ -4,32 +4,32 @@ import { FIRST_SYMBOLS } from '../../data/sketch/sketch-estimate.js';
 import { evidenceCodec } from '../../protocol/evidence/evidence.js';
 import type { Message, MessageOf } from '../../protocol/wire/messages.js';
 import type { Amendment } from '../../protocol/wire/view-messages.js';
-import type { Alarm, OracleFacts } from './facts.js';
+import type { Alarm, CheckerFacts } from './facts.js';
 import { symbolCounts } from './symbol-counts.js';
 
 /** Bytes of an item, and of a symbol of a sketch at most. */
-const ITEM = 24;
-const SYMBOL = 33;
+const ITEM_BYTES = 24;
+const MAX_SYMBOL_BYTES = 33;
 /** Symbols that list a difference of so many keys, and besides. */
-const PER_KEY = 4;
-const BESIDES = 128;
+const SYMBOLS_PER_KEY = 4;
+const EXTRA_SYMBOLS = 128;
 /** Bytes of signatures, names and numbers in a message. */
-const FRAME = 1000;
+const OVERHEAD_BYTES = 1000;
 /** Bytes of one signed Groth16 proof with its 42 signals. */
-const CLAIM = 1600;
+const PROOF_CLAIM_BYTES = 1600;
 
 /**
  * Watches in one epoch that no message of an honest bank weighs more than what it is about: what a liar signed or asked for may
  * be as long as it likes, and is passed on by all who believe it is needed. Judged by how many records there are.
  */
-export class WeightWatch {
+export class MessageSizeChecker {
   /** Most records of any bank, as committed to. */
   readonly #records: number;
   /** By giver and receiver, bytes of raw records. */
-  readonly #given = new Map<string, number>();
+  readonly #recordsSent = new Map<string, number>();
 
   constructor(
-    private readonly facts: OracleFacts,
+    private readonly facts: CheckerFacts,
     datasets: readonly Dataset[],
     private readonly alarm: Alarm,
   ) {
@@ -44,23 +44,23 @@ export class WeightWatch {
           from,
           'a proof of fault',
           encode(evidenceCodec, message.evidence).length,
-          message.evidence.kind === 'false-proof' ? CLAIM : this.#proof(),
+          message.evidence.kind === 'false-proof' ? PROOF_CLAIM_BYTES : this.#maxEvidenceBytes(),
         );
         break;
       case 'refusal':
-        for (const amendment of message.amendments) this.#onAmendment(from, amendment);
+        for (const request of message.amendments) this.#onInclusionRequest(from, request);
         break;
       case 'draft':
-        for (const amendment of message.amendments) this.#onAmendment(from, amendment);
+        for (const request of message.amendments) this.#onInclusionRequest(from, request);
         break;
       case 'forward':
-        for (const amendment of message.draft.amendments) this.#onAmendment(from, amendment);
+        for (const request of message.draft.amendments) this.#onInclusionRequest(from, request);
         break;
       case 'symbols':
         this.#onSymbols(from, message);
         break;
       case 'common':
-        this.#expect(from, 'the common records', message.symbols.length, ITEM * this.#records);
+        this.#expect(from, 'the common records', message.symbols.length, ITEM_BYTES * this.#records);
         break;
       case 'records':
         this.#onRecords(from, to, message);
@@ -69,14 +69,16 @@ export class WeightWatch {
   }
 
   /** Signed parts, shares of the statistics of each field, and an audit path. */
-  #proof(): number {
+  #maxEvidenceBytes(): number {
     const { faults, schema } = this.facts;
-    return FRAME + 96 * schema.fields.length + 64 * (faults + 1);
+    return OVERHEAD_BYTES + 96 * schema.fields.length + 64 * (faults + 1);
   }
 
-  #onAmendment(from: number, { rows, symbols }: Amendment): void {
-    const most = SYMBOL * (PER_KEY * 2 * this.#records + BESIDES) + 2 * ITEM * this.#records;
-    this.#expect(from, 'an amendment', ITEM * rows.length + symbols.length, most);
+  #onInclusionRequest(from: number, { rows, symbols }: Amendment): void {
+    const limit =
+      MAX_SYMBOL_BYTES * (SYMBOLS_PER_KEY * 2 * this.#records + EXTRA_SYMBOLS) +
+      2 * ITEM_BYTES * this.#records;
+    this.#expect(from, 'an amendment', ITEM_BYTES * rows.length + symbols.length, limit);
   }
 
   /** The first time a leader asks, it has been shown as many as travel with a Commitment, and shows as many. */
@@ -90,13 +92,13 @@ export class WeightWatch {
   #onRecords(from: number, to: number, { records }: MessageOf<'records'>): void {
     const { timely, ids } = this.facts;
     const name = `${from}/${to}`;
-    const given = (this.#given.get(name) ?? 0) + records.length;
-    this.#given.set(name, given);
+    const given = (this.#recordsSent.get(name) ?? 0) + records.length;
+    this.#recordsSent.set(name, given);
     if (timely) this.#expect(from, `what it gives ${ids[to]}`, given, 4 * this.#records, 'records');
   }
 
-  #expect(from: number, what: string, got: number, most: number, unit = 'bytes'): void {
-    if (got > most)
-      this.alarm('bytes', `${this.facts.ids[from]} sends ${what} in ${got} ${unit}, where ${most} suffice`);
+  #expect(from: number, what: string, got: number, limit: number, unit = 'bytes'): void {
+    if (got > limit)
+      this.alarm('bytes', `${this.facts.ids[from]} sends ${what} in ${got} ${unit}, where ${limit} suffice`);
   }
 }

@@ -10,7 +10,7 @@ import type { Message } from '../../protocol/wire/messages.js';
  *
  * @returns the message in these bytes, null when they are none: an adversary may send anything
  */
-export function messageReader(banks: number): (bytes: Uint8Array) => Message | null {
+export function createMessageReader(banks: number): (bytes: Uint8Array) => Message | null {
   const codec = messageCodec(banks);
   const known = new WeakMap<Uint8Array, Message | null>();
   return (bytes) => {
@@ -33,5 +33,5 @@ function decodeOrNull(codec: Codec<Message>, bytes: Uint8Array): Message | null 
 }
 
 /** What a message about tags says, whoever signed it; null for bytes that are none. */
-export const tagBodyOf = (bytes: Uint8Array): TagBody | null =>
+export const oprfBodyOf = (bytes: Uint8Array): TagBody | null =>
   unlessRefused(() => decode(tagMessageCodec, bytes).body);

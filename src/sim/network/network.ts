@@ -111,7 +111,7 @@ export class Network {
   /** When each uplink is free again, in ms × bytes per ms: whole numbers, so that nothing is rounded on the way. */
   readonly #uplinks: Float64Array;
   /** The latest arrival on each link, from · banks + to, of what keeps its order. */
-  readonly #latest: Float64Array;
+  readonly #latestArrivals: Float64Array;
   /** The group of each bank in each partition, −1 for none. */
   readonly #groups: readonly Int32Array[];
 
@@ -123,7 +123,7 @@ export class Network {
   ) {
     checkModel(model, banks);
     this.#uplinks = new Float64Array(banks);
-    this.#latest = new Float64Array(banks * banks);
+    this.#latestArrivals = new Float64Array(banks * banks);
     this.#groups = model.partitions.map(({ groups }) => {
       const groupOf = new Int32Array(banks).fill(-1);
       for (const [group, members] of groups.entries()) for (const bank of members) groupOf[bank] = group;
@@ -135,14 +135,14 @@ export class Network {
   transmit(now: number, from: number, to: number, size: number): Transmission {
     const healed = this.#healedAt(this.#freeAt(now, from), from, to);
     if (healed !== null) return { kind: 'held', retryAt: healed + this.model.retransmitMs };
-    const left = this.#occupy(now, from, size);
+    const left = this.#occupyUplink(now, from, size);
     const unstable = this.#unstableAt(now);
     if (unstable && this.random.chance(unstable.drop)) return { kind: 'dropped' };
     if (this.random.chance(this.model.loss)) return { kind: 'lost', retryAt: left + this.model.retransmitMs };
-    const arrivals = [this.#arrive(left, from, to)];
+    const arrivals = [this.#drawArrival(left, from, to)];
     // A duplicate is what TCP calls a spurious retransmission: it takes the uplink's time again.
     if (this.random.chance(this.model.duplicate))
-      arrivals.push(this.#arrive(this.#occupy(now, from, size), from, to));
+      arrivals.push(this.#drawArrival(this.#occupyUplink(now, from, size), from, to));
     return { kind: 'sent', arrivals };
   }
 
@@ -153,14 +153,14 @@ export class Network {
   }
 
   /** Takes the uplink for `size` bytes, and returns the first whole millisecond at which they have left. */
-  #occupy(now: number, from: number, size: number): number {
+  #occupyUplink(now: number, from: number, size: number): number {
     const { bandwidthBytesPerMs: rate } = this.model;
     if (rate === Infinity) return now;
     this.#uplinks[from] = Math.max(this.#uplinks[from]!, now * rate) + size;
     return Math.ceil(this.#uplinks[from]! / rate);
   }
 
-  #arrive(left: number, from: number, to: number): number {
+  #drawArrival(left: number, from: number, to: number): number {
     const { latencyMs, regionsMs, jitterMs, reorder, reorderMs } = this.model;
     const regions = regionsMs.length;
     const distance = regions === 0 ? 0 : regionsMs[from % regions]![to % regions]!;
@@ -170,8 +170,8 @@ export class Network {
     if (unstable && this.random.chance(unstable.late)) return at + 1 + this.random.int(unstable.lateMs);
     if (this.random.chance(reorder)) return at + (reorderMs > 0 ? 1 + this.random.int(reorderMs) : 0);
     const link = from * this.banks + to;
-    this.#latest[link] = Math.max(this.#latest[link]!, at);
-    return this.#latest[link]!;
+    this.#latestArrivals[link] = Math.max(this.#latestArrivals[link]!, at);
+    return this.#latestArrivals[link]!;
   }
 
   #unstableAt(at: number): Instability | null {

@@ -44,7 +44,7 @@ export class TraceDigest {
   #events = 0;
 
   /** Takes the next event; to be passed to a `World` as its `onTrace`. */
-  readonly note = (event: TraceEvent): void => {
+  readonly record = (event: TraceEvent): void => {
     const bytes = event.kind === 'deliver' ? event.bytes : new Uint8Array();
     this.#chain = hash('simulation', this.#chain, utf8(formatTraceEvent(event)), bytes);
     this.#events++;

@@ -75,7 +75,7 @@ export interface RunLimits {
 /** `done`: `until` held. `quiet`: nothing is left to happen. `time`, `events`: a limit was met. */
 export type RunEnd = 'done' | 'quiet' | 'time' | 'events';
 
-interface Parcel {
+interface Packet {
   readonly from: number;
   readonly to: number;
   readonly bytes: Uint8Array;
@@ -83,7 +83,7 @@ interface Parcel {
   /** The sender's message delays when it sent this, and one more if this counts. */
   readonly depth: number;
   /** Which counting of depths it belongs to. */
-  readonly count: number;
+  readonly depthGeneration: number;
   readonly sentAt: number;
   /** How often its sender and its receiver had crashed when it was sent. */
   readonly crashes: { readonly from: number; readonly to: number };
@@ -93,8 +93,8 @@ type Event =
   | { readonly type: 'start' | 'restart'; readonly node: number }
   | { readonly type: 'timer'; readonly node: number; readonly id: string }
   | { readonly type: 'call'; readonly action: () => void }
-  | { readonly type: 'transmit'; readonly parcel: Parcel }
-  | { readonly type: 'deliver'; readonly parcel: Parcel };
+  | { readonly type: 'transmit'; readonly parcel: Packet }
+  | { readonly type: 'deliver'; readonly parcel: Packet };
 
 /**
  * Discrete-event simulation of nodes that send each other bytes. The same nodes, model and seed give the same events
@@ -114,8 +114,8 @@ export class World {
   /** The event with which each node that is down restarts; one found in the queue but not here was overtaken by a stop. */
   readonly #restarts = new Map<number, Event>();
   #now = 0;
-  #count = 0;
-  #slowest = 0;
+  #depthGeneration = 0;
+  #slowestMs = 0;
 
   /** @throws `NetworkError` when the model does not suit the nodes; {@link WorldError} for a bad `startAt` */
   constructor(options: WorldOptions) {
@@ -145,7 +145,7 @@ export class World {
 
   /** The longest time any message took from its sending to its first arrival, retransmissions included, in ms. */
   get slowestMs(): number {
-    return this.#slowest;
+    return this.#slowestMs;
   }
 
   /** Whether this node's host has crashed and not restarted. */
@@ -191,9 +191,9 @@ export class World {
   }
 
   /** Begins to count message delays anew, from 0; what is under way raises nobody's figure any more. */
-  restartDepths(): void {
+  resetDepths(): void {
     this.#depths.fill(0);
-    this.#count++;
+    this.#depthGeneration++;
   }
 
   /**
@@ -221,12 +221,12 @@ export class World {
         return 'time';
       }
       if (events >= maxEvents) return 'events';
-      if (this.#happen(at, this.#queue.take()!)) events++;
+      if (this.#dispatch(at, this.#queue.take()!)) events++;
     }
   }
 
   /** Returns false for a timer that is not set any more. */
-  #happen(at: number, event: Event): boolean {
+  #dispatch(at: number, event: Event): boolean {
     if (event.type === 'timer' && this.#timers[event.node]!.get(event.id) !== event) return false;
     if (event.type === 'restart' && this.#restarts.get(event.node) !== event) return false;
     this.#now = at;
@@ -259,10 +259,11 @@ export class World {
     return true;
   }
 
-  #deliver({ from, to, bytes, label, depth, count, sentAt, crashes }: Parcel): void {
+  #deliver({ from, to, bytes, label, depth, depthGeneration: count, sentAt, crashes }: Packet): void {
     if (this.#down.has(to) || crashes.to !== this.#crashes[to]) return;
     this.#meter.received(to, bytes.length);
-    if (count === this.#count && this.#counts(label)) this.#depths[to] = Math.max(this.#depths[to]!, depth);
+    if (count === this.#depthGeneration && this.#countsAsDelay(label))
+      this.#depths[to] = Math.max(this.#depths[to]!, depth);
     this.#options.onTrace?.({ at: this.#now, kind: 'deliver', from, to, label, bytes, sentAt });
     this.inject(to, this.#options.nodes[to]!.message(from, bytes));
   }
@@ -278,7 +279,16 @@ export class World {
     const label = this.#options.label(bytes);
     const depth = this.#depths[from]! + 1;
     const crashes = { from: this.#crashes[from]!, to: this.#crashes[to]! };
-    this.#transmit({ from, to, bytes, label, depth, count: this.#count, sentAt: this.#now, crashes });
+    this.#transmit({
+      from,
+      to,
+      bytes,
+      label,
+      depth,
+      depthGeneration: this.#depthGeneration,
+      sentAt: this.#now,
+      crashes,
+    });
   }
 
   #crash(node: number, downMs: number): void {
@@ -287,7 +297,7 @@ export class World {
     this.restart(node, downMs);
   }
 
-  #transmit(parcel: Parcel): void {
+  #transmit(parcel: Packet): void {
     const { from, to, bytes, label, sentAt, crashes } = parcel;
     if (crashes.from !== this.#crashes[from]) return;
     const transmission = this.#network.transmit(this.#now, from, to, bytes.length);
@@ -298,7 +308,7 @@ export class World {
       return;
     }
     const [first, ...copies] = transmission.arrivals as [number, ...number[]];
-    this.#slowest = Math.max(this.#slowest, first - sentAt);
+    this.#slowestMs = Math.max(this.#slowestMs, first - sentAt);
     this.#queue.add(first, { type: 'deliver', parcel });
     for (const at of copies) {
       this.#meter.sent(from, label, bytes.length);
@@ -318,7 +328,7 @@ export class World {
     this.#queue.add(this.#now + after, event);
   }
 
-  #counts(label: string): boolean {
+  #countsAsDelay(label: string): boolean {
     return this.#options.countsAsDelay?.(label) ?? true;
   }
 

@@ -19,7 +19,7 @@ import { type Opened, openedBy } from '../../protocol/proposal/opening.js';
 import { readDraft } from '../../protocol/proposal/reading.js';
 import type { Suite } from '../../protocol/signing/suite.js';
 import { keyOfShares } from '../invariants/tags.js';
-import { messageReader } from '../network/message-reader.js';
+import { createMessageReader } from '../network/message-reader.js';
 
 /** An epoch with all that was sent in it. */
 export interface Overheard {
@@ -127,7 +127,7 @@ function itemsSeen(epoch: Overheard, banks: readonly number[]) {
   const { manifest } = consortium;
   // Reading a draft takes no more of the context than this.
   const context = { manifest, suite, chain: epoch.chain ?? genesisChain(manifest) } as EpochContext;
-  const read = messageReader(manifest.size);
+  const read = createMessageReader(manifest.size);
   const views = new Map<number, { opened: Opened; key: SketchKey; items: Set<string> }>();
   const note = (view: number, table: ConflictTable | undefined): void => {
     for (const { id, digests } of table?.rows ?? [])

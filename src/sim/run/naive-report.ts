@@ -25,13 +25,13 @@ export function naiveReport(options: RunOptions): Report {
   let compressedBytes: number | null = null;
   let disclosedBy: readonly number[] = [];
   const byEpoch = epochs.map((data, epoch): EpochReport => {
-    const common = random.fork(`accomplices/${epoch}`);
+    const sharedRandom = random.fork(`accomplices/${epoch}`);
     const datasets = data.map(({ dataset }, index) => {
       const context = {
         index,
         accomplices: [...adversaries.keys()],
         random: random.fork(`${epoch}/${index}`),
-        common,
+        sharedRandom,
       };
       return adversaries.get(index)?.records?.(dataset, context) ?? dataset;
     });

@@ -19,7 +19,7 @@ import type { Adversary } from '../adversaries/strategy/adversary.js';
 import { type NaiveOptions, type NaiveResult, runNaive } from '../baseline/naive.js';
 import { compressedNaiveBytes } from '../baseline/naive-compressed.js';
 import { Simulation } from '../hosts/simulation.js';
-import type { SimulatedGuessing } from '../hosts/tag-options.js';
+import type { SimulatedOprfOptions } from '../hosts/tag-options.js';
 import { type Timeline, TimelineRecorder } from '../metrics/timeline.js';
 import type { NetworkModel } from '../network/network.js';
 import { describeNetwork } from '../network/presets.js';
@@ -41,7 +41,7 @@ export interface RunOptions {
   /** Where proofs are required. */
   readonly prover?: DryRunProver | undefined;
   /** Under the private profile. */
-  readonly guessing?: SimulatedGuessing | undefined;
+  readonly guessing?: SimulatedOprfOptions | undefined;
   /** Decides keys, schedule and network; null for keys, and all else, that nobody can guess and no run repeats. */
   readonly seed: number | null;
   /** Whether a bank without an adversary is known to be honest: in a simulation it is, among real banks nobody knows. */
@@ -119,7 +119,7 @@ export function runConsortium(options: RunOptions): Run {
     parameters: options.manifestParameters,
     ...options.rules,
     proofs: options.prover && { prover: options.prover, clock: wallClock, onProgress },
-    guessing: options.guessing && {
+    oprf: options.guessing && {
       ...options.guessing,
       onSend: () => onProgress?.(`asking for tags of epoch ${epochNow + 1}, ${++aboutTags} messages sent`),
     },
@@ -169,7 +169,7 @@ export function runConsortium(options: RunOptions): Run {
     profile: simulation.consortium.manifest.profile,
     quota: simulation.consortium.manifest.disclosureRateLimit,
     ...figures,
-    violations: [...simulation.oracle.violations],
+    violations: [...simulation.checker.violations],
     naive: { messages: naive.messages, bytes: naive.bytes, compressedBytes },
     perBank: bankReports(options, simulation, last!, honest, naive),
     byEpoch,

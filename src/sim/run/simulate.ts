@@ -12,7 +12,7 @@ import { Random } from '../../protocol/local/random.js';
 import { describeRules, type ResultRules, resultRulesOf } from '../../protocol/local/result-rules.js';
 import { type OutcomeDetails, outcomeDetails } from '../../report/model/outcome-details.js';
 import type { Report } from '../../report/model/report.js';
-import { adversaryNamed } from '../adversaries/adversaries.js';
+import { resolveAdversary } from '../adversaries/adversaries.js';
 import type { Adversary } from '../adversaries/strategy/adversary.js';
 import { generateEpochs } from '../datasets/generate.js';
 import { NETWORK_PRESETS, type NetworkPreset, networkPreset } from '../network/presets.js';
@@ -127,7 +127,7 @@ export async function simulate(options: SimulateOptions = {}): Promise<Report> {
   const banks = integerOption('banks', options.banks ?? 7, 1, MAX_BANKS);
   const faults = integerOption('faults', options.faults ?? maxFaults(banks), 0, banks);
   expectTolerance(banks, faults);
-  const named = (options.adversaries ?? []).map(adversaryNamed);
+  const named = (options.adversaries ?? []).map(resolveAdversary);
   const byzantine = integerOption(
     'actualFaults',
     options.actualFaults ?? (named.length > 0 ? faults : 0),

@@ -5,10 +5,10 @@ import { messageTypeOf } from '../../../src/protocol/wire/message-codec.js';
 import { PAYMENTS } from '../../../src/sim/datasets/generate.js';
 import { crashDuring } from '../../../src/sim/hosts/crash-point.js';
 import { DurableLog } from '../../../src/sim/hosts/durable-log.js';
-import { StatementWatch } from '../../../src/sim/invariants/statements.js';
-import { messageReader } from '../../../src/sim/network/message-reader.js';
+import { EquivocationChecker } from '../../../src/sim/invariants/statements.js';
+import { createMessageReader } from '../../../src/sim/network/message-reader.js';
 import { healedAtMs, type NetworkModel } from '../../../src/sim/network/network.js';
-import { watchedNode } from '../../../src/sim/network/watched-node.js';
+import { observeNode } from '../../../src/sim/network/watched-node.js';
 import { type NodeEffects, type SimNode, World } from '../../../src/sim/network/world.js';
 import { Cabal, lie } from './byzantine-node.js';
 import { type EngineConsortium, engineConsortium } from './consortium.js';
@@ -102,7 +102,7 @@ class EngineRun {
     this.#order = this.#random.fork('leaders').shuffle(banks);
     const keys = new Map([...liars.keys()].map((bank) => [bank, secrets[bank]!]));
     this.#cabal = new Cabal(manifest, suite, keys, this.#random.fork('cabal'));
-    const read = messageReader(manifest.size);
+    const read = createMessageReader(manifest.size);
     const ids = manifest.banks.map(({ id }) => id);
     const facts = {
       ids,
@@ -112,13 +112,13 @@ class EngineRun {
       honest: [...this.#honest],
       timely: false,
     };
-    const watch = new StatementWatch(facts, (guarantee, what) =>
+    const watch = new EquivocationChecker(facts, (guarantee, what) =>
       this.violations.push(`${guarantee}: ${what}`),
     );
     const nodes = banks.map((bank): SimNode => {
       const strategy = liars.get(bank);
       if (strategy) return this.#liar(bank, strategy);
-      return watchedNode(this.#honestNode(bank), (effects) => {
+      return observeNode(this.#honestNode(bank), (effects) => {
         for (const { bytes } of effects.send) watch.onMessage(bank, read(bytes)!);
         return effects;
       });

@@ -18,7 +18,7 @@ import {
 import { sealedEpochCodec } from '../../../src/protocol/seal/sealed-epoch.js';
 import { statementDigest } from '../../../src/protocol/signing/statement.js';
 import type { Suite } from '../../../src/protocol/signing/suite.js';
-import { type Generated, generate, generateEpochs } from '../../../src/sim/datasets/generate.js';
+import { type GeneratedDatasets, generate, generateEpochs } from '../../../src/sim/datasets/generate.js';
 import type { Simulation } from '../../../src/sim/hosts/simulation.js';
 import { networkOf } from './draw-scenario.js';
 import { honestOf, type Scenario } from './scenario.js';
@@ -72,7 +72,7 @@ function keysInQuestion(books: readonly Dataset[]): number {
 }
 
 /** The books of an epoch. */
-export function booksOf(scenario: Scenario, epoch: number): Generated {
+export function booksOf(scenario: Scenario, epoch: number): GeneratedDatasets {
   const { banks, faults, records, divergence, disputed, noise, seed, absence = 'vote' } = scenario;
   const random = new Random(seed).fork(`data/${epoch}`);
   const honest = honestOf(banks, scenario.byzantine);
@@ -84,7 +84,7 @@ export function booksOf(scenario: Scenario, epoch: number): Generated {
 }
 
 /** Leaves each of this share of the keys with only some banks, so that keys have every number of holders. */
-function scatter(generated: Generated, share: number, random: Random): Generated {
+function scatter(generated: GeneratedDatasets, share: number, random: Random): GeneratedDatasets {
   const { truth, datasets } = generated;
   const removed = datasets.map((): Uint8Array[] => []);
   for (const { keyDigest } of truth.entries) {
@@ -165,7 +165,7 @@ export class Change {
     const isBeyondTolerance = early.length + this.scenario.byzantine.length > this.scenario.faults;
     const isExcused = (violation: string): boolean =>
       isBeyondTolerance && new RegExp(`^proofs: epoch ${epoch}: honest \\S+ is unproven$`).test(violation);
-    const faults = this.simulation.oracle.violations.filter((violation) => !isExcused(violation));
+    const faults = this.simulation.checker.violations.filter((violation) => !isExcused(violation));
     if (sealed.length > 0 && this.#assembled(this.#successor, epoch, signatures))
       faults.push(`succession: epoch ${epoch} is sealed under the old manifest and has a successor`);
     return faults;
@@ -227,7 +227,7 @@ export class Change {
   /** A bank's signature, if it may sign. */
   #ask(bank: number, successor: Manifest, epoch: number): SuccessionSignature[] {
     try {
-      const signature = this.simulation.succeed(bank, successor, epoch);
+      const signature = this.simulation.signReconfiguration(bank, successor, epoch);
       return signature ? [signature] : [];
     } catch (error) {
       if (isConcordatError(error, 'JOURNAL_CONFLICT')) return [];

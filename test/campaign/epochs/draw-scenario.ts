@@ -1,7 +1,7 @@
 import { PROFILES, STATISTICS_MODES } from '../../../src/protocol/config/parameters.js';
 import { maxFaults } from '../../../src/protocol/config/quorum.js';
 import { Random } from '../../../src/protocol/local/random.js';
-import { adversaries, TAG_STRATEGIES } from '../../../src/sim/adversaries/adversaries.js';
+import { adversaries, OPRF_STRATEGIES } from '../../../src/sim/adversaries/adversaries.js';
 import type { Trigger } from '../../../src/sim/adversaries/strategy/triggers.js';
 import { farNetwork } from '../../../src/sim/network/far-links.js';
 import { drawInstability } from '../../../src/sim/network/instability.js';
@@ -38,7 +38,7 @@ const LEADING: ReadonlySet<string> = new Set([
   'swap-justification',
   'false-abridgement',
   'two-faced',
-  'two-opens',
+  'two-new-views',
 ]);
 
 /** Strategies that act only where proofs are required, and are drawn only there. */
@@ -142,7 +142,7 @@ function drawByzantine(banks: number, faults: number, delta: number, random: Ran
       const strategies = random
         .shuffle(
           Object.keys(adversaries).filter(
-            (name) => !PROVING.includes(name) && !TAG_STRATEGIES.includes(name),
+            (name) => !PROVING.includes(name) && !OPRF_STRATEGIES.includes(name),
           ),
         )
         .slice(0, several);
@@ -160,7 +160,7 @@ function drawTrigger(delta: number, random: Random): Trigger {
   return random.pick<Trigger>([
     { kind: 'chance', share: 0.5 },
     { kind: 'between', fromMs, untilMs: fromMs + random.int(40 * delta) },
-    { kind: 'after', heard: random.pick(['draft', 'certificate', 'timeout', 'slices']) },
+    { kind: 'after', received: random.pick(['draft', 'certificate', 'timeout', 'slices']) },
   ]);
 }
 

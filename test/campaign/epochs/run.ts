@@ -8,7 +8,7 @@ import { methodsOf } from '../../../src/protocol/local/memoised-suite.js';
 import { Random } from '../../../src/protocol/local/random.js';
 import type { Suite } from '../../../src/protocol/signing/suite.js';
 import type { OprfRecord } from '../../../src/report/model/oprf-report.js';
-import { strategyOf } from '../../../src/sim/adversaries/strategy/observed.js';
+import { createTrackedAdversary } from '../../../src/sim/adversaries/strategy/observed.js';
 import { Simulation, type SimulationOptions } from '../../../src/sim/hosts/simulation.js';
 import { slowestNetwork } from '../../../src/sim/network/far-links.js';
 import { booksOf, Change, idsOf, parametersOf, type Term } from './change.js';
@@ -137,7 +137,9 @@ export class Campaign {
       schema,
       banks: datasets.map((dataset, i) => ({ id: ids[i]!, dataset })),
       faults: scenario.faults,
-      adversaries: new Map(scenario.byzantine.map((each) => [each.bank, strategyOf(each, acted)])),
+      adversaries: new Map(
+        scenario.byzantine.map((each) => [each.bank, createTrackedAdversary(each, acted)]),
+      ),
       network: networkOf(scenario),
       ...(scenario.farLinks && { startsMs: startsOf(scenario) }),
       suite: this.#suite,
@@ -149,7 +151,7 @@ export class Campaign {
       voteRoute: scenario.votes,
       initialSymbols: scenario.initialSymbols,
       proofs: scenario.provenRows ? { prover: 'stand-in', maxRows: scenario.provenRows } : undefined,
-      guessing: scenario.guessing,
+      oprf: scenario.guessing,
       crashes: scenario.crashes,
       crashesUntilMs: scenario.healsAtMs,
       ...(scenario.outages && { outages: scenario.outages }),
@@ -174,7 +176,7 @@ export class Campaign {
     }
     records.push(...judged);
     return [
-      ...simulation.oracle.violations,
+      ...simulation.checker.violations,
       ...judged.flatMap((record) => this.#accusations(simulation, record, honest)),
     ];
   }

@@ -2,7 +2,7 @@ import type { Schema } from '../../../src/data/schema/schema.js';
 import type { StatisticsMode, VoteRoute } from '../../../src/protocol/config/parameters.js';
 import type { Trigger } from '../../../src/sim/adversaries/strategy/triggers.js';
 import type { CrashPoint, Outage } from '../../../src/sim/hosts/crash-point.js';
-import type { SimulatedGuessing } from '../../../src/sim/hosts/tag-options.js';
+import type { SimulatedOprfOptions } from '../../../src/sim/hosts/tag-options.js';
 import type { Instability, Partition } from '../../../src/sim/network/network.js';
 
 /** A Byzantine bank of a scenario: what it does, and when its attacks act. */
@@ -56,7 +56,7 @@ export interface Scenario {
   /** Requires proofs, by the stand-in prover, of at most so many rows. */
   readonly provenRows?: number;
   /** The profile is private; the books of an epoch are then those of the one before, with changes. */
-  readonly guessing?: Omit<SimulatedGuessing, 'group' | 'onSend'>;
+  readonly guessing?: Omit<SimulatedOprfOptions, 'group' | 'onSend'>;
   /** The route of votes; when left out, it follows from the number of banks. */
   readonly votes?: VoteRoute;
   /** What it means that a bank lacks a record; a vote when left out. */

@@ -1,13 +1,13 @@
 import { Random } from '../../../src/protocol/local/random.js';
 import { TAG_BATCH } from '../../../src/protocol/oprf/messages.js';
-import { TAG_STRATEGIES } from '../../../src/sim/adversaries/adversaries.js';
+import { OPRF_STRATEGIES } from '../../../src/sim/adversaries/adversaries.js';
 import { drawCrashes, drawSuccession } from './recovery.js';
 import { honestOf, type Scenario } from './scenario.js';
 
 /** Every bank evaluates the OPRF for every record of every other, so datasets are small. */
 const MOST_RECORDS = 8;
 /** The strategies that the holder threshold is meant to stop. */
-const CLAIMING = ['key-lister', 'key-lister', 'two-opens', 'claimant', 'late-claimant'];
+const CLAIMING = ['key-lister', 'key-lister', 'two-new-views', 'claimant', 'late-claimant'];
 
 /**
  * Puts a scenario under the `private` profile. Most Byzantine banks also attack the OPRF or claim the keys of others, budgets are
@@ -19,12 +19,12 @@ export function withPrivateProfile(drawn: Scenario): Scenario {
   const records = Math.min(drawn.records, MOST_RECORDS);
   // Beside a bank that is down, a liar that is one too many must go on serving.
   const mayAttack = !outages || drawn.byzantine.length < faults;
-  const common = random.pick(TAG_STRATEGIES);
+  const common = random.pick(OPRF_STRATEGIES);
   const byzantine = drawn.byzantine.map((liar) => {
     if (!mayAttack || random.chance(0.2)) return liar;
     const added = [
       common,
-      random.pick(TAG_STRATEGIES),
+      random.pick(OPRF_STRATEGIES),
       ...(random.chance(0.5) ? [random.pick(CLAIMING)] : []),
     ];
     const others = new Set(added.filter((name) => !liar.strategies.includes(name)));

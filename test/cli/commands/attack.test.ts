@@ -26,7 +26,7 @@ it('nobody spars without naming the consortium as one for tests, without keys, o
     ['needs the keystore', 'silent', `--staging=${manifest.consortiumId}`],
     ['no adversary', 'kind'],
     ['--trigger', 'silent', '--trigger={'],
-    ['--trigger', 'silent', '--trigger={"kind":"after","heard":"rumour"}'],
+    ['--trigger', 'silent', '--trigger={"kind":"after","received":"rumour"}'],
   ])
     expect(await concordat(cwd, 'attack', ...args)).toMatchObject({
       code: 2,

@@ -106,10 +106,10 @@ export const bounds = [
     rings: /^bytes: .*proof of fault/,
   }),
   epochs({
-    name: 'padded-amendments-heeded',
+    name: 'padded-inclusion-requests-heeded',
     does: 'takes an amendment for well-formed however many symbols it has that list nothing',
     breaks: 'bytes: every bank passes on what a liar added to its amendment',
-    settings: { liars: ['padded-amendment'] },
+    settings: { liars: ['padded-inclusion-request'] },
     edits: [
       {
         file: 'protocol/proposal/amendment.ts',

@@ -107,7 +107,7 @@ export const evidence = [
     name: 'slots-in-conflict',
     does: 'takes statements of two slots for a contradiction',
     breaks: 'integrity: an honest bank is accused',
-    settings: { liars: ['late-thin', 'slander-by-places'] },
+    settings: { liars: ['late-inclusion', 'slander-by-places'] },
     edits: [
       {
         file: 'protocol/evidence/evidence.ts',

@@ -1,4 +1,4 @@
-/** Mutations that break a promise of the `private` profile. Each is caught by the cross-epoch checker, `KnowledgeWatch`. */
+/** Mutations that break a promise of the `private` profile. Each is caught by the cross-epoch checker, `PrivacyChecker`. */
 
 const PRIVATE = {
   epochs: 2,
@@ -27,10 +27,10 @@ const holderThreshold = (replace) => [
 
 export const privacy = [
   mutation({
-    name: 'threshold-low-two-opens',
+    name: 'threshold-low-two-new-views',
     does: 'discloses keys with f + 1 holders under `private`',
     breaks: 'privacy: a leader that opens a view twice has records of one bank handed out',
-    settings: { liars: ['two-opens'], leads: true },
+    settings: { liars: ['two-new-views'], leads: true },
     edits: holderThreshold('faults + 1'),
   }),
   mutation({

@@ -14,22 +14,26 @@ export function acknowledging() {
   };
 
   /** As leader leaves the first victim out until it is made to take it in, and does not hear these others of its messages. */
-  const hearsAllBut =
+  const acceptsAllBut =
     (types, ofOther = []) =>
     (context) => {
-      const { input, heard } = context;
+      const { input, received } = context;
       const [left, other] = victimsOf(context);
-      if (input.type !== 'message' || !heard) return true;
-      if (types.includes('acknowledgement') && heard.type === 'refusal' && heard.acknowledgements.length > 0)
+      if (input.type !== 'message' || !received) return true;
+      if (
+        types.includes('acknowledgement') &&
+        received.type === 'refusal' &&
+        received.acknowledgements.length > 0
+      )
         return false;
-      if (input.from === left && ['commitment', 'sketch', ...types].includes(heard.type)) return false;
-      return !(input.from === other && ofOther.includes(heard.type));
+      if (input.from === left && ['commitment', 'sketch', ...types].includes(received.type)) return false;
+      return !(input.from === other && ofOther.includes(received.type));
     };
 
   /** Leaves a bank's list out of W by an empty one in its name, which nobody signed. */
   const perjuringLeader = defineAdversary({
     name: 'perjuring-leader',
-    hears: hearsAllBut(['slices', 'acknowledgement']),
+    accepts: acceptsAllBut(['slices', 'acknowledgement']),
     attack: (outgoing, context) => {
       const { decode, encode, random } = context;
       const [left] = victimsOf(context);
@@ -46,7 +50,7 @@ export function acknowledging() {
   /** Shows the draft that takes a bank in late to a dealer, whose slices it then says it does not hold. */
   const staggeringLeader = defineAdversary({
     name: 'staggering-leader',
-    hears: hearsAllBut([], ['slices']),
+    accepts: acceptsAllBut([], ['slices']),
     attack: (outgoing, context) => {
       const [, other] = victimsOf(context);
       const after = Math.floor(0.9 * context.manifest.parameters.delta);

@@ -10,10 +10,10 @@ export function committing() {
    */
   const recommitting = defineAdversary({
     name: 'recommitting',
-    hears: ({ heard, input, manifest, accomplices }) => {
+    accepts: ({ received, input, manifest, accomplices }) => {
       const victim = [...manifest.banks.keys()].find((bank) => !accomplices.includes(bank));
-      if (heard?.type === 'commitment') return input.from !== victim;
-      return heard?.type !== 'refusal' && heard?.type !== 'amendment';
+      if (received?.type === 'commitment') return input.from !== victim;
+      return received?.type !== 'refusal' && received?.type !== 'amendment';
     },
     attack: (outgoing, { decode, encode, random, sign }) =>
       outgoing.map((send) => {

@@ -51,24 +51,25 @@ export function forging() {
     },
   });
 
-  const commitIn = (heard) =>
-    (heard?.type === 'certificate' || heard?.type === 'release') && heard.certificate.phase === 'commit'
-      ? heard.certificate
+  const commitIn = (received) =>
+    (received?.type === 'certificate' || received?.type === 'release') &&
+    received.certificate.phase === 'commit'
+      ? received.certificate
       : null;
 
   let earlier = null;
-  const relabelling = oncePerEpoch('relabelling', ({ bank, heard }) => {
+  const relabelling = oncePerEpoch('relabelling', ({ bank, received }) => {
     const { epoch } = bank.chain;
-    earlier = commitIn(heard) ?? earlier;
+    earlier = commitIn(received) ?? earlier;
     if (!earlier || earlier.epoch >= epoch) return null;
     return { type: 'certificate', certificate: { ...earlier, epoch } };
   });
 
   /** The last commit certificate of each consortium, by its id. */
   const known = new Map();
-  const importing = oncePerEpoch('importing', ({ manifest, heard }) => {
+  const importing = oncePerEpoch('importing', ({ manifest, received }) => {
     const id = toHex(manifest.consortiumId);
-    const certificate = commitIn(heard);
+    const certificate = commitIn(received);
     if (certificate) known.set(id, certificate);
     const [, foreign] = [...known].find(([other]) => other !== id) ?? [];
     known.delete(foreign ? id : '');
@@ -79,8 +80,8 @@ export function forging() {
   const hurrying = defineAdversary({
     name: 'hurrying',
     attack: (outgoing, context) => {
-      const { heard, memory, bank, index, sign, random } = context;
-      const view = heard?.type === 'open' ? heard.view : null;
+      const { received, memory, bank, index, sign, random } = context;
+      const view = received?.type === 'open' ? received.view : null;
       if (view === null || memory.has(`view ${view}`)) return outgoing;
       memory.set(`view ${view}`, true);
       const { epoch } = bank.chain;

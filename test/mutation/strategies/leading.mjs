@@ -3,13 +3,7 @@ import { buildConflictTable, conflictTableCodec } from '../../../src/data/confli
 import { AttestationTally } from '../../../src/protocol/proposal/attestations.js';
 import { classRule, draftSalt, symbolsDigest } from '../../../src/protocol/proposal/draft.js';
 import { defineAdversary } from '../../../src/sim/adversaries/strategy/adversary.js';
-import { ballotOn, blindVote } from '../../../src/sim/adversaries/strategy/forged-ballot.js';
-import {
-  holdingsOf,
-  lyingDraft,
-  signedDraft,
-  withTable,
-} from '../../../src/sim/adversaries/strategy/lying-draft.js';
+import { holdingsOf, signedDraft, withTable } from '../../../src/sim/adversaries/strategy/lying-draft.js';
 
 /** Strategies of leaders that bend the rules of thin drafts. */
 export function leading() {
@@ -22,16 +16,16 @@ export function leading() {
 
   const hearsNothingOf = (types, context) =>
     context.input.type === 'message' &&
-    types.includes(context.heard?.type) &&
+    types.includes(context.received?.type) &&
     context.input.from === victimOf(context);
 
   /** Leaves a bank out until it is made to take it in; then hears neither its slices nor what it acknowledges. */
   const deafLeader = defineAdversary({
     name: 'deaf-leader',
-    hears: (context) => {
-      const { heard } = context;
-      if (heard?.type === 'acknowledgement') return false;
-      if (heard?.type === 'refusal' && heard.acknowledgements.length > 0) return false;
+    accepts: (context) => {
+      const { received } = context;
+      if (received?.type === 'acknowledgement') return false;
+      if (received?.type === 'refusal' && received.acknowledgements.length > 0) return false;
       return !hearsNothingOf(['commitment', 'sketch', 'slices'], context);
     },
     attack: (outgoing) => outgoing,
@@ -46,28 +40,28 @@ export function leading() {
       name,
       hears,
       attack: (outgoing, context) => {
-        const { memory, heard, input, index, manifest, suite, decode, encode } = context;
+        const { memory, received, input, index, manifest, suite, decode, encode } = context;
         const messages = outgoing.map((send) => ({ send, message: decode(send.bytes) }));
         const drafted = messages.find(({ message }) => message.type === 'draft')?.message;
         let forged = memory.get('forged');
         const sketches = memory.get('sketches') ?? new Map();
         memory.set('sketches', sketches);
-        if (heard?.type === 'commitment') sketches.set(input.from, heard.sketch);
+        if (received?.type === 'commitment') sketches.set(input.from, received.sketch);
         const said = [];
         const lie =
           drafted && forged?.view !== drafted.draft.header.slot.view ? forge(drafted, context) : null;
         if (lie) {
           const { header } = lie.draft;
           const tally = new AttestationTally(manifest, suite, header);
-          tally.add(index, blindVote({ header }, context));
+          tally.add(index, blindAttestation({ header }, context));
           forged = { view: header.slot.view, header, tally };
           memory.set('forged', forged);
           said.push(lie);
         }
         if (!forged) return outgoing;
-        if (heard?.type === 'vote' && input.type === 'message' && heard.slot.view === forged.view) {
+        if (received?.type === 'vote' && input.type === 'message' && received.slot.view === forged.view) {
           const silentInput = vouches ? (bank) => signedFor(bank, sketches.get(bank)) : null;
-          const answer = ballotOn(forged, input.from, heard, context, silentInput);
+          const answer = countForgedVote(forged, input.from, received, context, silentInput);
           if (answer) said.push(answer);
         }
         const others = [...manifest.banks.keys()].filter((bank) => bank !== index);
@@ -92,10 +86,10 @@ export function leading() {
   /** Hears neither what a bank attests nor what it acknowledges, nor its slices: it is to be counted for a silent one. */
   const passingLeader = defineAdversary({
     name: 'passing-leader',
-    hears: (context) => {
-      const { heard } = context;
-      if (heard?.type === 'refusal' && heard.acknowledgements.length > 0) return false;
-      const isAttestation = heard?.type === 'vote' && heard.electorate !== null;
+    accepts: (context) => {
+      const { received } = context;
+      if (received?.type === 'refusal' && received.acknowledgements.length > 0) return false;
+      const isAttestation = received?.type === 'vote' && received.electorate !== null;
       return !hearsNothingOf(['slices', 'acknowledgement', ...(isAttestation ? ['vote'] : [])], context);
     },
     attack: (outgoing) => outgoing,
@@ -104,9 +98,9 @@ export function leading() {
   return {
     'deaf-leader': deafLeader,
     'passing-leader': passingLeader,
-    'insistent-leader': forgingLeader('insistent-leader', lyingDraft, () => true, true),
+    'insistent-leader': forgingLeader('insistent-leader', falsifyDraft, () => true, true),
     'undecided-leader': undecidedLeader,
-    'persuasive-leader': forgingLeader('persuasive-leader', lyingDraft),
+    'persuasive-leader': forgingLeader('persuasive-leader', falsifyDraft),
     'forking-leader': forgingLeader('forking-leader', ({ draft }, context) => {
       const header = { ...draft.header, parent: context.random.bytes(32) };
       return signedDraft({ ...draft, header }, context);

@@ -5,7 +5,7 @@ import { SketchItems } from '../../../src/data/sketch/sketch-items.js';
 import { Random } from '../../../src/protocol/local/random.js';
 import { fetchStatement } from '../../../src/protocol/wire/requests.js';
 import { defineAdversary } from '../../../src/sim/adversaries/strategy/adversary.js';
-import { draftsSeen, ownData, readAs } from '../../../src/sim/adversaries/strategy/redealing.js';
+import { ownData, readAs } from '../../../src/sim/adversaries/strategy/redealing.js';
 import { misstateField } from '../../../src/sim/datasets/falsify.js';
 
 /** Strategies after the decision: of who serves records, asks for them, or collects results. */
@@ -47,16 +47,16 @@ export function serving() {
   const falseCommon = defineAdversary({
     name: 'false-common',
     attack: (outgoing, context) => {
-      const { decode, encode, heard, dataset } = context;
-      const drafts = draftsSeen(outgoing, context);
+      const { decode, encode, received, dataset } = context;
+      const drafts = trackDrafts(outgoing, context);
       return outgoing.map((send) => {
         const message = decode(send.bytes);
-        if (message.type !== 'common' || heard?.type !== 'compare') return send;
+        if (message.type !== 'common' || received?.type !== 'compare') return send;
         const read = readAs(context, [...drafts.values()].at(-1));
         const { key, ids } = ownData(context).keyed(read.opened.key);
         const kept = dataset.entries.filter((_, i) => !read.rows.has(ids[i])).slice(1);
         const sketch = new Sketch(SketchItems.fromRecords(key, kept));
-        const symbols = sketch.symbols(heard.from, heard.count);
+        const symbols = sketch.symbols(received.from, received.count);
         return { ...send, bytes: encode({ ...message, listed: false, symbols }) };
       });
     },
@@ -66,9 +66,10 @@ export function serving() {
   const greedy = defineAdversary({
     name: 'greedy',
     attack: (outgoing, context) => {
-      const { manifest, index, bank, heard, encode, sign, memory } = context;
-      const drafts = draftsSeen(outgoing, context);
-      const decided = heard?.type === 'certificate' || heard?.type === 'release' ? heard.certificate : null;
+      const { manifest, index, bank, received, encode, sign, memory } = context;
+      const drafts = trackDrafts(outgoing, context);
+      const decided =
+        received?.type === 'certificate' || received?.type === 'release' ? received.certificate : null;
       const draft = [...drafts.values()].at(-1);
       if (decided?.phase !== 'commit' || !draft || memory.has('asked')) return outgoing;
       memory.set('asked', true);

@@ -7,7 +7,7 @@ import { resultStatement } from '../../../src/protocol/seal/seal.js';
 import { compareSlots } from '../../../src/protocol/signing/slot.js';
 import { openStatement, sketchStatement, symbolsStatement } from '../../../src/protocol/wire/requests.js';
 import { defineAdversary } from '../../../src/sim/adversaries/strategy/adversary.js';
-import { draftsSeen, readAs } from '../../../src/sim/adversaries/strategy/redealing.js';
+import { readAs } from '../../../src/sim/adversaries/strategy/redealing.js';
 
 /** Strategies that accuse honest banks. */
 export function slandering() {
@@ -48,21 +48,22 @@ export function slandering() {
 
   /** What an honest bank deals, beside a Commitment that it never made. */
   const slanderBySlices = accuser('slander-by-slices', (context) => {
-    const { heard, input, accomplices } = context;
-    const drafts = draftsSeen([], context);
-    if (heard?.type !== 'slices' || input.type !== 'message' || accomplices.includes(input.from)) return null;
+    const { received, input, accomplices } = context;
+    const drafts = trackDrafts([], context);
+    if (received?.type !== 'slices' || input.type !== 'message' || accomplices.includes(input.from))
+      return null;
     for (const draft of drafts.values()) {
       const { slot } = draft.header;
-      if (slot.view !== heard.slot.view || slot.index !== heard.slot.index) continue;
+      if (slot.view !== received.slot.view || slot.index !== received.slot.index) continue;
       const read = readAs(context, draft);
       if (!read) continue;
-      const header = headerOf(read, input.from, heard.dealing);
+      const header = headerOf(read, input.from, received.dealing);
       const commitment = commitmentIn(read, input.from);
       const forged = { ...commitment, statistics: new Uint8Array(32).fill(7) };
       return {
         kind: 'bad-shares',
         accused: input.from,
-        slices: { header, signature: heard.dealing.signature },
+        slices: { header, signature: received.dealing.signature },
         commitment: forged,
         delivery: null,
       };
@@ -71,33 +72,35 @@ export function slandering() {
   });
 
   /** An honest leader's Open, in which there is no fault. */
-  const slanderByProof = accuser('slander-by-proof', ({ heard, input, accomplices }) => {
-    if (heard?.type !== 'open' || input.type !== 'message' || accomplices.includes(input.from)) return null;
-    const testimony = { statement: openStatement(heard), signature: heard.signature };
+  const slanderByProof = accuser('slander-by-proof', ({ received, input, accomplices }) => {
+    if (received?.type !== 'open' || input.type !== 'message' || accomplices.includes(input.from))
+      return null;
+    const testimony = { statement: openStatement(received), signature: received.signature };
     return { kind: 'bad-proof', accused: input.from, testimony };
   });
 
   /** What honest banks signed that may be shown with its place: proposals, and requests for symbols. */
-  const signedIn = (heard) => {
-    if (heard?.type === 'draft') {
-      const { header } = heard.draft;
+  const signedIn = (received) => {
+    if (received?.type === 'draft') {
+      const { header } = received.draft;
       const statement = proposalStatement(header.epoch, header.slot, draftDigest(header));
-      return { statement, signature: heard.signature };
+      return { statement, signature: received.signature };
     }
-    if (heard?.type === 'commitment')
-      return { statement: sketchStatement(heard.sketch), signature: heard.sketch.signature };
-    if (heard?.type === 'result')
-      return { statement: resultStatement(heard.epoch, heard), signature: heard.signature };
-    if (heard?.type === 'symbols') return { statement: symbolsStatement(heard), signature: heard.signature };
-    return heard?.type === 'vote' ? { vote: heard } : null;
+    if (received?.type === 'commitment')
+      return { statement: sketchStatement(received.sketch), signature: received.sketch.signature };
+    if (received?.type === 'result')
+      return { statement: resultStatement(received.epoch, received), signature: received.signature };
+    if (received?.type === 'symbols')
+      return { statement: symbolsStatement(received), signature: received.signature };
+    return received?.type === 'vote' ? { vote: received } : null;
   };
 
   /** Accuses with two statements of one honest bank, as `pairs` makes them of what it signed. */
   const slanderByPairs = (name, pairs) =>
     accuser(name, (context) => {
-      const { heard, input, memory, accomplices, manifest } = context;
+      const { received, input, memory, accomplices, manifest } = context;
       if (input.type !== 'message' || accomplices.includes(input.from)) return null;
-      const told = signedIn(heard);
+      const told = signedIn(received);
       const testimony = told?.vote
         ? { statement: ballotStatement(told.vote, manifest.size), signature: told.vote.signature }
         : told;

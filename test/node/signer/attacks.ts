@@ -9,7 +9,7 @@ import { genesisChain } from '../../../src/protocol/config/chain.js';
 import { ballotStatement, certifiedBallot } from '../../../src/protocol/consensus/certificate.js';
 import { cosignedDigest } from '../../../src/protocol/seal/cosignatures.js';
 import type { Message } from '../../../src/protocol/wire/messages.js';
-import { saidIn } from '../../../src/sim/invariants/statements.js';
+import { signaturesIn } from '../../../src/sim/invariants/statements.js';
 import { consortium, ledger } from '../../protocol/fixtures/network.js';
 import { type Carried, endOf, inWorld, type World } from './world.js';
 
@@ -30,7 +30,7 @@ const noCommits = ({ message }: Carried): boolean =>
 /** Holds all that a signer has let out, in all its lives, against the oracle's idea of what is said once. */
 export function expectOneWord(world: World, bank: number): void {
   const words = new Map<string, string>();
-  for (const { place, word } of world.said(bank).flatMap(saidIn)) {
+  for (const { place, signature: word } of world.said(bank).flatMap(signaturesIn)) {
     same(words.get(place) ?? toHex(word), toHex(word), `equivocation: two signatures for ${place}`);
     words.set(place, toHex(word));
   }
@@ -243,7 +243,7 @@ export const ATTACKS: Record<string, (world: World) => Promise<void>> = {
       void endOf(world.hosts[FIRST]!.reconcile(fixture.datasets[FIRST]!));
       await world.run(0);
       same(
-        world.said(FIRST, since).flatMap(saidIn),
+        world.said(FIRST, since).flatMap(signaturesIn),
         [],
         'durability: a signature left before it was on disk',
       );

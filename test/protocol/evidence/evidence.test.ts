@@ -152,7 +152,7 @@ describe('evidence', () => {
 
   it('has a name, and one byte form', () => {
     expect(UNIQUE.map((type) => evidenceName(proof(type)))).toEqual([
-      'two-opens',
+      'two-new-views',
       'two-commitments',
       'two-sketches',
       'two-amendments',

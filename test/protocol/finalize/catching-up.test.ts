@@ -179,7 +179,7 @@ describe('a bank that was left out', () => {
         [holder]: (letter) => {
           const heard = asked.findLast(({ to }) => to === holder)?.message ?? null;
           const send = { to: letter.to, bytes: fixture.encode(letter.message) };
-          const sent = adversaries.drip!.attack!([send], { ...tools, heard });
+          const sent = adversaries.drip!.attack!([send], { ...tools, received: heard });
           return sent.map(({ bytes }) => ({ ...letter, message: fixture.decode(bytes) }));
         },
       },

@@ -18,8 +18,8 @@ import { ownRows, subjectOf } from '../../../src/protocol/statistics/rows.js';
 import { Outbox } from '../../../src/protocol/wire/outbox.js';
 import type { ProofMessage } from '../../../src/protocol/wire/proof-messages.js';
 import type { AttackContext } from '../../../src/sim/adversaries/strategy/adversary.js';
-import { altered } from '../../../src/sim/adversaries/strategy/forgery.js';
-import { readAs } from '../../../src/sim/adversaries/strategy/redealing.js';
+import { flipBit } from '../../../src/sim/adversaries/strategy/forgery.js';
+import { decodeDraft } from '../../../src/sim/adversaries/strategy/redealing.js';
 import { Cluster } from '../../node/cluster.js';
 import { Disk } from '../../node/storage/disk.js';
 import { consortium, type Fixture, LEDGER, ledger, Net } from '../fixtures/network.js';
@@ -37,7 +37,7 @@ beforeAll(async () => {
   fixture = await proving();
   const net = new Net(fixture).start().run(1000);
   const { manifest, suite } = fixture;
-  read = readAs(
+  read = decodeDraft(
     { manifest, suite, bank: net.banks[0] } as AttackContext,
     net.letters('draft')[0]!.message.draft,
   )!;
@@ -138,7 +138,7 @@ describe('slices are held', () => {
       { proof: SECRET },
       { proof: message.proof.slice(0, -1) },
       { signatures: SECRET },
-      { signatures: altered(message.signatures) },
+      { signatures: flipBit(message.signatures) },
     ])
       expect(judged([{ ...message, ...junk }, message])).toEqual(['a malformed proof']);
   });
@@ -184,7 +184,7 @@ it('a signed false proof is evidence, and none can be made of a true one', async
   expect(() => verifyEvidence(manifest, honest, suite)).toThrow(/no-fault/);
   for (const forged of [
     { ...honest, claim: lie },
-    { ...honest, claim: { ...claim, proof: altered(claim.proof) } },
+    { ...honest, claim: { ...claim, proof: flipBit(claim.proof) } },
     { ...honest, claim: { ...claim, signals: claim.signals.slice(1) } },
     { ...evidence, accused: 2 },
     { ...evidence, epoch: 1 },

@@ -3,13 +3,13 @@ import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { Random } from '../../../src/protocol/local/random.js';
 import type { MessageOf } from '../../../src/protocol/wire/messages.js';
 import type { Adversary, AttackContext } from '../../../src/sim/adversaries/strategy/adversary.js';
-import { combined } from '../../../src/sim/adversaries/strategy/combined.js';
-import { triggered } from '../../../src/sim/adversaries/strategy/triggers.js';
+import { combineAdversaries } from '../../../src/sim/adversaries/strategy/combined.js';
+import { withTrigger } from '../../../src/sim/adversaries/strategy/triggers.js';
 import { BOOKS, contextOf, leader, messagesIn, named, read, sentBy } from './attack-fixture.js';
 
 describe('combined', () => {
   it('hands what is sent from one attack to the next, and noise past them', () => {
-    const both = combined([named('bad-encoding'), named('forge-vrf')]);
+    const both = combineAdversaries([named('bad-encoding'), named('forge-vrf')]);
     expect(both.name).toBe('bad-encoding+forge-vrf');
     const sent = both.attack!(sentBy(leader, 'open'), contextOf(leader, 3));
     expect(sent.some(({ bytes }) => read(bytes) === null)).toBe(true);
@@ -28,15 +28,15 @@ describe('combined', () => {
       },
     };
     const wanted = sentBy(leader, 'open');
-    expect(combined([named('silent'), helpless]).attack!(wanted, contextOf(leader))).toEqual([]);
-    expect(combined([helpless, helpless]).attack!(wanted, contextOf(leader))).toEqual(wanted);
+    expect(combineAdversaries([named('silent'), helpless]).attack!(wanted, contextOf(leader))).toEqual([]);
+    expect(combineAdversaries([helpless, helpless]).attack!(wanted, contextOf(leader))).toEqual(wanted);
   });
 
-  it('keeps the notes of its strategies apart, alters records by all and hears what all let through', () => {
-    const noting = (name: string, hears: boolean): Adversary => ({
+  it('keeps the notes of its strategies apart, alters records by all and accepts what all let through', () => {
+    const noting = (name: string, accepts: boolean): Adversary => ({
       name,
       records: (dataset, context) => named('dispute-storm').records!(dataset, context),
-      hears: () => hears,
+      accepts: () => accepts,
       attack: (outgoing, { memory }) => {
         expect(memory.get('mine') ?? name).toBe(name);
         memory.set('mine', name);
@@ -44,33 +44,37 @@ describe('combined', () => {
       },
     });
     const context = contextOf(leader);
-    const deaf = combined([noting('one', true), noting('two', false)]);
+    const deaf = combineAdversaries([noting('one', true), noting('two', false)]);
     for (let i = 0; i < 2; i++) deaf.attack!([], context);
-    expect(deaf.hears!(context)).toBe(false);
-    expect(combined([noting('one', true), noting('two', true)]).hears!(context)).toBe(true);
-    const records = { index: 0, accomplices: [0], random: new Random(1), common: new Random(2) };
+    expect(deaf.accepts!(context)).toBe(false);
+    expect(combineAdversaries([noting('one', true), noting('two', true)]).accepts!(context)).toBe(true);
+    const records = { index: 0, accomplices: [0], random: new Random(1), sharedRandom: new Random(2) };
     const once = named('dispute-storm').records!(BOOKS.datasets[0]!, { ...records, random: new Random(1) });
     expect(deaf.records!(BOOKS.datasets[0]!, records).entries).not.toEqual(once.entries);
   });
 });
 
 describe('triggered', () => {
-  const acts = (trigger: Parameters<typeof triggered>[1], changes: Partial<AttackContext> = {}) =>
-    triggered(named('silent'), trigger).trigger!(contextOf(leader, 1, changes));
+  const acts = (trigger: Parameters<typeof withTrigger>[1], changes: Partial<AttackContext> = {}) =>
+    withTrigger(named('silent'), trigger).trigger!(contextOf(leader, 1, changes));
 
   it('acts when its trigger says so, and then only', () => {
     expect(acts({ kind: 'always' })).toBe(true);
     expect([0, 1].map((share) => acts({ kind: 'chance', share }))).toEqual([false, true]);
     const between = { kind: 'between', fromMs: 10, untilMs: 20 } as const;
     expect([9, 10, 19, 20].map((now) => acts(between, { now }))).toEqual([false, true, true, false]);
-    const after = { kind: 'after', heard: 'open' } as const;
+    const after = { kind: 'after', received: 'open' } as const;
     const memory = new Map();
     const [open] = messagesIn(sentBy(leader, 'open'), 'open');
-    expect([null, open!, null].map((heard) => acts(after, { heard, memory }))).toEqual([false, true, true]);
+    expect([null, open!, null].map((received) => acts(after, { received, memory }))).toEqual([
+      false,
+      true,
+      true,
+    ]);
   });
 
   it('does not act when its own trigger says no', () => {
-    const never = triggered({ ...named('silent'), trigger: () => false }, { kind: 'always' });
+    const never = withTrigger({ ...named('silent'), trigger: () => false }, { kind: 'always' });
     expect(never.trigger!(contextOf(leader))).toBe(false);
   });
 });

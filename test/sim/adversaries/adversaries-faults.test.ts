@@ -197,7 +197,7 @@ describe('grind-schedule', () => {
   const grind = named('grind-schedule').attack!;
   const opening = messagesIn(sentBy(leader, 'open'), 'open')[0]!;
   const outcome = (index: number, seed: number, send: AdversarialSend[], heard: Message | null = null) =>
-    grind(send, contextOf(index, seed, { heard }));
+    grind(send, contextOf(index, seed, { received: heard }));
 
   it('keeps back its Commitment or its draft only where an accomplice would not lead next', () => {
     const none = new Uint8Array(32);
@@ -226,7 +226,7 @@ describe('stale-certificate', () => {
     MessageOf<'certificate'>,
   ];
   const shown = (seed: number, held: Certificate | null, heard: Message | null): Message[] => {
-    const context = contextOf(follower, seed, { heard });
+    const context = contextOf(follower, seed, { received: heard });
     const signature = context.sign(timeoutStatement(0, 1, held?.slot ?? null));
     const said = { type: 'timeout', epoch: 0, view: 1, proposal: null, justification: null } as const;
     const bytes = context.encode({ ...said, certificate: held, signature });
@@ -276,7 +276,7 @@ describe('fork-schedule', () => {
 
   it('opens, once, a view that it does not lead', () => {
     const [open] = messagesIn(sentBy(leader, 'open'), 'open');
-    const context = contextOf(follower, 1, { heard: open! });
+    const context = contextOf(follower, 1, { received: open! });
     const usurped = messagesIn(named('fork-schedule').attack!([], context), 'open');
     expect(usurped).toHaveLength(BANKS - 1);
     expect(isSigned(follower, openStatement(usurped[0]!), usurped[0]!.signature)).toBe(true);
@@ -298,7 +298,7 @@ describe('dispute-storm', () => {
         index,
         accomplices: [0, 1],
         random: new Random(index),
-        common: new Random(7),
+        sharedRandom: new Random(7),
       }),
     ) as [Dataset, Dataset];
     const keys = (dataset: Dataset) => dataset.entries.map(({ keyDigest }) => toHex(keyDigest));

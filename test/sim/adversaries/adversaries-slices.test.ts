@@ -14,7 +14,7 @@ import { Random } from '../../../src/protocol/local/random.js';
 import { claimsOf, commitmentIn, type ReadDraft } from '../../../src/protocol/proposal/reading.js';
 import type { Message, MessageOf } from '../../../src/protocol/wire/messages.js';
 import { adversaries } from '../../../src/sim/adversaries/adversaries.js';
-import { ownData, readAs } from '../../../src/sim/adversaries/strategy/redealing.js';
+import { decodeDraft, ownData } from '../../../src/sim/adversaries/strategy/redealing.js';
 import { generate } from '../../../src/sim/datasets/generate.js';
 import { expectGuarantees } from '../guarantees/guarantees.js';
 import { sealedBy } from '../guarantees/guarantees-facts.js';
@@ -34,7 +34,7 @@ const sentOf = <T extends Message['type']>({ sent }: Liar, type: T) =>
 /** The draft that a liar dealt under, as it heard it. */
 function draftHeard({ heard, context }: Liar): ReadDraft {
   const draft = heard.flatMap(({ message }) => (message.type === 'draft' ? [message.draft] : []))[0]!;
-  return readAs(context!, draft)!;
+  return decodeDraft(context!, draft)!;
 }
 
 /** What each bank was dealt, as it would judge it. */
@@ -115,7 +115,7 @@ describe('false-attestation', () => {
     index: 0,
     accomplices: [0],
     random: new Random(2),
-    common: new Random(3),
+    sharedRandom: new Random(3),
   });
 
   it('sketches a quarter of its records otherwise than it commits to them, under their keys', () => {
@@ -148,9 +148,9 @@ describe('censor', () => {
   });
 });
 
-describe('late-thin', () => {
+describe('late-inclusion', () => {
   it('never commits in time, and speaks to one bank only', () => {
-    const { seen, liar } = run('late-thin');
+    const { seen, liar } = run('late-inclusion');
     expect(sentOf(liar, 'commitment')).toEqual([]);
     const told = [...sentOf(liar, 'amendment'), ...sentOf(liar, 'acknowledgement')].map(({ to }) => to);
     expect(new Set(told).size).toBeLessThanOrEqual(1);
@@ -177,7 +177,7 @@ describe('copycat', () => {
     const [draft] = sentOf(liar, 'draft');
     const { seal, inputs } = sealedBy(seen);
     expect(toHex(seal.header.table)).toBe(toHex(draft!.message.draft.header.table));
-    const read = readAs(liar.context!, draft!.message.draft)!;
+    const read = decodeDraft(liar.context!, draft!.message.draft)!;
     const own = ownData(liar.context!).keyed(read.opened.key);
     const copied = read.table.rows.filter(({ id, column, digests }) => {
       const listed = digests[column[inputs.indexOf(liar.bank)]! - 1];

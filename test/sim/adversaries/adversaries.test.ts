@@ -86,7 +86,7 @@ function epochUnder(
   };
   const run = simulation(new Map([[bank, spy]]), seed, datasets);
   const record = run.runEpoch();
-  expect(run.oracle.violations).toEqual([]);
+  expect(run.checker.violations).toEqual([]);
   expect(record.complete).toBe(true);
   const all = moments.flatMap(({ sent }) => sent);
   const of = <T extends MessageType>(type: T): MessageOf<T>[] =>
@@ -144,7 +144,7 @@ describe('falsify', () => {
       index: 0,
       accomplices: [0],
       random: new Random(seed),
-      common: new Random(9),
+      sharedRandom: new Random(9),
     });
   const altered = (dataset: Dataset): number =>
     dataset.entries.filter(({ bytes }, i) => !equalBytes(bytes, many.entries[i]!.bytes)).length;
@@ -185,7 +185,7 @@ describe('collude', () => {
       index: own,
       accomplices: [0, 1],
       random: new Random(own),
-      common: new Random(common),
+      sharedRandom: new Random(common),
     });
 
   it('tells one lie with many mouths: accomplices alter the same records in the same way', () => {

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { isConcordatError } from '../../../src/crypto/encoding/error.js';
 import { ballotStatement } from '../../../src/protocol/consensus/certificate.js';
-import { adversaries, adversaryNamed } from '../../../src/sim/adversaries/adversaries.js';
+import { adversaries, resolveAdversary } from '../../../src/sim/adversaries/adversaries.js';
 import { type Adversary, defineAdversary } from '../../../src/sim/adversaries/strategy/adversary.js';
 import { simulate } from '../remembered.js';
 
@@ -23,14 +23,14 @@ describe('the built-in strategies', () => {
     for (const [key, adversary] of Object.entries(adversaries)) {
       expect(adversary.name).toBe(key);
       expect(adversary.description).toMatch(/\w/);
-      expect(adversaryNamed(key)).toBe(adversary);
+      expect(resolveAdversary(key)).toBe(adversary);
     }
     expect(Object.keys(adversaries).length).toBeGreaterThanOrEqual(30);
   });
 
   it('refuse a name that is none of theirs, even one that every object has', async () => {
     for (const unknown of ['liar', '', 'toString', '__proto__', 'constructor', 'Silent'])
-      expect(await codeOf(() => adversaryNamed(unknown))).toBe('ADVERSARY_UNKNOWN');
+      expect(await codeOf(() => resolveAdversary(unknown))).toBe('ADVERSARY_UNKNOWN');
   });
 });
 

@@ -9,10 +9,10 @@ import {
   type AdversarialSend,
   type Adversary,
   type AttackContext,
-  attackTools,
+  createAttackTools,
 } from '../../../src/sim/adversaries/strategy/adversary.js';
 import { generate, PAYMENTS } from '../../../src/sim/datasets/generate.js';
-import { messageReader } from '../../../src/sim/network/message-reader.js';
+import { createMessageReader } from '../../../src/sim/network/message-reader.js';
 import { networkPreset } from '../../../src/sim/network/presets.js';
 import { loadRememberingBls, Simulation } from '../remembered.js';
 
@@ -25,7 +25,7 @@ export const BOOKS = generate({
   random: new Random(1),
   honest: [0, 1, 2, 3],
 });
-export const read = messageReader(BANKS);
+export const read = createMessageReader(BANKS);
 export const named = (adversary: string): Adversary => adversaries[adversary]!;
 
 export function simulation(
@@ -67,13 +67,13 @@ export function contextOf(index: number, seed = 1, changes: Partial<AttackContex
     suite,
     accomplices: [index],
     input: { type: 'timer', id: 'view' },
-    heard: null,
+    received: null,
     step: 1,
     now: 0,
     random: new Random(seed),
     memory: new Map(),
     stop: () => {},
-    ...attackTools(manifest, secrets[index]!, suite),
+    ...createAttackTools(manifest, secrets[index]!, suite),
     ...changes,
   };
 }

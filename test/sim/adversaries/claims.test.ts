@@ -18,7 +18,7 @@ describe('a leader that lists one record as several', () => {
         if (output.type === 'refused' && bank !== leader) refused.add(output.code);
       },
     });
-    expect(simulation.oracle.violations).toEqual([]);
+    expect(simulation.checker.violations).toEqual([]);
     expect([...refused]).toContain('column-wrong');
     const { table, outcome } = record.sealed[honest[0]!]!;
     expect(table!.rows.map(({ classification: standing }) => standing.class)).toEqual(
@@ -41,7 +41,7 @@ describe('a bank whose versions never open', () => {
       const { seal, outcome } = sealed[0]!;
       return { unopened: seal.unopened[3], named: outcome!.unopened, owed: simulation.chainOf(0).owed };
     });
-    expect(simulation.oracle.violations).toEqual([]);
+    expect(simulation.checker.violations).toEqual([]);
     expect(epochs).toEqual([
       { unopened: 8, named: [{ bank: 'bank-3', keys: 8 }], owed: [0, 0, 0, 8] },
       // It has nothing left, and so nothing to open: an eighth of the debt is paid.

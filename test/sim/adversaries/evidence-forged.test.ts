@@ -13,8 +13,8 @@ import { badShares, type OpenedProof } from '../../../src/protocol/evidence/slic
 import { commitmentStatement } from '../../../src/protocol/proposal/commitment.js';
 import { claimsOf, commitmentIn } from '../../../src/protocol/proposal/reading.js';
 import type { Message, MessageOf } from '../../../src/protocol/wire/messages.js';
-import { altered, alteredScalar } from '../../../src/sim/adversaries/strategy/forgery.js';
-import { readAs } from '../../../src/sim/adversaries/strategy/redealing.js';
+import { flipBit, otherScalar } from '../../../src/sim/adversaries/strategy/forgery.js';
+import { decodeDraft } from '../../../src/sim/adversaries/strategy/redealing.js';
 import { type Liar, runCell, type Seen, suite } from '../guarantees/guarantees-run.js';
 
 const run = (strategy: string): Seen =>
@@ -41,7 +41,7 @@ const seen = run('replay');
 const { manifest, honest, liars } = seen;
 const liar = liars[0]!;
 const { sign } = liar.context!;
-const read = readAs(liar.context!, heardOf(liar, 'draft')[0]!.message.draft)!;
+const read = decodeDraft(liar.context!, heardOf(liar, 'draft')[0]!.message.draft)!;
 const dealt = heardOf(liar, 'slices').filter(({ from }) => honest.includes(from));
 const [{ from: victim, message: dealing }, { from: other }] = [dealt[0]!, dealt.at(-1)!];
 
@@ -69,7 +69,7 @@ describe('evidence forged against an honest bank from all that a liar heard in a
 
   it('of bad shares is refused: the envelope is in order, or not the one that was signed', () => {
     const { envelope } = dealing;
-    const slice = { ...envelope.slice!, share: alteredScalar(envelope.slice!.share) };
+    const slice = { ...envelope.slice!, share: otherScalar(envelope.slice!.share) };
     const { slices, commitment } = proofOf(victim);
     const forged = (delivery: { receiver: number; envelope: Envelope } | null) =>
       verdict(seen, badShares(slices, commitment, delivery));
@@ -86,10 +86,10 @@ describe('evidence forged against an honest bank from all that a liar heard in a
       const forged = (change: Partial<OpenedProof>) => verdict(seen, { kind, ...proof, ...change });
       const [first, ...rest] = opened;
       expect(forged({})).toBe('no-fault');
-      expect(forged({ opened: [{ ...first!, fragment: altered(first!.fragment) }, ...rest] })).toBe(
+      expect(forged({ opened: [{ ...first!, fragment: flipBit(first!.fragment) }, ...rest] })).toBe(
         'incomplete',
       );
-      expect(forged({ opened: [{ ...first!, share: alteredScalar(first!.share) }, ...rest] })).not.toBe(
+      expect(forged({ opened: [{ ...first!, share: otherScalar(first!.share) }, ...rest] })).not.toBe(
         'accepted',
       );
       expect(forged({ opened: rest })).toBe('wrong-count');
@@ -100,7 +100,7 @@ describe('evidence forged against an honest bank from all that a liar heard in a
       expect(forged({ commitment: commitmentIn(read, other) })).toBe('not-its-own');
       const records = proof.commitment.records + 1;
       expect(forged({ commitment: { ...proof.commitment, records } })).toBe('signature');
-      const commitment = { ...proof.commitment, dataRoot: altered(proof.commitment.dataRoot) };
+      const commitment = { ...proof.commitment, dataRoot: flipBit(proof.commitment.dataRoot) };
       const signature = sign(commitmentStatement(commitment));
       expect(forged({ commitment: { ...commitment, signature } })).toBe('signature');
     },
@@ -109,7 +109,7 @@ describe('evidence forged against an honest bank from all that a liar heard in a
   it('of two headers is refused: nobody else can sign the second', () => {
     const { slices } = proof;
     const first = { statement: slicesStatement(slices.header), signature: slices.signature };
-    const root = altered(slicesRoot(slices.header));
+    const root = flipBit(slicesRoot(slices.header));
     const statement = slicesStatement({ epoch: slices.header.epoch, slot: slices.header.slot, root });
     const forged = (signature: Uint8Array) =>
       verdict(seen, { kind: 'equivocation', accused: victim, first, second: { statement, signature } });
@@ -125,7 +125,7 @@ describe('evidence forged against an honest bank from all that a liar heard in a
     const leading = voter.liars[0]!;
     const vote = heardOf(leading, 'vote').find(({ from }) => voter.honest.includes(from))!;
     const statement = ballotStatement(vote.message, 4);
-    const other = ballotStatement({ ...vote.message, value: altered(vote.message.value) }, 4);
+    const other = ballotStatement({ ...vote.message, value: flipBit(vote.message.value) }, 4);
     const first = { statement, signature: vote.message.signature };
     for (const signature of [vote.message.signature, leading.context!.sign(other)])
       expect(

@@ -14,7 +14,7 @@ function sentBeside(strategy: string | null) {
     else total += encoded.length;
   });
   expect(run.runEpoch().complete).toBe(true);
-  expect(run.oracle.violations).toEqual([]);
+  expect(run.checker.violations).toEqual([]);
   return { counts, total };
 }
 

@@ -3,7 +3,7 @@ import { decode } from '../../../src/crypto/encoding/encoding.js';
 import { messageCodec } from '../../../src/protocol/wire/message-codec.js';
 import type { Message } from '../../../src/protocol/wire/messages.js';
 import { symbolCounts } from '../../../src/sim/invariants/symbol-counts.js';
-import { SymbolWatch } from '../../../src/sim/invariants/symbols.js';
+import { SketchChecker } from '../../../src/sim/invariants/symbols.js';
 import { booksOf, REFERENCE, run } from '../run/disputed-fixture.js';
 
 const RECORDS = 200;
@@ -35,7 +35,7 @@ describe('a greedy leader', () => {
     let [given, shown, rounds] = [0, 0, 0];
     for (let seed = 1; seed <= 4; seed++) {
       const { simulation, record, liar, sent, outputs } = greedy(seed);
-      expect([record.complete, simulation.oracle.violations]).toEqual([true, []]);
+      expect([record.complete, simulation.checker.violations]).toEqual([true, []]);
       for (const { from, message } of sent) {
         if (message.type === 'symbols' && from === liar) rounds = Math.max(rounds, message.part);
         if (message.type === 'symbols' && from === liar) shown += countOf(message.symbols, message.part - 1);
@@ -60,7 +60,7 @@ describe('a greedy leader', () => {
   it('rings an alarm where a bank shows it more', () => {
     const alarms: string[] = [];
     const facts = { ids: ['a', 'b'], faults: 0, honest: [1] } as never;
-    const watch = new SymbolWatch(facts, (guarantee, what) => alarms.push(`${guarantee}: ${what}`));
+    const watch = new SketchChecker(facts, (guarantee, what) => alarms.push(`${guarantee}: ${what}`));
     const { sent, liar } = greedy(1);
     const commitment = sent.find(({ message }) => message.type === 'commitment')!.message;
     const request = sent.find(({ from, message }) => from === liar && message.type === 'symbols')!.message;

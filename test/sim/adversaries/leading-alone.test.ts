@@ -3,7 +3,7 @@ import type { Seal } from '../../../src/protocol/seal/seal.js';
 import { grindSchedule } from '../../../src/sim/adversaries/leaders/schedule.js';
 import { defineAdversary } from '../../../src/sim/adversaries/strategy/adversary.js';
 import { PAYMENTS } from '../../../src/sim/datasets/generate.js';
-import { ScheduleWatch } from '../../../src/sim/invariants/schedule.js';
+import { ScheduleChecker } from '../../../src/sim/invariants/schedule.js';
 import { networkPreset } from '../../../src/sim/network/presets.js';
 import { FACTS } from '../invariants/oracle-fixture.js';
 import { Simulation } from '../remembered.js';
@@ -32,7 +32,7 @@ function seals(ways: ReadonlyMap<number, string>): { seals: Seal[]; violations: 
   const honest = [0, 1, 2, 3].find((bank) => !ways.has(bank))!;
   const books = BOOKS.datasets.map(() => BOOKS.datasets[0]!);
   const sealed = [undefined, books].map((each) => simulation.runEpoch(each).sealed[honest]!.seal);
-  return { seals: sealed, violations: simulation.oracle.violations };
+  return { seals: sealed, violations: simulation.checker.violations };
 }
 
 describe('a leader that wants to lead more often', () => {
@@ -53,7 +53,7 @@ describe('the watch over the order of leaders', () => {
   const watched = () => {
     const alarms: string[] = [];
     const ids = ['a', 'b', 'c', 'd'];
-    return { alarms, watch: new ScheduleWatch({ ...FACTS, ids }, (_, what) => alarms.push(what)) };
+    return { alarms, watch: new ScheduleChecker({ ...FACTS, ids }, (_, what) => alarms.push(what)) };
   };
   const changed = (seal: Seal, header: Partial<Seal['header']>): Seal => ({
     ...seal,

@@ -36,7 +36,7 @@ function epoch(banks: number, faults: number) {
     now = () => simulation.now;
     const { schedule } = simulation.chainOf(0);
     const record = simulation.runEpoch();
-    return { views, agreed, schedule, record, violations: simulation.oracle.violations };
+    return { views, agreed, schedule, record, violations: simulation.checker.violations };
   };
   return run(run([]).schedule.slice(0, faults));
 }

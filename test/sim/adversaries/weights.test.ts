@@ -25,7 +25,7 @@ function sentBeside(strategy: string | null) {
       else byLiar.set(type, (byLiar.get(type) ?? 0) + encoded.length);
     },
   });
-  expect([record.complete, simulation.oracle.violations]).toEqual([true, []]);
+  expect([record.complete, simulation.checker.violations]).toEqual([true, []]);
   return { honest, byLiar, evidence: record.evidence.filter((_, bank) => bank !== liar).flat() };
 }
 
@@ -35,7 +35,7 @@ describe('what a liar sends once, and others would pass on or answer in kind', (
   it.each([
     ['heavy-proof', 'evidence', 300_000],
     ['heavy-slices', 'slices', 700_000],
-    ['padded-amendment', 'amendment', 300_000],
+    ['padded-inclusion-request', 'amendment', 300_000],
     ['long-sketch', 'commitment', 100_000],
     ['straggler', 'fetch', 5000],
   ])('%s has honest banks send less than five times what they do without it', (strategy, type, sent) => {

@@ -4,7 +4,7 @@ import { Dataset, defineSchema } from '../../../src/data/index.js';
 import { Random } from '../../../src/protocol/local/random.js';
 import { type NaiveOptions, runNaive } from '../../../src/sim/baseline/naive.js';
 import { compressedNaiveBytes } from '../../../src/sim/baseline/naive-compressed.js';
-import { NaiveMail } from '../../../src/sim/baseline/naive-mail.js';
+import { NaiveMessages } from '../../../src/sim/baseline/naive-mail.js';
 import { generate } from '../../../src/sim/datasets/generate.js';
 import { networkPreset } from '../../../src/sim/network/presets.js';
 
@@ -27,7 +27,7 @@ afterEach(() => vi.restoreAllMocks());
 describe('naive broadcast, compressed', () => {
   it('takes brotli of the book of every bank that speaks for each other bank, and the digests as they are', () => {
     const params = { [constants.BROTLI_PARAM_QUALITY]: 9, [constants.BROTLI_PARAM_LGWIN]: 14 };
-    const books = datasets.slice(1).flatMap((book) => new NaiveMail().recordMessages(book));
+    const books = datasets.slice(1).flatMap((book) => new NaiveMessages().recordMessages(book));
     const saved = books.reduce(
       (sum, book) => sum + book.length - brotliCompressSync(book, { params }).length,
       0,

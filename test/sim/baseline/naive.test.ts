@@ -5,7 +5,7 @@ import { Dataset } from '../../../src/data/records/dataset.js';
 import { defineSchema } from '../../../src/data/schema/schema-json.js';
 import { Random } from '../../../src/protocol/local/random.js';
 import { type NaiveOptions, type NaiveResult, runNaive } from '../../../src/sim/baseline/naive.js';
-import { NaiveMail, naiveCodec } from '../../../src/sim/baseline/naive-mail.js';
+import { NaiveMessages, naiveCodec } from '../../../src/sim/baseline/naive-mail.js';
 import { NaiveUnion } from '../../../src/sim/baseline/naive-union.js';
 import { generate } from '../../../src/sim/datasets/generate.js';
 import { NETWORK_PRESETS, networkPreset } from '../../../src/sim/network/presets.js';
@@ -155,7 +155,7 @@ describe('runNaive', () => {
 
 describe('NaiveMail', () => {
   it('encodes what its messages say, so that looking them up is as good as decoding them', () => {
-    const mail = new NaiveMail();
+    const mail = new NaiveMessages();
     for (const encoded of [...mail.recordMessages(books.truth), mail.digestMessage(3, new Uint8Array(32))])
       expect(decode(naiveCodec, encoded)).toEqual(mail.read(encoded));
   });
@@ -164,7 +164,7 @@ describe('NaiveMail', () => {
     const dataset = tiny(
       Object.fromEntries(Array.from({ length: 200 }, (_, i) => [i, `${i}`.padEnd(15_000, '.')])),
     );
-    const chunks = new NaiveMail().recordMessages(dataset);
+    const chunks = new NaiveMessages().recordMessages(dataset);
     expect(chunks).toHaveLength(3);
     for (const chunk of chunks) expect(chunk.length).toBeLessThan(2 ** 20 + 32);
     const messages = chunks.map((chunk) => decode(naiveCodec, chunk));
@@ -179,7 +179,7 @@ describe('NaiveMail', () => {
   });
 
   it('encodes a data set once, whoever asks', () => {
-    const mail = new NaiveMail();
+    const mail = new NaiveMessages();
     expect(mail.recordMessages(books.truth)).toBe(mail.recordMessages(books.truth));
   });
 

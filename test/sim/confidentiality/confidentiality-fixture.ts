@@ -16,8 +16,8 @@ import { openedFor } from '../../../src/protocol/proposal/opening.js';
 import { commitmentIn, type ReadDraft, readDraft } from '../../../src/protocol/proposal/reading.js';
 import type { Message } from '../../../src/protocol/wire/messages.js';
 import type { SlicesMessage } from '../../../src/protocol/wire/view-messages.js';
-import { Keys } from '../../../src/sim/invariants/keys.js';
-import { messageReader } from '../../../src/sim/network/message-reader.js';
+import { GroundTruth } from '../../../src/sim/invariants/keys.js';
+import { createMessageReader } from '../../../src/sim/network/message-reader.js';
 import { LeakSearch, type Secret, secretsIn, secretsOf } from '../../../src/sim/run/leak-search.js';
 import { requestOf, run, type Setup, suite } from '../run/disputed-fixture.js';
 
@@ -60,7 +60,7 @@ export function transcriptOf(
   said: readonly number[] = [],
 ): Transcript {
   const trusted = books.map((_, bank) => bank).filter((bank) => !setup.liars?.[bank] || said.includes(bank));
-  const read = messageReader(books.length);
+  const read = createMessageReader(books.length);
   const sent: Sent[] = [];
   let afterCommit = false;
   const { simulation, record, outputs } = run(books, {
@@ -82,7 +82,7 @@ export function transcriptOf(
     requests: new Map(done.map((bank) => [bank, requestOf(outputs[bank]!)])),
     sent,
     trusted,
-    violations: [...simulation.oracle.violations],
+    violations: [...simulation.checker.violations],
   };
 }
 
@@ -260,7 +260,7 @@ function disclosedIn({ manifest, books, inputs, requests, trusted }: Transcript)
     timely: true,
   };
   const disclosed = new Set<string>();
-  for (const key of new Keys(facts, { datasets: books, inputs, requests }).keys.values())
+  for (const key of new GroundTruth(facts, { datasets: books, inputs, requests }).keys.values())
     for (const [digest, entry] of key.entries)
       if (!key.closed && (key.class === 'disputed' || key.winner === digest))
         for (const { name } of secretsOf(entry)) disclosed.add(name);

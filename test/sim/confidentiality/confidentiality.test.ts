@@ -84,7 +84,7 @@ describe('what any f banks can read', () => {
     [7, 'feigned-lack', 'aggregate'],
     [4, 'copycat', 'aggregate'],
     [4, 'censor', 'open'],
-    [4, 'late-thin', 'aggregate'],
+    [4, 'late-inclusion', 'aggregate'],
     [4, 'split-slices', 'open'],
     [4, 'bad-shares', 'aggregate'],
     [4, 'withhold-slices', 'aggregate'],

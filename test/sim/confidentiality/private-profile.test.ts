@@ -4,7 +4,7 @@ import { Dataset } from '../../../src/data/records/dataset.js';
 import { defineSchema } from '../../../src/data/schema/schema-json.js';
 import type { Parameters, Profile } from '../../../src/protocol/config/parameters.js';
 import type { EpochRecord } from '../../../src/protocol/local/epoch-record.js';
-import { adversaryNamed } from '../../../src/sim/adversaries/adversaries.js';
+import { resolveAdversary } from '../../../src/sim/adversaries/adversaries.js';
 import type { Adversary } from '../../../src/sim/adversaries/strategy/adversary.js';
 import { networkPreset } from '../../../src/sim/network/presets.js';
 import { GuessSearch, type Overheard } from '../../../src/sim/run/guess-search.js';
@@ -45,12 +45,12 @@ function consortium({ profile, own, strategy, parameters = {} }: Setup) {
     schema: ACCOUNTS,
     banks: own.map((each, i) => ({ id: `bank-${i}`, dataset: datasetOf(each) })),
     faults: 1,
-    adversaries: new Map(strategy ? [[own.length - 1, adversaryNamed(strategy)]] : []),
+    adversaries: new Map(strategy ? [[own.length - 1, resolveAdversary(strategy)]] : []),
     network: networkPreset('synchronous', { banks: own.length }),
     suite,
     seed: 1,
     parameters,
-    guessing: profile === 'private' ? { budget: 8, allowance: 32 } : undefined,
+    oprf: profile === 'private' ? { budget: 8, allowance: 32 } : undefined,
     checkPrivacy: true,
     onSend: (from, to, bytes) => sent.push({ from, to, bytes }),
   });
@@ -65,7 +65,7 @@ function consortium({ profile, own, strategy, parameters = {} }: Setup) {
   return {
     epochs,
     runEpoch,
-    violations: simulation.oracle.violations,
+    violations: simulation.checker.violations,
     /** Runs epochs until each of these banks has led one, and one more. */
     runUntilLed(...banks: number[]): void {
       const leaders = () => epochs.map(({ chain }) => chain!.schedule[0]);
@@ -90,7 +90,7 @@ describe('records that one bank alone holds', () => {
   const readByOthers = (run: ReturnType<typeof consortium>) =>
     own.flatMap((_, bank) => run.readBy(bank, own.toSpliced(bank, 1).flat()));
 
-  describe.each(['two-opens', 'claimant', 'key-lister'])('under the strategy %s', (strategy) => {
+  describe.each(['two-new-views', 'claimant', 'key-lister'])('under the strategy %s', (strategy) => {
     it('reach nobody under private', () => {
       const run = consortium({ profile: 'private', own, strategy });
       run.runUntilLed(3);
@@ -205,7 +205,7 @@ describe.each([
     // Among 3f + 3 banks a draft without one bank is not thin, so nobody objects to it.
     const deaf: Adversary = {
       name: 'deaf to bank-0',
-      hears: ({ input, heard }) =>
+      accepts: ({ input, received: heard }) =>
         !(input.type === 'message' && input.from === 0 && heard?.type === 'commitment'),
     };
     const run = consortium({ profile: 'private', own: ownOf(6), strategy: deaf, parameters });

@@ -20,7 +20,7 @@ vi.mock('../../../src/crypto/groups/babyjubjub.js', async (original) => ({
   ...(await original<typeof group>()),
   hashToGroup: (label: string) => Point.BASE.multiply(log(label)),
 }));
-const { messageReader } = await import('../../../src/sim/network/message-reader.js');
+const { createMessageReader } = await import('../../../src/sim/network/message-reader.js');
 
 type Polynomial = readonly bigint[];
 type Vector = readonly bigint[];
@@ -79,7 +79,7 @@ const late = defineAdversary({
 /** A real epoch: every sharing of every draft, every share of the sums, and the totals. */
 function epoch(banks: number, faults: number, liar: number) {
   const books = booksOf(banks, 20, (truth, i, bank) => truth.with(AMOUNT, BigInt(1000 * i + 31 * bank)));
-  const read = messageReader(banks);
+  const read = createMessageReader(banks);
   const dealt = new Map<string, { share: Vector[]; commitments: readonly string[] }>();
   const sums = new Map<number, Vector>();
   const { simulation, outputs, record, honest } = run(books, {
@@ -96,7 +96,7 @@ function epoch(banks: number, faults: number, liar: number) {
       dealt.set(name, known);
     },
   });
-  expect(simulation.oracle.violations).toEqual([]);
+  expect(simulation.checker.violations).toEqual([]);
   const { statistics } = requestOf(outputs[honest[0]!]!);
   const summed = statistics!.banks.map((name) => Number(name.split('-')[1]));
   const decided = record.agreed[honest[0]!]!.slot.index;

@@ -20,7 +20,7 @@ function figures({ entries }: Dataset): bigint[] {
 /** What the honest banks of a run saw of the statistics, all the same; and what each bank's are. */
 function opened(banks: number, setup: Setup) {
   const { simulation, record, honest, outputs } = run(books(banks), setup);
-  expect(simulation.oracle.violations).toEqual([]);
+  expect(simulation.checker.violations).toEqual([]);
   expect(record.complete).toBe(true);
   const { inputs } = record.sealed[honest[0]!]!;
   const all = honest.map((bank) => requestOf(outputs[bank]!).statistics);

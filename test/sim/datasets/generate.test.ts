@@ -2,9 +2,13 @@ import { beforeAll, describe, expect, it } from 'vitest';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import type { Dataset } from '../../../src/data/records/dataset.js';
 import { Random } from '../../../src/protocol/local/random.js';
-import { type Generated, type GenerateOptions, generate } from '../../../src/sim/datasets/generate.js';
+import {
+  type GeneratedDatasets,
+  type GenerateOptions,
+  generate,
+} from '../../../src/sim/datasets/generate.js';
 
-const make = (changes: Partial<GenerateOptions> = {}): Generated =>
+const make = (changes: Partial<GenerateOptions> = {}): GeneratedDatasets =>
   generate({ banks: 4, records: 40, divergence: 0.1, random: new Random(1), honest: [0, 1, 2], ...changes });
 
 const digests = ({ entries }: Dataset): string => entries.map((entry) => toHex(entry.digest)).join();
@@ -23,7 +27,7 @@ function slips(dataset: Dataset, truth: Dataset): { altered: string[]; missing: 
 }
 
 describe('generate', () => {
-  let big: Generated;
+  let big: GeneratedDatasets;
   beforeAll(() => {
     big = make({ records: 2000, divergence: 0.02 });
   });
@@ -117,7 +121,7 @@ describe('generate', () => {
   });
 
   /** How many banks hold each version of a key. */
-  const support = ({ datasets }: Generated, key: Uint8Array): number[] => {
+  const support = ({ datasets }: GeneratedDatasets, key: Uint8Array): number[] => {
     const versions = new Map<string, number>();
     for (const dataset of datasets) {
       const entry = dataset.get(key);

@@ -4,7 +4,7 @@ import { entryOf } from '../../../src/data/records/dataset.js';
 import { classRule } from '../../../src/protocol/proposal/draft.js';
 import { claimsOf } from '../../../src/protocol/proposal/reading.js';
 import type { MessageOf } from '../../../src/protocol/wire/messages.js';
-import { ownData, readAs } from '../../../src/sim/adversaries/strategy/redealing.js';
+import { decodeDraft, ownData } from '../../../src/sim/adversaries/strategy/redealing.js';
 import type { Liar, Seen } from './guarantees-run.js';
 
 /** What a strategy may be proven to have done, and whether in a given run it must be, by what it did in it. */
@@ -46,7 +46,7 @@ function misclaims({ context, bank, sent, heard }: Liar, seen: Seen): boolean {
     table: encoded,
     symbols: new Uint8Array(0),
   };
-  const read = readAs(context!, draft)!;
+  const read = decodeDraft(context!, draft)!;
   const own = ownData(context!).keyed(read.opened.key);
   return claimsOf(read, bank).items.some((item) => {
     const { entry } = own.find(toHex(item.subarray(0, 8)))!;

@@ -2,7 +2,7 @@ import type { StatisticsMode } from '../../../src/protocol/config/parameters.js'
 import { describeGuarantees } from './guarantees.js';
 
 describeGuarantees(
-  ['falsify,silent', 'collude,split-slices', 'censor,bad-shares', 'copycat,late-thin'],
+  ['falsify,silent', 'collude,split-slices', 'censor,bad-shares', 'copycat,late-inclusion'],
   [{ banks: 7, seed: 1, statistics: 'none', leads: true }],
 );
 
@@ -17,4 +17,4 @@ describeGuarantees(
   among('none'),
 );
 describeGuarantees(['crash,falsify,equivocate,withhold-slices'], among('open'));
-describeGuarantees(['censor,late-thin,bad-shares,forge-stats'], among('aggregate'));
+describeGuarantees(['censor,late-inclusion,bad-shares,forge-stats'], among('aggregate'));

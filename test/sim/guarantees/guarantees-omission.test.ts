@@ -1,4 +1,4 @@
 import { describeGuarantees, LARGE } from './guarantees.js';
 
-describeGuarantees(['silent', 'crash', 'delay', 'garbage-sketch', 'withhold-slices', 'late-thin']);
-describeGuarantees(['late-thin', 'withhold-slices'], LARGE);
+describeGuarantees(['silent', 'crash', 'delay', 'garbage-sketch', 'withhold-slices', 'late-inclusion']);
+describeGuarantees(['late-inclusion', 'withhold-slices'], LARGE);

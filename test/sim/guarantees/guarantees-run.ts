@@ -10,7 +10,7 @@ import type { EpochRecord } from '../../../src/protocol/local/epoch-record.js';
 import { Random } from '../../../src/protocol/local/random.js';
 import { defaultSuite } from '../../../src/protocol/signing/default-suite.js';
 import type { Message } from '../../../src/protocol/wire/messages.js';
-import { adversaryNamed } from '../../../src/sim/adversaries/adversaries.js';
+import { resolveAdversary } from '../../../src/sim/adversaries/adversaries.js';
 import type {
   AdversarialSend,
   Adversary,
@@ -81,7 +81,7 @@ export function runCell(cell: Cell): Seen {
     random: random.fork('data'),
     honest,
   });
-  const liars = places.map((bank, i) => spied(bank, adversaryNamed(mix[i % mix.length]!)));
+  const liars = places.map((bank, i) => spied(bank, resolveAdversary(mix[i % mix.length]!)));
   const simulation = new Simulation({
     schema,
     banks: datasets.map((dataset, i) => ({ id: idOf(i), dataset })),
@@ -100,7 +100,7 @@ export function runCell(cell: Cell): Seen {
     manifest: simulation.consortium.manifest,
     honest,
     liars: liars.map(({ seen }) => seen),
-    violations: simulation.oracle.violations,
+    violations: simulation.checker.violations,
     record,
     evidence: [...held.values()],
   };
@@ -157,17 +157,17 @@ function spied(bank: number, adversary: Adversary) {
         return altered;
       },
     }),
-    ...(adversary.hears && {
-      hears: (context) => {
-        const hears = adversary.hears!(context);
+    ...(adversary.accepts && {
+      accepts: (context) => {
+        const hears = adversary.accepts!(context);
         seen.deviated ||= !hears;
         return hears;
       },
     }),
     attack: (outgoing, context) => {
       seen.context = context;
-      if (context.heard && context.input.type === 'message')
-        heard.push({ from: context.input.from, message: context.heard });
+      if (context.received && context.input.type === 'message')
+        heard.push({ from: context.input.from, message: context.received });
       const stop = (): void => {
         seen.deviated = true;
         context.stop();

@@ -63,7 +63,7 @@ const MODES = ['none', 'aggregate', 'open'] as const;
 /** What only a bank that leads does, so that it is run in no other. */
 const LEADERS = new Set(['lying-leader', 'censor', 'copycat']);
 /** What is done to a leader. */
-const FOLLOWERS = new Set(['late-thin', 'garbage-sketch']);
+const FOLLOWERS = new Set(['late-inclusion', 'garbage-sketch']);
 /** What is done to what a bank deals, which is always something where statistics are dealt. */
 const ON_STATISTICS = new Set(['forge-stats', 'corrupt-slices', 'bad-shares']);
 

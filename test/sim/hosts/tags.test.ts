@@ -5,24 +5,24 @@ import { keysFrom } from '../../../src/protocol/local/consortium.js';
 import { guessesBought } from '../../../src/protocol/oprf/dkg/terms.js';
 import type { TagBody } from '../../../src/protocol/oprf/messages.js';
 import { oprfTable } from '../../../src/report/html/tables.js';
-import { serving } from '../../../src/sim/adversaries/oprf/bad-server.js';
-import { guessing } from '../../../src/sim/adversaries/oprf/guessers.js';
-import { TagRounds } from '../../../src/sim/hosts/tag-rounds.js';
+import { tellServerLies } from '../../../src/sim/adversaries/oprf/bad-server.js';
+import { guessingAttack } from '../../../src/sim/adversaries/oprf/guessers.js';
+import { OprfRounds } from '../../../src/sim/hosts/tag-rounds.js';
 import {
   type Adversary,
   adversaries,
-  adversaryNamed,
   type Consortium,
   createConsortium,
   type EpochRecord,
   networkPreset,
   Random,
+  resolveAdversary,
   type SimulateOptions,
   Simulation,
   simulate,
 } from '../../../src/sim/index.js';
-import { TagWatch } from '../../../src/sim/invariants/tags.js';
-import { tagBodyOf } from '../../../src/sim/network/message-reader.js';
+import { OprfChecker } from '../../../src/sim/invariants/tags.js';
+import { oprfBodyOf } from '../../../src/sim/network/message-reader.js';
 import { type Guesser, GuessSearch, type Overheard } from '../../../src/sim/run/guess-search.js';
 import { calm } from '../../campaign/epochs/calm-scenario.js';
 import { drawScenario } from '../../campaign/epochs/draw-scenario.js';
@@ -52,7 +52,7 @@ describe('tags ahead of an epoch', () => {
         parameters: { statistics: 'aggregate' },
       });
       const records = [record, simulation.runEpoch(books(2n))];
-      expect(simulation.oracle.violations).toEqual([]);
+      expect(simulation.checker.violations).toEqual([]);
       return records;
     });
     const figures = ({ delays, sealDelays, tookMs, traffic, sealed }: EpochRecord) => ({
@@ -71,7 +71,7 @@ describe('tags ahead of an epoch', () => {
       network: networkPreset('partition', { banks: 4 }),
     });
     expect(record.oprf).toMatchObject({ crashes: 6, got: [6, 6, 6, 6], periodsWaited: 1 });
-    expect([record.sealed[0]!.outcome!.rows.length, simulation.oracle.violations]).toEqual([3, []]);
+    expect([record.sealed[0]!.outcome!.rows.length, simulation.checker.violations]).toEqual([3, []]);
   });
 
   it('delay the epoch on a day on which all banks exceed their budget, and the chain goes on', () => {
@@ -82,7 +82,7 @@ describe('tags ahead of an epoch', () => {
     expect(records.map(({ oprf: tags }) => tags!.periodsWaited)).toEqual([0, 2, 0]);
     expect(records.map(({ sealed }) => sealed[0]!.outcome!.rows.length)).toEqual([1, 5, 5]);
     expect(records.map(({ sealed }) => sealed[0]!.inputs.length)).toEqual([4, 4, 4]);
-    expect(simulation.oracle.violations).toEqual([]);
+    expect(simulation.checker.violations).toEqual([]);
   });
 
   it('keep one short bank out while the others seal; it follows their seals and joins later', () => {
@@ -96,7 +96,7 @@ describe('tags ahead of an epoch', () => {
       [0, [], 2],
     ]);
     expect(records.map(({ sealed }) => sealed[0]!.inputs.join())).toEqual(['0,1,3', '0,1,3', '0,1,2,3']);
-    expect(simulation.oracle.violations).toEqual([]);
+    expect(simulation.checker.violations).toEqual([]);
   });
 
   it('count a short bank towards f: beside a Byzantine one, the epoch waits for it', () => {
@@ -106,7 +106,7 @@ describe('tags ahead of an epoch', () => {
       liars: { 3: 'silent' },
     });
     expect(record).toMatchObject({ complete: true, oprf: { periodsWaited: 1, sittingOut: [] } });
-    expect(simulation.oracle.violations).toEqual([]);
+    expect(simulation.checker.violations).toEqual([]);
   });
 
   it.each([
@@ -134,7 +134,7 @@ describe('tags ahead of an epoch', () => {
             newKey,
           }),
           banks: alike(4, 3).map((dataset, i) => ({ id: ids[i]!, dataset })),
-          adversaries: new Map([[1, adversaryNamed('old-key')]]),
+          adversaries: new Map([[1, resolveAdversary('old-key')]]),
           // Its answers come before others: one that is not needed is not examined.
           network: {
             ...networkPreset('synchronous', { banks: 4 }),
@@ -146,7 +146,7 @@ describe('tags ahead of an epoch', () => {
         first,
       );
       const { oprf: tags } = next.runEpoch();
-      expect([tags!.got[0], [...tags!.proven], next.oracle.violations]).toEqual([
+      expect([tags!.got[0], [...tags!.proven], next.checker.violations]).toEqual([
         2 + asked,
         [[1, 'wrong-evaluation']],
         [],
@@ -159,12 +159,12 @@ describe('liars about tags', () => {
   /** Rounds without their epochs, in which the last banks lie. */
   function rounds(banks: number, liars: number, adversary: Adversary, epochs = 1, epochsPerPeriod = 1) {
     const [violations, sent]: [string[], TagBody[]] = [[], []];
-    const tagging = new TagRounds({
+    const tagging = new OprfRounds({
       consortium: consortiumOf(banks),
-      guessing: { ...TIGHT, epochsPerPeriod, onSend: (_, __, bytes) => sent.push(tagBodyOf(bytes)!) },
+      oprf: { ...TIGHT, epochsPerPeriod, onSend: (_, __, bytes) => sent.push(oprfBodyOf(bytes)!) },
       adversaries: new Map(Array.from({ length: liars }, (_, i) => [banks - 1 - i, adversary])),
       network: networkPreset('synchronous', { banks }),
-      ...{ suite, violations, random: new Random(1), epoch: 0, before: null, onTrace: () => {} },
+      ...{ suite, violations, random: new Random(1), epoch: 0, previous: null, onTrace: () => {} },
     });
     const tags = Array.from(
       { length: epochs },
@@ -196,7 +196,7 @@ describe('liars about tags', () => {
     'of %i banks %i greedy guessers buy in %i epochs exactly the bound of %i',
     (banks, faults, epochs, bound) => {
       expect(guessesBought(banks, faults, TIGHT.allowance + epochs * TIGHT.budget)).toBe(bound);
-      expect(rounds(banks, faults, adversaryNamed('greedy-guesser'), epochs)).toMatchObject({
+      expect(rounds(banks, faults, resolveAdversary('greedy-guesser'), epochs)).toMatchObject({
         bought: bound,
         guesses: bound,
         violations: [],
@@ -206,7 +206,7 @@ describe('liars about tags', () => {
 
   it('confirm no more guesses in twenty epochs than the four periods allow in which these fall', () => {
     const bound = guessesBought(4, 1, TIGHT.allowance + 4 * TIGHT.budget);
-    expect(rounds(4, 1, adversaryNamed('greedy-guesser'), 20, 5)).toMatchObject({
+    expect(rounds(4, 1, resolveAdversary('greedy-guesser'), 20, 5)).toMatchObject({
       periods: 4,
       guesses: bound,
       violations: [],
@@ -214,10 +214,10 @@ describe('liars about tags', () => {
   });
 
   it('ring the alarm when they are one more than f', () => {
-    expect(rounds(4, 2, adversaryNamed('greedy-guesser')).violations).toEqual([
+    expect(rounds(4, 2, resolveAdversary('greedy-guesser')).violations).toEqual([
       'guessing: epoch 0: liars can test 16 guesses, where 6 is the bound',
     ]);
-    expect(rounds(4, 2, adversaryNamed('silent'))).toMatchObject({
+    expect(rounds(4, 2, resolveAdversary('silent'))).toMatchObject({
       got: [0, 0, 0, 0],
       violations: ['termination: epoch 0: banks wait for tags that no renewal brings'],
     });
@@ -233,7 +233,7 @@ describe('liars about tags', () => {
       group: suite.ristretto,
       batchSize: 1,
     };
-    new TagWatch(facts, (_, what) => alarms.push(what));
+    new OprfChecker(facts, (_, what) => alarms.push(what));
     expect(alarms).toEqual(['the shares are not those of the key']);
   });
 
@@ -245,12 +245,12 @@ describe('liars about tags', () => {
     ['stingy', []],
     ['refusal', []],
   ] as const)('a bad server (%s) keeps no tag from anybody, and is proven of %j', (lie, faults) => {
-    const { got, proven, violations } = rounds(4, 1, { name: lie, tags: serving([lie]) });
+    const { got, proven, violations } = rounds(4, 1, { name: lie, oprf: tellServerLies([lie]) });
     expect([got, [...proven.values()], violations]).toEqual([[2, 2, 2, 2], faults, []]);
   });
 
   it('a thief has requests answered again in their period and refused after it, and none charged', () => {
-    const { sent, violations } = rounds(4, 1, adversaryNamed('budget-thief'), 3, 2);
+    const { sent, violations } = rounds(4, 1, resolveAdversary('budget-thief'), 3, 2);
     const left = (type: TagBody['type'], day: number) =>
       new Set(
         sent.flatMap((body) =>
@@ -264,7 +264,7 @@ describe('liars about tags', () => {
     expect([left('refusal', 2), violations]).toEqual([new Set([TIGHT.budget + TIGHT.allowance]), []]);
   });
 
-  it.each(['book-of-guesses', 'false-witness'])(
+  it.each(['guessed-records', 'false-oprf-element'])(
     '%s gets no more than its budget, and changes no row',
     (name) => {
       const { simulation, record } = run(alike(4, 5), {
@@ -272,17 +272,17 @@ describe('liars about tags', () => {
         liars: { 3: name },
       });
       const { rows, breaks } = record.sealed[0]!.outcome!;
-      expect(record.oprf!.byzantineOutputs).toBe(name === 'false-witness' ? 10 : 12);
+      expect(record.oprf!.byzantineOutputs).toBe(name === 'false-oprf-element' ? 10 : 12);
       expect(new Set(breaks.flatMap(({ dissenters }) => dissenters))).toEqual(new Set(['bank-3']));
       expect(rows.map(({ values }) => values)).toEqual(
         record.datasets[0]!.entries.map(({ values }) => values),
       );
-      expect(simulation.oracle.violations).toEqual([]);
+      expect(simulation.checker.violations).toEqual([]);
     },
   );
 
   it('cannot have a padded amendment passed on', () => {
-    const strategies = ['greedy-guesser', 'book-of-guesses', 'padded-amendment'];
+    const strategies = ['greedy-guesser', 'guessed-records', 'padded-inclusion-request'];
     const verdict = new Campaign(suite).run({
       ...calm,
       seed: 56,
@@ -294,7 +294,7 @@ describe('liars about tags', () => {
       guessing: { budget: 30, allowance: 90 },
     });
     expect(verdict.violations).toEqual([]);
-    expect(verdict.acted).toContain('padded-amendment');
+    expect(verdict.acted).toContain('padded-inclusion-request');
   });
 
   it('run with a Byzantine bank that is short of tags and whose digests are not those of its records', () => {
@@ -302,7 +302,7 @@ describe('liars about tags', () => {
       ...calm,
       records: 8,
       byzantine: [
-        { bank: 3, strategies: ['book-of-guesses', 'false-row-commitment'], trigger: { kind: 'always' } },
+        { bank: 3, strategies: ['guessed-records', 'false-row-commitment'], trigger: { kind: 'always' } },
       ],
       guessing: { budget: 4, allowance: 24 },
     });
@@ -332,18 +332,18 @@ describe('a leader with a share and all the hashing it wants', () => {
   function attack(limits?: typeof AMPLE) {
     const leader = simulationOf(books).chainOf(0).schedule[0]!;
     const bought = new Map<string, Uint8Array>();
-    const tags = guessing({
+    const tags = guessingAttack({
       guesses: () =>
         [...books[leader]!.entries, ...candidates].flatMap(({ keyDigest, digest }) => [keyDigest, digest]),
-      onBought: (digest, witness) => bought.set(toHex(digest), witness),
+      onEvaluated: (digest, witness) => bought.set(toHex(digest), witness),
     });
     const sent: Overheard['sent'][number][] = [];
     const { simulation, record } = run(books, {
       guessing: limits,
-      liars: { [leader]: { name: 'curious', tags } },
+      liars: { [leader]: { name: 'curious', oprf: tags } },
       onSend: (from, to, bytes) => sent.push({ from, to, bytes }),
     });
-    expect(simulation.oracle.violations).toEqual([]);
+    expect(simulation.checker.violations).toEqual([]);
     const secrets = books
       .toSpliced(leader, 1)
       .flatMap(({ entries }) => entries.map(({ digest }) => toHex(digest)));

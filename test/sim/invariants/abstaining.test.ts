@@ -4,7 +4,7 @@ import { Dataset } from '../../../src/data/records/dataset.js';
 import { defineSchema } from '../../../src/data/schema/schema-json.js';
 import type { Value } from '../../../src/data/schema/value.js';
 import type { TrueKey } from '../../../src/sim/invariants/keys.js';
-import { faultsOfRows } from '../../../src/sim/invariants/result.js';
+import { checkRows } from '../../../src/sim/invariants/result.js';
 import { run } from '../run/disputed-fixture.js';
 
 const RECORDS = 14;
@@ -42,7 +42,7 @@ describe('sources that each know a part', () => {
   it('are put together, and nobody differs', () => {
     const ran = run(some, { faults: 1 });
     const outcome = resultOf(ran);
-    expect(ran.simulation.oracle.violations).toEqual([]);
+    expect(ran.simulation.checker.violations).toEqual([]);
     expect(ran.record.complete).toBe(true);
     for (let i = 0; i < RECORDS; i++) expect(byKey(outcome.rows).get(BigInt(i))).toEqual(truthOf(i));
     expect(outcome.breaks).toEqual([]);
@@ -53,7 +53,7 @@ describe('sources that each know a part', () => {
     'are not moved by one that plays %s beyond what it may open',
     (liar) => {
       const ran = run(some, { faults: 1, liars: { 2: liar } });
-      expect(ran.simulation.oracle.violations).toEqual([]);
+      expect(ran.simulation.checker.violations).toEqual([]);
       const rows = byKey(resultOf(ran).rows);
       let decided = 0;
       for (let i = 0; i < RECORDS; i++)
@@ -69,7 +69,7 @@ describe('sources that each know a part', () => {
   it('cannot be told from liars where only f know it: no value is made up, and none is lost silently', () => {
     const alone = booksOf(7, (i, bank) => bank === i % 7);
     const ran = run(alone, { faults: 1 });
-    expect(ran.simulation.oracle.violations).toEqual([]);
+    expect(ran.simulation.checker.violations).toEqual([]);
     const outcome = resultOf(ran);
     for (const { values } of outcome.rows) expect([undefined, null]).toContain(values[1]);
     for (const sealed of ran.record.sealed)
@@ -105,7 +105,7 @@ describe('the oracle', () => {
     const keyDigest = entries[0]!.keyDigest;
     const row = { keyDigest, values: [7n, phone, null, 'x'] };
     const keys = new Map([[toHex(keyDigest), truth]]);
-    return faultsOfRows(facts, keys, [0, 1, 2, 3, 4, 5, 6], [row], true);
+    return checkRows(facts, keys, [0, 1, 2, 3, 4, 5, 6], [row], true);
   };
 
   it('holds a field that abstains to those who claim something', () => {

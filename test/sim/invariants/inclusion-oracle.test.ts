@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { Dataset } from '../../../src/data/records/dataset.js';
 import { genesisChain } from '../../../src/protocol/config/chain.js';
-import { messageReader } from '../../../src/sim/network/message-reader.js';
+import { createMessageReader } from '../../../src/sim/network/message-reader.js';
 import { booksOf, CUSTOMER, requestOf, run, type Setup, simulationOf } from '../run/disputed-fixture.js';
 
 /** Books of which some keys are disputed, and on some one bank errs. */
@@ -33,7 +33,7 @@ function led(
 ) {
   const order = schedule(banks, seed);
   const liars = Object.fromEntries(names.flatMap((name, i) => (name === null ? [] : [[order[i]!, name]])));
-  const read = messageReader(banks);
+  const read = createMessageReader(banks);
   const used = new Map<string, Set<number>>();
   const ran = run(booksFor(banks), {
     liars,
@@ -52,7 +52,7 @@ function led(
 
 /** What inclusion promises, said without the oracle: it is asked as well. */
 function expectIncluded({ simulation, record, honest, outputs }: ReturnType<typeof led>): void {
-  expect(simulation.oracle.violations).toEqual([]);
+  expect(simulation.checker.violations).toEqual([]);
   expect(record.complete).toBe(true);
   const { faults, quorum } = simulation.consortium.manifest;
   const { inputs } = record.sealed[honest[0]!]!;
@@ -72,7 +72,7 @@ function expectIncluded({ simulation, record, honest, outputs }: ReturnType<type
 const LEADERS = [
   'censor',
   'two-faced',
-  'late-thin',
+  'late-inclusion',
   'copycat',
   'equivocate',
   'lying-leader',
@@ -80,7 +80,7 @@ const LEADERS = [
   'delay',
   'silent',
 ];
-const FOLLOWERS = ['withhold-slices', 'garbage-sketch', 'late-thin', 'silent'];
+const FOLLOWERS = ['withhold-slices', 'garbage-sketch', 'late-inclusion', 'silent'];
 
 describe('under a leader that is', () => {
   it.each(LEADERS)('%s, four banks include all that are honest', (name) => {
@@ -94,7 +94,7 @@ describe('under a leader that is', () => {
 });
 
 describe('with more banks, a leader that is', () => {
-  const CUNNING = ['censor', 'two-faced', 'late-thin', 'copycat', 'lying-leader'];
+  const CUNNING = ['censor', 'two-faced', 'late-inclusion', 'copycat', 'lying-leader'];
 
   it.each(CUNNING.map((name, i) => [5 + (i % 2), name] as const))(
     '%i: %s leaves out no honest one',
@@ -104,7 +104,7 @@ describe('with more banks, a leader that is', () => {
   it.each(['censor', 'two-faced', 'copycat'])(
     'ten: %s, with two accomplices, leaves out no honest one, or has most',
     (name) => {
-      expectIncluded(led(10, [name, 'late-thin', 'withhold-slices'], 1, { statistics: 'none' }));
+      expectIncluded(led(10, [name, 'late-inclusion', 'withhold-slices'], 1, { statistics: 'none' }));
     },
   );
 });
@@ -121,7 +121,7 @@ describe('a book of strangers', () => {
 
   it('is no input where enough others are, and its bank gets the result all the same', () => {
     const { record, simulation } = run(strange(6), { seed, parameters: { statistics: 'none' } });
-    expect(simulation.oracle.violations).toEqual([]);
+    expect(simulation.checker.violations).toEqual([]);
     expect(record.sealed[1]!.inputs).toEqual([1, 2, 3, 4, 5]);
     expect(record.sealed[0]!.outcome?.rows.length).toBe(200);
   });
@@ -131,7 +131,7 @@ describe('a book of strangers', () => {
       seed: [1, 2, 3, 4].find((each) => schedule(4, each)[0] !== 0)!,
       parameters: { statistics: 'none' },
     });
-    expect(simulation.oracle.violations).toEqual([]);
+    expect(simulation.checker.violations).toEqual([]);
     expect(record.sealed[1]!.inputs).toEqual([0, 1, 2, 3]);
   });
 });

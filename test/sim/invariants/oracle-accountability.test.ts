@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import type { SignedCommitment } from '../../../src/protocol/proposal/commitment.js';
 import type { Message } from '../../../src/protocol/wire/messages.js';
-import { AccountabilityWatch } from '../../../src/sim/invariants/accountability.js';
-import type { OracleFacts } from '../../../src/sim/invariants/facts.js';
+import { AccountabilityChecker } from '../../../src/sim/invariants/accountability.js';
+import type { CheckerFacts } from '../../../src/sim/invariants/facts.js';
 import { bytes, FACTS } from './oracle-fixture.js';
 
 const WEST = 3;
@@ -20,9 +20,9 @@ const draft = (...commitments: SignedCommitment[]) =>
 const forward = (...commitments: SignedCommitment[]) =>
   ({ type: 'forward', draft: { draft: { commitments } } }) as unknown as Message;
 
-function watched(facts: Partial<OracleFacts> = {}) {
+function watched(facts: Partial<CheckerFacts> = {}) {
   const alarms: string[] = [];
-  const watch = new AccountabilityWatch({ ...FACTS, ...facts }, (guarantee, what) =>
+  const watch = new AccountabilityChecker({ ...FACTS, ...facts }, (guarantee, what) =>
     alarms.push(`${guarantee}: ${what}`),
   );
   return { alarms, watch };
@@ -37,7 +37,7 @@ describe('a bank of which an honest one shows two Commitments', () => {
     watch.onMessage(0, first);
     watch.onMessage(0, second);
     expect(alarms).toEqual([]);
-    watch.judge();
+    watch.check();
     expect(alarms).toEqual(['accountability: north shows two Commitments of west, whom nobody accuses']);
   });
 
@@ -46,7 +46,7 @@ describe('a bank of which an honest one shows two Commitments', () => {
     watch.onAccused(WEST);
     watch.onMessage(0, draft(committed(1)));
     watch.onMessage(0, draft(committed(2)));
-    watch.judge();
+    watch.check();
     expect(alarms).toEqual([]);
   });
 
@@ -54,7 +54,7 @@ describe('a bank of which an honest one shows two Commitments', () => {
     const { alarms, watch } = watched({ timely: false });
     watch.onMessage(0, draft(committed(1)));
     watch.onMessage(0, draft(committed(2)));
-    watch.judge();
+    watch.check();
     expect(alarms).toEqual([]);
   });
 });
@@ -65,8 +65,8 @@ it('the same Commitment signed anew, one of another epoch, bank, or shown by ano
   watch.onMessage(0, draft(committed(1, { signature: new Uint8Array(64).fill(1) })));
   watch.onMessage(0, draft(committed(2, { epoch: 1 }), committed(2, { bank: 2 })));
   watch.onMessage(1, draft(committed(2)));
-  watch.judge();
+  watch.check();
   watch.onMessage(0, draft(committed(2)));
-  watch.judge();
+  watch.check();
   expect(alarms).toEqual([]);
 });

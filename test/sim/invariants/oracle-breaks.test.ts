@@ -2,8 +2,8 @@ import { describe, expect, it } from 'vitest';
 import { type Break, type Outcome, reconcileOutcome } from '../../../src/data/outcome/outcome.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
 import { defineSchema } from '../../../src/data/schema/schema-json.js';
-import { faultsOfBreaks } from '../../../src/sim/invariants/breaks.js';
-import { Keys } from '../../../src/sim/invariants/keys.js';
+import { checkBreaks } from '../../../src/sim/invariants/breaks.js';
+import { GroundTruth } from '../../../src/sim/invariants/keys.js';
 import { FACTS, requestOf } from './oracle-fixture.js';
 
 const schema = defineSchema({
@@ -42,12 +42,12 @@ const books = [
 
 const inputs = [0, 1, 2, 3];
 const requests = new Map([0, 1, 2].map((bank) => [bank, { ...requestOf(facts, books, bank), self: bank }]));
-const keys = new Keys(facts, { datasets: books, inputs, requests });
+const keys = new GroundTruth(facts, { datasets: books, inputs, requests });
 const outcomes = new Map([...requests].map(([bank, request]) => [bank, reconcileOutcome(request)]));
 
 const judge = (bank: number, breaks: (right: readonly Break[]) => readonly Break[]): string[] => {
   const right = outcomes.get(bank) as Outcome;
-  return faultsOfBreaks(facts, keys, requests.get(bank)!, { ...right, breaks: breaks(right.breaks) });
+  return checkBreaks(facts, keys, requests.get(bank)!, { ...right, breaks: breaks(right.breaks) });
 };
 
 describe('the breaks that a bank tells', () => {

@@ -5,7 +5,7 @@ import { Dataset, type Entry } from '../../../src/data/records/dataset.js';
 import type { Value } from '../../../src/data/schema/value.js';
 import type { Output } from '../../../src/protocol/wire/effects.js';
 import type { Message } from '../../../src/protocol/wire/messages.js';
-import type { Oracle } from '../../../src/sim/invariants/oracle.js';
+import type { InvariantChecker } from '../../../src/sim/invariants/oracle.js';
 import { type Fabricated, judge as judgeAll, LEDGER, withValue } from './oracle-fixture.js';
 
 type Row = readonly [id: bigint, text: string, amount: bigint, rate: bigint, owner: string, booked: bigint];
@@ -220,7 +220,7 @@ describe('opening', () => {
     to: null,
     keyDigest: entry(bank, id).keyDigest,
   });
-  const send = (message: unknown) => (oracle: Oracle) => oracle.onMessage(0, 1, message as Message);
+  const send = (message: unknown) => (oracle: InvariantChecker) => oracle.onMessage(0, 1, message as Message);
   const release = send({ type: 'release', certificate: { epoch: 0 }, slices: [] });
   const slot = { view: 0, index: 0 };
   const dealing = { signature: new Uint8Array(64) };
@@ -245,7 +245,7 @@ describe('opening', () => {
   it('is a leak of what is not disputed, or beyond the rate limit', () => {
     const leak = 'confidentiality: epoch 0: north opened a record that nobody may demand';
     expect(judge({ late: (oracle) => oracle.onOutput(0, disclosed(0, 1n)) })).toEqual([leak]);
-    const late = (oracle: Oracle) => oracle.onOutput(0, disclosed(0, 2n));
+    const late = (oracle: InvariantChecker) => oracle.onOutput(0, disclosed(0, 2n));
     expect(judge({ late, rows: () => [UNANIMOUS], facts: { rateLimit: 0 } })).toEqual([leak]);
   });
 
@@ -268,7 +268,7 @@ describe('opening', () => {
   });
 
   it('is nobody’s business when a liar does it', () => {
-    const early = (oracle: Oracle) => {
+    const early = (oracle: InvariantChecker) => {
       oracle.onMessage(3, 1, {
         type: 'release',
         certificate: { epoch: 0 },
@@ -281,7 +281,7 @@ describe('opening', () => {
 });
 
 describe('slots', () => {
-  const drafts = (from: number, count: number) => (oracle: Oracle) => {
+  const drafts = (from: number, count: number) => (oracle: InvariantChecker) => {
     for (let index = 0; index < count; index++) {
       const message = {
         type: 'draft',
@@ -302,7 +302,7 @@ describe('slots', () => {
   });
 
   it('follow one another under an honest leader', () => {
-    const apart = (from: number) => (oracle: Oracle) => {
+    const apart = (from: number) => (oracle: InvariantChecker) => {
       for (const index of [0, 2]) {
         const draft = { header: { epoch: 0, slot: { view: 0, index } }, commitments: [] };
         oracle.onMessage(from, 1, { type: 'draft', draft, amendments: [] } as unknown as Message);
@@ -316,7 +316,7 @@ describe('slots', () => {
   });
 
   it('of all kinds of proposals count', () => {
-    const early = (oracle: Oracle) => {
+    const early = (oracle: InvariantChecker) => {
       drafts(0, 1)(oracle);
       const header = { epoch: 0 };
       const slot = { view: 0, index: 1 };

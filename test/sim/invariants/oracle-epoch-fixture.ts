@@ -1,7 +1,7 @@
 import { Dataset, type Entry } from '../../../src/data/records/dataset.js';
 import { defineSchema } from '../../../src/data/schema/schema-json.js';
 import type { Output } from '../../../src/protocol/wire/effects.js';
-import { Oracle, type OracleFacts } from '../../../src/sim/invariants/oracle.js';
+import { type CheckerFacts, InvariantChecker } from '../../../src/sim/invariants/oracle.js';
 import { HEADER } from './oracle-fixture.js';
 
 const schema = defineSchema({
@@ -27,7 +27,7 @@ export const BOOKS = [
   book([1, 'a'], [2, 'b'], [3, 'c']),
   book([1, 'a'], [2, 'b'], [3, 'd']),
 ];
-export const FACTS: OracleFacts = {
+export const FACTS: CheckerFacts = {
   ids: ['north', 'east', 'south', 'west'],
   faults: 1,
   schema,
@@ -83,19 +83,19 @@ export function sealed({
 }
 /** What a run may differ in from one in which nothing is wrong. */
 interface Deviation {
-  readonly facts?: Partial<OracleFacts>;
+  readonly facts?: Partial<CheckerFacts>;
   readonly books?: readonly Dataset[];
   readonly sealed?: Readonly<Record<number, Sealed | null>>;
   readonly all?: Sealed;
   /** Before anything is agreed. */
-  readonly early?: (oracle: Oracle) => void;
+  readonly early?: (oracle: InvariantChecker) => void;
   /** After it is agreed, before anybody seals. */
-  readonly late?: (oracle: Oracle) => void;
+  readonly late?: (oracle: InvariantChecker) => void;
 }
 
 /** The violations that the oracle finds in a fabricated epoch. */
 export function judge(deviation: Deviation = {}): string[] {
-  const oracle = new Oracle({ ...FACTS, ...deviation.facts });
+  const oracle = new InvariantChecker({ ...FACTS, ...deviation.facts });
   oracle.beginEpoch(0, deviation.books ?? BOOKS);
   for (let bank = 0; bank < 4; bank++) oracle.onOutput(bank, view(0));
   deviation.early?.(oracle);

@@ -1,14 +1,14 @@
 import { describe, expect, it } from 'vitest';
-import { EvidenceWatch } from '../../../src/sim/invariants/evidence.js';
+import { EvidenceChecker } from '../../../src/sim/invariants/evidence.js';
 import { FACTS } from './oracle-fixture.js';
 
 function judged(holders: readonly number[], timely = true): string[] {
   const alarms: string[] = [];
-  const watch = new EvidenceWatch({ ...FACTS, timely }, (guarantee, what) =>
+  const watch = new EvidenceChecker({ ...FACTS, timely }, (guarantee, what) =>
     alarms.push(`${guarantee}: ${what}`),
   );
   for (const bank of holders) watch.onEvidence(bank, 3);
-  watch.judge();
+  watch.check();
   return alarms;
 }
 

@@ -8,7 +8,7 @@ import type { Schema } from '../../../src/data/schema/schema.js';
 import { defineSchema } from '../../../src/data/schema/schema-json.js';
 import type { Value } from '../../../src/data/schema/value.js';
 import type { Output } from '../../../src/protocol/wire/effects.js';
-import { Oracle, type OracleFacts } from '../../../src/sim/invariants/oracle.js';
+import { type CheckerFacts, InvariantChecker } from '../../../src/sim/invariants/oracle.js';
 
 /** A field for each rule. */
 export const LEDGER: Schema = defineSchema({
@@ -27,7 +27,7 @@ export const LEDGER: Schema = defineSchema({
 });
 
 /** Four banks, of which the last is Byzantine. */
-export const FACTS: OracleFacts = {
+export const FACTS: CheckerFacts = {
   ids: ['north', 'east', 'south', 'west'],
   faults: 1,
   schema: LEDGER,
@@ -37,7 +37,7 @@ export const FACTS: OracleFacts = {
 };
 
 /** What bank `bank` is to reconcile, had all of these books been inputs of a draft under which everything opens. */
-export function requestOf(facts: OracleFacts, books: readonly Dataset[], bank: number): ReconcileRequest {
+export function requestOf(facts: CheckerFacts, books: readonly Dataset[], bank: number): ReconcileRequest {
   const { faults, rateLimit, ids, schema } = facts;
   const keys = new Map<string, Entry>();
   for (const { entries } of books) for (const entry of entries) keys.set(toHex(entry.keyDigest), entry);
@@ -88,7 +88,7 @@ export const bytes = (n: number): Uint8Array => new Uint8Array(32).fill(n);
 
 /** An epoch in which all is as it should be, but for what is said here. */
 export interface Fabricated {
-  readonly facts?: Partial<OracleFacts>;
+  readonly facts?: Partial<CheckerFacts>;
   readonly books: readonly Dataset[];
   /** Makes a false request of a right one. */
   readonly request?: (right: ReconcileRequest, bank: number) => ReconcileRequest;
@@ -97,9 +97,9 @@ export interface Fabricated {
     bank: number,
   ) => readonly { readonly keyDigest: Uint8Array; readonly values: readonly unknown[] }[];
   /** Before anything is agreed. */
-  readonly early?: (oracle: Oracle) => void;
+  readonly early?: (oracle: InvariantChecker) => void;
   /** After it is agreed, before anybody seals. */
-  readonly late?: (oracle: Oracle) => void;
+  readonly late?: (oracle: InvariantChecker) => void;
 }
 
 /** As much of a seal as the oracle reads. */
@@ -126,7 +126,7 @@ export const SEAL = {
 /** The violations that the oracle finds in a fabricated epoch of four inputs. */
 export function judge({ facts, books, request, rows, early, late }: Fabricated): string[] {
   const all = { ...FACTS, ...facts };
-  const oracle = new Oracle(all);
+  const oracle = new InvariantChecker(all);
   oracle.beginEpoch(0, books);
   early?.(oracle);
   for (const bank of [0, 1, 2, 3])

@@ -5,7 +5,7 @@ import { Dataset } from '../../../src/data/records/dataset.js';
 import { defineSchema } from '../../../src/data/schema/schema-json.js';
 import { payloadCodec } from '../../../src/protocol/dispersal/slice-payload.js';
 import type { Message } from '../../../src/protocol/wire/messages.js';
-import { KnowledgeWatch } from '../../../src/sim/invariants/knowledge.js';
+import { PrivacyChecker } from '../../../src/sim/invariants/knowledge.js';
 
 const schema = defineSchema({
   name: 'accounts',
@@ -22,9 +22,9 @@ const heldBy = (count: number): Dataset[] => ids.map((_, bank) => (bank < count 
 /** A checker of seven banks, of which f and g are Byzantine. */
 function checker() {
   const alarms: string[] = [];
-  const watch = new KnowledgeWatch(
+  const watch = new PrivacyChecker(
     { ids, faults: 2, schema, rateLimit: 100, honest: [0, 1, 2, 3, 4], timely: true },
-    { opensStatistics: false, witnessBytes: 0, viewKey: () => new Uint8Array(32) },
+    { opensStatistics: false, oprfElementBytes: 0, viewKey: () => new Uint8Array(32) },
     (_, what) => alarms.push(what),
   );
   return { watch, alarms };
@@ -58,7 +58,7 @@ describe('the checker of what banks can know', () => {
         dealing: { dealing: header },
         envelope: { slice },
       } as Message);
-    watch.judge();
+    watch.check();
     expect(alarms).toEqual([]);
 
     // Two epochs later one honest bank releases its slice. That makes f + 1 shares for the coalition, and two for bank c.
@@ -70,7 +70,7 @@ describe('the checker of what banks can know', () => {
       share: null,
     };
     for (const to of [2, 6]) watch.onMessage(1, to, release as unknown as Message);
-    watch.judge();
+    watch.check();
     expect(alarms).toEqual([expect.stringMatching(/^f and g can read a record of epoch 0/)]);
   });
 });

@@ -1,13 +1,13 @@
 import { describe, expect, it } from 'vitest';
 import type { Message } from '../../../src/protocol/wire/messages.js';
-import { OrderWatch } from '../../../src/sim/invariants/order.js';
+import { VoteOrderChecker } from '../../../src/sim/invariants/order.js';
 import { FACTS } from './oracle-fixture.js';
 
 type Step = readonly [from: number, said: 'prepare' | 'commit' | 'timeout', view: number, index?: number];
 
 function alarmsOf(steps: readonly Step[], epochs: readonly number[] = []): string[] {
   const alarms: string[] = [];
-  const watch = new OrderWatch(FACTS, (guarantee, what) => alarms.push(`${guarantee}: ${what}`));
+  const watch = new VoteOrderChecker(FACTS, (guarantee, what) => alarms.push(`${guarantee}: ${what}`));
   for (const [i, [from, said, view, index = 0]] of steps.entries()) {
     const epoch = epochs[i] ?? 0;
     const message =

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { Message } from '../../../src/protocol/wire/messages.js';
 import { PAYMENTS } from '../../../src/sim/datasets/generate.js';
-import { StatementWatch } from '../../../src/sim/invariants/statements.js';
+import { EquivocationChecker } from '../../../src/sim/invariants/statements.js';
 
 const bytes = (fill: number, length = 32): Uint8Array => new Uint8Array(length).fill(fill);
 const vote = (signature: number, changes: object = {}): Message =>
@@ -21,7 +21,7 @@ function heard(...said: readonly (readonly [number, Message])[]): string[] {
   const alarms: string[] = [];
   const ids = ['a', 'b'];
   const facts = { ids, faults: 0, schema: PAYMENTS, rateLimit: 0, honest: [0, 1], timely: true };
-  const watch = new StatementWatch(facts, (guarantee, what) => alarms.push(`${guarantee}: ${what}`));
+  const watch = new EquivocationChecker(facts, (guarantee, what) => alarms.push(`${guarantee}: ${what}`));
   for (const [from, message] of said) watch.onMessage(from, message);
   return alarms;
 }

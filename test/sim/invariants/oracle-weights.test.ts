@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { Dataset, defineSchema } from '../../../src/data/index.js';
 import type { Message } from '../../../src/protocol/wire/messages.js';
-import { WeightWatch } from '../../../src/sim/invariants/weights.js';
+import { MessageSizeChecker } from '../../../src/sim/invariants/weights.js';
 
 const schema = defineSchema({
   name: 'accounts',
@@ -20,7 +20,9 @@ const books = [10, 20].map((size) =>
 function alarmsAt(messages: readonly Message[]): string[] {
   const alarms: string[] = [];
   const facts = { ids: ['a', 'b'], faults: 0, schema, rateLimit: 16, honest: [0, 1], timely: true };
-  const watch = new WeightWatch(facts, books, (guarantee, what) => alarms.push(`${guarantee}: ${what}`));
+  const watch = new MessageSizeChecker(facts, books, (guarantee, what) =>
+    alarms.push(`${guarantee}: ${what}`),
+  );
   for (const message of messages) watch.onMessage(0, 1, message);
   return alarms;
 }

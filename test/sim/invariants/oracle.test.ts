@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { Output } from '../../../src/protocol/wire/effects.js';
 import type { Message } from '../../../src/protocol/wire/messages.js';
-import { Oracle } from '../../../src/sim/invariants/oracle.js';
+import { InvariantChecker } from '../../../src/sim/invariants/oracle.js';
 import {
   agreed,
   BOOKS,
@@ -31,7 +31,7 @@ describe('a run in which nothing is wrong', () => {
   });
 
   it('rings none for what Byzantine banks report', () => {
-    const byzantine = (oracle: Oracle): void => {
+    const byzantine = (oracle: InvariantChecker): void => {
       oracle.onOutput(3, view(99));
       oracle.onOutput(3, agreed(2));
       oracle.onOutput(3, sealed({ root: 9, rows: [] }));
@@ -45,7 +45,7 @@ describe('a run in which nothing is wrong', () => {
   });
 
   it('rings none for evidence against a Byzantine bank', () => {
-    const show = (banks: readonly number[]) => (oracle: Oracle) => {
+    const show = (banks: readonly number[]) => (oracle: InvariantChecker) => {
       for (const bank of banks) oracle.onOutput(bank, accuses(3));
     };
     expect(judge({ late: show([0, 1, 2]) })).toEqual([]);
@@ -75,7 +75,7 @@ describe('agreement', () => {
   });
 
   it('is broken when one honest bank agrees on two', () => {
-    const twice = (oracle: Oracle): void => oracle.onOutput(0, agreed(7));
+    const twice = (oracle: InvariantChecker): void => oracle.onOutput(0, agreed(7));
     expect(guarantees(judge({ late: twice }))).toEqual(['agreement']);
   });
 
@@ -132,7 +132,7 @@ describe('termination', () => {
   });
 
   it('is broken by more views than there are Byzantine leaders, and one', () => {
-    const views = (last: number) => (oracle: Oracle) => oracle.onOutput(0, view(last));
+    const views = (last: number) => (oracle: InvariantChecker) => oracle.onOutput(0, view(last));
     expect(judge({ early: views(1) })).toEqual([]);
     expect(judge({ early: views(2) })).toEqual(['termination: epoch 0: 3 views, where 2 suffice']);
   });
@@ -206,7 +206,7 @@ describe('confidentiality', () => {
 
 describe('the oracle', () => {
   it('forgets an epoch with its end, but not its violations', () => {
-    const oracle = new Oracle(FACTS);
+    const oracle = new InvariantChecker(FACTS);
     oracle.beginEpoch(0, BOOKS);
     oracle.onOutput(0, agreed(1));
     oracle.endEpoch();
@@ -223,7 +223,7 @@ describe('the oracle', () => {
 
   it('remembers what was decided, for those who learn of it later', () => {
     const learns = (late: Output): string[] => {
-      const oracle = new Oracle(FACTS);
+      const oracle = new InvariantChecker(FACTS);
       oracle.beginEpoch(0, BOOKS);
       for (const bank of [0, 1, 2]) {
         oracle.onOutput(bank, agreed(2));

@@ -22,7 +22,7 @@ function epoch(keys: Readonly<Record<number, number>>, setup: Setup = {}) {
   const record = simulation.runEpoch();
   const honest = [0, 1, 2, 3].filter((bank) => setup.liars?.[bank] === undefined);
   const report = measureEpoch(record, { manifest: simulation.consortium.manifest, honest, truth: null });
-  return { record, report, violations: simulation.oracle.violations };
+  return { record, report, violations: simulation.checker.violations };
 }
 
 /** Which bank leads the first view, whatever the books: the seed decides it. */

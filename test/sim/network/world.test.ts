@@ -201,7 +201,7 @@ describe('World', () => {
         network: networkPreset(name, { banks: 5 }),
         random: new Random(seed),
         label: () => 'gossip',
-        onTrace: trace.note,
+        onTrace: trace.record,
       });
       expect(made.run(ALL)).toBe('quiet');
       expect(trace.events).toBeGreaterThan(400);
@@ -322,7 +322,7 @@ describe('TraceDigest', () => {
   };
   const digestOf = (...events: TraceEvent[]): string => {
     const trace = new TraceDigest();
-    for (const each of events) trace.note(each);
+    for (const each of events) trace.record(each);
     return toHex(trace.digest);
   };
 

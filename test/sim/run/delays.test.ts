@@ -57,7 +57,7 @@ function epoch(
     voteRoute: votes,
   });
   const { delays, views, slots, complete, sealed } = simulation.runEpoch();
-  expect([complete, simulation.oracle.violations]).toEqual([true, []]);
+  expect([complete, simulation.checker.violations]).toEqual([true, []]);
   const { schedule } = sealed[honest[0]!]!.seal.header;
   return { delays: Math.max(...honest.map((bank) => delays[bank]!)), views, slots, leader: schedule[0]! };
 }

@@ -38,7 +38,7 @@ describe('a key that two of four banks hold', () => {
   });
 
   it('is disclosed under the shared profile, also if one holder is late', async () => {
-    const adversaries = { south: 'late-thin' };
+    const adversaries = { south: 'late-inclusion' };
     const { report, rows, breaks } = await reconcile({ schema, datasets, seed: 1, adversaries });
     expect([report.agreement, report.violations, breaks]).toEqual([true, [], []]);
     expect(rows.map(({ values }) => values[0]).sort()).toEqual([1n, 2n, 3n, 77n]);

@@ -7,9 +7,9 @@ import type { Parameters } from '../../../src/protocol/config/parameters.js';
 import type { EpochRecord } from '../../../src/protocol/local/epoch-record.js';
 import { defaultSuite } from '../../../src/protocol/signing/default-suite.js';
 import type { Output } from '../../../src/protocol/wire/effects.js';
-import { adversaryNamed } from '../../../src/sim/adversaries/adversaries.js';
+import { resolveAdversary } from '../../../src/sim/adversaries/adversaries.js';
 import type { Adversary } from '../../../src/sim/adversaries/strategy/adversary.js';
-import type { SimulatedGuessing } from '../../../src/sim/hosts/tag-options.js';
+import type { SimulatedOprfOptions } from '../../../src/sim/hosts/tag-options.js';
 import type { NetworkModel } from '../../../src/sim/network/network.js';
 import { networkPreset } from '../../../src/sim/network/presets.js';
 import { loadRememberingBls, Simulation } from '../remembered.js';
@@ -67,7 +67,7 @@ export interface Setup {
   readonly initialSymbols?: number;
   readonly network?: NetworkModel;
   readonly patience?: number;
-  readonly guessing?: SimulatedGuessing | undefined;
+  readonly guessing?: SimulatedOprfOptions | undefined;
   readonly onSend?: (from: number, to: number, bytes: Uint8Array) => void;
   readonly onOutput?: (bank: number, output: Output) => void;
 }
@@ -83,7 +83,7 @@ export function simulationOf(books: readonly Dataset[], setup: Setup = {}): Inst
     adversaries: new Map(
       Object.entries(liars).map(([bank, liar]) => [
         Number(bank),
-        typeof liar === 'string' ? adversaryNamed(liar) : liar,
+        typeof liar === 'string' ? resolveAdversary(liar) : liar,
       ]),
     ),
     network: network ?? networkPreset('synchronous', { banks: books.length }),
@@ -91,7 +91,7 @@ export function simulationOf(books: readonly Dataset[], setup: Setup = {}): Inst
     seed,
     initialSymbols: setup.initialSymbols,
     parameters: { disclosureRateLimit: 1 << 14, ...parameters },
-    guessing: setup.guessing,
+    oprf: setup.guessing,
     ...(setup.patience && { patience: setup.patience }),
     ...(onSend && { onSend }),
     ...(onOutput && { onOutput }),

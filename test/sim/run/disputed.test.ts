@@ -20,7 +20,7 @@ import {
 function expectOpened(books: readonly Dataset[], setup: Setup = {}): Ran {
   const ran = run(books, setup);
   const { simulation, record, honest, outputs } = ran;
-  expect(simulation.oracle.violations).toEqual([]);
+  expect(simulation.checker.violations).toEqual([]);
   expect(record.complete).toBe(true);
   expect(new Set(honest.map((bank) => record.roots[bank])).size).toBe(1);
   for (const bank of honest) expectOpenedOnce(requestOf(outputs[bank]!), ran);
@@ -138,7 +138,7 @@ describe('two hundred and forty disputed keys', () => {
 
   it('stay shut when nobody may be made to disclose', () => {
     const ran = run(split(4, RECORDS), { parameters: { disclosureRateLimit: 0 } });
-    expect(ran.simulation.oracle.violations).toEqual([]);
+    expect(ran.simulation.checker.violations).toEqual([]);
     expect(ran.record.sealed[0]!.outcome!.totals).toMatchObject({ disputed: RECORDS, unresolved: RECORDS });
     expect(accuracy(ran, RECORDS).decided).toEqual([0, 0, 0, 0]);
     expect(ran.record.disclosed.every((keys) => keys.size === 0)).toBe(true);
@@ -146,7 +146,7 @@ describe('two hundred and forty disputed keys', () => {
 
   it('are opened up to the rate limit, and no further', () => {
     const ran = run(split(4, RECORDS), { parameters: { disclosureRateLimit: 50 } });
-    expect(ran.simulation.oracle.violations).toEqual([]);
+    expect(ran.simulation.checker.violations).toEqual([]);
     // Every bank deals its version of every key it opens: all run out together.
     expect(accuracy(ran, RECORDS).decided).toEqual([50, 0, 50, 50]);
     expect(ran.record.disclosed.map((keys) => keys.size)).toEqual([50, 50, 50, 50]);

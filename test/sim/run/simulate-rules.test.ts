@@ -183,7 +183,7 @@ describe('a function that is not deterministic', () => {
       },
     });
     const record = simulation.runEpoch();
-    return { record, violations: simulation.oracle.violations, calls };
+    return { record, violations: simulation.checker.violations, calls };
   }
   const altered = (root: Uint8Array, by: number): Uint8Array => root.with(0, root[0]! ^ by);
 

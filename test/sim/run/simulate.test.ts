@@ -4,7 +4,7 @@ import { Dataset } from '../../../src/data/records/dataset.js';
 import { Random } from '../../../src/protocol/local/random.js';
 import { defaultSuite } from '../../../src/protocol/signing/default-suite.js';
 import type { Report } from '../../../src/report/model/report.js';
-import { adversaryNamed } from '../../../src/sim/adversaries/adversaries.js';
+import { resolveAdversary } from '../../../src/sim/adversaries/adversaries.js';
 import { defineAdversary } from '../../../src/sim/adversaries/strategy/adversary.js';
 import { generate, PAYMENTS } from '../../../src/sim/datasets/generate.js';
 import { networkPreset } from '../../../src/sim/network/presets.js';
@@ -169,7 +169,7 @@ describe('the seed', () => {
         schema: PAYMENTS,
         banks: datasets.map((dataset, i) => ({ id: `bank-${i}`, dataset })),
         faults: 1,
-        adversaries: new Map([[3, adversaryNamed('replay')]]),
+        adversaries: new Map([[3, resolveAdversary('replay')]]),
         network: networkPreset('lossy', { banks: 4 }),
         suite,
         seed,
@@ -232,7 +232,7 @@ describe('several epochs', () => {
       expect(headers[0]!.epoch).toBe(epoch);
       return headers[0]!.schedule;
     });
-    expect(run.oracle.violations).toEqual([]);
+    expect(run.checker.violations).toEqual([]);
     expect(new Set(schedules.map(([leader]) => leader)).size).toBeGreaterThan(1);
     const repeats = schedules.filter((schedule, i) => i > 0 && schedule[0] === schedules[i - 1]![0]);
     expect(repeats.length).toBeGreaterThan(0);

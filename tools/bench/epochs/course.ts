@@ -1,5 +1,5 @@
 import type { Parameters } from '../../../src/protocol/index.js';
-import type { Adversary, Generated, TraceEvent } from '../../../src/sim/index.js';
+import type { Adversary, GeneratedDatasets, TraceEvent } from '../../../src/sim/index.js';
 import type { Build } from './build.js';
 
 /** The share of records that change between epochs, and of keys on which a bank errs. */
@@ -36,7 +36,7 @@ export async function course(build: Build, options: CourseOptions): Promise<Cour
   const { banks, parameters, fault } = options;
   const everybody = Array.from({ length: banks }, (_, bank) => bank);
   const honest = everybody.filter((bank) => !fault?.banks.includes(bank));
-  const [first, second] = books(build, options, everybody) as [Generated, Generated];
+  const [first, second] = books(build, options, everybody) as [GeneratedDatasets, GeneratedDatasets];
   const network = sim.networkPreset('synchronous', { banks });
   const agreedAt: number[] = [];
   let chains: Chains | undefined;
@@ -65,7 +65,7 @@ export async function course(build: Build, options: CourseOptions): Promise<Cour
   const began = simulation.now;
   chains = new Chains();
   const { complete, delays, sealDelays } = simulation.runEpoch(second.datasets);
-  const { violations } = simulation.oracle;
+  const { violations } = simulation.checker;
   if (!complete || violations.length > 0) throw new Error(violations[0] ?? 'the epoch was not sealed');
   const last = (figures: readonly (number | undefined)[]): number =>
     Math.max(...honest.map((bank) => figures[bank] ?? 0));
@@ -79,7 +79,11 @@ export async function course(build: Build, options: CourseOptions): Promise<Cour
   };
 }
 
-function books(build: Build, { banks, records }: CourseOptions, honest: readonly number[]): Generated[] {
+function books(
+  build: Build,
+  { banks, records }: CourseOptions,
+  honest: readonly number[],
+): GeneratedDatasets[] {
   const { sim } = build;
   const options = { banks, records, honest, divergence: SHARE, random: new sim.Random(1) };
   return changesBooks(build)

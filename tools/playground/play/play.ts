@@ -6,7 +6,7 @@ import { type BankKeys, createConsortium, keysFrom } from '../../../src/protocol
 import { memoisedSuite } from '../../../src/protocol/local/memoised-suite.js';
 import { Random } from '../../../src/protocol/local/random.js';
 import { defaultSuite } from '../../../src/protocol/signing/default-suite.js';
-import { adversaryNamed } from '../../../src/sim/adversaries/adversaries.js';
+import { resolveAdversary } from '../../../src/sim/adversaries/adversaries.js';
 import { generate, PAYMENTS } from '../../../src/sim/datasets/generate.js';
 import { networkPreset } from '../../../src/sim/network/presets.js';
 import { recordEngine } from './record-engine.js';
@@ -65,7 +65,10 @@ export function* play(
   const { schedule } = genesisChain(consortium.manifest);
   const byzantine = (scenario.lead === 'first' ? schedule : schedule.toReversed()).slice(0, liars);
   const adversaries = new Map(
-    byzantine.map((bank, i) => [bank, adversaryNamed(i % 2 === 1 && second !== 'same' ? second : strategy)]),
+    byzantine.map((bank, i) => [
+      bank,
+      resolveAdversary(i % 2 === 1 && second !== 'same' ? second : strategy),
+    ]),
   );
   const honest = all.filter((bank) => !adversaries.has(bank));
   const data = generate({

@@ -10,7 +10,7 @@ import { accuracyOf, measureEpoch } from '../../../src/report/model/epoch-report
 import { counted, grouped, groupedText, percent } from '../../../src/report/text/amount.js';
 import type { Adversary } from '../../../src/sim/adversaries/strategy/adversary.js';
 import { runNaive } from '../../../src/sim/baseline/naive.js';
-import type { Generated } from '../../../src/sim/datasets/generate.js';
+import type { GeneratedDatasets } from '../../../src/sim/datasets/generate.js';
 import { Simulation } from '../../../src/sim/hosts/simulation.js';
 import { type NetworkModel, propagationBoundMs } from '../../../src/sim/network/network.js';
 import { bankName, type RecordedTrace, TraceRecorder } from './recorded-trace.js';
@@ -23,7 +23,7 @@ export interface PreparedScenario {
   readonly network: NetworkModel;
   readonly adversaries: ReadonlyMap<number, Adversary>;
   readonly honest: readonly number[];
-  readonly data: Generated;
+  readonly data: GeneratedDatasets;
   readonly seed: number;
 }
 
@@ -149,7 +149,7 @@ export function recordEpoch(
     honest,
     truth: data.truth,
   });
-  const { violations } = simulation.oracle;
+  const { violations } = simulation.checker;
   const isBeyond = adversaries.size > manifest.faults;
   const broken = isBeyond ? 'Too many liars: the guarantees fail' : 'A guarantee is broken';
   const total = statistics?.fields.find(({ field }) => field === 'amount');

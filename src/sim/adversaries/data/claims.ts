@@ -10,15 +10,15 @@ import type { Amendment } from '../../../protocol/wire/view-messages.js';
 import { falsifyRecord } from '../../datasets/falsify.js';
 import { type AdversarialSend, type AttackContext, defineAdversary } from '../strategy/adversary.js';
 import { withHoldings } from '../strategy/copied-draft.js';
-import { forging } from '../strategy/forged-leading.js';
-import { draftsSeen, ownData, readAs } from '../strategy/redealing.js';
+import { forgeDrafts } from '../strategy/forged-leading.js';
+import { decodeDraft, ownData, trackDrafts } from '../strategy/redealing.js';
 
 /** Claims keys whose ids the sketches have shown, so that they seem to be in dispute and their records are opened. */
 export const claimant = defineAdversary({
   name: 'claimant',
   description:
     'as leader lists made-up versions of keys that few banks hold under the names of the liars; its likes attest it',
-  attack: forging((draft, seen, context) => {
+  attack: forgeDrafts((draft, seen, context) => {
     const { accomplices, random, manifest } = context;
     const { inputs } = draft.header;
     return withHoldings(draft, seen, context, ({ column }, held) => {
@@ -28,14 +28,14 @@ export const claimant = defineAdversary({
   }),
 });
 
-/** The honest bank that `two-opens` attacks: another one in each epoch. */
+/** The honest bank that `two-new-views` attacks: another one in each epoch. */
 function victimOf({ manifest, accomplices, bank }: AttackContext): number {
   const honest = [...manifest.banks.keys()].filter((each) => !accomplices.includes(each));
   return honest[bank.chain.epoch % honest.length]!;
 }
 
 /** Lists the victim's own versions in the Byzantine banks' columns, so that its keys seem to be settled. */
-const copyingVictim = forging((draft, seen, context) => {
+const copyVictimVersions = forgeDrafts((draft, seen, context) => {
   const { inputs } = draft.header;
   const victim = victimOf(context);
   const place = inputs.indexOf(victim);
@@ -49,15 +49,15 @@ const copyingVictim = forging((draft, seen, context) => {
  * Opens a view twice, first for the victim and then for the others, so the leader knows the victim's key ids before any other bank
  * has heard from it. No honest bank sees a contradiction. Only the holder threshold keeps the victim from handing out its records.
  */
-export const twoOpens = defineAdversary({
-  name: 'two-opens',
+export const twoNewViews = defineAdversary({
+  name: 'two-new-views',
   description:
     "as leader opens the view for one bank first and then for the others, claims that bank's records and calls it silent",
   attack: (outgoing, context) => {
-    const { memory, heard, input, decode } = context;
+    const { memory, received: heard, input, decode } = context;
     const victim = victimOf(context);
     const isHeldBack = ({ to, bytes }: AdversarialSend) => to !== victim && decode(bytes).type === 'open';
-    const sent = copyingVictim(outgoing, context);
+    const sent = copyVictimVersions(outgoing, context);
     if (sent.some(isHeldBack)) memory.set('opens', sent.filter(isHeldBack));
     const rest = sent.filter((send) => !isHeldBack(send));
     if (heard?.type !== 'commitment' || input.type !== 'message' || input.from !== victim) return rest;
@@ -94,7 +94,7 @@ export const keySplitter = defineAdversary({
   name: 'key-splitter',
   description:
     'as leader lists banks that hold one record in several versions, so that a settled key seems to be in dispute',
-  attack: forging((draft, seen, context) =>
+  attack: forgeDrafts((draft, seen, context) =>
     withHoldings(draft, seen, context, ({ classification: standing }, held) => {
       if (standing.class !== 'settled' || !standing.winner) return null;
       // As alike as can be: the first bits are right.
@@ -104,42 +104,42 @@ export const keySplitter = defineAdversary({
 });
 
 /** Records that a late claimant says it holds beside its own. */
-const MOST_CLAIMS = 64;
+const MAX_LATE_CLAIMS = 64;
 
 /** An amendment by which its sender holds a version of each key in the table that few hold. */
-function overclaimed(amendment: Amendment, context: AttackContext): Amendment | null {
+function addFalseClaims(request: Amendment, context: AttackContext): Amendment | null {
   const { memory, random, manifest, sign } = context;
-  const name = `late/${amendment.epoch}/${amendment.slot.view}/${amendment.slot.index}`;
+  const name = `late/${request.epoch}/${request.slot.view}/${request.slot.index}`;
   const made = memory.get(name) as Amendment | undefined;
   if (made) return made;
-  const draft = [...draftsSeen([], context).values()].find(
+  const draft = [...trackDrafts([], context).values()].find(
     ({ header: { epoch, slot } }) =>
-      epoch === amendment.epoch && slot.view === amendment.slot.view && slot.index === amendment.slot.index,
+      epoch === request.epoch && slot.view === request.slot.view && slot.index === request.slot.index,
   );
-  const read = draft && readAs(context, draft);
+  const read = draft && decodeDraft(context, draft);
   if (!read) return null;
   const { key, held, digest } = ownData(context).keyed(read.opened.key);
   const own = held.map(({ keyDigest, digest }) => key.item(keyDigest, digest));
   const ids = new Set(own.map((item) => toHex(item.subarray(0, 8))));
   const claimed = read.table.rows
     .filter(({ id, column }) => !ids.has(toHex(id)) && column.filter((v) => v > 0).length <= manifest.faults)
-    .slice(0, MOST_CLAIMS)
+    .slice(0, MAX_LATE_CLAIMS)
     .map(({ id }) => concatBytes(id, random.bytes(16)));
   const items = own.concat(claimed);
   // One Commitment an epoch: it has room for all that may still be claimed.
-  const known = memory.get(`late/${amendment.epoch}`) as SignedCommitment | undefined;
-  const unsigned = { ...amendment.commitment, records: own.length + MOST_CLAIMS };
+  const known = memory.get(`late/${request.epoch}`) as SignedCommitment | undefined;
+  const unsigned = { ...request.commitment, records: own.length + MAX_LATE_CLAIMS };
   const commitment = known ?? { ...unsigned, signature: sign(commitmentStatement(unsigned)) };
-  memory.set(`late/${amendment.epoch}`, commitment);
-  const { length } = decodeSymbols(amendment.symbols, MAX_SKETCH_SYMBOLS, null);
-  const said = {
-    ...amendment,
+  memory.set(`late/${request.epoch}`, commitment);
+  const { length } = decodeSymbols(request.symbols, MAX_SKETCH_SYMBOLS, null);
+  const claim = {
+    ...request,
     commitment,
     records: digest.of(new Map(claimed.map((item) => [toHex(item.subarray(0, 8)), item.subarray(8)]))).digest,
-    rows: [...amendment.rows, ...claimed].sort(compareBytes),
+    rows: [...request.rows, ...claimed].sort(compareBytes),
     symbols: new Sketch(SketchItems.fromItems(key, items)).symbols(0, length),
   };
-  const signed = { ...said, signature: sign(amendmentStatement(said)) };
+  const signed = { ...claim, signature: sign(amendmentStatement(claim)) };
   memory.set(name, signed);
   return signed;
 }
@@ -150,13 +150,13 @@ export const lateClaimant = defineAdversary({
   description:
     'holds its Commitment back until it has seen a draft, then wants to be taken in with made-up versions of what few hold',
   attack: (outgoing, context) => {
-    draftsSeen(outgoing, context);
+    trackDrafts(outgoing, context);
     return outgoing.flatMap((send) => {
       const message = context.decode(send.bytes);
       if (message.type === 'commitment') return [];
       if (message.type !== 'amendment') return [send];
-      const said = overclaimed(message, context);
-      return said ? [{ ...send, bytes: context.encode({ type: 'amendment', ...said }) }] : [send];
+      const request = addFalseClaims(message, context);
+      return request ? [{ ...send, bytes: context.encode({ type: 'amendment', ...request }) }] : [send];
     });
   },
 });

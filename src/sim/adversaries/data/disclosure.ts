@@ -1,7 +1,7 @@
 import { Dataset } from '../../../data/records/dataset.js';
 import { fetchStatement } from '../../../protocol/wire/requests.js';
 import { type AdversarialSend, defineAdversary } from '../strategy/adversary.js';
-import { draftsSeen, readAs } from '../strategy/redealing.js';
+import { decodeDraft, trackDrafts } from '../strategy/redealing.js';
 
 /** The shares of its records that a bank denies to hold, one or the other. */
 const DENIED_SHARES = [1, 0.5];
@@ -20,19 +20,19 @@ export const feignedLack = defineAdversary({
     );
   },
   attack: (outgoing, context) => {
-    const { manifest, index, bank, heard, encode, sign, memory } = context;
-    const drafts = draftsSeen(outgoing, context);
+    const { manifest, index, bank, received: heard, encode, sign, memory } = context;
+    const drafts = trackDrafts(outgoing, context);
     const decided = heard?.type === 'certificate' || heard?.type === 'release' ? heard.certificate : null;
     if (decided?.phase !== 'commit' || memory.has('asked')) return outgoing;
     memory.set('asked', true);
     const { epoch } = bank.chain;
     const { value } = decided;
-    const greed = [...drafts.values()].flatMap((draft): AdversarialSend[] => {
-      const ids = readAs(context, draft)?.table.rows.map(({ id }) => id) ?? [];
+    const requests = [...drafts.values()].flatMap((draft): AdversarialSend[] => {
+      const ids = decodeDraft(context, draft)?.table.rows.map(({ id }) => id) ?? [];
       const fetch = { epoch, value, ids };
       const bytes = encode({ type: 'fetch', ...fetch, signature: sign(fetchStatement(fetch)) });
       return [...manifest.banks.keys()].filter((to) => to !== index).map((to) => ({ to, bytes }));
     });
-    return [...outgoing, ...greed];
+    return [...outgoing, ...requests];
   },
 });

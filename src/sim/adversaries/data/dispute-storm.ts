@@ -12,7 +12,7 @@ export const disputeStorm = defineAdversary({
   name: 'dispute-storm',
   description:
     'commits to another version of every record, half of them as its accomplices do, to have records opened',
-  records: (dataset, { random, common }) => {
+  records: (dataset, { random, sharedRandom: common }) => {
     const seed = common.fork('storm').bytes(32);
     const rows = dataset.entries.map(({ values, keyDigest }) => {
       const shared = new Random(concatBytes(seed, keyDigest, utf8('version')));

@@ -2,7 +2,13 @@ import type { MessageType } from '../../../protocol/wire/messages.js';
 import { type AttackContext, defineAdversary } from '../strategy/adversary.js';
 
 /** What a leader sends. */
-const LEADING: ReadonlySet<MessageType> = new Set(['open', 'symbols', 'draft', 'proposal', 'certificate']);
+const LEADER_MESSAGES: ReadonlySet<MessageType> = new Set([
+  'open',
+  'symbols',
+  'draft',
+  'proposal',
+  'certificate',
+]);
 
 /** Whom a censor shuts out, and how, for all of the epoch. */
 interface Censorship {
@@ -29,8 +35,8 @@ export const censor = defineAdversary({
   name: 'censor',
   description:
     'as leader leaves up to f honest banks out of its drafts, keeps its messages from them and ignores objections',
-  hears: (context) => {
-    const { input, heard } = context;
+  accepts: (context) => {
+    const { input, received: heard } = context;
     if (input.type !== 'message' || !heard) return true;
     const { victims, stubborn } = censorshipOf(context);
     if (heard.type === 'commitment' || heard.type === 'sketch') return !victims.has(input.from);
@@ -39,31 +45,31 @@ export const censor = defineAdversary({
   attack: (outgoing, context) => {
     const { victims, mute } = censorshipOf(context);
     return outgoing.filter(({ to, bytes }) => {
-      return !mute || !victims.has(to) || !LEADING.has(context.decode(bytes).type);
+      return !mute || !victims.has(to) || !LEADER_MESSAGES.has(context.decode(bytes).type);
     });
   },
 });
 
 /** How late a bank may speak that was left out and taken in, in Δ: within what others wait for it, or just not. */
-const LATE = { amendment: 2, acknowledgement: 4 };
+const MAX_LATENESS = { amendment: 2, acknowledgement: 4 };
 
 /** Spends the time of thin drafts: it is left out, objects to one bank only, is taken in, and acknowledges to one only. */
-export const lateThin = defineAdversary({
-  name: 'late-thin',
+export const lateInclusion = defineAdversary({
+  name: 'late-inclusion',
   description:
     'holds its Commitment back, so that drafts become thin; then shows its amendment and its acknowledgement late, to one bank',
   attack: (outgoing, context) => {
     const { manifest, accomplices, random, memory } = context;
     const { delta } = manifest.parameters;
     const honest = [...manifest.banks.keys()].filter((bank) => !accomplices.includes(bank));
-    const witness = (memory.get('witness') as number | undefined) ?? random.pick(honest);
-    memory.set('witness', witness);
+    const confidant = (memory.get('witness') as number | undefined) ?? random.pick(honest);
+    memory.set('witness', confidant);
     return outgoing.flatMap((send) => {
       const { type } = context.decode(send.bytes);
       if (type === 'commitment') return [];
       if (type !== 'amendment' && type !== 'acknowledgement') return [send];
-      if (send.to !== witness) return [];
-      return [{ ...send, after: random.int(LATE[type] * delta) }];
+      if (send.to !== confidant) return [];
+      return [{ ...send, after: random.int(MAX_LATENESS[type] * delta) }];
     });
   },
 });
@@ -76,13 +82,13 @@ export const reticent = defineAdversary({
   attack: (outgoing, context) => {
     const { manifest, accomplices, random, memory } = context;
     const honest = [...manifest.banks.keys()].filter((bank) => !accomplices.includes(bank));
-    const witness = (memory.get('witness') as number | undefined) ?? random.pick(honest);
-    memory.set('witness', witness);
+    const confidant = (memory.get('witness') as number | undefined) ?? random.pick(honest);
+    memory.set('witness', confidant);
     return outgoing.flatMap((send) => {
       const message = context.decode(send.bytes);
       if (message.type === 'vote') return message.electorate === null ? [send] : [];
       if (message.type !== 'acknowledgement') return [send];
-      if (send.to !== witness) return [];
+      if (send.to !== confidant) return [];
       return [{ ...send, after: random.int(2 * manifest.parameters.delta) }];
     });
   },

@@ -6,7 +6,7 @@ import type { Message } from '../../../protocol/wire/messages.js';
 import { sketchStatement } from '../../../protocol/wire/requests.js';
 import { falsifyRecord } from '../../datasets/falsify.js';
 import { type AttackContext, defineAdversary, type RecordsContext } from '../strategy/adversary.js';
-import { lyingDraft } from '../strategy/lying-draft.js';
+import { falsifyDraft } from '../strategy/lying-draft.js';
 
 /** The share of its records that a liar alters. */
 const FALSIFIED_SHARE = 0.05;
@@ -26,7 +26,7 @@ export const falsify = defineAdversary({
 export const collude = defineAdversary({
   name: 'collude',
   description: 'all colluders commit to the same lies about the same 5% of the keys',
-  records: (dataset, { common }: RecordsContext) => {
+  records: (dataset, { sharedRandom: common }: RecordsContext) => {
     const seed = common.fork('lie').bytes(32);
     return Dataset.fromRecords(
       dataset.schema,
@@ -47,7 +47,7 @@ export const lyingLeader = defineAdversary({
     return outgoing.flatMap((send) => {
       const message = context.decode(send.bytes);
       if (message.type === 'draft') {
-        lie ??= context.encode(lyingDraft(message, context));
+        lie ??= context.encode(falsifyDraft(message, context));
         return [{ ...send, bytes: lie }];
       }
       // Its core would show the others the draft it never sent, and so prove it faulty.

@@ -14,7 +14,7 @@ import { messageTypeOf } from '../../../protocol/wire/message-codec.js';
 import type { Message, MessageOf } from '../../../protocol/wire/messages.js';
 import { restateField } from '../../datasets/falsify.js';
 import { type Adversary, type AttackContext, defineAdversary } from '../strategy/adversary.js';
-import { draftsSeen, ownData, readAs } from '../strategy/redealing.js';
+import { decodeDraft, ownData, trackDrafts } from '../strategy/redealing.js';
 
 /** For a book in which one number was altered: by how much its statistics exceed the true ones. */
 const excesses = new WeakMap<Dataset, readonly bigint[]>();
@@ -24,35 +24,35 @@ const excesses = new WeakMap<Dataset, readonly bigint[]>();
  * that the bank commits to are not. Does nothing unless proofs are required.
  * @param where `common`: a record that all hold; `row`: one that some hold, as few as there are, and not this bank alone
  */
-export const miscounting =
+export const falsifyStatistics =
   (where: 'common' | 'row'): NonNullable<Adversary['records']> =>
-  (dataset, { datasets: books = [], isProven, random }) => {
+  (dataset, { datasets = [], requiresProofs: isProven, random }) => {
     if (!isProven) return dataset;
     const { schema, entries } = dataset;
-    const held = books.map((book) => new Set(book.entries.map(({ digest }) => toHex(digest))));
+    const held = datasets.map((data) => new Set(data.entries.map(({ digest }) => toHex(digest))));
     const [chosen] = entries
       .map((entry, place) => ({
         entry,
         place,
         holders: held.filter((all) => all.has(toHex(entry.digest))).length,
       }))
-      .filter(({ holders }) => holders > 1 && (holders === books.length) === (where === 'common'))
+      .filter(({ holders }) => holders > 1 && (holders === datasets.length) === (where === 'common'))
       .sort((a, b) => a.holders - b.holders);
     const field = statisticsFields(schema).find(({ min, max }) => min === undefined || min !== max);
     if (!chosen || !field) return dataset;
     const values = restateField(schema, chosen.entry.values, schema.fields.indexOf(field), random);
     const lie = { ...Dataset.fromRecords(schema, [values]).entries[0]!, digest: chosen.entry.digest };
-    const book = Dataset.unchecked(schema, entries.with(chosen.place, lie));
+    const data = Dataset.unchecked(schema, entries.with(chosen.place, lie));
     const truth = columnStatistics(dataset);
     excesses.set(
-      book,
-      columnStatistics(book).map((figure, i) => figure - truth[i]!),
+      data,
+      columnStatistics(data).map((figure, i) => figure - truth[i]!),
     );
-    return book;
+    return data;
   };
 
 /** A proof that passes all but the pairings: true rows, and chunks that hide whatever makes the false statistics add up. */
-function forged(message: MessageOf<'proof'>, read: ReadDraft, context: AttackContext): Message {
+function forgeProofMessage(message: MessageOf<'proof'>, read: ReadDraft, context: AttackContext): Message {
   const { manifest, index, dataset, sign } = context;
   const own = ownData(context);
   const subject = subjectOf(manifest, read, index, own);
@@ -83,16 +83,16 @@ function forged(message: MessageOf<'proof'>, read: ReadDraft, context: AttackCon
 export const forgeProof = defineAdversary({
   name: 'forge-proof',
   description: 'with proofs: commits to false statistics, and signs proofs of the true ones as theirs',
-  records: miscounting('common'),
+  records: falsifyStatistics('common'),
   attack: (outgoing, context) => {
-    const drafts = draftsSeen(outgoing, context);
+    const drafts = trackDrafts(outgoing, context);
     const made = new Map<string, Uint8Array>();
     return outgoing.map((send) => {
       const message = context.decode(send.bytes);
       if (message.type !== 'proof') return send;
       const name = toHex(message.draft);
-      const read = drafts.has(name) && !made.has(name) && readAs(context, drafts.get(name)!);
-      if (read) made.set(name, context.encode(forged(message, read, context)));
+      const read = drafts.has(name) && !made.has(name) && decodeDraft(context, drafts.get(name)!);
+      if (read) made.set(name, context.encode(forgeProofMessage(message, read, context)));
       return { ...send, bytes: made.get(name) ?? send.bytes };
     });
   },
@@ -103,13 +103,13 @@ export const falseRowCommitment = defineAdversary({
   name: 'false-row-commitment',
   description:
     'with proofs: commits to another amount than its version of a row has, and proves statistics with it',
-  records: miscounting('row'),
+  records: falsifyStatistics('row'),
 });
 
 /** Deals false statistics in good order, and hopes that nobody asks. */
 export const withholdProof = defineAdversary({
   name: 'withhold-proof',
   description: 'with proofs: commits to false statistics, deals them, and sends no proof',
-  records: miscounting('common'),
+  records: falsifyStatistics('common'),
   attack: (outgoing) => outgoing.filter(({ bytes }) => messageTypeOf(bytes) !== 'proof'),
 });

@@ -10,22 +10,28 @@ import { payloadLimit } from '../../../protocol/dispersal/slice-payload.js';
 import type { SignedCommitment } from '../../../protocol/proposal/commitment.js';
 import { commitmentIn } from '../../../protocol/proposal/reading.js';
 import { type AttackContext, defineAdversary } from '../strategy/adversary.js';
-import { altered, alteredScalar } from '../strategy/forgery.js';
-import { type Deal, dealFrom, ownData, placeOf, redealing } from '../strategy/redealing.js';
+import { flipBit, otherScalar } from '../strategy/forgery.js';
+import {
+  type DealtFragment,
+  dealFrom,
+  ownData,
+  ownDataPlace,
+  replaceDealing,
+} from '../strategy/redealing.js';
 
 /** Commits to fragments of no codeword: nobody sees it before they are put together, and then everybody. */
 export const corruptSlices = defineAdversary({
   name: 'corrupt-slices',
   description: 'deals slices that every bank accepts and that do not fit together when they are opened',
-  attack: redealing((read, context) => {
+  attack: replaceDealing((read, context) => {
     const dealt = dealFrom(ownData(context), read, context);
-    const { header, parcels } = corrupted(dealt, context.manifest, commitmentIn(read, context.index));
+    const { header, parcels } = corruptFragment(dealt, context.manifest, commitmentIn(read, context.index));
     return (receiver) => ({ header, parcel: parcels[receiver]! });
   }),
 });
 
 /** One fragment is another, and the root is over it: every slice still proves its place. */
-function corrupted(
+function corruptFragment(
   dealt: Dealt,
   manifest: Manifest,
   { dataRoot }: SignedCommitment,
@@ -35,7 +41,7 @@ function corrupted(
   const context = dealingContext(manifest, dealt.header, dataRoot);
   const binding = dealingBinding(context, dealingShape(manifest), dealing.length);
   const fragments = dealt.parcels.map(({ slice }, i) =>
-    i === 0 ? altered(slice!.fragment) : slice!.fragment,
+    i === 0 ? flipBit(slice!.fragment) : slice!.fragment,
   );
   const tree = new MerkleTree(fragments.map((fragment, i) => fragmentLeaf(binding, i, fragment)));
   return {
@@ -50,7 +56,7 @@ function corrupted(
 /** The same records under other randomness: what they deal is as good, and not the same. */
 class OtherEntropy extends OwnData {
   override entropy(...place: Parameters<OwnData['entropy']>): Uint8Array {
-    return altered(super.entropy(...place));
+    return flipBit(super.entropy(...place));
   }
 }
 
@@ -58,11 +64,11 @@ class OtherEntropy extends OwnData {
 export const splitSlices = defineAdversary({
   name: 'split-slices',
   description: 'deals twice under one draft, and gives each half of the banks slices of another dealing',
-  attack: redealing((read, context) => {
+  attack: replaceDealing((read, context) => {
     const { dataset, secrets } = context;
-    const other = new OtherEntropy(dataset, secrets.vault, placeOf(context));
+    const other = new OtherEntropy(dataset, secrets.vault, ownDataPlace(context));
     const deals = [ownData(context), other].map((own) => dealFrom(own, read, context));
-    const halves = halvesOf(context);
+    const halves = drawHonestHalf(context);
     return (receiver) => {
       const { header, parcels } = deals[halves.has(receiver) ? 1 : 0]!;
       return { header, parcel: parcels[receiver]! };
@@ -71,7 +77,7 @@ export const splitSlices = defineAdversary({
 });
 
 /** Half of the banks that are no accomplices, at least one and not all, as the stream draws them. */
-function halvesOf({ manifest, accomplices, random }: AttackContext): ReadonlySet<number> {
+function drawHonestHalf({ manifest, accomplices, random }: AttackContext): ReadonlySet<number> {
   const honest = [...manifest.banks.keys()].filter((bank) => !accomplices.includes(bank));
   return new Set(random.shuffle(honest).slice(0, Math.max(1, honest.length >> 1)));
 }
@@ -80,9 +86,9 @@ function halvesOf({ manifest, accomplices, random }: AttackContext): ReadonlySet
 export const badShares = defineAdversary({
   name: 'bad-shares',
   description: 'sends half of the banks wrong shares of what it deals, signed',
-  attack: redealing((read, context) => {
+  attack: replaceDealing((read, context) => {
     const { header, parcels } = dealFrom(ownData(context), read, context);
-    const victims = halvesOf(context);
+    const victims = drawHonestHalf(context);
     return (receiver) => {
       const parcel = parcels[receiver]!;
       return { header, parcel: victims.has(receiver) ? wrongShares(parcel) : parcel };
@@ -91,29 +97,31 @@ export const badShares = defineAdversary({
 });
 
 function wrongShares({ slice, share }: Parcel): Parcel {
-  const wrong = (of: Slice): Slice => ({ ...of, share: alteredScalar(of.share) });
-  return { slice: slice && wrong(slice), share: share?.map(alteredScalar) ?? null };
+  const wrong = (of: Slice): Slice => ({ ...of, share: otherScalar(of.share) });
+  return { slice: slice && wrong(slice), share: share?.map(otherScalar) ?? null };
 }
 
 /** Bytes of junk, at most: as much as a proof that still has room in a seal. */
-const MOST_JUNK = 3_900_000;
+const MAX_JUNK_BYTES = 3_900_000;
 
 /** As much junk as its receivers take for the versions that it has to open: the proof of it weighs as much. */
 export const evidenceBomb = defineAdversary({
   name: 'evidence-bomb',
   description:
     'deals junk as long as its receivers take it, so that the proof of it weighs as much as can be',
-  attack: redealing((read, context) => {
+  attack: replaceDealing((read, context) => {
     const { manifest, index } = context;
     const own = ownData(context);
     const dealt = dealFrom(own, read, context);
     if (!dealt.header.dealing)
       return (receiver) => ({ header: dealt.header, parcel: dealt.parcels[receiver]! });
     const place = dealingContext(manifest, dealt.header, commitmentIn(read, index).dataRoot);
-    const payload = new Uint8Array(Math.min(MOST_JUNK, payloadLimit(manifest, dealt.claims.items.length)));
+    const payload = new Uint8Array(
+      Math.min(MAX_JUNK_BYTES, payloadLimit(manifest, dealt.claims.items.length)),
+    );
     const entropy = own.entropy('payload', place);
     const junk = deal({ ...dealingShape(manifest), payload, context: place, entropy });
-    return (receiver): Deal => ({
+    return (receiver): DealtFragment => ({
       header: { ...dealt.header, dealing: junk.header },
       parcel: { slice: junk.slices[receiver]!, share: dealt.parcels[receiver]!.share },
     });

@@ -3,15 +3,15 @@ import type { StatisticsMode } from '../../../protocol/config/parameters.js';
 import { OwnData } from '../../../protocol/dispersal/own-data.js';
 import type { StatisticsOpening } from '../../../protocol/dispersal/slice-payload.js';
 import { type AttackContext, defineAdversary } from '../strategy/adversary.js';
-import { alteredScalar } from '../strategy/forgery.js';
-import { dealFrom, placeOf, redealing } from '../strategy/redealing.js';
-import { miscounting } from './proofs.js';
+import { otherScalar } from '../strategy/forgery.js';
+import { dealFrom, ownDataPlace, replaceDealing } from '../strategy/redealing.js';
+import { falsifyStatistics } from './proofs.js';
 
 /** Says other figures than it committed to. */
 class OtherFigures extends OwnData {
   override statistics(mode: StatisticsMode): StatisticsOpening {
     const { values, blinding } = super.statistics(mode);
-    return { values: values.map(alteredScalar), blinding };
+    return { values: values.map(otherScalar), blinding };
   }
 
   /** What it committed to: the other figures do not open it. */
@@ -21,10 +21,10 @@ class OtherFigures extends OwnData {
   }
 }
 
-const dealingOthers = redealing((read, context) => {
+const dealOtherFigures = replaceDealing((read, context) => {
   const { dataset, secrets } = context;
   const { header, parcels } = dealFrom(
-    new OtherFigures(dataset, secrets.vault, placeOf(context)),
+    new OtherFigures(dataset, secrets.vault, ownDataPlace(context)),
     read,
     context,
   );
@@ -43,13 +43,13 @@ export const forgeStats = defineAdversary({
   name: 'forge-stats',
   description:
     'gives back a wrong share of the summed statistics; as its stream has it, also deals figures it did not commit to; with proofs, commits to false ones',
-  records: miscounting('common'),
+  records: falsifyStatistics('common'),
   attack: (outgoing, context) => {
-    const dealt = dealsFalsely(context) ? dealingOthers(outgoing, context) : outgoing;
+    const dealt = dealsFalsely(context) ? dealOtherFigures(outgoing, context) : outgoing;
     return dealt.map((send) => {
       const message = context.decode(send.bytes);
       if (message.type !== 'release' || !message.share) return send;
-      return { ...send, bytes: context.encode({ ...message, share: message.share.map(alteredScalar) }) };
+      return { ...send, bytes: context.encode({ ...message, share: message.share.map(otherScalar) }) };
     });
   },
 });

@@ -10,35 +10,37 @@ import { type AdversarialSend, type AttackContext, defineAdversary } from '../st
 import { ownData } from '../strategy/redealing.js';
 
 /** Whose symbols are shown as one's own: one's own, those of no records, of as many that nobody has, or of far more. */
-const PRETENCES = ['own', 'none', 'foreign', 'inflated'] as const;
+const SKETCH_KINDS = ['own', 'none', 'foreign', 'inflated'] as const;
 /** Records of an inflated book besides four for each true one. */
-const INVENTED = 4000;
+const INVENTED_RECORDS = 4000;
 
 /** Times that each bank is asked in a view: once more than it answers. */
-const REQUESTS = 4;
+const SYMBOL_REQUESTS = 4;
 
 /** What was shown to a bank in a view, and given by it. */
-interface Dealings {
+interface SymbolProgress {
   part: number;
   given: number;
   shown: number;
 }
 
 /** The sketch that is shown in a view. */
-function pretended(view: number, context: AttackContext): Sketch | null {
+function sketchToShow(view: number, context: AttackContext): Sketch | null {
   const { memory, random, manifest, suite, bank, dataset } = context;
   const name = `greedy/${bank.chain.epoch}/${view}`;
   const made = memory.get(name) as Sketch | undefined;
   const open = memory.get(`${name}/open`) as MessageOf<'open'> | undefined;
   if (made || !open) return made ?? null;
-  const pretence = random.pick(PRETENCES);
+  const kind = random.pick(SKETCH_KINDS);
   const opened = openedBy({ manifest, suite, chain: bank.chain }, view, open.proof, open.saltProof);
   if (!opened) return null;
-  const count = { own: 0, none: 0, foreign: dataset.size, inflated: 4 * dataset.size + INVENTED }[pretence];
+  const count = { own: 0, none: 0, foreign: dataset.size, inflated: 4 * dataset.size + INVENTED_RECORDS }[
+    kind
+  ];
   const items = Array.from({ length: count }, () => random.bytes(24));
   const distinct = [...new Map(items.map((item) => [toHex(item), item])).values()];
   const sketch =
-    pretence === 'own'
+    kind === 'own'
       ? ownData(context).keyed(opened.key).sketch
       : new Sketch(SketchItems.fromItems(new SketchKey(opened.key), distinct));
   memory.set(name, sketch);
@@ -46,15 +48,15 @@ function pretended(view: number, context: AttackContext): Sketch | null {
 }
 
 /** The request that follows on what a bank has just given. */
-function request(context: AttackContext): AdversarialSend[] {
-  const { input, heard, memory, encode, sign } = context;
+function nextSymbolRequest(context: AttackContext): AdversarialSend[] {
+  const { input, received: heard, memory, encode, sign } = context;
   if (input.type !== 'message' || (heard?.type !== 'commitment' && heard?.type !== 'sketch')) return [];
   const { epoch, view, symbols: given } = heard.type === 'commitment' ? heard.sketch : heard;
   const name = `greedy/${epoch}/${view}/${input.from}`;
-  const before = (memory.get(name) as Dealings | undefined) ?? { part: 0, given: 0, shown: 0 };
-  const sketch = pretended(view, context);
+  const before = (memory.get(name) as SymbolProgress | undefined) ?? { part: 0, given: 0, shown: 0 };
+  const sketch = sketchToShow(view, context);
   const length = symbolCounts(given, before.part === 0)?.length;
-  if (!sketch || length === undefined || before.part >= REQUESTS) return [];
+  if (!sketch || length === undefined || before.part >= SYMBOL_REQUESTS) return [];
   const now = { part: before.part + 1, given: before.given + length, shown: before.given + length };
   memory.set(name, now);
   const symbols = sketch.symbols(before.shown, now.shown - before.shown);
@@ -75,6 +77,6 @@ export const greedyLeader = defineAdversary({
         context.memory.set(`greedy/${message.epoch}/${message.view}/open`, message);
       return message.type !== 'symbols';
     });
-    return [...kept, ...request(context)];
+    return [...kept, ...nextSymbolRequest(context)];
   },
 });

@@ -14,15 +14,19 @@ import {
 } from '../../../protocol/proposal/draft.js';
 import type { Message, MessageOf } from '../../../protocol/wire/messages.js';
 import { type AdversarialSend, type AttackContext, defineAdversary } from '../strategy/adversary.js';
-import { ballotOn, type Forged } from '../strategy/forged-ballot.js';
-import { holdingsOf, signedDraft, withTable } from '../strategy/lying-draft.js';
-import { ownData, readAs } from '../strategy/redealing.js';
+import { countForgedVote, type ForgedBallot } from '../strategy/forged-ballot.js';
+import { holdingsOf, signDraft, withTable } from '../strategy/lying-draft.js';
+import { decodeDraft, ownData } from '../strategy/redealing.js';
 
 /** The ways to lead more often, one for each bank, drawn by its stream. */
-const WAYS = ['hoards', 'keeps', 'leads-alone'] as const;
+const GRINDING_TACTICS = ['hoards', 'keeps', 'leads-alone'] as const;
 
 /** Whether an accomplice would lead the next epoch first, if the draft under this proof of this view is agreed. */
-function pleases({ bank, suite, accomplices }: AttackContext, proof: Uint8Array, view: number): boolean {
+function favorsAccomplice(
+  { bank, suite, accomplices }: AttackContext,
+  proof: Uint8Array,
+  view: number,
+): boolean {
   const none = new Uint8Array(32);
   const leaderOutput = suite.vrf.proofToHash(proof);
   const link = { value: none, resultRoot: none, leaderOutput, view, inputs: [], unopened: [] };
@@ -35,7 +39,7 @@ function pleases({ bank, suite, accomplices }: AttackContext, proof: Uint8Array,
  */
 export function draftWithoutLeader(draft: Draft, context: AttackContext): Draft | null {
   const { manifest, index, random } = context;
-  const read = readAs(context, draft);
+  const read = decodeDraft(context, draft);
   const place = draft.header.inputs.indexOf(index);
   if (!read || place < 0) return null;
   const rows = read.table.rows.map((row) => ({ row, others: row.column.toSpliced(place, 1) }));
@@ -59,14 +63,17 @@ export function draftWithoutLeader(draft: Draft, context: AttackContext): Draft 
 }
 
 /** Its draft of a view without itself, and what it makes of the votes on that: its core counts them for another draft. */
-function leadAlone(outgoing: readonly AdversarialSend[], context: AttackContext): readonly AdversarialSend[] {
-  const { memory, heard, input, index, manifest, suite } = context;
+function leadWithoutOwnInput(
+  outgoing: readonly AdversarialSend[],
+  context: AttackContext,
+): readonly AdversarialSend[] {
+  const { memory, received: heard, input, index, manifest, suite } = context;
   const messages = outgoing.map((send) => ({ send, message: context.decode(send.bytes) }));
   const drafted = messages.find(({ message }) => message.type === 'draft')?.message as
     | MessageOf<'draft'>
     | undefined;
-  let forged = memory.get('forged') as (Forged & { readonly epoch: number }) | undefined;
-  const said: Message[] = [];
+  let forged = memory.get('forged') as (ForgedBallot & { readonly epoch: number }) | undefined;
+  const broadcasts: Message[] = [];
   const slot = drafted?.draft.header.slot;
   const lie = drafted && slot?.index === 0 ? draftWithoutLeader(drafted.draft, context) : null;
   if (lie) {
@@ -74,17 +81,17 @@ function leadAlone(outgoing: readonly AdversarialSend[], context: AttackContext)
     const tally = new AttestationTally(manifest, suite, header);
     forged = { epoch: header.epoch, view: header.slot.view, header, tally };
     memory.set('forged', forged);
-    said.push(signedDraft(lie, context));
+    broadcasts.push(signDraft(lie, context));
   }
   if (!forged || forged.epoch !== context.bank.chain.epoch) return outgoing;
   if (heard?.type === 'vote' && input.type === 'message' && heard.slot.view === forged.view) {
-    const answer = ballotOn(forged, input.from, heard, context);
-    if (answer) said.push(answer);
+    const answer = countForgedVote(forged, input.from, heard, context);
+    if (answer) broadcasts.push(answer);
   }
   const others = [...manifest.banks.keys()].filter((bank) => bank !== index);
   return [
     ...messages.flatMap(({ send, message }) => (isOfCore(message, forged.view) ? [] : [send])),
-    ...said.flatMap((message) => others.map((to) => ({ to, bytes: context.encode(message) }))),
+    ...broadcasts.flatMap((message) => others.map((to) => ({ to, bytes: context.encode(message) }))),
   ];
 }
 
@@ -119,18 +126,19 @@ export const grindSchedule = defineAdversary({
     'to lead sooner, keeps back its Commitment or its draft where the next order does not please it, or drafts without itself',
   attack: (outgoing, context) => {
     const { memory, random } = context;
-    const way = (memory.get('way') as (typeof WAYS)[number] | undefined) ?? random.pick(WAYS);
-    memory.set('way', way);
-    if (way === 'leads-alone') return leadAlone(outgoing, context);
+    const tactic =
+      (memory.get('way') as (typeof GRINDING_TACTICS)[number] | undefined) ?? random.pick(GRINDING_TACTICS);
+    memory.set('way', tactic);
+    if (tactic === 'leads-alone') return leadWithoutOwnInput(outgoing, context);
     return outgoing.filter(({ bytes }) => {
       const message = context.decode(bytes);
-      if (way === 'keeps' && message.type === 'draft') {
+      if (tactic === 'keeps' && message.type === 'draft') {
         const { opening, slot } = message.draft.header;
-        return pleases(context, opening, slot.view);
+        return favorsAccomplice(context, opening, slot.view);
       }
-      if (way === 'hoards' && message.type === 'commitment') {
-        const { heard } = context;
-        return heard?.type !== 'open' || pleases(context, heard.proof, heard.view);
+      if (tactic === 'hoards' && message.type === 'commitment') {
+        const { received: heard } = context;
+        return heard?.type !== 'open' || favorsAccomplice(context, heard.proof, heard.view);
       }
       return true;
     });

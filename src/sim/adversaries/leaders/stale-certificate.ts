@@ -7,26 +7,30 @@ import type { Message } from '../../../protocol/wire/messages.js';
 import { type AdversarialSend, type AttackContext, defineAdversary } from '../strategy/adversary.js';
 
 /** What an attack remembers of earlier views: the first of each. */
-interface Old {
+interface OldCertificates {
   readonly certificates: Certificate[];
   readonly justifications: TimeoutCertificate[];
 }
 
 /** Certificates that are remembered, at most. */
-const MOST = 16;
+const MAX_OLD_CERTIFICATES = 16;
 
-function remember({ memory, heard }: AttackContext): Old {
-  const old = (memory.get('old') as Old | undefined) ?? { certificates: [], justifications: [] };
+function collectCertificates({ memory, received: heard }: AttackContext): OldCertificates {
+  const old = (memory.get('old') as OldCertificates | undefined) ?? { certificates: [], justifications: [] };
   memory.set('old', old);
-  if (heard?.type === 'certificate' && old.certificates.length < MOST)
+  if (heard?.type === 'certificate' && old.certificates.length < MAX_OLD_CERTIFICATES)
     old.certificates.push(heard.certificate);
   const shown = heard?.type === 'open' || heard?.type === 'timeout' ? heard.justification : null;
-  if (shown && old.justifications.length < MOST) old.justifications.push(shown);
+  if (shown && old.justifications.length < MAX_OLD_CERTIFICATES) old.justifications.push(shown);
   return old;
 }
 
 /** The message with what it shows replaced by something older, or by nothing. */
-function outdated(message: Message, { certificates, justifications }: Old, context: AttackContext): Message {
+function withOldCertificate(
+  message: Message,
+  { certificates, justifications }: OldCertificates,
+  context: AttackContext,
+): Message {
   const { random, sign } = context;
   if (message.type === 'timeout') {
     const certificate = random.pick([null, ...certificates.filter(({ phase }) => phase === 'prepare')]);
@@ -41,7 +45,7 @@ function outdated(message: Message, { certificates, justifications }: Old, conte
 }
 
 /** The second phase without its votes: what prepared a value, shown as if it had decided it. */
-const promoted = (certificate: Certificate): Message => ({
+const relabelAsCommit = (certificate: Certificate): Message => ({
   type: 'certificate',
   certificate: { ...certificate, phase: 'commit', attested: false },
 });
@@ -52,10 +56,10 @@ export const staleCertificate = defineAdversary({
     'reports old certificates or none, opens views with old ones, and shows prepared values as decided',
   attack: (outgoing, context) => {
     const { random, manifest, index } = context;
-    const old = remember(context);
+    const old = collectCertificates(context);
     const sent = outgoing.map((send) => {
       const message = context.decode(send.bytes);
-      const other = outdated(message, old, context);
+      const other = withOldCertificate(message, old, context);
       return other === message ? send : { ...send, bytes: context.encode(other) };
     });
     const extra: AdversarialSend[] = [];
@@ -63,7 +67,7 @@ export const staleCertificate = defineAdversary({
     if (to !== index && old.certificates.length > 0) {
       const certificate = random.pick(old.certificates);
       const shown = random.chance(0.5)
-        ? promoted(certificate)
+        ? relabelAsCommit(certificate)
         : ({ type: 'certificate', certificate } as const);
       extra.push({ to, bytes: context.encode(shown) });
     }

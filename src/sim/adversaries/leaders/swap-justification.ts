@@ -5,16 +5,16 @@ import type { MessageOf } from '../../../protocol/wire/messages.js';
 import { type AdversarialSend, type AttackContext, defineAdversary } from '../strategy/adversary.js';
 
 /** What it keeps to itself of a view that it led. */
-interface Secret {
+interface HiddenView {
   readonly draft: MessageOf<'draft'>;
   readonly timeouts: TimeoutCollector;
   prepared: Certificate | null;
 }
 
 /** The next leader's Open beside a proof that demands the secret value, for all: it may come before the true one. */
-function swapped(
+function forwardWithHiddenLock(
   open: MessageOf<'open'>,
-  { draft, timeouts, prepared }: Secret,
+  { draft, timeouts, prepared }: HiddenView,
   context: AttackContext,
 ): AdversarialSend[] {
   const { manifest, index, sign, encode } = context;
@@ -36,12 +36,12 @@ export const swapJustification = defineAdversary({
   description:
     'as leader keeps its prepare certificate secret, then passes on the next Open with timeouts that show it',
   attack: (outgoing, context) => {
-    const { memory, manifest, suite, bank, index, heard, input, decode } = context;
+    const { memory, manifest, suite, bank, index, received: heard, input, decode } = context;
     const name = `secret/${bank.chain.epoch}`;
-    let secret = memory.get(name) as Secret | undefined;
+    let secret = memory.get(name) as HiddenView | undefined;
     if (secret?.prepared) {
       if (heard?.type === 'timeout' && input.type === 'message') secret.timeouts.add(input.from, heard);
-      return heard?.type === 'open' ? swapped(heard, secret, context) : [];
+      return heard?.type === 'open' ? forwardWithHiddenLock(heard, secret, context) : [];
     }
     return outgoing.filter(({ bytes }) => {
       const message = decode(bytes);

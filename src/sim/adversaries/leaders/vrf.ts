@@ -1,23 +1,23 @@
 import { openStatement } from '../../../protocol/wire/requests.js';
 import { type AttackContext, defineAdversary } from '../strategy/adversary.js';
-import { altered } from '../strategy/forgery.js';
+import { flipBit } from '../strategy/forgery.js';
 
 /** The order of edwards25519's subgroup, little-endian: added to s it would make a second proof, were s not below it. */
-const ORDER = 2n ** 252n + 27742317777372353535851937790883648493n;
+const EDWARDS_ORDER = 2n ** 252n + 27742317777372353535851937790883648493n;
 
 /** Another proof for the same output, if a verifier takes an s that is not reduced. */
 function unreduced(proof: Uint8Array): Uint8Array {
   const forged = proof.slice();
   let s = 0n;
   for (let i = 79; i >= 48; i--) s = (s << 8n) | BigInt(proof[i]!);
-  for (let i = 48, rest = s + ORDER; i < 80; i++, rest >>= 8n) forged[i] = Number(rest & 255n);
+  for (let i = 48, rest = s + EDWARDS_ORDER; i < 80; i++, rest >>= 8n) forged[i] = Number(rest & 255n);
   return forged;
 }
 
 /** A proof that does not hold: altered, not reduced, or good for another input. */
-function forgedProof(proof: Uint8Array, { random, suite, secrets }: AttackContext): Uint8Array {
+function forgeVrfProof(proof: Uint8Array, { random, suite, secrets }: AttackContext): Uint8Array {
   const forge = random.pick([
-    () => altered(proof),
+    () => flipBit(proof),
     () => unreduced(proof),
     () => suite.vrf.prove(secrets.vrf, random.bytes(32)),
     () => random.bytes(proof.length),
@@ -45,7 +45,7 @@ export const forgeVrf = defineAdversary({
       const { proof, saltProof } = once(context, place, () => ({
         proof: message.proof,
         saltProof: message.saltProof,
-        [which]: forgedProof(message[which], context),
+        [which]: forgeVrfProof(message[which], context),
       }));
       const open = { ...message, proof, saltProof };
       return { ...send, bytes: context.encode({ ...open, signature: context.sign(openStatement(open)) }) };

@@ -2,9 +2,9 @@ import type { Effects, Input } from '../../../protocol/wire/effects.js';
 import { defineAdversary } from '../strategy/adversary.js';
 
 /** Inputs between two losses of memory, at most. */
-const LONGEST_MEMORY = 20;
+const MAX_INPUTS_BETWEEN_RESTARTS = 20;
 /** Losses of memory, at most: among liars each would be the occasion of another one's. */
-const MOST_LOSSES = 20;
+const MAX_RESTARTS = 20;
 
 const both = (first: Effects, second: Effects): Effects => ({
   persist: [...first.persist, ...second.persist],
@@ -21,13 +21,14 @@ export const amnesia = defineAdversary({
     let current = bank;
     let started: Input | null = null;
     let losses = 0;
-    let left = 1 + random.int(LONGEST_MEMORY);
+    let left = 1 + random.int(MAX_INPUTS_BETWEEN_RESTARTS);
     return {
       step: (input) => {
         if (input.type === 'start') started = input;
-        if (!started || started === input || losses === MOST_LOSSES || --left > 0) return current.step(input);
+        if (!started || started === input || losses === MAX_RESTARTS || --left > 0)
+          return current.step(input);
         losses++;
-        left = 1 + random.int(LONGEST_MEMORY);
+        left = 1 + random.int(MAX_INPUTS_BETWEEN_RESTARTS);
         current = create({ chain: current.chain });
         return both(current.step(started), current.step(input));
       },

@@ -3,34 +3,34 @@ import { type SealedEpoch, sealedEpochCodec } from '../../../protocol/seal/seale
 import type { MessageOf } from '../../../protocol/wire/messages.js';
 import { PAGE_EPOCHS } from '../../../protocol/wire/requests.js';
 import { type AttackContext, defineAdversary } from '../strategy/adversary.js';
-import { altered } from '../strategy/forgery.js';
+import { flipBit } from '../strategy/forgery.js';
 
 type History = MessageOf<'history'>;
-type Lie = (history: History, context: AttackContext) => History;
+type HistoryLie = (history: History, context: AttackContext) => History;
 
 /** An answer whose last epoch is changed: nothing in it comes after that could contradict. */
-const altering =
-  (change: (epoch: Uint8Array, context: AttackContext) => Uint8Array): Lie =>
+const alterLastEpoch =
+  (change: (epoch: Uint8Array, context: AttackContext) => Uint8Array): HistoryLie =>
   (history, context) => ({
     ...history,
     epochs: history.epochs.with(-1, change(history.epochs.at(-1)!, context)),
   });
 
 /** The epoch with something else in it, under the signatures that it had. */
-const resealed = (change: (epoch: SealedEpoch) => SealedEpoch): Lie =>
-  altering((bytes, { manifest }) => {
+const alterLastSeal = (change: (epoch: SealedEpoch) => SealedEpoch): HistoryLie =>
+  alterLastEpoch((bytes, { manifest }) => {
     const codec = sealedEpochCodec(manifest.size);
     return encode(codec, change(decode(codec, bytes)));
   });
 
 /** Where there is nothing to tell only these can be told. */
-const OF_NOTHING: readonly Lie[] = [
+const EMPTY_HISTORY_LIES: readonly HistoryLie[] = [
   (history, { random }) => ({ ...history, incarnation: random.bytes(history.incarnation.length) }),
   (history) => ({ ...history, epoch: history.epoch + 1 }),
 ];
 
-const LIES: readonly Lie[] = [
-  ...OF_NOTHING,
+const HISTORY_LIES: readonly HistoryLie[] = [
+  ...EMPTY_HISTORY_LIES,
   (history) => ({ ...history, epochs: [] }),
   (history, { random }) => ({
     ...history,
@@ -38,13 +38,13 @@ const LIES: readonly Lie[] = [
   }),
   (history) => ({ ...history, epochs: [...history.epochs.slice(1), history.epochs[0]!] }),
   (history) => ({ ...history, epochs: [history.epochs[0]!, ...history.epochs].slice(0, PAGE_EPOCHS) }),
-  altering((bytes, { random }) => bytes.subarray(0, random.int(bytes.length))),
-  resealed(({ seal, ...epoch }) => ({ ...epoch, seal: { ...seal, root: altered(seal.root) } })),
+  alterLastEpoch((bytes, { random }) => bytes.subarray(0, random.int(bytes.length))),
+  alterLastSeal(({ seal, ...epoch }) => ({ ...epoch, seal: { ...seal, root: flipBit(seal.root) } })),
   // With another opening, or made in another view, the next leaders would come in another order.
-  resealed(({ seal }) => ({
-    seal: { ...seal, header: { ...seal.header, opening: altered(seal.header.opening) } },
+  alterLastSeal(({ seal }) => ({
+    seal: { ...seal, header: { ...seal.header, opening: flipBit(seal.header.opening) } },
   })),
-  resealed(({ seal }) => {
+  alterLastSeal(({ seal }) => {
     const { view, index } = seal.header.slot;
     return { seal: { ...seal, header: { ...seal.header, slot: { view: view + 1, index } } } };
   }),
@@ -56,7 +56,7 @@ function falseOffer(offer: MessageOf<'pruned'>, { random, manifest }: AttackCont
     .slice(-3)
     .map((chain) =>
       random.chance(0.5)
-        ? { ...chain, parent: altered(chain.parent) }
+        ? { ...chain, parent: flipBit(chain.parent) }
         : { ...chain, owed: chain.owed.map((owed) => owed + 9) },
     );
   const checkpoints = lies.flatMap((chain) => Array(Math.min(manifest.faults + 1, 32)).fill(chain));
@@ -71,7 +71,7 @@ export const falseHistory = defineAdversary({
       const message = context.decode(send.bytes);
       if (message.type === 'pruned') return { ...send, bytes: context.encode(falseOffer(message, context)) };
       if (message.type !== 'history') return send;
-      const lie = context.random.pick(message.epochs.length > 0 ? LIES : OF_NOTHING);
+      const lie = context.random.pick(message.epochs.length > 0 ? HISTORY_LIES : EMPTY_HISTORY_LIES);
       return { ...send, bytes: context.encode(lie(message, context)) };
     }),
 });

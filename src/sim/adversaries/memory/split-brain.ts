@@ -1,22 +1,22 @@
 import { Dataset } from '../../../data/records/dataset.js';
 import type { Effects, Input } from '../../../protocol/wire/effects.js';
-import { type Core, type CoreContext, defineAdversary } from '../strategy/adversary.js';
+import { type ByzantineCore, type CoreContext, defineAdversary } from '../strategy/adversary.js';
 
-const TWIN = 'twin/';
+const TWIN_TIMER_PREFIX = 'twin/';
 /** Chance that the twin has other records than the first instance, so that they cannot commit alike. */
-const OTHER_RECORDS = 0.5;
+const OTHER_RECORDS_CHANCE = 0.5;
 
 /** Who hears which of the two instances, and is heard by it. */
 type Side = 'first' | 'twin' | 'both';
 
-function twins({ bank, create, index, manifest, random }: CoreContext): Core {
+function createTwins({ bank, create, index, manifest, random }: CoreContext): ByzantineCore {
   const twin = create();
   const sides = manifest.banks.map((): Side => random.pick(['first', 'twin', 'first', 'twin', 'both']));
   // Neither instance is alone, whatever was drawn.
   const [one, other] = random.shuffle([...sides.keys()].filter((each) => each !== index));
   if (one !== undefined) sides[one] = 'first';
   if (other !== undefined) sides[other] = 'twin';
-  const differs = random.chance(OTHER_RECORDS);
+  const differs = random.chance(OTHER_RECORDS_CHANCE);
   const idle: Effects = { persist: [], send: [], timers: [], output: [] };
   const steps = {
     first: (input: Input): Effects => {
@@ -24,24 +24,26 @@ function twins({ bank, create, index, manifest, random }: CoreContext): Core {
       return { ...effects, send: effects.send.filter(({ to }) => sides[to] !== 'twin') };
     },
     twin: (input: Input): Effects => {
-      const effects = twin.step(input.type === 'start' && differs ? shortened(input) : input);
+      const effects = twin.step(input.type === 'start' && differs ? withoutFirstRecord(input) : input);
       return {
         ...effects,
         send: effects.send.filter(({ to }) => sides[to] !== 'first'),
-        timers: effects.timers.map(({ id, after }) => ({ id: TWIN + id, after })),
+        timers: effects.timers.map(({ id, after }) => ({ id: TWIN_TIMER_PREFIX + id, after })),
       };
     },
   };
-  const heardBy = (input: Input): Side => {
+  const sideOf = (input: Input): Side => {
     if (input.type === 'message') return sides[input.from]!;
-    if (input.type === 'timer') return input.id.startsWith(TWIN) ? 'twin' : 'first';
+    if (input.type === 'timer') return input.id.startsWith(TWIN_TIMER_PREFIX) ? 'twin' : 'first';
     return 'both';
   };
   return {
     step: (input) => {
-      const side = heardBy(input);
+      const side = sideOf(input);
       const own =
-        input.type === 'timer' && side === 'twin' ? { ...input, id: input.id.slice(TWIN.length) } : input;
+        input.type === 'timer' && side === 'twin'
+          ? { ...input, id: input.id.slice(TWIN_TIMER_PREFIX.length) }
+          : input;
       const first = side === 'twin' ? idle : steps.first(own);
       const second = side === 'first' ? idle : steps.twin(own);
       return {
@@ -54,7 +56,7 @@ function twins({ bank, create, index, manifest, random }: CoreContext): Core {
   };
 }
 
-const shortened = ({ dataset, ...input }: Extract<Input, { type: 'start' }>): Input => ({
+const withoutFirstRecord = ({ dataset, ...input }: Extract<Input, { type: 'start' }>): Input => ({
   ...input,
   dataset: dataset.oprf
     ? Dataset.withOprfOutputs(dataset.store, dataset.rows.slice(1), dataset.oprf)
@@ -68,5 +70,5 @@ const shortened = ({ dataset, ...input }: Extract<Input, { type: 'start' }>): In
 export const splitBrain = defineAdversary({
   name: 'split-brain',
   description: 'runs two instances with one key, each of which follows the protocol with other banks',
-  core: twins,
+  core: createTwins,
 });

@@ -2,9 +2,10 @@ import { messageTypeOf } from '../../../protocol/wire/message-codec.js';
 import { type AdversarialSend, type AttackContext, defineAdversary } from '../strategy/adversary.js';
 
 /** Types of messages there are, and one more that is none. */
-const TYPES = 1 + [...Array(256).keys()].findIndex((tag) => messageTypeOf(Uint8Array.of(tag)) === 'unknown');
+const TYPE_BYTES =
+  1 + [...Array(256).keys()].findIndex((tag) => messageTypeOf(Uint8Array.of(tag)) === 'unknown');
 /** Malformed messages, at most: a simulation has to end. */
-const MOST = 400;
+const MAX_MALFORMED = 400;
 
 /** Bytes that are nearly a message: cut off, too long, or with a bit turned over. */
 function damaged(bytes: Uint8Array, { random }: AttackContext): Uint8Array {
@@ -21,7 +22,7 @@ function noise({ memory, random }: AttackContext): Uint8Array {
   const turn = (memory.get('type') as number | undefined) ?? 0;
   memory.set('type', turn + 1);
   const bytes = random.bytes(1 + random.int(300));
-  bytes[0] = turn % TYPES;
+  bytes[0] = turn % TYPE_BYTES;
   return bytes;
 }
 
@@ -42,6 +43,6 @@ export const badEncoding = defineAdversary({
       return !random.chance(0.1);
     });
     memory.set('malformed', spent + bad.length);
-    return spent < MOST ? [...kept, ...bad] : outgoing;
+    return spent < MAX_MALFORMED ? [...kept, ...bad] : outgoing;
   },
 });

@@ -9,26 +9,26 @@ import { draftDigest, proposalStatement } from '../../../protocol/proposal/draft
 import { resultStatement } from '../../../protocol/seal/seal.js';
 import type { Message } from '../../../protocol/wire/messages.js';
 import { type AdversarialSend, type AttackContext, defineAdversary } from '../strategy/adversary.js';
-import { altered } from '../strategy/forgery.js';
+import { flipBit } from '../strategy/forgery.js';
 
 /** The statement a message signs, altered, with a signature of its own: the other half of an equivocation. */
 function otherVersion(message: Message, context: AttackContext): Message | null {
   const { sign, manifest } = context;
   if (message.type === 'commitment') {
-    const commitment = { ...message.commitment, dataRoot: altered(message.commitment.dataRoot) };
+    const commitment = { ...message.commitment, dataRoot: flipBit(message.commitment.dataRoot) };
     const signature = sign(commitmentStatement(commitment));
     return { ...message, commitment: { ...commitment, signature } };
   }
   if (message.type === 'vote') {
-    const vote = { ...message, value: altered(message.value) };
+    const vote = { ...message, value: flipBit(message.value) };
     return { ...vote, signature: sign(ballotStatement(vote, manifest.size)) };
   }
   if (message.type === 'result') {
-    const result = { ...message, root: altered(message.root) };
+    const result = { ...message, root: flipBit(message.root) };
     return { ...result, signature: sign(resultStatement(result.epoch, result)) };
   }
   if (message.type === 'draft') {
-    const header = { ...message.draft.header, commonRoot: altered(message.draft.header.commonRoot) };
+    const header = { ...message.draft.header, commonRoot: flipBit(message.draft.header.commonRoot) };
     const signature = sign(proposalStatement(header.epoch, header.slot, draftDigest(header)));
     return { ...message, draft: { ...message.draft, header }, signature };
   }
@@ -52,7 +52,7 @@ export const equivocate = defineAdversary({
 });
 
 /** A leader's own vote never travels: this one shows both of its votes to a bank that can see through it. */
-function shownVotes(certificate: Certificate, context: AttackContext): AdversarialSend[] {
+function revealBothVotes(certificate: Certificate, context: AttackContext): AdversarialSend[] {
   const { manifest, index, accomplices, sign, encode } = context;
   const ballot = certifiedBallot(certificate);
   const vote: Message = {
@@ -61,8 +61,8 @@ function shownVotes(certificate: Certificate, context: AttackContext): Adversari
     holdings: null,
     signature: sign(ballotStatement(ballot, manifest.size)),
   };
-  const witness = manifest.banks.findIndex((_, bank) => bank !== index && !accomplices.includes(bank));
-  return [vote, otherVersion(vote, context)!].map((message) => ({ to: witness, bytes: encode(message) }));
+  const observer = manifest.banks.findIndex((_, bank) => bank !== index && !accomplices.includes(bank));
+  return [vote, otherVersion(vote, context)!].map((message) => ({ to: observer, bytes: encode(message) }));
 }
 
 export const doubleVote = defineAdversary({
@@ -76,13 +76,13 @@ export const doubleVote = defineAdversary({
       const other = message.type === 'vote' ? otherVersion(message, context) : null;
       if (!other || message.type !== 'vote') return [send];
       // First under a signature that does not hold: who keeps that one cannot prove the other two.
-      const unsigned = { ...message, signature: altered(message.signature) };
+      const unsigned = { ...message, signature: flipBit(message.signature) };
       return [unsigned, message, other].map((each) => ({ ...send, bytes: context.encode(each) }));
     });
     const leads =
       led?.type === 'certificate' &&
       leaderOf(context.bank.chain, led.certificate.slot.view) === context.index;
-    return leads ? [...shownVotes(led.certificate, context), ...votes] : votes;
+    return leads ? [...revealBothVotes(led.certificate, context), ...votes] : votes;
   },
 });
 
@@ -91,11 +91,11 @@ export const confide = defineAdversary({
   name: 'confide',
   description: 'contradicts itself once an epoch, and shows the proof of it to one bank alone',
   attack: (outgoing, context) => {
-    const { bank, heard, memory, index, manifest, accomplices, random, sign, encode } = context;
+    const { bank, received: heard, memory, index, manifest, accomplices, random, sign, encode } = context;
     const { epoch } = bank.chain;
     if (memory.get('confided') === epoch || heard?.type !== 'certificate') return outgoing;
     memory.set('confided', epoch);
-    const testimony = () => {
+    const signRandomCommit = () => {
       const statement = {
         type: 'commit',
         epoch,
@@ -107,8 +107,8 @@ export const confide = defineAdversary({
     const evidence = {
       kind: 'equivocation',
       accused: index,
-      first: testimony(),
-      second: testimony(),
+      first: signRandomCommit(),
+      second: signRandomCommit(),
     } as const;
     const honest = [...manifest.banks.keys()].filter((each) => !accomplices.includes(each));
     return [...outgoing, { to: random.pick(honest), bytes: encode({ type: 'evidence', evidence }) }];

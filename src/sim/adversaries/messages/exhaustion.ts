@@ -6,7 +6,7 @@ import { missingStatement, wantStatement } from '../../../protocol/wire/requests
 import { type AdversarialSend, type AttackContext, defineAdversary } from '../strategy/adversary.js';
 
 /** Views for which slices are sent before anything is dealt in them: that of the epoch's beginning and two more. */
-const VIEWS = 3;
+const FLOODED_VIEWS = 3;
 
 /** What nobody can check before the draft of its slot is known: whoever keeps it all has its memory filled. */
 export const earlySlicesFlood = defineAdversary({
@@ -14,13 +14,13 @@ export const earlySlicesFlood = defineAdversary({
   description:
     'sends slices as long as any can be for every slot of three views before there is a draft of it',
   attack: (outgoing, context) => {
-    const { bank, heard, memory, manifest, index, encode } = context;
+    const { bank, received: heard, memory, manifest, index, encode } = context;
     const { epoch } = bank.chain;
     if (heard?.type !== 'open' || memory.get('flooded') === epoch) return outgoing;
     memory.set('flooded', epoch);
     const fragment = new Uint8Array(maxFragment(manifest.size));
     const more: AdversarialSend[] = [];
-    for (let view = 0; view < VIEWS; view++)
+    for (let view = 0; view < FLOODED_VIEWS; view++)
       for (let slot = 0; slot <= lastSlotIndex(manifest.faults); slot++) {
         const bytes = encode({
           type: 'slices',
@@ -42,7 +42,7 @@ export const earlySlicesFlood = defineAdversary({
 });
 
 /** Requests of one kind to one bank in an epoch. */
-const REQUESTS = 40;
+const BEGGAR_REQUESTS = 40;
 
 /** Asks for what others give who have it: all of it costs next to nothing to ask for. */
 export const beggar = defineAdversary({
@@ -50,7 +50,7 @@ export const beggar = defineAdversary({
   description:
     'asks every bank forty times for each of the draft, the slices, the seal and the history; otherwise honest',
   attack: (outgoing, context) => {
-    const { bank, heard, memory } = context;
+    const { bank, received: heard, memory } = context;
     const { epoch } = bank.chain;
     const decided =
       heard?.type === 'certificate' || heard?.type === 'release' || heard?.type === 'cosigned'
@@ -62,11 +62,11 @@ export const beggar = defineAdversary({
     const name = `begged/${epoch}/${sealed}`;
     if (!value || memory.has(name)) return outgoing;
     memory.set(name, true);
-    return [...outgoing, ...requestsFor(value, context)];
+    return [...outgoing, ...beggarRequests(value, context)];
   },
 });
 
-function requestsFor(value: Uint8Array, context: AttackContext): AdversarialSend[] {
+function beggarRequests(value: Uint8Array, context: AttackContext): AdversarialSend[] {
   const { bank, manifest, index, encode, sign } = context;
   const { epoch } = bank.chain;
   const draft = { epoch, value };
@@ -80,6 +80,6 @@ function requestsFor(value: Uint8Array, context: AttackContext): AdversarialSend
   const requests = messages.map((message) => encode(message));
   const others = [...manifest.banks.keys()].filter((to) => to !== index);
   return others.flatMap((to) =>
-    requests.flatMap((bytes) => Array.from({ length: REQUESTS }, () => ({ to, bytes }))),
+    requests.flatMap((bytes) => Array.from({ length: BEGGAR_REQUESTS }, () => ({ to, bytes }))),
   );
 }

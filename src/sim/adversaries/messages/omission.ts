@@ -6,7 +6,7 @@ import { defineAdversary } from '../strategy/adversary.js';
 export const silent = defineAdversary({
   name: 'silent',
   description: 'sends nothing at all',
-  tags: (_, { cancel }) => {
+  oprf: (_, { cancel }) => {
     cancel();
     return [];
   },
@@ -42,22 +42,22 @@ export const withholdSlices = defineAdversary({
 });
 
 /** Δ after which a bank that catches up asks another one, at most: an answer just before is listened to. */
-const HEARD = 3.5;
+const DRIP_DELTAS = 3.5;
 /** Says that it is in nine records; no sum of nine is of such bytes. */
-const SYMBOL_OF_NO_SET = Uint8Array.of(9, ...new Uint8Array(MIN_SYMBOL_LENGTH - 1).fill(7));
+const INVALID_SYMBOL = Uint8Array.of(9, ...new Uint8Array(MIN_SYMBOL_LENGTH - 1).fill(7));
 
 /** Keeps a bank that was left out busy for as long as others are there to help it. */
 export const drip = defineAdversary({
   name: 'drip',
   description:
     'gives a bank that catches up symbols of no records, and no records, just before it would ask another bank',
-  attack: (outgoing, { decode, encode, heard, manifest }) =>
+  attack: (outgoing, { decode, encode, received: heard, manifest }) =>
     outgoing.flatMap((send) => {
       const message = decode(send.bytes);
       if (message.type === 'records') return [];
       if (message.type !== 'common' || heard?.type !== 'compare') return [send];
-      const symbols = joinBytes(Array.from({ length: heard.count }, () => SYMBOL_OF_NO_SET));
-      const after = HEARD * manifest.parameters.delta;
+      const symbols = joinBytes(Array.from({ length: heard.count }, () => INVALID_SYMBOL));
+      const after = DRIP_DELTAS * manifest.parameters.delta;
       return [{ to: send.to, bytes: encode({ ...message, listed: false, symbols }), after }];
     }),
 });

@@ -19,7 +19,7 @@ export const privateVote = defineAdversary({
 });
 
 /** Times that it shows a certificate to each bank. */
-const COPIES = 100;
+const CERTIFICATE_COPIES = 100;
 
 /** Who answered each copy with its vote to all would send n times what the liar does. */
 export const certificateEcho = defineAdversary({
@@ -27,7 +27,9 @@ export const certificateEcho = defineAdversary({
   description: 'sends every certificate a hundred times, so that it be answered as often',
   attack: (outgoing) =>
     outgoing.flatMap((send) =>
-      messageTypeOf(send.bytes) === 'certificate' ? Array.from({ length: COPIES }, () => send) : [send],
+      messageTypeOf(send.bytes) === 'certificate'
+        ? Array.from({ length: CERTIFICATE_COPIES }, () => send)
+        : [send],
     ),
 });
 

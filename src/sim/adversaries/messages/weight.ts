@@ -13,14 +13,14 @@ import {
   sketchStatement,
 } from '../../../protocol/wire/requests.js';
 import { type AdversarialSend, type AttackContext, defineAdversary } from '../strategy/adversary.js';
-import { dealFrom, draftsSeen, ownData, readAs, redealing } from '../strategy/redealing.js';
+import { dealFrom, decodeDraft, ownData, replaceDealing, trackDrafts } from '../strategy/redealing.js';
 
 // What costs its sender something once, and others several times over, if they pass it on or answer it in kind.
 
 /** Versions that a made-up dealing claims to open: its payload may then be as long as a few hundred kilobytes. */
-const CLAIMS = 4096;
+const JUNK_CLAIMS = 4096;
 /** Bytes of that payload, at most. */
-const JUNK = 300_000;
+const JUNK_BYTES = 300_000;
 
 /** A dealing that nobody asked for opens to junk: who deals it can prove that, and choose how much the proof weighs. */
 export const heavyProof = defineAdversary({
@@ -35,11 +35,11 @@ export const heavyProof = defineAdversary({
     memory.set('proven', epoch);
     const { commitment } = first.message;
     const key = new Uint8Array(32);
-    const items = Array.from({ length: CLAIMS }, (_, i) => new Uint8Array(24).fill(i & 255));
+    const items = Array.from({ length: JUNK_CLAIMS }, (_, i) => new Uint8Array(24).fill(i & 255));
     const place = { epoch, slot: { view: 0, index: 0 }, dealer: index, draft: key };
     const claimed = { ...place, claims: claimsDigest(key, items) };
     const binding = dealingContext(manifest, claimed, commitment.dataRoot);
-    const payload = new Uint8Array(Math.min(JUNK, payloadLimit(manifest, CLAIMS)));
+    const payload = new Uint8Array(Math.min(JUNK_BYTES, payloadLimit(manifest, JUNK_CLAIMS)));
     const shape = dealingShape(manifest);
     const junk = deal({ ...shape, payload, context: binding, entropy: key });
     const header = { ...claimed, dealing: junk.header, statistics: null };
@@ -52,16 +52,16 @@ export const heavyProof = defineAdversary({
 });
 
 /** Bytes of the fragments that are signed in place of the true ones. */
-const LONG_FRAGMENT = 1 << 18;
+const LONG_FRAGMENT_BYTES = 1 << 18;
 
 /** A bad slice is proven by its dealer's signature over it: the proof would have to show all of it. */
 export const heavySlices = defineAdversary({
   name: 'heavy-slices',
   description:
     'signs slices with fragments that are long and wrong, so that the proof of it would be long as well',
-  attack: redealing((read, context) => {
+  attack: replaceDealing((read, context) => {
     const { header, parcels } = dealFrom(ownData(context), read, context);
-    const fragment = new Uint8Array(Math.min(LONG_FRAGMENT, maxFragment(context.manifest.size)));
+    const fragment = new Uint8Array(Math.min(LONG_FRAGMENT_BYTES, maxFragment(context.manifest.size)));
     return (receiver) => {
       const { slice, share } = parcels[receiver]!;
       return { header, parcel: { slice: slice && { ...slice, fragment }, share } };
@@ -70,15 +70,15 @@ export const heavySlices = defineAdversary({
 });
 
 /** Symbols of its sketch that a bank sends where hardly any are asked for. */
-const MANY = 1 << 12;
+const EXCESS_SYMBOLS = 1 << 12;
 
 /** An amendment is refused with, comes with the next draft and is shown again: every byte of it is sent some 4n times. */
-export const paddedAmendment = defineAdversary({
-  name: 'padded-amendment',
+export const paddedInclusionRequest = defineAdversary({
+  name: 'padded-inclusion-request',
   description:
     'holds its Commitment back, and then says with thousands of symbols too many what the draft lacks without it',
   attack: (outgoing, context) => {
-    const drafts = draftsSeen(outgoing, context);
+    const drafts = trackDrafts(outgoing, context);
     return outgoing.flatMap((send) => {
       const message = context.decode(send.bytes);
       if (message.type === 'commitment') return [];
@@ -87,10 +87,10 @@ export const paddedAmendment = defineAdversary({
       const draft = [...drafts.values()].find(
         ({ header }) => header.epoch === epoch && compareSlots(header.slot, slot) === 0,
       );
-      const read = draft && readAs(context, draft);
+      const read = draft && decodeDraft(context, draft);
       if (!read) return [send];
       const { sketch } = ownData(context).keyed(read.opened.key);
-      const padded = { ...message, symbols: sketch.symbols(0, MANY) };
+      const padded = { ...message, symbols: sketch.symbols(0, EXCESS_SYMBOLS) };
       const signature = context.sign(amendmentStatement(padded));
       return [{ ...send, bytes: context.encode({ ...padded, signature }) }];
     });
@@ -102,14 +102,14 @@ export const longSketch = defineAdversary({
   name: 'long-sketch',
   description: 'sends thousands of symbols with its Commitment, of which the last ones are of no records',
   attack: (outgoing, context) => {
-    const { heard, manifest, suite, bank } = context;
+    const { received: heard, manifest, suite, bank } = context;
     if (heard?.type !== 'open') return outgoing;
     const place = { manifest, suite, chain: bank.chain };
     const opened = openedBy(place, heard.view, heard.proof, heard.saltProof);
     return outgoing.map((send) => {
       const message = context.decode(send.bytes);
       if (message.type !== 'commitment' || !opened) return send;
-      const symbols = ownData(context).keyed(opened.key).sketch.symbols(0, MANY);
+      const symbols = ownData(context).keyed(opened.key).sketch.symbols(0, EXCESS_SYMBOLS);
       symbols.fill(7, symbols.length - 20);
       const part = { ...message.sketch, symbols };
       const sketch = { ...part, signature: context.sign(sketchStatement(part)) };
@@ -119,9 +119,9 @@ export const longSketch = defineAdversary({
 });
 
 /** What a straggler never says: with any of it the others would take it in. */
-const UNSAID: ReadonlySet<string> = new Set(['commitment', 'amendment']);
+const INCLUSION_MESSAGES: ReadonlySet<string> = new Set(['commitment', 'amendment']);
 /** Requests of each kind to each bank. */
-const REQUESTS = 12;
+const STRAGGLER_REQUESTS = 12;
 
 /** Who is left out may ask for all that the inputs agree on: to ask costs next to nothing. */
 export const straggler = defineAdversary({
@@ -129,34 +129,34 @@ export const straggler = defineAdversary({
   description:
     'keeps out of every draft, and then asks each input again and again for all that they have in common',
   attack: (outgoing, context) => {
-    const { heard, memory, manifest, index, bank, decode } = context;
-    const drafts = draftsSeen(outgoing, context);
-    const kept = outgoing.filter(({ bytes }) => !UNSAID.has(decode(bytes).type));
+    const { received: heard, memory, manifest, index, bank, decode } = context;
+    const drafts = trackDrafts(outgoing, context);
+    const kept = outgoing.filter(({ bytes }) => !INCLUSION_MESSAGES.has(decode(bytes).type));
     const decided = heard?.type === 'certificate' || heard?.type === 'release' ? heard.certificate : null;
     const draft = [...drafts.values()].at(-1);
     if (decided?.phase !== 'commit' || !draft || memory.get('strayed') === bank.chain.epoch) return kept;
     memory.set('strayed', bank.chain.epoch);
-    const requests = requestsFor(decided.value, draft, context);
+    const requests = stragglerRequests(decided.value, draft, context);
     // The commit certificate comes to others a moment later than to this bank.
     const after = manifest.parameters.delta;
     const others = [...manifest.banks.keys()].filter((to) => to !== index);
     return [
       ...kept,
       ...others.flatMap((to) =>
-        requests.flatMap((bytes) => Array.from({ length: REQUESTS }, () => ({ to, bytes, after }))),
+        requests.flatMap((bytes) => Array.from({ length: STRAGGLER_REQUESTS }, () => ({ to, bytes, after }))),
       ),
     ];
   },
 });
 
-function requestsFor(
+function stragglerRequests(
   value: Uint8Array,
   draft: MessageOf<'draft'>['draft'],
   context: AttackContext,
 ): AdversarialSend['bytes'][] {
   const { manifest, bank, encode, sign } = context;
   const { epoch } = bank.chain;
-  const read = readAs(context, draft);
+  const read = decodeDraft(context, draft);
   if (!read) return []; // the last draft seen is of the epoch before
   const { key, held } = ownData(context).keyed(read.opened.key);
   const compare = { epoch, value, from: 0, count: 4 * manifest.parameters.maxDifferences };

@@ -2,17 +2,17 @@ import { joinBytes } from '../../../crypto/encoding/bytes.js';
 import { blindEvaluate } from '../../../crypto/oprf/proof.js';
 import { ELEMENT_LENGTH, ORDER, unpack } from '../../../crypto/oprf/ristretto.js';
 import { TAG_REFUSALS, type TagBody } from '../../../protocol/oprf/messages.js';
-import { tagBodyOf } from '../../network/message-reader.js';
+import { oprfBodyOf } from '../../network/message-reader.js';
 import { defineAdversary } from '../strategy/adversary.js';
-import type { TagAttack, TagAttackContext } from '../strategy/tag-attack.js';
+import type { OprfAttack, OprfAttackContext } from '../strategy/tag-attack.js';
 
 type Answer = Extract<TagBody, { type: 'answer' }>;
 
 /** In Δ: longer than a client waits before it asks again. */
-const SLOW = 6;
+const SLOW_ANSWER_DELTAS = 6;
 
 /** What a server says in place of its answer to these elements; null for nothing, for now. */
-const LIES = {
+const SERVER_LIES = {
   /** One element is off, and another by as much the other way: their plain sum is right. */
   'wrong evaluation': (answer, _, { group, random }) => {
     const elements = unpack(answer.evaluated, 'evaluated');
@@ -30,7 +30,7 @@ const LIES = {
   }),
   'no proof': (answer) => ({ ...answer, proof: new Uint8Array(0) }),
   slow: (answer, _, { later, sign }) => {
-    later(SLOW, () => [{ to: answer.client, bytes: sign(answer) }]);
+    later(SLOW_ANSWER_DELTAS, () => [{ to: answer.client, bytes: sign(answer) }]);
     return null;
   },
   /** A true answer for one element, as if the budget ended there. */
@@ -47,31 +47,33 @@ const LIES = {
   }),
 } satisfies Record<
   string,
-  (answer: Answer, blinded: Uint8Array, context: TagAttackContext) => TagBody | null
+  (answer: Answer, blinded: Uint8Array, context: OprfAttackContext) => TagBody | null
 >;
 
 /** How a server may lie. */
-export type ServerLie = keyof typeof LIES;
+export type ServerLie = keyof typeof SERVER_LIES;
 
 /** A server that changes its answers to honest banks. */
-export const answering =
-  (lie: (answer: Answer, blinded: Uint8Array, context: TagAttackContext) => TagBody | null): TagAttack =>
+export const alterAnswers =
+  (lie: (answer: Answer, blinded: Uint8Array, context: OprfAttackContext) => TagBody | null): OprfAttack =>
   (outgoing, context) =>
     outgoing.flatMap((send) => {
-      const { heard, shares, sign } = context;
-      const answer = tagBodyOf(send.bytes);
+      const { received: heard, shares, sign } = context;
+      const answer = oprfBodyOf(send.bytes);
       if (answer?.type !== 'answer' || heard?.type !== 'request' || shares.has(send.to)) return [send];
-      const said = lie(answer, heard.blinded, context);
-      return said ? [{ to: send.to, bytes: sign(said) }] : [];
+      const reply = lie(answer, heard.blinded, context);
+      return reply ? [{ to: send.to, bytes: sign(reply) }] : [];
     });
 
 /** A server that tells one of these lies in place of each answer. */
-export const serving = (lies: readonly ServerLie[]): TagAttack =>
-  answering((answer, blinded, context) => LIES[context.random.pick(lies)](answer, blinded, context));
+export const tellServerLies = (lies: readonly ServerLie[]): OprfAttack =>
+  alterAnswers((answer, blinded, context) =>
+    SERVER_LIES[context.random.pick(lies)](answer, blinded, context),
+  );
 
 /** Wants honest banks to have false tags, or none. */
 export const badServer = defineAdversary({
   name: 'bad-server',
   description: 'with tags: evaluates wrongly, without proof, late or in part, or refuses for a false reason',
-  tags: serving(Object.keys(LIES) as ServerLie[]),
+  oprf: tellServerLies(Object.keys(SERVER_LIES) as ServerLie[]),
 });

@@ -4,13 +4,13 @@ import { decodeScalar } from '../../../crypto/oprf/ristretto.js';
 import { witnessOf } from '../../../crypto/oprf/voprf.js';
 import { OPRF_ELEMENT_LENGTH } from '../../../data/oprf/wire-record.js';
 import { defineAdversary } from '../strategy/adversary.js';
-import { answering } from './bad-server.js';
-import { honestServers, requestTo } from './requests.js';
+import { alterAnswers } from './bad-server.js';
+import { honestServers, signRequest } from './requests.js';
 
 /** Under a founding manifest, where there was no key before: that of some other consortium. */
 const FOREIGN_KEY = 7n;
 
-const withOldShare = answering((answer, blinded, { group, former }) => ({
+const withOldShare = alterAnswers((answer, blinded, { group, former }) => ({
   ...answer,
   ...blindEvaluate(group, former ? decodeScalar(former.share) : FOREIGN_KEY, blinded),
 }));
@@ -20,16 +20,16 @@ export const oldKey = defineAdversary({
   name: 'old-key',
   description:
     'with tags: serves with its former share, asks under the former key, and brings tags of that key',
-  tags: (outgoing, context) => {
-    if (!context.begins) return withOldShare(outgoing, context);
-    const { book, former, group, manifest, random, pretend } = context;
+  oprf: (outgoing, context) => {
+    if (!context.isFirstStep) return withOldShare(outgoing, context);
+    const { dataset: book, former, group, manifest, random, forgeElement: pretend } = context;
     for (const entry of book.entries.filter(() => random.chance(0.5)))
       for (const digest of [entry.keyDigest, entry.digest]) {
-        const witness = former ? former.cache.get(digest) : witnessOf(group, FOREIGN_KEY, digest);
-        if (witness) pretend(digest, witness);
+        const element = former ? former.cache.get(digest) : witnessOf(group, FOREIGN_KEY, digest);
+        if (element) pretend(digest, element);
       }
     const version = manifest.guessing!.version - 1;
-    return [...honestServers(context).map((to) => requestTo(to, context, { version })), ...outgoing];
+    return [...honestServers(context).map((to) => signRequest(to, context, { version })), ...outgoing];
   },
 });
 
@@ -37,11 +37,11 @@ export const oldKey = defineAdversary({
 const [FALSE_KEYS, FALSE_RECORDS] = [0.15, 0.4];
 
 /** Nobody can check a witness alone: what is made up must be one more version of liars, and no more. */
-export const falseWitness = defineAdversary({
-  name: 'false-witness',
+export const falseOprfElement = defineAdversary({
+  name: 'false-oprf-element',
   description:
     'with tags: its likes commit to true records under the same made-up witnesses, and spoil those that they hand out',
-  tags: (outgoing, { begins, book, common, pretend }) => {
+  oprf: (outgoing, { isFirstStep: begins, dataset: book, sharedRandom: common, forgeElement: pretend }) => {
     const makeUp = (digest: Uint8Array, share: number): void => {
       const choice = common.fork(toHex(digest));
       if (choice.chance(share)) pretend(digest, choice.bytes(OPRF_ELEMENT_LENGTH));

@@ -8,14 +8,14 @@ import { encodeRecord, recordDigest } from '../../../data/records/record.js';
 import { batchId, isTagRequest, TAG_BATCH, type TagBody } from '../../../protocol/oprf/messages.js';
 import { falsifyRecord, restateField } from '../../datasets/falsify.js';
 import { defineAdversary } from '../strategy/adversary.js';
-import type { TagAttack, TagAttackContext, TagSend } from '../strategy/tag-attack.js';
-import { honestServers, requestTo } from './requests.js';
+import type { OprfAttack, OprfAttackContext, OprfSend } from '../strategy/tag-attack.js';
+import { honestServers, signRequest } from './requests.js';
 
 /** What guessers want to know. */
-export interface Curiosity {
+export interface GuessingGoal {
   /** Digests, the most wanted first. Those that are bought already are passed over. */
-  readonly guesses: (context: TagAttackContext) => Iterable<Uint8Array>;
-  readonly onBought?: (digest: Uint8Array, witness: Uint8Array) => void;
+  readonly guesses: (context: OprfAttackContext) => Iterable<Uint8Array>;
+  readonly onEvaluated?: (digest: Uint8Array, witness: Uint8Array) => void;
 }
 
 interface Guess {
@@ -26,7 +26,7 @@ interface Guess {
 }
 
 /** Evaluations that a guesser asks of a server in a round at most, so that a run with a vast budget ends. */
-const MOST_ASKED = 2 ** 14;
+const MAX_EVALUATIONS = 2 ** 14;
 /** In Δ: when guessers ask for what they have no reply to, and when for more than is theirs; the last after most restarts. */
 const [ASKING, OVERDRAWING] = [
   [1, 9, 70],
@@ -34,10 +34,10 @@ const [ASKING, OVERDRAWING] = [
 ];
 
 /** The guessers of one round, who act as one. */
-class Ring {
-  readonly members: TagAttackContext[] = [];
+class GuessingCoalition {
+  readonly members: OprfAttackContext[] = [];
   /** By client, server and batch. */
-  readonly #open = new Map<string, { client: number; send: TagSend; guesses: readonly Guess[] }>();
+  readonly #open = new Map<string, { client: number; send: OprfSend; guesses: readonly Guess[] }>();
   readonly #wanted: Iterator<Uint8Array>;
   /** Digests (hex) that are bought, and those that are asked for too. */
   readonly #known: Set<string>;
@@ -48,28 +48,28 @@ class Ring {
   #isPlanned = false;
 
   constructor(
-    context: TagAttackContext,
-    private readonly curiosity: Curiosity,
+    context: OprfAttackContext,
+    private readonly goal: GuessingGoal,
   ) {
     const { manifest, memory, former, shares } = context;
     const { budget, allowance, commitments } = manifest.guessing!;
     const isDrawn = memory.has('bought') || (former && equalBytes(former.cache.publicKey, commitments[0]!));
-    this.#credit = Math.min(MOST_ASKED, budget + (isDrawn ? 0 : allowance));
+    this.#credit = Math.min(MAX_EVALUATIONS, budget + (isDrawn ? 0 : allowance));
     this.#needed = Math.max(1, commitments.length - shares.size);
-    this.#wanted = curiosity.guesses(context)[Symbol.iterator]();
+    this.#wanted = goal.guesses(context)[Symbol.iterator]();
     this.#known = (memory.get('bought') as Set<string> | undefined) ?? new Set();
     this.#taken = new Set(this.#known);
     memory.set('bought', this.#known);
   }
 
   /** A member's requests that have no reply. */
-  ask(member: TagAttackContext): TagSend[] {
+  ask(member: OprfAttackContext): OprfSend[] {
     if (!this.#isPlanned) this.#plan(honestServers(member));
     return [...this.#open.values()].flatMap(({ client, send }) => (client === member.index ? [send] : []));
   }
 
   /** More of every server, in the name of this period and of the next. */
-  overdraw(member: TagAttackContext): TagSend[] {
+  overdraw(member: OprfAttackContext): OprfSend[] {
     const next = member.periodEnd + member.manifest.guessing!.period;
     return [member.periodEnd, next].flatMap((periodEnd) => {
       const guesses = this.#take(2);
@@ -77,7 +77,7 @@ class Ring {
     });
   }
 
-  hear(reply: Exclude<TagBody, { type: 'request' }>): void {
+  onReply(reply: Exclude<TagBody, { type: 'request' }>): void {
     const name = `${reply.client}/${reply.server}/${toHex(reply.batch)}`;
     const order = this.#open.get(name);
     this.#open.delete(name);
@@ -105,11 +105,11 @@ class Ring {
   }
 
   /** Unblinded and without a check: guessers have nothing to hide, and honest servers do not err. */
-  #order(member: TagAttackContext, server: number, all: readonly Guess[], periodEnd: number): TagSend[] {
+  #order(member: OprfAttackContext, server: number, all: readonly Guess[], periodEnd: number): OprfSend[] {
     return Array.from({ length: Math.ceil(all.length / TAG_BATCH) }, (_, i) => {
       const guesses = all.slice(TAG_BATCH * i, TAG_BATCH * (i + 1));
       const blinded = joinBytes(guesses.map(({ element }) => element));
-      const send = requestTo(server, member, { blinded, periodEnd });
+      const send = signRequest(server, member, { blinded, periodEnd });
       this.#open.set(`${member.index}/${server}/${toHex(batchId(blinded))}`, {
         client: member.index,
         send,
@@ -135,33 +135,34 @@ class Ring {
     const { group, shares } = this.members[0]!;
     const weights = lagrange([...shares.keys(), ...evaluations.keys()]);
     const own = [...shares.values()].reduce((sum, share, i) => (sum + weights[i]! * share) % ORDER, 0n);
-    const witness = group.sum([own, ...weights.slice(shares.size)], [element, ...evaluations.values()]);
+    const oprfElement = group.sum([own, ...weights.slice(shares.size)], [element, ...evaluations.values()]);
     this.#known.add(toHex(digest));
-    for (const member of this.members) member.bought(digest, witness);
-    this.curiosity.onBought?.(digest, witness);
+    for (const member of this.members) member.storeElement(digest, oprfElement);
+    this.goal.onEvaluated?.(digest, oprfElement);
   }
 }
 
 /** Liars that buy as many tags as there can be bought, in place of their clients, and then try for more. */
-export const guessing =
-  (curiosity: Curiosity): TagAttack =>
+export const guessingAttack =
+  (goal: GuessingGoal): OprfAttack =>
   (outgoing, context) => {
-    const { memory, round, heard, begins, later } = context;
-    const ring = (memory.get(`ring/${round}`) as Ring | undefined) ?? new Ring(context, curiosity);
-    memory.set(`ring/${round}`, ring);
-    if (heard && heard.type !== 'request') ring.hear(heard);
+    const { memory, round, received: heard, isFirstStep: begins, later } = context;
+    const coalition =
+      (memory.get(`ring/${round}`) as GuessingCoalition | undefined) ?? new GuessingCoalition(context, goal);
+    memory.set(`ring/${round}`, coalition);
+    if (heard && heard.type !== 'request') coalition.onReply(heard);
     if (!begins) return outgoing;
     context.cancel();
-    ring.members.push(context);
-    for (const deltas of ASKING) later(deltas, () => ring.ask(context));
-    for (const deltas of OVERDRAWING) later(deltas, () => ring.overdraw(context));
+    coalition.members.push(context);
+    for (const deltas of ASKING) later(deltas, () => coalition.ask(context));
+    for (const deltas of OVERDRAWING) later(deltas, () => coalition.overdraw(context));
     return outgoing.filter(({ bytes }) => !isTagRequest(bytes));
   };
 
 /** A book's own digests, then those of what other banks may hold under its keys. */
-function* variations({ book: { schema, entries }, random }: TagAttackContext): Generator<Uint8Array> {
+function* likelyDigests({ dataset: { schema, entries }, random }: OprfAttackContext): Generator<Uint8Array> {
   for (const { keyDigest, digest } of entries) yield* [keyDigest, digest];
-  for (let tries = 0; entries.length > 0 && tries < 16 * MOST_ASKED; tries++)
+  for (let tries = 0; entries.length > 0 && tries < 16 * MAX_EVALUATIONS; tries++)
     yield recordDigest(
       schema,
       encodeRecord(schema, falsifyRecord(schema, random.pick(entries).values, random)),
@@ -173,14 +174,14 @@ export const greedyGuesser = defineAdversary({
   name: 'greedy-guesser',
   description:
     'with tags: its likes pool shares and budgets, ask no more servers for a guess than it takes, then overdraw',
-  tags: guessing({ guesses: variations }),
+  oprf: guessingAttack({ guesses: likelyDigests }),
 });
 
 /** Why no budget follows the size of a book: nothing on the wire tells this bank from an honest one. */
-export const bookOfGuesses = defineAdversary({
-  name: 'book-of-guesses',
+export const guessedRecords = defineAdversary({
+  name: 'guessed-records',
   description: 'with tags: adds two guessed records for each of its own, and has them tagged as its book',
-  records: (dataset, { isTagged, random }) => {
+  records: (dataset, { isPrivate: isTagged, random }) => {
     if (!isTagged) return dataset;
     const { schema, entries } = dataset;
     return Dataset.build(schema, (add) => {

@@ -12,7 +12,7 @@ import type { Suite } from '../../../protocol/signing/suite.js';
 import type { Effects, Input } from '../../../protocol/wire/effects.js';
 import { messageCodec } from '../../../protocol/wire/message-codec.js';
 import type { Message } from '../../../protocol/wire/messages.js';
-import type { TagAttack } from './tag-attack.js';
+import type { OprfAttack } from './tag-attack.js';
 
 /** Why an adversary was refused. */
 export type AdversaryError =
@@ -50,7 +50,7 @@ export interface AttackContext {
   /** The input that made the core send. */
   readonly input: Input;
   /** The message in the input; null when it is none, or bytes that are no message. */
-  readonly heard: Message | null;
+  readonly received: Message | null;
   /** How many inputs this bank has had. */
   readonly step: number;
   /** Milliseconds since the simulation began. */
@@ -78,22 +78,22 @@ export interface RecordsContext {
   /** This bank's own stream of choices, decided by the seed. */
   readonly random: Random;
   /** A stream that all accomplices share, so that they can tell one lie. */
-  readonly common: Random;
+  readonly sharedRandom: Random;
   /** The true datasets of all banks: the protocol's promises must hold against a bank that knows the others' keys. */
   readonly datasets?: readonly Dataset[];
   /** Whether proofs of statistics are required. */
-  readonly isProven?: boolean;
+  readonly requiresProofs?: boolean;
   /** Whether the profile is private. The records are plain all the same, and are tagged afterwards. */
-  readonly isTagged?: boolean;
+  readonly isPrivate?: boolean;
 }
 
 /** What takes the place of a Byzantine bank's core. */
-export interface Core {
+export interface ByzantineCore {
   /** Handles one input, as {@link Bank.step} does. */
   step(input: Input): Effects;
 }
 
-/** What a {@link Core} is made of. */
+/** What a {@link ByzantineCore} is made of. */
 export interface CoreContext {
   /** The core that an honest bank would run. */
   readonly bank: Bank;
@@ -116,16 +116,16 @@ export interface Adversary {
   /** Alters the bank's records before the epoch starts. */
   readonly records?: (dataset: Dataset, context: RecordsContext) => Dataset;
   /** What runs in place of the bank's core, for all epochs; the core itself, when left out. */
-  readonly core?: (context: CoreContext) => Core;
+  readonly core?: (context: CoreContext) => ByzantineCore;
   /** Whether the bank's core gets this input; always, when left out. What it does not hear, `attack` does not see. */
-  readonly hears?: (context: AttackContext) => boolean;
+  readonly accepts?: (context: AttackContext) => boolean;
   /** Gets what the core is about to send and returns what is sent instead. */
   readonly attack?: (
     outgoing: readonly AdversarialSend[],
     context: AttackContext,
   ) => readonly AdversarialSend[];
   /** @internal What it does while tags are asked for; it follows that protocol, when left out. */
-  readonly tags?: TagAttack;
+  readonly oprf?: OprfAttack;
   /** When `attack` acts; always, when left out. */
   readonly trigger?: (context: AttackContext) => boolean;
 }
@@ -151,13 +151,13 @@ export function defineAdversary(adversary: Adversary): Adversary {
     );
   };
   if (typeof adversary.name !== 'string' || adversary.name === '') invalid('it has no name');
-  if (!adversary.attack && !adversary.records && !adversary.hears && !adversary.core && !adversary.tags)
+  if (!adversary.attack && !adversary.records && !adversary.accepts && !adversary.core && !adversary.oprf)
     invalid('it has none of `attack`, `records`, `hears` and `core`');
   return Object.freeze({ ...adversary });
 }
 
 /** The part of an {@link AttackContext} that does not change from step to step. */
-export function attackTools(
+export function createAttackTools(
   manifest: Manifest,
   secrets: BankSecrets,
   suite: Suite,

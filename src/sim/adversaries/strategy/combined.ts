@@ -6,7 +6,7 @@ import type { AdversarialSend, Adversary, AttackContext } from './adversary.js';
  * and what it sends goes from one attack to the next. Bytes that are no message pass the attacks behind. The first
  * strategy that replaces the core does.
  */
-export function combined(strategies: readonly Adversary[]): Adversary {
+export function combineAdversaries(strategies: readonly Adversary[]): Adversary {
   const core = strategies.find((each) => each.core)?.core;
   const altering = strategies.filter((each) => each.records);
   return {
@@ -16,15 +16,15 @@ export function combined(strategies: readonly Adversary[]): Adversary {
       records: (dataset, context) =>
         altering.reduce((altered, each) => each.records!(altered, context), dataset),
     }),
-    tags: (outgoing, context) =>
-      strategies.reduce((sent, { tags }) => tags?.(sent, context) ?? sent, outgoing),
-    hears: (context) => strategies.every((each) => each.hears?.(memoryOf(each, context)) ?? true),
+    oprf: (outgoing, context) =>
+      strategies.reduce((sent, { oprf: tags }) => tags?.(sent, context) ?? sent, outgoing),
+    accepts: (context) => strategies.every((each) => each.accepts?.(withOwnMemory(each, context)) ?? true),
     attack: (outgoing, context) =>
-      strategies.reduce((sent, each) => attackBy(each, sent, memoryOf(each, context)), outgoing),
+      strategies.reduce((sent, each) => applyAttack(each, sent, withOwnMemory(each, context)), outgoing),
   };
 }
 
-function attackBy(
+function applyAttack(
   { attack, trigger }: Adversary,
   outgoing: readonly AdversarialSend[],
   context: AttackContext,
@@ -52,7 +52,7 @@ function isMessage(bytes: Uint8Array, { decode }: AttackContext): boolean {
 }
 
 /** Each strategy has a memory of its own, or two of them would mistake each other's notes for theirs. */
-function memoryOf({ name }: Adversary, context: AttackContext): AttackContext {
+function withOwnMemory({ name }: Adversary, context: AttackContext): AttackContext {
   const own = (context.memory.get(`of ${name}`) as Map<string, unknown> | undefined) ?? new Map();
   context.memory.set(`of ${name}`, own);
   return Object.create(context, { memory: { value: own } }) as AttackContext;

@@ -2,9 +2,9 @@ import { toHex } from '../../../crypto/encoding/bytes.js';
 import { buildConflictTable, type ConflictRow } from '../../../data/conflict/conflict.js';
 import { type Draft, tableRule } from '../../../protocol/proposal/draft.js';
 import type { AttackContext } from './adversary.js';
-import type { SeenBooks } from './forged-leading.js';
+import type { SeenVersions } from './forged-leading.js';
 import { holdingsOf, withTable } from './lying-draft.js';
-import { ownData, readAs } from './redealing.js';
+import { decodeDraft, ownData } from './redealing.js';
 
 /**
  * The draft with other holdings in some rows, everything else as it was; null when it is the same.
@@ -12,12 +12,12 @@ import { ownData, readAs } from './redealing.js';
  */
 export function withHoldings(
   draft: Draft,
-  seen: SeenBooks,
+  seen: SeenVersions,
   context: AttackContext,
   change: (row: ConflictRow, held: readonly (Uint8Array | null)[]) => readonly (Uint8Array | null)[] | null,
 ): Draft | null {
   const { manifest, bank, random } = context;
-  const read = readAs(context, draft)!;
+  const read = decodeDraft(context, draft)!;
   const { inputs } = draft.header;
   const own = ownData(context).keyed(read.opened.key);
   let isChanged = false;
@@ -42,9 +42,9 @@ export function withHoldings(
  * The draft with a version of one honest bank in the liars' columns, so that more banks seem to hold it than do; null
  * where none is known that can be shown.
  */
-export function copiedDraft(draft: Draft, seen: SeenBooks, context: AttackContext): Draft | null {
+export function copyHonestVersion(draft: Draft, seen: SeenVersions, context: AttackContext): Draft | null {
   const { accomplices, random, index } = context;
-  const read = readAs(context, draft)!;
+  const read = decodeDraft(context, draft)!;
   const { inputs } = draft.header;
   for (const victim of random.shuffle(inputs.filter((bank) => !accomplices.includes(bank)))) {
     const place = inputs.indexOf(victim);

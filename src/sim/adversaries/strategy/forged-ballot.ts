@@ -13,14 +13,14 @@ import type { Message, MessageOf } from '../../../protocol/wire/messages.js';
 import type { AttackContext } from './adversary.js';
 
 /** The ballot on a forged draft, which the leader's core knows nothing of. */
-export interface Forged {
+export interface ForgedBallot {
   readonly view: number;
   readonly header: DraftHeader;
   tally: Tally<Vote>;
 }
 
 /** An attestation that says yes to any column, and holds no slices. */
-export function blindVote(
+export function blindAttestation(
   { header }: { readonly header: DraftHeader },
   { manifest, sign }: AttackContext,
 ): MessageOf<'vote'> {
@@ -30,14 +30,14 @@ export function blindVote(
 
 /**
  * Counts a vote on the forged draft, and returns what the leader says next, if anything.
- * @param silentInput what an input signed before; when given, the leader goes on without those that do not attest
+ * @param nonAttesting what an input signed before; when given, the leader goes on without those that do not attest
  */
-export function ballotOn(
-  forged: Forged,
+export function countForgedVote(
+  forged: ForgedBallot,
   from: number,
   vote: MessageOf<'vote'>,
   context: AttackContext,
-  silentInput: ((bank: number) => SilentInput) | null = null,
+  nonAttesting: ((bank: number) => SilentInput) | null = null,
 ): Message | null {
   const { manifest, suite, sign } = context;
   const { header, tally } = forged;
@@ -54,7 +54,7 @@ export function ballotOn(
     open({ phase: 'commit', epoch, slot, value });
     return { type: 'certificate', certificate };
   }
-  const attestations = tally instanceof AttestationTally ? tally.bundle([], silentInput) : null;
+  const attestations = tally instanceof AttestationTally ? tally.bundle([], nonAttesting) : null;
   const attested = attestations && verifyAttestations(manifest, suite, header, attestations);
   if (!attested) return null;
   const { epoch } = header;

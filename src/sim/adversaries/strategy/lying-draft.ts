@@ -27,7 +27,7 @@ import type { AttackContext } from './adversary.js';
  * agree, or a bank's column in it is changed. Where there are no differences, one is denied: the common root is another.
  * Everything else is as it was, whole and signed.
  */
-export function lyingDraft(
+export function falsifyDraft(
   { draft, amendments }: MessageOf<'draft'>,
   context: AttackContext,
 ): MessageOf<'draft'> {
@@ -37,18 +37,20 @@ export function lyingDraft(
   const codec = conflictTableCodec(inputs.length, rule, Number.MAX_SAFE_INTEGER);
   const truth = decode(codec, draft.table);
   const lie =
-    truth.rows.length === 0 ? denied(draft, random) : withTable(draft, falseTable(truth, rule, random), rule);
-  return { ...signedDraft(lie, context), amendments };
+    truth.rows.length === 0
+      ? withFalseCommonRoot(draft, random)
+      : withTable(draft, falseTable(truth, rule, random), rule);
+  return { ...signDraft(lie, context), amendments };
 }
 
 /** A draft that takes nobody in, as its leader sends it. */
-export function signedDraft(draft: Draft, { sign }: AttackContext): MessageOf<'draft'> {
+export function signDraft(draft: Draft, { sign }: AttackContext): MessageOf<'draft'> {
   const { epoch, slot } = draft.header;
   const signature = sign(proposalStatement(epoch, slot, draftDigest(draft.header)));
   return { type: 'draft', draft, amendments: [], signature };
 }
 
-function denied(draft: Draft, random: Random): Draft {
+function withFalseCommonRoot(draft: Draft, random: Random): Draft {
   return { ...draft, header: { ...draft.header, commonRoot: random.bytes(32) } };
 }
 

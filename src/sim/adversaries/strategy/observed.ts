@@ -1,28 +1,31 @@
 import { equalBytes } from '../../../crypto/encoding/bytes.js';
-import { adversaryNamed } from '../adversaries.js';
+import { resolveAdversary } from '../adversaries.js';
 import type { AdversarialSend, Adversary } from './adversary.js';
-import { combined } from './combined.js';
-import { type Trigger, triggered } from './triggers.js';
+import { combineAdversaries } from './combined.js';
+import { type Trigger, withTrigger } from './triggers.js';
 
 /**
  * Combines built-in strategies into one adversary. The name of each is added to `acted` when it first takes effect.
  *
  * @throws `ADVERSARY_UNKNOWN`
  */
-export function strategyOf(
+export function createTrackedAdversary(
   { strategies, trigger }: { readonly strategies: readonly string[]; readonly trigger: Trigger },
   acted: Set<string>,
 ): Adversary {
   const named = strategies.map((name) =>
-    noted(triggered(adversaryNamed(name), trigger), () => acted.add(name)),
+    trackDeviations(withTrigger(resolveAdversary(name), trigger), () => acted.add(name)),
   );
-  return named.length === 1 ? named[0]! : combined(named);
+  return named.length === 1 ? named[0]! : combineAdversaries(named);
 }
 
 /** Wraps a strategy so that `note` is called whenever it departs from honest behaviour. */
-function noted({ records, core, hears, attack, tags, ...rest }: Adversary, note: () => void): Adversary {
-  const noteIf = <T>(isNews: boolean, result: T): T => {
-    if (isNews) note();
+function trackDeviations(
+  { records, core, accepts: hears, attack, oprf: tags, ...rest }: Adversary,
+  onDeviation: () => void,
+): Adversary {
+  const reportIf = <T>(hasDeviated: boolean, result: T): T => {
+    if (hasDeviated) onDeviation();
     return result;
   };
   return {
@@ -30,30 +33,30 @@ function noted({ records, core, hears, attack, tags, ...rest }: Adversary, note:
     ...(records && {
       records: (dataset, context) => {
         const altered = records(dataset, context);
-        return noteIf(altered !== dataset, altered);
+        return reportIf(altered !== dataset, altered);
       },
     }),
     ...(tags && {
-      tags: (outgoing, context) => {
+      oprf: (outgoing, context) => {
         const sent = tags(outgoing, {
           ...context,
-          later: (deltas, action) => noteIf(true, context.later(deltas, action)),
-          pretend: (digest, witness) => noteIf(true, context.pretend(digest, witness)),
+          later: (deltas, action) => reportIf(true, context.later(deltas, action)),
+          forgeElement: (digest, witness) => reportIf(true, context.forgeElement(digest, witness)),
         });
-        return noteIf(!areSame(sent, outgoing), sent);
+        return reportIf(!areSame(sent, outgoing), sent);
       },
     }),
-    ...(core && { core: (context) => noteIf(true, core(context)) }),
+    ...(core && { core: (context) => reportIf(true, core(context)) }),
     ...(hears && {
-      hears: (context) => {
-        const heard = hears(context);
-        return noteIf(!heard, heard);
+      accepts: (context) => {
+        const isAccepted = hears(context);
+        return reportIf(!isAccepted, isAccepted);
       },
     }),
     ...(attack && {
       attack: (outgoing, context) => {
         const sent = attack(outgoing, context);
-        return noteIf(!areSame(sent, outgoing), sent);
+        return reportIf(!areSame(sent, outgoing), sent);
       },
     }),
   };

@@ -21,10 +21,10 @@ import type { AdversarialSend, Adversary, AttackContext } from './adversary.js';
 import { wholeDraft } from './lying-draft.js';
 
 /** What one receiver is dealt, with the header that it is told. */
-export type Deal = Pick<Dealt, 'header'> & { readonly parcel: Parcel };
+export type DealtFragment = Pick<Dealt, 'header'> & { readonly parcel: Parcel };
 
 /** Decodes a draft under the Open that it names; null when it is malformed. */
-export function readAs({ manifest, suite, bank }: AttackContext, draft: Draft): ReadDraft | null {
+export function decodeDraft({ manifest, suite, bank }: AttackContext, draft: Draft): ReadDraft | null {
   // All of an epoch's context that reading takes: the rest is inside the bank's core.
   const context = { manifest, suite, chain: bank.chain } as EpochContext;
   const opened = openedFor(context, draft);
@@ -33,17 +33,17 @@ export function readAs({ manifest, suite, bank }: AttackContext, draft: Draft): 
 
 /** The bank's records as its core uses them in the epoch. */
 export function ownData(context: AttackContext): OwnData {
-  return new OwnData(context.dataset, context.secrets.vault, placeOf(context));
+  return new OwnData(context.dataset, context.secrets.vault, ownDataPlace(context));
 }
 
 /** Where the bank's core uses its records now. */
-export const placeOf = ({ manifest, index, bank }: AttackContext): OwnDataPlace =>
+export const ownDataPlace = ({ manifest, index, bank }: AttackContext): OwnDataPlace =>
   placeIn(manifest, index, bank.chain.epoch);
 
 /** Every draft that the bank has seen or made, by digest (hex). Notes those of this step. */
-export function draftsSeen(
+export function trackDrafts(
   outgoing: readonly AdversarialSend[],
-  { memory, heard, decode }: AttackContext,
+  { memory, received: heard, decode }: AttackContext,
 ): ReadonlyMap<string, Draft> {
   const seen = (memory.get('drafts') as Map<string, Draft> | undefined) ?? new Map<string, Draft>();
   memory.set('drafts', seen);
@@ -57,7 +57,7 @@ export function draftsSeen(
 }
 
 /** The draft under which the core dealt these slices: the one that its signature holds for. */
-function dealtUnder(
+function findDealtDraft(
   { slot, dealing }: MessageOf<'slices'>,
   drafts: Iterable<Draft>,
   context: AttackContext,
@@ -65,7 +65,7 @@ function dealtUnder(
   const { manifest, suite, index } = context;
   for (const draft of drafts) {
     if (draft.header.slot.view !== slot.view || draft.header.slot.index !== slot.index) continue;
-    const read = readAs(context, draft);
+    const read = decodeDraft(context, draft);
     if (!read) continue;
     const statement = slicesStatement(headerOf(read, index, dealing));
     if (verifyTestimony(manifest, suite, index, { statement, signature: dealing.signature })) return read;
@@ -91,19 +91,19 @@ export function dealFrom(own: OwnData, read: ReadDraft, { manifest, index }: Att
  * An attack on what a bank deals: `redeal` says what each bank gets in place of what the core dealt, with all signatures
  * in order. The core holds what it dealt itself, which it must not show: that would be a second header.
  */
-export function redealing(
-  redeal: (read: ReadDraft, context: AttackContext) => (receiver: number) => Deal,
+export function replaceDealing(
+  redeal: (read: ReadDraft, context: AttackContext) => (receiver: number) => DealtFragment,
 ): NonNullable<Adversary['attack']> {
   return (outgoing, context) => {
     const { index, sign, encode } = context;
-    const drafts = draftsSeen(outgoing, context);
+    const drafts = trackDrafts(outgoing, context);
     const deals = new Map<string, ReturnType<typeof redeal>>();
     return outgoing.flatMap((send) => {
       const message = context.decode(send.bytes);
       if (message.type === 'testimony' && message.bank === index) return [];
       if (message.type !== 'slices') return [send];
       const { epoch, slot } = message;
-      const read = dealtUnder(message, drafts.values(), context);
+      const read = findDealtDraft(message, drafts.values(), context);
       if (!read) return [send];
       const name = toHex(read.digest);
       if (!deals.has(name)) deals.set(name, redeal(read, context));

@@ -6,7 +6,7 @@ import type { Random } from '../../../protocol/local/random.js';
 import type { TagBody } from '../../../protocol/oprf/messages.js';
 
 /** A message about tags. */
-export interface TagSend {
+export interface OprfSend {
   readonly to: number;
   readonly bytes: Uint8Array;
   /** Of a liar: the bank from which it seems to come. Real links do not allow that, and signatures must hold without them. */
@@ -14,7 +14,7 @@ export interface TagSend {
 }
 
 /** What a liar has while tags are asked for, in one round. An epoch that waits for renewals has several. */
-export interface TagAttackContext {
+export interface OprfAttackContext {
   readonly index: number;
   readonly epoch: number;
   /** The number of this round under the manifest, from 1. */
@@ -24,33 +24,33 @@ export interface TagAttackContext {
   readonly manifest: Manifest;
   readonly group: Ristretto;
   /** Its plain records, after any lies. */
-  readonly book: Dataset;
+  readonly dataset: Dataset;
   /** The shares of all liars, by index. */
   readonly shares: ReadonlyMap<number, bigint>;
   /** What it had under the manifest before, if there was one. */
   readonly former: { readonly share: Uint8Array; readonly cache: OprfElementCache } | null;
   /** The last messages of honest banks to anybody, under earlier manifests too. */
-  readonly overheard: readonly Uint8Array[];
+  readonly intercepted: readonly Uint8Array[];
   /** Whether this is its first step in this round. */
-  readonly begins: boolean;
+  readonly isFirstStep: boolean;
   /** The message that it has just received. */
-  readonly heard: TagBody | null;
+  readonly received: TagBody | null;
   readonly random: Random;
   /** To be forked: the same at all liars. */
-  readonly common: Random;
+  readonly sharedRandom: Random;
   /** One for all liars and epochs. */
   readonly memory: Map<string, unknown>;
   /** Any message, under its own signature. */
   sign(body: TagBody): Uint8Array;
   /** Sends what the action returns, so many Δ from now. */
-  later(deltas: number, action: () => readonly TagSend[]): void;
+  later(deltas: number, action: () => readonly OprfSend[]): void;
   /** Its client asks for nothing more in this round. */
   cancel(): void;
   /** Keeps a witness that it has made of evaluations, and believes to be true. The oracle counts it. */
-  bought(digest: Uint8Array, witness: Uint8Array): void;
+  storeElement(digest: Uint8Array, witness: Uint8Array): void;
   /** Its book takes this witness in this epoch, whatever the true one is. */
-  pretend(digest: Uint8Array, witness: Uint8Array): void;
+  forgeElement(digest: Uint8Array, witness: Uint8Array): void;
 }
 
 /** Gets what a bank's server and client of tags are about to send, and returns what is sent instead. */
-export type TagAttack = (outgoing: readonly TagSend[], context: TagAttackContext) => readonly TagSend[];
+export type OprfAttack = (outgoing: readonly OprfSend[], context: OprfAttackContext) => readonly OprfSend[];

@@ -10,9 +10,9 @@ export type Trigger =
   /** At each input with this chance. */
   | { readonly kind: 'chance'; readonly share: number }
   /** From when it has heard a message of this type. */
-  | { readonly kind: 'after'; readonly heard: MessageType };
+  | { readonly kind: 'after'; readonly received: MessageType };
 
-function holds(trigger: Trigger, { now, random, heard, memory }: AttackContext): boolean {
+function isActive(trigger: Trigger, { now, random, received: heard, memory }: AttackContext): boolean {
   switch (trigger.kind) {
     case 'always':
       return true;
@@ -21,18 +21,18 @@ function holds(trigger: Trigger, { now, random, heard, memory }: AttackContext):
     case 'chance':
       return random.chance(trigger.share);
     case 'after': {
-      const name = `heard ${trigger.heard}`;
-      if (heard?.type === trigger.heard) memory.set(name, true);
+      const name = `heard ${trigger.received}`;
+      if (heard?.type === trigger.received) memory.set(name, true);
       return memory.has(name);
     }
   }
 }
 
 /** The adversary, whose attack acts only when the trigger says so, and its own one, if it has any. */
-export const triggered = (adversary: Adversary, trigger: Trigger): Adversary => ({
+export const withTrigger = (adversary: Adversary, trigger: Trigger): Adversary => ({
   ...adversary,
   trigger: (context) => {
-    const now = holds(trigger, context);
+    const now = isActive(trigger, context);
     return now && (adversary.trigger?.(context) ?? true);
   },
 });
