@@ -3,7 +3,7 @@
 //
 //   npm run build && node examples/schema-migration.mjs
 import { defineSchema } from 'concordat';
-import { decisionDocument, verifyDecision } from 'concordat/protocol';
+import { decisionDocument, verifyDecision } from 'concordat/replication';
 import { simulateDecision } from 'concordat/sim';
 
 const accounts = (version, more) =>

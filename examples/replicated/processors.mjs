@@ -33,7 +33,7 @@ for (const engine of ENGINE_NAMES) {
 
   // The platform signs with the key of one member, and believes what one processor more says than may lie.
   const bank = (compromised + 1) % 4;
-  const options = { bank, replicas: 4, liars: processors[0].liars, log: [], retry: 300 };
+  const options = { bank, replicas: 4, maxByzantine: processors[0].maxByzantine, log: [], retry: 300 };
   platform = connected(
     new Client({ ...options, home: null, authenticator: setups[bank].authenticator }),
     processors,
@@ -69,7 +69,7 @@ for (const engine of ENGINE_NAMES) {
   const confirmed = platform.told.filter(({ outcomes }) => outcomes?.[0].type === 'done').length;
   const stolen = Math.max(...honest.map(({ state }) => balance(state, 'thief')));
   console.log(
-    `${engine}: ${confirmed} payments confirmed, each by ${options.liars + 1} of 4; the thief has ${stolen}`,
+    `${engine}: ${confirmed} payments confirmed, each by ${options.maxByzantine + 1} of 4; the thief has ${stolen}`,
   );
   for (const processor of processors) await processor.close();
 }

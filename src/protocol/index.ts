@@ -11,43 +11,6 @@ export {
   type PostQuantumScheme,
 } from '../crypto/keys/post-quantum.js';
 export type { KeyFault } from '../crypto/keys/public-key.js';
-export { type Decision, proposeDecision } from '../replication/decisions/decision.js';
-export type {
-  DecisionInput,
-  DecisionOptions,
-  DecisionOutcome,
-  DecisionOutput,
-  DecisionRecord,
-  DecisionResult,
-} from '../replication/decisions/decision-host.js';
-export {
-  type DecisionDocument,
-  type DecisionSummary,
-  decisionDocument,
-  type VerifiedDecision,
-  verifyDecision,
-} from '../replication/decisions/document.js';
-export { DecisionManager, type FaultyVoter } from '../replication/decisions/manager.js';
-export {
-  type ChangedVote,
-  DECISION_CHOICES,
-  type DecisionChoice,
-  type DecisionVote,
-} from '../replication/decisions/poll.js';
-export {
-  byzantineRule,
-  type DecisionGuarantee,
-  type DecisionRule,
-  quorumRule,
-  raftRule,
-} from '../replication/decisions/rules.js';
-export {
-  type Committee,
-  type DecisionError,
-  type DecisionSeat,
-  type DecisionTerms,
-  decisionSeat,
-} from '../replication/decisions/terms.js';
 export { Bank } from './bank.js';
 export type { BankOptions } from './bank-options.js';
 export { type ChainLink, type ChainState, chainCodec, genesisChain, nextChain } from './config/chain.js';

@@ -14,8 +14,45 @@ export {
   type Role,
 } from '../protocol/config/roles.js';
 export type { StepEffects } from '../protocol/wire/effects.js';
+export type { ClientError, Submission } from './client/batcher.js';
 export { Client, type ClientInput, type ClientOptions, type ClientOutput } from './client/client.js';
-export type { ClientError, Submission } from './client/drafts.js';
+export { type Decision, proposeDecision } from './decisions/decision.js';
+export {
+  type DecisionDocument,
+  type DecisionSummary,
+  decisionDocument,
+  type VerifiedDecision,
+  verifyDecision,
+} from './decisions/document.js';
+export { DecisionManager, type FaultyVoter } from './decisions/manager.js';
+export {
+  byzantineRule,
+  type DecisionGuarantee,
+  type DecisionRule,
+  quorumRule,
+  raftRule,
+} from './decisions/rules.js';
+export {
+  type DecisionCommittee,
+  type DecisionError,
+  type DecisionTerms,
+  type DecisionVoter,
+  decisionVoter,
+} from './decisions/terms.js';
+export type {
+  DecisionInput,
+  DecisionOptions,
+  DecisionOutcome,
+  DecisionOutput,
+  DecisionRecord,
+  DecisionResult,
+} from './decisions/types.js';
+export {
+  type ChangedVote,
+  DECISION_CHOICES,
+  type DecisionChoice,
+  type DecisionVote,
+} from './decisions/votes.js';
 export {
   type Authenticator,
   countedAuthenticator,
@@ -46,16 +83,16 @@ export {
   type ReplicaStatus,
 } from './log/replica.js';
 export { type Health, type HealthFactor, healthOf } from './monitor/health.js';
-export { type HostFigures, ReplicationMetrics } from './monitor/metrics.js';
+export { type HostMeasurements, ReplicationMetrics } from './monitor/metrics.js';
 export type { AdmissionOptions } from './operations/admission.js';
 export {
   type AuditError,
   type AuditedOperation,
   type AuditRecord,
   auditHead,
+  BATCH_STATUSES,
   decodeAudit,
   emptyAudit,
-  FATES,
   verifyAudit,
 } from './operations/audit.js';
 export {
@@ -72,8 +109,14 @@ export {
   Executor,
   type ExecutorOptions,
 } from './operations/executor.js';
-export { BATCH_SIZE, MAX_BATCH, MAX_OPERATION, type Operation, WINDOW } from './operations/operation.js';
-export { MAX_RESULT, type Outcome, type Rules } from './operations/outcome.js';
+export {
+  BATCH_SIZE,
+  BATCH_WINDOW,
+  MAX_BATCH,
+  MAX_OPERATION,
+  type Operation,
+} from './operations/operation.js';
+export { type ExecutionRules, MAX_RESULT, type OperationOutcome } from './operations/outcome.js';
 export {
   type Change,
   failOperation,
@@ -82,7 +125,7 @@ export {
   type StateMachine,
   type StateReader,
 } from './operations/state-machine.js';
-export type { Answer, Fate, Task } from './operations/task.js';
+export type { BatchResult, ExecutorTask, TaskAnswer } from './operations/task.js';
 export { type PbftFault, verifyPbftProof } from './pbft/evidence.js';
 export { type PbftOptions, pbft } from './pbft/index.js';
 export type { PbftSettings } from './pbft/settings.js';
@@ -95,6 +138,6 @@ export {
   replicaSetup,
   type SetupOptions,
   verifyAuditDocument,
-} from './setup/setup.js';
+} from './setup.js';
 export { type DurableEntries, MemoryStore, type OperationStore, type ReplicaStore } from './state/store.js';
 export type { StoreError } from './state/store-error.js';

@@ -57,7 +57,7 @@ export {
   generate,
   generateEpochs,
 } from './datasets/generate.js';
-export { DECISION_ADVERSARIES, type DecisionAdversary } from './decisions/liars.js';
+export { DECISION_ADVERSARIES, type DecisionAdversary } from './decisions/adversaries.js';
 export {
   type SimulateDecisionOptions,
   type SimulatedDecision,

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { entered } from '../../src/replication/decisions/lock.js';
+import { enterAttempt } from '../../src/replication/decisions/lock.js';
 import { type LockRules, searchDecisions } from './decisions/search.js';
 
 const FOUR = { honest: 3, liars: 1, threshold: 3, attempts: 2, rounds: 3 };
@@ -14,27 +14,26 @@ describe('the locking rule of decisions, in every state', () => {
 
   it.runIf(LONG)('does so in three attempts, unless an older lock replaces a later one', () => {
     expect(searchDecisions(LONGER)).toEqual({ states: 342_968, certified: 1 });
-    expect(searchDecisions(LONGER, { locked: (stance, lock) => ({ ...stance, lock }) }).certified).toBe(2);
+    expect(searchDecisions(LONGER, { updateLock: (state, lock) => ({ ...state, lock }) }).certified).toBe(2);
   });
 
   it.each<[string, typeof FOUR, Partial<LockRules>]>([
     [
       'a lock does not bind',
       FOUR,
-      { entered: (stance, attempt, opinion) => entered({ ...stance, lock: null }, attempt, opinion) },
+      { enterAttempt: (state, attempt, opinion) => enterAttempt({ ...state, lock: null }, attempt, opinion) },
     ],
     [
       'the last round does not lock',
       FOUR,
       {
-        confirmed: (stance, rounds) =>
-          stance.round < rounds ? { ...stance, round: stance.round + 1 } : null,
+        nextRound: (state, rounds) => (state.round < rounds ? { ...state, round: state.round + 1 } : null),
       },
     ],
     [
       'a bank votes twice in an attempt',
       { ...FOUR, attempts: 1 },
-      { entered: (stance, attempt, opinion) => entered({ ...stance, attempt: 0 }, attempt, opinion) },
+      { enterAttempt: (state, attempt, opinion) => enterAttempt({ ...state, attempt: 0 }, attempt, opinion) },
     ],
     ['there is one liar too many', { ...FOUR, honest: 2, liars: 2 }, {}],
     ['a majority of three has a liar among it', { ...FOUR, honest: 2, threshold: 2 }, {}],

@@ -50,7 +50,7 @@ export async function keyAttacks() {
     return { id, identity: identity.publicKey(key), secrets, oneTime: filled(i + 11), share: null };
   });
   const four = all.slice(0, 4);
-  const offerOf = (bank, predecessor) => keyOffer(bank.id, bank, predecessor, bank.secrets, identity);
+  const withDigest = (bank, predecessor) => keyOffer(bank.id, bank, predecessor, bank.secrets, identity);
   const planned = (banks, predecessor = null, more = {}) =>
     new KeyGeneration(
       {
@@ -59,7 +59,7 @@ export async function keyAttacks() {
         faults: 1,
         banks,
         predecessor,
-        offers: banks.map((bank) => offerOf(bank, predecessor)),
+        offers: banks.map((bank) => withDigest(bank, predecessor)),
         ...more,
       },
       identity,
@@ -151,7 +151,7 @@ export async function keyAttacks() {
   });
   const published = once(() => ({
     ...joiningKeys(bls, four[0].secrets, 'a', filled(0)),
-    keyOffer: offerOf(four[0], null),
+    keyOffer: withDigest(four[0], null),
     genesisShare: filled(0),
   }));
   const proposed = (bank) => ({
@@ -277,7 +277,7 @@ export async function keyAttacks() {
       ),
     'a second plan': onDisk(({ generation, offers, deal }) => {
       deal(generation);
-      const late = offers.with(3, offerOf({ ...four[3], oneTime: filled(99) }, null));
+      const late = offers.with(3, withDigest({ ...four[3], oneTime: filled(99) }, null));
       return refused('OUTPUT_FAILED', () => deal(planned(four, null, { offers: late })));
     }),
     'a thief of the keystore': onDisk(({ own, offers }) =>

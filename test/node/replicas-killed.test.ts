@@ -8,7 +8,7 @@ import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vites
 import { isConcordatError } from '../../src/crypto/encoding/error.js';
 import { SqliteStore } from '../../src/node/sqlite/sqlite-store.js';
 import { Random } from '../../src/protocol/local/random.js';
-import { ENGINE_NAMES } from '../../src/replication/setup/setup.js';
+import { ENGINE_NAMES } from '../../src/replication/setup.js';
 import type { ReplicasSaid } from './replicas-process.js';
 
 const ROOT = resolve(import.meta.dirname, '../..');

@@ -3,9 +3,9 @@ import { decode, u53 } from '../../src/crypto/encoding/encoding.js';
 import { localTransports } from '../../src/node/replication/local-transports.js';
 import { ReplicaHost } from '../../src/node/replication/replica-host.js';
 import { SqliteStore } from '../../src/node/sqlite/sqlite-store.js';
-import { simulatedAuthenticators } from '../../src/sim/replication/authenticators.js';
-import { LEDGER, tally } from '../../src/sim/replication/ledger.js';
+import { PAYMENT_MACHINE, tally } from '../../src/sim/replication/payments.js';
 import { drawReplicationScenario } from '../../src/sim/replication/scenario.js';
+import { simulatedAuthenticators } from '../campaign/replication/authenticators.js';
 import { ENGINES } from '../campaign/replication/engines.js';
 
 /** What the process of the replicas says. */
@@ -51,7 +51,7 @@ export async function main(
         engine: ENGINES[engine]!.create(scenario, index, authenticator),
         index,
         replicas: REPLICAS,
-        machine: LEDGER,
+        machine: PAYMENT_MACHINE,
         roles: null,
         authenticator,
         consortium: new Uint8Array(32),

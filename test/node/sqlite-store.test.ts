@@ -6,7 +6,7 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { isConcordatError } from '../../src/crypto/encoding/error.js';
 import { SqliteStore } from '../../src/node/sqlite/sqlite-store.js';
 import { MemoryStore, type OperationStore } from '../../src/replication/state/store.js';
-import { tally } from '../../src/sim/replication/ledger.js';
+import { tally } from '../../src/sim/replication/payments.js';
 import { entry, executorOn, signed } from '../replication/operations-fixture.js';
 
 /** The package is optional, and built when it is installed: `npm install --no-save better-sqlite3@12`. */

@@ -2,14 +2,14 @@ import { setImmediate } from 'node:timers/promises';
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { describe, expect, it } from 'vitest';
-import { Pool } from '../../src/replication/log/pool.js';
-import { Transfer } from '../../src/replication/log/transfer.js';
-import { tally } from '../../src/sim/replication/ledger.js';
+import { BatchPool } from '../../src/replication/log/batch-pool.js';
+import { StateTransfer } from '../../src/replication/log/state-transfer.js';
+import { tally } from '../../src/sim/replication/payments.js';
 import { signed } from './operations-fixture.js';
 
 describe('a replica that never leads', () => {
   it('holds no batch that was executed', async () => {
-    const pool = new Pool();
+    const pool = new BatchPool();
     const held = ['a', 'b', 'c'].map((name) => {
       const pending = pool.add(signed([tally(name)]))!;
       pool.makeReady(pending);
@@ -25,21 +25,21 @@ describe('a replica that never leads', () => {
 });
 
 describe('a transfer among seven replicas', () => {
-  const places = ['0', '1'];
+  const positions = ['0', '1'];
   const [TRUE, FALSE] = [Uint8Array.of(1), Uint8Array.of(0)];
 
   /** Who is asked, twelve times at most, and whether the checkpoint is given up. */
   function transfer(answer: (source: number) => Uint8Array[] | null) {
-    const asked: { to: number; question: number }[] = [];
+    const asked: { to: number; requestId: number }[] = [];
     let givenUp = false;
-    const fetching = new Transfer(
+    const fetching = new StateTransfer(
       0,
       7,
       {
         task() {},
         timer() {},
         suspected() {},
-        send: (to, message) => message.type === 'ask' && asked.push({ to, question: message.question }),
+        send: (to, message) => message.type === 'ask' && asked.push({ to, requestId: message.requestId }),
         unavailable() {
           givenUp = true;
         },
@@ -47,13 +47,13 @@ describe('a transfer among seven replicas', () => {
       () => 0,
     );
     fetching.begin({ index: 5, root: TRUE, proof: TRUE }, []);
-    fetching.want(5, places);
-    for (const { to, question } of asked) {
+    fetching.onWanted(5, positions);
+    for (const { to, requestId } of asked) {
       if (asked.length === 12) break;
       const parts = answer(to);
-      fetching.take(to, question, parts);
-      if (parts?.includes(FALSE)) fetching.refute(to, places);
-      else if (parts) fetching.want(5, places);
+      fetching.onParts(to, requestId, parts);
+      if (parts?.includes(FALSE)) fetching.onInvalidPart(to, positions);
+      else if (parts) fetching.onWanted(5, positions);
     }
     return { asked: asked.map(({ to }) => to).join(''), givenUp };
   }

@@ -1,29 +1,29 @@
 import { describe, expect, it } from 'vitest';
 import { Client, type ClientOptions, type ClientOutput } from '../../src/replication/client/client.js';
 import {
+  type ClientRequest,
   decodeRequest,
   encodeReply,
   type ReplyAnswer,
-  type Request,
 } from '../../src/replication/log/messages.js';
 import {
   BATCH_SIZE,
+  BATCH_WINDOW,
   batchDigest,
   type SignedBatch,
-  WINDOW,
 } from '../../src/replication/operations/operation.js';
-import { encodeOutcomes, type Outcome } from '../../src/replication/operations/outcome.js';
-import { tally } from '../../src/sim/replication/ledger.js';
+import { encodeOutcomes, type OperationOutcome } from '../../src/replication/operations/outcome.js';
+import { tally } from '../../src/sim/replication/payments.js';
 import { codeOf } from '../code-of.js';
 import { AUTHENTICATORS } from './operations-fixture.js';
 
-const DONE: Outcome = { type: 'done', value: new Uint8Array(0) };
-const FAILED: Outcome = { type: 'failed', code: 'overdrawn' };
+const DONE: OperationOutcome = { type: 'done', value: new Uint8Array(0) };
+const FAILED: OperationOutcome = { type: 'failed', code: 'overdrawn' };
 
 /** A client of bank 0 among four replicas, of which one may lie, with all that it has sent and told. */
 class Harness {
   readonly log: Uint8Array[] = [];
-  readonly sent: { readonly to: number; readonly request: Request }[] = [];
+  readonly sent: { readonly to: number; readonly request: ClientRequest }[] = [];
   readonly told: ClientOutput[] = [];
   client: Client;
 
@@ -33,7 +33,7 @@ class Harness {
 
   #make(): Client {
     const authenticator = AUTHENTICATORS[0]!;
-    const fixed = { bank: 0, replicas: 4, liars: 1, home: null, authenticator, delay: 0 };
+    const fixed = { bank: 0, replicas: 4, maxByzantine: 1, home: null, authenticator, delay: 0 };
     return new Client({ ...fixed, ...this.options, log: this.log });
   }
 
@@ -67,7 +67,7 @@ class Harness {
     return this.step({ type: 'reply', from, bytes: encodeReply({ bank, number, leader, answer }) });
   }
 
-  executed(from: number, outcomes: readonly Outcome[], digest = batchDigest(this.batch)): this {
+  executed(from: number, outcomes: readonly OperationOutcome[], digest = batchDigest(this.batch)): this {
     return this.answer(from, { type: 'executed', digest, outcomes: encodeOutcomes(outcomes) });
   }
 }
@@ -137,8 +137,8 @@ describe('a client', () => {
     const harness = new Harness().submit(1);
     for (const from of [0, 1, 2, 3]) harness.answer(from, { type: 'refused', code: 'busy' });
     expect(harness.told).toEqual([]);
-    for (let ticket = 2; ticket <= 2 * WINDOW; ticket++) harness.submit(ticket);
-    expect(harness.batch.batch.number).toBe(WINDOW);
+    for (let ticket = 2; ticket <= 2 * BATCH_WINDOW; ticket++) harness.submit(ticket);
+    expect(harness.batch.batch.number).toBe(BATCH_WINDOW);
     expect(harness.submit(999).told).toEqual([{ type: 'refused', ticket: 999, code: 'busy' }]);
   });
 

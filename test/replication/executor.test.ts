@@ -5,11 +5,11 @@ import { decode, u53 } from '../../src/crypto/encoding/encoding.js';
 import type { Role } from '../../src/protocol/config/roles.js';
 import { decodeAudit, emptyAudit, verifyAudit } from '../../src/replication/operations/audit.js';
 import type { Executor } from '../../src/replication/operations/executor.js';
-import { WINDOW } from '../../src/replication/operations/operation.js';
-import { execute } from '../../src/replication/operations/outcome.js';
+import { BATCH_WINDOW } from '../../src/replication/operations/operation.js';
+import { executeBatch } from '../../src/replication/operations/outcome.js';
 import { failOperation, type StateMachine } from '../../src/replication/operations/state-machine.js';
 import { MemoryStore } from '../../src/replication/state/store.js';
-import { LEDGER, payment, tally } from '../../src/sim/replication/ledger.js';
+import { PAYMENT_MACHINE, payment, tally } from '../../src/sim/replication/payments.js';
 import { codeOf } from '../code-of.js';
 import { CONSORTIUM, entry, executorOn, signed, told } from './operations-fixture.js';
 
@@ -22,7 +22,7 @@ const pay = (from: string, to: string, amount: number) => payment({ from, to, am
 describe('the executor', () => {
   it('does an atomic batch whole or not at all, and tells which operation was in the way', () => {
     const executor = executorOn();
-    const { fates } = entry(executor, signed([pay('a', 'b', 60), pay('a', 'c', 60), tally('x')]));
+    const { results: fates } = entry(executor, signed([pay('a', 'b', 60), pay('a', 'c', 60), tally('x')]));
     expect(told(fates[0]!)).toEqual([
       'rolled-back: overdrawn',
       'failed: overdrawn',
@@ -39,23 +39,23 @@ describe('the executor', () => {
   it('does operations that stand alone each for itself', () => {
     const executor = executorOn();
     const batch = signed([pay('a', 'b', 60), pay('a', 'c', 60), tally('x')], { atomic: false });
-    expect(told(entry(executor, batch).fates[0]!)).toEqual(['done', 'failed: overdrawn', 'done']);
+    expect(told(entry(executor, batch).results[0]!)).toEqual(['done', 'failed: overdrawn', 'done']);
     expect([numberAt(executor, 'account/a'), numberAt(executor, 'account/c')]).toEqual([40, null]);
   });
 
   it('undoes what breaks a rule over the whole, and keeps what other batches of the entry did', () => {
     const machine: StateMachine = {
-      ...LEDGER,
-      kinds: { ...LEDGER.kinds, gift: [1] },
+      ...PAYMENT_MACHINE,
+      kinds: { ...PAYMENT_MACHINE.kinds, gift: [1] },
       execute: (operation, state, bank) => {
-        if (operation.kind !== 'gift') return LEDGER.execute(operation, state, bank);
+        if (operation.kind !== 'gift') return PAYMENT_MACHINE.execute(operation, state, bank);
         state.set('account/a', state.get('account/b') ?? new Uint8Array(8));
         return undefined;
       },
     };
     const executor = executorOn({ machine });
     const gift = { ...tally('x'), kind: 'gift' };
-    const { fates } = entry(
+    const { results: fates } = entry(
       executor,
       signed([tally('y')]),
       signed([tally('z'), gift], { bank: 1 }),
@@ -75,14 +75,14 @@ describe('the executor', () => {
 
   it('does a batch once, whatever is ordered how often, and answers repetitions as the first time', () => {
     fc.assert(
-      fc.property(fc.array(fc.integer({ min: 1, max: 2 * WINDOW }), { maxLength: 60 }), (numbers) => {
+      fc.property(fc.array(fc.integer({ min: 1, max: 2 * BATCH_WINDOW }), { maxLength: 60 }), (numbers) => {
         const executor = executorOn();
         const done = new Set<number>();
         for (const number of numbers) {
-          const [fate] = entry(executor, signed([tally(`${number}`)], { number })).fates;
+          const [fate] = entry(executor, signed([tally(`${number}`)], { number })).results;
           // The slot of a number may have gone to one that is a whole window later: then nobody knows any more.
-          const later = done.has(number + WINDOW);
-          expect(fate!.fate).toBe(later ? 'expired' : done.has(number) ? 'repeated' : 'executed');
+          const later = done.has(number + BATCH_WINDOW);
+          expect(fate!.status).toBe(later ? 'expired' : done.has(number) ? 'repeated' : 'executed');
           expect(told(fate!)).toEqual(later ? null : ['done']);
           if (!later) done.add(number);
         }
@@ -124,7 +124,7 @@ describe('the executor', () => {
   it('turns whatever a state machine throws or returns into a failure that all replicas tell alike', () => {
     const tellBy = (execute: StateMachine['execute']): readonly string[] | null => {
       const executor = executorOn({ machine: { kinds: { tally: [1] }, execute } });
-      return told(entry(executor, signed([tally('x')])).fates[0]!);
+      return told(entry(executor, signed([tally('x')])).results[0]!);
     };
     expect(tellBy(() => new Uint8Array(129))).toEqual(['failed: result-out-of-bounds']);
     expect(tellBy(() => JSON.parse('{'))).toEqual(['failed: exception']);
@@ -181,7 +181,7 @@ describe('roles', () => {
     ...changes,
   });
   const by = (roles: readonly Role[] | null, demands: object): readonly string[] | null =>
-    told(entry(executorOn({ roles }), signed([{ ...tally('x'), ...demands }])).fates[0]!);
+    told(entry(executorOn({ roles }), signed([{ ...tally('x'), ...demands }])).results[0]!);
 
   it('let a bank do what one of them covers whole, and nothing else', () => {
     expect(by(null, { classification: 'restricted', compliance: ['gdpr'] })).toEqual(['done']);
@@ -223,12 +223,12 @@ describe('the audit log', () => {
       ['payment', 'failed', 'overdrawn'],
       ['tally', 'rolled-back', 'overdrawn'],
     ]);
-    expect(read[1]!.batches.map(({ number, fate, operations }) => [number, fate, operations.length])).toEqual(
-      [
-        [2, 'executed', 1],
-        [1, 'repeated', 0],
-      ],
-    );
+    expect(
+      read[1]!.batches.map(({ number, status: fate, operations }) => [number, fate, operations.length]),
+    ).toEqual([
+      [2, 'executed', 1],
+      [1, 'repeated', 0],
+    ]);
     expect(read[2]!.batches[0]!.bank).toBe(3);
   });
 
@@ -267,8 +267,8 @@ describe('a store that fails under an operation', () => {
     const get = (): never => {
       throw new Error('disk');
     };
-    expect(() => execute(signed([tally('x')]).batch, { get }, { machine: LEDGER, roles: null })).toThrow(
-      'disk',
-    );
+    expect(() =>
+      executeBatch(signed([tally('x')]).batch, { get }, { machine: PAYMENT_MACHINE, roles: null }),
+    ).toThrow('disk');
   });
 });

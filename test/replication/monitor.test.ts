@@ -22,12 +22,12 @@ const executed = (index: number, checkpoint: boolean): ReplicaOutput => ({
   type: 'executed',
   index,
   checkpoint,
-  fates: [
+  results: [
     {
       bank: 0,
       number: index,
       digest: null,
-      fate: 'executed',
+      status: 'executed',
       outcomes: [
         { type: 'done', value: new Uint8Array(0) },
         { type: 'denied', code: 'compliance' },
@@ -83,7 +83,7 @@ describe('the metrics of a replica', () => {
   it('count a batch that is ordered again by its operations, as one that is executed', () => {
     const metrics = new ReplicationMetrics();
     const first = executed(1, false) as Extract<ReplicaOutput, { type: 'executed' }>;
-    metrics.observe(0, [{ ...first, fates: [{ ...first.fates[0]!, fate: 'repeated' }] }]);
+    metrics.observe(0, [{ ...first, results: [{ ...first.results[0]!, status: 'repeated' }] }]);
     expect(metrics.text(STATUS)).toContain('operations_total{outcome="repeated"} 2\n');
   });
 

@@ -1,21 +1,24 @@
 import { encodeEntry } from '../../src/replication/operations/entry.js';
 import { Executor, type ExecutorOptions } from '../../src/replication/operations/executor.js';
 import {
-  type Batch,
   type Operation,
+  type OperationBatch,
   type SignedBatch,
   signBatch,
 } from '../../src/replication/operations/operation.js';
-import type { Answer, Fate } from '../../src/replication/operations/task.js';
+import type { BatchResult, TaskAnswer } from '../../src/replication/operations/task.js';
 import { MemoryStore } from '../../src/replication/state/store.js';
-import { simulatedAuthenticators } from '../../src/sim/replication/authenticators.js';
-import { LEDGER } from '../../src/sim/replication/ledger.js';
+import { PAYMENT_MACHINE } from '../../src/sim/replication/payments.js';
+import { simulatedAuthenticators } from '../campaign/replication/authenticators.js';
 
 export const AUTHENTICATORS = simulatedAuthenticators(4);
 export const CONSORTIUM = new Uint8Array(32).fill(7);
 
 /** A batch of bank 0 under its signature, unless it says otherwise. */
-export const signed = (operations: readonly Operation[], changes: Partial<Batch> = {}): SignedBatch => {
+export const signed = (
+  operations: readonly Operation[],
+  changes: Partial<OperationBatch> = {},
+): SignedBatch => {
   const batch = { bank: 0, number: 1, atomic: true, operations, ...changes };
   return signBatch(batch, AUTHENTICATORS[batch.bank]!);
 };
@@ -24,13 +27,13 @@ export const signed = (operations: readonly Operation[], changes: Partial<Batch>
 export const executorOn = (changes: Partial<ExecutorOptions> = {}): Executor =>
   new Executor({
     store: new MemoryStore(),
-    machine: LEDGER,
+    machine: PAYMENT_MACHINE,
     roles: null,
     consortium: CONSORTIUM,
     ...changes,
   });
 
-export type Executed = Extract<Answer, { readonly type: 'executed' }>;
+export type Executed = Extract<TaskAnswer, { readonly type: 'executed' }>;
 
 /** Executes batches as the next entry. */
 export function entry(executor: Executor, ...batches: readonly SignedBatch[]): Executed {
@@ -39,5 +42,5 @@ export function entry(executor: Executor, ...batches: readonly SignedBatch[]): E
 }
 
 /** What became of the operations of a batch, in short. */
-export const told = ({ outcomes }: Pick<Fate, 'outcomes'>): readonly string[] | null =>
+export const told = ({ outcomes }: Pick<BatchResult, 'outcomes'>): readonly string[] | null =>
   outcomes?.map((outcome) => (outcome.type === 'done' ? 'done' : `${outcome.type}: ${outcome.code}`)) ?? null;

@@ -7,7 +7,7 @@ import type {
 } from '../../src/replication/engine/engine.js';
 import { raft } from '../../src/replication/raft/index.js';
 import { messageCodec, type RaftMessage } from '../../src/replication/raft/messages.js';
-import type { Raft, RaftSettings } from '../../src/replication/raft/raft.js';
+import type { RaftEngine, RaftSettings } from '../../src/replication/raft/raft.js';
 import { encodeRecord, type RaftRecord, readRecords } from '../../src/replication/raft/record.js';
 
 interface Mail {
@@ -26,7 +26,7 @@ const ROOT = new Uint8Array(32);
  * scenarios that etcd has published for its own.
  */
 export class RaftCluster {
-  readonly #replicas = new Map<number, Raft>();
+  readonly #replicas = new Map<number, RaftEngine>();
   readonly #applied = new Map<number, number>();
   readonly #missing = new Map<number, Checkpoint>();
   readonly #cut = new Set<string>();
@@ -70,13 +70,13 @@ export class RaftCluster {
       random: () => 0.5,
       accept: () => true,
     };
-    this.#replicas.set(id, raft(this.#settings).create(options) as Raft);
+    this.#replicas.set(id, raft(this.#settings).create(options) as RaftEngine);
     this.#applied.set(id, applied);
     this.step(id, { type: 'start' });
     return this;
   }
 
-  at(id: number): Raft {
+  at(id: number): RaftEngine {
     return this.#replicas.get(id)!;
   }
 

@@ -1,33 +1,33 @@
 import { describe, expect, it } from 'vitest';
 import type { EngineInput, EngineOutput } from '../../src/replication/engine/engine.js';
 import {
+  type ClientReply,
+  decodePeerFrame,
   decodeReply,
   encodeRequest,
-  fromLog,
-  type PeerMessage,
-  type Reply,
-  readPeer,
+  frameLogMessage,
+  type LogMessage,
 } from '../../src/replication/log/messages.js';
 import { Replica, type ReplicaInput, type ReplicaOutput } from '../../src/replication/log/replica.js';
 import { decodeEntry, encodeEntry } from '../../src/replication/operations/entry.js';
 import type { Executor } from '../../src/replication/operations/executor.js';
-import { batchDigest, type SignedBatch, WINDOW } from '../../src/replication/operations/operation.js';
+import { BATCH_WINDOW, batchDigest, type SignedBatch } from '../../src/replication/operations/operation.js';
 import { MemoryStore } from '../../src/replication/state/store.js';
-import { LEDGER, payment, tally } from '../../src/sim/replication/ledger.js';
+import { PAYMENT_MACHINE, payment, tally } from '../../src/sim/replication/payments.js';
 import { AUTHENTICATORS, CONSORTIUM, entry, executorOn, signed } from './operations-fixture.js';
 import { ScriptedEngine } from './scripted-engine.js';
 
 /** Replica 0 of four on a scripted engine, whose tasks are performed at once. */
 class Harness {
   readonly engine = new ScriptedEngine();
-  readonly sent: { readonly to: number; readonly message: PeerMessage | Uint8Array }[] = [];
-  readonly replies: Reply[] = [];
+  readonly sent: { readonly to: number; readonly message: LogMessage | Uint8Array }[] = [];
+  readonly replies: ClientReply[] = [];
   readonly output: ReplicaOutput[] = [];
   readonly timers = new Map<string, number | null>();
   readonly replica: Replica;
 
   constructor(readonly executor: Executor = executorOn()) {
-    const rules = { machine: LEDGER, roles: null, authenticator: AUTHENTICATORS[0]! };
+    const rules = { machine: PAYMENT_MACHINE, roles: null, authenticator: AUTHENTICATORS[0]! };
     const fixed = { index: 0, replicas: 4, log: [], random: () => 0, executor, engine: this.engine };
     this.replica = new Replica({ ...fixed, ...rules });
     this.step({ type: 'start' });
@@ -37,7 +37,7 @@ class Harness {
     const inputs = [input];
     for (let next = inputs.shift(); next; next = inputs.shift()) {
       const { send, timers, output } = this.replica.step(next);
-      for (const { to, bytes } of send) this.sent.push({ to, message: readPeer(bytes) });
+      for (const { to, bytes } of send) this.sent.push({ to, message: decodePeerFrame(bytes) });
       for (const { id, after } of timers) this.timers.set(id, after);
       for (const event of output)
         if (event.type === 'reply') this.replies.push(decodeReply(event.bytes));
@@ -58,8 +58,8 @@ class Harness {
     return this.step({ type: 'timer', id });
   }
 
-  hear(from: number, message: PeerMessage): this {
-    return this.step({ type: 'message', from, bytes: fromLog(message) });
+  hear(from: number, message: LogMessage): this {
+    return this.step({ type: 'message', from, bytes: frameLogMessage(message) });
   }
 
   /** What the engine was told last of the batch that waits longest. */
@@ -149,7 +149,7 @@ describe('a replica that leads', () => {
 
   it('proposes no more while its store is far behind', () => {
     const engine = new ScriptedEngine();
-    const rules = { machine: LEDGER, roles: null, authenticator: AUTHENTICATORS[0]! };
+    const rules = { machine: PAYMENT_MACHINE, roles: null, authenticator: AUTHENTICATORS[0]! };
     const fixed = { index: 0, replicas: 4, log: [], random: () => 0, delay: 0 };
     const replica = new Replica({ ...fixed, ...rules, executor: executorOn(), engine });
     replica.step({ type: 'start' });
@@ -157,7 +157,7 @@ describe('a replica that leads', () => {
       // Nothing is executed: the tasks have no answers but those that say that a batch is new.
       const bytes = encodeRequest({ type: 'submit', batch: one(number) });
       replica.step({ type: 'request', client: 'c', bytes });
-      const found = { type: 'found', bank: 0, number, fate: null, last: 0 } as const;
+      const found = { type: 'found', bank: 0, number, result: null, last: 0 } as const;
       replica.step({ type: 'answer', answer: found });
       for (let i = 0; i < 3; i++) engine.commit(new Uint8Array(0));
       replica.step({ type: 'timer', id: 'engine' });
@@ -246,7 +246,7 @@ describe('what may be put into the order', () => {
   });
 
   it('is no more than a window ahead, so that one bank cannot give each replica other batches to wait for', () => {
-    const harness = new Harness().submit(one(WINDOW), one(WINDOW + 1));
+    const harness = new Harness().submit(one(BATCH_WINDOW), one(BATCH_WINDOW + 1));
     expect(harness.answers).toEqual(['busy']);
     expect(harness.replica.status.pending.batches).toBe(1);
   });
@@ -284,11 +284,11 @@ describe('a replica that is behind', () => {
     for (let next = harness.sent.shift(); next; next = harness.sent.shift()) {
       const { to, message } = next;
       if (!('type' in message) || message.type !== 'ask') continue;
-      const { question, index, places } = message;
-      const answer = source.perform({ type: 'read', to: 0, question, index, places });
+      const { requestId, index, positions } = message;
+      const answer = source.perform({ type: 'read', to: 0, requestId, index, positions });
       const parts = answer.type === 'read' && answer.parts ? alter(to, answer.parts) : null;
       // The network delivers it twice: that is no second answer.
-      for (let copy = 0; copy < 2; copy++) harness.hear(to, { type: 'parts', question, parts });
+      for (let copy = 0; copy < 2; copy++) harness.hear(to, { type: 'parts', requestId, parts });
     }
     return harness;
   }
@@ -316,10 +316,10 @@ describe('a replica that is behind', () => {
 describe('a peer that asks for parts without end', () => {
   it('has four questions wait for the store, and takes no room from others', () => {
     const { replica } = new Harness();
-    const bytes = fromLog({ type: 'ask', question: 1, index: 1, places: ['0'] });
+    const bytes = frameLogMessage({ type: 'ask', requestId: 1, index: 1, positions: ['0'] });
     const ask = (from: number) => replica.step({ type: 'message', from, bytes }).output[0]!.type;
     expect([1, 1, 1, 1, 1, 2].map(ask)).toEqual(['task', 'task', 'task', 'task', 'refused', 'task']);
-    replica.step({ type: 'answer', answer: { type: 'read', to: 1, question: 1, parts: null } });
+    replica.step({ type: 'answer', answer: { type: 'read', to: 1, requestId: 1, parts: null } });
     expect([1, 1].map(ask)).toEqual(['task', 'refused']);
   });
 });

@@ -11,7 +11,7 @@ import type {
 export class ScriptedEngine implements Engine, EngineFactory {
   readonly name = 'scripted';
   readonly heard: EngineInput[] = [];
-  liars = 1;
+  maxByzantine = 1;
   status: EngineStatus = {
     role: 'leader',
     view: 1,

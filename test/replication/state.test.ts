@@ -2,10 +2,10 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { toHex, utf8 } from '../../src/crypto/encoding/bytes.js';
 import { headerRoot, type StoredHeader } from '../../src/replication/state/header.js';
-import { Installation } from '../../src/replication/state/installation.js';
-import { HEADER_PLACE, partsOf } from '../../src/replication/state/parts.js';
+import { SnapshotInstaller } from '../../src/replication/state/installation.js';
+import { HEADER_POSITION, readSnapshotParts } from '../../src/replication/state/parts.js';
 import { MemoryStore } from '../../src/replication/state/store.js';
-import { type Root, StateTree } from '../../src/replication/state/tree.js';
+import { StateTree, type TreeRoot } from '../../src/replication/state/tree.js';
 import { codeOf } from '../code-of.js';
 
 type Write = readonly [key: number, value: number | null];
@@ -21,7 +21,7 @@ class Replica {
   readonly replaced: string[] = [];
   tree = new StateTree(this.store, null);
   index = 0;
-  root: Root = this.#write();
+  root: TreeRoot = this.#write();
 
   write(...all: readonly Write[]): this {
     for (const [key, value] of all) {
@@ -31,7 +31,7 @@ class Replica {
     return this;
   }
 
-  #write(): Root {
+  #write(): TreeRoot {
     const changes = new Map<string, Uint8Array | null>();
     const { root, replaced } = this.tree.write(++this.index, changes);
     this.store.transact(changes);
@@ -41,8 +41,14 @@ class Replica {
 
   get stored(): StoredHeader {
     const { digest, index: top } = this.root;
-    const header = { index: this.index, operations: 0, since: 0, state: digest, audit: new Uint8Array(32) };
-    return { header, top };
+    const header = {
+      index: this.index,
+      operations: 0,
+      sinceCheckpoint: 0,
+      state: digest,
+      audit: new Uint8Array(32),
+    };
+    return { header, rootIndex: top };
   }
 
   get nodes(): readonly string[] {
@@ -89,7 +95,7 @@ describe('the tree over the state', () => {
         const replica = new Replica().write(...all);
         const needed: string[] = [];
         const tree = new StateTree(replica.store, replica.root);
-        tree.namesBelow(tree.top, '', needed);
+        tree.collectNames(tree.top, '', needed);
         expect(new Set(replica.replaced).size).toBe(replica.replaced.length);
         const kept = replica.nodes.filter((name) => !replica.replaced.includes(name));
         expect([...kept].sort()).toEqual(needed.sort());
@@ -105,7 +111,7 @@ describe('the tree over the state', () => {
     for (const value of [null, altered, utf8('nothing')]) {
       replica.store.transact(new Map([[name, value]]));
       const tree = new StateTree(replica.store, replica.root);
-      expect(codeOf(() => tree.namesBelow(tree.top, '', []))).toBe('STORE_CORRUPT');
+      expect(codeOf(() => tree.collectNames(tree.top, '', []))).toBe('STORE_CORRUPT');
     }
   });
 });
@@ -116,20 +122,22 @@ describe('taking over a state', () => {
     from: Replica,
     to: Replica,
     alter = (part: Uint8Array, _place: string): Uint8Array => part,
-  ): { readonly root: Root; readonly parts: number; readonly bad: string | null } => {
+  ): { readonly root: TreeRoot; readonly parts: number; readonly bad: string | null } => {
     const index = to.index + 1000;
     const header = { ...from.stored.header, index };
     const stored = { ...from.stored, header };
     const checkpoint = { index, root: headerRoot(header), proof: new Uint8Array(0) };
-    const installation = new Installation(to.store, to.tree, checkpoint);
+    const installation = new SnapshotInstaller(to.store, to.tree, checkpoint);
     // Places as only a liar spells them are places that there are not.
-    for (const place of 'ABCDEFg/') expect(partsOf(from.store, stored, [place])).toEqual([]);
+    for (const place of 'ABCDEFg/') expect(readSnapshotParts(from.store, stored, [place])).toEqual([]);
     let parts = 0;
-    while (installation.places.length > 0) {
-      const { places } = installation;
-      const given = partsOf(from.store, stored, places).map((part, i) => alter(part, places[i]!));
+    while (installation.positions.length > 0) {
+      const { positions } = installation;
+      const given = readSnapshotParts(from.store, stored, positions).map((part, i) =>
+        alter(part, positions[i]!),
+      );
       parts += given.length;
-      const bad = installation.take(given);
+      const bad = installation.install(given);
       if (bad !== null) return { root: to.root, parts, bad };
     }
     installation.finish();
@@ -167,10 +175,10 @@ describe('taking over a state', () => {
   it('finds the first part that is not what the root says', () => {
     const from = new Replica().write(...Array.from({ length: 300 }, (_, i) => [i, 1] as const));
     const flip = (part: Uint8Array): Uint8Array => part.with(part.length - 1, part.at(-1)! ^ 1);
-    for (const target of [HEADER_PLACE, '', '3', 'a']) {
+    for (const target of [HEADER_POSITION, '', '3', 'a']) {
       const { bad } = install(from, new Replica(), (part, place) => (place === target ? flip(part) : part));
       expect(bad).toBe(target);
     }
-    expect(install(from, new Replica(), () => new Uint8Array(0)).bad).toBe(HEADER_PLACE);
+    expect(install(from, new Replica(), () => new Uint8Array(0)).bad).toBe(HEADER_POSITION);
   });
 });

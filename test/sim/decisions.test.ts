@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { DecisionOracle } from '../../src/sim/decisions/oracle.js';
+import { DecisionChecker } from '../../src/sim/decisions/checker.js';
 import { drawDecisionScenario, runDecision } from '../campaign/decisions/campaign.js';
 
 describe('the campaign of decisions', () => {
@@ -14,7 +14,7 @@ describe('the campaign of decisions', () => {
   });
 
   it('has an oracle that finds two certificates which nobody assembled, and not one vote earlier', () => {
-    const oracle = new DecisionOracle(
+    const oracle = new DecisionChecker(
       { id: 'q', subject: '', rule: 'byzantine', threshold: 3, rounds: 3 },
       4,
       new Set([3]),
@@ -26,8 +26,8 @@ describe('the campaign of decisions', () => {
       for (const round of [1, 2, 3])
         for (const bank of [0, attempt]) {
           expect([...oracle.violations]).toEqual([]);
-          oracle.asked(bank, attempt, choice);
-          oracle.signed({ bank, attempt, round, choice, reason: '', signature: new Uint8Array(64) });
+          oracle.onOpinion(bank, attempt, choice);
+          oracle.onSigned({ bank, attempt, round, choice, reason: '', signature: new Uint8Array(64) });
         }
     expect([...oracle.violations]).toEqual([expect.stringMatching(/^agreement: /)]);
   });

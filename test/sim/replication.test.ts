@@ -4,8 +4,8 @@ import { Random } from '../../src/protocol/local/random.js';
 import { encodeEntry } from '../../src/replication/operations/entry.js';
 import { messageCodec } from '../../src/replication/raft/messages.js';
 import { Network } from '../../src/sim/network/network.js';
-import { payment, tally } from '../../src/sim/replication/ledger.js';
-import { ReplicationOracle } from '../../src/sim/replication/oracle.js';
+import { ReplicationChecker } from '../../src/sim/replication/checker.js';
+import { payment, tally } from '../../src/sim/replication/payments.js';
 import { drawReplicationScenario, replicationNetworkOf } from '../../src/sim/replication/scenario.js';
 import { drawScenarioFor, runReplication } from '../campaign/replication/campaign.js';
 import { RAFT } from '../campaign/replication/engines.js';
@@ -92,7 +92,7 @@ describe('Raft under crashes, partitions and bad links', () => {
       cluster.propose(id);
       lie(id);
     }
-    const oracle = new ReplicationOracle();
+    const oracle = new ReplicationChecker();
     for (const id of [1, 2]) {
       expect(cluster.standings[id - 1]).toEqual(['leader', 1, 2, 2]);
       // What each has committed, as the log above would have it.
@@ -106,11 +106,11 @@ describe('Raft under crashes, partitions and bad links', () => {
 describe('the oracle of replication', () => {
   /** An oracle, and an executor that has done the same. */
   const watched = (...batches: Parameters<typeof signed>[]) => {
-    const [oracle, executor] = [new ReplicationOracle(), executorOn({ interval: 1 })];
+    const [oracle, executor] = [new ReplicationChecker(), executorOn({ interval: 1 })];
     for (const [i, batch] of batches.entries()) {
       const one = signed(...batch);
       oracle.committed(0, i + 1, encodeEntry([one]));
-      const { fates, root } = entry(executor, one);
+      const { results: fates, root } = entry(executor, one);
       oracle.executed(0, i + 1, fates, root);
     }
     return { oracle, executor };
@@ -159,9 +159,9 @@ describe('the oracle of replication', () => {
     const { oracle } = watched([[tally('x')]]);
     const again = signed([tally('x')]);
     oracle.committed(0, 2, encodeEntry([again]));
-    const { fates } = entry(executorOn(), again);
+    const { results: fates } = entry(executorOn(), again);
     oracle.executed(0, 2, fates, null);
-    oracle.executed(1, 1, [{ ...fates[0]!, fate: 'repeated' }], null);
+    oracle.executed(1, 1, [{ ...fates[0]!, status: 'repeated' }], null);
     expect(oracle.violations.map((violation) => violation.split(':')[0])).toEqual(['once', 'once']);
   });
 });

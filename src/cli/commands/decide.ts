@@ -1,17 +1,17 @@
 import { type Command, InvalidArgumentError } from 'commander';
 import { manifestDocument } from '../../protocol/seal/documents.js';
 import { DECISION_TIMEOUT_MS } from '../../replication/decisions/decision.js';
-import type { DecisionOutcome } from '../../replication/decisions/decision-host.js';
 import { decisionDocument } from '../../replication/decisions/document.js';
-import { DECISION_CHOICES } from '../../replication/decisions/poll.js';
 import { byzantineRule, quorumRule, raftRule } from '../../replication/decisions/rules.js';
 import { MAX_ROUNDS, MIN_ROUNDS } from '../../replication/decisions/terms.js';
+import type { DecisionOutcome } from '../../replication/decisions/types.js';
+import { DECISION_CHOICES } from '../../replication/decisions/votes.js';
 import { jsonText } from '../../report/artifacts.js';
 import type { Paint } from '../../report/terminal/paint.js';
 import { paintFor } from '../../report/terminal/paint.js';
 import { counted } from '../../report/text/amount.js';
 import { page, termsFacts } from '../../report/text/decision.js';
-import { DECISION_ADVERSARIES, type DecisionAdversary } from '../../sim/decisions/liars.js';
+import { DECISION_ADVERSARIES, type DecisionAdversary } from '../../sim/decisions/adversaries.js';
 import type { SimulatedDecision, SimulatedVoter } from '../../sim/decisions/simulate-decision.js';
 import { NETWORK_PRESETS, type NetworkPreset } from '../../sim/network/presets.js';
 import { usageError } from '../../system/errors.js';
@@ -193,7 +193,7 @@ const perBank = ({ result, results }: SimulatedDecision, banks: readonly Simulat
 /** What `decide --json` prints. */
 export function decisionReport(ran: SimulatedDecision, banks: readonly SimulatedVoter[]): object {
   const { manifest, result, attempts, violations, traffic } = ran;
-  const { terms, outcome, byzantineSafe, liars, absent, certificate } = result;
+  const { terms, outcome, byzantineSafe, maxByzantine: liars, maxAbsent: absent, certificate } = result;
   return {
     ...terms,
     banks: manifest.size,

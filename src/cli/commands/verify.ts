@@ -164,7 +164,7 @@ async function run(sealFile: string, flags: VerifyFlags): Promise<void> {
       return;
     }
     if (flags.audit) {
-      const { verifyAuditDocument } = await import('../../replication/setup/setup.js');
+      const { verifyAuditDocument } = await import('../../replication/setup.js');
       const audit = auditFacts(
         manifest,
         attributed(sealFile, () => {

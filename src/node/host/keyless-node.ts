@@ -5,12 +5,12 @@ import type { Dataset } from '../../data/records/dataset.js';
 import type { Manifest } from '../../protocol/config/manifest.js';
 import type { SuccessionSignature } from '../../protocol/reconfiguration/reconfiguration.js';
 import type { Output } from '../../protocol/wire/effects.js';
-import type { DecisionResult } from '../../replication/decisions/decision-host.js';
+import type { DecisionResult } from '../../replication/decisions/types.js';
 import type { ReplicaStatus } from '../../replication/log/replica.js';
 import type { Health } from '../../replication/monitor/health.js';
 import type { AuditDocument } from '../../replication/operations/audit-export.js';
 import type { Operation } from '../../replication/operations/operation.js';
-import type { Outcome } from '../../replication/operations/outcome.js';
+import type { OperationOutcome } from '../../replication/operations/outcome.js';
 import type { NodeTags, TagEvent } from '../oprf/contract.js';
 import type { SealedOutput } from '../storage/store.js';
 import { channelRefusal, decodeFrame, encodeFrame } from './channels.js';
@@ -135,7 +135,7 @@ export class KeylessNode {
   }
 
   /** As `ReplicaHost.submit`. */
-  submit(operations: readonly Operation[], atomic = true): Promise<readonly Outcome[]> {
+  submit(operations: readonly Operation[], atomic = true): Promise<readonly OperationOutcome[]> {
     return this.#replica({ type: 'submit', operations: [...operations], atomic });
   }
 

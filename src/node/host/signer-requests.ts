@@ -17,7 +17,7 @@ import { Dataset } from '../../data/records/dataset.js';
 import { decodeRecord } from '../../data/records/record.js';
 import type { Schema } from '../../data/schema/schema.js';
 import { type Register, registerCodec } from '../../protocol/config/register.js';
-import { DECISION_CHOICES, type DecisionChoice, MAX_REASON } from '../../replication/decisions/poll.js';
+import { DECISION_CHOICES, type DecisionChoice, MAX_REASON } from '../../replication/decisions/votes.js';
 import { BATCH_SIZE, type Operation, operationCodec } from '../../replication/operations/operation.js';
 
 /** Records as their canonical bytes. Digests do not travel: whoever reads computes them. */

@@ -14,7 +14,7 @@ import { ReplicationMetrics } from '../../replication/monitor/metrics.js';
 import { type AuditDocument, exportAudit } from '../../replication/operations/audit-export.js';
 import { Executor } from '../../replication/operations/executor.js';
 import type { Operation } from '../../replication/operations/operation.js';
-import type { Outcome } from '../../replication/operations/outcome.js';
+import type { OperationOutcome } from '../../replication/operations/outcome.js';
 import type { DurableEntries, ReplicaStore } from '../../replication/state/store.js';
 import { type Clock, nodeClock, type Transport } from '../host/transport.js';
 
@@ -56,7 +56,7 @@ export type ReplicaHostError =
   | { readonly code: 'REPLICA_STOPPED' };
 
 interface Waiter {
-  readonly resolve: (outcomes: readonly Outcome[]) => void;
+  readonly resolve: (outcomes: readonly OperationOutcome[]) => void;
   readonly reject: (error: unknown) => void;
 }
 
@@ -108,7 +108,7 @@ export class ReplicaHost {
     this.#client = new Client({
       bank: index,
       replicas,
-      liars: this.#replica.liars,
+      maxByzantine: this.#replica.maxByzantine,
       home: index,
       authenticator,
       log: this.#logs.client.entries,
@@ -172,7 +172,7 @@ export class ReplicaHost {
    * @returns what became of each
    * @throws `ClientError` for more than a batch has room for, or {@link ReplicaHostError}
    */
-  submit(operations: readonly Operation[], atomic = true): Promise<readonly Outcome[]> {
+  submit(operations: readonly Operation[], atomic = true): Promise<readonly OperationOutcome[]> {
     if (this.#stopped) return Promise.reject(hostError({ code: 'REPLICA_STOPPED' }));
     return new Promise((resolve, reject) => {
       const ticket = ++this.#ticket;
@@ -197,7 +197,7 @@ export class ReplicaHost {
 
   /** How many replicas may lie on its engine. */
   get liars(): number {
-    return this.#replica.liars;
+    return this.#replica.maxByzantine;
   }
 
   /** Gives leadership to another replica, before maintenance: if this one leads, and its engine lets it choose. */

@@ -4,18 +4,14 @@ import { bytes, decode, encode, list, struct } from '../../crypto/encoding/encod
 import { hash } from '../../crypto/hashes/hash.js';
 import type { StepEffects } from '../../protocol/wire/effects.js';
 import { type Decision, proposeDecision } from '../../replication/decisions/decision.js';
-import type {
-  DecisionInput,
-  DecisionOptions,
-  DecisionOutput,
-} from '../../replication/decisions/decision-host.js';
 import {
   committeeOf,
-  type DecisionSeat,
   type DecisionTerms,
+  type DecisionVoter,
   termsCodec,
   termsDigest,
 } from '../../replication/decisions/terms.js';
+import type { DecisionInput, DecisionOptions, DecisionOutput } from '../../replication/decisions/types.js';
 import { signerError } from '../host/signer.js';
 import { decisionRequestCodec, type VoteRequest } from '../host/signer-requests.js';
 import { LogFile } from '../storage/log-file.js';
@@ -70,7 +66,7 @@ export function decisionService(options: DecisionServiceOptions): SignerService 
 }
 
 class Decisions implements RunningService {
-  readonly #seat: DecisionSeat;
+  readonly #seat: DecisionVoter;
   readonly #byId = new Map<string, Matter>();
   readonly #byDigest = new Map<string, Matter>();
   readonly #timers = new Map<string, () => void>();

@@ -12,12 +12,12 @@ import {
 } from '../../crypto/encoding/encoding.js';
 import { labelCodec } from '../../protocol/config/roles.js';
 import { BATCH_SIZE, type SignedBatch, signedBatchCodec } from '../operations/operation.js';
-import type { Share } from './drafts.js';
+import type { SubmissionSpan } from './batcher.js';
 
 /** A batch that a client has sent, and whose operations are in it. */
 export interface SentBatch {
   readonly signed: SignedBatch;
-  readonly shares: readonly Share[];
+  readonly submissions: readonly SubmissionSpan[];
   /** Why its operations were refused: it is the empty one in their place. Null for one that has them. */
   readonly withdrawn: string | null;
 }
@@ -32,9 +32,11 @@ const entryCodec = union<{
 }>({
   sent: struct<SentBatch>({
     signed: signedBatchCodec,
-    shares: list(struct<Share>({ ticket: u53, operations: u8 }), BATCH_SIZE, 'shares') as Codec<
-      readonly Share[]
-    >,
+    submissions: list(
+      struct<SubmissionSpan>({ ticket: u53, operations: u8 }),
+      BATCH_SIZE,
+      'submissions',
+    ) as Codec<readonly SubmissionSpan[]>,
     withdrawn: nullable(labelCodec),
   }),
   settled: struct({ number: u53 }),
@@ -45,8 +47,8 @@ const entryCodec = union<{
 export const clientEntry = (entry: Decoded<typeof entryCodec>): Uint8Array => encode(entryCodec, entry);
 
 /** The entry that has to be durable before a batch is sent: after a restart its number must not be used for another. */
-export const sentEntry = ({ signed, shares, withdrawn }: SentBatch): Uint8Array =>
-  clientEntry({ type: 'sent', signed, shares, withdrawn });
+export const sentEntry = ({ signed, submissions, withdrawn }: SentBatch): Uint8Array =>
+  clientEntry({ type: 'sent', signed, submissions, withdrawn });
 
 /**
  * The highest number that was used, and the batches of which nothing is known yet, in order.

@@ -3,11 +3,17 @@ import { isConcordatError } from '../../crypto/encoding/error.js';
 import type { StepEffects } from '../../protocol/wire/effects.js';
 import { Outbox } from '../../protocol/wire/outbox.js';
 import type { Authenticator } from '../engine/authenticator.js';
-import { decodeReply, encodeReply, encodeRequest, type Reply, type ReplyAnswer } from '../log/messages.js';
-import { batchDigest, signBatch, WINDOW } from '../operations/operation.js';
-import { decodeOutcomes, type Outcome } from '../operations/outcome.js';
+import {
+  type ClientReply,
+  decodeReply,
+  encodeReply,
+  encodeRequest,
+  type ReplyAnswer,
+} from '../log/messages.js';
+import { BATCH_WINDOW, batchDigest, signBatch } from '../operations/operation.js';
+import { decodeOutcomes, type OperationOutcome } from '../operations/outcome.js';
+import { Batcher, expectSubmission, type Submission } from './batcher.js';
 import { clientEntry, readClientLog, type SentBatch, sentEntry } from './client-log.js';
-import { Drafts, expectSubmission, type Submission } from './drafts.js';
 
 /** What a {@link Client} is made with. */
 export interface ClientOptions {
@@ -16,7 +22,7 @@ export interface ClientOptions {
   /** n. */
   readonly replicas: number;
   /** `Replica.liars`: one equal answer more is believed. */
-  readonly liars: number;
+  readonly maxByzantine: number;
   /** A replica that is believed alone, being the client's own; null for none. */
   readonly home: number | null;
   /** Signs batches. */
@@ -45,7 +51,7 @@ export type ClientInput =
 /** What became of a submission. */
 export type ClientOutput =
   /** It was executed at enough replicas: what became of each operation. After a restart it may be told again. */
-  | { readonly type: 'executed'; readonly ticket: number; readonly outcomes: readonly Outcome[] }
+  | { readonly type: 'executed'; readonly ticket: number; readonly outcomes: readonly OperationOutcome[] }
   /** No honest replica takes it, for this reason, or too much waits (`busy`): nothing of it happened or will. */
   | { readonly type: 'refused'; readonly ticket: number; readonly code: string }
   /**
@@ -55,14 +61,14 @@ export type ClientOutput =
   | { readonly type: 'number-taken'; readonly ticket: number };
 
 /** A batch that was sent. */
-interface Sent extends SentBatch {
+interface OpenBatch extends SentBatch {
   /** What each replica answered, in a form to compare. */
   readonly answers: Map<number, string>;
   tries: number;
 }
 
-const DELAY = 'client/delay';
-const RETRY = 'client/retry/';
+const DELAY_TIMER = 'client/delay';
+const RETRY_TIMER = 'client/retry/';
 const MAX_DOUBLINGS = 5;
 
 /**
@@ -71,9 +77,9 @@ const MAX_DOUBLINGS = 5;
  */
 export class Client {
   readonly #outbox = new Outbox<ClientOutput>();
-  readonly #open = new Map<number, Sent>();
-  readonly #drafts = new Drafts();
-  #used: number;
+  readonly #open = new Map<number, OpenBatch>();
+  readonly #batcher = new Batcher();
+  #lastNumber: number;
   /** Who led when somebody last said so: perhaps a liar, which costs one {@link ClientOptions.retry}. */
   #leader: number | null = null;
   #collecting = false;
@@ -81,24 +87,27 @@ export class Client {
   /** @throws an encoding error when the log is none of a client's */
   constructor(private readonly options: ClientOptions) {
     const { used, open } = readClientLog(options.log);
-    this.#used = Math.max(used, options.after ?? 0);
+    this.#lastNumber = Math.max(used, options.after ?? 0);
     for (const sent of open)
       this.#open.set(sent.signed.batch.number, { ...sent, answers: new Map(), tries: 0 });
   }
 
   /** Batches of which nothing is known yet. */
   get waiting(): number {
-    return this.#open.size + this.#drafts.size;
+    return this.#open.size + this.#batcher.size;
   }
 
   /** Tickets of submissions that were sent, also before a restart, and of which nothing is known yet. */
   get tickets(): readonly number[] {
-    return [...this.#open.values()].flatMap(({ shares }) => shares.map(({ ticket }) => ticket));
+    return [...this.#open.values()].flatMap(({ submissions }) => submissions.map(({ ticket }) => ticket));
   }
 
   /** What the log may be replaced by at any time between two steps. */
   compact(): readonly Uint8Array[] {
-    return [clientEntry({ type: 'used', number: this.#used }), ...[...this.#open.values()].map(sentEntry)];
+    return [
+      clientEntry({ type: 'used', number: this.#lastNumber }),
+      ...[...this.#open.values()].map(sentEntry),
+    ];
   }
 
   /**
@@ -107,43 +116,43 @@ export class Client {
    */
   step(input: ClientInput): StepEffects<ClientOutput> {
     if (input.type === 'submit') this.#submit(input);
-    else if (input.type === 'reply') this.#reply(input.from, input.bytes);
+    else if (input.type === 'reply') this.#onReply(input.from, input.bytes);
     else if (input.type === 'start') for (const sent of this.#open.values()) this.#send(sent);
-    else if (input.id === DELAY) this.#collecting = false;
+    else if (input.id === DELAY_TIMER) this.#collecting = false;
     else {
-      const sent = this.#open.get(Number(input.id.slice(RETRY.length)));
+      const sent = this.#open.get(Number(input.id.slice(RETRY_TIMER.length)));
       if (sent) this.#send(sent);
     }
-    this.#sign();
+    this.#flush();
     return this.#outbox.take();
   }
 
   #submit(submission: Submission): void {
     const { ticket, atomic } = submission;
     expectSubmission(submission);
-    if (this.#drafts.size >= WINDOW) {
+    if (this.#batcher.size >= BATCH_WINDOW) {
       this.#outbox.output({ type: 'refused', ticket, code: 'busy' });
       return;
     }
-    this.#drafts.add(submission);
+    this.#batcher.add(submission);
     const { delay = 10 } = this.options;
     if (atomic || this.#collecting || delay === 0) return;
     this.#collecting = true;
-    this.#outbox.timer(DELAY, delay);
+    this.#outbox.timer(DELAY_TIMER, delay);
   }
 
   /** Signs and sends what need not wait: for more operations, or for older numbers to be settled. */
-  #sign(): void {
+  #flush(): void {
     const { bank, authenticator } = this.options;
     for (;;) {
-      const oldest = this.#open.keys().next().value ?? this.#used + 1;
-      if (this.#used + 1 >= oldest + WINDOW) return;
-      const draft = this.#drafts.take(!this.#collecting);
-      if (!draft) return;
-      const number = ++this.#used;
-      const { operations, atomic, shares } = draft;
+      const oldest = this.#open.keys().next().value ?? this.#lastNumber + 1;
+      if (this.#lastNumber + 1 >= oldest + BATCH_WINDOW) return;
+      const batch = this.#batcher.take(!this.#collecting);
+      if (!batch) return;
+      const number = ++this.#lastNumber;
+      const { operations, atomic, submissions } = batch;
       const signed = signBatch({ bank, number, atomic, operations }, authenticator);
-      const sent: Sent = { signed, shares, withdrawn: null, answers: new Map(), tries: 0 };
+      const sent: OpenBatch = { signed, submissions, withdrawn: null, answers: new Map(), tries: 0 };
       this.#open.set(number, sent);
       this.#outbox.persist(sentEntry(sent));
       this.#send(sent);
@@ -151,21 +160,21 @@ export class Client {
   }
 
   /** First to one replica, with a word to as many others as have to answer; later to all. */
-  #send(sent: Sent): void {
-    const { replicas, home, liars, retry = 2000 } = this.options;
+  #send(sent: OpenBatch): void {
+    const { replicas, home, maxByzantine, retry = 2000 } = this.options;
     const first = home ?? this.#leader ?? this.options.bank % replicas;
     const submit = encodeRequest({ type: 'submit', batch: sent.signed });
     const { bank, number } = sent.signed.batch;
     const watch = encodeRequest({ type: 'watch', bank, number });
-    const asked = sent.tries > 0 ? replicas : home === null ? Math.min(liars + 1, replicas) : 1;
+    const asked = sent.tries > 0 ? replicas : home === null ? Math.min(maxByzantine + 1, replicas) : 1;
     for (let i = 0; i < asked; i++)
       this.#outbox.send((first + i) % replicas, i === 0 || sent.tries > 0 ? submit : watch);
-    this.#outbox.timer(RETRY + number, retry * 2 ** Math.min(sent.tries, MAX_DOUBLINGS));
+    this.#outbox.timer(RETRY_TIMER + number, retry * 2 ** Math.min(sent.tries, MAX_DOUBLINGS));
     sent.tries++;
   }
 
-  #reply(from: number, bytes: Uint8Array): void {
-    let reply: Reply;
+  #onReply(from: number, bytes: Uint8Array): void {
+    let reply: ClientReply;
     try {
       reply = decodeReply(bytes);
     } catch (error) {
@@ -178,13 +187,13 @@ export class Client {
     if (!sent || reply.bank !== this.options.bank || answer.type === 'forwarded') return;
     // Somebody has no room now: it will be asked again.
     if (answer.type === 'refused' && answer.code === 'busy') return;
-    const said = toHex(encodeReply({ ...reply, leader: null }));
-    sent.answers.set(from, said);
-    const alike = [...sent.answers.values()].filter((other) => other === said).length;
-    if (from === this.options.home || alike > this.options.liars) this.#settle(sent, answer);
+    const encoded = toHex(encodeReply({ ...reply, leader: null }));
+    sent.answers.set(from, encoded);
+    const matching = [...sent.answers.values()].filter((other) => other === encoded).length;
+    if (from === this.options.home || matching > this.options.maxByzantine) this.#settle(sent, answer);
   }
 
-  #settle(sent: Sent, answer: Exclude<ReplyAnswer, { readonly type: 'forwarded' }>): void {
+  #settle(sent: OpenBatch, answer: Exclude<ReplyAnswer, { readonly type: 'forwarded' }>): void {
     if (answer.type === 'refused') {
       this.#withdraw(sent, answer.code);
       return;
@@ -192,11 +201,11 @@ export class Client {
     const { number } = sent.signed.batch;
     this.#open.delete(number);
     this.#outbox.persist(clientEntry({ type: 'settled', number }));
-    this.#outbox.timer(RETRY + number, null);
+    this.#outbox.timer(RETRY_TIMER + number, null);
     const ours = answer.type === 'executed' && equalBytes(answer.digest, batchDigest(sent.signed));
     const outcomes = ours ? decodeOutcomes(answer.outcomes) : [];
     let at = 0;
-    for (const { ticket, operations } of sent.shares) {
+    for (const { ticket, operations } of sent.submissions) {
       if (!ours) this.#outbox.output({ type: 'number-taken', ticket });
       else if (sent.withdrawn !== null)
         this.#outbox.output({ type: 'refused', ticket, code: sent.withdrawn });
@@ -209,10 +218,16 @@ export class Client {
    * Uses up the number of a batch that nobody takes, with an empty one. Else a copy that was under way could still be executed, by
    * replicas that have learnt its schema since; and numbers that nobody executes would use up the window.
    */
-  #withdraw(sent: Sent, code: string): void {
+  #withdraw(sent: OpenBatch, code: string): void {
     const { bank, number } = sent.signed.batch;
     const signed = signBatch({ bank, number, atomic: true, operations: [] }, this.options.authenticator);
-    const empty: Sent = { signed, shares: sent.shares, withdrawn: code, answers: new Map(), tries: 0 };
+    const empty: OpenBatch = {
+      signed,
+      submissions: sent.submissions,
+      withdrawn: code,
+      answers: new Map(),
+      tries: 0,
+    };
     this.#open.set(number, empty);
     this.#outbox.persist(sentEntry(empty));
     this.#send(empty);

@@ -1,7 +1,7 @@
-import type { ChangedVote, DecisionVote } from './poll.js';
+import type { ChangedVote, DecisionVote } from './votes.js';
 
 /** Verified votes. Of each bank it keeps two attempts, ours and the latest of that bank: 2 · n · rounds votes whatever is sent. */
-export class BallotBox {
+export class VoteStore {
   /** One proof for each bank that changed a vote; such a bank is not counted in any attempt. */
   readonly proofs = new Map<number, ChangedVote>();
   readonly #banks: Map<number, DecisionVote[]>[];

@@ -1,30 +1,30 @@
 import { expectObject } from '../../crypto/encoding/argument.js';
 import { isConcordatError } from '../../crypto/encoding/error.js';
 import type { Outgoing, StepEffects, TimerRequest } from '../../protocol/wire/effects.js';
-import { BallotBox } from './ballot-box.js';
+import { VoteStore } from './ballot-box.js';
+import { enterAttempt, INITIAL_STATE, nextRound, updateLock, type VoterState } from './lock.js';
+import { byzantineRule, guaranteeOf } from './rules.js';
+import { type DecisionVoter, decisionError, expectText, expectWithin, MIN_ROUNDS } from './terms.js';
 import type {
   DecisionInput,
   DecisionOptions,
   DecisionOutcome,
   DecisionOutput,
   DecisionResult,
-} from './decision-host.js';
-import { confirmed, entered, locked, type Stance, UNVOTED } from './lock.js';
+} from './types.js';
 import {
-  type Bulletin,
   type ChangedVote,
   DECISION_CHOICES,
   type DecisionChoice,
+  DecisionContext,
+  type DecisionMessage,
   type DecisionVote,
   MAX_REASON,
-  Poll,
-} from './poll.js';
-import { byzantineRule, guaranteeOf } from './rules.js';
-import { type DecisionSeat, decisionError, expectWithin, expectWords, MIN_ROUNDS } from './terms.js';
+} from './votes.js';
 
 export const DECISION_TIMEOUT_MS = 30_000;
 /** How often a bank repeats itself until the timeout: links may lose messages, and banks that crash forget them. */
-const REPEATS = 4;
+const RESENDS = 4;
 
 /** What a step has asked for so far. */
 interface Asked {
@@ -56,7 +56,7 @@ export interface Decision {
  * Not guaranteed: that either is, when banks disagree.
  * @throws {@link DecisionError}, `TOO_MANY_FAULTS`
  */
-export function proposeDecision(seat: DecisionSeat, options: DecisionOptions): Decision {
+export function proposeDecision(voter: DecisionVoter, options: DecisionOptions): Decision {
   const {
     id,
     subject,
@@ -65,59 +65,64 @@ export function proposeDecision(seat: DecisionSeat, options: DecisionOptions): D
     timeoutMs = DECISION_TIMEOUT_MS,
     log = [],
   } = options;
-  expectWithin('the timeout', timeoutMs, REPEATS, 2 ** 31 - 1);
+  expectWithin('the timeout', timeoutMs, RESENDS, 2 ** 31 - 1);
   expectObject(rule, 'rule', 'threshold');
-  const terms = { id, subject, rule: rule.name, threshold: rule.threshold(seat.size, seat.faults), rounds };
-  return new Voter(seat, new Poll(seat, Object.freeze(terms)), timeoutMs / REPEATS, log);
+  const terms = { id, subject, rule: rule.name, threshold: rule.threshold(voter.size, voter.faults), rounds };
+  return new DecisionMachine(
+    voter,
+    new DecisionContext(voter, Object.freeze(terms)),
+    timeoutMs / RESENDS,
+    log,
+  );
 }
 
 /** What a certificate certifies. */
-export const certifiedBy = (certificate: readonly DecisionVote[]): 'approved' | 'rejected' =>
+export const certifiedOutcome = (certificate: readonly DecisionVote[]): 'approved' | 'rejected' =>
   certificate[0]!.choice === 'approve' ? 'approved' : 'rejected';
 
-class Voter implements Decision {
+class DecisionMachine implements Decision {
   readonly digest: Uint8Array;
-  readonly #seat: DecisionSeat;
-  readonly #poll: Poll;
-  readonly #box: BallotBox;
-  readonly #pauseMs: number;
+  readonly #voter: DecisionVoter;
+  readonly #context: DecisionContext;
+  readonly #votes: VoteStore;
+  readonly #resendMs: number;
   /** Who was sent the certificate since the last pause. */
   readonly #answered = new Set<number>();
-  #stance = UNVOTED;
+  #state = INITIAL_STATE;
   /** Its votes in its attempt. */
-  #own: DecisionVote[] = [];
+  #ownVotes: DecisionVote[] = [];
   /** The quorum that the stance's lock stands for. */
   #lock: readonly DecisionVote[] = [];
   #certificate: readonly DecisionVote[] | null = null;
-  #repeats = 0;
+  #resends = 0;
   #invited = 0;
-  #told: DecisionOutcome = 'pending';
+  #reportedOutcome: DecisionOutcome = 'pending';
   #asked = nothing();
 
-  constructor(seat: DecisionSeat, poll: Poll, pauseMs: number, log: readonly Uint8Array[]) {
-    this.digest = poll.digest.slice();
-    this.#seat = seat;
-    this.#poll = poll;
-    this.#pauseMs = pauseMs;
-    this.#box = new BallotBox(seat.size);
+  constructor(voter: DecisionVoter, context: DecisionContext, resendMs: number, log: readonly Uint8Array[]) {
+    this.digest = context.digest.slice();
+    this.#voter = voter;
+    this.#context = context;
+    this.#resendMs = resendMs;
+    this.#votes = new VoteStore(voter.size);
     for (const [i, entry] of log.entries()) {
-      const reason = refusalOf(() => this.#restore(poll.read(entry)));
+      const reason = refusalOf(() => this.#restore(context.decode(entry)));
       if (reason !== null) decisionError('DECISION_LOG_INVALID', `entry ${i} of the log: ${reason}`);
     }
   }
 
   get result(): DecisionResult {
-    const { terms } = this.#poll;
-    const proofs = [...this.#box.proofs.values()].sort((a, b) => a.first.bank - b.first.bank);
+    const { terms } = this.#context;
+    const proofs = [...this.#votes.proofs.values()].sort((a, b) => a.first.bank - b.first.bank);
     return {
       terms,
       outcome: this.#outcome(),
-      attempt: this.#stance.attempt,
-      votes: this.#box.counted(),
-      lockedOn: this.#stance.lock?.choice ?? null,
+      attempt: this.#state.attempt,
+      votes: this.#votes.counted(),
+      lockedOn: this.#state.lock?.choice ?? null,
       certificate: this.#certificate,
       proofs,
-      ...guaranteeOf(this.#seat, terms.threshold, proofs.length),
+      ...guaranteeOf(this.#voter, terms.threshold, proofs.length),
     };
   }
 
@@ -125,32 +130,32 @@ class Voter implements Decision {
     this.#asked = nothing();
     if (input.type === 'vote') this.#vote(input);
     else if (input.type === 'message') this.#receive(input.from, input.bytes);
-    else if (input.type === 'timer') this.#paused(input.id);
-    else if (input.type === 'resume') this.#repeat();
+    else if (input.type === 'timer') this.#onTimer(input.id);
+    else if (input.type === 'resume') this.#resend();
     else decisionError('DECISION_INVALID', 'an input is a vote, a message, a timer or resume');
     if (!this.#certificate) this.#advance();
     const outcome = this.#outcome();
-    if (outcome !== this.#told) this.#asked.output.push({ type: 'outcome', outcome });
-    this.#told = outcome;
+    if (outcome !== this.#reportedOutcome) this.#asked.output.push({ type: 'outcome', outcome });
+    this.#reportedOutcome = outcome;
     return this.#asked;
   }
 
-  #restore({ votes, quorum, proofs }: Bulletin): void {
+  #restore({ votes, quorum, proofs }: DecisionMessage): void {
     for (const vote of votes) {
-      this.#poll.checkVote(vote);
+      this.#context.checkVote(vote);
       const { bank, attempt, round, choice } = vote;
       const next =
         round === 1
-          ? entered(this.#stance, attempt, choice)
-          : confirmed(this.#stance, this.#poll.terms.rounds);
+          ? enterAttempt(this.#state, attempt, choice)
+          : nextRound(this.#state, this.#context.terms.rounds);
       if (
-        bank !== this.#seat.bank ||
+        bank !== this.#voter.bank ||
         next?.attempt !== attempt ||
         next.round !== round ||
         next.choice !== choice
       )
         decisionError('DECISION_LOG_INVALID', 'this bank cannot have voted so after the entries before');
-      this.#stand(next, vote);
+      this.#recordOwnVote(next, vote);
     }
     this.#takeQuorum(quorum);
     this.#takeProofs(proofs);
@@ -158,53 +163,53 @@ class Voter implements Decision {
 
   #vote({ attempt, choice, reason }: Extract<DecisionInput, { type: 'vote' }>): void {
     expectWithin('the attempt', attempt, 1, 2 ** 32 - 1);
-    expectWords('the reason', reason, 0, MAX_REASON);
+    expectText('the reason', reason, 0, MAX_REASON);
     if (!DECISION_CHOICES.includes(choice))
       decisionError('DECISION_INVALID', 'a vote is approve, reject or abstain');
     if (this.#certificate) return;
-    const next = entered(this.#stance, attempt, choice);
+    const next = enterAttempt(this.#state, attempt, choice);
     if (!next)
-      decisionError('DECISION_INVALID', `this bank has voted in attempt ${this.#stance.attempt} already`);
+      decisionError('DECISION_INVALID', `this bank has voted in attempt ${this.#state.attempt} already`);
     this.#sign(
       next,
       next.choice === choice
         ? reason
         : `bound by the quorum of attempt ${next.lock?.attempt}; own opinion: ${choice}`,
     );
-    this.#repeats = 0;
-    this.#repeat();
+    this.#resends = 0;
+    this.#resend();
   }
 
-  #sign(next: Stance, reason: string): DecisionVote {
-    const vote = this.#poll.sign(this.#seat, next, reason);
+  #sign(next: VoterState, reason: string): DecisionVote {
+    const vote = this.#context.sign(this.#voter, next, reason);
     this.#persist({ votes: [vote] });
-    this.#stand(next, vote);
+    this.#recordOwnVote(next, vote);
     return vote;
   }
 
-  #stand(next: Stance, vote: DecisionVote): void {
-    this.#stance = next;
-    this.#own = next.round === 1 ? [vote] : [...this.#own, vote];
-    this.#box.enter(next.attempt);
-    if (!this.#box.isStale(vote)) this.#count(vote);
+  #recordOwnVote(next: VoterState, vote: DecisionVote): void {
+    this.#state = next;
+    this.#ownVotes = next.round === 1 ? [vote] : [...this.#ownVotes, vote];
+    this.#votes.enter(next.attempt);
+    if (!this.#votes.isStale(vote)) this.#count(vote);
   }
 
   #receive(from: number, bytes: Uint8Array): void {
-    expectWithin('the sender', from, 0, this.#seat.size - 1);
+    expectWithin('the sender', from, 0, this.#voter.size - 1);
     const reason = refusalOf(() => {
-      const { votes, quorum, proofs } = this.#poll.read(bytes);
+      const { votes, quorum, proofs } = this.#context.decode(bytes);
       this.#takeProofs(proofs);
       this.#takeVotes(votes);
       this.#takeQuorum(quorum);
-      if (votes.length > 0) this.#answer(from);
+      if (votes.length > 0) this.#sendCertificate(from);
     });
     if (reason !== null) this.#asked.output.push({ type: 'refused', from, reason });
   }
 
   #takeVotes(votes: readonly DecisionVote[]): void {
     for (const vote of votes) {
-      if (this.#box.isStale(vote)) continue;
-      this.#poll.checkVote(vote);
+      if (this.#votes.isStale(vote)) continue;
+      this.#context.checkVote(vote);
       this.#count(vote);
     }
   }
@@ -213,12 +218,12 @@ class Voter implements Decision {
   #takeQuorum(quorum: readonly DecisionVote[]): void {
     const [first] = quorum;
     if (!first) return;
-    const { rounds } = this.#poll.terms;
+    const { rounds } = this.#context.terms;
     if (!this.#certificate && first.round === rounds) {
-      this.#poll.checkQuorum(quorum, rounds);
+      this.#context.checkQuorum(quorum, rounds);
       this.#certify(quorum);
-    } else if (!this.#certificate && locked(this.#stance, first)) {
-      this.#poll.checkQuorum(quorum, rounds - 1);
+    } else if (!this.#certificate && updateLock(this.#state, first)) {
+      this.#context.checkQuorum(quorum, rounds - 1);
       this.#lockOn(quorum);
     }
     // What its voters told others may contradict what they told this bank.
@@ -227,56 +232,56 @@ class Voter implements Decision {
 
   #takeProofs(proofs: readonly ChangedVote[]): void {
     for (const proof of proofs) {
-      if (this.#box.proofs.has(proof.first.bank)) continue;
-      this.#poll.checkChange(proof);
+      if (this.#votes.proofs.has(proof.first.bank)) continue;
+      this.#context.checkChange(proof);
       this.#convict(proof);
     }
   }
 
   #count(vote: DecisionVote): void {
-    const proof = this.#box.add(vote);
+    const proof = this.#votes.add(vote);
     if (proof) this.#convict(proof);
   }
 
   #convict(proof: ChangedVote): void {
-    this.#box.proofs.set(proof.first.bank, proof);
+    this.#votes.proofs.set(proof.first.bank, proof);
     this.#persist({ proofs: [proof] });
     this.#broadcast({ proofs: [proof] });
     this.#asked.output.push({ type: 'faulty', bank: proof.first.bank, proof });
   }
 
   #advance(): void {
-    const { rounds } = this.#poll.terms;
+    const { rounds } = this.#context.terms;
     for (;;) {
-      const held = this.#quorum(rounds - 1);
-      if (held) this.#lockOn(held);
-      const isBacked = this.#quorum(this.#stance.round)?.[0]?.choice === this.#stance.choice;
-      const next = isBacked && confirmed(this.#stance, rounds);
+      const lockQuorum = this.#quorum(rounds - 1);
+      if (lockQuorum) this.#lockOn(lockQuorum);
+      const isBacked = this.#quorum(this.#state.round)?.[0]?.choice === this.#state.choice;
+      const next = isBacked && nextRound(this.#state, rounds);
       if (!next) break;
-      this.#broadcast({ votes: [this.#sign(next, this.#own[0]!.reason)] });
+      this.#broadcast({ votes: [this.#sign(next, this.#ownVotes[0]!.reason)] });
     }
     const certificate = this.#quorum(rounds);
-    const attempt = this.#box.reachedBy(this.#seat.faults + 1);
+    const attempt = this.#votes.reachedBy(this.#voter.faults + 1);
     if (certificate) this.#certify(certificate);
-    else if (attempt > Math.max(this.#invited, this.#stance.attempt)) {
+    else if (attempt > Math.max(this.#invited, this.#state.attempt)) {
       this.#invited = attempt;
       this.#asked.output.push({ type: 'invited', attempt });
     }
   }
 
   #quorum(round: number): DecisionVote[] | null {
-    const votes = this.#box.counted(round);
+    const votes = this.#votes.counted(round);
     for (const outcome of ['approve', 'reject']) {
       const equal = votes.filter(({ choice }) => choice === outcome);
-      if (equal.length >= this.#poll.terms.threshold) return equal;
+      if (equal.length >= this.#context.terms.threshold) return equal;
     }
     return null;
   }
 
   #lockOn(quorum: readonly DecisionVote[]): void {
-    const next = locked(this.#stance, quorum[0]!);
+    const next = updateLock(this.#state, quorum[0]!);
     if (!next) return;
-    this.#stance = next;
+    this.#state = next;
     this.#lock = quorum;
     this.#persist({ quorum });
   }
@@ -284,67 +289,67 @@ class Voter implements Decision {
   #certify(certificate: readonly DecisionVote[]): void {
     this.#certificate = certificate;
     this.#persist({ quorum: certificate });
-    this.#repeat();
+    this.#resend();
   }
 
   /** Who still votes lacks the certificate. It is far longer than a vote, so each bank gets it once in a pause. */
-  #answer(to: number): void {
-    if (!this.#certificate || to === this.#seat.bank || this.#answered.has(to)) return;
-    if (this.#answered.size === 0) this.#pause();
+  #sendCertificate(to: number): void {
+    if (!this.#certificate || to === this.#voter.bank || this.#answered.has(to)) return;
+    if (this.#answered.size === 0) this.#setTimer();
     this.#answered.add(to);
-    this.#asked.send.push({ to, bytes: this.#poll.write({ quorum: this.#certificate }) });
+    this.#asked.send.push({ to, bytes: this.#context.encode({ quorum: this.#certificate }) });
   }
 
-  #paused(id: string): void {
-    if (id !== this.#poll.terms.id) decisionError('DECISION_INVALID', 'the timer is of another decision');
+  #onTimer(id: string): void {
+    if (id !== this.#context.terms.id) decisionError('DECISION_INVALID', 'the timer is of another decision');
     this.#answered.clear();
-    if (this.#certificate || this.#stance.attempt === 0) return;
-    this.#repeats++;
-    this.#repeat();
+    if (this.#certificate || this.#state.attempt === 0) return;
+    this.#resends++;
+    this.#resend();
   }
 
-  #repeat(): void {
+  #resend(): void {
     if (this.#certificate) {
       this.#broadcast({ quorum: this.#certificate });
-      for (let bank = 0; bank < this.#seat.size; bank++) this.#answered.add(bank);
-      this.#pause();
-    } else if (this.#stance.attempt > 0) {
+      for (let bank = 0; bank < this.#voter.size; bank++) this.#answered.add(bank);
+      this.#setTimer();
+    } else if (this.#state.attempt > 0) {
       // Once in an attempt that stalls, banks compare what they were told: that finds out who tells two banks two things.
-      const heard = this.#repeats === 1 ? this.#box.counted() : [];
+      const received = this.#resends === 1 ? this.#votes.counted() : [];
       this.#broadcast({
-        votes: [...this.#own, ...heard],
+        votes: [...this.#ownVotes, ...received],
         quorum: this.#lock,
-        proofs: [...this.#box.proofs.values()],
+        proofs: [...this.#votes.proofs.values()],
       });
-      if (this.#repeats < REPEATS) this.#pause();
+      if (this.#resends < RESENDS) this.#setTimer();
     }
   }
 
   #outcome(): DecisionOutcome {
-    if (this.#certificate) return certifiedBy(this.#certificate);
-    const { size } = this.#seat;
-    const { threshold } = this.#poll.terms;
-    const votes = this.#box.counted();
+    if (this.#certificate) return certifiedOutcome(this.#certificate);
+    const { size } = this.#voter;
+    const { threshold } = this.#context.terms;
+    const votes = this.#votes.counted();
     const count = (of: DecisionChoice): number => votes.filter(({ choice }) => choice === of).length;
-    const unheard = size - votes.length - this.#box.proofs.size;
-    const isOpen = Math.max(count('approve'), count('reject')) + unheard >= threshold;
-    if (isOpen && this.#repeats < REPEATS) return 'pending';
+    const missing = size - votes.length - this.#votes.proofs.size;
+    const isOpen = Math.max(count('approve'), count('reject')) + missing >= threshold;
+    if (isOpen && this.#resends < RESENDS) return 'pending';
     if (count('reject') > size - threshold) return 'blocked';
     return isOpen ? 'timeout' : 'undecided';
   }
 
-  #pause(): void {
-    this.#asked.timers.push({ id: this.#poll.terms.id, after: this.#pauseMs });
+  #setTimer(): void {
+    this.#asked.timers.push({ id: this.#context.terms.id, after: this.#resendMs });
   }
 
-  #persist(parts: Partial<Bulletin>): void {
-    this.#asked.persist.push(this.#poll.write(parts));
+  #persist(parts: Partial<DecisionMessage>): void {
+    this.#asked.persist.push(this.#context.encode(parts));
   }
 
-  #broadcast(parts: Partial<Bulletin>): void {
-    const bytes = this.#poll.write(parts);
-    for (let to = 0; to < this.#seat.size; to++)
-      if (to !== this.#seat.bank) this.#asked.send.push({ to, bytes });
+  #broadcast(parts: Partial<DecisionMessage>): void {
+    const bytes = this.#context.encode(parts);
+    for (let to = 0; to < this.#voter.size; to++)
+      if (to !== this.#voter.bank) this.#asked.send.push({ to, bytes });
   }
 }
 

@@ -2,11 +2,11 @@ import { equalBytes, toHex } from '../../crypto/encoding/bytes.js';
 import { decode, encode, fixed, nullable, struct } from '../../crypto/encoding/encoding.js';
 import type { Manifest } from '../../protocol/config/manifest.js';
 import { canonicalBytes, expectSummary } from '../../protocol/seal/documents.js';
-import { certifiedBy } from './decision.js';
-import type { DecisionRecord } from './decision-host.js';
-import { changesCodec, type DecisionVote, decisionVotesCodec, Poll } from './poll.js';
+import { certifiedOutcome } from './decision.js';
 import { type DecisionGuarantee, guaranteeOf } from './rules.js';
 import { committeeOf, type DecisionTerms, decisionError, termsCodec } from './terms.js';
+import type { DecisionRecord } from './types.js';
+import { changesCodec, DecisionContext, type DecisionVote, decisionVotesCodec } from './votes.js';
 
 /** What the record of a decision says. */
 export interface DecisionSummary extends DecisionTerms {
@@ -35,7 +35,7 @@ export interface DecisionDocument extends DecisionSummary {
 /** What a document was found to prove. */
 export interface VerifiedDecision extends DecisionSummary, DecisionGuarantee {
   /** Whether one process made all keys, so that it proves nothing to others. */
-  readonly rehearsal: boolean;
+  readonly dryRun: boolean;
 }
 
 const recordCodec = struct<DecisionRecord & { readonly consortiumId: Uint8Array }>({
@@ -50,7 +50,7 @@ function summaryOf(manifest: Manifest, { terms, certificate, proofs }: DecisionR
   return {
     consortiumId: toHex(manifest.consortiumId),
     ...terms,
-    outcome: certificate?.length ? certifiedBy(certificate) : null,
+    outcome: certificate?.length ? certifiedOutcome(certificate) : null,
     attempt: certificate?.[0]?.attempt ?? null,
     signers: (certificate ?? []).map((vote) => ({ bank: name(vote), reason: vote.reason })),
     faulty: proofs.map(({ first }) => name(first)),
@@ -79,14 +79,14 @@ export function verifyDecision(
   const { terms, certificate, proofs } = record;
   if (!equalBytes(record.consortiumId, manifest.consortiumId))
     decisionError('DECISION_NOT_PROVEN', 'the decision belongs to another manifest');
-  const poll = new Poll(committeeOf(manifest), terms);
-  if (certificate) poll.checkQuorum(certificate, terms.rounds);
+  const context = new DecisionContext(committeeOf(manifest), terms);
+  if (certificate) context.checkQuorum(certificate, terms.rounds);
   else if (proofs.length === 0)
     decisionError('DECISION_NOT_PROVEN', 'it has neither a certificate nor a proof');
   for (const [i, proof] of proofs.entries()) {
     if (i > 0 && proof.first.bank <= proofs[i - 1]!.first.bank)
       decisionError('DECISION_NOT_PROVEN', 'proofs are repeated or out of order');
-    poll.checkChange(proof);
+    context.checkChange(proof);
   }
   expectSummary('decision', document, decisionDocument(manifest, record));
   if (certificate && terms.threshold < manifest.quorum && !options.allowWeakRule)
@@ -96,7 +96,7 @@ export function verifyDecision(
     );
   return {
     ...summaryOf(manifest, record),
-    ...guaranteeOf(poll.committee, terms.threshold, proofs.length),
-    rehearsal: manifest.rehearsal,
+    ...guaranteeOf(context.committee, terms.threshold, proofs.length),
+    dryRun: manifest.rehearsal,
   };
 }

@@ -1,10 +1,10 @@
 import { expectObject } from '../../crypto/encoding/argument.js';
 import { toHex } from '../../crypto/encoding/bytes.js';
 import { type Decision, proposeDecision } from './decision.js';
-import type { DecisionOptions } from './decision-host.js';
-import type { ChangedVote } from './poll.js';
 import { byzantineRule, type DecisionRule, quorumRule, raftRule } from './rules.js';
-import { type DecisionSeat, type DecisionTerms, decisionError } from './terms.js';
+import { type DecisionTerms, type DecisionVoter, decisionError } from './terms.js';
+import type { DecisionOptions } from './types.js';
+import type { ChangedVote } from './votes.js';
 
 /** An entry in the history of faulty voters. */
 export interface FaultyVoter {
@@ -21,19 +21,19 @@ export interface FaultyVoter {
  * It lives in memory: after a crash the host proposes each decision again, with its log.
  */
 export class DecisionManager {
-  readonly #seat: DecisionSeat;
+  readonly #voter: DecisionVoter;
   readonly #rules = new Map([byzantineRule, quorumRule(), raftRule].map((rule) => [rule.name, rule]));
   /** By digest. */
   readonly #open = new Map<string, Decision>();
   /** Digests by id, of closed decisions too. */
   readonly #used = new Map<string, string>();
-  readonly #noted = new WeakSet<ChangedVote>();
+  readonly #recorded = new WeakSet<ChangedVote>();
   #history: FaultyVoter[] = [];
   #default = byzantineRule.name;
 
   /** Begins with the rules `byzantine`, the default, `quorum` at 67 %, and `raft`. */
-  constructor(seat: DecisionSeat) {
-    this.#seat = seat;
+  constructor(voter: DecisionVoter) {
+    this.#voter = voter;
   }
 
   /** Names of the rules. */
@@ -73,7 +73,7 @@ export class DecisionManager {
     if ('rule' in options)
       decisionError('DECISION_INVALID', 'a manager takes the rule by name, as second argument');
     if (this.#used.has(options.id)) decisionError('DECISION_INVALID', `"${options.id}" was proposed before`);
-    const decision = proposeDecision(this.#seat, { ...options, rule: this.#rule(rule) });
+    const decision = proposeDecision(this.#voter, { ...options, rule: this.#rule(rule) });
     this.#used.set(options.id, toHex(decision.digest));
     this.#open.set(toHex(decision.digest), decision);
     return decision;
@@ -91,28 +91,28 @@ export class DecisionManager {
 
   /** Lets go of a decision, but for its id and its faulty voters. Returns whether it was open. */
   close(id: string): boolean {
-    this.#note();
+    this.#recordFaults();
     return this.#open.delete(this.#used.get(id) ?? '');
   }
 
   /** Who was proven faulty since the history was cleared. For people to act on: it bars nobody from another decision. */
   get faultyVoters(): FaultyVoter[] {
-    this.#note();
+    this.#recordFaults();
     return [...this.#history];
   }
 
   /** Empties the history. In the decision in which a bank was caught, it stays uncounted. */
   clearFaultyVoters(): void {
-    this.#note();
+    this.#recordFaults();
     this.#history = [];
   }
 
-  #note(): void {
+  #recordFaults(): void {
     for (const { result } of this.#open.values())
       for (const proof of result.proofs) {
-        if (!this.#noted.has(proof))
+        if (!this.#recorded.has(proof))
           this.#history.push({ bank: proof.first.bank, terms: result.terms, proof });
-        this.#noted.add(proof);
+        this.#recorded.add(proof);
       }
   }
 

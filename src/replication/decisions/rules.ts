@@ -1,5 +1,5 @@
 import { quorum } from '../../protocol/config/quorum.js';
-import { type Committee, expectWithin } from './terms.js';
+import { type DecisionCommittee, expectWithin } from './terms.js';
 
 /** How many equal votes decide. A rule claims nothing about itself: see {@link DecisionGuarantee}. */
 export interface DecisionRule {
@@ -31,19 +31,23 @@ export function quorumRule(percent = 67): DecisionRule {
 /** What a threshold of t among n banks is worth. */
 export interface DecisionGuarantee {
   /** With up to so many liars, 2t − n − 1, no two certificates contradict each other. */
-  readonly liars: number;
+  readonly maxByzantine: number;
   /** With up to so many banks absent or dissenting, n − t, the others can decide. */
-  readonly absent: number;
+  readonly maxAbsent: number;
   /** The threshold bears f liars, no more than f are proven, and t banks are left. It cannot know of liars that were not caught. */
   readonly byzantineSafe: boolean;
 }
 
 /** What a threshold is worth when so many banks are proven faulty. */
 export function guaranteeOf(
-  { size, faults }: Committee,
+  { size, faults }: DecisionCommittee,
   threshold: number,
   proven: number,
 ): DecisionGuarantee {
-  const [liars, absent] = [2 * threshold - size - 1, size - threshold];
-  return { liars, absent, byzantineSafe: liars >= faults && proven <= faults && proven <= absent };
+  const [maxByzantine, maxAbsent] = [2 * threshold - size - 1, size - threshold];
+  return {
+    maxByzantine,
+    maxAbsent,
+    byzantineSafe: maxByzantine >= faults && proven <= faults && proven <= maxAbsent,
+  };
 }

@@ -28,7 +28,7 @@ export function decisionError(code: DecisionError['code'], reason: string): neve
 }
 
 /** Who decides, and how their signatures are checked. */
-export interface Committee {
+export interface DecisionCommittee {
   /** 32 bytes that name the consortium in every signature. */
   readonly consortiumId: Uint8Array;
   /** n. */
@@ -40,7 +40,7 @@ export interface Committee {
 }
 
 /** One bank's place in a committee. */
-export interface DecisionSeat extends Committee {
+export interface DecisionVoter extends DecisionCommittee {
   /** Its index. */
   readonly bank: number;
   /** Its signature, 64 bytes. */
@@ -48,8 +48,8 @@ export interface DecisionSeat extends Committee {
 }
 
 /** The banks of a manifest, by their Ed25519 identity keys. */
-export function committeeOf({ consortiumId, size, faults, banks }: Manifest): Committee {
-  const verify: Committee['verify'] = (bank, statement, signature) =>
+export function committeeOf({ consortiumId, size, faults, banks }: Manifest): DecisionCommittee {
+  const verify: DecisionCommittee['verify'] = (bank, statement, signature) =>
     bank < size && identity.verify(banks[bank]!.identity, hash('decision', statement), signature);
   return { consortiumId, size, faults, verify };
 }
@@ -58,7 +58,7 @@ export function committeeOf({ consortiumId, size, faults, banks }: Manifest): Co
  * The seat of the bank that has this secret identity key (32 bytes; kept, not copied).
  * @throws {@link DecisionError} when no bank of the manifest has it
  */
-export function decisionSeat(manifest: Manifest, secretKey: Uint8Array): DecisionSeat {
+export function decisionVoter(manifest: Manifest, secretKey: Uint8Array): DecisionVoter {
   const key = identity.publicKey(secretKey);
   const bank = manifest.banks.findIndex((each) => equalBytes(each.identity, key));
   if (bank < 0) decisionError('DECISION_INVALID', 'no bank of the manifest has this key');
@@ -101,18 +101,21 @@ export function expectWithin(what: string, value: number, low: number, high: num
 }
 
 /** Refuses all but text of `low` to `high` bytes. */
-export function expectWords(what: string, value: string, low: number, high: number): void {
+export function expectText(what: string, value: string, low: number, high: number): void {
   const length = typeof value === 'string' ? utf8(value).length : -1;
   if (length < low || length > high)
     decisionError('DECISION_INVALID', `${what} is not text of ${low} to ${high} bytes`);
 }
 
 /** Checks terms, and gives the 32 bytes that stand for them in this consortium. */
-export function termsDigest({ size, faults, consortiumId }: Committee, terms: DecisionTerms): Uint8Array {
+export function termsDigest(
+  { size, faults, consortiumId }: DecisionCommittee,
+  terms: DecisionTerms,
+): Uint8Array {
   expectTolerance(size, faults);
-  expectWords('the id', terms.id, 1, 128);
-  expectWords('the subject', terms.subject, 0, 4096);
-  expectWords('the name of the rule', terms.rule, 1, 64);
+  expectText('the id', terms.id, 1, 128);
+  expectText('the subject', terms.subject, 0, 4096);
+  expectText('the name of the rule', terms.rule, 1, 64);
   expectWithin('the number of rounds', terms.rounds, MIN_ROUNDS, MAX_ROUNDS);
   // With half or fewer, two groups could decide two things though nobody lies.
   expectWithin(`the threshold of "${terms.rule}"`, terms.threshold, Math.floor(size / 2) + 1, size);

@@ -30,7 +30,7 @@ import type { StepEffects } from '../../protocol/wire/effects.js';
  */
 export interface Engine {
   /** How many replicas may say what is not so: f for a Byzantine engine, 0 where they only crash. f + 1 equal replies hold. */
-  readonly liars: number;
+  readonly maxByzantine: number;
   /** Where it stands now. */
   readonly status: EngineStatus;
 

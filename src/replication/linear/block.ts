@@ -19,7 +19,7 @@ export interface Block {
 }
 
 /** A block with a quorum's votes for it; the certificate's `epoch` is the height, its `slot.view` the round. */
-export interface Certified {
+export interface CertifiedBlock {
   readonly block: Block;
   readonly certificate: Certificate;
 }
@@ -30,28 +30,28 @@ export const blockCodec = struct<Block>({
   payloads: list(bytes(MAX_PAYLOAD, 'payload'), MAX_PAYLOADS, 'payloads') as Codec<readonly Uint8Array[]>,
 });
 
-const TAG = utf8('linear/1/block');
+const BLOCK_DOMAIN = utf8('linear/1/block');
 const digests = new WeakMap<Block, Uint8Array>();
 
 /** The 32 bytes that are voted for. */
 export function digestOf(block: Block): Uint8Array {
   const digest =
     digests.get(block) ??
-    hash('replication', TAG, uint64(block.view), uint64(block.first), ...block.payloads);
+    hash('replication', BLOCK_DOMAIN, uint64(block.view), uint64(block.first), ...block.payloads);
   digests.set(block, digest);
   return digest;
 }
 
 /** Whether the certificate is about this block; not whether it holds. */
-export const isAbout = (certificate: Certificate, block: Block): boolean =>
+export const isCertificateFor = (certificate: Certificate, block: Block): boolean =>
   equalBytes(certificate.value, digestOf(block));
 
 /** Index of the last payload. */
-export const lastOf = ({ first, payloads }: Block): number => first + payloads.length - 1;
+export const lastIndexOf = ({ first, payloads }: Block): number => first + payloads.length - 1;
 
 /** Bytes of all payloads. */
 export const sizeOf = (payloads: readonly Uint8Array[]): number =>
   payloads.reduce((sum, { length }) => sum + length, 0);
 
 /** Bytes of a block with its certificate, about; never none. */
-export const weightOf = ({ block }: Certified): number => 256 + sizeOf(block.payloads);
+export const weightOf = ({ block }: CertifiedBlock): number => 256 + sizeOf(block.payloads);

@@ -1,27 +1,27 @@
-import { type Certified, lastOf, weightOf } from './block.js';
+import { type CertifiedBlock, lastIndexOf, weightOf } from './block.js';
 
 /** The decided blocks that are kept, in order. There is a gap where a state was taken over from others. */
 export class Chain {
-  readonly #blocks: Certified[] = [];
+  readonly #blocks: CertifiedBlock[] = [];
 
   /** The highest block. It is always kept: it says which height is open, and so that none before is voted in again. */
-  get tip(): Certified | undefined {
+  get tip(): CertifiedBlock | undefined {
     return this.#blocks.at(-1);
   }
 
   /** Adds a block that is not there. */
-  add(decided: Certified): void {
+  add(decided: CertifiedBlock): void {
     this.#blocks.splice(this.#find(decided.block.first), 0, decided);
   }
 
   /** The block with the payload of this index. */
-  at(index: number): Certified | undefined {
+  at(index: number): CertifiedBlock | undefined {
     const found = this.#blocks[this.#find(index)];
     return found && found.block.first <= index ? found : undefined;
   }
 
   /** The blocks with payloads after an index; the tip in any case. */
-  after(index: number): Certified[] {
+  after(index: number): CertifiedBlock[] {
     return this.#blocks.slice(this.#cut(index));
   }
 
@@ -44,7 +44,7 @@ export class Chain {
     let [low, high] = [0, this.#blocks.length];
     while (low < high) {
       const middle = (low + high) >>> 1;
-      if (lastOf(this.#blocks[middle]!.block) < index) low = middle + 1;
+      if (lastIndexOf(this.#blocks[middle]!.block) < index) low = middle + 1;
       else high = middle;
     }
     return low;

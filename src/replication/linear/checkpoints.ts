@@ -11,28 +11,28 @@ import { hash } from '../../crypto/hashes/hash.js';
 import type { Voters } from '../../protocol/consensus/certificate.js';
 import type { Checkpoint, EngineError } from '../engine/engine.js';
 import type { Chain } from './chain.js';
-import type { Context } from './context.js';
+import type { LinearContext } from './context.js';
 import type { LinearMessage } from './messages.js';
 
 /** Own checkpoints that are not stable, from which on votes go to all: the leader does not do its part. */
-const OVERDUE = 8;
+const BROADCAST_AFTER = 8;
 /** Those from which on nothing more is voted for; and the votes that are held of each replica. */
 export const MAX_UNSTABLE = 32;
 
 type Vote = LinearMessage<'checkpoint'>;
-const TAG = utf8('linear/1/checkpoint');
+const CHECKPOINT_DOMAIN = utf8('linear/1/checkpoint');
 
 /** What is signed of a state. */
 export const checkpointDigest = (
   { consortiumId }: Voters,
   { index, root }: Omit<Checkpoint, 'proof'>,
-): Uint8Array => hash('replication', TAG, consortiumId, uint64(index), root);
+): Uint8Array => hash('replication', CHECKPOINT_DOMAIN, consortiumId, uint64(index), root);
 
 /**
  * Which state a quorum has. Of the checkpoints within one block the first is signed, so that signatures are paid by the block here too.
  * Votes go to the leader, which shows their sum to all; and to all where it does not.
  */
-export class Checkpoints {
+export class LinearCheckpoints {
   /** The last one that a quorum and this replica have. */
   stable: Checkpoint | null = null;
   /** One that a quorum has, and this replica not yet. */
@@ -47,7 +47,7 @@ export class Checkpoints {
   readonly #votes: Map<number, Vote>[];
 
   constructor(
-    private readonly context: Context,
+    private readonly context: LinearContext,
     private readonly chain: Chain,
   ) {
     this.#votes = context.voters.keys.map(() => new Map());
@@ -63,7 +63,7 @@ export class Checkpoints {
   }
 
   /** This replica has made a state. */
-  reach(index: number, root: Uint8Array, leader: number): void {
+  onLocalCheckpoint(index: number, root: Uint8Array, leader: number): void {
     const { context } = this;
     const before = Math.max(this.#reached, this.index);
     this.#reached = index;
@@ -71,14 +71,14 @@ export class Checkpoints {
       const signature = context.sign(checkpointDigest(context.voters, { index, root }));
       const vote = { type: 'checkpoint', index, root, signature } as const;
       this.#own.push(vote);
-      context.send(this.#own.length >= OVERDUE ? context.others : [leader], vote);
-      this.count(context.self, vote, leader);
+      context.send(this.#own.length >= BROADCAST_AFTER ? context.others : [leader], vote);
+      this.onVote(context.self, vote, leader);
     }
-    if (this.#ahead) this.learn(this.#ahead);
+    if (this.#ahead) this.onCertified(this.#ahead);
   }
 
   /** Takes a vote, unverified. */
-  count(from: number, vote: Vote, leader: number): void {
+  onVote(from: number, vote: Vote, leader: number): void {
     const { context } = this;
     const { voters } = context;
     const { index, root } = vote;
@@ -86,33 +86,33 @@ export class Checkpoints {
     if (index <= this.index || held.has(index)) return;
     held.set(index, vote);
     if (held.size > MAX_UNSTABLE) held.delete(Math.min(...held.keys()));
-    const alike = [...this.#votes.keys()].filter((each) =>
+    const matching = [...this.#votes.keys()].filter((each) =>
       equalOrAbsent(this.#votes[each]!.get(index)?.root ?? null, root),
     );
-    if (alike.length < voters.quorum || index === this.#ahead?.index) return;
+    if (matching.length < voters.quorum || index === this.#ahead?.index) return;
     const collector = new SignatureCollector(context.bls, voters.keys, checkpointDigest(voters, vote));
-    for (const each of alike) collector.add(each, this.#votes[each]!.get(index)!.signature);
-    const sum = collector.aggregate(voters.quorum);
+    for (const each of matching) collector.add(each, this.#votes[each]!.get(index)!.signature);
+    const aggregate = collector.aggregate(voters.quorum);
     for (const each of collector.bad) {
       this.#votes[each]!.delete(index);
       context.refuse(each, 'bad-signature');
     }
-    if (!sum) return;
-    const checkpoint = { index, root, proof: encode(signersCodec(voters.size), sum) };
+    if (!aggregate) return;
+    const checkpoint = { index, root, proof: encode(signersCodec(voters.size), aggregate) };
     if (leader === context.self) context.send(context.others, { type: 'stable', checkpoint, gone: false });
-    this.learn(checkpoint);
+    this.onCertified(checkpoint);
   }
 
   /** Whether a quorum signed it. */
-  holds(checkpoint: Checkpoint): boolean {
+  verify(checkpoint: Checkpoint): boolean {
     const { voters, bls } = this.context;
     return isCertified(voters, bls, checkpoint);
   }
 
   /** A checkpoint holds. Of those ahead the first is kept: a slow replica would never reach the latest. */
-  learn(checkpoint: Checkpoint): void {
+  onCertified(checkpoint: Checkpoint): void {
     if (checkpoint.index <= this.index) return;
-    if (checkpoint.index <= this.#reached) this.settle(checkpoint);
+    if (checkpoint.index <= this.#reached) this.stabilize(checkpoint);
     else this.#ahead ??= checkpoint;
   }
 
@@ -120,7 +120,7 @@ export class Checkpoints {
    * A checkpoint holds, and this replica has come so far.
    * @throws `EngineError` `ENGINE_MISUSED` when it came to another state: it must answer nobody from that
    */
-  settle(checkpoint: Checkpoint): void {
+  stabilize(checkpoint: Checkpoint): void {
     const { index, root } = checkpoint;
     if (index <= this.index) return;
     if (this.#own.some((vote) => vote.index === index && !equalBytes(vote.root, root)))
@@ -138,7 +138,7 @@ export class Checkpoints {
   }
 
   /** Where a vote has had no effect for a whole heartbeat, the latest goes to all. */
-  beat(): void {
+  onHeartbeat(): void {
     if (this.#oldest && this.#oldest === this.#own[0])
       this.context.send(this.context.others, this.#own.at(-1)!);
     this.#oldest = this.#own[0];
@@ -148,8 +148,8 @@ export class Checkpoints {
 /** Whether a quorum signed a checkpoint; false for a proof that is malformed. */
 export function isCertified(voters: Voters, bls: Bls, checkpoint: Checkpoint): boolean {
   try {
-    const sum = decode(signersCodec(voters.size), checkpoint.proof);
-    return verifySigners(bls, voters.keys, voters.quorum, checkpointDigest(voters, checkpoint), sum);
+    const aggregate = decode(signersCodec(voters.size), checkpoint.proof);
+    return verifySigners(bls, voters.keys, voters.quorum, checkpointDigest(voters, checkpoint), aggregate);
   } catch (error) {
     if (!isConcordatError(error)) throw error;
     return false;

@@ -45,7 +45,7 @@ export function votersOf({ consortiumId, faults, keys }: LinearKeys['manifest'])
 }
 
 /** What all parts of one replica's engine share: who it is, and the effects of the step. */
-export class Context {
+export class LinearContext {
   readonly outbox = new Outbox<EngineOutput>();
   readonly others: readonly number[];
   readonly codecs: ReturnType<typeof linearCodecs>;
@@ -80,7 +80,7 @@ export class Context {
   }
 
   /** Whether a quorum signed it. */
-  holds(certificate: Certificate): boolean {
+  verify(certificate: Certificate): boolean {
     return verifyCertificate(this.voters, this, certificate);
   }
 }

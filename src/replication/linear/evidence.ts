@@ -10,7 +10,7 @@ import {
   type Voters,
   verifyCertificate,
 } from '../../protocol/consensus/certificate.js';
-import { type Context, type LinearKeys, votersOf } from './context.js';
+import { type LinearContext, type LinearKeys, votersOf } from './context.js';
 
 /** Two votes of one replica in one phase of one round, for different blocks: each alone, or within an aggregate. */
 interface Equivocation {
@@ -56,7 +56,7 @@ export class Witness {
   readonly proven = new Map<number, Uint8Array>();
   readonly #seen = { prepare: new Map<number, Certificate>(), commit: new Map<number, Certificate>() };
 
-  constructor(private readonly context: Context) {}
+  constructor(private readonly context: LinearContext) {}
 
   /** Another round begins. */
   clear(): void {

@@ -10,24 +10,32 @@ import { type Refusal, Safety } from '../../protocol/consensus/safety.js';
 import { VotePool } from '../../protocol/consensus/vote-pool.js';
 import { invariant } from '../../protocol/signing/invariant.js';
 import type { EngineOptions } from '../engine/engine.js';
-import { type Block, type Certified, digestOf, isAbout, lastOf, MAX_BLOCK, sizeOf } from './block.js';
-import type { Context } from './context.js';
+import {
+  type Block,
+  type CertifiedBlock,
+  digestOf,
+  isCertificateFor,
+  lastIndexOf,
+  MAX_BLOCK,
+  sizeOf,
+} from './block.js';
+import type { LinearContext } from './context.js';
 import { isSigned, type Witness } from './evidence.js';
-import type { HeightMessage, LinearMessage, LinearRecord, Proposal } from './messages.js';
-import { Promises } from './promises.js';
+import { HeightLog } from './height-log.js';
+import type { BlockProposal, HeightMessage, LinearMessage, LinearRecord } from './messages.js';
 
 /** What is known of the current round; none of it is needed after a restart. */
-interface Round {
+interface RoundState {
   readonly number: number;
   readonly leader: number;
   readonly votes: VotePool;
   readonly timeouts: TimeoutCollector;
   /** Leader: who has sent a timeout, and the lock in it. */
-  readonly locks: Map<number, Certified | null>;
+  readonly locks: Map<number, CertifiedBlock | null>;
   /** Who has voted, and so has the proposal. */
   readonly voters: Set<number>;
   /** What this replica has said, and to whom. */
-  readonly said: Map<
+  readonly sent: Map<
     Phase | 'timeout' | 'certificate',
     { readonly to: readonly number[]; readonly message: HeightMessage }
   >;
@@ -41,29 +49,29 @@ interface Round {
  * Agreement on one block. Every signature is made by the `Safety` of an epoch, with the height for the epoch, the round for the view, and
  * one slot in each; this class checks what that is shown, and moves the votes. It has no timer: it is told when a round begins.
  */
-export class Height {
+export class HeightConsensus {
   readonly number: number;
   /** The view of round 0. */
   readonly base: number;
   /** Index of the first payload. */
   readonly first: number;
-  readonly promises: Promises;
+  readonly log: HeightLog;
   readonly #safety: Safety;
-  #round!: Round;
+  #round!: RoundState;
   #decision: Certificate | null = null;
 
   /** @param before the block of the height before; none for height 1 */
   constructor(
-    private readonly context: Context,
+    private readonly context: LinearContext,
     private readonly witness: Witness,
     private readonly accept: EngineOptions['accept'],
-    before: Certified | undefined,
+    before: CertifiedBlock | undefined,
   ) {
     this.number = (before?.certificate.epoch ?? 0) + 1;
     this.base = before?.block.view ?? 0;
-    this.first = before ? lastOf(before.block) + 1 : 1;
-    this.promises = new Promises(context);
-    this.#safety = new Safety(this.number, context.voters.size, this.promises);
+    this.first = before ? lastIndexOf(before.block) + 1 : 1;
+    this.log = new HeightLog(context);
+    this.#safety = new Safety(this.number, context.voters.size, this.log);
   }
 
   /** The current round; −1 before {@link enter}. */
@@ -77,13 +85,13 @@ export class Height {
   }
 
   /** The proposal that was taken in the current round. */
-  get proposal(): Proposal | undefined {
-    return this.promises.proposal(this.round);
+  get proposal(): BlockProposal | undefined {
+    return this.log.proposal(this.round);
   }
 
   /** Takes over a record of this height from the log. */
   restore(record: LinearRecord<'proposal' | 'signed' | 'locked'>): void {
-    this.promises.restore(record);
+    this.log.restore(record);
     this.#safety.restore(record);
   }
 
@@ -99,31 +107,31 @@ export class Height {
       timeouts: new TimeoutCollector(context.voters, context, this.number),
       locks: new Map(),
       voters: new Set(),
-      said: new Map(),
+      sent: new Map(),
       justification: null,
       prepared: null,
       refused: false,
     };
-    if (lock?.slot.view === round) this.#certified(lock);
+    if (lock?.slot.view === round) this.#onCertificate(lock);
     if (round === 0) return;
     const signature =
-      this.promises.again('timeout', this.number, round - 1) ?? this.#safety.abandon(round - 1);
+      this.log.signAgain('timeout', this.number, round - 1) ?? this.#safety.abandon(round - 1);
     invariant(typeof signature !== 'string', 'rounds are entered in their order');
     const { reported } = this.#safety;
-    const shown = reported && { certificate: reported, block: this.promises.block(reported)! };
+    const shown = reported && { certificate: reported, block: this.log.block(reported)! };
     const message = { type: 'timeout', height: this.number, round, lock: shown, signature } as const;
-    this.#say('timeout', [leader], message);
+    this.#sendAndRemember('timeout', [leader], message);
     if (leader === context.self) this.#onTimeout(leader, message);
   }
 
   /** Takes a message of the current round, or a commit certificate of any. Returns why it is refused, or null. */
-  take(from: number, message: HeightMessage): string | null {
+  onMessage(from: number, message: HeightMessage): string | null {
     if (message.type === 'proposal') return this.#onProposal(from, message);
     if (message.type === 'timeout') return this.#onTimeout(from, message);
-    if (message.type === 'vote') this.#count(from, message.phase, message.value, message.signature);
+    if (message.type === 'vote') this.#countVote(from, message.phase, message.value, message.signature);
     else if (!(message.certificate.phase === 'commit' ? this.#decision : this.#round.prepared)) {
-      if (!this.context.holds(message.certificate)) return 'bad-certificate';
-      this.#certified(message.certificate);
+      if (!this.context.verify(message.certificate)) return 'bad-certificate';
+      this.#onCertificate(message.certificate);
     }
     return null;
   }
@@ -138,21 +146,25 @@ export class Height {
     if (round.leader === this.context.self && !this.proposal) this.#propose(queue);
     const { proposal } = this;
     if (!proposal) return;
-    if (!round.said.has('prepare')) {
+    if (!round.sent.has('prepare')) {
       const ballot = this.#ballot('prepare', digestOf(proposal.block));
-      const before = this.promises.again('prepare', this.number, round.number);
-      this.#cast('prepare', proposal, before ?? this.#safety.prepare(ballot, proposal.justification, true));
+      const before = this.log.signAgain('prepare', this.number, round.number);
+      this.#castVote(
+        'prepare',
+        proposal,
+        before ?? this.#safety.prepare(ballot, proposal.justification, true),
+      );
     }
     // Nobody locks without the block: so whoever reports a lock can give it to the next leader.
-    if (round.prepared && !round.said.has('commit') && isAbout(round.prepared, proposal.block)) {
-      this.#phase('prepared', proposal.block);
-      this.#cast('commit', proposal, this.#safety.commit(round.prepared));
+    if (round.prepared && !round.sent.has('commit') && isCertificateFor(round.prepared, proposal.block)) {
+      this.#reportPhase('prepared', proposal.block);
+      this.#castVote('commit', proposal, this.#safety.commit(round.prepared));
     }
   }
 
   /** Says again what may have been lost, or forgotten in a restart. */
-  repeat(): void {
-    const { said, voters } = this.#round;
+  resend(): void {
+    const { sent: said, voters } = this.#round;
     for (const { to, message } of said.values()) {
       if (message.type === 'timeout' && this.proposal) continue;
       this.context.send(message.type === 'proposal' ? to.filter((each) => !voters.has(each)) : to, message);
@@ -164,13 +176,13 @@ export class Height {
     if (round === 0 ? queue.length === 0 : !justification) return;
     const required = justification?.certificate;
     const block = required
-      ? [...locks.values()].find((lock) => lock && isAbout(required, lock.block))!.block
-      : this.#fill(queue);
-    this.#keep({ height: this.number, round, block, justification });
+      ? [...locks.values()].find((lock) => lock && isCertificateFor(required, lock.block))!.block
+      : this.#buildBlock(queue);
+    this.#acceptProposal({ height: this.number, round, block, justification });
   }
 
   /** A new leader with nothing to propose has an empty payload decided: from then on its view is that of round 0. */
-  #fill(queue: Uint8Array[]): Block {
+  #buildBlock(queue: Uint8Array[]): Block {
     const payloads = [queue.shift() ?? new Uint8Array()];
     while (queue[0] && sizeOf(payloads) + queue[0].length <= MAX_BLOCK) payloads.push(queue.shift()!);
     return { view: this.base + this.round, first: this.first, payloads };
@@ -191,14 +203,14 @@ export class Height {
       if (!isSigned(context.voters, context.bls, vote)) return 'bad-signature';
       const fault = this.#faultOf(message);
       if (fault) return fault;
-      this.#keep(message);
+      this.#acceptProposal(message);
     }
-    this.#count(from, 'prepare', value, message.signature);
+    this.#countVote(from, 'prepare', value, message.signature);
     return null;
   }
 
   /** Whether a justification allows the block is for `Safety` to say; here, whether it holds, and whether a new block is in order. */
-  #faultOf({ round, block, justification }: Proposal): string | null {
+  #faultOf({ round, block, justification }: BlockProposal): string | null {
     const { context } = this;
     const { payloads } = block;
     if (payloads.length === 0 || sizeOf(payloads) > MAX_BLOCK) return 'bad-block';
@@ -212,9 +224,9 @@ export class Height {
     return payloads.every((payload) => payload.length > 0 && this.accept(payload)) ? null : 'bad-payload';
   }
 
-  #keep({ height, round, block, justification }: Proposal): void {
-    this.promises.write({ type: 'proposal', height, round, block, justification });
-    this.#phase('proposed', block);
+  #acceptProposal({ height, round, block, justification }: BlockProposal): void {
+    this.log.write({ type: 'proposal', height, round, block, justification });
+    this.#reportPhase('proposed', block);
   }
 
   #onTimeout(from: number, { lock, signature }: LinearMessage<'timeout'>): string | null {
@@ -224,7 +236,8 @@ export class Height {
     if (lock) {
       const { phase, epoch, slot } = lock.certificate;
       if (phase !== 'prepare' || epoch !== this.number || slot.view >= round.number) return 'bad-lock';
-      if (!isAbout(lock.certificate, lock.block) || !this.context.holds(lock.certificate)) return 'bad-lock';
+      if (!isCertificateFor(lock.certificate, lock.block) || !this.context.verify(lock.certificate))
+        return 'bad-lock';
     }
     round.locks.set(from, lock);
     const [view, certificate] = [round.number - 1, lock?.certificate ?? null];
@@ -233,7 +246,7 @@ export class Height {
     return null;
   }
 
-  #cast(phase: Phase, proposal: Proposal, signature: Uint8Array | Refusal): void {
+  #castVote(phase: Phase, proposal: BlockProposal, signature: Uint8Array | Refusal): void {
     const { self, others, settings } = this.context;
     const { leader, number: round } = this.#round;
     if (typeof signature === 'string') {
@@ -244,13 +257,13 @@ export class Height {
     const value = digestOf(proposal.block);
     const vote = { type: 'vote', height: this.number, round, phase, value, signature } as const;
     if (phase === 'prepare' && leader === self)
-      this.#say(phase, others, { ...proposal, type: 'proposal', signature });
-    else this.#say(phase, settings.votes === 'all' ? others : [leader], vote);
-    this.#count(self, phase, value, signature);
+      this.#sendAndRemember(phase, others, { ...proposal, type: 'proposal', signature });
+    else this.#sendAndRemember(phase, settings.votes === 'all' ? others : [leader], vote);
+    this.#countVote(self, phase, value, signature);
   }
 
   /** No vote is checked alone unless the sum of a quorum's fails. */
-  #count(from: number, phase: Phase, value: Uint8Array, signature: Uint8Array): void {
+  #countVote(from: number, phase: Phase, value: Uint8Array, signature: Uint8Array): void {
     const round = this.#round;
     const vote = { ...this.#ballot(phase, value), signature };
     this.witness.see({ ...vote, attested: false, signers: [from] });
@@ -258,29 +271,34 @@ export class Height {
     if (phase === 'commit' ? this.#decision : round.prepared) return;
     const certificate = round.votes.add(from, vote);
     if (!certificate) return;
-    this.#certified(certificate);
+    this.#onCertificate(certificate);
     // Liars may have voted to this replica alone, which goes on to the next height and has no vote left for the leader.
     if (phase === 'commit') this.context.send([round.leader], { type: 'certificate', certificate });
   }
 
-  #certified(certificate: Certificate): void {
+  #onCertificate(certificate: Certificate): void {
     const { self, others } = this.context;
     if (certificate.phase === 'commit') this.#decision = certificate;
     else this.#round.prepared = certificate;
     if (certificate.slot.view === this.round) this.witness.see(certificate);
-    if (this.#round.leader === self) this.#say('certificate', others, { type: 'certificate', certificate });
+    if (this.#round.leader === self)
+      this.#sendAndRemember('certificate', others, { type: 'certificate', certificate });
   }
 
   #ballot(phase: Phase, value: Uint8Array): Ballot {
     return { phase, epoch: this.number, slot: { view: this.round, index: 0 }, value, electorate: null };
   }
 
-  #say(what: Phase | 'timeout' | 'certificate', to: readonly number[], message: HeightMessage): void {
-    this.#round.said.set(what, { to, message });
+  #sendAndRemember(
+    what: Phase | 'timeout' | 'certificate',
+    to: readonly number[],
+    message: HeightMessage,
+  ): void {
+    this.#round.sent.set(what, { to, message });
     this.context.send(to, message);
   }
 
-  #phase(phase: string, { payloads }: Block): void {
+  #reportPhase(phase: string, { payloads }: Block): void {
     for (const i of payloads.keys())
       this.context.outbox.output({ type: 'phase', index: this.first + i, phase });
   }

@@ -2,8 +2,8 @@ import { ConcordatError } from '../../crypto/encoding/error.js';
 import { expectTolerance } from '../../protocol/config/quorum.js';
 import type { EngineError, EngineFactory } from '../engine/engine.js';
 import { MAX_PAYLOADS } from './block.js';
-import { Context, type LinearKeys, type LinearSettings, votersOf } from './context.js';
-import { Linear } from './linear.js';
+import { LinearContext, type LinearKeys, type LinearSettings, votersOf } from './context.js';
+import { LinearEngine } from './linear.js';
 
 /** What the linear engine of one replica is made with. */
 export interface LinearOptions extends LinearKeys, Partial<LinearSettings> {
@@ -48,7 +48,7 @@ export function linear(options: LinearOptions): EngineFactory {
       expectOption('index', key !== undefined);
       // With another's key it would run, and none of its votes count.
       expectOption('sign', bls.verify(key!, voters.consortiumId, sign(voters.consortiumId)));
-      return new Linear(new Context(replica.index, voters, bls, sign, settings), replica);
+      return new LinearEngine(new LinearContext(replica.index, voters, bls, sign, settings), replica);
     },
   };
 }

@@ -10,33 +10,33 @@ import {
   MAX_MESSAGE,
 } from '../engine/engine.js';
 import { expectPayload, misused } from '../engine/misuse.js';
-import { type Certified, isAbout, lastOf, MAX_BLOCK, sizeOf } from './block.js';
-import { CatchUp } from './catch-up.js';
+import { type CertifiedBlock, isCertificateFor, lastIndexOf, MAX_BLOCK, sizeOf } from './block.js';
+import { BlockSync } from './block-sync.js';
 import { Chain } from './chain.js';
-import { Checkpoints } from './checkpoints.js';
-import type { Context } from './context.js';
-import { Early, type Received } from './early.js';
+import { LinearCheckpoints } from './checkpoints.js';
+import type { LinearContext } from './context.js';
+import { FutureMessageBuffer, type ReceivedMessage } from './early.js';
 import { Witness } from './evidence.js';
-import { GATHER_TIMER, Gathering } from './gathering.js';
-import { Height } from './height.js';
-import { type LinearMessage, type LinearRecord, type Proposal, placeOf } from './messages.js';
-import { LEADER_TIMER, Views } from './views.js';
+import { BlockBatcher, GATHER_TIMER } from './gathering.js';
+import { HeightConsensus } from './height.js';
+import { type BlockProposal, heightRoundOf, type LinearMessage, type LinearRecord } from './messages.js';
+import { LEADER_TIMER, ViewSynchronizer } from './view-synchronizer.js';
 
 /** Runs out at every heartbeat. */
-export const BEAT_TIMER = 'linear/beat';
+export const HEARTBEAT_TIMER = 'linear/beat';
 
 /** The linear engine of one replica: one height after the other, under a leader that stays. See docs/linear.md. */
-export class Linear implements Engine {
-  readonly liars: number;
+export class LinearEngine implements Engine {
+  readonly maxByzantine: number;
   readonly #chain = new Chain();
-  readonly #early = new Early();
-  readonly #views: Views;
+  readonly #future = new FutureMessageBuffer();
+  readonly #views: ViewSynchronizer;
   readonly #witness: Witness;
-  readonly #checkpoints: Checkpoints;
-  readonly #catchUp: CatchUp;
-  readonly #gathering: Gathering;
+  readonly #checkpoints: LinearCheckpoints;
+  readonly #blockSync: BlockSync;
+  readonly #batcher: BlockBatcher;
   readonly #accept: EngineOptions['accept'];
-  #height: Height;
+  #height: HeightConsensus;
   #committed: number;
   #isStarted = false;
   /** Leader: payloads for the next block. */
@@ -46,29 +46,29 @@ export class Linear implements Engine {
   /** What the log above was told last. */
   #announced: { readonly view: number; readonly leader: number | null } = { view: -1, leader: null };
   /** The wish that all were told last. */
-  #wished = 0;
-  #beats = 0;
+  #announcedWish = 0;
+  #heartbeats = 0;
   /** Whether a round has begun since the last heartbeat. */
   #hasMoved = false;
   /** The proposal that was open at the last heartbeat. */
-  #proposed: Proposal | undefined;
+  #proposed: BlockProposal | undefined;
 
   /** @throws `EngineError` `ENGINE_LOG_CORRUPT` */
   constructor(
-    private readonly context: Context,
+    private readonly context: LinearContext,
     { log, applied, accept }: EngineOptions,
   ) {
-    this.liars = context.voters.faults;
+    this.maxByzantine = context.voters.faults;
     this.#accept = accept;
     this.#committed = applied;
-    this.#views = new Views(context);
-    this.#gathering = new Gathering(context);
+    this.#views = new ViewSynchronizer(context);
+    this.#batcher = new BlockBatcher(context);
     this.#witness = new Witness(context);
-    this.#checkpoints = new Checkpoints(context, this.#chain);
-    this.#catchUp = new CatchUp(context, this.#chain);
-    this.#height = new Height(context, this.#witness, accept, undefined);
+    this.#checkpoints = new LinearCheckpoints(context, this.#chain);
+    this.#blockSync = new BlockSync(context, this.#chain);
+    this.#height = new HeightConsensus(context, this.#witness, accept, undefined);
     for (const [entry, bytes] of log.entries()) {
-      const record = read(context.codecs.record, bytes);
+      const record = decodeOrCode(context.codecs.record, bytes);
       const reason = typeof record === 'string' ? record : this.#restore(record);
       if (reason)
         throw new ConcordatError<EngineError>(
@@ -97,10 +97,10 @@ export class Linear implements Engine {
   step(input: EngineInput): EngineEffects {
     if (this.#isStarted === (input.type === 'start')) misused(input, 'start comes first, and once');
     this.#isStarted = true;
-    this.#take(input);
+    this.#dispatch(input);
     while (this.#advance());
     this.#announce();
-    if (input.type === 'start') this.#beat();
+    if (input.type === 'start') this.#onHeartbeat();
     return this.context.outbox.take();
   }
 
@@ -110,7 +110,7 @@ export class Linear implements Engine {
     if (stable) records.push({ type: 'stable', checkpoint: stable });
     for (const [replica, proof] of this.#witness.proven) records.push({ type: 'proven', replica, proof });
     for (const decided of this.#chain.after(index)) records.push({ type: 'decided', ...decided });
-    records.push(...this.#height.promises.records);
+    records.push(...this.#height.log.records);
     return records.map((record) => encode(this.context.codecs.record, record));
   }
 
@@ -121,8 +121,8 @@ export class Linear implements Engine {
     else if (record.type === 'stable') this.#checkpoints.stable = record.checkpoint;
     else if (record.type === 'proven') this.#witness.proven.set(record.replica, record.proof);
     else if (record.type === 'decided') {
-      const block = record.block ?? height.promises.block(record.certificate);
-      if (!block || !isAbout(record.certificate, block)) return 'a decision without its block';
+      const block = record.block ?? height.log.block(record.certificate);
+      if (!block || !isCertificateFor(record.certificate, block)) return 'a decision without its block';
       if (block.view > this.#views.view) return 'a decision of a later view';
       this.#append({ block, certificate: record.certificate });
     } else {
@@ -131,49 +131,49 @@ export class Linear implements Engine {
           ? record.height
           : (record.type === 'signed' ? record.statement : record.certificate).epoch;
       if (at !== height.number) return 'not of the open height';
-      if (record.type === 'locked' && !height.promises.block(record.certificate))
+      if (record.type === 'locked' && !height.log.block(record.certificate))
         return 'a lock without its block';
       height.restore(record);
     }
     return null;
   }
 
-  #take(input: EngineInput): void {
+  #dispatch(input: EngineInput): void {
     const { context } = this;
     const { leader } = this.#views;
     switch (input.type) {
       case 'message': {
         const { from, bytes } = input;
         if (!context.others.includes(from)) misused(input, 'the sender is no other replica');
-        const message = bytes.length > MAX_MESSAGE ? 'too-long' : read(context.codecs.message, bytes);
-        const refusal = typeof message === 'string' ? message : this.#hear(from, message, bytes.length);
+        const message = bytes.length > MAX_MESSAGE ? 'too-long' : decodeOrCode(context.codecs.message, bytes);
+        const refusal = typeof message === 'string' ? message : this.#onMessage(from, message, bytes.length);
         if (refusal) context.refuse(from, refusal);
         return;
       }
       case 'timer':
-        if (input.id === BEAT_TIMER) this.#beat();
-        if (input.id === GATHER_TIMER) this.#gathering.onTimer();
+        if (input.id === HEARTBEAT_TIMER) this.#onHeartbeat();
+        if (input.id === GATHER_TIMER) this.#batcher.onTimer();
         if (input.id !== LEADER_TIMER) return;
         if (leader !== context.self)
           context.outbox.output({ type: 'suspected', replica: leader, reason: 'timeout' });
-        this.#views.complain();
+        this.#views.wishNextView();
         return;
       case 'propose':
         expectPayload(input.payload);
         if (this.status.accepts) this.#queue.push(input.payload);
         return;
       case 'waiting':
-        this.#views.waiting(input.operation !== null);
+        this.#views.onOldestChanged(input.operation !== null);
         return;
       case 'checkpoint':
-        this.#checkpoints.reach(input.index, input.root, leader);
+        this.#checkpoints.onLocalCheckpoint(input.index, input.root, leader);
         return;
       case 'restored':
         if (input.checkpoint.index <= this.#committed) misused(input, 'that state was not asked for');
         this.#fetching = null;
         this.#committed = input.checkpoint.index;
-        this.#checkpoints.settle(input.checkpoint);
-        this.#tell(this.#informants, true);
+        this.#checkpoints.stabilize(input.checkpoint);
+        this.#sendStatus(this.#syncPeers, true);
         return;
       case 'unavailable':
         this.#fetching = null;
@@ -185,17 +185,17 @@ export class Linear implements Engine {
   }
 
   /** Returns why the message is refused, or null. */
-  #hear(from: number, message: LinearMessage, size: number): string | null {
+  #onMessage(from: number, message: LinearMessage, size: number): string | null {
     switch (message.type) {
-      case 'standing':
-        this.#views.hear(from, message.wish);
-        if (message.asks && message.view < this.#views.view) this.#tell([from], false);
-        this.#catchUp.serve(from, message, this.#checkpoints.stable);
+      case 'status':
+        this.#views.onWish(from, message.wish);
+        if (message.asks && message.view < this.#views.view) this.#sendStatus([from], false);
+        this.#blockSync.serve(from, message, this.#checkpoints.stable);
         return null;
       case 'blocks':
         return this.#onBlocks(from, message.blocks);
       case 'checkpoint':
-        this.#checkpoints.count(from, message, this.#views.leader);
+        this.#checkpoints.onVote(from, message, this.#views.leader);
         return null;
       case 'stable':
         return this.#onStable(from, message);
@@ -206,56 +206,57 @@ export class Linear implements Engine {
     }
   }
 
-  #route(received: Received): string | null {
+  #route(received: ReceivedMessage): string | null {
     const { from, message } = received;
     const open = this.#height;
-    const { height, round } = placeOf(message);
+    const { height, round } = heightRoundOf(message);
     const decides = message.type === 'certificate' && message.certificate.phase === 'commit';
     const ahead = height - open.number || (decides ? 0 : round - open.round);
     if (ahead < 0) return null;
-    if (ahead > 0) return this.#early.add(received) ? null : 'too-early';
+    if (ahead > 0) return this.#future.add(received) ? null : 'too-early';
     const { decision } = open;
-    const refusal = open.take(from, message);
-    if (!decision && open.decision && !open.promises.block(open.decision)) this.#tell(this.#informants, true);
+    const refusal = open.onMessage(from, message);
+    if (!decision && open.decision && !open.log.block(open.decision)) this.#sendStatus(this.#syncPeers, true);
     return refusal;
   }
 
-  #onBlocks(from: number, blocks: readonly Certified[]): string | null {
+  #onBlocks(from: number, blocks: readonly CertifiedBlock[]): string | null {
     if (this.#fetching !== null) return null;
     const before = this.#committed;
     for (const { block, certificate } of blocks) {
       if (block.first > this.#committed + 1) break;
-      if (lastOf(block) <= this.#committed && certificate.epoch < this.#height.number) continue;
-      if (certificate.phase !== 'commit' || !isAbout(certificate, block)) return 'bad-block';
-      if (!this.context.holds(certificate)) return 'bad-certificate';
+      if (lastIndexOf(block) <= this.#committed && certificate.epoch < this.#height.number) continue;
+      if (certificate.phase !== 'commit' || !isCertificateFor(certificate, block)) return 'bad-block';
+      if (!this.context.verify(certificate)) return 'bad-certificate';
       this.#decide({ block, certificate });
     }
-    if (this.#committed > before) this.#tell([from], true);
+    if (this.#committed > before) this.#sendStatus([from], true);
     return null;
   }
 
   #onStable(from: number, { checkpoint, gone }: LinearMessage<'stable'>): string | null {
     const isNeeded = gone && checkpoint.index > (this.#fetching ?? this.#committed);
     if (!isNeeded && checkpoint.index <= this.#checkpoints.index) return null;
-    if (!this.#checkpoints.holds(checkpoint)) return 'bad-checkpoint';
+    if (!this.#checkpoints.verify(checkpoint)) return 'bad-checkpoint';
     const sources =
-      isNeeded && this.#catchUp.gone(from, this.#committed, () => this.#tell(this.context.others, true));
+      isNeeded &&
+      this.#blockSync.onPruned(from, this.#committed, () => this.#sendStatus(this.context.others, true));
     if (sources) {
       this.#fetching = checkpoint.index;
       this.context.outbox.output({ type: 'behind', checkpoint, sources });
-    } else this.#checkpoints.learn(checkpoint);
+    } else this.#checkpoints.onCertified(checkpoint);
     return null;
   }
 
   /** Does what can be done at the open height. Returns whether that is decided. */
   #advance(): boolean {
     const [height, views] = [this.#height, this.#views];
-    if (this.#witness.proven.has(views.leader)) views.complain();
+    if (this.#witness.proven.has(views.leader)) views.wishNextView();
     if (views.view !== this.#announced.view) this.#queue = [];
     if (height.base + height.round < views.view) {
       this.#hasMoved = true;
       height.enter(views.view);
-      for (const received of this.#early.take()) {
+      for (const received of this.#future.take()) {
         const refusal = this.#route(received);
         if (refusal) this.context.refuse(received.from, refusal);
       }
@@ -266,32 +267,32 @@ export class Linear implements Engine {
       height.round === 0 &&
       !height.proposal &&
       this.status.accepts &&
-      this.#gathering.waits(this.#queue.length);
+      this.#batcher.shouldWait(this.#queue.length);
     if (!waits && !this.#checkpoints.isFull) height.advance(this.#queue);
     const certificate = height.decision;
-    const block = certificate && height.promises.block(certificate);
+    const block = certificate && height.log.block(certificate);
     if (!block) return false;
-    this.#gathering.decided(block.payloads.length, this.#queue.length);
+    this.#batcher.onDecided(block.payloads.length, this.#queue.length);
     this.#decide({ block, certificate });
     return true;
   }
 
-  #decide(decided: Certified): void {
+  #decide(decided: CertifiedBlock): void {
     const { block, certificate } = decided;
-    this.#views.reach(block.view);
+    this.#views.catchUpTo(block.view);
     this.context.write({
       type: 'decided',
       certificate,
-      block: this.#height.promises.block(certificate) ? null : block,
+      block: this.#height.log.block(certificate) ? null : block,
     });
     this.#append(decided);
     this.#deliver();
   }
 
-  #append(decided: Certified): void {
+  #append(decided: CertifiedBlock): void {
     if (!this.#chain.at(decided.block.first)) this.#chain.add(decided);
     if (decided.certificate.epoch >= this.#height.number)
-      this.#height = new Height(this.context, this.#witness, this.#accept, decided);
+      this.#height = new HeightConsensus(this.context, this.#witness, this.#accept, decided);
   }
 
   #deliver(): void {
@@ -308,55 +309,56 @@ export class Linear implements Engine {
     const { self, others, outbox } = this.context;
     const { view, wish, leader } = this.#views;
     const { base, proposal } = this.#height;
-    if (wish > this.#wished) this.#tell(others, false);
-    this.#wished = wish;
+    if (wish > this.#announcedWish) this.#sendStatus(others, false);
+    this.#announcedWish = wish;
     // The last leader may have told only some of its last decision, and timeouts add up only at one height.
-    if (view > this.#announced.view && base < view) this.#tell(leader === self ? others : [leader], true);
-    this.#views.watch(base, this.#fetching !== null);
+    if (view > this.#announced.view && base < view)
+      this.#sendStatus(leader === self ? others : [leader], true);
+    this.#views.updateTimer(base, this.#fetching !== null);
     const isKnown = leader === self || base === view || proposal !== undefined;
     if (view === this.#announced.view && (this.#announced.leader !== null || !isKnown)) return;
     this.#announced = { view, leader: isKnown ? leader : null };
     outbox.output({ type: 'leader', ...this.#announced });
   }
 
-  #beat(): void {
+  #onHeartbeat(): void {
     const { others, outbox, settings } = this.context;
     const { view, wish } = this.#views;
     const { proposal, round } = this.#height;
-    outbox.timer(BEAT_TIMER, settings.heartbeat);
-    this.#beats++;
-    const informants = this.#informants;
-    this.#tell(informants, !this.#hasMoved || this.#beats === 1);
+    outbox.timer(HEARTBEAT_TIMER, settings.heartbeat);
+    this.#heartbeats++;
+    const syncPeers = this.#syncPeers;
+    this.#sendStatus(syncPeers, !this.#hasMoved || this.#heartbeats === 1);
     if (wish > view || round > 0)
-      this.#tell(
-        others.filter((each) => !informants.includes(each)),
+      this.#sendStatus(
+        others.filter((each) => !syncPeers.includes(each)),
         false,
       );
-    if (!this.#hasMoved && proposal === this.#proposed) this.#height.repeat();
+    if (!this.#hasMoved && proposal === this.#proposed) this.#height.resend();
     [this.#hasMoved, this.#proposed] = [false, proposal];
-    this.#checkpoints.beat();
-    this.#catchUp.beat(this.#committed);
+    this.#checkpoints.onHeartbeat();
+    this.#blockSync.onHeartbeat(this.#committed);
   }
 
   /** The leader, and each of the others in turn: no leader can keep a replica in the dark. */
-  get #informants(): number[] {
+  get #syncPeers(): number[] {
     const { self, others } = this.context;
-    return [...new Set([this.#views.leader, others[(self + this.#beats) % others.length] ?? self])];
+    return [...new Set([this.#views.leader, others[(self + this.#heartbeats) % others.length] ?? self])];
   }
 
-  #tell(to: readonly number[], asks: boolean): void {
+  #sendStatus(to: readonly number[], asks: boolean): void {
     const { view, wish } = this.#views;
     const [height, committed, stable] = [
       this.#height.number,
       this.#fetching ?? this.#committed,
       this.#checkpoints.index,
     ];
-    this.context.send(to, { type: 'standing', view, wish, height, committed, stable, asks });
+    this.context.send(to, { type: 'status', view, wish, height, committed, stable, asks });
   }
 }
 
 /** The value of these bytes, or the code of why they have none. */
-function read<T extends object>(codec: Codec<T>, encoded: Uint8Array): T | string {
+function decodeOrCode<T extends object>(codec: Codec<T>, encoded: Uint8Array): T | string {
   try {
     return decode(codec, encoded);
   } catch (error) {

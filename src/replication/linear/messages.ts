@@ -20,26 +20,26 @@ import {
 } from '../../protocol/consensus/certificate.js';
 import { type Statement, statementCodec } from '../../protocol/signing/statement.js';
 import type { Checkpoint } from '../engine/engine.js';
-import { type Block, blockCodec, type Certified } from './block.js';
+import { type Block, blockCodec, type CertifiedBlock } from './block.js';
 
 /** Most blocks in one answer to a replica that is behind. */
 export const MAX_BLOCKS = 32;
 
 /** A round of a height. Round r is held in the view of the block before, plus r. */
-export interface Place {
+export interface HeightRound {
   readonly height: number;
   readonly round: number;
 }
 
 /** What a leader wants decided. */
-export interface Proposal extends Place {
+export interface BlockProposal extends HeightRound {
   readonly block: Block;
   /** What ended the round before; null in round 0. */
   readonly justification: TimeoutCertificate | null;
 }
 
 /** Where a replica stands. Not signed: it counts only for who hears it. */
-export interface Standing {
+export interface LinearStatus {
   readonly view: number;
   /** The highest view that it wants to be in. */
   readonly wish: number;
@@ -57,14 +57,14 @@ interface Signed {
 
 type Messages = {
   /** The signature is the leader's first vote. */
-  proposal: Proposal & Signed;
-  vote: Place & Signed & { readonly phase: Phase; readonly value: Uint8Array };
+  proposal: BlockProposal & Signed;
+  vote: HeightRound & Signed & { readonly phase: Phase; readonly value: Uint8Array };
   certificate: { readonly certificate: Certificate };
   /** To the leader of `round`: the sender has given up all rounds before, with this lock. */
-  timeout: Place & Signed & { readonly lock: Certified | null };
-  standing: Standing;
+  timeout: HeightRound & Signed & { readonly lock: CertifiedBlock | null };
+  status: LinearStatus;
   /** Decided blocks, in order. */
-  blocks: { readonly blocks: Certified[] };
+  blocks: { readonly blocks: CertifiedBlock[] };
   /** The sender has this state. */
   checkpoint: Signed & { readonly index: number; readonly root: Uint8Array };
   /** A quorum has this state. `gone`: the sender no longer has the block that the receiver lacks. */
@@ -74,7 +74,7 @@ type Messages = {
 
 type Records = {
   /** Written before the first vote for it. */
-  proposal: Proposal;
+  proposal: BlockProposal;
   signed: { readonly statement: Statement };
   locked: { readonly certificate: Certificate };
   /** Without the block where a `proposal` of the open height has it. */
@@ -96,7 +96,7 @@ export type LinearRecord<T extends keyof Records = keyof Records> = {
 }[T];
 
 /** Height and round that a message is about. */
-export function placeOf(message: HeightMessage): Place {
+export function heightRoundOf(message: HeightMessage): HeightRound {
   if (message.type !== 'certificate') return message;
   return { height: message.certificate.epoch, round: message.certificate.slot.view };
 }
@@ -112,21 +112,21 @@ export function linearCodecs(replicas: number): {
     bytes(512 + replicas, 'proof'),
   ];
   const certificate = certificateCodec(replicas);
-  const certified = struct<Certified>({ block: blockCodec, certificate });
+  const certified = struct<CertifiedBlock>({ block: blockCodec, certificate });
   const checkpoint = struct<Checkpoint>({ index: varint, root: digest, proof });
-  const place = { height: varint, round: varint };
+  const heightRound = { height: varint, round: varint };
   const proposal = {
-    ...place,
+    ...heightRound,
     block: blockCodec,
     justification: nullable(timeoutCertificateCodec(replicas)),
   };
   return {
     message: union<Messages>({
       proposal: struct({ ...proposal, signature }),
-      vote: struct({ ...place, phase: oneOf(PHASES), value: digest, signature }),
+      vote: struct({ ...heightRound, phase: oneOf(PHASES), value: digest, signature }),
       certificate: struct({ certificate }),
-      timeout: struct({ ...place, lock: nullable(certified), signature }),
-      standing: struct({
+      timeout: struct({ ...heightRound, lock: nullable(certified), signature }),
+      status: struct({
         view: varint,
         wish: varint,
         height: varint,

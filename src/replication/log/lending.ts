@@ -1,29 +1,29 @@
 /** Entries by which a checkpoint that is being read may lie behind the stable one: what a reader can make others keep. */
 const MAX_BEHIND = 100_000;
 /** Questions of one replica that may wait for the store, where each costs far more than its bytes. An honest one has one open. */
-const MAX_QUESTIONS = 4;
+const MAX_OPEN_REQUESTS = 4;
 
 /**
  * Keeps a checkpoint for as long as another replica reads it. At thousands of operations a second the next one is stable before
  * a few parts have been sent: without this nobody would ever get a whole state.
  */
-export class Lending {
+export class SnapshotPins {
   /** What each replica reads, and whether it has since the last time that somebody looked. */
   readonly #readers = new Map<number, { readonly index: number; active: boolean }>();
-  readonly #questions = new Map<number, number>();
+  readonly #openRequests = new Map<number, number>();
 
   /** A replica asks for parts of the checkpoint at this index. Returns whether it may now. */
-  read(replica: number, index: number): boolean {
-    const open = this.#questions.get(replica) ?? 0;
-    if (open >= MAX_QUESTIONS) return false;
-    this.#questions.set(replica, open + 1);
+  admit(replica: number, index: number): boolean {
+    const open = this.#openRequests.get(replica) ?? 0;
+    if (open >= MAX_OPEN_REQUESTS) return false;
+    this.#openRequests.set(replica, open + 1);
     this.#readers.set(replica, { index, active: true });
     return true;
   }
 
   /** The store has answered a question of this replica. */
-  answered(replica: number): void {
-    this.#questions.set(replica, this.#questions.get(replica)! - 1);
+  onAnswered(replica: number): void {
+    this.#openRequests.set(replica, this.#openRequests.get(replica)! - 1);
   }
 
   /** Forgets who has not read since the last time. */
@@ -35,7 +35,7 @@ export class Lending {
   }
 
   /** Whether anybody reads. */
-  get isBusy(): boolean {
+  get hasReaders(): boolean {
     return this.#readers.size > 0;
   }
 

@@ -18,18 +18,18 @@ import {
 import { labelCodec } from '../../protocol/config/roles.js';
 import { MAX_MESSAGE } from '../engine/engine.js';
 import { BATCH_SIZE, type SignedBatch, signedBatchCodec } from '../operations/operation.js';
-import { MAX_PLACES } from '../state/installation.js';
+import { MAX_POSITIONS } from '../state/installation.js';
 
 /** What the logs of two replicas say to each other; what their engines say goes in between as it is. */
-export type PeerMessage = Decoded<typeof peerCodec>;
+export type LogMessage = Decoded<typeof logMessageCodec>;
 
-const peerCodec = union<{
+const logMessageCodec = union<{
   /** Batches for the leader, or for who is taken for it. */
   forward: { readonly batches: readonly SignedBatch[] };
   /** Asks for parts of the checkpoint at this index; `question` comes back with them. */
-  ask: { readonly question: number; readonly index: number; readonly places: readonly string[] };
+  ask: { readonly requestId: number; readonly index: number; readonly positions: readonly string[] };
   /** The parts of the first places that were asked for; null when the checkpoint is not kept. */
-  parts: { readonly question: number; readonly parts: readonly Uint8Array[] | null };
+  parts: { readonly requestId: number; readonly parts: readonly Uint8Array[] | null };
   /** A batch that has waited too long at the sender: the receiver waits for it too, and so watches the leader. */
   relay: { readonly batch: SignedBatch };
 }>({
@@ -37,13 +37,13 @@ const peerCodec = union<{
     batches: list(signedBatchCodec, BATCH_SIZE, 'batches') as Codec<readonly SignedBatch[]>,
   }),
   ask: struct({
-    question: u53,
+    requestId: u53,
     index: u53,
-    places: list(text(64, 'place'), MAX_PLACES, 'places') as Codec<readonly string[]>,
+    positions: list(text(64, 'position'), MAX_POSITIONS, 'positions') as Codec<readonly string[]>,
   }),
   parts: struct({
-    question: u53,
-    parts: nullable(list(bytes(MAX_MESSAGE, 'part'), MAX_PLACES, 'parts') as Codec<readonly Uint8Array[]>),
+    requestId: u53,
+    parts: nullable(list(bytes(MAX_MESSAGE, 'part'), MAX_POSITIONS, 'parts') as Codec<readonly Uint8Array[]>),
   }),
   relay: struct({ batch: signedBatchCodec }),
 });
@@ -52,23 +52,24 @@ const peerCodec = union<{
 const [ENGINE, LOG] = [Uint8Array.of(0), Uint8Array.of(1)];
 
 /** A message of the engine, as it travels between replicas. */
-export const fromEngine = (message: Uint8Array): Uint8Array => concatBytes(ENGINE, message);
+export const frameEngineMessage = (message: Uint8Array): Uint8Array => concatBytes(ENGINE, message);
 /** A message of the log, as it travels between replicas. */
-export const fromLog = (message: PeerMessage): Uint8Array => concatBytes(LOG, encode(peerCodec, message));
+export const frameLogMessage = (message: LogMessage): Uint8Array =>
+  concatBytes(LOG, encode(logMessageCodec, message));
 
 /**
  * What another replica sent: the bytes of its engine, or a message of its log.
  * @throws an encoding error
  */
-export function readPeer(message: Uint8Array): Uint8Array | PeerMessage {
+export function decodePeerFrame(message: Uint8Array): Uint8Array | LogMessage {
   if (message[0] === ENGINE[0]) return message.subarray(1);
   if (message[0] !== LOG[0])
     return encodingError({ code: 'ENCODING_NOT_CANONICAL', what: 'message', offset: 0 });
-  return decode(peerCodec, message.subarray(1));
+  return decode(logMessageCodec, message.subarray(1));
 }
 
 /** What a client asks of a replica. */
-export type Request = Decoded<typeof requestCodec>;
+export type ClientRequest = Decoded<typeof requestCodec>;
 
 const requestCodec = union<{
   /** Have this batch executed, and say what became of it. */
@@ -81,7 +82,7 @@ const requestCodec = union<{
 });
 
 /** What a replica tells a client of one batch. */
-export interface Reply {
+export interface ClientReply {
   /** Index of the bank that submitted it. */
   readonly bank: number;
   /** Its number. */
@@ -92,7 +93,7 @@ export interface Reply {
   readonly answer: ReplyAnswer;
 }
 
-/** See {@link Reply}. */
+/** See {@link ClientReply}. */
 export type ReplyAnswer = Decoded<typeof answerCodec>;
 
 const answerCodec = union<{
@@ -111,7 +112,7 @@ const answerCodec = union<{
   refused: struct({ code: labelCodec }),
 });
 
-const replyCodec: Codec<Reply> = struct<Reply>({
+const replyCodec: Codec<ClientReply> = struct<ClientReply>({
   bank: u16,
   number: u53,
   leader: nullable(u16),
@@ -119,15 +120,15 @@ const replyCodec: Codec<Reply> = struct<Reply>({
 });
 
 /** The bytes of a request. */
-export const encodeRequest = (request: Request): Uint8Array => encode(requestCodec, request);
+export const encodeRequest = (request: ClientRequest): Uint8Array => encode(requestCodec, request);
 /** @throws an encoding error */
-export const decodeRequest = (request: Uint8Array): Request => decode(requestCodec, request);
+export const decodeRequest = (request: Uint8Array): ClientRequest => decode(requestCodec, request);
 /** A request of a replica's own client as a message to another replica; null for one that only asks for an answer. */
 export function relayOf(bytes: Uint8Array): Uint8Array | null {
   const request = decodeRequest(bytes);
-  return request.type === 'submit' ? fromLog({ type: 'relay', batch: request.batch }) : null;
+  return request.type === 'submit' ? frameLogMessage({ type: 'relay', batch: request.batch }) : null;
 }
 /** The bytes of a reply. */
-export const encodeReply = (reply: Reply): Uint8Array => encode(replyCodec, reply);
+export const encodeReply = (reply: ClientReply): Uint8Array => encode(replyCodec, reply);
 /** @throws an encoding error */
-export const decodeReply = (reply: Uint8Array): Reply => decode(replyCodec, reply);
+export const decodeReply = (reply: Uint8Array): ClientReply => decode(replyCodec, reply);

@@ -13,11 +13,11 @@ import type {
 import { type AdmissionOptions, isAdmissible } from '../operations/admission.js';
 import type { Executor } from '../operations/executor.js';
 import { BATCH_SIZE, batchDigest } from '../operations/operation.js';
-import type { Answer, Fate, Task } from '../operations/task.js';
-import { Intake } from './intake.js';
-import { Lending } from './lending.js';
-import { fromEngine, fromLog, type PeerMessage, readPeer } from './messages.js';
-import { Transfer } from './transfer.js';
+import type { BatchResult, ExecutorTask, TaskAnswer } from '../operations/task.js';
+import { SnapshotPins } from './lending.js';
+import { decodePeerFrame, frameEngineMessage, frameLogMessage, type LogMessage } from './messages.js';
+import { RequestAdmission } from './request-admission.js';
+import { StateTransfer } from './state-transfer.js';
 
 /** What a {@link Replica} is made of. */
 export interface ReplicaOptions extends AdmissionOptions, Pick<EngineOptions, 'index' | 'log' | 'random'> {
@@ -28,7 +28,7 @@ export interface ReplicaOptions extends AdmissionOptions, Pick<EngineOptions, 'i
   /** Milliseconds for which a leader waits for more operations before it proposes fewer than a hundred; 10 by default. */
   readonly delay?: number;
   /** Milliseconds that a batch may wait for its place until the leader is suspected to be slow; 2,000 by default. */
-  readonly patience?: number;
+  readonly slowLeaderMs?: number;
 }
 
 /** What happened to a replica. */
@@ -42,21 +42,21 @@ export type ReplicaInput =
   /** A timer has run out. */
   | { readonly type: 'timer'; readonly id: string }
   /** What `Executor.perform` returned for the first `task` output that had none yet. */
-  | { readonly type: 'answer'; readonly answer: Answer }
+  | { readonly type: 'answer'; readonly answer: TaskAnswer }
   /** Give leadership to another replica, if this one leads and its engine lets it choose. */
   | { readonly type: 'transfer'; readonly to: number };
 
 /** What happened, and what the host owes: only `task` has to be answered, only `reply` to be sent. */
 export type ReplicaOutput =
   /** The host owes an `answer`, after all that this step persists is durable. */
-  | { readonly type: 'task'; readonly task: Task }
+  | { readonly type: 'task'; readonly task: ExecutorTask }
   /** For a client, by the name that the host gave it. */
   | { readonly type: 'reply'; readonly client: string; readonly bytes: Uint8Array }
   /** An entry was executed: what became of its batches, and whether a checkpoint was made after it. */
   | {
       readonly type: 'executed';
       readonly index: number;
-      readonly fates: readonly Fate[];
+      readonly results: readonly BatchResult[];
       readonly checkpoint: boolean;
     }
   /** The state of a checkpoint came from other replicas. */
@@ -88,13 +88,13 @@ export interface ReplicaStatus extends EngineStatus {
 /** Entries that may be committed and not executed until a leader proposes no more: its clients wait then, not its memory. */
 export const MAX_UNEXECUTED = 64;
 /** Entries between two inspections, at least: under load every entry is a checkpoint, and to read the store again would take half the time. */
-const INSPECTION = 12;
-const DELAY = 'log/delay';
-const PATIENCE = 'log/patience';
-const LENDING = 'log/lending';
-const TRANSFER = 'log/transfer';
+const INSPECTION_INTERVAL = 12;
+const DELAY_TIMER = 'log/delay';
+const SLOW_LEADER_TIMER = 'log/patience';
+const PIN_TIMER = 'log/lending';
+const TRANSFER_TIMER = 'log/transfer';
 /** Milliseconds without a question after which a replica has stopped reading a checkpoint. */
-const LENDING_TIME = 30_000;
+const PIN_EXPIRY_MS = 30_000;
 
 /**
  * One replica of the operations log: an engine that orders, and everything that a replicated log needs whatever the engine.
@@ -105,9 +105,9 @@ const LENDING_TIME = 30_000;
 export class Replica {
   readonly #outbox = new Outbox<ReplicaOutput>();
   readonly #engine: Engine;
-  readonly #intake: Intake;
-  readonly #transfer: Transfer;
-  readonly #lending = new Lending();
+  readonly #admission: RequestAdmission;
+  readonly #transfer: StateTransfer;
+  readonly #pins = new SnapshotPins();
   #applied: number;
   #committed: number;
   #nextInspection = 0;
@@ -115,27 +115,27 @@ export class Replica {
   /** Whether the delay for an entry that is not full is over, runs, or neither. */
   #delay: 'over' | 'runs' | null = null;
   /** The batch that the engine was told of as the one which waits longest. */
-  #waiting: string | null = null;
+  #oldestBatch: string | null = null;
 
   /** @throws `EngineError` */
   constructor(private readonly options: ReplicaOptions) {
     const { index, replicas, log, random, executor } = options;
     const effects = {
-      task: (task: Task) => this.#outbox.output({ type: 'task', task }),
-      send: (to: number, message: PeerMessage) => this.#outbox.send(to, fromLog(message)),
+      task: (task: ExecutorTask) => this.#outbox.output({ type: 'task', task }),
+      send: (to: number, message: LogMessage) => this.#outbox.send(to, frameLogMessage(message)),
       timer: (id: string, after: number | null) => this.#outbox.timer(id, after),
       reply: (client: string, bytes: Uint8Array) => this.#outbox.output({ type: 'reply', client, bytes }),
-      refused: (from: number | string, code: string) => this.#refused(from, code),
-      unavailable: () => this.#feed({ type: 'unavailable' }),
+      refused: (from: number | string, code: string) => this.#reportRefusal(from, code),
+      unavailable: () => this.#stepEngine({ type: 'unavailable' }),
       suspected: (replica: number, reason: string) =>
         this.#outbox.output({ type: 'suspected', replica, reason }),
     };
-    this.#intake = new Intake(options, effects, () => this.#engine.status);
-    this.#transfer = new Transfer(index, replicas, effects, random);
+    this.#admission = new RequestAdmission(options, effects, () => this.#engine.status);
+    this.#transfer = new StateTransfer(index, replicas, effects, random);
     this.#applied = executor.applied;
     this.#committed = executor.applied;
     const accept = (payload: Uint8Array): boolean =>
-      isAdmissible(payload, options, (id) => this.#intake.get(id));
+      isAdmissible(payload, options, (id) => this.#admission.get(id));
     this.#engine = options.engine.create({
       index,
       replicas,
@@ -153,8 +153,8 @@ export class Replica {
       ...this.#engine.status,
       applied: this.#applied,
       pending: {
-        batches: this.#intake.waiting,
-        ready: this.#intake.ready,
+        batches: this.#admission.waiting,
+        ready: this.#admission.ready,
         entries: this.#committed - this.#applied,
       },
       fetching: this.#transfer.checkpoint?.index ?? null,
@@ -163,8 +163,8 @@ export class Replica {
   }
 
   /** See `Engine.liars`: a client needs one equal reply more. */
-  get liars(): number {
-    return this.#engine.liars;
+  get maxByzantine(): number {
+    return this.#engine.maxByzantine;
   }
 
   /** See `Engine.compact`. */
@@ -174,99 +174,100 @@ export class Replica {
 
   /** Takes one input. Never throws for what a peer or a client sent. */
   step(input: ReplicaInput): StepEffects<ReplicaOutput> {
-    this.#take(input);
+    this.#dispatch(input);
     this.#propose();
-    this.#tellWaiting();
+    this.#reportOldestBatch();
     return this.#outbox.take();
   }
 
-  #take(input: ReplicaInput): void {
+  #dispatch(input: ReplicaInput): void {
     switch (input.type) {
       case 'start':
-        this.#feed(input);
+        this.#stepEngine(input);
         // Those after the stable one were perhaps not told of before the host died.
         for (const { index, root } of this.options.executor.checkpoints)
-          if (index > this.#engine.status.stable) this.#feed({ type: 'checkpoint', index, root });
+          if (index > this.#engine.status.stable) this.#stepEngine({ type: 'checkpoint', index, root });
         return;
       case 'message':
-        this.#message(input.from, input.bytes);
+        this.#onMessage(input.from, input.bytes);
         return;
       case 'request':
-        this.#intake.request(input.client, input.bytes);
+        this.#admission.onRequest(input.client, input.bytes);
         return;
       case 'timer':
-        this.#timer(input.id);
+        this.#onTimer(input.id);
         return;
       case 'answer':
-        this.#answer(input.answer);
+        this.#onAnswer(input.answer);
         return;
       case 'transfer':
-        this.#feed(input);
+        this.#stepEngine(input);
     }
   }
 
-  #message(from: number, bytes: Uint8Array): void {
-    let message: Uint8Array | PeerMessage;
+  #onMessage(from: number, bytes: Uint8Array): void {
+    let message: Uint8Array | LogMessage;
     try {
-      message = readPeer(bytes);
+      message = decodePeerFrame(bytes);
     } catch (error) {
       if (!isConcordatError(error)) throw error;
-      this.#refused(from, error.code);
+      this.#reportRefusal(from, error.code);
       return;
     }
-    if (message instanceof Uint8Array) this.#feed({ type: 'message', from, bytes: message });
-    else if (message.type === 'forward') this.#intake.forwarded(from, message.batches);
-    else if (message.type === 'relay') this.#intake.relayed(from, message.batch);
-    else if (message.type === 'parts') this.#transfer.take(from, message.question, message.parts);
+    if (message instanceof Uint8Array) this.#stepEngine({ type: 'message', from, bytes: message });
+    else if (message.type === 'forward') this.#admission.onForwarded(from, message.batches);
+    else if (message.type === 'relay') this.#admission.onRelayed(from, message.batch);
+    else if (message.type === 'parts') this.#transfer.onParts(from, message.requestId, message.parts);
     else {
-      const { question, index, places } = message;
-      if (!this.#lending.isBusy) this.#outbox.timer(LENDING, LENDING_TIME);
-      if (!this.#lending.read(from, index)) this.#refused(from, 'asks-too-much');
-      else this.#outbox.output({ type: 'task', task: { type: 'read', to: from, question, index, places } });
+      const { requestId, index, positions } = message;
+      if (!this.#pins.hasReaders) this.#outbox.timer(PIN_TIMER, PIN_EXPIRY_MS);
+      if (!this.#pins.admit(from, index)) this.#reportRefusal(from, 'asks-too-much');
+      else
+        this.#outbox.output({ type: 'task', task: { type: 'read', to: from, requestId, index, positions } });
     }
   }
 
-  #timer(id: string): void {
-    if (id === DELAY) this.#delay = 'over';
-    else if (id === TRANSFER) this.#transfer.next();
-    else if (id === PATIENCE) {
+  #onTimer(id: string): void {
+    if (id === DELAY_TIMER) this.#delay = 'over';
+    else if (id === TRANSFER_TIMER) this.#transfer.tryNextSource();
+    else if (id === SLOW_LEADER_TIMER) {
       const { leader } = this.#engine.status;
       if (leader !== null && leader !== this.options.index)
         this.#outbox.output({ type: 'suspected', replica: leader, reason: 'late' });
-    } else if (id === LENDING) {
-      this.#lending.expire();
-      if (this.#lending.isBusy) this.#outbox.timer(LENDING, LENDING_TIME);
-    } else this.#feed({ type: 'timer', id });
+    } else if (id === PIN_TIMER) {
+      this.#pins.expire();
+      if (this.#pins.hasReaders) this.#outbox.timer(PIN_TIMER, PIN_EXPIRY_MS);
+    } else this.#stepEngine({ type: 'timer', id });
   }
 
-  #answer(answer: Answer): void {
+  #onAnswer(answer: TaskAnswer): void {
     switch (answer.type) {
       case 'executed': {
-        const { index, fates, root } = answer;
+        const { index, results, root } = answer;
         this.#applied = index;
-        this.#outbox.output({ type: 'executed', index, fates, checkpoint: root !== null });
-        this.#intake.executed(fates);
-        if (root) this.#feed({ type: 'checkpoint', index, root });
+        this.#outbox.output({ type: 'executed', index, results, checkpoint: root !== null });
+        this.#admission.onExecuted(results);
+        if (root) this.#stepEngine({ type: 'checkpoint', index, root });
         return;
       }
       case 'found':
-        this.#intake.found(answer);
+        this.#admission.onLookup(answer);
         return;
       case 'read':
-        this.#lending.answered(answer.to);
+        this.#pins.onAnswered(answer.to);
         this.#outbox.send(
           answer.to,
-          fromLog({ type: 'parts', question: answer.question, parts: answer.parts }),
+          frameLogMessage({ type: 'parts', requestId: answer.requestId, parts: answer.parts }),
         );
         return;
       case 'wanted':
-        this.#transfer.want(answer.index, answer.places);
+        this.#transfer.onWanted(answer.index, answer.positions);
         return;
       case 'refuted':
-        this.#transfer.refute(answer.from, answer.places);
+        this.#transfer.onInvalidPart(answer.from, answer.positions);
         return;
       case 'restored':
-        this.#restored(answer.checkpoint);
+        this.#onRestored(answer.checkpoint);
         return;
       case 'inspected':
         this.#inspected = { nodes: answer.nodes, records: answer.records };
@@ -275,30 +276,30 @@ export class Replica {
     }
   }
 
-  #restored(checkpoint: Checkpoint): void {
+  #onRestored(checkpoint: Checkpoint): void {
     this.#transfer.end();
     this.#applied = checkpoint.index;
     this.#committed = checkpoint.index;
     this.#outbox.output({ type: 'restored', checkpoint });
-    this.#intake.restored();
-    this.#feed({ type: 'restored', checkpoint });
+    this.#admission.onRestored();
+    this.#stepEngine({ type: 'restored', checkpoint });
   }
 
   /** Gives the engine an input, and does what it asks for. */
-  #feed(input: EngineInput): void {
+  #stepEngine(input: EngineInput): void {
     const { persist, send, timers, output } = this.#engine.step(input);
     for (const entry of persist) this.#outbox.persist(entry);
     // What goes to all is copied once, not once for each.
     let framed: Uint8Array | undefined;
     for (const [i, { to, bytes }] of send.entries()) {
-      if (!framed || bytes !== send[i - 1]!.bytes) framed = fromEngine(bytes);
+      if (!framed || bytes !== send[i - 1]!.bytes) framed = frameEngineMessage(bytes);
       this.#outbox.send(to, framed);
     }
     for (const { id, after } of timers) this.#outbox.timer(id, after);
-    for (const event of output) this.#heard(event);
+    for (const event of output) this.#onEngineOutput(event);
   }
 
-  #heard(event: EngineOutput): void {
+  #onEngineOutput(event: EngineOutput): void {
     if (event.type === 'committed') {
       const { index, payload } = event;
       this.#committed = index;
@@ -310,12 +311,12 @@ export class Replica {
       return;
     }
     this.#outbox.output(event);
-    if (event.type === 'leader') this.#intake.leaderChanged();
+    if (event.type === 'leader') this.#admission.onLeaderChanged();
     if (event.type === 'stable') {
-      const index = this.#lending.oldestNeeded(event.checkpoint.index);
+      const index = this.#pins.oldestNeeded(event.checkpoint.index);
       this.#outbox.output({ type: 'task', task: { type: 'release', index, stable: event.checkpoint } });
       if (event.checkpoint.index < this.#nextInspection) return;
-      this.#nextInspection = event.checkpoint.index + INSPECTION;
+      this.#nextInspection = event.checkpoint.index + INSPECTION_INTERVAL;
       this.#outbox.output({ type: 'task', task: { type: 'inspect' } });
     }
   }
@@ -323,32 +324,32 @@ export class Replica {
   /** Proposes full entries at once, and others when the delay is over. */
   #propose(): void {
     while (
-      this.#intake.ready > 0 &&
+      this.#admission.ready > 0 &&
       this.#engine.status.accepts &&
       this.#committed - this.#applied <= MAX_UNEXECUTED
     ) {
       const due = this.#delay === 'over' || this.options.delay === 0;
-      if (this.#intake.ready < BATCH_SIZE && !due) {
-        if (this.#delay === null) this.#outbox.timer(DELAY, this.options.delay ?? 10);
+      if (this.#admission.ready < BATCH_SIZE && !due) {
+        if (this.#delay === null) this.#outbox.timer(DELAY_TIMER, this.options.delay ?? 10);
         this.#delay = 'runs';
         return;
       }
-      this.#feed({ type: 'propose', payload: this.#intake.entry() });
+      this.#stepEngine({ type: 'propose', payload: this.#admission.takeEntry() });
       if (this.#delay === 'over') this.#delay = null;
     }
   }
 
   /** Tells the engine when another batch is the one that has waited longest, and begins to wait for that one. */
-  #tellWaiting(): void {
-    const { oldest } = this.#intake;
+  #reportOldestBatch(): void {
+    const { oldest } = this.#admission;
     const id = oldest?.id ?? null;
-    if (id === this.#waiting) return;
-    this.#waiting = id;
-    this.#outbox.timer(PATIENCE, id === null ? null : (this.options.patience ?? 2000));
-    this.#feed({ type: 'waiting', operation: oldest ? batchDigest(oldest.signed) : null });
+    if (id === this.#oldestBatch) return;
+    this.#oldestBatch = id;
+    this.#outbox.timer(SLOW_LEADER_TIMER, id === null ? null : (this.options.slowLeaderMs ?? 2000));
+    this.#stepEngine({ type: 'waiting', operation: oldest ? batchDigest(oldest.signed) : null });
   }
 
-  #refused(from: number | string, code: string): void {
+  #reportRefusal(from: number | string, code: string): void {
     if (typeof from === 'number') this.#outbox.output({ type: 'refused', from, code });
     else this.#outbox.output({ type: 'refused-request', client: from, code });
   }

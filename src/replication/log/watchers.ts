@@ -4,7 +4,7 @@ const MAX_WATCHED = 1 << 14;
 const MAX_CLIENTS = 16;
 
 /** Which clients want to be told what became of which batch. */
-export class Watchers {
+export class WaitingClients {
   readonly #clients = new Map<string, Set<string>>();
 
   /** A client waits for the batch with this id. */

@@ -1,10 +1,10 @@
 import type { ReplicaOutput, ReplicaStatus } from '../log/replica.js';
-import type { Fate } from '../operations/task.js';
+import type { BatchResult } from '../operations/task.js';
 import { Histogram, type Sample } from './histogram.js';
 import { type Metric, prometheusText } from './prometheus.js';
 
 /** What a host knows and a replica does not; each is left out where it is not given. */
-export interface HostFigures {
+export interface HostMeasurements {
   /** What the store and the log take, in bytes. */
   readonly storageBytes?: number;
   /** Signatures that were made since the start: see `countedAuthenticator`. */
@@ -74,15 +74,15 @@ export class ReplicationMetrics {
   #observe(now: number, event: ReplicaOutput): void {
     switch (event.type) {
       case 'phase':
-        this.#reach(event.index, event.phase, now);
+        this.#enterPhase(event.index, event.phase, now);
         return;
       case 'task':
-        if (event.task.type === 'execute') this.#reach(event.task.index, ORDERED, now);
+        if (event.task.type === 'execute') this.#enterPhase(event.task.index, ORDERED, now);
         return;
       case 'executed':
-        this.#reach(event.index, EXECUTED, now);
+        this.#enterPhase(event.index, EXECUTED, now);
         this.#entries.delete(event.index);
-        for (const fate of event.fates) this.#count(fate);
+        for (const fate of event.results) this.#count(fate);
         if (event.checkpoint) this.#checkpoints.add(event.index);
         return;
       case 'stable':
@@ -111,7 +111,7 @@ export class ReplicationMetrics {
     }
   }
 
-  #reach(index: number, phase: string, now: number): void {
+  #enterPhase(index: number, phase: string, now: number): void {
     const before = this.#entries.get(index);
     if (before) {
       const histogram = this.#phases.get(before.phase) ?? new Histogram();
@@ -122,7 +122,7 @@ export class ReplicationMetrics {
     if (this.#entries.size > MAX_ENTRIES) this.#entries.delete(this.#entries.keys().next().value!);
   }
 
-  #count({ fate, outcomes }: Fate): void {
+  #count({ status: fate, outcomes }: BatchResult): void {
     if (fate !== 'executed') {
       this.#outcomes.add(fate, outcomes?.length ?? 1);
       return;
@@ -134,7 +134,7 @@ export class ReplicationMetrics {
   }
 
   /** All that is known, in the text format of Prometheus. */
-  text(status: ReplicaStatus, host: HostFigures = {}): string {
+  text(status: ReplicaStatus, host: HostMeasurements = {}): string {
     const counter = (name: string, help: string, label: string, counts: Counts): Metric => ({
       name: `${PREFIX}_${name}`,
       type: 'counter',

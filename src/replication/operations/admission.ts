@@ -4,11 +4,11 @@ import { denialOf } from '../../protocol/config/roles.js';
 import type { Authenticator } from '../engine/authenticator.js';
 import { previewEntry } from './entry.js';
 import { BATCH_SIZE, batchId, type Operation, type SignedBatch } from './operation.js';
-import type { Rules } from './outcome.js';
+import type { ExecutionRules } from './outcome.js';
 import type { StateMachine } from './state-machine.js';
 
 /** What decides whether a batch may be put into the order; the same at all replicas. */
-export interface AdmissionOptions extends Rules {
+export interface AdmissionOptions extends ExecutionRules {
   /** n: a batch is of one of so many banks. */
   readonly replicas: number;
   /** Checks what banks signed. */
@@ -16,7 +16,7 @@ export interface AdmissionOptions extends Rules {
 }
 
 /** Whether a state machine can read this version of this kind. */
-export function knows({ kinds }: StateMachine, kind: string, schema: number): boolean {
+export function supportsSchema({ kinds }: StateMachine, kind: string, schema: number): boolean {
   return Object.hasOwn(kinds, kind) && kinds[kind]!.includes(schema);
 }
 
@@ -37,7 +37,7 @@ export function refusalOf(signed: SignedBatch, options: AdmissionOptions): strin
   const { batch, body, signature } = signed;
   if (batch.bank >= options.replicas) return 'unknown-bank';
   for (const operation of batch.operations) {
-    if (!knows(options.machine, operation.kind, operation.schema)) return 'unknown-schema';
+    if (!supportsSchema(options.machine, operation.kind, operation.schema)) return 'unknown-schema';
     const denial = denialOf(options.roles, batch.bank, operation);
     if (denial) return `denied-${denial}`;
     if (!isValid(options.machine, operation)) return 'invalid';

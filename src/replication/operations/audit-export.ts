@@ -51,7 +51,7 @@ export interface VerifiedAudit {
   /** Whether a quorum signed that checkpoint. If not, all of it is the word of one bank. */
   readonly certified: boolean;
   /** Whether it begins with the consortium's first record. */
-  readonly whole: boolean;
+  readonly complete: boolean;
   /** Head of the log before its first record: the `head` of the export that it continues. */
   readonly previous: Uint8Array;
   /** Head of the log after its last record. */
@@ -105,7 +105,7 @@ export function exportAudit(options: {
   const gap = store.names(gapName(from), gapName(end), ALL).at(-1);
   const first = gap === undefined ? from : Number(gap.slice('gap/'.length)) + 1;
   const records = store.names(auditName(first), auditName(end), ALL).map((name) => store.get(name)!);
-  chainOf(records, kept.header.audit);
+  verifyChain(records, kept.header.audit);
   const anchor = encode(anchorCodec, kept);
   return {
     format: 'concordat-audit',
@@ -140,17 +140,17 @@ export function checkAudit(
   const signed = fromHex(parsed.output.anchor);
   const anchor = decode(anchorCodec, signed);
   const head = anchor.header.audit;
-  const { previous, records } = chainOf(encoded, head);
+  const { previous, records } = verifyChain(encoded, head);
   if (!authenticator.verify(bank, statementOf(engine, signed, encoded.length), fromHex(signature)))
     refuse({ code: 'AUDIT_NOT_SIGNED', bank }, `bank ${bank} of this consortium did not sign it`);
   const checkpoint = checkpointOf(anchor);
   if (isProven && !isProven(checkpoint))
     refuse({ code: 'AUDIT_NOT_PROVEN', index: checkpoint.index }, 'no quorum signed its checkpoint');
   const whole = equalBytes(previous, emptyAudit(consortium));
-  return { engine, bank, checkpoint, certified: isProven !== null, whole, previous, head, records };
+  return { engine, bank, checkpoint, certified: isProven !== null, complete: whole, previous, head, records };
 }
 
-function chainOf(
+function verifyChain(
   encoded: readonly Uint8Array[],
   head: Uint8Array,
 ): Pick<VerifiedAudit, 'previous' | 'records'> {

@@ -29,7 +29,7 @@ export interface AuditedOperation extends Demands {
 
 const OUTCOMES = ['done', 'failed', 'denied', 'rolled-back'] as const;
 /** Executed now, executed before, or so old that nobody knows any more. */
-export const FATES = ['executed', 'repeated', 'expired'] as const;
+export const BATCH_STATUSES = ['executed', 'repeated', 'expired'] as const;
 
 /** One entry of the order with operations in it, as the audit log keeps it. */
 export interface AuditRecord {
@@ -46,23 +46,23 @@ export interface AuditRecord {
     /** 32 bytes over all that the bank signed: see `batchDigest`. */
     readonly digest: Uint8Array;
     /** Whether it was executed now. */
-    readonly fate: (typeof FATES)[number];
+    readonly status: (typeof BATCH_STATUSES)[number];
     /** Of an executed one, in order. */
     readonly operations: readonly AuditedOperation[];
   }[];
 }
 
-const PLACE = { previous: fixed(32, 'previous'), index: u53 };
-const placeCodec = struct(PLACE);
+const POSITION_FIELDS = { previous: fixed(32, 'previous'), index: u53 };
+const positionCodec = struct(POSITION_FIELDS);
 
 const recordCodec: Codec<AuditRecord> = struct<AuditRecord>({
-  ...PLACE,
+  ...POSITION_FIELDS,
   batches: list(
     struct<AuditRecord['batches'][number]>({
       bank: u16,
       number: u53,
       digest: fixed(32, 'digest'),
-      fate: oneOf(FATES),
+      status: oneOf(BATCH_STATUSES),
       operations: list(
         struct<AuditedOperation>({
           kind: labelCodec,
@@ -100,8 +100,8 @@ export const decodeAudit = (encoded: Uint8Array): AuditRecord => decode(recordCo
  * Where a record stands in its log; the rest, which the next record binds, is not read.
  * @throws an encoding error
  */
-export const auditPlace = (encoded: Uint8Array): Pick<AuditRecord, 'previous' | 'index'> =>
-  placeCodec.read(new Reader(encoded));
+export const auditPosition = (encoded: Uint8Array): Pick<AuditRecord, 'previous' | 'index'> =>
+  positionCodec.read(new Reader(encoded));
 
 /** The head of an audit log whose last record is this one: 32 bytes that commit to all before it. */
 export const auditHead = (encoded: Uint8Array): Uint8Array => hash('audit', encoded);
@@ -125,7 +125,7 @@ export function verifyAudit(
 ): readonly AuditRecord[] {
   let [head, index] = [from, 0];
   const records = encoded.map((bytes, i) => {
-    const record = readable(bytes, i);
+    const record = decodeOrThrow(bytes, i);
     if (!equalBytes(record.previous, head)) broken(i, 'it does not follow the one before');
     // The chain holds whatever the numbers say; one that falls would show people an order that never was.
     if (record.index <= index) broken(i, 'its index does not ascend');
@@ -137,7 +137,7 @@ export function verifyAudit(
   return records;
 }
 
-function readable(bytes: Uint8Array, i: number): AuditRecord {
+function decodeOrThrow(bytes: Uint8Array, i: number): AuditRecord {
   try {
     return decodeAudit(bytes);
   } catch (error) {

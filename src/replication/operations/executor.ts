@@ -2,10 +2,10 @@ import { equalBytes } from '../../crypto/encoding/bytes.js';
 import { bytes, decode, encode, fixed, struct, u53 } from '../../crypto/encoding/encoding.js';
 import { ConcordatError, isConcordatError, messageOf } from '../../crypto/encoding/error.js';
 import type { Checkpoint } from '../engine/engine.js';
-import { anchorOf, checkpointOf, keepAnchor } from '../state/anchor.js';
+import { anchorOf, checkpointOf, storeAnchor } from '../state/anchor.js';
 import { headerRoot, type StoredHeader, storedHeaderCodec } from '../state/header.js';
-import { Inspection } from '../state/inspection.js';
-import { Installation } from '../state/installation.js';
+import { StateInspector } from '../state/inspection.js';
+import { SnapshotInstaller } from '../state/installation.js';
 import {
   APPLIED,
   auditName,
@@ -16,19 +16,19 @@ import {
   garbageName,
   nodeName,
 } from '../state/names.js';
-import { DONE } from '../state/node.js';
-import { partsOf } from '../state/parts.js';
+import { BATCH_RESULT_PREFIX } from '../state/node.js';
+import { readSnapshotParts } from '../state/parts.js';
 import type { OperationStore } from '../state/store.js';
-import { decodeOwn, storeForeign } from '../state/store-error.js';
-import { type Root, StateTree } from '../state/tree.js';
-import { knows } from './admission.js';
+import { decodeFromStore, storeForeign } from '../state/store-error.js';
+import { StateTree, type TreeRoot } from '../state/tree.js';
+import { supportsSchema } from './admission.js';
 import { auditHead, emptyAudit, encodeAudit } from './audit.js';
-import { AuditInspection } from './audit-inspection.js';
+import { AuditInspector } from './audit-inspection.js';
 import { takeEntry } from './entry.js';
-import { batchDigest, type SignedBatch, WINDOW } from './operation.js';
-import { decodeOutcomes, encodeOutcomes, execute, type Rules } from './outcome.js';
+import { BATCH_WINDOW, batchDigest, type SignedBatch } from './operation.js';
+import { decodeOutcomes, type ExecutionRules, encodeOutcomes, executeBatch } from './outcome.js';
 import type { StateReader } from './state-machine.js';
-import type { Answer, Fate, Task } from './task.js';
+import type { BatchResult, ExecutorTask, TaskAnswer } from './task.js';
 
 /** Why an entry was not executed. The replica stops there, since to pass over it would part it from the others. */
 export type ExecutionError =
@@ -45,7 +45,7 @@ export type ExecutionError =
     };
 
 /** What an {@link Executor} works with. */
-export interface ExecutorOptions extends Rules {
+export interface ExecutorOptions extends ExecutionRules {
   /** Everything that is kept, of this replica alone. */
   readonly store: OperationStore;
   /** 32 bytes that name the consortium: a store of another one is refused. */
@@ -67,7 +67,8 @@ const slotCodec = struct<{
   digest: fixed(32, 'digest'),
   outcomes: bytes(1 << 15, 'outcomes'),
 });
-const slotKey = (bank: number, number: number): string => `${DONE}${bank}/${number % WINDOW}`;
+const slotKey = (bank: number, number: number): string =>
+  `${BATCH_RESULT_PREFIX}${bank}/${number % BATCH_WINDOW}`;
 /** The highest number of a bank that was executed. */
 const lastKey = (bank: number): string => `last/${bank}`;
 /** Names of old states that are removed at one go: the rest goes with the next checkpoint. */
@@ -84,9 +85,9 @@ export class Executor implements StateReader {
   readonly #store: OperationStore;
   #applied: StoredHeader;
   #tree: StateTree;
-  #installation: Installation | null = null;
-  readonly #inspection: Inspection;
-  #auditInspection: AuditInspection;
+  #installer: SnapshotInstaller | null = null;
+  readonly #stateInspector: StateInspector;
+  #auditInspector: AuditInspector;
 
   /** @throws `STORE_FOREIGN` or `STORE_CORRUPT` */
   constructor(private readonly options: ExecutorOptions) {
@@ -96,8 +97,8 @@ export class Executor implements StateReader {
     if (owner && !equalBytes(owner, consortium)) storeForeign('it belongs to another consortium');
     if (!owner) store.transact(new Map([[CONSORTIUM, consortium]]));
     [this.#applied, this.#tree] = this.#read();
-    this.#inspection = new Inspection(store);
-    this.#auditInspection = new AuditInspection(store);
+    this.#stateInspector = new StateInspector(store);
+    this.#auditInspector = new AuditInspector(store);
   }
 
   /** Index of the last entry that was executed here, 0 for none: what `EngineOptions.applied` wants. */
@@ -113,7 +114,7 @@ export class Executor implements StateReader {
   /** The checkpoints that are kept, oldest first: the engine is told of them again after a restart. */
   get checkpoints(): readonly Omit<Checkpoint, 'proof'>[] {
     return this.#store.names('checkpoint/', `checkpoint/${END}`, 1 << 20).map((name) => {
-      const { header } = decodeOwn(storedHeaderCodec, name, this.#store.get(name)!);
+      const { header } = decodeFromStore(storedHeaderCodec, name, this.#store.get(name)!);
       return { index: header.index, root: headerRoot(header) };
     });
   }
@@ -152,7 +153,7 @@ export class Executor implements StateReader {
   dropAudit(before: number): number {
     const names = this.#store.names('audit/', auditName(before), 10_000);
     this.#store.transact(new Map(names.map((name) => [name, null])));
-    this.#auditInspection = new AuditInspection(this.#store);
+    this.#auditInspector = new AuditInspector(this.#store);
     return names.length;
   }
 
@@ -160,7 +161,7 @@ export class Executor implements StateReader {
    * Does what a replica asks for.
    * @throws {@link ExecutionError}, `STORE_CORRUPT`, or whatever the store throws
    */
-  perform(task: Task): Answer {
+  perform(task: ExecutorTask): TaskAnswer {
     try {
       return this.#perform(task);
     } catch (error) {
@@ -170,7 +171,7 @@ export class Executor implements StateReader {
     }
   }
 
-  #perform(task: Task): Answer {
+  #perform(task: ExecutorTask): TaskAnswer {
     switch (task.type) {
       case 'execute':
         return this.#execute(task.index, task.payload);
@@ -179,7 +180,7 @@ export class Executor implements StateReader {
           type: 'found',
           bank: task.bank,
           number: task.number,
-          fate: this.#fate(task.bank, task.number),
+          result: this.#earlierResult(task.bank, task.number),
           last: this.lastNumber(task.bank),
         };
       case 'release':
@@ -188,61 +189,65 @@ export class Executor implements StateReader {
         const stored = this.#store.get(checkpointName(task.index));
         const parts =
           stored &&
-          partsOf(this.#store, decodeOwn(storedHeaderCodec, checkpointName(task.index), stored), task.places);
-        return { type: 'read', to: task.to, question: task.question, parts };
+          readSnapshotParts(
+            this.#store,
+            decodeFromStore(storedHeaderCodec, checkpointName(task.index), stored),
+            task.positions,
+          );
+        return { type: 'read', to: task.to, requestId: task.requestId, parts };
       }
       case 'fetch':
-        this.#giveUpInstallation();
-        this.#installation = new Installation(this.#store, this.#tree, task.checkpoint);
-        return this.#wanted(this.#installation);
+        this.#abortInstallation();
+        this.#installer = new SnapshotInstaller(this.#store, this.#tree, task.checkpoint);
+        return this.#continueInstallation(this.#installer);
       case 'take':
-        return this.#take(task.from, task.parts);
+        return this.#installParts(task.from, task.parts);
       case 'inspect':
         return {
           type: 'inspected',
-          nodes: this.applied === 0 ? 0 : this.#inspection.go(this.#root),
-          records: this.#auditInspection.go(this.auditHead),
+          nodes: this.applied === 0 ? 0 : this.#stateInspector.step(this.#root),
+          records: this.#auditInspector.step(this.auditHead),
         };
     }
   }
 
-  get #root(): Root {
-    return { digest: this.#applied.header.state, index: this.#applied.top };
+  get #root(): TreeRoot {
+    return { digest: this.#applied.header.state, index: this.#applied.rootIndex };
   }
 
-  #execute(index: number, payload: Uint8Array): Answer {
-    this.#giveUpInstallation();
+  #execute(index: number, payload: Uint8Array): TaskAnswer {
+    this.#abortInstallation();
     const { header } = this.#applied;
     if (index !== header.index + 1) refuse({ code: 'ENTRY_OUT_OF_ORDER', index, expected: header.index + 1 });
-    const batches = this.#readable(index, payload);
+    const batches = this.#decodeBatches(index, payload);
     const changes = new Map<string, Uint8Array | null>();
-    const fates = batches.map((signed) => this.#batch(signed));
-    const record = batches.length > 0 ? auditOf(header.audit, index, batches, fates) : null;
+    const results = batches.map((signed) => this.#executeBatch(signed));
+    const record = batches.length > 0 ? auditRecordOf(header.audit, index, batches, results) : null;
     if (record) changes.set(auditName(index), record);
     const { root: top, replaced } = this.#tree.write(index, changes);
     if (replaced.length > 0) changes.set(garbageName(index), encode(garbageCodec, replaced));
     const operations = batches.reduce((sum, { batch }) => sum + batch.operations.length, 0);
-    const since = header.since + Math.max(1, operations);
+    const since = header.sinceCheckpoint + Math.max(1, operations);
     const due = since >= this.interval;
     const next: StoredHeader = {
       header: {
         index,
         operations: header.operations + operations,
-        since: due ? 0 : since,
+        sinceCheckpoint: due ? 0 : since,
         state: top.digest,
         audit: record ? auditHead(record) : header.audit,
       },
-      top: top.index,
+      rootIndex: top.index,
     };
     const stored = encode(storedHeaderCodec, next);
     changes.set(APPLIED, stored);
     if (due) changes.set(checkpointName(index), stored);
     this.#store.transact(changes);
     this.#applied = next;
-    return { type: 'executed', index, fates, root: due ? headerRoot(next.header) : null };
+    return { type: 'executed', index, results, root: due ? headerRoot(next.header) : null };
   }
 
-  #readable(index: number, payload: Uint8Array): readonly SignedBatch[] {
+  #decodeBatches(index: number, payload: Uint8Array): readonly SignedBatch[] {
     let batches: readonly SignedBatch[];
     try {
       batches = takeEntry(payload);
@@ -252,113 +257,119 @@ export class Executor implements StateReader {
     }
     // Whoever knows the schema executes it: to fail it here would part this replica from those.
     for (const { kind, schema } of batches.flatMap(({ batch }) => batch.operations))
-      if (!knows(this.options.machine, kind, schema))
+      if (!supportsSchema(this.options.machine, kind, schema))
         refuse({ code: 'ENTRY_UNKNOWN_SCHEMA', index, kind, schema });
     return batches;
   }
 
   /** Executes a batch, unless one of its number was: this is what makes every operation happen once. */
-  #batch(signed: SignedBatch): Fate {
+  #executeBatch(signed: SignedBatch): BatchResult {
     const { bank, number } = signed.batch;
-    const known = this.#fate(bank, number);
+    const known = this.#earlierResult(bank, number);
     if (known) return known;
-    const { outcomes, changes } = execute(signed.batch, this, this.options);
+    const { outcomes, changes } = executeBatch(signed.batch, this, this.options);
     for (const { key, after } of changes) this.#tree.set(`app/${key}`, after);
     const digest = batchDigest(signed);
     const slot = encode(slotCodec, { number, digest, outcomes: encodeOutcomes(outcomes) });
     this.#tree.set(slotKey(bank, number), slot);
     if (number > this.lastNumber(bank)) this.#tree.set(lastKey(bank), encode(u53, number));
-    return { bank, number, digest, fate: 'executed', outcomes };
+    return { bank, number, digest, status: 'executed', outcomes };
   }
 
   /** What became of a batch in an earlier entry; null when it was not executed. */
-  #fate(bank: number, number: number): Fate | null {
+  #earlierResult(bank: number, number: number): BatchResult | null {
     const stored = this.#tree.get(slotKey(bank, number));
     if (!stored) return null;
     const slot = decode(slotCodec, stored);
     if (slot.number < number) return null;
-    if (slot.number > number) return { bank, number, digest: null, fate: 'expired', outcomes: null };
-    return { bank, number, digest: slot.digest, fate: 'repeated', outcomes: decodeOutcomes(slot.outcomes) };
+    if (slot.number > number) return { bank, number, digest: null, status: 'expired', outcomes: null };
+    return { bank, number, digest: slot.digest, status: 'repeated', outcomes: decodeOutcomes(slot.outcomes) };
   }
 
-  #release(index: number, stable: Checkpoint | undefined): Answer {
+  #release(index: number, stable: Checkpoint | undefined): TaskAnswer {
     const garbage = this.#store.names('garbage/', garbageName(index + 1), MAX_RELEASED);
     const old = this.#store.names('checkpoint/', checkpointName(index), MAX_RELEASED);
-    const nodes = garbage.flatMap((name) => decodeOwn(garbageCodec, name, this.#store.get(name)!));
+    const nodes = garbage.flatMap((name) => decodeFromStore(garbageCodec, name, this.#store.get(name)!));
     const changes = new Map<string, Uint8Array | null>(
       [...garbage, ...old, ...nodes].map((name) => [name, null]),
     );
-    if (stable) keepAnchor(this.#store, stable, changes);
+    if (stable) storeAnchor(this.#store, stable, changes);
     this.#store.transact(changes);
     return { type: 'released', index };
   }
 
-  #take(from: number, parts: readonly Uint8Array[]): Answer {
-    const installation = this.#installation;
+  #installParts(from: number, parts: readonly Uint8Array[]): TaskAnswer {
+    const installation = this.#installer;
     // Nothing is being fetched any more: an answer to an earlier question.
-    if (!installation) return { type: 'wanted', index: this.applied, places: [] };
-    if (installation.take(parts) === null) return this.#wanted(installation);
-    return { type: 'refuted', from, places: installation.places };
+    if (!installation) return { type: 'wanted', index: this.applied, positions: [] };
+    if (installation.install(parts) === null) return this.#continueInstallation(installation);
+    return { type: 'refuted', from, positions: installation.positions };
   }
 
-  #wanted(installation: Installation): Answer {
-    const { checkpoint, places } = installation;
-    if (places.length > 0) return { type: 'wanted', index: checkpoint.index, places };
+  #continueInstallation(installation: SnapshotInstaller): TaskAnswer {
+    const { checkpoint, positions } = installation;
+    if (positions.length > 0) return { type: 'wanted', index: checkpoint.index, positions };
     installation.finish();
-    this.#installation = null;
+    this.#installer = null;
     [this.#applied, this.#tree] = this.#read();
     return { type: 'restored', checkpoint };
   }
 
   /** What is executed, or fetched, now comes in the place of a state that nobody had whole. */
-  #giveUpInstallation(): void {
-    if (this.#installation) [this.#applied, this.#tree] = this.#read();
+  #abortInstallation(): void {
+    if (this.#installer) [this.#applied, this.#tree] = this.#read();
   }
 
   /** Where the store stands. What an installation left that did not end is removed. */
   #read(): [StoredHeader, StateTree] {
-    this.#installation = null;
+    this.#installer = null;
     const stored = this.#store.get(APPLIED);
     const applied = stored
-      ? decodeOwn(storedHeaderCodec, APPLIED, stored)
+      ? decodeFromStore(storedHeaderCodec, APPLIED, stored)
       : emptyHeader(this.options.consortium);
     for (;;) {
       const orphans = this.#store.names(nodeName(applied.header.index + 1, ''), `node/${END}`, 1000);
       if (orphans.length === 0) break;
       this.#store.transact(new Map(orphans.map((name) => [name, null])));
     }
-    const root = stored ? { digest: applied.header.state, index: applied.top } : null;
+    const root = stored ? { digest: applied.header.state, index: applied.rootIndex } : null;
     return [applied, new StateTree(this.#store, root)];
   }
 }
 
 /** The record of an entry in the audit log. */
-function auditOf(
+function auditRecordOf(
   previous: Uint8Array,
   index: number,
   batches: readonly SignedBatch[],
-  fates: readonly Fate[],
+  results: readonly BatchResult[],
 ): Uint8Array {
   return encodeAudit({
     previous,
     index,
     batches: batches.map((signed, i) => {
-      const { bank, number, fate, outcomes } = fates[i]!;
-      const digest = fate === 'executed' ? fates[i]!.digest! : batchDigest(signed);
-      const executed = fate === 'executed' ? signed.batch.operations : [];
+      const { bank, number, status, outcomes } = results[i]!;
+      const digest = status === 'executed' ? results[i]!.digest! : batchDigest(signed);
+      const executed = status === 'executed' ? signed.batch.operations : [];
       const operations = executed.map(({ kind, schema, classification, compliance, access }, j) => {
         const outcome = outcomes![j]!;
         const code = outcome.type === 'done' ? null : outcome.code;
         return { kind, schema, classification, compliance, access, outcome: outcome.type, code };
       });
-      return { bank, number, digest, fate, operations };
+      return { bank, number, digest, status, operations };
     }),
   });
 }
 
 const emptyHeader = (consortium: Uint8Array): StoredHeader => ({
-  header: { index: 0, operations: 0, since: 0, state: new Uint8Array(32), audit: emptyAudit(consortium) },
-  top: 0,
+  header: {
+    index: 0,
+    operations: 0,
+    sinceCheckpoint: 0,
+    state: new Uint8Array(32),
+    audit: emptyAudit(consortium),
+  },
+  rootIndex: 0,
 });
 
 function refuse(detail: ExecutionError): never {

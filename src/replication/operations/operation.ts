@@ -26,7 +26,7 @@ export interface Operation extends Demands {
 }
 
 /** Operations that one bank submits together and signs once. `bank` and `number` are their identity: they are done once. */
-export interface Batch {
+export interface OperationBatch {
   /** Index of the bank that submits them. */
   readonly bank: number;
   /** Unique among the batches of this bank, from 1. */
@@ -40,7 +40,7 @@ export interface Batch {
 /** A batch as it travels: what was signed, in its one form. */
 export interface SignedBatch {
   /** What `body` says. */
-  readonly batch: Batch;
+  readonly batch: OperationBatch;
   /** The batch in strict encoding: this is what the bank signed. */
   readonly body: Uint8Array;
   /** 64 bytes. */
@@ -60,7 +60,7 @@ const MAX_REGIMES = 8;
  * How many batches of a bank may be under way at once. What became of one is kept until that whose number is so much higher is
  * executed: until then a repetition is told from a new one, and answered.
  */
-export const WINDOW = 64;
+export const BATCH_WINDOW = 64;
 
 const FIELDS = {
   kind: labelCodec,
@@ -84,7 +84,7 @@ export const operationCodec: Codec<Operation> = {
   }),
 };
 
-const batchCodec: Codec<Batch> = struct<Batch>({
+const batchCodec: Codec<OperationBatch> = struct<OperationBatch>({
   bank: u16,
   number: u53,
   atomic: bool,
@@ -96,7 +96,7 @@ const wireCodec = struct<{ readonly body: Uint8Array; readonly signature: Uint8A
   signature: fixed(SIGNATURE_LENGTH, 'signature'),
 });
 
-function expectNumber({ number }: Batch): void {
+function expectNumber({ number }: OperationBatch): void {
   if (number === 0) encodingError({ code: 'ENCODING_OUT_OF_RANGE', what: 'batch number' });
 }
 
@@ -115,7 +115,7 @@ export const signedBatchCodec: Codec<SignedBatch> = {
  * A batch under its bank's signature.
  * @throws an encoding error when something in it is out of bounds
  */
-export function signBatch(batch: Batch, authenticator: Pick<Authenticator, 'sign'>): SignedBatch {
+export function signBatch(batch: OperationBatch, authenticator: Pick<Authenticator, 'sign'>): SignedBatch {
   const body = encode(batchCodec, batch);
   const signed = { batch, body, signature: authenticator.sign(body) };
   // What nobody would take must not leave the bank that made it.
@@ -128,4 +128,5 @@ export function signBatch(batch: Batch, authenticator: Pick<Authenticator, 'sign
 export const batchDigest = ({ body }: SignedBatch): Uint8Array => hash('operations', body);
 
 /** The identity of a batch as text. */
-export const batchId = ({ bank, number }: Pick<Batch, 'bank' | 'number'>): string => `${bank}/${number}`;
+export const batchId = ({ bank, number }: Pick<OperationBatch, 'bank' | 'number'>): string =>
+  `${bank}/${number}`;

@@ -2,21 +2,21 @@ import { utf8 } from '../../crypto/encoding/bytes.js';
 import { bytes, type Codec, decode, encode, list, struct, union } from '../../crypto/encoding/encoding.js';
 import { isConcordatError } from '../../crypto/encoding/error.js';
 import { denialOf, labelCodec, MAX_LABEL, type Role } from '../../protocol/config/roles.js';
-import { BATCH_SIZE, type Batch, type Operation } from './operation.js';
+import { BATCH_SIZE, type Operation, type OperationBatch } from './operation.js';
 import {
   type Change,
   failOperation,
   type OperationError,
   type StateMachine,
+  StateOverlay,
   type StateReader,
-  Workspace,
 } from './state-machine.js';
 
 /** Longest result of an operation in bytes. */
 export const MAX_RESULT = 128;
 
 /** What became of one operation. */
-export type Outcome =
+export type OperationOutcome =
   /** It was done; `value` is what the state machine returned. */
   | { readonly type: 'done'; readonly value: Uint8Array }
   /** The state machine refused it: nothing of it remains. `code` is its reason. */
@@ -43,15 +43,17 @@ const outcomesCodec = list(
   }),
   BATCH_SIZE,
   'outcomes',
-) as Codec<readonly Outcome[]>;
+) as Codec<readonly OperationOutcome[]>;
 
 /** The outcomes of a batch in their one form: what replicas are compared by. */
-export const encodeOutcomes = (outcomes: readonly Outcome[]): Uint8Array => encode(outcomesCodec, outcomes);
+export const encodeOutcomes = (outcomes: readonly OperationOutcome[]): Uint8Array =>
+  encode(outcomesCodec, outcomes);
 /** @throws an encoding error */
-export const decodeOutcomes = (encoded: Uint8Array): readonly Outcome[] => decode(outcomesCodec, encoded);
+export const decodeOutcomes = (encoded: Uint8Array): readonly OperationOutcome[] =>
+  decode(outcomesCodec, encoded);
 
 /** What decides over operations, the same at all replicas. */
-export interface Rules {
+export interface ExecutionRules {
   /** What operations do. */
   readonly machine: StateMachine;
   /** The roles of the manifest, null when it has none. */
@@ -59,9 +61,9 @@ export interface Rules {
 }
 
 /** What a batch did. */
-export interface Execution {
+export interface BatchExecution {
   /** What became of each operation, in order. */
-  readonly outcomes: readonly Outcome[];
+  readonly outcomes: readonly OperationOutcome[];
   /** What has changed in the state. */
   readonly changes: readonly Change[];
 }
@@ -70,10 +72,14 @@ export interface Execution {
  * Does the operations of a batch on top of a state, which stays as it is. Those of an atomic one are done all or not at all.
  * The roles are enforced here for every engine, whatever a leader lets through.
  */
-export function execute(batch: Batch, state: StateReader, rules: Rules): Execution {
+export function executeBatch(
+  batch: OperationBatch,
+  state: StateReader,
+  rules: ExecutionRules,
+): BatchExecution {
   // A store that fails here and nowhere else must stop this replica, not fail an operation that the others do.
   const failures: unknown[] = [];
-  const whole = new Workspace({
+  const whole = new StateOverlay({
     get(key) {
       const name = `${key}`;
       try {
@@ -85,28 +91,29 @@ export function execute(batch: Batch, state: StateReader, rules: Rules): Executi
     },
   });
   const units = batch.atomic ? [batch.operations] : batch.operations.map((operation) => [operation]);
-  const all: Outcome[] = [];
+  const all: OperationOutcome[] = [];
   for (const unit of units) {
-    const part = new Workspace(whole);
-    const outcomes = executeTogether(unit, part, rules, batch.bank);
+    const part = new StateOverlay(whole);
+    const outcomes = executeAtomically(unit, part, rules, batch.bank);
     if (failures.length > 0) throw failures[0];
-    if (outcomes.every(({ type }) => type === 'done')) whole.take(part);
+    if (outcomes.every(({ type }) => type === 'done')) whole.merge(part);
     all.push(...outcomes);
   }
   return { outcomes: all, changes: whole.changes };
 }
 
-function executeTogether(
+function executeAtomically(
   operations: readonly Operation[],
-  state: Workspace,
-  { machine, roles }: Rules,
+  state: StateOverlay,
+  { machine, roles }: ExecutionRules,
   bank: number,
-): readonly Outcome[] {
-  const rolledBack = (code: string): Outcome[] => operations.map(() => ({ type: 'rolled-back', code }));
-  const done: Outcome[] = [];
+): readonly OperationOutcome[] {
+  const rolledBack = (code: string): OperationOutcome[] =>
+    operations.map(() => ({ type: 'rolled-back', code }));
+  const done: OperationOutcome[] = [];
   for (const operation of operations) {
     const denial = denialOf(roles, bank, operation);
-    const outcome: Outcome = denial
+    const outcome: OperationOutcome = denial
       ? { type: 'denied', code: denial }
       : attempt(() => machine.execute(operation, state, bank) ?? new Uint8Array(0));
     if (outcome.type !== 'done') return rolledBack(outcome.code).with(done.length, outcome);
@@ -122,7 +129,7 @@ function executeTogether(
 }
 
 /** An exception that is no refusal may hold anything in its message, also what differs among replicas: it is not told. */
-function attempt(action: () => Uint8Array): Outcome {
+function attempt(action: () => Uint8Array): OperationOutcome {
   try {
     const value = action();
     if (!(value instanceof Uint8Array) || value.length > MAX_RESULT)

@@ -77,16 +77,16 @@ export function failOperation(reason: string): never {
   );
 }
 
-interface Touched extends Change {
+interface TouchedKey extends Change {
   after: Uint8Array | null;
   isChanged: boolean;
 }
 
 /** Changes on top of a state that stays as it is until somebody takes them over. */
-export class Workspace implements StateAccess {
+export class StateOverlay implements StateAccess {
   /** Every key that was read or changed: what is below is asked once. */
-  readonly #touched = new Map<string, Touched>();
-  readonly #changed: Touched[] = [];
+  readonly #touched = new Map<string, TouchedKey>();
+  readonly #changed: TouchedKey[] = [];
 
   constructor(private readonly below: StateReader) {}
 
@@ -111,7 +111,7 @@ export class Workspace implements StateAccess {
   }
 
   /** Takes over what another workspace on top of this one has changed. */
-  take(above: Workspace): void {
+  merge(above: StateOverlay): void {
     for (const { key, after } of above.#changed) this.#change(key, after);
   }
 
@@ -120,7 +120,7 @@ export class Workspace implements StateAccess {
     return this.#changed.map(({ key, before, after }) => ({ key, before, after }));
   }
 
-  #touch(key: string): Touched {
+  #touch(key: string): TouchedKey {
     const known = this.#touched.get(key);
     if (known) return known;
     const before = this.below.get(key);

@@ -1,43 +1,43 @@
 import { encode } from '../../crypto/encoding/encoding.js';
 import type { Checkpoint } from '../engine/engine.js';
-import type { Context } from './context.js';
-import type { Held } from './disk.js';
+import type { PbftContext } from './context.js';
 import type { Ordering } from './ordering.js';
-import { type Certificate, certificateCodec, isSame, type Vote } from './statements.js';
+import { certificateCodec, isSame, type PbftCertificate, type PbftVote } from './statements.js';
+import type { WithPayload } from './wal.js';
 
 /** Ticks for which a replica behind a checkpoint tries to get payloads in vain, before it asks for the state. */
-const PATIENCE = 3;
+const TICKS_BEFORE_TRANSFER = 3;
 
 /** Where every entry ends in a checkpoint, one of so many is signed at once: they would be a third of all signatures. */
 const STRIDE = 8;
 
-const checkpointOf = (certificate: Certificate): Checkpoint => ({
+const checkpointOf = (certificate: PbftCertificate): Checkpoint => ({
   index: certificate.index,
   root: certificate.digest,
   proof: encode(certificateCodec, certificate),
 });
 
 /** Garbage collection (§4.3): a state that a quorum has signed moves the watermarks, and is where one who was away goes on. */
-export class Checkpoints {
+export class PbftCheckpoints {
   /** The latest that is known to be certified, however far ahead. */
-  highest: Certificate | null;
+  highest: PbftCertificate | null;
   /** Both by index, between the watermarks. */
-  readonly #votes = new Map<number, Map<number, Vote>>();
-  readonly #certified = new Map<number, Certificate>();
+  readonly #votes = new Map<number, Map<number, PbftVote>>();
+  readonly #certified = new Map<number, PbftCertificate>();
   /** The last decisions before the stable checkpoint, oldest first. */
-  readonly #past = new Map<number, Held<Certificate>>();
+  readonly #past = new Map<number, WithPayload<PbftCertificate>>();
   /** Roots by index that are signed when the order pauses, unless a later checkpoint is stable by then. */
   readonly #deferred = new Map<number, Uint8Array>();
   #lastMade = -1;
   #pastBytes = 0;
   #isFetching = false;
-  #fruitless = 0;
+  #stalledTicks = 0;
 
   constructor(
-    private readonly context: Context,
+    private readonly context: PbftContext,
     private readonly ordering: Ordering,
   ) {
-    this.highest = context.disk.checkpoint;
+    this.highest = context.wal.checkpoint;
   }
 
   /** Whether a quorum has executed what this replica has not committed. */
@@ -46,17 +46,17 @@ export class Checkpoints {
   }
 
   /** This replica's own votes that are not stable yet. */
-  get pending(): Vote[] {
-    return [...this.#votes.values()].flatMap((votes) => votes.get(this.context.committee.own) ?? []);
+  get pending(): PbftVote[] {
+    return [...this.#votes.values()].flatMap((votes) => votes.get(this.context.committee.self) ?? []);
   }
 
   /** What has settled an index, while it is kept. */
-  decided(index: number): Held<Certificate> | undefined {
-    return this.context.disk.slots.get(index)?.decided ?? this.#past.get(index);
+  decided(index: number): WithPayload<PbftCertificate> | undefined {
+    return this.context.wal.slots.get(index)?.decided ?? this.#past.get(index);
   }
 
   /** This replica has made a checkpoint. */
-  made(index: number, root: Uint8Array): void {
+  onLocalCheckpoint(index: number, root: Uint8Array): void {
     const isBusy = index === this.#lastMade + 1 && this.ordering.last > index;
     const hasRoom = this.context.settings.window >= 4 * STRIDE;
     this.#lastMade = index;
@@ -69,92 +69,98 @@ export class Checkpoints {
     const vote = this.context.committee.sign({ kind: 'checkpoint', view: 0, index, digest: root });
     this.#votesFor(index).set(vote.replica, vote);
     this.context.broadcast({ type: 'vote', vote });
-    if (this.#certified.has(index)) this.#settle(index);
+    if (this.#certified.has(index)) this.#stabilize(index);
     else this.#count(vote);
   }
 
-  vote(from: number, vote: Vote): void {
+  onVote(from: number, vote: PbftVote): void {
     const { context } = this;
     if (
-      vote.index <= context.disk.stable ||
+      vote.index <= context.wal.stable ||
       !context.expect(context.inWindow(vote.index), from, 'above-watermark')
     )
       return;
-    if (context.collect(this.#votesFor(vote.index), from, vote)) this.#count(vote);
+    if (context.collectVote(this.#votesFor(vote.index), from, vote)) this.#count(vote);
   }
 
   /** A certificate that somebody shows. Returns whether a checkpoint at its index, or a later one, is known to be certified now. */
-  shown(from: number, certificate: Certificate): boolean {
+  onCertificate(from: number, certificate: PbftCertificate): boolean {
     const { context } = this;
     const { index } = certificate;
     if (context.inWindow(index) ? this.#certified.has(index) : index <= (this.highest?.index ?? 0))
       return true;
-    if (!context.expect(context.committee.holds(certificate, 'checkpoint'), from, 'false-checkpoint'))
+    if (
+      !context.expect(
+        context.committee.verifyCertificate(certificate, 'checkpoint'),
+        from,
+        'false-checkpoint',
+      )
+    )
       return false;
-    this.learn(certificate);
+    this.onCertified(certificate);
     return true;
   }
 
   /** A certificate that holds. */
-  learn(certificate: Certificate): void {
+  onCertified(certificate: PbftCertificate): void {
     const { index } = certificate;
     if (index > (this.highest?.index ?? 0)) this.highest = certificate;
     if (!this.context.inWindow(index) || this.#certified.has(index)) return;
     this.#certified.set(index, certificate);
-    this.#settle(index);
+    this.#stabilize(index);
   }
 
   /** Asks for a state when payloads will not do. The watermarks move at once, so the replica votes while the state is under way. */
   tick(stalled: boolean): void {
-    const { disk, outbox, committee } = this.context;
+    const { wal, outbox, committee } = this.context;
     if (stalled) {
       for (const [index, root] of this.#deferred) this.#sign(index, root);
       this.#deferred.clear();
     }
-    this.#fruitless = this.isBehind && stalled ? this.#fruitless + 1 : 0;
+    this.#stalledTicks = this.isBehind && stalled ? this.#stalledTicks + 1 : 0;
     if (!this.isBehind || this.#isFetching) return;
     const target = this.highest!;
-    if (this.ordering.committed >= disk.stable && this.#fruitless < PATIENCE) return;
-    if (target.index > disk.stable) this.#moveTo(target);
+    if (this.ordering.committed >= wal.stable && this.#stalledTicks < TICKS_BEFORE_TRANSFER) return;
+    if (target.index > wal.stable) this.#moveWatermarks(target);
     this.#isFetching = true;
     const sources = target.signers
       .map(({ replica }) => replica)
-      .filter((replica) => replica !== committee.own);
+      .filter((replica) => replica !== committee.self);
     outbox.output({ type: 'behind', checkpoint: checkpointOf(target), sources });
   }
 
   /** The state that was asked for is here; null when nobody gives it, and the next tick asks for the latest. */
-  fetched(checkpoint: Checkpoint | null): void {
-    [this.#isFetching, this.#fruitless] = [false, 0];
+  onFetched(checkpoint: Checkpoint | null): void {
+    [this.#isFetching, this.#stalledTicks] = [false, 0];
     if (!checkpoint) return;
     this.ordering.committed = checkpoint.index;
     this.context.outbox.output({ type: 'stable', checkpoint });
     this.ordering.resume();
   }
 
-  #count(vote: Vote): void {
+  #count(vote: PbftVote): void {
     const certificate = this.context.committee.certify(vote, this.#votesFor(vote.index));
-    if (certificate) this.learn(certificate);
+    if (certificate) this.onCertified(certificate);
   }
 
   /** A certified checkpoint is stable here when this replica has that state itself: until then it needs the payloads before it. */
-  #settle(index: number): void {
+  #stabilize(index: number): void {
     const { committee, outbox } = this.context;
     const [certificate, votes] = [this.#certified.get(index)!, this.#votesFor(index)];
-    const own = votes.get(committee.own);
+    const own = votes.get(committee.self);
     if (!own) return;
     for (const vote of votes.values())
       if (!isSame(vote, certificate))
         outbox.output({ type: 'suspected', replica: vote.replica, reason: 'other-state' });
     if (!isSame(own, certificate)) return;
     outbox.output({ type: 'stable', checkpoint: checkpointOf(certificate) });
-    this.#moveTo(certificate);
+    this.#moveWatermarks(certificate);
   }
 
-  #moveTo(certificate: Certificate): void {
-    const { disk, settings } = this.context;
-    for (let index = disk.stable + 1; index <= certificate.index; index++) {
-      const decided = disk.slots.get(index)?.decided;
+  #moveWatermarks(certificate: PbftCertificate): void {
+    const { wal, settings } = this.context;
+    for (let index = wal.stable + 1; index <= certificate.index; index++) {
+      const decided = wal.slots.get(index)?.decided;
       if (!decided) break;
       this.#past.set(index, decided);
       this.#pastBytes += decided.payload.length;
@@ -164,14 +170,14 @@ export class Checkpoints {
       this.#past.delete(index);
       this.#pastBytes -= payload.length;
     }
-    disk.write({ type: 'stable', certificate });
+    wal.write({ type: 'stable', certificate });
     for (const byIndex of [this.#votes, this.#certified, this.#deferred])
       for (const index of byIndex.keys()) if (index <= certificate.index) byIndex.delete(index);
-    this.learn(this.highest!);
+    this.onCertified(this.highest!);
     this.ordering.resume();
   }
 
-  #votesFor(index: number): Map<number, Vote> {
+  #votesFor(index: number): Map<number, PbftVote> {
     if (!this.#votes.has(index)) this.#votes.set(index, new Map());
     return this.#votes.get(index)!;
   }

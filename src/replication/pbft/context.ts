@@ -1,19 +1,19 @@
 import { encode } from '../../crypto/encoding/encoding.js';
 import { Outbox } from '../../protocol/wire/outbox.js';
 import { type EngineOptions, type EngineOutput, MAX_PAYLOAD } from '../engine/engine.js';
-import { Disk } from './disk.js';
-import { contradict, proofOf, verifyPbftProof } from './evidence.js';
+import { areConflicting, proofOf, verifyPbftProof } from './evidence.js';
 import { messageCodec, type PbftMessage } from './messages.js';
 import type { PbftSettings } from './settings.js';
-import type { Committee, Vote } from './statements.js';
+import type { PbftCommittee, PbftVote } from './statements.js';
+import { PbftWal } from './wal.js';
 
 /** What one peer may cause between two ticks, of what costs far more than the message that asks for it. */
 const ALLOWANCES = { answers: 4, 'view-changes': 2, 'new-views': 2, 'payload-bytes': 16 * MAX_PAYLOAD };
 
 /** What the parts of one replica share: who it is, what is durable, and the way to the others. */
-export class Context {
+export class PbftContext {
   readonly outbox = new Outbox<EngineOutput>();
-  readonly disk: Disk;
+  readonly wal: PbftWal;
   /** Replicas that were proven faulty since the start. */
   readonly convicted = new Set<number>();
   readonly #spent = new Map<string, number>();
@@ -22,40 +22,40 @@ export class Context {
   constructor(
     readonly options: Pick<EngineOptions, 'accept' | 'random'>,
     readonly settings: PbftSettings,
-    readonly committee: Committee,
+    readonly committee: PbftCommittee,
     log: readonly Uint8Array[],
   ) {
-    this.disk = new Disk(log, (record) => this.outbox.persist(record));
+    this.wal = new PbftWal(log, (record) => this.outbox.persist(record));
   }
 
   /** Of the view that this replica is in, or waits for. */
   get primary(): number {
-    return this.committee.primary(this.disk.view);
+    return this.committee.primary(this.wal.view);
   }
 
   get isPrimary(): boolean {
-    return this.primary === this.committee.own;
+    return this.primary === this.committee.self;
   }
 
   /** Whether an index is between the watermarks. Nothing is voted for, or kept, outside of them. */
   inWindow(index: number): boolean {
-    return index > this.disk.stable && index <= this.disk.stable + this.settings.window;
+    return index > this.wal.stable && index <= this.wal.stable + this.settings.window;
   }
 
   /** Some other replica, by chance. */
-  anyOther(): number {
-    const { own, replicas } = this.committee;
-    return (own + 1 + Math.floor(this.options.random() * (replicas - 1))) % replicas;
+  randomPeer(): number {
+    const { self, replicas } = this.committee;
+    return (self + 1 + Math.floor(this.options.random() * (replicas - 1))) % replicas;
   }
 
   send(to: number, message: PbftMessage): void {
-    if (to !== this.committee.own) this.outbox.send(to, encode(messageCodec, message));
+    if (to !== this.committee.self) this.outbox.send(to, encode(messageCodec, message));
   }
 
   broadcast(message: PbftMessage): void {
     const encoded = encode(messageCodec, message);
     for (let to = 0; to < this.committee.replicas; to++)
-      if (to !== this.committee.own) this.outbox.send(to, encoded);
+      if (to !== this.committee.self) this.outbox.send(to, encoded);
   }
 
   /** Returns `holds`; when it does not, the message of `from` is refused with this code. */
@@ -65,7 +65,7 @@ export class Context {
   }
 
   /** Takes from a peer's allowance, if there is enough of it. */
-  allows(from: number, what: keyof typeof ALLOWANCES, amount = 1): boolean {
+  spendAllowance(from: number, what: keyof typeof ALLOWANCES, amount = 1): boolean {
     const key = `${what}/${from}`;
     const spent = (this.#spent.get(key) ?? 0) + amount;
     this.#spent.set(key, spent);
@@ -77,11 +77,11 @@ export class Context {
   }
 
   /** Puts a vote among those of its kind and index, where each replica has one: that of its highest view. Returns whether it did. */
-  collect(votes: Map<number, Vote>, from: number, vote: Vote): boolean {
+  collectVote(votes: Map<number, PbftVote>, from: number, vote: PbftVote): boolean {
     const known = votes.get(vote.replica);
-    if (known && contradict(known, vote) && !this.convicted.has(vote.replica))
+    if (known && areConflicting(known, vote) && !this.convicted.has(vote.replica))
       this.convict(from, proofOf(known, vote));
-    if (vote.replica === this.committee.own || (known && known.view >= vote.view)) return false;
+    if (vote.replica === this.committee.self || (known && known.view >= vote.view)) return false;
     if (!this.expect(this.committee.isSigned(vote), from, 'not-signed')) return false;
     votes.set(vote.replica, vote);
     return true;

@@ -2,7 +2,7 @@ import { equalBytes } from '../../crypto/encoding/bytes.js';
 import { decode, encode, struct } from '../../crypto/encoding/encoding.js';
 import { unlessRefused } from '../../crypto/encoding/error.js';
 import type { Authenticator } from '../engine/authenticator.js';
-import { statementBytes, type Vote, voteCodec } from './statements.js';
+import { type PbftVote, statementBytes, voteCodec } from './statements.js';
 
 /** What a proof of PBFT shows. */
 export interface PbftFault {
@@ -19,13 +19,14 @@ export interface PbftFault {
 const proofCodec = struct({ first: voteCodec, second: voteCodec });
 
 /** The proof that two votes make, at most 230 bytes. */
-export const proofOf = (first: Vote, second: Vote): Uint8Array => encode(proofCodec, { first, second });
+export const proofOf = (first: PbftVote, second: PbftVote): Uint8Array =>
+  encode(proofCodec, { first, second });
 
 /** Whether no honest replica signs both. It may sign two view changes for one view: its checkpoint can move in between. */
-export function contradict(a: Vote, b: Vote): boolean {
+export function areConflicting(a: PbftVote, b: PbftVote): boolean {
   if (a.kind === 'view-change' || a.kind === 'new-view') return false;
-  const samePlace = a.kind === b.kind && a.view === b.view && a.index === b.index;
-  return a.replica === b.replica && samePlace && !equalBytes(a.digest, b.digest);
+  const sameSlot = a.kind === b.kind && a.view === b.view && a.index === b.index;
+  return a.replica === b.replica && sameSlot && !equalBytes(a.digest, b.digest);
 }
 
 /**
@@ -35,7 +36,7 @@ export function contradict(a: Vote, b: Vote): boolean {
  */
 export function verifyPbftProof(proof: Uint8Array, keys: Pick<Authenticator, 'verify'>): PbftFault | null {
   const votes = unlessRefused(() => decode(proofCodec, proof));
-  if (!votes || !contradict(votes.first, votes.second)) return null;
+  if (!votes || !areConflicting(votes.first, votes.second)) return null;
   const { replica, kind, view, index } = votes.first;
   for (const vote of [votes.first, votes.second])
     if (!keys.verify(replica, statementBytes(vote), vote.signature)) return null;

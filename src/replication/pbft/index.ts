@@ -1,11 +1,11 @@
 import { ConcordatError } from '../../crypto/encoding/error.js';
 import type { Authenticator } from '../engine/authenticator.js';
 import { type EngineError, type EngineFactory, MAX_MESSAGE } from '../engine/engine.js';
-import { Context } from './context.js';
-import { longestNewView, MAX_WINDOW } from './messages.js';
-import { Pbft } from './pbft.js';
-import { DEFAULTS, type PbftSettings } from './settings.js';
-import { Committee, MAX_REPLICAS } from './statements.js';
+import { PbftContext } from './context.js';
+import { MAX_WINDOW, maxNewViewBytes } from './messages.js';
+import { PbftEngine } from './pbft.js';
+import { PBFT_DEFAULTS, type PbftSettings } from './settings.js';
+import { MAX_REPLICAS, PbftCommittee } from './statements.js';
 
 /** What {@link pbft} takes. */
 export interface PbftOptions extends Partial<PbftSettings> {
@@ -21,11 +21,15 @@ export interface PbftOptions extends Partial<PbftSettings> {
  */
 export function pbft(options: PbftOptions): EngineFactory {
   const { authenticator, ...given } = { ...options };
-  const settings = { ...DEFAULTS, ...given };
+  const settings = { ...PBFT_DEFAULTS, ...given };
   if (typeof authenticator?.sign !== 'function' || typeof authenticator.verify !== 'function')
     refuse('authenticator');
   for (const [name, value] of Object.entries(settings))
-    if (!Object.hasOwn(DEFAULTS, name) || !Number.isSafeInteger(value) || value < (name === 'kept' ? 0 : 1))
+    if (
+      !Object.hasOwn(PBFT_DEFAULTS, name) ||
+      !Number.isSafeInteger(value) ||
+      value < (name === 'kept' ? 0 : 1)
+    )
       refuse(name);
   if (settings.window > MAX_WINDOW) refuse('window');
   return {
@@ -34,10 +38,10 @@ export function pbft(options: PbftOptions): EngineFactory {
       if (!Number.isInteger(replicas) || replicas < 1 || replicas > MAX_REPLICAS) refuse('replicas');
       if (!Number.isInteger(index) || index < 0 || index >= replicas) refuse('index');
       if (!Number.isSafeInteger(applied) || applied < 0) refuse('applied');
-      const committee = new Committee(index, replicas, authenticator);
-      if (settings.window < interval || longestNewView(committee.quorum, settings.window) > MAX_MESSAGE)
+      const committee = new PbftCommittee(index, replicas, authenticator);
+      if (settings.window < interval || maxNewViewBytes(committee.quorum, settings.window) > MAX_MESSAGE)
         refuse('window');
-      return new Pbft(new Context({ accept, random }, settings, committee, log), applied);
+      return new PbftEngine(new PbftContext({ accept, random }, settings, committee, log), applied);
     },
   };
 }

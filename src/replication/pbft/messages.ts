@@ -10,13 +10,13 @@ import {
 } from '../../crypto/encoding/encoding.js';
 import { MAX_PAYLOAD } from '../engine/engine.js';
 import {
-  type Certificate,
   certificateCodec,
   digestCodec,
-  type Endorsement,
-  endorsementFields,
   MAX_REPLICAS,
-  type Vote,
+  type PbftCertificate,
+  type PbftVote,
+  type ReplicaSignature,
+  signatureFields,
   voteCodec,
 } from './statements.js';
 
@@ -24,7 +24,7 @@ import {
 export const MAX_WINDOW = 4096;
 
 /** What a replica knows when it leaves its view. */
-export interface Claims {
+export interface ViewChangeClaims {
   /** Index of its stable checkpoint. */
   readonly stable: number;
   /** For each later index that it has prepared, in rising order, the last view in which it did. */
@@ -32,29 +32,29 @@ export interface Claims {
 }
 
 /** Claims as they were signed for a view change. */
-export interface Report extends Claims, Endorsement {}
+export interface SignedClaims extends ViewChangeClaims, ReplicaSignature {}
 
 /** What bears claims out: those of one replica, or the highest of a quorum. */
-export interface Backing {
+export interface ClaimProofs {
   /** Null before the first one. */
-  readonly checkpoint: Certificate | null;
+  readonly checkpoint: PbftCertificate | null;
   /** By rising index. */
-  readonly prepared: readonly Certificate[];
+  readonly prepared: readonly PbftCertificate[];
 }
 
 /** Why a view may begin, and with what. */
-export interface NewView extends Backing {
+export interface PbftNewView extends ClaimProofs {
   readonly view: number;
-  readonly reports: readonly Report[];
+  readonly viewChanges: readonly SignedClaims[];
 }
 
 /** With the signature of the view's primary, so that anybody can pass it on. */
-export interface SignedNewView extends NewView {
+export interface SignedNewView extends PbftNewView {
   readonly signature: Uint8Array;
 }
 
 /** Where a replica stands, so that others send again what it lacks. Not signed, and binds to nothing. */
-export interface Standing {
+export interface PbftStatus {
   readonly view: number;
   /** Whether the view has begun there. */
   readonly active: boolean;
@@ -63,7 +63,7 @@ export interface Standing {
   readonly stable: number;
   readonly committed: number;
   /** The view of the last view change that it has of the receiver, 0 for none. */
-  readonly heard: number;
+  readonly lastViewChange: number;
   /** Whether it has committed nothing lately: only then are votes sent again. */
   readonly stalled: boolean;
   /** Whether the receiver shall also send what anybody could: certificates, and the new view. */
@@ -74,23 +74,27 @@ const claimsFields = {
   stable: varint,
   prepared: list(struct({ index: varint, view: varint }), MAX_WINDOW, 'claims'),
 };
-const backingFields = {
+const proofFields = {
   checkpoint: nullable(certificateCodec),
   prepared: list(certificateCodec, MAX_WINDOW, 'prepared'),
 };
 const newViewFields = {
   view: varint,
-  reports: list(struct<Report>({ ...claimsFields, ...endorsementFields }), MAX_REPLICAS, 'reports'),
-  ...backingFields,
+  viewChanges: list(
+    struct<SignedClaims>({ ...claimsFields, ...signatureFields }),
+    MAX_REPLICAS,
+    'viewChanges',
+  ),
+  ...proofFields,
 };
 /** What the digest in a view change is of. */
-export const claimsCodec = struct<Claims>(claimsFields);
+export const claimsCodec = struct<ViewChangeClaims>(claimsFields);
 /** What the digest in a new view is of. */
-export const newViewCodec = struct<NewView>(newViewFields);
+export const newViewCodec = struct<PbftNewView>(newViewFields);
 /** As it travels and is stored. */
 export const signedNewViewCodec = struct<SignedNewView>({
   ...newViewFields,
-  signature: endorsementFields.signature,
+  signature: signatureFields.signature,
 });
 /** Empty for a null request. */
 export const payloadCodec = bytes(MAX_PAYLOAD, 'payload');
@@ -101,15 +105,19 @@ export type PbftMessage = Decoded<typeof messageCodec>;
 /** See {@link PbftMessage}. */
 export const messageCodec = union<{
   /** The primary's prepare, and what it is for. */
-  'pre-prepare': { readonly vote: Vote; readonly payload: Uint8Array };
+  'pre-prepare': { readonly vote: PbftVote; readonly payload: Uint8Array };
   /** A prepare, a commit or a checkpoint. */
-  vote: { readonly vote: Vote };
+  vote: { readonly vote: PbftVote };
   /** The sender votes in no view before this one any more. Only the new primary is sent the backing, from which the claims follow. */
-  'view-change': { readonly view: number; readonly signature: Uint8Array; readonly backing: Backing | null };
+  'view-change': {
+    readonly view: number;
+    readonly signature: Uint8Array;
+    readonly proofs: ClaimProofs | null;
+  };
   'new-view': SignedNewView;
-  status: Standing;
+  status: PbftStatus;
   /** Of commits or of a checkpoint, for who has missed the votes. */
-  certificate: { readonly certificate: Certificate };
+  certificate: { readonly certificate: PbftCertificate };
   /** Asks for a payload. */
   want: { readonly index: number; readonly digest: Uint8Array };
   payload: { readonly index: number; readonly payload: Uint8Array };
@@ -120,8 +128,8 @@ export const messageCodec = union<{
   vote: struct({ vote: voteCodec }),
   'view-change': struct({
     view: varint,
-    signature: endorsementFields.signature,
-    backing: nullable(struct<Backing>(backingFields)),
+    signature: signatureFields.signature,
+    proofs: nullable(struct<ClaimProofs>(proofFields)),
   }),
   'new-view': signedNewViewCodec,
   status: struct({
@@ -130,7 +138,7 @@ export const messageCodec = union<{
     complains: bool,
     stable: varint,
     committed: varint,
-    heard: varint,
+    lastViewChange: varint,
     stalled: bool,
     helper: bool,
   }),
@@ -141,7 +149,7 @@ export const messageCodec = union<{
 });
 
 /** Bytes that a new view can have at most, with quorums of `signers` and every number as long as one can be. */
-export function longestNewView(signers: number, window: number): number {
+export function maxNewViewBytes(signers: number, window: number): number {
   const certificate = 51 + 66 * signers;
   const report = 76 + 16 * window;
   return 78 + signers * report + (window + 1) * certificate;

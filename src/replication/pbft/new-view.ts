@@ -1,20 +1,20 @@
 import { encode } from '../../crypto/encoding/encoding.js';
 import {
-  type Backing,
-  type Claims,
+  type ClaimProofs,
   claimsCodec,
-  type NewView,
   newViewCodec,
-  type Report,
+  type PbftNewView,
+  type SignedClaims,
   type SignedNewView,
+  type ViewChangeClaims,
 } from './messages.js';
-import { type Certificate, type Committee, digestOf, type PbftStatement } from './statements.js';
+import { digestOf, type PbftCertificate, type PbftCommittee, type PbftStatement } from './statements.js';
 
 /** What fills an index that nobody has prepared: it executes nothing. */
 export const NULL_REQUEST = new Uint8Array(0);
 
 /** What a view has to order before anything new: the paper's set O. */
-export interface Plan {
+export interface NewViewPlan {
   /** The last index that the primary is not free to fill. */
   readonly end: number;
   /** For each index after the view's checkpoint, up to `end`. */
@@ -22,9 +22,9 @@ export interface Plan {
 }
 
 /** The plan of a view that began with this backing; null for view 0. */
-export function planOf(backing: Backing | null): Plan {
-  const start = backing?.checkpoint?.index ?? 0;
-  const prepared = backing?.prepared ?? [];
+export function planOf(proofs: ClaimProofs | null): NewViewPlan {
+  const start = proofs?.checkpoint?.index ?? 0;
+  const prepared = proofs?.prepared ?? [];
   const end = prepared.at(-1)?.index ?? start;
   const nothing = digestOf(NULL_REQUEST);
   const digests = new Map<number, Uint8Array>();
@@ -34,13 +34,13 @@ export function planOf(backing: Backing | null): Plan {
 }
 
 /** What a replica with these certificates claims. */
-export const claimsOf = ({ checkpoint, prepared }: Backing): Claims => ({
+export const claimsOf = ({ checkpoint, prepared }: ClaimProofs): ViewChangeClaims => ({
   stable: checkpoint?.index ?? 0,
   prepared: prepared.map(({ index, view }) => ({ index, view })),
 });
 
 /** What a replica signs when it leaves for `view`. */
-export const viewChangeStatement = (view: number, claims: Claims): PbftStatement => ({
+export const viewChangeStatement = (view: number, claims: ViewChangeClaims): PbftStatement => ({
   kind: 'view-change',
   view,
   index: 0,
@@ -48,7 +48,7 @@ export const viewChangeStatement = (view: number, claims: Claims): PbftStatement
 });
 
 /** What a primary signs to begin its view. */
-export const newViewStatement = (newView: NewView): PbftStatement => ({
+export const newViewStatement = (newView: PbftNewView): PbftStatement => ({
   kind: 'new-view',
   view: newView.view,
   index: 0,
@@ -56,14 +56,19 @@ export const newViewStatement = (newView: NewView): PbftStatement => ({
 });
 
 /** Whether claims rise, lie between their watermarks, and are of views before `view`. */
-export const areInOrder = ({ stable, prepared }: Claims, view: number, window: number): boolean =>
+export const areInOrder = ({ stable, prepared }: ViewChangeClaims, view: number, window: number): boolean =>
   prepared.every(
     (claim, i) =>
       claim.index > (prepared[i - 1]?.index ?? stable) && claim.index <= stable + window && claim.view < view,
   );
 
 /** Whether a report is in order, and its replica signed it for this view. */
-export function isReport(report: Report, view: number, committee: Committee, window: number): boolean {
+export function verifyClaims(
+  report: SignedClaims,
+  view: number,
+  committee: PbftCommittee,
+  window: number,
+): boolean {
   const { replica, signature } = report;
   return (
     areInOrder(report, view, window) &&
@@ -72,8 +77,11 @@ export function isReport(report: Report, view: number, committee: Committee, win
 }
 
 /** For each index after `start`, in rising order, the certificate of the highest view. */
-export function highestOf(certificates: readonly Certificate[], start: number): Certificate[] {
-  const highest = new Map<number, Certificate>();
+export function highestCertificates(
+  certificates: readonly PbftCertificate[],
+  start: number,
+): PbftCertificate[] {
+  const highest = new Map<number, PbftCertificate>();
   for (const each of certificates)
     if (each.index > start && each.view > (highest.get(each.index)?.view ?? -1))
       highest.set(each.index, each);
@@ -84,18 +92,22 @@ export function highestOf(certificates: readonly Certificate[], start: number): 
  * Why a new view must not be entered, null when it may: a quorum has left for it, and whatever one of them claims is behind its
  * checkpoint or met by a certificate of at least that view. Cheap checks come first.
  */
-export function flawOf(newView: SignedNewView, committee: Committee, window: number): string | null {
-  const { view, reports, checkpoint, prepared, signature } = newView;
+export function checkNewView(
+  newView: SignedNewView,
+  committee: PbftCommittee,
+  window: number,
+): string | null {
+  const { view, viewChanges, checkpoint, prepared, signature } = newView;
   const start = checkpoint?.index ?? 0;
-  if (!committee.isQuorum(reports)) return 'no-quorum';
+  if (!committee.isQuorum(viewChanges)) return 'no-quorum';
   if (!areInOrder(claimsOf(newView), view, window)) return 'out-of-order';
-  if (reports.some(({ stable }) => stable > start)) return 'checkpoint-left-out';
+  if (viewChanges.some(({ stable }) => stable > start)) return 'checkpoint-left-out';
   const views = new Map(prepared.map((each) => [each.index, each.view]));
-  for (const claim of reports.flatMap((report) => report.prepared))
+  for (const claim of viewChanges.flatMap((report) => report.prepared))
     if (claim.index > start && claim.view > (views.get(claim.index) ?? -1)) return 'prepared-left-out';
   if (!committee.isSigned({ ...newViewStatement(newView), replica: committee.primary(view), signature }))
     return 'not-signed';
-  if (!reports.every((report) => isReport(report, view, committee, window))) return 'false-report';
-  if (checkpoint && !committee.holds(checkpoint, 'checkpoint')) return 'false-checkpoint';
-  return prepared.every((each) => committee.holds(each, 'prepare')) ? null : 'false-certificate';
+  if (!viewChanges.every((report) => verifyClaims(report, view, committee, window))) return 'false-report';
+  if (checkpoint && !committee.verifyCertificate(checkpoint, 'checkpoint')) return 'false-checkpoint';
+  return prepared.every((each) => committee.verifyCertificate(each, 'prepare')) ? null : 'false-certificate';
 }

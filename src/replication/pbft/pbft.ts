@@ -9,106 +9,106 @@ import {
   MAX_MESSAGE,
 } from '../engine/engine.js';
 import { expectPayload, misused } from '../engine/misuse.js';
-import { Checkpoints } from './checkpoints.js';
-import type { Context } from './context.js';
+import { PbftCheckpoints } from './checkpoints.js';
+import type { PbftContext } from './context.js';
 import { messageCodec, type PbftMessage } from './messages.js';
-import { type Offer, Ordering } from './ordering.js';
+import { type DigestedPayload, Ordering } from './ordering.js';
 import { Retransmission } from './retransmission.js';
-import { digestOf, type Vote } from './statements.js';
-import { Timers } from './timers.js';
-import { ViewChange } from './view-change.js';
+import { digestOf, type PbftVote } from './statements.js';
+import { PhaseTimers } from './timers.js';
+import { ViewChanger } from './view-change.js';
 
-const TICK = 'pbft/tick';
-const REQUEST = 'pbft/request';
-const PHASE = 'pbft/phase';
+const TICK_TIMER = 'pbft/tick';
+const REQUEST_TIMER = 'pbft/request';
+const PHASE_TIMER = 'pbft/phase';
 
 /** One replica of PBFT: gives each input to the part that it is for, and then looks whether the primary still does its work. */
-export class Pbft implements Engine {
-  readonly liars: number;
+export class PbftEngine implements Engine {
+  readonly maxByzantine: number;
   readonly #ordering: Ordering;
-  readonly #checkpoints: Checkpoints;
-  readonly #views: ViewChange;
-  readonly #timers: Timers;
+  readonly #checkpoints: PbftCheckpoints;
+  readonly #views: ViewChanger;
+  readonly #timers: PhaseTimers;
   readonly #retransmission: Retransmission;
   #isStarted = false;
   /** The operation that waits longest, and how many have done so. */
-  #waiting: Uint8Array | null = null;
-  #waited = 0;
+  #oldestOperation: Uint8Array | null = null;
+  #oldestChanges = 0;
   #committedAtTick: number;
   /** The view whose primary was judged last. */
-  #judged = -1;
+  #monitoredView = -1;
 
   constructor(
-    private readonly context: Context,
+    private readonly context: PbftContext,
     applied: number,
   ) {
-    this.liars = context.committee.liars;
+    this.maxByzantine = context.committee.faults;
     this.#committedAtTick = applied;
     this.#ordering = new Ordering(context, applied);
-    this.#checkpoints = new Checkpoints(context, this.#ordering);
-    this.#views = new ViewChange(context, this.#ordering, this.#checkpoints);
-    this.#timers = new Timers(context);
+    this.#checkpoints = new PbftCheckpoints(context, this.#ordering);
+    this.#views = new ViewChanger(context, this.#ordering, this.#checkpoints);
+    this.#timers = new PhaseTimers(context);
     this.#retransmission = new Retransmission(context, this.#ordering, this.#checkpoints, this.#views);
   }
 
   get status(): EngineStatus {
-    const { disk, primary, isPrimary } = this.context;
-    const { view, stable, active } = disk;
+    const { wal, primary, isPrimary } = this.context;
+    const { view, stable, active } = wal;
     const { committed, last, accepts } = this.#ordering;
     const role = !active ? 'electing' : isPrimary ? 'leader' : 'follower';
     return { role, view, leader: active ? primary : null, committed, stable, last, accepts };
   }
 
   compact(): readonly Uint8Array[] {
-    return this.context.disk.compact();
+    return this.context.wal.compact();
   }
 
   step(input: EngineInput): EngineEffects {
     if (this.#isStarted === (input.type === 'start')) misused(input, 'an engine is started first, and once');
-    this.#take(input);
-    this.#judgePrimary();
+    this.#dispatch(input);
+    this.#monitorPrimary();
     return this.context.outbox.take();
   }
 
-  #take(input: EngineInput): void {
+  #dispatch(input: EngineInput): void {
     switch (input.type) {
       case 'start':
         this.#isStarted = true;
         this.#views.announce();
         this.#ordering.resume();
-        if (this.#ordering.last > 0 || this.context.disk.view > 0) this.#retransmission.askAll(true);
-        this.context.outbox.timer(TICK, this.context.settings.retransmit);
+        if (this.#ordering.last > 0 || this.context.wal.view > 0) this.#retransmission.broadcastStatus(true);
+        this.context.outbox.timer(TICK_TIMER, this.context.settings.retransmit);
         return;
       case 'message':
         this.#receive(input.from, input.bytes);
         return;
       case 'timer':
-        if (input.id === TICK) this.#tick();
-        else this.#timers.expired(input.id);
+        if (input.id === TICK_TIMER) this.#tick();
+        else this.#timers.onExpired(input.id);
         return;
       case 'propose':
         expectPayload(input.payload);
         this.#ordering.propose(input.payload);
         return;
       case 'waiting':
-        if (!equalOrAbsent(this.#waiting, input.operation)) this.#waited++;
-        this.#waiting = input.operation;
+        if (!equalOrAbsent(this.#oldestOperation, input.operation)) this.#oldestChanges++;
+        this.#oldestOperation = input.operation;
         return;
       case 'checkpoint':
         if (input.index > this.#ordering.committed) misused(input, 'it is of what was not committed');
-        this.#checkpoints.made(input.index, input.root);
+        this.#checkpoints.onLocalCheckpoint(input.index, input.root);
         return;
       case 'restored':
         if (
           input.checkpoint.index <= this.#ordering.committed ||
-          input.checkpoint.index > this.context.disk.stable
+          input.checkpoint.index > this.context.wal.stable
         )
           misused(input, 'that state was not asked for');
-        this.#checkpoints.fetched(input.checkpoint);
-        this.#retransmission.askAll(true);
+        this.#checkpoints.onFetched(input.checkpoint);
+        this.#retransmission.broadcastStatus(true);
         return;
       case 'unavailable':
-        this.#checkpoints.fetched(null);
+        this.#checkpoints.onFetched(null);
         return;
       // A primary does not choose who follows it.
       case 'transfer':
@@ -117,10 +117,10 @@ export class Pbft implements Engine {
 
   #receive(from: number, received: Uint8Array): void {
     const { context } = this;
-    const { own, replicas } = context.committee;
+    const { self, replicas } = context.committee;
     if (
       !context.expect(
-        Number.isInteger(from) && from >= 0 && from < replicas && from !== own,
+        Number.isInteger(from) && from >= 0 && from < replicas && from !== self,
         from,
         'unknown-replica',
       )
@@ -134,32 +134,33 @@ export class Pbft implements Engine {
   #handle(from: number, message: PbftMessage): void {
     switch (message.type) {
       case 'pre-prepare':
-        this.#vote(from, message.vote, offerOf(message.payload));
+        this.#vote(from, message.vote, withDigest(message.payload));
         return;
       case 'vote':
         this.#vote(from, message.vote);
         return;
       case 'view-change':
-        this.#views.take(from, message);
+        this.#views.onViewChange(from, message);
         return;
       case 'new-view':
-        this.#views.newView(from, message);
+        this.#views.onNewView(from, message);
         return;
       case 'status':
-        this.#retransmission.answer(from, message);
-        this.#views.wish(from, message.view + (message.complains ? 1 : 0));
+        this.#retransmission.onStatus(from, message);
+        this.#views.onWish(from, message.view + (message.complains ? 1 : 0));
         return;
       case 'certificate':
-        if (message.certificate.kind === 'checkpoint') this.#checkpoints.shown(from, message.certificate);
-        else this.#ordering.decision(from, message.certificate);
+        if (message.certificate.kind === 'checkpoint')
+          this.#checkpoints.onCertificate(from, message.certificate);
+        else this.#ordering.onCommitCertificate(from, message.certificate);
         return;
       case 'want':
-        this.#retransmission.give(from, message.index, message.digest);
+        this.#retransmission.onPayloadRequest(from, message.index, message.digest);
         return;
       case 'payload': {
-        const offer = offerOf(message.payload);
+        const offer = withDigest(message.payload);
         this.#ordering.advance(message.index, offer);
-        this.#views.offered(offer);
+        this.#views.onPayload(offer);
         return;
       }
       case 'proof':
@@ -167,10 +168,10 @@ export class Pbft implements Engine {
     }
   }
 
-  #vote(from: number, vote: Vote, offer?: Offer): void {
-    if (vote.kind === 'prepare' || vote.kind === 'commit') this.#ordering.vote(from, vote, offer);
+  #vote(from: number, vote: PbftVote, offer?: DigestedPayload): void {
+    if (vote.kind === 'prepare' || vote.kind === 'commit') this.#ordering.onVote(from, vote, offer);
     else if (this.context.expect(vote.kind === 'checkpoint' && vote.view === 0, from, 'malformed'))
-      this.#checkpoints.vote(from, vote);
+      this.#checkpoints.onVote(from, vote);
   }
 
   #tick(): void {
@@ -180,39 +181,44 @@ export class Pbft implements Engine {
     this.#ordering.tick();
     this.#checkpoints.tick(stalled);
     this.#views.tick();
-    this.#retransmission.tick(stalled, this.#waiting !== null);
-    this.context.outbox.timer(TICK, this.context.settings.retransmit);
+    this.#retransmission.tick(stalled, this.#oldestOperation !== null);
+    this.context.outbox.timer(TICK_TIMER, this.context.settings.retransmit);
   }
 
   /** Complains of a primary that is late or proven faulty, and takes that back when it has done its work after all. */
-  #judgePrimary(): void {
-    const { disk, committee, convicted, primary } = this.context;
-    const { view } = disk;
+  #monitorPrimary(): void {
+    const { wal, committee, convicted, primary } = this.context;
+    const { view } = wal;
     this.#setTimers();
     // With more than f proven, passing over them all might never end.
-    const complains = this.#timers.isOverdue || (convicted.has(primary) && convicted.size <= this.liars);
-    if (complains === this.#retransmission.complains && view === this.#judged) return;
-    const isNews = complains || view === this.#judged;
-    [this.#retransmission.complains, this.#judged] = [complains, view];
-    this.#views.wish(committee.own, complains ? view + 1 : view);
-    if (disk.view !== view) this.#judgePrimary();
-    else if (isNews) this.#retransmission.askAll(complains);
+    const complains =
+      this.#timers.isOverdue || (convicted.has(primary) && convicted.size <= this.maxByzantine);
+    if (complains === this.#retransmission.complains && view === this.#monitoredView) return;
+    const shouldBroadcast = complains || view === this.#monitoredView;
+    [this.#retransmission.complains, this.#monitoredView] = [complains, view];
+    this.#views.onWish(committee.self, complains ? view + 1 : view);
+    if (wal.view !== view) this.#monitorPrimary();
+    else if (shouldBroadcast) this.#retransmission.broadcastStatus(complains);
   }
 
   #setTimers(): void {
-    const { disk, isPrimary } = this.context;
+    const { wal, isPrimary } = this.context;
     const { awaited, committed } = this.#ordering;
-    const judges = disk.active && !isPrimary;
+    const isBackup = wal.active && !isPrimary;
     // The request timer runs whatever else is going on: a primary could keep a backup a little behind for ever.
-    this.#timers.watch(REQUEST, judges && this.#waiting ? 'request' : null, this.#waited);
-    if (!disk.active) this.#timers.watch(PHASE, this.#views.isDue ? 'viewChange' : null, 0);
+    this.#timers.set(
+      REQUEST_TIMER,
+      isBackup && this.#oldestOperation ? 'request' : null,
+      this.#oldestChanges,
+    );
+    if (!wal.active) this.#timers.set(PHASE_TIMER, this.#views.isDue ? 'viewChange' : null, 0);
     else
-      this.#timers.watch(
-        PHASE,
-        judges && awaited !== 'payload' && !this.#checkpoints.isBehind ? awaited : null,
+      this.#timers.set(
+        PHASE_TIMER,
+        isBackup && awaited !== 'payload' && !this.#checkpoints.isBehind ? awaited : null,
         committed,
       );
   }
 }
 
-const offerOf = (payload: Uint8Array): Offer => ({ digest: digestOf(payload), payload });
+const withDigest = (payload: Uint8Array): DigestedPayload => ({ digest: digestOf(payload), payload });

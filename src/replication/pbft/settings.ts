@@ -21,7 +21,7 @@ export interface PbftSettings {
 }
 
 /** Times for a wide-area network, and the paper's window. */
-export const DEFAULTS: PbftSettings = {
+export const PBFT_DEFAULTS: PbftSettings = {
   request: 5000,
   prePrepare: 3000,
   prepare: 2000,

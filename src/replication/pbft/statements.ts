@@ -18,18 +18,18 @@ export interface PbftStatement {
 }
 
 /** Who signed, and the signature. */
-export interface Endorsement {
+export interface ReplicaSignature {
   readonly replica: number;
   readonly signature: Uint8Array;
 }
 
 /** A statement of one replica; anybody may pass it on. */
-export interface Vote extends PbftStatement, Endorsement {}
+export interface PbftVote extends PbftStatement, ReplicaSignature {}
 
 /** A statement of a quorum. */
-export interface Certificate extends PbftStatement {
+export interface PbftCertificate extends PbftStatement {
   /** Exactly q, by rising index of replica. */
-  readonly signers: readonly Endorsement[];
+  readonly signers: readonly ReplicaSignature[];
 }
 
 /** Most replicas that a message can name. */
@@ -37,81 +37,81 @@ export const MAX_REPLICAS = 1024;
 
 /** 32 bytes. */
 export const digestCodec = fixed(32, 'digest');
-/** The fields of an {@link Endorsement}. */
-export const endorsementFields = { replica: u16, signature: fixed(SIGNATURE_LENGTH, 'signature') };
+/** The fields of an {@link ReplicaSignature}. */
+export const signatureFields = { replica: u16, signature: fixed(SIGNATURE_LENGTH, 'signature') };
 const statementFields = { kind: oneOf(KINDS, 'kind'), view: varint, index: varint, digest: digestCodec };
 /** About 100 bytes. */
-export const voteCodec = struct<Vote>({ ...statementFields, ...endorsementFields });
+export const voteCodec = struct<PbftVote>({ ...statementFields, ...signatureFields });
 /** 66 bytes a signer. */
-export const certificateCodec = struct<Certificate>({
+export const certificateCodec = struct<PbftCertificate>({
   ...statementFields,
-  signers: list(struct<Endorsement>(endorsementFields), MAX_REPLICAS, 'signers'),
+  signers: list(struct<ReplicaSignature>(signatureFields), MAX_REPLICAS, 'signers'),
 });
 
 /** Begins like a batch of a bank that cannot exist: one authenticator may sign both. */
-const TAG = Uint8Array.of(0xff, 0xff, ...utf8('pbft/1'));
+const DOMAIN = Uint8Array.of(0xff, 0xff, ...utf8('pbft/1'));
 const signedCodec = struct<PbftStatement & { readonly tag: Uint8Array }>({
-  tag: fixed(TAG.length),
+  tag: fixed(DOMAIN.length),
   ...statementFields,
 });
 
 /** What an authenticator signs for a statement. */
 export const statementBytes = ({ kind, view, index, digest }: PbftStatement): Uint8Array =>
-  encode(signedCodec, { tag: TAG, kind, view, index, digest });
+  encode(signedCodec, { tag: DOMAIN, kind, view, index, digest });
 
 /** 32 bytes that stand for a payload or a body in statements. */
-export const digestOf = (content: Uint8Array): Uint8Array => hash('replication', TAG, content);
+export const digestOf = (content: Uint8Array): Uint8Array => hash('replication', DOMAIN, content);
 
 /** Whether both say the same, whoever signed them. */
 export const isSame = (a: PbftStatement, b: PbftStatement): boolean =>
   a.kind === b.kind && a.view === b.view && a.index === b.index && equalBytes(a.digest, b.digest);
 
 /** The replicas as one of them sees them: how many make a quorum, who leads, what they signed. */
-export class Committee {
+export class PbftCommittee {
   /** f. */
-  readonly liars: number;
+  readonly faults: number;
   /** q: any two sets of so many share an honest replica. */
   readonly quorum: number;
 
   constructor(
-    readonly own: number,
+    readonly self: number,
     readonly replicas: number,
     readonly keys: Authenticator,
   ) {
-    this.liars = maxFaults(replicas);
-    this.quorum = quorum(replicas, this.liars);
+    this.faults = maxFaults(replicas);
+    this.quorum = quorum(replicas, this.faults);
   }
 
   primary(view: number): number {
     return view % this.replicas;
   }
 
-  sign(statement: PbftStatement): Vote {
+  sign(statement: PbftStatement): PbftVote {
     const { kind, view, index, digest } = statement;
     return {
       kind,
       view,
       index,
       digest,
-      replica: this.own,
+      replica: this.self,
       signature: this.keys.sign(statementBytes(statement)),
     };
   }
 
-  isSigned(vote: Vote): boolean {
+  isSigned(vote: PbftVote): boolean {
     return (
       vote.replica < this.replicas && this.keys.verify(vote.replica, statementBytes(vote), vote.signature)
     );
   }
 
   /** Whether these are q different replicas, in rising order. */
-  isQuorum(signers: readonly Endorsement[]): boolean {
+  isQuorum(signers: readonly ReplicaSignature[]): boolean {
     if (signers.length !== this.quorum) return false;
     return signers.every(({ replica }, i) => replica < (signers[i + 1]?.replica ?? this.replicas));
   }
 
   /** Whether a quorum has signed it, and as a statement of this kind. */
-  holds(certificate: Certificate, kind: PbftStatement['kind']): boolean {
+  verifyCertificate(certificate: PbftCertificate, kind: PbftStatement['kind']): boolean {
     if (certificate.kind !== kind || !this.isQuorum(certificate.signers)) return false;
     const signed = statementBytes(certificate);
     return certificate.signers.every(({ replica, signature }) =>
@@ -120,16 +120,16 @@ export class Committee {
   }
 
   /** The certificate that verified votes, by replica, make for a statement; null while they are too few. */
-  certify(statement: PbftStatement, votes: ReadonlyMap<number, Vote>): Certificate | null {
+  certify(statement: PbftStatement, votes: ReadonlyMap<number, PbftVote>): PbftCertificate | null {
     if (votes.size < this.quorum) return null;
-    const alike = [...votes.values()].filter((vote) => isSame(vote, statement));
-    if (alike.length < this.quorum) return null;
+    const matching = [...votes.values()].filter((vote) => isSame(vote, statement));
+    if (matching.length < this.quorum) return null;
     const { kind, view, index, digest } = statement;
-    return { kind, view, index, digest, signers: this.firstQuorum(alike) };
+    return { kind, view, index, digest, signers: this.firstQuorum(matching) };
   }
 
-  /** The first q, in the order that {@link Committee.isQuorum} wants. */
-  firstQuorum<T extends Endorsement>(all: readonly T[]): T[] {
+  /** The first q, in the order that {@link PbftCommittee.isQuorum} wants. */
+  firstQuorum<T extends ReplicaSignature>(all: readonly T[]): T[] {
     return all.slice(0, this.quorum).sort((a, b) => a.replica - b.replica);
   }
 }

@@ -2,8 +2,8 @@ import { equalBytes } from '../../crypto/encoding/bytes.js';
 import { encode, u53 } from '../../crypto/encoding/encoding.js';
 import type { Outbox } from '../../protocol/wire/outbox.js';
 import type { Checkpoint, EngineOutput } from '../engine/engine.js';
-import type { Disk } from './disk.js';
 import type { RaftCheckpoint } from './record.js';
+import type { RaftWal } from './wal.js';
 
 /** The term of the last entry is all that a checkpoint needs for proof where nobody lies. */
 const toCheckpoint = ({ last, root }: RaftCheckpoint): Checkpoint => ({
@@ -13,22 +13,22 @@ const toCheckpoint = ({ last, root }: RaftCheckpoint): Checkpoint => ({
 });
 
 /** Gives committed entries to the log above, in order and each once, and sees to states that come in their place. */
-export class Delivery {
+export class EntryDelivery {
   #committed: number;
-  #given: number;
+  #delivered: number;
   /** Checkpoints whose state the log above was asked for. Until it has one of them nothing is given out. */
   #missing: RaftCheckpoint[] = [];
 
   /** @param applied index of the last entry whose execution is durable */
   constructor(
     applied: number,
-    private readonly disk: Disk,
+    private readonly wal: RaftWal,
     private readonly outbox: Outbox<EngineOutput>,
   ) {
-    const installed = disk.fetching(applied);
-    if (installed && applied > (disk.checkpoint?.last.index ?? 0)) disk.save(installed);
-    this.#committed = Math.max(applied, disk.checkpoint?.last.index ?? 0);
-    this.#given = applied;
+    const installed = wal.fetching(applied);
+    if (installed && applied > (wal.checkpoint?.last.index ?? 0)) wal.saveCheckpoint(installed);
+    this.#committed = Math.max(applied, wal.checkpoint?.last.index ?? 0);
+    this.#delivered = applied;
   }
 
   /** Index of the last committed entry. */
@@ -43,24 +43,24 @@ export class Delivery {
 
   /** Entries up to this index are committed, as far as they are there. */
   commit(index: number): void {
-    this.#committed = Math.max(this.#committed, Math.min(index, this.disk.log.last.index));
+    this.#committed = Math.max(this.#committed, Math.min(index, this.wal.log.last.index));
   }
 
   /** Whether entries are gone that were not given out: the state was lost, or was kept in memory only. */
   get hasLostState(): boolean {
-    return this.#given < this.disk.log.start.index;
+    return this.#delivered < this.wal.log.start.index;
   }
 
   /** Nobody has a state that was asked for. Entries may have come in its place. */
-  giveUp(): void {
+  abortFetch(): void {
     this.#missing = [];
   }
 
-  giveOut(): void {
-    if (this.isBehind || this.hasLostState || this.#given === this.#committed) return;
-    for (const { payload } of this.disk.log.after(this.#given)) {
-      if (this.#given === this.#committed) return;
-      this.outbox.output({ type: 'committed', index: ++this.#given, payload });
+  deliver(): void {
+    if (this.isBehind || this.hasLostState || this.#delivered === this.#committed) return;
+    for (const { payload } of this.wal.log.after(this.#delivered)) {
+      if (this.#delivered === this.#committed) return;
+      this.outbox.output({ type: 'committed', index: ++this.#delivered, payload });
     }
   }
 
@@ -68,7 +68,7 @@ export class Delivery {
   fetch(checkpoint: RaftCheckpoint, sources: readonly number[]): void {
     if (this.#missing.some(({ last }) => last.index === checkpoint.last.index)) return;
     this.#missing.push(checkpoint);
-    this.disk.fetch(checkpoint);
+    this.wal.markFetching(checkpoint);
     this.outbox.output({ type: 'behind', checkpoint: toCheckpoint(checkpoint), sources });
   }
 
@@ -79,20 +79,20 @@ export class Delivery {
     );
     if (!restored) return false;
     this.#missing = [];
-    this.disk.save(restored);
-    this.#given = restored.last.index;
-    this.#committed = Math.max(this.#committed, this.#given);
+    this.wal.saveCheckpoint(restored);
+    this.#delivered = restored.last.index;
+    this.#committed = Math.max(this.#committed, this.#delivered);
     return true;
   }
 
   /** This replica's own state after an entry is durable. Entries before it are kept up to so many bytes. */
   save(index: number, root: Uint8Array, kept: number): void {
-    const term = this.disk.log.term(index);
+    const term = this.wal.log.term(index);
     // Told again after a restart, or overtaken by a state that came from others.
-    if (term === null || index > this.#given || index <= (this.disk.checkpoint?.last.index ?? 0)) return;
+    if (term === null || index > this.#delivered || index <= (this.wal.checkpoint?.last.index ?? 0)) return;
     const checkpoint = { last: { index, term }, root };
-    this.disk.save(checkpoint);
-    this.disk.log.compact(index, kept);
+    this.wal.saveCheckpoint(checkpoint);
+    this.wal.log.compact(index, kept);
     this.outbox.output({ type: 'stable', checkpoint: toCheckpoint(checkpoint) });
   }
 }

@@ -1,6 +1,6 @@
-import type { Delivery } from './delivery.js';
-import type { Disk } from './disk.js';
+import type { EntryDelivery } from './delivery.js';
 import type { RaftMessage } from './messages.js';
+import type { RaftWal } from './wal.js';
 
 /** What the leader of a term sends to who follows it. */
 export type LeaderMessage = Extract<RaftMessage, { readonly type: 'append' | 'heartbeat' | 'snapshot' }>;
@@ -10,13 +10,13 @@ export type LeaderMessage = Extract<RaftMessage, { readonly type: 'append' | 'he
  * @param from the leader
  * @returns the answer, null for none yet
  */
-export function takeFromLeader(
+export function handleLeaderMessage(
   from: number,
   message: LeaderMessage,
-  disk: Disk,
-  delivery: Delivery,
+  wal: RaftWal,
+  delivery: EntryDelivery,
 ): RaftMessage | null {
-  const { term, log } = disk;
+  const { term, log } = wal;
   const appended = (index: number): RaftMessage => ({ type: 'appended', term, index });
   switch (message.type) {
     case 'heartbeat':
@@ -39,8 +39,8 @@ export function takeFromLeader(
         return { type: 'rejected', term, index: previous.index, hint };
       }
       // What is the same stays: a late message must not cut off what a later one has brought.
-      const parting = entries.findIndex((entry, i) => log.term(previous.index + 1 + i) !== entry.term);
-      if (parting >= 0) disk.append(previous.index + parting, entries.slice(parting));
+      const conflict = entries.findIndex((entry, i) => log.term(previous.index + 1 + i) !== entry.term);
+      if (conflict >= 0) wal.append(previous.index + conflict, entries.slice(conflict));
       const last = previous.index + entries.length;
       delivery.commit(Math.min(commit, last));
       return appended(last);

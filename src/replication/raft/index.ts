@@ -1,6 +1,6 @@
 import { ConcordatError } from '../../crypto/encoding/error.js';
 import type { EngineError, EngineFactory } from '../engine/engine.js';
-import { Raft, type RaftSettings } from './raft.js';
+import { RaftEngine, type RaftSettings } from './raft.js';
 
 /** Times for a wide-area network, and as much under way as one message of a megabyte a follower is worth. */
 const DEFAULTS: RaftSettings = {
@@ -32,5 +32,5 @@ export function raft(settings: Partial<RaftSettings> = {}): EngineFactory {
   // With one entry more it has to fit into what links take.
   if (all.message > 1 << 21) refuse('message');
   if (!(all.kept >= 0)) refuse('kept');
-  return { name: 'raft', create: (options) => new Raft(options, all) };
+  return { name: 'raft', create: (options) => new RaftEngine(options, all) };
 }

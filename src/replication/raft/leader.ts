@@ -1,6 +1,6 @@
-import type { LogEntry, Position, RaftLog } from './log.js';
+import type { RaftEntry, RaftLog, RaftPosition } from './log.js';
 import { MAX_ENTRIES, type RaftMessage } from './messages.js';
-import { Progress } from './progress.js';
+import { FollowerProgress } from './progress.js';
 import type { RaftCheckpoint } from './record.js';
 
 /** What a leader needs of its replica. */
@@ -23,19 +23,19 @@ export interface LeaderContext {
 }
 
 /** What a replica does while it leads a term: it brings the others' logs to its own, and finds what is committed. */
-export class Leader {
-  readonly #followers = new Map<number, Progress>();
+export class RaftLeader {
+  readonly #followers = new Map<number, FollowerProgress>();
   /** Whom leadership is being given to; nothing is proposed until it has it, or an election timeout has passed. */
   transferee: number | null = null;
 
   constructor(private readonly context: LeaderContext) {
     const { index, replicas, log, inflight } = context;
     for (let replica = 0; replica < replicas; replica++)
-      if (replica !== index) this.#followers.set(replica, new Progress(log.last.index, inflight));
+      if (replica !== index) this.#followers.set(replica, new FollowerProgress(log.last.index, inflight));
   }
 
   /** What it knows of a follower. */
-  progress(replica: number): Progress {
+  progress(replica: number): FollowerProgress {
     return this.#followers.get(replica)!;
   }
 
@@ -58,7 +58,7 @@ export class Leader {
       if (progress.active) active++;
       progress.active = false;
       // What it was sent, or was to fetch, may be lost: it is asked again where it stands.
-      if (progress.state === 'snapshot') progress.probe();
+      if (progress.state === 'snapshot') progress.becomeProbe();
     }
     return active > this.context.replicas / 2;
   }
@@ -74,32 +74,33 @@ export class Leader {
   }
 
   /** The logs are equal up to an index. */
-  appended(from: number, index: number): void {
+  onAppended(from: number, index: number): void {
     const progress = this.progress(from);
     progress.active = true;
-    const isNews = progress.matched(index);
-    if (!isNews && !(progress.state === 'probe' && progress.match === index)) return;
-    if (progress.state === 'replicate') progress.answered(index);
-    else if (progress.state === 'probe' || index >= this.context.log.start.index) progress.replicate();
+    const hasAdvanced = progress.updateMatch(index);
+    if (!hasAdvanced && !(progress.state === 'probe' && progress.match === index)) return;
+    if (progress.state === 'replicate') progress.freeInflight(index);
+    else if (progress.state === 'probe' || index >= this.context.log.start.index) progress.becomeReplicate();
     if (this.commit()) this.broadcast();
     else if (this.context.committed > progress.sentCommit && progress.sentCommit < progress.next - 1)
       this.#send(from, true);
     while (this.#send(from, false));
-    if (from === this.transferee && progress.match === this.context.log.last.index) this.#standNow(from);
+    if (from === this.transferee && progress.match === this.context.log.last.index)
+      this.#sendTimeoutNow(from);
   }
 
   /** A follower has no such entry. */
-  rejected(from: number, index: number, hint: Position): void {
+  onRejected(from: number, index: number, hint: RaftPosition): void {
     const progress = this.progress(from);
     progress.active = true;
     const agreed = this.context.log.lastOfTerm(hint.index, hint.term).index;
-    if (!progress.rejected(index, agreed)) return;
-    if (progress.state === 'replicate') progress.probe();
+    if (!progress.onRejected(index, agreed)) return;
+    if (progress.state === 'replicate') progress.becomeProbe();
     this.#send(from, true);
   }
 
   /** A follower is there. */
-  answered(from: number): void {
+  onHeartbeatAnswer(from: number): void {
     const progress = this.progress(from);
     progress.active = true;
     progress.paused = false;
@@ -108,7 +109,7 @@ export class Leader {
   }
 
   /** A follower that has the entries lacks the state. Entries go on to it meanwhile. */
-  giveState(to: number): void {
+  sendCheckpoint(to: number): void {
     const { checkpoint, term } = this.context;
     if (checkpoint) this.context.send(to, { type: 'snapshot', term, ...checkpoint });
   }
@@ -116,12 +117,12 @@ export class Leader {
   /** Begins to give leadership away: to a replica that has all that this one has. */
   transfer(to: number): void {
     this.transferee = to;
-    if (this.progress(to).match === this.context.log.last.index) this.#standNow(to);
+    if (this.progress(to).match === this.context.log.last.index) this.#sendTimeoutNow(to);
     else this.#send(to, true);
   }
 
-  #standNow(to: number): void {
-    this.context.send(to, { type: 'stand-now', term: this.context.term });
+  #sendTimeoutNow(to: number): void {
+    this.context.send(to, { type: 'timeout-now', term: this.context.term });
   }
 
   /** Sends entries that a follower lacks; without any, only if `always`. Whether something was sent. */
@@ -132,21 +133,21 @@ export class Leader {
     const index = progress.next - 1;
     const previousTerm = log.term(index);
     if (previousTerm === null) return this.#sendSnapshot(to, progress);
-    const entries: readonly LogEntry[] =
+    const entries: readonly RaftEntry[] =
       progress.state === 'replicate' && progress.isFull
         ? []
         : log.after(index, this.context.message).slice(0, MAX_ENTRIES);
     if (entries.length === 0 && !always) return false;
     const previous = { index, term: previousTerm };
     this.context.send(to, { type: 'append', term, previous, commit: committed, entries });
-    progress.sent(entries.length, committed);
+    progress.onSent(entries.length, committed);
     return true;
   }
 
-  #sendSnapshot(to: number, progress: Progress): boolean {
+  #sendSnapshot(to: number, progress: FollowerProgress): boolean {
     if (!progress.active || !this.context.checkpoint) return false;
-    this.giveState(to);
-    progress.snapshot();
+    this.sendCheckpoint(to);
+    progress.becomeSnapshot();
     return true;
   }
 }

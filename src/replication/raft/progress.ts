@@ -5,7 +5,7 @@
  * - `replicate`: it does, and sends on without waiting for answers, up to a number of messages;
  * - `snapshot`: the follower lacks what the leader no longer has, and gets the state of a checkpoint first.
  */
-export class Progress {
+export class FollowerProgress {
   #state: 'probe' | 'replicate' | 'snapshot' = 'probe';
   /** The last index up to which the logs are known to be equal. */
   match = 0;
@@ -41,18 +41,18 @@ export class Progress {
     return this.#inflight.length >= this.limit;
   }
 
-  probe(): void {
+  becomeProbe(): void {
     this.#become('probe');
     this.next = this.match + 1;
     this.sentCommit = Math.min(this.sentCommit, this.match);
   }
 
-  replicate(): void {
+  becomeReplicate(): void {
     this.#become('replicate');
     this.next = this.match + 1;
   }
 
-  snapshot(): void {
+  becomeSnapshot(): void {
     this.#become('snapshot');
   }
 
@@ -63,7 +63,7 @@ export class Progress {
   }
 
   /** A message with so many entries and this commit index goes out. */
-  sent(entries: number, commit: number): void {
+  onSent(entries: number, commit: number): void {
     this.sentCommit = commit;
     if (this.#state === 'probe') {
       this.paused ||= entries > 0;
@@ -78,7 +78,7 @@ export class Progress {
   }
 
   /** The follower's log is equal up to `index`. Whether that was not known. */
-  matched(index: number): boolean {
+  updateMatch(index: number): boolean {
     if (index <= this.match) return false;
     this.match = index;
     this.next = Math.max(this.next, index + 1);
@@ -87,7 +87,7 @@ export class Progress {
   }
 
   /** Messages up to this index are answered. */
-  answered(index: number): void {
+  freeInflight(index: number): void {
     while (this.#inflight.length > 0 && this.#inflight[0]! <= index) this.#inflight.shift();
   }
 
@@ -95,7 +95,7 @@ export class Progress {
    * The follower has no entry `rejected`, or another; they may agree at `hint`. Whether that is news: an answer to a message of long
    * ago is none.
    */
-  rejected(rejected: number, hint: number): boolean {
+  onRejected(rejected: number, hint: number): boolean {
     if (this.#state === 'replicate') {
       if (rejected <= this.match) return false;
       this.next = this.match + 1;

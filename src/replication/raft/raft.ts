@@ -11,12 +11,12 @@ import type {
   EngineStatus,
 } from '../engine/engine.js';
 import { expectPayload } from '../engine/misuse.js';
-import { Delivery } from './delivery.js';
-import { Disk } from './disk.js';
-import { type LeaderMessage, takeFromLeader } from './follower.js';
-import { Leader } from './leader.js';
+import { EntryDelivery } from './delivery.js';
+import { handleLeaderMessage, type LeaderMessage } from './follower.js';
+import { RaftLeader } from './leader.js';
 import { messageCodec, type RaftMessage } from './messages.js';
-import type { Progress } from './progress.js';
+import type { FollowerProgress } from './progress.js';
+import { RaftWal } from './wal.js';
 
 /** Settings of Raft, the same at all replicas. */
 export interface RaftSettings {
@@ -38,8 +38,8 @@ export interface RaftSettings {
   readonly kept: number;
 }
 
-const ELECTION = 'election';
-const HEARTBEAT = 'heartbeat';
+const ELECTION_TIMER = 'election';
+const HEARTBEAT_TIMER = 'heartbeat';
 const ROLES = {
   leader: 'leader',
   follower: 'follower',
@@ -53,30 +53,30 @@ const ROLES = {
  * Safe whatever is lost, late, repeated or out of order, and whoever crashes, as long as logs are kept. Makes progress while a majority
  * runs and can talk within an election timeout. The set of replicas is fixed.
  */
-export class Raft implements Engine {
-  readonly liars = 0;
+export class RaftEngine implements Engine {
+  readonly maxByzantine = 0;
   readonly #outbox = new Outbox<EngineOutput>();
-  readonly #disk: Disk;
-  readonly #delivery: Delivery;
+  readonly #wal: RaftWal;
+  readonly #delivery: EntryDelivery;
   #role: keyof typeof ROLES = 'follower';
   #leader: number | null = null;
-  #leading: Leader | null = null;
+  #leadership: RaftLeader | null = null;
   /** Who answered this candidate, and whether with a vote. */
   readonly #votes = new Map<number, boolean>();
   /** Whether less than an election timeout has passed since the leader was heard. */
   #inLease = false;
   /** Term and leader as they were told last. */
-  #told = '';
+  #announced = '';
   #started = false;
 
   constructor(
     private readonly options: EngineOptions,
     private readonly settings: RaftSettings,
   ) {
-    this.#disk = new Disk(options.log, this.#outbox);
-    this.#delivery = new Delivery(options.applied, this.#disk, this.#outbox);
+    this.#wal = new RaftWal(options.log, this.#outbox);
+    this.#delivery = new EntryDelivery(options.applied, this.#wal, this.#outbox);
     // The store has what the log has not: entries were lost that others count on, and perhaps a vote.
-    if (options.applied > this.#disk.log.last.index)
+    if (options.applied > this.#wal.log.last.index)
       refuse({
         code: 'ENGINE_LOG_CORRUPT',
         entry: options.log.length,
@@ -85,7 +85,7 @@ export class Raft implements Engine {
   }
 
   get status(): EngineStatus {
-    const { log, term, checkpoint } = this.#disk;
+    const { log, term, checkpoint } = this.#wal;
     const { committed } = this.#delivery;
     const room = log.last.index - committed < this.settings.uncommitted;
     return {
@@ -95,17 +95,19 @@ export class Raft implements Engine {
       committed,
       stable: checkpoint?.last.index ?? 0,
       last: log.last.index,
-      accepts: room && this.#leading?.transferee === null,
+      accepts: room && this.#leadership?.transferee === null,
     };
   }
 
   /** What a leader knows of a follower's log; null for who does not lead. */
-  progress(replica: number): Pick<Progress, 'state' | 'match' | 'next' | 'isPaused' | 'isFull'> | null {
-    return this.#leading?.progress(replica) ?? null;
+  progress(
+    replica: number,
+  ): Pick<FollowerProgress, 'state' | 'match' | 'next' | 'isPaused' | 'isFull'> | null {
+    return this.#leadership?.progress(replica) ?? null;
   }
 
   compact(): readonly Uint8Array[] {
-    return this.#disk.compact();
+    return this.#wal.compact();
   }
 
   step(input: EngineInput): EngineEffects {
@@ -115,26 +117,26 @@ export class Raft implements Engine {
         input: input.type,
         reason: this.#started ? 'started before' : 'not started',
       });
-    this.#take(input);
-    this.#delivery.giveOut();
-    const [view, leader] = [this.#disk.term, this.#leader];
-    if (this.#told !== `${view}/${leader}`) this.#outbox.output({ type: 'leader', view, leader });
-    this.#told = `${view}/${leader}`;
+    this.#dispatch(input);
+    this.#delivery.deliver();
+    const [view, leader] = [this.#wal.term, this.#leader];
+    if (this.#announced !== `${view}/${leader}`) this.#outbox.output({ type: 'leader', view, leader });
+    this.#announced = `${view}/${leader}`;
     return this.#outbox.take();
   }
 
-  #take(input: EngineInput): void {
+  #dispatch(input: EngineInput): void {
     switch (input.type) {
       case 'start':
         this.#started = true;
-        this.#follow(this.#disk.term, null);
+        this.#becomeFollower(this.#wal.term, null);
         return;
       case 'message':
-        this.#message(input.from, input.bytes);
+        this.#onMessage(input.from, input.bytes);
         return;
       case 'timer':
-        if (input.id === ELECTION) this.#electionTimeout();
-        else if (this.#leading) this.#heartbeat(this.#leading);
+        if (input.id === ELECTION_TIMER) this.#electionTimeout();
+        else if (this.#leadership) this.#heartbeat(this.#leadership);
         return;
       case 'propose':
         this.#propose(input.payload);
@@ -148,12 +150,12 @@ export class Raft implements Engine {
         if (this.#leader !== null)
           this.#send(this.#leader, {
             type: 'appended',
-            term: this.#disk.term,
+            term: this.#wal.term,
             index: input.checkpoint.index,
           });
         return;
       case 'unavailable':
-        this.#delivery.giveUp();
+        this.#delivery.abortFetch();
         return;
       case 'transfer':
         this.#transfer(input.to);
@@ -166,102 +168,102 @@ export class Raft implements Engine {
     expectPayload(payload);
     if (!this.status.accepts) return;
     this.#append(payload);
-    this.#outbox.output({ type: 'phase', index: this.#disk.log.last.index, phase: 'proposed' });
-    this.#leading!.broadcast();
+    this.#outbox.output({ type: 'phase', index: this.#wal.log.last.index, phase: 'proposed' });
+    this.#leadership!.broadcast();
   }
 
   /** An entry of this leader's own. One that is alone has committed it at once: what it persists is durable before it is told. */
   #append(payload: Uint8Array): void {
-    const { log, term } = this.#disk;
-    this.#disk.append(log.last.index, [{ term, payload }]);
-    this.#leading!.commit();
+    const { log, term } = this.#wal;
+    this.#wal.append(log.last.index, [{ term, payload }]);
+    this.#leadership!.commit();
   }
 
   /** To this replica itself: it keeps what it was about to give away. */
   #transfer(to: number): void {
     const { index, replicas } = this.options;
-    const leading = this.#leading;
-    if (!leading || !Number.isSafeInteger(to) || to < 0 || to >= replicas || to === leading.transferee)
+    const leadership = this.#leadership;
+    if (!leadership || !Number.isSafeInteger(to) || to < 0 || to >= replicas || to === leadership.transferee)
       return;
-    leading.transferee = null;
+    leadership.transferee = null;
     if (to === index) return;
-    leading.transfer(to);
-    this.#outbox.timer(ELECTION, this.settings.election);
+    leadership.transfer(to);
+    this.#outbox.timer(ELECTION_TIMER, this.settings.election);
   }
 
-  #heartbeat(leading: Leader): void {
-    leading.heartbeat();
-    this.#outbox.timer(HEARTBEAT, this.settings.heartbeat);
+  #heartbeat(leadership: RaftLeader): void {
+    leadership.heartbeat();
+    this.#outbox.timer(HEARTBEAT_TIMER, this.settings.heartbeat);
   }
 
   /** At a leader: an election timeout has passed. At others one since the leader was heard, and then a part of another. */
   #electionTimeout(): void {
     const { election, checkQuorum } = this.settings;
-    if (this.#leading) {
-      const hasQuorum = this.#leading.hasQuorum();
-      this.#leading.transferee = null;
-      this.#outbox.timer(ELECTION, election);
-      if (checkQuorum && !hasQuorum) this.#follow(this.#disk.term, null);
+    if (this.#leadership) {
+      const hasQuorum = this.#leadership.hasQuorum();
+      this.#leadership.transferee = null;
+      this.#outbox.timer(ELECTION_TIMER, election);
+      if (checkQuorum && !hasQuorum) this.#becomeFollower(this.#wal.term, null);
     } else if (this.#inLease) {
       this.#inLease = false;
-      this.#outbox.timer(ELECTION, Math.floor(this.options.random() * election));
-    } else this.#stand(this.settings.preVote ? 'pre-candidate' : 'candidate', false);
+      this.#outbox.timer(ELECTION_TIMER, Math.floor(this.options.random() * election));
+    } else this.#campaign(this.settings.preVote ? 'pre-candidate' : 'candidate', false);
   }
 
-  #awaitLeader(): void {
+  #resetElectionTimer(): void {
     this.#inLease = true;
-    this.#outbox.timer(ELECTION, this.settings.election);
+    this.#outbox.timer(ELECTION_TIMER, this.settings.election);
   }
 
   /** Follows a leader in a term, or waits for one. */
-  #follow(term: number, leader: number | null): void {
-    if (term > this.#disk.term) this.#disk.promise(term, null);
-    if (this.#leading) this.#outbox.timer(HEARTBEAT, null);
-    [this.#role, this.#leader, this.#leading] = ['follower', leader, null];
-    this.#awaitLeader();
+  #becomeFollower(term: number, leader: number | null): void {
+    if (term > this.#wal.term) this.#wal.setHardState(term, null);
+    if (this.#leadership) this.#outbox.timer(HEARTBEAT_TIMER, null);
+    [this.#role, this.#leader, this.#leadership] = ['follower', leader, null];
+    this.#resetElectionTimer();
   }
 
   /** Asks for votes: for those in the next term without entering it, or in earnest. */
-  #stand(role: 'pre-candidate' | 'candidate', transferred: boolean): void {
-    this.#awaitLeader();
+  #campaign(role: 'pre-candidate' | 'candidate', transferred: boolean): void {
+    this.#resetElectionTimer();
     const { isBehind, hasLostState } = this.#delivery;
-    if (this.#leading || isBehind || hasLostState) return;
+    if (this.#leadership || isBehind || hasLostState) return;
     const { index } = this.options;
-    if (role === 'candidate') this.#disk.promise(this.#disk.term + 1, index);
+    if (role === 'candidate') this.#wal.setHardState(this.#wal.term + 1, index);
     [this.#role, this.#leader] = [role, null];
     this.#votes.clear();
-    const { term, log } = this.#disk;
+    const { term, log } = this.#wal;
     if (role === 'candidate') this.#sendAll({ type: 'vote', term, last: log.last, transferred });
     else this.#sendAll({ type: 'pre-vote', term: term + 1, last: log.last });
-    this.#count(index, true);
+    this.#countVote(index, true);
   }
 
-  #count(from: number, granted: boolean): void {
+  #countVote(from: number, granted: boolean): void {
     if (!this.#votes.has(from)) this.#votes.set(from, granted);
     const half = this.options.replicas / 2;
     const votes = [...this.#votes.values()].filter((vote) => vote).length;
-    if (votes > half && this.#role === 'pre-candidate') this.#stand('candidate', false);
-    else if (votes > half) this.#lead();
-    else if (this.#votes.size - votes >= half) this.#follow(this.#disk.term, null);
+    if (votes > half && this.#role === 'pre-candidate') this.#campaign('candidate', false);
+    else if (votes > half) this.#becomeLeader();
+    else if (this.#votes.size - votes >= half) this.#becomeFollower(this.#wal.term, null);
   }
 
   /** The empty entry lets it commit at once what earlier leaders left, which it may not count by itself. */
-  #lead(): void {
+  #becomeLeader(): void {
     const self = this;
     const { index, replicas } = this.options;
-    this.#leading = new Leader({
+    this.#leadership = new RaftLeader({
       index,
       replicas,
       inflight: this.settings.inflight,
       message: this.settings.message,
       get term() {
-        return self.#disk.term;
+        return self.#wal.term;
       },
       get log() {
-        return self.#disk.log;
+        return self.#wal.log;
       },
       get checkpoint() {
-        return self.#disk.checkpoint;
+        return self.#wal.checkpoint;
       },
       get committed() {
         return self.#delivery.committed;
@@ -271,12 +273,12 @@ export class Raft implements Engine {
     });
     [this.#role, this.#leader] = ['leader', index];
     this.#append(new Uint8Array(0));
-    this.#leading.broadcast();
-    this.#outbox.timer(HEARTBEAT, this.settings.heartbeat);
-    this.#awaitLeader();
+    this.#leadership.broadcast();
+    this.#outbox.timer(HEARTBEAT_TIMER, this.settings.heartbeat);
+    this.#resetElectionTimer();
   }
 
-  #message(from: number, bytes: Uint8Array): void {
+  #onMessage(from: number, bytes: Uint8Array): void {
     const { index, replicas } = this.options;
     if (from === index || !Number.isSafeInteger(from) || from < 0 || from >= replicas) return;
     try {
@@ -288,47 +290,47 @@ export class Raft implements Engine {
   }
 
   #receive(from: number, message: RaftMessage): void {
-    const { term } = this.#disk;
+    const { term } = this.#wal;
     if (message.term < term) {
-      this.#outdated(from, message);
+      this.#onStaleTerm(from, message);
       return;
     }
-    if (message.term > term && !this.#isNewTerm(from, message)) return;
+    if (message.term > term && !this.#onHigherTerm(from, message)) return;
     switch (message.type) {
       case 'pre-vote':
       case 'vote':
-        this.#vote(from, message);
+        this.#onVoteRequest(from, message);
         return;
       case 'pre-vote-answer':
       case 'vote-answer':
         if (this.#role === (message.type === 'vote-answer' ? 'candidate' : 'pre-candidate'))
-          this.#count(from, message.granted);
+          this.#countVote(from, message.granted);
         return;
       case 'append':
       case 'heartbeat':
       case 'snapshot':
-        this.#hearLeader(from, message);
+        this.#onLeaderMessage(from, message);
         return;
       case 'appended':
-        this.#leading?.appended(from, message.index);
+        this.#leadership?.onAppended(from, message.index);
         return;
       case 'rejected':
-        this.#leading?.rejected(from, message.index, message.hint);
+        this.#leadership?.onRejected(from, message.index, message.hint);
         return;
       case 'heartbeat-answer':
-        this.#leading?.answered(from);
+        this.#leadership?.onHeartbeatAnswer(from);
         return;
       case 'state-wanted':
-        this.#leading?.giveState(from);
+        this.#leadership?.sendCheckpoint(from);
         return;
-      case 'stand-now':
-        if (this.#role === 'follower') this.#stand('candidate', true);
+      case 'timeout-now':
+        if (this.#role === 'follower') this.#campaign('candidate', true);
     }
   }
 
   /** Somebody is behind. If it leads, or waits for pre-votes, it has to learn the term, or it would never join the others. */
-  #outdated(from: number, { type }: RaftMessage): void {
-    const { term } = this.#disk;
+  #onStaleTerm(from: number, { type }: RaftMessage): void {
+    const { term } = this.#wal;
     const { preVote, checkQuorum } = this.settings;
     if ((type === 'append' || type === 'heartbeat') && (preVote || checkQuorum))
       this.#send(from, { type: 'heartbeat-answer', term });
@@ -336,7 +338,7 @@ export class Raft implements Engine {
   }
 
   /** Comes to a later term, unless the message is no reason to. Whether it is to be handled. */
-  #isNewTerm(from: number, message: RaftMessage): boolean {
+  #onHigherTerm(from: number, message: RaftMessage): boolean {
     const { type, term } = message;
     const asksForVote = type === 'pre-vote' || type === 'vote';
     const transferred = type === 'vote' && message.transferred;
@@ -345,42 +347,42 @@ export class Raft implements Engine {
       return false;
     if (type === 'pre-vote' || (type === 'pre-vote-answer' && message.granted)) return true;
     const fromLeader = type === 'append' || type === 'heartbeat' || type === 'snapshot';
-    this.#follow(term, fromLeader ? from : null);
+    this.#becomeFollower(term, fromLeader ? from : null);
     return true;
   }
 
-  #vote(
+  #onVoteRequest(
     from: number,
     { type, term, last }: Extract<RaftMessage, { readonly type: 'pre-vote' | 'vote' }>,
   ): void {
-    const { log, vote } = this.#disk;
-    const free = vote === from || (vote === null && this.#leader === null) || term > this.#disk.term;
+    const { log, vote } = this.#wal;
+    const free = vote === from || (vote === null && this.#leader === null) || term > this.#wal.term;
     const own = log.last;
     // Whoever lacks an entry that a majority has gets no majority.
     const upToDate = last.term > own.term || (last.term === own.term && last.index >= own.index);
     const granted = free && upToDate;
     if (type === 'pre-vote') {
-      this.#send(from, { type: 'pre-vote-answer', term: granted ? term : this.#disk.term, granted });
+      this.#send(from, { type: 'pre-vote-answer', term: granted ? term : this.#wal.term, granted });
       return;
     }
     if (granted) {
-      this.#disk.promise(term, from);
-      this.#awaitLeader();
+      this.#wal.setHardState(term, from);
+      this.#resetElectionTimer();
     }
     this.#send(from, { type: 'vote-answer', term, granted });
   }
 
-  #hearLeader(from: number, message: LeaderMessage): void {
+  #onLeaderMessage(from: number, message: LeaderMessage): void {
     // There is one leader a term, and this replica is it: the other lies, or its disk has forgotten its vote.
-    if (this.#leading) {
+    if (this.#leadership) {
       this.#outbox.output({ type: 'suspected', replica: from, reason: 'second-leader' });
       return;
     }
-    this.#follow(this.#disk.term, from);
-    const answer = takeFromLeader(from, message, this.#disk, this.#delivery);
+    this.#becomeFollower(this.#wal.term, from);
+    const answer = handleLeaderMessage(from, message, this.#wal, this.#delivery);
     if (answer) this.#send(from, answer);
     if (message.type === 'heartbeat' && this.#delivery.hasLostState && !this.#delivery.isBehind)
-      this.#send(from, { type: 'state-wanted', term: this.#disk.term });
+      this.#send(from, { type: 'state-wanted', term: this.#wal.term });
   }
 
   #sendAll(message: RaftMessage): void {

@@ -12,12 +12,12 @@ import {
 } from '../../crypto/encoding/encoding.js';
 import { ConcordatError, isConcordatError } from '../../crypto/encoding/error.js';
 import type { EngineError } from '../engine/engine.js';
-import { type LogEntry, type Position, RaftLog } from './log.js';
+import { type RaftEntry, RaftLog, type RaftPosition } from './log.js';
 import { entriesCodec, MAX_ENTRIES, positionCodec } from './messages.js';
 
 /** A state that can be had in the place of all entries up to its last one. */
 export interface RaftCheckpoint {
-  readonly last: Position;
+  readonly last: RaftPosition;
   /** 32 bytes. */
   readonly root: Uint8Array;
 }
@@ -26,9 +26,9 @@ const recordCodec = union<{
   /** The replica has come to this term, and voted in it for this replica, or for none. It never goes back on either. */
   promise: { readonly term: number; readonly vote: number | null };
   /** These entries follow the one at `previous`, in the place of all that did. */
-  entries: { readonly previous: number; readonly entries: readonly LogEntry[] };
+  entries: { readonly previous: number; readonly entries: readonly RaftEntry[] };
   /** Where the log begins. */
-  start: { readonly start: Position };
+  start: { readonly start: RaftPosition };
   /** The state after this entry is durable. */
   checkpoint: RaftCheckpoint;
   /** This state was asked for: the store may have it before this log says so. */

@@ -1,43 +1,43 @@
 import { equalBytes } from '../../crypto/encoding/bytes.js';
 import { bytes, type Codec, encode, struct } from '../../crypto/encoding/encoding.js';
 import { type Checkpoint, MAX_MESSAGE } from '../engine/engine.js';
-import { type Header, headerCodec, headerRoot, storedHeaderCodec } from './header.js';
+import { headerCodec, headerRoot, type StateHeader, storedHeaderCodec } from './header.js';
 import { ANCHOR, checkpointName } from './names.js';
 import type { OperationStore } from './store.js';
-import { decodeOwn } from './store-error.js';
+import { decodeFromStore } from './store-error.js';
 
 /** A stable checkpoint, opened: what its root binds, and why it may be believed. */
-export interface Anchor {
-  readonly header: Header;
+export interface AuditAnchor {
+  readonly header: StateHeader;
   readonly proof: Uint8Array;
 }
 
-export const anchorCodec: Codec<Anchor> = struct<Anchor>({
+export const anchorCodec: Codec<AuditAnchor> = struct<AuditAnchor>({
   header: headerCodec,
   proof: bytes(MAX_MESSAGE, 'proof'),
 });
 
 /** As the engine knows it. */
-export const checkpointOf = ({ header, proof }: Anchor): Checkpoint => ({
+export const checkpointOf = ({ header, proof }: AuditAnchor): Checkpoint => ({
   index: header.index,
   root: headerRoot(header),
   proof,
 });
 
 /** The last one that a store has kept, null for none. */
-export function anchorOf(store: OperationStore): Anchor | null {
+export function anchorOf(store: OperationStore): AuditAnchor | null {
   const stored = store.get(ANCHOR);
-  return stored && decodeOwn(anchorCodec, ANCHOR, stored);
+  return stored && decodeFromStore(anchorCodec, ANCHOR, stored);
 }
 
 /** Adds a stable checkpoint to a transaction. Where the store does not have that state, the earlier anchor stays. */
-export function keepAnchor(
+export function storeAnchor(
   store: OperationStore,
   { index, root, proof }: Checkpoint,
   changes: Map<string, Uint8Array | null>,
 ): void {
   const stored = store.get(checkpointName(index));
-  const header = stored && decodeOwn(storedHeaderCodec, checkpointName(index), stored).header;
+  const header = stored && decodeFromStore(storedHeaderCodec, checkpointName(index), stored).header;
   if (header && equalBytes(headerRoot(header), root))
     changes.set(ANCHOR, encode(anchorCodec, { header, proof }));
 }

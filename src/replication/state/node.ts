@@ -26,46 +26,46 @@ export const MAX_KEY = 256;
 export const MAX_VALUE = 1 << 16;
 
 /** One key of the state with its value. */
-export interface Item {
+export interface StateItem {
   readonly key: string;
   readonly value: Uint8Array;
 }
 
 /** All items below one place, when they are few: ascending by key. */
-export interface Leaf {
+export interface LeafNode {
   readonly type: 'leaf';
-  readonly items: readonly Item[];
+  readonly items: readonly StateItem[];
 }
 
 /** More than {@link LEAF_ITEMS} items, by the next four bits of their paths. */
-export interface Inner {
+export interface InnerNode {
   readonly type: 'inner';
   /** How many items there are below. */
   readonly count: number;
-  readonly children: readonly (Link | null)[];
+  readonly children: readonly (NodeLink | null)[];
 }
 
 /** A node, and where it is stored: read when it is needed. */
-export interface Link {
+export interface NodeLink {
   /** 32 bytes that commit to all that is below; null until the node is stored. */
   digest: Uint8Array | null;
   /** Index of the entry that wrote the node: with its path, the name it is stored under. */
   index: number;
   /** Null until it is read. */
-  node: Leaf | Inner | null;
+  node: LeafNode | InnerNode | null;
 }
 
 /** A node as others see it: nothing in it depends on when it was written, so equal states have equal digests. */
 const nodeCodec = union<{
-  leaf: { readonly items: readonly Item[] };
+  leaf: { readonly items: readonly StateItem[] };
   inner: { readonly count: number; readonly present: number; readonly digests: readonly Uint8Array[] };
 }>({
   leaf: struct({
     items: list(
-      struct<Item>({ key: text(MAX_KEY + 8, 'key'), value: bytes(MAX_VALUE, 'value') }),
+      struct<StateItem>({ key: text(MAX_KEY + 8, 'key'), value: bytes(MAX_VALUE, 'value') }),
       LEAF_ITEMS,
       'items',
-    ) as Codec<readonly Item[]>,
+    ) as Codec<readonly StateItem[]>,
   }),
   inner: struct({
     count: varint,
@@ -80,7 +80,7 @@ const storedCodec = struct<{ readonly node: Uint8Array; readonly indexes: readon
 });
 
 /** How the keys begin under which the log keeps what became of batches. */
-export const DONE = 'done/';
+export const BATCH_RESULT_PREFIX = 'done/';
 
 /**
  * Where a key has its place in the tree: nobody can choose keys that lie close without a long search. Outcomes of batches have the last
@@ -88,7 +88,7 @@ export const DONE = 'done/';
  */
 export function pathOf(key: string): Uint8Array {
   const path = hash('state', utf8(key));
-  const child = key.startsWith(DONE) ? FANOUT - 1 : path[0]! % (FANOUT - 1);
+  const child = key.startsWith(BATCH_RESULT_PREFIX) ? FANOUT - 1 : path[0]! % (FANOUT - 1);
   path[0] = (child << 4) | (path[0]! & 15);
   return path;
 }
@@ -98,7 +98,7 @@ export const nibble = (path: Uint8Array, depth: number): number =>
   depth % 2 === 0 ? path[depth >> 1]! >> 4 : path[depth >> 1]! & 15;
 
 /** The node's own bytes. All its children have digests. */
-export function encodeNode(node: Leaf | Inner): Uint8Array {
+export function encodeNode(node: LeafNode | InnerNode): Uint8Array {
   if (node.type === 'leaf') return encode(nodeCodec, node);
   const { count, children } = node;
   const present = children.reduce((bits, child, i) => (child ? bits | (1 << i) : bits), 0);
@@ -113,12 +113,12 @@ export const nodeDigest = (encoded: Uint8Array): Uint8Array => hash('state', Uin
  * The node of these bytes; its children are stored at index −1, which is nowhere.
  * @throws an encoding error
  */
-export function decodeNode(encoded: Uint8Array): Leaf | Inner {
+export function decodeNode(encoded: Uint8Array): LeafNode | InnerNode {
   const node = decode(nodeCodec, encoded);
   if (node.type === 'leaf') return node;
   const { count, present, digests } = node;
   let next = 0;
-  const children = Array.from({ length: FANOUT }, (_, i): Link | null => {
+  const children = Array.from({ length: FANOUT }, (_, i): NodeLink | null => {
     const digest = (present >> i) & 1 ? digests[next++] : null;
     return digest ? { digest, index: -1, node: null } : null;
   });
@@ -128,7 +128,7 @@ export function decodeNode(encoded: Uint8Array): Leaf | Inner {
 }
 
 /** A node with the places of its children, as it is stored. */
-export function encodeStored(node: Leaf | Inner, encoded: Uint8Array): Uint8Array {
+export function encodeStored(node: LeafNode | InnerNode, encoded: Uint8Array): Uint8Array {
   const children = node.type === 'leaf' ? [] : node.children;
   return encode(storedCodec, {
     node: encoded,
@@ -139,7 +139,7 @@ export function encodeStored(node: Leaf | Inner, encoded: Uint8Array): Uint8Arra
 /** What {@link encodeStored} wrote: the node's own bytes, and the node with its children in their places. */
 export function decodeStored(stored: Uint8Array): {
   readonly encoded: Uint8Array;
-  readonly node: Leaf | Inner;
+  readonly node: LeafNode | InnerNode;
 } {
   const { node: encoded, indexes } = decode(storedCodec, stored);
   const node = decodeNode(encoded);

@@ -20,7 +20,7 @@ export function storeCorrupt(name: string, reason: string): never {
  * Decodes what a store has under `name`. The replica wrote that itself, so what does not decode was altered.
  * @throws {@link StoreError} `STORE_CORRUPT`
  */
-export function decodeOwn<T>(codec: Codec<T>, name: string, stored: Uint8Array): T {
+export function decodeFromStore<T>(codec: Codec<T>, name: string, stored: Uint8Array): T {
   try {
     return decode(codec, stored);
   } catch (error) {

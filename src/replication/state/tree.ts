@@ -6,31 +6,31 @@ import {
   encodeNode,
   encodeStored,
   FANOUT,
-  type Inner,
-  type Item,
+  type InnerNode,
   LEAF_ITEMS,
-  type Leaf,
-  type Link,
+  type LeafNode,
+  type NodeLink,
   nibble,
   nodeDigest,
   pathOf,
+  type StateItem,
 } from './node.js';
 import type { OperationStore } from './store.js';
 import { storeCorrupt } from './store-error.js';
 
 /** A stored tree: the digest of its top, and the index of the entry that wrote it. */
-export interface Root {
+export interface TreeRoot {
   readonly digest: Uint8Array;
   readonly index: number;
 }
 
 /** Nodes that stay in memory after they were read or written, about; then all are forgotten and read again. */
-const KEPT_NODES = 1 << 16;
+const MAX_CACHED_NODES = 1 << 16;
 
 /** Paths of keys that stay in memory, at most. */
-const KEPT_PATHS = 1 << 12;
+const MAX_CACHED_PATHS = 1 << 12;
 
-const emptyLink = (): Link => ({ digest: null, index: -1, node: { type: 'leaf', items: [] } });
+const emptyLink = (): NodeLink => ({ digest: null, index: -1, node: { type: 'leaf', items: [] } });
 
 /**
  * The replicated state: keys with values, as a Merkle tree that depends on nothing but them. Whoever knows its root can check any part
@@ -40,16 +40,16 @@ const emptyLink = (): Link => ({ digest: null, index: -1, node: { type: 'leaf', 
  * checkpoints can be read for as long as their nodes are kept.
  */
 export class StateTree {
-  #top: Link;
+  #top: NodeLink;
   /** The top as it is stored. */
-  #stored: Link | null;
+  #stored: NodeLink | null;
   #loaded = 0;
   readonly #paths = new Map<string, Uint8Array>();
 
   /** @param root as {@link StateTree.write} gave it; null for the empty state */
   constructor(
     private readonly store: OperationStore,
-    root: Root | null,
+    root: TreeRoot | null,
   ) {
     this.#stored = root && { ...root, node: null };
     this.#top = this.#stored ?? emptyLink();
@@ -58,13 +58,13 @@ export class StateTree {
   /** The value of a key, null for none. */
   get(key: string): Uint8Array | null {
     const path = this.#pathOf(key);
-    let link: Link | null = this.#top;
-    for (let depth = 0, place = ''; link; depth++) {
-      const node = this.read(link, place);
+    let link: NodeLink | null = this.#top;
+    for (let depth = 0, position = ''; link; depth++) {
+      const node = this.read(link, position);
       if (node.type === 'leaf') return node.items.find((item) => item.key === key)?.value ?? null;
       const next = nibble(path, depth);
       link = node.children[next]!;
-      place += next.toString(16);
+      position += next.toString(16);
     }
     return null;
   }
@@ -78,12 +78,12 @@ export class StateTree {
    * Adds what has changed since the last time to `changes`, to be stored under `index`.
    * @returns the root, and the names of nodes that states from `index` on do not need any more
    */
-  write(index: number, changes: Map<string, Uint8Array | null>): { root: Root; replaced: string[] } {
+  write(index: number, changes: Map<string, Uint8Array | null>): { root: TreeRoot; replaced: string[] } {
     const replaced: string[] = [];
-    if (this.#stored) this.#replaced(this.#stored, this.#top, '', replaced);
+    if (this.#stored) this.#collectReplaced(this.#stored, this.#top, '', replaced);
     this.#write(this.#top, '', index, changes);
     const root = { digest: this.#top.digest!, index: this.#top.index };
-    if (this.#loaded > KEPT_NODES) {
+    if (this.#loaded > MAX_CACHED_NODES) {
       this.#loaded = 0;
       this.#top = { ...root, node: null };
     }
@@ -92,7 +92,7 @@ export class StateTree {
   }
 
   /** The top, to go down from. */
-  get top(): Link {
+  get top(): NodeLink {
     return this.#top;
   }
 
@@ -100,9 +100,9 @@ export class StateTree {
    * The node of a link, which is below `place`, the path to it as hexadecimal digits.
    * @throws `STORE_CORRUPT` when the store has something else there than was written
    */
-  read(link: Link, place: string): Leaf | Inner {
+  read(link: NodeLink, position: string): LeafNode | InnerNode {
     if (link.node) return link.node;
-    const name = nodeName(link.index, place);
+    const name = nodeName(link.index, position);
     const stored = this.store.get(name) ?? storeCorrupt(name, 'missing');
     try {
       const { encoded, node } = decodeStored(stored);
@@ -117,104 +117,114 @@ export class StateTree {
   }
 
   /** The names of all stored nodes from a link down. */
-  namesBelow(link: Link, place: string, names: string[]): void {
+  collectNames(link: NodeLink, position: string, names: string[]): void {
     if (link.index < 0) return;
-    names.push(nodeName(link.index, place));
-    const node = this.read(link, place);
+    names.push(nodeName(link.index, position));
+    const node = this.read(link, position);
     if (node.type === 'leaf') return;
     for (const [i, child] of node.children.entries())
-      if (child) this.namesBelow(child, place + i.toString(16), names);
+      if (child) this.collectNames(child, position + i.toString(16), names);
   }
 
   /** The same keys come again and again: those of accounts, and those under which the log keeps what it has done. */
   #pathOf(key: string): Uint8Array {
     const known = this.#paths.get(key);
     if (known) return known;
-    if (this.#paths.size >= KEPT_PATHS) this.#paths.clear();
+    if (this.#paths.size >= MAX_CACHED_PATHS) this.#paths.clear();
     const path = pathOf(key);
     this.#paths.set(key, path);
     return path;
   }
 
   /** The link in place of `link` once the key has this value; null when nothing is left below. */
-  #put(link: Link, place: string, path: Uint8Array, key: string, value: Uint8Array | null): Link | null {
-    const node = this.read(link, place);
+  #put(
+    link: NodeLink,
+    position: string,
+    path: Uint8Array,
+    key: string,
+    value: Uint8Array | null,
+  ): NodeLink | null {
+    const node = this.read(link, position);
     if (node.type === 'leaf') {
       const items = withItem(node.items, key, value);
       if (items === node.items) return link;
-      return items.length === 0 ? null : this.#made(items, place.length);
+      return items.length === 0 ? null : this.#buildSubtree(items, position.length);
     }
-    const at = nibble(path, place.length);
+    const at = nibble(path, position.length);
     const before = node.children[at]!;
     const after = before
-      ? this.#put(before, place + at.toString(16), path, key, value)
-      : value && this.#made([{ key, value }], place.length + 1);
+      ? this.#put(before, position + at.toString(16), path, key, value)
+      : value && this.#buildSubtree([{ key, value }], position.length + 1);
     if (after === before) return link;
     const children = node.children.with(at, after);
     const count =
-      node.count + this.#count(after, place + at.toString(16)) - this.#count(before, place + at.toString(16));
+      node.count +
+      this.#count(after, position + at.toString(16)) -
+      this.#count(before, position + at.toString(16));
     if (count > LEAF_ITEMS) return this.#link({ type: 'inner', count, children });
-    const items = children.flatMap((child, i) => (child ? this.#items(child, place + i.toString(16)) : []));
-    return this.#made(items.sort(byKey), place.length);
+    const items = children.flatMap((child, i) =>
+      child ? this.#items(child, position + i.toString(16)) : [],
+    );
+    return this.#buildSubtree(items.sort(byKey), position.length);
   }
 
   /** The node that has these items at this depth. */
-  #made(items: readonly Item[], depth: number): Link {
+  #buildSubtree(items: readonly StateItem[], depth: number): NodeLink {
     if (items.length <= LEAF_ITEMS) return this.#link({ type: 'leaf', items });
-    const parts = Array.from({ length: FANOUT }, (): Item[] => []);
+    const parts = Array.from({ length: FANOUT }, (): StateItem[] => []);
     for (const item of items) parts[nibble(this.#pathOf(item.key), depth)]!.push(item);
-    const children = parts.map((part) => (part.length > 0 ? this.#made(part, depth + 1) : null));
+    const children = parts.map((part) => (part.length > 0 ? this.#buildSubtree(part, depth + 1) : null));
     return this.#link({ type: 'inner', count: items.length, children });
   }
 
-  #link(node: Leaf | Inner): Link {
+  #link(node: LeafNode | InnerNode): NodeLink {
     this.#loaded++;
     return { digest: null, index: -1, node };
   }
 
-  #count(link: Link | null, place: string): number {
+  #count(link: NodeLink | null, position: string): number {
     if (!link) return 0;
-    const node = this.read(link, place);
+    const node = this.read(link, position);
     return node.type === 'leaf' ? node.items.length : node.count;
   }
 
-  #items(link: Link, place: string): readonly Item[] {
-    const node = this.read(link, place);
+  #items(link: NodeLink, position: string): readonly StateItem[] {
+    const node = this.read(link, position);
     if (node.type === 'leaf') return node.items;
-    return node.children.flatMap((child, i) => (child ? this.#items(child, place + i.toString(16)) : []));
+    return node.children.flatMap((child, i) => (child ? this.#items(child, position + i.toString(16)) : []));
   }
 
-  #write(link: Link, place: string, index: number, changes: Map<string, Uint8Array | null>): void {
+  #write(link: NodeLink, position: string, index: number, changes: Map<string, Uint8Array | null>): void {
     if (link.digest) return;
     const node = link.node!;
     if (node.type === 'inner')
       for (const [i, child] of node.children.entries())
-        if (child) this.#write(child, place + i.toString(16), index, changes);
+        if (child) this.#write(child, position + i.toString(16), index, changes);
     const encoded = encodeNode(node);
     link.digest = nodeDigest(encoded);
     link.index = index;
-    changes.set(nodeName(index, place), encodeStored(node, encoded));
+    changes.set(nodeName(index, position), encodeStored(node, encoded));
   }
 
   /** Names of stored nodes below `before` that are not below `after`, which stands in its place. */
-  #replaced(before: Link, after: Link | null, place: string, names: string[]): void {
+  #collectReplaced(before: NodeLink, after: NodeLink | null, position: string, names: string[]): void {
     if (before === after) return;
-    const node = this.read(before, place);
-    names.push(nodeName(before.index, place));
+    const node = this.read(before, position);
+    names.push(nodeName(before.index, position));
     if (node.type === 'leaf') return;
     const now = after?.node?.type === 'inner' ? after.node.children : null;
     for (const [i, child] of node.children.entries())
-      if (child) this.#replaced(child, now?.[i] ?? null, place + i.toString(16), names);
+      if (child) this.#collectReplaced(child, now?.[i] ?? null, position + i.toString(16), names);
   }
 }
 
-const byKey = (a: Item, b: Item): number => (a.key < b.key ? -1 : 1);
+const byKey = (a: StateItem, b: StateItem): number => (a.key < b.key ? -1 : 1);
 
 /** The items with one of them set or removed; the same list when that changes nothing. */
-function withItem(items: readonly Item[], key: string, value: Uint8Array | null): readonly Item[] {
+function withItem(items: readonly StateItem[], key: string, value: Uint8Array | null): readonly StateItem[] {
   const at = items.findIndex((item) => item.key >= key);
-  const place = at < 0 ? items.length : at;
-  const found = items[place]?.key === key ? items[place] : undefined;
+  const position = at < 0 ? items.length : at;
+  const found = items[position]?.key === key ? items[position] : undefined;
   if (found ? value !== null && equalBytes(found.value, value) : value === null) return items;
-  return items.toSpliced(place, found ? 1 : 0, ...(value === null ? [] : [{ key, value }]));
+  return items.toSpliced(position, found ? 1 : 0, ...(value === null ? [] : [{ key, value }]));
 }

@@ -19,7 +19,7 @@ export function auditFacts(manifest: Manifest, audit: VerifiedAudit) {
     engine: audit.engine,
     exporter: manifest.banks[audit.bank]!.id,
     certified: audit.certified,
-    whole: audit.whole,
+    whole: audit.complete,
     checkpoint: audit.checkpoint.index,
     root: toHex(audit.checkpoint.root),
     previous: toHex(audit.previous),

@@ -10,7 +10,7 @@ import { label } from './summary.js';
 export function termsFacts(
   { size, faults }: Manifest,
   terms: DecisionTerms,
-  { liars, absent, byzantineSafe }: DecisionGuarantee,
+  { maxByzantine: liars, maxAbsent: absent, byzantineSafe }: DecisionGuarantee,
 ): [string, string][] {
   const facts: [string, string][] = [
     ['Decision', terms.id],
@@ -46,7 +46,7 @@ export function verifiedDecisionLines(
   for (const [i, { bank, reason }] of signers.entries())
     facts.push([i === 0 ? 'Signed by' : '', reason ? `${bank}: ${reason}` : bank]);
   facts.push(['Evidence', faulty.map((bank) => `${bank} changed its vote`).join('; ') || 'none']);
-  if (decision.rehearsal) facts.push(REHEARSAL_FACT);
+  if (decision.dryRun) facts.push(REHEARSAL_FACT);
   const told = outcome
     ? `the certificate is valid: ${outcome} in attempt ${decision.attempt}`
     : 'the evidence is valid; no outcome is certified';

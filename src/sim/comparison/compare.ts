@@ -3,14 +3,14 @@ import { memoisedSuite } from '../../protocol/local/memoised-suite.js';
 import { expectKnownOptions, integerOption, optionError } from '../../protocol/local/option-error.js';
 import { defaultSuite } from '../../protocol/signing/default-suite.js';
 import { BATCH_SIZE } from '../../replication/operations/operation.js';
-import { ENGINE_NAMES } from '../../replication/setup/setup.js';
+import { ENGINE_NAMES } from '../../replication/setup.js';
 import type { Report } from '../../report/model/report.js';
 import { simulate } from '../run/simulate.js';
 import { EngineRuns, LATENCY_MS, UPLINK_BYTES_PER_MS } from './engine-run.js';
 import { FAULTS } from './faults.js';
 import type { Comparison, ComparisonRow, OperationsRow } from './rows.js';
 import { engineTextbook, reconciliationTextbook } from './textbook.js';
-import { forEachClient, rehearsedBanks } from './workload.js';
+import { dryRunConsortium, spreadOverClients } from './workload.js';
 
 /** Options of {@link compare}. */
 export interface CompareOptions {
@@ -29,7 +29,7 @@ export interface CompareOptions {
 }
 
 /** Those that naive broadcast can be run under too; f banks have them. */
-const BOOK_FAULTS = ['none', 'silent', 'falsify'];
+const RECONCILIATION_FAULTS = ['none', 'silent', 'falsify'];
 
 /**
  * Runs every protocol in the simulator, with real signatures and an oracle watching. The same options give the same figures.
@@ -59,24 +59,24 @@ export async function compare(options: CompareOptions = {}): Promise<Comparison>
     uplinkBytesPerMs: UPLINK_BYTES_PER_MS,
   };
   // One batch has no two orders, and no second bank to pass over: a liar would have nothing to do, and Raft would seem to bear it.
-  const shared = forEachClient(parameters);
+  const shared = spreadOverClients(parameters);
   const [reconciliation, operations]: [ComparisonRow[], OperationsRow[]] = [[], []];
   for (const banks of sizes) {
     const among = (faults: readonly string[]) => (banks <= parameters.faultsUpTo ? faults : ['none']);
     const suite = memoisedSuite(defaultSuite(await loadBls()));
-    const consortium = rehearsedBanks(banks, suite);
+    const consortium = dryRunConsortium(banks, suite);
     for (const name of ENGINE_NAMES) {
       const runs = new EngineRuns(name, consortium, suite, parameters);
-      const underLies = shared === parameters ? runs : new EngineRuns(name, consortium, suite, shared);
+      const byzantineRuns = shared === parameters ? runs : new EngineRuns(name, consortium, suite, shared);
       for (const fault of among(Object.keys(FAULTS))) {
         onProgress?.(`${banks} banks, ${name}, fault: ${fault}`);
-        const row = (FAULTS[fault]!.lie ? underLies : runs).run(fault);
+        const row = (FAULTS[fault]!.adversary ? byzantineRuns : runs).run(fault);
         operations.push({ ...row, textbook: fault === 'none' ? engineTextbook(row) : {} });
       }
     }
     if (parameters.records === 0) continue;
     for (const protocol of ['concordat', 'naive'] as const)
-      for (const fault of among(BOOK_FAULTS)) {
+      for (const fault of among(RECONCILIATION_FAULTS)) {
         onProgress?.(`${banks} banks, ${protocol}, fault: ${fault}`);
         const adversaries = fault === 'none' ? [] : [fault];
         // Naive broadcast hides nothing, so it has no secret sums to set those of statistics against.

@@ -3,14 +3,14 @@ import { Random } from '../../protocol/local/random.js';
 import { trafficBetween, type Volume } from '../../protocol/local/traffic.js';
 import type { Suite } from '../../protocol/signing/suite.js';
 import { CHECKPOINT_INTERVAL } from '../../replication/operations/executor.js';
-import { type EngineName, type ReplicaSetup, replicaSetup } from '../../replication/setup/setup.js';
+import { type EngineName, type ReplicaSetup, replicaSetup } from '../../replication/setup.js';
 import type { Partition } from '../network/network.js';
 import { networkPreset } from '../network/presets.js';
 import type { TraceEvent } from '../network/trace.js';
 import { type SimNode, World } from '../network/world.js';
-import { ConductWatch } from '../replication/conduct-watch.js';
-import { FaultyNode } from '../replication/faulty-node.js';
-import { ReplicationOracle } from '../replication/oracle.js';
+import { ByzantineReplica } from '../replication/byzantine-replica.js';
+import { ReplicationChecker } from '../replication/checker.js';
+import { EngineChecker } from '../replication/engine-checker.js';
 import { ReplicaNode, type ReplicaNodeOptions } from '../replication/replica-node.js';
 import { drawReplicationScenario } from '../replication/scenario.js';
 import { FAULTS } from './faults.js';
@@ -24,24 +24,24 @@ export const UPLINK_BYTES_PER_MS = 12_500;
 /** By then a leader is there. What it took is not counted. */
 export const BEGIN_MS = 15_000;
 /** A run is given up when nobody was answered for so long. */
-export const PATIENCE_MS = 120_000;
+export const GIVE_UP_MS = 120_000;
 /** After the last answer: for the last replicas to execute, and for the last checkpoint. */
 const TAIL_MS = 8 * LATENCY_MS;
 const maxEvents = Number.MAX_SAFE_INTEGER;
 
 /** Who looks on at a run. Nodes after the replicas are clients. */
-export interface Onlooker {
+export interface EngineRunObserver {
   readonly onTrace: (event: TraceEvent) => void;
   /** An honest replica has committed an entry, in the event last told of. */
   readonly onCommit: (replica: number, index: number, payload: Uint8Array) => void;
 }
 
 /** The oracle, which also weighs what is ordered. */
-class Scales extends ReplicationOracle {
+class MeasuringChecker extends ReplicationChecker {
   entries = 0;
   bytes = 0;
 
-  constructor(private readonly onlooker?: Onlooker) {
+  constructor(private readonly observer?: EngineRunObserver) {
     super();
   }
 
@@ -50,7 +50,7 @@ class Scales extends ReplicationOracle {
       this.entries++;
       this.bytes += payload.length;
     }
-    this.onlooker?.onCommit(replica, index, payload);
+    this.observer?.onCommit(replica, index, payload);
     super.committed(replica, index, payload);
   }
 }
@@ -59,7 +59,7 @@ class Scales extends ReplicationOracle {
 export class EngineRuns {
   readonly #setups: readonly ReplicaSetup[];
   /** How things stand when the workload begins, which is the same in every run. */
-  readonly #first: { readonly leader: number; readonly view: number; readonly liars: number };
+  readonly #initial: { readonly leader: number; readonly view: number; readonly maxByzantine: number };
 
   constructor(
     private readonly name: EngineName,
@@ -69,47 +69,50 @@ export class EngineRuns {
   ) {
     this.#setups = secrets.map((own, index) => replicaSetup(name, { manifest, suite, index, secrets: own }));
     const nodes = this.#setups.map(({ index }) => this.#node(index, {}));
-    begun(nodes, []);
-    const { status, liars } = nodes[0]!.replica;
-    this.#first = { leader: status.leader ?? 0, view: status.view, liars };
+    startWorld(nodes, []);
+    const { status, maxByzantine } = nodes[0]!.replica;
+    this.#initial = { leader: status.leader ?? 0, view: status.view, maxByzantine };
   }
 
   /** Who leads when the workload begins. */
   get leader(): number {
-    return this.#first.leader;
+    return this.#initial.leader;
   }
 
   /** Runs the workload under one of {@link FAULTS}. The first batch goes alone, the others when it is answered. */
-  run(fault: string, onlooker?: Onlooker): Omit<OperationsRow, 'textbook'> {
-    const { down, cutOffMs, lie } = FAULTS[fault]!;
-    const { leader, view, liars } = this.#first;
+  run(fault: string, observer?: EngineRunObserver): Omit<OperationsRow, 'textbook'> {
+    const { down, cutOffMs, adversary } = FAULTS[fault]!;
+    const { leader, view, maxByzantine } = this.#initial;
     const replicas = this.#setups.length;
     const followers = [...this.#setups.keys()].filter((index) => index !== leader);
-    const oracle = new Scales(onlooker);
-    const faulty = lie ? [{ replica: leader, adversaries: [fault] }] : [];
-    const scenario = drawReplicationScenario(1, { replicas, clients: CLIENTS, faulty });
+    const checker = new MeasuringChecker(observer);
+    const byzantine = adversary ? [{ replica: leader, adversaries: [fault] }] : [];
+    const scenario = drawReplicationScenario(1, { replicas, clients: CLIENTS, byzantine });
     const { engine, authenticator } = this.#setups[leader]!;
-    const watch = new ConductWatch(
+    const engineChecker = new EngineChecker(
       scenario,
-      { create: () => engine, liars: () => liars },
+      { create: () => engine, maxByzantine: () => maxByzantine },
       authenticator,
-      oracle.violations,
+      checker.violations,
     );
     const honest = new Map(
-      (lie ? followers : [leader, ...followers]).map((i) => [i, this.#node(i, { oracle, watch })]),
+      (adversary ? followers : [leader, ...followers]).map((i) => [
+        i,
+        this.#node(i, { checker, engineChecker }),
+      ]),
     );
-    const plot = {
+    const context = {
       scenario,
       index: leader,
       keys: new Map([[leader, authenticator]]),
       random: new Random(1),
       now: () => world.now,
     };
-    const liar =
-      lie &&
-      new FaultyNode({
+    const byzantineLeader =
+      adversary &&
+      new ByzantineReplica({
         index: leader,
-        conducts: new Map([[fault, lie(plot)]]),
+        behaviors: new Map([[fault, adversary(context)]]),
         engine,
         core: (misled) => this.#node(leader, { engine: misled }),
         twins: new Set(),
@@ -117,11 +120,14 @@ export class EngineRuns {
       });
     const clients = this.#setups
       .slice(0, CLIENTS)
-      .map((setup) => new LoadNode({ ...setup, bank: setup.index, liars }, leader, this.workload, oracle));
-    const world: World = begun(
-      [...this.#setups.map(({ index }) => honest.get(index) ?? liar!), ...clients],
+      .map(
+        (setup) =>
+          new LoadNode({ ...setup, bank: setup.index, maxByzantine }, leader, this.workload, checker),
+      );
+    const world: World = startWorld(
+      [...this.#setups.map(({ index }) => honest.get(index) ?? byzantineLeader!), ...clients],
       cutOffMs ? [{ fromMs: BEGIN_MS, untilMs: BEGIN_MS + cutOffMs, groups: [[leader], followers] }] : [],
-      onlooker,
+      observer,
     );
     for (const index of down?.(leader, followers) ?? []) world.stop(index);
     const before = world.traffic;
@@ -131,35 +137,35 @@ export class EngineRuns {
       [...sent.slice(replicas), ...received.slice(replicas)].reduce((sum, volume) => sum + volume[figure], 0);
 
     if (answered < this.workload.operations)
-      oracle.violations.push(
+      checker.violations.push(
         `termination: ${answered} of ${this.workload.operations} operations were answered`,
       );
     for (const [index, { executor }] of honest)
-      if (executor.applied === oracle.last) oracle.state(index, executor);
-    const kinds = oracle.violations.map((violation) => violation.split(':')[0]);
+      if (executor.applied === checker.last) checker.state(index, executor);
+    const kinds = checker.violations.map((violation) => violation.split(':')[0]);
     const most = (figure: (node: ReplicaNode) => number): number =>
       Math.max(...[...honest.values()].map(figure));
     return {
       protocol: this.name,
       banks: replicas,
-      faults: liars > 0 ? liars : Math.floor((replicas - 1) / 2),
+      faults: maxByzantine > 0 ? maxByzantine : Math.floor((replicas - 1) / 2),
       fault,
       messages: total.messages - ofClients('messages'),
       bytes: total.bytes - ofClients('bytes'),
       delays: Math.floor(firstMs / LATENCY_MS),
-      certificateBytes: liars > 0 ? most(({ executor }) => executor.stable?.proof.length ?? 0) : 0,
+      certificateBytes: maxByzantine > 0 ? most(({ executor }) => executor.stable?.proof.length ?? 0) : 0,
       agreement: !['order', 'checkpoint', 'state'].some((kind) => kinds.includes(kind)),
-      violations: oracle.violations.filter((_, i) => kinds.indexOf(kinds[i]) === i),
-      promised: !lie || liars > 0,
+      violations: checker.violations.filter((_, i) => kinds.indexOf(kinds[i]) === i),
+      promised: !adversary || maxByzantine > 0,
       answered,
       durationMs,
       throughput: Math.round((1000 * answered) / durationMs),
-      entries: oracle.entries,
-      payloadBytes: oracle.bytes,
+      entries: checker.entries,
+      payloadBytes: checker.bytes,
       clientMessages: ofClients('messages'),
       clientBytes: ofClients('bytes'),
       viewChanges: most(({ replica }) => replica.status.view) - view,
-      proven: watch.proven.size,
+      proven: engineChecker.proven.size,
     };
   }
 
@@ -168,7 +174,7 @@ export class EngineRuns {
     const nextAnswer = (): boolean => {
       const known = answered();
       return (
-        world.run({ until: () => answered() > known, maxTimeMs: world.now + PATIENCE_MS, maxEvents }) ===
+        world.run({ until: () => answered() > known, maxTimeMs: world.now + GIVE_UP_MS, maxEvents }) ===
         'done'
       );
     };
@@ -188,7 +194,7 @@ export class EngineRuns {
     return new ReplicaNode({
       ...this.#setups[index]!,
       random: () => chance.next(),
-      oracle: null,
+      checker: null,
       interval: Math.min(CHECKPOINT_INTERVAL, this.workload.operations),
       delay: 0,
       taskMs: 0,
@@ -200,7 +206,11 @@ export class EngineRuns {
 }
 
 /** A world at the moment at which the workload begins. */
-function begun(nodes: readonly SimNode[], partitions: readonly Partition[], onlooker?: Onlooker): World {
+function startWorld(
+  nodes: readonly SimNode[],
+  partitions: readonly Partition[],
+  observer?: EngineRunObserver,
+): World {
   const network = {
     ...networkPreset('synchronous', { banks: nodes.length, latencyMs: LATENCY_MS }),
     latencyMs: { min: LATENCY_MS, max: LATENCY_MS },
@@ -213,7 +223,7 @@ function begun(nodes: readonly SimNode[], partitions: readonly Partition[], onlo
     network,
     random: new Random(1),
     label: () => 'message',
-    ...(onlooker && { onTrace: onlooker.onTrace }),
+    ...(observer && { onTrace: observer.onTrace }),
   });
   // The clock of a world in which nothing happens stands still.
   world.after(BEGIN_MS, () => {});

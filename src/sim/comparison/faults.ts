@@ -1,9 +1,9 @@
 import { maxFaults } from '../../protocol/config/quorum.js';
-import { type Adversary, engineBytes } from '../replication/adversary.js';
-import { NEUTRAL_ADVERSARIES } from '../replication/neutral-adversaries.js';
+import { engineBytes, type ReplicaAdversary } from '../replication/adversary.js';
+import { GENERIC_ADVERSARIES } from '../replication/neutral-adversaries.js';
 
 /** What goes wrong from the moment at which the first batch is submitted. */
-export interface Fault {
+export interface ComparisonFault {
   /** For people. */
   readonly description: string;
   /** Who crashes and stays down. */
@@ -11,17 +11,17 @@ export interface Fault {
   /** Milliseconds for which the leader reaches no other replica. */
   readonly cutOffMs?: number;
   /** How the leader lies. */
-  readonly lie?: Adversary;
+  readonly adversary?: ReplicaAdversary;
 }
 
 /** Runs twice under one key. Each twin serves one client and half of the others, and counts the votes of all. */
-const equivocation: Adversary = ({ scenario: { replicas }, index }) => ({
+const equivocation: ReplicaAdversary = ({ scenario: { replicas }, index }) => ({
   twin: (node) => ((node >= replicas ? node - replicas : node > index ? node - 1 : node) % 2) as 0 | 1,
-  overhears: (from, bytes) => from < replicas && engineBytes(bytes) !== null,
+  bothTwinsReceive: (from, bytes) => from < replicas && engineBytes(bytes) !== null,
 });
 
 /** The faults that engines are compared under. None knows anything of an engine, so all get the same. */
-export const FAULTS: Readonly<Record<string, Fault>> = {
+export const FAULTS: Readonly<Record<string, ComparisonFault>> = {
   none: { description: 'nothing goes wrong' },
   'followers-down': {
     description: '⌊(n − 1)/3⌋ banks that do not lead crash',
@@ -29,14 +29,17 @@ export const FAULTS: Readonly<Record<string, Fault>> = {
   },
   'leader-down': { description: 'the leader crashes', down: (leader) => [leader] },
   partition: { description: 'the leader is cut off from the other banks for 20 s', cutOffMs: 20_000 },
-  equivocation: { description: 'the leader tells two halves of the banks two orders', lie: equivocation },
-  censorship: { description: 'the leader passes over one bank', lie: NEUTRAL_ADVERSARIES.censor! },
+  equivocation: {
+    description: 'the leader tells two halves of the banks two orders',
+    adversary: equivocation,
+  },
+  censorship: { description: 'the leader passes over one bank', adversary: GENERIC_ADVERSARIES.censor! },
   forgery: {
     description: 'the leader proposes an operation in the name of another bank',
-    lie: NEUTRAL_ADVERSARIES.impostor!,
+    adversary: GENERIC_ADVERSARIES.impostor!,
   },
   'false-replies': {
     description: 'the leader tells clients that nothing was done',
-    lie: NEUTRAL_ADVERSARIES['false-replies']!,
+    adversary: GENERIC_ADVERSARIES['false-replies']!,
   },
 };

@@ -8,8 +8,8 @@ import { encodeReply } from '../../replication/log/messages.js';
 import type { Operation } from '../../replication/operations/operation.js';
 import { PAYMENTS } from '../datasets/generate.js';
 import type { NodeEffects, SimNode } from '../network/world.js';
-import { payment, tally } from '../replication/ledger.js';
-import type { ReplicationOracle } from '../replication/oracle.js';
+import type { ReplicationChecker } from '../replication/checker.js';
+import { payment, tally } from '../replication/payments.js';
 
 const ACCOUNTS = 100;
 
@@ -23,7 +23,7 @@ export function paymentsOf(batch: number, size: number): Operation[] {
 }
 
 /** So many banks with keys that everybody can derive, and the most faults that they bear. */
-export function rehearsedBanks(banks: number, suite: Suite): Consortium {
+export function dryRunConsortium(banks: number, suite: Suite): Consortium {
   const ids = Array.from({ length: banks }, (_, i) => `bank-${i + 1}`);
   return createConsortium({
     name: 'Comparison',
@@ -46,14 +46,14 @@ export interface Workload {
 export const CLIENTS = 2;
 
 /** The workload itself where every client gets a batch of it; else divided among them, and one operation for each at least. */
-export function forEachClient(workload: Workload): Workload {
+export function spreadOverClients(workload: Workload): Workload {
   if (workload.operations > (CLIENTS - 1) * workload.batch) return workload;
   const operations = Math.max(CLIENTS, workload.operations);
   return { operations, batch: Math.floor(operations / CLIENTS) };
 }
 
 /** Batches that each has under way. */
-const UNDER_WAY = 16;
+const MAX_IN_FLIGHT = 16;
 
 /** The client of a bank, which submits its share of a workload as fast as it is answered. */
 export class LoadNode implements SimNode {
@@ -64,10 +64,10 @@ export class LoadNode implements SimNode {
   answered = 0;
 
   constructor(
-    private readonly options: Pick<ClientOptions, 'bank' | 'replicas' | 'liars' | 'authenticator'>,
+    private readonly options: Pick<ClientOptions, 'bank' | 'replicas' | 'maxByzantine' | 'authenticator'>,
     leader: number,
     private readonly workload: Workload,
-    private readonly oracle: ReplicationOracle,
+    private readonly checker: ReplicationChecker,
   ) {
     this.#client = new Client({ ...options, home: null, log: [], delay: 0 });
     this.#next = options.bank;
@@ -91,7 +91,7 @@ export class LoadNode implements SimNode {
   }
 
   /** From now on it keeps so many batches under way. */
-  open(window = UNDER_WAY): NodeEffects {
+  open(window = MAX_IN_FLIGHT): NodeEffects {
     this.#window = window;
     return this.#after({ persist: [], send: [], timers: [], output: [] });
   }
@@ -105,7 +105,7 @@ export class LoadNode implements SimNode {
     for (const event of step.output) {
       if (event.type !== 'executed') continue;
       this.answered += this.#size(event.ticket);
-      this.oracle.acknowledged(this.options.bank, `batch-${event.ticket}`, event.outcomes);
+      this.checker.acknowledged(this.options.bank, `batch-${event.ticket}`, event.outcomes);
     }
     const steps = [step];
     for (; this.#client.waiting < this.#window && this.#size(this.#next) > 0; this.#next += CLIENTS) {

@@ -8,16 +8,12 @@ import { Random } from '../../protocol/local/random.js';
 import type { Traffic } from '../../protocol/local/traffic.js';
 import { defaultSuite } from '../../protocol/signing/default-suite.js';
 import { DECISION_TIMEOUT_MS } from '../../replication/decisions/decision.js';
-import type {
-  DecisionOptions,
-  DecisionOutcome,
-  DecisionResult,
-} from '../../replication/decisions/decision-host.js';
-import type { DecisionChoice } from '../../replication/decisions/poll.js';
-import { decisionSeat } from '../../replication/decisions/terms.js';
+import { decisionVoter } from '../../replication/decisions/terms.js';
+import type { DecisionOptions, DecisionOutcome, DecisionResult } from '../../replication/decisions/types.js';
+import type { DecisionChoice } from '../../replication/decisions/votes.js';
 import { type NetworkPreset, networkPreset } from '../network/presets.js';
-import { DECISION_ADVERSARIES, type DecisionAdversary } from './liars.js';
-import { Sitting } from './sitting.js';
+import { DECISION_ADVERSARIES, type DecisionAdversary } from './adversaries.js';
+import { DecisionSimulation } from './simulation.js';
 
 /** A bank in a simulated decision. */
 export interface SimulatedVoter {
@@ -79,13 +75,13 @@ export async function simulateDecision(options: SimulateDecisionOptions): Promis
   const { banks, faults = maxFaults(banks.length), network = 'synchronous', seed = 1, ...question } = options;
   if (banks.length > 100) optionError('banks', 'are more than 100');
   expectTolerance(banks.length, faults);
-  const liars = new Map(
+  const byzantine = new Map(
     banks.flatMap(({ adversary }, bank) => (adversary ? [[bank, adversary] as const] : [])),
   );
-  for (const name of liars.values())
+  for (const name of byzantine.values())
     if (!DECISION_ADVERSARIES.includes(name))
       optionError('adversary', `"${name}" is none of ${DECISION_ADVERSARIES.join(', ')}`);
-  if (liars.size === banks.length) optionError('adversary', 'leaves no honest bank');
+  if (byzantine.size === banks.length) optionError('adversary', 'leaves no honest bank');
   const random = new Random(seed);
   // A manifest has a schema, which a decision does not look at.
   const schema = defineSchema({
@@ -103,32 +99,32 @@ export async function simulateDecision(options: SimulateDecisionOptions): Promis
     suite: defaultSuite(await loadBls()),
     random,
   });
-  const sitting = new Sitting({
-    seats: secrets.map((secret) => decisionSeat(manifest, secret.identity)),
+  const simulation = new DecisionSimulation({
+    voters: secrets.map((secret) => decisionVoter(manifest, secret.identity)),
     question,
-    liars,
+    byzantine,
     network: networkPreset(network, { banks: banks.length }),
     random,
   });
   const furthest = (): DecisionResult =>
-    [...sitting.decisions.values()]
+    [...simulation.decisions.values()]
       .map(({ result }) => result)
       .sort((a, b) => Number(!a.certificate) - Number(!b.certificate) || b.attempt - a.attempt)[0]!;
   const attempts: DecisionOutcome[] = [];
-  for (let i = 0; banks.some(({ votes }) => i < votes.length) && !sitting.isFinal; i++) {
-    for (const bank of sitting.decisions.keys()) {
+  for (let i = 0; banks.some(({ votes }) => i < votes.length) && !simulation.isFinal; i++) {
+    for (const bank of simulation.decisions.keys()) {
       const choice = banks[bank]!.votes[i] ?? 'absent';
-      if (choice !== 'absent') sitting.vote(bank, i + 1, choice, banks[bank]!.reasons?.[i]);
+      if (choice !== 'absent') simulation.vote(bank, i + 1, choice, banks[bank]!.reasons?.[i]);
     }
-    sitting.wait(question.timeoutMs ?? DECISION_TIMEOUT_MS);
+    simulation.wait(question.timeoutMs ?? DECISION_TIMEOUT_MS);
     attempts.push(furthest().outcome);
   }
   return {
     manifest,
     result: furthest(),
-    results: banks.map((_, bank) => sitting.decisions.get(bank)?.result ?? null),
+    results: banks.map((_, bank) => simulation.decisions.get(bank)?.result ?? null),
     attempts,
-    violations: [...sitting.oracle.violations],
-    traffic: sitting.world.traffic,
+    violations: [...simulation.checker.violations],
+    traffic: simulation.world.traffic,
   };
 }

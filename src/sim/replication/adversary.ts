@@ -1,7 +1,7 @@
 import type { Random } from '../../protocol/local/random.js';
 import type { Authenticator } from '../../replication/engine/authenticator.js';
 import type { EngineFactory } from '../../replication/engine/engine.js';
-import { fromEngine } from '../../replication/log/messages.js';
+import { frameEngineMessage } from '../../replication/log/messages.js';
 import type { ReplicationScenario } from './scenario.js';
 
 /** An engine in a campaign: see `ENGINES`. */
@@ -9,11 +9,11 @@ export interface CampaignEngine {
   /** The engine of one replica; its authenticator signs for that replica alone. */
   create(scenario: ReplicationScenario, replica: number, authenticator: Authenticator): EngineFactory;
   /** How many of so many replicas may lie: see `Engine.liars`. */
-  liars(replicas: number): number;
+  maxByzantine(replicas: number): number;
   /** The view in which it begins to order: a later one counts as a view change. 0 by default. */
   readonly firstView?: number;
   /** Those that speak its protocol, by name. The neutral ones are there for every engine. */
-  readonly adversaries?: Readonly<Record<string, Adversary>>;
+  readonly adversaries?: Readonly<Record<string, ReplicaAdversary>>;
   /** What an honest replica binds itself to by sending this message of its engine. */
   votes?(message: Uint8Array, replica: number, scenario: ReplicationScenario): readonly CastVote[];
   /** Whom the proof of a `proven` output convicts before somebody who has nothing but the keys; null for nobody. */
@@ -37,7 +37,7 @@ export interface CastVote {
 }
 
 /** A message that a replica is about to send; `to` is a client from the number of replicas on. */
-export interface Letter {
+export interface OutboundMessage {
   readonly to: number;
   readonly bytes: Uint8Array;
   /** Milliseconds for which it is held back. */
@@ -45,7 +45,7 @@ export interface Letter {
 }
 
 /** What a faulty replica knows and has. */
-export interface Plot {
+export interface ReplicaAdversaryContext {
   readonly scenario: ReplicationScenario;
   /** Its own index. */
   readonly index: number;
@@ -58,11 +58,11 @@ export interface Plot {
 }
 
 /** How a faulty replica differs from the honest one that runs inside it. It goes on after the network has healed. */
-export interface Conduct {
+export interface ReplicaBehavior {
   /** What it sends in the place of a message: perhaps nothing, or the very letter. */
-  send?(letter: Letter): readonly Letter[];
+  send?(outbound: OutboundMessage): readonly OutboundMessage[];
   /** What it sends, beside what its core does, on a message of a replica or client. */
-  hear?(from: number, bytes: Uint8Array): readonly Letter[];
+  onMessage?(from: number, bytes: Uint8Array): readonly OutboundMessage[];
   /** Whether its core is kept from a message. */
   ignores?(from: number, bytes: Uint8Array): boolean;
   /** What its engine proposes in the place of a payload; null for nothing. */
@@ -70,23 +70,23 @@ export interface Conduct {
   /** When given it runs twice under one key: which of the two has to do with this node now. */
   twin?(node: number): 0 | 1;
   /** Whether the other twin hears this message too. */
-  overhears?(from: number, bytes: Uint8Array): boolean;
+  bothTwinsReceive?(from: number, bytes: Uint8Array): boolean;
 }
 
 /** A way to be faulty. */
-export type Adversary = (plot: Plot) => Conduct;
+export type ReplicaAdversary = (context: ReplicaAdversaryContext) => ReplicaBehavior;
 
 /** What the engine says in a message between replicas; null when it is one of the log. */
 export const engineBytes = (bytes: Uint8Array): Uint8Array | null => (bytes[0] === 0 ? bytes.slice(1) : null);
 
-/** A {@link Conduct.send} that replaces messages of the engine and leaves all others; `change` returns null to leave one, too. */
-export function rewriting(
-  { scenario }: Plot,
+/** A {@link ReplicaBehavior.send} that replaces messages of the engine and leaves all others; `change` returns null to leave one, too. */
+export function rewriteEngineMessages(
+  { scenario }: ReplicaAdversaryContext,
   change: (message: Uint8Array, to: number) => readonly Uint8Array[] | null,
-): (letter: Letter) => readonly Letter[] {
-  return (letter) => {
-    const message = letter.to < scenario.replicas ? engineBytes(letter.bytes) : null;
-    const changed = message && change(message, letter.to);
-    return changed ? changed.map((bytes) => ({ ...letter, bytes: fromEngine(bytes) })) : [letter];
+): (outbound: OutboundMessage) => readonly OutboundMessage[] {
+  return (outbound) => {
+    const message = outbound.to < scenario.replicas ? engineBytes(outbound.bytes) : null;
+    const changed = message && change(message, outbound.to);
+    return changed ? changed.map((bytes) => ({ ...outbound, bytes: frameEngineMessage(bytes) })) : [outbound];
   };
 }

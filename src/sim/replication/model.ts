@@ -1,12 +1,12 @@
 import type { SignedBatch } from '../../replication/operations/operation.js';
-import type { Outcome } from '../../replication/operations/outcome.js';
-import { OPENING, readPayment, readTally } from './ledger.js';
+import type { OperationOutcome } from '../../replication/operations/outcome.js';
+import { OPENING_BALANCE, readPayment, readTally } from './payments.js';
 
 /**
  * What the ledger must be after an order of batches, by code of its own: it shares nothing with the executor, and remembers every
  * batch for ever.
  */
-export class LedgerModel {
+export class PaymentModel {
   #accounts = new Map<string, number>();
   #tallies = new Map<string, number>();
   /** What became of each batch, as text. */
@@ -17,7 +17,7 @@ export class LedgerModel {
   readonly #named = new Set<string>();
 
   /** Takes the batches of the next entry. Returns what became of each, as {@link outcomesText} writes it. */
-  take(batches: readonly SignedBatch[]): readonly string[] {
+  apply(batches: readonly SignedBatch[]): readonly string[] {
     return batches.map(({ batch }) => {
       const id = `${batch.bank}/${batch.number}`;
       const known = this.#done.get(id);
@@ -57,7 +57,7 @@ export class LedgerModel {
 
   /** What is on an account. */
   account(name: string): number {
-    return this.#accounts.get(name) ?? OPENING;
+    return this.#accounts.get(name) ?? OPENING_BALANCE;
   }
 
   /** How often a tally was done. */
@@ -83,4 +83,5 @@ export class LedgerModel {
 }
 
 /** Outcomes as the model tells them. */
-export const outcomesText = (outcomes: readonly Outcome[]): string => outcomes.map(({ type }) => type).join();
+export const outcomesText = (outcomes: readonly OperationOutcome[]): string =>
+  outcomes.map(({ type }) => type).join();

@@ -1,16 +1,21 @@
 import { Random } from '../../protocol/local/random.js';
-import { decodeReply, encodeReply, fromLog, readPeer } from '../../replication/log/messages.js';
+import {
+  decodePeerFrame,
+  decodeReply,
+  encodeReply,
+  frameLogMessage,
+} from '../../replication/log/messages.js';
 import { decodeEntry, encodeEntry } from '../../replication/operations/entry.js';
 import { signBatch } from '../../replication/operations/operation.js';
 import { encodeOutcomes } from '../../replication/operations/outcome.js';
-import type { Adversary, Letter } from './adversary.js';
-import { tally } from './ledger.js';
+import type { OutboundMessage, ReplicaAdversary } from './adversary.js';
+import { tally } from './payments.js';
 
 /**
  * Two honest replicas under one key, each with a part of the others, in changing parts (Bano and others, "Twins", 2020): they equivocate
  * and forget in whatever protocol they run. All twins of a run part the nodes alike, and along a partition while there is one.
  */
-const twins: Adversary = ({ scenario, now }) => {
+const twins: ReplicaAdversary = ({ scenario, now }) => {
   const { seed, replicas, clients, pace, partitions } = scenario;
   const common = new Random(seed).fork('twins');
   const periodMs = common.pick([3000, 20_000, 1e9]) * pace;
@@ -28,50 +33,50 @@ const twins: Adversary = ({ scenario, now }) => {
 };
 
 /** Says nothing, from the beginning or from some moment on. */
-const mute: Adversary = ({ scenario, random, now }) => {
+const mute: ReplicaAdversary = ({ scenario, random, now }) => {
   const fromMs = random.pick([0, random.int(scenario.healsAtMs + 1)]);
-  return { send: (letter) => (now() < fromMs ? [letter] : []), ignores: () => now() >= fromMs };
+  return { send: (outbound) => (now() < fromMs ? [outbound] : []), ignores: () => now() >= fromMs };
 };
 
 /** Leaves some nodes in the dark, and loses a share of what is for the others. */
-const selective: Adversary = ({ scenario, random }) => {
+const selective: ReplicaAdversary = ({ scenario, random }) => {
   const dark = Array.from({ length: scenario.replicas + scenario.clients }, () => random.chance(0.35));
   const loss = random.pick([0, 0.1, 0.4]);
-  return { send: (letter) => (dark[letter.to] || random.chance(loss) ? [] : [letter]) };
+  return { send: (outbound) => (dark[outbound.to] || random.chance(loss) ? [] : [outbound]) };
 };
 
 /** Holds messages back for about as long as timers run. */
-const slow: Adversary = ({ scenario, random }) => {
+const slow: ReplicaAdversary = ({ scenario, random }) => {
   const mostMs = Math.ceil(random.pick([1000, 4000, 12_000]) * scenario.pace);
-  return { send: (letter) => [{ ...letter, afterMs: random.int(mostMs) }] };
+  return { send: (outbound) => [{ ...outbound, afterMs: random.int(mostMs) }] };
 };
 
 /** Sends messages with a byte changed, cut short, or made of noise, before the true ones or in their place. */
-const garbage: Adversary = ({ random }) => ({
-  send(letter) {
-    if (!random.chance(0.25)) return [letter];
-    const at = random.int(letter.bytes.length);
+const garbage: ReplicaAdversary = ({ random }) => ({
+  send(outbound) {
+    if (!random.chance(0.25)) return [outbound];
+    const at = random.int(outbound.bytes.length);
     const bytes = random.chance(0.8)
-      ? letter.bytes.with(at, letter.bytes[at]! ^ (1 << random.int(8)))
-      : random.pick([letter.bytes.slice(0, at), random.bytes(random.int(100))]);
-    return [{ ...letter, bytes }, ...(random.chance(0.5) ? [letter] : [])];
+      ? outbound.bytes.with(at, outbound.bytes[at]! ^ (1 << random.int(8)))
+      : random.pick([outbound.bytes.slice(0, at), random.bytes(random.int(100))]);
+    return [{ ...outbound, bytes }, ...(random.chance(0.5) ? [outbound] : [])];
   },
 });
 
 /** Sends what it and others have said again, later, and to whom it was not meant. */
-const replay: Adversary = ({ scenario: { replicas }, random }) => {
+const replay: ReplicaAdversary = ({ scenario: { replicas }, random }) => {
   const kept: Uint8Array[] = [];
-  const again = (node: number, bytes: Uint8Array): Letter[] => {
+  const again = (node: number, bytes: Uint8Array): OutboundMessage[] => {
     if (node >= replicas) return [];
     kept[kept.length < 200 ? kept.length : random.int(200)] = bytes;
     if (!random.chance(0.15)) return [];
     return [{ to: random.int(replicas), bytes: random.pick([bytes, random.pick(kept)]) }];
   };
-  return { hear: again, send: (letter) => [letter, ...again(letter.to, letter.bytes)] };
+  return { onMessage: again, send: (outbound) => [outbound, ...again(outbound.to, outbound.bytes)] };
 };
 
 /** Leads well for all banks but one. */
-const censor: Adversary = ({ scenario, random }) => {
+const censor: ReplicaAdversary = ({ scenario, random }) => {
   const victim = random.int(scenario.clients);
   return {
     propose(payload) {
@@ -84,7 +89,7 @@ const censor: Adversary = ({ scenario, random }) => {
 };
 
 /** Proposes an operation in the name of a bank that has not signed it. */
-const impostor: Adversary = ({ scenario, index, keys, random }) => ({
+const impostor: ReplicaAdversary = ({ scenario, index, keys, random }) => ({
   propose(payload) {
     if (random.chance(0.5)) return payload;
     const batch = {
@@ -98,26 +103,26 @@ const impostor: Adversary = ({ scenario, index, keys, random }) => ({
 });
 
 /** Tells clients that nothing was done, and that it leads. */
-const falseReplies: Adversary = ({ scenario, index }) => ({
-  send(letter) {
-    if (letter.to < scenario.replicas) return [letter];
-    const reply = decodeReply(letter.bytes);
-    if (reply.answer.type !== 'executed') return [letter];
+const falseReplies: ReplicaAdversary = ({ scenario, index }) => ({
+  send(outbound) {
+    if (outbound.to < scenario.replicas) return [outbound];
+    const reply = decodeReply(outbound.bytes);
+    if (reply.answer.type !== 'executed') return [outbound];
     const outcomes = encodeOutcomes([{ type: 'failed', code: 'never-happened' }]);
     return [
-      { ...letter, bytes: encodeReply({ ...reply, leader: index, answer: { ...reply.answer, outcomes } }) },
+      { ...outbound, bytes: encodeReply({ ...reply, leader: index, answer: { ...reply.answer, outcomes } }) },
     ];
   },
 });
 
 /** Gives false states to replicas that are behind. */
-const falseState: Adversary = ({ scenario, random }) => ({
-  send(letter) {
-    if (letter.to >= scenario.replicas) return [letter];
-    const message = readPeer(letter.bytes);
-    if (message instanceof Uint8Array || message.type !== 'parts' || !message.parts) return [letter];
+const falseState: ReplicaAdversary = ({ scenario, random }) => ({
+  send(outbound) {
+    if (outbound.to >= scenario.replicas) return [outbound];
+    const message = decodePeerFrame(outbound.bytes);
+    if (message instanceof Uint8Array || message.type !== 'parts' || !message.parts) return [outbound];
     const parts = message.parts.map((part) => part.with(random.int(part.length), random.int(256)));
-    return [{ ...letter, bytes: fromLog({ ...message, parts }) }];
+    return [{ ...outbound, bytes: frameLogMessage({ ...message, parts }) }];
   },
 });
 
@@ -125,7 +130,7 @@ const falseState: Adversary = ({ scenario, random }) => ({
  * Adversaries that know nothing of any engine. Where a replica is several they act in this order, after those of its engine: so none
  * has to read what another has garbled.
  */
-export const NEUTRAL_ADVERSARIES: Readonly<Record<string, Adversary>> = {
+export const GENERIC_ADVERSARIES: Readonly<Record<string, ReplicaAdversary>> = {
   twins,
   censor,
   impostor,

@@ -6,23 +6,23 @@ import {
   type ReplicaOutput,
 } from '../../replication/log/replica.js';
 import { Executor } from '../../replication/operations/executor.js';
-import type { Task } from '../../replication/operations/task.js';
+import type { ExecutorTask } from '../../replication/operations/task.js';
 import { MemoryStore } from '../../replication/state/store.js';
 import { type CrashPoint, crashDuring } from '../hosts/crash-point.js';
 import { DurableLog } from '../hosts/durable-log.js';
 import type { NodeEffects, SimNode } from '../network/world.js';
-import type { ConductWatch } from './conduct-watch.js';
-import { LEDGER } from './ledger.js';
-import type { ReplicationOracle } from './oracle.js';
+import type { ReplicationChecker } from './checker.js';
+import type { EngineChecker } from './engine-checker.js';
+import { PAYMENT_MACHINE } from './payments.js';
 
 /** What a simulated replica is made of. */
 export interface ReplicaNodeOptions
   extends Pick<
     ReplicaOptions,
-    'engine' | 'index' | 'replicas' | 'random' | 'authenticator' | 'delay' | 'patience'
+    'engine' | 'index' | 'replicas' | 'random' | 'authenticator' | 'delay' | 'slowLeaderMs'
   > {
   /** Null inside a faulty replica. */
-  readonly oracle: ReplicationOracle | null;
+  readonly checker: ReplicationChecker | null;
   /** Operations between checkpoints. */
   readonly interval: number;
   /** Milliseconds that a task takes; 0 for none, within the step that asks for it. */
@@ -32,7 +32,7 @@ export interface ReplicaNodeOptions
   /** Whether it still may crash. */
   readonly mayCrash: () => boolean;
   /** Is told what it sends and says. */
-  readonly watch?: ConductWatch;
+  readonly engineChecker?: EngineChecker;
 }
 
 const TASK = 'host/task';
@@ -45,7 +45,7 @@ export class ReplicaNode implements SimNode {
   #store = new MemoryStore();
   #executor!: Executor;
   #replica!: Replica;
-  #tasks: Task[] = [];
+  #tasks: ExecutorTask[] = [];
   #steps = 0;
   /** Whether the timer for the next task runs. */
   #isWorking = false;
@@ -70,15 +70,15 @@ export class ReplicaNode implements SimNode {
 
   start(): NodeEffects {
     const {
-      oracle: _,
+      checker: _,
       crashes: __,
       mayCrash: ___,
       taskMs: ____,
-      watch: _____,
+      engineChecker: _____,
       interval,
       ...rest
     } = this.options;
-    const rules = { machine: LEDGER, roles: null };
+    const rules = { machine: PAYMENT_MACHINE, roles: null };
     this.#executor = new Executor({ store: this.#store, consortium: CONSORTIUM, interval, ...rules });
     this.#tasks = [];
     this.#isWorking = false;
@@ -106,11 +106,11 @@ export class ReplicaNode implements SimNode {
   #perform(): ReplicaInput {
     const task = this.#tasks.shift()!;
     const answer = this.#executor.perform(task);
-    const { oracle, index } = this.options;
-    if (answer.type === 'executed') oracle?.executed(index, answer.index, answer.fates, answer.root);
+    const { checker, index } = this.options;
+    if (answer.type === 'executed') checker?.executed(index, answer.index, answer.results, answer.root);
     if (answer.type === 'restored') {
       this.restored++;
-      oracle?.checkpoint(index, answer.checkpoint.index, answer.checkpoint.root);
+      checker?.checkpoint(index, answer.checkpoint.index, answer.checkpoint.root);
     }
     return { type: 'answer', answer };
   }
@@ -125,9 +125,9 @@ export class ReplicaNode implements SimNode {
         return { send: [...send, ...this.#crash(crash, effects)], timers: [], downMs: crash.downMs };
       this.#log.append(effects.persist);
       send.push(...effects.send);
-      this.options.watch?.sent(this.options.index, effects.send);
+      this.options.engineChecker?.onSent(this.options.index, effects.send);
       timers.push(...effects.timers);
-      for (const output of effects.output) this.#hear(output, send);
+      for (const output of effects.output) this.#onOutput(output, send);
       next = this.options.taskMs === 0 && this.#tasks.length > 0 ? this.#perform() : null;
     }
     if (this.#tasks.length > 0 && !this.#isWorking) {
@@ -140,22 +140,23 @@ export class ReplicaNode implements SimNode {
   #crash(crash: CrashPoint, effects: StepEffects<ReplicaOutput>): NodeEffects['send'] {
     const { sent, torn } = crashDuring(crash, effects, this.#log);
     this.crashed++;
-    this.options.watch?.sent(this.options.index, sent);
+    this.options.engineChecker?.onSent(this.options.index, sent);
     if (torn) this.torn++;
     if (crash.disk === 'lost') this.#store = new MemoryStore();
     return sent;
   }
 
-  #hear(output: ReplicaOutput, send: NodeEffects['send'][number][]): void {
-    this.options.watch?.heard(this.options.index, output);
+  #onOutput(output: ReplicaOutput, send: NodeEffects['send'][number][]): void {
+    this.options.engineChecker?.onOutput(this.options.index, output);
     if (output.type === 'reply') send.push({ to: Number(output.client), bytes: output.bytes });
     if (output.type === 'stable') {
-      this.options.oracle?.checkpoint(this.options.index, output.checkpoint.index, output.checkpoint.root);
+      this.options.checker?.checkpoint(this.options.index, output.checkpoint.index, output.checkpoint.root);
       this.#log.replace(this.#replica.compact());
     }
     if (output.type !== 'task') return;
     const { task } = output;
-    if (task.type === 'execute') this.options.oracle?.committed(this.options.index, task.index, task.payload);
+    if (task.type === 'execute')
+      this.options.checker?.committed(this.options.index, task.index, task.payload);
     this.#tasks.push(task);
   }
 }

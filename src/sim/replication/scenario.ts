@@ -21,7 +21,7 @@ export interface ReplicationScenario {
   readonly unstable: Instability | null;
   readonly crashes: readonly CrashPoint[];
   /** Replicas that lie, each in the ways of these names, to the end. They do not crash. */
-  readonly faulty: readonly { readonly replica: number; readonly adversaries: readonly string[] }[];
+  readonly byzantine: readonly { readonly replica: number; readonly adversaries: readonly string[] }[];
   /** From then on nobody crashes, and the network keeps its promises. */
   readonly healsAtMs: number;
   /** Milliseconds that a store takes for a task. */
@@ -65,10 +65,10 @@ export function drawReplicationScenario(
     loss: calm ? 0 : random.pick([0, 0, 0.05, 0.3]),
     duplicate: random.pick([0, 0.1, 0.5]),
     reorder: random.pick([0, 0.1, 0.5]),
-    partitions: calm ? [] : drawChanges(replicas, healsAtMs, pace, random.fork('partitions')),
+    partitions: calm ? [] : drawPartitions(replicas, healsAtMs, pace, random.fork('partitions')),
     unstable: calm ? null : drawInstability(healsAtMs, 100, random.fork('unstable')),
     crashes: calm ? [] : drawReplicaCrashes(replicas, random.fork('crashes')),
-    faulty: [],
+    byzantine: [],
     healsAtMs,
     taskMs: random.pick([0, 0, 1, 50]),
     interval: random.pick([3, 10, 10, 100]),
@@ -84,7 +84,7 @@ export function drawReplicationScenario(
  * The network falls apart in ever new ways, about as often as leaders are elected: so one has entries that others lack, and another
  * comes before it is back. Who is in no group reaches everybody.
  */
-function drawChanges(replicas: number, healsAtMs: number, pace: number, random: Random): Partition[] {
+function drawPartitions(replicas: number, healsAtMs: number, pace: number, random: Random): Partition[] {
   const partitions: Partition[] = [];
   const share = random.pick([0, 0.5, 0.9]);
   for (let fromMs = 0; fromMs < healsAtMs; ) {
@@ -128,11 +128,14 @@ export function replicationNetworkOf(scenario: ReplicationScenario): NetworkMode
 
 /** Fewer liars, crashes, partitions, faults of the network, submissions, clients: scenarios that are a little simpler. */
 export function* smallerReplicationScenarios(scenario: ReplicationScenario): Generator<ReplicationScenario> {
-  const { crashes, partitions, submissions, clients, faulty } = scenario;
-  for (const [i, { replica, adversaries }] of faulty.entries()) {
-    yield { ...scenario, faulty: faulty.toSpliced(i, 1) };
+  const { crashes, partitions, submissions, clients, byzantine } = scenario;
+  for (const [i, { replica, adversaries }] of byzantine.entries()) {
+    yield { ...scenario, byzantine: byzantine.toSpliced(i, 1) };
     for (const j of adversaries.keys())
-      yield { ...scenario, faulty: faulty.with(i, { replica, adversaries: adversaries.toSpliced(j, 1) }) };
+      yield {
+        ...scenario,
+        byzantine: byzantine.with(i, { replica, adversaries: adversaries.toSpliced(j, 1) }),
+      };
   }
   if (crashes.length > 1) yield { ...scenario, crashes: [] };
   if (partitions.length > 1) yield { ...scenario, partitions: [] };

@@ -1,11 +1,11 @@
 import { maxFaults } from '../../../src/protocol/config/quorum.js';
 import { Random } from '../../../src/protocol/local/random.js';
-import { DECISION_CHOICES } from '../../../src/replication/decisions/poll.js';
-import type { DecisionSeat } from '../../../src/replication/decisions/terms.js';
-import { DECISION_ADVERSARIES, type DecisionAdversary } from '../../../src/sim/decisions/liars.js';
-import { Sitting } from '../../../src/sim/decisions/sitting.js';
+import type { DecisionVoter } from '../../../src/replication/decisions/terms.js';
+import { DECISION_CHOICES } from '../../../src/replication/decisions/votes.js';
+import { DECISION_ADVERSARIES, type DecisionAdversary } from '../../../src/sim/decisions/adversaries.js';
+import { DecisionSimulation } from '../../../src/sim/decisions/simulation.js';
 import { networkPreset } from '../../../src/sim/network/presets.js';
-import { simulatedAuthenticators } from '../../../src/sim/replication/authenticators.js';
+import { simulatedAuthenticators } from '../replication/authenticators.js';
 
 /** A run of a decision, as data. */
 export interface DecisionScenario {
@@ -34,7 +34,7 @@ export interface DecisionVerdict {
 const ATTEMPT_MS = 1000;
 
 /** Seats with the simulator's fast signatures, which prove nothing outside of it. */
-export function simulatedSeats(size: number, faults = maxFaults(size)): DecisionSeat[] {
+export function simulatedVoters(size: number, faults = maxFaults(size)): DecisionVoter[] {
   return simulatedAuthenticators(size).map(({ sign, verify }, bank) => ({
     consortiumId: new Uint8Array(32),
     size,
@@ -78,12 +78,12 @@ export function* smallerDecisionScenarios(scenario: DecisionScenario): Generator
     if (scenario[chance] > 0) yield { ...scenario, [chance]: 0 };
 }
 
-function sittingOf(
+function simulationOf(
   { banks, rounds, adversaries, attempts, drop, late, crash, split }: DecisionScenario,
   random: Random,
-): Sitting {
-  const seats = simulatedSeats(banks);
-  const places = random.shuffle([...seats.keys()]);
+): DecisionSimulation {
+  const voters = simulatedVoters(banks);
+  const places = random.shuffle([...voters.keys()]);
   const untilMs = attempts * ATTEMPT_MS;
   // Liars are in no group: they reach both sides.
   const partitions = Array.from({ length: attempts }, (_, i) => {
@@ -91,10 +91,10 @@ function sittingOf(
     for (const bank of places.slice(adversaries.length)) random.pick(groups).push(bank);
     return { fromMs: i * ATTEMPT_MS, untilMs: (i + 1) * ATTEMPT_MS, groups };
   }).filter(() => random.chance(split));
-  return new Sitting({
-    seats,
+  return new DecisionSimulation({
+    voters,
     question: { id: 'campaign', subject: '', rounds, timeoutMs: 0.8 * ATTEMPT_MS },
-    liars: new Map(adversaries.map((adversary, i) => [places[i]!, adversary])),
+    byzantine: new Map(adversaries.map((adversary, i) => [places[i]!, adversary])),
     network: {
       ...networkPreset('synchronous', { banks, latencyMs: 20 }),
       duplicate: 0.05,
@@ -109,45 +109,45 @@ function sittingOf(
 /** Runs a scenario. What is thrown inside is a violation, too. */
 export function runDecision(scenario: DecisionScenario): DecisionVerdict {
   const random = new Random(scenario.seed);
-  const sitting = sittingOf(scenario, random);
-  const { oracle, world, decisions } = sitting;
+  const simulation = simulationOf(scenario, random);
+  const { checker, world, decisions } = simulation;
   const honest = [...decisions.keys()];
   const sides = random.shuffle(['approve', 'reject'] as const);
   let [attempt, hidden] = [1, false];
   try {
-    for (; attempt <= scenario.attempts && !sitting.isFinal; attempt++) {
+    for (; attempt <= scenario.attempts && !simulation.isFinal; attempt++) {
       const now = attempt;
       // Mostly just so many are of one opinion that it is up to the liars.
-      const many = oracle.terms.threshold - oracle.liars.size + random.pick([0, 0, 0, 0, 1, -1]);
+      const many = checker.terms.threshold - checker.byzantine.size + random.pick([0, 0, 0, 0, 1, -1]);
       for (const [i, bank] of random.shuffle(honest).entries()) {
         const opinion = i < many ? sides[now % 2]! : random.pick([sides[(now + 1) % 2]!, 'abstain'] as const);
-        world.after(random.int(50), () => sitting.vote(bank, now, opinion));
+        world.after(random.int(50), () => simulation.vote(bank, now, opinion));
         // A host that was down asks again, and may have changed its mind.
-        world.after(600, () => sitting.vote(bank, now, random.pick(DECISION_CHOICES)));
+        world.after(600, () => simulation.vote(bank, now, random.pick(DECISION_CHOICES)));
       }
-      sitting.wait(ATTEMPT_MS);
-      hidden ||= oracle.isHidden;
+      simulation.wait(ATTEMPT_MS);
+      hidden ||= checker.isHidden;
     }
-    sitting.wait((scenario.attempts + 3) * ATTEMPT_MS);
+    simulation.wait((scenario.attempts + 3) * ATTEMPT_MS);
     // One attempt spreads the locks, one decides, and each lock that liars kept back can spoil one.
     const opinion = sides[attempt % 2]!;
-    for (const last = attempt + scenario.attempts + 1; attempt <= last && !sitting.isFinal; attempt++) {
-      for (const bank of honest) sitting.vote(bank, attempt, opinion);
-      sitting.wait(ATTEMPT_MS);
+    for (const last = attempt + scenario.attempts + 1; attempt <= last && !simulation.isFinal; attempt++) {
+      for (const bank of honest) simulation.vote(bank, attempt, opinion);
+      simulation.wait(ATTEMPT_MS);
     }
-    if (!sitting.isFinal)
-      oracle.violations.add('termination: honest banks of one opinion do not all get a certificate');
+    if (!simulation.isFinal)
+      checker.violations.add('termination: honest banks of one opinion do not all get a certificate');
   } catch (error) {
-    oracle.violations.add(`error: ${String(error)}`);
+    checker.violations.add(`error: ${String(error)}`);
   }
   return {
-    violations: [...oracle.violations],
+    violations: [...checker.violations],
     facts: {
       'a second attempt': attempt > 2,
-      'a crash and restart': sitting.crashed > 0,
-      'a torn log': sitting.torn > 0,
-      'a vote bound by a lock': oracle.overruled,
-      'a certificate that only liars had': hidden,
+      'a crash and restart': simulation.crashed > 0,
+      'a torn log': simulation.torn > 0,
+      'a vote bound by a lock': checker.overruled,
+      'a certificate that only byzantine had': hidden,
       'a changed vote proven': [...decisions.values()].some(({ result }) => result.proofs.length > 0),
     },
   };

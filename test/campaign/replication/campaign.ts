@@ -4,20 +4,24 @@ import type { ClientOptions } from '../../../src/replication/client/client.js';
 import type { EngineError, EngineFactory } from '../../../src/replication/engine/engine.js';
 import type { Operation } from '../../../src/replication/operations/operation.js';
 import { World } from '../../../src/sim/network/world.js';
-import type { CampaignEngine, Conduct, Plot } from '../../../src/sim/replication/adversary.js';
-import { simulatedAuthenticators } from '../../../src/sim/replication/authenticators.js';
-import { ClientNode, type Errand } from '../../../src/sim/replication/client-node.js';
-import { ConductWatch } from '../../../src/sim/replication/conduct-watch.js';
-import { FaultyNode } from '../../../src/sim/replication/faulty-node.js';
-import { payment, tally } from '../../../src/sim/replication/ledger.js';
-import { NEUTRAL_ADVERSARIES } from '../../../src/sim/replication/neutral-adversaries.js';
-import { ReplicationOracle } from '../../../src/sim/replication/oracle.js';
+import type {
+  CampaignEngine,
+  ReplicaAdversaryContext,
+  ReplicaBehavior,
+} from '../../../src/sim/replication/adversary.js';
+import { ByzantineReplica } from '../../../src/sim/replication/byzantine-replica.js';
+import { ReplicationChecker } from '../../../src/sim/replication/checker.js';
+import { EngineChecker } from '../../../src/sim/replication/engine-checker.js';
+import { GENERIC_ADVERSARIES } from '../../../src/sim/replication/neutral-adversaries.js';
+import { payment, tally } from '../../../src/sim/replication/payments.js';
 import { ReplicaNode } from '../../../src/sim/replication/replica-node.js';
 import {
   drawReplicationScenario,
   type ReplicationScenario,
   replicationNetworkOf,
 } from '../../../src/sim/replication/scenario.js';
+import { simulatedAuthenticators } from './authenticators.js';
+import { ClientNode, type ScheduledSubmission } from './client-node.js';
 
 /** What came of a run. */
 export interface ReplicationVerdict {
@@ -39,7 +43,7 @@ export interface ReplicationVerdict {
 }
 
 /** Milliseconds that may pass after everything has healed, until all is done everywhere: several rounds of elections and retries. */
-const PATIENCE = 300_000;
+const LIVENESS_TIMEOUT_MS = 300_000;
 const MAX_EVENTS = 200_000;
 const ACCOUNTS = ['a', 'b', 'c', 'd'];
 
@@ -49,12 +53,12 @@ const ACCOUNTS = ['a', 'b', 'c', 'd'];
  */
 export function runReplication(scenario: ReplicationScenario, engine: CampaignEngine): ReplicationVerdict {
   const random = new Random(scenario.seed);
-  const oracle = new ReplicationOracle();
+  const checker = new ReplicationChecker();
   const { replicas, healsAtMs, taskMs, interval } = scenario;
   const authenticators = simulatedAuthenticators(replicas);
-  const watch = new ConductWatch(scenario, engine, authenticators[0]!, oracle.violations);
-  const liars = new Set(scenario.faulty.map(({ replica }) => replica));
-  const keys = new Map([...liars].map((index) => [index, authenticators[index]!]));
+  const engineChecker = new EngineChecker(scenario, engine, authenticators[0]!, checker.violations);
+  const byzantine = new Set(scenario.byzantine.map(({ replica }) => replica));
+  const keys = new Map([...byzantine].map((index) => [index, authenticators[index]!]));
   const [twins, acted] = [new Set<number>(), new Set<string>()];
   const honest = new Map<number, ReplicaNode>();
   const nodes = authenticators.map((authenticator, index) => {
@@ -70,20 +74,25 @@ export function runReplication(scenario: ReplicationScenario, engine: CampaignEn
       taskMs,
       mayCrash,
     };
-    if (!liars.has(index)) {
+    if (!byzantine.has(index)) {
       const crashes = scenario.crashes.filter(({ bank }) => bank === index);
-      honest.set(index, new ReplicaNode({ ...common, engine: factory, oracle, watch, crashes }));
+      honest.set(index, new ReplicaNode({ ...common, engine: factory, checker, engineChecker, crashes }));
       return honest.get(index)!;
     }
-    const conducts = conductsOf(engine, { scenario, index, keys, random: chance, now: () => world.now });
-    if ([...conducts.values()].some(({ twin }) => twin)) twins.add(index);
+    const behaviors = behaviorsOf(engine, { scenario, index, keys, random: chance, now: () => world.now });
+    if ([...behaviors.values()].some(({ twin }) => twin)) twins.add(index);
     const core = (misled: EngineFactory) =>
-      new ReplicaNode({ ...common, engine: misled, oracle: null, crashes: [] });
-    return new FaultyNode({ index, conducts, engine: factory, core, twins, acted });
+      new ReplicaNode({ ...common, engine: misled, checker: null, crashes: [] });
+    return new ByzantineReplica({ index, behaviors, engine: factory, core, twins, acted });
   });
   const clients = Array.from({ length: scenario.clients }, (_, i) => {
-    const options = { bank: i, replicas, liars: engine.liars(replicas), authenticator: authenticators[i]! };
-    return clientOf(scenario, options, liars, oracle, random.fork(`client/${i}`));
+    const options = {
+      bank: i,
+      replicas,
+      maxByzantine: engine.maxByzantine(replicas),
+      authenticator: authenticators[i]!,
+    };
+    return clientOf(scenario, options, byzantine, checker, random.fork(`client/${i}`));
   });
   const world: World = new World({
     nodes: [...nodes, ...clients],
@@ -92,39 +101,39 @@ export function runReplication(scenario: ReplicationScenario, engine: CampaignEn
     label: () => 'message',
   });
   const done = (): boolean =>
-    oracle.violations.length > 0 ||
+    checker.violations.length > 0 ||
     (world.now >= healsAtMs &&
       clients.every((client) => client.isDone) &&
-      [...honest].every(([i, node]) => !world.isDown(i) && node.executor.applied === oracle.last));
+      [...honest].every(([i, node]) => !world.isDown(i) && node.executor.applied === checker.last));
   try {
-    const end = world.run({ until: done, maxTimeMs: healsAtMs + PATIENCE, maxEvents: MAX_EVENTS });
-    if (end !== 'done') oracle.violations.push(`termination: ${end} after ${oracle.last} entries`);
+    const end = world.run({ until: done, maxTimeMs: healsAtMs + LIVENESS_TIMEOUT_MS, maxEvents: MAX_EVENTS });
+    if (end !== 'done') checker.violations.push(`termination: ${end} after ${checker.last} entries`);
     // What is under way may still make somebody go back on something.
     world.run({ maxTimeMs: world.now + 20_000 * scenario.pace, maxEvents: MAX_EVENTS });
     for (const [i, node] of honest)
-      if (node.replica.status.applied === oracle.last) oracle.state(i, node.executor);
+      if (node.replica.status.applied === checker.last) checker.state(i, node.executor);
   } catch (error) {
     const text = error instanceof Error ? (error.stack ?? error.message) : String(error);
-    oracle.violations.push(`error: ${text.split('\n').slice(0, 5).join(' | ')}`);
+    checker.violations.push(`error: ${text.split('\n').slice(0, 5).join(' | ')}`);
   }
   const sum = (count: (node: ReplicaNode) => number): number =>
     [...honest.values()].reduce((all, node) => all + count(node), 0);
   return {
-    violations: oracle.violations,
+    violations: checker.violations,
     views: Math.max(...[...honest.values()].map((node) => node.replica?.status.view ?? 0)),
     crashes: sum((node) => node.crashed),
     torn: sum((node) => node.torn),
     restored: sum((node) => node.restored),
-    entries: oracle.last,
-    proven: [...watch.proven],
-    strategies: [...new Set(scenario.faulty.flatMap(({ adversaries }) => adversaries))],
+    entries: checker.last,
+    proven: [...engineChecker.proven],
+    strategies: [...new Set(scenario.byzantine.flatMap(({ adversaries }) => adversaries))],
     acted,
   };
 }
 
-function conductsOf(engine: CampaignEngine, plot: Plot): Map<string, Conduct> {
-  const known = { ...engine.adversaries, ...NEUTRAL_ADVERSARIES };
-  const { adversaries } = plot.scenario.faulty.find(({ replica }) => replica === plot.index)!;
+function behaviorsOf(engine: CampaignEngine, context: ReplicaAdversaryContext): Map<string, ReplicaBehavior> {
+  const known = { ...engine.adversaries, ...GENERIC_ADVERSARIES };
+  const { adversaries } = context.scenario.byzantine.find(({ replica }) => replica === context.index)!;
   for (const option of adversaries)
     if (!Object.hasOwn(known, option))
       throw new ConcordatError<EngineError>(
@@ -132,7 +141,9 @@ function conductsOf(engine: CampaignEngine, plot: Plot): Map<string, Conduct> {
         `there is no adversary "${option}"`,
       );
   const names = Object.keys(known).filter((name) => adversaries.includes(name));
-  return new Map(names.map((name) => [name, known[name]!({ ...plot, random: plot.random.fork(name) })]));
+  return new Map(
+    names.map((name) => [name, known[name]!({ ...context, random: context.random.fork(name) })]),
+  );
 }
 
 /**
@@ -144,32 +155,32 @@ export function drawScenarioFor(
   seed: number,
   { adversaries, ...fixed }: Partial<ReplicationScenario> & { readonly adversaries?: readonly string[] } = {},
 ): ReplicationScenario {
-  if (engine.liars(4) === 0) return drawReplicationScenario(seed, fixed);
+  if (engine.maxByzantine(4) === 0) return drawReplicationScenario(seed, fixed);
   const random = new Random(seed).fork('faulty');
   const size = random.chance(0.7) ? 4 : random.pick([1, 2, 3, 5, 5, 6, 6, 7, 7, 7]);
   const replicas = fixed.replicas ?? (adversaries ? Math.max(4, size) : size);
-  const most = engine.liars(replicas);
+  const most = engine.maxByzantine(replicas);
   const count = adversaries || random.chance(0.85) ? most : random.int(most + 1);
   // The first leaders can do the most harm.
   const places = [...Array(replicas).keys()];
   const chosen = new Set([...random.pick([[0], [0], [1], []]), ...random.shuffle(places)]);
-  const names = ['twins', ...Object.keys({ ...engine.adversaries, ...NEUTRAL_ADVERSARIES })];
+  const names = ['twins', ...Object.keys({ ...engine.adversaries, ...GENERIC_ADVERSARIES })];
   const mix = (): string[] => [...new Set(random.shuffle(names).slice(0, 1 + random.int(3)))];
   const shared = adversaries ?? (random.chance(0.5) ? mix() : null);
-  const faulty = [...chosen].slice(0, count).map((replica) => ({ replica, adversaries: shared ?? mix() }));
+  const byzantine = [...chosen].slice(0, count).map((replica) => ({ replica, adversaries: shared ?? mix() }));
   const submissions = random.pick([3, 5, 5, 8, 15]);
-  return drawReplicationScenario(seed, { replicas, faulty, submissions, ...fixed });
+  return drawReplicationScenario(seed, { replicas, byzantine, submissions, ...fixed });
 }
 
 /** A client of a bank with errands over the whole time: payments of which some fail, alone, together or all or none. */
 function clientOf(
   { submissions, healsAtMs, replicas }: ReplicationScenario,
-  options: Pick<ClientOptions, 'bank' | 'replicas' | 'liars' | 'authenticator'>,
-  liars: ReadonlySet<number>,
-  oracle: ReplicationOracle,
+  options: Pick<ClientOptions, 'bank' | 'replicas' | 'maxByzantine' | 'authenticator'>,
+  byzantine: ReadonlySet<number>,
+  checker: ReplicationChecker,
   random: Random,
 ): ClientNode {
-  const errands = Array.from({ length: submissions }, (_, ticket): Errand => {
+  const schedule = Array.from({ length: submissions }, (_, ticket): ScheduledSubmission => {
     const name = `${options.bank}/${ticket}`;
     const payments = Array.from({ length: random.int(4) }, (): Operation => {
       const [from, to] = [random.pick(ACCOUNTS), random.pick(ACCOUNTS)];
@@ -179,7 +190,7 @@ function clientOf(
     return { atMs: random.int(healsAtMs + 2000), tally: name, submission };
   });
   const own = random.int(replicas);
-  const home = random.chance(0.3) && !liars.has(own) ? own : null;
+  const home = random.chance(0.3) && !byzantine.has(own) ? own : null;
   const times = { delay: random.pick([0, 10, 500]), retry: 1000 };
-  return new ClientNode({ ...options, ...times, home }, errands, oracle);
+  return new ClientNode({ ...options, ...times, home }, schedule, checker);
 }

@@ -7,7 +7,7 @@ import { PBFT } from './pbft-adversaries.js';
 export const RAFT: CampaignEngine = {
   create: ({ kept, pace, window, message }) =>
     raft({ kept, message, inflight: window, election: 5000 * pace, heartbeat: 2000 * pace }),
-  liars: () => 0,
+  maxByzantine: () => 0,
   firstView: 1,
 };
 

@@ -3,16 +3,16 @@ import { decode, encode } from '../../../src/crypto/encoding/encoding.js';
 import { unlessRefused } from '../../../src/crypto/encoding/error.js';
 import { maxFaults } from '../../../src/protocol/config/quorum.js';
 import { Random } from '../../../src/protocol/local/random.js';
-import { fromEngine } from '../../../src/replication/log/messages.js';
+import { frameEngineMessage } from '../../../src/replication/log/messages.js';
 import { proofOf, verifyPbftProof } from '../../../src/replication/pbft/evidence.js';
 import { pbft } from '../../../src/replication/pbft/index.js';
 import {
-  type Backing,
-  type Claims,
+  type ClaimProofs,
   messageCodec,
-  type NewView,
   type PbftMessage,
-  type Report,
+  type PbftNewView,
+  type SignedClaims,
+  type ViewChangeClaims,
 } from '../../../src/replication/pbft/messages.js';
 import {
   claimsOf,
@@ -20,37 +20,41 @@ import {
   newViewStatement,
   viewChangeStatement,
 } from '../../../src/replication/pbft/new-view.js';
-import { DEFAULTS } from '../../../src/replication/pbft/settings.js';
+import { PBFT_DEFAULTS } from '../../../src/replication/pbft/settings.js';
 import {
-  type Certificate,
-  Committee,
   digestOf,
+  type PbftCertificate,
+  PbftCommittee,
   type PbftStatement,
+  type PbftVote,
   statementBytes,
-  type Vote,
 } from '../../../src/replication/pbft/statements.js';
 import {
-  type Adversary,
   type CampaignEngine,
-  type Conduct,
   engineBytes,
-  type Plot,
-  rewriting,
+  type ReplicaAdversary,
+  type ReplicaAdversaryContext,
+  type ReplicaBehavior,
+  rewriteEngineMessages,
 } from '../../../src/sim/replication/adversary.js';
 import type { ReplicationScenario } from '../../../src/sim/replication/scenario.js';
 
 /** A faulty replica that speaks PBFT, with the keys of all faulty ones. */
-class Forger {
-  readonly committee: Committee;
+class PbftForger {
+  readonly committee: PbftCommittee;
 
-  constructor(readonly plot: Plot) {
-    this.committee = new Committee(plot.index, plot.scenario.replicas, plot.keys.get(plot.index)!);
+  constructor(readonly context: ReplicaAdversaryContext) {
+    this.committee = new PbftCommittee(
+      context.index,
+      context.scenario.replicas,
+      context.keys.get(context.index)!,
+    );
   }
 
   /** Replaces messages of the engine; `change` returns null to leave one. */
-  rewrite(change: (message: PbftMessage, to: number) => readonly PbftMessage[] | null): Conduct {
-    const send = rewriting(
-      this.plot,
+  rewrite(change: (message: PbftMessage, to: number) => readonly PbftMessage[] | null): ReplicaBehavior {
+    const send = rewriteEngineMessages(
+      this.context,
       (sent, to) => change(decode(messageCodec, sent), to)?.map((each) => encode(messageCodec, each)) ?? null,
     );
     return { send };
@@ -58,16 +62,16 @@ class Forger {
 
   /** A signature in any name: a true one where it has the key. */
   signature(replica: number, statement: PbftStatement): Uint8Array {
-    return (this.plot.keys.get(replica) ?? this.committee.keys).sign(statementBytes(statement));
+    return (this.context.keys.get(replica) ?? this.committee.keys).sign(statementBytes(statement));
   }
 
-  vote(statement: PbftStatement, replica = this.plot.index): PbftMessage {
+  vote(statement: PbftStatement, replica = this.context.index): PbftMessage {
     return { type: 'vote', vote: { ...statement, replica, signature: this.signature(replica, statement) } };
   }
 
   /** What looks like a certificate: with false signatures, with its own q times, or with its own alone. */
-  certificate(statement: PbftStatement): Certificate {
-    const { index, random } = this.plot;
+  certificate(statement: PbftStatement): PbftCertificate {
+    const { index, random } = this.context;
     const names = [...Array(this.committee.quorum).keys()];
     const signers = random.pick([names, names.map(() => index), [index]]);
     return {
@@ -76,7 +80,7 @@ class Forger {
     };
   }
 
-  report(replica: number, view: number, claims: Claims): Report {
+  report(replica: number, view: number, claims: ViewChangeClaims): SignedClaims {
     return { ...claims, replica, signature: this.signature(replica, viewChangeStatement(view, claims)) };
   }
 }
@@ -85,10 +89,10 @@ class Forger {
 const windowOf = ({ seed, interval }: ReplicationScenario): number =>
   [interval, 2 * interval, interval + 32][seed % 3]!;
 
-const forging =
-  (conduct: (forger: Forger, plot: Plot) => Conduct): Adversary =>
-  (plot) =>
-    conduct(new Forger(plot), plot);
+const pbftAdversary =
+  (behavior: (forger: PbftForger, context: ReplicaAdversaryContext) => ReplicaBehavior): ReplicaAdversary =>
+  (context) =>
+    behavior(new PbftForger(context), context);
 /** The same statement for a null request, which every backup would take. */
 const nulled = (statement: PbftStatement): PbftStatement => ({
   ...statement,
@@ -96,7 +100,7 @@ const nulled = (statement: PbftStatement): PbftStatement => ({
 });
 
 /** Proposes and votes one thing to some replicas and another to the rest; sometimes both, as to one that may have forgotten. */
-const equivocator = forging((forger, { scenario, index, random }) => {
+const equivocator = pbftAdversary((forger, { scenario, index, random }) => {
   const misled = new Random(scenario.seed)
     .fork('misled')
     .shuffle([...Array(scenario.replicas).keys()])
@@ -111,7 +115,7 @@ const equivocator = forging((forger, { scenario, index, random }) => {
 });
 
 /** Lets an index get as far as it can at a few replicas, and passes nothing on: the next view has to find out what they did. */
-const halfCommit = forging((forger, { scenario, random }) => {
+const halfCommit = pbftAdversary((forger, { scenario, random }) => {
   const [favoured, dark] = random.shuffle([...Array(scenario.replicas).keys()]);
   return forger.rewrite((message, to) => {
     if (message.type === 'certificate' || message.type === 'payload') return [];
@@ -121,7 +125,7 @@ const halfCommit = forging((forger, { scenario, random }) => {
 });
 
 /** As primary leaves gaps, and gives out indexes at the high watermark and far beyond. */
-const exhauster = forging((forger, { scenario, random }) => {
+const exhauster = pbftAdversary((forger, { scenario, random }) => {
   const leap = random.pick([1, 3, Math.min(windowOf(scenario) - 1, 20), windowOf(scenario), 2 ** 40]);
   return forger.rewrite((message) => {
     if (message.type === 'payload') return [];
@@ -133,35 +137,35 @@ const exhauster = forging((forger, { scenario, random }) => {
 });
 
 /** Hides what it has prepared, or claims certificates and checkpoints that nobody has signed. */
-const falseViewChange = forging((forger, { index, random }) =>
+const falseViewChange = pbftAdversary((forger, { index, random }) =>
   forger.rewrite((message) => {
-    if (message.type !== 'view-change' || !message.backing) return null;
+    if (message.type !== 'view-change' || !message.proofs) return null;
     const {
       view,
-      backing: { checkpoint },
+      proofs: { checkpoint },
     } = message;
     const next = { view: view - 1, index: (checkpoint?.index ?? 0) + 1, digest: digestOf(NULL_REQUEST) };
-    const backing = random.pick<Backing>([
+    const proofs = random.pick<ClaimProofs>([
       { checkpoint: null, prepared: [] },
       { checkpoint, prepared: [forger.certificate({ ...next, kind: 'prepare' })] },
       { checkpoint: forger.certificate({ ...next, kind: 'checkpoint', view: 0 }), prepared: [] },
     ]);
-    return [{ ...message, backing, signature: forger.report(index, view, claimsOf(backing)).signature }];
+    return [{ ...message, proofs, signature: forger.report(index, view, claimsOf(proofs)).signature }];
   }),
 );
 
 /** Begins its view without what was prepared, in each way that a backup has to notice, and votes for null requests in its place. */
-const falseNewView = forging((forger, { index, random }) => {
+const falseNewView = pbftAdversary((forger, { index, random }) => {
   const empty = { stable: 0, prepared: [] };
-  const falsify = random.pick<(honest: NewView) => Partial<NewView>>([
+  const falsify = random.pick<(honest: PbftNewView) => Partial<PbftNewView>>([
     () => ({}),
     () => ({ prepared: [] }),
     () => ({ prepared: [], checkpoint: null }),
     ({ prepared }) => ({ prepared: prepared.map((each) => forger.certificate(nulled(each))) }),
-    ({ view }) => ({ prepared: [], reports: [forger.report(index, view, empty)] }),
-    ({ view, reports }) => ({
+    ({ view }) => ({ prepared: [], viewChanges: [forger.report(index, view, empty)] }),
+    ({ view, viewChanges }) => ({
       prepared: [],
-      reports: reports.map(({ replica }) => forger.report(replica, view, empty)),
+      viewChanges: viewChanges.map(({ replica }) => forger.report(replica, view, empty)),
     }),
   ]);
   const leads = (view: number): boolean => view > 0 && forger.committee.primary(view) === index;
@@ -174,7 +178,7 @@ const falseNewView = forging((forger, { index, random }) => {
 });
 
 /** Signs states that never were, and shows certificates of them. */
-const falseCheckpoint = forging((forger, { random }) =>
+const falseCheckpoint = pbftAdversary((forger, { random }) =>
   forger.rewrite((message) => {
     if (message.type !== 'vote' || message.vote.kind !== 'checkpoint') return null;
     const other = nulled(message.vote);
@@ -188,7 +192,7 @@ const falseCheckpoint = forging((forger, { random }) =>
 );
 
 /** Says that something else was committed: by false certificates, by votes in the names of others, by other payloads. */
-const falseCommit = forging((forger, { scenario, random }) =>
+const falseCommit = pbftAdversary((forger, { scenario, random }) =>
   forger.rewrite((message) => {
     if (message.type === 'payload') return [{ ...message, payload: NULL_REQUEST }];
     if (!('vote' in message) || message.vote.kind !== 'prepare' || random.chance(0.6)) return null;
@@ -202,7 +206,7 @@ const falseCommit = forging((forger, { scenario, random }) =>
 );
 
 /** Always wants another view, the next or one far away. */
-const agitator = forging((forger, { random }) =>
+const agitator = pbftAdversary((forger, { random }) =>
   forger.rewrite((message) =>
     message.type === 'status'
       ? [{ ...message, complains: true, view: message.view + random.pick([0, 0, 5, 2 ** 40]) }]
@@ -211,10 +215,10 @@ const agitator = forging((forger, { random }) =>
 );
 
 /** Offers as proofs what honest replicas have signed in different places, or never. */
-const slanderer: Adversary = ({ scenario, random }) => {
-  const last = new Map<string, Vote>();
+const slanderer: ReplicaAdversary = ({ scenario, random }) => {
+  const last = new Map<string, PbftVote>();
   return {
-    hear(from, heard) {
+    onMessage(from, heard) {
       const inner = from < scenario.replicas && random.chance(0.3) ? engineBytes(heard) : null;
       const message = inner && unlessRefused(() => decode(messageCodec, inner));
       if (message?.type !== 'vote') return [];
@@ -225,7 +229,7 @@ const slanderer: Adversary = ({ scenario, random }) => {
       return [
         {
           to: random.int(scenario.replicas),
-          bytes: fromEngine(encode(messageCodec, { type: 'proof', proof })),
+          bytes: frameEngineMessage(encode(messageCodec, { type: 'proof', proof })),
         },
       ];
     },
@@ -238,11 +242,11 @@ export const PBFT: CampaignEngine = {
     const { pace, window, kept } = scenario;
     return pbft({
       authenticator,
-      request: Math.ceil(DEFAULTS.request * pace),
-      prePrepare: Math.ceil(DEFAULTS.prePrepare * pace),
-      prepare: Math.ceil(DEFAULTS.prepare * pace),
-      commit: Math.ceil(DEFAULTS.commit * pace),
-      viewChange: Math.ceil(DEFAULTS.viewChange * pace),
+      request: Math.ceil(PBFT_DEFAULTS.request * pace),
+      prePrepare: Math.ceil(PBFT_DEFAULTS.prePrepare * pace),
+      prepare: Math.ceil(PBFT_DEFAULTS.prepare * pace),
+      commit: Math.ceil(PBFT_DEFAULTS.commit * pace),
+      viewChange: Math.ceil(PBFT_DEFAULTS.viewChange * pace),
       // Later than by default: views then change while replicas still differ.
       retransmit: Math.max(700, Math.ceil(1500 * pace)),
       window: windowOf(scenario),
@@ -250,7 +254,7 @@ export const PBFT: CampaignEngine = {
       kept,
     });
   },
-  liars: maxFaults,
+  maxByzantine: maxFaults,
   adversaries: {
     equivocator,
     'half-commit': halfCommit,

@@ -1,7 +1,7 @@
 import * as real from '../../../src/replication/decisions/lock.js';
 
 /** The rules of a voter: the real ones, or with one of them spoiled. */
-export type LockRules = Pick<typeof real, 'entered' | 'locked' | 'confirmed'>;
+export type LockRules = Pick<typeof real, 'enterAttempt' | 'updateLock' | 'nextRound'>;
 
 /** How small the world is; 2 · attempts · rounds is at most 30. */
 export interface Bounds {
@@ -15,7 +15,7 @@ export interface Bounds {
 /** An honest bank: its stance, a bit for each vote that it ever signed, and where it can go if there is the quorum that it `needs`. */
 interface Local {
   readonly id: number;
-  readonly stance: real.Stance;
+  readonly stance: real.VoterState;
   readonly signed: number;
   moves?: { readonly needs: number; readonly to: Local }[];
 }
@@ -36,10 +36,10 @@ export function searchDecisions(
   const places = Array.from({ length: bounds.attempts }, (_, i) =>
     SIDES.map((choice) => ({ attempt: i + 1, choice })),
   ).flat();
-  const bit = ({ attempt, choice }: real.Held, round: number): number =>
+  const bit = ({ attempt, choice }: real.DecisionLock, round: number): number =>
     round === 0 ? 0 : 1 << (2 * ((attempt - 1) * rounds + round - 1) + Number(choice === 'reject'));
   const locals = new Map<string, Local>();
-  const localOf = (stance: real.Stance, before: number): Local => {
+  const localOf = (stance: real.VoterState, before: number): Local => {
     const signed = before | bit(stance, stance.round);
     const key = JSON.stringify([stance, signed]);
     if (!locals.has(key)) locals.set(key, { id: locals.size, stance, signed });
@@ -47,12 +47,15 @@ export function searchDecisions(
   };
   const movesOf = ({ stance, signed }: Local) =>
     [
-      ...places.map(({ attempt, choice }) => ({ needs: 0, next: rules.entered(stance, attempt, choice) })),
-      ...places.map((held) => ({ needs: bit(held, rounds - 1), next: rules.locked(stance, held) })),
-      { needs: bit(stance, stance.round), next: stance.round > 0 && rules.confirmed(stance, rounds) },
+      ...places.map(({ attempt, choice }) => ({
+        needs: 0,
+        next: rules.enterAttempt(stance, attempt, choice),
+      })),
+      ...places.map((held) => ({ needs: bit(held, rounds - 1), next: rules.updateLock(stance, held) })),
+      { needs: bit(stance, stance.round), next: stance.round > 0 && rules.nextRound(stance, rounds) },
     ].flatMap(({ needs, next }) => (next ? [{ needs, to: localOf(next, signed) }] : []));
 
-  const open = [Array.from({ length: honest }, () => localOf(real.UNVOTED, 0))];
+  const open = [Array.from({ length: honest }, () => localOf(real.INITIAL_STATE, 0))];
   const seen = new Set<string>();
   let [states, certified] = [0, 0];
   for (; open.length > 0 && certified < 2; states++) {

@@ -1,12 +1,12 @@
 import { Safety } from '../../../src/protocol/consensus/safety.js';
-import type { Context } from '../../../src/replication/linear/context.js';
-import { Promises } from '../../../src/replication/linear/promises.js';
+import type { LinearContext } from '../../../src/replication/linear/context.js';
+import { HeightLog } from '../../../src/replication/linear/height-log.js';
 
-type Written = Promises['records'];
+type Written = HeightLog['records'];
 type Question = (safety: Safety) => unknown;
 
 /**
- * The model of agreement restores `Safety` from all that a bank ever wrote; the linear engine from what `Promises` has kept of it. Goes
+ * The model of agreement restores `Safety` from all that a bank ever wrote; the linear engine from what `HeightLog` has kept of it. Goes
  * through every log that a replica can write in so many rounds with two values, and asks both every question there is.
  * @param spoil what else is forgotten
  * @returns the logs seen, and whether all answers were the same
@@ -37,14 +37,14 @@ export function exploreForgetting(
   return { logs: logs.size, same: true };
 }
 
-function restored(log: Written): { promises: Promises; safety: Safety; written: Written } {
+function restored(log: Written): { promises: HeightLog; safety: Safety; written: Written } {
   const written: Written[number][] = [];
   const context = {
     voters: { consortiumId: new Uint8Array(32) },
     sign: (digest: Uint8Array) => digest,
     write: (record: Written[number]) => written.push(record),
   };
-  const promises = new Promises(context as unknown as Context);
+  const promises = new HeightLog(context as unknown as LinearContext);
   const safety = new Safety(1, 4, promises);
   for (const record of log) for (const each of [promises, safety]) each.restore(record);
   return { promises, safety, written };

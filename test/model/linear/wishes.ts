@@ -1,5 +1,5 @@
-import type { Context } from '../../../src/replication/linear/context.js';
-import { Views } from '../../../src/replication/linear/views.js';
+import type { LinearContext } from '../../../src/replication/linear/context.js';
+import { ViewSynchronizer } from '../../../src/replication/linear/view-synchronizer.js';
 
 /** What one honest replica has heard, from itself first, then from the two after it, then from the liar; and where that took it. */
 interface Local {
@@ -8,7 +8,7 @@ interface Local {
 }
 
 /**
- * Every run of the real `Views` of three honest replicas and a liar, up to view `last`. Any replica's timer may run out at any time, any
+ * Every run of the real `ViewSynchronizer` of three honest replicas and a liar, up to view `last`. Any replica's timer may run out at any time, any
  * wish up to the latest may arrive at any time, and the liar tells anybody anything.
  * @param rules f and the quorum, as the replicas take them
  * @returns the states seen, and what is broken: `unprovoked`, a wish for a view that no honest timer called for; `apart`, replicas that stay
@@ -18,16 +18,20 @@ export function exploreWishes(
   last: number,
   rules = { faults: 1, quorum: 3 },
 ): { states: number; broken: 'unprovoked' | 'apart' | null } {
-  const context = { self: 0, voters: { ...rules, keys: [0, 1, 2, 3] }, write() {} } as unknown as Context;
+  const context = {
+    self: 0,
+    voters: { ...rules, keys: [0, 1, 2, 3] },
+    write() {},
+  } as unknown as LinearContext;
   const locals: Local[] = [{ heard: [0, 0, 0, 0], view: 0 }];
   const moves = new Map<number, number>();
   const hear = (id: number, from: number, wish: number): number => {
     const move = (id * 4 + from) * (last + 1) + wish;
     if (moves.has(move)) return moves.get(move)!;
-    const [{ heard, view }, views] = [locals[id]!, new Views(context)];
+    const [{ heard, view }, views] = [locals[id]!, new ViewSynchronizer(context)];
     views.restore({ type: 'view', view, wish: heard[0]! });
-    for (const [each, earlier] of heard.entries()) views.hear(each, earlier);
-    views.hear(from, wish);
+    for (const [each, earlier] of heard.entries()) views.onWish(each, earlier);
+    views.onWish(from, wish);
     const next = {
       heard: heard.with(from, Math.max(wish, heard[from]!)).with(0, views.wish),
       view: views.view,

@@ -19,7 +19,7 @@ export const decisions = [
     does: 'votes its opinion in a new attempt though it is locked',
     breaks: 'agreement: both outcomes are certified',
     edits: [
-      { file: 'replication/decisions/lock.ts', find: 'stance.lock?.choice ?? opinion', replace: 'opinion' },
+      { file: 'replication/decisions/lock.ts', find: 'state.lock?.choice ?? opinion', replace: 'opinion' },
     ],
     rings: /^agreement:/,
   },
@@ -32,8 +32,8 @@ export const decisions = [
     edits: [
       {
         file: 'replication/decisions/lock.ts',
-        find: 'attempt <= stance.lock.attempt',
-        replace: 'attempt === stance.lock.attempt',
+        find: 'attempt <= state.lock.attempt',
+        replace: 'attempt === state.lock.attempt',
       },
     ],
     rings: /^agreement:/,
@@ -48,8 +48,8 @@ export const decisions = [
       { file: 'replication/decisions/decision.ts', find: 'this.#persist({ quorum });', replace: '' },
       {
         file: 'replication/decisions/decision.ts',
-        find: 'this.#stand(next, vote);\n    }',
-        replace: 'this.#stand({ ...next, lock: null }, vote);\n    }',
+        find: 'this.#recordOwnVote(next, vote);\n    }',
+        replace: 'this.#recordOwnVote({ ...next, lock: null }, vote);\n    }',
       },
     ],
     rings: /^agreement:/,
@@ -98,8 +98,8 @@ export const decisions = [
     edits: [
       {
         file: 'replication/decisions/decision.ts',
-        find: 'isBacked && confirmed',
-        replace: 'this.#stance.round > 0 && confirmed',
+        find: 'isBacked && nextRound',
+        replace: 'this.#state.round > 0 && nextRound',
       },
     ],
     rings: /^confirmation:/,
@@ -113,8 +113,8 @@ export const decisions = [
     edits: [
       {
         file: 'replication/decisions/decision.ts',
-        find: 'equal.length >= this.#poll.terms.threshold',
-        replace: 'equal.length >= this.#poll.terms.threshold - this.#box.proofs.size',
+        find: 'equal.length >= this.#context.terms.threshold',
+        replace: 'equal.length >= this.#context.terms.threshold - this.#votes.proofs.size',
       },
     ],
     rings: /^certificate:/,
@@ -125,7 +125,7 @@ export const decisions = [
     settings: {},
     does: 'follows a single bank to a later attempt',
     breaks: 'attempts: a liar uses up the attempts',
-    edits: [{ file: 'replication/decisions/decision.ts', find: 'this.#seat.faults + 1', replace: '1' }],
+    edits: [{ file: 'replication/decisions/decision.ts', find: 'this.#voter.faults + 1', replace: '1' }],
     rings: /^attempts:/,
   },
   {
@@ -165,7 +165,7 @@ export const decisions = [
     does: 'takes one voter several times in a quorum',
     breaks: 'certificate: a liar decides alone',
     edits: [
-      { file: 'replication/decisions/poll.ts', find: 'vote.bank <= votes', replace: 'vote.bank < votes' },
+      { file: 'replication/decisions/votes.ts', find: 'vote.bank <= votes', replace: 'vote.bank < votes' },
     ],
     rings: /^certificate:/,
   },
@@ -177,7 +177,7 @@ export const decisions = [
     breaks: 'certificate: a liar decides alone',
     edits: [
       {
-        file: 'replication/decisions/poll.ts',
+        file: 'replication/decisions/votes.ts',
         find: 'for (const vote of votes) this.checkVote(vote);',
         replace: '',
       },
@@ -190,7 +190,7 @@ export const decisions = [
     settings: FORGING,
     does: 'takes votes of earlier rounds in a certificate',
     breaks: 'certificate: something is final that nobody is locked on',
-    edits: [{ file: 'replication/decisions/poll.ts', find: 'vote.round !== round', replace: 'false' }],
+    edits: [{ file: 'replication/decisions/votes.ts', find: 'vote.round !== round', replace: 'false' }],
     rings: /^certificate:/,
   },
   {
@@ -199,7 +199,7 @@ export const decisions = [
     settings: FORGING,
     does: 'signs votes without the terms',
     breaks: 'certificate: a certificate serves for another question',
-    edits: [{ file: 'replication/decisions/poll.ts', find: '[this.digest, encode', replace: '[encode' }],
+    edits: [{ file: 'replication/decisions/votes.ts', find: '[this.digest, encode', replace: '[encode' }],
     rings: /^certificate:/,
   },
   {
@@ -209,7 +209,7 @@ export const decisions = [
     does: 'takes votes of two attempts for a changed vote',
     breaks: 'accusation: an honest bank is held faulty',
     edits: [
-      { file: 'replication/decisions/poll.ts', find: 'first.attempt !== second.attempt', replace: 'false' },
+      { file: 'replication/decisions/votes.ts', find: 'first.attempt !== second.attempt', replace: 'false' },
     ],
     rings: /^accusation:/,
   },

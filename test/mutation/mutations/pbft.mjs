@@ -15,8 +15,8 @@ export const pbft = [
     edits: [
       {
         file: 'statements.ts',
-        find: 'quorum(replicas, this.liars);',
-        replace: 'quorum(replicas, this.liars) - 1;',
+        find: 'quorum(replicas, this.faults);',
+        replace: 'quorum(replicas, this.faults) - 1;',
       },
     ],
     rings: /^order:/,
@@ -55,7 +55,7 @@ export const pbft = [
       {
         file: 'ordering.ts',
         find: 'tally.decision ??= committee.certify(vote, tally.commit);',
-        replace: 'tally.decision ??= disk.slots.get(index).prepared.statement;',
+        replace: 'tally.decision ??= wal.slots.get(index).prepared.statement;',
       },
     ],
     rings: /^order:/,
@@ -132,7 +132,9 @@ export const pbft = [
       submissions: 8,
       interval: 100,
     },
-    edits: [{ file: 'view-change.ts', find: 'highestOf(certificates, disk.stable)', replace: '[]' }],
+    edits: [
+      { file: 'view-change.ts', find: 'highestCertificates(certificates, disk.stable)', replace: '[]' },
+    ],
     rings: /^order:/,
   },
   {
@@ -162,7 +164,9 @@ export const pbft = [
       submissions: 8,
       interval: 100,
     },
-    edits: [{ file: 'new-view.ts', find: 'isReport(report, view, committee, window))', replace: 'true)' }],
+    edits: [
+      { file: 'new-view.ts', find: 'verifyClaims(report, view, committee, window))', replace: 'true)' },
+    ],
     rings: /^order:/,
   },
   {
@@ -177,7 +181,7 @@ export const pbft = [
       submissions: 8,
       interval: 100,
     },
-    edits: [{ file: 'new-view.ts', find: "committee.holds(each, 'prepare')", replace: 'true' }],
+    edits: [{ file: 'new-view.ts', find: "committee.verifyCertificate(each, 'prepare')", replace: 'true' }],
     rings: /^order:/,
   },
   {
@@ -194,7 +198,11 @@ export const pbft = [
     breaks: 'termination: it waits for a state that never was',
     settings: { adversaries: ['false-checkpoint'] },
     edits: [
-      { file: 'checkpoints.ts', find: "context.committee.holds(certificate, 'checkpoint')", replace: 'true' },
+      {
+        file: 'checkpoints.ts',
+        find: "context.committee.verifyCertificate(certificate, 'checkpoint')",
+        replace: 'true',
+      },
     ],
     rings: /^termination:/,
   },
@@ -211,7 +219,9 @@ export const pbft = [
     does: 'waits for an operation for ever',
     breaks: 'termination: a primary passes over one bank',
     settings: { adversaries: ['censor'] },
-    edits: [{ file: 'pbft.ts', find: "judges && this.#waiting ? 'request' : null", replace: 'null' }],
+    edits: [
+      { file: 'pbft.ts', find: "isBackup && this.#oldestOperation ? 'request' : null", replace: 'null' },
+    ],
     rings: /^termination:/,
   },
   {

@@ -16,7 +16,7 @@ export const replication = [
     edits: [
       {
         find: '    this.outbox.persist(encodeRecord(record));\n',
-        replace: "    if (record.type !== 'promise') this.outbox.persist(encodeRecord(record));\n",
+        replace: "    if (record.type !== 'setHardState') this.outbox.persist(encodeRecord(record));\n",
       },
     ],
     rings: /^view:/,
@@ -46,7 +46,10 @@ export const replication = [
     breaks: 'total order: two leaders in one term',
     edits: [
       { find: 'votes > half && this.#role ===', replace: 'votes >= half && this.#role ===' },
-      { find: 'else if (votes > half) this.#lead();', replace: 'else if (votes >= half) this.#lead();' },
+      {
+        find: 'else if (votes > half) this.#becomeLeader();',
+        replace: 'else if (votes >= half) this.#becomeLeader();',
+      },
     ],
     rings: /^order:/,
   }),
@@ -83,9 +86,9 @@ export const replication = [
     does: 'replaces all after the previous entry by what a message brings, be it the same and shorter',
     breaks: 'termination: a late message cuts off what a later one has brought, again and again',
     edits: [
-      { find: '      if (parting >= 0) disk', replace: '      disk' },
+      { find: '      if (conflict >= 0) wal', replace: '      wal' },
       {
-        find: 'previous.index + parting, entries.slice(parting)',
+        find: 'previous.index + conflict, entries.slice(conflict)',
         replace: 'previous.index, entries',
       },
     ],
@@ -136,8 +139,8 @@ export const replication = [
     breaks: 'rollback: something remains of what did not happen',
     edits: [
       {
-        find: "if (outcomes.every(({ type }) => type === 'done')) whole.take(part);",
-        replace: 'whole.take(part);',
+        find: "if (outcomes.every(({ type }) => type === 'done')) whole.merge(part);",
+        replace: 'whole.merge(part);',
       },
     ],
     rings: /^(outcome|state):/,
@@ -149,14 +152,8 @@ export const replication = [
     edits: [
       {
         find: '      if (sent) this.#send(sent);\n',
-        replace: `      if (sent) {
-        this.#open.delete(sent.signed.batch.number);
-        const batch = { ...sent.signed.batch, number: ++this.#used };
-        const again = { ...sent, signed: signBatch(batch, this.options.authenticator) };
-        this.#open.set(batch.number, again);
-        this.#send(again);
-      }
-`,
+        replace:
+          '      if (sent) {\n        this.#open.delete(sent.signed.batch.number);\n        const batch = { ...sent.signed.batch, number: ++this.#lastNumber };\n        const again = { ...sent, signed: signBatch(batch, this.options.authenticator) };\n        this.#open.set(batch.number, again);\n        this.#send(again);\n      }\n',
       },
     ],
     rings: /^once:/,

@@ -12,14 +12,14 @@ import {
   replicaSetup,
   verifyAuditDocument,
 } from '../../../src/replication/index.js';
-import { rehearsedBanks } from '../../../src/sim/comparison/workload.js';
-import { LEDGER, tally } from '../../../src/sim/replication/ledger.js';
+import { dryRunConsortium } from '../../../src/sim/comparison/workload.js';
+import { PAYMENT_MACHINE, tally } from '../../../src/sim/replication/payments.js';
 import { concordat, refusal } from '../../cli/built.js';
 import { Folder } from '../../cli/folder.js';
 import { entry, executorOn, signed } from '../../replication/operations-fixture.js';
 
 const suite = defaultSuite(await loadBls());
-const { manifest, secrets } = rehearsedBanks(4, suite);
+const { manifest, secrets } = dryRunConsortium(4, suite);
 const folder = new Folder();
 folder.write('manifest.json', manifestDocument(manifest));
 afterAll(() => folder.remove());
@@ -46,7 +46,13 @@ describe.each(ENGINE_NAMES)('hosts on %s', (engine) => {
   beforeAll(async () => {
     hosts = await Promise.all(
       localTransports(4).map((transport, i) =>
-        ReplicaHost.open({ ...setups[i]!, machine: LEDGER, store: stores[i]!, transport, interval: 1 }),
+        ReplicaHost.open({
+          ...setups[i]!,
+          machine: PAYMENT_MACHINE,
+          store: stores[i]!,
+          transport,
+          interval: 1,
+        }),
       ),
     );
     for (const name of 'abc') await hosts[1]!.submit([tally(name)]);
@@ -135,7 +141,7 @@ it('a host whose store was altered stops, and says so in status, health and metr
   const host = await ReplicaHost.open({
     ...setup,
     replicas: 1,
-    machine: LEDGER,
+    machine: PAYMENT_MACHINE,
     store,
     transport: transport!,
     interval: 1,

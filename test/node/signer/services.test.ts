@@ -3,9 +3,9 @@ import { connectSigner } from '../../../src/node/signer/connect.js';
 import { decisionService } from '../../../src/node/signer/decision-service.js';
 import { replicaService } from '../../../src/node/signer/replica-service.js';
 import { serveSigner } from '../../../src/node/signer/serve.js';
-import { replicaSetup, verifyAuditDocument } from '../../../src/replication/setup/setup.js';
+import { replicaSetup, verifyAuditDocument } from '../../../src/replication/setup.js';
 import { MemoryStore } from '../../../src/replication/state/store.js';
-import { LEDGER, payment, tally } from '../../../src/sim/replication/ledger.js';
+import { PAYMENT_MACHINE, payment, tally } from '../../../src/sim/replication/payments.js';
 import { fixture } from './attacks.js';
 import { endOf, inWorld } from './world.js';
 
@@ -20,7 +20,7 @@ describe('behind a signer', () => {
             ...replicaSetup(name, context),
             interval: 1,
             store: stores[context.index]!,
-            machine: LEDGER,
+            machine: PAYMENT_MACHINE,
             permit: ({ kind }) => kind === 'tally',
           })),
         ];
@@ -95,7 +95,7 @@ describe('behind a signer', () => {
       const replica = replicaService((context) => ({
         ...replicaSetup('pbft', context),
         store: new MemoryStore(),
-        machine: LEDGER,
+        machine: PAYMENT_MACHINE,
         permit,
       }));
       await world.openAll({ services: [decisionService({ permit }), replica] });

@@ -1,14 +1,18 @@
 import { describe, expect, it } from 'vitest';
 import { Random } from '../../../src/protocol/local/random.js';
 import { type Decision, proposeDecision } from '../../../src/replication/decisions/decision.js';
-import type { DecisionOptions, DecisionResult } from '../../../src/replication/decisions/decision-host.js';
 import { DecisionManager } from '../../../src/replication/decisions/manager.js';
-import { type Bulletin, type DecisionChoice, Poll } from '../../../src/replication/decisions/poll.js';
 import { quorumRule, raftRule } from '../../../src/replication/decisions/rules.js';
-import type { DecisionAdversary } from '../../../src/sim/decisions/liars.js';
-import { Sitting } from '../../../src/sim/decisions/sitting.js';
+import type { DecisionOptions, DecisionResult } from '../../../src/replication/decisions/types.js';
+import {
+  type DecisionChoice,
+  DecisionContext,
+  type DecisionMessage,
+} from '../../../src/replication/decisions/votes.js';
+import type { DecisionAdversary } from '../../../src/sim/decisions/adversaries.js';
+import { DecisionSimulation } from '../../../src/sim/decisions/simulation.js';
 import { networkPreset } from '../../../src/sim/network/presets.js';
-import { simulatedSeats } from '../../campaign/decisions/campaign.js';
+import { simulatedVoters } from '../../campaign/decisions/campaign.js';
 import { codeOf } from '../../code-of.js';
 
 const QUESTION = { id: 'q', subject: 'whether' };
@@ -22,10 +26,10 @@ function sat(attempts: string, options: Partial<DecisionOptions> = {}): Decision
   const liars = new Map(
     rows[0]!.flatMap((letter, bank) => (LIES[letter] ? [[bank, LIES[letter]] as const] : [])),
   );
-  const sitting = new Sitting({
-    seats: simulatedSeats(banks),
+  const sitting = new DecisionSimulation({
+    voters: simulatedVoters(banks),
     question: { ...QUESTION, ...options },
-    liars,
+    byzantine: liars,
     network: networkPreset('synchronous', { banks }),
     random: new Random(1),
   });
@@ -34,7 +38,7 @@ function sat(attempts: string, options: Partial<DecisionOptions> = {}): Decision
       if (LETTERS[letter]) sitting.vote(bank, i + 1, LETTERS[letter]);
     sitting.wait(30_000);
   }
-  expect([...sitting.oracle.violations]).toEqual([]);
+  expect([...sitting.checker.violations]).toEqual([]);
   return [...sitting.decisions.values()].map(({ result }) => result);
 }
 
@@ -92,13 +96,13 @@ describe('the published cases', () => {
   });
 });
 
-const seats = simulatedSeats(4);
+const seats = simulatedVoters(4);
 const open = (log: readonly Uint8Array[] = []) => proposeDecision(seats[0]!, { ...QUESTION, log });
-const poll = new Poll(seats[0]!, open().result.terms);
+const poll = new DecisionContext(seats[0]!, open().result.terms);
 const others = (attempt: number, round: number, choice: DecisionChoice) =>
   seats.slice(1).map((seat) => poll.sign(seat, { attempt, round, choice }, ''));
-const hear = (decision: Decision, parts: Partial<Bulletin>) =>
-  decision.step({ type: 'message', from: 1, bytes: poll.write(parts) });
+const hear = (decision: Decision, parts: Partial<DecisionMessage>) =>
+  decision.step({ type: 'message', from: 1, bytes: poll.encode(parts) });
 const vote = (decision: Decision, attempt: number, choice: DecisionChoice) =>
   decision.step({ type: 'vote', attempt, choice, reason: '' });
 
@@ -114,7 +118,7 @@ describe('a voter', () => {
   });
 
   it.each([-1, 2])('refuses f = %i among 6', (faults) => {
-    expect(codeOf(() => proposeDecision(simulatedSeats(6, faults)[0]!, QUESTION))).toBe('TOO_MANY_FAULTS');
+    expect(codeOf(() => proposeDecision(simulatedVoters(6, faults)[0]!, QUESTION))).toBe('TOO_MANY_FAULTS');
   });
 
   it('times out after 30 s, and then is quiet', () => {
@@ -186,7 +190,7 @@ describe('a voter', () => {
   });
 
   it('refuses a certificate that is cut or changed at any byte, and says so', () => {
-    const [decision, whole] = [open(), poll.write({ quorum: others(1, 3, 'approve') })];
+    const [decision, whole] = [open(), poll.encode({ quorum: others(1, 3, 'approve') })];
     for (const [i, byte] of whole.entries())
       for (const bytes of [whole.subarray(0, i), whole.with(i, byte ^ 1)])
         expect(decision.step({ type: 'message', from: 1, bytes })).toMatchObject({
@@ -208,7 +212,7 @@ describe('a manager', () => {
     expect(codeOf(() => manager.setDefault('none'))).toBe('DECISION_RULE_UNKNOWN');
     manager.setDefault('all');
     expect(manager.propose(QUESTION).result.terms.threshold).toBe(4);
-    expect(manager.route(poll.write({}))).toBeNull();
+    expect(manager.route(poll.encode({}))).toBeNull();
     expect([manager.close('q'), manager.get('q')]).toEqual([true, null]);
     expect(codeOf(() => manager.propose(QUESTION, 'raft'))).toBe('DECISION_INVALID');
   });
@@ -217,7 +221,7 @@ describe('a manager', () => {
     const manager = new DecisionManager(seats[0]!);
     const decision = manager.propose(QUESTION);
     const change = (i: number) =>
-      hear(manager.route(poll.write({}))!, {
+      hear(manager.route(poll.encode({}))!, {
         votes: [others(1, 1, 'approve')[i]!, others(1, 2, 'reject')[i]!],
       });
     change(0);

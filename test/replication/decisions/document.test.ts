@@ -4,10 +4,10 @@ import { defineSchema } from '../../../src/index.js';
 import { createConsortium } from '../../../src/protocol/local/consortium.js';
 import { Random } from '../../../src/protocol/local/random.js';
 import { defaultSuite } from '../../../src/protocol/signing/default-suite.js';
-import type { DecisionRecord } from '../../../src/replication/decisions/decision-host.js';
 import { decisionDocument, verifyDecision } from '../../../src/replication/decisions/document.js';
-import { type DecisionVote, Poll } from '../../../src/replication/decisions/poll.js';
-import { decisionSeat } from '../../../src/replication/decisions/terms.js';
+import { decisionVoter } from '../../../src/replication/decisions/terms.js';
+import type { DecisionRecord } from '../../../src/replication/decisions/types.js';
+import { DecisionContext, type DecisionVote } from '../../../src/replication/decisions/votes.js';
 import { codeOf } from '../../code-of.js';
 
 const schema = defineSchema({
@@ -21,9 +21,9 @@ const suite = defaultSuite(await loadBls());
 const named = (name: string) =>
   createConsortium({ name, ids: [...'abcd'], faults: 1, schema, suite, random: new Random(1) });
 const { manifest, secrets } = named('one');
-const seats = secrets.map((secret) => decisionSeat(manifest, secret.identity));
+const seats = secrets.map((secret) => decisionVoter(manifest, secret.identity));
 const terms = { id: 'q', subject: 'whether', rule: 'byzantine', threshold: 3, rounds: 3 };
-const poll = new Poll(seats[0]!, terms);
+const poll = new DecisionContext(seats[0]!, terms);
 const vote = (bank: number, changes: Partial<DecisionVote> = {}) =>
   poll.sign(seats[bank]!, { attempt: 1, round: 3, choice: 'approve', ...changes }, 'why');
 const three = (changes: Partial<DecisionVote> = {}) => [0, 1, 2].map((bank) => vote(bank, changes));

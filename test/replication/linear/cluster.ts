@@ -7,11 +7,11 @@ import type {
   EngineStatus,
 } from '../../../src/replication/engine/engine.js';
 import { type LinearOptions, linear } from '../../../src/replication/linear/index.js';
-import { BEAT_TIMER } from '../../../src/replication/linear/linear.js';
+import { HEARTBEAT_TIMER } from '../../../src/replication/linear/linear.js';
 import type { LinearMessage } from '../../../src/replication/linear/messages.js';
-import { LEADER_TIMER } from '../../../src/replication/linear/views.js';
-import { simulatedAuthenticators } from '../../../src/sim/replication/authenticators.js';
-import { Forger, wireOf } from '../../campaign/replication/linear/forger.js';
+import { LEADER_TIMER } from '../../../src/replication/linear/view-synchronizer.js';
+import { simulatedAuthenticators } from '../../campaign/replication/authenticators.js';
+import { LinearForger, wireOf } from '../../campaign/replication/linear/forger.js';
 import { simulatedKeys, simulatedVote } from '../../campaign/replication/linear/keys.js';
 
 /** A message on its way. */
@@ -97,7 +97,7 @@ export class Cluster {
   }
 
   beat(times: number): void {
-    for (let i = 0; i < times; i++) this.all({ type: 'timer', id: BEAT_TIMER });
+    for (let i = 0; i < times; i++) this.all({ type: 'timer', id: HEARTBEAT_TIMER });
   }
 
   complain(...replicas: number[]): void {
@@ -120,9 +120,9 @@ export class Cluster {
   }
 
   /** Speaks as the first of these, with the keys of all of them. */
-  forger(...replicas: number[]): Forger {
+  forger(...replicas: number[]): LinearForger {
     const signers = simulatedAuthenticators(this.size);
-    return new Forger(
+    return new LinearForger(
       { index: replicas[0]!, keys: new Map(replicas.map((each) => [each, signers[each]!])) },
       this.size,
     );

@@ -2,12 +2,12 @@ import { describe, expect, it } from 'vitest';
 import { ProvenKey } from '../../../src/crypto/bls/bls.js';
 import { loadBls } from '../../../src/crypto/bls/bls-load.js';
 import { type Block, digestOf, MAX_BLOCK } from '../../../src/replication/linear/block.js';
-import { ALLOWANCE } from '../../../src/replication/linear/catch-up.js';
+import { SYNC_ALLOWANCE } from '../../../src/replication/linear/block-sync.js';
 import { MAX_UNSTABLE } from '../../../src/replication/linear/checkpoints.js';
-import { MAX_EARLY } from '../../../src/replication/linear/early.js';
+import { MAX_BUFFERED } from '../../../src/replication/linear/early.js';
 import { verifyLinearProof } from '../../../src/replication/linear/evidence.js';
 import { GATHER_TIMER } from '../../../src/replication/linear/gathering.js';
-import { LEADER_TIMER } from '../../../src/replication/linear/views.js';
+import { LEADER_TIMER } from '../../../src/replication/linear/view-synchronizer.js';
 import { simulatedKeys } from '../../campaign/replication/linear/keys.js';
 import { Cluster, type Sent } from './cluster.js';
 
@@ -136,7 +136,7 @@ describe('leaders', () => {
     expect(cluster.status('stable')).toEqual([1, 1, 1, 1]);
   });
 
-  it.each(['proposal', 'vote', 'certificate', 'timeout', 'standing'])(
+  it.each(['proposal', 'vote', 'certificate', 'timeout', 'status'])(
     'go on after every %s was lost',
     (type) => {
       const cluster = new Cluster();
@@ -288,10 +288,10 @@ describe('what is bounded', () => {
     cluster.all({ type: 'propose', payload: new Uint8Array(MAX_BLOCK) }, [0]);
     for (let i = 0; i < 50; i++)
       cluster.tell(3, 1, cluster.forger(3).vote('commit', { height: 9 + i, round: 0 }, root));
-    expect(cluster.outputs(1, 'refused')).toHaveLength(50 - MAX_EARLY);
+    expect(cluster.outputs(1, 'refused')).toHaveLength(50 - MAX_BUFFERED);
     for (let i = 0; i < 50; i++)
       cluster.tell(3, 1, {
-        type: 'standing',
+        type: 'status',
         view: 0,
         wish: 0,
         height: 1,
@@ -300,7 +300,7 @@ describe('what is bounded', () => {
         asks: true,
       });
     expect(cluster.sent.filter(({ message }) => message.type === 'blocks')).toHaveLength(
-      ALLOWANCE / MAX_BLOCK,
+      SYNC_ALLOWANCE / MAX_BLOCK,
     );
   });
 });

@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest';
-import { NEUTRAL_ADVERSARIES } from '../../../src/sim/replication/neutral-adversaries.js';
+import { GENERIC_ADVERSARIES } from '../../../src/sim/replication/neutral-adversaries.js';
 import { drawScenarioFor, runReplication } from '../../campaign/replication/campaign.js';
 import { PBFT } from '../../campaign/replication/pbft-adversaries.js';
 
 describe('PBFT with a faulty replica, under crashes, partitions and bad links', () => {
-  it.each(Object.keys({ ...PBFT.adversaries, ...NEUTRAL_ADVERSARIES }))(
+  it.each(Object.keys({ ...PBFT.adversaries, ...GENERIC_ADVERSARIES }))(
     'keeps every guarantee against %s',
     (name) => {
       const fixed = { replicas: 4, submissions: 4, interval: 3, kept: 0, adversaries: [name] };
@@ -21,7 +21,7 @@ describe('PBFT with a faulty replica, under crashes, partitions and bad links', 
   it('loses agreement to f + 1 twins, and the oracle says so', () => {
     const faulty = [0, 1].map((replica) => ({ replica, adversaries: ['twins'] }));
     const run = (seed: number) =>
-      runReplication(drawScenarioFor(PBFT, seed, { replicas: 4, clients: 3, faulty }), PBFT);
+      runReplication(drawScenarioFor(PBFT, seed, { replicas: 4, clients: 3, byzantine: faulty }), PBFT);
     expect([...Array(30).keys()].some((seed) => run(seed).violations[0]?.startsWith('order:'))).toBe(true);
   });
 });

@@ -5,12 +5,12 @@ import { pbft } from '../../../src/replication/pbft/index.js';
 import { messageCodec, type PbftMessage } from '../../../src/replication/pbft/messages.js';
 import type { PbftSettings } from '../../../src/replication/pbft/settings.js';
 import {
-  type Certificate,
-  Committee,
   digestOf,
+  type PbftCertificate,
+  PbftCommittee,
   type PbftStatement,
 } from '../../../src/replication/pbft/statements.js';
-import { simulatedAuthenticators } from '../../../src/sim/replication/authenticators.js';
+import { simulatedAuthenticators } from '../../campaign/replication/authenticators.js';
 
 /** A message under way. */
 export interface Sent {
@@ -45,14 +45,14 @@ export const standing = (view: number): Extract<PbftMessage, { type: 'status' }>
   complains: false,
   stable: 0,
   committed: 0,
-  heard: 0,
+  lastViewChange: 0,
   stalled: true,
   helper: true,
 });
 
 /** Engines whose messages arrive at once unless `loses` says so, and whose timers run out when a test wants. It has all keys. */
 export class Cluster {
-  readonly members: Committee[];
+  readonly members: PbftCommittee[];
   readonly engines: Engine[] = [];
   readonly logs: Uint8Array[][] = [];
   readonly outputs: EngineOutput[][] = [];
@@ -65,7 +65,7 @@ export class Cluster {
     readonly size = 4,
     private readonly settings: Partial<PbftSettings> = {},
   ) {
-    this.members = simulatedAuthenticators(size).map((keys, i) => new Committee(i, size, keys));
+    this.members = simulatedAuthenticators(size).map((keys, i) => new PbftCommittee(i, size, keys));
     for (const i of this.members.keys()) this.restart(i, []);
   }
 
@@ -132,7 +132,7 @@ export class Cluster {
     });
   }
 
-  certificate(statement: PbftStatement): Certificate {
+  certificate(statement: PbftStatement): PbftCertificate {
     return this.members[0]!.certify(
       statement,
       new Map(this.members.map((each, i) => [i, each.sign(statement)])),

@@ -6,7 +6,7 @@ import { proofOf, verifyPbftProof } from '../../../src/replication/pbft/evidence
 import { pbft } from '../../../src/replication/pbft/index.js';
 import { messageCodec } from '../../../src/replication/pbft/messages.js';
 import { NULL_REQUEST } from '../../../src/replication/pbft/new-view.js';
-import { type Committee, digestOf } from '../../../src/replication/pbft/statements.js';
+import { digestOf, type PbftCommittee } from '../../../src/replication/pbft/statements.js';
 import { A, B, BAD, Cluster, ROOT, said, standing } from './cluster.js';
 
 describe('the normal case of PBFT', () => {
@@ -181,7 +181,7 @@ describe('proofs of PBFT', () => {
   });
 
   it('are not made of what an honest replica signs, or has not signed', () => {
-    const [one, other] = new Cluster().members as [Committee, Committee];
+    const [one, other] = new Cluster().members as [PbftCommittee, PbftCommittee];
     const first = one.sign(said('prepare', 0, 1, A));
     const seconds = [
       first,

@@ -1,28 +1,28 @@
 import { describe, expect, it } from 'vitest';
 import { encode } from '../../../src/crypto/encoding/encoding.js';
 import {
-  type Claims,
-  longestNewView,
+  maxNewViewBytes,
   messageCodec,
-  type NewView,
-  type Report,
+  type PbftNewView,
+  type SignedClaims,
+  type ViewChangeClaims,
 } from '../../../src/replication/pbft/messages.js';
 import {
   claimsOf,
-  highestOf,
+  highestCertificates,
   NULL_REQUEST,
   newViewStatement,
   viewChangeStatement,
 } from '../../../src/replication/pbft/new-view.js';
-import { type Committee, digestOf } from '../../../src/replication/pbft/statements.js';
+import { digestOf, type PbftCommittee } from '../../../src/replication/pbft/statements.js';
 import { A, B, Cluster, isKind, said, standing } from './cluster.js';
 
-const reportOf = (member: Committee, view: number, claims: Claims): Report => ({
+const reportOf = (member: PbftCommittee, view: number, claims: ViewChangeClaims): SignedClaims => ({
   ...claims,
-  replica: member.own,
+  replica: member.self,
   signature: member.sign(viewChangeStatement(view, claims)).signature,
 });
-const signedBy = (member: Committee, body: NewView) =>
+const signedBy = (member: PbftCommittee, body: PbftNewView) =>
   ({ type: 'new-view', ...body, signature: member.sign(newViewStatement(body)).signature }) as const;
 
 describe('a view change of PBFT', () => {
@@ -45,7 +45,10 @@ describe('a view change of PBFT', () => {
   it('takes of two prepared payloads that of the later view', () => {
     const c = new Cluster();
     const [early, late] = [c.certificate(said('prepare', 0, 1, A)), c.certificate(said('prepare', 1, 1, B))];
-    expect([highestOf([early, late], 0), highestOf([late, early], 0)]).toEqual([[late], [late]]);
+    expect([highestCertificates([early, late], 0), highestCertificates([late, early], 0)]).toEqual([
+      [late],
+      [late],
+    ]);
   });
 
   it('is not caused by f replicas, nor by a complaint that was taken back', () => {
@@ -77,7 +80,7 @@ describe('a view change of PBFT', () => {
     c.say(0, 1, {
       type: 'view-change',
       view: 1,
-      backing,
+      proofs: backing,
       signature: reportOf(c.members[0]!, 1, claimsOf(backing)).signature,
     });
     c.timeOut(2, 3);
@@ -123,8 +126,8 @@ describe('a new view of PBFT', () => {
   const backing = { checkpoint: keys.certificate(said('checkpoint', 0, 5, A)), prepared: [prepared(1, 7)] };
   const reportsFor = (view: number) =>
     keys.members.slice(0, 3).map((each) => reportOf(each, view, claimsOf(backing)));
-  const reports = reportsFor(2);
-  const sound = { view: 2, reports, ...backing };
+  const viewChanges = reportsFor(2);
+  const sound = { view: 2, viewChanges, ...backing };
 
   it('is entered whoever passes it on, and leaves its primary no choice up to its last certificate', () => {
     const c = new Cluster();
@@ -135,11 +138,11 @@ describe('a new view of PBFT', () => {
     expect(votes).toMatchObject([said('prepare', 2, 6, NULL_REQUEST), said('prepare', 2, 8, B)]);
   });
 
-  it.each<[string, Partial<NewView>]>([
-    ['no-quorum', { reports: reports.slice(1) }],
-    ['no-quorum', { reports: reports.with(1, reports[0]!) }],
-    ['false-report', { reports: reportsFor(3) }],
-    ['false-report', { reports: reports.map((each) => ({ ...each, prepared: [] })), prepared: [] }],
+  it.each<[string, Partial<PbftNewView>]>([
+    ['no-quorum', { viewChanges: viewChanges.slice(1) }],
+    ['no-quorum', { viewChanges: viewChanges.with(1, viewChanges[0]!) }],
+    ['false-report', { viewChanges: reportsFor(3) }],
+    ['false-report', { viewChanges: viewChanges.map((each) => ({ ...each, prepared: [] })), prepared: [] }],
     ['checkpoint-left-out', { checkpoint: null }],
     ['false-checkpoint', { checkpoint: { ...backing.checkpoint, index: 7 }, prepared: [] }],
     ['false-checkpoint', { checkpoint: prepared(0, 7), prepared: [] }],
@@ -149,7 +152,7 @@ describe('a new view of PBFT', () => {
     ['out-of-order', { prepared: [prepared(1, 7), prepared(0, 7)] }],
     ['out-of-order', { prepared: [prepared(2, 7)] }],
     ['out-of-order', { prepared: [prepared(1, 7), prepared(1, 206)] }],
-    ['not-signed', { view: 5, reports: reportsFor(5) }],
+    ['not-signed', { view: 5, viewChanges: reportsFor(5) }],
   ])('is refused as %s (%#)', (flaw, change) => {
     const c = new Cluster();
     c.say(2, 3, signedBy(primary, { ...sound, ...change }));
@@ -166,9 +169,9 @@ describe('a new view of PBFT', () => {
       ),
     };
     const all = c.members.slice(0, 67).map((each) => reportOf(each, far, claimsOf(full)));
-    const message = signedBy(c.members[far % 100]!, { view: far, reports: all, ...full });
-    expect(encode(messageCodec, message).length).toBeLessThanOrEqual(longestNewView(67, 200));
-    expect(longestNewView(67, 200)).toBe(1_118_643);
+    const message = signedBy(c.members[far % 100]!, { view: far, viewChanges: all, ...full });
+    expect(encode(messageCodec, message).length).toBeLessThanOrEqual(maxNewViewBytes(67, 200));
+    expect(maxNewViewBytes(67, 200)).toBe(1_118_643);
     c.say(1, 0, message);
     expect(c.engines[0]!.status).toMatchObject({ view: far, role: 'follower' });
   });

@@ -9,15 +9,15 @@ import { localTransports, ReplicaHost } from '../../../src/node/index.js';
 import { SqliteStore } from '../../../src/node/sqlite/index.js';
 import { defaultSuite } from '../../../src/protocol/signing/default-suite.js';
 import { BATCH_SIZE, type EngineName, MemoryStore, replicaSetup } from '../../../src/replication/index.js';
-import { paymentsOf, rehearsedBanks } from '../../../src/sim/comparison/workload.js';
-import { LEDGER } from '../../../src/sim/replication/ledger.js';
+import { dryRunConsortium, paymentsOf } from '../../../src/sim/comparison/workload.js';
+import { PAYMENT_MACHINE } from '../../../src/sim/replication/payments.js';
 
 // One measurement in a process of its own, printed as JSON: node --expose-gc job.js memory|sqlite|heap ENGINE
 const [job, engine] = process.argv.slice(2) as [string, EngineName];
 const UNDER_WAY = 16;
 
 const suite = defaultSuite(await loadBls());
-const { manifest, secrets } = rehearsedBanks(job === 'heap' ? 7 : 4, suite);
+const { manifest, secrets } = dryRunConsortium(job === 'heap' ? 7 : 4, suite);
 const folder = mkdtempSync(join(tmpdir(), 'concordat-bench-'));
 process.on('exit', () => rmSync(folder, { recursive: true }));
 const transports = localTransports(manifest.size);
@@ -28,7 +28,7 @@ const hosts = await Promise.all(
   secrets.map(async (own, index) =>
     ReplicaHost.open({
       ...replicaSetup(engine, { manifest, suite, index, secrets: own }),
-      machine: LEDGER,
+      machine: PAYMENT_MACHINE,
       clock,
       store: job === 'memory' ? new MemoryStore() : await SqliteStore.open(join(folder, `${index}.db`)),
       transport: transports[index]!,

@@ -3,7 +3,7 @@ import { decode } from '../../../src/crypto/encoding/encoding.js';
 import { hash } from '../../../src/crypto/hashes/hash.js';
 import type { Consortium } from '../../../src/protocol/local/consortium.js';
 import type { Suite } from '../../../src/protocol/signing/suite.js';
-import { readPeer } from '../../../src/replication/log/messages.js';
+import { decodePeerFrame } from '../../../src/replication/log/messages.js';
 import { BATCH_SIZE } from '../../../src/replication/operations/operation.js';
 import { messageCodec as pbft } from '../../../src/replication/pbft/messages.js';
 import { messageCodec as raft } from '../../../src/replication/raft/messages.js';
@@ -19,7 +19,7 @@ type Engine = 'pbft' | 'raft';
 
 /** Returns the type of a message between replicas, or the phase if it is a PBFT vote. */
 function labelOf(engine: Engine, bytes: Uint8Array): string {
-  const read = readPeer(bytes);
+  const read = decodePeerFrame(bytes);
   if (!(read instanceof Uint8Array)) return read.type;
   if (engine === 'raft') return decode(raft, read).type;
   const message = decode(pbft, read);
@@ -64,7 +64,7 @@ export function recordEngine(
 ): RecordedTrace {
   const runs = new EngineRuns(engine, consortium, suite, { operations: records, batch: BATCH_SIZE });
   const { leader } = runs;
-  const { description, lie, cutOffMs } = FAULTS[fault]!;
+  const { description, adversary: lie, cutOffMs } = FAULTS[fault]!;
   const recorder = new TraceRecorder(LATENCY_MS, (label) => STEPS[label] ?? OTHER);
   const logs = Array.from({ length: banks }, (): string[] => []);
   let now = 0;

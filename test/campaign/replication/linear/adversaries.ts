@@ -4,11 +4,11 @@ import { type Certificate, PHASES } from '../../../../src/protocol/consensus/cer
 import { digestOf } from '../../../../src/replication/linear/block.js';
 import { checkpointDigest } from '../../../../src/replication/linear/checkpoints.js';
 import { equivocationCodec } from '../../../../src/replication/linear/evidence.js';
-import type { Adversary } from '../../../../src/sim/replication/adversary.js';
-import { speaking } from './forger.js';
+import type { ReplicaAdversary } from '../../../../src/sim/replication/adversary.js';
+import { linearAdversary } from './forger.js';
 
 /** Proposes two blocks in one round: each to some, or one after the other to the same, which may have restarted in between. */
-const equivocate = speaking((forger, { random }) => {
+const equivocate = linearAdversary((forger, { random }) => {
   const misled = forger.all.map(() => random.chance(0.4));
   const wavers = random.chance(0.5);
   return {
@@ -20,7 +20,7 @@ const equivocate = speaking((forger, { random }) => {
 });
 
 /** Votes for something else as well, or with a signature that spoils every sum which it is in. */
-const falseVotes = speaking((forger, { random }) => ({
+const falseVotes = linearAdversary((forger, { random }) => ({
   send(message) {
     if (!('signature' in message) || random.chance(0.3)) return null;
     if (message.type === 'vote' && random.chance(0.3))
@@ -33,24 +33,24 @@ const falseVotes = speaking((forger, { random }) => ({
  * Leads until a block is decided, and keeps that to itself. It then helps the next leader to decide whatever that proposes at the same
  * height, and shows the first decision to one replica.
  */
-const secretDecision = speaking((forger, { random, index, keys }) => {
+const secretDecision = linearAdversary((forger, { random, index, keys }) => {
   let secret: Certificate | null = null;
   return {
     send(message) {
       if (message.type === 'certificate' && message.certificate.phase === 'commit')
         secret ??= message.certificate;
-      return secret && message.type !== 'standing' ? [] : null;
+      return secret && message.type !== 'status' ? [] : null;
     },
-    hear(message, from) {
-      if (message.type === 'standing' && secret && message.height > secret.epoch) secret = null;
+    onMessage(message, from) {
+      if (message.type === 'status' && secret && message.height > secret.epoch) secret = null;
       if (message.type !== 'proposal' || message.height !== secret?.epoch) return [];
       const victim = random.pick(
         forger.all.filter((each) => each !== index && each !== from && !keys.has(each)),
       );
       return [
-        ...forger.letters([victim], { type: 'certificate', certificate: secret }),
+        ...forger.frame([victim], { type: 'certificate', certificate: secret }),
         ...PHASES.flatMap((phase) =>
-          forger.letters([from], forger.vote(phase, message, digestOf(message.block))),
+          forger.frame([from], forger.vote(phase, message, digestOf(message.block))),
         ),
       ];
     },
@@ -58,12 +58,12 @@ const secretDecision = speaking((forger, { random, index, keys }) => {
 });
 
 /** As a new leader proposes a block of its own where it must repeat one: with the true justification, or one without the lock. */
-const usurper = speaking((forger, { random }) => {
+const usurper = linearAdversary((forger, { random }) => {
   const strips = random.chance(0.6);
   let view = 0;
   return {
     send(message) {
-      if (message.type === 'standing') view = message.wish;
+      if (message.type === 'status') view = message.wish;
       if (message.type !== 'proposal' || !message.justification?.certificate) return null;
       const shown = message.justification;
       const justification = strips
@@ -77,7 +77,7 @@ const usurper = speaking((forger, { random }) => {
 });
 
 /** Tells the next leader of no lock, of one that nobody certified, or of a true one with another block. */
-const falseLock = speaking((forger, { random }) => ({
+const falseLock = linearAdversary((forger, { random }) => ({
   send(message) {
     if (message.type !== 'timeout') return null;
     const block = forger.rivalOf(message.lock?.block ?? { view: 0, first: 1, payloads: [] });
@@ -91,7 +91,7 @@ const falseLock = speaking((forger, { random }) => ({
 }));
 
 /** Gives one replica a block of its own, and certificates for it that only liars have signed. */
-const falseCertificate = speaking((forger, { random }) => ({
+const falseCertificate = linearAdversary((forger, { random }) => ({
   send(message) {
     if (message.type !== 'proposal' || random.chance(0.7)) return null;
     const block = forger.rivalOf(message.block);
@@ -108,7 +108,7 @@ const falseCertificate = speaking((forger, { random }) => ({
 }));
 
 /** Proposes blocks that leave a gap in the order, or name a far view that it would lead. */
-const misplaced = speaking((forger, { random }) => {
+const misplaced = linearAdversary((forger, { random }) => {
   const [gap, leap] = random.pick([
     [1, 0],
     [0, 2 ** 33 * forger.all.length],
@@ -128,16 +128,15 @@ const misplaced = speaking((forger, { random }) => {
 });
 
 /** Has blocks without any operation decided, one after the other, for as long as it is left to. */
-const filibuster = speaking((forger, { index, scenario, now }) => {
+const filibuster = linearAdversary((forger, { index, scenario, now }) => {
   let dueMs = 0;
   return {
     send: (message) => (message.type === 'proposal' && message.round === 0 ? [] : null),
-    hear(message) {
-      if (message.type !== 'standing' || message.view % scenario.replicas !== index || now() < dueMs)
-        return [];
+    onMessage(message) {
+      if (message.type !== 'status' || message.view % scenario.replicas !== index || now() < dueMs) return [];
       dueMs = now() + 1000 * scenario.pace;
       const block = forger.rivalOf({ view: message.view, first: message.committed + 1, payloads: [] });
-      return forger.letters(
+      return forger.frame(
         forger.all,
         forger.propose({ height: message.height, round: 0, block, justification: null }),
       );
@@ -146,7 +145,7 @@ const filibuster = speaking((forger, { index, scenario, now }) => {
 });
 
 /** Answers replicas that are behind with other blocks: under the true certificates, or its own. */
-const falseHistory = speaking((forger, { random }) => ({
+const falseHistory = linearAdversary((forger, { random }) => ({
   send(message) {
     if (message.type !== 'blocks') return null;
     const blocks = message.blocks.map(({ block, certificate }) => ({
@@ -167,7 +166,7 @@ const falseHistory = speaking((forger, { random }) => ({
 }));
 
 /** Signs states that nobody has and calls them stable; keeps true ones to itself, or says that all before them is gone. */
-const falseCheckpoint = speaking((forger, { random }) => ({
+const falseCheckpoint = linearAdversary((forger, { random }) => ({
   send(message) {
     if (message.type === 'stable') return random.chance(0.7) ? [] : [{ ...message, gone: true }];
     if (message.type !== 'checkpoint') return null;
@@ -182,12 +181,12 @@ const falseCheckpoint = speaking((forger, { random }) => ({
 }));
 
 /** Wishes for the next view, or a far one, to some or to all; asks for all that ever was; and votes at heights to come. */
-const restless = speaking((forger, { random }) => {
+const restless = linearAdversary((forger, { random }) => {
   const leap = random.pick([1, 1, 2 ** 40]);
   const told = forger.all.map(() => random.chance(0.7));
   return {
     send(message, to) {
-      if (message.type !== 'standing' || !told[to]) return null;
+      if (message.type !== 'status' || !told[to]) return null;
       const wish = message.view + leap;
       if (random.chance(0.9)) return [{ ...message, wish }];
       const place = { height: message.height + random.int(3), round: random.int(3) };
@@ -197,10 +196,10 @@ const restless = speaking((forger, { random }) => {
 });
 
 /** Accuses honest replicas: with two true certificates of different places, or a true one and a changed one. */
-const slander = speaking((forger, { random }) => {
+const slander = linearAdversary((forger, { random }) => {
   let before: Certificate | undefined;
   return {
-    hear(message) {
+    onMessage(message) {
       if (message.type !== 'certificate' || message.certificate.signers.length === 0 || random.chance(0.5))
         return [];
       const one = message.certificate;
@@ -211,13 +210,13 @@ const slander = speaking((forger, { random }) => {
         one,
         other,
       });
-      return forger.letters([random.pick(forger.all)], { type: 'proof', proof });
+      return forger.frame([random.pick(forger.all)], { type: 'proof', proof });
     },
   };
 });
 
 /** Adversaries that speak the linear protocol. */
-export const LINEAR_ADVERSARIES: Readonly<Record<string, Adversary>> = {
+export const LINEAR_ADVERSARIES: Readonly<Record<string, ReplicaAdversary>> = {
   filibuster,
   'secret-decision': secretDecision,
   usurper,

@@ -22,7 +22,7 @@ export const LINEAR: CampaignEngine = {
       payloads: Math.min(window, 32),
       kept,
     }),
-  liars: maxFaults,
+  maxByzantine: maxFaults,
   adversaries: LINEAR_ADVERSARIES,
   votes: (message, _, { replicas }) => votesIn(decode(wireOf(replicas), message)),
   convicts: (proof, { replicas }) => verifyLinearProof(simulatedKeys(replicas), proof),

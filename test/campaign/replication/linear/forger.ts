@@ -12,25 +12,25 @@ import {
 import { statementDigest } from '../../../../src/protocol/signing/statement.js';
 import {
   type Block,
-  type Certified,
+  type CertifiedBlock,
   digestOf,
   MAX_PAYLOADS,
 } from '../../../../src/replication/linear/block.js';
 import { type LinearKeys, votersOf } from '../../../../src/replication/linear/context.js';
 import {
+  type BlockProposal,
+  type HeightRound,
   type LinearMessage,
   linearCodecs,
-  type Place,
-  type Proposal,
 } from '../../../../src/replication/linear/messages.js';
-import { fromEngine } from '../../../../src/replication/log/messages.js';
+import { frameEngineMessage } from '../../../../src/replication/log/messages.js';
 import { encodeEntry } from '../../../../src/replication/operations/entry.js';
-import { signBatch, WINDOW } from '../../../../src/replication/operations/operation.js';
+import { BATCH_WINDOW, signBatch } from '../../../../src/replication/operations/operation.js';
 import {
-  type Adversary,
   engineBytes,
-  type Letter,
-  type Plot,
+  type OutboundMessage,
+  type ReplicaAdversary,
+  type ReplicaAdversaryContext,
 } from '../../../../src/sim/replication/adversary.js';
 import { simulatedKeys, simulatedVote } from './keys.js';
 
@@ -43,7 +43,7 @@ export function wireOf(replicas: number): Codec<LinearMessage> {
 }
 
 /** Reads and writes the linear protocol with the keys of all faulty replicas. */
-export class Forger {
+export class LinearForger {
   readonly all: readonly number[];
   readonly voters: Voters;
   readonly #keys: LinearKeys;
@@ -51,7 +51,7 @@ export class Forger {
   readonly #tallies = new Map<string, Map<number, Uint8Array>>();
 
   constructor(
-    private readonly plot: Pick<Plot, 'index' | 'keys'>,
+    private readonly context: Pick<ReplicaAdversaryContext, 'index' | 'keys'>,
     replicas: number,
   ) {
     this.#keys = simulatedKeys(replicas);
@@ -59,15 +59,15 @@ export class Forger {
     this.all = [...this.voters.keys.keys()];
   }
 
-  sign(digest: Uint8Array, replica = this.plot.index): Uint8Array {
-    return simulatedVote(this.plot.keys.get(replica)!, digest);
+  sign(digest: Uint8Array, replica = this.context.index): Uint8Array {
+    return simulatedVote(this.context.keys.get(replica)!, digest);
   }
 
   /** Another block that is as valid in the same place: with an empty batch of its own bank, under a number that no client comes to. */
   rivalOf(block: Block): Block {
-    const { index, keys } = this.plot;
+    const { index, keys } = this.context;
     const batch = signBatch(
-      { bank: index, number: WINDOW - 2, atomic: false, operations: [] },
+      { bank: index, number: BATCH_WINDOW - 2, atomic: false, operations: [] },
       keys.get(index)!,
     );
     const payloads = [encodeEntry([batch]), ...block.payloads.filter(({ length }) => length > 0)];
@@ -79,7 +79,7 @@ export class Forger {
     return this.#sum(this.#signatures(digest));
   }
 
-  vote(phase: Phase, { height, round }: Place, value: Uint8Array): LinearMessage<'vote'> {
+  vote(phase: Phase, { height, round }: HeightRound, value: Uint8Array): LinearMessage<'vote'> {
     return {
       type: 'vote',
       phase,
@@ -91,7 +91,7 @@ export class Forger {
   }
 
   /** The votes of all its keys, enough or not. */
-  certificate(phase: Phase, place: Place, value: Uint8Array): Certificate {
+  certificate(phase: Phase, place: HeightRound, value: Uint8Array): Certificate {
     const slot = { view: place.round, index: 0 };
     return {
       phase,
@@ -103,7 +103,7 @@ export class Forger {
     };
   }
 
-  timeout({ height, round }: Place, lock: Certified | null): LinearMessage<'timeout'> {
+  timeout({ height, round }: HeightRound, lock: CertifiedBlock | null): LinearMessage<'timeout'> {
     const statement = timeoutStatement(height, round - 1, lock?.certificate.slot ?? null);
     return {
       type: 'timeout',
@@ -114,8 +114,8 @@ export class Forger {
     };
   }
 
-  /** Signs a proposal, whose votes {@link Forger.count} then gathers. */
-  propose(proposal: Proposal): LinearMessage<'proposal'> {
+  /** Signs a proposal, whose votes {@link LinearForger.count} then gathers. */
+  propose(proposal: BlockProposal): LinearMessage<'proposal'> {
     const value = digestOf(proposal.block);
     for (const phase of PHASES) {
       const digest = this.#digest(phase, proposal, value);
@@ -125,16 +125,16 @@ export class Forger {
   }
 
   /** The certificate that a message completes, for all. */
-  count(from: number, vote: LinearMessage): Letter[] {
-    if (vote.type !== 'vote' || this.#tallies.size === 0 || this.plot.keys.has(from)) return [];
+  count(from: number, vote: LinearMessage): OutboundMessage[] {
+    if (vote.type !== 'vote' || this.#tallies.size === 0 || this.context.keys.has(from)) return [];
     const votes = this.#tallies.get(toHex(this.#digest(vote.phase, vote, vote.value)));
     if (!votes || votes.set(from, vote.signature).size < this.voters.quorum) return [];
     const certificate = { ...this.certificate(vote.phase, vote, vote.value), ...this.#sum(votes) };
-    return this.letters(this.all, { type: 'certificate', certificate });
+    return this.frame(this.all, { type: 'certificate', certificate });
   }
 
-  letters(receivers: readonly number[], message: LinearMessage): Letter[] {
-    const bytes = fromEngine(encode(wireOf(this.all.length), message));
+  frame(receivers: readonly number[], message: LinearMessage): OutboundMessage[] {
+    const bytes = frameEngineMessage(encode(wireOf(this.all.length), message));
     return receivers.map((to) => ({ to, bytes }));
   }
 
@@ -149,7 +149,7 @@ export class Forger {
     }
   }
 
-  #digest(phase: Phase, { height, round }: Place, value: Uint8Array): Uint8Array {
+  #digest(phase: Phase, { height, round }: HeightRound, value: Uint8Array): Uint8Array {
     const ballot = {
       phase,
       epoch: height,
@@ -161,7 +161,7 @@ export class Forger {
   }
 
   #signatures(digest: Uint8Array): Map<number, Uint8Array> {
-    return new Map([...this.plot.keys.keys()].map((replica) => [replica, this.sign(digest, replica)]));
+    return new Map([...this.context.keys.keys()].map((replica) => [replica, this.sign(digest, replica)]));
   }
 
   #sum(votes: ReadonlyMap<number, Uint8Array>): Pick<Certificate, 'signers' | 'signature'> {
@@ -173,28 +173,28 @@ export class Forger {
 }
 
 /** A conduct in the words of the linear protocol. */
-export interface LinearConduct {
+export interface LinearBehavior {
   /** What it sends in the place of a message; null to leave it. */
   send?(message: LinearMessage, to: number): readonly LinearMessage[] | null;
   /** What it sends on a message, beside what its core does. */
-  hear?(message: LinearMessage, from: number): readonly Letter[];
+  onMessage?(message: LinearMessage, from: number): readonly OutboundMessage[];
 }
 
 /** An adversary that leads whatever it proposes to a decision, if the honest ones let it. */
-export const speaking =
-  (conduct: (forger: Forger, plot: Plot) => LinearConduct): Adversary =>
-  (plot) => {
-    const forger = new Forger(plot, plot.scenario.replicas);
-    const { send, hear } = conduct(forger, plot);
+export const linearAdversary =
+  (behavior: (forger: LinearForger, context: ReplicaAdversaryContext) => LinearBehavior): ReplicaAdversary =>
+  (context) => {
+    const forger = new LinearForger(context, context.scenario.replicas);
+    const { send, onMessage } = behavior(forger, context);
     return {
-      send(letter) {
-        const message = send && forger.read(letter.to, letter.bytes);
-        const changed = message && send(message, letter.to);
-        return changed ? changed.flatMap((each) => forger.letters([letter.to], each)) : [letter];
+      send(outbound) {
+        const message = send && forger.read(outbound.to, outbound.bytes);
+        const changed = message && send(message, outbound.to);
+        return changed ? changed.flatMap((each) => forger.frame([outbound.to], each)) : [outbound];
       },
-      hear(from, bytes) {
+      onMessage(from, bytes) {
         const message = forger.read(from, bytes);
-        return message ? [...forger.count(from, message), ...(hear?.(message, from) ?? [])] : [];
+        return message ? [...forger.count(from, message), ...(onMessage?.(message, from) ?? [])] : [];
       },
     };
   };

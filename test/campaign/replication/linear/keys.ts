@@ -3,7 +3,7 @@ import { concatBytes, equalBytes, uint64 } from '../../../../src/crypto/encoding
 import { maxFaults } from '../../../../src/protocol/config/quorum.js';
 import type { Authenticator } from '../../../../src/replication/engine/authenticator.js';
 import type { LinearKeys } from '../../../../src/replication/linear/context.js';
-import { simulatedAuthenticators } from '../../../../src/sim/replication/authenticators.js';
+import { simulatedAuthenticators } from '../authenticators.js';
 
 const publicKeys: ProvenKey[] = [];
 const known = new Map<number, LinearKeys>();

@@ -2,22 +2,22 @@ import { equalBytes, toHex } from '../../crypto/encoding/bytes.js';
 import { decode, u53 } from '../../crypto/encoding/encoding.js';
 import { decodeEntry } from '../../replication/operations/entry.js';
 import { batchId } from '../../replication/operations/operation.js';
-import type { Outcome } from '../../replication/operations/outcome.js';
+import type { OperationOutcome } from '../../replication/operations/outcome.js';
 import type { StateReader } from '../../replication/operations/state-machine.js';
-import type { Fate } from '../../replication/operations/task.js';
-import { LedgerModel, outcomesText } from './model.js';
+import type { BatchResult } from '../../replication/operations/task.js';
+import { outcomesText, PaymentModel } from './model.js';
 
 /**
  * Watches every honest replica and client of a run, and finds what may never be: two orders, an operation done twice, an answer that is
  * not true, something left of what failed, two states at one checkpoint.
  */
-export class ReplicationOracle {
+export class ReplicationChecker {
   readonly violations: string[] = [];
-  readonly #model = new LedgerModel();
+  readonly #model = new PaymentModel();
   /** The payloads, in order, as the first replica had them committed. */
   readonly #order: Uint8Array[] = [];
   /** What became of the batches of each entry, by the model. */
-  readonly #fates: (readonly string[])[] = [];
+  readonly #expected: (readonly string[])[] = [];
   /** The entry in which each batch was executed. */
   readonly #executedIn = new Map<string, number>();
   readonly #roots = new Map<number, string>();
@@ -41,19 +41,25 @@ export class ReplicationOracle {
     }
     this.#order.push(payload);
     const batches = decodeEntry(payload);
-    this.#fates.push(this.#model.take(batches));
+    this.#expected.push(this.#model.apply(batches));
     for (const { batch } of batches)
       if (!this.#executedIn.has(batchId(batch))) this.#executedIn.set(batchId(batch), index);
   }
 
   /** A replica has executed an entry; `root` is that of the checkpoint after it, if there is one. */
-  executed(replica: number, index: number, fates: readonly Fate[], root: Uint8Array | null): void {
-    for (const [i, fate] of fates.entries()) {
-      const first = this.#executedIn.get(batchId(fate)) === index;
-      if ((fate.fate === 'executed') !== first)
-        this.#violated('once', `${replica} calls batch ${batchId(fate)} ${fate.fate} in entry ${index}`);
-      else if (fate.outcomes && outcomesText(fate.outcomes) !== this.#fates[index - 1]![i])
-        this.#violated('outcome', `${replica} has ${outcomesText(fate.outcomes)} for batch ${batchId(fate)}`);
+  executed(replica: number, index: number, results: readonly BatchResult[], root: Uint8Array | null): void {
+    for (const [i, result] of results.entries()) {
+      const first = this.#executedIn.get(batchId(result)) === index;
+      if ((result.status === 'executed') !== first)
+        this.#violated(
+          'once',
+          `${replica} calls batch ${batchId(result)} ${result.status} in entry ${index}`,
+        );
+      else if (result.outcomes && outcomesText(result.outcomes) !== this.#expected[index - 1]![i])
+        this.#violated(
+          'outcome',
+          `${replica} has ${outcomesText(result.outcomes)} for batch ${batchId(result)}`,
+        );
     }
     if (root) this.checkpoint(replica, index, root);
   }
@@ -68,7 +74,7 @@ export class ReplicationOracle {
   }
 
   /** A client was told that operations were done, of which the first counts `tally`. */
-  acknowledged(client: number, tally: string, outcomes: readonly Outcome[]): void {
+  acknowledged(client: number, tally: string, outcomes: readonly OperationOutcome[]): void {
     const done = outcomes[0]?.type === 'done';
     const count = this.#model.tally(tally);
     if (count !== (done ? 1 : 0))

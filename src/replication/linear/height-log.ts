@@ -3,37 +3,37 @@ import type { AgreementEntry, Ledger } from '../../protocol/consensus/agreement-
 import type { Certificate } from '../../protocol/consensus/certificate.js';
 import { invariant } from '../../protocol/signing/invariant.js';
 import { type Statement, type StatementType, statementDigest } from '../../protocol/signing/statement.js';
-import { type Block, isAbout } from './block.js';
-import type { Context } from './context.js';
-import type { LinearRecord, Proposal } from './messages.js';
+import { type Block, isCertificateFor } from './block.js';
+import type { LinearContext } from './context.js';
+import type { BlockProposal, LinearRecord } from './messages.js';
 
-type Promised = LinearRecord<'proposal' | 'signed' | 'locked'>;
+type HeightRecord = LinearRecord<'proposal' | 'signed' | 'locked'>;
 
 /**
  * The log of the open height, and the `Ledger` of its `Safety`: what was signed, the lock, and the blocks behind both. A timeout makes all
  * before it needless but the lock, so this holds two blocks at most however many rounds there are.
  */
-export class Promises implements Ledger {
-  #records: Promised[] = [];
+export class HeightLog implements Ledger {
+  #records: HeightRecord[] = [];
 
-  constructor(private readonly context: Context) {}
+  constructor(private readonly context: LinearContext) {}
 
   /** What still binds, in the order in which it was written. */
-  get records(): readonly Promised[] {
+  get records(): readonly HeightRecord[] {
     return this.#records;
   }
 
   /** The proposal that was taken in a round. */
-  proposal(round: number): Proposal | undefined {
+  proposal(round: number): BlockProposal | undefined {
     return this.#proposals.find((proposal) => proposal.round === round);
   }
 
   /** The block that a certificate is about, if it is here. */
   block(certificate: Certificate): Block | undefined {
-    return this.#proposals.find(({ block }) => isAbout(certificate, block))?.block;
+    return this.#proposals.find(({ block }) => isCertificateFor(certificate, block))?.block;
   }
 
-  get #proposals(): Proposal[] {
+  get #proposals(): BlockProposal[] {
     return this.#records.filter((record) => record.type === 'proposal');
   }
 
@@ -59,13 +59,13 @@ export class Promises implements Ledger {
   }
 
   /** The signature that was made in this place before a restart, if one was. */
-  again(type: StatementType, height: number, round: number): Uint8Array | undefined {
+  signAgain(type: StatementType, height: number, round: number): Uint8Array | undefined {
     const place = { type, epoch: height, slot: { view: round, index: 0 } };
     const body = this.signed(place);
     return body && this.signVote({ ...place, body });
   }
 
-  write(record: Promised | AgreementEntry): void {
+  write(record: HeightRecord | AgreementEntry): void {
     invariant(
       record.type !== 'entered' && record.type !== 'committed',
       'views and decisions outlive a height',
@@ -75,7 +75,7 @@ export class Promises implements Ledger {
   }
 
   /** Takes over a record that is in the log. */
-  restore(record: Promised): void {
+  restore(record: HeightRecord): void {
     if (record.type === 'signed' && record.statement.type === 'timeout') {
       const lock = this.#records.findLast((each) => each.type === 'locked');
       const proposal = lock && this.proposal(lock.certificate.slot.view);

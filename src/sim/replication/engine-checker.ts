@@ -3,14 +3,14 @@ import type { Authenticator } from '../../replication/engine/authenticator.js';
 import { MAX_MESSAGE } from '../../replication/engine/engine.js';
 import type { ReplicaOutput } from '../../replication/log/replica.js';
 import { decodeEntry } from '../../replication/operations/entry.js';
-import { type CampaignEngine, engineBytes, type Letter } from './adversary.js';
+import { type CampaignEngine, engineBytes, type OutboundMessage } from './adversary.js';
 import type { ReplicationScenario } from './scenario.js';
 
 /**
  * The part of the oracle that watches what honest replicas say, and remembers it through their crashes: none votes twice, goes back
  * to an earlier view, commits what no bank signed, or is proven faulty; and every proof holds before a stranger.
  */
-export class ConductWatch {
+export class EngineChecker {
   /** Replicas against which there is a proof. */
   readonly proven = new Set<number>();
   readonly #votes = new Map<string, string>();
@@ -26,9 +26,9 @@ export class ConductWatch {
   ) {}
 
   /** These messages have left an honest replica for other replicas. */
-  sent(replica: number, letters: readonly Letter[]): void {
-    for (const [i, { bytes }] of letters.entries()) {
-      if (i > 0 && letters[i - 1]!.bytes === bytes) continue;
+  onSent(replica: number, messages: readonly OutboundMessage[]): void {
+    for (const [i, { bytes }] of messages.entries()) {
+      if (i > 0 && messages[i - 1]!.bytes === bytes) continue;
       if (bytes.length > MAX_MESSAGE + 1)
         this.violations.push(`size: ${replica} sends ${bytes.length} bytes`);
       const message = this.engine.votes && engineBytes(bytes);
@@ -46,24 +46,24 @@ export class ConductWatch {
 
   #count(slot: string, value: string, index: number): void {
     if (this.#settled.get(index) === value) return;
-    const { replicas, faulty } = this.scenario;
-    let votes = faulty.length;
+    const { replicas, byzantine } = this.scenario;
+    let votes = byzantine.length;
     for (let replica = 0; replica < replicas; replica++)
       if (this.#votes.get(`${replica}/${slot}`) === value) votes++;
-    if (votes < quorum(replicas, this.engine.liars(replicas))) return;
+    if (votes < quorum(replicas, this.engine.maxByzantine(replicas))) return;
     if (this.#settled.has(index)) this.violations.push(`order: two values have the votes for entry ${index}`);
     this.#settled.set(index, value);
   }
 
   /** An honest replica has told its host this. */
-  heard(replica: number, output: ReplicaOutput): void {
+  onOutput(replica: number, output: ReplicaOutput): void {
     if (output.type === 'leader') {
       if (output.view < (this.#views.get(replica) ?? 0))
         this.violations.push(`view: ${replica} goes back to view ${output.view}`);
       this.#views.set(replica, output.view);
     } else if (output.type === 'proven') {
       this.proven.add(output.replica);
-      if (this.scenario.faulty.every((each) => each.replica !== output.replica))
+      if (this.scenario.byzantine.every((each) => each.replica !== output.replica))
         this.violations.push(
           `accusation: ${replica} has a proof of ${output.fault} against honest ${output.replica}`,
         );

@@ -1,11 +1,11 @@
-import { Client, type ClientInput, type ClientOptions } from '../../replication/client/client.js';
-import type { Submission } from '../../replication/client/drafts.js';
-import { DurableLog } from '../hosts/durable-log.js';
-import type { NodeEffects, SimNode } from '../network/world.js';
-import type { ReplicationOracle } from './oracle.js';
+import type { Submission } from '../../../src/replication/client/batcher.js';
+import { Client, type ClientInput, type ClientOptions } from '../../../src/replication/client/client.js';
+import { DurableLog } from '../../../src/sim/hosts/durable-log.js';
+import type { NodeEffects, SimNode } from '../../../src/sim/network/world.js';
+import type { ReplicationChecker } from '../../../src/sim/replication/checker.js';
 
 /** Something to submit at a time. */
-export interface Errand {
+export interface ScheduledSubmission {
   /** Milliseconds after the start. */
   readonly atMs: number;
   /** The name that its first operation counts. */
@@ -23,20 +23,20 @@ export class ClientNode implements SimNode {
 
   constructor(
     private readonly options: Omit<ClientOptions, 'log'>,
-    private readonly errands: readonly Errand[],
-    private readonly oracle: ReplicationOracle,
+    private readonly schedule: readonly ScheduledSubmission[],
+    private readonly checker: ReplicationChecker,
   ) {}
 
   /** Whether everything was done, or refused. */
   get isDone(): boolean {
-    return this.settled === this.errands.length;
+    return this.settled === this.schedule.length;
   }
 
   start(): NodeEffects {
     this.#client = new Client({ ...this.options, log: this.#log.entries });
     const { send, timers } = this.#step({ type: 'start' });
-    const errands = this.errands.map(({ atMs }, i) => ({ id: `errand/${i}`, after: atMs }));
-    return { send, timers: [...timers, ...errands] };
+    const scheduled = this.schedule.map(({ atMs }, i) => ({ id: `submit/${i}`, after: atMs }));
+    return { send, timers: [...timers, ...scheduled] };
   }
 
   message(from: number, bytes: Uint8Array): NodeEffects {
@@ -44,8 +44,8 @@ export class ClientNode implements SimNode {
   }
 
   timer(id: string): NodeEffects {
-    if (!id.startsWith('errand/')) return this.#step({ type: 'timer', id });
-    const { tally, submission } = this.errands[Number(id.slice(7))]!;
+    if (!id.startsWith('submit/')) return this.#step({ type: 'timer', id });
+    const { tally, submission } = this.schedule[Number(id.slice(7))]!;
     this.#open.set(submission.ticket, tally);
     return this.#step({ type: 'submit', ...submission });
   }
@@ -58,9 +58,9 @@ export class ClientNode implements SimNode {
       if (tally === undefined) continue;
       this.#open.delete(event.ticket);
       this.settled++;
-      if (event.type === 'executed') this.oracle.acknowledged(this.options.bank, tally, event.outcomes);
+      if (event.type === 'executed') this.checker.acknowledged(this.options.bank, tally, event.outcomes);
       else
-        this.oracle.violations.push(
+        this.checker.violations.push(
           `termination: client ${this.options.bank} was told "${event.type}" of ${tally}`,
         );
     }

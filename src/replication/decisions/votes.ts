@@ -14,9 +14,9 @@ import {
 } from '../../crypto/encoding/encoding.js';
 import { MAX_BANKS } from '../../protocol/config/manifest.js';
 import {
-  type Committee,
-  type DecisionSeat,
+  type DecisionCommittee,
   type DecisionTerms,
+  type DecisionVoter,
   decisionError,
   MAX_ROUNDS,
   termsDigest,
@@ -53,7 +53,7 @@ export interface ChangedVote {
 }
 
 /** The one kind of message, and of entry in the log. All in it is signed by voters, so anybody may pass it on. */
-export interface Bulletin {
+export interface DecisionMessage {
   /** Digest of the terms. */
   readonly decision: Uint8Array;
   readonly votes: readonly DecisionVote[];
@@ -82,7 +82,7 @@ export const changesCodec = list(
   MAX_BANKS,
   'proofs',
 ) as Codec<readonly ChangedVote[]>;
-const bulletinCodec = struct<Bulletin>({
+const messageCodec = struct<DecisionMessage>({
   decision: fixed(32, 'decision'),
   votes: decisionVotesCodec,
   quorum: decisionVotesCodec,
@@ -92,34 +92,34 @@ const bulletinCodec = struct<Bulletin>({
 const unproven = (reason: string): never => decisionError('DECISION_NOT_PROVEN', reason);
 
 /** The bytes and the checks of one decision, the same for a bank and for an auditor. Checks throw `DECISION_NOT_PROVEN`. */
-export class Poll {
+export class DecisionContext {
   readonly digest: Uint8Array;
 
   constructor(
-    readonly committee: Committee,
+    readonly committee: DecisionCommittee,
     readonly terms: DecisionTerms,
   ) {
     this.digest = termsDigest(committee, terms);
   }
 
   sign(
-    seat: DecisionSeat,
+    voter: DecisionVoter,
     { attempt, round, choice }: Omit<Unsigned, 'bank' | 'reason'>,
     reason: string,
   ): DecisionVote {
-    const vote = { bank: seat.bank, attempt, round, choice, reason };
-    return { ...vote, signature: seat.sign(this.#statement(vote)) };
+    const vote = { bank: voter.bank, attempt, round, choice, reason };
+    return { ...vote, signature: voter.sign(this.#statement(vote)) };
   }
 
-  write(parts: Partial<Bulletin>): Uint8Array {
-    return encode(bulletinCodec, { decision: this.digest, votes: [], quorum: [], proofs: [], ...parts });
+  encode(parts: Partial<DecisionMessage>): Uint8Array {
+    return encode(messageCodec, { decision: this.digest, votes: [], quorum: [], proofs: [], ...parts });
   }
 
   /** Checks the form only. */
-  read(bytes: Uint8Array): Bulletin {
-    const bulletin = decode(bulletinCodec, bytes);
-    if (!equalBytes(bulletin.decision, this.digest)) unproven('it is of another decision, or of other terms');
-    return bulletin;
+  decode(bytes: Uint8Array): DecisionMessage {
+    const message = decode(messageCodec, bytes);
+    if (!equalBytes(message.decision, this.digest)) unproven('it is of another decision, or of other terms');
+    return message;
   }
 
   checkVote(vote: DecisionVote): void {

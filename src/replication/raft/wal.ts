@@ -1,6 +1,6 @@
 import type { Outbox } from '../../protocol/wire/outbox.js';
 import type { EngineOutput } from '../engine/engine.js';
-import type { LogEntry, RaftLog } from './log.js';
+import type { RaftEntry, RaftLog } from './log.js';
 import { MAX_ENTRIES } from './messages.js';
 import {
   apply,
@@ -16,7 +16,7 @@ import {
  * What a replica has promised, its log and its last checkpoint. Every change is a record of the same step, in the order in which it was
  * made: a log that is cut off anywhere is one that this replica could have had.
  */
-export class Disk {
+export class RaftWal {
   readonly #durable: Durable;
 
   /** @throws `EngineError` `ENGINE_LOG_CORRUPT` */
@@ -46,24 +46,24 @@ export class Disk {
   }
 
   /** Comes to a term, or votes in it. */
-  promise(term: number, vote: number | null): void {
+  setHardState(term: number, vote: number | null): void {
     if (term === this.term && vote === this.vote) return;
     this.#write({ type: 'promise', term, vote });
   }
 
   /** Puts entries after `previous`, in the place of all that come after it. */
-  append(previous: number, entries: readonly LogEntry[]): void {
+  append(previous: number, entries: readonly RaftEntry[]): void {
     for (let i = 0; i < entries.length; i += MAX_ENTRIES)
       this.#write({ type: 'entries', previous: previous + i, entries: entries.slice(i, i + MAX_ENTRIES) });
   }
 
   /** The state after an entry is durable: the log begins there if it has no such entry. */
-  save({ last, root }: RaftCheckpoint): void {
+  saveCheckpoint({ last, root }: RaftCheckpoint): void {
     this.#write({ type: 'checkpoint', last, root });
   }
 
-  /** A state is asked for. Store and log are not written at once: a crash may come between the state and {@link Disk.save}. */
-  fetch({ last, root }: RaftCheckpoint): void {
+  /** A state is asked for. Store and log are not written at once: a crash may come between the state and {@link RaftWal.saveCheckpoint}. */
+  markFetching({ last, root }: RaftCheckpoint): void {
     if (!this.fetching(last.index)) this.#write({ type: 'fetching', last, root });
   }
 

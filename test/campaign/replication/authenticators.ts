@@ -1,5 +1,5 @@
-import { equalBytes } from '../../crypto/encoding/bytes.js';
-import { type Authenticator, SIGNATURE_LENGTH } from '../../replication/engine/authenticator.js';
+import { equalBytes } from '../../../src/crypto/encoding/bytes.js';
+import { type Authenticator, SIGNATURE_LENGTH } from '../../../src/replication/engine/authenticator.js';
 
 /**
  * Signatures for campaigns, as long as real ones and far cheaper: a checksum of 128 bits over statement and signer. Nobody in a simulation

@@ -1,5 +1,5 @@
 import { deltaIn } from '../../protocol/consensus/pacemaker.js';
-import type { Context } from './context.js';
+import type { LinearContext } from './context.js';
 import type { LinearRecord } from './messages.js';
 
 /** Runs out when the leader has had its time. */
@@ -10,16 +10,16 @@ export const LEADER_TIMER = 'linear/leader';
  * too long *wishes* for the next view, and goes on voting; it joins the wish of f + 1, and enters the view that a quorum wishes for.
  * One number is held of each replica. Nothing here bears on safety.
  */
-export class Views {
+export class ViewSynchronizer {
   #view = 0;
   readonly #wishes: number[];
   /** The last view in which nothing was owed, or something was delivered. */
-  #served = 0;
+  #lastServedView = 0;
   #isWaiting = false;
   /** The view for which the timer is set; null when it is not, −1 when it has to be set anew. */
-  #timed: number | null = null;
+  #timerView: number | null = null;
 
-  constructor(private readonly context: Context) {
+  constructor(private readonly context: LinearContext) {
     this.#wishes = context.voters.keys.map(() => 0);
   }
 
@@ -40,12 +40,12 @@ export class Views {
   }
 
   restore({ view, wish }: LinearRecord<'view'>): void {
-    [this.#view, this.#served] = [view, view];
+    [this.#view, this.#lastServedView] = [view, view];
     this.#wishes[this.context.self] = wish;
   }
 
   /** A replica, perhaps this one, wishes for a view. */
-  hear(from: number, wish: number): void {
+  onWish(from: number, wish: number): void {
     if (wish <= this.#wishes[from]!) return;
     const { self, voters } = this.context;
     const before = this.record;
@@ -56,12 +56,12 @@ export class Views {
   }
 
   /** Wishes for the next leader. */
-  complain(): void {
-    this.hear(this.context.self, this.#view + 1);
+  wishNextView(): void {
+    this.onWish(this.context.self, this.#view + 1);
   }
 
   /** A block of this view is decided, so honest replicas were in it. */
-  reach(view: number): void {
+  catchUpTo(view: number): void {
     if (view <= this.#view) return;
     this.#view = view;
     this.#wishes[this.context.self] = Math.max(this.wish, view);
@@ -69,25 +69,25 @@ export class Views {
   }
 
   /** Another operation is the oldest that waits, or none. Only this gives a leader more time: deciding other things does not. */
-  waiting(isWaiting: boolean): void {
-    if (this.#isWaiting) this.#served = this.#view;
+  onOldestChanged(isWaiting: boolean): void {
+    if (this.#isWaiting) this.#lastServedView = this.#view;
     this.#isWaiting = isWaiting;
-    if (this.#timed !== null) this.#timed = -1;
+    if (this.#timerView !== null) this.#timerView = -1;
   }
 
   /**
    * Has the timer run while the leader owes something: the oldest operation, or the first block of its view.
    * @param base the view of the last block
-   * @param isAway whether this replica fetches a state, and cannot tell
+   * @param isFetching whether this replica fetches a state, and cannot tell
    */
-  watch(base: number, isAway: boolean): void {
+  updateTimer(base: number, isFetching: boolean): void {
     const { outbox, voters, settings } = this.context;
-    const timed = !isAway && (this.#isWaiting || base < this.#view) ? this.#view : null;
-    if (timed === null) this.#served = this.#view;
-    if (timed === this.#timed) return;
-    this.#timed = timed;
+    const timed = !isFetching && (this.#isWaiting || base < this.#view) ? this.#view : null;
+    if (timed === null) this.#lastServedView = this.#view;
+    if (timed === this.#timerView) return;
+    this.#timerView = timed;
     const pace = { faults: voters.faults, delta: settings.timeout };
-    outbox.timer(LEADER_TIMER, timed === null ? null : deltaIn(pace, timed - this.#served));
+    outbox.timer(LEADER_TIMER, timed === null ? null : deltaIn(pace, timed - this.#lastServedView));
   }
 
   /** The highest view that so many wish for, or for a later one. */

@@ -13,65 +13,65 @@ import { ConcordatError, unlessRefused } from '../../crypto/encoding/error.js';
 import type { EngineError } from '../engine/engine.js';
 import { payloadCodec, type SignedNewView, signedNewViewCodec } from './messages.js';
 import {
-  type Certificate,
   certificateCodec,
   digestOf,
+  type PbftCertificate,
   type PbftStatement,
-  type Vote,
+  type PbftVote,
   voteCodec,
 } from './statements.js';
 
 /** A statement, and the payload that its digest is of. */
-export interface Held<S extends PbftStatement> {
+export interface WithPayload<S extends PbftStatement> {
   readonly statement: S;
   readonly payload: Uint8Array;
 }
 
 /** What is durable of one index: three payloads at most, however many views pass. */
-export interface Slot {
+export interface PbftSlot {
   /** This replica's last prepare. */
-  accepted?: Held<Vote>;
+  accepted?: WithPayload<PbftVote>;
   /** The prepares on which it last sent a commit. */
-  prepared?: Held<Certificate>;
+  prepared?: WithPayload<PbftCertificate>;
   /** The commits that have settled it. */
-  decided?: Held<Certificate>;
+  decided?: WithPayload<PbftCertificate>;
 }
 
 /** `payload` is null where the slot has it already: it is written once. */
-interface Written<S> {
+interface StoredStatement<S> {
   readonly statement: S;
   readonly payload: Uint8Array | null;
 }
 
-const written = <S>(statement: Codec<S>) =>
-  struct<Written<S>>({ statement, payload: nullable(payloadCodec) });
+const storedCodec = <S>(statement: Codec<S>) =>
+  struct<StoredStatement<S>>({ statement, payload: nullable(payloadCodec) });
 const recordCodec = union<{
   /** The replica votes in no view before this one. */
   left: { readonly view: number };
   /** Nor before this one, which has begun. */
   entered: { readonly newView: SignedNewView };
-  stable: { readonly certificate: Certificate };
-  accepted: Written<Vote>;
-  prepared: Written<Certificate>;
-  decided: Written<Certificate>;
+  stable: { readonly certificate: PbftCertificate };
+  accepted: StoredStatement<PbftVote>;
+  prepared: StoredStatement<PbftCertificate>;
+  decided: StoredStatement<PbftCertificate>;
 }>({
   left: struct({ view: varint }),
   entered: struct({ newView: signedNewViewCodec }),
   stable: struct({ certificate: certificateCodec }),
-  accepted: written(voteCodec),
-  prepared: written(certificateCodec),
-  decided: written(certificateCodec),
+  accepted: storedCodec(voteCodec),
+  prepared: storedCodec(certificateCodec),
+  decided: storedCodec(certificateCodec),
 });
 type PbftRecord = Decoded<typeof recordCodec>;
 
 /** All that must outlast a crash. It changes by records only, so a log that is cut off anywhere is one that the replica could have had. */
-export class Disk {
+export class PbftWal {
   view = 0;
-  /** What began {@link Disk.view}; null in view 0, and while it has not begun. */
+  /** What began {@link PbftWal.view}; null in view 0, and while it has not begun. */
   newView: SignedNewView | null = null;
-  checkpoint: Certificate | null = null;
+  checkpoint: PbftCertificate | null = null;
   /** By index, above the stable checkpoint. */
-  readonly slots = new Map<number, Slot>();
+  readonly slots = new Map<number, PbftSlot>();
 
   /** @throws `EngineError` `ENGINE_LOG_CORRUPT` */
   constructor(
@@ -80,7 +80,7 @@ export class Disk {
   ) {
     for (const [entry, stored] of log.entries()) {
       const record = unlessRefused(() => decode(recordCodec, stored));
-      const reason = record ? this.#objection(record) : 'it does not decode';
+      const reason = record ? this.#faultOf(record) : 'it does not decode';
       if (reason)
         throw new ConcordatError<EngineError>(
           { code: 'ENGINE_LOG_CORRUPT', entry, reason },
@@ -117,7 +117,7 @@ export class Disk {
   /** See `Engine.compact`. */
   compact(): Uint8Array[] {
     const log: Uint8Array[] = [];
-    const copy = new Disk([], (record) => log.push(record));
+    const copy = new PbftWal([], (record) => log.push(record));
     if (this.checkpoint) copy.write({ type: 'stable', certificate: this.checkpoint });
     copy.write(this.newView ? { type: 'entered', newView: this.newView } : { type: 'left', view: this.view });
     for (const { accepted, prepared, decided } of this.slots.values()) {
@@ -129,7 +129,7 @@ export class Disk {
   }
 
   /** Why a record that was read cannot stand where it does. */
-  #objection(record: PbftRecord): string | null {
+  #faultOf(record: PbftRecord): string | null {
     if (record.type === 'stable')
       return record.certificate.index > this.stable ? null : 'the checkpoint falls';
     if (record.type === 'left' || record.type === 'entered')

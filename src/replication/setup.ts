@@ -1,20 +1,20 @@
-import { decode } from '../../crypto/encoding/encoding.js';
-import { ConcordatError } from '../../crypto/encoding/error.js';
-import type { BankSecrets } from '../../crypto/keys/keys.js';
-import type { Manifest } from '../../protocol/config/manifest.js';
-import type { Role } from '../../protocol/config/roles.js';
-import { countingSuite } from '../../protocol/signing/counting-suite.js';
-import type { Suite } from '../../protocol/signing/suite.js';
-import { type Authenticator, countedAuthenticator, identityAuthenticator } from '../engine/authenticator.js';
-import type { EngineError, EngineFactory } from '../engine/engine.js';
-import { isCertified } from '../linear/checkpoints.js';
-import { votersOf } from '../linear/context.js';
-import { linear } from '../linear/index.js';
-import { type AuditChecks, checkAudit, type VerifiedAudit } from '../operations/audit-export.js';
-import { pbft } from '../pbft/index.js';
-import { DEFAULTS } from '../pbft/settings.js';
-import { Committee, certificateCodec, isSame } from '../pbft/statements.js';
-import { raft } from '../raft/index.js';
+import { decode } from '../crypto/encoding/encoding.js';
+import { ConcordatError } from '../crypto/encoding/error.js';
+import type { BankSecrets } from '../crypto/keys/keys.js';
+import type { Manifest } from '../protocol/config/manifest.js';
+import type { Role } from '../protocol/config/roles.js';
+import { countingSuite } from '../protocol/signing/counting-suite.js';
+import type { Suite } from '../protocol/signing/suite.js';
+import { type Authenticator, countedAuthenticator, identityAuthenticator } from './engine/authenticator.js';
+import type { EngineError, EngineFactory } from './engine/engine.js';
+import { isCertified } from './linear/checkpoints.js';
+import { votersOf } from './linear/context.js';
+import { linear } from './linear/index.js';
+import { type AuditChecks, checkAudit, type VerifiedAudit } from './operations/audit-export.js';
+import { pbft } from './pbft/index.js';
+import { PBFT_DEFAULTS } from './pbft/settings.js';
+import { certificateCodec, isSame, PbftCommittee } from './pbft/statements.js';
+import { raft } from './raft/index.js';
 
 /** The engines that there are. */
 export const ENGINE_NAMES = ['linear', 'pbft', 'raft'] as const;
@@ -53,57 +53,58 @@ export interface ReplicaSetup {
   readonly engineWork: { readonly signatures: number; readonly verifications: number };
 }
 
-type Public = Pick<SetupOptions, 'manifest' | 'suite'>;
+type PublicKeys = Pick<SetupOptions, 'manifest' | 'suite'>;
 
-const signing = ({ manifest, suite }: Public, purpose: string, secretKey: Uint8Array): Authenticator =>
+const signerFor = ({ manifest, suite }: PublicKeys, purpose: string, secretKey: Uint8Array): Authenticator =>
   identityAuthenticator({ manifest, identity: suite.identity, secretKey, purpose });
 /** Without a key: it verifies, and throws when it is asked to sign. */
-const checking = (keys: Public, purpose: string): Authenticator => signing(keys, purpose, new Uint8Array(0));
+const verifierFor = (keys: PublicKeys, purpose: string): Authenticator =>
+  signerFor(keys, purpose, new Uint8Array(0));
 const logPurpose = (engine: string): string => `operations/${engine}/1`;
 
-interface Kind {
-  make(options: SetupOptions, ms: (usual: number) => number): Pick<ReplicaSetup, 'engine' | 'engineWork'>;
-  proof(keys: Public): AuditChecks['isProven'];
+interface EngineKind {
+  create(options: SetupOptions, ms: (usual: number) => number): Pick<ReplicaSetup, 'engine' | 'engineWork'>;
+  checkpointVerifier(keys: PublicKeys): AuditChecks['isProven'];
 }
 
-const PBFT_TIMES = ['request', 'prePrepare', 'prepare', 'commit', 'viewChange', 'retransmit'] as const;
+const PBFT_TIMEOUTS = ['request', 'prePrepare', 'prepare', 'commit', 'viewChange', 'retransmit'] as const;
 
-const KINDS: Readonly<Record<EngineName, Kind>> = {
+const ENGINE_KINDS: Readonly<Record<EngineName, EngineKind>> = {
   linear: {
-    make({ manifest, suite, secrets }, ms) {
+    create({ manifest, suite, secrets }, ms) {
       const engineWork = { signatures: 0, verifications: 0 };
       const { bls } = countingSuite(suite, engineWork);
       const sign = (digest: Uint8Array): Uint8Array => secrets.use('bls', (key) => bls.sign(key, digest));
       return { engine: linear({ manifest, bls, sign, timeout: ms(5000), heartbeat: ms(1000) }), engineWork };
     },
-    proof:
+    checkpointVerifier:
       ({ manifest, suite }) =>
       (checkpoint) =>
         isCertified(votersOf(manifest), suite.bls, checkpoint),
   },
   pbft: {
-    make(options, ms) {
-      const authenticator = countedAuthenticator(signing(options, 'pbft/1', options.secrets.identity));
-      const times = Object.fromEntries(PBFT_TIMES.map((name) => [name, ms(DEFAULTS[name])]));
+    create(options, ms) {
+      const authenticator = countedAuthenticator(signerFor(options, 'pbft/1', options.secrets.identity));
+      const times = Object.fromEntries(PBFT_TIMEOUTS.map((name) => [name, ms(PBFT_DEFAULTS[name])]));
       return { engine: pbft({ authenticator, ...times }), engineWork: authenticator };
     },
-    proof:
+    checkpointVerifier:
       (keys) =>
       ({ index, root, proof }) => {
         const certificate = decode(certificateCodec, proof);
-        const committee = new Committee(0, keys.manifest.size, checking(keys, 'pbft/1'));
+        const committee = new PbftCommittee(0, keys.manifest.size, verifierFor(keys, 'pbft/1'));
         return (
           isSame(certificate, { kind: 'checkpoint', view: 0, index, digest: root }) &&
-          committee.holds(certificate, 'checkpoint')
+          committee.verifyCertificate(certificate, 'checkpoint')
         );
       },
   },
   raft: {
-    make: (_, ms) => ({
+    create: (_, ms) => ({
       engine: raft({ election: ms(5000), heartbeat: ms(2000) }),
       engineWork: { signatures: 0, verifications: 0 },
     }),
-    proof: () => null,
+    checkpointVerifier: () => null,
   },
 };
 
@@ -119,10 +120,10 @@ export function replicaSetup(engine: EngineName, options: SetupOptions): Replica
     );
   const { manifest, index, secrets, pace = 1 } = options;
   return {
-    ...KINDS[engine].make(options, (usual) => Math.ceil(usual * pace)),
+    ...ENGINE_KINDS[engine].create(options, (usual) => Math.ceil(usual * pace)),
     index,
     replicas: manifest.size,
-    authenticator: signing(options, logPurpose(engine), secrets.identity),
+    authenticator: signerFor(options, logPurpose(engine), secrets.identity),
     consortium: manifest.consortiumId,
     roles: manifest.body.roles ?? null,
   };
@@ -137,7 +138,10 @@ export function verifyAuditDocument(json: unknown, manifest: Manifest, suite: Su
   return checkAudit(json, manifest.consortiumId, (name) => {
     const engine = ENGINE_NAMES.find((each) => each === name);
     return engine
-      ? { authenticator: checking(keys, logPurpose(engine)), isProven: KINDS[engine].proof(keys) }
+      ? {
+          authenticator: verifierFor(keys, logPurpose(engine)),
+          isProven: ENGINE_KINDS[engine].checkpointVerifier(keys),
+        }
       : null;
   });
 }

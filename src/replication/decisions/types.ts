@@ -1,6 +1,6 @@
-import type { ChangedVote, DecisionChoice, DecisionVote } from './poll.js';
 import type { DecisionGuarantee, DecisionRule } from './rules.js';
 import type { DecisionTerms } from './terms.js';
+import type { ChangedVote, DecisionChoice, DecisionVote } from './votes.js';
 
 /** A question, as each bank's host puts it to its own bank. */
 export interface DecisionOptions {

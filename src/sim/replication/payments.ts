@@ -22,7 +22,7 @@ const paymentCodec: Codec<Payment> = struct<Payment>({
 const amountOf = (value: Uint8Array | null): number => (value ? decode(u53, value) : 0);
 
 /** What every account begins with. */
-export const OPENING = 100;
+export const OPENING_BALANCE = 100;
 
 /** An operation that moves money. */
 export function payment(payment: Payment): Operation {
@@ -42,7 +42,7 @@ export const readPayment = ({ payload }: Operation): Payment => decode(paymentCo
 export const readTally = ({ payload }: Operation): string => decode(text(64, 'name'), payload);
 
 /** Accounts that cannot be overdrawn, and tallies: what a campaign has replicated, since mistakes show in both. */
-export const LEDGER: StateMachine = {
+export const PAYMENT_MACHINE: StateMachine = {
   kinds: { payment: [1], tally: [1] },
   validate: (operation) => {
     if (operation.kind === 'tally') readTally(operation);
@@ -64,7 +64,7 @@ export const LEDGER: StateMachine = {
     changes.reduce((sum, change) => sum + gained(change), 0) === 0 ? null : 'money was made',
 };
 
-const balanceOf = (value: Uint8Array | null): number => (value ? decode(u53, value) : OPENING);
+const balanceOf = (value: Uint8Array | null): number => (value ? decode(u53, value) : OPENING_BALANCE);
 
 function add(state: StateAccess, account: string, amount: number): Uint8Array {
   const balance = balanceOf(state.get(`account/${account}`)) + amount;

@@ -1,19 +1,23 @@
 import type { Random } from '../../protocol/local/random.js';
 import { type Decision, proposeDecision } from '../../replication/decisions/decision.js';
-import type { DecisionInput, DecisionOptions } from '../../replication/decisions/decision-host.js';
-import { type DecisionChoice, type DecisionVote, Poll } from '../../replication/decisions/poll.js';
-import type { DecisionSeat } from '../../replication/decisions/terms.js';
+import type { DecisionVoter } from '../../replication/decisions/terms.js';
+import type { DecisionInput, DecisionOptions } from '../../replication/decisions/types.js';
+import {
+  type DecisionChoice,
+  DecisionContext,
+  type DecisionVote,
+} from '../../replication/decisions/votes.js';
 import { DurableLog } from '../hosts/durable-log.js';
 import type { NetworkModel } from '../network/network.js';
 import { type NodeEffects, type SimNode, World } from '../network/world.js';
-import { Coalition, type DecisionAdversary, IDLE } from './liars.js';
-import { DecisionOracle } from './oracle.js';
+import { ByzantineVoters, type DecisionAdversary, IDLE } from './adversaries.js';
+import { DecisionChecker } from './checker.js';
 
-/** What a {@link Sitting} is made of. */
-export interface SittingOptions {
-  readonly seats: readonly DecisionSeat[];
+/** What a {@link DecisionSimulation} is made of. */
+export interface DecisionSimulationOptions {
+  readonly voters: readonly DecisionVoter[];
   readonly question: DecisionOptions;
-  readonly liars: ReadonlyMap<number, DecisionAdversary>;
+  readonly byzantine: ReadonlyMap<number, DecisionAdversary>;
   readonly network: NetworkModel;
   readonly random: Random;
   /** Chance of a crash in a step that writes or sends, until a moment. */
@@ -21,30 +25,33 @@ export interface SittingOptions {
 }
 
 /** The banks of one decision with their hosts, on a network, before an oracle. */
-export class Sitting {
+export class DecisionSimulation {
   readonly world: World;
-  readonly oracle: DecisionOracle;
+  readonly checker: DecisionChecker;
   /** Of the honest banks. */
   readonly decisions = new Map<number, Decision>();
   crashed = 0;
   torn = 0;
   readonly #logs: readonly DurableLog[];
-  readonly #coalition: Coalition;
+  readonly #byzantine: ByzantineVoters;
 
-  constructor(readonly options: SittingOptions) {
-    const { seats, question, liars, network, random } = options;
-    const { terms } = proposeDecision(seats[0]!, question).result;
-    const other = new Poll(seats[0]!, { ...terms, id: terms.id === 'other' ? 'another' : 'other' });
-    this.oracle = new DecisionOracle(terms, seats.length, new Set(liars.keys()));
-    this.#logs = seats.map(() => new DurableLog());
-    this.#coalition = new Coalition(
-      new Poll(seats[0]!, terms),
-      seats.filter(({ bank }) => liars.has(bank)),
+  constructor(readonly options: DecisionSimulationOptions) {
+    const { voters, question, byzantine, network, random } = options;
+    const { terms } = proposeDecision(voters[0]!, question).result;
+    const other = new DecisionContext(voters[0]!, {
+      ...terms,
+      id: terms.id === 'other' ? 'another' : 'other',
+    });
+    this.checker = new DecisionChecker(terms, voters.length, new Set(byzantine.keys()));
+    this.#logs = voters.map(() => new DurableLog());
+    this.#byzantine = new ByzantineVoters(
+      new DecisionContext(voters[0]!, terms),
+      voters.filter(({ bank }) => byzantine.has(bank)),
       random.fork('liars'),
-      (vote) => other.sign(seats[vote.bank]!, vote, ''),
+      (vote) => other.sign(voters[vote.bank]!, vote, ''),
     );
-    const nodes = seats.map((seat) =>
-      liars.has(seat.bank) ? this.#coalition.node(seat, liars.get(seat.bank)!) : this.#host(seat),
+    const nodes = voters.map((voter) =>
+      byzantine.has(voter.bank) ? this.#byzantine.node(voter, byzantine.get(voter.bank)!) : this.#host(voter),
     );
     this.world = new World({ nodes, network, random: random.fork('network'), label: () => 'bulletin' });
   }
@@ -57,7 +64,7 @@ export class Sitting {
   /** The host gives its bank an opinion, unless it is down or the bank says that it has voted. */
   vote(bank: number, attempt: number, choice: DecisionChoice, reason = ''): void {
     if (this.world.isDown(bank) || this.decisions.get(bank)!.result.attempt >= attempt) return;
-    this.oracle.asked(bank, attempt, choice);
+    this.checker.onOpinion(bank, attempt, choice);
     this.world.inject(bank, this.#step(bank, { type: 'vote', attempt, choice, reason }));
   }
 
@@ -67,17 +74,17 @@ export class Sitting {
     this.world.after(ms, () => {});
     const end = this.world.run({
       maxTimeMs: this.world.now + ms,
-      maxEvents: 200 * this.options.seats.length ** 3,
+      maxEvents: 200 * this.options.voters.length ** 3,
     });
-    if (end === 'events') this.oracle.violations.add('termination: the banks do not stop talking');
+    if (end === 'events') this.checker.violations.add('termination: the banks do not stop talking');
   }
 
-  #host(seat: DecisionSeat): SimNode {
-    const { bank } = seat;
+  #host(voter: DecisionVoter): SimNode {
+    const { bank } = voter;
     const open = (): void => {
       this.decisions.set(
         bank,
-        proposeDecision(seat, { ...this.options.question, log: this.#logs[bank]!.recover() }),
+        proposeDecision(voter, { ...this.options.question, log: this.#logs[bank]!.recover() }),
       );
     };
     open();
@@ -87,8 +94,8 @@ export class Sitting {
       timer: (id) => this.#step(bank, { type: 'timer', id }),
       restart: () => {
         open();
-        for (const vote of this.#votesIn(bank, this.#logs[bank]!.entries)) this.oracle.signed(vote);
-        this.oracle.reported(bank, this.decisions.get(bank)!.result);
+        for (const vote of this.#votesIn(bank, this.#logs[bank]!.entries)) this.checker.onSigned(vote);
+        this.checker.onResult(bank, this.decisions.get(bank)!.result);
         return this.#step(bank, { type: 'resume' });
       },
     };
@@ -111,17 +118,17 @@ export class Sitting {
     }
     this.#logs[bank]!.append(persist);
     const sent = down ? send.filter(() => random.chance(0.5)) : send;
-    const said = this.#votesIn(bank, new Set(sent.map(({ bytes }) => bytes)));
-    for (const vote of [...this.#votesIn(bank, persist), ...said]) this.oracle.signed(vote);
-    for (const vote of said) this.#coalition.overhear(vote);
-    for (const each of output) this.oracle.told(bank, each);
-    if (output.length > 0) this.oracle.reported(bank, decision.result);
+    const sentVotes = this.#votesIn(bank, new Set(sent.map(({ bytes }) => bytes)));
+    for (const vote of [...this.#votesIn(bank, persist), ...sentVotes]) this.checker.onSigned(vote);
+    for (const vote of sentVotes) this.#byzantine.observe(vote);
+    for (const each of output) this.checker.onOutput(bank, each);
+    if (output.length > 0) this.checker.onResult(bank, decision.result);
     return { send: sent, timers, ...down };
   }
 
-  #votesIn(bank: number, bulletins: Iterable<Uint8Array>): DecisionVote[] {
-    return [...bulletins]
-      .flatMap((bytes) => this.#coalition.poll.read(bytes).votes)
+  #votesIn(bank: number, messages: Iterable<Uint8Array>): DecisionVote[] {
+    return [...messages]
+      .flatMap((bytes) => this.#byzantine.context.decode(bytes).votes)
       .filter((vote) => vote.bank === bank);
   }
 }

@@ -1,16 +1,12 @@
-import type {
-  DecisionOutcome,
-  DecisionOutput,
-  DecisionResult,
-} from '../../replication/decisions/decision-host.js';
-import type { DecisionChoice, DecisionVote } from '../../replication/decisions/poll.js';
 import type { DecisionTerms } from '../../replication/decisions/terms.js';
+import type { DecisionOutcome, DecisionOutput, DecisionResult } from '../../replication/decisions/types.js';
+import type { DecisionChoice, DecisionVote } from '../../replication/decisions/votes.js';
 
 /**
  * Judges a decision by what honest banks sent and reported, using none of the protocol's checks or counting. Liars are taken to have
  * heard everything and to sign anything: a certificate exists as soon as they could assemble it, whether or not anybody does.
  */
-export class DecisionOracle {
+export class DecisionChecker {
   readonly violations = new Set<string>();
   /** Whether a lock made a bank vote against its opinion. */
   overruled = false;
@@ -27,7 +23,7 @@ export class DecisionOracle {
   constructor(
     readonly terms: DecisionTerms,
     readonly size: number,
-    readonly liars: ReadonlySet<number>,
+    readonly byzantine: ReadonlySet<number>,
   ) {}
 
   /** Whether liars could assemble a certificate and no honest bank has one. */
@@ -36,13 +32,13 @@ export class DecisionOracle {
   }
 
   /** A host gave its bank an opinion. */
-  asked(bank: number, attempt: number, choice: DecisionChoice): void {
+  onOpinion(bank: number, attempt: number, choice: DecisionChoice): void {
     this.#attempts = Math.max(this.#attempts, attempt);
     this.#opinions.set(`${bank}/${attempt}`, choice);
   }
 
   /** An honest bank's own vote has left its memory, for the disk or the network. */
-  signed({ bank, attempt, round, choice }: DecisionVote): void {
+  onSigned({ bank, attempt, round, choice }: DecisionVote): void {
     const [voter, place] = [`${bank}/${attempt}`, `${attempt}/${round}/${choice}`];
     if (this.#signers.get(place)?.has(bank)) return;
     if ((this.#choices.get(voter) ?? choice) !== choice)
@@ -62,20 +58,20 @@ export class DecisionOracle {
   }
 
   /** What an honest bank tells its host. */
-  told(bank: number, output: DecisionOutput): void {
+  onOutput(bank: number, output: DecisionOutput): void {
     if (output.type === 'invited' && output.attempt > this.#attempts)
       this.violations.add(`attempts: bank ${bank} is invited to an attempt that no honest bank has reached`);
-    if (output.type === 'refused' && !this.liars.has(output.from))
+    if (output.type === 'refused' && !this.byzantine.has(output.from))
       this.violations.add(`integrity: bank ${bank} refused honest bank ${output.from}: ${output.reason}`);
   }
 
   /** Where an honest bank stands. */
-  reported(bank: number, { outcome, certificate, proofs, votes }: DecisionResult): void {
+  onResult(bank: number, { outcome, certificate, proofs, votes }: DecisionResult): void {
     if ((this.#final.get(bank) ?? outcome) !== outcome)
       this.violations.add(`finality: bank ${bank} went from ${this.#final.get(bank)} to ${outcome}`);
     for (const { first } of proofs) {
-      if (!this.liars.has(first.bank))
-        this.violations.add(`accusation: honest bank ${first.bank} is held faulty`);
+      if (!this.byzantine.has(first.bank))
+        this.violations.add(`accusation: honest bank ${first.bank} is accused`);
       if (votes.some((vote) => vote.bank === first.bank))
         this.violations.add(`counting: bank ${bank} counts bank ${first.bank}, which is proven faulty`);
     }
@@ -84,7 +80,7 @@ export class DecisionOracle {
     const place = `${certificate?.[0]?.attempt}/${this.terms.rounds}/${outcome === 'approved' ? 'approve' : 'reject'}`;
     const genuine = (certificate ?? [])
       .map((vote) => vote.bank)
-      .filter((signer) => this.liars.has(signer) || this.#signers.get(place)?.has(signer));
+      .filter((signer) => this.byzantine.has(signer) || this.#signers.get(place)?.has(signer));
     if (new Set(genuine).size < this.terms.threshold)
       this.violations.add(`certificate: bank ${bank} reports ${outcome}, which no quorum signed`);
     if (new Set(this.#final.values()).size > 1)
@@ -93,17 +89,17 @@ export class DecisionOracle {
 
   #canAssemble(attempt: number, round: number, choice: DecisionChoice): boolean {
     return (
-      (this.#signers.get(`${attempt}/${round}/${choice}`)?.size ?? 0) + this.liars.size >=
+      (this.#signers.get(`${attempt}/${round}/${choice}`)?.size ?? 0) + this.byzantine.size >=
       this.terms.threshold
     );
   }
 
   #wasWanted(choice: DecisionChoice): boolean {
     for (let attempt = 1; attempt <= this.#attempts; attempt++) {
-      let wanting = this.liars.size;
+      let supporters = this.byzantine.size;
       for (let bank = 0; bank < this.size; bank++)
-        if (this.#opinions.get(`${bank}/${attempt}`) === choice) wanting++;
-      if (wanting >= this.terms.threshold) return true;
+        if (this.#opinions.get(`${bank}/${attempt}`) === choice) supporters++;
+      if (supporters >= this.terms.threshold) return true;
     }
     return false;
   }

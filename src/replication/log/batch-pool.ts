@@ -1,8 +1,8 @@
 import { MAX_PAYLOAD } from '../engine/engine.js';
-import { BATCH_SIZE, batchId, type SignedBatch, WINDOW } from '../operations/operation.js';
+import { BATCH_SIZE, BATCH_WINDOW, batchId, type SignedBatch } from '../operations/operation.js';
 
 /** A batch that waits to be executed. */
-export interface Pending {
+export interface PendingBatch {
   readonly signed: SignedBatch;
   /** See `batchId`. */
   readonly id: string;
@@ -12,15 +12,15 @@ export interface Pending {
    */
   state: 'asked' | 'ready' | 'proposed' | 'gone';
   /** How many entries were executed while it was ready: see `Replica`. */
-  passed: number;
+  overtaken: number;
 }
 
 /**
- * Batches of one bank that may wait at one replica. A store takes no others than those up to {@link WINDOW} numbers from the last
+ * Batches of one bank that may wait at one replica. A store takes no others than those up to {@link BATCH_WINDOW} numbers from the last
  * that was executed, so a leader has room for all that any replica took: else a bank could have it suspected of dropping some, by
  * giving each replica others.
  */
-const MAX_WAITING = 2 * WINDOW;
+const MAX_WAITING = 2 * BATCH_WINDOW;
 /** What an entry needs around its batches, at most. */
 const ENTRY_OVERHEAD = 64 + 8 * BATCH_SIZE;
 
@@ -28,15 +28,15 @@ const ENTRY_OVERHEAD = 64 + 8 * BATCH_SIZE;
  * Batches that wait, those of each bank apart: no bank can take the room of another, nor, since an entry is filled from all
  * of them in turn, its time.
  */
-export class Pool {
+export class BatchPool {
   /** In order of arrival. */
-  readonly #all = new Map<string, Pending>();
-  readonly #held = new Map<number, number>();
+  readonly #all = new Map<string, PendingBatch>();
+  readonly #countByBank = new Map<number, number>();
   /** What is ready, by bank, in order of arrival. Only a leader takes from these, so what goes is removed at once. */
-  readonly #queues = new Map<number, Set<Pending>>();
+  readonly #queues = new Map<number, Set<PendingBatch>>();
   #ready = 0;
   /** The bank whose batch was taken last. */
-  #last = -1;
+  #lastBank = -1;
 
   /** How many batches wait. */
   get size(): number {
@@ -49,36 +49,36 @@ export class Pool {
   }
 
   /** The batch that has waited longest. */
-  get oldest(): Pending | undefined {
+  get oldest(): PendingBatch | undefined {
     return this.#all.values().next().value;
   }
 
-  get(id: string): Pending | undefined {
+  get(id: string): PendingBatch | undefined {
     return this.#all.get(id);
   }
 
   /** All, in order of arrival. */
-  values(): IterableIterator<Pending> {
+  values(): IterableIterator<PendingBatch> {
     return this.#all.values();
   }
 
   /** Adds a batch that is not there; undefined when its bank has as many waiting as it may. */
-  add(signed: SignedBatch): Pending | undefined {
+  add(signed: SignedBatch): PendingBatch | undefined {
     const { bank } = signed.batch;
-    const held = this.#held.get(bank) ?? 0;
+    const held = this.#countByBank.get(bank) ?? 0;
     if (held >= MAX_WAITING) return undefined;
-    this.#held.set(bank, held + 1);
-    const pending: Pending = { signed, id: batchId(signed.batch), state: 'asked', passed: 0 };
+    this.#countByBank.set(bank, held + 1);
+    const pending: PendingBatch = { signed, id: batchId(signed.batch), state: 'asked', overtaken: 0 };
     this.#all.set(pending.id, pending);
     return pending;
   }
 
   /** A batch was not executed before. */
-  makeReady(pending: Pending): void {
+  makeReady(pending: PendingBatch): void {
     pending.state = 'ready';
     this.#ready += weightOf(pending.signed);
     const { bank } = pending.signed.batch;
-    this.#queues.set(bank, (this.#queues.get(bank) ?? new Set<Pending>()).add(pending));
+    this.#queues.set(bank, (this.#queues.get(bank) ?? new Set<PendingBatch>()).add(pending));
   }
 
   /** What was proposed may have been lost: all of it is ready again, in its order. */
@@ -92,7 +92,7 @@ export class Pool {
     const pending = this.#all.get(id);
     if (!pending) return;
     const { batch } = pending.signed;
-    this.#held.set(batch.bank, this.#held.get(batch.bank)! - 1);
+    this.#countByBank.set(batch.bank, this.#countByBank.get(batch.bank)! - 1);
     if (pending.state === 'ready') this.#ready -= weightOf(pending.signed);
     this.#queues.get(batch.bank)?.delete(pending);
     pending.state = 'gone';
@@ -114,17 +114,18 @@ export class Pool {
       this.#queues.get(bank)!.delete(next);
       this.#ready -= weightOf(signed);
       next.state = 'proposed';
-      this.#last = bank;
+      this.#lastBank = bank;
       taken.push(signed);
     }
   }
 
   /** The first batch that is ready of the bank whose turn it is. */
-  #next(): Pending | undefined {
-    let next: Pending | undefined;
+  #next(): PendingBatch | undefined {
+    let next: PendingBatch | undefined;
     for (const [bank, queue] of this.#queues) {
       if (queue.size === 0) this.#queues.delete(bank);
-      else if (!next || turn(bank, this.#last) < turn(next.signed.batch.bank, this.#last)) [next] = queue;
+      else if (!next || turn(bank, this.#lastBank) < turn(next.signed.batch.bank, this.#lastBank))
+        [next] = queue;
     }
     return next;
   }

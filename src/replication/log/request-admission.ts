@@ -2,38 +2,38 @@ import { isConcordatError } from '../../crypto/encoding/error.js';
 import type { EngineStatus } from '../engine/engine.js';
 import { type AdmissionOptions, refusalOf } from '../operations/admission.js';
 import { encodeEntry } from '../operations/entry.js';
-import { BATCH_SIZE, batchId, type SignedBatch, WINDOW } from '../operations/operation.js';
+import { BATCH_SIZE, BATCH_WINDOW, batchId, type SignedBatch } from '../operations/operation.js';
 import { encodeOutcomes } from '../operations/outcome.js';
-import type { Answer, Fate, Task } from '../operations/task.js';
-import { decodeRequest, encodeReply, type PeerMessage, type ReplyAnswer } from './messages.js';
-import { type Pending, Pool } from './pool.js';
-import { Watchers } from './watchers.js';
+import type { BatchResult, ExecutorTask, TaskAnswer } from '../operations/task.js';
+import { BatchPool, type PendingBatch } from './batch-pool.js';
+import { decodeRequest, encodeReply, type LogMessage, type ReplyAnswer } from './messages.js';
+import { WaitingClients } from './watchers.js';
 
 /** What the intake may cause, in the step that it is told of something. */
-export interface IntakeEffects {
-  task(task: Task): void;
-  send(to: number, message: PeerMessage): void;
+export interface AdmissionEffects {
+  task(task: ExecutorTask): void;
+  send(to: number, message: LogMessage): void;
   reply(client: string, bytes: Uint8Array): void;
   refused(from: number | string, code: string): void;
   suspected(replica: number, reason: string): void;
 }
 
 /** Batches of one bank that may be executed before an older one of the same bank until that one is sent to the leader again. */
-const OVERTAKEN = 4;
+const RESEND_AFTER = 4;
 /** Until the leader is suspected to drop it. */
-const DROPPED = 12;
+const SUSPECT_AFTER = 12;
 
 /**
  * Batches from their arrival until they are executed: checked, looked up, kept, sent to the leader, put into entries by it; and the
  * answers to those who wait for them.
  */
-export class Intake {
-  readonly #pool = new Pool();
-  readonly #watchers = new Watchers();
+export class RequestAdmission {
+  readonly #pool = new BatchPool();
+  readonly #watchers = new WaitingClients();
 
   constructor(
     private readonly options: AdmissionOptions,
-    private readonly effects: IntakeEffects,
+    private readonly effects: AdmissionEffects,
     private readonly status: () => EngineStatus,
   ) {}
 
@@ -48,7 +48,7 @@ export class Intake {
   }
 
   /** The batch that has waited longest for its place in the order. */
-  get oldest(): Pending | undefined {
+  get oldest(): PendingBatch | undefined {
     return this.#pool.oldest;
   }
 
@@ -58,7 +58,7 @@ export class Intake {
   }
 
   /** A client asks for something. */
-  request(client: string, bytes: Uint8Array): void {
+  onRequest(client: string, bytes: Uint8Array): void {
     try {
       const request = decodeRequest(bytes);
       if (request.type === 'submit') {
@@ -75,23 +75,23 @@ export class Intake {
   }
 
   /** Another replica takes this one for the leader. If it is not, that one will find the right one by itself. */
-  forwarded(from: number, batches: readonly SignedBatch[]): void {
+  onForwarded(from: number, batches: readonly SignedBatch[]): void {
     if (this.status().role !== 'leader') return;
     for (const signed of batches) {
       if (this.#pool.get(batchId(signed.batch))) continue;
       const refusal = refusalOf(signed, this.options);
       if (refusal) this.effects.refused(from, refusal);
-      else this.#keep(signed);
+      else this.#admit(signed);
     }
   }
 
   /** The client of another replica asks all: as its request would be, but that nobody is answered. */
-  relayed(from: number, signed: SignedBatch): void {
+  onRelayed(from: number, signed: SignedBatch): void {
     const pending = this.#pool.get(batchId(signed.batch));
     const refusal = pending ? null : refusalOf(signed, this.options);
     if (refusal) this.effects.refused(from, refusal);
     else if (pending) this.#forward([pending]);
-    else this.#keep(signed);
+    else this.#admit(signed);
   }
 
   #submit(signed: SignedBatch, client: string): void {
@@ -100,17 +100,17 @@ export class Intake {
     const refusal = pending ? null : refusalOf(signed, this.options);
     if (refusal) {
       this.effects.refused(client, refusal);
-      this.#tell([client], signed.batch, { type: 'refused', code: refusal });
+      this.#reply([client], signed.batch, { type: 'refused', code: refusal });
       return;
     }
     this.#watchers.add(id, client);
     // Asked again: what was sent to the leader may have been lost.
     if (pending) this.#forward([pending]);
-    else if (!this.#keep(signed))
-      this.#tell(this.#watchers.take(id), signed.batch, { type: 'refused', code: 'busy' });
+    else if (!this.#admit(signed))
+      this.#reply(this.#watchers.take(id), signed.batch, { type: 'refused', code: 'busy' });
   }
 
-  #keep(signed: SignedBatch): boolean {
+  #admit(signed: SignedBatch): boolean {
     if (!this.#pool.add(signed)) return false;
     const { bank, number } = signed.batch;
     this.effects.task({ type: 'find', bank, number });
@@ -118,17 +118,17 @@ export class Intake {
   }
 
   /** The store says what became of a batch, or that it does not know it. */
-  found({ bank, number, fate, last }: Extract<Answer, { readonly type: 'found' }>): void {
-    if (fate) {
-      this.#settle(fate);
+  onLookup({ bank, number, result, last }: Extract<TaskAnswer, { readonly type: 'found' }>): void {
+    if (result) {
+      this.#settle(result);
       return;
     }
     const pending = this.#pool.get(batchId({ bank, number }));
     if (pending?.state !== 'asked') return;
     // See `Pool` for the attack that this stops.
-    if (number > last + WINDOW) {
+    if (number > last + BATCH_WINDOW) {
       this.#pool.delete(pending.id);
-      this.#tell(this.#watchers.take(pending.id), pending.signed.batch, { type: 'refused', code: 'busy' });
+      this.#reply(this.#watchers.take(pending.id), pending.signed.batch, { type: 'refused', code: 'busy' });
       return;
     }
     this.#pool.makeReady(pending);
@@ -136,34 +136,34 @@ export class Intake {
   }
 
   /** An entry was executed. */
-  executed(fates: readonly Fate[]): void {
-    for (const fate of fates) {
+  onExecuted(results: readonly BatchResult[]): void {
+    for (const result of results) {
       const { oldest } = this.#pool;
       const overtaken =
-        oldest?.signed.batch.bank === fate.bank && this.#pool.get(batchId(fate)) !== undefined;
-      this.#settle(fate);
+        oldest?.signed.batch.bank === result.bank && this.#pool.get(batchId(result)) !== undefined;
+      this.#settle(result);
       // A leader takes the batches of a bank in the order in which they come.
-      if (overtaken && oldest.state !== 'gone') this.#overtake(oldest);
+      if (overtaken && oldest.state !== 'gone') this.#onOvertaken(oldest);
     }
   }
 
-  #overtake(pending: Pending): void {
+  #onOvertaken(pending: PendingBatch): void {
     const { leader, role } = this.status();
-    pending.passed++;
-    if (pending.passed === OVERTAKEN) this.#forward([pending]);
-    if (pending.passed === DROPPED && leader !== null && role !== 'leader')
+    pending.overtaken++;
+    if (pending.overtaken === RESEND_AFTER) this.#forward([pending]);
+    if (pending.overtaken === SUSPECT_AFTER && leader !== null && role !== 'leader')
       this.effects.suspected(leader, 'dropping');
   }
 
   /** Another leader, or another view of the same one: what was proposed may be lost, and is proposed or sent again. */
-  leaderChanged(): void {
+  onLeaderChanged(): void {
     this.#pool.makeAllReady();
-    for (const pending of this.#pool.values()) pending.passed = 0;
+    for (const pending of this.#pool.values()) pending.overtaken = 0;
     this.#forward([...this.#pool.values()].filter(({ state }) => state === 'ready'));
   }
 
   /** The state was replaced by a later one: any of what waits may have been executed. */
-  restored(): void {
+  onRestored(): void {
     for (const { signed } of this.#pool.values()) {
       const { bank, number } = signed.batch;
       this.effects.task({ type: 'find', bank, number });
@@ -171,30 +171,30 @@ export class Intake {
   }
 
   /** The next entry to propose. There is something ready. */
-  entry(): Uint8Array {
+  takeEntry(): Uint8Array {
     return encodeEntry(this.#pool.take());
   }
 
-  #settle(fate: Fate): void {
-    const id = batchId(fate);
+  #settle(result: BatchResult): void {
+    const id = batchId(result);
     this.#pool.delete(id);
-    const answer: ReplyAnswer = fate.outcomes
-      ? { type: 'executed', digest: fate.digest!, outcomes: encodeOutcomes(fate.outcomes) }
+    const answer: ReplyAnswer = result.outcomes
+      ? { type: 'executed', digest: result.digest!, outcomes: encodeOutcomes(result.outcomes) }
       : { type: 'expired' };
-    this.#tell(this.#watchers.take(id), fate, answer);
+    this.#reply(this.#watchers.take(id), result, answer);
   }
 
   /** Sends batches to the leader, if that is another replica, and tells who waits for them where they should have gone. */
-  #forward(all: readonly Pending[]): void {
+  #forward(all: readonly PendingBatch[]): void {
     const { leader, role } = this.status();
     if (role === 'leader' || leader === null) return;
-    for (const part of inParts(all)) this.effects.send(leader, { type: 'forward', batches: part });
-    for (const { id, signed } of all) this.#tell(this.#watchers.of(id), signed.batch, { type: 'forwarded' });
+    for (const part of splitIntoMessages(all)) this.effects.send(leader, { type: 'forward', batches: part });
+    for (const { id, signed } of all) this.#reply(this.#watchers.of(id), signed.batch, { type: 'forwarded' });
   }
 
-  #tell(
+  #reply(
     clients: readonly string[],
-    { bank, number }: Pick<Fate, 'bank' | 'number'>,
+    { bank, number }: Pick<BatchResult, 'bank' | 'number'>,
     answer: ReplyAnswer,
   ): void {
     if (clients.length === 0) return;
@@ -204,13 +204,13 @@ export class Intake {
 }
 
 /** Bytes of batches in one message, about. */
-const ENOUGH = 1 << 20;
+const FORWARD_BYTES = 1 << 20;
 
-function inParts(all: readonly Pending[]): SignedBatch[][] {
+function splitIntoMessages(all: readonly PendingBatch[]): SignedBatch[][] {
   const parts: SignedBatch[][] = [];
-  let bytes = ENOUGH;
+  let bytes = FORWARD_BYTES;
   for (const { signed } of all) {
-    if (bytes >= ENOUGH || parts.at(-1)!.length === BATCH_SIZE) {
+    if (bytes >= FORWARD_BYTES || parts.at(-1)!.length === BATCH_SIZE) {
       parts.push([]);
       bytes = 0;
     }

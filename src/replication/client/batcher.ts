@@ -22,21 +22,21 @@ export type ClientError = {
 };
 
 /** Part of a batch: one submission, and how many of the operations are its own. */
-export interface Share {
+export interface SubmissionSpan {
   readonly ticket: number;
   readonly operations: number;
 }
 
 /** A batch that is not signed yet. */
-export interface Draft {
-  readonly shares: Share[];
+export interface UnsignedBatch {
+  readonly submissions: SubmissionSpan[];
   readonly operations: Operation[];
   readonly atomic: boolean;
   bytes: number;
 }
 
 /** Room in a batch for operations: the rest is for what stands around them. */
-const ROOM = MAX_BATCH - 64;
+const MAX_OPERATION_BYTES = MAX_BATCH - 64;
 
 const bytesOf = (operations: readonly Operation[]): number =>
   operations.reduce((sum, operation) => sum + encode(operationCodec, operation).length, 0);
@@ -55,28 +55,28 @@ export function expectSubmission({ operations }: Submission): void {
   if (operations.length < 1 || operations.length > BATCH_SIZE)
     refuse('operations', BATCH_SIZE, operations.length);
   const bytes = bytesOf(operations);
-  if (bytes > ROOM) refuse('bytes', ROOM, bytes);
+  if (bytes > MAX_OPERATION_BYTES) refuse('bytes', MAX_OPERATION_BYTES, bytes);
 }
 
 /** Submissions that wait to be signed, put together into batches where they may be. */
-export class Drafts {
-  readonly #drafts: Draft[] = [];
+export class Batcher {
+  readonly #batches: UnsignedBatch[] = [];
 
   /** How many batches they make. */
   get size(): number {
-    return this.#drafts.length;
+    return this.#batches.length;
   }
 
   add({ ticket, operations, atomic }: Submission): void {
     const bytes = bytesOf(operations);
-    const last = this.#drafts.at(-1);
+    const last = this.#batches.at(-1);
     const fits = last && !last.atomic && !atomic && last.operations.length + operations.length <= BATCH_SIZE;
-    const share = { ticket, operations: operations.length };
-    if (!fits || last.bytes + bytes > ROOM) {
-      this.#drafts.push({ shares: [share], operations: [...operations], atomic, bytes });
+    const span = { ticket, operations: operations.length };
+    if (!fits || last.bytes + bytes > MAX_OPERATION_BYTES) {
+      this.#batches.push({ submissions: [span], operations: [...operations], atomic, bytes });
       return;
     }
-    last.shares.push(share);
+    last.submissions.push(span);
     last.operations.push(...operations);
     last.bytes += bytes;
   }
@@ -85,10 +85,10 @@ export class Drafts {
    * The next batch, unless it waits for more operations.
    * @param all whether none needs to wait any more
    */
-  take(all: boolean): Draft | undefined {
-    const first = this.#drafts[0];
+  take(all: boolean): UnsignedBatch | undefined {
+    const first = this.#batches[0];
     const waits =
-      !all && this.#drafts.length === 1 && !first!.atomic && first!.operations.length < BATCH_SIZE;
-    return waits ? undefined : this.#drafts.shift();
+      !all && this.#batches.length === 1 && !first!.atomic && first!.operations.length < BATCH_SIZE;
+    return waits ? undefined : this.#batches.shift();
   }
 }

@@ -1,0 +1,136 @@
+import type { EngineFactory } from '../../replication/engine/engine.js';
+import type { NodeEffects, SimNode } from '../network/world.js';
+import type { OutboundMessage, ReplicaBehavior } from './adversary.js';
+
+/** What a faulty replica is made of. */
+export interface ByzantineReplicaOptions {
+  readonly index: number;
+  /** By the names of their adversaries, in the order in which they act. */
+  readonly behaviors: ReadonlyMap<string, ReplicaBehavior>;
+  readonly engine: EngineFactory;
+  /** An honest replica with this engine, which does not crash. */
+  readonly core: (engine: EngineFactory) => SimNode;
+  /** The replicas that run twice. */
+  readonly twins: ReadonlySet<number>;
+  /** Takes the names of adversaries that did something. */
+  readonly acted: Set<string>;
+}
+
+const HELD = 'held/';
+/** Which twin sent a message to another pair of twins: the one on its side gets it. */
+const sides = new WeakMap<Uint8Array, number>();
+
+/** An honest replica, or two under one key, behind adversaries that decide what it hears, proposes and sends. */
+export class ByzantineReplica implements SimNode {
+  readonly #cores: readonly SimNode[];
+  readonly #twin: ReplicaBehavior['twin'];
+  readonly #held = new Map<string, OutboundMessage>();
+  #nextTimer = 0;
+
+  constructor(private readonly options: ByzantineReplicaOptions) {
+    const [name, behavior] = [...options.behaviors].find(([, { twin }]) => twin) ?? [];
+    this.#twin = behavior?.twin;
+    if (name) options.acted.add(name);
+    this.#cores = Array.from({ length: name ? 2 : 1 }, () => options.core(this.#wrapEngine(options.engine)));
+  }
+
+  start(): NodeEffects {
+    return this.#stepAll((core) => core.start());
+  }
+
+  #stepAll(step: (core: SimNode) => NodeEffects, own: readonly OutboundMessage[] = []): NodeEffects {
+    const all = this.#cores.map((core, side) =>
+      this.#applyBehaviors(side, step(core), side === 0 ? own : []),
+    );
+    return { send: all.flatMap(({ send }) => send), timers: all.flatMap(({ timers }) => timers) };
+  }
+
+  message(from: number, bytes: Uint8Array): NodeEffects {
+    const own: OutboundMessage[] = [];
+    let ignored = false;
+    for (const [name, behavior] of this.options.behaviors) {
+      const messages = behavior.onMessage?.(from, bytes) ?? [];
+      const ignores = behavior.ignores?.(from, bytes) ?? false;
+      if (ignores || messages.length > 0) this.options.acted.add(name);
+      own.push(...messages);
+      ignored ||= ignores;
+    }
+    if (!ignored && [...this.options.behaviors.values()].some((each) => each.bothTwinsReceive?.(from, bytes)))
+      return this.#stepAll((core) => core.message(from, bytes), own);
+    const side = this.#twin ? (sides.get(bytes) ?? this.#twin(from)) : 0;
+    return this.#applyBehaviors(
+      side,
+      ignored ? { send: [], timers: [] } : this.#cores[side]!.message(from, bytes),
+      own,
+    );
+  }
+
+  timer(id: string): NodeEffects {
+    const outbound = this.#held.get(id);
+    this.#held.delete(id);
+    if (outbound) return { send: [outbound], timers: [] };
+    const side = Number(id[0]);
+    return this.#applyBehaviors(side, this.#cores[side]!.timer(id.slice(1)));
+  }
+
+  #applyBehaviors(side: number, effects: NodeEffects, own: readonly OutboundMessage[] = []): NodeEffects {
+    const { behaviors, twins, acted, index } = this.options;
+    let messages: readonly OutboundMessage[] = effects.send.filter(
+      ({ to }) => !this.#twin || twins.has(to) || this.#twin(to) === side,
+    );
+    for (const [name, { send }] of behaviors)
+      if (send)
+        messages = messages.flatMap((outbound) => {
+          const sent = send(outbound);
+          if (sent.length !== 1 || sent[0] !== outbound) acted.add(name);
+          return sent;
+        });
+    const timers = effects.timers.map(({ id, after }) => ({ id: side + id, after }));
+    const send: OutboundMessage[] = [];
+    for (const outbound of [...own, ...messages]) {
+      if (outbound.to === index) continue;
+      if (this.#twin && twins.has(outbound.to)) sides.set(outbound.bytes, side);
+      if (outbound.afterMs) {
+        const id = HELD + this.#nextTimer++;
+        this.#held.set(id, outbound);
+        timers.push({ id, after: outbound.afterMs });
+      } else send.push(outbound);
+    }
+    return { send, timers };
+  }
+
+  /** The engine, but for what it is asked to propose. */
+  #wrapEngine(factory: EngineFactory): EngineFactory {
+    return {
+      name: factory.name,
+      create: (options) => {
+        const engine = factory.create(options);
+        return {
+          maxByzantine: engine.maxByzantine,
+          get status() {
+            return engine.status;
+          },
+          compact: () => engine.compact(),
+          step: (input) => {
+            if (input.type !== 'propose') return engine.step(input);
+            const payload = this.#rewriteProposal(input.payload);
+            return payload
+              ? engine.step({ ...input, payload })
+              : { persist: [], send: [], timers: [], output: [] };
+          },
+        };
+      },
+    };
+  }
+
+  #rewriteProposal(honest: Uint8Array): Uint8Array | null {
+    let payload = honest;
+    for (const [name, { propose }] of this.options.behaviors) {
+      const other = propose ? propose(payload) : payload;
+      if (other !== payload) this.options.acted.add(name);
+      if (!other) return null;
+      payload = other;
+    }
+    return payload;
+  }
+}
