@@ -12,8 +12,8 @@ export async function strategiesBefore(folder) {
     { defineAdversary },
     { dealFrom, trackDrafts, ownData, readAs, redealing },
     { deal },
-    { claimsDigest, dealingContext, slicesStatement },
-    { dealingShape },
+    { claimsDigest, dispersalContext, slicesStatement },
+    { dispersalShape },
     { amendmentStatement, compareStatement, fetchStatement, missingStatement, sketchStatement, ...requests },
     { openedBy, commitmentIn },
     { leaderOf },
@@ -48,7 +48,7 @@ export async function strategiesBefore(folder) {
       return message.type === type ? { ...send, bytes: context.encode(alter(message, context)) } : send;
     });
   const junkDealt = (context, place, payload) =>
-    deal({ ...dealingShape(context.manifest), payload, context: place, entropy: new Uint8Array(32) });
+    deal({ ...dispersalShape(context.manifest), payload, context: place, entropy: new Uint8Array(32) });
 
   const strategies = {
     'early-slices-flood': (outgoing, context) => {
@@ -87,7 +87,7 @@ export async function strategiesBefore(folder) {
     },
     'evidence-bomb': redealing((read, context) => {
       const dealt = dealFrom(ownData(context), read, context);
-      const place = dealingContext(
+      const place = dispersalContext(
         context.manifest,
         dealt.header,
         commitmentIn(read, context.index).dataRoot,
@@ -109,11 +109,11 @@ export async function strategiesBefore(folder) {
         ...{ epoch: bank.chain.epoch, slot: { view: 0, index: 0 }, dealer: index, draft: key },
         claims: claimsDigest(key, items),
       };
-      const binding = dealingContext(manifest, place, commitment.dataRoot);
+      const binding = dispersalContext(manifest, place, commitment.dataRoot);
       const junk = junkDealt(context, binding, new Uint8Array(300_000));
       const header = { ...place, dealing: junk.header, statistics: null };
       const slices = { header, signature: sign(slicesStatement(header)) };
-      const opened = junk.slices.slice(0, dealingShape(manifest).k);
+      const opened = junk.slices.slice(0, dispersalShape(manifest).k);
       const evidence = {
         kind: 'bad-slices',
         accused: index,
@@ -137,9 +137,9 @@ export async function strategiesBefore(folder) {
       const said = outgoing.filter(({ bytes }) => context.decode(bytes).type !== 'commitment');
       const pad = altering('amendment', (message) => {
         const { epoch, slot } = message;
-        const isOf = ({ header }) =>
+        const matches = ({ header }) =>
           header.epoch === epoch && header.slot.view === slot.view && header.slot.index === slot.index;
-        const read = readAs(context, [...drafts.values()].find(isOf));
+        const read = readAs(context, [...drafts.values()].find(matches));
         const { sketch } = ownData(context).keyed(read.opened.key);
         const padded = { ...message, symbols: sketch.symbols(0, MANY) };
         return { ...padded, signature: context.sign(amendmentStatement(padded)) };

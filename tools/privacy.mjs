@@ -17,8 +17,8 @@ import { blind } from '../dist/crypto/oprf/threshold.js';
 import { entriesRoot } from '../dist/data/records/records-root.js';
 import { columnStatistics } from '../dist/data/records/statistics.js';
 import { Dataset, defineSchema } from '../dist/index.js';
-import { tagCost } from '../dist/protocol/oprf/messages.js';
-import { tagTranscriptCodec } from '../dist/protocol/oprf/transcript.js';
+import { oprfCost } from '../dist/protocol/oprf/messages.js';
+import { oprfTranscriptCodec } from '../dist/protocol/oprf/transcript.js';
 import { draftSalt, saltedRoot } from '../dist/protocol/proposal/draft.js';
 import { signRoot } from '../dist/protocol/seal/receipts/cose.js';
 import { ReceiptIssuer } from '../dist/protocol/seal/receipts/issuer.js';
@@ -43,8 +43,8 @@ const COMMON = 10;
 const HELD_BY = [30, 10, 10];
 /** The allowance covers a dataset with every account of the consortium. The budget covers 16 changed records in each epoch. */
 const LIMITS = {
-  allowance: tagCost(2 * HELD_BY.reduce((sum, count) => sum + count, COMMON)),
-  budget: tagCost(16),
+  allowance: oprfCost(2 * HELD_BY.reduce((sum, count) => sum + count, COMMON)),
+  budget: oprfCost(16),
 };
 /** Bytes of a VRF proof, from which a view's salt follows. */
 const VRF_PROOF_LENGTH = 80;
@@ -190,7 +190,7 @@ function transcriptOf({ manifest, shares }, digest) {
     holder,
     ...blindEvaluate(suite.ristretto, decodeScalar(shares[holder]), blinded),
   }));
-  return encode(tagTranscriptCodec, {
+  return encode(oprfTranscriptCodec, {
     ...batch,
     commitments: manifest.guessing.commitments,
     shares: evaluations,

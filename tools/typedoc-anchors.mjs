@@ -18,14 +18,14 @@ export function brokenLinks(folder) {
       .map((name) => String(name).replaceAll('\\', '/'))
       // Fragments of the playground are its settings, and no anchors.
       .filter((name) => name.endsWith('.html') && !name.startsWith('playground/'))
-      .map((name) => [name, pageOf(readFileSync(join(folder, name), 'utf8'))]),
+      .map((name) => [name, historyPageOf(readFileSync(join(folder, name), 'utf8'))]),
   );
   return [...pages].flatMap(([name, { links }]) =>
     links.flatMap((link) => fault(folder, pages, name, link) ?? []),
   );
 }
 
-function pageOf(html) {
+function historyPageOf(html) {
   const all = (pattern) => [...html.matchAll(pattern)].map(([, value]) => value.replaceAll('&amp;', '&'));
   return { links: [...new Set(all(/<a [^>]*?href="([^"]*)"/g))], ids: new Set(all(/ id="([^"]*)"/g)) };
 }

@@ -39,9 +39,9 @@ const isTagged = ({ children }) => children.some(({ type }) => type?.type === 'l
 
 /** Whether the variant of a union that is this literal, or holds it, has a comment. */
 const hasSummary = (union, literal) =>
-  (union.elementSummaries?.[placeIn(union, literal)] ?? []).some(({ text }) => text.trim() !== '');
+  (union.elementSummaries?.[ownDataScope(union, literal)] ?? []).some(({ text }) => text.trim() !== '');
 
-const placeIn = (union, literal) =>
+const ownDataScope = (union, literal) =>
   union.types.findIndex((type) =>
     // A variant may add to its literal what another type has.
     (type.type === 'intersection' ? type.types : [type]).some(({ declaration }) => declaration === literal),

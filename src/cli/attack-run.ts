@@ -22,7 +22,7 @@ import { Random } from '../protocol/local/random.js';
 import type { Seal } from '../protocol/seal/seal.js';
 import { extendChain, sealedEpochCodec } from '../protocol/seal/sealed-epoch.js';
 import type { Suite } from '../protocol/signing/suite.js';
-import { vouchedCheckpoint } from '../protocol/sync/checkpoints.js';
+import { selectCheckpoint } from '../protocol/sync/checkpoints.js';
 import { messageCodec } from '../protocol/wire/message-codec.js';
 import type { Message } from '../protocol/wire/messages.js';
 import { INCARNATION_LENGTH } from '../protocol/wire/requests.js';
@@ -307,7 +307,7 @@ export class Referee {
       for (const bytes of message.epochs) this.take(decode(sealedEpochCodec(size), bytes).seal);
     else {
       this.#offers.set(from, message);
-      this.chain = vouchedCheckpoint([...this.#offers.values()], faults, this.chain.epoch) ?? this.chain;
+      this.chain = selectCheckpoint([...this.#offers.values()], faults, this.chain.epoch) ?? this.chain;
     }
     return true;
   }

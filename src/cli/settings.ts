@@ -12,7 +12,7 @@ import {
 } from '../protocol/config/parameters.js';
 import { DEFAULT_PROFILE, MAX_STATED_RECORDS } from '../protocol/config/profile.js';
 import { DEFAULT_PROOF_LIMITS, MAX_PROVEN_ROWS, PROOFS_MODES } from '../protocol/config/proof-terms.js';
-import { DEFAULT_BUDGET_PERIOD } from '../protocol/oprf/dkg/terms.js';
+import { DEFAULT_BUDGET_PERIOD } from '../protocol/oprf/terms.js';
 import { profileOption, proofsOption, rateLimitOption, statisticsOption, wholeNumber } from './options.js';
 
 const MAX_U32 = 2 ** 32 - 1;

@@ -5,17 +5,17 @@ import { FIRST_SYMBOLS } from '../data/sketch/sketch-estimate.js';
 import type { BankOptions } from './bank-options.js';
 import { type ChainState, genesisChain } from './config/chain.js';
 import { Safety } from './consensus/safety.js';
-import { OwnData, placeIn } from './dispersal/own-data.js';
+import { OwnData, ownDataScope } from './dispersal/own-data.js';
 import { Epoch } from './epoch.js';
-import { Accusations } from './evidence/accusations.js';
 import type { Evidence } from './evidence/evidence.js';
+import { EvidencePool } from './evidence/evidence-pool.js';
 import type { Draft } from './proposal/draft.js';
-import { expectSameKind, successionStatement } from './reconfiguration/reconfiguration.js';
+import { expectCompatibleSuccessor, reconfigurationStatement } from './reconfiguration/reconfiguration.js';
 import type { Statement } from './signing/statement.js';
 import { expectProvable } from './statistics/rows.js';
-import { ABSENCE_TIMERS, Absence, sealedInAbsence } from './sync/absence.js';
-import { bringing } from './sync/bringing.js';
-import type { Recalled } from './sync/recall.js';
+import { selectOverrides } from './sync/bringing.js';
+import { EPOCH_SYNC_TIMERS, EpochSync, missedEpochOutput } from './sync/epoch-sync.js';
+import type { SyncedEpochs } from './sync/history-sync.js';
 import { Courier } from './wire/courier.js';
 import { EarlyMessages, type Letter } from './wire/early-messages.js';
 import type { Effects, Input } from './wire/effects.js';
@@ -26,7 +26,7 @@ import { addressOf, routeOf } from './wire/routing.js';
 import { Journal, type LogEntry, logEntryCodec } from './wire/write-ahead-log.js';
 
 /** Timers that belong to a bank, not to one of its epochs. */
-const BANK_TIMERS: ReadonlySet<string> = new Set([...ABSENCE_TIMERS, RATION_TIMER]);
+const BANK_TIMERS: ReadonlySet<string> = new Set([...EPOCH_SYNC_TIMERS, RATION_TIMER]);
 
 /** A message, who sent it, and the bytes it came in; null where it did not travel. */
 interface Delivered {
@@ -71,13 +71,13 @@ export class Bank {
   readonly #outbox = new Outbox();
   readonly #courier: Courier;
   readonly #journal: Journal;
-  readonly #accusations: Accusations;
+  readonly #accusations: EvidencePool;
   readonly #log: readonly LogEntry[];
   readonly #early: EarlyMessages;
   readonly #rations: Rations;
   /** Whether this bank was shown its own signature in this step, of which its log knows nothing. */
   #suspended = false;
-  readonly #absence: Absence;
+  readonly #absence: EpochSync;
   #chain: ChainState;
   #epoch: Epoch | null = null;
   /** The epoch before, kept to serve those who are still in it. */
@@ -105,7 +105,7 @@ export class Bank {
       journal: this.#journal,
       rations: this.#rations,
     };
-    this.#accusations = new Accusations(common);
+    this.#accusations = new EvidencePool(common);
     this.#chain = options.chain ?? genesisChain(manifest);
     this.#journal.beginAt(this.#chain.epoch);
     const codec = logEntryCodec(manifest.size);
@@ -114,13 +114,13 @@ export class Bank {
       this.#journal.restore(entry);
       this.#accusations.restore(entry);
     }
-    this.#absence = new Absence(
+    this.#absence = new EpochSync(
       { ...common, incarnation: options.incarnation },
       {
-        next: () => this.next,
-        unfinished: () => (this.#epoch && !this.#epoch.finished ? this.#epoch.chain.epoch : null),
-        computing: () => this.#epoch?.computing ?? false,
-        showSeal: (seal) => this.#guard(index, () => this.#epoch?.handle(index, { type: 'seal', seal })),
+        nextChain: () => this.next,
+        runningEpoch: () => (this.#epoch && !this.#epoch.finished ? this.#epoch.chain.epoch : null),
+        isComputing: () => this.#epoch?.computing ?? false,
+        deliverSeal: (seal) => this.#guard(index, () => this.#epoch?.handle(index, { type: 'seal', seal })),
         adopt: (recalled) => this.#adopt(recalled),
       },
     );
@@ -161,7 +161,7 @@ export class Bank {
    * @throws `JOURNAL_CONFLICT` on a `start` that would contradict the log: after a restart in the middle of an epoch,
    * the epoch starts again with the records it had; and on a `succeed` that would contradict it;
    * `JOURNAL_TOO_FAR_AHEAD` on a `succeed` for an epoch after the one that follows the next to be sealed;
-   * `SUCCESSION_REHEARSAL` on a `succeed` of a rehearsal by what is none, or the other way round;
+   * `RECONFIGURATION_DRY_RUN` on a `succeed` of a rehearsal by what is none, or the other way round;
    * `VALUE_INVALID` on a `start` with a number that cannot be proven, where proofs are required.
    */
   step(input: Input): Effects {
@@ -183,19 +183,19 @@ export class Bank {
         this.#guard(this.index, () => this.#epoch?.onAnswer(input));
         break;
       case 'catch-up':
-        this.#absence.ask();
+        this.#absence.requestHistory();
         break;
       case 'succeed': {
         const { epoch, successor } = input;
-        expectSameKind(this.options.manifest, successor);
-        const signature = this.#journal.sign(successionStatement(epoch, successor));
+        expectCompatibleSuccessor(this.options.manifest, successor);
+        const signature = this.#journal.sign(reconfigurationStatement(epoch, successor));
         const signed = { bank: this.options.index, signature };
         this.#outbox.output({ type: 'succession', epoch, signed });
         break;
       }
       case 'recalled':
       case 'pruned':
-        this.#guard(input.request.to, () => this.#absence.answer(input));
+        this.#guard(input.request.to, () => this.#absence.respond(input));
         break;
     }
     this.#settle();
@@ -228,7 +228,7 @@ export class Bank {
       this.#renew();
     }
     const { manifest, suite, secrets, index } = this.options;
-    const place = placeIn(manifest, index, this.#chain.epoch);
+    const place = ownDataScope(manifest, index, this.#chain.epoch);
     const own = secrets.use('vault', (vault) => new OwnData(dataset, vault, place));
     secrets.alsoErase(own);
     // The leader does this before its Open. So do all, before they begin to count the 3Δ that they wait for it.
@@ -244,7 +244,7 @@ export class Bank {
         secrets,
         own,
         initialSymbols: this.options.initialSymbols ?? FIRST_SYMBOLS,
-        brought: bringing(setting, registers, this.#log),
+        brought: selectOverrides(setting, registers, this.#log),
         courier: this.#courier,
         outbox: this.#outbox,
         journal: this.#journal,
@@ -255,7 +255,7 @@ export class Bank {
         observeCertificate: (certificate) => this.#accusations.observeCertificate(certificate),
         accuse: (evidence) => this.#accusations.accuse(evidence),
         isProven: (bank) => this.#accusations.isProven(bank),
-        prove: (accused, to) => this.#accusations.show(accused, to),
+        prove: (accused, to) => this.#accusations.sendProof(accused, to),
       },
       safety,
       () => this.#accusations.unsealed,
@@ -264,7 +264,7 @@ export class Bank {
     // A bank that signs nothing follows all the same: what it would sign is refused, and what it learns is true.
     if (this.#journal.mute(epoch.chain.epoch)) this.#guard(index, () => epoch.start(this.#log));
     else this.#begin(epoch);
-    this.#absence.begun();
+    this.#absence.onEpochStarted();
   }
 
   #begin(epoch: Epoch): void {
@@ -290,7 +290,7 @@ export class Bank {
   #onTimer(id: string): void {
     const prefix = `${this.#chain.epoch}/`;
     if (id === RATION_TIMER) this.#rations.onTimer();
-    else if (ABSENCE_TIMERS.has(id)) this.#absence.onTimer(id);
+    else if (EPOCH_SYNC_TIMERS.has(id)) this.#absence.onTimer(id);
     else if (id.startsWith(prefix))
       this.#guard(this.options.index, () => this.#epoch?.onTimer(id.slice(prefix.length)));
   }
@@ -302,7 +302,7 @@ export class Bank {
         this.#suspended = false;
         this.#epoch = null;
         this.#previous = null;
-        this.#absence.forget();
+        this.#absence.enterAmnesia();
       }
       const own = this.#courier.nextLoopback();
       if (own) {
@@ -311,7 +311,7 @@ export class Bank {
         continue;
       }
       // Somebody was proven faulty: the epoch may have waited for it.
-      if (this.#accusations.takeNews()) {
+      if (this.#accusations.takeHasNewProof()) {
         this.#guard(this.options.index, () => this.#epoch?.onProof());
         continue;
       }
@@ -353,7 +353,7 @@ export class Bank {
     if (!isEpochMessage(message)) {
       if (from === this.options.index) return;
       if (message.type === 'evidence') this.#accusations.onEvidence(from, message.evidence);
-      else if (message.type === 'recall') this.#absence.onRecall(from, message);
+      else if (message.type === 'recall') this.#absence.onHistoryRequest(from, message);
       else if (message.type === 'pruned') this.#absence.onPruned(from, message);
       else this.#absence.onHistory(from, message);
       return;
@@ -369,16 +369,16 @@ export class Bank {
   #onAhead(from: number, epoch: number): void {
     // One epoch ahead are those whose seal is on its way; whoever is further ahead, nobody here has the data for any more.
     if (epoch > this.#chain.epoch + 1) {
-      this.#absence.onFarAhead(from);
+      this.#absence.onPeerFarAhead(from);
       return;
     }
     this.#epoch?.onAhead(from);
-    this.#absence.onAhead();
+    this.#absence.onPeerAhead();
   }
 
   /** Goes on after epochs that were sealed without this bank. */
-  #adopt({ epochs, chain }: Recalled): void {
-    for (const { seal } of epochs) this.#outbox.output(sealedInAbsence(seal));
+  #adopt({ epochs, chain }: SyncedEpochs): void {
+    for (const { seal } of epochs) this.#outbox.output(missedEpochOutput(seal));
     for (const { seal } of epochs) this.#accusations.onSealed(seal.evidence);
     this.#epoch = null;
     this.#previous = null;
@@ -390,7 +390,7 @@ export class Bank {
   /** Another epoch is under way, or about to be: what was noted of the one before is forgotten. */
   #renew(): void {
     this.#accusations.forgetEpoch();
-    this.#absence.renew();
+    this.#absence.onEpochChanged();
     this.#rations.renew();
   }
 

@@ -11,9 +11,9 @@ import {
 } from './consensus/certificate.js';
 import type { Safety } from './consensus/safety.js';
 import type { EpochContext } from './context.js';
-import { hearTestimony, SliceStore } from './dispersal/slice-store.js';
+import { observeDealerStatement, SliceStore } from './dispersal/slice-store.js';
 import type { Evidence } from './evidence/evidence.js';
-import { Closing } from './finalize/closing.js';
+import { Finalizer } from './finalize/finalizer.js';
 import { WANT_TIMER } from './finalize/wanting.js';
 import type { EpochAgreement } from './proposal/attestations.js';
 import type { SignedCommitment } from './proposal/commitment.js';
@@ -26,7 +26,7 @@ import { View } from './proposal/view.js';
 import type { Seal } from './seal/seal.js';
 import { invariant } from './signing/invariant.js';
 import { lastSlotIndex } from './signing/slot.js';
-import { Copies } from './sync/copies.js';
+import { DraftFetcher } from './sync/draft-fetcher.js';
 import { restoreKept } from './sync/restoring.js';
 import { speakerOf } from './wire/agreement-speaker.js';
 import type { EpochMessage, Message, MessageOf } from './wire/messages.js';
@@ -36,7 +36,7 @@ import type { OpenMessage } from './wire/view-messages.js';
 import type { LogEntry } from './wire/write-ahead-log.js';
 
 /**
- * The state that exists only in some phases of an epoch. The view divides `agreeing` into `awaiting-open` and `open`, and `Closing`
+ * The state that exists only in some phases of an epoch. The view divides `agreeing` into `awaiting-open` and `open`, and `Finalizer`
  * divides `closing` into `decided`, `settling` and `finished`.
  */
 type EpochState =
@@ -55,11 +55,11 @@ type EpochState =
  */
 export class Epoch implements Application {
   readonly #agreement: EpochAgreement;
-  readonly #closing: Closing;
+  readonly #closing: Finalizer;
   readonly #drafts = new DraftStore();
   readonly #slices: SliceStore;
   readonly #proposals: Proposals;
-  readonly #copies: Copies;
+  readonly #copies: DraftFetcher;
   readonly #shownBooks: ShownBooks;
   /** Banks of which any message of this epoch has come. */
   readonly #heard = new Set<number>();
@@ -75,13 +75,13 @@ export class Epoch implements Application {
     this.#slices = new SliceStore(context);
     this.#proposals = new Proposals(context);
     this.#shownBooks = new ShownBooks(context);
-    this.#closing = new Closing(context, evidence);
-    this.#copies = new Copies(context, {
+    this.#closing = new Finalizer(context, evidence);
+    this.#copies = new DraftFetcher(context, {
       drafts: this.#drafts,
       slices: this.#slices,
-      closing: this.#closing,
+      finalizer: this.#closing,
       decision: () => this.#agreement.decision,
-      gotDraft: () => this.#gotDraft(),
+      onDraft: () => this.#gotDraft(),
     });
     this.#agreement = new Agreement({
       manifest,
@@ -141,7 +141,7 @@ export class Epoch implements Application {
 
   /** Bytes that are kept of what a bank sent before they can be checked. */
   unchecked(bank: number): number {
-    return this.#slices.unchecked(bank) + this.#closing.unchecked(bank);
+    return this.#slices.bufferedBytes(bank) + this.#closing.bufferedBytes(bank);
   }
 
   /** @param log of an earlier run: what this bank promised to keep in this epoch, it has again */
@@ -187,7 +187,7 @@ export class Epoch implements Application {
       case 'notice':
         return this.#proposals.check(message, this.view) ? null : 'notice-invalid';
       case 'testimony':
-        return hearTestimony(this.context, this.view, message);
+        return observeDealerStatement(this.context, this.view, message);
       case 'vote':
         return this.#onVote(from, message);
       case 'certificate':
@@ -212,7 +212,7 @@ export class Epoch implements Application {
         this.#closing.onResult(from, message);
         return null;
       case 'cosigned':
-        return this.#onSeal(this.#closing.completed(message));
+        return this.#onSeal(this.#closing.completeSeal(message));
       case 'seal':
         return this.#onSeal(message.seal);
     }
@@ -220,7 +220,7 @@ export class Epoch implements Application {
 
   /** Bank `from` is in the next epoch already. */
   onAhead(from: number): void {
-    this.#closing.onAhead(from);
+    this.#closing.onPeerAhead(from);
   }
 
   /**
@@ -270,7 +270,7 @@ export class Epoch implements Application {
     this.#current?.end();
     const needed = [justification?.certificate, this.safety.lock].flatMap((c) => (c ? [c.value] : []));
     this.#drafts.forget(needed);
-    this.#slices.forget((digest) => this.#drafts.keeps(digest));
+    this.#slices.prune((digest) => this.#drafts.keeps(digest));
     this.#proposals.forget(view - 1);
     const current = new View(this.context, this.#viewParts(), view, justification);
     const state: EpochState = { stage: 'agreeing', view: current, toRepeat: null };
@@ -280,7 +280,7 @@ export class Epoch implements Application {
     if (!current.leads || !justification?.certificate) return;
     state.toRepeat = justification.certificate;
     this.#repeat();
-    if (state.toRepeat) this.#copies.insist(state.toRepeat);
+    if (state.toRepeat) this.#copies.requestNow(state.toRepeat);
   }
 
   prepared(certificate: Certificate): void {
@@ -288,7 +288,7 @@ export class Epoch implements Application {
     if (!this.holds(certificate.value)) this.#current?.recognise(certificate);
     // One draft is fetched at a time, and a leader needs the one that it must repeat first.
     const isRepeating = this.#state.stage === 'agreeing' && this.#state.toRepeat !== null;
-    if (!this.holds(certificate.value) && !this.seal && !isRepeating) this.#copies.want(certificate);
+    if (!this.holds(certificate.value) && !this.seal && !isRepeating) this.#copies.request(certificate);
     const digest = this.#drafts.digestOf(certificate.value);
     const notice = this.#proposals.contradictedBy(certificate, digest);
     if (notice) this.context.courier.broadcast({ type: 'notice', ...notice });
@@ -304,7 +304,7 @@ export class Epoch implements Application {
     this.#slices.close();
     outbox.output({ type: 'agreed', epoch: chain.epoch, slot, value });
     this.#close();
-    this.#copies.want(certificate);
+    this.#copies.request(certificate);
   }
 
   // Messages
@@ -364,9 +364,9 @@ export class Epoch implements Application {
 
   #onSeal(seal: Seal | null): string | null {
     if (!seal || this.seal) return null;
-    if (!this.#closing.accepts(seal)) return 'seal-invalid';
+    if (!this.#closing.isValidSeal(seal)) return 'seal-invalid';
     if (!this.#agreement.decision) this.#agreement.onCertificate(seal.commit);
-    this.#closing.take(seal);
+    this.#closing.adoptSeal(seal);
     return null;
   }
 

@@ -113,16 +113,16 @@ export {
   verifyCertificate,
   verifyTimeoutCertificate,
 } from './consensus/certificate.js';
-export type { DealerError } from './dispersal/dealer.js';
+export type { DealerError } from './dispersal/avid-dealer.js';
 export type { OwnDataError } from './dispersal/own-data.js';
 export type {
+  AvidFragment,
+  AvidFragmentDigest,
   Claims,
-  DealingPart,
   Envelope,
   EnvelopeDigest,
-  Parcel,
-  ParcelDigest,
   SlicesHeader,
+  SlicesHeaderPart,
 } from './dispersal/slice-header.js';
 export type { ContraryVote } from './evidence/contrary-vote.js';
 export {
@@ -135,6 +135,7 @@ export {
 } from './evidence/evidence.js';
 export type { FalseProof } from './evidence/false-proof.js';
 export type { BadProof, BadProofRefusal } from './evidence/proof-evidence.js';
+export type { SignedStatement } from './evidence/signed-statement.js';
 export type {
   BadShares,
   BadSlices,
@@ -144,50 +145,54 @@ export type {
   SliceEvidence,
   SliceRefusal,
 } from './evidence/slice-evidence.js';
-export type { Testimony } from './evidence/testimony.js';
-export { TagClient, type TagClientOptions, type TagStatus } from './oprf/client.js';
-export type { TagCountsSource } from './oprf/counts.js';
-export { isShareOf, KeyGeneration, type KeySharing, type KeyVerdict } from './oprf/dkg/generation.js';
-export { type GeneratedTagKey, generateTagKey, type TagKeyOptions } from './oprf/dkg/in-process.js';
-export type { KeyDealingFault, KeyPlan, TagKeyError } from './oprf/dkg/messages.js';
-export { type KeyContribution, type KeyPredecessor, keyOffer, keyPredecessor } from './oprf/dkg/offer.js';
-export { type KeyHolders, newKeyReason } from './oprf/dkg/rules.js';
+export type { OprfCountsSource } from './oprf/budget-counts.js';
+export { OprfClient, type OprfClientOptions, type OprfClientStatus } from './oprf/client.js';
+export { Dkg, type DkgResult, type DkgVerdict, isShareOf } from './oprf/dkg/dkg.js';
+export { type GeneratedOprfKey, generateOprfKey, type OprfKeyOptions } from './oprf/dkg/in-process.js';
+export type { DkgDealingFault, DkgError, DkgPlan } from './oprf/dkg/messages.js';
+export {
+  createDkgOffer,
+  type DkgContribution,
+  type DkgPredecessor,
+  dkgPredecessorOf,
+} from './oprf/dkg/offer.js';
+export { newKeyReason, type Shareholders } from './oprf/dkg/resharing-rules.js';
+export type { OprfEffect } from './oprf/effects.js';
+export { type OprfFault, verifyOprfEvidence } from './oprf/evidence.js';
+export { type OprfJob, type OprfJobResult, runOprfJob } from './oprf/jobs.js';
+export {
+  isOprfRequest,
+  MAX_OPRF_MESSAGE,
+  OPRF_BATCH_SIZE,
+  OPRF_REFUSALS,
+  type OprfRefusalReason,
+  oprfCost,
+} from './oprf/messages.js';
+export type { OprfParty, OprfProtocolError } from './oprf/oprf.js';
+export { OprfServer, type OprfServerOptions, type OprfUsage } from './oprf/server.js';
 export {
   DEFAULT_BUDGET_PERIOD,
-  type GuessingLimits,
-  type GuessingTerms,
-  guessesBought,
-  tagThreshold,
-} from './oprf/dkg/terms.js';
-export type { TagEffect } from './oprf/effects.js';
-export { type TagFault, verifyTagEvidence } from './oprf/evidence.js';
-export { runTagJob, type TagJob, type TagJobResult } from './oprf/jobs.js';
-export {
-  isTagRequest,
-  MAX_TAG_MESSAGE,
-  TAG_BATCH,
-  TAG_REFUSALS,
-  type TagRefusalReason,
-  tagCost,
-} from './oprf/messages.js';
-export type { TaggingError, TagParty } from './oprf/party.js';
-export { type TagMeter, TagServer, type TagServerOptions } from './oprf/server.js';
-export { type ProvenTag, verifyTagTranscript } from './oprf/transcript.js';
+  guessBound,
+  type OprfLimits,
+  type OprfTerms,
+  oprfThreshold,
+} from './oprf/terms.js';
+export { type ProvenOprfOutput, verifyOprfTranscript } from './oprf/transcript.js';
 export type { Acknowledged, Attestations, Vote } from './proposal/attestations.js';
 export { type Commitment, commitmentStatement, type SignedCommitment } from './proposal/commitment.js';
 export type { Contents, Draft, DraftHeader } from './proposal/draft.js';
 export type { SilentInput } from './proposal/silent-input.js';
 export type { Agreed, Holding } from './proposal/value.js';
 export {
-  assembleSuccession,
-  checkSuccession,
-  decodeSuccession,
-  encodeSuccession,
-  Lineage,
-  type Succession,
-  type SuccessionError,
-  type SuccessionSignature,
-  successionStatement,
+  assembleReconfiguration,
+  ConfigurationHistory,
+  checkReconfiguration,
+  decodeReconfiguration,
+  encodeReconfiguration,
+  type Reconfiguration,
+  type ReconfigurationError,
+  type ReconfigurationSignature,
+  reconfigurationStatement,
 } from './reconfiguration/reconfiguration.js';
 export {
   type CosignatureError,
@@ -235,9 +240,14 @@ export {
 } from './signing/statement.js';
 export type { DispersalScheme, IdentityScheme, Suite } from './signing/suite.js';
 export { findFalseClaim } from './statistics/proof-check.js';
-export type { BankError } from './sync/absence.js';
 export { checkpointsAt, MIN_KEPT_EPOCHS } from './sync/checkpoints.js';
-export { encodeSealedEpoch, pageOf, type RecallError, witnessesNeeded } from './sync/recall.js';
+export type { BankError } from './sync/epoch-sync.js';
+export {
+  encodeSealedEpoch,
+  type HistorySyncError,
+  historyPageOf,
+  recoveryQuorum,
+} from './sync/history-sync.js';
 export type {
   CertificateMessage,
   ProposalNotice,

@@ -16,12 +16,12 @@ import { eraseShare, writeShare } from '../../src/node/oprf/share-file.js';
 import { KeyFolder } from '../../src/node/setup/share-folder.js';
 import { joiningKeys, propose, revealShare, signManifest } from '../../src/protocol/config/joining.js';
 import { DEFAULT_PARAMETERS } from '../../src/protocol/config/parameters.js';
-import { labelled, proveLogarithm } from '../../src/protocol/oprf/dkg/dleq.js';
-import { KeyGeneration } from '../../src/protocol/oprf/dkg/generation.js';
-import { accusationCodec, dealtCodec, planCodec } from '../../src/protocol/oprf/dkg/messages.js';
-import { keyOffer, receiverSecret } from '../../src/protocol/oprf/dkg/offer.js';
-import { guessingTermsFault } from '../../src/protocol/oprf/dkg/terms.js';
-import { expectSameKind } from '../../src/protocol/reconfiguration/reconfiguration.js';
+import { Dkg } from '../../src/protocol/oprf/dkg/dkg.js';
+import { dkgHash, proveDleq } from '../../src/protocol/oprf/dkg/dleq.js';
+import { dkgDealingCodec, dkgEvidenceCodec, planCodec } from '../../src/protocol/oprf/dkg/messages.js';
+import { createDkgOffer, receiverSecret } from '../../src/protocol/oprf/dkg/offer.js';
+import { oprfTermsFault } from '../../src/protocol/oprf/terms.js';
+import { expectCompatibleSuccessor } from '../../src/protocol/reconfiguration/reconfiguration.js';
 
 const filled = (byte) => new Uint8Array(32).fill(byte);
 const unless = (holds, what) => (holds ? [] : [`key: ${what}`]);
@@ -50,9 +50,10 @@ export async function keyAttacks() {
     return { id, identity: identity.publicKey(key), secrets, oneTime: filled(i + 11), share: null };
   });
   const four = all.slice(0, 4);
-  const withDigest = (bank, predecessor) => keyOffer(bank.id, bank, predecessor, bank.secrets, identity);
+  const withDigest = (bank, predecessor) =>
+    createDkgOffer(bank.id, bank, predecessor, bank.secrets, identity);
   const planned = (banks, predecessor = null, more = {}) =>
-    new KeyGeneration(
+    new Dkg(
       {
         context: filled(0),
         version: 1,
@@ -83,15 +84,15 @@ export async function keyAttacks() {
     four.map((bank, i) => ({ ...bank, share: sharing().receive(i, bank.oneTime), oneTime: filled(i + 21) })),
   );
   const refresh = once(() => dealt(holders(), old()));
-  const partsOf = (dealing) => decode(dealtCodec, dealing.subarray(0, -64));
+  const partsOf = (dealing) => decode(dkgDealingCodec, dealing.subarray(0, -64));
   const contextOf = ({ plan }, dealer) =>
-    labelled('dealer', labelled('session', encode(planCodec, plan)), uint64(dealer));
-  const judged = (evidence, trusted = four) => KeyGeneration.judge(evidence, trusted, identity);
+    dkgHash('dealer', dkgHash('session', encode(planCodec, plan)), uint64(dealer));
+  const judged = (evidence, trusted = four) => Dkg.verifyEvidence(evidence, trusted, identity);
 
   /** What stops bank a when d signs a changed dealing. */
   function met({ banks, generation, dealings }, change) {
     const parts = partsOf(dealings[3]);
-    const body = encode(dealtCodec, { ...parts, ...change(parts) });
+    const body = encode(dkgDealingCodec, { ...parts, ...change(parts) });
     const forged = joinBytes([
       body,
       identity.sign(four[3].secrets.identity, generation.dealingDigest(3, body)),
@@ -118,7 +119,7 @@ export async function keyAttacks() {
       dealings: [dealing],
     } = founding();
     const secret = receiverSecret(four[3].oneTime, null);
-    const { images, proof } = proveLogarithm(group, contextOf(generation, 0), secret, [
+    const { images, proof } = proveDleq(group, contextOf(generation, 0), secret, [
       partsOf(dealing).ephemeral,
     ]);
     const accusation = {
@@ -127,7 +128,7 @@ export async function keyAttacks() {
       dealing,
       complaint: { bank: 3, shared: images[1], proof },
     };
-    const evidence = encode(accusationCodec, { ...accusation, ...change(accusation) });
+    const evidence = encode(dkgEvidenceCodec, { ...accusation, ...change(accusation) });
     return unless(
       refusalOf(() => judged(evidence)),
       'an honest bank is convicted',
@@ -137,7 +138,9 @@ export async function keyAttacks() {
   const succeeding =
     (change, before = () => ({})) =>
     () =>
-      refused('SUCCESSION_GUESSING', () => expectSameKind({ body: old(before()) }, { body: old(change()) }));
+      refused('RECONFIGURATION_OPRF_KEY', () =>
+        expectCompatibleSuccessor({ body: old(before()) }, { body: old(change()) }),
+      );
   const changedAt = (power, more) =>
     terms({ commitments: terms().commitments.with(power, group.multiplyBase(2n)), ...more });
 
@@ -151,7 +154,7 @@ export async function keyAttacks() {
   });
   const published = once(() => ({
     ...joiningKeys(bls, four[0].secrets, 'a', filled(0)),
-    keyOffer: withDigest(four[0], null),
+    createDkgOffer: withDigest(four[0], null),
     genesisShare: filled(0),
   }));
   const proposed = (bank) => ({
@@ -192,11 +195,11 @@ export async function keyAttacks() {
     'no scalar': convicted(founding, 'malformed', ({ padded }) => ({ padded: padded.with(0, filled(255)) })),
     'a complaint as an oracle': () => {
       const { ephemeral, proof } = partsOf(founding().dealings[1]);
-      const { complaint } = decode(accusationCodec, met(founding(), () => ({ ephemeral, proof })).evidence);
+      const { complaint } = decode(dkgEvidenceCodec, met(founding(), () => ({ ephemeral, proof })).evidence);
       return unless(complaint === null, 'a publishes the key of the share that b sent it');
     },
     'a dealing withheld': () =>
-      refused('TAG_KEY_DEALING_MISSING', () =>
+      refused('OPRF_KEY_DEALING_MISSING', () =>
         founding().generation.combine(founding().dealings.slice(0, 3)),
       ),
     'a complaint about a right share': slander(() => ({})),
@@ -208,35 +211,37 @@ export async function keyAttacks() {
     'an altered dealing': slander(({ dealing }) => ({ dealing: dealing.subarray(1) })),
     'a dealing under another plan': slander(({ plan }) => ({ plan: { ...plan, faults: 0 } })),
     'a namesake': () =>
-      refused('TAG_KEY_EVIDENCE_INVALID', () =>
+      refused('OPRF_KEY_EVIDENCE_INVALID', () =>
         judged(met(founding(), shifted).evidence, [{ ...all[4], id: 'd' }]),
       ),
     'a forged one-time key': () =>
-      refused('TAG_KEY_OFFER_INVALID', () => planned(four.with(1, { ...four[1], secrets: four[3].secrets }))),
+      refused('OPRF_KEY_OFFER_INVALID', () =>
+        planned(four.with(1, { ...four[1], secrets: four[3].secrets })),
+      ),
     'one-time keys of an earlier refresh': () =>
-      refused('TAG_KEY_OFFER_INVALID', () =>
+      refused('OPRF_KEY_OFFER_INVALID', () =>
         planned(holders(), old({ consortiumId: filled(2) }), { offers: refresh().generation.plan.offers }),
       ),
     'a thief offers in the name of a': () =>
-      refused('TAG_KEY_NOT_OWN', () =>
+      refused('OPRF_KEY_NOT_OWN', () =>
         refresh().generation.deal(0, { ...holders()[0], oneTime: filled(99) }, four[0].secrets),
       ),
     'the file of another share': () =>
-      refused('TAG_KEY_NOT_OWN', () =>
+      refused('OPRF_KEY_NOT_OWN', () =>
         refresh().generation.deal(0, { ...holders()[0], share: holders()[1].share }, four[0].secrets),
       ),
     'made-up newcomers': () =>
-      refused('TAG_KEY_PLAN_INVALID', () => planned([...holders(), all[4], all[5]], old())),
+      refused('OPRF_KEY_PLAN_INVALID', () => planned([...holders(), all[4], all[5]], old())),
     'a liar in three places': () =>
-      refused('TAG_KEY_PLAN_INVALID', () => planned([...holders(), four[3], four[3]], old())),
+      refused('OPRF_KEY_PLAN_INVALID', () => planned([...holders(), four[3], four[3]], old())),
     'too few honest receivers': () =>
       [2, -1, 0.5].flatMap((faults) =>
-        refused('TAG_KEY_PLAN_INVALID', () => planned(all.slice(1), null, { faults })),
+        refused('OPRF_KEY_PLAN_INVALID', () => planned(all.slice(1), null, { faults })),
       ),
     'a threshold of one': () =>
-      refused('TAG_KEY_PLAN_INVALID', () => planned(holders(), old(), { faults: 0 })),
+      refused('OPRF_KEY_PLAN_INVALID', () => planned(holders(), old(), { faults: 0 })),
     'too few holders': () =>
-      refused('TAG_KEY_PLAN_INVALID', () => planned([...holders().slice(0, 2), all[2], all[3]], old())),
+      refused('OPRF_KEY_PLAN_INVALID', () => planned([...holders().slice(0, 2), all[2], all[3]], old())),
     'a bank leaves with its share': succeeding(
       () => ({ guessing: changedAt(1) }),
       () => ({ banks: all }),
@@ -255,17 +260,22 @@ export async function keyAttacks() {
     'new keys and the stolen share': succeeding(() => ({ banks: four.with(0, { ...all[4], id: 'a' }) })),
     'terms of a lower threshold': () =>
       [terms().commitments.slice(0, 2), terms().commitments.with(2, filled(0))].flatMap((commitments) =>
-        unless(guessingTermsFault(terms({ commitments }), 1), 'two shares make a tag'),
+        unless(oprfTermsFault(terms({ commitments }), 1), 'two shares make a tag'),
       ),
     'a proposal that ignores offers': () =>
-      refused('TAG_KEY_PLAN_INVALID', () => propose(proposed(published()), bls)),
+      refused('OPRF_KEY_PLAN_INVALID', () => propose(proposed(published()), bls)),
     'a proposal stripped of offers': () =>
       refused('JOINING_KEYS_CHANGED', () =>
-        revealShare(proposed({ ...published(), keyOffer: undefined }), published(), bls, four[0].secrets),
+        revealShare(
+          proposed({ ...published(), createDkgOffer: undefined }),
+          published(),
+          bls,
+          four[0].secrets,
+        ),
       ),
     'a signature without the share': () =>
       [undefined, filled(1)].flatMap((share) =>
-        refused('TAG_KEY_NOT_OWN', () =>
+        refused('OPRF_KEY_NOT_OWN', () =>
           signManifest(
             { ...proposed(published()), guessing: terms() },
             published(),

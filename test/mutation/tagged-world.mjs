@@ -20,9 +20,9 @@ import { Manifest, manifestDigest } from '../../src/protocol/config/manifest.js'
 import { createConsortium } from '../../src/protocol/local/consortium.js';
 import { memoisedSuite } from '../../src/protocol/local/memoised-suite.js';
 import { Random } from '../../src/protocol/local/random.js';
-import { TagClient } from '../../src/protocol/oprf/client.js';
-import { runTagJob } from '../../src/protocol/oprf/jobs.js';
-import { TagServer } from '../../src/protocol/oprf/server.js';
+import { OprfClient } from '../../src/protocol/oprf/client.js';
+import { runOprfJob } from '../../src/protocol/oprf/jobs.js';
+import { OprfServer } from '../../src/protocol/oprf/server.js';
 import { defaultSuite } from '../../src/protocol/signing/default-suite.js';
 import { messageCodec } from '../../src/protocol/wire/message-codec.js';
 
@@ -130,19 +130,19 @@ export async function taggedWorlds(changes = {}) {
       });
       const servers = [1n, 2n, 3n, 4n].map(
         (x, bank) =>
-          new TagServer({
+          new OprfServer({
             ...party(bank),
             share: encodeScalar(key + 2n * x + 3n * x * x),
             counts: 'new',
           }),
       );
-      const client = new TagClient(party(0));
+      const client = new OprfClient(party(0));
       const queue = [];
       const note = (who, effects) => queue.push(...effects.map((effect) => [who, effect]));
-      note(client, client.askTranscript(digest));
+      note(client, client.requestTranscript(digest));
       for (const [who, { type, id, job, to, bytes }] of queue) {
         const other = who === client ? servers[to] : client;
-        if (type === 'job') note(who, who.finish(id, runTagJob(group, job)));
+        if (type === 'job') note(who, who.finish(id, runOprfJob(group, job)));
         if (type === 'send') note(other, other.receive(Math.max(0, servers.indexOf(who)), bytes));
       }
       return queue.find(([, { type }]) => type === 'transcript')[1].transcript;

@@ -14,14 +14,14 @@ import { ledgerFiles } from '../../src/node/ledger/sightings.js';
 import { Bank } from '../../src/protocol/bank.js';
 import { genesisChain } from '../../src/protocol/config/chain.js';
 import { nextRegister, signRegister } from '../../src/protocol/config/register.js';
-import { dealSlices } from '../../src/protocol/dispersal/dealer.js';
-import { OwnData, placeIn } from '../../src/protocol/dispersal/own-data.js';
+import { dealSlices } from '../../src/protocol/dispersal/avid-dealer.js';
+import { OwnData, ownDataScope } from '../../src/protocol/dispersal/own-data.js';
 import { checkPayload, payloadCodec, payloadLimit } from '../../src/protocol/dispersal/slice-payload.js';
 import { resultSalt } from '../../src/protocol/proposal/draft.js';
 import { checkReceipt } from '../../src/protocol/seal/receipts/check-receipt.js';
 import { signRoot } from '../../src/protocol/seal/receipts/cose.js';
 import { ReceiptIssuer } from '../../src/protocol/seal/receipts/issuer.js';
-import { subjectOf } from '../../src/protocol/statistics/rows.js';
+import { proofSubjectOf } from '../../src/protocol/statistics/rows.js';
 import { once, taggedWorlds } from './tagged-world.mjs';
 
 /** Keys 0 to 2 unanimous, 3 settled, 4 and 5 disputed, 6 voted out, 7 and 8 open as to their existence. */
@@ -160,11 +160,11 @@ export async function witnessAttacks() {
       const [book] = booksOf(ROWS);
       const [one, two, guessed] = [[], [], [[plain(0).digest, MADE_UP]]].map(
         (instead, bank) =>
-          subjectOf(
+          proofSubjectOf(
             manifest,
             read,
             1,
-            new OwnData(tagged(book, instead), MADE_UP, placeIn(manifest, bank, 0)),
+            new OwnData(tagged(book, instead), MADE_UP, ownDataScope(manifest, bank, 0)),
           ).binding,
       );
       assert.deepEqual(one, two);
@@ -181,7 +181,7 @@ export async function witnessAttacks() {
       assert.notDeepEqual(forged.digest, entry.digest);
     },
     'payloads with other witnesses, or none'() {
-      const own = new OwnData(tagged(booksOf(ROWS)[0]), MADE_UP, placeIn(manifest, 0, 0));
+      const own = new OwnData(tagged(booksOf(ROWS)[0]), MADE_UP, ownDataScope(manifest, 0, 0));
       const {
         records: [opened],
         items,
@@ -208,7 +208,7 @@ export async function witnessAttacks() {
           { k: 1, v: 10n ** 18n },
         ]),
       );
-      const own = new OwnData(dataset, MADE_UP, placeIn(manifest, 0, 0));
+      const own = new OwnData(dataset, MADE_UP, ownDataScope(manifest, 0, 0));
       const statistics = own.statisticsCommitment('none');
       const commitment = { bank: 0, epoch: 0, dataRoot: own.dataRoot(), records: 2, statistics };
       const deal = { manifest, own, commitment, draft: MADE_UP, slot: { view: 0, index: 0 }, key: MADE_UP };
@@ -277,7 +277,7 @@ export async function witnessAttacks() {
     },
     'a present key called absent by another transcript'() {
       refuses('RECEIPT_NOT_PROVEN', () => checkReceipt(manifest, { ...absent(), key: ['1'] }, suite));
-      refuses('TAGGING_NOT_PROVEN', () =>
+      refuses('OPRF_NOT_PROVEN', () =>
         checkReceipt(manifest, { ...absent(), transcript: toHex(other.transcript(keyOf(99))) }, suite),
       );
     },
@@ -291,7 +291,7 @@ export async function witnessAttacks() {
       );
       for (const secret of ROWS.flatMap((_, k) => [keyOf(k), witness(keyOf(k))]))
         assert(!JSON.stringify(absent()).includes(toHex(secret)));
-      refuses('RECEIPT_NEEDS_TAG', () => issuer.receipt(['99'], { absence: true }));
+      refuses('RECEIPT_NEEDS_TRANSCRIPT', () => issuer.receipt(['99'], { absence: true }));
       const { transcript: _, ...bare } = undecided;
       for (const altered of [
         { ...row, witness: toHex(MADE_UP) },

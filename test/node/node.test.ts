@@ -8,7 +8,10 @@ import { isConcordatError } from '../../src/crypto/encoding/error.js';
 import { Node } from '../../src/node/host/node.js';
 import { BankStore, type SealedOutput } from '../../src/node/storage/store.js';
 import { Witness } from '../../src/protocol/evidence/evidence.js';
-import { assembleSuccession, Lineage } from '../../src/protocol/reconfiguration/reconfiguration.js';
+import {
+  assembleReconfiguration,
+  ConfigurationHistory,
+} from '../../src/protocol/reconfiguration/reconfiguration.js';
 import { REPEATABLE } from '../../src/protocol/signing/statement.js';
 import { type LogEntry, logEntryCodec } from '../../src/protocol/wire/write-ahead-log.js';
 import { consortium, type Fixture, type Letter, ledger } from '../protocol/fixtures/network.js';
@@ -327,9 +330,9 @@ describe('a node', () => {
     expect(await codeOf(cluster.nodes[0]!.succeed(other.manifest, 1))).toBe('JOURNAL_CONFLICT');
     expect(await codeOf(cluster.nodes[3]!.succeed(other.manifest, 0))).toBe('JOURNAL_CONFLICT');
     const { manifest, suite } = fixture;
-    const succession = assembleSuccession(manifest, successor.manifest, 1, signatures, suite);
-    const lineage = new Lineage(manifest, suite, cluster.nodes[0]!.next);
-    lineage.succeed(succession);
+    const succession = assembleReconfiguration(manifest, successor.manifest, 1, signatures, suite);
+    const lineage = new ConfigurationHistory(manifest, suite, cluster.nodes[0]!.next);
+    lineage.reconfigure(succession);
     // The promise survives a restart.
     await cluster.nodes[0]!.close();
     cluster.kill(0);
@@ -343,7 +346,7 @@ describe('a node', () => {
     expect(rootsOf(sealed).size).toBe(1);
     for (const { seal } of sealed) {
       expect(seal.header.epoch).toBe(1);
-      new Lineage(successor.manifest, suite, lineage.chain).seal({ seal });
+      new ConfigurationHistory(successor.manifest, suite, lineage.chain).addEpoch({ seal });
     }
     await after.close();
     const again = await after.open(4);

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { decodeFrame, encodeFrame } from '../../src/node/host/channels.js';
 import { Node } from '../../src/node/host/node.js';
-import { encodeSealedEpoch } from '../../src/protocol/sync/recall.js';
+import { encodeSealedEpoch } from '../../src/protocol/sync/history-sync.js';
 import type { Output } from '../../src/protocol/wire/effects.js';
 import { consortium, ledger, Net, others } from '../protocol/fixtures/network.js';
 import { Disk } from './storage/disk.js';

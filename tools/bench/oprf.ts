@@ -5,8 +5,8 @@ import { ORDER, type Ristretto, scalarFromUniform, unpack } from '../../src/cryp
 import { loadRistretto } from '../../src/crypto/oprf/ristretto-load.js';
 import { nobleRistretto } from '../../src/crypto/oprf/ristretto-noble.js';
 import { blind } from '../../src/crypto/oprf/threshold.js';
-import { runTagJob } from '../../src/protocol/oprf/jobs.js';
-import { TAG_BATCH } from '../../src/protocol/oprf/messages.js';
+import { runOprfJob } from '../../src/protocol/oprf/jobs.js';
+import { OPRF_BATCH_SIZE } from '../../src/protocol/oprf/messages.js';
 import { randomBytes } from './random-bytes.js';
 import { type Table, timedRows } from './table.js';
 
@@ -19,19 +19,19 @@ export async function measureOprf(): Promise<Table[]> {
   const coefficients = [0, 1, 2].map((i) => scalarFromUniform(randomBytes('key', i, 64)));
   const commitments = coefficients.map((each) => group.multiplyBase(each));
   const keys = [1n, 2n, 3n, 4n].map((x) => coefficients.reduceRight((sum, each) => (sum * x + each) % ORDER));
-  const inputs = joinBytes(Array.from({ length: TAG_BATCH }, (_, i) => randomBytes('input', i, 32)));
+  const inputs = joinBytes(Array.from({ length: OPRF_BATCH_SIZE }, (_, i) => randomBytes('input', i, 32)));
   const batch = { inputs, seed: randomBytes('seed', 0, 32) };
   const blinded = blind(group, batch);
   const answers = keys.map((key, holder) => ({ holder, ...blindEvaluate(group, key, blinded) }));
   const without = (absent: number) => (on: Ristretto) => {
-    const result = runTagJob(on, {
+    const result = runOprfJob(on, {
       type: 'combine',
       batch,
       blinded,
       commitments,
       shares: answers.toSpliced(absent, 1),
     });
-    if (result.type !== 'combine' || result.tags.length !== inputs.length) throw new Error('no tags');
+    if (result.type !== 'combine' || result.outputs.length !== inputs.length) throw new Error('no tags');
   };
   const { voprf } = ristretto255_oprf;
   const { secretKey, publicKey } = voprf.generateKeyPair();
@@ -63,7 +63,7 @@ export async function measureOprf(): Promise<Table[]> {
     ])),
   ];
   const about =
-    `A batch of ${TAG_BATCH} inputs, 3 of 4 shares. A client pays for the first three rows, the second being its own share; ` +
+    `A batch of ${OPRF_BATCH_SIZE} inputs, 3 of 4 shares. A client pays for the first three rows, the second being its own share; ` +
     'with one of the four quorums the fourth row replaces the third. Proofs are verified only where the check fails.';
   return [{ title: 'Threshold OPRF', about, rows }];
 }

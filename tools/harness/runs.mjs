@@ -8,7 +8,7 @@ import { toHex } from '../../dist/crypto/encoding/bytes.js';
 import { loadLinks } from '../../dist/node/service/engine.js';
 import { drawKeys } from '../../dist/protocol/local/consortium.js';
 import { Random } from '../../dist/protocol/local/random.js';
-import { tagCost } from '../../dist/protocol/oprf/messages.js';
+import { oprfCost } from '../../dist/protocol/oprf/messages.js';
 import { Simulation } from '../../dist/sim/hosts/simulation.js';
 import { networkPreset } from '../../dist/sim/network/presets.js';
 import { booksOf } from '../../test/campaign/epochs/change.js';
@@ -159,7 +159,7 @@ export async function tags(stage, options) {
     datasets: books.datasets.map((dataset) => dataset.update({ records })),
   });
   for (const member of members) {
-    const due = tagCost(2 * books.datasets[member.index].size) + tagCost(records.length);
+    const due = oprfCost(2 * books.datasets[member.index].size) + oprfCost(records.length);
     await stage.until(`the meters of ${member.id}`, async () => (await mostGranted(member)) >= due);
     const [paid, { bought }] = [await mostGranted(member), member.said('tagged').at(-1)];
     stage.note(

@@ -20,7 +20,7 @@ import { type JoiningKeys, joiningKeys } from '../../protocol/config/joining.js'
 import { keysDocument, readJoiningDocument } from '../../protocol/config/joining-documents.js';
 import type { Profile } from '../../protocol/config/parameters.js';
 import { postQuantumKey } from '../../protocol/config/post-quantum-keys.js';
-import { keyPredecessor } from '../../protocol/oprf/dkg/offer.js';
+import { dkgPredecessorOf } from '../../protocol/oprf/dkg/offer.js';
 import { jsonText } from '../../report/artifacts.js';
 import { paintFor } from '../../report/terminal/paint.js';
 import { label } from '../../report/text/summary.js';
@@ -114,7 +114,7 @@ async function run(flags: KeygenFlags): Promise<void> {
   const bls = await loadBls();
   const inForce = readPredecessor(flags.succeeds, bls);
   const profile = chosenProfile(flags.profile, inForce);
-  const predecessor = inForce ? keyPredecessor(inForce) : null;
+  const predecessor = inForce ? dkgPredecessorOf(inForce) : null;
   if (flags.lostShare && !predecessor)
     usageError('--lost-share goes with --succeeds, of a manifest that has a key of tags');
   if (flags.shares !== undefined && profile === 'shared') usageError('--shares goes with --profile private');

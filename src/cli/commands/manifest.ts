@@ -13,8 +13,8 @@ import { type JoiningDocument, proposalDocument } from '../../protocol/config/jo
 import type { Manifest } from '../../protocol/config/manifest.js';
 import { privacyNotice } from '../../protocol/config/profile.js';
 import { type Proposal, proposalDigest } from '../../protocol/config/proposal.js';
-import { keyPredecessor } from '../../protocol/oprf/dkg/offer.js';
-import { nextKeyVersion } from '../../protocol/oprf/dkg/rules.js';
+import { dkgPredecessorOf } from '../../protocol/oprf/dkg/offer.js';
+import { nextKeyVersion } from '../../protocol/oprf/dkg/resharing-rules.js';
 import { manifestDocument } from '../../protocol/seal/documents.js';
 import { defaultSuite } from '../../protocol/signing/default-suite.js';
 import { jsonText } from '../../report/artifacts.js';
@@ -116,7 +116,7 @@ async function newProposal(banks: readonly JoiningKeys[], flags: ManifestFlags, 
     banks.map(({ id }) => id),
   );
   const inForce = readPredecessor(flags.succeeds, bls);
-  const predecessor = inForce ? keyPredecessor(inForce) : null;
+  const predecessor = inForce ? dkgPredecessorOf(inForce) : null;
   if (flags.newKey && !predecessor)
     usageError('--new-key goes with --succeeds, of a manifest that has a key of tags');
   const { guessing, ...terms } = proposedTerms(flags, {

@@ -21,7 +21,7 @@ import { propose, revealShare } from '../../protocol/config/joining.js';
 import { revealDocument } from '../../protocol/config/joining-documents.js';
 import { privacyNotice } from '../../protocol/config/profile.js';
 import { generationOf, proposalDigest } from '../../protocol/config/proposal.js';
-import type { KeyContribution } from '../../protocol/oprf/dkg/offer.js';
+import type { DkgContribution } from '../../protocol/oprf/dkg/offer.js';
 import { jsonText } from '../../report/artifacts.js';
 import { paintFor } from '../../report/terminal/paint.js';
 import { consortiumLines, privacyLines } from '../../report/text/consortium-lines.js';
@@ -69,7 +69,7 @@ async function run(proposalFile: string, flags: RevealFlags): Promise<void> {
   if (existsSync(files.reveal) && !equalBytes(readOneOf(files.reveal, ['reveal']).reveal.proposal, digest))
     outputError(files.reveal, REVEALED_OTHER);
   const secrets = await openKeystore(flags.keystore, flags, bls);
-  const open = (contribution?: KeyContribution) => revealShare(proposal, keys, bls, secrets, contribution);
+  const open = (contribution?: DkgContribution) => revealShare(proposal, keys, bls, secrets, contribution);
   const generation = generationOf(proposal);
   const shares = new KeyFolder(flags.shares ?? sharesBeside(flags.keystore), keys.id, secrets);
   const reveal = generation ? shares.dealing(generation, open) : open();

@@ -23,8 +23,12 @@ import { KeyFolder } from '../../node/setup/share-folder.js';
 import { joinManifest, signManifest } from '../../protocol/config/joining.js';
 import { inHex, signatureDocument } from '../../protocol/config/joining-documents.js';
 import type { BankEntry, ManifestBody } from '../../protocol/config/manifest.js';
-import { keyPredecessor } from '../../protocol/oprf/dkg/offer.js';
-import { ROTATION_SHAPES, Rotation, rotationRequest } from '../../protocol/reconfiguration/rotation.js';
+import { dkgPredecessorOf } from '../../protocol/oprf/dkg/offer.js';
+import {
+  KeyRotation,
+  ROTATION_SHAPES,
+  rotationRequest,
+} from '../../protocol/reconfiguration/key-rotation.js';
 import { manifestDocument } from '../../protocol/seal/documents.js';
 import { defaultSuite } from '../../protocol/signing/default-suite.js';
 import type { Suite } from '../../protocol/signing/suite.js';
@@ -118,7 +122,7 @@ export async function start(folder: string, flags: Flags & { bank: string; old?:
   await withKeys(flags.keystore, opening, suite, async (next) => {
     const ask = (secrets: BankSecrets | null) =>
       rotationRequest(manifest, bank, next, secrets, suite, scheme, flags.newKey);
-    const rotation = new Rotation(
+    const rotation = new KeyRotation(
       manifest,
       old === undefined ? ask(null) : await withKeys(old, opening, suite, ask),
       suite,
@@ -155,7 +159,7 @@ export async function approve(folder: string, flags: Flags & { fingerprint: stri
   tell(flags, rotation, { files: [file] }, afterApproval(rotation));
 }
 
-const afterApproval = ({ inForce }: Rotation): string =>
+const afterApproval = ({ inForce }: KeyRotation): string =>
   `send it to every bank; with the approvals of all, run \`concordat rotate ${inForce.guessing ? 'deal' : 'sign'}\``;
 
 /** Writes the request of a refresh, which is the same at all banks, and approves it. */
@@ -163,7 +167,7 @@ export async function refresh(folder: string, flags: Flags): Promise<void> {
   const { suite, manifest } = await inForce(flags);
   if (!manifest.guessing) usageError(`there is nothing to refresh: ${NO_KEY}`);
   const request = { predecessor: manifest.consortiumId, id: null, newKey: flags.newKey ?? false };
-  const rotation = new Rotation(manifest, request, suite);
+  const rotation = new KeyRotation(manifest, request, suite);
   const file = await withKeys(flags.keystore, flags, suite, (secrets) => {
     makeFolder(folder);
     writeOnce(
@@ -207,7 +211,7 @@ export async function sign(folder: string, flags: Flags): Promise<void> {
     return withKeys(flags.keystore, flags, suite, (secrets) => {
       const own = ownEntry(body, secrets, suite);
       const shares = new KeyFolder(flags.shares, own.id, secrets);
-      const share = sharing && shares.receive(body, sharing, keyPredecessor(rotation.inForce));
+      const share = sharing && shares.receive(body, sharing, dkgPredecessorOf(rotation.inForce));
       return signManifest(body, { ...own, proposal: rotation.fingerprint }, secrets, suite, share);
     });
   });
@@ -279,7 +283,7 @@ async function requested(folder: string, flags: Flags) {
   const era = await inForce(flags);
   return {
     ...era,
-    rotation: new Rotation(
+    rotation: new KeyRotation(
       era.manifest,
       read(join(folder, REQUEST), v.variant('format', [ROTATION_SHAPES.request, ROTATION_SHAPES.refresh])),
       era.suite,
@@ -287,16 +291,16 @@ async function requested(folder: string, flags: Flags) {
   };
 }
 
-function approvals(folder: string, rotation: Rotation) {
+function approvals(folder: string, rotation: KeyRotation) {
   const all = filesOfAll(folder, rotation, 'approval').map((file) => read(file, ROTATION_SHAPES.approval));
   const [proofs, offers] = [
     all.map(({ proof }) => proof),
     all.map(({ keyOffer }) => keyOffer ?? new Uint8Array()),
   ];
-  return { proofs, generation: rotation.inForce.guessing && rotation.generation(proofs, offers) };
+  return { proofs, generation: rotation.inForce.guessing && rotation.dkg(proofs, offers) };
 }
 
-function approved(folder: string, rotation: Rotation) {
+function approved(folder: string, rotation: KeyRotation) {
   const { proofs, generation } = approvals(folder, rotation);
   const sharing = generation?.combine(
     filesOfAll(folder, rotation, 'dealing').map((file) => read(file, ROTATION_SHAPES.dealing).dealing),
@@ -306,14 +310,14 @@ function approved(folder: string, rotation: Rotation) {
 
 function writeApproval(
   folder: string,
-  rotation: Rotation,
+  rotation: KeyRotation,
   secrets: BankSecrets,
   suite: Suite,
   flags: Flags,
 ): string {
   const { id } = ownEntry(rotation, secrets, suite);
   const file = fileOfBank(folder, id, 'approval');
-  const predecessor = keyPredecessor(rotation.inForce);
+  const predecessor = dkgPredecessorOf(rotation.inForce);
   // Not taken up again: a thief of an earlier one-time key could have put its approval here.
   if (predecessor && existsSync(file))
     outputError(
@@ -352,7 +356,7 @@ async function withKeys<T>(
 
 function filesOfAll(
   folder: string,
-  { banks }: Rotation,
+  { banks }: KeyRotation,
   kind: 'approval' | 'dealing' | 'signature',
 ): string[] {
   const missing = banks.map(({ id }) => id).filter((id) => !existsSync(fileOfBank(folder, id, kind)));
@@ -385,14 +389,14 @@ function makeFolder(folder: string): void {
 
 function tell(
   { json }: Flags,
-  rotation: Rotation,
+  rotation: KeyRotation,
   made: { files: string[]; consortiumId?: string },
   next: string,
 ): void {
   const [bank, fingerprint] = [rotation.request.id, toHex(rotation.fingerprint)];
   const paint = paintFor(process.stdout, process.env);
   const { inForce, banks, keyVersion: version } = rotation;
-  const predecessor = keyPredecessor(inForce);
+  const predecessor = dkgPredecessorOf(inForce);
   const guessing = predecessor ? { ...predecessor.guessing, version, predecessor } : undefined;
   const facts = {
     'New keys': bank && `of ${bank}`,

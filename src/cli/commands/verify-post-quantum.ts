@@ -25,14 +25,14 @@ const fileBeside = (folder: string): string => `${resolve(folder)}.cosignatures.
 
 /** Post-quantum co-signatures, as a node gathers them. */
 export const postQuantumTopic = (
-  { manifest, founding }: Omit<CosignedSeal, 'seal'>,
+  { manifest, genesisId: founding }: Omit<CosignedSeal, 'seal'>,
   scheme: PostQuantumScheme,
   folderOf: (epoch: number) => string,
   sign: (epoch: number) => Promise<Uint8Array>,
 ): Topic => ({
   channel: 'cosignatures',
   open(seal) {
-    const what = { manifest, seal, founding };
+    const what = { manifest, seal, genesisId: founding };
     const [digest, file] = [cosignedDigest(what), fileBeside(folderOf(seal.header.epoch))];
     const kept = existsSync(file) ? readJson(file) : cosignaturesDocument(what, new Map());
     const held = asInput(file, () => readCosignatures(manifest, seal, kept, scheme)).signatures;

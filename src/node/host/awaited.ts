@@ -1,6 +1,6 @@
 import type { Dataset } from '../../data/records/dataset.js';
 import type { Register } from '../../protocol/config/register.js';
-import type { SuccessionSignature } from '../../protocol/reconfiguration/reconfiguration.js';
+import type { ReconfigurationSignature } from '../../protocol/reconfiguration/reconfiguration.js';
 import type { SealedOutput } from '../storage/store.js';
 import type { Clock } from './transport.js';
 
@@ -34,12 +34,12 @@ export class Timers {
 export class Successions {
   readonly #calls = new Set<{
     readonly epoch: number;
-    readonly resolve: (signed: SuccessionSignature) => void;
+    readonly resolve: (signed: ReconfigurationSignature) => void;
     readonly reject: (error: unknown) => void;
   }>();
 
   /** @param put hands the request to the bank, with whom to tell of a refusal */
-  ask(epoch: number, put: (refused: (error: unknown) => void) => void): Promise<SuccessionSignature> {
+  ask(epoch: number, put: (refused: (error: unknown) => void) => void): Promise<ReconfigurationSignature> {
     return new Promise((resolve, reject) => {
       const call = { epoch, resolve, reject };
       this.#calls.add(call);
@@ -50,7 +50,7 @@ export class Successions {
     });
   }
 
-  signed({ epoch, signed }: { readonly epoch: number; readonly signed: SuccessionSignature }): void {
+  signed({ epoch, signed }: { readonly epoch: number; readonly signed: ReconfigurationSignature }): void {
     for (const call of this.#calls)
       if (call.epoch === epoch && this.#calls.delete(call)) call.resolve(signed);
   }

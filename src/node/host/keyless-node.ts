@@ -3,7 +3,7 @@ import type { Decoded } from '../../crypto/encoding/encoding.js';
 import { encode } from '../../crypto/encoding/encoding.js';
 import type { Dataset } from '../../data/records/dataset.js';
 import type { Manifest } from '../../protocol/config/manifest.js';
-import type { SuccessionSignature } from '../../protocol/reconfiguration/reconfiguration.js';
+import type { ReconfigurationSignature } from '../../protocol/reconfiguration/reconfiguration.js';
 import type { Output } from '../../protocol/wire/effects.js';
 import type { DecisionResult } from '../../replication/decisions/types.js';
 import type { ReplicaStatus } from '../../replication/log/replica.js';
@@ -130,7 +130,7 @@ export class KeylessNode {
   }
 
   /** As {@link Node.succeed}, for a successor that the signer's operator has named to it. */
-  succeed(successor: Manifest, epoch: number): Promise<SuccessionSignature> {
+  succeed(successor: Manifest, epoch: number): Promise<ReconfigurationSignature> {
     return this.#epochs({ type: 'succeed', successor: successor.consortiumId, epoch });
   }
 

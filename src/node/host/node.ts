@@ -9,7 +9,7 @@ import { Bank } from '../../protocol/bank.js';
 import type { ChainState } from '../../protocol/config/chain.js';
 import type { Manifest } from '../../protocol/config/manifest.js';
 import type { Evidence } from '../../protocol/evidence/evidence.js';
-import type { SuccessionSignature } from '../../protocol/reconfiguration/reconfiguration.js';
+import type { ReconfigurationSignature } from '../../protocol/reconfiguration/reconfiguration.js';
 import { defaultSuite } from '../../protocol/signing/default-suite.js';
 import type { Effects, Output } from '../../protocol/wire/effects.js';
 import { INCARNATION_LENGTH } from '../../protocol/wire/requests.js';
@@ -71,7 +71,7 @@ export class Node {
 
   /**
    * Opens the store, restores the bank from it, begins to listen, and asks the other banks what was sealed meanwhile.
-   * @throws {@link NodeError}, `LogError`, `TagHostError` or `TaggingError`
+   * @throws {@link NodeError}, `LogError`, `TagHostError` or `OprfProtocolError`
    */
   static async open(options: NodeOptions): Promise<Node> {
     const { manifest, bank, secrets } = options;
@@ -104,7 +104,7 @@ export class Node {
     }
   }
 
-  /** Where the chain goes on: what a store of the successor of this manifest begins with, after `Lineage.succeed`. */
+  /** Where the chain goes on: what a store of the successor of this manifest begins with, after `ConfigurationHistory.succeed`. */
   get next(): ChainState {
     return this.core.next;
   }
@@ -199,11 +199,11 @@ export class Node {
 
   /**
    * Signs that `successor` succeeds this manifest from `epoch` on, once it is durable that it did: see
-   * `successionStatement` for what that promises. A quorum of these signatures makes a `Succession`.
+   * `reconfigurationStatement` for what that promises. A quorum of these signatures makes a `Reconfiguration`.
    * @throws `JOURNAL_CONFLICT` when this bank has signed something of that epoch or later, or another successor;
    * `JOURNAL_TOO_FAR_AHEAD` when that epoch is later than the one after the next to be sealed
    */
-  succeed(successor: Manifest, epoch: number): Promise<SuccessionSignature> {
+  succeed(successor: Manifest, epoch: number): Promise<ReconfigurationSignature> {
     if (this.#failure) return Promise.reject(this.#failure);
     return this.#successions.ask(epoch, (refused) =>
       this.#put({ input: { type: 'succeed', epoch, successor }, refused }),

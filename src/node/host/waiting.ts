@@ -1,6 +1,6 @@
 import type { Manifest } from '../../protocol/config/manifest.js';
 import type { Register } from '../../protocol/config/register.js';
-import { graceOf } from '../../protocol/sync/absence.js';
+import { gracePeriodOf } from '../../protocol/sync/epoch-sync.js';
 import { nodeError } from './node-error.js';
 import type { Clock } from './transport.js';
 
@@ -20,7 +20,7 @@ export interface WaitOptions {
  * Milliseconds for which a node stays open after its own seal, so that every bank that it is connected with has from it what
  * it needs for its own result. One that closes earlier counts to the f banks that may fail.
  */
-export const stayUpMs = (manifest: Manifest): number => graceOf(manifest) + manifest.parameters.delta;
+export const stayUpMs = (manifest: Manifest): number => gracePeriodOf(manifest) + manifest.parameters.delta;
 
 /** What ended a wait. */
 export type WaitEnd = 'aborted' | 'timeout';

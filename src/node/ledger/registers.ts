@@ -13,7 +13,7 @@ import {
   type Register,
   registerCodec,
 } from '../../protocol/config/register.js';
-import { fits, readSeal } from '../../protocol/seal/documents.js';
+import { matchesJson, readSeal } from '../../protocol/seal/documents.js';
 import type { Suite } from '../../protocol/signing/suite.js';
 import { jsonText } from '../../report/artifacts.js';
 import { inputError } from '../../system/errors.js';
@@ -72,7 +72,7 @@ export class Registers {
     const register = asInput(file, () =>
       checkContents(manifest, decode(registerCodec, fromHex(json.canonical))),
     );
-    if (!fits(json, registerDocument(manifest, register)))
+    if (!matchesJson(json, registerDocument(manifest, register)))
       inputError(file, 'it is of another manifest, or what it shows is not what its bytes say');
     if (!isCertified(manifest, suite, register.edition, 0)) inputError(file, 'a signature does not verify');
     return register;

@@ -1,4 +1,4 @@
-import type { TagMeter } from '../../protocol/oprf/server.js';
+import type { OprfUsage } from '../../protocol/oprf/server.js';
 import { BUCKETS, type Monitor, type NodeStatus, PHASES } from './monitor.js';
 import type { PastEpoch } from './results.js';
 
@@ -25,7 +25,7 @@ function family(
 function tagFamilies({ manifest: { guessing }, tags }: NodeStatus): string[] {
   if (!guessing || !tags?.standing) return [];
   const { standing, progress } = tags;
-  const meter = (name: string, help: string, of: Exclude<keyof TagMeter, 'bank'>): string =>
+  const meter = (name: string, help: string, of: Exclude<keyof OprfUsage, 'bank'>): string =>
     family(
       `concordat_tag_${name}`,
       help,

@@ -4,7 +4,7 @@ import { toHex } from '../../crypto/encoding/bytes.js';
 import { isConcordatError } from '../../crypto/encoding/error.js';
 import type { Dataset } from '../../data/records/dataset.js';
 import type { Manifest } from '../../protocol/config/manifest.js';
-import { TAG_BATCH } from '../../protocol/oprf/messages.js';
+import { OPRF_BATCH_SIZE } from '../../protocol/oprf/messages.js';
 import { failureLine } from '../../report/terminal/failure.js';
 import { counted } from '../../report/text/amount.js';
 import { readJson } from '../../system/input.js';
@@ -96,7 +96,7 @@ export class TagDesk {
     // A node's threads work for all n banks.
     const { evaluationMs = 5 * this.manifest.size } = this.around.config.epochs;
     const granted = banks.map((bank) => meters[bank]!.total - this.#before![bank]!);
-    return evaluationMs * (TAG_BATCH + 1 + Math.max(...granted));
+    return evaluationMs * (OPRF_BATCH_SIZE + 1 + Math.max(...granted));
   }
 
   /** An epoch is sealed: what was granted so far earns no time in the next. */

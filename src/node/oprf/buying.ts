@@ -1,8 +1,8 @@
 import type { Dataset } from '../../data/records/dataset.js';
-import { TagClient, type TagStatus } from '../../protocol/oprf/client.js';
-import type { TagEffect } from '../../protocol/oprf/effects.js';
-import { tagCost } from '../../protocol/oprf/messages.js';
-import { termsOf } from '../../protocol/oprf/party.js';
+import { OprfClient, type OprfClientStatus } from '../../protocol/oprf/client.js';
+import type { OprfEffect } from '../../protocol/oprf/effects.js';
+import { oprfCost } from '../../protocol/oprf/messages.js';
+import { oprfTermsOf } from '../../protocol/oprf/oprf.js';
 import type { TagContext, Work } from './context.js';
 import { type TagReport, tagHostError } from './contract.js';
 import { piecesOf, WitnessFile } from './witness-file.js';
@@ -28,10 +28,10 @@ interface Errand {
   reported?: number | null | undefined;
 }
 
-/** A bank's `TagClient` with its timers, and with what it bought on disk. */
+/** A bank's `OprfClient` with its timers, and with what it bought on disk. */
 export class Buying {
   readonly file: WitnessFile;
-  readonly #client: TagClient;
+  readonly #client: OprfClient;
   readonly #inLine: ReturnType<Work['line']>;
   readonly #patienceMs: number;
   /** Servers that owe a reply, and what ends the wait for it. */
@@ -43,7 +43,7 @@ export class Buying {
   constructor(private readonly context: TagContext) {
     const { party, options, work } = context;
     this.file = new WitnessFile(context);
-    this.#client = new TagClient({ ...party, now: context.now() });
+    this.#client = new OprfClient({ ...party, now: context.now() });
     this.#inLine = work.line();
     this.#patienceMs = options.patienceMs ?? Math.max(30_000, 10 * party.manifest.parameters.delta);
   }
@@ -55,13 +55,13 @@ export class Buying {
       errand.total = total;
       if (total === 0) return [];
       this.context.tell({ type: 'progress', done: 0, total });
-      return this.file.plan(digests).flatMap((inputs) => this.#client.ask(inputs));
+      return this.file.plan(digests).flatMap((inputs) => this.#client.request(inputs));
     });
     return { end: end === 'done' ? end : 'superseded', bought };
   }
 
   async transcript(digest: Uint8Array): Promise<Uint8Array> {
-    const { end, transcript } = await this.#begin(null, () => this.#client.askTranscript(digest));
+    const { end, transcript } = await this.#begin(null, () => this.#client.requestTranscript(digest));
     if (transcript) return transcript;
     if (end === 'superseded') throw tagHostError('TAGS_UNAVAILABLE', 'other tags are being bought');
     const why =
@@ -87,7 +87,7 @@ export class Buying {
     this.#errand?.reject(failure);
   }
 
-  #begin(book: Dataset | null, ask: (errand: Errand) => TagEffect[]) {
+  #begin(book: Dataset | null, ask: (errand: Errand) => OprfEffect[]) {
     return new Promise<Parameters<Errand['resolve']>[0]>((resolve, reject) => {
       this.#step(() => {
         if (this.#errand && !book) {
@@ -129,7 +129,7 @@ export class Buying {
     const pause = isExhausted
       ? Math.min(Math.max(2 * parameters.delta, renewsAt - now()), LONGEST_PAUSE * this.#patienceMs)
       : Math.min(Math.max(2 * parameters.delta, errand.quietMs), this.#patienceMs / 3);
-    const tick = (): TagEffect[] => {
+    const tick = (): OprfEffect[] => {
       if (errand !== this.#errand) return [];
       if (isExhausted) [errand.quietMs, errand.refusedMs] = [0, 0];
       else if (this.#jobs === 0) {
@@ -144,7 +144,7 @@ export class Buying {
     this.#cancelTick = this.context.after(pause, () => void this.#step(tick));
   }
 
-  #step(act: () => TagEffect[]): Promise<void> {
+  #step(act: () => OprfEffect[]): Promise<void> {
     return this.#inLine(async () => {
       this.#client.advance(this.context.now());
       for (const effect of act()) await this.#carryOut(effect);
@@ -159,17 +159,17 @@ export class Buying {
   }
 
   /** Tells the host what is missing and when it will be there, unless that is unchanged. */
-  #reportWait(errand: Errand, { renewsAt }: TagStatus): void {
+  #reportWait(errand: Errand, { renewsAt }: OprfClientStatus): void {
     if (errand.reported === renewsAt) return;
     errand.reported = renewsAt;
-    const { budget, period } = termsOf(this.context.party.manifest);
+    const { budget, period } = oprfTermsOf(this.context.party.manifest);
     const lacking = Math.max(1, errand.total - errand.bought);
-    const furtherPeriods = Math.ceil(tagCost(lacking) / budget) - 1;
+    const furtherPeriods = Math.ceil(oprfCost(lacking) / budget) - 1;
     const completeAt = renewsAt === null ? null : renewsAt + 1000 * period * furtherPeriods;
     this.context.tell({ type: 'waiting', lacking, renewsAt, completeAt });
   }
 
-  async #carryOut(effect: TagEffect): Promise<void> {
+  async #carryOut(effect: OprfEffect): Promise<void> {
     const { pool, work, party, send, tell } = this.context;
     const errand = this.#errand;
     if (effect.type === 'job') {
@@ -190,12 +190,12 @@ export class Buying {
     else if (effect.type === 'dropped')
       tell({ type: 'refused', from: effect.from, code: `TAGS_${effect.reason.toUpperCase()}` });
     else if (effect.type === 'transcript' && errand) errand.transcript = effect.transcript;
-    else if (effect.type === 'tags' && errand?.book) {
-      const [witnesses, tags] = [piecesOf(effect.witnesses), piecesOf(effect.tags)];
+    else if (effect.type === 'outputs' && errand?.book) {
+      const [witnesses, tags] = [piecesOf(effect.elements), piecesOf(effect.outputs)];
       errand.bought += await this.file.add(
         piecesOf(effect.inputs).map((digest, i) => ({ digest, oprfElement: witnesses[i]!, tag: tags[i]! })),
       );
-      if (!effect.isPart) {
+      if (!effect.isPartial) {
         [errand.quietMs, errand.refusedMs] = [0, 0];
         this.#arm(errand);
       }

@@ -1,4 +1,4 @@
-import type { TagParty } from '../../protocol/oprf/party.js';
+import type { OprfParty } from '../../protocol/oprf/oprf.js';
 import type { FileSystem } from '../storage/file-system.js';
 import type { TagEvent, TagOptions } from './contract.js';
 import type { Pool } from './pool.js';
@@ -11,7 +11,7 @@ export interface BankStanding {
 
 /** What the serving and the buying side of a bank share. */
 export interface TagContext {
-  readonly party: Omit<TagParty, 'now'>;
+  readonly party: Omit<OprfParty, 'now'>;
   /** The bank's. */
   readonly name: string;
   readonly options: TagOptions;

@@ -1,6 +1,6 @@
 import { ConcordatError } from '../../crypto/encoding/error.js';
 import type { Dataset } from '../../data/records/dataset.js';
-import type { TagMeter } from '../../protocol/oprf/server.js';
+import type { OprfUsage } from '../../protocol/oprf/server.js';
 
 /** What a node needs where the profile is `private`. */
 export interface TagOptions {
@@ -30,7 +30,7 @@ export type TagEvent =
   | { readonly type: 'progress'; readonly done: number; readonly total: number }
   /** No more tags are to be had for now. The node keeps those that it has, and asks again by itself. */
   | ({ readonly type: 'waiting' } & TagWait)
-  /** A server signed a false answer: for `verifyTagEvidence`. The node does not keep it. */
+  /** A server signed a false answer: for `verifyOprfEvidence`. The node does not keep it. */
   | { readonly type: 'evidence'; readonly server: number; readonly evidence: Uint8Array }
   /** A server has not replied for `patienceMs`, which proves nothing. */
   | { readonly type: 'silent'; readonly server: number }
@@ -62,7 +62,7 @@ export interface TagReport {
 /** Where a bank stands with tags. It holds no secret. */
 export interface TagStanding {
   /** What this bank's server has granted each bank; nothing without a share. */
-  readonly meters: readonly TagMeter[];
+  readonly meters: readonly OprfUsage[];
   /** Whether its counts under this key were lost. */
   readonly countsLost: boolean;
   /** Tags that it keeps. */
@@ -82,13 +82,13 @@ export interface NodeTags {
    * than the other banks. Waits until it has them all: through renewals of the budget, and while more than f servers are silent.
    */
   buy(dataset: Dataset): Promise<TagReport>;
-  /** For a receipt of absence: what `verifyTagTranscript` takes, of a plain key digest of 32 bytes. It costs one evaluation. */
+  /** For a receipt of absence: what `verifyOprfTranscript` takes, of a plain key digest of 32 bytes. It costs one evaluation. */
   transcript(keyDigest: Uint8Array): Promise<Uint8Array>;
   /** Where the bank stands. */
   standing(): Promise<TagStanding>;
 }
 
-/** Why a node does not do what it is asked about tags. Its files throw `LogError`, its machines `TaggingError`. */
+/** Why a node does not do what it is asked about tags. Its files throw `LogError`, its machines `OprfProtocolError`. */
 export interface TagHostError {
   /** Options or records do not fit the manifest; what is asked is not to be had now; a thread has died, and the node with it. */
   readonly code: 'TAGS_UNFIT' | 'TAGS_UNAVAILABLE' | 'TAGS_THREAD_FAILED';

@@ -2,7 +2,7 @@ import { setImmediate } from 'node:timers/promises';
 import { Worker } from 'node:worker_threads';
 import type { Ristretto } from '../../crypto/oprf/ristretto.js';
 import { loadRistretto } from '../../crypto/oprf/ristretto-load.js';
-import { runTagJob, type TagJob, type TagJobResult } from '../../protocol/oprf/jobs.js';
+import { type OprfJob, type OprfJobResult, runOprfJob } from '../../protocol/oprf/jobs.js';
 import { tagHostError } from './contract.js';
 import { Turns } from './turns.js';
 
@@ -10,7 +10,7 @@ import { Turns } from './turns.js';
 const PROGRAM = new URL('../../../dist/node/oprf/worker.js', import.meta.url);
 
 interface Done {
-  readonly result: TagJobResult;
+  readonly result: OprfJobResult;
   readonly backend: string;
 }
 
@@ -33,7 +33,7 @@ export class Pool {
   }
 
   /** @param bank for whom @throws `TAGS_THREAD_FAILED`, also once it is closed */
-  async run(bank: number, job: TagJob): Promise<TagJobResult> {
+  async run(bank: number, job: OprfJob): Promise<OprfJobResult> {
     if (this.#running < Math.max(1, this.limit)) this.#running++;
     else await new Promise<void>((go) => this.#waiting.add(bank, go));
     try {
@@ -52,7 +52,7 @@ export class Pool {
     await Promise.all(this.#all.map((thread) => thread.terminate()));
   }
 
-  #inThread(job: TagJob): Promise<Done> {
+  #inThread(job: OprfJob): Promise<Done> {
     const thread = this.#idle.pop() ?? new Worker(PROGRAM, { execArgv: [] });
     if (!this.#all.includes(thread)) this.#all.push(thread);
     return new Promise((resolve, reject) => {
@@ -67,8 +67,8 @@ export class Pool {
   }
 }
 
-async function here(job: TagJob): Promise<Done> {
+async function here(job: OprfJob): Promise<Done> {
   ownGroup ??= loadRistretto();
   const group = await setImmediate(await ownGroup);
-  return { result: runTagJob(group, job), backend: group.name };
+  return { result: runOprfJob(group, job), backend: group.name };
 }

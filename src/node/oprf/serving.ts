@@ -1,8 +1,8 @@
 import { join } from 'node:path';
 import { bool, bytes, decode, encode, nullable, struct, u32, u53 } from '../../crypto/encoding/encoding.js';
-import type { TagEffect } from '../../protocol/oprf/effects.js';
-import { taggingError, termsOf } from '../../protocol/oprf/party.js';
-import { type TagMeter, TagServer } from '../../protocol/oprf/server.js';
+import type { OprfEffect } from '../../protocol/oprf/effects.js';
+import { oprfProtocolError, oprfTermsOf } from '../../protocol/oprf/oprf.js';
+import { OprfServer, type OprfUsage } from '../../protocol/oprf/server.js';
 import { attempt } from '../storage/log-error.js';
 import { LogFile, type LogIdentity } from '../storage/log-file.js';
 import type { BankStanding, TagContext, Work } from './context.js';
@@ -30,7 +30,7 @@ const codec = struct<Saved>({
   counts: nullable(bytes(1 << 20, 'counts')),
 });
 
-/** A bank's `TagServer` with its counts on disk. Nothing is evaluated before it is durable that it was charged. */
+/** A bank's `OprfServer` with its counts on disk. Nothing is evaluated before it is durable that it was charged. */
 export class Serving {
   /** Evaluations in the counts on disk. */
   granted = 0;
@@ -39,7 +39,7 @@ export class Serving {
   readonly #path: string;
   readonly #identity: LogIdentity;
   #saved: Saved;
-  #server: TagServer | null = null;
+  #server: OprfServer | null = null;
   /** Whether the counts were given up for the bank's present lack of a log. */
   #isForgotten = false;
 
@@ -55,7 +55,7 @@ export class Serving {
     // Of no one manifest: the counts name their key.
     this.#identity = { kind: 'counts', consortiumId: new Uint8Array(32), bank: name };
     this.#saved = {
-      version: termsOf(party.manifest).version,
+      version: oprfTermsOf(party.manifest).version,
       reached: epoch,
       granted: 0,
       wereLost: false,
@@ -63,9 +63,9 @@ export class Serving {
     };
   }
 
-  get meters(): TagMeter[] {
+  get meters(): OprfUsage[] {
     this.#server?.advance(this.context.now());
-    return this.#server?.meters() ?? [];
+    return this.#server?.usage() ?? [];
   }
 
   get wereLost(): boolean {
@@ -87,7 +87,7 @@ export class Serving {
     if (file instanceof LogFile) await file.close();
     const [found] = records;
     if (found && found.version > version)
-      taggingError('TAGGING_COUNTS_UNUSABLE', `${this.#path} is of a later key than the manifest's`);
+      oprfProtocolError('OPRF_COUNTS_UNUSABLE', `${this.#path} is of a later key than the manifest's`);
     this.#isForgotten = bank.forgotten;
     if (bank.forgotten) this.#lose('log-lost');
     else if (!found) {
@@ -148,7 +148,7 @@ export class Serving {
     // Its jobs still have its copy of the share.
     if (old) void this.context.work.settled().then(() => old.erase());
     const counts = this.#saved.counts ?? (this.#saved.wereLost ? 'lost' : 'new');
-    this.#server = new TagServer({
+    this.#server = new OprfServer({
       ...this.context.party,
       now: this.context.now(),
       share: this.#share,
@@ -166,7 +166,7 @@ export class Serving {
     this.granted = this.#saved.granted;
   }
 
-  async #carryOut(client: number, effects: readonly TagEffect[]): Promise<void> {
+  async #carryOut(client: number, effects: readonly OprfEffect[]): Promise<void> {
     const { pool, work, send, tell } = this.context;
     const server = this.#server!;
     for (const effect of effects) {

@@ -8,10 +8,10 @@ import { unlessRefused } from '../../crypto/encoding/error.js';
 import { keyedHash } from '../../crypto/hashes/hash.js';
 import type { BankSecrets } from '../../crypto/keys/keys.js';
 import { header, hex, hexOf } from '../../protocol/config/document-shapes.js';
-import { labelled } from '../../protocol/oprf/dkg/dleq.js';
-import { isShareOf } from '../../protocol/oprf/dkg/generation.js';
-import type { KeyHolders } from '../../protocol/oprf/dkg/rules.js';
-import type { GuessingTerms } from '../../protocol/oprf/dkg/terms.js';
+import { isShareOf } from '../../protocol/oprf/dkg/dkg.js';
+import { dkgHash } from '../../protocol/oprf/dkg/dleq.js';
+import type { Shareholders } from '../../protocol/oprf/dkg/resharing-rules.js';
+import type { OprfTerms } from '../../protocol/oprf/terms.js';
 import { jsonText } from '../../report/artifacts.js';
 import { inputError, outputError } from '../../system/errors.js';
 import { expectGuarded, readJson } from '../../system/input.js';
@@ -33,11 +33,11 @@ export const sharesBeside = (keystore: string): string => join(dirname(keystore)
 export const fileOfBank = (folder: string, bank: string, kind: string): string =>
   join(folder, `${bank.replaceAll(/[%/\\:]/g, encodeURIComponent)}.${kind}.json`);
 
-const sharingName = ({ commitments }: GuessingTerms): string =>
-  toHex(labelled('sharing', ...commitments).subarray(0, 16));
+const sharingName = ({ commitments }: OprfTerms): string =>
+  toHex(dkgHash('sharing', ...commitments).subarray(0, 16));
 
 /** Each sharing has a file of its own, so that a new share never takes the place of one that is still needed. */
-export const shareFile = (folder: string, terms: GuessingTerms, bank: string): string =>
+export const shareFile = (folder: string, terms: OprfTerms, bank: string): string =>
   fileOfBank(folder, bank, `${sharingName(terms)}.share`);
 
 /** Where a bank's one-time secret is, from its offer until it has its share. */
@@ -59,7 +59,7 @@ export function writeSecret(
   path: string,
   secret: Uint8Array,
   secrets: BankSecrets,
-  succeeded?: GuessingTerms,
+  succeeded?: OprfTerms,
 ): void {
   const after = succeeded ? sharingName(succeeded) : null;
   const salt = randomBytes(32);
@@ -95,11 +95,11 @@ export function eraseSecret(path: string): void {
 /** Stores a share. @param after the terms in force, where these are to succeed them @throws `OUTPUT_FAILED` */
 export function writeShare(
   folder: string,
-  terms: GuessingTerms,
+  terms: OprfTerms,
   bank: string,
   share: Uint8Array,
   secrets: BankSecrets,
-  after?: GuessingTerms,
+  after?: OprfTerms,
 ): void {
   writeSecret(shareFile(folder, terms, bank), share, secrets, after);
 }
@@ -107,7 +107,7 @@ export function writeShare(
 /** A bank's share under a manifest, 32 bytes, checked against its commitments. @throws `INPUT_UNREADABLE` */
 export function readShare(
   folder: string,
-  { guessing, banks }: Pick<KeyHolders, 'banks'> & { readonly guessing?: GuessingTerms | null | undefined },
+  { guessing, banks }: Pick<Shareholders, 'banks'> & { readonly guessing?: OprfTerms | null | undefined },
   bank: string,
   secrets: BankSecrets,
 ): Uint8Array {
@@ -137,12 +137,7 @@ export function readShare(
  * @returns the files that are gone
  * @throws `OUTPUT_FAILED`
  */
-export function eraseShare(
-  folder: string,
-  old: GuessingTerms,
-  bank: string,
-  inForce: GuessingTerms,
-): string[] {
+export function eraseShare(folder: string, old: OprfTerms, bank: string, inForce: OprfTerms): string[] {
   const [gone, kept] = [sharingName(old), sharingName(inForce)];
   if (gone === kept || !existsSync(folder)) return [];
   const files = readdirSync(folder).flatMap((file) => {

@@ -5,7 +5,7 @@ import { equalBytes, expectBytes } from '../../crypto/encoding/bytes.js';
 import type { BankSecrets } from '../../crypto/keys/keys.js';
 import type { Outcome } from '../../data/outcome/outcome.js';
 import type { Dataset } from '../../data/records/dataset.js';
-import { isTagRequest, MAX_TAG_MESSAGE } from '../../protocol/oprf/messages.js';
+import { isOprfRequest, MAX_OPRF_MESSAGE } from '../../protocol/oprf/messages.js';
 import type { Suite } from '../../protocol/signing/suite.js';
 import { nodeFileSystem } from '../storage/file-system.js';
 import { Lock } from '../storage/lock.js';
@@ -121,7 +121,7 @@ export class TagHost implements NodeTags {
   /** Queues a message of the channel `oprf`. */
   receive(from: number, bytes: Uint8Array): void {
     if (!this.node.manifest.banks[from]) return;
-    if (bytes.length > MAX_TAG_MESSAGE) this.#context.tell({ type: 'refused', from, code: 'TAGS_TOO_LONG' });
+    if (bytes.length > MAX_OPRF_MESSAGE) this.#context.tell({ type: 'refused', from, code: 'TAGS_TOO_LONG' });
     else if (this.#inbox.waiting(from) >= MAX_TAG_MESSAGES)
       this.#context.tell({ type: 'refused', from, code: 'TAGS_INBOX_FULL' });
     else this.#inbox.add(from, { from, message: new Uint8Array(bytes) });
@@ -204,7 +204,7 @@ export class TagHost implements NodeTags {
     while (!this.#inbox.isEmpty) {
       await setImmediate();
       const { from, message } = this.#inbox.take();
-      await (isTagRequest(message) ? this.#serving : this.#buying).receive(from, message);
+      await (isOprfRequest(message) ? this.#serving : this.#buying).receive(from, message);
     }
     this.#isReading = false;
   }

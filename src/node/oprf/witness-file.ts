@@ -3,7 +3,7 @@ import { equalBytes } from '../../crypto/encoding/bytes.js';
 import { bytes, type Decoded, decode, encode, struct, u53, union } from '../../crypto/encoding/encoding.js';
 import { OprfElementCache } from '../../data/oprf/element-cache.js';
 import type { Dataset } from '../../data/records/dataset.js';
-import { termsOf } from '../../protocol/oprf/party.js';
+import { oprfTermsOf } from '../../protocol/oprf/oprf.js';
 import { LogFile } from '../storage/log-file.js';
 import type { TagContext } from './context.js';
 import { openKept } from './files.js';
@@ -41,7 +41,7 @@ export class WitnessFile {
   #begun: Uint8Array[] = [];
 
   constructor(private readonly context: Pick<TagContext, 'fs' | 'options' | 'party' | 'name' | 'tell'>) {
-    this.cache = new OprfElementCache(termsOf(context.party.manifest).commitments[0]!);
+    this.cache = new OprfElementCache(oprfTermsOf(context.party.manifest).commitments[0]!);
   }
 
   /** Of a damaged file what stands before the damage is kept. */

@@ -51,7 +51,7 @@ export class Cosigner {
     const task = {
       ...locateScheme(own.scheme),
       key: own.key,
-      digest: cosignedDigest({ manifest, seal, founding }),
+      digest: cosignedDigest({ manifest, seal, genesisId: founding }),
     };
     const seed = postQuantumSeed(this.secrets, own.scheme);
     const thread = new Worker(THREAD, {

@@ -117,7 +117,7 @@ export async function openEngine(
       const sign = (epoch: number) =>
         node instanceof Node ? cosigner!.sign(epoch, founding) : node.cosign(epoch);
       const topic = postQuantumTopic(
-        { manifest, founding },
+        { manifest, genesisId: founding },
         scheme,
         (epoch) => folderOf(config.results, epoch),
         sign,

@@ -1,8 +1,8 @@
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { loadBls } from '../../crypto/bls/bls-load.js';
-import { tagCost } from '../../protocol/oprf/messages.js';
-import { expectSameKind } from '../../protocol/reconfiguration/reconfiguration.js';
+import { oprfCost } from '../../protocol/oprf/messages.js';
+import { expectCompatibleSuccessor } from '../../protocol/reconfiguration/reconfiguration.js';
 import { defaultSuite } from '../../protocol/signing/default-suite.js';
 import type { Suite } from '../../protocol/signing/suite.js';
 import { placeOf } from '../../system/errors.js';
@@ -161,7 +161,7 @@ async function checkKeys(
 function firstTaggingShortfall({ manifest, previous }: Era, records: number): string | null {
   const { guessing } = manifest;
   if (!guessing || previous?.manifest.guessing?.version === guessing.version) return null;
-  const needed = tagCost(2 * records);
+  const needed = oprfCost(2 * records);
   const granted = guessing.allowance + guessing.budget;
   if (needed <= granted) return null;
   const periods = Math.ceil((needed - granted) / guessing.budget);
@@ -207,7 +207,7 @@ async function checkAwaited(checked: Config, era: Era, keyring: Keyring | null, 
     await checked.at('successors', async () => {
       expectGuarded(file, 'trusted');
       const manifest = manifestIn(file, suite);
-      expectSameKind(era.manifest, manifest);
+      expectCompatibleSuccessor(era.manifest, manifest);
       if (from < epoch || manifest.indexOf(bank) < 0) return;
       coming = {
         manifest,

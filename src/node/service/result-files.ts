@@ -9,7 +9,7 @@ import { hex } from '../../protocol/config/document-shapes.js';
 import { MAX_BANKS, type Manifest } from '../../protocol/config/manifest.js';
 import type { RootSignature } from '../../protocol/seal/receipts/cose.js';
 import type { SealedResult } from '../../protocol/seal/receipts/issuer.js';
-import { receiptError, writtenValue } from '../../protocol/seal/receipts/receipt.js';
+import { parseCanonicalValue, receiptError } from '../../protocol/seal/receipts/receipt.js';
 import { type CellStyle, compareKeys, jsonText, reconciledCsv } from '../../report/artifacts.js';
 import { neutralise } from '../../report/csv-text.js';
 import { parseCsv } from '../../sources/readers/csv/parser.js';
@@ -104,7 +104,7 @@ function cellValue(
 ): Value | undefined {
   if (cell === '') return noted === 'empty' ? '' : field.optional && !noted ? null : undefined;
   const text = isNeutral && cell.startsWith("'") && neutralise(cell.slice(1)) === cell ? cell.slice(1) : cell;
-  if (!text.includes('<U+')) return writtenValue(field, text);
+  if (!text.includes('<U+')) return parseCanonicalValue(field, text);
   const literal = new Set(Array.isArray(noted) ? noted : []);
   let saved = 0;
   const restore = (written: string, point: string, at: number): string => {
@@ -112,7 +112,7 @@ function cellValue(
     saved += written.length - character.length;
     return character;
   };
-  return writtenValue(field, text.replace(/<U\+([0-9A-F]{4,5})>/g, restore));
+  return parseCanonicalValue(field, text.replace(/<U\+([0-9A-F]{4,5})>/g, restore));
 }
 
 /** The text in pieces of whole rows: a table may be longer than a string can be. */

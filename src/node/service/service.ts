@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { toHex } from '../../crypto/encoding/bytes.js';
-import { expectSameKind } from '../../protocol/reconfiguration/reconfiguration.js';
+import { expectCompatibleSuccessor } from '../../protocol/reconfiguration/reconfiguration.js';
 import { usageError } from '../../system/errors.js';
 import { expectGuarded } from '../../system/input.js';
 import { expectProver } from '../host/proof-work.js';
@@ -216,7 +216,7 @@ export class Service {
     else if (!term.handover) {
       for (const path of [this.#config.successors, file]) expectGuarded(path, 'trusted');
       const manifest = manifestIn(file, this.setup.suite);
-      expectSameKind(era.manifest, manifest);
+      expectCompatibleSuccessor(era.manifest, manifest);
       await this.#prepare({
         manifest,
         chain: { ...era.chain, epoch },

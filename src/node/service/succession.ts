@@ -5,11 +5,11 @@ import { decode } from '../../crypto/encoding/encoding.js';
 import { type ChainState, genesisChain, parentOf } from '../../protocol/config/chain.js';
 import type { Manifest } from '../../protocol/config/manifest.js';
 import {
-  assembleSuccession,
-  decodeSuccession,
-  encodeSuccession,
-  Lineage,
-  successionStatement,
+  assembleReconfiguration,
+  ConfigurationHistory,
+  decodeReconfiguration,
+  encodeReconfiguration,
+  reconfigurationStatement,
 } from '../../protocol/reconfiguration/reconfiguration.js';
 import { readManifest, readSeal, sealDocument } from '../../protocol/seal/documents.js';
 import { checkSeal } from '../../protocol/seal/seal.js';
@@ -88,8 +88,8 @@ export function eraAfter(previous: Era, json: unknown, file: string, suite: Suit
     checkSeal(manifest, seal, suite);
     // A successor takes over nothing of a chain but these two.
     const end = { ...chain, epoch, parent: parentOf(epoch - 1, seal.commit.value, seal.root) };
-    const lineage = new Lineage(manifest, suite, end);
-    lineage.succeed(decodeSuccession(fromHex(succession, 'succession'), suite));
+    const lineage = new ConfigurationHistory(manifest, suite, end);
+    lineage.reconfigure(decodeReconfiguration(fromHex(succession, 'succession'), suite));
     return { manifest: lineage.manifest, chain: lineage.chain, earlier: [...earlier, chain.epoch], previous };
   });
 }
@@ -131,7 +131,7 @@ export class Handover {
     const consents = this.among(roll);
     if (consents.length >= inForce.quorum)
       this.#signature ??= (await node.succeed(successor, epoch)).signature;
-    const digest = statementDigest(inForce.consortiumId, successionStatement(epoch, successor));
+    const digest = statementDigest(inForce.consortiumId, reconfigurationStatement(epoch, successor));
     for (const [bank, consent] of consents) {
       if (!consent.signature || this.#signed.has(bank) || this.#tried.has(consent)) continue;
       this.#tried.add(consent);
@@ -141,7 +141,7 @@ export class Handover {
     if (this.#done || this.#signed.size < inForce.quorum) return;
     const signatures = [...this.#signed].map(([bank, signature]) => ({ bank, signature }));
     const succession = toHex(
-      encodeSuccession(assembleSuccession(inForce, successor, epoch, signatures, suite)),
+      encodeReconfiguration(assembleReconfiguration(inForce, successor, epoch, signatures, suite)),
     );
     const [last] = (await node.history(epoch - 1)) ?? [];
     if (!last) return; // it came here by a checkpoint, and gets the document from the others

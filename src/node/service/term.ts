@@ -6,7 +6,7 @@ import { isConcordatError } from '../../crypto/encoding/error.js';
 import type { Dataset } from '../../data/records/dataset.js';
 import { type Evidence, evidenceName } from '../../protocol/evidence/evidence.js';
 import { sealedEpochCodec } from '../../protocol/seal/sealed-epoch.js';
-import { sealedInAbsence } from '../../protocol/sync/absence.js';
+import { missedEpochOutput } from '../../protocol/sync/epoch-sync.js';
 import type { Output } from '../../protocol/wire/effects.js';
 import { replaceFile } from '../../system/output.js';
 import { datasetCodec } from '../host/signer-requests.js';
@@ -148,7 +148,7 @@ export class Term {
     for (let epoch = Math.max(chain.epoch, results.progress.published); epoch < next.epoch; ) {
       const page = (await engine.history(epoch)) ?? [];
       for (const bytes of page.slice(0, next.epoch - epoch)) {
-        const sealed = sealedInAbsence(decode(sealedEpochCodec(manifest.size), bytes).seal) as SealedOutput;
+        const sealed = missedEpochOutput(decode(sealedEpochCodec(manifest.size), bytes).seal) as SealedOutput;
         results.add({ manifest, bank: config.bank, sealed }, null);
       }
       epoch += Math.max(1, page.length);

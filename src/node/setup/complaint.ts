@@ -3,9 +3,9 @@ import { toHex } from '../../crypto/encoding/bytes.js';
 import { isConcordatError } from '../../crypto/encoding/error.js';
 import { header, hexUpTo } from '../../protocol/config/document-shapes.js';
 import { JOINING_FORMATS, readJoiningDocument } from '../../protocol/config/joining-documents.js';
-import { KeyGeneration } from '../../protocol/oprf/dkg/generation.js';
-import { DEALING_FAULTS, type TagKeyError, tagKeyError } from '../../protocol/oprf/dkg/messages.js';
-import type { KeyHolders } from '../../protocol/oprf/dkg/rules.js';
+import { Dkg } from '../../protocol/oprf/dkg/dkg.js';
+import { DEALING_FAULTS, type DkgError, dkgError } from '../../protocol/oprf/dkg/messages.js';
+import type { Shareholders } from '../../protocol/oprf/dkg/resharing-rules.js';
 import { readManifest } from '../../protocol/seal/documents.js';
 import type { Suite } from '../../protocol/signing/suite.js';
 import { jsonText } from '../../report/artifacts.js';
@@ -25,11 +25,11 @@ export async function complaining<T>(folder: string, step: () => Promise<T>): Pr
   try {
     return await step();
   } catch (error) {
-    if (!isConcordatError(error, 'TAG_KEY_DEALING_BAD')) throw error;
-    const detail = error.detail as Extract<TagKeyError, { code: 'TAG_KEY_DEALING_BAD' }>;
+    if (!isConcordatError(error, 'OPRF_KEY_DEALING_BAD')) throw error;
+    const detail = error.detail as Extract<DkgError, { code: 'OPRF_KEY_DEALING_BAD' }>;
     const file = fileOfBank(folder, `against-${detail.bank}`, 'complaint');
     writeFile(file, jsonText({ format: COMPLAINT_FORMAT, version: 1, evidence: toHex(detail.evidence) }));
-    return tagKeyError(
+    return dkgError(
       detail,
       `${error.message}; send ${file} to all, for \`concordat verify --complaint\`; all begin again from the first step`,
     );
@@ -37,7 +37,7 @@ export async function complaining<T>(folder: string, step: () => Promise<T>): Pr
 }
 
 /** The banks of a manifest, a proposal or a public-key file: a founding that failed has no manifest. */
-function banksOf(json: unknown, suite: Suite): KeyHolders['banks'] {
+function banksOf(json: unknown, suite: Suite): Shareholders['banks'] {
   const { format } = (json ?? {}) as { format?: unknown };
   const isEarly = format === JOINING_FORMATS.keys || format === JOINING_FORMATS.proposal;
   const document = isEarly ? readJoiningDocument(json) : null;
@@ -55,8 +55,8 @@ export function toldComplaint(
   const banks = attributed(flags.manifest, () => banksOf(trusted, suite));
   const { accused, fault, context } = attributed(file, () =>
     parsed.success
-      ? KeyGeneration.judge(parsed.output.evidence, banks, suite.identity)
-      : tagKeyError({ code: 'TAG_KEY_EVIDENCE_INVALID' }, 'it is no complaint about a dealing'),
+      ? Dkg.verifyEvidence(parsed.output.evidence, banks, suite.identity)
+      : dkgError({ code: 'OPRF_KEY_EVIDENCE_INVALID' }, 'it is no complaint about a dealing'),
   );
   if (flags.json) return jsonText({ valid: true, accused, fault, context: toHex(context) });
   const paint = paintFor(process.stdout, process.env);

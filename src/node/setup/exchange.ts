@@ -21,7 +21,7 @@ import {
 import type { Manifest } from '../../protocol/config/manifest.js';
 import { postQuantumKey } from '../../protocol/config/post-quantum-keys.js';
 import { generationOf, keySharingOf } from '../../protocol/config/proposal.js';
-import type { KeyContribution } from '../../protocol/oprf/dkg/offer.js';
+import type { DkgContribution } from '../../protocol/oprf/dkg/offer.js';
 import type { Suite } from '../../protocol/signing/suite.js';
 import { failureLine } from '../../report/terminal/failure.js';
 import { printable } from '../../report/terminal/printable.js';
@@ -80,7 +80,7 @@ export async function found(
     bls,
   );
   const generation = generationOf(proposal);
-  const open = (contribution?: KeyContribution) => revealShare(proposal, own, bls, secrets, contribution);
+  const open = (contribution?: DkgContribution) => revealShare(proposal, own, bls, secrets, contribution);
   // A dealing cannot be made again once its one-time secret is erased. That it is for this proposal is checked with all others.
   const dealt = generation && existsSync(files.reveal) ? readOneOf(files.reveal, ['reveal']).reveal : null;
   const opened = dealt ?? (generation ? shares.dealing(generation, open) : open());

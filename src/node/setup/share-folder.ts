@@ -6,11 +6,11 @@ import { unlessRefused } from '../../crypto/encoding/error.js';
 import { identity } from '../../crypto/keys/identity.js';
 import type { BankSecrets } from '../../crypto/keys/keys.js';
 import type { ManifestBody } from '../../protocol/config/manifest.js';
-import { labelled } from '../../protocol/oprf/dkg/dleq.js';
-import type { KeyGeneration, KeySharing } from '../../protocol/oprf/dkg/generation.js';
+import type { Dkg, DkgResult } from '../../protocol/oprf/dkg/dkg.js';
+import { dkgHash } from '../../protocol/oprf/dkg/dleq.js';
 import { planCodec } from '../../protocol/oprf/dkg/messages.js';
-import { type KeyContribution, type KeyPredecessor, keyOffer } from '../../protocol/oprf/dkg/offer.js';
-import { formerPlace } from '../../protocol/oprf/dkg/rules.js';
+import { createDkgOffer, type DkgContribution, type DkgPredecessor } from '../../protocol/oprf/dkg/offer.js';
+import { formerIndex } from '../../protocol/oprf/dkg/resharing-rules.js';
 import { inputError } from '../../system/errors.js';
 import { writeOnce } from '../keys/bank-files.js';
 import {
@@ -40,10 +40,10 @@ export class KeyFolder {
   }
 
   /** Begins a generation, and gives up any that is not finished. @param withoutShare it is lost, or not needed */
-  offer(predecessor: KeyPredecessor | null, withoutShare = false): Uint8Array {
+  offer(predecessor: DkgPredecessor | null, withoutShare = false): Uint8Array {
     const { folder, bank: id, secrets } = this;
     const own = { id, identity: secrets.use('identity', (key) => identity.publicKey(key)) };
-    const holds = predecessor && !withoutShare && formerPlace(predecessor, own) >= 0;
+    const holds = predecessor && !withoutShare && formerIndex(predecessor, own) >= 0;
     if (holds && !existsSync(shareFile(folder, predecessor.guessing, id)))
       inputError(
         folder,
@@ -53,11 +53,11 @@ export class KeyFolder {
     const oneTime = randomBytes(32);
     this.#forget();
     writeSecret(this.#oneTime, oneTime, secrets, predecessor?.guessing);
-    return keyOffer(id, { oneTime, share }, predecessor, secrets, identity);
+    return createDkgOffer(id, { oneTime, share }, predecessor, secrets, identity);
   }
 
   /** What `deal` makes of the bank's contribution; never for a second plan, whose last mover would know this bank's part. */
-  dealing<T>({ plan, keepsKey, dealers }: KeyGeneration, deal: (contribution: KeyContribution) => T): T {
+  dealing<T>({ plan, keepsKey, dealers }: Dkg, deal: (contribution: DkgContribution) => T): T {
     const { folder, bank, secrets } = this;
     const oneTime = this.#readOneTime();
     const reshares = keepsKey && dealers.some((dealer) => plan.banks[dealer]!.id === bank);
@@ -65,13 +65,13 @@ export class KeyFolder {
       oneTime,
       share: reshares ? readShare(folder, plan.predecessor!, bank, secrets) : null,
     });
-    const record = { plan: toHex(labelled('dealt', encode(planCodec, plan))) };
+    const record = { plan: toHex(dkgHash('dealt', encode(planCodec, plan))) };
     writeOnce(this.#dealt, record, `${bank} has dealt for other banks or one-time keys: all begin again`);
     return dealt;
   }
 
   /** The bank's share under a manifest that is to be signed, as read back from its file. The one-time secret is gone then. */
-  receive(body: ManifestBody, sharing: KeySharing, predecessor?: KeyPredecessor | null): Uint8Array {
+  receive(body: ManifestBody, sharing: DkgResult, predecessor?: DkgPredecessor | null): Uint8Array {
     const { folder, bank, secrets } = this;
     const index = body.banks.findIndex(({ id }) => id === bank);
     const receive = () => sharing.receive(index, this.#readOneTime());

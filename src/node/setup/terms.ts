@@ -25,7 +25,7 @@ import {
 } from '../../protocol/config/proof-terms.js';
 import type { Proposal, ProposedBank } from '../../protocol/config/proposal.js';
 import { expectTolerance, maxFaults } from '../../protocol/config/quorum.js';
-import type { GuessingLimits } from '../../protocol/oprf/dkg/terms.js';
+import type { OprfLimits } from '../../protocol/oprf/terms.js';
 import { usageError } from '../../system/errors.js';
 import { readRolesFile } from '../../system/input.js';
 import { ceremonyKeys } from '../service/proof-keys.js';
@@ -59,7 +59,7 @@ export type Spelling = (name: SettingName, value?: string) => string;
 /** The terms that are known before any bank has published its keys. */
 export interface ProposedTerms extends Omit<Proposal, 'banks' | 'guessing' | 'proofs'> {
   /** The OPRF limits, under the `private` profile. */
-  readonly guessing?: GuessingLimits;
+  readonly guessing?: OprfLimits;
 }
 
 /** The consortium that is being created. */
@@ -135,7 +135,7 @@ function oprfLimits(
   { records, tagBudget, tagAllowance, tagPeriod }: Settings,
   profile: Profile,
   { predecessor, spell }: Context,
-): GuessingLimits | undefined {
+): OprfLimits | undefined {
   if (profile === 'shared') {
     if ((tagBudget ?? tagAllowance ?? tagPeriod) === undefined) return undefined;
     usageError(

@@ -1,5 +1,5 @@
 import { decode, encode } from '../../crypto/encoding/encoding.js';
-import { pageOf } from '../../protocol/sync/recall.js';
+import { historyPageOf } from '../../protocol/sync/history-sync.js';
 import type { FileSystem } from './file-system.js';
 import { type DroppedTail, LogFile, type LogIdentity } from './log-file.js';
 import { corrupt, historyRecordCodec, readable } from './records.js';
@@ -82,9 +82,9 @@ export class History {
           if (record.type !== 'sealed') corrupt(file.path, place, 'order');
           else epochs.push(record.sealed);
         });
-        if (pageOf(epochs).length < epochs.length) break;
+        if (historyPageOf(epochs).length < epochs.length) break;
       }
-      return pageOf(epochs);
+      return historyPageOf(epochs);
     });
   }
 

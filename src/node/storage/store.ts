@@ -3,7 +3,7 @@ import { type Codec, type Decoded, decode, encode } from '../../crypto/encoding/
 import { type ChainState, genesisChain } from '../../protocol/config/chain.js';
 import type { Manifest } from '../../protocol/config/manifest.js';
 import { checkpointsAt, MIN_KEPT_EPOCHS } from '../../protocol/sync/checkpoints.js';
-import { encodeSealedEpoch } from '../../protocol/sync/recall.js';
+import { encodeSealedEpoch } from '../../protocol/sync/history-sync.js';
 import type { Output } from '../../protocol/wire/effects.js';
 import type { CheckpointOffer } from '../../protocol/wire/settling-messages.js';
 import {

@@ -3,10 +3,10 @@ import { equalBytes, equalOrAbsent, toHex, utf8 } from '../../crypto/encoding/by
 import { ConcordatError } from '../../crypto/encoding/error.js';
 import { keyedHash } from '../../crypto/hashes/hash.js';
 import { type BankSecrets, publicKeys } from '../../crypto/keys/keys.js';
-import { isShareOf } from '../oprf/dkg/generation.js';
-import { tagKeyError } from '../oprf/dkg/messages.js';
-import type { KeyContribution } from '../oprf/dkg/offer.js';
-import { DEFAULT_BUDGET_PERIOD } from '../oprf/dkg/terms.js';
+import { isShareOf } from '../oprf/dkg/dkg.js';
+import { dkgError } from '../oprf/dkg/messages.js';
+import type { DkgContribution } from '../oprf/dkg/offer.js';
+import { DEFAULT_BUDGET_PERIOD } from '../oprf/terms.js';
 import type { Suite } from '../signing/suite.js';
 import {
   cancellingKeys,
@@ -116,7 +116,7 @@ export function joiningKeys(
  * docs/guides/tag-key.md has a program. Show each bank the `privacyNotice` of the proposal before it signs.
  *
  * @throws {@link JoiningError} `JOINING_KEY_INVALID`, `JOINING_KEYS_CANCEL` or `JOINING_DUPLICATE`, `TOO_MANY_FAULTS`,
- * `ProfileError`, or {@link TagKeyError}
+ * `ProfileError`, or {@link DkgError}
  * @example
  * ```ts
  * import { bls, keys } from 'concordat/crypto';
@@ -265,7 +265,7 @@ export function revealShare(
   keys: JoiningKeys,
   bls: Bls,
   secrets: BankSecrets,
-  contribution?: KeyContribution,
+  contribution?: DkgContribution,
 ): Reveal {
   const entry = entryOf(proposal, keys.id);
   const own = joiningKeys(bls, secrets, keys.id, keys.genesisNonce);
@@ -288,7 +288,7 @@ export function revealShare(
     );
   const dealing = generationOf(proposal)?.deal(
     proposal.banks.indexOf(entry),
-    contribution ?? tagKeyError({ code: 'TAG_KEY_NOT_OWN', bank: keys.id }, 'the one-time secret is needed'),
+    contribution ?? dkgError({ code: 'OPRF_KEY_NOT_OWN', bank: keys.id }, 'the one-time secret is needed'),
     secrets,
   );
   return {
@@ -302,7 +302,7 @@ export function revealShare(
 /**
  * The manifest's body, from the proposal and every bank's share. Equal reveals may repeat.
  * @throws {@link JoiningError} `JOINING_BANK_UNKNOWN`, `JOINING_OTHER_PROPOSAL`, `JOINING_SHARE_MISMATCH` or
- * `JOINING_SHARE_MISSING`; {@link TagKeyError}
+ * `JOINING_SHARE_MISSING`; {@link DkgError}
  */
 export function openProposal(proposal: Proposal, reveals: readonly Reveal[]): ManifestBody {
   const digest = proposalDigest(proposal);
@@ -363,7 +363,7 @@ export function signManifest(
   if (!equalBytes(entry.genesisShare, own.genesisShare))
     refuse({ code: 'JOINING_SHARE_MISMATCH', bank: own.id }, `the share of ${own.id} is not its own`);
   if (body.guessing && !(share && isShareOf(body.guessing, body.banks.indexOf(entry), share)))
-    tagKeyError({ code: 'TAG_KEY_NOT_OWN', bank: own.id }, `${own.id} has no share of this key of tags`);
+    dkgError({ code: 'OPRF_KEY_NOT_OWN', bank: own.id }, `${own.id} has no share of this key of tags`);
   const consortiumId = manifestDigest(body);
   const signature = secrets.use('identity', (key) => suite.identity.sign(key, consortiumId));
   if (!suite.identity.verify(entry.identity, consortiumId, signature))

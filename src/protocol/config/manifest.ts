@@ -18,7 +18,7 @@ import { hash } from '../../crypto/hashes/hash.js';
 import { edwardsKeyFault, type KeyFault, montgomeryKeyFault } from '../../crypto/keys/public-key.js';
 import { statisticsFields } from '../../data/records/statistics.js';
 import { type Schema, schemaCodec } from '../../data/schema/schema.js';
-import { type GuessingTerms, guessingTermsCodec, guessingTermsFault } from '../oprf/dkg/terms.js';
+import { type OprfTerms, oprfTermsCodec, oprfTermsFault } from '../oprf/terms.js';
 import { PROTOCOL_VERSION } from '../signing/statement.js';
 import type { IdentityScheme } from '../signing/suite.js';
 import {
@@ -104,7 +104,7 @@ export interface ManifestBody {
   /** Present where statistics count only with a proof (`proofs: required`); left out for `proofs: none`. */
   readonly proofs?: ProofTerms | undefined;
   /** The OPRF key and its limits. Present under the `private` profile, left out under `shared`. */
-  readonly guessing?: GuessingTerms | undefined;
+  readonly guessing?: OprfTerms | undefined;
 }
 
 /** A body as it is signed: with its protocol version, and nothing left out. */
@@ -144,7 +144,7 @@ const bodyCodec = struct<Required<SignedBody>>({
   banks: list(bankCodec, MAX_BANKS, 'banks') as Codec<readonly BankEntry[]>,
   roles: optional(rolesCodec),
   proofs: optional(proofTermsCodec),
-  guessing: optional(guessingTermsCodec),
+  guessing: optional(oprfTermsCodec),
 }) as Codec<SignedBody>;
 
 const signedCodec = struct<{ body: Uint8Array; signatures: Uint8Array[] }>({
@@ -242,7 +242,7 @@ export class Manifest {
       proofTermsFault(body) ??
       postQuantumFault(body.banks) ??
       profileFault(profileOf(body), body.faults) ??
-      guessingTermsFault(body.guessing, body.faults);
+      oprfTermsFault(body.guessing, body.faults);
     if (misfit !== null) refuse({ code: 'MANIFEST_MALFORMED', reason: misfit });
     expectNoHashPartition(profileOf(body), body.schema);
     for (const what of ['id', 'bls', 'identity', 'vrf', 'x25519', 'genesisShare'] as const)
@@ -312,7 +312,7 @@ export class Manifest {
   }
 
   /** The key of tags and their budgets; null under the `shared` profile. */
-  get guessing(): GuessingTerms | null {
+  get guessing(): OprfTerms | null {
     return this.body.guessing ?? null;
   }
 

@@ -3,7 +3,7 @@
 import { ConcordatError } from '../../crypto/encoding/error.js';
 import { statisticsFields } from '../../data/records/statistics.js';
 import type { Schema } from '../../data/schema/schema.js';
-import { DEFAULT_BUDGET_PERIOD, type GuessingLimits, guessesBought } from '../oprf/dkg/terms.js';
+import { DEFAULT_BUDGET_PERIOD, guessBound, type OprfLimits } from '../oprf/terms.js';
 import type { Parameters, Profile } from './parameters.js';
 
 /** The profile of a real consortium whose creators name none. Dry runs default to `shared`. */
@@ -70,13 +70,13 @@ const MIN_BUDGET = 16;
  * @throws {@link ProfileError} `PROFILE_RECORDS_INVALID`
  * @example
  * ```ts
- * import { guessesBought, oprfLimitsFor } from 'concordat/protocol';
+ * import { guessBound, oprfLimitsFor } from 'concordat/protocol';
  *
  * const { budget, allowance } = oprfLimitsFor(100_000);
- * console.log(budget, allowance, guessesBought(4, 1, budget)); // 5000 210000 7500
+ * console.log(budget, allowance, guessBound(4, 1, budget)); // 5000 210000 7500
  * ```
  */
-export function oprfLimitsFor(records: number): Required<GuessingLimits> {
+export function oprfLimitsFor(records: number): Required<OprfLimits> {
   if (!Number.isInteger(records) || records < 1 || records > MAX_STATED_RECORDS)
     profileError(
       { code: 'PROFILE_RECORDS_INVALID', records },
@@ -100,7 +100,7 @@ export interface PrivacyTerms {
   /** The parameters, for the mode of statistics. */
   readonly parameters: Pick<Parameters, 'statistics'>;
   /** The OPRF limits. They are present exactly under the `private` profile. */
-  readonly guessing?: GuessingLimits | undefined;
+  readonly guessing?: OprfLimits | undefined;
 }
 
 /**
@@ -124,7 +124,7 @@ export function privacyNotice(terms: PrivacyTerms): readonly string[] {
     ];
   return [
     `Records: a record leaves a bank only if ${2 * faults + 1} banks claim its key. A claim can be false, so any key that ${faults + 1} honest banks hold can be disclosed to all members, with every version of it.`,
-    `Guesses: testing a guess of a key or a record costs OPRF budget. ${guessBound(terms, guessing)}`,
+    `Guesses: testing a guess of a key or a record costs OPRF budget. ${guessBoundText(terms, guessing)}`,
     `Metadata: ${metadata}; OPRF requests show how much a bank's data changes.`,
     `Totals: ${totalsNotice(terms)}`,
     `Limits: nothing is protected against more than ${byzantineBanks(faults)}. The ${rateLimit}`,
@@ -132,11 +132,11 @@ export function privacyNotice(terms: PrivacyTerms): readonly string[] {
 }
 
 /** Partitions share one OPRF key but count separately, so the budgets of all of them can be spent on one. */
-function guessBound({ banks, faults, schema }: PrivacyTerms, limits: GuessingLimits): string {
+function guessBoundText({ banks, faults, schema }: PrivacyTerms, limits: OprfLimits): string {
   const { budget, allowance, period = DEFAULT_BUDGET_PERIOD } = limits;
   const partitions = schema.partition?.count ?? 1;
   const guesses = (evaluations: number): string =>
-    grouped(guessesBought(banks.length, faults, partitions * evaluations));
+    grouped(guessBound(banks.length, faults, partitions * evaluations));
   const interval = period === 86_400 ? 'a day' : `every ${grouped(period)} s`;
   const scope = partitions > 1 ? `, in all ${grouped(partitions)} partitions together` : '';
   return `${byzantineBanks(faults)} can test ${guesses(budget)} guesses ${interval}, and ${guesses(allowance)} more once for each OPRF key${scope}, also against messages of earlier epochs.`;

@@ -2,11 +2,11 @@ import { uint64 } from '../../crypto/encoding/bytes.js';
 import { encode } from '../../crypto/encoding/encoding.js';
 import { hash } from '../../crypto/hashes/hash.js';
 import { identity } from '../../crypto/keys/identity.js';
-import { labelled } from '../oprf/dkg/dleq.js';
-import { KeyGeneration, type KeySharing } from '../oprf/dkg/generation.js';
-import { tagKeyError } from '../oprf/dkg/messages.js';
-import { type KeyPredecessor, predecessorCodec } from '../oprf/dkg/offer.js';
-import { DEFAULT_BUDGET_PERIOD, type GuessingLimits, guessingNumbersFault } from '../oprf/dkg/terms.js';
+import { Dkg, type DkgResult } from '../oprf/dkg/dkg.js';
+import { dkgHash } from '../oprf/dkg/dleq.js';
+import { dkgError } from '../oprf/dkg/messages.js';
+import { type DkgPredecessor, predecessorCodec } from '../oprf/dkg/offer.js';
+import { DEFAULT_BUDGET_PERIOD, type OprfLimits, oprfNumbersFault } from '../oprf/terms.js';
 import { type BankEntry, type ManifestBody, manifestDigest } from './manifest.js';
 import type { Parameters, Profile } from './parameters.js';
 import { expectNoHashPartition } from './profile.js';
@@ -18,11 +18,11 @@ export interface ProposedBank extends Omit<BankEntry, 'genesisShare'> {
 }
 
 /** The OPRF terms of a proposal, before the key is generated. */
-export interface ProposedGuessing extends GuessingLimits {
+export interface ProposedGuessing extends OprfLimits {
   /** 1 for a first key; the predecessor's to keep its key, one more for a new one. */
   readonly version: number;
   /** Where a manifest with a key of tags is succeeded. */
-  readonly predecessor?: KeyPredecessor | null | undefined;
+  readonly predecessor?: DkgPredecessor | null | undefined;
 }
 
 /** A manifest without shares and signatures: fixed before anybody opens a share, so that nobody chooses by the seed. */
@@ -66,7 +66,7 @@ export function proposalDigest({ guessing, ...proposal }: Proposal): Uint8Array 
   const digest = hash('proposal', manifestDigest({ ...proposal, rehearsal: false, banks }));
   if (!guessing) return digest;
   const { version, budget, allowance, period = DEFAULT_BUDGET_PERIOD, predecessor = null } = guessing;
-  return labelled(
+  return dkgHash(
     'proposal',
     digest,
     ...[version, budget, allowance, period].map(uint64),
@@ -75,22 +75,22 @@ export function proposalDigest({ guessing, ...proposal }: Proposal): Uint8Array 
   );
 }
 
-/** The making of the key that a proposal plans; null under the `shared` profile. @throws `TagKeyError`, `PROFILE_HASH_PARTITION` */
-export function generationOf(proposal: Proposal): KeyGeneration | null {
+/** The making of the key that a proposal plans; null under the `shared` profile. @throws `DkgError`, `PROFILE_HASH_PARTITION` */
+export function generationOf(proposal: Proposal): Dkg | null {
   const { guessing, faults, banks } = proposal;
   if (!guessing) {
     const bank = banks.find(({ keyOffer }) => keyOffer)?.id;
     if (bank === undefined) return null;
-    tagKeyError(
-      { code: 'TAG_KEY_PLAN_INVALID' },
+    dkgError(
+      { code: 'OPRF_KEY_PLAN_INVALID' },
       `${bank} made its keys for the private profile, and the proposal has the shared one`,
     );
   }
   expectNoHashPartition('private', proposal.schema);
-  const fault = guessingNumbersFault({ ...guessing, period: guessing.period ?? DEFAULT_BUDGET_PERIOD });
-  if (fault) tagKeyError({ code: 'TAG_KEY_PLAN_INVALID' }, fault);
+  const fault = oprfNumbersFault({ ...guessing, period: guessing.period ?? DEFAULT_BUDGET_PERIOD });
+  if (fault) dkgError({ code: 'OPRF_KEY_PLAN_INVALID' }, fault);
   const { version, predecessor = null } = guessing;
-  return new KeyGeneration(
+  return new Dkg(
     { context: proposalDigest(proposal), version, predecessor, faults, banks, offers: offersOf(banks) },
     identity,
   );
@@ -102,9 +102,9 @@ const offersOf = (banks: readonly ProposedBank[]): Uint8Array[] =>
 /**
  * The sharing of the key of tags that the reveals of all banks make, from which each receives its share; null under the
  * `shared` profile. Of two reveals of one bank the first counts.
- * @throws {@link TagKeyError}
+ * @throws {@link DkgError}
  */
-export function keySharingOf(proposal: Proposal, reveals: readonly Reveal[]): KeySharing | null {
+export function keySharingOf(proposal: Proposal, reveals: readonly Reveal[]): DkgResult | null {
   const dealings = proposal.banks.map((bank) => reveals.find(({ id }) => id === bank.id)?.dealing);
   return generationOf(proposal)?.combine(dealings) ?? null;
 }

@@ -31,7 +31,7 @@ function noRecord(id: string): never {
 }
 
 /** Records of one bank with the proof that it committed to them. */
-export interface Openings {
+export interface RecordOpenings {
   readonly records: readonly OpenedRecord[];
   /** Their items under the view's key, 24 bytes each, in the same order. */
   readonly items: readonly Uint8Array[];
@@ -40,7 +40,7 @@ export interface Openings {
 }
 
 /** Where a bank uses its records: all that may differ between two uses of one vault, the records themselves aside. */
-export interface OwnDataPlace {
+export interface OwnDataScope {
   /** The manifest's digest, 32 bytes: another consortium, a rehearsal and a successor each have another. */
   readonly consortiumId: Uint8Array;
   /** The bank's index in that manifest. */
@@ -49,7 +49,7 @@ export interface OwnDataPlace {
 }
 
 /** The place of a bank under a manifest, in an epoch. */
-export function placeIn({ consortiumId }: Manifest, bank: number, epoch: number): OwnDataPlace {
+export function ownDataScope({ consortiumId }: Manifest, bank: number, epoch: number): OwnDataScope {
   return { consortiumId, bank, epoch };
 }
 
@@ -76,7 +76,7 @@ export class OwnData implements Erasable {
   constructor(
     readonly dataset: Dataset,
     vault: Uint8Array,
-    { consortiumId, bank, epoch }: OwnDataPlace,
+    { consortiumId, bank, epoch }: OwnDataScope,
   ) {
     const root = recordsRoot(dataset.store, dataset.rows);
     this.#secret = keyedHash('epoch-secret', vault, consortiumId, uint64(bank), uint64(epoch), root);
@@ -103,7 +103,7 @@ export class OwnData implements Erasable {
    * @param ids 8 bytes each, distinct; the openings are in their order
    * @throws `OWN_DATA_NO_RECORD` when there is none with that id; `MerkleError` when one is named twice.
    */
-  openings(sketchKey: Uint8Array, ids: readonly Uint8Array[]): Openings {
+  openings(sketchKey: Uint8Array, ids: readonly Uint8Array[]): RecordOpenings {
     const keyed = this.keyed(sketchKey);
     const found = ids.map((id) => keyed.find(toHex(id)) ?? noRecord(toHex(id)));
     const indices = found.map(({ index }) => index).sort((a, b) => a - b);
@@ -158,7 +158,7 @@ export class OwnData implements Erasable {
   /** U and the records under it: everything but the keys whose ids are given. The last ones are kept. */
   common(sketchKey: Uint8Array, excluded: ReadonlySet<string>): CommonRecords {
     const keyed = this.keyed(sketchKey);
-    if (!this.#common?.isOf(keyed, excluded))
+    if (!this.#common?.matches(keyed, excluded))
       this.#common = new CommonRecords(this.dataset.store, keyed, excluded);
     return this.#common;
   }
@@ -231,7 +231,7 @@ export class CommonRecords {
   }
 
   /** Whether they are the records of these without those ids. */
-  isOf(keyed: KeyedRecords, excluded: ReadonlySet<string>): boolean {
+  matches(keyed: KeyedRecords, excluded: ReadonlySet<string>): boolean {
     if (keyed !== this.keyed || excluded.size !== this.excluded.size) return false;
     for (const id of excluded) if (!this.excluded.has(id)) return false;
     return true;
@@ -243,18 +243,18 @@ export class CommonRecords {
  *
  * Ids have 64 bits, and a leader knows its key beforehand: with 2^32 evaluations it finds two keys with one id, which may
  * come to stand in an honest bank's book. The first such record in key-digest order is held, the others stand
- * {@link KeyedRecords.aside}: in sketches, drafts and amendments of this view the bank is one that lacks them.
+ * {@link KeyedRecords.colliding}: in sketches, drafts and amendments of this view the bank is one that lacks them.
  */
 export class KeyedRecords {
   /** Records whose key id is that of a record held. Who has any attests nothing in this view. */
-  readonly aside: readonly Entry[];
+  readonly colliding: readonly Entry[];
   readonly sketch: Sketch;
   /** Digests of all records held, and of books that differ from them. */
   readonly digest: RecordsDigest;
   readonly key: SketchKey;
   readonly #store: RecordStorage;
   /** Places in key-digest order of the records held, ascending; null when all are. */
-  readonly #places: Uint32Array | null;
+  readonly #indices: Uint32Array | null;
   /** Rows of the records held. */
   readonly #rows: Uint32Array;
   readonly #keyIds: KeyIds;
@@ -271,11 +271,11 @@ export class KeyedRecords {
     let items = SketchItems.fromStore(this.key, store, rows);
     let keyIds = new KeyIds(items);
     const aside = new Set(keyIds.repeated);
-    this.aside = keyIds.repeated.map((place) => store.entry(rows[place]!));
-    this.#places =
+    this.colliding = keyIds.repeated.map((place) => store.entry(rows[place]!));
+    this.#indices =
       aside.size === 0 ? null : Uint32Array.from(rows.keys()).filter((place) => !aside.has(place));
-    this.#rows = this.#places?.map((place) => rows[place]!) ?? rows;
-    if (this.#places) {
+    this.#rows = this.#indices?.map((place) => rows[place]!) ?? rows;
+    if (this.#indices) {
       items = SketchItems.fromStore(this.key, store, this.#rows);
       keyIds = new KeyIds(items);
     }
@@ -290,7 +290,7 @@ export class KeyedRecords {
   }
 
   /** The records held, in key-digest order. */
-  get held(): readonly Entry[] {
+  get entries(): readonly Entry[] {
     return Array.from(this.#rows, (row) => this.#store.entry(row));
   }
 
@@ -326,7 +326,7 @@ export class KeyedRecords {
     const entry = this.#store.entry(this.#rows[position]!);
     return {
       entry,
-      index: this.#places?.[position] ?? position,
+      index: this.#indices?.[position] ?? position,
       version: this.key.versionDigest(entry.digest),
     };
   }

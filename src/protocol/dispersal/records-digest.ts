@@ -4,14 +4,14 @@ import type { KeyIds } from '../../data/sketch/key-ids.js';
 import type { SketchItems } from '../../data/sketch/sketch-items.js';
 
 /** How one bank's records differ from those of the bank that looks: by key id (hex), its version, or null for none. */
-export type Differences = ReadonlyMap<string, Uint8Array | null>;
+export type VersionDifferences = ReadonlyMap<string, Uint8Array | null>;
 
 /** Records of a bucket, about. */
 const BUCKET_SIZE = 32;
 
-/** A bank's own records by bucket, as places among its items, and the digests of buckets that were asked for. */
+/** A bank's own records by bucket, as positions among its items, and the digests of buckets that were asked for. */
 interface Buckets {
-  readonly places: readonly number[][];
+  readonly positions: readonly number[][];
   readonly digests: (Uint8Array | undefined)[];
 }
 
@@ -23,7 +23,7 @@ interface Buckets {
  * leader does it for every bank.
  */
 export class RecordsDigest {
-  readonly #known = new Map<number, Buckets>();
+  readonly #bucketsByBits = new Map<number, Buckets>();
 
   /**
    * @param items this bank's records under the view's key
@@ -35,7 +35,7 @@ export class RecordsDigest {
   ) {}
 
   /** Of a book that differs so from this bank's: how many records it has, and their digest, 32 bytes. */
-  of(differences: Differences = new Map()): { readonly records: number; readonly digest: Uint8Array } {
+  of(differences: VersionDifferences = new Map()): { readonly records: number; readonly digest: Uint8Array } {
     let records = this.items.size;
     for (const [id, version] of differences)
       if ((version !== null) !== this.ids.find(id) >= 0) records += version === null ? -1 : 1;
@@ -47,32 +47,32 @@ export class RecordsDigest {
       if (ids) ids.push(id);
       else changed.set(bucket, [id]);
     }
-    const { places, digests } = this.#bucketsOf(bits);
-    const parts = places.map((held, bucket) => {
+    const { positions, digests } = this.#bucketsOf(bits);
+    const parts = positions.map((held, bucket) => {
       const ids = changed.get(bucket);
       if (!ids) {
-        digests[bucket] ??= digestOf(held.map((place) => this.items.table.bytes(place)));
+        digests[bucket] ??= digestOf(held.map((position) => this.items.table.bytes(position)));
         return digests[bucket];
       }
       const gone = new Set(ids.map((id) => this.ids.find(id)));
-      const kept = held.filter((place) => !gone.has(place));
+      const kept = held.filter((position) => !gone.has(position));
       const others = ids.flatMap((id) => {
         const version = differences.get(id);
         return version ? [concatBytes(fromHex(id), version)] : [];
       });
-      return digestOf([...kept.map((place) => this.items.table.bytes(place)), ...others]);
+      return digestOf([...kept.map((position) => this.items.table.bytes(position)), ...others]);
     });
     return { records, digest: hash('sketched-records', uint64(records), joinBytes(parts)) };
   }
 
   #bucketsOf(bits: number): Buckets {
-    const known = this.#known.get(bits);
+    const known = this.#bucketsByBits.get(bits);
     if (known) return known;
-    const places: number[][] = Array.from({ length: 2 ** bits }, () => []);
-    for (let place = 0; place < this.items.size; place++)
-      places[bucketOf(this.ids.prefix(place), bits)]!.push(place);
-    const buckets = { places, digests: new Array<Uint8Array | undefined>(places.length) };
-    this.#known.set(bits, buckets);
+    const positions: number[][] = Array.from({ length: 2 ** bits }, () => []);
+    for (let position = 0; position < this.items.size; position++)
+      positions[bucketOf(this.ids.prefix(position), bits)]!.push(position);
+    const buckets = { positions, digests: new Array<Uint8Array | undefined>(positions.length) };
+    this.#bucketsByBits.set(bits, buckets);
     return buckets;
   }
 }

@@ -8,24 +8,24 @@ import { statisticsWidth } from '../config/payload-size.js';
 import type { SignedCommitment } from '../proposal/commitment.js';
 import type { Suite } from '../signing/suite.js';
 import {
+  type AvidFragmentDigest,
   type Claims,
   claimsCount,
-  dealingContext,
+  dispersalContext,
   NO_CLAIMS,
-  type ParcelDigest,
   type SlicesHeader,
-  type SlicesName,
+  type SlicesId,
   slicesRoot,
 } from './slice-header.js';
 import { checkPayload, type OpenedPayload, type PayloadFault, payloadLimit } from './slice-payload.js';
 
 /** A header whose shape and points were checked: envelopes are checked and slices opened with it. */
-export interface AcceptedSlices extends SlicesName {
+export interface AcceptedSlices extends SlicesId {
   readonly manifest: Manifest;
   readonly header: SlicesHeader;
   /** The dealer's, of the header's epoch. */
   readonly commitment: SignedCommitment;
-  readonly dealing: Dealing | null;
+  readonly dispersal: Dealing | null;
   /** In mode `aggregate`, what statistics shares are checked and added up with. */
   readonly statistics: SharingCommitments | null;
   /** Where proofs are required, the digest of the dealer's commitments to the rows that the table names. */
@@ -34,24 +34,24 @@ export interface AcceptedSlices extends SlicesName {
 
 /**
  * Why a header is not accepted. No bank that follows the protocol signs such a header beside such a Commitment:
- * - `dealing-missing`, `dealing-needless`: a dealing is there exactly when versions or, in mode `open`, statistics are
+ * - `dispersal-missing`, `dispersal-needless`: a dispersal is there exactly when versions or, in mode `open`, statistics are
  *   opened;
- * - `dealing-invalid`: of another shape, longer than its claims can be, or with commitments that are no sharing of the right degree;
+ * - `dispersal-invalid`: of another shape, longer than its claims can be, or with commitments that are no sharing of the right degree;
  * - `statistics-missing`, `statistics-needless`: they are shared in mode `aggregate` and in no other;
  * - `statistics-invalid`: commitments that are no sharing of the right degree;
  * - `other-statistics`: a sharing of something else than the Commitment commits to.
  */
 export type HeaderFault =
-  | 'dealing-missing'
-  | 'dealing-needless'
-  | 'dealing-invalid'
+  | 'dispersal-missing'
+  | 'dispersal-needless'
+  | 'dispersal-invalid'
   | 'statistics-missing'
   | 'statistics-needless'
   | 'statistics-invalid'
   | 'other-statistics';
 
 /** Among whom slices are dealt: any q − f of the n fragments rebuild, f + 1 shares give the key. */
-export const dealingShape = ({ size, quorum, faults }: Manifest): DealingShape => ({
+export const dispersalShape = ({ size, quorum, faults }: Manifest): DealingShape => ({
   n: size,
   k: quorum - faults,
   f: faults,
@@ -73,21 +73,22 @@ export function acceptSlices(
 ): AcceptedSlices | HeaderFault {
   const mode = manifest.statistics;
   const opens = mode === 'open' || !equalBytes(header.claims, NO_CLAIMS);
-  if (opens !== (header.dealing !== null)) return opens ? 'dealing-missing' : 'dealing-needless';
+  if (opens !== (header.dispersal !== null)) return opens ? 'dispersal-missing' : 'dispersal-needless';
   if (header.statistics && mode !== 'aggregate') return 'statistics-needless';
   if (!header.statistics && mode === 'aggregate') return 'statistics-missing';
 
-  const { epoch, slot, dealing } = header;
+  const { epoch, slot, dispersal } = header;
   const namedRows = manifest.proofs && header.statistics?.at(-1);
   const statistics = namedRows ? header.statistics!.slice(0, -1) : header.statistics;
-  const context = dealingContext(manifest, header, commitment.dataRoot);
+  const context = dispersalContext(manifest, header, commitment.dataRoot);
   const limit = payloadLimit(manifest, claimsCount(header.claims));
-  const acceptedDealing =
-    dealing && typed(() => suite.dispersal.dealing(dealing, context, dealingShape(manifest), limit));
-  if (acceptedDealing === undefined) return 'dealing-invalid';
+  const acceptedDispersal =
+    dispersal &&
+    undefinedOnError(() => suite.dispersal.dealing(dispersal, context, dispersalShape(manifest), limit));
+  if (acceptedDispersal === undefined) return 'dispersal-invalid';
   const width = statisticsWidth(manifest.schema);
   const acceptedStatistics =
-    statistics && typed(() => suite.dispersal.statistics(manifest.faults + 1, width, statistics));
+    statistics && undefinedOnError(() => suite.dispersal.statistics(manifest.faults + 1, width, statistics));
   if (acceptedStatistics === undefined) return 'statistics-invalid';
   if (acceptedStatistics && !equalBytes(acceptedStatistics.commitment, commitment.statistics))
     return 'other-statistics';
@@ -98,14 +99,14 @@ export function acceptSlices(
     slot,
     root: slicesRoot(header),
     commitment,
-    dealing: acceptedDealing,
+    dispersal: acceptedDispersal,
     statistics: acceptedStatistics,
     ...(namedRows && { namedRows }),
   };
 }
 
 /** What `decode` returns, undefined when it throws a typed error. */
-function typed<T>(decode: () => T): T | undefined {
+function undefinedOnError<T>(decode: () => T): T | undefined {
   try {
     return decode();
   } catch (error) {
@@ -120,10 +121,13 @@ function typed<T>(decode: () => T): T | undefined {
  */
 export function isOverlong(
   { faults, schema, proofs }: Pick<Manifest, 'faults' | 'schema' | 'proofs'>,
-  { dealing, statistics }: Pick<SlicesHeader, 'dealing' | 'statistics'>,
-  { share }: Pick<ParcelDigest, 'share'>,
+  { dispersal, statistics }: Pick<SlicesHeader, 'dispersal' | 'statistics'>,
+  { share }: Pick<AvidFragmentDigest, 'share'>,
 ): boolean {
-  const points = Math.max(dealing?.keyCommitments.length ?? 0, (statistics?.length ?? 0) - (proofs ? 1 : 0));
+  const points = Math.max(
+    dispersal?.keyCommitments.length ?? 0,
+    (statistics?.length ?? 0) - (proofs ? 1 : 0),
+  );
   return points > faults + 1 || (share?.length ?? 0) > statisticsWidth(schema) + 1;
 }
 
@@ -131,18 +135,18 @@ export function isOverlong(
 export type EnvelopeVerdict = 'valid' | 'wrong-slice' | 'wrong-share';
 
 /**
- * Checks what an envelope holds for `receiver`: its slice where there is a dealing and its share where statistics are
+ * Checks what an envelope holds for `receiver`: its slice where there is a dispersal and its share where statistics are
  * shared, and nothing else. What a bank must find `valid` before it says that it holds a dealer's slices. Never throws.
  */
 export function checkEnvelope(
-  { dealing, statistics }: AcceptedSlices,
+  { dispersal, statistics }: AcceptedSlices,
   receiver: number,
-  { slice, share }: ParcelDigest,
+  { slice, share }: AvidFragmentDigest,
 ): EnvelopeVerdict {
   const sliceHolds =
-    dealing && slice
-      ? slice.index === receiver && checkSliceDigest(dealing, slice) === 'valid'
-      : dealing === null && slice === null;
+    dispersal && slice
+      ? slice.index === receiver && checkSliceDigest(dispersal, slice) === 'valid'
+      : dispersal === null && slice === null;
   if (!sliceHolds) return 'wrong-slice';
   const shareHolds =
     statistics && share
@@ -157,7 +161,7 @@ export type SlicesOpening =
   | { readonly verdict: 'incomplete' | 'not-codeword' | 'not-decryptable' | PayloadFault };
 
 /**
- * Opens a dealer's slices: any slices, of anybody; those that are not of this dealing are passed over. Where nothing is
+ * Opens a dealer's slices: any slices, of anybody; those that are not of this dispersal are passed over. Where nothing is
  * dealt, nothing is opened, without any slices.
  *
  * All honest banks get one verdict, whichever slices they have (see `open` in crypto/slices.ts): a payload is fixed by the
@@ -166,11 +170,11 @@ export type SlicesOpening =
  * @param claims those whose digest is in the header, which the caller has checked
  */
 export function openSlices(
-  { manifest, commitment, dealing }: AcceptedSlices,
+  { manifest, commitment, dispersal }: AcceptedSlices,
   slices: readonly Slice[],
   claims: Claims,
 ): SlicesOpening {
-  if (!dealing) return { verdict: 'opened', entries: [], statistics: null };
-  const opening = open(dealing, slices);
+  if (!dispersal) return { verdict: 'opened', entries: [], statistics: null };
+  const opening = open(dispersal, slices);
   return opening.verdict === 'opened' ? checkPayload(manifest, commitment, claims, opening.payload) : opening;
 }

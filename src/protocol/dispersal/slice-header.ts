@@ -38,7 +38,7 @@ export interface Claims {
   readonly items: readonly Uint8Array[];
 }
 
-/** What a dealer deals under one draft, as its signature binds it. It is never sent in one piece: see {@link DealingPart}. */
+/** What a dealer deals under one draft, as its signature binds it. It is never sent in one piece: see {@link SlicesHeaderPart}. */
 export interface SlicesHeader {
   /** The epoch of the draft. */
   readonly epoch: number;
@@ -51,7 +51,7 @@ export interface SlicesHeader {
   /** `claimsDigest` of the versions it opens, 32 bytes. */
   readonly claims: Uint8Array;
   /** The dealing of the payload; null when nothing is opened: no version, and no statistics in mode `open`. */
-  readonly dealing: DealingHeader | null;
+  readonly dispersal: DealingHeader | null;
   /**
    * Commitments of the sharing of the dealer's statistics, f + 1 points, and after them, where proofs are required, the digest of
    * its commitments to the rows that the table names; null unless the mode is `aggregate`.
@@ -60,13 +60,13 @@ export interface SlicesHeader {
 }
 
 /** What a header adds to what its receiver knows without it, with the dealer's signature over `slicesStatement`. */
-export interface DealingPart extends Pick<SlicesHeader, 'dealing' | 'statistics'> {
+export interface SlicesHeaderPart extends Pick<SlicesHeader, 'dispersal' | 'statistics'> {
   /** Ed25519, 64 bytes. */
   readonly signature: Uint8Array;
 }
 
 /** What one receiver holds of a dealer's slices. Secret until release. */
-export interface Parcel {
+export interface AvidFragment {
   /** Its slice of the payload, null when none is dealt. */
   readonly slice: Slice | null;
   /** Its share, at x = receiver + 1, of the statistics and, last, their blinding; null when they are not shared. */
@@ -74,31 +74,31 @@ export interface Parcel {
 }
 
 /** What a dealer sends one receiver, signed over `envelopeStatement`: a wrong share in it proves the dealer faulty. */
-export interface Envelope extends Parcel {
+export interface Envelope extends AvidFragment {
   /** Ed25519, 64 bytes. */
   readonly signature: Uint8Array;
 }
 
 /** What of a parcel is signed: the same without the fragment, which may be long. */
-export interface ParcelDigest extends Pick<Parcel, 'share'> {
+export interface AvidFragmentDigest extends Pick<AvidFragment, 'share'> {
   /** The slice by its digest; null where no payload is dealt. */
   readonly slice: SliceDigest | null;
 }
 
 /** An envelope as a proof shows it. */
-export interface EnvelopeDigest extends ParcelDigest {
+export interface EnvelopeDigest extends AvidFragmentDigest {
   /** Ed25519, 64 bytes. */
   readonly signature: Uint8Array;
 }
 
 /** A parcel by what is signed of it. */
-export const digestParcel = ({ slice, share }: Parcel): ParcelDigest => ({
+export const digestAvidFragment = ({ slice, share }: AvidFragment): AvidFragmentDigest => ({
   slice: slice && digestSlice(slice),
   share,
 });
 
 const commitments = list(fixed(32, 'commitment'), MAX_BANKS, 'commitments') as Codec<readonly Uint8Array[]>;
-const dealtFields = { dealing: nullable(headerCodec), statistics: nullable(commitments) };
+const headerPartFields = { dispersal: nullable(headerCodec), statistics: nullable(commitments) };
 
 /** The canonical form of a header. Any points pass: `acceptSlices` decodes them. */
 export const slicesHeaderCodec: Codec<SlicesHeader> = struct<SlicesHeader>({
@@ -107,33 +107,35 @@ export const slicesHeaderCodec: Codec<SlicesHeader> = struct<SlicesHeader>({
   dealer: u16,
   draft: fixed(32, 'draft'),
   claims: fixed(32, 'claims'),
-  ...dealtFields,
+  ...headerPartFields,
 });
 
 /** The wire form of a header's own part. */
-export const dealingPartCodec: Codec<DealingPart> = struct<DealingPart>({
-  ...dealtFields,
+export const slicesHeaderPartCodec: Codec<SlicesHeaderPart> = struct<SlicesHeaderPart>({
+  ...headerPartFields,
   signature: fixed(64, 'signature'),
 });
 
 /** The canonical form of a slice in a proof or a log: of a consortium of any size. */
 export const anySliceCodec: Codec<Slice> = sliceCodecOf(MAX_FRAGMENT);
 
-const parcelFieldsOf = <S>(slice: Codec<S>) => ({
+const fragmentFieldsOf = <S>(slice: Codec<S>) => ({
   slice: nullable(slice),
   share: nullable(list(scalar, MAX_VALUES + 1, 'share') as Codec<readonly bigint[]>),
 });
 const signature = fixed(64, 'signature');
 
 /** The form a parcel is logged in. */
-export const parcelCodec: Codec<Parcel> = struct<Parcel>(parcelFieldsOf(anySliceCodec));
+export const avidFragmentCodec: Codec<AvidFragment> = struct<AvidFragment>(fragmentFieldsOf(anySliceCodec));
 
 /** The form a parcel is signed in. */
-const parcelDigestCodec: Codec<ParcelDigest> = struct<ParcelDigest>(parcelFieldsOf(sliceDigestCodec));
+const fragmentDigestCodec: Codec<AvidFragmentDigest> = struct<AvidFragmentDigest>(
+  fragmentFieldsOf(sliceDigestCodec),
+);
 
 /** The form of an envelope in a proof. */
 export const envelopeDigestCodec: Codec<EnvelopeDigest> = struct<EnvelopeDigest>({
-  ...parcelFieldsOf(sliceDigestCodec),
+  ...fragmentFieldsOf(sliceDigestCodec),
   signature,
 });
 
@@ -143,7 +145,7 @@ export function sliceCodecs(banks: number): {
   readonly envelope: Codec<Envelope>;
 } {
   const slice = sliceCodecOf(maxFragment(banks));
-  return { slice, envelope: struct<Envelope>({ ...parcelFieldsOf(slice), signature }) };
+  return { slice, envelope: struct<Envelope>({ ...fragmentFieldsOf(slice), signature }) };
 }
 
 /** The canonical form of claims. */
@@ -186,7 +188,7 @@ export function slicesRoot(header: SlicesHeader): Uint8Array {
 }
 
 /** A header by what is signed of it. */
-export interface SlicesName {
+export interface SlicesId {
   readonly epoch: number;
   readonly slot: Slot;
   /** {@link slicesRoot}. */
@@ -197,7 +199,7 @@ export interface SlicesName {
  * What a dealer signs, once a slot: two headers of one dealer in one slot are two statements in one place, whatever they
  * differ in.
  */
-export function slicesStatement(header: SlicesHeader | SlicesName): Statement {
+export function slicesStatement(header: SlicesHeader | SlicesId): Statement {
   const { epoch, slot } = header;
   return { type: 'slices', epoch, slot, body: 'root' in header ? header.root : slicesRoot(header) };
 }
@@ -210,20 +212,20 @@ export function slicesStatement(header: SlicesHeader | SlicesName): Statement {
  * @param parcel by its digest: who shows that it is wrong need not show the fragment, so that no proof is heavy by it
  */
 export function envelopeStatement(
-  { epoch, slot, root }: SlicesName,
+  { epoch, slot, root }: SlicesId,
   receiver: number,
-  { slice, share }: ParcelDigest,
+  { slice, share }: AvidFragmentDigest,
 ): Statement {
-  const body = hash('envelope', root, uint64(receiver), encode(parcelDigestCodec, { slice, share }));
+  const body = hash('envelope', root, uint64(receiver), encode(fragmentDigestCodec, { slice, share }));
   return { type: 'envelope', epoch, slot, body };
 }
 
-interface DealingContext extends Omit<SlicesHeader, 'dealing' | 'statistics'> {
+interface DispersalContext extends Omit<SlicesHeader, 'dispersal' | 'statistics'> {
   readonly consortium: Uint8Array;
   readonly dataRoot: Uint8Array;
 }
 
-const contextCodec: Codec<DealingContext> = struct<DealingContext>({
+const contextCodec: Codec<DispersalContext> = struct<DispersalContext>({
   consortium: fixed(32, 'consortium'),
   epoch: u53,
   slot: slotCodec,
@@ -239,9 +241,9 @@ const contextCodec: Codec<DealingContext> = struct<DealingContext>({
  *
  * @param dataRoot of the dealer's Commitment in the epoch, 32 bytes
  */
-export function dealingContext(
+export function dispersalContext(
   manifest: Manifest,
-  { epoch, slot, dealer, draft, claims }: Omit<SlicesHeader, 'dealing' | 'statistics'>,
+  { epoch, slot, dealer, draft, claims }: Omit<SlicesHeader, 'dispersal' | 'statistics'>,
   dataRoot: Uint8Array,
 ): Uint8Array {
   const consortium = manifest.consortiumId;

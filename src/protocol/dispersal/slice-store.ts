@@ -7,21 +7,21 @@ import { claimsOf, commitmentIn, type ReadDraft } from '../proposal/reading.js';
 import type { Holding } from '../proposal/value.js';
 import { LAST_DRAFT_INDEX, lastSlotIndex, slotName } from '../signing/slot.js';
 import { statementDigest } from '../signing/statement.js';
-import { Proving } from '../statistics/proving.js';
+import { ProofExchange } from '../statistics/proof-exchange.js';
 import { ownNamedRows } from '../statistics/rows.js';
 import type { MessageOf } from '../wire/messages.js';
 import type { SignedDealing } from '../wire/settling-messages.js';
 import type { SlicesMessage } from '../wire/view-messages.js';
 import type { HeldParcel } from '../wire/write-ahead-log.js';
-import { dealSlices } from './dealer.js';
+import { dealSlices } from './avid-dealer.js';
 import { type AcceptedSlices, acceptSlices, checkEnvelope, isOverlong } from './slice-check.js';
 import {
+  type AvidFragment,
   claimsDigest,
-  type DealingPart,
-  digestParcel,
+  digestAvidFragment,
   envelopeStatement,
-  type Parcel,
   type SlicesHeader,
+  type SlicesHeaderPart,
   slicesRoot,
   slicesStatement,
 } from './slice-header.js';
@@ -29,8 +29,8 @@ import {
 /** A dealer's slices as one bank holds them. */
 export interface HeldSlices {
   readonly accepted: AcceptedSlices;
-  readonly part: DealingPart;
-  readonly parcel: Parcel;
+  readonly part: SlicesHeaderPart;
+  readonly fragment: AvidFragment;
 }
 
 /**
@@ -39,24 +39,24 @@ export interface HeldSlices {
  */
 export class SliceStore {
   /** What is dealt under the drafts of the current view that slices are taken for, by slot. */
-  readonly #expected = new Map<string, Expected>();
+  readonly #expected = new Map<string, ExpectedDispersals>();
   /** By draft (hex), then by dealer. */
   readonly #held = new Map<string, Map<number, HeldSlices>>();
   /** Slices that came before their draft, by slot: one message of each dealer, of as many bytes as there is room for. */
   readonly #early = new Map<string, Map<number, SlicesMessage>>();
 
   /** Where proofs are required, slices are held only with one. */
-  readonly proving: Proving;
+  readonly proofs: ProofExchange;
 
   constructor(private readonly context: EpochContext) {
-    this.proving = new Proving(context);
+    this.proofs = new ProofExchange(context);
   }
 
   /** Takes slices under this draft from now on, those first that came before it. */
   expect(read: ReadDraft): void {
     if (read.dealers.length === 0) return;
     const { slot } = read.draft.header;
-    this.proving.begin(read);
+    this.proofs.begin(read);
     this.#expected.set(slotName(slot), expectedUnder(read));
     if (!this.#held.has(toHex(read.digest))) this.#held.set(toHex(read.digest), new Map());
     for (const [dealer, message] of this.#early.get(slotName(slot)) ?? []) this.#take(dealer, message);
@@ -71,7 +71,11 @@ export class SliceStore {
     const { manifest, self, own, journal, courier, chain } = this.context;
     if (!read.dealers.includes(self)) return;
     const { slot } = read.draft.header;
-    const { header, root, parcels } = dealSlices({
+    const {
+      header,
+      root,
+      fragments: parcels,
+    } = dealSlices({
       manifest,
       own,
       commitment,
@@ -84,10 +88,14 @@ export class SliceStore {
     const statement = slicesStatement(header);
     // Dealing begins a slot that another draft had before a crash: then this bank's slices are those it signed for.
     if (!journal.permits(statement)) return;
-    const { dealing, statistics } = header;
-    const part = { dealing, statistics, signature: journal.sign(statement) };
+    const { dispersal, statistics } = header;
+    const part = { dispersal, statistics, signature: journal.sign(statement) };
     for (const [receiver, parcel] of parcels.entries()) {
-      const signed = envelopeStatement({ epoch: chain.epoch, slot, root }, receiver, digestParcel(parcel));
+      const signed = envelopeStatement(
+        { epoch: chain.epoch, slot, root },
+        receiver,
+        digestAvidFragment(parcel),
+      );
       const signature = journal.sign(signed);
       const envelope = { ...parcel, signature };
       courier.send(receiver, { type: 'slices', epoch: chain.epoch, slot, dealing: part, envelope });
@@ -100,17 +108,17 @@ export class SliceStore {
     if (message.slot.index > LAST_DRAFT_INDEX) return 'no-such-slot';
     const early = this.#early.get(slotName(message.slot)) ?? new Map<number, SlicesMessage>();
     // Nobody signed anything yet that could be checked: a liar may send one for every slot.
-    if (!early.has(from) && weightOf(message) <= this.context.roomFor(from))
+    if (!early.has(from) && bufferedSizeOf(message) <= this.context.roomFor(from))
       this.#early.set(slotName(message.slot), early.set(from, message));
     return null;
   }
 
   /** Bytes that are kept of what a bank sent before they can be checked. */
-  unchecked(bank: number): number {
-    let total = this.proving.unchecked(bank);
+  bufferedBytes(bank: number): number {
+    let total = this.proofs.bufferedBytes(bank);
     for (const early of this.#early.values()) {
       const message = early.get(bank);
-      if (message) total += weightOf(message);
+      if (message) total += bufferedSizeOf(message);
     }
     return total;
   }
@@ -123,7 +131,7 @@ export class SliceStore {
 
   /** The missing dealers whose slices have not arrived at all. The others have the draft, and only their proof is missing. */
   undelivered(read: Pick<ReadDraft, 'draft' | 'digest' | 'dealers'>): number[] {
-    return this.missing(read).filter((dealer) => !this.proving.hasDealt(read.draft.header.slot, dealer));
+    return this.missing(read).filter((dealer) => !this.proofs.hasDealt(read.draft.header.slot, dealer));
   }
 
   /** What this bank holds under a draft, by dealer. */
@@ -139,8 +147,12 @@ export class SliceStore {
   }
 
   /** Writes down what this bank attests that it holds: after a restart it must still be able to give it back. */
-  vouch(digest: Uint8Array): void {
-    const slices = [...this.held(digest)].map(([dealer, { part, parcel }]) => ({ dealer, part, parcel }));
+  persist(digest: Uint8Array): void {
+    const slices = [...this.held(digest)].map(([dealer, { part, fragment: parcel }]) => ({
+      dealer,
+      part,
+      parcel,
+    }));
     const { journal, chain } = this.context;
     if (slices.length > 0) journal.write({ type: 'held', epoch: chain.epoch, draft: digest, slices });
   }
@@ -152,13 +164,13 @@ export class SliceStore {
     for (const { dealer, part, parcel } of slices) {
       const header = headerOf(read, dealer, part);
       const accepted = acceptSlices(manifest, suite, header, commitmentIn(read, dealer));
-      if (typeof accepted !== 'string') held.set(dealer, { accepted, part, parcel });
+      if (typeof accepted !== 'string') held.set(dealer, { accepted, part, fragment: parcel });
     }
     this.#held.set(toHex(read.digest), held);
   }
 
   /** The headers under a draft that this bank can show others. */
-  dealings(digest: Uint8Array): SignedDealing[] {
+  headers(digest: Uint8Array): SignedDealing[] {
     return [...this.held(digest)].map(([dealer, { part }]) => ({ dealer, part }));
   }
 
@@ -166,11 +178,11 @@ export class SliceStore {
   close(): void {
     this.#expected.clear();
     this.#early.clear();
-    this.proving.close();
+    this.proofs.close();
   }
 
   /** A new view: takes no slices of earlier ones any more, and keeps those of the drafts for which `kept` says so. */
-  forget(kept: (digest: string) => boolean): void {
+  prune(kept: (digest: string) => boolean): void {
     this.close();
     for (const digest of this.#held.keys()) if (!kept(digest)) this.#held.delete(digest);
   }
@@ -183,8 +195,8 @@ export class SliceStore {
     const { manifest, suite, chain, self } = this.context;
     if (isOverlong(manifest, part, envelope)) return 'slices-too-long';
     const { claims, commitment } = dealer;
-    const { dealing, statistics } = part;
-    const header = { epoch: chain.epoch, slot, dealer: from, draft, claims, dealing, statistics };
+    const { dispersal, statistics } = part;
+    const header = { epoch: chain.epoch, slot, dealer: from, draft, claims, dispersal, statistics };
     const root = slicesRoot(header);
     // Signed for another draft of this slot, perhaps: then the leader proposed two, and their notices will show it.
     if (!authentic(this.context, from, slicesStatement(header), part.signature)) return 'slices-unsigned';
@@ -195,7 +207,7 @@ export class SliceStore {
       return accepted;
     }
     const { slice, share, signature } = envelope;
-    const parcel = digestParcel(envelope);
+    const parcel = digestAvidFragment(envelope);
     const statement = envelopeStatement({ epoch: header.epoch, slot, root }, self, parcel);
     const digest = statementDigest(manifest.consortiumId, statement);
     if (!suite.identity.verify(manifest.banks[from]!.identity, digest, signature)) return 'envelope-unsigned';
@@ -205,27 +217,27 @@ export class SliceStore {
       this.context.accuse(badShares({ header, signature: part.signature }, commitment, delivery));
       return verdict;
     }
-    this.proving.whenProven(accepted, () => held.set(from, { accepted, part, parcel: { slice, share } }));
+    this.proofs.whenProven(accepted, () => held.set(from, { accepted, part, fragment: { slice, share } }));
     return null;
   }
 }
 
 /** Bytes of slices as they are kept: those of their parts that can have any number. */
-function weightOf({ dealing: { dealing, statistics }, envelope }: SlicesMessage): number {
+function bufferedSizeOf({ dealing: { dispersal, statistics }, envelope }: SlicesMessage): number {
   const { slice, share } = envelope;
-  const points = (dealing?.keyCommitments.length ?? 0) + (statistics?.length ?? 0) + (share?.length ?? 0);
-  return sliceWeight(slice) + 32 * points + SLICES_COST;
+  const points = (dispersal?.keyCommitments.length ?? 0) + (statistics?.length ?? 0) + (share?.length ?? 0);
+  return sliceSize(slice) + 32 * points + MESSAGE_OVERHEAD;
 }
 
 /** What slices count for besides: their place in memory. */
-const SLICES_COST = 1 << 9;
+const MESSAGE_OVERHEAD = 1 << 9;
 
 /** Bytes of a slice as it is kept. */
-export const sliceWeight = (slice: Slice | null): number =>
+export const sliceSize = (slice: Slice | null): number =>
   slice ? slice.fragment.length + 32 * slice.proof.length : 0;
 
 /** What the dealers of a draft have to deal, without its table, which may be ten times as large. */
-interface Expected {
+interface ExpectedDispersals {
   /** The draft's digest. */
   readonly draft: Uint8Array;
   readonly dealers: ReadonlyMap<
@@ -234,7 +246,7 @@ interface Expected {
   >;
 }
 
-function expectedUnder(read: ReadDraft): Expected {
+function expectedUnder(read: ReadDraft): ExpectedDispersals {
   const dealers = read.dealers.map((dealer) => {
     const { key, items } = claimsOf(read, dealer);
     return [dealer, { claims: claimsDigest(key, items), commitment: commitmentIn(read, dealer) }] as const;
@@ -243,15 +255,15 @@ function expectedUnder(read: ReadDraft): Expected {
 }
 
 /** A dealer's whole header: what it sends of it, and what follows from the draft. */
-export function headerOf(read: ReadDraft, dealer: number, part: DealingPart): SlicesHeader {
+export function headerOf(read: ReadDraft, dealer: number, part: SlicesHeaderPart): SlicesHeader {
   const { epoch, slot } = read.draft.header;
   const { key, items } = claimsOf(read, dealer);
-  const { dealing, statistics } = part;
-  return { epoch, slot, dealer, draft: read.digest, claims: claimsDigest(key, items), dealing, statistics };
+  const { dispersal, statistics } = part;
+  return { epoch, slot, dealer, draft: read.digest, claims: claimsDigest(key, items), dispersal, statistics };
 }
 
 /** Notes the header that another bank shows of a dealer in this view. Returns a word for why it was refused, or null. */
-export function hearTestimony(
+export function observeDealerStatement(
   context: EpochContext,
   view: number,
   { bank, testimony }: MessageOf<'testimony'>,

@@ -7,7 +7,7 @@ import {
   certifiedBallot,
 } from '../consensus/certificate.js';
 import type { Statement } from '../signing/statement.js';
-import { type Testimony, testimonyCodec } from './testimony.js';
+import { type SignedStatement, signedStatementCodec } from './signed-statement.js';
 
 /**
  * Two votes in one phase and slot, of which one is known only inside a certificate: where votes go to all, the halves of an
@@ -22,14 +22,14 @@ export interface ContraryVote {
   /** Names the accused among its signers. */
   readonly certificate: Certificate;
   /** The accused's vote for something else in the certificate's epoch, phase and slot. */
-  readonly testimony: Testimony;
+  readonly vote: SignedStatement;
 }
 
 /** The canonical form of {@link ContraryVote}, without its kind. Evidence is read without a manifest, hence the widest bitmap. */
 export const contraryVoteCodec: Codec<Omit<ContraryVote, 'kind'>> = struct<Omit<ContraryVote, 'kind'>>({
   accused: u16,
   certificate: certificateCodec(MAX_BANKS),
-  testimony: testimonyCodec,
+  vote: signedStatementCodec,
 });
 
 /** What each signer of a verified certificate signed. */

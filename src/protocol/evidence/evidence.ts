@@ -9,6 +9,7 @@ import type { Suite } from '../signing/suite.js';
 import { type ContraryVote, certifiedStatement, contraryVoteCodec } from './contrary-vote.js';
 import { type FalseProof, falseProofCodec, falseProofRefusal } from './false-proof.js';
 import { type BadProof, badProofCodec, badProofRefusal } from './proof-evidence.js';
+import { type SignedStatement, signedStatementCodec, verifySignedStatement } from './signed-statement.js';
 import {
   badSharesCodec,
   openedProofCodec,
@@ -16,7 +17,6 @@ import {
   type SliceRefusal,
   sliceRefusal,
 } from './slice-evidence.js';
-import { type Testimony, testimonyCodec, verifyTestimony } from './testimony.js';
 
 /** Why evidence was refused. It then proves nothing, about anybody. */
 export type EvidenceError = {
@@ -38,9 +38,9 @@ export interface Equivocation {
   /** Index of the faulty bank. */
   readonly accused: number;
   /** One statement, signed by the accused. */
-  readonly first: Testimony;
+  readonly first: SignedStatement;
   /** Another of the same type, epoch and slot, signed by the accused too. */
-  readonly second: Testimony;
+  readonly second: SignedStatement;
 }
 
 /** A proof of fault that anyone who has the manifest can check. */
@@ -51,8 +51,8 @@ export type EvidenceKind = Evidence['kind'];
 
 const equivocationCodec = struct<Omit<Equivocation, 'kind'>>({
   accused: u16,
-  first: testimonyCodec,
-  second: testimonyCodec,
+  first: signedStatementCodec,
+  second: signedStatementCodec,
 });
 
 const kindCodec = oneOf(
@@ -118,12 +118,12 @@ export function evidenceName(evidence: Evidence): string {
 export function verifyEvidence(manifest: Manifest, evidence: Evidence, suite: Suite): void {
   if (!manifest.banks[evidence.accused]) refuse('unknown-bank');
   if (evidence.kind === 'contrary-vote') {
-    const { accused, certificate, testimony } = evidence;
+    const { accused, certificate, vote: testimony } = evidence;
     if (!certificate.signers.includes(accused)) refuse('no-fault');
     if (!verifyCertificate(manifest, suite, certificate)) refuse('signature');
     if (!inConflict(certifiedStatement(manifest, certificate), testimony.statement))
       refuse('not-in-conflict');
-    if (!verifyTestimony(manifest, suite, accused, testimony)) refuse('signature');
+    if (!verifySignedStatement(manifest, suite, accused, testimony)) refuse('signature');
     return;
   }
   if (evidence.kind === 'false-proof') {
@@ -144,7 +144,7 @@ export function verifyEvidence(manifest: Manifest, evidence: Evidence, suite: Su
   if (!STATEMENT_TYPES.includes(evidence.first.statement.type)) refuse('not-unique');
   if (!inConflict(evidence.first.statement, evidence.second.statement)) refuse('not-in-conflict');
   for (const testimony of [evidence.first, evidence.second])
-    if (!verifyTestimony(manifest, suite, evidence.accused, testimony)) refuse('signature');
+    if (!verifySignedStatement(manifest, suite, evidence.accused, testimony)) refuse('signature');
 }
 
 function refuse(reason: EvidenceError['reason']): never {
@@ -155,12 +155,12 @@ function refuse(reason: EvidenceError['reason']): never {
 }
 
 /** Names the place of a bank's statement in a map. */
-const placeOf = (bank: number, { type, epoch, slot }: Statement): string =>
+const positionOf = (bank: number, { type, epoch, slot }: Statement): string =>
   `${bank}/${type}/${epoch}/${slot ? slotName(slot) : ''}`;
 
 /** A statement that was seen, and whether its signature was checked. */
 interface Noted {
-  testimony: Testimony;
+  testimony: SignedStatement;
   verified: boolean;
 }
 
@@ -183,10 +183,10 @@ export class Witness {
    * Notes what `bank` signed. Returns evidence the first time it proves that bank faulty.
    * @param verified whether the signature was already checked
    */
-  observe(bank: number, testimony: Testimony, verified: boolean): Evidence | null {
+  observe(bank: number, testimony: SignedStatement, verified: boolean): Evidence | null {
     const { statement } = testimony;
     if (REPEATABLE.has(statement.type)) return null;
-    const key = placeOf(bank, statement);
+    const key = positionOf(bank, statement);
     const earlier = this.#seen.get(key);
     if (!earlier) {
       this.#seen.set(key, { testimony, verified });
@@ -199,8 +199,8 @@ export class Witness {
       return null;
     }
     if (this.#proven.has(bank)) return null;
-    if (!verified && !verifyTestimony(this.manifest, this.suite, bank, testimony)) return null;
-    if (!earlier.verified && !verifyTestimony(this.manifest, this.suite, bank, earlier.testimony)) {
+    if (!verified && !verifySignedStatement(this.manifest, this.suite, bank, testimony)) return null;
+    if (!earlier.verified && !verifySignedStatement(this.manifest, this.suite, bank, earlier.testimony)) {
       this.#seen.set(key, { testimony, verified: true });
       return this.#againstCertificate(bank, key);
     }
@@ -213,7 +213,7 @@ export class Witness {
   observeCertificate(certificate: Certificate): Evidence[] {
     const statement = certifiedStatement(this.manifest, certificate);
     return certificate.signers.flatMap((bank) => {
-      const key = placeOf(bank, statement);
+      const key = positionOf(bank, statement);
       this.#certified.set(key, { certificate, statement });
       return this.#againstCertificate(bank, key) ?? [];
     });
@@ -224,18 +224,18 @@ export class Witness {
     const testimony = this.#seen.get(key)?.testimony;
     if (!certified || !testimony || this.#proven.has(bank)) return null;
     if (!inConflict(certified.statement, testimony.statement)) return null;
-    if (!verifyTestimony(this.manifest, this.suite, bank, testimony)) {
+    if (!verifySignedStatement(this.manifest, this.suite, bank, testimony)) {
       this.#seen.delete(key);
       return null;
     }
     this.#proven.add(bank);
-    return { kind: 'contrary-vote', accused: bank, certificate: certified.certificate, testimony };
+    return { kind: 'contrary-vote', accused: bank, certificate: certified.certificate, vote: testimony };
   }
 
   /** Of two signatures under one statement keeps one that holds. */
   #settleSignature(key: string, bank: number, earlier: Noted, later: Noted): void {
     const holds = ({ testimony, verified }: Noted) =>
-      verified || verifyTestimony(this.manifest, this.suite, bank, testimony);
+      verified || verifySignedStatement(this.manifest, this.suite, bank, testimony);
     if (holds(earlier)) earlier.verified = true;
     else if (holds(later)) this.#seen.set(key, { ...later, verified: true });
   }

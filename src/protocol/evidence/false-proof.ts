@@ -9,7 +9,7 @@ import type { Manifest } from '../config/manifest.js';
 import { verificationKeyOf } from '../config/proof-terms.js';
 import type { Statement } from '../signing/statement.js';
 import type { Suite } from '../signing/suite.js';
-import { verifyTestimony } from './testimony.js';
+import { verifySignedStatement } from './signed-statement.js';
 
 /** A Groth16 proof that does not verify, signed by its prover. It shows commitments, and nothing of any record. */
 export interface FalseProof {
@@ -57,7 +57,9 @@ export function falseProofRefusal(
   suite: Suite,
   { accused, epoch, claim, signature }: FalseProof,
 ): 'signature' | 'no-fault' | null {
-  if (!verifyTestimony(manifest, suite, accused, { statement: claimStatement(epoch, claim), signature }))
+  if (
+    !verifySignedStatement(manifest, suite, accused, { statement: claimStatement(epoch, claim), signature })
+  )
     return 'signature';
   return !manifest.proofs || verificationKeyOf(manifest.proofs).verify(claim) ? 'no-fault' : null;
 }

@@ -3,7 +3,7 @@ import { unlessRefused } from '../../crypto/encoding/error.js';
 import type { Manifest } from '../config/manifest.js';
 import { openInput, saltInput } from '../proposal/commitment.js';
 import type { Suite } from '../signing/suite.js';
-import { type Testimony, testimonyCodec, verifyTestimony } from './testimony.js';
+import { type SignedStatement, signedStatementCodec, verifySignedStatement } from './signed-statement.js';
 
 /** A signed Open whose VRF proof does not hold for the seed that it states itself. */
 export interface BadProof {
@@ -12,18 +12,18 @@ export interface BadProof {
   /** Index of the faulty bank. */
   readonly accused: number;
   /** The Open, as the accused signed it. */
-  readonly testimony: Testimony;
+  readonly open: SignedStatement;
 }
 
 /** The canonical form of {@link BadProof}, without its kind. */
 export const badProofCodec: Codec<Omit<BadProof, 'kind'>> = struct<Omit<BadProof, 'kind'>>({
   accused: u16,
-  testimony: testimonyCodec,
+  open: signedStatementCodec,
 });
 
 /** Evidence of what an Open signs, where its proof was found not to hold. */
-export function badProof(accused: number, testimony: Testimony): BadProof {
-  return { kind: 'bad-proof', accused, testimony };
+export function badProof(accused: number, testimony: SignedStatement): BadProof {
+  return { kind: 'bad-proof', accused, open: testimony };
 }
 
 /** Why a proof of a bad VRF proof was refused: it is signed by somebody else, or there is no fault in it. */
@@ -38,10 +38,10 @@ export type BadProofRefusal = 'signature' | 'no-fault';
 export function badProofRefusal(
   manifest: Manifest,
   suite: Suite,
-  { accused, testimony }: BadProof,
+  { accused, open: testimony }: BadProof,
 ): BadProofRefusal | null {
-  if (!verifyTestimony(manifest, suite, accused, testimony)) return 'signature';
-  return isBad(manifest, suite, accused, testimony) ? null : 'no-fault';
+  if (!verifySignedStatement(manifest, suite, accused, testimony)) return 'signature';
+  return hasInvalidVrfProof(manifest, suite, accused, testimony) ? null : 'no-fault';
 }
 
 /** The body that `openStatement` signs: the seed and the two proofs. */
@@ -51,7 +51,12 @@ const openBodyCodec = struct({
   saltProof: fixed(80, 'salt proof'),
 });
 
-function isBad(manifest: Manifest, suite: Suite, accused: number, { statement }: Testimony): boolean {
+function hasInvalidVrfProof(
+  manifest: Manifest,
+  suite: Suite,
+  accused: number,
+  { statement }: SignedStatement,
+): boolean {
   const { type, slot, body } = statement;
   if (type !== 'open' || !slot) return false;
   const open = unlessRefused(() => decode(openBodyCodec, body));

@@ -10,7 +10,7 @@ export const MAX_EVIDENCE_BYTES = 1 << 16;
 
 /** As much evidence as a seal may carry, the lightest first: a proof of bad slices weighs as much as they do. */
 export function evidenceForSeal(evidence: readonly Evidence[]): Evidence[] {
-  const weighed = evidence.map((each) => ({ each, weight: weightOf(each) }));
+  const weighed = evidence.map((each) => ({ each, weight: encodedSizeOf(each) }));
   weighed.sort((a, b) => a.weight - b.weight || a.each.accused - b.each.accused);
   let total = 0;
   return weighed.flatMap(({ each, weight }) => {
@@ -27,13 +27,13 @@ export function surplusEvidence(evidence: readonly Evidence[]): number {
   const accused = new Set<number>();
   let total = 0;
   return evidence.findIndex((each) => {
-    total += weightOf(each);
+    total += encodedSizeOf(each);
     const again = accused.has(each.accused);
     accused.add(each.accused);
     return again || total > MAX_EVIDENCE_BYTES;
   });
 }
 
-function weightOf(evidence: Evidence): number {
+function encodedSizeOf(evidence: Evidence): number {
   return encode(evidenceCodec, evidence).length;
 }

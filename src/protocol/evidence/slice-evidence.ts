@@ -8,7 +8,7 @@ import {
   type AcceptedSlices,
   acceptSlices,
   checkEnvelope,
-  dealingShape,
+  dispersalShape,
   isOverlong,
   openSlices,
 } from '../dispersal/slice-check.js';
@@ -17,7 +17,7 @@ import {
   type Claims,
   claimsCodec,
   claimsDigest,
-  digestParcel,
+  digestAvidFragment,
   type Envelope,
   type EnvelopeDigest,
   envelopeDigestCodec,
@@ -119,7 +119,7 @@ export function badShares(
 ): BadShares {
   const delivery = delivered && {
     receiver: delivered.receiver,
-    envelope: { ...digestParcel(delivered.envelope), signature: delivered.envelope.signature },
+    envelope: { ...digestAvidFragment(delivered.envelope), signature: delivered.envelope.signature },
   };
   return { kind: 'bad-shares', accused: slices.header.dealer, slices, commitment, delivery };
 }
@@ -145,13 +145,13 @@ export function badSlices(
 }
 
 /** Up to k slices of the dealing at different indices, ascending; those with a true share go before the others. */
-function provingSlices({ manifest, dealing }: AcceptedSlices, slices: readonly Slice[]): Slice[] {
+function provingSlices({ manifest, dispersal: dealing }: AcceptedSlices, slices: readonly Slice[]): Slice[] {
   if (!dealing) return [];
   const judged = slices.map((slice) => ({ slice, verdict: checkSlice(dealing, slice) }));
   const chosen = new Map<number, Slice>();
   for (const wanted of ['valid', 'wrong-share'])
     for (const { slice, verdict } of judged)
-      if (verdict === wanted && chosen.size < dealingShape(manifest).k && !chosen.has(slice.index))
+      if (verdict === wanted && chosen.size < dispersalShape(manifest).k && !chosen.has(slice.index))
         chosen.set(slice.index, slice);
   return [...chosen.values()].sort((a, b) => a.index - b.index);
 }
@@ -238,7 +238,7 @@ function openedRefusal(
   { kind, slices: { header }, commitment, claims, opened }: BadSlices | FalseAttestation,
 ): SliceRefusal | null {
   if (!equalBytes(claimsDigest(claims.key, claims.items), header.claims)) return 'other-claims';
-  if (opened.length !== dealingShape(manifest).k) return 'wrong-count';
+  if (opened.length !== dispersalShape(manifest).k) return 'wrong-count';
   const accepted = acceptSlices(manifest, suite, header, commitment);
   if (typeof accepted === 'string') return 'header-refused';
   const fault = faultOf(accepted, claims, opened);

@@ -2,7 +2,7 @@ import type { EpochContext } from '../context.js';
 import { fetchStatement, MAX_FETCH } from '../wire/requests.js';
 
 /** Asks one holder for the raw records under these key ids, in as many requests as it takes. */
-export function askForRecords(
+export function requestRecords(
   { chain, journal, courier }: EpochContext,
   holder: number,
   value: Uint8Array,

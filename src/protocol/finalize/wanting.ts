@@ -8,7 +8,7 @@ import { wantStatement } from '../wire/requests.js';
 export const WANT_TIMER = 'want';
 
 /** How many times as many signers are asked at once when those asked before gave nothing. */
-const MORE = 4;
+const FAN_OUT_GROWTH = 4;
 
 /**
  * Asks the signers of a certificate for the draft it is about: one, then 4, then 16 others at once, and so on until all were
@@ -71,7 +71,7 @@ export class Wanting {
     for (let i = 0; i < count; i++)
       courier.send(signers[this.#turn++ % signers.length]!, { type: 'want', ...want, signature });
     this.#asked += count;
-    this.#next *= MORE;
+    this.#next *= FAN_OUT_GROWTH;
     if (this.#asked === signers.length) this.#restart();
     outbox.timer(WANT_TIMER, 2 * manifest.parameters.delta);
   }

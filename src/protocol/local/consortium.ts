@@ -6,8 +6,8 @@ import type { Schema } from '../../data/schema/schema.js';
 import { genesisCommitment, Manifest, type ManifestBody, manifestDigest } from '../config/manifest.js';
 import { DEFAULT_PARAMETERS, defaultStatistics, type Parameters } from '../config/parameters.js';
 import type { ProofTerms } from '../config/proof-terms.js';
-import { generateTagKey } from '../oprf/dkg/in-process.js';
-import type { GuessingLimits } from '../oprf/dkg/terms.js';
+import { generateOprfKey } from '../oprf/dkg/in-process.js';
+import type { OprfLimits } from '../oprf/terms.js';
 import type { Suite } from '../signing/suite.js';
 import { dryRunSecrets } from './dry-run-secrets.js';
 import type { Random } from './random.js';
@@ -102,7 +102,7 @@ export function createConsortium(options: {
   /** Of each bank, when they were made before: making them takes longer than an epoch. */
   readonly keys?: readonly BankKeys[] | undefined;
   /** For the private profile: the banks then generate a key of tags, and `statistics` is `none` by default. */
-  readonly guessing?: GuessingLimits | undefined;
+  readonly guessing?: OprfLimits | undefined;
   /** The consortium that this one succeeds. Its key of tags is shared anew where the rules allow that. */
   readonly before?: Consortium | undefined;
   /** A new key of tags all the same. */
@@ -113,7 +113,7 @@ export function createConsortium(options: {
   const shares = ids.map((id) => random.fork(`genesis/${id}`).bytes(32));
   const oprfKey =
     guessing &&
-    generateTagKey(
+    generateOprfKey(
       {
         ...guessing,
         banks: ids.map((id, i) => ({ id, secrets: keys[i]!.secrets })),

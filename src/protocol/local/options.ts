@@ -6,8 +6,8 @@ import type { SimulatedOprfOptions } from '../../sim/hosts/tag-options.js';
 import { defaultStatistics, PROFILES, type Profile, type StatisticsMode } from '../config/parameters.js';
 import { profileFault } from '../config/profile.js';
 import type { ProofsMode } from '../config/proof-terms.js';
-import type { GuessingLimits } from '../oprf/dkg/terms.js';
-import { tagCost } from '../oprf/messages.js';
+import { oprfCost } from '../oprf/messages.js';
+import type { OprfLimits } from '../oprf/terms.js';
 import { defaultSuite } from '../signing/default-suite.js';
 import type { Suite } from '../signing/suite.js';
 import { integerOption, optionError } from './option-error.js';
@@ -35,7 +35,7 @@ function costAfter(before: Dataset, book: Dataset): number {
     const old = before.get(keyDigest);
     tags += old ? Number(!equalBytes(old.digest, digest)) : 2;
   }
-  return tagCost(tags);
+  return oprfCost(tags);
 }
 
 /**
@@ -59,7 +59,7 @@ export function oprfLimitsOf(
   const changes = epochs
     .slice(1)
     .map((books, e) => Math.max(...books.map((book, i) => costAfter(epochs[e]![i]!, book))));
-  const first = Math.max(...epochs[0]!.map(({ size }) => tagCost(2 * size)));
+  const first = Math.max(...epochs[0]!.map(({ size }) => oprfCost(2 * size)));
   const budget = integerOption(
     'oprfBudget',
     oprfBudget ?? Math.max(LEAST_DEFAULT_BUDGET, ...changes),
@@ -85,7 +85,7 @@ export const dryRunStatistics = ({
   proofs === 'required' ? 'aggregate' : defaultStatistics(profile);
 
 /** What a report's parameters say of the profile. */
-export const describeGuessing = (limits: GuessingLimits | undefined): Record<string, string | number> =>
+export const describeGuessing = (limits: OprfLimits | undefined): Record<string, string | number> =>
   limits
     ? { profile: 'private', oprfBudget: limits.budget, oprfAllowance: limits.allowance }
     : { profile: 'shared' };

@@ -3,32 +3,32 @@ import { encode } from '../../crypto/encoding/encoding.js';
 import { keyedHash } from '../../crypto/hashes/hash.js';
 import { PROOF_LENGTH } from '../../crypto/oprf/proof.js';
 import { ELEMENT_LENGTH } from '../../crypto/oprf/ristretto.js';
-import type { GuessingTerms } from './dkg/terms.js';
-import type { TagEffect } from './effects.js';
-import { tagEvidenceCodec } from './evidence.js';
-import type { TagJob, TagJobResult } from './jobs.js';
+import type { OprfEffect } from './effects.js';
+import { oprfEvidenceCodec } from './evidence.js';
+import type { OprfJob, OprfJobResult } from './jobs.js';
 import {
   batchId,
-  openTagMessage,
-  signTagMessage,
-  TAG_BATCH,
-  type TagAnswer,
-  type TagRefusal,
+  OPRF_BATCH_SIZE,
+  type OprfAnswer,
+  type OprfRefusal,
+  openOprfMessage,
+  signOprfMessage,
 } from './messages.js';
-import { Order, type SignedShare } from './order.js';
-import { checkParty, periodEndAt, type TagParty, taggingError } from './party.js';
+import { checkParty, type OprfParty, oprfProtocolError, periodEndAt } from './oprf.js';
+import { PendingBatch, type SignedShare } from './order.js';
 import { MAX_JOBS } from './server.js';
-import { ServerView } from './server-view.js';
-import { tagTranscriptCodec } from './transcript.js';
+import { ServerState } from './server-view.js';
+import type { OprfTerms } from './terms.js';
+import { oprfTranscriptCodec } from './transcript.js';
 
-/** What a {@link TagClient} runs with. */
-export interface TagClientOptions extends TagParty {
-  /** Inputs in a request, from 1 to {@link TAG_BATCH}, which is the default. */
+/** What a {@link OprfClient} runs with. */
+export interface OprfClientOptions extends OprfParty {
+  /** Inputs in a request, from 1 to {@link OPRF_BATCH_SIZE}, which is the default. */
   readonly batchSize?: number;
 }
 
 /** How far a client is. Servers are named by their indices, and by what they did with the first batch that lacks tags. */
-export interface TagStatus {
+export interface OprfClientStatus {
   /** `exhausted`: so many servers grant no more in this period that no quorum is left. At least one of them is honest. */
   readonly state: 'done' | 'asking' | 'exhausted';
   /** Inputs that were asked for and have no tag yet. */
@@ -54,48 +54,48 @@ const WINDOW = 4;
  * Not guaranteed: that it leaves the state `asking` where an honest server grants no more and others are silent. The host decides
  * how long to wait.
  */
-export class TagClient {
-  readonly #party: TagParty;
-  readonly #terms: GuessingTerms;
+export class OprfClient {
+  readonly #party: OprfParty;
+  readonly #terms: OprfTerms;
   readonly #batchSize: number;
-  readonly #servers: ServerView[];
-  readonly #jobs = new Map<number, { order: Order; type: TagJob['type']; quorum: SignedShare[] }>();
-  #waiting: { inputs: Uint8Array; readonly wantsTranscript: boolean }[] = [];
-  #orders: Order[] = [];
-  readonly #effects: TagEffect[] = [];
+  readonly #servers: ServerState[];
+  readonly #jobs = new Map<number, { order: PendingBatch; type: OprfJob['type']; quorum: SignedShare[] }>();
+  #queue: { inputs: Uint8Array; readonly wantsTranscript: boolean }[] = [];
+  #batches: PendingBatch[] = [];
+  readonly #effects: OprfEffect[] = [];
   #now: number;
   #periodEnd: number;
   #nextJob = 0;
 
   /**
    * A client that has asked for nothing yet.
-   * @throws {@link TaggingError} `TAGGING_MISUSED`
+   * @throws {@link OprfProtocolError} `OPRF_MISUSED`
    */
-  constructor(options: TagClientOptions) {
-    const { batchSize = TAG_BATCH, ...party } = options;
-    if (!Number.isInteger(batchSize) || batchSize < 1 || batchSize > TAG_BATCH)
-      taggingError('TAGGING_MISUSED', `a batch has 1 to ${TAG_BATCH} inputs, not ${batchSize}`);
+  constructor(options: OprfClientOptions) {
+    const { batchSize = OPRF_BATCH_SIZE, ...party } = options;
+    if (!Number.isInteger(batchSize) || batchSize < 1 || batchSize > OPRF_BATCH_SIZE)
+      oprfProtocolError('OPRF_MISUSED', `a batch has 1 to ${OPRF_BATCH_SIZE} inputs, not ${batchSize}`);
     this.#party = party;
     this.#terms = checkParty(party);
     this.#batchSize = batchSize;
     this.#now = party.now;
     this.#periodEnd = periodEndAt(this.#terms, party.now);
-    this.#servers = party.manifest.banks.map(() => new ServerView());
+    this.#servers = party.manifest.banks.map(() => new ServerState());
   }
 
   /** How far it is. */
-  get status(): TagStatus {
-    const [first] = this.#orders;
-    const those = (test: (view: ServerView, server: number) => unknown) =>
+  get status(): OprfClientStatus {
+    const [first] = this.#batches;
+    const those = (test: (view: ServerState, server: number) => unknown) =>
       this.#servers.flatMap((view, server) => (test(view, server) ? [server] : []));
-    const queued = this.#waiting.reduce((sum, { inputs }) => sum + inputs.length / ELEMENT_LENGTH, 0);
+    const queued = this.#queue.reduce((sum, { inputs }) => sum + inputs.length / ELEMENT_LENGTH, 0);
     const isExhausted =
       first &&
-      !this.#orders.some((order) => order.isWorking) &&
+      !this.#batches.some((order) => order.isWorking) &&
       this.#isOutOfReach(first, first.delivered + 1);
     return {
       state: !first ? 'done' : isExhausted ? 'exhausted' : 'asking',
-      lacking: this.#orders.reduce((sum, order) => sum + order.count - order.delivered, queued),
+      lacking: this.#batches.reduce((sum, order) => sum + order.count - order.delivered, queued),
       silent: those(
         (view, server) => first?.isOverdue && !first.short.has(server) && view.awaited.has(first.request!.id),
       ),
@@ -108,18 +108,18 @@ export class TagClient {
   /**
    * Asks for tags, after all that were asked for before. No batch spans two calls.
    * @param inputs digests of 32 bytes in a row, which are copied
-   * @throws {@link TaggingError} `TAGGING_MISUSED` for another length
+   * @throws {@link OprfProtocolError} `OPRF_MISUSED` for another length
    */
-  ask(inputs: Uint8Array): TagEffect[] {
+  request(inputs: Uint8Array): OprfEffect[] {
     if (expectAnyBytes(inputs, 'inputs').length % ELEMENT_LENGTH !== 0)
-      taggingError('TAGGING_MISUSED', 'inputs have 32 bytes each');
-    if (inputs.length > 0) this.#waiting.push({ inputs: copyBytes(inputs), wantsTranscript: false });
+      oprfProtocolError('OPRF_MISUSED', 'inputs have 32 bytes each');
+    if (inputs.length > 0) this.#queue.push({ inputs: copyBytes(inputs), wantsTranscript: false });
     return this.#advance();
   }
 
   /** Asks for the tag of one digest of 32 bytes, with a transcript that convinces others. It costs one evaluation. */
-  askTranscript(input: Uint8Array): TagEffect[] {
-    this.#waiting.push({
+  requestTranscript(input: Uint8Array): OprfEffect[] {
+    this.#queue.push({
       inputs: copyBytes(expectBytes(input, ELEMENT_LENGTH, 'input')),
       wantsTranscript: true,
     });
@@ -127,30 +127,30 @@ export class TagClient {
   }
 
   /** Gives up all that lacks tags. Jobs that still run may be finished, and come to nothing. */
-  cancel(): TagEffect[] {
-    this.#waiting = [];
-    this.#orders = [];
+  cancel(): OprfEffect[] {
+    this.#queue = [];
+    this.#batches = [];
     return this.tick();
   }
 
   /**
    * Reports the time on the bank's own clock, in milliseconds since 1970. After a renewal the next `tick` asks for the rest.
-   * @throws {@link TaggingError} `TAGGING_MISUSED` for a number that is no time
+   * @throws {@link OprfProtocolError} `OPRF_MISUSED` for a number that is no time
    */
   advance(now: number): void {
     const periodEnd = periodEndAt(this.#terms, now);
     if (periodEnd !== this.#periodEnd) for (const view of this.#servers) view.wantedPeriodEnd = null;
     this.#now = now;
     this.#periodEnd = periodEnd;
-    for (const { short } of this.#orders)
+    for (const { short } of this.#batches)
       for (const [server, renewsAt] of short) if (renewsAt <= now) short.delete(server);
   }
 
   /** No tag has come for longer than an answer should take: asks again, without charge, and uses answers that cover a part. */
-  tick(): TagEffect[] {
-    const open = new Set(this.#orders.map((order) => order.request?.id));
+  tick(): OprfEffect[] {
+    const open = new Set(this.#batches.map((order) => order.request?.id));
     for (const view of this.#servers) view.tick(open);
-    for (const order of this.#orders) {
+    for (const order of this.#batches) {
       order.isOverdue = order.request !== null;
       order.asked.clear();
     }
@@ -158,17 +158,17 @@ export class TagClient {
   }
 
   /** Takes any bytes from the bank of this index. A reply that is no longer needed is not examined. */
-  receive(from: number, message: Uint8Array): TagEffect[] {
+  receive(from: number, message: Uint8Array): OprfEffect[] {
     const { manifest, identity, bank } = this.#party;
-    const body = openTagMessage(manifest, identity, message);
+    const body = openOprfMessage(manifest, identity, message);
     if (!body) return [{ type: 'dropped', from, reason: 'unsigned' }];
     if (body.type === 'request' || body.server !== from || body.client !== bank)
       return [{ type: 'dropped', from, reason: 'misdirected' }];
     const [view, id] = [this.#servers[from]!, toHex(body.batch)];
     // One reply to a request: ever longer answers would each cost a job.
     if (!view.awaited.delete(id)) return [];
-    view.hear(body);
-    for (const order of this.#orders) {
+    view.onReply(body);
+    for (const order of this.#batches) {
       if (order.request?.id !== id) continue;
       if (body.type === 'answer') this.#takeAnswer(order, body, copyBytes(message));
       else this.#takeRefusal(order, body);
@@ -178,12 +178,12 @@ export class TagClient {
 
   /**
    * Takes the result of a job, which is trusted.
-   * @throws {@link TaggingError} `TAGGING_MISUSED` if no such job is waited for
+   * @throws {@link OprfProtocolError} `OPRF_MISUSED` if no such job is waited for
    */
-  finish(id: number, result: TagJobResult): TagEffect[] {
+  finish(id: number, result: OprfJobResult): OprfEffect[] {
     const job = this.#jobs.get(id);
     if (job?.type !== result.type)
-      return taggingError('TAGGING_MISUSED', `the client waits for no such job as ${id}`);
+      return oprfProtocolError('OPRF_MISUSED', `the client waits for no such job as ${id}`);
     this.#jobs.delete(id);
     const { order, quorum } = job;
     order.isWorking = false;
@@ -191,26 +191,26 @@ export class TagClient {
       order.request = { blinded: result.blinded, id: toHex(batchId(result.blinded)) };
     if (result.type === 'combine') {
       for (const signed of quorum)
-        if (result.culprits.includes(signed.share.holder)) this.#convict(order, signed);
-      if (result.culprits.length === 0 && this.#orders.includes(order)) this.#deliver(order, quorum, result);
+        if (result.culprits.includes(signed.share.holder)) this.#accuse(order, signed);
+      if (result.culprits.length === 0 && this.#batches.includes(order)) this.#deliver(order, quorum, result);
     }
     return this.#advance();
   }
 
   #takeAnswer(
-    order: Order,
-    { server, periodEnd, left, evaluated, proof }: TagAnswer,
+    order: PendingBatch,
+    { server, periodEnd, left, evaluated, proof }: OprfAnswer,
     message: Uint8Array,
   ): void {
     const signed = { share: { holder: server, evaluated, proof }, message };
     const count = evaluated.length / ELEMENT_LENGTH;
     const fits = Number.isInteger(count) && count > 0 && count <= order.cost;
-    if (!fits || proof.length !== PROOF_LENGTH) this.#convict(order, signed);
+    if (!fits || proof.length !== PROOF_LENGTH) this.#accuse(order, signed);
     else if (count > order.covered(server)) order.answers.set(server, signed);
     if (count < order.cost && left === 0) this.#noteShort(order, server, periodEnd);
   }
 
-  #takeRefusal(order: Order, refusal: TagRefusal): void {
+  #takeRefusal(order: PendingBatch, refusal: OprfRefusal): void {
     const { server, reason, periodEnd, left } = refusal;
     this.#effects.push({ type: 'refused', server, reason, left });
     if (reason === 'budget') this.#noteShort(order, server, periodEnd);
@@ -219,44 +219,50 @@ export class TagClient {
   }
 
   /** A server whose clock is behind is about to renew, so it does not count as short. No honest wait exceeds two periods. */
-  #noteShort(order: Order, server: number, periodEnd: number): void {
+  #noteShort(order: PendingBatch, server: number, periodEnd: number): void {
     const renewsAt = 1000 * Math.min(periodEnd, this.#periodEnd + 2 * this.#terms.period);
     if (renewsAt > this.#now) order.short.set(server, renewsAt);
   }
 
   /** The renewal that gives a batch its quorum back, or the first one if the quorum lacks only silent servers. */
-  #renewalFor(order: Order): number | null {
+  #renewalFor(order: PendingBatch): number | null {
     const times = [...order.short].flatMap(([server, time]) =>
-      this.#isAble(order, server, order.delivered + 1) ? [] : [time],
+      this.#canServe(order, server, order.delivered + 1) ? [] : [time],
     );
-    const able = this.#servers.filter((_, server) => this.#isAble(order, server, order.delivered + 1));
+    const able = this.#servers.filter((_, server) => this.#canServe(order, server, order.delivered + 1));
     const missing = Math.max(1, this.#terms.commitments.length - able.length);
     return times.sort((a, b) => a - b)[missing - 1] ?? null;
   }
 
-  #convict(order: Order, { share: { holder: server }, message }: SignedShare): void {
+  #accuse(order: PendingBatch, { share: { holder: server }, message }: SignedShare): void {
     const view = this.#servers[server]!;
-    for (const each of this.#orders) each.answers.delete(server);
+    for (const each of this.#batches) each.answers.delete(server);
     if (view.isFaulty) return;
     view.isFaulty = true;
     view.awaited.clear();
-    const evidence = encode(tagEvidenceCodec, { blinded: order.request!.blinded, answer: message });
+    const evidence = encode(oprfEvidenceCodec, { blinded: order.request!.blinded, answer: message });
     this.#effects.push({ type: 'evidence', server, evidence });
   }
 
   #deliver(
-    order: Order,
+    order: PendingBatch,
     quorum: SignedShare[],
-    { witnesses, tags }: { witnesses: Uint8Array; tags: Uint8Array },
+    { elements, outputs }: { elements: Uint8Array; outputs: Uint8Array },
   ): void {
-    const fresh = (row: Uint8Array) => row.slice(ELEMENT_LENGTH * order.delivered, tags.length);
+    const fresh = (row: Uint8Array) => row.slice(ELEMENT_LENGTH * order.delivered, outputs.length);
     const inputs = fresh(order.batch.inputs);
-    const isPart = tags.length < order.batch.inputs.length;
-    this.#effects.push({ type: 'tags', inputs, witnesses: fresh(witnesses), tags: fresh(tags), isPart });
-    order.delivered = tags.length / ELEMENT_LENGTH;
+    const isPartial = outputs.length < order.batch.inputs.length;
+    this.#effects.push({
+      type: 'outputs',
+      inputs,
+      elements: fresh(elements),
+      outputs: fresh(outputs),
+      isPartial,
+    });
+    order.delivered = outputs.length / ELEMENT_LENGTH;
     if (!order.wantsTranscript) return;
     const { commitments } = this.#terms;
-    const transcript = encode(tagTranscriptCodec, {
+    const transcript = encode(oprfTranscriptCodec, {
       ...order.batch,
       commitments,
       shares: quorum.map(({ share }) => share),
@@ -265,36 +271,37 @@ export class TagClient {
   }
 
   /** Does all that can be done now, and hands over the effects. */
-  #advance(): TagEffect[] {
-    while (this.#orders[0]?.isDone) this.#orders.shift();
-    while (this.#orders.length < WINDOW && this.#waiting.length > 0) this.#begin();
-    for (const order of this.#orders) if (!order.isDone && !order.isWorking) this.#combine(order);
-    for (const [server, view] of this.#servers.entries()) if (!view.isFaulty) this.#supply(server, view);
+  #advance(): OprfEffect[] {
+    while (this.#batches[0]?.isDone) this.#batches.shift();
+    while (this.#batches.length < WINDOW && this.#queue.length > 0) this.#beginBatch();
+    for (const order of this.#batches) if (!order.isDone && !order.isWorking) this.#combine(order);
+    for (const [server, view] of this.#servers.entries())
+      if (!view.isFaulty) this.#sendRequests(server, view);
     return this.#effects.splice(0);
   }
 
-  #begin(): void {
-    const next = this.#waiting[0]!;
+  #beginBatch(): void {
+    const next = this.#queue[0]!;
     const inputs = next.inputs.slice(0, ELEMENT_LENGTH * this.#batchSize);
     next.inputs = next.inputs.subarray(inputs.length);
-    if (next.inputs.length === 0) this.#waiting.shift();
+    if (next.inputs.length === 0) this.#queue.shift();
     // A seed for each batch, since a transcript lays its own open; and apart, lest it show that the input was once tagged.
     const context = [this.#terms.commitments[0]!, Uint8Array.of(Number(next.wantsTranscript)), inputs];
     const seed = this.#party.secrets.use('vault', (vault) => keyedHash('tag-blinds', vault, ...context));
-    const order = new Order({ inputs, seed }, next.wantsTranscript);
-    this.#orders.push(order);
+    const order = new PendingBatch({ inputs, seed }, next.wantsTranscript);
+    this.#batches.push(order);
     if (!order.wantsTranscript) this.#effects.push({ type: 'begun', inputs });
-    this.#start(order, { type: 'blind', batch: order.batch }, []);
+    this.#startJob(order, { type: 'blind', batch: order.batch }, []);
   }
 
   /** Parts of a batch take every server's proof, so they wait until whole answers cannot come, or are late. */
-  #combine(order: Order): void {
+  #combine(order: PendingBatch): void {
     const { commitments } = this.#terms;
     const takesPart = order.isOverdue || this.#isOutOfReach(order, order.cost);
     const quorum = order.quorum(commitments.length, takesPart ? order.delivered + 1 : order.cost);
     if (!quorum) return;
     const shares = quorum.map(({ share }) => share);
-    this.#start(
+    this.#startJob(
       order,
       { type: 'combine', batch: order.batch, blinded: order.request!.blinded, commitments, shares },
       quorum,
@@ -302,18 +309,18 @@ export class TagClient {
   }
 
   /** Whether no quorum is left that may evaluate so many elements of a batch in this period. */
-  #isOutOfReach(order: Order, elements: number): boolean {
-    const able = this.#servers.filter((_, server) => this.#isAble(order, server, elements));
+  #isOutOfReach(order: PendingBatch, elements: number): boolean {
+    const able = this.#servers.filter((_, server) => this.#canServe(order, server, elements));
     return able.length < this.#terms.commitments.length;
   }
 
-  #isAble(order: Order, server: number, elements: number): boolean {
+  #canServe(order: PendingBatch, server: number, elements: number): boolean {
     return (
       !this.#servers[server]!.isFaulty && (order.covered(server) >= elements || !order.short.has(server))
     );
   }
 
-  #start(order: Order, job: TagJob, quorum: SignedShare[]): void {
+  #startJob(order: PendingBatch, job: OprfJob, quorum: SignedShare[]): void {
     const id = this.#nextJob++;
     order.isWorking = true;
     this.#jobs.set(id, { order, type: job.type, quorum });
@@ -324,16 +331,16 @@ export class TagClient {
    * A batch goes out beside earlier ones only if the budget covers them all. Else servers that get them in different orders would
    * spend the last of it on different inputs, and none of those would have a quorum.
    */
-  #supply(server: number, view: ServerView): void {
+  #sendRequests(server: number, view: ServerState): void {
     let isFirst = true;
-    for (const order of this.#orders) {
+    for (const order of this.#batches) {
       if (order.isDone || order.covered(server) === order.cost) continue;
       if (!order.request) return;
       const { id, blinded } = order.request;
       const mayGo =
         view.awaited.has(id) || (isFirst ? view.awaited.size < MAX_JOBS : view.covers(order.cost));
       if (mayGo && !order.asked.has(server)) {
-        const sequence = order.sequences.get(server) ?? view.next();
+        const sequence = order.sequences.get(server) ?? view.nextSequence();
         order.sequences.set(server, sequence);
         order.asked.add(server);
         view.awaited.set(id, order.cost);
@@ -343,7 +350,7 @@ export class TagClient {
           periodEnd: view.wantedPeriodEnd ?? this.#periodEnd,
           version: this.#terms.version,
         };
-        const bytes = signTagMessage(this.#party, { type: 'request', ...heading, sequence, blinded });
+        const bytes = signOprfMessage(this.#party, { type: 'request', ...heading, sequence, blinded });
         this.#effects.push({ type: 'send', to: server, bytes });
       }
       if (!view.awaited.has(id)) return;

@@ -6,11 +6,11 @@ import type { Ristretto } from '../../crypto/oprf/ristretto.js';
 import { nobleRistretto } from '../../crypto/oprf/ristretto-noble.js';
 import { holdsForShare } from '../../crypto/oprf/threshold.js';
 import type { Manifest } from '../config/manifest.js';
-import { batchId, elementsCodec, MAX_TAG_MESSAGE, openTagMessage } from './messages.js';
-import { taggingError, termsOf } from './party.js';
+import { batchId, elementsCodec, MAX_OPRF_MESSAGE, openOprfMessage } from './messages.js';
+import { oprfProtocolError, oprfTermsOf } from './oprf.js';
 
 /** What a server of tags is proven to have done. */
-export interface TagFault {
+export interface OprfFault {
   /** Index of the faulty bank. */
   readonly server: number;
   /** Index of the bank that it says it answered. */
@@ -20,30 +20,30 @@ export interface TagFault {
 }
 
 /** Blinded elements, which say nothing of their inputs, and the signed answer to them. */
-export const tagEvidenceCodec = struct<{ blinded: Uint8Array; answer: Uint8Array }>({
+export const oprfEvidenceCodec = struct<{ blinded: Uint8Array; answer: Uint8Array }>({
   blinded: elementsCodec,
-  answer: bytes(MAX_TAG_MESSAGE, 'answer'),
+  answer: bytes(MAX_OPRF_MESSAGE, 'answer'),
 });
 
 /**
  * Checks evidence against a server of tags, offline. Silence and refusals are never evidence.
  * @param manifest under which the answer was signed
  * @param group the backend; all give the same verdict
- * @throws {@link TaggingError} `TAGGING_NOT_PROVEN`, or an encoding error
+ * @throws {@link OprfProtocolError} `OPRF_NOT_PROVEN`, or an encoding error
  */
-export function verifyTagEvidence(
+export function verifyOprfEvidence(
   manifest: Manifest,
   evidence: Uint8Array,
   group: Ristretto = nobleRistretto,
-): TagFault {
-  const { blinded, answer } = decode(tagEvidenceCodec, evidence);
-  const body = openTagMessage(manifest, identity, answer);
+): OprfFault {
+  const { blinded, answer } = decode(oprfEvidenceCodec, evidence);
+  const body = openOprfMessage(manifest, identity, answer);
   if (body?.type !== 'answer')
-    return taggingError('TAGGING_NOT_PROVEN', 'no server signed this as an answer under this manifest');
+    return oprfProtocolError('OPRF_NOT_PROVEN', 'no server signed this as an answer under this manifest');
   if (!equalBytes(body.batch, batchId(blinded)))
-    taggingError('TAGGING_NOT_PROVEN', 'the answer is to other elements');
+    oprfProtocolError('OPRF_NOT_PROVEN', 'the answer is to other elements');
   const { server, client, proof } = body;
-  if (holdsForShare(group, termsOf(manifest).commitments, blinded, { ...body, holder: server }))
-    taggingError('TAGGING_NOT_PROVEN', 'the answer is right');
+  if (holdsForShare(group, oprfTermsOf(manifest).commitments, blinded, { ...body, holder: server }))
+    oprfProtocolError('OPRF_NOT_PROVEN', 'the answer is right');
   return { server, client, fault: proof.length < PROOF_LENGTH ? 'no-proof' : 'wrong-evaluation' };
 }

@@ -5,8 +5,8 @@ import { decodeScalar, type Ristretto, unpack } from '../../crypto/oprf/ristrett
 import { type Batch, blind, combine, type ShareEvaluation } from '../../crypto/oprf/threshold.js';
 import { tagOf } from '../../crypto/oprf/voprf.js';
 
-/** Arithmetic for {@link runTagJob}: plain data that can be cloned to a thread, but not transferred. Every job holds secrets. */
-export type TagJob =
+/** Arithmetic for {@link runOprfJob}: plain data that can be cloned to a thread, but not transferred. Every job holds secrets. */
+export type OprfJob =
   /** A client's, before it asks. */
   | { readonly type: 'blind'; readonly batch: Batch }
   /** A server's. */
@@ -20,8 +20,8 @@ export type TagJob =
       readonly shares: readonly ShareEvaluation[];
     };
 
-/** What a {@link TagJob} of the same type comes to. */
-export type TagJobResult =
+/** What a {@link OprfJob} of the same type comes to. */
+export type OprfJobResult =
   /** The elements of a request. */
   | { readonly type: 'blind'; readonly blinded: Uint8Array }
   /** Null if an element is none, or the identity. */
@@ -29,13 +29,13 @@ export type TagJobResult =
   /** Witnesses and tags, 32 bytes each; or none, and servers whose proofs fail. */
   | {
       readonly type: 'combine';
-      readonly witnesses: Uint8Array;
-      readonly tags: Uint8Array;
+      readonly elements: Uint8Array;
+      readonly outputs: Uint8Array;
       readonly culprits: readonly number[];
     };
 
 /** Does a job. Pure, and the same on every backend; nothing that a peer sends makes it throw. */
-export function runTagJob(group: Ristretto, job: TagJob): TagJobResult {
+export function runOprfJob(group: Ristretto, job: OprfJob): OprfJobResult {
   switch (job.type) {
     case 'blind':
       return { type: 'blind', blinded: blind(group, job.batch) };
@@ -50,7 +50,7 @@ export function runTagJob(group: Ristretto, job: TagJob): TagJobResult {
         culprits.length > 0
           ? []
           : unpack(witnesses, 'witnesses').map((witness, i) => tagOf(inputs[i]!, witness));
-      return { type: 'combine', witnesses, tags: joinBytes(tags), culprits };
+      return { type: 'combine', elements: witnesses, outputs: joinBytes(tags), culprits };
     }
   }
 }

@@ -8,7 +8,7 @@ export interface SignedShare {
 }
 
 /** One batch of a client, from its blinding to its last tag. */
-export class Order {
+export class PendingBatch {
   /** Inputs. */
   readonly count: number;
   /** Elements. */

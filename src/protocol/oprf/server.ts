@@ -3,29 +3,29 @@ import { publicShare } from '../../crypto/oprf/interpolation.js';
 import type { Evaluation } from '../../crypto/oprf/proof.js';
 import { decodeScalar, ELEMENT_LENGTH } from '../../crypto/oprf/ristretto.js';
 import { nobleRistretto } from '../../crypto/oprf/ristretto-noble.js';
-import { Counts, type Purchase, type TagCountsSource } from './counts.js';
-import type { GuessingTerms } from './dkg/terms.js';
-import type { TagEffect } from './effects.js';
-import type { TagJobResult } from './jobs.js';
+import { BudgetCounts, type ChargedBatch, type OprfCountsSource } from './budget-counts.js';
+import type { OprfEffect } from './effects.js';
+import type { OprfJobResult } from './jobs.js';
 import {
   batchId,
-  openTagMessage,
-  signTagMessage,
-  type TagRefusalReason,
-  type TagRequest,
+  type OprfRefusalReason,
+  type OprfRequest,
+  openOprfMessage,
+  signOprfMessage,
 } from './messages.js';
-import { checkParty, type TagParty, taggingError } from './party.js';
+import { checkParty, type OprfParty, oprfProtocolError } from './oprf.js';
+import type { OprfTerms } from './terms.js';
 
-/** What a {@link TagServer} runs with. */
-export interface TagServerOptions extends TagParty {
+/** What a {@link OprfServer} runs with. */
+export interface OprfServerOptions extends OprfParty {
   /** The bank's share of the key, 32 bytes little-endian; it is copied. */
   readonly share: Uint8Array;
   /** What it has granted so far. */
-  readonly counts: TagCountsSource;
+  readonly counts: OprfCountsSource;
 }
 
 /** What a server has granted one bank, in evaluations, and how often it has not. */
-export interface TagMeter {
+export interface OprfUsage {
   /** The bank's name. */
   readonly bank: string;
   /** Of this period's budget. */
@@ -54,31 +54,31 @@ export const MAX_JOBS = 8;
  * Not guaranteed: any bound, if the host starts it from older counts than the last, runs two with one share, or has a clock that
  * an attacker can set forward.
  */
-export class TagServer {
-  readonly #party: TagParty;
-  readonly #terms: GuessingTerms;
+export class OprfServer {
+  readonly #party: OprfParty;
+  readonly #terms: OprfTerms;
   readonly #share: Uint8Array;
-  readonly #counts: Counts;
+  readonly #counts: BudgetCounts;
   readonly #requests: { repeated: number; refused: number }[];
-  readonly #jobs = new Map<number, { readonly client: number; readonly purchase: Purchase }>();
+  readonly #jobs = new Map<number, { readonly client: number; readonly purchase: ChargedBatch }>();
   /** As long as a purchase is remembered, so that a repetition costs a signature and no multiplication. */
-  readonly #evaluations = new WeakMap<Purchase, Evaluation | null>();
+  readonly #evaluations = new WeakMap<ChargedBatch, Evaluation | null>();
   #nextJob = 0;
 
   /**
    * A server in the period of `now`, or in that of its counts if that is later.
-   * @throws {@link TaggingError}, also for a share that does not fit the manifest: its answers would be evidence against the bank
+   * @throws {@link OprfProtocolError}, also for a share that does not fit the manifest: its answers would be evidence against the bank
    */
-  constructor(options: TagServerOptions) {
+  constructor(options: OprfServerOptions) {
     const { share, counts, ...party } = options;
     this.#party = party;
     this.#terms = checkParty(party);
     const group = nobleRistretto;
     const expected = publicShare(group, this.#terms.commitments, party.bank);
     if (!equalBytes(group.multiplyBase(decodeScalar(share)), expected))
-      taggingError('TAGGING_MISUSED', "the share is not this bank's under this manifest");
+      oprfProtocolError('OPRF_MISUSED', "the share is not this bank's under this manifest");
     this.#share = copyBytes(share);
-    this.#counts = new Counts(party.manifest, counts, party.now);
+    this.#counts = new BudgetCounts(party.manifest, counts, party.now);
     this.#requests = party.manifest.banks.map(() => ({ repeated: 0, refused: 0 }));
   }
 
@@ -93,7 +93,7 @@ export class TagServer {
   }
 
   /** For each bank, in the manifest's order. */
-  meters(): TagMeter[] {
+  usage(): OprfUsage[] {
     return this.#counts.accounts.map(({ name, used, drawn, total }, i) => ({
       bank: name,
       used,
@@ -107,16 +107,16 @@ export class TagServer {
   /**
    * Reports the time on the bank's own clock, in milliseconds since 1970; the host does so before each `receive`. A renewal needs
    * no write of its own: it becomes durable with the first charge.
-   * @throws {@link TaggingError} `TAGGING_MISUSED` for a number that is no time
+   * @throws {@link OprfProtocolError} `OPRF_MISUSED` for a number that is no time
    */
   advance(now: number): void {
     this.#counts.advance(now);
   }
 
   /** Takes any bytes from the bank of this index. */
-  receive(from: number, message: Uint8Array): TagEffect[] {
+  receive(from: number, message: Uint8Array): OprfEffect[] {
     const { manifest, identity, bank } = this.#party;
-    const body = openTagMessage(manifest, identity, message);
+    const body = openOprfMessage(manifest, identity, message);
     if (!body) return [{ type: 'dropped', from, reason: 'unsigned' }];
     if (body.type !== 'request' || body.client !== from || body.server !== bank)
       return [{ type: 'dropped', from, reason: 'misdirected' }];
@@ -125,12 +125,12 @@ export class TagServer {
 
   /**
    * Takes the result of a job, which is trusted.
-   * @throws {@link TaggingError} `TAGGING_MISUSED` if no such job is waited for
+   * @throws {@link OprfProtocolError} `OPRF_MISUSED` if no such job is waited for
    */
-  finish(id: number, result: TagJobResult): TagEffect[] {
+  finish(id: number, result: OprfJobResult): OprfEffect[] {
     const job = this.#jobs.get(id);
     if (!job || result.type !== 'evaluate')
-      return taggingError('TAGGING_MISUSED', `the server waits for no such job as ${id}`);
+      return oprfProtocolError('OPRF_MISUSED', `the server waits for no such job as ${id}`);
     this.#jobs.delete(id);
     this.#evaluations.set(job.purchase, result.evaluation);
     return this.#answer(job.client, job.purchase);
@@ -141,9 +141,9 @@ export class TagServer {
     eraseBytes(this.#share);
   }
 
-  #admit({ client, version, periodEnd, sequence, blinded }: TagRequest): TagEffect[] {
+  #admit({ client, version, periodEnd, sequence, blinded }: OprfRequest): OprfEffect[] {
     const batch = batchId(blinded);
-    const refuse = (reason: TagRefusalReason) => this.#refuse(client, batch, reason);
+    const refuse = (reason: OprfRefusalReason) => this.#refuse(client, batch, reason);
     const count = blinded.length / ELEMENT_LENGTH;
     if (version !== this.#terms.version) return refuse('key');
     if (periodEnd !== this.#counts.periodEnd) return refuse('period');
@@ -170,26 +170,26 @@ export class TagServer {
     return [this.#persist(), { type: 'job', id, job }];
   }
 
-  #persist(): TagEffect {
+  #persist(): OprfEffect {
     return { type: 'persist', counts: this.counts() };
   }
 
-  #answer(client: number, purchase: Purchase): TagEffect[] {
+  #answer(client: number, purchase: ChargedBatch): OprfEffect[] {
     const evaluation = this.#evaluations.get(purchase);
     if (!evaluation) return this.#refuse(client, purchase.batch, 'malformed');
-    const body = { type: 'answer', ...this.#heading(client, purchase.batch), ...evaluation } as const;
-    return [{ type: 'send', to: client, bytes: signTagMessage(this.#party, body) }];
+    const body = { type: 'answer', ...this.#replyHeader(client, purchase.batch), ...evaluation } as const;
+    return [{ type: 'send', to: client, bytes: signOprfMessage(this.#party, body) }];
   }
 
-  #refuse(client: number, batch: Uint8Array, reason: TagRefusalReason): TagEffect[] {
+  #refuse(client: number, batch: Uint8Array, reason: OprfRefusalReason): OprfEffect[] {
     this.#requests[client]!.refused++;
     const { floor, recent } = this.#counts.accounts[client]!;
     const sequence = Math.max(floor, ...recent.map((purchase) => purchase.sequence));
-    const body = { type: 'refusal', ...this.#heading(client, batch), reason, sequence } as const;
-    return [{ type: 'send', to: client, bytes: signTagMessage(this.#party, body) }];
+    const body = { type: 'refusal', ...this.#replyHeader(client, batch), reason, sequence } as const;
+    return [{ type: 'send', to: client, bytes: signOprfMessage(this.#party, body) }];
   }
 
-  #heading(client: number, batch: Uint8Array) {
+  #replyHeader(client: number, batch: Uint8Array) {
     return {
       client,
       server: this.#party.bank,

@@ -6,21 +6,21 @@ import { nobleRistretto } from '../../crypto/oprf/ristretto-noble.js';
 import { type Batch, blind, combine, type ShareEvaluation } from '../../crypto/oprf/threshold.js';
 import { tagOf } from '../../crypto/oprf/voprf.js';
 import { MAX_BANKS, type Manifest } from '../config/manifest.js';
-import { commitmentsCodec } from './dkg/terms.js';
-import { taggingError, termsOf } from './party.js';
+import { oprfProtocolError, oprfTermsOf } from './oprf.js';
+import { commitmentsCodec } from './terms.js';
 
 /** An input with what the key of a manifest makes of it. */
-export interface ProvenTag {
+export interface ProvenOprfOutput {
   /** The digest, 32 bytes. The caller compares it with the one that it means. */
   readonly input: Uint8Array;
   /** 32 bytes. */
-  readonly witness: Uint8Array;
+  readonly oprfElement: Uint8Array;
   /** 32 bytes. */
-  readonly tag: Uint8Array;
+  readonly oprfOutput: Uint8Array;
 }
 
 /** A batch of one input, laid open. It has no check element, which would prove nothing once its seed is known. */
-export const tagTranscriptCodec = struct<
+export const oprfTranscriptCodec = struct<
   Batch & { commitments: readonly Uint8Array[]; shares: ShareEvaluation[] }
 >({
   inputs: fixed(32, 'input'),
@@ -40,15 +40,19 @@ export const tagTranscriptCodec = struct<
 /**
  * Checks offline that a tag is that of an input under the manifest's key, however many banks lie. A transcript names its own
  * sharing, so it holds under every manifest with that key, before and after a refresh. It does not prove who took part.
- * @throws {@link TaggingError} `TAGGING_NOT_PROVEN`, or an encoding error
+ * @throws {@link OprfProtocolError} `OPRF_NOT_PROVEN`, or an encoding error
  */
-export function verifyTagTranscript(manifest: Manifest, transcript: Uint8Array): ProvenTag {
-  const { commitments, shares, ...batch } = decode(tagTranscriptCodec, transcript);
-  if (!commitments[0] || !equalBytes(commitments[0], termsOf(manifest).commitments[0]!))
-    taggingError('TAGGING_NOT_PROVEN', 'the transcript is of another key');
+export function verifyOprfTranscript(manifest: Manifest, transcript: Uint8Array): ProvenOprfOutput {
+  const { commitments, shares, ...batch } = decode(oprfTranscriptCodec, transcript);
+  if (!commitments[0] || !equalBytes(commitments[0], oprfTermsOf(manifest).commitments[0]!))
+    oprfProtocolError('OPRF_NOT_PROVEN', 'the transcript is of another key');
   const group = nobleRistretto;
   const combined = unlessRefused(() => combine(group, commitments, batch, blind(group, batch), shares));
   if (!combined || combined.culprits.length > 0)
-    return taggingError('TAGGING_NOT_PROVEN', 'the transcript lacks the proofs of a quorum');
-  return { input: batch.inputs, witness: combined.witnesses, tag: tagOf(batch.inputs, combined.witnesses) };
+    return oprfProtocolError('OPRF_NOT_PROVEN', 'the transcript lacks the proofs of a quorum');
+  return {
+    input: batch.inputs,
+    oprfElement: combined.witnesses,
+    oprfOutput: tagOf(batch.inputs, combined.witnesses),
+  };
 }

@@ -104,7 +104,7 @@ export class Acknowledging {
     const statement = acknowledgementStatement(said);
     // Before a restart, perhaps, it held other slices.
     if (!journal.permits(statement)) return;
-    this.slices.vouch(read.digest);
+    this.slices.persist(read.digest);
     const message = { bank, ...said, signature: journal.sign(statement) };
     this.#said.set(index, message);
     if (!askers) courier.broadcast({ type: 'acknowledgement', ...message });

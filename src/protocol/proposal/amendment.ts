@@ -10,7 +10,7 @@ import { MAX_SYMBOL_LENGTH } from '../../data/sketch/sketch-symbols.js';
 import type { Manifest } from '../config/manifest.js';
 import type { EpochContext } from '../context.js';
 import type { OwnData } from '../dispersal/own-data.js';
-import type { Differences } from '../dispersal/records-digest.js';
+import type { VersionDifferences } from '../dispersal/records-digest.js';
 import { amendmentStatement } from '../wire/requests.js';
 import type { Amendment } from '../wire/view-messages.js';
 import { symbolsAllowed, symbolsToList } from './amendment-size.js';
@@ -85,7 +85,7 @@ export function readAmendment(
   read: ReadDraft,
   common: Sketch,
   { commitment, records, rows, symbols }: Amendment,
-): Differences | null {
+): VersionDifferences | null {
   const { manifest, own } = context;
   const claimed = rowsOf(read, rows);
   if (!claimed) return null;
@@ -166,7 +166,7 @@ export function differencesInRows(
   { own }: EpochContext,
   read: ReadDraft,
   held: ReadonlyMap<string, Uint8Array>,
-): Differences {
+): VersionDifferences {
   const keyed = own.keyed(read.opened.key);
   const differences = new Map<string, Uint8Array | null>();
   for (const id of read.rows.keys()) {

@@ -201,14 +201,14 @@ export class Attesting {
   onSlices(from: number, message: MessageOf<'slices' | 'proof'>): string | null {
     const { slices } = this;
     const refusal =
-      message.type === 'proof' ? slices.proving.onMessage(from, message) : slices.onSlices(from, message);
+      message.type === 'proof' ? slices.proofs.onMessage(from, message) : slices.onSlices(from, message);
     this.#onHeld();
     return refusal;
   }
 
   /** The host has proven or verified. */
   onAnswer(answer: ProofAnswer): void {
-    this.slices.proving.onAnswer(answer);
+    this.slices.proofs.onAnswer(answer);
     this.#onHeld();
   }
 
@@ -299,7 +299,7 @@ export class Attesting {
     const final = !isThin(manifest, electorateOf(header));
     if (this.host.vote({ ballot, attachment: holdings, vouched: false, final })) {
       this.drafts.vouch(this.context, { draft: read.draft, agreed });
-      this.slices.vouch(read.digest);
+      this.slices.persist(read.digest);
     } else {
       const lock = this.host.lock();
       if (lock) this.#refuse(header.slot, { certificate: lock });

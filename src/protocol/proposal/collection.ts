@@ -11,7 +11,7 @@ import { SketchDecoder } from '../../data/sketch/sketch-decoder.js';
 import { symbolsForBound } from '../../data/sketch/sketch-estimate.js';
 import { SketchItems } from '../../data/sketch/sketch-items.js';
 import type { KeyedRecords } from '../dispersal/own-data.js';
-import type { Differences } from '../dispersal/records-digest.js';
+import type { VersionDifferences } from '../dispersal/records-digest.js';
 import { symbolsOf } from '../wire/requests.js';
 import type { SketchPart } from '../wire/view-messages.js';
 import { rowsHiding } from './column.js';
@@ -35,7 +35,7 @@ interface Answer {
   /** Whether that one was due already when the leader's time ran out before. */
   overdue: boolean;
   /** Differences from the leader's own records by key id (hex): the bank's version, or null where it lacks the key. */
-  differences: Differences | null;
+  differences: VersionDifferences | null;
 }
 
 /** The items that only the leader has, and those that only a bank has. */
@@ -124,7 +124,11 @@ export class Collection {
     return waiting;
   }
 
-  #answer(commitment: SignedCommitment, sketch: SketchPart | null, differences: Differences | null): Answer {
+  #answer(
+    commitment: SignedCommitment,
+    sketch: SketchPart | null,
+    differences: VersionDifferences | null,
+  ): Answer {
     const { own, maxDifferences } = this.options;
     const decoder = new SketchDecoder(own.sketch, symbolsForBound(maxDifferences));
     return { commitment, sketch, decoder, parts: 0, due: 0, further: 0, overdue: false, differences };
@@ -200,7 +204,7 @@ export class Collection {
   }
 
   /** Takes what a bank that was left out says of its records, in place of what was known of it. */
-  amend(commitment: SignedCommitment, differences: Differences): void {
+  amend(commitment: SignedCommitment, differences: VersionDifferences): void {
     this.#answers.set(commitment.bank, this.#answer(commitment, null, differences));
     this.#undecodable.delete(commitment.bank);
   }

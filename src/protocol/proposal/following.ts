@@ -120,7 +120,7 @@ export function checkDraft(
   if (!sameStatement(draft.commitments[column]!, commitment)) return 'own-commitment-wrong';
   const keyed = own.keyed(opened.key);
   // The draft cannot speak of a record that stands aside. Should all inputs have it, it would be in no result.
-  if (keyed.aside.length > 0 && !header.amended.includes(self)) return 'ids-collide';
+  if (keyed.colliding.length > 0 && !header.amended.includes(self)) return 'ids-collide';
   if (checkColumn(read.table, column, (id) => keyed.find(toHex(id))?.version ?? null)) return 'column-wrong';
   const common = own.common(opened.key, new Set(read.rows.keys()));
   const salt = draftSalt(draft.saltProof);

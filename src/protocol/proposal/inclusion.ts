@@ -2,7 +2,7 @@ import { toHex } from '../../crypto/encoding/bytes.js';
 import type { Sketch } from '../../data/sketch/sketch.js';
 import { FIRST_SYMBOLS } from '../../data/sketch/sketch-estimate.js';
 import { authentic, type EpochContext } from '../context.js';
-import type { Differences } from '../dispersal/records-digest.js';
+import type { VersionDifferences } from '../dispersal/records-digest.js';
 import { compareSlots } from '../signing/slot.js';
 import { amendmentStatement } from '../wire/requests.js';
 import type { Amendment, OpenedDraft } from '../wire/view-messages.js';
@@ -15,7 +15,7 @@ import type { ReadDraft } from './reading.js';
 /** What a well-formed amendment says. */
 export interface Claimed {
   readonly amendment: Amendment;
-  readonly differences: Differences;
+  readonly differences: VersionDifferences;
 }
 
 /**

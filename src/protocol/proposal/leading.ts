@@ -241,7 +241,7 @@ export class Leading {
     const ready = this.#waited || (everyone && this.#collection.settled);
     if (this.#drafted || !ready || decoded.length < manifest.quorum) return;
     // It could not attest its own draft. The next view has another key.
-    if (own.keyed(this.#opened.key).aside.length > 0) return;
+    if (own.keyed(this.#opened.key).colliding.length > 0) return;
     outbox.timer(COLLECT_TIMER, null);
     this.#draft(this.#drafting.withoutStrangers(decoded));
   }

@@ -55,7 +55,7 @@ export class ProofDeadlines {
   /** Whether proofs can still explain why one of these banks is late: its slices have arrived, and the deadline has not passed. */
   excusesAny(header: DraftHeader, banks: readonly number[], deadline: ProofDeadline): boolean {
     return (
-      banks.some((bank) => this.slices.proving.hasDealt(header.slot, bank)) && this.isBefore(header, deadline)
+      banks.some((bank) => this.slices.proofs.hasDealt(header.slot, bank)) && this.isBefore(header, deadline)
     );
   }
 

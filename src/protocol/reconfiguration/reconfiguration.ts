@@ -14,31 +14,31 @@ import { ConcordatError } from '../../crypto/encoding/error.js';
 import { hash } from '../../crypto/hashes/hash.js';
 import { type ChainState, genesisChain } from '../config/chain.js';
 import { MAX_BANKS, Manifest } from '../config/manifest.js';
-import { keySuccessionFault } from '../oprf/dkg/rules.js';
+import { keyReconfigurationFault } from '../oprf/dkg/resharing-rules.js';
 import { extendChain, type SealedEpoch } from '../seal/sealed-epoch.js';
 import { type Statement, statementDigest } from '../signing/statement.js';
 import type { Suite } from '../signing/suite.js';
 
 /** Why a succession was refused. */
-export type SuccessionError =
+export type ReconfigurationError =
   /** It succeeds another manifest than the one in force. */
-  | { readonly code: 'SUCCESSION_OTHER_PREDECESSOR' }
+  | { readonly code: 'RECONFIGURATION_OTHER_PREDECESSOR' }
   /** One of the two is a rehearsal, and the other is not; `rehearsal` says which of them is. */
-  | { readonly code: 'SUCCESSION_REHEARSAL'; readonly rehearsal: 'predecessor' | 'successor' }
+  | { readonly code: 'RECONFIGURATION_DRY_RUN'; readonly dryRun: 'predecessor' | 'successor' }
   /** The successor's terms of guessing cannot follow those in force. */
-  | { readonly code: 'SUCCESSION_GUESSING'; readonly reason: string }
+  | { readonly code: 'RECONFIGURATION_OPRF_KEY'; readonly reason: string }
   /** The bank, by index in the manifest in force, did not sign it. */
-  | { readonly code: 'SUCCESSION_SIGNATURE_INVALID'; readonly bank: number }
+  | { readonly code: 'RECONFIGURATION_SIGNATURE_INVALID'; readonly bank: number }
   /** Fewer signers than a quorum of the manifest in force. */
-  | { readonly code: 'SUCCESSION_TOO_FEW'; readonly signers: number; readonly quorum: number }
+  | { readonly code: 'RECONFIGURATION_TOO_FEW'; readonly signers: number; readonly quorum: number }
   /** The chain is not, or no more, at the epoch from which the successor is in force. */
-  | { readonly code: 'SUCCESSION_WRONG_EPOCH'; readonly epoch: number; readonly expected: number };
+  | { readonly code: 'RECONFIGURATION_WRONG_EPOCH'; readonly epoch: number; readonly expected: number };
 
 /** One bank's signature under a succession. */
-export interface SuccessionSignature {
+export interface ReconfigurationSignature {
   /** Index in the manifest that is succeeded. */
   readonly bank: number;
-  /** Ed25519 over {@link successionStatement}, 64 bytes. */
+  /** Ed25519 over {@link reconfigurationStatement}, 64 bytes. */
   readonly signature: Uint8Array;
 }
 
@@ -46,10 +46,10 @@ export interface SuccessionSignature {
  * A change of who the banks are, or of what they run: from an epoch on, another manifest is in force.
  *
  * The successor is a manifest as any other, signed by every bank in it, so that nobody joins or stays unasked; a quorum of
- * the manifest before signs that it succeeds, so that banks that leave need not be asked. See {@link successionStatement}
+ * the manifest before signs that it succeeds, so that banks that leave need not be asked. See {@link reconfigurationStatement}
  * for why there is at most one.
  */
-export interface Succession {
+export interface Reconfiguration {
   /** The manifest that is succeeded, 32 bytes. */
   readonly predecessor: Uint8Array;
   /** The first epoch of the successor. */
@@ -57,7 +57,7 @@ export interface Succession {
   /** The manifest that takes its place, verified. */
   readonly successor: Manifest;
   /** Of a quorum of the predecessor's banks, or more, each once. */
-  readonly signatures: readonly SuccessionSignature[];
+  readonly signatures: readonly ReconfigurationSignature[];
 }
 
 /**
@@ -70,91 +70,95 @@ export interface Succession {
  * two successions, the honest bank in both quorums signed the second only after a seal that rules out the first. Two
  * different ones of the same epoch are evidence, as two of any statement.
  */
-export function successionStatement(epoch: number, successor: Manifest): Statement {
+export function reconfigurationStatement(epoch: number, successor: Manifest): Statement {
   return { type: 'succession', epoch, slot: null, body: successor.consortiumId };
 }
 
 /**
  * A succession, checked.
- * @throws {@link SuccessionError}
+ * @throws {@link ReconfigurationError}
  */
-export function assembleSuccession(
+export function assembleReconfiguration(
   predecessor: Manifest,
   successor: Manifest,
   epoch: number,
-  signatures: readonly SuccessionSignature[],
+  signatures: readonly ReconfigurationSignature[],
   suite: Suite,
-): Succession {
-  const succession = { predecessor: predecessor.consortiumId, epoch, successor, signatures };
-  checkSuccession(predecessor, succession, suite);
-  return succession;
+): Reconfiguration {
+  const reconfiguration = { predecessor: predecessor.consortiumId, epoch, successor, signatures };
+  checkReconfiguration(predecessor, reconfiguration, suite);
+  return reconfiguration;
 }
 
 /**
  * Refuses a succession between a rehearsal and a consortium whose banks have their own keys: the seals of one would be a part
  * of the other's chain, and be taken for what they are not. Refuses also one that goes from `private` to `shared`, or keeps a key of
  * tags that must go.
- * @throws {@link SuccessionError} `SUCCESSION_REHEARSAL` or `SUCCESSION_GUESSING`
+ * @throws {@link ReconfigurationError} `RECONFIGURATION_DRY_RUN` or `RECONFIGURATION_OPRF_KEY`
  */
-export function expectSameKind(inForce: Manifest, successor: Manifest): void {
-  const reason = keySuccessionFault(inForce.body, successor.body);
-  if (reason) refuse({ code: 'SUCCESSION_GUESSING', reason }, reason);
+export function expectCompatibleSuccessor(inForce: Manifest, successor: Manifest): void {
+  const reason = keyReconfigurationFault(inForce.body, successor.body);
+  if (reason) refuse({ code: 'RECONFIGURATION_OPRF_KEY', reason }, reason);
   if (inForce.rehearsal === successor.rehearsal) return;
-  const rehearsal = inForce.rehearsal ? 'predecessor' : 'successor';
-  refuse(
-    { code: 'SUCCESSION_REHEARSAL', rehearsal },
-    `the ${rehearsal} is a rehearsal, and the other is not`,
-  );
+  const dryRun = inForce.rehearsal ? 'predecessor' : 'successor';
+  refuse({ code: 'RECONFIGURATION_DRY_RUN', dryRun }, `the ${dryRun} is a rehearsal, and the other is not`);
 }
 
 /**
  * Whether a quorum of the manifest in force signed this succession. The successor itself was checked when it was decoded.
- * @throws {@link SuccessionError}
+ * @throws {@link ReconfigurationError}
  */
-export function checkSuccession(inForce: Manifest, succession: Succession, suite: Suite): void {
-  const { predecessor, epoch, successor, signatures } = succession;
+export function checkReconfiguration(
+  inForce: Manifest,
+  reconfiguration: Reconfiguration,
+  suite: Suite,
+): void {
+  const { predecessor, epoch, successor, signatures } = reconfiguration;
   if (!equalBytes(predecessor, inForce.consortiumId))
-    refuse({ code: 'SUCCESSION_OTHER_PREDECESSOR' }, `it succeeds ${toHex(predecessor)}`);
-  expectSameKind(inForce, successor);
-  const digest = statementDigest(inForce.consortiumId, successionStatement(epoch, successor));
+    refuse({ code: 'RECONFIGURATION_OTHER_PREDECESSOR' }, `it succeeds ${toHex(predecessor)}`);
+  expectCompatibleSuccessor(inForce, successor);
+  const digest = statementDigest(inForce.consortiumId, reconfigurationStatement(epoch, successor));
   const signers = new Set<number>();
   for (const { bank, signature } of signatures) {
     const entry = inForce.banks[bank];
     if (!entry || !suite.identity.verify(entry.identity, digest, signature))
-      refuse({ code: 'SUCCESSION_SIGNATURE_INVALID', bank }, `the signature of bank ${bank} does not verify`);
+      refuse(
+        { code: 'RECONFIGURATION_SIGNATURE_INVALID', bank },
+        `the signature of bank ${bank} does not verify`,
+      );
     signers.add(bank);
   }
   const { quorum } = inForce;
   if (signers.size < quorum)
     refuse(
-      { code: 'SUCCESSION_TOO_FEW', signers: signers.size, quorum },
+      { code: 'RECONFIGURATION_TOO_FEW', signers: signers.size, quorum },
       `${signers.size} banks signed it, ${quorum} have to`,
     );
 }
 
-const codec: Codec<Omit<Succession, 'successor'> & { successor: Uint8Array }> = struct<
-  Omit<Succession, 'successor'> & { successor: Uint8Array }
+const codec: Codec<Omit<Reconfiguration, 'successor'> & { successor: Uint8Array }> = struct<
+  Omit<Reconfiguration, 'successor'> & { successor: Uint8Array }
 >({
   predecessor: fixed(32, 'predecessor'),
   epoch: u53,
   successor: bytes(1 << 23, 'successor'),
   signatures: list(
-    struct<SuccessionSignature>({ bank: u16, signature: fixed(64, 'signature') }),
+    struct<ReconfigurationSignature>({ bank: u16, signature: fixed(64, 'signature') }),
     MAX_BANKS,
     'signatures',
-  ) as Codec<readonly SuccessionSignature[]>,
+  ) as Codec<readonly ReconfigurationSignature[]>,
 });
 
 /** Canonical bytes of a succession, with the whole successor. */
-export function encodeSuccession(succession: Succession): Uint8Array {
-  return encode(codec, { ...succession, successor: succession.successor.encode() });
+export function encodeReconfiguration(reconfiguration: Reconfiguration): Uint8Array {
+  return encode(codec, { ...reconfiguration, successor: reconfiguration.successor.encode() });
 }
 
 /**
- * Decodes a succession and checks the successor in it, not yet that it succeeds: see {@link checkSuccession}.
+ * Decodes a succession and checks the successor in it, not yet that it succeeds: see {@link checkReconfiguration}.
  * @throws an encoding error, or as `Manifest.assemble`
  */
-export function decodeSuccession(encoded: Uint8Array, suite: Suite): Succession {
+export function decodeReconfiguration(encoded: Uint8Array, suite: Suite): Reconfiguration {
   const { successor, ...rest } = decode(codec, encoded);
   return { ...rest, successor: Manifest.decode(successor, suite) };
 }
@@ -181,7 +185,7 @@ function successorChain(chain: ChainState, successor: Manifest): ChainState {
  * Follows a consortium from its founding on, or from a point that was verified before, through sealed epochs and changes
  * of its manifest. Each seal is checked under the manifest that was in force in its epoch.
  */
-export class Lineage {
+export class ConfigurationHistory {
   #manifest: Manifest;
   #chain: ChainState;
 
@@ -190,11 +194,11 @@ export class Lineage {
    * @param chain where to begin; the founding by default
    */
   constructor(
-    founding: Manifest,
+    genesis: Manifest,
     private readonly suite: Suite,
-    chain: ChainState = genesisChain(founding),
+    chain: ChainState = genesisChain(genesis),
   ) {
-    this.#manifest = founding;
+    this.#manifest = genesis;
     this.#chain = chain;
   }
 
@@ -209,25 +213,25 @@ export class Lineage {
   }
 
   /** Adds the next epoch. @throws `SealedEpochError` or `SealError`, and is as before */
-  seal(epoch: SealedEpoch): void {
+  addEpoch(epoch: SealedEpoch): void {
     this.#chain = extendChain({ manifest: this.#manifest, suite: this.suite, chain: this.#chain }, epoch);
   }
 
-  /** Goes over to a successor, whose first epoch comes next. @throws {@link SuccessionError}, and is as before */
-  succeed(succession: Succession): void {
-    const { epoch } = succession;
+  /** Goes over to a successor, whose first epoch comes next. @throws {@link ReconfigurationError}, and is as before */
+  reconfigure(reconfiguration: Reconfiguration): void {
+    const { epoch } = reconfiguration;
     const expected = this.#chain.epoch;
     if (epoch !== expected)
       refuse(
-        { code: 'SUCCESSION_WRONG_EPOCH', epoch, expected },
+        { code: 'RECONFIGURATION_WRONG_EPOCH', epoch, expected },
         `it is from epoch ${epoch} on, and epoch ${expected} comes next`,
       );
-    checkSuccession(this.#manifest, succession, this.suite);
-    this.#chain = successorChain(this.#chain, succession.successor);
-    this.#manifest = succession.successor;
+    checkReconfiguration(this.#manifest, reconfiguration, this.suite);
+    this.#chain = successorChain(this.#chain, reconfiguration.successor);
+    this.#manifest = reconfiguration.successor;
   }
 }
 
-function refuse(detail: SuccessionError, message: string): never {
-  throw new ConcordatError<SuccessionError>(detail, `succession refused: ${message}`);
+function refuse(detail: ReconfigurationError, message: string): never {
+  throw new ConcordatError<ReconfigurationError>(detail, `succession refused: ${message}`);
 }

@@ -18,7 +18,7 @@ import { executorsOf, resultStatement, type Seal } from './seal.js';
 /** Why co-signatures were refused. */
 export type CosignatureError =
   /** The document is none, or of another seal, scheme or founding. */
-  | { readonly code: 'COSIGNATURES_UNFIT'; readonly reason: string }
+  | { readonly code: 'COSIGNATURES_MISMATCH'; readonly reason: string }
   /** It has a signature in this name that is not that of an executor. */
   | { readonly code: 'COSIGNATURE_INVALID'; readonly bank: string }
   /** Only `got` count, of the f + 1 that are `wanted`. */
@@ -31,7 +31,7 @@ export interface CosignedSeal {
   /** The seal. */
   readonly seal: Seal;
   /** Id of the consortium's first manifest, 32 bytes. */
-  readonly founding: Uint8Array;
+  readonly genesisId: Uint8Array;
 }
 
 /** What checked co-signatures say. */
@@ -50,7 +50,7 @@ const FORMAT = 'concordat-cosignatures';
  * Binds manifest, epoch, result root, totals and the agreed value, under which the header stands with its link to the epoch before.
  * Not signers and evidence, in which honest banks' seals differ. The value is computed anew, so that no certificate is believed.
  */
-export function cosignedDigest({ manifest, seal, founding }: CosignedSeal): Uint8Array {
+export function cosignedDigest({ manifest, seal, genesisId: founding }: CosignedSeal): Uint8Array {
   const claim = { ...seal, value: agreedValue(draftDigest(seal.header), seal.agreed) };
   return hash(
     'cosignature',
@@ -61,7 +61,7 @@ export function cosignedDigest({ manifest, seal, founding }: CosignedSeal): Uint
 
 /** The JSON document of co-signatures, which are given by the index of their bank. */
 export const cosignaturesDocument = (
-  { manifest, seal, founding }: CosignedSeal,
+  { manifest, seal, genesisId: founding }: CosignedSeal,
   signatures: ReadonlyMap<number, Uint8Array>,
 ): object => ({
   format: FORMAT,
@@ -94,14 +94,14 @@ export function readCosignatures(
   });
   const parsed = v.safeParse(shape, document, { abortEarly: true });
   if (!parsed.success)
-    unfit(`"${v.getDotPath(parsed.issues[0])?.slice(0, 40) ?? 'format'}" is not what this seal needs`);
+    mismatch(`"${v.getDotPath(parsed.issues[0])?.slice(0, 40) ?? 'format'}" is not what this seal needs`);
   const { founding } = parsed.output;
-  const digest = cosignedDigest({ manifest, seal, founding });
+  const digest = cosignedDigest({ manifest, seal, genesisId: founding });
   const executors = executorsOf(seal.header, manifest.executors);
   const signatures = new Map<number, Uint8Array>();
   for (const { bank, signature } of parsed.output.signatures) {
     const index = manifest.indexOf(bank);
-    if (signatures.has(index)) unfit(`${bank} is named twice`);
+    if (signatures.has(index)) mismatch(`${bank} is named twice`);
     const key = executors.includes(index) && manifest.banks[index]?.postQuantum?.key;
     if (!key || !scheme.verify(key, digest, signature))
       refuse({ code: 'COSIGNATURE_INVALID', bank }, `that of ${bank} is not an executor's on this seal`);
@@ -115,7 +115,7 @@ export function readCosignatures(
  * curve. It comes on top of `checkSeal`, and says nothing of the seal's list of signers or its evidence.
  *
  * @param document parsed JSON, of any shape
- * @param founding the first manifest, where it is that which you trust and `manifest` came by successions. Those have classical
+ * @param genesis the first manifest, where it is that which you trust and `manifest` came by successions. Those have classical
  * signatures only, so only keys that the founding has count, and its f does too.
  * @throws {@link CosignatureError}, `CROSS_SIGNATURE_INVALID`
  */
@@ -124,12 +124,12 @@ export function checkCosignatures(
   seal: Seal,
   document: unknown,
   scheme: PostQuantumScheme,
-  founding?: Manifest,
+  genesis?: Manifest,
 ): VerifiedCosignatures {
   checkCrossSignatures(manifest.banks, scheme);
   const read = readCosignatures(manifest, seal, document, scheme);
-  if (founding && !equalBytes(founding.consortiumId, read.founding)) unfit('they are of another founding');
-  const trusted = founding ?? manifest;
+  if (genesis && !equalBytes(genesis.consortiumId, read.founding)) mismatch('they are of another founding');
+  const trusted = genesis ?? manifest;
   const signers = [...read.signatures.keys()]
     .map((bank) => manifest.banks[bank]!)
     .filter((bank) => trusted.banks.some((known) => isSameKey(known.postQuantum, bank.postQuantum)))
@@ -143,8 +143,8 @@ export function checkCosignatures(
   return { scheme: scheme.name, signers, wanted };
 }
 
-function unfit(reason: string): never {
-  refuse({ code: 'COSIGNATURES_UNFIT', reason }, reason);
+function mismatch(reason: string): never {
+  refuse({ code: 'COSIGNATURES_MISMATCH', reason }, reason);
 }
 
 function refuse(detail: CosignatureError, message: string): never {

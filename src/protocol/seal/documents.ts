@@ -247,7 +247,7 @@ export function expectSummary(
   expected: object,
 ): void {
   for (const [field, value] of Object.entries(expected))
-    if (!fits((json as Record<string, unknown>)[field], value))
+    if (!matchesJson((json as Record<string, unknown>)[field], value))
       throw new ConcordatError<DocumentError>(
         { code: 'DOCUMENT_SUMMARY_MISMATCH', document, field },
         `"${field}" of the ${document} does not fit its canonical bytes`,
@@ -261,13 +261,13 @@ export function expectSummary(
 }
 
 /** Whether JSON has this value, whatever the order of its fields. Goes no deeper than `expected` does. */
-export function fits(json: unknown, expected: unknown): boolean {
+export function matchesJson(json: unknown, expected: unknown): boolean {
   if (typeof expected !== 'object' || expected === null) return json === expected;
   if (typeof json !== 'object' || json === null || Array.isArray(json) !== Array.isArray(expected))
     return false;
   const fields = Object.entries(expected);
   return (
     Object.keys(json).length === fields.length &&
-    fields.every(([field, value]) => fits((json as Record<string, unknown>)[field], value))
+    fields.every(([field, value]) => matchesJson((json as Record<string, unknown>)[field], value))
   );
 }

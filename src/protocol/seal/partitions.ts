@@ -5,7 +5,13 @@ import type { Totals } from '../../data/outcome/outcome.js';
 import { allPartitions } from '../../data/schema/partition.js';
 import { type Manifest, type ManifestBody, manifestDigest } from '../config/manifest.js';
 import type { Suite } from '../signing/suite.js';
-import { fits, type ManifestDocument, readManifest, readSeal, type SealDocument } from './documents.js';
+import {
+  type ManifestDocument,
+  matchesJson,
+  readManifest,
+  readSeal,
+  type SealDocument,
+} from './documents.js';
 import { checkSeal, type VerifiedSeal } from './seal.js';
 
 /** Why seals are not those of one whole table. */
@@ -43,7 +49,7 @@ export interface PartitionsDocument {
 /** What a checked seal over seals says. */
 export interface VerifiedPartitions extends Pick<PartitionsDocument, 'epoch' | 'root' | 'totals'> {
   /** Whether the manifests are those of a rehearsal, which proves nothing to others. */
-  readonly rehearsal: boolean;
+  readonly dryRun: boolean;
   /** Names of the banks whose data is in every partition. They may be fewer than a quorum. */
   readonly inputs: readonly string[];
   /** What each seal says, by the index of its partition. */
@@ -60,7 +66,7 @@ export function partitionBodies({ body }: Manifest): ManifestBody[] {
 }
 
 /** Checks manifests and seals, parsed JSON of any shape, as {@link checkPartitions} does. */
-export function checkParts(trusted: Manifest, parts: unknown, suite: Suite): VerifiedPartitions {
+export function checkPartitionSeals(trusted: Manifest, parts: unknown, suite: Suite): VerifiedPartitions {
   const ids = partitionBodies(trusted).map(manifestDigest);
   if (!Array.isArray(parts)) refuse({ code: 'PARTITIONS_MALFORMED' }, 'there is no list of partitions');
   const [expected, got] = [ids.length, parts.length];
@@ -68,12 +74,12 @@ export function checkParts(trusted: Manifest, parts: unknown, suite: Suite): Ver
     refuse({ code: 'PARTITIONS_INCOMPLETE', expected, got }, `${got} seals for ${expected} partitions`);
   const seals = ids.map((id, partition) => {
     const part = parts[partition];
-    const manifest = within(partition, () => readManifest(part?.manifest, suite));
+    const manifest = inPartition(partition, () => readManifest(part?.manifest, suite));
     if (!equalBytes(manifest.consortiumId, id))
       refuse({ code: 'PARTITION_FOREIGN', partition }, `another manifest stands for partition ${partition}`);
     if (Object.keys(part).length !== 2)
       refuse({ code: 'PARTITIONS_MALFORMED' }, `partition ${partition} is not just a manifest and a seal`);
-    return within(partition, () => checkSeal(manifest, readSeal(part.seal, manifest), suite));
+    return inPartition(partition, () => checkSeal(manifest, readSeal(part.seal, manifest), suite));
   });
   const first = seals[0]!;
   for (const [partition, { epoch }] of seals.entries())
@@ -86,7 +92,7 @@ export function checkParts(trusted: Manifest, parts: unknown, suite: Suite): Ver
   for (const name of Object.keys(totals) as (keyof Totals)[])
     totals[name] = seals.reduce((sum, seal) => sum + seal.totals[name], 0);
   return {
-    rehearsal: trusted.rehearsal,
+    dryRun: trusted.rehearsal,
     epoch: first.epoch,
     root: toHex(hash('partitions', ...seals.flatMap(({ next }, i) => [ids[i]!, next]))),
     totals,
@@ -96,7 +102,7 @@ export function checkParts(trusted: Manifest, parts: unknown, suite: Suite): Ver
 }
 
 /** The document but for its partitions. */
-export const summaryOf = ({
+export const partitionsSummary = ({
   epoch,
   root,
   totals,
@@ -120,13 +126,13 @@ export function checkPartitions(trusted: Manifest, document: unknown, suite: Sui
   if ((document as PartitionsDocument | null)?.format !== 'concordat-partitions')
     refuse({ code: 'PARTITIONS_MALFORMED' }, '"format" is not "concordat-partitions"');
   const { partitions, ...summary } = document as Record<string, unknown>;
-  const verified = checkParts(trusted, partitions, suite);
-  if (!fits(summary, summaryOf(verified)))
+  const verified = checkPartitionSeals(trusted, partitions, suite);
+  if (!matchesJson(summary, partitionsSummary(verified)))
     refuse({ code: 'PARTITIONS_MALFORMED' }, 'it says something else than its seals do');
   return verified;
 }
 
-function within<T>(partition: number, check: () => T): T {
+function inPartition<T>(partition: number, check: () => T): T {
   try {
     return check();
   } catch (error) {

@@ -117,7 +117,7 @@ export function executorsOf(header: Pick<DraftHeader, 'schedule' | 'inputs'>, co
 /** What a checked seal says. */
 export interface VerifiedSeal {
   /** Whether its manifest is that of a rehearsal: whoever ran it can make any seal, so that this one proves nothing. */
-  readonly rehearsal: boolean;
+  readonly dryRun: boolean;
   /** The epoch's number, from 0. */
   readonly epoch: number;
   /** The agreed value, 32 bytes. */
@@ -143,7 +143,7 @@ export interface VerifiedSeal {
   /** The edition of overrides under which the result was computed; left out where there was none. */
   readonly overrides?: {
     /** Its number. */
-    readonly edition: number;
+    readonly version: number;
     /** Numbers of the overrides that stand. */
     readonly standing: readonly number[];
     /** Names of the banks that signed it. */
@@ -202,7 +202,7 @@ export function checkSeal(manifest: Manifest, seal: Seal, suite: Suite): Verifie
   });
   const names = (banks: readonly number[]): string[] => banks.map((bank) => manifest.banks[bank]!.id);
   return {
-    rehearsal: manifest.rehearsal,
+    dryRun: manifest.rehearsal,
     epoch: header.epoch,
     value,
     resultRoot: seal.root,
@@ -215,7 +215,7 @@ export function checkSeal(manifest: Manifest, seal: Seal, suite: Suite): Verifie
     executors: names(seal.executors),
     ...(header.overrides && {
       overrides: {
-        edition: header.overrides.number,
+        version: header.overrides.number,
         standing: header.overrides.standing,
         signers: names(header.overrides.signatures.map(({ bank }) => bank)),
       },

@@ -42,7 +42,7 @@ export interface ChainContext {
 }
 
 /** What in a seal says that it is of another place than this chain's next; null when nothing does. The rest is unchecked. */
-export function misplaced(chain: ChainState, { header }: Seal): 'epoch' | 'parent' | 'schedule' | null {
+export function chainMismatch(chain: ChainState, { header }: Seal): 'epoch' | 'parent' | 'schedule' | null {
   if (header.epoch !== chain.epoch) return 'epoch';
   if (!equalBytes(header.parent, chain.parent)) return 'parent';
   const { schedule } = header;
@@ -81,8 +81,8 @@ export function extendChain(context: ChainContext, sealed: SealedEpoch): ChainSt
       `epoch ${chain.epoch} was not taken over: its ${reason} does not fit`,
     );
   };
-  const place = misplaced(chain, seal);
-  if (place) refuse(place);
+  const mismatch = chainMismatch(chain, seal);
+  if (mismatch) refuse(mismatch);
   checkSeal(manifest, seal, suite);
   const { header } = seal;
   const output = openingOutput(context, header.slot.view, header.opening);

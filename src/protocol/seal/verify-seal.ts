@@ -2,10 +2,10 @@ import { loadBls } from '../../crypto/bls/bls-load.js';
 import { defaultSuite } from '../signing/default-suite.js';
 import { readManifest, readSeal } from './documents.js';
 import {
+  checkPartitionSeals,
   checkPartitions,
-  checkParts,
   type PartitionsDocument,
-  summaryOf,
+  partitionsSummary,
   type VerifiedPartitions,
 } from './partitions.js';
 import { checkSeal, type VerifiedSeal } from './seal.js';
@@ -56,8 +56,8 @@ export async function sealOverSeals(
 ): Promise<PartitionsDocument> {
   const suite = defaultSuite(await loadBls());
   const partitions = parts.map((part) => ({ manifest: part?.manifest, seal: part?.seal }));
-  const verified = checkParts(readManifest(parts[0]?.manifest, suite), partitions, suite);
-  return { ...summaryOf(verified), partitions: partitions as PartitionsDocument['partitions'] };
+  const verified = checkPartitionSeals(readManifest(parts[0]?.manifest, suite), partitions, suite);
+  return { ...partitionsSummary(verified), partitions: partitions as PartitionsDocument['partitions'] };
 }
 
 /**

@@ -24,12 +24,12 @@ import {
   namedRowsDigest,
   numbersOf,
   ownRows,
+  proofSubjectOf,
   rowsHeldBy,
-  subjectOf,
 } from './rows.js';
 
 /** What an input knows of its own accord when it checks proofs under a draft. */
-export interface Knowledge {
+export interface ProofCheckContext {
   readonly read: ReadDraft;
   readonly own: OwnData;
   /** The statistics of the records under U, as scalars. */
@@ -39,15 +39,17 @@ export interface Knowledge {
 }
 
 /** Takes time by the rows of the table: the figures under U are this bank's own less those of its other records. */
-export function knowledgeOf(own: OwnData, read: ReadDraft, self: number): Knowledge {
+export function proofCheckContextOf(own: OwnData, read: ReadDraft, self: number): ProofCheckContext {
   const { schema } = own.dataset;
   const rows = ownRows(own, read, self);
-  const aside = own.keyed(read.opened.key).aside.map((entry) => ({ values: numbersOf(schema, entry) }));
-  const apart = figuresOf([...rows, ...aside], statisticsFields(schema).length);
+  const colliding = own
+    .keyed(read.opened.key)
+    .colliding.map((entry) => ({ values: numbersOf(schema, entry) }));
+  const outsideCommon = figuresOf([...rows, ...colliding], statisticsFields(schema).length);
   return {
     read,
     own,
-    common: own.statistics('aggregate').values.map((all, i) => (all + ORDER - apart[i]!) % ORDER),
+    common: own.statistics('aggregate').values.map((all, i) => (all + ORDER - outsideCommon[i]!) % ORDER),
     named: new Map(
       rows
         .filter(({ named }) => named)
@@ -66,11 +68,11 @@ export type ProofFault =
 /** Checks all of a dealer's proof but the pairings, and returns the claims that are left to verify. Never throws on the bytes. */
 export function checkProof(
   manifest: Manifest,
-  { read, own, common, named }: Knowledge,
+  { read, own, common, named }: ProofCheckContext,
   dealer: number,
   encoded: Uint8Array,
 ): ProofFault | { readonly claims: readonly Claim[]; readonly namedRows: Uint8Array } {
-  const subject = subjectOf(manifest, read, dealer, own);
+  const subject = proofSubjectOf(manifest, read, dealer, own);
   const rows = rowsHeldBy(read, dealer);
   const proof = unlessRefused(() =>
     decode(statisticsProofCodec(rows.length, subject.columns.length), encoded),
@@ -113,26 +115,30 @@ export function findFalseClaim(
  * is agreed and opened, so every executor comes to the same.
  * @param signed the digest in a dealer's header; undefined unless it is in W
  */
-export function proofStandings(
+export function proofStatuses(
   manifest: Manifest,
   read: ReadDraft,
   versions: ReadonlyMap<ConflictRow, readonly (Entry | null)[]>,
   signed: (dealer: number) => Uint8Array | undefined,
 ): ProofStanding[] {
   const due = areProofsDue(manifest, read);
-  const made = new Map<Entry, Uint8Array>();
+  const commitments = new Map<Entry, Uint8Array>();
   const commitmentOf = (entry: Entry): Uint8Array => {
-    if (!made.has(entry)) made.set(entry, rowCommitment(namedRow(manifest.schema, read, entry)));
-    return made.get(entry)!;
+    if (!commitments.has(entry))
+      commitments.set(entry, rowCommitment(namedRow(manifest.schema, read, entry)));
+    return commitments.get(entry)!;
   };
-  const stateOf = (said: Uint8Array | undefined, named: readonly HeldRow[]): ProofStanding['state'] => {
+  const stateOf = (
+    signedDigest: Uint8Array | undefined,
+    named: readonly HeldRow[],
+  ): ProofStanding['state'] => {
     if (!due) return 'not-asked';
-    if (!said) return 'unproven';
+    if (!signedDigest) return 'unproven';
     const entries = named.flatMap(({ row, version }) => versions.get(row)?.[version - 1] ?? []);
     if (entries.length < named.length) return 'unopened-rows';
     // A liar's record may have a number that no row commitment holds.
     const digest = unlessRefused(() => namedRowsDigest(entries.map(commitmentOf)));
-    return digest && equalBytes(digest, said) ? 'proven' : 'false-rows';
+    return digest && equalBytes(digest, signedDigest) ? 'proven' : 'false-rows';
   };
   return read.draft.header.inputs.map((bank) => {
     const rows = rowsHeldBy(read, bank);

@@ -49,7 +49,7 @@ export const requiresProving = (manifest: Manifest, read: ReadDraft): boolean =>
  * the proof confirms a guess of the figures under U: so under tags it takes their unsalted root too, which only holders have.
  * @param own the records of any input
  */
-export function subjectOf(manifest: Manifest, read: ReadDraft, dealer: number, own: OwnData): Subject {
+export function proofSubjectOf(manifest: Manifest, read: ReadDraft, dealer: number, own: OwnData): Subject {
   const held = manifest.guessing ? [own.common(read.opened.key, new Set(read.rows.keys())).root] : [];
   return {
     binding: hash('proving', utf8('binding'), manifest.consortiumId, read.digest, uint64(dealer), ...held),

@@ -6,7 +6,7 @@ import { type Brought, registerIn, toBring } from '../proposal/overrides.js';
 import type { LogEntry } from '../wire/write-ahead-log.js';
 
 /** The overrides that a bank brings: of what its host offers and what was agreed last, and after a restart the same as before. */
-export function bringing(
+export function selectOverrides(
   place: Pick<EpochContext, 'manifest' | 'suite' | 'chain' | 'lastAgreed'>,
   offered: readonly Register[],
   log: readonly LogEntry[],

@@ -22,7 +22,7 @@ export function checkpointsAt(chain: ChainState, before: readonly ChainState[]):
  * `next`. Of several the earliest from which an honest one has the seals, else the latest. Null when there is none.
  * @param offers one of each bank at most
  */
-export function vouchedCheckpoint(
+export function selectCheckpoint(
   offers: readonly CheckpointOffer[],
   faults: number,
   next: number,

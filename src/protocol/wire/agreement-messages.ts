@@ -1,6 +1,6 @@
 import type { Timeout } from '../consensus/agreement-host.js';
 import type { Certificate } from '../consensus/certificate.js';
-import type { Testimony } from '../evidence/testimony.js';
+import type { SignedStatement } from '../evidence/signed-statement.js';
 import type { Vote } from '../proposal/attestations.js';
 import type { Slot } from '../signing/slot.js';
 
@@ -21,7 +21,7 @@ export interface TestimonyMessage {
   /** Index of the bank that signed it. */
   readonly bank: number;
   /** The statement with its signature. */
-  readonly testimony: Testimony;
+  readonly testimony: SignedStatement;
 }
 
 /** A vote of either phase; with `electorate` it is an attestation. */

@@ -32,11 +32,11 @@ export type Input =
   /** Ask the other banks what was sealed while this one was away: for a host that starts. */
   | { readonly type: 'catch-up' }
   /**
-   * Sign that this manifest succeeds the one in force from this epoch on, as `successionStatement` says. The host has
+   * Sign that this manifest succeeds the one in force from this epoch on, as `reconfigurationStatement` says. The host has
    * found the banks to be at one about it: who signs takes no part in that epoch under the old manifest any more.
    */
   | { readonly type: 'succeed'; readonly epoch: number; readonly successor: Manifest }
-  /** The answer to a `recall` output: what `pageOf` takes of the stored epochs, none when there are none. */
+  /** The answer to a `recall` output: what `historyPageOf` takes of the stored epochs, none when there are none. */
   | { readonly type: 'recalled'; readonly request: RecallRequest; readonly epochs: readonly Uint8Array[] }
   /** The answer to a `recall` output for an epoch whose seal the host does not keep. */
   | { readonly type: 'pruned'; readonly request: RecallRequest; readonly offer: CheckpointOffer };
@@ -104,7 +104,7 @@ export type Output =
    * else signs with its keys. It signs nothing until other banks have told it how far the consortium is.
    */
   | { readonly type: 'forgotten'; readonly epoch: number }
-  /** The answer to a `succeed` input: what `assembleSuccession` takes of this bank. */
+  /** The answer to a `succeed` input: what `assembleReconfiguration` takes of this bank. */
   | {
       readonly type: 'succession';
       readonly epoch: number;

@@ -18,9 +18,9 @@ import { MAX_WIRE_RECORD_BYTES } from '../../data/oprf/wire-record.js';
 import { SKETCH_ITEM_LENGTH } from '../../data/sketch/sketch-key.js';
 import { checkpointsCodec } from '../config/chain.js';
 import { certificateCodec, PHASES, timeoutCertificateCodec } from '../consensus/certificate.js';
-import { dealingPartCodec, sliceCodecs } from '../dispersal/slice-header.js';
+import { sliceCodecs, slicesHeaderPartCodec } from '../dispersal/slice-header.js';
 import { evidenceCodec } from '../evidence/evidence.js';
-import { testimonyCodec } from '../evidence/testimony.js';
+import { signedStatementCodec } from '../evidence/signed-statement.js';
 import { attestationsCodec } from '../proposal/attestations.js';
 import { signedCommitmentCodec } from '../proposal/commitment.js';
 import {
@@ -184,7 +184,7 @@ export function messageCodec(banks: number): Codec<Message> {
     signature: signature64,
   });
   const contents = contentsCodec(banks);
-  const signedDealing = struct<SignedDealing>({ dealer: u16, part: dealingPartCodec });
+  const signedDealing = struct<SignedDealing>({ dealer: u16, part: slicesHeaderPartCodec });
   const released = struct<{ dealer: number; slice: Slice }>({ dealer: u16, slice });
   const record = struct<{ id: Uint8Array; record: Uint8Array }>({
     id: fixed(8, 'key id'),
@@ -208,7 +208,7 @@ export function messageCodec(banks: number): Codec<Message> {
     slices: struct<SlicesMessage>({
       epoch: varint,
       slot: slotCodec,
-      dealing: dealingPartCodec,
+      dealing: slicesHeaderPartCodec,
       envelope,
     }),
     forward: struct<ForwardMessage>({ open, draft: signedDraft, asks: bool }),
@@ -231,7 +231,7 @@ export function messageCodec(banks: number): Codec<Message> {
     }),
     repeat: struct<RepeatMessage>({ slot: slotCodec, contents, signature: signature64 }),
     notice,
-    testimony: struct<TestimonyMessage>({ bank: u16, testimony: testimonyCodec }),
+    testimony: struct<TestimonyMessage>({ bank: u16, testimony: signedStatementCodec }),
     vote,
     certificate: struct<CertificateMessage>({ certificate }),
     timeout: struct<TimeoutMessage>({

@@ -2,7 +2,7 @@ import type { Slice } from '../../crypto/slices/slices.js';
 import type { Totals } from '../../data/outcome/outcome.js';
 import type { ChainState } from '../config/chain.js';
 import type { Certificate } from '../consensus/certificate.js';
-import type { DealingPart } from '../dispersal/slice-header.js';
+import type { SlicesHeaderPart } from '../dispersal/slice-header.js';
 import type { Evidence } from '../evidence/evidence.js';
 import type { Contents } from '../proposal/draft.js';
 import type { Seal } from '../seal/seal.js';
@@ -22,7 +22,7 @@ export interface SignedDealing {
   /** Index of the bank that deals. */
   readonly dealer: number;
   /** Its header without what the draft says, and its signature. */
-  readonly part: DealingPart;
+  readonly part: SlicesHeaderPart;
 }
 
 /** Answers {@link WantMessage}; checked against the value, so unsigned. */

@@ -1,5 +1,5 @@
 import type { Certificate, TimeoutCertificate } from '../consensus/certificate.js';
-import type { DealingPart, Envelope } from '../dispersal/slice-header.js';
+import type { Envelope, SlicesHeaderPart } from '../dispersal/slice-header.js';
 import type { Acknowledgement } from '../proposal/acknowledgements.js';
 import type { Attestations } from '../proposal/attestations.js';
 import type { SignedCommitment } from '../proposal/commitment.js';
@@ -85,7 +85,7 @@ export interface SlicesMessage {
   /** The slot of the draft. */
   readonly slot: Slot;
   /** The header without what the draft says, and the dealer's signature. */
-  readonly dealing: DealingPart;
+  readonly dealing: SlicesHeaderPart;
   /** The receiver's slice and share, signed for it alone. */
   readonly envelope: Envelope;
 }

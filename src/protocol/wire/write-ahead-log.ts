@@ -19,7 +19,12 @@ import {
   type TimeoutCertificate,
   timeoutCertificateCodec,
 } from '../consensus/certificate.js';
-import { type DealingPart, dealingPartCodec, type Parcel, parcelCodec } from '../dispersal/slice-header.js';
+import {
+  type AvidFragment,
+  avidFragmentCodec,
+  type SlicesHeaderPart,
+  slicesHeaderPartCodec,
+} from '../dispersal/slice-header.js';
 import { type Evidence, evidenceCodec } from '../evidence/evidence.js';
 import { type Contents, contentsCodec } from '../proposal/draft.js';
 import { REPEATABLE, type Statement, statementCodec, statementDigest } from '../signing/statement.js';
@@ -45,14 +50,14 @@ export type LogEntry = Decoded<ReturnType<typeof logEntryCodec>>;
 /** One dealer's slices as they stand in the log. */
 export interface HeldParcel {
   readonly dealer: number;
-  readonly part: DealingPart;
-  readonly parcel: Parcel;
+  readonly part: SlicesHeaderPart;
+  readonly parcel: AvidFragment;
 }
 
 const heldParcelCodec: Codec<HeldParcel> = struct<HeldParcel>({
   dealer: u16,
-  part: dealingPartCodec,
-  parcel: parcelCodec,
+  part: slicesHeaderPartCodec,
+  parcel: avidFragmentCodec,
 });
 
 /** Encoding of log entries in a consortium of `banks` banks. */

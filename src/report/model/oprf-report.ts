@@ -1,6 +1,6 @@
 import type { Manifest } from '../../protocol/config/manifest.js';
 import type { Volume } from '../../protocol/local/traffic.js';
-import { type GuessingTerms, guessesBought, tagThreshold } from '../../protocol/oprf/dkg/terms.js';
+import { guessBound, type OprfTerms, oprfThreshold } from '../../protocol/oprf/terms.js';
 
 /** What the rounds of tags ahead of an epoch left behind. */
 export interface OprfRecord {
@@ -57,18 +57,18 @@ export interface OprfReport {
 /** The figures of an epoch's rounds. */
 export function oprfReport(
   { banks, faults }: Pick<Manifest, 'banks' | 'faults'>,
-  { budget, allowance, period }: GuessingTerms,
+  { budget, allowance, period }: OprfTerms,
   { asked, got, volume, byzantineOutputs: bought, periods, periodsWaited }: OprfRecord,
 ): OprfReport {
   return {
-    threshold: tagThreshold(faults),
+    threshold: oprfThreshold(faults),
     budget,
     allowance,
     period,
     periodsWaited,
     bound: {
-      perPeriod: guessesBought(banks.length, faults, budget),
-      soFar: guessesBought(banks.length, faults, allowance + periods * budget),
+      perPeriod: guessBound(banks.length, faults, budget),
+      soFar: guessBound(banks.length, faults, allowance + periods * budget),
     },
     byzantineOutputs: bought,
     ...volume,

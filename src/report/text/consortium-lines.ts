@@ -4,8 +4,8 @@ import { defaultDisclosureRateLimit } from '../../protocol/config/payload-size.j
 import { schemeOf } from '../../protocol/config/post-quantum-keys.js';
 import { type PrivacyTerms, privacyNotice, profileOf } from '../../protocol/config/profile.js';
 import type { Proposal } from '../../protocol/config/proposal.js';
-import { type KeyHolders, newKeyReason } from '../../protocol/oprf/dkg/rules.js';
-import { DEFAULT_BUDGET_PERIOD, tagThreshold } from '../../protocol/oprf/dkg/terms.js';
+import { newKeyReason, type Shareholders } from '../../protocol/oprf/dkg/resharing-rules.js';
+import { DEFAULT_BUDGET_PERIOD, oprfThreshold } from '../../protocol/oprf/terms.js';
 import type { Paint } from '../terminal/paint.js';
 import { grouped } from './amount.js';
 import { proofKeyFacts } from './proof-words.js';
@@ -22,7 +22,7 @@ export function consortiumLines(
     parameters,
     proofs,
     guessing,
-  }: Omit<Proposal, 'banks' | 'profile'> & Pick<KeyHolders, 'banks'>,
+  }: Omit<Proposal, 'banks' | 'profile'> & Pick<Shareholders, 'banks'>,
   paint: Paint,
 ): string[] {
   const scheme = schemeOf(banks);
@@ -48,7 +48,7 @@ export function consortiumLines(
 }
 
 /** The profile and, under `private`, the OPRF limits and what becomes of the key, as labelled facts. */
-export function profileFacts(terms: KeyHolders & Pick<Proposal, 'guessing'>): [string, string][] {
+export function profileFacts(terms: Shareholders & Pick<Proposal, 'guessing'>): [string, string][] {
   const { banks, faults, guessing } = terms;
   const profile: [string, string] = ['Profile', profileOf(terms)];
   if (!guessing) return [profile];
@@ -62,7 +62,7 @@ export function profileFacts(terms: KeyHolders & Pick<Proposal, 'guessing'>): [s
     profile,
     [
       'OPRF',
-      `takes ${tagThreshold(faults)} of ${banks.length} banks; each grants each ${grouped(budget)} evaluations every ${grouped(period)} s, and ${grouped(allowance)} once`,
+      `takes ${oprfThreshold(faults)} of ${banks.length} banks; each grants each ${grouped(budget)} evaluations every ${grouped(period)} s, and ${grouped(allowance)} once`,
     ],
     ['Key of tags', `version ${version}${fate}`],
   ];

@@ -40,7 +40,7 @@ export function toldReceipt(
       'Overrides',
       `made ${verified.absentByOverride} of this epoch’s keys absent; this may be one`,
     ]);
-  if (verified.rehearsal) facts.unshift(REHEARSAL_FACT);
+  if (verified.dryRun) facts.unshift(REHEARSAL_FACT);
   const told = claim.state === 'present' ? { ...claim, row: Object.fromEntries(cells) } : claim;
   return {
     json: { valid: true, ...verified, key, claim: told },

@@ -25,7 +25,7 @@ const overrideFacts = ({ overrides }: VerifiedSeal, where = ''): [string, string
     ? [
         [
           'Overrides',
-          `${grouped(overrides.standing.length)} in edition ${overrides.edition}, signed by ${listedNames(overrides.signers)}${where}`,
+          `${grouped(overrides.standing.length)} in edition ${overrides.version}, signed by ${listedNames(overrides.signers)}${where}`,
         ],
       ]
     : [];
@@ -68,7 +68,7 @@ const keysInWords = ({ totals }: Pick<VerifiedSeal, 'totals'>): string =>
 export function asJson(manifest: Manifest, seal: VerifiedSeal): object {
   return {
     valid: true,
-    rehearsal: seal.rehearsal,
+    dryRun: seal.dryRun,
     consortium: manifest.body.name,
     profile: manifest.profile,
     consortiumId: toHex(manifest.consortiumId),
@@ -136,7 +136,7 @@ export function lines(
 }
 
 function verdictLines(
-  seal: Pick<VerifiedSeal, 'totals' | 'rehearsal'>,
+  seal: Pick<VerifiedSeal, 'totals' | 'dryRun'>,
   facts: readonly [string, string][],
   paint: Paint,
 ): string[] {
@@ -144,7 +144,7 @@ function verdictLines(
   return [
     '',
     `  ${paint.bold(open === 0 ? paint.green('✔ the seal is valid') : paint.yellow(`! the seal is valid, ${counted(open, 'key')} of its result ${open === 1 ? 'is' : 'are'} open`))}`,
-    ...(seal.rehearsal ? ['', ...label('Rehearsal', REHEARSAL, paint)] : []),
+    ...(seal.dryRun ? ['', ...label('Rehearsal', REHEARSAL, paint)] : []),
     '',
     ...facts.flatMap(([name, text]) => label(name, text, paint)),
   ];

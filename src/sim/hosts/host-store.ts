@@ -2,7 +2,7 @@ import { decode, encode } from '../../crypto/encoding/encoding.js';
 import type { ChainState } from '../../protocol/config/chain.js';
 import type { Manifest } from '../../protocol/config/manifest.js';
 import { checkpointsAt } from '../../protocol/sync/checkpoints.js';
-import { encodeSealedEpoch, pageOf } from '../../protocol/sync/recall.js';
+import { encodeSealedEpoch, historyPageOf } from '../../protocol/sync/history-sync.js';
 import type { Effects, Input, RecallRequest } from '../../protocol/wire/effects.js';
 import {
   type LogEntry,
@@ -82,7 +82,7 @@ export class SimulatedStore {
   historyPage(epoch: number): Uint8Array[] {
     const known = [];
     for (let next = epoch; this.#sealed.has(next); next++) known.push(this.#sealed.get(next)!);
-    return pageOf(known);
+    return historyPageOf(known);
   }
 
   #advance(chain: ChainState, persist: readonly Uint8Array[]): void {

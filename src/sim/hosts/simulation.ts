@@ -19,7 +19,7 @@ import { Random } from '../../protocol/local/random.js';
 import { reconcileFunctionOf } from '../../protocol/local/result-rules.js';
 import { sketchKeyOf } from '../../protocol/proposal/commitment.js';
 import { differenceLimit } from '../../protocol/proposal/draft.js';
-import type { SuccessionSignature } from '../../protocol/reconfiguration/reconfiguration.js';
+import type { ReconfigurationSignature } from '../../protocol/reconfiguration/reconfiguration.js';
 import { slotName } from '../../protocol/signing/slot.js';
 import type { Suite } from '../../protocol/signing/suite.js';
 import type { Output } from '../../protocol/wire/effects.js';
@@ -71,7 +71,7 @@ export class Simulation {
   /** Which honest bank has told its host that which epoch is sealed. */
   readonly #reportedSeals = new Set<string>();
   /** What the last bank that was asked signed of a succession. */
-  #reconfigurationSignature: SuccessionSignature | null = null;
+  #reconfigurationSignature: ReconfigurationSignature | null = null;
 
   /**
    * Sets up the banks, which buy their first tags; nothing else is sent before the first {@link Simulation.runEpoch}.
@@ -269,7 +269,7 @@ export class Simulation {
    * Asks an honest bank to sign that another manifest succeeds this one from an epoch on.
    * @throws `JOURNAL_CONFLICT` when the bank has signed what contradicts that
    */
-  signReconfiguration(bank: number, successor: Manifest, epoch: number): SuccessionSignature | null {
+  signReconfiguration(bank: number, successor: Manifest, epoch: number): ReconfigurationSignature | null {
     this.#reconfigurationSignature = null;
     this.#world.inject(bank, this.#observe(bank, this.#nodes[bank]!.signReconfiguration(successor, epoch)));
     return this.#reconfigurationSignature;

@@ -1,13 +1,13 @@
 import { type Ristretto, unpack } from '../../crypto/oprf/ristretto.js';
 import type { OprfElementCache } from '../../data/oprf/element-cache.js';
 import { DIGEST } from '../../data/records/record-store.js';
-import { TagClient } from '../../protocol/oprf/client.js';
-import type { TagCountsSource } from '../../protocol/oprf/counts.js';
-import type { TagEffect } from '../../protocol/oprf/effects.js';
-import { runTagJob } from '../../protocol/oprf/jobs.js';
-import { isTagRequest, type TagBody } from '../../protocol/oprf/messages.js';
-import type { TagParty } from '../../protocol/oprf/party.js';
-import { TagServer } from '../../protocol/oprf/server.js';
+import type { OprfCountsSource } from '../../protocol/oprf/budget-counts.js';
+import { OprfClient } from '../../protocol/oprf/client.js';
+import type { OprfEffect } from '../../protocol/oprf/effects.js';
+import { runOprfJob } from '../../protocol/oprf/jobs.js';
+import { isOprfRequest, type OprfMessageBody } from '../../protocol/oprf/messages.js';
+import type { OprfParty } from '../../protocol/oprf/oprf.js';
+import { OprfServer } from '../../protocol/oprf/server.js';
 import type { OprfAttack, OprfAttackContext, OprfSend } from '../adversaries/strategy/tag-attack.js';
 import type { OprfChecker } from '../invariants/tags.js';
 import { oprfBodyOf } from '../network/message-reader.js';
@@ -17,13 +17,13 @@ import type { OprfCrashPoint } from './tag-options.js';
 /** What the host of a bank stores of tags. */
 export interface OprfStorage {
   readonly cache: OprfElementCache;
-  counts: TagCountsSource;
+  counts: OprfCountsSource;
 }
 
 /** One bank in one round. */
 export interface OprfNodeOptions {
   /** At the time of the round, which does not pass while it lasts. */
-  readonly party: TagParty;
+  readonly party: OprfParty;
   readonly share: Uint8Array;
   readonly storage: OprfStorage;
   readonly group: Ristretto;
@@ -56,8 +56,8 @@ const PATIENCE = 24;
 export class OprfNode implements SimNode {
   /** How often it has crashed. */
   crashes = 0;
-  #server!: TagServer;
-  #client!: TagClient;
+  #server!: OprfServer;
+  #client!: OprfClient;
   /** What is to happen at each timer. */
   readonly #due = new Map<string, () => NodeEffects>();
   readonly #timers: NodeEffects['timers'][number][] = [];
@@ -71,7 +71,7 @@ export class OprfNode implements SimNode {
 
   /** What its server says it has charged each bank under this key. */
   get charged(): number[] {
-    return this.#server.meters().map(({ total }) => total);
+    return this.#server.usage().map(({ total }) => total);
   }
 
   start(): NodeEffects {
@@ -89,7 +89,7 @@ export class OprfNode implements SimNode {
     const heard = oprfBodyOf(bytes);
     watch.onDeliver(from, party.bank, bytes);
     if (heard?.type === 'request' && !isSpoofed) watch.onRequest(from, party.bank, heard);
-    const machine = isTagRequest(bytes) ? this.#server : this.#client;
+    const machine = isOprfRequest(bytes) ? this.#server : this.#client;
     return this.#step(this.#worked(machine, machine.receive(from, bytes)), heard);
   }
 
@@ -104,8 +104,8 @@ export class OprfNode implements SimNode {
 
   #boot(): void {
     const { party, share, storage: disk, batchSize, checker: watch } = this.options;
-    this.#server = new TagServer({ ...party, share, counts: disk.counts });
-    this.#client = new TagClient({ ...party, batchSize });
+    this.#server = new OprfServer({ ...party, share, counts: disk.counts });
+    this.#client = new OprfClient({ ...party, batchSize });
     if (disk.counts !== 'lost') return;
     // Stored at once, as a node does: the time without grants runs from the first start after the loss.
     disk.counts = this.#server.counts();
@@ -115,26 +115,26 @@ export class OprfNode implements SimNode {
   /** After a crash the batches are cut as before it, which makes them free. */
   #enter(begins: boolean): NodeEffects {
     const { storage: disk, wanted, batchSize } = this.options;
-    const effects: TagEffect[] = [];
+    const effects: OprfEffect[] = [];
     for (let at = 0; at < wanted.length; at += DIGEST * batchSize) {
       const batch = wanted.subarray(at, at + DIGEST * batchSize);
       if (!disk.cache.get(batch.subarray(-DIGEST)))
-        effects.push(...this.#worked(this.#client, this.#client.ask(batch)));
+        effects.push(...this.#worked(this.#client, this.#client.request(batch)));
     }
     this.#wait();
     return this.#step(effects, null, begins);
   }
 
   /** The effects, with what comes of each job in its place. */
-  #worked(machine: TagServer | TagClient, effects: readonly TagEffect[]): TagEffect[] {
+  #worked(machine: OprfServer | OprfClient, effects: readonly OprfEffect[]): OprfEffect[] {
     return effects.flatMap((effect) =>
       effect.type === 'job'
-        ? this.#worked(machine, machine.finish(effect.id, runTagJob(this.options.group, effect.job)))
+        ? this.#worked(machine, machine.finish(effect.id, runOprfJob(this.options.group, effect.job)))
         : [effect],
     );
   }
 
-  #step(effects: readonly TagEffect[], heard: TagBody | null = null, begins = false): NodeEffects {
+  #step(effects: readonly OprfEffect[], heard: OprfMessageBody | null = null, begins = false): NodeEffects {
     const { crashes, byzantine: liar, checker: watch, party } = this.options;
     this.#steps++;
     const crash = crashes.find(({ step }) => step === this.#steps);
@@ -153,12 +153,12 @@ export class OprfNode implements SimNode {
     return { ...this.#effects(sends), ...(crash && { downMs: crash.downMs }) };
   }
 
-  #keep(effect: TagEffect): void {
+  #keep(effect: OprfEffect): void {
     const { storage: disk, checker: watch, party, byzantine: liar, onEvidence } = this.options;
     if (effect.type === 'persist') disk.counts = effect.counts;
     if (effect.type === 'evidence' && !liar) onEvidence(effect.server, effect.evidence);
-    if (effect.type !== 'tags') return;
-    const [witnesses, tags] = [unpack(effect.witnesses, 'witnesses'), unpack(effect.tags, 'tags')];
+    if (effect.type !== 'outputs') return;
+    const [witnesses, tags] = [unpack(effect.elements, 'witnesses'), unpack(effect.outputs, 'tags')];
     for (const [i, digest] of unpack(effect.inputs, 'inputs').entries()) {
       watch.onElement(party.bank, digest, witnesses[i]!);
       disk.cache.add(digest, witnesses[i]!, tags[i]!);

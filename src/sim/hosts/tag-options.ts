@@ -1,4 +1,4 @@
-import type { GuessingLimits } from '../../protocol/oprf/dkg/terms.js';
+import type { OprfLimits } from '../../protocol/oprf/terms.js';
 
 /** A moment at which an honest bank's host crashes while tags are asked for, ahead of every epoch. */
 export interface OprfCrashPoint {
@@ -13,7 +13,7 @@ export interface OprfCrashPoint {
 }
 
 /** How a simulation runs under the private profile. A consortium that it is given has its own limits. */
-export interface SimulatedOprfOptions extends GuessingLimits {
+export interface SimulatedOprfOptions extends OprfLimits {
   /** Inputs in a request; as many as there may be, when left out. */
   readonly batchSize?: number;
   /** Epochs that are begun in one budget period, unless one has to wait; 1 when left out. */

@@ -6,9 +6,9 @@ import { Dataset } from '../../data/records/dataset.js';
 import { DIGEST } from '../../data/records/record-store.js';
 import type { Consortium } from '../../protocol/local/consortium.js';
 import type { Random } from '../../protocol/local/random.js';
-import type { TagFault } from '../../protocol/oprf/evidence.js';
-import { signTagMessage, TAG_BATCH } from '../../protocol/oprf/messages.js';
-import { periodEndAt, type TagParty, termsOf } from '../../protocol/oprf/party.js';
+import type { OprfFault } from '../../protocol/oprf/evidence.js';
+import { OPRF_BATCH_SIZE, signOprfMessage } from '../../protocol/oprf/messages.js';
+import { type OprfParty, oprfTermsOf, periodEndAt } from '../../protocol/oprf/oprf.js';
 import type { Suite } from '../../protocol/signing/suite.js';
 import type { OprfRecord } from '../../report/model/oprf-report.js';
 import type { Adversary } from '../adversaries/strategy/adversary.js';
@@ -73,7 +73,7 @@ export class OprfRounds {
   readonly #former: OprfAttackContext['former'][] = [];
   readonly #intercepted: Uint8Array[];
   readonly #memory = new Map<string, unknown>();
-  readonly #proven = new Map<number, TagFault['fault']>();
+  readonly #proven = new Map<number, OprfFault['fault']>();
   #epoch: number;
   #round = 0;
   /** The current budget period: its start in milliseconds, and the epochs that were begun in it. */
@@ -85,7 +85,7 @@ export class OprfRounds {
     this.#epoch = epoch;
     this.#period = before ? { ...before.#period } : { start: 0, epochs: 0 };
     this.#group = options.suite.ristretto;
-    this.#batchSize = guessing?.batchSize ?? TAG_BATCH;
+    this.#batchSize = guessing?.batchSize ?? OPRF_BATCH_SIZE;
     this.#intercepted = before ? [...before.#intercepted] : [];
     const honest = [...manifest.banks.keys()].filter((bank) => !adversaries.has(bank));
     const facts = { manifest, shares, honest, group: this.#group, batchSize: this.#batchSize };
@@ -133,7 +133,7 @@ export class OprfRounds {
     for (;;) {
       this.#checker.beginRound(
         wanted,
-        periodEndAt(termsOf(this.options.consortium.manifest), this.#period.start),
+        periodEndAt(oprfTermsOf(this.options.consortium.manifest), this.#period.start),
       );
       const { nodes, traffic } = this.#exchange(plainDatasets, wanted, forged);
       volume.messages += traffic.total.messages;
@@ -198,7 +198,7 @@ export class OprfRounds {
   }
 
   #nextPeriod(): void {
-    const { period } = termsOf(this.options.consortium.manifest);
+    const { period } = oprfTermsOf(this.options.consortium.manifest);
     this.#period = { start: 1000 * periodEndAt({ period }, this.#period.start), epochs: 0 };
   }
 
@@ -254,7 +254,7 @@ export class OprfRounds {
     return { nodes, traffic: world.traffic };
   }
 
-  #attackOf(party: TagParty, dataset: Dataset, forged: OprfElementCache): OprfNodeOptions['byzantine'] {
+  #attackOf(party: OprfParty, dataset: Dataset, forged: OprfElementCache): OprfNodeOptions['byzantine'] {
     const { adversaries, consortium, random } = this.options;
     const { bank: index, now, manifest } = party;
     const epoch = this.#epoch;
@@ -265,7 +265,7 @@ export class OprfRounds {
         index,
         epoch,
         round: this.#round,
-        periodEnd: periodEndAt(termsOf(manifest), now),
+        periodEnd: periodEndAt(oprfTermsOf(manifest), now),
         manifest,
         dataset,
         group: this.#group,
@@ -280,7 +280,7 @@ export class OprfRounds {
         random: random.fork(`attack/${this.#round}/${index}`),
         sharedRandom: random.fork(`accomplices/${epoch}`),
         memory: this.#memory,
-        sign: (body) => signTagMessage(party, body),
+        sign: (body) => signOprfMessage(party, body),
         storeElement: (digest, witness) => {
           this.#checker.onElement(index, digest, witness);
           this.#storages[index]!.cache.add(digest, witness);

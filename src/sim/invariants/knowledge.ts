@@ -128,8 +128,8 @@ export class PrivacyChecker {
 
   #onSlices(dealer: number, to: number, { epoch, dealing, envelope }: MessageOf<'slices'>): void {
     const dispersal = this.#dispersal(epoch, dealer);
-    if (!dispersal || !dealing.dealing || !envelope.slice) return;
-    dispersal.roots.add(toHex(dealing.dealing.fragmentRoot));
+    if (!dispersal || !dealing.dispersal || !envelope.slice) return;
+    dispersal.roots.add(toHex(dealing.dispersal.fragmentRoot));
     dispersal.slices.push({ to, slice: envelope.slice });
   }
 

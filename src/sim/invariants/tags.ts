@@ -8,9 +8,9 @@ import { hashToGroup, tagOf, witnessOf } from '../../crypto/oprf/voprf.js';
 import type { Dataset, Entry } from '../../data/records/dataset.js';
 import { keyDigest, recordDigest } from '../../data/records/record.js';
 import type { Manifest } from '../../protocol/config/manifest.js';
-import type { GuessingTerms } from '../../protocol/oprf/dkg/terms.js';
-import { type TagFault, verifyTagEvidence } from '../../protocol/oprf/evidence.js';
-import { type TagRequest, tagMessageCodec } from '../../protocol/oprf/messages.js';
+import { type OprfFault, verifyOprfEvidence } from '../../protocol/oprf/evidence.js';
+import { type OprfRequest, oprfMessageCodec } from '../../protocol/oprf/messages.js';
+import type { OprfTerms } from '../../protocol/oprf/terms.js';
 import type { Alarm } from './facts.js';
 
 /** What the oracle is told of the key of tags. */
@@ -71,7 +71,7 @@ const ELEMENT_BYTES = 32;
  * computes tags from the whole key.
  */
 export class OprfChecker {
-  readonly #terms: GuessingTerms;
+  readonly #terms: OprfTerms;
   readonly #key: bigint;
   /** By the names of server and client: it outlasts a manifest as the key does. */
   readonly #accounts: Map<string, EvaluationAccount>;
@@ -179,13 +179,13 @@ export class OprfChecker {
   }
 
   /** A request arrives that did come from this bank. */
-  onRequest(client: number, server: number, { blinded }: TagRequest): void {
+  onRequest(client: number, server: number, { blinded }: OprfRequest): void {
     this.#between(server, client).asked.add(this.#period, blinded, blinded.length / ELEMENT_BYTES);
   }
 
   /** An honest bank sends a message, also to itself. */
   onSend(from: number, bytes: Uint8Array): void {
-    const { body } = decode(tagMessageCodec, bytes);
+    const { body } = decode(oprfMessageCodec, bytes);
     if (body.type === 'answer') this.#onAnswer(from, body.client, body.evaluated.length / ELEMENT_BYTES);
     if (body.type !== 'request') return;
     const { asked, unblinded: bare } = this.#clients.get(from)!;
@@ -196,8 +196,8 @@ export class OprfChecker {
   }
 
   /** An honest bank holds evidence against a server. @returns what it proves, null for nothing */
-  onEvidence(bank: number, server: number, evidence: Uint8Array): TagFault | null {
-    const fault = unlessRefused(() => verifyTagEvidence(this.facts.manifest, evidence, this.facts.group));
+  onEvidence(bank: number, server: number, evidence: Uint8Array): OprfFault | null {
+    const fault = unlessRefused(() => verifyOprfEvidence(this.facts.manifest, evidence, this.facts.group));
     if (this.facts.honest.includes(server))
       this.alarm('integrity', `${this.#name(bank)} accuses honest ${this.#name(server)} as a server`);
     if (fault?.server === server) return fault;
@@ -256,7 +256,7 @@ export class OprfChecker {
 
   #onAnswer(server: number, client: number, count: number): void {
     const { from, bytes } = this.#lastReceived[server]!;
-    const request = decode(tagMessageCodec, bytes).body as TagRequest;
+    const request = decode(oprfMessageCodec, bytes).body as OprfRequest;
     const { budget, allowance, version } = this.#terms;
     const isHonest = this.facts.honest.includes(client);
     const wrong = (what: string) =>

@@ -1,6 +1,6 @@
 import { type Codec, decode } from '../../crypto/encoding/encoding.js';
 import { isConcordatError, unlessRefused } from '../../crypto/encoding/error.js';
-import { type TagBody, tagMessageCodec } from '../../protocol/oprf/messages.js';
+import { type OprfMessageBody, oprfMessageCodec } from '../../protocol/oprf/messages.js';
 import { messageCodec } from '../../protocol/wire/message-codec.js';
 import type { Message } from '../../protocol/wire/messages.js';
 
@@ -33,5 +33,5 @@ function decodeOrNull(codec: Codec<Message>, bytes: Uint8Array): Message | null 
 }
 
 /** What a message about tags says, whoever signed it; null for bytes that are none. */
-export const oprfBodyOf = (bytes: Uint8Array): TagBody | null =>
-  unlessRefused(() => decode(tagMessageCodec, bytes).body);
+export const oprfBodyOf = (bytes: Uint8Array): OprfMessageBody | null =>
+  unlessRefused(() => decode(oprfMessageCodec, bytes).body);

@@ -11,7 +11,7 @@ import {
   timeoutStatement,
 } from '../../../src/protocol/consensus/certificate.js';
 import { VoteCollector } from '../../../src/protocol/consensus/votes.js';
-import { BLS_STATEMENTS } from '../../../src/protocol/evidence/testimony.js';
+import { BLS_STATEMENTS } from '../../../src/protocol/evidence/signed-statement.js';
 import type { Random } from '../../../src/protocol/local/random.js';
 import { proposalStatement } from '../../../src/protocol/proposal/draft.js';
 import type { Slot } from '../../../src/protocol/signing/slot.js';

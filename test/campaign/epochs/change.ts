@@ -9,11 +9,11 @@ import { maxFaults } from '../../../src/protocol/config/quorum.js';
 import { type BankKeys, type Consortium, createConsortium } from '../../../src/protocol/local/consortium.js';
 import { Random } from '../../../src/protocol/local/random.js';
 import {
-  assembleSuccession,
-  Lineage,
-  type Succession,
-  type SuccessionSignature,
-  successionStatement,
+  assembleReconfiguration,
+  ConfigurationHistory,
+  type Reconfiguration,
+  type ReconfigurationSignature,
+  reconfigurationStatement,
 } from '../../../src/protocol/reconfiguration/reconfiguration.js';
 import { sealedEpochCodec } from '../../../src/protocol/seal/sealed-epoch.js';
 import { statementDigest } from '../../../src/protocol/signing/statement.js';
@@ -106,7 +106,7 @@ export class Change {
   readonly #next: Term & { readonly consortium: Consortium };
   /** Another successor, which liars sign as well. */
   readonly #rival: Manifest;
-  #succession: Succession | null = null;
+  #succession: Reconfiguration | null = null;
 
   /**
    * @param founding keys of the banks there are
@@ -144,7 +144,7 @@ export class Change {
     this.#succession = this.#assembled(this.#successor, epoch, signers);
     if (!this.#succession)
       return { term: null, faults: [...faults, 'termination: no quorum for a successor'] };
-    lineage.succeed(this.#succession);
+    lineage.reconfigure(this.#succession);
     return { term: { ...this.#next, chain: lineage.chain }, faults };
   }
 
@@ -174,7 +174,7 @@ export class Change {
   /** A bank that joins follows the line from the founding on: it must lead to where those go on who are there. */
   follow(next: Simulation): string[] {
     const lineage = this.#followed(this.#honest[0]!);
-    lineage.succeed(this.#succession!);
+    lineage.reconfigure(this.#succession!);
     const { scenario } = this.#next;
     const [teller, ...others] = honestOf(scenario.banks, scenario.byzantine);
     this.#sealAll(lineage, next, teller!);
@@ -225,7 +225,7 @@ export class Change {
   }
 
   /** A bank's signature, if it may sign. */
-  #ask(bank: number, successor: Manifest, epoch: number): SuccessionSignature[] {
+  #ask(bank: number, successor: Manifest, epoch: number): ReconfigurationSignature[] {
     try {
       const signature = this.simulation.signReconfiguration(bank, successor, epoch);
       return signature ? [signature] : [];
@@ -236,8 +236,8 @@ export class Change {
   }
 
   /** The signatures of all liars. */
-  #forged(successor: Manifest, epoch: number): SuccessionSignature[] {
-    const digest = statementDigest(this.#old.consortiumId, successionStatement(epoch, successor));
+  #forged(successor: Manifest, epoch: number): ReconfigurationSignature[] {
+    const digest = statementDigest(this.#old.consortiumId, reconfigurationStatement(epoch, successor));
     return this.scenario.byzantine.map(({ bank }) => {
       const { identity } = this.simulation.consortium.secrets[bank]!;
       return { bank, signature: this.suite.identity.sign(identity, digest) };
@@ -247,26 +247,26 @@ export class Change {
   #assembled(
     successor: Manifest,
     epoch: number,
-    signatures: readonly SuccessionSignature[],
-  ): Succession | null {
+    signatures: readonly ReconfigurationSignature[],
+  ): Reconfiguration | null {
     try {
-      return assembleSuccession(this.#old, successor, epoch, signatures, this.suite);
+      return assembleReconfiguration(this.#old, successor, epoch, signatures, this.suite);
     } catch (error) {
-      if (isConcordatError(error, 'SUCCESSION_TOO_FEW')) return null;
+      if (isConcordatError(error, 'RECONFIGURATION_TOO_FEW')) return null;
       throw error;
     }
   }
 
   /** The line from the founding through all epochs that a bank's host tells of. */
-  #followed(bank: number): Lineage {
-    const lineage = new Lineage(this.#old, this.suite);
+  #followed(bank: number): ConfigurationHistory {
+    const lineage = new ConfigurationHistory(this.#old, this.suite);
     this.#sealAll(lineage, this.simulation, bank);
     return lineage;
   }
 
-  #sealAll(lineage: Lineage, simulation: Simulation, bank: number): void {
+  #sealAll(lineage: ConfigurationHistory, simulation: Simulation, bank: number): void {
     const codec = sealedEpochCodec(simulation.consortium.manifest.size);
-    for (const epoch of simulation.sealedEpochs(bank)) lineage.seal(decode(codec, epoch));
+    for (const epoch of simulation.sealedEpochs(bank)) lineage.addEpoch(decode(codec, epoch));
   }
 }
 

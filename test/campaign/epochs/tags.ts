@@ -1,5 +1,5 @@
 import { Random } from '../../../src/protocol/local/random.js';
-import { TAG_BATCH } from '../../../src/protocol/oprf/messages.js';
+import { OPRF_BATCH_SIZE } from '../../../src/protocol/oprf/messages.js';
 import { OPRF_STRATEGIES } from '../../../src/sim/adversaries/adversaries.js';
 import { drawCrashes, drawSuccession } from './recovery.js';
 import { honestOf, type Scenario } from './scenario.js';
@@ -46,7 +46,7 @@ export function withPrivateProfile(drawn: Scenario): Scenario {
       allowance: random.chance(0.6) ? 3 * records : random.int(2 * records),
       epochsPerPeriod: random.fork('periods').pick([1, 1, 2, 100]),
       maySitOut: byzantine.length < faults && !succession && !drawn.compared,
-      batchSize: random.pick([3, 8, TAG_BATCH, TAG_BATCH]),
+      batchSize: random.pick([3, 8, OPRF_BATCH_SIZE, OPRF_BATCH_SIZE]),
       crashes:
         healsAtMs === 0
           ? []

@@ -13,7 +13,7 @@ import { openProposal, revealShare, signManifest } from '../../../src/protocol/c
 import { revealDocument, signatureDocument } from '../../../src/protocol/config/joining-documents.js';
 import { Manifest } from '../../../src/protocol/config/manifest.js';
 import { checkCrossSignatures } from '../../../src/protocol/config/post-quantum-keys.js';
-import { Rotation, rotationRequest } from '../../../src/protocol/reconfiguration/rotation.js';
+import { KeyRotation, rotationRequest } from '../../../src/protocol/reconfiguration/key-rotation.js';
 import { checkCosignatures } from '../../../src/protocol/seal/cosignatures.js';
 import { readManifest, readSeal, sealDocument } from '../../../src/protocol/seal/documents.js';
 import { resultStatement, type Seal, sealCodec } from '../../../src/protocol/seal/seal.js';
@@ -139,7 +139,7 @@ describe('post-quantum keys', () => {
     );
     const request = rotationRequest(manifest, 'a', newKeys('a').secrets, null, suite);
     for (const postQuantum of [undefined, keys.postQuantum])
-      expect(codeOf(() => new Rotation(manifest, { ...request, postQuantum }, suite))).toBe(
+      expect(codeOf(() => new KeyRotation(manifest, { ...request, postQuantum }, suite))).toBe(
         'ROTATION_KEY_NOT_NEW',
       );
   });
@@ -180,11 +180,11 @@ describe('co-signatures', () => {
 
   it('count no bank twice, and none in another name', () => {
     const [a] = signaturesIn(fileOf('a'));
-    expect(refused({ signatures: [a, a] })).toBe('COSIGNATURES_UNFIT');
+    expect(refused({ signatures: [a, a] })).toBe('COSIGNATURES_MISMATCH');
     for (const change of [{ bank: 'b' }, { bank: 'z' }, { signature: 'f'.repeat(a!.signature.length) }])
       expect(refused({ signatures: [{ ...a, ...change }] })).toBe('COSIGNATURE_INVALID');
     for (const change of [{ scheme: 'none' }, { epoch: 1 }, { signatures: null }])
-      expect(refused(change)).toBe('COSIGNATURES_UNFIT');
+      expect(refused(change)).toBe('COSIGNATURES_MISMATCH');
   });
 
   it('stop a forger who has every classical key', async () => {
@@ -210,7 +210,7 @@ describe('co-signatures', () => {
     expect(refused({}, seal, strangers)).toBe('COSIGNATURES_TOO_FEW');
     expect(refused({}, seal, Object.create(manifest, { faults: { value: 4 } }))).toBe('COSIGNATURES_TOO_FEW');
     expect(refused({}, seal, manifest, MANIFEST)).toBe('CROSS_SIGNATURE_INVALID');
-    expect(refused({}, seal, namesake)).toBe('COSIGNATURES_UNFIT');
+    expect(refused({}, seal, namesake)).toBe('COSIGNATURES_MISMATCH');
     expect(refused({ founding: '00'.repeat(32) }, seal, namesake)).toBe('COSIGNATURE_INVALID');
   });
 });

@@ -14,7 +14,7 @@ import type { ManifestBody } from '../../../src/protocol/config/manifest.js';
 import { DEFAULT_PARAMETERS, type Parameters } from '../../../src/protocol/config/parameters.js';
 import { privacyNotice } from '../../../src/protocol/config/profile.js';
 import type { ProofTerms } from '../../../src/protocol/config/proof-terms.js';
-import type { GuessingLimits } from '../../../src/protocol/oprf/dkg/terms.js';
+import type { OprfLimits } from '../../../src/protocol/oprf/terms.js';
 import { defaultSuite } from '../../../src/protocol/signing/default-suite.js';
 import { otherKey } from '../../protocol/statistics/proving-fixture.js';
 import { concordat, refusal } from '../built.js';
@@ -208,7 +208,7 @@ describe('every parameter of a manifest', () => {
       maxDifferences: 999,
       disclosureRateLimit: 7,
     } satisfies Parameters,
-    guessing: { budget: 11, allowance: 12, period: 13 } satisfies Required<GuessingLimits>,
+    guessing: { budget: 11, allowance: 12, period: 13 } satisfies Required<OprfLimits>,
     proofs: { provingTime: 14, maxRows: 15 } satisfies Omit<ProofTerms, FromCeremony>,
     roles: [{ name: 'auditor', banks: [1] }],
   } satisfies Record<Chosen, unknown>;

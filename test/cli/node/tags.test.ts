@@ -20,11 +20,11 @@ import { Term } from '../../../src/node/service/term.js';
 import { genesisChain } from '../../../src/protocol/config/chain.js';
 import { type Consortium, createConsortium, keysFrom } from '../../../src/protocol/local/consortium.js';
 import { Random } from '../../../src/protocol/local/random.js';
-import { tagEvidenceCodec } from '../../../src/protocol/oprf/evidence.js';
-import { batchId, signTagMessage } from '../../../src/protocol/oprf/messages.js';
-import { verifyTagTranscript } from '../../../src/protocol/oprf/transcript.js';
+import { oprfEvidenceCodec } from '../../../src/protocol/oprf/evidence.js';
+import { batchId, signOprfMessage } from '../../../src/protocol/oprf/messages.js';
+import { verifyOprfTranscript } from '../../../src/protocol/oprf/transcript.js';
 import { manifestDocument } from '../../../src/protocol/seal/documents.js';
-import { graceOf } from '../../../src/protocol/sync/absence.js';
+import { gracePeriodOf } from '../../../src/protocol/sync/epoch-sync.js';
 import { concordat } from '../built.js';
 import { BANKS, KEYS, MANIFEST, suite, until, World } from './world.js';
 
@@ -130,7 +130,7 @@ describe('nodes under the private profile', () => {
     world.secret('token', 'b2'.repeat(32));
     await expect(askNodeForTag(config, digest)).rejects.toThrow('token is missing or wrong');
     world.secret('token', token);
-    expect(verifyTagTranscript(second.manifest, await askNodeForTag(config, digest)).input).toEqual(digest);
+    expect(verifyOprfTranscript(second.manifest, await askNodeForTag(config, digest)).input).toEqual(digest);
     await server.close();
     await until(() => metricsText(monitor, null).includes('concordat_tag_evaluations_total{client="b"} 4\n'));
     expect(tagsSection(monitor).markup).toContain('keeps 2 tags');
@@ -147,7 +147,7 @@ describe('nodes under the private profile', () => {
       // Timers do not jump with the clock, so the long ones are cut: the pause before asking again, and the wait before a bank
       // takes the seal of an epoch that it has not begun.
       const cut = new Map([[300_000, 300]]);
-      if (short.length === 1) cut.set(graceOf(manifest), 1000);
+      if (short.length === 1) cut.set(gracePeriodOf(manifest), 1000);
       const clock: Clock = { after: (delay, ring) => nodeClock.after(cut.get(delay) ?? delay, ring) };
       const { open } = Node;
       vi.spyOn(Node, 'open').mockImplementation((options) => open({ ...options, clock }));
@@ -277,11 +277,11 @@ describe('nodes under the private profile', () => {
   it('keep a false answer in a file, which outlives them and convinces under its manifest alone', async () => {
     const blinded = manifest.guessing!.commitments[0]!;
     const heading = { client: 0, server: 3, periodEnd: 0, version: 1, left: 0, batch: batchId(blinded) };
-    const answer = signTagMessage(
+    const answer = signOprfMessage(
       { manifest, secrets: first.secrets[3]!, identity: suite.identity },
       { type: 'answer', ...heading, evaluated: blinded, proof: new Uint8Array(64) },
     );
-    desk().hear({ type: 'evidence', server: 3, evidence: encode(tagEvidenceCodec, { blinded, answer }) });
+    desk().hear({ type: 'evidence', server: 3, evidence: encode(oprfEvidenceCodec, { blinded, answer }) });
     const [fault] = faultsOf({ manifest, epoch: 0, linked: [], tags: desk() }, []);
     const verify = (under: typeof manifest) =>
       concordat(

@@ -4,10 +4,10 @@ import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { metricsText } from '../../../src/node/operator/metrics.js';
 import {
-  Rotation,
+  KeyRotation,
   type RotationRequest,
   rotationRequest,
-} from '../../../src/protocol/reconfiguration/rotation.js';
+} from '../../../src/protocol/reconfiguration/key-rotation.js';
 import { codeOf } from '../../code-of.js';
 import { concordat, ROOT, refusal } from '../built.js';
 import { BANKS, KEYS, MANIFEST, newKeys, PASSWORD, suite, World } from '../node/world.js';
@@ -16,7 +16,7 @@ describe('a rotation', () => {
   const { secrets } = newKeys('a');
   const request = rotationRequest(MANIFEST, 'a', secrets, KEYS[0]!.secrets, suite);
   const altered = (change: Partial<RotationRequest>) =>
-    new Rotation(MANIFEST, { ...request, ...change }, suite);
+    new KeyRotation(MANIFEST, { ...request, ...change }, suite);
   const rotation = altered({});
   const approvals = KEYS.map((keys, i) => rotation.approve(i === 0 ? secrets : keys.secrets));
   const [a, b] = MANIFEST.banks;

@@ -7,7 +7,7 @@ import { openKeystore, readOneOf } from '../../../src/node/keys/bank-files.js';
 import { eraseShare, readShare, shareFile, writeShare } from '../../../src/node/oprf/share-file.js';
 import { manifestIn } from '../../../src/node/service/succession.js';
 import { generationOf } from '../../../src/protocol/config/proposal.js';
-import { expectSameKind } from '../../../src/protocol/reconfiguration/reconfiguration.js';
+import { expectCompatibleSuccessor } from '../../../src/protocol/reconfiguration/reconfiguration.js';
 import { defaultSuite } from '../../../src/protocol/signing/default-suite.js';
 import { concordat, ROOT, refusal } from '../built.js';
 import { banks, password, schema } from '../commands/joining-fixture.js';
@@ -57,7 +57,7 @@ const manifestAt = (file = 'manifest.json') => manifestIn(folder.at(file), suite
 /** The version of the key under a successor that nodes would take; it is 1 only with the public key of the founding. */
 function versionOf(file: string): number {
   const [old, next] = [manifestAt(), manifestAt(file)];
-  expectSameKind(old, next);
+  expectCompatibleSuccessor(old, next);
   expect(next.guessing!.commitments[1]).not.toEqual(old.guessing!.commitments[1]);
   expect(named('one-time.json', 'shares')).toEqual([]);
   return next.guessing!.version;

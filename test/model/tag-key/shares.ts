@@ -1,5 +1,9 @@
-import { areEnoughDealers, type KeyHolders, newKeyReason } from '../../../src/protocol/oprf/dkg/rules.js';
-import { tagThreshold } from '../../../src/protocol/oprf/dkg/terms.js';
+import {
+  areEnoughDealers,
+  newKeyReason,
+  type Shareholders,
+} from '../../../src/protocol/oprf/dkg/resharing-rules.js';
+import { oprfThreshold } from '../../../src/protocol/oprf/terms.js';
 
 /** The first two are the protocol's own functions; the others say what its commands do. */
 const RULES = {
@@ -69,14 +73,14 @@ const tolerances = (banks: number): number[] =>
 
 /** A manifest comes into force, with as few shares as the rules allow. */
 const inForce = (rules: Rules, state: State): State | string =>
-  rules.receivers(state.banks.length, state.faults) - state.faults < tagThreshold(state.faults)
+  rules.receivers(state.banks.length, state.faults) - state.faults < oprfThreshold(state.faults)
     ? 'honest banks cannot tag'
     : state;
 
 /** Every successor that may keep the key. One that may not begins the life of another key, which is a first state. */
 function successors(rules: Rules, size: number, faults: number, most: number) {
   const all = Array.from({ length: size + most }, (_, i) => ({ id: `${i}`, identity: Uint8Array.of(i) }));
-  const before: KeyHolders = { faults, banks: all.slice(0, size) };
+  const before: Shareholders = { faults, banks: all.slice(0, size) };
   const found = [];
   for (let leaving = 0; leaving < 1 << size; leaving++) {
     const staying = before.banks.filter((_, i) => !((leaving >> i) & 1));
@@ -95,7 +99,7 @@ function successors(rules: Rules, size: number, faults: number, most: number) {
 
 function* movesOf(rules: Rules, state: State, allowed: ReturnType<typeof successors>): Generator<Move> {
   const { banks, faults, lacking } = state;
-  const threshold = tagThreshold(faults);
+  const threshold = oprfThreshold(faults);
   for (const [i, bank] of banks.entries()) {
     yield ['a share is lost', { ...state, banks: banks.with(i, bank | LOST) }];
     if (count(banks, FAULTY) >= faults) continue;
@@ -110,7 +114,8 @@ function* movesOf(rules: Rules, state: State, allowed: ReturnType<typeof success
     const dealers = staying.length - count(staying, LOST);
     if (!rules.areEnoughDealers(before, dealers)) continue;
     const what = `${banks.length - staying.length} leave, ${joining} join, f = ${next}`;
-    if (joining + count(banks, FAULTY) >= tagThreshold(next)) yield [what, 'a forged proposal gives the key'];
+    if (joining + count(banks, FAULTY) >= oprfThreshold(next))
+      yield [what, 'a forged proposal gives the key'];
     if (dealers < threshold) yield [what, 'the key is another'];
     // All sign but one liar.
     const left = rules.erases === 'at signing' ? 1 : dealers;
@@ -136,7 +141,7 @@ function* movesOf(rules: Rules, state: State, allowed: ReturnType<typeof success
 
 function judged(state: State | string): State | string {
   if (typeof state === 'string') return state;
-  if (count(state.banks, KNOWN) >= tagThreshold(state.faults)) return 'present shares give the key';
+  if (count(state.banks, KNOWN) >= oprfThreshold(state.faults)) return 'present shares give the key';
   return state.lacking <= 0 ? 'old shares give the key' : state;
 }
 

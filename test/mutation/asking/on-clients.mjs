@@ -4,11 +4,11 @@ import { blindEvaluate } from '../../../src/crypto/oprf/proof.js';
 import { GENERATOR, ORDER, unpack } from '../../../src/crypto/oprf/ristretto.js';
 import { blind } from '../../../src/crypto/oprf/threshold.js';
 import { hashToGroup, tagOf } from '../../../src/crypto/oprf/voprf.js';
-import { TagClient } from '../../../src/protocol/oprf/client.js';
-import { tagEvidenceCodec, verifyTagEvidence } from '../../../src/protocol/oprf/evidence.js';
-import { runTagJob } from '../../../src/protocol/oprf/jobs.js';
-import { signTagMessage, tagCost } from '../../../src/protocol/oprf/messages.js';
-import { tagTranscriptCodec, verifyTagTranscript } from '../../../src/protocol/oprf/transcript.js';
+import { OprfClient } from '../../../src/protocol/oprf/client.js';
+import { oprfEvidenceCodec, verifyOprfEvidence } from '../../../src/protocol/oprf/evidence.js';
+import { runOprfJob } from '../../../src/protocol/oprf/jobs.js';
+import { oprfCost, signOprfMessage } from '../../../src/protocol/oprf/messages.js';
+import { oprfTranscriptCodec, verifyOprfTranscript } from '../../../src/protocol/oprf/transcript.js';
 import { endOf, group, noon } from './world.mjs';
 
 /** Two batches of three with their checks, and two inputs more. */
@@ -50,8 +50,8 @@ export const onClients = {
       for (const count of i === 1 ? [3, 1] : [3]) {
         const w = world();
         w.lies.set(3, lie).set(2, silent);
-        w.run(w.client.ask(w.digests(count)), 1);
-        const proven = w.of('evidence').map(({ evidence }) => verifyTagEvidence(w.manifest, evidence));
+        w.run(w.client.request(w.digests(count)), 1);
+        const proven = w.of('evidence').map(({ evidence }) => verifyOprfEvidence(w.manifest, evidence));
         want(
           proven.map((each) => [each.server, each.fault]),
           [[3, fault]],
@@ -84,7 +84,7 @@ export const onClients = {
       if (isLarge) w.lies.set(4, lies.at(i - 1));
       w.loss = (i + seed) % 3 === 0 ? 0.2 : 0;
       const inputs = w.digests(14);
-      w.run(w.client.ask(inputs), w.loss > 0 ? 40 : 2);
+      w.run(w.client.request(inputs), w.loss > 0 ? 40 : 2);
       const lacking = unpack(inputs)
         .slice(0, 8)
         .filter((input) => !w.tags.has(toHex(input)));
@@ -98,7 +98,7 @@ export const onClients = {
   }) {
     const w = world(TEN);
     w.lies.set(3, refusing('budget', HUGE));
-    w.run(w.client.ask(w.digests(13)));
+    w.run(w.client.request(w.digests(13)));
     const progress = () => [w.client.status.state, w.client.status.lacking];
     want(progress(), ['exhausted', 5], 'at the end of the budget');
     want(w.client.status.renewsAt, 1000 * endOf(0), 'the renewal that it waits for');
@@ -107,40 +107,40 @@ export const onClients = {
     want(progress(), ['asking', 5], 'while a server is behind');
     w.servers[2].advance(noon(1));
     w.run(w.client.tick());
-    want([...progress(), w.servers[2].meters()[0].total], ['done', 0, tagCost(13, 3)], 'in the end');
+    want([...progress(), w.servers[2].usage()[0].total], ['done', 0, oprfCost(13, 3)], 'in the end');
   },
 
   'a client that crashes, or gives up, pays once'({ world, want }) {
     const w = world();
     const inputs = w.digests(6);
     w.lies.set(2, silent).set(3, silent);
-    w.run(w.client.ask(inputs));
-    w.run([...w.client.ask(w.digests(1)), ...w.client.cancel()]);
+    w.run(w.client.request(inputs));
+    w.run([...w.client.request(w.digests(1)), ...w.client.cancel()]);
     want([w.client.status.state, w.tags.size], ['done', 0], 'after giving up');
     w.lies.delete(2);
     w.restart(1);
     w.restartClient();
-    w.run(w.client.ask(inputs));
-    want([w.tags.size, w.servers[1].meters()[0].total], [6, 8], 'tags and charge');
+    w.run(w.client.request(inputs));
+    want([w.tags.size, w.servers[1].usage()[0].total], [6, 8], 'tags and charge');
   },
 
   'a server speaks for itself, and once for each request'({ world, want }) {
     const w = world();
     w.loss = 1;
-    w.run(w.client.ask(w.digests(3)));
+    w.run(w.client.request(w.digests(3)));
     w.serve(w.of('send').find(({ to }) => to === 1).bytes);
     const answer = w.effects.at(-1).bytes;
     const types = (from, bytes) => w.client.receive(from, bytes).map(({ type }) => type);
     want(types(3, answer), ['dropped'], 'an answer that another passes on');
     const refusal = refusing('budget', endOf(0))(w.read(answer));
     want(
-      types(1, signTagMessage(w.party(1), { ...refusal, client: 3 })),
+      types(1, signOprfMessage(w.party(1), { ...refusal, client: 3 })),
       ['dropped'],
       'a refusal of another client',
     );
-    want(types(1, signTagMessage(w.party(3), refusal)), ['dropped'], 'a forged refusal');
+    want(types(1, signOprfMessage(w.party(3), refusal)), ['dropped'], 'a forged refusal');
     want(
-      [0, 1].flatMap(() => types(1, signTagMessage(w.party(1), refusal))),
+      [0, 1].flatMap(() => types(1, signOprfMessage(w.party(1), refusal))),
       ['refused'],
       'two replies',
     );
@@ -149,15 +149,18 @@ export const onClients = {
   'requests do not show that inputs are equal'({ world, want }) {
     const w = world();
     const input = w.digests(1);
-    const other = new TagClient(w.party(2));
+    const other = new OprfClient(w.party(2));
     const effects = [
-      w.client.ask(joinBytes([input, input])),
-      w.client.ask(input),
-      w.client.askTranscript(input),
-      other.ask(input),
+      w.client.request(joinBytes([input, input])),
+      w.client.request(input),
+      w.client.requestTranscript(input),
+      other.request(input),
     ];
     const jobs = effects.flat().flatMap(({ job }) => job ?? []);
-    const seen = [hashToGroup(group, input), ...jobs.flatMap((job) => unpack(runTagJob(group, job).blinded))];
+    const seen = [
+      hashToGroup(group, input),
+      ...jobs.flatMap((job) => unpack(runOprfJob(group, job).blinded)),
+    ];
     want(new Set(seen.map(toHex)).size, 7, 'different elements');
     want(new Set(jobs.map(({ batch }) => toHex(batch.seed))).size, 4, 'different seeds');
   },
@@ -176,29 +179,25 @@ export const onClients = {
       'a refusal': { blinded, answer: w.effects.at(-1).bytes },
     };
     const verdict = (manifest, frame) =>
-      refusal(() => verifyTagEvidence(manifest, encode(tagEvidenceCodec, frame)));
+      refusal(() => verifyOprfEvidence(manifest, encode(oprfEvidenceCodec, frame)));
     for (const [name, frame] of Object.entries(frames))
-      want(verdict(w.manifest, frame), 'TAGGING_NOT_PROVEN', name);
-    want(
-      verdict(world({ sharing: 1 }).manifest, { blinded, answer }),
-      'TAGGING_NOT_PROVEN',
-      'another sharing',
-    );
+      want(verdict(w.manifest, frame), 'OPRF_NOT_PROVEN', name);
+    want(verdict(world({ sharing: 1 }).manifest, { blinded, answer }), 'OPRF_NOT_PROVEN', 'another sharing');
   },
 
   'a transcript proves the true tag and no other'({ world, want, refusal }) {
     const w = world();
     const input = w.digests(1);
-    w.run(w.client.askTranscript(input));
+    w.run(w.client.requestTranscript(input));
     const [{ transcript }] = w.of('transcript');
     const witness = w.tags.get(toHex(input));
     for (const { manifest } of [w, world({ sharing: 1 })])
       want(
-        verifyTagTranscript(manifest, transcript),
+        verifyOprfTranscript(manifest, transcript),
         { input, witness, tag: tagOf(input, witness) },
         'proven',
       );
-    const real = decode(tagTranscriptCodec, transcript);
+    const real = decode(oprfTranscriptCodec, transcript);
     const [first, second] = real.shares;
     const forgeries = {
       'another input': { inputs: w.digests(1) },
@@ -215,8 +214,8 @@ export const onClients = {
     };
     for (const [name, forged] of Object.entries(forgeries))
       want(
-        refusal(() => verifyTagTranscript(w.manifest, encode(tagTranscriptCodec, { ...real, ...forged }))),
-        'TAGGING_NOT_PROVEN',
+        refusal(() => verifyOprfTranscript(w.manifest, encode(oprfTranscriptCodec, { ...real, ...forged }))),
+        'OPRF_NOT_PROVEN',
         name,
       );
   },

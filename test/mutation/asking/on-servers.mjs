@@ -23,11 +23,11 @@ export const onServers = {
     });
     want(grants, [4, 'budget'], 'granted two periods later');
     want(
-      w.servers[1].meters()[0],
+      w.servers[1].usage()[0],
       { bank: 'bank-0', used: 4, drawn: 3, left: 0, total: 11, repeated: 0, refused: 4 },
       'metered',
     );
-    want(w.servers[1].meters()[2].left, 7, 'left to another');
+    want(w.servers[1].usage()[2].left, 7, 'left to another');
   },
 
   'a window across a renewal holds two budgets, and no more'({ world, want }) {
@@ -45,7 +45,7 @@ export const onServers = {
     const leftUnder = (period, now) => {
       const next = world({ budget: 4, period, sharing: 1 });
       next.restart(1, { counts: w.disks[1], now });
-      return next.servers[1].meters()[0].left;
+      return next.servers[1].usage()[0].left;
     };
     want(
       [leftUnder(60, 1000 * endOf(0) - 1), leftUnder(60, 1000 * endOf(0))],
@@ -61,7 +61,7 @@ export const onServers = {
     want([w.serve(cut), w.serve(refused)], [4, 'budget'], 'granted at first');
     w.servers[1].advance(noon(1));
     for (const bytes of [cut, refused, withheld]) w.serve(bytes);
-    want(w.servers[1].meters()[0].left, 4, 'left after the replays');
+    want(w.servers[1].usage()[0].left, 4, 'left after the replays');
   },
 
   'only a new key refills the counts'({ world, want }) {
@@ -74,7 +74,7 @@ export const onServers = {
     );
     w.restart(1, { now: noon(-1) });
     w.servers[1].advance(noon(0));
-    want(w.servers[1].meters()[0].left, 1, 'left after a restart');
+    want(w.servers[1].usage()[0].left, 1, 'left after a restart');
     const [reshared, rekeyed] = [
       world({ ...SMALL, sharing: 1, isReversed: true }),
       world({ ...SMALL, version: 2 }),
@@ -104,7 +104,7 @@ export const onServers = {
     later.buy(6, { client: 6 });
     earlier.restart(1, { counts: later.disks[1] });
     later.restart(1, { counts: earlier.servers[1].counts() });
-    want(later.servers[1].meters()[6].left, 1, 'left to the newcomer');
+    want(later.servers[1].usage()[6].left, 1, 'left to the newcomer');
   },
 
   'a server without its own counts and share fails safe'({ world, want, refusal }) {
@@ -114,7 +114,7 @@ export const onServers = {
     for (const wrong of [counts.with(-3, 1), counts.subarray(0, 40), new Uint8Array(0), later])
       want(
         refusal(() => w.restart(1, { counts: wrong })),
-        'TAGGING_COUNTS_UNUSABLE',
+        'OPRF_COUNTS_UNUSABLE',
         'unusable counts',
       );
     for (const wrong of [
@@ -125,7 +125,7 @@ export const onServers = {
     ])
       want(
         refusal(() => w.restart(1, wrong)),
-        'TAGGING_MISUSED',
+        'OPRF_MISUSED',
         `a wrong ${Object.keys(wrong)}`,
       );
     // The clock is set back by a day at the same time.
@@ -151,7 +151,7 @@ export const onServers = {
     for (let at = 0; at < 16; at++)
       for (const bytes of [request.with(at, request[at] ^ 1), request.subarray(0, at)])
         want(w.serve(bytes), 'unsigned', 'an altered request');
-    want(w.servers[1].meters()[0].total, 0, 'charged');
+    want(w.servers[1].usage()[0].total, 0, 'charged');
   },
 
   'no request is charged twice'({ world, want }) {
@@ -161,7 +161,7 @@ export const onServers = {
     want([w.serve(first), w.serve(first), w.of('job').length], [2, 2, 1], 'answers and jobs');
     w.restart(1);
     want(
-      [w.serve(first), w.serve(again), w.servers[1].meters()[0].total],
+      [w.serve(first), w.serve(again), w.servers[1].usage()[0].total],
       [2, 2, 2],
       'answers and charge after a restart',
     );
@@ -171,7 +171,7 @@ export const onServers = {
     successor.restart(1, { counts: w.disks[1] });
     want(successor.buy(1), 1, 'the first number under a successor');
     w.lies.set(3, () => null);
-    w.run(w.client.ask(w.digests(2)));
+    w.run(w.client.request(w.digests(2)));
     want(w.tags.size, 2, 'tags of a client that has lost its numbers');
   },
 
@@ -182,7 +182,7 @@ export const onServers = {
     want(jobs(new Array(5).fill(w.request(w.elements(1)))), 1, 'jobs for one request');
     want(jobs(Array.from({ length: 12 }, () => w.request(w.elements(1)))), 7, 'further jobs');
     want(
-      [w.buy(1), w.buy(1, { client: 2 }), w.servers[1].meters()[0].total],
+      [w.buy(1), w.buy(1, { client: 2 }), w.servers[1].usage()[0].total],
       ['busy', 1, 8],
       'replies and charge',
     );

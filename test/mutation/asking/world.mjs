@@ -10,10 +10,10 @@ import { defineSchema } from '../../../src/data/schema/schema-json.js';
 import { Manifest, manifestDigest } from '../../../src/protocol/config/manifest.js';
 import { createConsortium } from '../../../src/protocol/local/consortium.js';
 import { Random } from '../../../src/protocol/local/random.js';
-import { TagClient } from '../../../src/protocol/oprf/client.js';
-import { runTagJob } from '../../../src/protocol/oprf/jobs.js';
-import { isTagRequest, signTagMessage, tagMessageCodec } from '../../../src/protocol/oprf/messages.js';
-import { TagServer } from '../../../src/protocol/oprf/server.js';
+import { OprfClient } from '../../../src/protocol/oprf/client.js';
+import { runOprfJob } from '../../../src/protocol/oprf/jobs.js';
+import { isOprfRequest, oprfMessageCodec, signOprfMessage } from '../../../src/protocol/oprf/messages.js';
+import { OprfServer } from '../../../src/protocol/oprf/server.js';
 import { defaultSuite } from '../../../src/protocol/signing/default-suite.js';
 
 const suite = defaultSuite(await loadBls(), await loadRistretto());
@@ -101,7 +101,7 @@ export class World {
 
   restart(bank, options = {}) {
     const share = encodeScalar(this.shares[bank]);
-    this.servers[bank] = new TagServer({
+    this.servers[bank] = new OprfServer({
       ...this.party(bank),
       share,
       counts: this.disks[bank] ?? 'new',
@@ -110,7 +110,7 @@ export class World {
   }
 
   restartClient() {
-    this.client = new TagClient({ ...this.party(0), batchSize: 3 });
+    this.client = new OprfClient({ ...this.party(0), batchSize: 3 });
   }
 
   digests(count) {
@@ -126,13 +126,13 @@ export class World {
   }
 
   read(bytes) {
-    return decode(tagMessageCodec, bytes).body;
+    return decode(oprfMessageCodec, bytes).body;
   }
 
   /** A request of bank 0 to bank 1, but for `changes`. */
   request(blinded, changes = {}, signer = changes.client ?? 0) {
     const heading = { client: 0, server: 1, periodEnd: endOf(0), version: this.manifest.guessing.version };
-    return signTagMessage(this.party(signer), {
+    return signOprfMessage(this.party(signer), {
       type: 'request',
       ...heading,
       sequence: ++this.#sequence,
@@ -147,7 +147,7 @@ export class World {
     for (const effect of effects) {
       if (effect.type === 'persist') this.disks[1] = effect.counts;
       if (effect.type === 'job')
-        effects.push(...this.servers[1].finish(effect.id, runTagJob(group, effect.job)));
+        effects.push(...this.servers[1].finish(effect.id, runOprfJob(group, effect.job)));
     }
     this.effects.push(...effects);
     const last = effects.at(-1);
@@ -174,29 +174,29 @@ export class World {
     for (const effect of effects) {
       if (effect.type === 'persist') this.disks[bank] = effect.counts;
       if (effect.type === 'send') this.#send(bank, effect);
-      if (effect.type === 'tags') this.#judge(effect);
+      if (effect.type === 'outputs') this.#judge(effect);
       if (effect.type === 'evidence') this.want(this.lies.has(effect.server), true, 'the accused has lied');
       if (effect.type === 'job')
         this.#pending.push(() =>
           this.#carry(
             bank,
             machine,
-            machine.finish(effect.id, runTagJob(group, structuredClone(effect.job))),
+            machine.finish(effect.id, runOprfJob(group, structuredClone(effect.job))),
           ),
         );
     }
   }
 
   #send(from, { to, bytes }) {
-    const isRequest = isTagRequest(bytes);
+    const isRequest = isOprfRequest(bytes);
     const lie = isRequest ? undefined : this.lies.get(from)?.(this.read(bytes));
     if (lie === null || this.random.bytes(1)[0] < 256 * this.loss) return;
-    const sent = lie ? signTagMessage(this.party(from), lie) : bytes;
+    const sent = lie ? signOprfMessage(this.party(from), lie) : bytes;
     const machine = isRequest ? this.servers[to] : this.client;
     this.#pending.push(() => this.#carry(to, machine, machine.receive(from, sent)));
   }
 
-  #judge({ inputs, witnesses, tags }) {
+  #judge({ inputs, elements: witnesses, outputs: tags }) {
     for (const [i, input] of unpack(inputs).entries()) {
       const witness = witnessOf(group, this.key, input);
       const isRight = `${unpack(witnesses)[i]} ${unpack(tags)[i]}` === `${witness} ${tagOf(input, witness)}`;

@@ -25,7 +25,7 @@ export const absence = [
     settings: { liars: ['false-history'], misses: 4, keepEpochs: 2, records: 1, disputed: 0 },
     edits: [
       {
-        file: 'protocol/sync/recall.ts',
+        file: 'protocol/sync/history-sync.ts',
         find: 'if (checkpoint) skip(checkpoint);',
         replace: 'void [checkpoint, skip];',
       },
@@ -53,9 +53,9 @@ export const absence = [
     settings: { liars: ['false-history'], misses: 2, records: 8, disputed: 0, healsAtMs: 10_000 },
     edits: [
       {
-        file: 'protocol/sync/absence.ts',
-        find: '    const shown = epoch === null ? this.#shownNext : this.#shownOf(epoch);\n',
-        replace: '    if (epoch === null) return;\n    const shown = this.#shownOf(epoch);\n',
+        file: 'protocol/sync/epoch-sync.ts',
+        find: '    const sealed = epoch === null ? this.#shownNext : this.#sealedAheadOf(epoch);\n',
+        replace: '    if (epoch === null) return;\n    const sealed = this.#sealedAheadOf(epoch);\n',
       },
     ],
     rings: /^termination:/,

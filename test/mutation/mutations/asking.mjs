@@ -1,5 +1,5 @@
 const SERVER = 'protocol/oprf/server.ts';
-const COUNTS = 'protocol/oprf/counts.ts';
+const COUNTS = 'protocol/oprf/budget-counts.ts';
 const PROOF = 'crypto/oprf/proof.ts';
 
 /** Mistakes that the attack of test/mutation/asking finds whose name begins so. */
@@ -178,7 +178,7 @@ export const asking = [
       'loss-refills-allowance',
       'grants allowances again after a loss',
       COUNTS,
-      'wereLost ? ALL : 0',
+      'wereLost ? WHOLE_ALLOWANCE : 0',
       '0',
       /^granted after/,
     ],
@@ -188,7 +188,7 @@ export const asking = [
       'signature-unchecked',
       'believes the name in a message',
       'protocol/oprf/messages.ts',
-      'identity.verify(speaker.identity, digestOf(manifest, body), signature)',
+      'identity.verify(sender.identity, digestOf(manifest, body), signature)',
       'true',
       /^a forged/,
     ],

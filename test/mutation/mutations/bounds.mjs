@@ -29,8 +29,8 @@ export const bounds = [
       },
       {
         file: 'protocol/dispersal/slice-store.ts',
-        find: 'weightOf(message) <= this.context.roomFor(from)',
-        replace: 'this.unchecked(from) + weightOf(message) <= 2 ** 25',
+        find: 'bufferedSizeOf(message) <= this.context.roomFor(from)',
+        replace: 'this.bufferedBytes(from) + bufferedSizeOf(message) <= 2 ** 25',
       },
     ],
     rings: /^memory:/,
@@ -42,7 +42,7 @@ export const bounds = [
     settings: { liars: ['beggar'] },
     edits: [
       {
-        file: 'protocol/finalize/closing.ts',
+        file: 'protocol/finalize/finalizer.ts',
         find: '    if (this.#seal && rations.take(',
         replace: '    const all = (..._: unknown[]) => rations !== null;\n    if (this.#seal && all(',
       },
@@ -56,7 +56,7 @@ export const bounds = [
     settings: { liars: ['beggar'] },
     edits: [
       {
-        file: 'protocol/sync/copies.ts',
+        file: 'protocol/sync/draft-fetcher.ts',
         find: '    if (!this.context.rations.take(',
         replace: '    const all = (..._: unknown[]) => true;\n    if (!all(',
       },
@@ -84,7 +84,7 @@ export const bounds = [
     settings: { liars: ['heavy-proof'] },
     edits: [
       {
-        file: 'protocol/evidence/accusations.ts',
+        file: 'protocol/evidence/evidence-pool.ts',
         find: '    if (isFoundByAll(evidence)) return;\n',
         replace: '',
       },
@@ -145,14 +145,14 @@ export const bounds = [
     settings: { liars: ['straggler'] },
     edits: [
       {
-        file: 'protocol/finalize/catching-up.ts',
+        file: 'protocol/finalize/common-records-sync.ts',
         find: '    const listed = whole < MIN_SYMBOL_LENGTH * count;\n',
         replace: '    const listed = whole < 0;\n',
       },
       {
-        file: 'protocol/finalize/catching-up.ts',
-        find: '    if (!this.context.rations.take(ration)) return true;\n',
-        replace: '    void ration;\n',
+        file: 'protocol/finalize/common-records-sync.ts',
+        find: '    if (!this.context.rations.take(cost)) return true;\n',
+        replace: '    void cost;\n',
       },
     ],
     rings: /^bytes: .*common records/,
@@ -164,9 +164,9 @@ export const bounds = [
     settings: { liars: ['straggler'] },
     edits: [
       {
-        file: 'protocol/finalize/settlement.ts',
-        find: '    if (!this.#isWithinBounds(from, message.ids.length, entitled)) return true;\n',
-        replace: '    void this.#isWithinBounds;\n',
+        file: 'protocol/finalize/record-exchange.ts',
+        find: '    if (!this.#chargeRateLimit(from, message.ids.length, entitled)) return true;\n',
+        replace: '    void this.#chargeRateLimit;\n',
       },
     ],
     rings: /^bytes: .*what it gives/,

@@ -22,7 +22,7 @@ export const closing = [
     settings: { liars: ['forging-collector'] },
     edits: [
       {
-        file: 'protocol/finalize/sealing.ts',
+        file: 'protocol/finalize/seal-builder.ts',
         find: '      checkSeal(manifest, seal, suite);\n',
         replace: '      void [manifest, suite, checkSeal];\n',
       },
@@ -36,9 +36,9 @@ export const closing = [
     settings: { liars: ['false-records'], divergence: 0.3 },
     edits: [
       {
-        file: 'protocol/finalize/settlement.ts',
+        file: 'protocol/finalize/record-exchange.ts',
         find: 'toHex(this.#keyed.key.item(entry.keyDigest, entry.digest));',
-        replace: "[...this.#wanted.keys()].find((wanted) => wanted.startsWith(toHex(id))) ?? '';",
+        replace: "[...this.#missing.keys()].find((wanted) => wanted.startsWith(toHex(id))) ?? '';",
       },
     ],
     rings: /^(result|agreement):/,
@@ -56,7 +56,7 @@ export const closing = [
     },
     edits: [
       {
-        file: 'protocol/finalize/catching-up.ts',
+        file: 'protocol/finalize/common-records-sync.ts',
         find: '    if (!equalBytes(saltedRoot(draftSalt(saltProof), root), header.commonRoot)) {',
         replace: '    if (root.length === 0) {',
       },
@@ -70,7 +70,7 @@ export const closing = [
     settings: { liars: ['keeping-collector'] },
     edits: [
       {
-        file: 'protocol/finalize/sealing.ts',
+        file: 'protocol/finalize/seal-builder.ts',
         find: '    this.#attempt++;\n',
         replace: '',
       },
@@ -84,13 +84,13 @@ export const closing = [
     settings: { divergence: 0.3 },
     edits: [
       {
-        file: 'protocol/finalize/settlement.ts',
+        file: 'protocol/finalize/record-exchange.ts',
         find: 'served.filter(({ row, version }) => row.column[place] !== version)',
         replace: 'served.filter(() => place >= 0)',
       },
       {
-        file: 'protocol/finalize/settlement.ts',
-        find: 'if (!this.#isWithinBounds(to, part.length, entries)) break;',
+        file: 'protocol/finalize/record-exchange.ts',
+        find: 'if (!this.#chargeRateLimit(to, part.length, entries)) break;',
         replace: '',
       },
     ],
@@ -101,7 +101,7 @@ export const closing = [
     does: 'waits for records to come unasked, and never fetches them',
     breaks: 'termination: one holder that sends nothing keeps a bank from its result',
     settings: { liars: ['drip'], divergence: 0.3 },
-    edits: [{ file: 'protocol/finalize/settlement.ts', find: 'this.#attempt === 0 &&', replace: '' }],
+    edits: [{ file: 'protocol/finalize/record-exchange.ts', find: 'this.#attempt === 0 &&', replace: '' }],
     rings: /^termination:/,
   }),
   epochs({

@@ -103,7 +103,7 @@ export const disclosure = [
     settings: { liars: ['greedy'], divergence: 0.3 },
     edits: [
       {
-        file: 'protocol/finalize/settlement.ts',
+        file: 'protocol/finalize/record-exchange.ts',
         find: 'served && served.row.column[place] !== served.version ?',
         replace: 'served ?',
       },
@@ -116,12 +116,12 @@ export const disclosure = [
     settings: { liars: ['greedy'] },
     edits: [
       {
-        file: 'protocol/finalize/settlement.ts',
+        file: 'protocol/finalize/record-exchange.ts',
         find: 'return place < 0 ? this.#keyed.find(id)?.entry : undefined;',
         replace: 'return this.#keyed.find(id)?.entry;',
       },
       {
-        file: 'protocol/finalize/settlement.ts',
+        file: 'protocol/finalize/record-exchange.ts',
         find: '[...this.#served.keys()]',
         replace: 'this.#keyed.ids',
       },

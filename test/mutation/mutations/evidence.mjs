@@ -14,7 +14,7 @@ export const evidence = [
     settings: { liars: ['slander'] },
     edits: [
       {
-        file: 'protocol/evidence/accusations.ts',
+        file: 'protocol/evidence/evidence-pool.ts',
         find: '    verifyEvidence(manifest, evidence, suite);\n',
         replace: '    void verifyEvidence;\n',
       },
@@ -83,9 +83,9 @@ export const evidence = [
     settings: { liars: ['confide'] },
     edits: [
       {
-        file: 'protocol/evidence/accusations.ts',
-        find: '    this.#passOn(from, evidence);\n',
-        replace: '    void [from, this.#passOn];\n',
+        file: 'protocol/evidence/evidence-pool.ts',
+        find: '    this.#gossip(from, evidence);\n',
+        replace: '    void [from, this.#gossip];\n',
       },
     ],
     rings: /^accountability: .*was not shown the proof/,

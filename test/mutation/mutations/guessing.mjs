@@ -65,7 +65,7 @@ export const guessing = [
     'request-unsigned',
     'trusts the link instead of the signature',
     THIEF,
-    [MESSAGES, 'identity.verify(speaker.identity, digestOf(manifest, body), signature)', 'true'],
+    [MESSAGES, 'identity.verify(sender.identity, digestOf(manifest, body), signature)', 'true'],
     /^budget: .*did not ask/,
   ),
   mistake(
@@ -157,21 +157,21 @@ export const guessing = [
     'refusal-believed',
     'gives up at one refusal',
     BAD,
-    [CLIENT, "if (reason === 'budget') this.#noteShort(order, server, periodEnd);", 'this.#orders = [];'],
+    [CLIENT, "if (reason === 'budget') this.#noteShort(order, server, periodEnd);", 'this.#batches = [];'],
     /^termination: .*budget covers/,
   ),
   mistake(
     'threshold-of-f',
     'lets f + 1 shares make a tag',
     {},
-    ['protocol/oprf/dkg/terms.ts', '2 * faults + 1', 'faults + 1'],
+    ['protocol/oprf/terms.ts', '2 * faults + 1', 'faults + 1'],
     /^guessing: .*2f shares/,
   ),
   mistake(
     'key-kept',
     'keeps the key when a bank leaves',
     { banks: 5, succession: { ...REFRESH, leaving: [4] } },
-    ['protocol/oprf/dkg/rules.ts', 'if (gone)', 'if (false)'],
+    ['protocol/oprf/dkg/resharing-rules.ts', 'if (gone)', 'if (false)'],
     /^guessing: .*has left/,
   ),
   {

@@ -17,7 +17,7 @@ export const proofs = [
     settings: { ...PROVEN, liars: ['withhold-proof'] },
     edits: [
       {
-        file: 'protocol/statistics/proving.ts',
+        file: 'protocol/statistics/proof-exchange.ts',
         find: 'if (!round) hold();',
         replace: 'if (round !== undefined) hold();',
       },
@@ -30,7 +30,9 @@ export const proofs = [
     does: 'takes a proof whatever the host says of its pairings',
     breaks: 'proofs: false statistics are summed',
     settings: { ...PROVEN, liars: ['forge-proof'] },
-    edits: [{ file: 'protocol/statistics/proving.ts', find: 'if (at === null)', replace: 'if (at !== -1)' }],
+    edits: [
+      { file: 'protocol/statistics/proof-exchange.ts', find: 'if (at === null)', replace: 'if (at !== -1)' },
+    ],
     rings: /^proofs: .*not those of the books/,
   },
   {
@@ -57,7 +59,7 @@ export const proofs = [
     edits: [
       {
         file: 'protocol/statistics/proof-check.ts',
-        find: 'digest && equalBytes(digest, said)',
+        find: 'digest && equalBytes(digest, signedDigest)',
         replace: 'digest',
       },
     ],
@@ -69,7 +71,7 @@ export const proofs = [
     does: 'keeps totals in which there is a false row',
     breaks: 'proofs: false statistics are summed',
     settings: { ...PROVEN, liars: ['false-row-commitment'], banks: 6, records: 1, divergence: 0, noise: 1 },
-    edits: [{ file: 'protocol/finalize/closing.ts', find: 'isSpoilt ? null : ', replace: '' }],
+    edits: [{ file: 'protocol/finalize/finalizer.ts', find: 'hasUnprovenSummand ? null : ', replace: '' }],
     rings: /^proofs: .*not those of the books/,
   },
   {

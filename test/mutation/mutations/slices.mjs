@@ -51,9 +51,9 @@ export const slices = [
     settings: { banks: 7, liars: ['split-slices'], statistics: 'aggregate', disputed: 0 },
     edits: [
       {
-        file: 'protocol/dispersal/releasing.ts',
-        find: 'return mine && equalBytes(mine.accepted.root, root) ? [{ dealer, parcel: mine.parcel }] : [];',
-        replace: 'void root;\n      return mine ? [{ dealer, parcel: mine.parcel }] : [];',
+        file: 'protocol/dispersal/slice-reconstructor.ts',
+        find: 'return mine && equalBytes(mine.accepted.root, root) ? [{ dealer, parcel: mine.fragment }] : [];',
+        replace: 'void root;\n      return mine ? [{ dealer, fragment: mine.fragment }] : [];',
       },
     ],
     rings: /^integrity: .*suspects honest/,
@@ -126,8 +126,8 @@ export const slices = [
     settings: { liars: ['split-slices', 'other-header'], statistics: 'aggregate', disputed: 0 },
     edits: [
       {
-        file: 'protocol/dispersal/releasing.ts',
-        find: '      if (!equalBytes(slicesRoot(header), dealing.root)) continue;\n',
+        file: 'protocol/dispersal/slice-reconstructor.ts',
+        find: '      if (!equalBytes(slicesRoot(header), dispersal.root)) continue;\n',
         replace: '      void slicesRoot;\n',
       },
     ],

@@ -23,8 +23,8 @@ export const tagHost = [
       },
       {
         file: 'node/oprf/serving.ts',
-        find: 'this.#server?.advance(this.context.now());\n    return this.#server?.meters()',
-        replace: 'return this.#server?.meters()',
+        find: 'this.#server?.advance(this.context.now());\n    return this.#server?.usage()',
+        replace: 'return this.#server?.usage()',
       },
       {
         file: 'node/oprf/serving.ts',
@@ -57,7 +57,7 @@ export const tagHost = [
     breaks: 'a liar holds a bank up tag by tag',
     campaign: 'tag-host',
     settings: { attack: 'a liar that grants' },
-    edits: [{ file: 'node/oprf/buying.ts', find: '!effect.isPart', replace: 'true' }],
+    edits: [{ file: 'node/oprf/buying.ts', find: '!effect.isPartial', replace: 'true' }],
     rings: /^termination:/,
   },
   {
@@ -249,7 +249,7 @@ export const tagHost = [
     breaks: 'one liar fills its memory',
     campaign: 'tag-host',
     settings: { attack: 'a flood' },
-    edits: [{ file: 'node/oprf/tag-host.ts', find: '> MAX_TAG_MESSAGE)', replace: '< 0)' }],
+    edits: [{ file: 'node/oprf/tag-host.ts', find: '> MAX_OPRF_MESSAGE)', replace: '< 0)' }],
     rings: /^memory:/,
   },
   {

@@ -12,8 +12,8 @@ import { MAX_TAG_MESSAGES, TagHost } from '../../../src/node/oprf/tag-host.js';
 import { piecesOf, WitnessFile } from '../../../src/node/oprf/witness-file.js';
 import { Patience } from '../../../src/node/service/roll-call.js';
 import { LocalSigner } from '../../../src/node/signer/local-signer.js';
-import { batchId, openTagMessage, signTagMessage } from '../../../src/protocol/oprf/messages.js';
-import { verifyTagTranscript } from '../../../src/protocol/oprf/transcript.js';
+import { batchId, openOprfMessage, signOprfMessage } from '../../../src/protocol/oprf/messages.js';
+import { verifyOprfTranscript } from '../../../src/protocol/oprf/transcript.js';
 import { endOf } from '../signer/world.js';
 import { systemError } from '../storage/disk.js';
 import { book, FOUNDED, found, PERIOD, Rig, suite } from './rig.js';
@@ -129,7 +129,7 @@ export const ATTACKS: Record<string, (rig: Rig) => Promise<void>> = {
       'tags: not voided',
     );
     [rig.consortium, rig.store] = [FOUNDED, 'fourth'];
-    same(await endOf(rig.open(1)), 'TAGGING_COUNTS_UNUSABLE', 'budget: an earlier key began anew');
+    same(await endOf(rig.open(1)), 'OPRF_COUNTS_UNUSABLE', 'budget: an earlier key began anew');
   },
 
   async 'a kill while tagging costs nothing, and damage only what is behind it'(rig) {
@@ -189,11 +189,11 @@ export const ATTACKS: Record<string, (rig: Rig) => Promise<void>> = {
     const { manifest, secrets, transport, tags } = rig.machine(3);
     let granted = 0;
     transport.start((from, bytes) => {
-      const request = openTagMessage(manifest, suite.identity, bytes);
+      const request = openOprfMessage(manifest, suite.identity, bytes);
       if (request?.type !== 'request') return;
       const part = request.blinded.subarray(0, 32 * ++granted);
       const evaluation = blindEvaluate(nobleRistretto, decodeScalar(tags.share!), part);
-      const answer = signTagMessage(
+      const answer = signOprfMessage(
         { manifest, secrets, identity: suite.identity },
         { ...request, ...evaluation, type: 'answer', batch: batchId(request.blinded), left: 1 },
       );
@@ -300,7 +300,7 @@ export const ATTACKS: Record<string, (rig: Rig) => Promise<void>> = {
     await rig.within(Promise.all(hosts.map((host) => host.reconcile(book(0)))));
     const [tags, old, key] = [hosts[0]!.tags!, rig.disks[1]!.content(COUNTS), new Uint8Array(32)];
     const transcript = await rig.within(tags.transcript(key));
-    same(verifyTagTranscript(FOUNDED.manifest, transcript!).input, key, 'service: no transcript');
+    same(verifyOprfTranscript(FOUNDED.manifest, transcript!).input, key, 'service: no transcript');
     const buying = tags.buy(book(11));
     await rig.within(buying);
     same(rig.told(0, 'waiting').at(-1)?.lacking, 3, 'budget: a host got more');

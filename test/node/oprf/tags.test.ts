@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { nobleRistretto } from '../../../src/crypto/oprf/ristretto-noble.js';
 import { Pool } from '../../../src/node/oprf/pool.js';
-import { runTagJob } from '../../../src/protocol/oprf/jobs.js';
+import { runOprfJob } from '../../../src/protocol/oprf/jobs.js';
 import { build } from '../../cli/built.js';
 import { ATTACKS, attack } from './attacks.js';
 
@@ -18,7 +18,7 @@ describe('tags at a host', () => {
     const results = await Promise.all(
       [3, 3, 3, 3, 0].map((bank) => pool.run(bank, job).finally(() => served.push(bank))),
     );
-    expect(results).toEqual(results.map(() => runTagJob(nobleRistretto, job)));
+    expect(results).toEqual(results.map(() => runOprfJob(nobleRistretto, job)));
     expect([served, pool.threads]).toEqual([[3, 3, 0, 3, 3], 1]);
     await expect(pool.run(0, null as never)).rejects.toMatchObject({ code: 'TAGS_THREAD_FAILED' });
     await pool.close();

@@ -285,7 +285,7 @@ export const ATTACKS: Record<string, (world: World) => Promise<void>> = {
         signature instanceof Uint8Array &&
         postQuantum.verify(
           manifest.banks[0]!.postQuantum!.key,
-          cosignedDigest({ manifest, seal, founding: consortiumId }),
+          cosignedDigest({ manifest, seal, genesisId: consortiumId }),
           signature,
         );
       // The host names the id that it wants signed: as a member of the request, and as bytes after it.

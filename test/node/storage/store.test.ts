@@ -3,7 +3,7 @@ import { type Codec, decode, encode } from '../../../src/crypto/encoding/encodin
 import { isConcordatError } from '../../../src/crypto/encoding/error.js';
 import { BankStore, type SealedOutput, type StoreOptions } from '../../../src/node/storage/store.js';
 import { type ChainState, genesisChain } from '../../../src/protocol/config/chain.js';
-import { encodeSealedEpoch } from '../../../src/protocol/sync/recall.js';
+import { encodeSealedEpoch } from '../../../src/protocol/sync/history-sync.js';
 import { type LogEntry, logEntryCodec } from '../../../src/protocol/wire/write-ahead-log.js';
 import { consortium, type Fixture, Net } from '../../protocol/fixtures/network.js';
 import { Disk, systemError } from './disk.js';

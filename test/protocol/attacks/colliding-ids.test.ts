@@ -157,7 +157,7 @@ describe('two records of one bank with one id', () => {
     collide();
     const { context } = deskOf(fixture, 3, book('first', 'second'));
     const keyed = context.own.keyed(key);
-    expect(keyed.aside).toEqual([second]);
+    expect(keyed.colliding).toEqual([second]);
     const id = keyed.key.keyId(second!.keyDigest);
     const { records, items } = context.own.openings(key, [id]);
     expect(records.map(({ record }) => record)).toEqual([first!.bytes]);

@@ -3,8 +3,8 @@ import { issue } from '../../../src/cli/commands/receipt.js';
 import { sealedTable } from '../../../src/cli/commands/verify.js';
 import { fromHex } from '../../../src/crypto/encoding/bytes.js';
 import { signaturesJson } from '../../../src/node/service/result-files.js';
-import { dealSlices } from '../../../src/protocol/dispersal/dealer.js';
-import { OwnData, placeIn } from '../../../src/protocol/dispersal/own-data.js';
+import { dealSlices } from '../../../src/protocol/dispersal/avid-dealer.js';
+import { OwnData, ownDataScope } from '../../../src/protocol/dispersal/own-data.js';
 import { type AcceptedSlices, acceptSlices } from '../../../src/protocol/dispersal/slice-check.js';
 import { slicesStatement } from '../../../src/protocol/dispersal/slice-header.js';
 import { verifyEvidence } from '../../../src/protocol/evidence/evidence.js';
@@ -96,7 +96,7 @@ describe('an epoch under tags', () => {
     });
     const { manifest: terms, sign } = fixture;
     const key = new Uint8Array(32);
-    const own = new OwnData(tagged(fixture.datasets[0]), key, placeIn(terms, 0, 0));
+    const own = new OwnData(tagged(fixture.datasets[0]), key, ownDataScope(terms, 0, 0));
     const said = {
       bank: 0,
       epoch: 0,
@@ -107,7 +107,11 @@ describe('an epoch under tags', () => {
     const commitment = { ...said, signature: sign(0, commitmentStatement(said)) };
     const ids = [fromHex(own.keyed(key).ids[0]!)];
     const evidence = () => {
-      const { header, claims, parcels } = dealSlices({
+      const {
+        header,
+        claims,
+        fragments: parcels,
+      } = dealSlices({
         manifest: terms,
         own,
         commitment,

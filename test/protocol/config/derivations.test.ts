@@ -9,7 +9,7 @@ import type { Dataset } from '../../../src/data/records/dataset.js';
 import { genesisChain } from '../../../src/protocol/config/chain.js';
 import { joiningKeys } from '../../../src/protocol/config/joining.js';
 import { STATISTICS_MODES, type StatisticsMode } from '../../../src/protocol/config/parameters.js';
-import { dealSlices } from '../../../src/protocol/dispersal/dealer.js';
+import { dealSlices } from '../../../src/protocol/dispersal/avid-dealer.js';
 import { OwnData } from '../../../src/protocol/dispersal/own-data.js';
 import { slicesStatement } from '../../../src/protocol/dispersal/slice-header.js';
 import { commitmentStatement, openInput, sketchKeyOf } from '../../../src/protocol/proposal/commitment.js';
@@ -66,9 +66,9 @@ function derived({ fixture, book, epoch }: Use): Map<string, string> {
   const dealt = dealSlices({ manifest, own, commitment, draft: DRAFT, slot, key, ids });
   note('slices', fixture.sign(BANK, slicesStatement(dealt.header)));
   // The first commitment of shared statistics is that of the Commitment.
-  const points = [...dealt.header.dealing!.keyCommitments, ...(dealt.header.statistics ?? []).slice(1)];
+  const points = [...dealt.header.dispersal!.keyCommitments, ...(dealt.header.statistics ?? []).slice(1)];
   for (const [i, point] of points.entries()) note(`point ${i}`, point);
-  for (const [bank, { slice, share }] of dealt.parcels.entries()) {
+  for (const [bank, { slice, share }] of dealt.fragments.entries()) {
     note(`slice ${bank}`, encode(sliceCodec, slice!));
     note(`key share ${bank}`, slice!.share);
     for (const [i, y] of (share ?? []).entries()) note(`share ${bank}/${i}`, y);

@@ -7,7 +7,7 @@ import * as protocol from '../../../src/protocol/index.js';
 import { createConsortium } from '../../../src/protocol/local/consortium.js';
 import { dryRunSecrets } from '../../../src/protocol/local/dry-run-secrets.js';
 import { Random } from '../../../src/protocol/local/random.js';
-import { tagCost } from '../../../src/protocol/oprf/messages.js';
+import { oprfCost } from '../../../src/protocol/oprf/messages.js';
 
 const { oprfLimitsFor, privacyNotice } = protocol;
 const suite = protocol.defaultSuite(await loadBls());
@@ -16,7 +16,7 @@ const schema = defineSchema({ name: 'x', version: 1, absence: 'abstain', key: ['
 const filled = (byte: number) => new Uint8Array(32).fill(byte);
 const banks = [...'abcd'].map((id, i) => {
   const secrets = dryRunSecrets(filled(i));
-  const keyOffer = protocol.keyOffer(
+  const keyOffer = protocol.createDkgOffer(
     id,
     { oneTime: filled(100 + i), share: null },
     null,
@@ -48,7 +48,7 @@ describe('a proposal', () => {
     ['PROFILE_HASH_PARTITION', { records: 9, schema: partition(schema, 2)[0]! }],
     ['PROFILE_INVALID', { profile: 'open' as never }],
     ['PROFILE_INVALID', { profile: 'shared' as const, guessing: { version: 1, budget: 1, allowance: 1 } }],
-    ['TAG_KEY_OFFER_INVALID', { records: 9, banks: withoutOffers }],
+    ['OPRF_KEY_OFFER_INVALID', { records: 9, banks: withoutOffers }],
   ])('is refused with %s rather than made shared', (code, options) =>
     expect(() => propose(options)).toThrow(expect.objectContaining({ code })),
   );
@@ -89,7 +89,7 @@ it.each([1, 2, 255, 256, 100_000, 1_000_000_000])(
   'the allowance for %i records tags them all and fits a manifest',
   (records) => {
     const { allowance } = oprfLimitsFor(records);
-    expect(allowance).toBeGreaterThanOrEqual(tagCost(2 * records));
+    expect(allowance).toBeGreaterThanOrEqual(oprfCost(2 * records));
     expect(allowance).toBeLessThan(2 ** 32);
   },
 );

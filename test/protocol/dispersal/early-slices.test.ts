@@ -16,7 +16,7 @@ const forged = (index: number, fragment: number, view = 0, epoch = 0): MessageOf
   type: 'slices',
   epoch,
   slot: { view, index },
-  dealing: { dealing: null, statistics: null, signature: new Uint8Array(64) },
+  dealing: { dispersal: null, statistics: null, signature: new Uint8Array(64) },
   envelope: {
     slice: { index: 0, fragment: BYTES.subarray(0, fragment), proof: [], share: 1n },
     share: null,

@@ -88,7 +88,7 @@ describe('a header that is shown to a bank that lacks it', () => {
     type Part = MessageOf<'draft-copy'>['dealings'][number]['part'];
     const longer = (part: Part): Part => ({
       ...part,
-      dealing: part.dealing && { ...part.dealing, length: part.dealing.length + 1 },
+      dispersal: part.dispersal && { ...part.dispersal, length: part.dispersal.length + 1 },
     });
     const changes: ((part: Part, dealer: number, draft: Draft) => Part)[] = [
       longer,

@@ -4,14 +4,14 @@ import { ORDER } from '../../../src/crypto/groups/babyjubjub.js';
 import * as merkle from '../../../src/crypto/merkle/merkle.js';
 import * as pedersen from '../../../src/crypto/sharing/pedersen.js';
 import { columnStatistics } from '../../../src/data/records/statistics.js';
-import { OwnData, type OwnDataPlace } from '../../../src/protocol/dispersal/own-data.js';
+import { OwnData, type OwnDataScope } from '../../../src/protocol/dispersal/own-data.js';
 import { recordLeaf } from '../../../src/protocol/dispersal/slice-payload.js';
 import { ledger } from '../fixtures/network.js';
 import { KEY } from '../fixtures/slice-fixture.js';
 
 const vault = new Uint8Array(32).fill(7);
 const dataset = ledger({ 3: -5000 }, 50);
-const at = (place: Partial<OwnDataPlace> = {}): OwnDataPlace => ({
+const at = (place: Partial<OwnDataScope> = {}): OwnDataScope => ({
   consortiumId: KEY,
   bank: 0,
   epoch: 2,

@@ -8,9 +8,9 @@ import { type Entry, entryOf } from '../../../src/data/records/dataset.js';
 import { encodeRecord } from '../../../src/data/records/record.js';
 import { SketchKey } from '../../../src/data/sketch/sketch-key.js';
 import { MAX_PAYLOAD } from '../../../src/protocol/config/payload-size.js';
-import { acceptSlices, dealingShape, openSlices } from '../../../src/protocol/dispersal/slice-check.js';
+import { acceptSlices, dispersalShape, openSlices } from '../../../src/protocol/dispersal/slice-check.js';
 import {
-  dealingContext,
+  dispersalContext,
   NO_CLAIMS,
   type SlicesHeader,
 } from '../../../src/protocol/dispersal/slice-header.js';
@@ -55,11 +55,11 @@ describe('a header', () => {
   };
 
   it('has a dealing exactly when something is opened', async () => {
-    expect(await verdictOf('none', () => ({ dealing: null }))).toBe('dealing-missing');
-    expect(await verdictOf('aggregate', () => ({ dealing: null }))).toBe('dealing-missing');
-    expect(await verdictOf('open', () => ({ dealing: null }), [])).toBe('dealing-missing');
-    expect(await verdictOf('none', () => ({ claims: NO_CLAIMS }))).toBe('dealing-needless');
-    expect(await verdictOf('none', () => ({ dealing: null }), [])).toBe('accepted');
+    expect(await verdictOf('none', () => ({ dispersal: null }))).toBe('dispersal-missing');
+    expect(await verdictOf('aggregate', () => ({ dispersal: null }))).toBe('dispersal-missing');
+    expect(await verdictOf('open', () => ({ dispersal: null }), [])).toBe('dispersal-missing');
+    expect(await verdictOf('none', () => ({ claims: NO_CLAIMS }))).toBe('dispersal-needless');
+    expect(await verdictOf('none', () => ({ dispersal: null }), [])).toBe('accepted');
   });
 
   it('shares statistics exactly in mode aggregate', async () => {
@@ -72,7 +72,7 @@ describe('a header', () => {
   it('is of the shape that all dealings here have, no longer than any, over points of a sharing', async () => {
     const { manifest } = await dealers(7, 2, 'none');
     const longest = payloadLimit(manifest, 2);
-    const dealings: ((dealing: NonNullable<SlicesHeader['dealing']>) => object)[] = [
+    const dealings: ((dealing: NonNullable<SlicesHeader['dispersal']>) => object)[] = [
       ({ n }) => ({ n: n + 1 }),
       ({ k }) => ({ k: k - 1 }),
       ({ k }) => ({ k: k + 1 }),
@@ -89,11 +89,13 @@ describe('a header', () => {
     ];
     for (const change of dealings)
       expect(
-        await verdictOf('none', ({ dealing }) => ({ dealing: { ...dealing!, ...change(dealing!) } })),
-      ).toBe('dealing-invalid');
-    expect(await verdictOf('none', ({ dealing }) => ({ dealing: { ...dealing!, length: longest } }))).toBe(
-      'accepted',
-    );
+        await verdictOf('none', ({ dispersal: dealing }) => ({
+          dispersal: { ...dealing!, ...change(dealing!) },
+        })),
+      ).toBe('dispersal-invalid');
+    expect(
+      await verdictOf('none', ({ dispersal: dealing }) => ({ dispersal: { ...dealing!, length: longest } })),
+    ).toBe('accepted');
     expect(longest).toBeLessThan(MAX_PAYLOAD / 100);
   });
 
@@ -325,7 +327,7 @@ describe('slices of a lying dealer', () => {
 describe('slices that are not of a dealing', () => {
   it('open nothing and hinder nothing', async () => {
     const fixture = await dealers(7, 2, 'none');
-    const { k } = dealingShape(fixture.manifest);
+    const { k } = dispersalShape(fixture.manifest);
     const dealing = honest(fixture);
     const foreign = honest(fixture, { draft: zeros }).slices;
     const taken = accepted(fixture, dealing);
@@ -385,7 +387,7 @@ describe('the shape of a dealing', () => {
     [10, 3, 4],
   ])('of n = %i banks, f = %i, is rebuilt by k = %i of a quorum without its liars', async (n, f, k) => {
     const { manifest } = await dealers(n, f, 'none');
-    expect(dealingShape(manifest)).toEqual({ n, k, f });
+    expect(dispersalShape(manifest)).toEqual({ n, k, f });
   });
 });
 
@@ -395,9 +397,9 @@ describe('what a dealing is tied to', () => {
     const elsewhere = (await dealers(4, 1, 'open')).manifest;
     const place = { epoch: EPOCH, slot: SLOT, dealer: 1, draft: DRAFT, claims: zeros };
     const contexts = [
-      dealingContext(manifest, place, zeros),
-      dealingContext(elsewhere, place, zeros),
-      dealingContext(manifest, place, DRAFT),
+      dispersalContext(manifest, place, zeros),
+      dispersalContext(elsewhere, place, zeros),
+      dispersalContext(manifest, place, DRAFT),
       ...[
         { epoch: EPOCH + 1 },
         { slot: { ...SLOT, view: 3 } },
@@ -405,7 +407,7 @@ describe('what a dealing is tied to', () => {
         { dealer: 2 },
         { draft: zeros },
         { claims: DRAFT },
-      ].map((change) => dealingContext(manifest, { ...place, ...change }, zeros)),
+      ].map((change) => dispersalContext(manifest, { ...place, ...change }, zeros)),
     ];
     expect(new Set(contexts.map(String)).size).toBe(contexts.length);
   });

@@ -11,15 +11,15 @@ import { maxFaults, quorum } from '../../../src/protocol/config/quorum.js';
 import {
   claimsCodec,
   claimsDigest,
-  type DealingPart,
-  dealingPartCodec,
-  digestParcel,
+  digestAvidFragment,
   type Envelope,
   envelopeStatement,
   NO_CLAIMS,
   type SlicesHeader,
+  type SlicesHeaderPart,
   sliceCodecs,
   slicesHeaderCodec,
+  slicesHeaderPartCodec,
   slicesRoot,
   slicesStatement,
 } from '../../../src/protocol/dispersal/slice-header.js';
@@ -57,7 +57,7 @@ describe('the digest of claims', () => {
 describe('what a dealer signs', () => {
   it('names the whole header: a change of any part is another root', async () => {
     const { header } = dealt(await dealers(4, 1, 'aggregate'));
-    const dealing = header.dealing!;
+    const dealing = header.dispersal!;
     const changes: Partial<SlicesHeader>[] = [
       { epoch: 4 },
       { slot: { view: 1, index: 3 } },
@@ -65,10 +65,10 @@ describe('what a dealer signs', () => {
       { dealer: 2 },
       { draft: zeros },
       { claims: zeros },
-      { dealing: null },
-      { dealing: { ...dealing, length: dealing.length + 1 } },
-      { dealing: { ...dealing, fragmentRoot: zeros } },
-      { dealing: { ...dealing, keyCommitments: [...dealing.keyCommitments].reverse() } },
+      { dispersal: null },
+      { dispersal: { ...dealing, length: dealing.length + 1 } },
+      { dispersal: { ...dealing, fragmentRoot: zeros } },
+      { dispersal: { ...dealing, keyCommitments: [...dealing.keyCommitments].reverse() } },
       { statistics: null },
       { statistics: [...header.statistics!].reverse() },
     ];
@@ -86,26 +86,32 @@ describe('what a dealer signs', () => {
   });
 
   it('tells envelopes apart by header, receiver, slice and share', async () => {
-    const { header, root, parcels } = dealt(await dealers(4, 1, 'aggregate'));
+    const { header, root, fragments: parcels } = dealt(await dealers(4, 1, 'aggregate'));
     const [mine, theirs] = [parcels[0]!, parcels[1]!];
     const name = { epoch: header.epoch, slot: header.slot, root };
     const bodies = [
-      envelopeStatement(name, 0, digestParcel(mine)),
-      envelopeStatement(name, 1, digestParcel(mine)),
-      envelopeStatement({ ...name, root: zeros }, 0, digestParcel(mine)),
-      envelopeStatement(name, 0, digestParcel({ ...mine, slice: theirs.slice })),
-      envelopeStatement(name, 0, digestParcel({ ...mine, slice: null })),
-      envelopeStatement(name, 0, digestParcel({ ...mine, share: theirs.share })),
-      envelopeStatement(name, 0, digestParcel({ ...mine, share: [] })),
-      envelopeStatement(name, 0, digestParcel({ ...mine, share: null })),
+      envelopeStatement(name, 0, digestAvidFragment(mine)),
+      envelopeStatement(name, 1, digestAvidFragment(mine)),
+      envelopeStatement({ ...name, root: zeros }, 0, digestAvidFragment(mine)),
+      envelopeStatement(name, 0, digestAvidFragment({ ...mine, slice: theirs.slice })),
+      envelopeStatement(name, 0, digestAvidFragment({ ...mine, slice: null })),
+      envelopeStatement(name, 0, digestAvidFragment({ ...mine, share: theirs.share })),
+      envelopeStatement(name, 0, digestAvidFragment({ ...mine, share: [] })),
+      envelopeStatement(name, 0, digestAvidFragment({ ...mine, share: null })),
     ].map(({ body }) => String(body));
     expect(new Set(bodies).size).toBe(bodies.length);
   });
 });
 
 describe('the wire form', () => {
-  const part = ({ header, signature }: { header: SlicesHeader; signature: Uint8Array }): DealingPart => ({
-    dealing: header.dealing,
+  const part = ({
+    header,
+    signature,
+  }: {
+    header: SlicesHeader;
+    signature: Uint8Array;
+  }): SlicesHeaderPart => ({
+    dispersal: header.dispersal,
     statistics: header.statistics,
     signature,
   });
@@ -115,7 +121,7 @@ describe('the wire form', () => {
       const { signed, envelopes, claims } = honest(await dealers(4, 1, mode));
       const forms = [
         [slicesHeaderCodec, signed.header],
-        [dealingPartCodec, part(signed)],
+        [slicesHeaderPartCodec, part(signed)],
         [envelopeCodec, envelopes[0]!],
         [claimsCodec, claims],
       ] as [Codec<unknown>, unknown][];
@@ -157,8 +163,8 @@ describe('the wire form', () => {
   /** Bytes of a message with slices: type, epoch and slot, then the two wire forms, with no statistics in them. */
   const wireLength = (n: number, f: number, k: number, length: number): number => {
     const each = fragmentLength(length + TAG_LENGTH, k, n);
-    const dealing: DealingPart = {
-      dealing: { n, k, length, fragmentRoot: zeros, keyCommitments: new Array(f + 1).fill(zeros) },
+    const dealing: SlicesHeaderPart = {
+      dispersal: { n, k, length, fragmentRoot: zeros, keyCommitments: new Array(f + 1).fill(zeros) },
       statistics: null,
       signature: new Uint8Array(64),
     };
@@ -173,7 +179,11 @@ describe('the wire form', () => {
       signature: new Uint8Array(64),
     };
     return (
-      1 + 8 + 6 + encode(dealingPartCodec, dealing).length + encode(sliceCodecs(n).envelope, envelope).length
+      1 +
+      8 +
+      6 +
+      encode(slicesHeaderPartCodec, dealing).length +
+      encode(sliceCodecs(n).envelope, envelope).length
     );
   };
 
@@ -194,7 +204,7 @@ describe('the wire form', () => {
 
   /** Bytes of a message: 140 and what is in it, to the byte. Counts of lists of points and scalars take one each. */
   const exactLength = (
-    { dealing: { dealing }, envelope }: MessageOf<'slices'>,
+    { dealing: { dispersal: dealing }, envelope }: MessageOf<'slices'>,
     f: number,
     c: number,
   ): number => {
@@ -217,7 +227,7 @@ describe('the wire form', () => {
       for (const records of [[17, 3, 8], []]) {
         const { signed, envelopes } = honest(fixture, { records });
         for (const envelope of envelopes) {
-          const { epoch, slot, dealing } = signed.header;
+          const { epoch, slot, dispersal: dealing } = signed.header;
           const message: MessageOf<'slices'> = {
             type: 'slices',
             epoch,

@@ -43,7 +43,7 @@ describe('a vote against a certificate that names its bank', () => {
     const { certificate } = proof;
     const voted = (change: Partial<Ballot>) => {
       const statement = ballotStatement({ ...certifiedBallot(certificate), ...change }, 4);
-      return { testimony: { statement, signature: fixture.sign(liar, statement) } };
+      return { vote: { statement, signature: fixture.sign(liar, statement) } };
     };
     const value = new Uint8Array(32).fill(1);
     verifyEvidence(manifest, { ...proof, ...voted({ value }) }, suite);

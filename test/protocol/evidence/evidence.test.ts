@@ -10,7 +10,7 @@ import {
   verifyEvidence,
   Witness,
 } from '../../../src/protocol/evidence/evidence.js';
-import { BLS_STATEMENTS } from '../../../src/protocol/evidence/testimony.js';
+import { BLS_STATEMENTS } from '../../../src/protocol/evidence/signed-statement.js';
 import {
   REPEATABLE,
   STATEMENT_TYPES,

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { decode, encode } from '../../../src/crypto/encoding/encoding.js';
 import type { Slice } from '../../../src/crypto/slices/slices.js';
-import { acceptSlices, dealingShape } from '../../../src/protocol/dispersal/slice-check.js';
+import { acceptSlices, dispersalShape } from '../../../src/protocol/dispersal/slice-check.js';
 import {
   NO_CLAIMS,
   type SlicesHeader,
@@ -71,7 +71,7 @@ describe.each(LIES)('a dealer whose slices are %s', (_, mode, kind, lie) => {
       [7, 2],
     ] as const) {
       const fixture = await dealers(n, f, mode);
-      const { k } = dealingShape(fixture.manifest);
+      const { k } = dispersalShape(fixture.manifest);
       const dealing = lying(fixture, lie(fixture));
       for (const slices of [dealing.slices, dealing.slices.slice(-k), [...dealing.slices].reverse()]) {
         const proof = proofOf(fixture, dealing, slices)!;
@@ -88,7 +88,7 @@ describe.each(LIES)('a dealer whose slices are %s', (_, mode, kind, lie) => {
 
   it('is not proven faulty by fewer, by others, or by changed ones', async () => {
     const fixture = await dealers(7, 2, mode);
-    const { k } = dealingShape(fixture.manifest);
+    const { k } = dispersalShape(fixture.manifest);
     const dealing = lying(fixture, lie(fixture));
     const proof = proofOf(fixture, dealing)!;
     const refusal = (opened: readonly Slice[]) => reasonOf({ ...proof, opened }, fixture);
@@ -135,7 +135,7 @@ describe.each(LIES)('a dealer whose slices are %s', (_, mode, kind, lie) => {
       { slot: { ...SLOT, view: 0 } },
       { draft: zeros },
       { claims: zeros },
-      { dealing: null },
+      { dispersal: null },
       { statistics: [zeros] },
     ];
     expect(
@@ -159,7 +159,7 @@ describe.each(LIES)('a dealer whose slices are %s', (_, mode, kind, lie) => {
 describe('a proof by slices', () => {
   it('is made of true shares where liars released others before', async () => {
     const fixture = await dealers(5, 1, 'none');
-    const { k } = dealingShape(fixture.manifest);
+    const { k } = dispersalShape(fixture.manifest);
     const dealing = lying(fixture, { payload: () => new Uint8Array(50) });
     const { slices } = dealing;
     const bent = slices.map((slice) => ({ ...slice, share: slice.share ^ 1n }));
@@ -184,13 +184,17 @@ describe('a proof by slices', () => {
 
 describe('a dealer that signs a header which nobody accepts', () => {
   const HEADERS: readonly (readonly [string, 'none' | 'aggregate', (header: SlicesHeader) => object])[] = [
-    ['dealing-missing', 'none', () => ({ dealing: null })],
-    ['dealing-needless', 'none', () => ({ claims: NO_CLAIMS })],
-    ['dealing-invalid', 'none', ({ dealing }) => ({ dealing: { ...dealing!, k: dealing!.k + 1 } })],
+    ['dispersal-missing', 'none', () => ({ dealing: null })],
+    ['dispersal-needless', 'none', () => ({ claims: NO_CLAIMS })],
+    [
+      'dispersal-invalid',
+      'none',
+      ({ dispersal: dealing }) => ({ dealing: { ...dealing!, k: dealing!.k + 1 } }),
+    ],
     ['statistics-missing', 'aggregate', () => ({ statistics: null })],
-    ['statistics-needless', 'none', ({ dealing }) => ({ statistics: dealing!.keyCommitments })],
+    ['statistics-needless', 'none', ({ dispersal: dealing }) => ({ statistics: dealing!.keyCommitments })],
     ['statistics-invalid', 'aggregate', ({ statistics }) => ({ statistics: statistics!.slice(1) })],
-    ['other-statistics', 'aggregate', ({ dealing }) => ({ statistics: dealing!.keyCommitments })],
+    ['other-statistics', 'aggregate', ({ dispersal: dealing }) => ({ statistics: dealing!.keyCommitments })],
   ];
   it.each(HEADERS)('is proven faulty by it: %s', async (fault, mode, change) => {
     const fixture = await dealers(7, 2, mode);

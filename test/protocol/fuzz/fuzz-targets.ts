@@ -33,15 +33,15 @@ import {
   verifyCertificate,
   verifyTimeoutCertificate,
 } from '../../../src/protocol/consensus/certificate.js';
-import { dealingPartCodec } from '../../../src/protocol/dispersal/slice-header.js';
+import { slicesHeaderPartCodec } from '../../../src/protocol/dispersal/slice-header.js';
 import { payloadCodec } from '../../../src/protocol/dispersal/slice-payload.js';
 import { evidenceCodec, verifyEvidence } from '../../../src/protocol/evidence/evidence.js';
 import { classRule } from '../../../src/protocol/proposal/draft.js';
 import {
-  assembleSuccession,
-  decodeSuccession,
-  encodeSuccession,
-  successionStatement,
+  assembleReconfiguration,
+  decodeReconfiguration,
+  encodeReconfiguration,
+  reconfigurationStatement,
 } from '../../../src/protocol/reconfiguration/reconfiguration.js';
 import {
   manifestDocument,
@@ -121,7 +121,7 @@ function structures(corpus: Corpus): Target[] {
   const given = slices.flatMap(({ envelope }) =>
     envelope.slice ? [encode(sliceCodec, envelope.slice)] : [],
   );
-  const headers = slices.map(({ dealing }) => encode(dealingPartCodec, dealing));
+  const headers = slices.map(({ dealing }) => encode(slicesHeaderPartCodec, dealing));
   const record = { index: 3, salt: new Uint8Array(32).fill(1), record: new Uint8Array(30).fill(2) };
   const payload = {
     records: [record, { ...record, index: 9 }],
@@ -133,7 +133,7 @@ function structures(corpus: Corpus): Target[] {
   return [
     coded('conflict table', conflictTableCodec(columns, classRule(fixture.manifest), 1 << 19), [whole.table]),
     coded('slice', sliceCodec, spread(given, 8)),
-    coded('dealing', dealingPartCodec, spread(headers, 8)),
+    coded('dealing', slicesHeaderPartCodec, spread(headers, 8)),
     coded('payload', payloadCodec(4), [encode(payloadCodec(4), payload)]),
     coded('chain', chainCodec, [encode(chainCodec, genesisChain(fixture.manifest))]),
     bytewise({
@@ -223,9 +223,9 @@ function manifests({ fixture }: Corpus, suite: Suite): Target[] {
   const { manifest } = fixture;
   const signed = [0, 1, 2].map((bank) => ({
     bank,
-    signature: fixture.sign(bank, successionStatement(2, manifest)),
+    signature: fixture.sign(bank, reconfigurationStatement(2, manifest)),
   }));
-  const succession = encodeSuccession(assembleSuccession(manifest, manifest, 2, signed, suite));
+  const succession = encodeReconfiguration(assembleReconfiguration(manifest, manifest, 2, signed, suite));
   return [
     bytewise({
       name: 'manifest',
@@ -237,7 +237,7 @@ function manifests({ fixture }: Corpus, suite: Suite): Target[] {
       name: 'succession',
       weight: SIGNED,
       samples: [succession],
-      read: (bytes) => decodeSuccession(bytes, suite),
+      read: (bytes) => decodeReconfiguration(bytes, suite),
     }),
     json(
       'manifest document',

@@ -1,6 +1,6 @@
 import { genesisChain } from '../../../src/protocol/config/chain.js';
 import {
-  digestParcel,
+  digestAvidFragment,
   envelopeStatement,
   slicesRoot,
   slicesStatement,
@@ -15,7 +15,7 @@ import {
   tableDigest,
 } from '../../../src/protocol/proposal/draft.js';
 import { agreedValue } from '../../../src/protocol/proposal/value.js';
-import { encodeSealedEpoch } from '../../../src/protocol/sync/recall.js';
+import { encodeSealedEpoch } from '../../../src/protocol/sync/history-sync.js';
 import type { Input } from '../../../src/protocol/wire/effects.js';
 import type { Message, MessageOf, MessageType } from '../../../src/protocol/wire/messages.js';
 import {
@@ -260,6 +260,6 @@ function resignedSlices(fixture: Fixture, net: Net, message: MessageOf<'slices'>
   const dealing = { ...message.dealing, signature: fixture.sign(from, slicesStatement(header)) };
   const name = { epoch: 0, slot, root: slicesRoot(header) };
   const receiver = envelope.slice ? envelope.slice.index % 4 : from;
-  const signature = fixture.sign(from, envelopeStatement(name, receiver, digestParcel(envelope)));
+  const signature = fixture.sign(from, envelopeStatement(name, receiver, digestAvidFragment(envelope)));
   return { ...message, dealing, envelope: { ...envelope, signature } };
 }

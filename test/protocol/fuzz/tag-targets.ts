@@ -5,7 +5,11 @@ import type { Schema } from '../../../src/data/schema/schema.js';
 import { generationOf } from '../../../src/protocol/config/proposal.js';
 import * as protocol from '../../../src/protocol/index.js';
 import { dryRunSecrets } from '../../../src/protocol/local/dry-run-secrets.js';
-import { signTagMessage, type TagBody, tagMessageCodec } from '../../../src/protocol/oprf/messages.js';
+import {
+  type OprfMessageBody,
+  oprfMessageCodec,
+  signOprfMessage,
+} from '../../../src/protocol/oprf/messages.js';
 import { bytewise, CHEAP, coded, SIGNED, type Target } from './target.js';
 
 const filled = (byte: number): Uint8Array => new Uint8Array(32).fill(byte);
@@ -22,7 +26,7 @@ function found(schema: Schema, suite: protocol.Suite) {
   }));
   const banks = members.map((member) => ({
     ...protocol.joiningKeys(suite.bls, member.secrets, member.id, filled(0)),
-    keyOffer: protocol.keyOffer(member.id, member, null, member.secrets, suite.identity),
+    keyOffer: protocol.createDkgOffer(member.id, member, null, member.secrets, suite.identity),
   }));
   const guessing = { version: 1, budget: 10, allowance: 0 };
   const parameters = protocol.DEFAULT_PARAMETERS;
@@ -53,12 +57,12 @@ export function tagTargets(schema: Schema, suite: protocol.Suite): Target[] {
 /** These effects, and those of the jobs among them. */
 function worked(
   group: protocol.Suite['ristretto'],
-  machine: protocol.TagServer | protocol.TagClient,
-  effects: protocol.TagEffect[],
+  machine: protocol.OprfServer | protocol.OprfClient,
+  effects: protocol.OprfEffect[],
 ) {
   for (const effect of effects)
     if (effect.type === 'job')
-      effects.push(...machine.finish(effect.id, protocol.runTagJob(group, effect.job)));
+      effects.push(...machine.finish(effect.id, protocol.runOprfJob(group, effect.job)));
   return effects;
 }
 
@@ -73,22 +77,23 @@ function unthrowing<T>(step: () => T): T {
 
 function asking({ manifest, members, shares }: Founded, { identity, ristretto }: protocol.Suite): Target[] {
   const party = (bank: number) => ({ manifest, bank, secrets: members[bank]!.secrets, identity, now: 0 });
-  const sent = (effects: readonly protocol.TagEffect[]) => effects.filter((effect) => effect.type === 'send');
+  const sent = (effects: readonly protocol.OprfEffect[]) =>
+    effects.filter((effect) => effect.type === 'send');
   const serve = (bank: number, request: Uint8Array) => {
-    const server = new protocol.TagServer({ ...party(bank), share: shares[bank]!, counts: 'new' });
+    const server = new protocol.OprfServer({ ...party(bank), share: shares[bank]!, counts: 'new' });
     return sent(worked(ristretto, server, server.receive(CLIENT, request)));
   };
   const ask = () => {
-    const client = new protocol.TagClient(party(CLIENT));
-    return { client, requests: sent(worked(ristretto, client, client.askTranscript(INPUT))) };
+    const client = new protocol.OprfClient(party(CLIENT));
+    return { client, requests: sent(worked(ristretto, client, client.requestTranscript(INPUT))) };
   };
   const requests = ask().requests.sort((a, b) => a.to - b.to);
   const answers = requests.map(({ to, bytes }) => serve(to, bytes)[0]!.bytes);
-  const bodyOf = (message: Uint8Array): TagBody => decode(tagMessageCodec, message).body;
+  const bodyOf = (message: Uint8Array): OprfMessageBody => decode(oprfMessageCodec, message).body;
   /** What the client makes of the liar's reply, which comes first, and the answers of all others. */
-  const hear = (reply: TagBody) => {
+  const hear = (reply: OprfMessageBody) => {
     const { client } = ask();
-    const replies = answers.with(LIAR, signTagMessage(party(LIAR), reply));
+    const replies = answers.with(LIAR, signOprfMessage(party(LIAR), reply));
     const effects = [LIAR, 0, 1, 2].flatMap((from) =>
       worked(ristretto, client, client.receive(from, replies[from]!)),
     );
@@ -97,26 +102,26 @@ function asking({ manifest, members, shares }: Founded, { identity, ristretto }:
       evidence: effects.filter((effect) => effect.type === 'evidence'),
     };
   };
-  const right = bodyOf(answers[LIAR]!) as TagBody & { type: 'answer' };
+  const right = bodyOf(answers[LIAR]!) as OprfMessageBody & { type: 'answer' };
   const transcript = hear(right).transcript!;
-  const { tag } = protocol.verifyTagTranscript(manifest, transcript);
+  const { oprfOutput: tag } = protocol.verifyOprfTranscript(manifest, transcript);
   const lies = [{ proof: new Uint8Array() }, { evaluated: manifest.guessing!.commitments[0]! }];
   const refusal = { ...right, type: 'refusal', reason: 'stale', sequence: 7 } as const;
   return [
-    coded('tag message', tagMessageCodec, [requests[0]!.bytes, ...answers], { weight: CHEAP }),
-    coded('tag request, served', tagMessageCodec, [requests[1]!.bytes], {
+    coded('tag message', oprfMessageCodec, [requests[0]!.bytes, ...answers], { weight: CHEAP }),
+    coded('tag request, served', oprfMessageCodec, [requests[1]!.bytes], {
       weight: SIGNED,
-      check: ({ body }) => unthrowing(() => serve(1, signTagMessage(party(CLIENT), body))),
+      check: ({ body }) => unthrowing(() => serve(1, signOprfMessage(party(CLIENT), body))),
     }),
-    coded('tag reply, heard', tagMessageCodec, [answers[LIAR]!, signTagMessage(party(LIAR), refusal)], {
+    coded('tag reply, heard', oprfMessageCodec, [answers[LIAR]!, signOprfMessage(party(LIAR), refusal)], {
       weight: SIGNED,
       check: ({ body }) =>
         unthrowing(() => {
           const heard = hear(body);
-          if (!equalBytes(protocol.verifyTagTranscript(manifest, heard.transcript!).tag, tag))
+          if (!equalBytes(protocol.verifyOprfTranscript(manifest, heard.transcript!).oprfOutput, tag))
             throw new Error('another tag');
           for (const { evidence } of heard.evidence)
-            if (protocol.verifyTagEvidence(manifest, evidence, ristretto).server !== LIAR)
+            if (protocol.verifyOprfEvidence(manifest, evidence, ristretto).server !== LIAR)
               throw new Error('slander');
         }),
     }),
@@ -125,7 +130,7 @@ function asking({ manifest, members, shares }: Founded, { identity, ristretto }:
       weight: SIGNED,
       samples: lies.map((lie) => hear({ ...right, ...lie }).evidence[0]!.evidence),
       read: (bytes) => {
-        if (protocol.verifyTagEvidence(manifest, bytes, ristretto).server !== LIAR)
+        if (protocol.verifyOprfEvidence(manifest, bytes, ristretto).server !== LIAR)
           throw new Error('slander');
       },
     }),
@@ -134,8 +139,9 @@ function asking({ manifest, members, shares }: Founded, { identity, ristretto }:
       weight: SIGNED,
       samples: [transcript],
       read: (bytes) => {
-        const proven = protocol.verifyTagTranscript(manifest, bytes);
-        if (!equalBytes(proven.input, INPUT) || !equalBytes(proven.tag, tag)) throw new Error('a forged tag');
+        const proven = protocol.verifyOprfTranscript(manifest, bytes);
+        if (!equalBytes(proven.input, INPUT) || !equalBytes(proven.oprfOutput, tag))
+          throw new Error('a forged tag');
       },
     }),
   ];
@@ -146,7 +152,7 @@ function dealing({ members, proposal, reveals }: Founded, { identity }: protocol
   const dealings = reveals.map((reveal) => reveal.dealing!);
   const honest = dealings[LIAR]!.subarray(0, -64);
   const judge = (evidence: Uint8Array): void => {
-    if (protocol.KeyGeneration.judge(evidence, proposal.banks, identity).accused !== members[LIAR]!.id)
+    if (protocol.Dkg.verifyEvidence(evidence, proposal.banks, identity).accused !== members[LIAR]!.id)
       throw new Error('slander');
   };
   /** The evidence against a dealing, if an honest bank finds any. */
@@ -158,8 +164,8 @@ function dealing({ members, proposal, reveals }: Founded, { identity }: protocol
       for (const bank of [0, 1, 2]) sharing.receive(bank, members[bank]!.oneTime);
       return null;
     } catch (error) {
-      if (!isConcordatError(error, 'TAG_KEY_DEALING_BAD')) throw error;
-      return (error as ConcordatError<protocol.TagKeyError & { evidence: Uint8Array }>).detail.evidence;
+      if (!isConcordatError(error, 'OPRF_KEY_DEALING_BAD')) throw error;
+      return (error as ConcordatError<protocol.DkgError & { evidence: Uint8Array }>).detail.evidence;
     }
   };
   const wrongShare = honest.with(-64, honest.at(-64)! ^ 1);

@@ -55,7 +55,7 @@ describe('reconcile', () => {
     for (const seed of [{}, { seed: 1 }]) {
       const { manifest, seal } = await reconcile({ schema, datasets, ...seed });
       expect(manifest.rehearsal).toBe(true);
-      expect((await verifySeal(manifest, seal)).rehearsal).toBe(true);
+      expect((await verifySeal(manifest, seal)).dryRun).toBe(true);
     }
   });
 });

@@ -3,7 +3,7 @@ import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import type { Dataset } from '../../../src/data/records/dataset.js';
 import { Sketch } from '../../../src/data/sketch/sketch.js';
 import { SketchItems } from '../../../src/data/sketch/sketch-items.js';
-import type { Differences } from '../../../src/protocol/dispersal/records-digest.js';
+import type { VersionDifferences } from '../../../src/protocol/dispersal/records-digest.js';
 import {
   commonSketch,
   fitsAmendment,
@@ -32,7 +32,7 @@ function scene(
   const desks: Desk[] = books.map((book, bank) => deskOf(fixture, bank, book));
   const { read } = draftOf(fixture, desks, [0, 1, 2]);
   const amendment = makeAmendment(desks[OUT]!.context, read, desks[OUT]!.commitment)!;
-  const readBy = (bank: number, changed = amendment, of = read): Differences | null => {
+  const readBy = (bank: number, changed = amendment, of = read): VersionDifferences | null => {
     const { context } = desks[bank]!;
     return readAmendment(context, of, commonSketch(context, of), changed);
   };
@@ -43,7 +43,7 @@ function scene(
 function versionsBy(
   desk: Desk,
   read: ReadDraft,
-  differences: Differences,
+  differences: VersionDifferences,
   ids: Iterable<string>,
 ): Map<string, string> {
   const keyed = desk.context.own.keyed(read.opened.key);

@@ -3,7 +3,7 @@ import { beforeAll, describe, expect, it } from 'vitest';
 import { equalBytes, toHex } from '../../../src/crypto/encoding/bytes.js';
 import { buildConflictTable, encodeConflictTable } from '../../../src/data/conflict/conflict.js';
 import { OwnData } from '../../../src/protocol/dispersal/own-data.js';
-import type { Differences } from '../../../src/protocol/dispersal/records-digest.js';
+import type { VersionDifferences } from '../../../src/protocol/dispersal/records-digest.js';
 import {
   type Attestations,
   AttestationTally,
@@ -173,7 +173,7 @@ describe('the digest of all records of a bank', () => {
 
   it('has room for differences that change nothing', () => {
     const own = keyed({}, 40);
-    const none: Differences = new Map([
+    const none: VersionDifferences = new Map([
       [own.ids[3]!, own.find(own.ids[3]!)!.version],
       ['00'.repeat(8), null],
     ]);

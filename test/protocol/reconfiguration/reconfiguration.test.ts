@@ -3,13 +3,13 @@ import { Bank } from '../../../src/protocol/bank.js';
 import type { Manifest } from '../../../src/protocol/config/manifest.js';
 import { verifyEvidence, Witness } from '../../../src/protocol/evidence/evidence.js';
 import {
-  assembleSuccession,
-  decodeSuccession,
-  encodeSuccession,
-  Lineage,
-  type Succession,
-  type SuccessionSignature,
-  successionStatement,
+  assembleReconfiguration,
+  ConfigurationHistory,
+  decodeReconfiguration,
+  encodeReconfiguration,
+  type Reconfiguration,
+  type ReconfigurationSignature,
+  reconfigurationStatement,
 } from '../../../src/protocol/reconfiguration/reconfiguration.js';
 import { checkSeal } from '../../../src/protocol/seal/seal.js';
 import type { SealedEpoch } from '../../../src/protocol/seal/sealed-epoch.js';
@@ -37,15 +37,19 @@ beforeAll(async () => {
   before = sealedBy(net);
 });
 
-const signed = (bank: number, epoch = CHANGE, successor: Manifest = next.manifest): SuccessionSignature => ({
+const signed = (
+  bank: number,
+  epoch = CHANGE,
+  successor: Manifest = next.manifest,
+): ReconfigurationSignature => ({
   bank,
-  signature: old.sign(bank, successionStatement(epoch, successor)),
+  signature: old.sign(bank, reconfigurationStatement(epoch, successor)),
 });
-const assemble = (signatures: readonly SuccessionSignature[], epoch = CHANGE): Succession =>
-  assembleSuccession(old.manifest, next.manifest, epoch, signatures, old.suite);
-const lineage = (epochs = CHANGE): Lineage => {
-  const made = new Lineage(old.manifest, old.suite);
-  for (const epoch of before.slice(0, epochs)) made.seal(epoch);
+const assemble = (signatures: readonly ReconfigurationSignature[], epoch = CHANGE): Reconfiguration =>
+  assembleReconfiguration(old.manifest, next.manifest, epoch, signatures, old.suite);
+const lineage = (epochs = CHANGE): ConfigurationHistory => {
+  const made = new ConfigurationHistory(old.manifest, old.suite);
+  for (const epoch of before.slice(0, epochs)) made.addEpoch(epoch);
   return made;
 };
 
@@ -53,9 +57,9 @@ describe('a succession', () => {
   it('takes a quorum of the old banks, whoever of them leaves', () => {
     expect(codeOf(() => assemble([0, 1, 2].map((bank) => signed(bank))))).toBe('none');
     expect(codeOf(() => assemble([1, 2, 3].map((bank) => signed(bank))))).toBe('none');
-    expect(codeOf(() => assemble([0, 1].map((bank) => signed(bank))))).toBe('SUCCESSION_TOO_FEW');
-    expect(codeOf(() => assemble([0, 1, 1, 1].map((bank) => signed(bank))))).toBe('SUCCESSION_TOO_FEW');
-    expect(codeOf(() => assemble([]))).toBe('SUCCESSION_TOO_FEW');
+    expect(codeOf(() => assemble([0, 1].map((bank) => signed(bank))))).toBe('RECONFIGURATION_TOO_FEW');
+    expect(codeOf(() => assemble([0, 1, 1, 1].map((bank) => signed(bank))))).toBe('RECONFIGURATION_TOO_FEW');
+    expect(codeOf(() => assemble([]))).toBe('RECONFIGURATION_TOO_FEW');
   });
 
   it('is refused with a signature of nobody, of another epoch, successor or predecessor', () => {
@@ -66,29 +70,31 @@ describe('a succession', () => {
       { ...signed(2), bank: 65_535 },
       signed(2, CHANGE + 1),
       signed(2, CHANGE, other.manifest),
-      { bank: 2, signature: next.sign(2, successionStatement(CHANGE, next.manifest)) },
+      { bank: 2, signature: next.sign(2, reconfigurationStatement(CHANGE, next.manifest)) },
       { bank: 2, signature: new Uint8Array(64) },
     ];
     for (const each of forged)
-      expect(codeOf(() => assemble([...two, each]))).toBe('SUCCESSION_SIGNATURE_INVALID');
+      expect(codeOf(() => assemble([...two, each]))).toBe('RECONFIGURATION_SIGNATURE_INVALID');
     const succession = assemble([...two, signed(2)]);
-    const elsewhere = new Lineage(other.manifest, other.suite);
-    expect(codeOf(() => elsewhere.succeed({ ...succession, epoch: 0 }))).toBe('SUCCESSION_OTHER_PREDECESSOR');
+    const elsewhere = new ConfigurationHistory(other.manifest, other.suite);
+    expect(codeOf(() => elsewhere.reconfigure({ ...succession, epoch: 0 }))).toBe(
+      'RECONFIGURATION_OTHER_PREDECESSOR',
+    );
   });
 
   it('comes back from its bytes, and not from others', () => {
     const succession = assemble([0, 1, 2].map((bank) => signed(bank)));
-    const encoded = encodeSuccession(succession);
-    const decoded = decodeSuccession(encoded, old.suite);
+    const encoded = encodeReconfiguration(succession);
+    const decoded = decodeReconfiguration(encoded, old.suite);
     expect(decoded.successor.consortiumId).toEqual(next.manifest.consortiumId);
     expect({ ...decoded, successor: null }).toEqual({ ...succession, successor: null });
     for (let cut = 1; cut < encoded.length; cut += 37)
-      expect(codeOf(() => decodeSuccession(encoded.slice(0, encoded.length - cut), old.suite))).not.toBe(
+      expect(codeOf(() => decodeReconfiguration(encoded.slice(0, encoded.length - cut), old.suite))).not.toBe(
         'none',
       );
     const altered = encoded.slice();
     altered[300]! ^= 1; // in the successor, that its banks signed
-    expect(codeOf(() => decodeSuccession(altered, old.suite))).not.toBe('none');
+    expect(codeOf(() => decodeReconfiguration(altered, old.suite))).not.toBe('none');
   });
 
   it('is signed by a bank once, and only where it has signed nothing yet; two of one epoch prove it faulty', () => {
@@ -110,7 +116,7 @@ describe('a succession', () => {
     expect(codeOf(() => later.step({ ...input, epoch: 1 }))).toBe('none');
     const witness = new Witness(manifest, suite);
     const testimony = (successor: Manifest) => {
-      const statement = successionStatement(CHANGE, successor);
+      const statement = reconfigurationStatement(CHANGE, successor);
       return { statement, signature: old.sign(3, statement) };
     };
     expect(witness.observe(3, testimony(next.manifest), false)).toBeNull();
@@ -176,7 +182,7 @@ describe('a consortium that changes', () => {
     const succession = assemble([0, 1, 2].map((bank) => signed(bank)));
     const made = lineage();
     const parent = made.chain.parent;
-    made.succeed(succession);
+    made.reconfigure(succession);
     expect(made.chain.parent).toEqual(parent);
     expect(made.chain.epoch).toBe(CHANGE);
     const { chain } = made;
@@ -192,7 +198,7 @@ describe('a consortium that changes', () => {
       checkSeal(i < CHANGE ? old.manifest : next.manifest, seal, old.suite),
     );
     for (let i = 1; i < verified.length; i++) expect(verified[i]!.parent).toEqual(verified[i - 1]!.next);
-    for (const epoch of after) made.seal(epoch);
+    for (const epoch of after) made.addEpoch(epoch);
     expect(made.chain).toEqual(net.banks[0]!.next);
     // Under the other's manifest none of them holds.
     expect(codeOf(() => checkSeal(next.manifest, before[0]!.seal, old.suite))).toBe('SEAL_WRONG_CONSORTIUM');
@@ -202,12 +208,12 @@ describe('a consortium that changes', () => {
   it('is not followed past the change by an old seal, nor changed before or after its epoch, nor twice', () => {
     const succession = assemble([0, 1, 2].map((bank) => signed(bank)));
     for (const epochs of [CHANGE - 1, CHANGE + 1])
-      expect(codeOf(() => lineage(epochs).succeed(succession))).toBe('SUCCESSION_WRONG_EPOCH');
+      expect(codeOf(() => lineage(epochs).reconfigure(succession))).toBe('RECONFIGURATION_WRONG_EPOCH');
     const made = lineage();
-    made.succeed(succession);
+    made.reconfigure(succession);
     const { chain, manifest } = made;
-    expect(codeOf(() => made.seal(before[CHANGE]!))).not.toBe('none');
-    expect(codeOf(() => made.succeed(succession))).toBe('SUCCESSION_OTHER_PREDECESSOR');
+    expect(codeOf(() => made.addEpoch(before[CHANGE]!))).not.toBe('none');
+    expect(codeOf(() => made.reconfigure(succession))).toBe('RECONFIGURATION_OTHER_PREDECESSOR');
     expect(made.chain).toBe(chain);
     expect(made.manifest).toBe(manifest);
   });

@@ -10,12 +10,12 @@ const MIB = 1 << 20;
 it('slices that come before their time take a bounded number of bytes of each dealer, however many slots they name', async () => {
   const fixture = await dealers(4, 1, 'none');
   const { signed, slices, envelopes } = honest(fixture);
-  const { dealing, statistics } = signed.header;
+  const { dispersal: dealing, statistics } = signed.header;
   const early = (index: number): MessageOf<'slices'> => ({
     type: 'slices',
     epoch: 1,
     slot: { view: 0, index },
-    dealing: { dealing, statistics, signature: signed.signature },
+    dealing: { dispersal: dealing, statistics, signature: signed.signature },
     envelope: { slice: slices[0]!, share: envelopes[0]!.share, signature: envelopes[0]!.signature },
   });
   const chain = genesisChain(fixture.manifest);

@@ -7,16 +7,16 @@ import { isDeepStrictEqual } from 'node:util';
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { Bank } from '../../../src/protocol/bank.js';
 import { Agreement } from '../../../src/protocol/consensus/agreement.js';
-import { Releasing } from '../../../src/protocol/dispersal/releasing.js';
+import { SliceReconstructor } from '../../../src/protocol/dispersal/slice-reconstructor.js';
 import { SliceStore } from '../../../src/protocol/dispersal/slice-store.js';
-import { Accusations } from '../../../src/protocol/evidence/accusations.js';
-import { CatchingUp } from '../../../src/protocol/finalize/catching-up.js';
-import { Closing } from '../../../src/protocol/finalize/closing.js';
-import { Sealing } from '../../../src/protocol/finalize/sealing.js';
-import { Settlement } from '../../../src/protocol/finalize/settlement.js';
-import { Proving } from '../../../src/protocol/statistics/proving.js';
-import { Absence } from '../../../src/protocol/sync/absence.js';
-import { Copies } from '../../../src/protocol/sync/copies.js';
+import { EvidencePool } from '../../../src/protocol/evidence/evidence-pool.js';
+import { CommonRecordsSync } from '../../../src/protocol/finalize/common-records-sync.js';
+import { Finalizer } from '../../../src/protocol/finalize/finalizer.js';
+import { RecordExchange } from '../../../src/protocol/finalize/record-exchange.js';
+import { SealBuilder } from '../../../src/protocol/finalize/seal-builder.js';
+import { ProofExchange } from '../../../src/protocol/statistics/proof-exchange.js';
+import { DraftFetcher } from '../../../src/protocol/sync/draft-fetcher.js';
+import { EpochSync } from '../../../src/protocol/sync/epoch-sync.js';
 import type { Effects, Input } from '../../../src/protocol/wire/effects.js';
 import type { Message, MessageOf, MessageType } from '../../../src/protocol/wire/messages.js';
 import { PHASES, type Phase, ROUTES, type Route } from '../../../src/protocol/wire/routing.js';
@@ -214,7 +214,7 @@ function probesFor(view: number): { [T in MessageType]: Probe<T> } {
     },
     proof: {
       message: { epoch, slot, draft: junk(32), proof: junk(4), signatures: signature },
-      consumer: [Proving, 'onMessage'],
+      consumer: [ProofExchange, 'onMessage'],
     },
     forward: { message: { open: { ...open, epoch: 1 }, draft, asks: false }, refusal: 'forward-invalid' },
     amendment: {
@@ -240,37 +240,40 @@ function probesFor(view: number): { [T in MessageType]: Probe<T> } {
       consumer: [Agreement, 'onTimeout'],
       answer: 'seal',
     },
-    want: { message: { epoch, value: junk(32), signature }, consumer: [Copies, 'onWant'] },
-    'draft-copy': { message: { contents, dealings: [] }, consumer: [Copies, 'onDraftCopy'] },
+    want: { message: { epoch, value: junk(32), signature }, consumer: [DraftFetcher, 'onWant'] },
+    'draft-copy': { message: { contents, dealings: [] }, consumer: [DraftFetcher, 'onDraftCopy'] },
     release: {
       message: { certificate: forged, slices: [], share: null },
       refusal: 'certificate-invalid',
-      consumer: [Releasing, 'onRelease'],
+      consumer: [SliceReconstructor, 'onRelease'],
     },
     missing: { message: { epoch, value, signature }, refusal: 'missing-invalid' },
     fetch: { message: { epoch, value, ids: [], signature }, refusal: 'fetch-invalid' },
     records: {
       message: { epoch, records: [{ id: junk(8), record: junk(1) }] },
-      consumer: [Settlement, 'onRecords'],
+      consumer: [RecordExchange, 'onRecords'],
     },
-    compare: { message: { epoch, value, from: 0, count: 1, signature }, consumer: [CatchingUp, 'onCompare'] },
+    compare: {
+      message: { epoch, value, from: 0, count: 1, signature },
+      consumer: [CommonRecordsSync, 'onCompare'],
+    },
     common: {
       message: { epoch, value, from: 0, listed: false, symbols: junk(1) },
-      consumer: [CatchingUp, 'onCommon'],
+      consumer: [CommonRecordsSync, 'onCommon'],
     },
-    result: { message: { ...sent('result'), root: junk(32) }, consumer: [Closing, 'onResult'] },
+    result: { message: { ...sent('result'), root: junk(32) }, consumer: [Finalizer, 'onResult'] },
     seal: { message: { seal: { ...seal, root: junk(32) } }, refusal: 'seal-invalid' },
     cosigned: {
       message: { certificate: forged, executors: [0], signature: junk(96) },
-      consumer: [Sealing, 'completed'],
+      consumer: [SealBuilder, 'completed'],
     },
     evidence: {
       message: { evidence: { kind: 'equivocation', accused: PEER, first: testimony, second: testimony } },
-      consumer: [Accusations, 'onEvidence'],
+      consumer: [EvidencePool, 'onEvidence'],
     },
-    recall: { message: recall, consumer: [Absence, 'onRecall'] },
-    history: { message: { ...recall, epochs: [] }, consumer: [Absence, 'onHistory'] },
-    pruned: { message: { ...recall, first: 9, checkpoints: [] }, consumer: [Absence, 'onPruned'] },
+    recall: { message: recall, consumer: [EpochSync, 'onHistoryRequest'] },
+    history: { message: { ...recall, epochs: [] }, consumer: [EpochSync, 'onHistory'] },
+    pruned: { message: { ...recall, first: 9, checkpoints: [] }, consumer: [EpochSync, 'onPruned'] },
   };
 }
 

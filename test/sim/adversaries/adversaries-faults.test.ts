@@ -4,7 +4,7 @@ import type { Dataset } from '../../../src/data/records/dataset.js';
 import type { Bank } from '../../../src/protocol/bank.js';
 import { nextChain } from '../../../src/protocol/config/chain.js';
 import { type Certificate, timeoutStatement } from '../../../src/protocol/consensus/certificate.js';
-import { verifyTestimony } from '../../../src/protocol/evidence/testimony.js';
+import { verifySignedStatement } from '../../../src/protocol/evidence/signed-statement.js';
 import { Random } from '../../../src/protocol/local/random.js';
 import { openInput, saltInput } from '../../../src/protocol/proposal/commitment.js';
 import { draftDigest, proposalStatement } from '../../../src/protocol/proposal/draft.js';
@@ -33,7 +33,7 @@ import {
 } from './attack-fixture.js';
 
 const isSigned = (bank: number, statement: Statement, signature: Uint8Array): boolean =>
-  verifyTestimony(manifest, suite, bank, { statement, signature });
+  verifySignedStatement(manifest, suite, bank, { statement, signature });
 
 const IDLE: Effects = { persist: [], send: [], timers: [], output: [] };
 const letter = (from: number): Input => ({ type: 'message', from, bytes: Uint8Array.of(from) });

@@ -8,7 +8,7 @@ import {
   checkEnvelope,
   openSlices,
 } from '../../../src/protocol/dispersal/slice-check.js';
-import { digestParcel } from '../../../src/protocol/dispersal/slice-header.js';
+import { digestAvidFragment } from '../../../src/protocol/dispersal/slice-header.js';
 import { headerOf } from '../../../src/protocol/dispersal/slice-store.js';
 import { Random } from '../../../src/protocol/local/random.js';
 import { claimsOf, commitmentIn, type ReadDraft } from '../../../src/protocol/proposal/reading.js';
@@ -50,7 +50,7 @@ function judged({ manifest }: Seen, liar: Liar) {
       root: toHex(root),
       accepted: accepted as AcceptedSlices,
       slice: message.envelope.slice!,
-      verdict: checkEnvelope(accepted as AcceptedSlices, to, digestParcel(message.envelope)),
+      verdict: checkEnvelope(accepted as AcceptedSlices, to, digestAvidFragment(message.envelope)),
     };
   });
 }

@@ -5,7 +5,7 @@ import { conflictTableCodec } from '../../../src/data/conflict/conflict.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
 import { genesisChain } from '../../../src/protocol/config/chain.js';
 import { ballotStatement } from '../../../src/protocol/consensus/certificate.js';
-import { verifyTestimony } from '../../../src/protocol/evidence/testimony.js';
+import { verifySignedStatement } from '../../../src/protocol/evidence/signed-statement.js';
 import { Random } from '../../../src/protocol/local/random.js';
 import { verifyCommitment } from '../../../src/protocol/proposal/commitment.js';
 import { classRule, draftDigest, isWhole, proposalStatement } from '../../../src/protocol/proposal/draft.js';
@@ -92,7 +92,7 @@ function epochUnder(
   const of = <T extends MessageType>(type: T): MessageOf<T>[] =>
     all.flatMap(({ message }) => (message.type === type ? [message as MessageOf<T>] : []));
   const verifies = (statement: Statement, signature: Uint8Array): boolean =>
-    verifyTestimony(run.consortium.manifest, suite, bank, { statement, signature });
+    verifySignedStatement(run.consortium.manifest, suite, bank, { statement, signature });
   return { bank, moments, all, of, verifies, manifest: run.consortium.manifest, record };
 }
 

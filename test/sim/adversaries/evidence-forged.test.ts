@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { isConcordatError } from '../../../src/crypto/encoding/error.js';
 import { ballotStatement } from '../../../src/protocol/consensus/certificate.js';
-import { dealingShape } from '../../../src/protocol/dispersal/slice-check.js';
+import { dispersalShape } from '../../../src/protocol/dispersal/slice-check.js';
 import { type Envelope, slicesRoot, slicesStatement } from '../../../src/protocol/dispersal/slice-header.js';
 import { headerOf } from '../../../src/protocol/dispersal/slice-store.js';
 import {
@@ -56,14 +56,14 @@ const released = heardOf(liar, 'release').flatMap(({ message }) =>
 );
 const opened = [...new Map([dealing.envelope.slice!, ...released].map((s) => [s.index, s])).values()]
   .sort((a, b) => a.index - b.index)
-  .slice(0, dealingShape(manifest).k);
+  .slice(0, dispersalShape(manifest).k);
 const proof: OpenedProof = { ...proofOf(victim), claims: claimsOf(read, victim), opened };
 
 describe('evidence forged against an honest bank from all that a liar heard in a run', () => {
   it('has material: the victim dealt records and they were opened', () => {
     expect(victim).not.toBe(other);
     expect(proof.claims.items.length).toBeGreaterThan(0);
-    expect(opened).toHaveLength(dealingShape(manifest).k);
+    expect(opened).toHaveLength(dispersalShape(manifest).k);
     expect(seen.evidence).toEqual([]);
   });
 

@@ -153,7 +153,7 @@ export class CoalitionSearch {
   /** The payloads of all dealings that these slices open. */
   #decrypt(coalition: readonly number[], known: readonly Sent[]): Secret[] {
     return this.#dealings.flatMap((each, i) => {
-      const { dealing } = each.accepted;
+      const { dispersal: dealing } = each.accepted;
       if (!dealing) return [];
       const slices = slicesOf(each, coalition, known);
       const name = `${i} ${[...new Set(slices.map(({ index }) => index))].sort().join()}`;
@@ -176,7 +176,7 @@ export class CoalitionSearch {
         x: index + 1,
         ys: [share],
       }));
-      const key = phase === 'before commit' && accepted.dealing?.keyCommitments.recover(shares);
+      const key = phase === 'before commit' && accepted.dispersal?.keyCommitments.recover(shares);
       const parts = coalition.flatMap((bank) => {
         const ys = dealt.get(bank)?.envelope.share;
         return ys ? [{ x: bank + 1, ys }] : [];
@@ -229,7 +229,7 @@ function dealingsOf({ manifest, sent, books }: Transcript): Dealing[] {
       const { slot, inputs } = read.draft.header;
       if (slot.view !== message.slot.view || slot.index !== message.slot.index || !inputs.includes(from))
         continue;
-      const { dealing } = message.dealing;
+      const { dispersal: dealing } = message.dealing;
       const name = `${digest} ${from} ${dealing && toHex(encode(headerCodec, dealing))}`;
       let known = dealings.get(name);
       if (!known) {

@@ -2,8 +2,8 @@ import { describe, expect, it } from 'vitest';
 import { concatBytes, toHex } from '../../../src/crypto/encoding/bytes.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
 import { keysFrom } from '../../../src/protocol/local/consortium.js';
-import { guessesBought } from '../../../src/protocol/oprf/dkg/terms.js';
-import type { TagBody } from '../../../src/protocol/oprf/messages.js';
+import type { OprfMessageBody } from '../../../src/protocol/oprf/messages.js';
+import { guessBound } from '../../../src/protocol/oprf/terms.js';
 import { oprfTable } from '../../../src/report/html/tables.js';
 import { tellServerLies } from '../../../src/sim/adversaries/oprf/bad-server.js';
 import { guessingAttack } from '../../../src/sim/adversaries/oprf/guessers.js';
@@ -158,7 +158,7 @@ describe('tags ahead of an epoch', () => {
 describe('liars about tags', () => {
   /** Rounds without their epochs, in which the last banks lie. */
   function rounds(banks: number, liars: number, adversary: Adversary, epochs = 1, epochsPerPeriod = 1) {
-    const [violations, sent]: [string[], TagBody[]] = [[], []];
+    const [violations, sent]: [string[], OprfMessageBody[]] = [[], []];
     const tagging = new OprfRounds({
       consortium: consortiumOf(banks),
       oprf: { ...TIGHT, epochsPerPeriod, onSend: (_, __, bytes) => sent.push(oprfBodyOf(bytes)!) },
@@ -195,7 +195,7 @@ describe('liars about tags', () => {
   ])(
     'of %i banks %i greedy guessers buy in %i epochs exactly the bound of %i',
     (banks, faults, epochs, bound) => {
-      expect(guessesBought(banks, faults, TIGHT.allowance + epochs * TIGHT.budget)).toBe(bound);
+      expect(guessBound(banks, faults, TIGHT.allowance + epochs * TIGHT.budget)).toBe(bound);
       expect(rounds(banks, faults, resolveAdversary('greedy-guesser'), epochs)).toMatchObject({
         bought: bound,
         guesses: bound,
@@ -205,7 +205,7 @@ describe('liars about tags', () => {
   );
 
   it('confirm no more guesses in twenty epochs than the four periods allow in which these fall', () => {
-    const bound = guessesBought(4, 1, TIGHT.allowance + 4 * TIGHT.budget);
+    const bound = guessBound(4, 1, TIGHT.allowance + 4 * TIGHT.budget);
     expect(rounds(4, 1, resolveAdversary('greedy-guesser'), 20, 5)).toMatchObject({
       periods: 4,
       guesses: bound,
@@ -251,7 +251,7 @@ describe('liars about tags', () => {
 
   it('a thief has requests answered again in their period and refused after it, and none charged', () => {
     const { sent, violations } = rounds(4, 1, resolveAdversary('budget-thief'), 3, 2);
-    const left = (type: TagBody['type'], day: number) =>
+    const left = (type: OprfMessageBody['type'], day: number) =>
       new Set(
         sent.flatMap((body) =>
           body.type === type && 'left' in body && body.periodEnd === day * 86_400 && body.client < 3
@@ -365,7 +365,7 @@ describe('a leader with a share and all the hashing it wants', () => {
   it('recovers exactly what it bought under the private profile, and all only with 2f + 1 shares', () => {
     const { secrets, bought, recovered } = attack({ budget: 9, allowance: 7 });
     const paid = secrets.filter((digest) => bought.has(digest));
-    expect([bought.size, paid.length]).toEqual([guessesBought(4, 1, 16), 3]);
+    expect([bought.size, paid.length]).toEqual([guessBound(4, 1, 16), 3]);
     expect(recovered({ bought })).toEqual(paid);
     expect(recovered({ reads: [0, 1, 2, 3], shares: [0, 1] })).toEqual([]);
     expect(recovered({ shares: [0, 1, 2] })).toEqual(secrets);

@@ -11,11 +11,11 @@ import {
 } from '../../../crypto/oprf/ristretto.js';
 
 /** A digest in the domain of this room, for the purpose that the label names. */
-export const labelled = (label: string, ...parts: Uint8Array[]): Uint8Array =>
+export const dkgHash = (label: string, ...parts: Uint8Array[]): Uint8Array =>
   hash('tag-key', utf8(label), ...parts);
 
 /** A uniform scalar that is a function of 32 bytes, a label and these parts. */
-export const derived = (key: Uint8Array, label: string, ...parts: Uint8Array[]): bigint =>
+export const deriveScalar = (key: Uint8Array, label: string, ...parts: Uint8Array[]): bigint =>
   scalarFromUniform(
     joinBytes([0, 1].map((half) => keyedHash('tag-key', key, utf8(label), Uint8Array.of(half), ...parts))),
   );
@@ -27,22 +27,22 @@ export const scalarOrNull = (bytes: Uint8Array): bigint | null => unlessRefused(
  * secret·G and secret times each further base, with 64 bytes that prove knowledge of one secret behind all: Schnorr's proof without
  * a further base, Chaum and Pedersen's with one. Unlike the proofs of RFC 9497 it holds in one context (32 bytes) only.
  */
-export function proveLogarithm(
+export function proveDleq(
   group: Ristretto,
   context: Uint8Array,
   secret: bigint,
   bases: readonly Uint8Array[],
 ): { images: Uint8Array[]; proof: Uint8Array } {
   const times = (scalar: bigint) => [GENERATOR, ...bases].map((base) => group.multiply(scalar, base));
-  const nonce = derived(encodeScalar(secret), 'nonce', context, ...bases);
+  const nonce = deriveScalar(encodeScalar(secret), 'nonce', context, ...bases);
   const images = times(secret);
-  const challenge = derived(context, 'challenge', ...bases, ...images, ...times(nonce));
+  const challenge = deriveScalar(context, 'challenge', ...bases, ...images, ...times(nonce));
   const response = Scalars.sub(nonce, Scalars.mul(challenge, secret));
   return { images, proof: joinBytes([challenge, response].map(encodeScalar)) };
 }
 
 /** Whether such a proof holds. The bases are elements; images and proof may be any bytes. */
-export function provesLogarithm(
+export function verifyDleq(
   group: Ristretto,
   context: Uint8Array,
   bases: readonly Uint8Array[],
@@ -55,5 +55,5 @@ export function provesLogarithm(
   const announced = [GENERATOR, ...bases].map((base, i) =>
     group.sum([response, challenge], [base, images[i]!]),
   );
-  return challenge === derived(context, 'challenge', ...bases, ...images, ...announced);
+  return challenge === deriveScalar(context, 'challenge', ...bases, ...images, ...announced);
 }

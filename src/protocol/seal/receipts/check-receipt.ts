@@ -22,18 +22,18 @@ import { decodeCose, isRootSigned, type SealedRoot } from './cose.js';
 import {
   digestOfKey,
   expectNormalKey,
-  provenTag,
+  parseCanonicalValue,
+  provenOprfOutput,
   type ReceiptDocument,
   readReceipt,
   receiptError,
-  writtenValue,
 } from './receipt.js';
 
 /** What a checked receipt says. */
 export interface VerifiedReceipt
   extends Pick<ReceiptDocument, 'consortiumId' | 'epoch' | 'resultRoot' | 'key' | 'claim'> {
   /** Whether the manifest is that of a rehearsal: whoever ran it can make any receipt. */
-  readonly rehearsal: boolean;
+  readonly dryRun: boolean;
   /** Names of the banks that signed the root, more than f. */
   readonly signers: readonly string[];
   /** Names of the fields of a present row that have no decided value. */
@@ -48,7 +48,7 @@ export interface VerifiedReceipt
  *
  * @param document parsed JSON of any shape
  * @throws `ReceiptError`; `MerkleError` for a path that does not lead to the root; `ValueError` for a value that is none;
- * `TaggingError` or an encoding error for a transcript that proves nothing
+ * `OprfProtocolError` or an encoding error for a transcript that proves nothing
  */
 export function checkReceipt(manifest: Manifest, document: unknown, suite: Suite): VerifiedReceipt {
   const receipt = readReceipt(document);
@@ -58,7 +58,7 @@ export function checkReceipt(manifest: Manifest, document: unknown, suite: Suite
   const sealed = { manifest, epoch, root: fromHex(resultRoot) };
   const signed = new Map<number, Uint8Array>();
   const entries = receipt.leaves.map((leaf) => provenEntry(sealed, leaf, signed, suite));
-  if (!shows(manifest.schema, receipt, nameOfKey(manifest, receipt), entries))
+  if (!provesClaim(manifest.schema, receipt, leafNameOf(manifest, receipt), entries))
     receiptError('RECEIPT_NOT_PROVEN', 'the leaves of the receipt do not show what it says');
   const names = manifest.schema.fields.map(({ name }) => name);
   const undecidedFields =
@@ -66,7 +66,7 @@ export function checkReceipt(manifest: Manifest, document: unknown, suite: Suite
   const signers = [...signed.keys()].map((bank) => manifest.banks[bank]!.id);
   const absentByOverride = claim.state === 'absent' ? readHead(entries[0]!).absent : 0;
   return {
-    rehearsal: manifest.rehearsal,
+    dryRun: manifest.rehearsal,
     consortiumId,
     epoch,
     resultRoot,
@@ -122,20 +122,20 @@ function provenEntry(
  * What the key goes by in the tree. A witness will do for a row, since rows stand under true tags. For nothing else: a made-up one
  * gives a tag that falls into a gap, or one that a liar had in its book and that is undecided.
  */
-function nameOfKey(manifest: Manifest, { key, claim, witness, transcript }: ReceiptDocument): Uint8Array {
+function leafNameOf(manifest: Manifest, { key, claim, witness, transcript }: ReceiptDocument): Uint8Array {
   const digest = digestOfKey(manifest.schema, key);
   const isRow = claim.state === 'present';
   if (!manifest.guessing) {
     if (!witness && !transcript) return digest;
   } else if (isRow && witness && !transcript) return tagOf(digest, fromHex(witness));
-  else if (!isRow && transcript && !witness) return provenTag(manifest, digest, fromHex(transcript));
+  else if (!isRow && transcript && !witness) return provenOprfOutput(manifest, digest, fromHex(transcript));
   return receiptError(
     'RECEIPT_NOT_PROVEN',
     'under the private profile, and only there, a row has a witness and any other key a transcript',
   );
 }
 
-function shows(
+function provesClaim(
   schema: Schema,
   { key, claim, salt }: ReceiptDocument,
   digest: Uint8Array,
@@ -150,14 +150,14 @@ function shows(
     salt !== null &&
     more.length === 0 &&
     entry?.kind === kind &&
-    order(entry, name) === 0 &&
+    compareName(entry, name) === 0 &&
     equalBytes(entry.commitment, leafCommitment(fromHex(salt), content));
   if (claim.state === 'present') {
     const cells = new Map(Object.entries(claim.row));
     const values = schema.fields.map((field) => {
       const text = cells.get(field.name);
       cells.delete(field.name);
-      return typeof text === 'string' ? writtenValue(field, text) : text;
+      return typeof text === 'string' ? parseCanonicalValue(field, text) : text;
     });
     return (
       cells.size === 0 &&
@@ -173,8 +173,8 @@ function shows(
   expectNormalKey(schema, key);
   /** Takes the neighbours off `rest`: whether no leaf is between them, in the part of the tree from `first` to before `end`. */
   const isGap = (kind: number, name: Uint8Array, first: number, end: number): boolean => {
-    const below = rest[0]?.kind === kind && order(rest[0], name) < 0 ? rest.shift()!.index : first - 1;
-    const above = rest[0]?.kind === kind && order(rest[0], name) > 0 ? rest.shift()!.index : end;
+    const below = rest[0]?.kind === kind && compareName(rest[0], name) < 0 ? rest.shift()!.index : first - 1;
+    const above = rest[0]?.kind === kind && compareName(rest[0], name) > 0 ? rest.shift()!.index : end;
     return above === below + 1;
   };
   return (
@@ -185,5 +185,5 @@ function shows(
   );
 }
 
-const order = (entry: TreeEntry, name: Uint8Array): number =>
+const compareName = (entry: TreeEntry, name: Uint8Array): number =>
   compareBytes(entry.name.subarray(0, name.length), name);

@@ -14,7 +14,7 @@ import { encodeCose, isRootSigned, type RootSignature, type SealedRoot } from '.
 import {
   digestOfKey,
   expectNormalKey,
-  provenTag,
+  provenOprfOutput,
   type ReceiptClaim,
   type ReceiptDocument,
   type ReceiptError,
@@ -109,7 +109,7 @@ export class ReceiptIssuer {
    * @param options `absence` allows a proof that it is absent. That shows the digests of up to two other keys and the ids of up to
    * two undecided ones, against which guesses of keys can be tested; nothing of their values. Under the private profile
    * these are tags, and a key without a row needs the `transcript` of its own: the error has the `digest` to ask it for.
-   * @throws {@link ReceiptError} `RECEIPT_KEY_ABSENT`, `RECEIPT_NEEDS_TAG`, `RECEIPT_NOT_PROVEN`; `TaggingError`; `ValueError`
+   * @throws {@link ReceiptError} `RECEIPT_KEY_ABSENT`, `RECEIPT_NEEDS_TRANSCRIPT`, `RECEIPT_NOT_PROVEN`; `OprfProtocolError`; `ValueError`
    */
   receipt(
     key: readonly string[],
@@ -118,23 +118,24 @@ export class ReceiptIssuer {
     const { manifest } = this.#sealed;
     const { absence = false, transcript } = options;
     const digest = digestOfKey(manifest.schema, key);
-    if (!manifest.guessing) return this.#about(key, digest, absence);
+    if (!manifest.guessing) return this.#receiptFor(key, digest, absence);
     this.#byPlainKey ??= this.#tree.rows.toSorted((a, b) => compareBytes(a.plain, b.plain));
     const place = search(this.#byPlainKey, ({ plain }) => plain, digest);
     const row = typeof place === 'number' ? this.#byPlainKey[place] : undefined;
-    if (row?.witness) return { ...this.#about(key, row.keyDigest, absence), witness: toHex(row.witness) };
+    if (row?.witness)
+      return { ...this.#receiptFor(key, row.keyDigest, absence), witness: toHex(row.witness) };
     if (!transcript) {
       const reason = 'the key has no row, and to prove more takes a quorum’s transcript of its tag';
-      throw new ConcordatError<ReceiptError>({ code: 'RECEIPT_NEEDS_TAG', reason, digest }, reason);
+      throw new ConcordatError<ReceiptError>({ code: 'RECEIPT_NEEDS_TRANSCRIPT', reason, digest }, reason);
     }
     return {
-      ...this.#about(key, provenTag(manifest, digest, transcript), absence),
+      ...this.#receiptFor(key, provenOprfOutput(manifest, digest, transcript), absence),
       transcript: toHex(transcript),
     };
   }
 
   /** @param digest what the key goes by in the tree */
-  #about(key: readonly string[], digest: Uint8Array, absence: boolean): ReceiptDocument {
+  #receiptFor(key: readonly string[], digest: Uint8Array, absence: boolean): ReceiptDocument {
     const { schema, guessing } = this.#sealed.manifest;
     const { rows } = this.#tree;
     const { undecided, idKey } = this.#opening;

@@ -16,7 +16,7 @@ import {
 } from '../../../data/schema/value.js';
 import { hexOf } from '../../config/document-shapes.js';
 import { MAX_BANKS, type Manifest } from '../../config/manifest.js';
-import { verifyTagTranscript } from '../../oprf/transcript.js';
+import { verifyOprfTranscript } from '../../oprf/transcript.js';
 
 /** Why a receipt was not made, or was refused. */
 export type ReceiptError = {
@@ -31,12 +31,12 @@ export type ReceiptError = {
     /** The key is absent, and a proof of that was not asked for. */
     | 'RECEIPT_KEY_ABSENT'
     /** The profile is private, the key has no row, and no transcript of its tag was given. */
-    | 'RECEIPT_NEEDS_TAG'
+    | 'RECEIPT_NEEDS_TRANSCRIPT'
     /** Rows and opening do not give the sealed root. */
     | 'RESULT_NOT_SEALED';
   /** In words. */
   readonly reason: string;
-  /** With `RECEIPT_NEEDS_TAG`: the key's plain digest, 32 bytes. */
+  /** With `RECEIPT_NEEDS_TRANSCRIPT`: the key's plain digest, 32 bytes. */
   readonly digest?: Uint8Array;
 };
 
@@ -134,7 +134,7 @@ export function readReceipt(json: unknown): ReceiptDocument {
 }
 
 /** The value that `formatValue` writes so; no other spelling is taken. @throws `ValueError` */
-export function writtenValue(field: Field, text: string): Value {
+export function parseCanonicalValue(field: Field, text: string): Value {
   if (field.type === 'string' || field.type === 'enum') return text;
   const value = parseValue(field.type === 'date' ? { ...field, formats: [] } : field, text);
   if (value === null || formatValue(field, value) !== text)
@@ -148,16 +148,16 @@ export function digestOfKey(schema: Schema, key: readonly string[]): Uint8Array 
   if (key.length !== keyIndexes.length)
     valueError('key', `takes one value for each of ${keyIndexes.map((f) => fields[f]!.name).join(', ')}`);
   const values = fields.map((field, f) =>
-    keyIndexes.includes(f) ? writtenValue(field, key[keyIndexes.indexOf(f)]!) : null,
+    keyIndexes.includes(f) ? parseCanonicalValue(field, key[keyIndexes.indexOf(f)]!) : null,
   );
   const digest = keyDigest(schema, values);
   expectInRange(schema, values);
   return digest;
 }
 
-/** The tag that a transcript proves of a key's digest. @throws `RECEIPT_NOT_PROVEN`, or as `verifyTagTranscript` does */
-export function provenTag(manifest: Manifest, digest: Uint8Array, transcript: Uint8Array): Uint8Array {
-  const { input, tag } = verifyTagTranscript(manifest, transcript);
+/** The tag that a transcript proves of a key's digest. @throws `RECEIPT_NOT_PROVEN`, or as `verifyOprfTranscript` does */
+export function provenOprfOutput(manifest: Manifest, digest: Uint8Array, transcript: Uint8Array): Uint8Array {
+  const { input, oprfOutput: tag } = verifyOprfTranscript(manifest, transcript);
   if (!equalBytes(input, digest))
     receiptError('RECEIPT_NOT_PROVEN', 'the transcript is of the tag of something else');
   return tag;

@@ -118,7 +118,7 @@ function addFalseClaims(request: Amendment, context: AttackContext): Amendment |
   );
   const read = draft && decodeDraft(context, draft);
   if (!read) return null;
-  const { key, held, digest } = ownData(context).keyed(read.opened.key);
+  const { key, entries: held, digest } = ownData(context).keyed(read.opened.key);
   const own = held.map(({ keyDigest, digest }) => key.item(keyDigest, digest));
   const ids = new Set(own.map((item) => toHex(item.subarray(0, 8))));
   const claimed = read.table.rows

@@ -8,8 +8,8 @@ import { commit } from '../../../crypto/sharing/pedersen.js';
 import { Dataset } from '../../../data/records/dataset.js';
 import { columnStatistics, statisticsFields } from '../../../data/records/statistics.js';
 import type { ReadDraft } from '../../../protocol/proposal/reading.js';
-import { proofMessage } from '../../../protocol/statistics/proving.js';
-import { ownRows, subjectOf } from '../../../protocol/statistics/rows.js';
+import { proofMessage } from '../../../protocol/statistics/proof-exchange.js';
+import { ownRows, proofSubjectOf } from '../../../protocol/statistics/rows.js';
 import { messageTypeOf } from '../../../protocol/wire/message-codec.js';
 import type { Message, MessageOf } from '../../../protocol/wire/messages.js';
 import { restateField } from '../../datasets/falsify.js';
@@ -55,7 +55,7 @@ export const falsifyStatistics =
 function forgeProofMessage(message: MessageOf<'proof'>, read: ReadDraft, context: AttackContext): Message {
   const { manifest, index, dataset, sign } = context;
   const own = ownData(context);
-  const subject = subjectOf(manifest, read, index, own);
+  const subject = proofSubjectOf(manifest, read, index, own);
   const width = subject.columns.length;
   const rows = ownRows(own, read, index);
   const proof = decode(statisticsProofCodec(rows.length, width), message.proof);

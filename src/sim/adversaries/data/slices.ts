@@ -2,10 +2,10 @@ import { MerkleTree } from '../../../crypto/merkle/merkle.js';
 import { dealingBinding, fragmentLeaf, type Slice } from '../../../crypto/slices/dealing.js';
 import { deal } from '../../../crypto/slices/slices.js';
 import type { Manifest } from '../../../protocol/config/manifest.js';
-import type { Dealt } from '../../../protocol/dispersal/dealer.js';
+import type { DealtSlices } from '../../../protocol/dispersal/avid-dealer.js';
 import { OwnData } from '../../../protocol/dispersal/own-data.js';
-import { dealingShape } from '../../../protocol/dispersal/slice-check.js';
-import { dealingContext, type Parcel } from '../../../protocol/dispersal/slice-header.js';
+import { dispersalShape } from '../../../protocol/dispersal/slice-check.js';
+import { type AvidFragment, dispersalContext } from '../../../protocol/dispersal/slice-header.js';
 import { payloadLimit } from '../../../protocol/dispersal/slice-payload.js';
 import type { SignedCommitment } from '../../../protocol/proposal/commitment.js';
 import { commitmentIn } from '../../../protocol/proposal/reading.js';
@@ -25,28 +25,32 @@ export const corruptSlices = defineAdversary({
   description: 'deals slices that every bank accepts and that do not fit together when they are opened',
   attack: replaceDealing((read, context) => {
     const dealt = dealFrom(ownData(context), read, context);
-    const { header, parcels } = corruptFragment(dealt, context.manifest, commitmentIn(read, context.index));
+    const { header, fragments: parcels } = corruptFragment(
+      dealt,
+      context.manifest,
+      commitmentIn(read, context.index),
+    );
     return (receiver) => ({ header, parcel: parcels[receiver]! });
   }),
 });
 
 /** One fragment is another, and the root is over it: every slice still proves its place. */
 function corruptFragment(
-  dealt: Dealt,
+  dealt: DealtSlices,
   manifest: Manifest,
   { dataRoot }: SignedCommitment,
-): Pick<Dealt, 'header' | 'parcels'> {
-  const { dealing } = dealt.header;
+): Pick<DealtSlices, 'header' | 'fragments'> {
+  const { dispersal: dealing } = dealt.header;
   if (!dealing) return dealt;
-  const context = dealingContext(manifest, dealt.header, dataRoot);
-  const binding = dealingBinding(context, dealingShape(manifest), dealing.length);
-  const fragments = dealt.parcels.map(({ slice }, i) =>
+  const context = dispersalContext(manifest, dealt.header, dataRoot);
+  const binding = dealingBinding(context, dispersalShape(manifest), dealing.length);
+  const fragments = dealt.fragments.map(({ slice }, i) =>
     i === 0 ? flipBit(slice!.fragment) : slice!.fragment,
   );
   const tree = new MerkleTree(fragments.map((fragment, i) => fragmentLeaf(binding, i, fragment)));
   return {
-    header: { ...dealt.header, dealing: { ...dealing, fragmentRoot: tree.root } },
-    parcels: dealt.parcels.map(({ slice, share }, i) => ({
+    header: { ...dealt.header, dispersal: { ...dealing, fragmentRoot: tree.root } },
+    fragments: dealt.fragments.map(({ slice, share }, i) => ({
       slice: { ...slice!, fragment: fragments[i]!, proof: tree.proof(i) },
       share,
     })),
@@ -70,7 +74,7 @@ export const splitSlices = defineAdversary({
     const deals = [ownData(context), other].map((own) => dealFrom(own, read, context));
     const halves = drawHonestHalf(context);
     return (receiver) => {
-      const { header, parcels } = deals[halves.has(receiver) ? 1 : 0]!;
+      const { header, fragments: parcels } = deals[halves.has(receiver) ? 1 : 0]!;
       return { header, parcel: parcels[receiver]! };
     };
   }),
@@ -87,7 +91,7 @@ export const badShares = defineAdversary({
   name: 'bad-shares',
   description: 'sends half of the banks wrong shares of what it deals, signed',
   attack: replaceDealing((read, context) => {
-    const { header, parcels } = dealFrom(ownData(context), read, context);
+    const { header, fragments: parcels } = dealFrom(ownData(context), read, context);
     const victims = drawHonestHalf(context);
     return (receiver) => {
       const parcel = parcels[receiver]!;
@@ -96,7 +100,7 @@ export const badShares = defineAdversary({
   }),
 });
 
-function wrongShares({ slice, share }: Parcel): Parcel {
+function wrongShares({ slice, share }: AvidFragment): AvidFragment {
   const wrong = (of: Slice): Slice => ({ ...of, share: otherScalar(of.share) });
   return { slice: slice && wrong(slice), share: share?.map(otherScalar) ?? null };
 }
@@ -113,17 +117,17 @@ export const evidenceBomb = defineAdversary({
     const { manifest, index } = context;
     const own = ownData(context);
     const dealt = dealFrom(own, read, context);
-    if (!dealt.header.dealing)
-      return (receiver) => ({ header: dealt.header, parcel: dealt.parcels[receiver]! });
-    const place = dealingContext(manifest, dealt.header, commitmentIn(read, index).dataRoot);
+    if (!dealt.header.dispersal)
+      return (receiver) => ({ header: dealt.header, parcel: dealt.fragments[receiver]! });
+    const place = dispersalContext(manifest, dealt.header, commitmentIn(read, index).dataRoot);
     const payload = new Uint8Array(
       Math.min(MAX_JUNK_BYTES, payloadLimit(manifest, dealt.claims.items.length)),
     );
     const entropy = own.entropy('payload', place);
-    const junk = deal({ ...dealingShape(manifest), payload, context: place, entropy });
+    const junk = deal({ ...dispersalShape(manifest), payload, context: place, entropy });
     return (receiver): DealtFragment => ({
-      header: { ...dealt.header, dealing: junk.header },
-      parcel: { slice: junk.slices[receiver]!, share: dealt.parcels[receiver]!.share },
+      header: { ...dealt.header, dispersal: junk.header },
+      parcel: { slice: junk.slices[receiver]!, share: dealt.fragments[receiver]!.share },
     });
   }),
 });

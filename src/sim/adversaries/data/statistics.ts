@@ -23,7 +23,7 @@ class OtherFigures extends OwnData {
 
 const dealOtherFigures = replaceDealing((read, context) => {
   const { dataset, secrets } = context;
-  const { header, parcels } = dealFrom(
+  const { header, fragments: parcels } = dealFrom(
     new OtherFigures(dataset, secrets.vault, ownDataPlace(context)),
     read,
     context,

@@ -26,7 +26,7 @@ export const earlySlicesFlood = defineAdversary({
           type: 'slices',
           epoch,
           slot: { view, index: slot },
-          dealing: { dealing: null, statistics: null, signature: new Uint8Array(64) },
+          dealing: { dispersal: null, statistics: null, signature: new Uint8Array(64) },
           envelope: {
             slice: { index: 0, fragment, proof: [], share: 1n },
             share: null,

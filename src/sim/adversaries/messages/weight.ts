@@ -1,7 +1,7 @@
 import { deal } from '../../../crypto/slices/slices.js';
 import { maxFragment } from '../../../protocol/dispersal/fragment-limit.js';
-import { dealingShape } from '../../../protocol/dispersal/slice-check.js';
-import { claimsDigest, dealingContext, slicesStatement } from '../../../protocol/dispersal/slice-header.js';
+import { dispersalShape } from '../../../protocol/dispersal/slice-check.js';
+import { claimsDigest, dispersalContext, slicesStatement } from '../../../protocol/dispersal/slice-header.js';
 import { payloadLimit } from '../../../protocol/dispersal/slice-payload.js';
 import { openedBy } from '../../../protocol/proposal/opening.js';
 import { compareSlots } from '../../../protocol/signing/slot.js';
@@ -38,11 +38,11 @@ export const heavyProof = defineAdversary({
     const items = Array.from({ length: JUNK_CLAIMS }, (_, i) => new Uint8Array(24).fill(i & 255));
     const place = { epoch, slot: { view: 0, index: 0 }, dealer: index, draft: key };
     const claimed = { ...place, claims: claimsDigest(key, items) };
-    const binding = dealingContext(manifest, claimed, commitment.dataRoot);
+    const binding = dispersalContext(manifest, claimed, commitment.dataRoot);
     const payload = new Uint8Array(Math.min(JUNK_BYTES, payloadLimit(manifest, JUNK_CLAIMS)));
-    const shape = dealingShape(manifest);
+    const shape = dispersalShape(manifest);
     const junk = deal({ ...shape, payload, context: binding, entropy: key });
-    const header = { ...claimed, dealing: junk.header, statistics: null };
+    const header = { ...claimed, dispersal: junk.header, statistics: null };
     const slices = { header, signature: sign(slicesStatement(header)) };
     const opened = junk.slices.slice(0, shape.k);
     const evidence = { accused: index, slices, commitment, claims: { key, items }, opened } as const;
@@ -60,7 +60,7 @@ export const heavySlices = defineAdversary({
   description:
     'signs slices with fragments that are long and wrong, so that the proof of it would be long as well',
   attack: replaceDealing((read, context) => {
-    const { header, parcels } = dealFrom(ownData(context), read, context);
+    const { header, fragments: parcels } = dealFrom(ownData(context), read, context);
     const fragment = new Uint8Array(Math.min(LONG_FRAGMENT_BYTES, maxFragment(context.manifest.size)));
     return (receiver) => {
       const { slice, share } = parcels[receiver]!;
@@ -158,7 +158,7 @@ function stragglerRequests(
   const { epoch } = bank.chain;
   const read = decodeDraft(context, draft);
   if (!read) return []; // the last draft seen is of the epoch before
-  const { key, held } = ownData(context).keyed(read.opened.key);
+  const { key, entries: held } = ownData(context).keyed(read.opened.key);
   const compare = { epoch, value, from: 0, count: 4 * manifest.parameters.maxDifferences };
   const ids = held.slice(0, 4096).map(({ keyDigest }) => key.keyId(keyDigest));
   const fetch = { epoch, value, ids };

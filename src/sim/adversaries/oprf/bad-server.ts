@@ -1,12 +1,12 @@
 import { joinBytes } from '../../../crypto/encoding/bytes.js';
 import { blindEvaluate } from '../../../crypto/oprf/proof.js';
 import { ELEMENT_LENGTH, ORDER, unpack } from '../../../crypto/oprf/ristretto.js';
-import { TAG_REFUSALS, type TagBody } from '../../../protocol/oprf/messages.js';
+import { OPRF_REFUSALS, type OprfMessageBody } from '../../../protocol/oprf/messages.js';
 import { oprfBodyOf } from '../../network/message-reader.js';
 import { defineAdversary } from '../strategy/adversary.js';
 import type { OprfAttack, OprfAttackContext } from '../strategy/tag-attack.js';
 
-type Answer = Extract<TagBody, { type: 'answer' }>;
+type Answer = Extract<OprfMessageBody, { type: 'answer' }>;
 
 /** In Δ: longer than a client waits before it asks again. */
 const SLOW_ANSWER_DELTAS = 6;
@@ -41,13 +41,13 @@ const SERVER_LIES = {
   }),
   refusal: ({ client, server, periodEnd, version, batch }, _, { random }) => ({
     ...{ type: 'refusal', client, server, version, batch, left: 0 },
-    reason: random.chance(0.5) ? 'budget' : random.pick(TAG_REFUSALS),
+    reason: random.chance(0.5) ? 'budget' : random.pick(OPRF_REFUSALS),
     periodEnd: periodEnd + random.pick([0, 1e9]),
     sequence: Number.MAX_SAFE_INTEGER,
   }),
 } satisfies Record<
   string,
-  (answer: Answer, blinded: Uint8Array, context: OprfAttackContext) => TagBody | null
+  (answer: Answer, blinded: Uint8Array, context: OprfAttackContext) => OprfMessageBody | null
 >;
 
 /** How a server may lie. */
@@ -55,7 +55,9 @@ export type ServerLie = keyof typeof SERVER_LIES;
 
 /** A server that changes its answers to honest banks. */
 export const alterAnswers =
-  (lie: (answer: Answer, blinded: Uint8Array, context: OprfAttackContext) => TagBody | null): OprfAttack =>
+  (
+    lie: (answer: Answer, blinded: Uint8Array, context: OprfAttackContext) => OprfMessageBody | null,
+  ): OprfAttack =>
   (outgoing, context) =>
     outgoing.flatMap((send) => {
       const { received: heard, shares, sign } = context;

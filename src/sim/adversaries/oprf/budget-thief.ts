@@ -1,6 +1,11 @@
 import { equalBytes } from '../../../crypto/encoding/bytes.js';
 import { decode, encode } from '../../../crypto/encoding/encoding.js';
-import { batchId, isTagRequest, type TagRequest, tagMessageCodec } from '../../../protocol/oprf/messages.js';
+import {
+  batchId,
+  isOprfRequest,
+  type OprfRequest,
+  oprfMessageCodec,
+} from '../../../protocol/oprf/messages.js';
 import { oprfBodyOf } from '../../network/message-reader.js';
 import { defineAdversary } from '../strategy/adversary.js';
 import type { OprfAttackContext, OprfSend } from '../strategy/tag-attack.js';
@@ -14,12 +19,12 @@ const REPLAYED_REQUESTS = 3;
 /** Every use of one request of an honest bank. */
 function misuses(bytes: Uint8Array, isPaid: boolean, context: OprfAttackContext): OprfSend[] {
   const { random, periodEnd, group, manifest } = context;
-  const { body, signature } = decode(tagMessageCodec, bytes);
+  const { body, signature } = decode(oprfMessageCodec, bytes);
   if (body.type !== 'request' || Math.max(body.client, body.server) >= manifest.size) return [];
   const { client: as, server: to } = body;
   const other = (to + 1 + random.int(manifest.size - 1)) % manifest.size;
-  const altered = (change: Partial<TagRequest>) =>
-    encode(tagMessageCodec, { body: { ...body, ...change }, signature });
+  const altered = (change: Partial<OprfRequest>) =>
+    encode(oprfMessageCodec, { body: { ...body, ...change }, signature });
   return [
     { to, bytes },
     { to: other, as, bytes },
@@ -35,7 +40,7 @@ function misuses(bytes: Uint8Array, isPaid: boolean, context: OprfAttackContext)
 function replayRequests(context: OprfAttackContext): OprfSend[] {
   const { intercepted: overheard, random, periodEnd, manifest } = context;
   const bodies = overheard.map(oprfBodyOf);
-  const isPaid = (request: TagRequest, batch = batchId(request.blinded)) =>
+  const isPaid = (request: OprfRequest, batch = batchId(request.blinded)) =>
     bodies.some(
       (body) =>
         body?.type === 'answer' &&
@@ -43,9 +48,9 @@ function replayRequests(context: OprfAttackContext): OprfSend[] {
         equalBytes(body.batch, batch) &&
         body.evaluated.length === request.blinded.length,
     );
-  const stolen = random.shuffle(overheard.filter(isTagRequest)).slice(0, REPLAYED_REQUESTS);
+  const stolen = random.shuffle(overheard.filter(isOprfRequest)).slice(0, REPLAYED_REQUESTS);
   return [
-    ...stolen.flatMap((bytes) => misuses(bytes, isPaid(oprfBodyOf(bytes) as TagRequest), context)),
+    ...stolen.flatMap((bytes) => misuses(bytes, isPaid(oprfBodyOf(bytes) as OprfRequest), context)),
     ...honestServers(context).map((to) =>
       signRequest(to, context, { periodEnd: periodEnd + manifest.guessing!.period }),
     ),

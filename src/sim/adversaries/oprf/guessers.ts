@@ -5,7 +5,12 @@ import { ORDER, unpack } from '../../../crypto/oprf/ristretto.js';
 import { hashToGroup } from '../../../crypto/oprf/voprf.js';
 import { Dataset } from '../../../data/records/dataset.js';
 import { encodeRecord, recordDigest } from '../../../data/records/record.js';
-import { batchId, isTagRequest, TAG_BATCH, type TagBody } from '../../../protocol/oprf/messages.js';
+import {
+  batchId,
+  isOprfRequest,
+  OPRF_BATCH_SIZE,
+  type OprfMessageBody,
+} from '../../../protocol/oprf/messages.js';
 import { falsifyRecord, restateField } from '../../datasets/falsify.js';
 import { defineAdversary } from '../strategy/adversary.js';
 import type { OprfAttack, OprfAttackContext, OprfSend } from '../strategy/tag-attack.js';
@@ -77,7 +82,7 @@ class GuessingCoalition {
     });
   }
 
-  onReply(reply: Exclude<TagBody, { type: 'request' }>): void {
+  onReply(reply: Exclude<OprfMessageBody, { type: 'request' }>): void {
     const name = `${reply.client}/${reply.server}/${toHex(reply.batch)}`;
     const order = this.#open.get(name);
     this.#open.delete(name);
@@ -106,8 +111,8 @@ class GuessingCoalition {
 
   /** Unblinded and without a check: guessers have nothing to hide, and honest servers do not err. */
   #order(member: OprfAttackContext, server: number, all: readonly Guess[], periodEnd: number): OprfSend[] {
-    return Array.from({ length: Math.ceil(all.length / TAG_BATCH) }, (_, i) => {
-      const guesses = all.slice(TAG_BATCH * i, TAG_BATCH * (i + 1));
+    return Array.from({ length: Math.ceil(all.length / OPRF_BATCH_SIZE) }, (_, i) => {
+      const guesses = all.slice(OPRF_BATCH_SIZE * i, OPRF_BATCH_SIZE * (i + 1));
       const blinded = joinBytes(guesses.map(({ element }) => element));
       const send = signRequest(server, member, { blinded, periodEnd });
       this.#open.set(`${member.index}/${server}/${toHex(batchId(blinded))}`, {
@@ -156,7 +161,7 @@ export const guessingAttack =
     coalition.members.push(context);
     for (const deltas of ASKING) later(deltas, () => coalition.ask(context));
     for (const deltas of OVERDRAWING) later(deltas, () => coalition.overdraw(context));
-    return outgoing.filter(({ bytes }) => !isTagRequest(bytes));
+    return outgoing.filter(({ bytes }) => !isOprfRequest(bytes));
   };
 
 /** A book's own digests, then those of what other banks may hold under its keys. */

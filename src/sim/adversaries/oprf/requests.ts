@@ -1,4 +1,4 @@
-import type { TagRequest } from '../../../protocol/oprf/messages.js';
+import type { OprfRequest } from '../../../protocol/oprf/messages.js';
 import type { OprfAttackContext, OprfSend } from '../strategy/tag-attack.js';
 
 /** The banks that do not lie. */
@@ -9,7 +9,7 @@ export const honestServers = ({ manifest, shares }: OprfAttackContext): number[]
 const FIRST_SEQUENCE = 2 ** 20;
 
 /** A request under the liar's signature: a sound one for one random element, but for what is given. */
-export function signRequest(to: number, context: OprfAttackContext, given: Partial<TagRequest>): OprfSend {
+export function signRequest(to: number, context: OprfAttackContext, given: Partial<OprfRequest>): OprfSend {
   const { index, periodEnd, manifest, memory, group, random, sign } = context;
   const sequence = ((memory.get('sequence') as number | undefined) ?? FIRST_SEQUENCE) + 1;
   memory.set('sequence', sequence);

@@ -5,7 +5,7 @@ import type { Dataset } from '../../../data/records/dataset.js';
 import type { Bank } from '../../../protocol/bank.js';
 import type { BankOptions } from '../../../protocol/bank-options.js';
 import type { Manifest } from '../../../protocol/config/manifest.js';
-import { BLS_STATEMENTS } from '../../../protocol/evidence/testimony.js';
+import { BLS_STATEMENTS } from '../../../protocol/evidence/signed-statement.js';
 import type { Random } from '../../../protocol/local/random.js';
 import { type Statement, statementDigest } from '../../../protocol/signing/statement.js';
 import type { Suite } from '../../../protocol/signing/suite.js';

@@ -1,16 +1,16 @@
 import { toHex } from '../../../crypto/encoding/bytes.js';
 import type { EpochContext } from '../../../protocol/context.js';
-import { type Dealt, dealSlices } from '../../../protocol/dispersal/dealer.js';
-import { OwnData, type OwnDataPlace, placeIn } from '../../../protocol/dispersal/own-data.js';
+import { type DealtSlices, dealSlices } from '../../../protocol/dispersal/avid-dealer.js';
+import { OwnData, type OwnDataScope, ownDataScope } from '../../../protocol/dispersal/own-data.js';
 import {
-  digestParcel,
+  type AvidFragment,
+  digestAvidFragment,
   envelopeStatement,
-  type Parcel,
   slicesRoot,
   slicesStatement,
 } from '../../../protocol/dispersal/slice-header.js';
 import { headerOf } from '../../../protocol/dispersal/slice-store.js';
-import { verifyTestimony } from '../../../protocol/evidence/testimony.js';
+import { verifySignedStatement } from '../../../protocol/evidence/signed-statement.js';
 import { type Draft, draftDigest } from '../../../protocol/proposal/draft.js';
 import { openedFor } from '../../../protocol/proposal/opening.js';
 import { claimsOf, commitmentIn, type ReadDraft, readDraft } from '../../../protocol/proposal/reading.js';
@@ -21,7 +21,7 @@ import type { AdversarialSend, Adversary, AttackContext } from './adversary.js';
 import { wholeDraft } from './lying-draft.js';
 
 /** What one receiver is dealt, with the header that it is told. */
-export type DealtFragment = Pick<Dealt, 'header'> & { readonly parcel: Parcel };
+export type DealtFragment = Pick<DealtSlices, 'header'> & { readonly parcel: AvidFragment };
 
 /** Decodes a draft under the Open that it names; null when it is malformed. */
 export function decodeDraft({ manifest, suite, bank }: AttackContext, draft: Draft): ReadDraft | null {
@@ -37,8 +37,8 @@ export function ownData(context: AttackContext): OwnData {
 }
 
 /** Where the bank's core uses its records now. */
-export const ownDataPlace = ({ manifest, index, bank }: AttackContext): OwnDataPlace =>
-  placeIn(manifest, index, bank.chain.epoch);
+export const ownDataPlace = ({ manifest, index, bank }: AttackContext): OwnDataScope =>
+  ownDataScope(manifest, index, bank.chain.epoch);
 
 /** Every draft that the bank has seen or made, by digest (hex). Notes those of this step. */
 export function trackDrafts(
@@ -68,13 +68,14 @@ function findDealtDraft(
     const read = decodeDraft(context, draft);
     if (!read) continue;
     const statement = slicesStatement(headerOf(read, index, dealing));
-    if (verifyTestimony(manifest, suite, index, { statement, signature: dealing.signature })) return read;
+    if (verifySignedStatement(manifest, suite, index, { statement, signature: dealing.signature }))
+      return read;
   }
   return null;
 }
 
 /** Deals under a draft as the core does, from these data: other ones than its own, for an attack. */
-export function dealFrom(own: OwnData, read: ReadDraft, { manifest, index }: AttackContext): Dealt {
+export function dealFrom(own: OwnData, read: ReadDraft, { manifest, index }: AttackContext): DealtSlices {
   return dealSlices({
     manifest,
     own,
@@ -108,10 +109,10 @@ export function replaceDealing(
       const name = toHex(read.digest);
       if (!deals.has(name)) deals.set(name, redeal(read, context));
       const { header, parcel } = deals.get(name)!(send.to);
-      const { dealing, statistics } = header;
+      const { dispersal: dealing, statistics } = header;
       const place = { epoch, slot, root: slicesRoot(header) };
-      const signed = envelopeStatement(place, send.to, digestParcel(parcel));
-      const part = { dealing, statistics, signature: sign(slicesStatement(header)) };
+      const signed = envelopeStatement(place, send.to, digestAvidFragment(parcel));
+      const part = { dispersal: dealing, statistics, signature: sign(slicesStatement(header)) };
       const envelope = { ...parcel, signature: sign(signed) };
       return [{ ...send, bytes: encode({ type: 'slices', epoch, slot, dealing: part, envelope }) }];
     });

@@ -3,7 +3,7 @@ import type { OprfElementCache } from '../../../data/oprf/element-cache.js';
 import type { Dataset } from '../../../data/records/dataset.js';
 import type { Manifest } from '../../../protocol/config/manifest.js';
 import type { Random } from '../../../protocol/local/random.js';
-import type { TagBody } from '../../../protocol/oprf/messages.js';
+import type { OprfMessageBody } from '../../../protocol/oprf/messages.js';
 
 /** A message about tags. */
 export interface OprfSend {
@@ -34,14 +34,14 @@ export interface OprfAttackContext {
   /** Whether this is its first step in this round. */
   readonly isFirstStep: boolean;
   /** The message that it has just received. */
-  readonly received: TagBody | null;
+  readonly received: OprfMessageBody | null;
   readonly random: Random;
   /** To be forked: the same at all liars. */
   readonly sharedRandom: Random;
   /** One for all liars and epochs. */
   readonly memory: Map<string, unknown>;
   /** Any message, under its own signature. */
-  sign(body: TagBody): Uint8Array;
+  sign(body: OprfMessageBody): Uint8Array;
   /** Sends what the action returns, so many Δ from now. */
   later(deltas: number, action: () => readonly OprfSend[]): void;
   /** Its client asks for nothing more in this round. */

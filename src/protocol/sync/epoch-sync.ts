@@ -2,13 +2,13 @@ import { ConcordatError } from '../../crypto/encoding/error.js';
 import type { ChainState } from '../config/chain.js';
 import type { Manifest } from '../config/manifest.js';
 import type { BankContext } from '../context.js';
-import { HOLDER_PATIENCE } from '../finalize/catching-up.js';
+import { HOLDER_TIMEOUT_DELTAS } from '../finalize/common-records-sync.js';
 import type { Seal } from '../seal/seal.js';
 import type { Input, Output } from '../wire/effects.js';
 import type { MessageOf } from '../wire/messages.js';
 import { INCARNATION_LENGTH } from '../wire/requests.js';
 import { SUCCESSION_AHEAD } from '../wire/write-ahead-log.js';
-import { RECALL_TIMER, Recall, type Recalled, SURVEY_TIMER } from './recall.js';
+import { CHECKPOINT_TIMER, HISTORY_TIMER, HistorySync, type SyncedEpochs } from './history-sync.js';
 
 /** Why a bank was not made. */
 export type BankError = { readonly code: 'BANK_WITHOUT_INCARNATION' };
@@ -16,23 +16,27 @@ export type BankError = { readonly code: 'BANK_WITHOUT_INCARNATION' };
 /** Runs out when an epoch that is over for others has not come to its end here. */
 const BEHIND_TIMER = 'behind';
 /** Timers that belong to a bank, not to one of its epochs. */
-export const ABSENCE_TIMERS: ReadonlySet<string> = new Set([RECALL_TIMER, SURVEY_TIMER, BEHIND_TIMER]);
+export const EPOCH_SYNC_TIMERS: ReadonlySet<string> = new Set([
+  HISTORY_TIMER,
+  CHECKPOINT_TIMER,
+  BEHIND_TIMER,
+]);
 
 /** How often the time that a bank waits for data is given again while its host computes with them. */
 const MAX_EXTENSIONS = 16;
 
-/** What {@link Absence} asks of the bank, and tells it. */
-export interface AbsenceHost {
+/** What {@link EpochSync} asks of the bank, and tells it. */
+export interface EpochSyncHost {
   /** The first epoch that this bank does not know to be sealed. */
-  readonly next: () => ChainState;
+  readonly nextChain: () => ChainState;
   /** The number of the epoch under way that has not ended here; null while there is none. */
-  readonly unfinished: () => number | null;
+  readonly runningEpoch: () => number | null;
   /** Whether the host of this bank computes the result: all data of the epoch is here. */
-  readonly computing: () => boolean;
+  readonly isComputing: () => boolean;
   /** The epoch under way was sealed by others. */
-  readonly showSeal: (seal: Seal) => void;
+  readonly deliverSeal: (seal: Seal) => void;
   /** To go on after epochs that were sealed without this bank. */
-  readonly adopt: (recalled: Recalled) => void;
+  readonly adopt: (recalled: SyncedEpochs) => void;
 }
 
 /**
@@ -41,137 +45,141 @@ export interface AbsenceHost {
  * Of an epoch that it is in itself there is more to be had than the seal, as long as the others remember it: so it waits,
  * and asks them for draft and data. Once they have started anew, the seal is all that is left of it.
  */
-export class Absence {
-  readonly #recall: Recall;
+export class EpochSync {
+  readonly #history: HistorySync;
   /** One sealed epoch, which this bank is in or is about to begin. */
-  #shown: Recalled | null = null;
+  #sealedAhead: SyncedEpochs | null = null;
   #waiting = false;
   #extensions = 0;
 
   /** @throws {@link BankError} */
   constructor(
     private readonly context: BankContext & { readonly incarnation: Uint8Array | undefined },
-    private readonly host: AbsenceHost,
+    private readonly host: EpochSyncHost,
   ) {
-    this.#recall = new Recall({ ...context, chain: host.next });
+    this.#history = new HistorySync({ ...context, chain: host.nextChain });
     if (context.journal.forgotten) expectIncarnation(context.incarnation);
   }
 
   /** Asks the others what was sealed. */
-  ask(): void {
-    this.#recall.askAll(this.context.journal.forgotten);
+  requestHistory(): void {
+    this.#history.queryAll(this.context.journal.forgotten);
   }
 
   /** The log does not have all that was signed with this bank's keys. */
-  forget(): void {
+  enterAmnesia(): void {
     this.context.journal.write({ type: 'forgotten' });
-    this.ask();
+    this.requestHistory();
   }
 
   /** A bank speaks of an epoch that this one cannot be in yet. */
-  onFarAhead(from: number): void {
-    this.#recall.prompt(from);
+  onPeerFarAhead(from: number): void {
+    this.#history.queryPeer(from);
   }
 
   /** The epoch under way, or about to begin, is over for another bank. */
-  onAhead(): void {
+  onPeerAhead(): void {
     // Who lost its log asks everybody already, and counts who answers.
     if (this.#waiting || this.context.journal.forgotten) return;
     this.#waiting = true;
-    this.context.outbox.timer(BEHIND_TIMER, graceOf(this.context.manifest));
+    this.context.outbox.timer(BEHIND_TIMER, gracePeriodOf(this.context.manifest));
   }
 
   /** An epoch has begun, which others may be known to have sealed. */
-  begun(): void {
-    const shown = this.#shownOf(this.host.unfinished());
-    if (!shown) return;
-    this.onAhead();
-    this.host.showSeal(shown.epochs[0]!.seal);
+  onEpochStarted(): void {
+    const sealed = this.#sealedAheadOf(this.host.runningEpoch());
+    if (!sealed) return;
+    this.onPeerAhead();
+    this.host.deliverSeal(sealed.epochs[0]!.seal);
   }
 
   /** Another epoch is under way, or about to be: bounds that hold for one epoch start anew. */
-  renew(): void {
-    this.#recall.renew();
+  onEpochChanged(): void {
+    this.#history.onEpochChanged();
     if (this.#waiting) this.context.outbox.timer(BEHIND_TIMER, null);
     this.#waiting = false;
     this.#extensions = 0;
   }
 
-  /** One of {@link ABSENCE_TIMERS} ran out. */
+  /** One of {@link EPOCH_SYNC_TIMERS} ran out. */
   onTimer(id: string): void {
-    if (id === RECALL_TIMER) {
-      this.#recall.onTimer();
+    if (id === HISTORY_TIMER) {
+      this.#history.onTimer();
       return;
     }
-    if (id === SURVEY_TIMER) {
-      this.#skip();
+    if (id === CHECKPOINT_TIMER) {
+      this.#skipToCheckpoint();
       return;
     }
     if (!this.#waiting) return;
     this.#waiting = false;
-    if (this.host.computing() && this.#extensions < MAX_EXTENSIONS) {
+    if (this.host.isComputing() && this.#extensions < MAX_EXTENSIONS) {
       this.#extensions++;
-      this.onAhead();
+      this.onPeerAhead();
       return;
     }
-    const epoch = this.host.unfinished();
+    const epoch = this.host.runningEpoch();
     // Where none is under way the host has nothing for the one that others sealed, or it would have begun it.
-    const shown = epoch === null ? this.#shownNext : this.#shownOf(epoch);
-    if (shown && this.#adopt(shown)) return; // all others are asked anew
+    const sealed = epoch === null ? this.#shownNext : this.#sealedAheadOf(epoch);
+    if (sealed && this.#adopt(sealed)) return; // all others are asked anew
     // Perhaps a liar told of one epoch fewer, and what the others said was lost: they may be one ahead again, and who is no
     // further ahead prompts nobody.
-    this.ask();
+    this.requestHistory();
   }
 
   /** Somebody asks for sealed epochs; the host has them. */
-  onRecall(from: number, { epoch, incarnation }: MessageOf<'recall'>): void {
+  onHistoryRequest(from: number, { epoch, incarnation }: MessageOf<'recall'>): void {
     const { journal, outbox } = this.context;
     // What a bank without its log knows is not all that it knew: others may not count it as an answer.
-    if (journal.abstains(this.host.next().epoch) || !this.#recall.serves(from, epoch)) return;
+    if (journal.abstains(this.host.nextChain().epoch) || !this.#history.admitRequest(from, epoch)) return;
     outbox.output({ type: 'recall', request: { to: from, epoch, incarnation } });
   }
 
   /** Passes the host's answer on to the bank that asked. */
-  answer(input: Extract<Input, { type: 'recalled' | 'pruned' }>): void {
+  respond(input: Extract<Input, { type: 'recalled' | 'pruned' }>): void {
     const { to, epoch, incarnation } = input.request;
     const { courier } = this.context;
-    this.#recall.told(to, epoch, input.type === 'pruned' ? input.offer.first - epoch : input.epochs.length);
+    this.#history.onServed(
+      to,
+      epoch,
+      input.type === 'pruned' ? input.offer.first - epoch : input.epochs.length,
+    );
     if (input.type === 'pruned') courier.send(to, { type: 'pruned', epoch, incarnation, ...input.offer });
     else courier.send(to, { type: 'history', epoch, incarnation, epochs: input.epochs });
   }
 
-  /** Checkpoints, in the place of what this bank asked for. @throws `RecallError` */
+  /** Checkpoints, in the place of what this bank asked for. @throws `HistorySyncError` */
   onPruned(from: number, message: MessageOf<'pruned'>): void {
-    if (this.#recall.onPruned(from, message)) this.#skip();
+    if (this.#history.onPruned(from, message)) this.#skipToCheckpoint();
   }
 
-  #skip(): void {
-    this.#recall.endSurvey((chain) => {
-      this.context.outbox.output({ type: 'skipped', since: this.host.next().epoch, chain });
+  #skipToCheckpoint(): void {
+    this.#history.endCheckpointPoll((chain) => {
+      this.context.outbox.output({ type: 'skipped', since: this.host.nextChain().epoch, chain });
       this.host.adopt({ epochs: [], chain });
     });
   }
 
   /**
    * Sealed epochs that this bank asked for.
-   * @throws what `Recall.onHistory` does
+   * @throws what `HistorySync.onHistory` does
    */
   onHistory(from: number, message: MessageOf<'history'>): void {
     const { journal } = this.context;
-    const recalled = this.#recall.onHistory(from, message);
-    const { length } = recalled.epochs;
+    const synced = this.#history.onHistory(from, message);
+    const { length } = synced.epochs;
     // Where the epoch after is proven as well, nobody needs this bank in this one.
     const adopted = length > 1 || (length === 1 && journal.forgotten);
-    if (adopted && this.#adopt(recalled)) return; // all others are asked anew
+    if (adopted && this.#adopt(synced)) return; // all others are asked anew
     if (!adopted && length === 1) {
-      const known = this.#shownOf(recalled.epochs[0]!.seal.header.epoch) !== null;
-      this.#shown = recalled;
+      const known = this.#sealedAheadOf(synced.epochs[0]!.seal.header.epoch) !== null;
+      this.#sealedAhead = synced;
       if (!known) this.#waiting = false; // what was waited for before was a word that proves nothing
-      this.begun();
-      this.onAhead();
+      this.onEpochStarted();
+      this.onPeerAhead();
     }
-    this.#recall.proceed(from, adopted);
-    if (journal.forgotten && this.#recall.complete) this.#recover();
+    this.#history.proceed(from, adopted);
+    if (journal.forgotten && this.#history.complete) this.#recover();
   }
 
   /**
@@ -179,18 +187,18 @@ export class Absence {
    * the log is not the one that it signed with, but a new or an older one, and this bank must not sign by it.
    * @returns whether that is so
    */
-  #adopt(recalled: Recalled): boolean {
+  #adopt(synced: SyncedEpochs): boolean {
     const { journal, outbox, incarnation } = this.context;
     // Looked at first: what was signed in epochs that are over is forgotten.
-    const foreign = incarnation && recalled.epochs.find(({ seal }) => this.#isForeign(seal));
-    this.host.adopt(recalled);
+    const foreign = incarnation && synced.epochs.find(({ seal }) => this.#hasUnloggedSignature(seal));
+    this.host.adopt(synced);
     if (!foreign || journal.forgotten) return false;
     outbox.output({ type: 'forgotten', epoch: foreign.seal.header.epoch });
-    this.forget();
+    this.enterAmnesia();
     return true;
   }
 
-  #isForeign({ header: { epoch }, commit, executors }: Seal): boolean {
+  #hasUnloggedSignature({ header: { epoch }, commit, executors }: Seal): boolean {
     const { journal, self } = this.context;
     return (commit.signers.includes(self) || executors.includes(self)) && journal.isUnsigned(epoch);
   }
@@ -202,30 +210,30 @@ export class Absence {
    */
   #recover(): void {
     const { journal, outbox } = this.context;
-    const { epoch } = this.host.next();
+    const { epoch } = this.host.nextChain();
     const through = epoch + 1 + SUCCESSION_AHEAD;
-    this.#recall.end();
+    this.#history.end();
     journal.write({ type: 'abstained', through });
     outbox.output({ type: 'recovered', epoch, through });
   }
 
   /** The epoch that is about to begin, when it was shown to be sealed; null when it was not, or another is under way. */
-  get #shownNext(): Recalled | null {
-    return this.host.unfinished() === null ? this.#shownOf(this.host.next().epoch) : null;
+  get #shownNext(): SyncedEpochs | null {
+    return this.host.runningEpoch() === null ? this.#sealedAheadOf(this.host.nextChain().epoch) : null;
   }
 
-  #shownOf(epoch: number | null): Recalled | null {
-    return this.#shown?.epochs[0]?.seal.header.epoch === epoch ? this.#shown : null;
+  #sealedAheadOf(epoch: number | null): SyncedEpochs | null {
+    return this.#sealedAhead?.epochs[0]?.seal.header.epoch === epoch ? this.#sealedAhead : null;
   }
 }
 
 /**
  * Milliseconds that a bank waits for an epoch that others have sealed: Δ in which the draft may come by itself, 10Δ in which
- * its signers are asked for it, {@link HOLDER_PATIENCE} Δ for each of f + 1 inputs that is compared with, 3Δ for each of f + 1
+ * its signers are asked for it, {@link HOLDER_TIMEOUT_DELTAS} Δ for each of f + 1 inputs that is compared with, 3Δ for each of f + 1
  * holders of settled records, and some more.
  */
-export function graceOf({ faults, parameters }: Manifest): number {
-  return (1 + 10 + (HOLDER_PATIENCE + 3) * (faults + 1) + 16) * parameters.delta;
+export function gracePeriodOf({ faults, parameters }: Manifest): number {
+  return (1 + 10 + (HOLDER_TIMEOUT_DELTAS + 3) * (faults + 1) + 16) * parameters.delta;
 }
 
 function expectIncarnation(incarnation: Uint8Array | undefined): void {
@@ -237,7 +245,7 @@ function expectIncarnation(incarnation: Uint8Array | undefined): void {
 }
 
 /** What a host is told of an epoch that was sealed without its bank. */
-export function sealedInAbsence(seal: Seal): Output {
+export function missedEpochOutput(seal: Seal): Output {
   const { epoch, inputs } = seal.header;
   return { type: 'sealed', epoch, seal, outcome: null, table: null, inputs };
 }

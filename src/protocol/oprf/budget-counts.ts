@@ -13,11 +13,11 @@ import {
 import { unlessRefused } from '../../crypto/encoding/error.js';
 import { hash } from '../../crypto/hashes/hash.js';
 import { MAX_BANKS, type Manifest } from '../config/manifest.js';
-import type { GuessingTerms } from './dkg/terms.js';
-import { expectTime, periodEndAt, taggingError, termsOf } from './party.js';
+import { expectTime, oprfProtocolError, oprfTermsOf, periodEndAt } from './oprf.js';
+import type { OprfTerms } from './terms.js';
 
 /** What a server begins with. */
-export type TagCountsSource =
+export type OprfCountsSource =
   /** What it last persisted, under this manifest or an earlier one. Counts of an earlier key begin anew. */
   | Uint8Array
   /** It has never served under this key. Said wrongly, this grants all allowances again. */
@@ -26,12 +26,12 @@ export type TagCountsSource =
   | 'lost';
 
 /** Batches of each bank that are answered again without charge. */
-export const REMEMBERED = 16;
+export const REMEMBERED_BATCHES = 16;
 /** More than any manifest allows. */
-const ALL = 2 ** 32;
+const WHOLE_ALLOWANCE = 2 ** 32;
 
 /** A batch, of whose elements the first `paid` were charged. */
-export interface Purchase {
+export interface ChargedBatch {
   readonly batch: Uint8Array;
   paid: number;
   /** The highest of the requests for it. */
@@ -39,7 +39,7 @@ export interface Purchase {
 }
 
 /** What one bank was granted under one key. */
-export interface Account {
+export interface BudgetAccount {
   readonly name: string;
   /** Of this period's budget. */
   used: number;
@@ -49,10 +49,10 @@ export interface Account {
   /** The highest sequence number of a purchase that is forgotten: a request up to it may have been charged. */
   floor: number;
   /** The oldest first. */
-  readonly recent: Purchase[];
+  readonly recent: ChargedBatch[];
 }
 
-interface Saved {
+interface PersistedCounts {
   readonly version: number;
   readonly publicKey: Uint8Array;
   readonly consortiumId: Uint8Array;
@@ -62,19 +62,19 @@ interface Saved {
   readonly wereLost: boolean;
   /** Whether the loss is so recent that nothing is granted before the next renewal. */
   isClosed: boolean;
-  readonly accounts: Account[];
+  readonly accounts: BudgetAccount[];
 }
 
-const purchaseCodec = struct<Purchase>({ batch: fixed(32), paid: varint, sequence: varint });
-const accountCodec = struct<Account>({
+const chargedBatchCodec = struct<ChargedBatch>({ batch: fixed(32), paid: varint, sequence: varint });
+const accountCodec = struct<BudgetAccount>({
   name: text(64),
   used: varint,
   drawn: varint,
   total: varint,
   floor: varint,
-  recent: list(purchaseCodec, REMEMBERED),
+  recent: list(chargedBatchCodec, REMEMBERED_BATCHES),
 });
-const savedCodec = struct<Saved>({
+const countsCodec = struct<PersistedCounts>({
   version: u32,
   publicKey: fixed(32),
   consortiumId: fixed(32),
@@ -85,38 +85,45 @@ const savedCodec = struct<Saved>({
 });
 
 /** Null for the counts of an earlier key. */
-function restore(bytes: Uint8Array, terms: GuessingTerms): Saved | null {
+function restore(bytes: Uint8Array, terms: OprfTerms): PersistedCounts | null {
   const body = bytes.subarray(32);
   const isIntact = equalBytes(bytes.subarray(0, 32), hash('tag-counts', body));
-  const saved = isIntact ? unlessRefused(() => decode(savedCodec, body)) : null;
-  if (!saved) return taggingError('TAGGING_COUNTS_UNUSABLE', 'the counts are damaged');
+  const saved = isIntact ? unlessRefused(() => decode(countsCodec, body)) : null;
+  if (!saved) return oprfProtocolError('OPRF_COUNTS_UNUSABLE', 'the counts are damaged');
   if (equalBytes(saved.publicKey, terms.commitments[0]!)) return saved;
   if (saved.version < terms.version) return null;
-  return taggingError(
-    'TAGGING_COUNTS_UNUSABLE',
+  return oprfProtocolError(
+    'OPRF_COUNTS_UNUSABLE',
     `the counts are of another key, of version ${saved.version}`,
   );
 }
 
 /** A server's book of what it has granted. It goes by the key and by banks' names, so that no succession refills it. */
-export class Counts {
+export class BudgetCounts {
   /** By the banks' indices. */
-  readonly accounts: readonly Readonly<Account>[];
-  readonly #terms: GuessingTerms;
-  readonly #saved: Saved;
+  readonly accounts: readonly Readonly<BudgetAccount>[];
+  readonly #terms: OprfTerms;
+  readonly #saved: PersistedCounts;
 
-  constructor(manifest: Manifest, source: TagCountsSource, now: number) {
+  constructor(manifest: Manifest, source: OprfCountsSource, now: number) {
     if (!(source instanceof Uint8Array) && source !== 'new' && source !== 'lost')
-      taggingError('TAGGING_MISUSED', "counts are bytes, 'new' or 'lost'");
-    this.#terms = termsOf(manifest);
+      oprfProtocolError('OPRF_MISUSED', "counts are bytes, 'new' or 'lost'");
+    this.#terms = oprfTermsOf(manifest);
     const { consortiumId } = manifest;
     const before = source instanceof Uint8Array ? restore(source, this.#terms) : null;
     const isLost = source === 'lost';
     const wereLost = before?.wereLost ?? isLost;
     const known = new Map(before?.accounts.map((account) => [account.name, account]));
     const accounts = manifest.banks.map(
-      ({ id }): Account =>
-        known.get(id) ?? { name: id, used: 0, drawn: wereLost ? ALL : 0, total: 0, floor: 0, recent: [] },
+      ({ id }): BudgetAccount =>
+        known.get(id) ?? {
+          name: id,
+          used: 0,
+          drawn: wereLost ? WHOLE_ALLOWANCE : 0,
+          total: 0,
+          floor: 0,
+          recent: [],
+        },
     );
     // Counts of a later manifest name banks that this one lacks. Dropped, they would come back with a whole allowance.
     const absent = before?.accounts.filter(({ name }) => manifest.indexOf(name) < 0) ?? [];
@@ -163,31 +170,31 @@ export class Counts {
   }
 
   /** The purchase of a batch, if it is remembered. */
-  find(bank: number, batch: Uint8Array): Purchase | undefined {
-    return this.accounts[bank]!.recent.find((purchase) => equalBytes(purchase.batch, batch));
+  find(bank: number, batch: Uint8Array): ChargedBatch | undefined {
+    return this.accounts[bank]!.recent.find((charged) => equalBytes(charged.batch, batch));
   }
 
   /** Charges for `count` more elements of a batch, at most what is {@link left}: to the budget first, which lapses. */
-  charge(bank: number, batch: Uint8Array, sequence: number, count: number): Purchase {
+  charge(bank: number, batch: Uint8Array, sequence: number, count: number): ChargedBatch {
     const account = this.#saved.accounts[bank]!;
     const ofBudget = Math.min(count, this.#budgetLeft(bank));
     account.used += ofBudget;
     account.drawn += count - ofBudget;
     account.total += count;
-    let purchase = this.find(bank, batch);
-    if (!purchase) {
-      purchase = { batch, paid: 0, sequence };
-      if (account.recent.push(purchase) > REMEMBERED)
+    let charged = this.find(bank, batch);
+    if (!charged) {
+      charged = { batch, paid: 0, sequence };
+      if (account.recent.push(charged) > REMEMBERED_BATCHES)
         account.floor = Math.max(account.floor, account.recent.shift()!.sequence);
     }
-    purchase.paid += count;
-    purchase.sequence = Math.max(purchase.sequence, sequence);
-    return purchase;
+    charged.paid += count;
+    charged.sequence = Math.max(charged.sequence, sequence);
+    return charged;
   }
 
   /** A checksum, and all that is counted. */
   encode(): Uint8Array {
-    const body = encode(savedCodec, this.#saved);
+    const body = encode(countsCodec, this.#saved);
     return joinBytes([hash('tag-counts', body), body]);
   }
 

@@ -2,8 +2,8 @@ import { beforeAll, expect, it } from 'vitest';
 import { decode } from '../../../src/crypto/encoding/encoding.js';
 import { Bank } from '../../../src/protocol/bank.js';
 import type { BankContext } from '../../../src/protocol/context.js';
-import { Accusations } from '../../../src/protocol/evidence/accusations.js';
 import { type Evidence, verifyEvidence } from '../../../src/protocol/evidence/evidence.js';
+import { EvidencePool } from '../../../src/protocol/evidence/evidence-pool.js';
 import { logEntryCodec, outlivesItsEpoch } from '../../../src/protocol/wire/write-ahead-log.js';
 import { deskOf } from '../fixtures/drafting.js';
 import { consortium, type Fixture, Net } from '../fixtures/network.js';
@@ -26,7 +26,7 @@ function equivocation(accused: number): Evidence {
 }
 
 it('a seal is to hold the proofs that no earlier seal has, and the bank keeps them all', () => {
-  const accusations = new Accusations(BANK());
+  const accusations = new EvidencePool(BANK());
   for (const accused of [1, 2]) {
     verifyEvidence(fixture.manifest, equivocation(accused), fixture.suite);
     accusations.onEvidence(3, equivocation(accused));
@@ -42,10 +42,10 @@ it('a seal is to hold the proofs that no earlier seal has, and the bank keeps th
 
 it('a proof that every bank finds by itself is sent to nobody, any other to all, and no proof twice', async () => {
   const context = BANK();
-  const accusations = new Accusations(context);
+  const accusations = new EvidencePool(context);
   const opened = await junkDealt(1);
   accusations.accuse(opened);
-  accusations.show(1, 2);
+  accusations.sendProof(1, 2);
   expect(context.outbox.take().send).toEqual([]);
   expect(accusations.isProven(1)).toBe(true);
   accusations.accuse(equivocation(2));
@@ -58,7 +58,7 @@ it('a proof that every bank finds by itself is sent to nobody, any other to all,
 it('a proof that every bank finds by itself is taken from nobody: its maker would choose what it weighs', async () => {
   const fixture = await dealers(4, 1, 'none');
   const { context } = deskOf(fixture, 0);
-  const accusations = new Accusations(context);
+  const accusations = new EvidencePool(context);
   const evidence = await junkDealt(1);
   verifyEvidence(fixture.manifest, evidence, fixture.suite);
   context.outbox.take();
@@ -88,7 +88,7 @@ it('a proof that a liar shows to one bank goes round to every honest bank, whoev
       Array.from({ length: f }, (_, i) => n - 1 - 2 * i),
     ]) {
       const banks = Array.from({ length: n }, (_, self) => deskOf(fixture, self).context);
-      const accusations = banks.map((context) => new Accusations(context));
+      const accusations = banks.map((context) => new EvidencePool(context));
       const honest = [...banks.keys()].filter((bank) => !liars.includes(bank));
       const first = honest[honest.length - 1]!;
       const told = new Map<number, number>();
@@ -132,7 +132,7 @@ it('a proof stands in one seal, also where every epoch has processes of its own'
 
 it('a proof that is known or false is not passed on', () => {
   const context = BANK();
-  const accusations = new Accusations(context);
+  const accusations = new EvidencePool(context);
   accusations.onEvidence(3, equivocation(1));
   expect(context.outbox.take().send.map(({ to }) => to)).toEqual([2]);
   accusations.onEvidence(2, equivocation(1));

@@ -14,10 +14,10 @@ import {
   postQuantumKey,
   postQuantumKeyCodec,
 } from '../config/post-quantum-keys.js';
-import { KeyGeneration, type KeySharing } from '../oprf/dkg/generation.js';
-import { MAX_DEALING_LENGTH, tagKeyError } from '../oprf/dkg/messages.js';
-import { keyPredecessor, OFFER_LENGTH } from '../oprf/dkg/offer.js';
-import { nextKeyVersion } from '../oprf/dkg/rules.js';
+import { Dkg, type DkgResult } from '../oprf/dkg/dkg.js';
+import { dkgError, MAX_DEALING_LENGTH } from '../oprf/dkg/messages.js';
+import { dkgPredecessorOf, OFFER_LENGTH } from '../oprf/dkg/offer.js';
+import { nextKeyVersion } from '../oprf/dkg/resharing-rules.js';
 import type { Suite } from '../signing/suite.js';
 
 /** Why a rotation was refused; `bank` is the one whose request or approval is at fault, null for the request of a refresh. */
@@ -119,7 +119,7 @@ export function rotationRequest(
  * Under the old seed the bank could try VRF keys until it leads. So each bank's share is its VRF output (RFC 9381) on the request:
  * there is one such value, and nobody else knows it before the keys are fixed. Who sees the seed may still refuse to go on.
  */
-export class Rotation {
+export class KeyRotation {
   /** 32 bytes, for people to compare: nothing else shows that the request is the bank's. */
   readonly fingerprint: Uint8Array;
   /** In their old places, with the keys that they will have. */
@@ -172,13 +172,13 @@ export class Rotation {
   /**
    * How the key of tags is shared anew, or replaced: whoever had a bank's old keys may have its old share.
    * @param approvals of all banks, in their order, as are the offers: nobody deals for a request that it has not approved
-   * @throws `TagKeyError`, or {@link RotationError} `ROTATION_APPROVAL_INVALID`
+   * @throws `DkgError`, or {@link RotationError} `ROTATION_APPROVAL_INVALID`
    */
-  generation(approvals: readonly Uint8Array[], offers: readonly Uint8Array[]): KeyGeneration {
+  dkg(approvals: readonly Uint8Array[], offers: readonly Uint8Array[]): Dkg {
     const { inForce, fingerprint: context, keyVersion: version } = this;
-    const banks = this.#seeded(approvals);
-    return new KeyGeneration(
-      { context, version, faults: inForce.faults, banks, predecessor: keyPredecessor(inForce), offers },
+    const banks = this.#banksWithSeedShares(approvals);
+    return new Dkg(
+      { context, version, faults: inForce.faults, banks, predecessor: dkgPredecessorOf(inForce), offers },
       this.suite.identity,
       this.suite.ristretto,
     );
@@ -190,17 +190,17 @@ export class Rotation {
    * @param sharing what its generation came to, where there is a key of tags
    * @throws {@link RotationError} `ROTATION_APPROVAL_INVALID`
    */
-  successor(approvals: readonly Uint8Array[], sharing?: KeySharing): ManifestBody {
-    const body = { ...this.inForce.body, banks: this.#seeded(approvals) };
+  successor(approvals: readonly Uint8Array[], sharing?: DkgResult): ManifestBody {
+    const body = { ...this.inForce.body, banks: this.#banksWithSeedShares(approvals) };
     if (!body.guessing) return body;
-    if (!sharing) tagKeyError({ code: 'TAG_KEY_PLAN_INVALID' }, 'the key of tags must be shared anew');
+    if (!sharing) dkgError({ code: 'OPRF_KEY_PLAN_INVALID' }, 'the key of tags must be shared anew');
     return {
       ...body,
       guessing: { ...body.guessing, version: this.keyVersion, commitments: sharing.commitments },
     };
   }
 
-  #seeded(approvals: readonly Uint8Array[]): BankEntry[] {
+  #banksWithSeedShares(approvals: readonly Uint8Array[]): BankEntry[] {
     return this.banks.map((bank, i) => {
       const proof = approvals[i];
       const output = proof && this.suite.vrf.verify(bank.vrf, this.fingerprint, proof);

@@ -2,7 +2,7 @@ import { equalBytes, toHex } from '../../crypto/encoding/bytes.js';
 import type { Certificate } from '../consensus/certificate.js';
 import { authentic, type EpochContext } from '../context.js';
 import type { SliceStore } from '../dispersal/slice-store.js';
-import type { Closing } from '../finalize/closing.js';
+import type { Finalizer } from '../finalize/finalizer.js';
 import { Wanting } from '../finalize/wanting.js';
 import { draftDigest } from '../proposal/draft.js';
 import type { DraftStore } from '../proposal/drafts.js';
@@ -10,33 +10,33 @@ import { agreedValue } from '../proposal/value.js';
 import type { MessageOf } from '../wire/messages.js';
 import { wantStatement } from '../wire/requests.js';
 
-/** What {@link Copies} are made from, and who is told of one. */
-export interface CopiesHost {
+/** What {@link DraftFetcher} are made from, and who is told of one. */
+export interface DraftFetcherHost {
   readonly drafts: DraftStore;
   readonly slices: SliceStore;
-  readonly closing: Closing;
+  readonly finalizer: Finalizer;
   readonly decision: () => Certificate | null;
-  readonly gotDraft: () => void;
+  readonly onDraft: () => void;
 }
 
 /** Drafts that stand behind certificates: asked for where they are missing, and handed to those who ask. */
-export class Copies {
+export class DraftFetcher {
   readonly #wanting: Wanting;
 
   constructor(
     private readonly context: EpochContext,
-    private readonly host: CopiesHost,
+    private readonly host: DraftFetcherHost,
   ) {
     this.#wanting = new Wanting(context, (value) => this.#holdsAll(value));
   }
 
   /** A value was prepared or decided: asks for what stands behind it, unless it is here or comes in a moment. */
-  want(certificate: Certificate): void {
+  request(certificate: Certificate): void {
     if (!this.#holdsAll(certificate.value)) this.#wanting.want(certificate);
   }
 
   /** Asks for the draft of this certificate's value at once, and for no other. */
-  insist(certificate: Certificate): void {
+  requestNow(certificate: Certificate): void {
     this.#wanting.insist(certificate);
   }
 
@@ -48,19 +48,19 @@ export class Copies {
   /** Somebody lacks a draft, which may have megabytes, while asking for it costs next to nothing. */
   onWant(from: number, message: MessageOf<'want'>): string | null {
     const { value } = message;
-    const { drafts, slices, closing } = this.host;
+    const { drafts, slices, finalizer } = this.host;
     const contents = value && drafts.get(value);
-    if (value === null ? !closing.seal : !contents) return null;
+    if (value === null ? !finalizer.seal : !contents) return null;
     if (!authentic(this.context, from, wantStatement(message), message.signature)) return 'want-invalid';
     if (!value || !contents) {
-      closing.sendSeal(from);
+      finalizer.sendSeal(from);
       return null;
     }
     if (!this.context.rations.take({ to: from, what: `draft/${toHex(value)}` })) return null;
     const agreed = new Set(contents.agreed.holdings.map(({ dealer }) => dealer));
     const known = this.#isDecided(value)
-      ? closing.dealings
-      : slices.dealings(draftDigest(contents.draft.header));
+      ? finalizer.headers
+      : slices.headers(draftDigest(contents.draft.header));
     const dealings = known.filter(({ dealer }) => agreed.has(dealer));
     this.context.courier.send(from, { type: 'draft-copy', contents, dealings });
     return null;
@@ -68,12 +68,12 @@ export class Copies {
 
   /** A draft that this bank asked for. */
   onDraftCopy({ contents, dealings }: MessageOf<'draft-copy'>): string | null {
-    const { drafts, closing, gotDraft } = this.host;
+    const { drafts, finalizer, onDraft: gotDraft } = this.host;
     const value = agreedValue(draftDigest(contents.draft.header), contents.agreed);
     if (!this.#wanting.wants(value)) return null;
     if (!drafts.take(this.context, contents)) return 'not-whole';
     gotDraft();
-    if (this.#isDecided(value)) closing.onDealings(dealings);
+    if (this.#isDecided(value)) finalizer.onHeaders(dealings);
     if (this.#holdsAll(value)) this.#wanting.stop();
     return null;
   }
@@ -85,7 +85,7 @@ export class Copies {
 
   /** Whether everything behind a value is here, of a decided one also the headers of all slices in W. */
   #holdsAll(value: Uint8Array): boolean {
-    const { drafts, closing } = this.host;
-    return drafts.has(value) && (!this.#isDecided(value) || closing.headersKnown);
+    const { drafts, finalizer } = this.host;
+    return drafts.has(value) && (!this.#isDecided(value) || finalizer.headersKnown);
   }
 }

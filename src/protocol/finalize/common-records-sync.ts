@@ -15,7 +15,7 @@ import { draftSalt, saltedRoot } from '../proposal/draft.js';
 import type { ReadDraft } from '../proposal/reading.js';
 import type { MessageOf } from '../wire/messages.js';
 import { compareStatement } from '../wire/requests.js';
-import { askForRecords } from './fetching.js';
+import { requestRecords } from './fetching.js';
 
 /** Runs out when what was asked for to catch up is overdue. */
 export const CATCH_UP_TIMER = 'catch-up';
@@ -23,13 +23,13 @@ export const CATCH_UP_TIMER = 'catch-up';
 export const HOLDER_TIMER = 'catch-up-holder';
 /**
  * How often one bank is asked for symbols: as the estimate says, four times as many as that, and all that
- * there may be. An honest one needs 2 Δ each time, and 2 Δ for the records: less than {@link HOLDER_PATIENCE}.
+ * there may be. An honest one needs 2 Δ each time, and 2 Δ for the records: less than {@link HOLDER_TIMEOUT_DELTAS}.
  */
 const MAX_ROUNDS = 4;
 /** Further turns through all inputs where too few answered, after pauses of 4 Δ, 8 Δ and so on: 1,020 Δ in all. */
-const MOST_PAUSES = 8;
+const MAX_PAUSES = 8;
 /** Δ that one bank is asked for, at most. It must have answered anything at all after a third of it. */
-export const HOLDER_PATIENCE = 12;
+export const HOLDER_TIMEOUT_DELTAS = 12;
 
 /**
  * The records under U. An input of the agreed draft has them. A bank that was left out compares its own with them, by the
@@ -39,23 +39,23 @@ export const HOLDER_PATIENCE = 12;
  * Its first symbols are in the draft that left it out. If these do not list all, it asks for more, and is given no more than the
  * list of all records takes: who asks has shown nothing, and may lack nothing.
  */
-export class CatchingUp {
+export class CommonRecordsSync {
   #entries: readonly Entry[] | null = null;
   #sketch: Sketch | null = null;
   /** The bank that is compared with, and what of its sketch is here. */
   #holder = -1;
   #decoder: SketchDecoder | null = null;
   /** Symbols that were asked for last. */
-  #asked = 0;
+  #requestedSymbols = 0;
   /** How often the holder was asked for symbols. */
   #rounds = 0;
   /** Records under U that this bank lacks: item (hex) by key id (hex). */
-  readonly #lacking = new Map<string, string>();
+  readonly #missing = new Map<string, string>();
   #extra: ReadonlySet<string> = new Set();
   readonly #fetched: Entry[] = [];
   #attempt = 0;
   /** Inputs whose answers were of no use, and how often this bank paused because they were f or fewer. */
-  readonly #inVain = new Set<number>();
+  readonly #unhelpful = new Set<number>();
   #pauses = 0;
   #gaveUp = false;
 
@@ -94,16 +94,16 @@ export class CatchingUp {
     const { self, manifest } = this.context;
     this.#holder = inputs[(self + this.#attempt++) % inputs.length]!;
     this.#sketch ??= commonSketch(this.context, this.read);
-    this.#decoder = new SketchDecoder(this.#sketch, this.#limit());
-    this.#lacking.clear();
+    this.#decoder = new SketchDecoder(this.#sketch, this.#maxSymbols());
+    this.#missing.clear();
     this.#fetched.length = 0;
     this.#extra = new Set();
     this.#rounds = 0;
-    this.context.outbox.timer(HOLDER_TIMER, HOLDER_PATIENCE * manifest.parameters.delta);
+    this.context.outbox.timer(HOLDER_TIMER, HOLDER_TIMEOUT_DELTAS * manifest.parameters.delta);
     // Inputs have checked them: of a draft that is not thin there are none. In vain once, they are not believed again.
     if (this.#attempt <= inputs.length) this.#decoder.add(this.#draftSymbols());
-    if (this.#decoder.complete) this.#list(this.#decoder.localOnly, this.#decoder.remoteOnly);
-    else this.#compare(this.#more());
+    if (this.#decoder.complete) this.#onDifference(this.#decoder.localOnly, this.#decoder.remoteOnly);
+    else this.#requestSymbols(this.#nextSymbolCount());
   }
 
   /**
@@ -114,19 +114,20 @@ export class CatchingUp {
   onCommon(from: number, message: MessageOf<'common'>): boolean {
     const decoder = this.#decoder;
     if (this.#entries || from !== this.#holder || !decoder || decoder.complete) return false;
-    if (message.from !== decoder.received || this.#lacking.size > 0) return false;
+    if (message.from !== decoder.received || this.#missing.size > 0) return false;
     try {
       if (message.listed) return this.#onList(message.symbols);
       decoder.add(message.symbols);
     } catch (error) {
       if (!isConcordatError(error)) throw error;
-      this.#next();
+      this.#tryNextHolder();
       return false;
     }
-    if (decoder.received !== message.from + this.#asked) this.#next();
-    else if (decoder.complete) return this.#list(decoder.localOnly, decoder.remoteOnly);
-    else if (this.#more() > 0 && this.#rounds < MAX_ROUNDS) this.#compare(this.#more());
-    else this.#next();
+    if (decoder.received !== message.from + this.#requestedSymbols) this.#tryNextHolder();
+    else if (decoder.complete) return this.#onDifference(decoder.localOnly, decoder.remoteOnly);
+    else if (this.#nextSymbolCount() > 0 && this.#rounds < MAX_ROUNDS)
+      this.#requestSymbols(this.#nextSymbolCount());
+    else this.#tryNextHolder();
     return false;
   }
 
@@ -134,32 +135,32 @@ export class CatchingUp {
   #onList(bytes: Uint8Array): boolean {
     const own = this.#sketch!.items;
     const theirs = SketchItems.fromList(own.key, bytes, this.read.draft.header.commonRecords);
-    if (theirs) return this.#list(own.without(theirs), theirs.without(own));
-    this.#next();
+    if (theirs) return this.#onDifference(own.without(theirs), theirs.without(own));
+    this.#tryNextHolder();
     return false;
   }
 
   /** It is known what this bank has beyond the records under U, and what it lacks. Returns whether it has caught up. */
-  #list(extra: readonly Uint8Array[], lacking: readonly Uint8Array[]): boolean {
+  #onDifference(extra: readonly Uint8Array[], missing: readonly Uint8Array[]): boolean {
     this.#extra = new Set(extra.map((item) => toHex(item.subarray(0, 8))));
-    for (const item of lacking) this.#lacking.set(toHex(item.subarray(0, 8)), toHex(item));
-    if (this.#lacking.size === 0) return this.#finish();
-    this.#fetch();
+    for (const item of missing) this.#missing.set(toHex(item.subarray(0, 8)), toHex(item));
+    if (this.#missing.size === 0) return this.#finish();
+    this.#requestRecords();
     return false;
   }
 
   /** Records came. Returns whether this bank has caught up by them. */
   onRecords({ records }: MessageOf<'records'>): boolean {
-    if (this.#entries || this.#lacking.size === 0) return false;
+    if (this.#entries || this.#missing.size === 0) return false;
     const { key } = this.context.own.keyed(this.read.opened.key);
     for (const { id, record } of records) {
-      const wanted = this.#lacking.get(toHex(id));
+      const wanted = this.#missing.get(toHex(id));
       const entry = wanted === undefined ? null : decodeWireRecord(this.context.manifest, record);
       if (!entry || toHex(key.item(entry.keyDigest, entry.digest)) !== wanted) continue;
-      this.#lacking.delete(toHex(id));
+      this.#missing.delete(toHex(id));
       this.#fetched.push(entry);
     }
-    return this.#lacking.size === 0 && this.#finish();
+    return this.#missing.size === 0 && this.#finish();
   }
 
   /** What was asked for did not come in time: asks the next bank. */
@@ -178,30 +179,30 @@ export class CatchingUp {
       return true;
     if (!authentic(this.context, bank, compareStatement(message), message.signature)) return false;
     const { from, count } = message;
-    if (from + count > this.#limit()) return true;
+    if (from + count > this.#maxSymbols()) return true;
     this.#sketch ??= commonSketch(this.context, this.read);
     const { size } = this.#sketch.items;
     const whole = SKETCH_ITEM_LENGTH * size;
     const listed = whole < MIN_SYMBOL_LENGTH * count;
     const amount = listed ? whole : MIN_SYMBOL_LENGTH * count;
     // An estimate is hardly ever wrong twice: what comes before the list has as many bytes at most.
-    const ration = { to: bank, what: `common/${chain.epoch}`, amount, most: 2 * whole, back: whole };
-    if (!this.context.rations.take(ration)) return true;
+    const cost = { to: bank, what: `common/${chain.epoch}`, amount, most: 2 * whole, back: whole };
+    if (!this.context.rations.take(cost)) return true;
     const symbols = listed ? this.#sketch.items.list() : this.#sketch.symbols(from, count);
     courier.send(bank, { type: 'common', epoch: chain.epoch, value: this.value, from, listed, symbols });
     return true;
   }
 
   /** The bank that was asked has answered, and that did not help. */
-  #next(): void {
-    this.#inVain.add(this.#holder);
+  #tryNextHolder(): void {
+    this.#unhelpful.add(this.#holder);
     this.begin();
   }
 
   /** All were asked. If an honest one has answered, nobody can help; else the network may have lost what they said. */
   #pause(): void {
     const { manifest, outbox } = this.context;
-    this.#gaveUp = this.#inVain.size > manifest.faults || this.#pauses === MOST_PAUSES;
+    this.#gaveUp = this.#unhelpful.size > manifest.faults || this.#pauses === MAX_PAUSES;
     if (this.#gaveUp) return;
     outbox.timer(HOLDER_TIMER, null);
     outbox.timer(CATCH_UP_TIMER, 4 * 2 ** this.#pauses++ * manifest.parameters.delta);
@@ -214,22 +215,24 @@ export class CatchingUp {
   }
 
   /** How many symbols to ask for after those that are here. */
-  #more(): number {
+  #nextSymbolCount(): number {
     const { received } = this.#decoder!;
-    if (this.#attempt > this.read.draft.header.inputs.length) return this.#limit() - received;
+    if (this.#attempt > this.read.draft.header.inputs.length) return this.#maxSymbols() - received;
     if (received === 0) return this.context.initialSymbols;
     const growth = this.#rounds <= 1 ? 2 : 4;
     const wanted = Math.max(symbolsFor(this.#decoder!.estimate(), received), growth * received);
-    return (this.#rounds === MAX_ROUNDS - 1 ? this.#limit() : Math.min(wanted, this.#limit())) - received;
+    return (
+      (this.#rounds === MAX_ROUNDS - 1 ? this.#maxSymbols() : Math.min(wanted, this.#maxSymbols())) - received
+    );
   }
 
-  #limit(): number {
+  #maxSymbols(): number {
     return symbolsForBound(this.context.manifest.parameters.maxDifferences);
   }
 
-  #compare(count: number): void {
+  #requestSymbols(count: number): void {
     const { chain, journal, courier, outbox, manifest } = this.context;
-    this.#asked = count;
+    this.#requestedSymbols = count;
     this.#rounds++;
     const request = { epoch: chain.epoch, value: this.value, from: this.#decoder!.received, count };
     const signature = journal.sign(compareStatement(request));
@@ -237,10 +240,10 @@ export class CatchingUp {
     outbox.timer(CATCH_UP_TIMER, 4 * manifest.parameters.delta);
   }
 
-  #fetch(): void {
+  #requestRecords(): void {
     const { outbox, manifest } = this.context;
-    const ids = [...this.#lacking.keys()].map((id) => fromHex(id));
-    askForRecords(this.context, this.#holder, this.value, ids);
+    const ids = [...this.#missing.keys()].map((id) => fromHex(id));
+    requestRecords(this.context, this.#holder, this.value, ids);
     outbox.timer(CATCH_UP_TIMER, 4 * manifest.parameters.delta);
   }
 
@@ -248,7 +251,7 @@ export class CatchingUp {
   #finish(): boolean {
     const { own, outbox } = this.context;
     const keyed = own.keyed(this.read.opened.key);
-    const mine = keyed.held.filter((_, i) => {
+    const mine = keyed.entries.filter((_, i) => {
       const id = keyed.ids[i]!;
       return !this.read.rows.has(id) && !this.#extra.has(id);
     });
@@ -256,7 +259,7 @@ export class CatchingUp {
     const root = entriesRoot(entries);
     const { header, saltProof } = this.read.draft;
     if (!equalBytes(saltedRoot(draftSalt(saltProof), root), header.commonRoot)) {
-      this.#next();
+      this.#tryNextHolder();
       return false;
     }
     this.#entries = entries;

@@ -6,15 +6,15 @@ import { authentic, type EpochContext } from '../context.js';
 import type { ReadDraft } from '../proposal/reading.js';
 import type { MessageOf } from '../wire/messages.js';
 import { fetchStatement, MAX_FETCH } from '../wire/requests.js';
-import { askForRecords } from './fetching.js';
+import { requestRecords } from './fetching.js';
 
 /** Runs out when records are overdue. */
 export const FETCH_TIMER = 'fetch';
 /** Raw record bytes in one answer, at most. */
-const ANSWER_BYTES = 1 << 20;
+const MAX_RESPONSE_BYTES = 1 << 20;
 
 /** The winning version of a settled row, which goes as a raw record to those who lack it. */
-interface Handed {
+interface SettledVersion {
   readonly row: ConflictRow;
   /** Its number in the row, from 1. */
   readonly version: number;
@@ -27,16 +27,16 @@ interface Handed {
  * fetches it from the others when it does not come; a bank that was left out fetches at once. A bank hands out its own such
  * records to those who lack them, and to nobody else.
  */
-export class Settlement {
+export class RecordExchange {
   /** By key id and version digest (hex), with the holders that have had their turn since all had. */
-  readonly #wanted = new Map<string, Handed & { readonly asked: Set<number> }>();
+  readonly #missing = new Map<string, SettledVersion & { readonly asked: Set<number> }>();
   /** By key id and version digest (hex). */
   readonly #known = new Map<string, Entry>();
   /** What this bank hands out, by key id (hex). */
-  readonly #served = new Map<string, Handed & { readonly entry: Entry }>();
+  readonly #served = new Map<string, SettledVersion & { readonly entry: Entry }>();
   #attempt = 0;
   /** By bank, all records that it may ask of this one. */
-  readonly #due = new Map<number, readonly Entry[]>();
+  readonly #entitlements = new Map<number, readonly Entry[]>();
 
   constructor(
     private readonly context: EpochContext,
@@ -44,20 +44,20 @@ export class Settlement {
     private readonly read: ReadDraft,
   ) {
     const keyed = context.own.keyed(read.opened.key);
-    for (const handed of handedUnder(read)) {
-      const id = toHex(handed.row.id);
-      const digest = handed.row.digests[handed.version - 1]!;
+    for (const settled of settledVersionsOf(read)) {
+      const id = toHex(settled.row.id);
+      const digest = settled.row.digests[settled.version - 1]!;
       const held = keyed.find(id);
       if (held && equalBytes(held.version, digest)) {
         this.#known.set(id + toHex(digest), held.entry);
-        if (handed.servers.includes(context.self)) this.#served.set(id, { ...handed, entry: held.entry });
-      } else this.#wanted.set(id + toHex(digest), { ...handed, asked: new Set() });
+        if (settled.servers.includes(context.self)) this.#served.set(id, { ...settled, entry: held.entry });
+      } else this.#missing.set(id + toHex(digest), { ...settled, asked: new Set() });
     }
   }
 
   /** Whether every record that is handed out is here. */
   get complete(): boolean {
-    return this.#wanted.size === 0;
+    return this.#missing.size === 0;
   }
 
   /** The record of a row's version (from 1), where it is handed out and is here. */
@@ -76,7 +76,7 @@ export class Settlement {
       for (let i = 0; i < mine.length; i += MAX_FETCH) {
         const part = mine.slice(i, i + MAX_FETCH);
         const entries = part.map(({ entry }) => entry);
-        if (!this.#isWithinBounds(to, part.length, entries)) break;
+        if (!this.#chargeRateLimit(to, part.length, entries)) break;
         const ids = part.map(({ row }) => row.id);
         journal.write({ type: 'handed', to, epoch: chain.epoch, value: this.value, ids });
         this.#send(to, entries);
@@ -93,7 +93,7 @@ export class Settlement {
     if (this.complete) return;
     const { outbox, manifest, self } = this.context;
     const byHolder = new Map<number, Uint8Array[]>();
-    for (const { row, servers, asked } of this.#wanted.values()) {
+    for (const { row, servers, asked } of this.#missing.values()) {
       const others = servers.filter((bank) => bank !== self);
       if (asked.size === others.length) asked.clear();
       const holder = nextAfter(
@@ -107,7 +107,7 @@ export class Settlement {
     }
     const isSentUnasked = this.#attempt === 0 && this.read.draft.header.inputs.includes(self);
     if (!isSentUnasked)
-      for (const [holder, ids] of byHolder) askForRecords(this.context, holder, this.value, ids);
+      for (const [holder, ids] of byHolder) requestRecords(this.context, holder, this.value, ids);
     this.#attempt++;
     // One of f + 1 holders answers when Δ holds; the waits grow when all of these were asked in vain.
     outbox.timer(FETCH_TIMER, manifest.parameters.delta * Math.max(3, 2 + this.#attempt - manifest.faults));
@@ -117,9 +117,9 @@ export class Settlement {
   onFetch(from: number, message: MessageOf<'fetch'>): boolean {
     if (!authentic(this.context, from, fetchStatement(message), message.signature)) return false;
     if (!equalBytes(message.value, this.value)) return true;
-    const entitled = message.ids.flatMap((id) => this.#entitled(from, toHex(id)) ?? []);
+    const entitled = message.ids.flatMap((id) => this.#recordFor(from, toHex(id)) ?? []);
     if (entitled.length === 0) return true;
-    if (!this.#isWithinBounds(from, message.ids.length, entitled)) return true;
+    if (!this.#chargeRateLimit(from, message.ids.length, entitled)) return true;
     // The signed request is why these records leave the bank: in the log before they do.
     const { value, ids, signature } = message;
     this.context.journal.write({ type: 'disclosed', to: from, epoch: message.epoch, value, ids, signature });
@@ -135,7 +135,7 @@ export class Settlement {
         !this.complete && this.read.rows.has(toHex(id)) && decodeWireRecord(this.context.manifest, record);
       if (!entry) continue;
       const item = toHex(this.#keyed.key.item(entry.keyDigest, entry.digest));
-      if (!this.#wanted.delete(item)) continue;
+      if (!this.#missing.delete(item)) continue;
       this.#known.set(item, entry);
       news = true;
     }
@@ -158,7 +158,7 @@ export class Settlement {
       records.push({ id: this.#keyed.key.keyId(keyDigest), record: bytes });
       size += bytes.length;
       outbox.output({ type: 'disclosed', epoch: chain.epoch, to, keyDigest });
-      if (size <= ANSWER_BYTES && i < entries.length - 1) continue;
+      if (size <= MAX_RESPONSE_BYTES && i < entries.length - 1) continue;
       courier.send(to, { type: 'records', epoch: chain.epoch, records });
       records = [];
       size = 0;
@@ -169,7 +169,7 @@ export class Settlement {
    * This bank's record under a key id, if `from` may have it: one that this bank hands out and that it lacks; of a bank that was
    * left out also any record under U, which all inputs hold.
    */
-  #entitled(from: number, id: string): Entry | undefined {
+  #recordFor(from: number, id: string): Entry | undefined {
     const { inputs } = this.read.draft.header;
     if (!inputs.includes(this.context.self)) return undefined;
     const place = inputs.indexOf(from);
@@ -183,30 +183,30 @@ export class Settlement {
    * comes back. Its request goes into the log, with all ids that it names, so these count as well, be there records of them or
    * not.
    */
-  #isWithinBounds(from: number, ids: number, entitled: readonly Entry[]): boolean {
+  #chargeRateLimit(from: number, ids: number, entitled: readonly Entry[]): boolean {
     const { rations, chain } = this.context;
-    const due = this.#dueTo(from);
+    const due = this.#entitlementOf(from);
     const asked = { amount: ids, most: MAX_FETCH + due.length, back: due.length };
-    const given = { amount: weightOf(entitled), most: weightOf(due), back: weightOf(due) };
+    const given = { amount: sizeOf(entitled), most: sizeOf(due), back: sizeOf(due) };
     return (
       rations.take({ to: from, what: `keys/${chain.epoch}`, ...asked }) &&
       rations.take({ to: from, what: `records/${chain.epoch}`, ...given })
     );
   }
 
-  #dueTo(bank: number): readonly Entry[] {
-    if (!this.#due.has(bank)) {
+  #entitlementOf(bank: number): readonly Entry[] {
+    if (!this.#entitlements.has(bank)) {
       const ids = this.read.draft.header.inputs.includes(bank) ? [...this.#served.keys()] : this.#keyed.ids;
-      this.#due.set(
+      this.#entitlements.set(
         bank,
-        ids.flatMap((id) => this.#entitled(bank, id) ?? []),
+        ids.flatMap((id) => this.#recordFor(bank, id) ?? []),
       );
     }
-    return this.#due.get(bank)!;
+    return this.#entitlements.get(bank)!;
   }
 }
 
-const weightOf = (entries: readonly Entry[]): number =>
+const sizeOf = (entries: readonly Entry[]): number =>
   entries.reduce(
     (sum, { bytes, oprfElements: witnesses }) => sum + bytes.length + (witnesses?.length ?? 0),
     0,
@@ -217,7 +217,7 @@ const nextAfter = (bank: number, holders: readonly number[]): number | undefined
   holders.find((holder) => holder > bank) ?? holders[0];
 
 /** The winners of settled rows, each with the banks that hand it out. */
-function handedUnder({ table, plan, draft }: ReadDraft): Handed[] {
+function settledVersionsOf({ table, plan, draft }: ReadDraft): SettledVersion[] {
   const { inputs } = draft.header;
   const banksAt = (places: readonly number[]): number[] => places.map((place) => inputs[place]!);
   return table.rows.flatMap((row) => {

@@ -6,12 +6,12 @@ import { joiningKeys, openProposal, propose, revealShare } from '../../../src/pr
 import { Manifest, type ManifestBody, manifestDigest } from '../../../src/protocol/config/manifest.js';
 import type { Proposal } from '../../../src/protocol/config/proposal.js';
 import {
-  assembleSuccession,
-  decodeSuccession,
-  encodeSuccession,
-  Lineage,
-  type SuccessionSignature,
-  successionStatement,
+  assembleReconfiguration,
+  ConfigurationHistory,
+  decodeReconfiguration,
+  encodeReconfiguration,
+  type ReconfigurationSignature,
+  reconfigurationStatement,
 } from '../../../src/protocol/reconfiguration/reconfiguration.js';
 import { manifestDocument, readManifest, sealDocument } from '../../../src/protocol/seal/documents.js';
 import { checkSeal } from '../../../src/protocol/seal/seal.js';
@@ -79,9 +79,9 @@ describe('the mark of a rehearsal', () => {
   it('is told by whoever verifies a seal, and makes a seal of one no seal of the other', async () => {
     const seals = both().map(([fixture]) => new Net(fixture).start().run().output(0, 'sealed')[0]!.seal);
     for (const [i, [{ manifest, suite }, rehearsal]] of both().entries()) {
-      expect(checkSeal(manifest, seals[i]!, suite).rehearsal).toBe(rehearsal);
+      expect(checkSeal(manifest, seals[i]!, suite).dryRun).toBe(rehearsal);
       const documents = [manifestDocument(manifest), sealDocument(manifest, seals[i]!)] as const;
-      expect((await verifySeal(...documents)).rehearsal).toBe(rehearsal);
+      expect((await verifySeal(...documents)).dryRun).toBe(rehearsal);
       expect(codeOf(() => checkSeal(manifest, seals[1 - i]!, suite))).toBe('SEAL_WRONG_CONSORTIUM');
     }
   });
@@ -102,10 +102,10 @@ describe('the mark of a rehearsal', () => {
 });
 
 describe('a succession', () => {
-  const signedBy = (old: Fixture, successor: Manifest): SuccessionSignature[] =>
-    [0, 1, 2].map((bank) => ({ bank, signature: old.sign(bank, successionStatement(0, successor)) }));
+  const signedBy = (old: Fixture, successor: Manifest): ReconfigurationSignature[] =>
+    [0, 1, 2].map((bank) => ({ bank, signature: old.sign(bank, reconfigurationStatement(0, successor)) }));
   const succeed = (old: Fixture, successor: Manifest) =>
-    assembleSuccession(old.manifest, successor, 0, signedBy(old, successor), old.suite);
+    assembleReconfiguration(old.manifest, successor, 0, signedBy(old, successor), old.suite);
 
   it('goes on within rehearsals and within foundings, and never from one to the other', async () => {
     const named = { ...options, name: 'next' };
@@ -113,18 +113,18 @@ describe('a succession', () => {
     for (const [i, [old, rehearsal]] of both().entries()) {
       const [same, across] = [next[i]!.manifest, next[1 - i]!.manifest];
       expect(codeOf(() => succeed(old, same))).toBe('none');
-      expect(codeOf(() => succeed(old, across))).toBe('SUCCESSION_REHEARSAL');
+      expect(codeOf(() => succeed(old, across))).toBe('RECONFIGURATION_DRY_RUN');
       // Nor is one followed that banks signed all the same.
       const { consortiumId } = old.manifest;
       const signed = signedBy(old, across);
       const forced = { predecessor: consortiumId, epoch: 0, successor: across, signatures: signed };
-      const lineage = new Lineage(old.manifest, old.suite);
+      const lineage = new ConfigurationHistory(old.manifest, old.suite);
       const before = lineage.chain;
-      const read = decodeSuccession(encodeSuccession(forced), old.suite);
-      expect(codeOf(() => lineage.succeed(read))).toBe('SUCCESSION_REHEARSAL');
+      const read = decodeReconfiguration(encodeReconfiguration(forced), old.suite);
+      expect(codeOf(() => lineage.reconfigure(read))).toBe('RECONFIGURATION_DRY_RUN');
       expect([lineage.chain, lineage.manifest]).toEqual([before, old.manifest]);
       try {
-        lineage.succeed(read);
+        lineage.reconfigure(read);
       } catch (error) {
         expect(error).toMatchObject({ detail: { rehearsal: rehearsal ? 'predecessor' : 'successor' } });
       }
@@ -138,7 +138,7 @@ describe('a succession', () => {
       const chain = genesisChain(manifest);
       const bank = new Bank({ manifest, index: 1, secrets: secrets[1]!, suite, chain });
       const ask = (successor: Manifest) => bank.step({ type: 'succeed', epoch: 0, successor });
-      expect(codeOf(() => ask(next[1 - i]!.manifest))).toBe('SUCCESSION_REHEARSAL');
+      expect(codeOf(() => ask(next[1 - i]!.manifest))).toBe('RECONFIGURATION_DRY_RUN');
       const { persist, output } = ask(next[i]!.manifest);
       expect(persist).toHaveLength(1);
       expect(output).toMatchObject([{ type: 'succession', epoch: 0, signed: { bank: 1 } }]);

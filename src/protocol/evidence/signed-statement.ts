@@ -4,7 +4,7 @@ import { type Statement, type StatementType, statementCodec, statementDigest } f
 import type { Suite } from '../signing/suite.js';
 
 /** A statement with its bank's signature: BLS (96 bytes) for votes, timeouts and results, else Ed25519 (64 bytes). */
-export interface Testimony {
+export interface SignedStatement {
   /** What was signed. */
   readonly statement: Statement;
   /** The bank's, over the statement's digest. */
@@ -12,7 +12,7 @@ export interface Testimony {
 }
 
 /** Strict encoding of a testimony. */
-export const testimonyCodec: Codec<Testimony> = struct<Testimony>({
+export const signedStatementCodec: Codec<SignedStatement> = struct<SignedStatement>({
   statement: statementCodec,
   signature: bytes(96, 'signature'),
 });
@@ -21,16 +21,16 @@ export const testimonyCodec: Codec<Testimony> = struct<Testimony>({
 export const BLS_STATEMENTS: ReadonlySet<StatementType> = new Set(['prepare', 'commit', 'timeout', 'result']);
 
 /** Whether `bank` signed this testimony's statement. Never throws. */
-export function verifyTestimony(
+export function verifySignedStatement(
   manifest: Manifest,
   suite: Suite,
   bank: number,
-  testimony: Testimony,
+  signed: SignedStatement,
 ): boolean {
   const entry = manifest.banks[bank];
   if (!entry) return false;
-  const digest = statementDigest(manifest.consortiumId, testimony.statement);
-  return BLS_STATEMENTS.has(testimony.statement.type)
-    ? suite.bls.verify(manifest.keys[bank]!, digest, testimony.signature)
-    : suite.identity.verify(entry.identity, digest, testimony.signature);
+  const digest = statementDigest(manifest.consortiumId, signed.statement);
+  return BLS_STATEMENTS.has(signed.statement.type)
+    ? suite.bls.verify(manifest.keys[bank]!, digest, signed.signature)
+    : suite.identity.verify(entry.identity, digest, signed.signature);
 }

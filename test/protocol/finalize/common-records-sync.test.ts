@@ -2,7 +2,7 @@ import { beforeAll, describe, expect, it } from 'vitest';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
 import { symbolsForBound } from '../../../src/data/sketch/sketch-estimate.js';
-import { HOLDER_PATIENCE } from '../../../src/protocol/finalize/catching-up.js';
+import { HOLDER_TIMEOUT_DELTAS } from '../../../src/protocol/finalize/common-records-sync.js';
 import type { Message, MessageOf } from '../../../src/protocol/wire/messages.js';
 import { compareStatement } from '../../../src/protocol/wire/requests.js';
 import { adversaries } from '../../../src/sim/adversaries/adversaries.js';
@@ -164,7 +164,7 @@ describe('a bank that was left out', () => {
         const first = asked.find(({ to }) => to === holder)!;
         const next = asked.find(({ to }) => to !== holder)!;
         rounds.push(asked.filter(({ to }) => to === holder).length);
-        expect(next.at - first.at).toBeLessThanOrEqual(HOLDER_PATIENCE * DELTA);
+        expect(next.at - first.at).toBeLessThanOrEqual(HOLDER_TIMEOUT_DELTAS * DELTA);
       }
     expect(Math.max(...rounds)).toBeLessThanOrEqual(4);
     expect(Math.max(...rounds)).toBeGreaterThan(2);

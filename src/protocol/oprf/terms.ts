@@ -1,11 +1,11 @@
-import { type Codec, fixed, list, struct, u32 } from '../../../crypto/encoding/encoding.js';
-import { nobleRistretto } from '../../../crypto/oprf/ristretto-noble.js';
+import { type Codec, fixed, list, struct, u32 } from '../../crypto/encoding/encoding.js';
+import { nobleRistretto } from '../../crypto/oprf/ristretto-noble.js';
 
 /** The default renewal period of OPRF budgets, in seconds: one day. */
 export const DEFAULT_BUDGET_PERIOD = 86_400;
 
 /** How many evaluations a server grants each bank. A record takes two, a changed one takes one. */
-export interface GuessingLimits {
+export interface OprfLimits {
   /** In one period, not saved up; 1 to 2^32 − 1. */
   readonly budget: number;
   /** More, once for each key, for the first tagging of a book, and drawn on until it is used; 0 to 2^32 − 1. */
@@ -15,7 +15,7 @@ export interface GuessingLimits {
 }
 
 /** The OPRF terms of a manifest with the `private` profile. */
-export interface GuessingTerms extends GuessingLimits {
+export interface OprfTerms extends OprfLimits {
   /** Of the key, from 1. It stays when the key is shared anew, and so do all tags. */
   readonly version: number;
   /** Seconds after which a server renews the budget, by its own clock; 1 to 2^32 − 1. */
@@ -28,14 +28,14 @@ export interface GuessingTerms extends GuessingLimits {
 }
 
 /** t = 2f + 1 shares make a tag. */
-export const tagThreshold = (faults: number): number => 2 * faults + 1;
+export const oprfThreshold = (faults: number): number => 2 * faults + 1;
 
 /**
  * The most guesses that f of n banks test with so many evaluations granted to each by each server: ⌊f(n − f)B/(t − f)⌋. They
  * have f shares themselves, and need t − f of the n − f others for each guess.
  */
-export const guessesBought = (banks: number, faults: number, evaluations: number): number =>
-  Math.floor((faults * (banks - faults) * evaluations) / (tagThreshold(faults) - faults));
+export const guessBound = (banks: number, faults: number, evaluations: number): number =>
+  Math.floor((faults * (banks - faults) * evaluations) / (oprfThreshold(faults) - faults));
 
 /** Commitments to a polynomial; not checked to be elements. */
 export const commitmentsCodec = list(fixed(32, 'commitment'), 256, 'commitments') as Codec<
@@ -43,7 +43,7 @@ export const commitmentsCodec = list(fixed(32, 'commitment'), 256, 'commitments'
 >;
 
 /** The terms in a manifest. */
-export const guessingTermsCodec = struct<GuessingTerms>({
+export const oprfTermsCodec = struct<OprfTerms>({
   version: u32,
   budget: u32,
   allowance: u32,
@@ -52,7 +52,7 @@ export const guessingTermsCodec = struct<GuessingTerms>({
 });
 
 /** Why no manifest takes these numbers, or null. */
-export function guessingNumbersFault(terms: Omit<GuessingTerms, 'commitments'>): string | null {
+export function oprfNumbersFault(terms: Omit<OprfTerms, 'commitments'>): string | null {
   for (const [name, least] of [
     ['version', 1],
     ['budget', 1],
@@ -65,12 +65,12 @@ export function guessingNumbersFault(terms: Omit<GuessingTerms, 'commitments'>):
 }
 
 /** Why no manifest that bears so many faults takes these terms, or null. */
-export function guessingTermsFault(terms: GuessingTerms | undefined, faults: number): string | null {
+export function oprfTermsFault(terms: OprfTerms | undefined, faults: number): string | null {
   if (!terms) return null;
-  if (terms.commitments.length !== tagThreshold(faults))
+  if (terms.commitments.length !== oprfThreshold(faults))
     return `the key of tags has ${terms.commitments.length} commitments, not 2f + 1`;
   // Neutral, the first would be the key 0, and the last a lower threshold.
   if (!terms.commitments.every((each) => nobleRistretto.isElement(each)))
     return 'a commitment of the key of tags is no element, or the neutral one';
-  return guessingNumbersFault(terms);
+  return oprfNumbersFault(terms);
 }

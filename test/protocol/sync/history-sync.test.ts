@@ -6,14 +6,14 @@ import { type ChainState, genesisChain } from '../../../src/protocol/config/chai
 import { expectTolerance } from '../../../src/protocol/config/quorum.js';
 import { commitmentStatement } from '../../../src/protocol/proposal/commitment.js';
 import { extendChain, type SealedEpoch, sealedEpochCodec } from '../../../src/protocol/seal/sealed-epoch.js';
-import { checkpointsAt, vouchedCheckpoint } from '../../../src/protocol/sync/checkpoints.js';
+import { checkpointsAt, selectCheckpoint } from '../../../src/protocol/sync/checkpoints.js';
 import {
+  CHECKPOINT_TIMER,
   encodeSealedEpoch,
-  pageOf,
-  RECALL_TIMER,
-  SURVEY_TIMER,
-  witnessesNeeded,
-} from '../../../src/protocol/sync/recall.js';
+  HISTORY_TIMER,
+  historyPageOf,
+  recoveryQuorum,
+} from '../../../src/protocol/sync/history-sync.js';
 import type { Effects } from '../../../src/protocol/wire/effects.js';
 import type { Message, MessageOf } from '../../../src/protocol/wire/messages.js';
 import { PAGE_EPOCHS } from '../../../src/protocol/wire/requests.js';
@@ -190,14 +190,14 @@ describe('a bank that was away', () => {
     }
     const alone = new Alone();
     alone.answer(1, 0, pages);
-    expect(alone.refused).toEqual(['RECALL_INVALID']);
+    expect(alone.refused).toEqual(['HISTORY_INVALID']);
     alone.step({ type: 'catch-up' });
     alone.answer(2, 0, pages);
-    expect(alone.refused).toEqual(['RECALL_INVALID']);
+    expect(alone.refused).toEqual(['HISTORY_INVALID']);
     alone.answer(1, 1, pages.slice(1));
-    expect(alone.refused).toEqual(['RECALL_INVALID']);
+    expect(alone.refused).toEqual(['HISTORY_INVALID']);
     alone.answer(1, 0, pages, new Uint8Array(16));
-    expect(alone.refused).toEqual(['RECALL_INVALID']);
+    expect(alone.refused).toEqual(['HISTORY_INVALID']);
     expect(alone.bank.chain).toEqual(chains[0]);
   });
 
@@ -205,10 +205,10 @@ describe('a bank that was away', () => {
     const alone = new Alone();
     alone.step({ type: 'catch-up' });
     for (const next of [2, 3]) {
-      alone.step({ type: 'timer', id: RECALL_TIMER });
+      alone.step({ type: 'timer', id: HISTORY_TIMER });
       expect(alone.asked).toEqual([[next, 0]]);
     }
-    alone.step({ type: 'timer', id: RECALL_TIMER });
+    alone.step({ type: 'timer', id: HISTORY_TIMER });
     expect(alone.asked).toEqual([]);
   });
 
@@ -228,7 +228,7 @@ describe('a bank that was away', () => {
     expect(alone.asked).toEqual([]);
     alone.answer(from, 0, pages.slice(0, 1));
     expect(alone.bank.chain.epoch).toBe(0);
-    alone.step({ type: 'timer', id: RECALL_TIMER });
+    alone.step({ type: 'timer', id: HISTORY_TIMER });
     alone.hear(from, late.message);
     alone.answer(from, 0, pages.slice(0, 2));
     expect(alone.bank.chain).toEqual(chains[2]);
@@ -254,9 +254,9 @@ describe('a bank that was away', () => {
     expect([asks(after), asks(after), asks(0)]).toEqual([true, false, false]);
     alone.step({ type: 'timer', id: RATION_TIMER });
     expect([asks(0), asks(0)]).toEqual([true, false]);
-    expect(pageOf(Array.from({ length: 100 }, () => pages[0]!)).length).toBe(PAGE_EPOCHS);
-    expect(pageOf([new Uint8Array(1 << 23), pages[0]!]).length).toBe(1);
-    expect(pageOf([])).toEqual([]);
+    expect(historyPageOf(Array.from({ length: 100 }, () => pages[0]!)).length).toBe(PAGE_EPOCHS);
+    expect(historyPageOf([new Uint8Array(1 << 23), pages[0]!]).length).toBe(1);
+    expect(historyPageOf([])).toEqual([]);
   });
 });
 
@@ -296,7 +296,7 @@ describe('a bank that lost its log', () => {
     alone.answer(1, 1, []);
     alone.answer(3, 0, [pages[1]!]);
     expect(alone.bank.forgotten).toBe(true);
-    alone.step({ type: 'timer', id: RECALL_TIMER });
+    alone.step({ type: 'timer', id: HISTORY_TIMER });
     expect(alone.asked).toEqual([[3, 1]]);
     expect(alone.answer(3, 1, []).output).toContainEqual({ type: 'recovered', epoch: 1, through: 3 });
     expect(alone.bank.forgotten).toBe(false);
@@ -402,7 +402,7 @@ describe('the banks that must be heard after a loss', () => {
       for (let f = 0; 3 * f + 1 <= n; f++) {
         expectTolerance(n, f);
         const quorum = Math.ceil((n + f + 1) / 2);
-        const needed = witnessesNeeded({ size: n, quorum, faults: f } as Fixture['manifest']);
+        const needed = recoveryQuorum({ size: n, quorum, faults: f } as Fixture['manifest']);
         // Least overlap of the others of a quorum with those heard, less the liars; all others are as many as there are.
         const overlap = quorum - 1 + needed - (n - 1);
         if (needed < n - 1) expect(overlap, `${n}, ${f}`).toBeGreaterThanOrEqual(f + 1);
@@ -443,7 +443,7 @@ describe('a checkpoint', () => {
   });
 
   it('takes f + 1 banks that lack the next seal, leads two epochs on, and loses as few seals as it can', () => {
-    const chosen = (...offers: ReturnType<typeof offer>[]) => vouchedCheckpoint(offers, 1, 4)?.epoch;
+    const chosen = (...offers: ReturnType<typeof offer>[]) => selectCheckpoint(offers, 1, 4)?.epoch;
     expect(chosen(offer(8, 8, 8), offer(8, 9))).toBeUndefined();
     expect(chosen(offer(8, 8), offer(4, 8))).toBeUndefined();
     expect(chosen(offer(8, 2, 4, 5), offer(8, 2, 4, 5))).toBeUndefined();
@@ -454,12 +454,12 @@ describe('a checkpoint', () => {
   it('is not taken unasked, from an earlier life, or where the banks differ in a debt', () => {
     const alone = asking();
     alone.hear(2, pruned([chains[2]!]));
-    expect(alone.refused).toEqual(['RECALL_INVALID']);
+    expect(alone.refused).toEqual(['HISTORY_INVALID']);
     alone.hear(1, pruned([chains[2]!], new Uint8Array(16)));
-    expect(alone.refused).toEqual(['RECALL_INVALID']);
+    expect(alone.refused).toEqual(['HISTORY_INVALID']);
     alone.hear(1, pruned([chains[2]!]));
     alone.hear(2, pruned([{ ...chains[2]!, owed: [1, 0, 0, 0] }]));
-    alone.step({ type: 'timer', id: SURVEY_TIMER });
+    alone.step({ type: 'timer', id: CHECKPOINT_TIMER });
     expect([alone.bank.next.epoch, alone.asked]).toEqual([0, []]);
   });
 
@@ -468,7 +468,7 @@ describe('a checkpoint', () => {
       const alone = asking();
       for (const from of [1, 2]) alone.hear(from, pruned([chains[2]!, chains[4]!]));
       if (tells) alone.answer(3, 0, pages.slice(0, 2));
-      const { output } = alone.step({ type: 'timer', id: SURVEY_TIMER });
+      const { output } = alone.step({ type: 'timer', id: CHECKPOINT_TIMER });
       expect(output).toEqual(tells ? [] : [{ type: 'skipped', since: 0, chain: chains[2] }]);
       expect(alone.bank.next).toEqual(chains[2]);
     }

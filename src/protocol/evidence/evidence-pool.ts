@@ -5,7 +5,7 @@ import type { LogEntry } from '../wire/write-ahead-log.js';
 import { type Evidence, verifyEvidence, Witness } from './evidence.js';
 
 /** Proofs of fault: found by this bank, shown by others, kept in its log over all epochs, told to everybody. */
-export class Accusations {
+export class EvidencePool {
   readonly #witness: Witness;
   readonly #evidence: Evidence[] = [];
   /** Banks that showed evidence which does not hold. */
@@ -13,8 +13,8 @@ export class Accusations {
   /** Banks whose fault stands in a seal that this bank has seen. */
   readonly #sealed = new Set<number>();
   /** Who was shown which proof when it went by the word of the accused, by both banks. */
-  readonly #shown = new Set<string>();
-  #news = false;
+  readonly #sentProofs = new Set<string>();
+  #hasNewProof = false;
 
   constructor(private readonly context: BankContext) {
     this.#witness = new Witness(context.manifest, context.suite);
@@ -44,9 +44,9 @@ export class Accusations {
   }
 
   /** Whether somebody was proven faulty since this was last asked. */
-  takeNews(): boolean {
-    const news = this.#news;
-    this.#news = false;
+  takeHasNewProof(): boolean {
+    const news = this.#hasNewProof;
+    this.#hasNewProof = false;
     return news;
   }
 
@@ -98,7 +98,7 @@ export class Accusations {
     this.#falseAccusers.delete(from);
     if (!this.#witness.adopt(evidence)) return;
     this.#record(evidence);
-    this.#passOn(from, evidence);
+    this.#gossip(from, evidence);
   }
 
   /**
@@ -106,11 +106,11 @@ export class Accusations {
    * of that by and by only, a leader could prove itself faulty to one bank, which then has nothing left to prove to the others
    * in the time that they wait for it.
    */
-  show(accused: number, to: number): void {
+  sendProof(accused: number, to: number): void {
     const name = `${accused}/${to}`;
     const evidence = this.#evidence.find((each) => each.accused === accused);
-    if (!evidence || isFoundByAll(evidence) || this.#shown.has(name)) return;
-    this.#shown.add(name);
+    if (!evidence || isFoundByAll(evidence) || this.#sentProofs.has(name)) return;
+    this.#sentProofs.add(name);
     this.context.courier.send(to, { type: 'evidence', evidence });
   }
 
@@ -119,7 +119,7 @@ export class Accusations {
    * bank only; of f + 1 banks one is honest and does the same, so it goes round to every honest bank, for a third of the
    * bytes that telling everybody would take from each.
    */
-  #passOn(from: number, evidence: Evidence): void {
+  #gossip(from: number, evidence: Evidence): void {
     const { manifest, self, courier } = this.context;
     const n = manifest.banks.length;
     for (let step = 1; step <= Math.min(manifest.faults + 1, n - 1); step++) {
@@ -137,7 +137,7 @@ export class Accusations {
     this.#evidence.push(evidence);
     this.context.journal.write({ type: 'proven', evidence });
     this.context.outbox.output({ type: 'evidence', evidence });
-    this.#news = true;
+    this.#hasNewProof = true;
   }
 }
 

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { Bank } from '../../../src/protocol/bank.js';
-import { graceOf } from '../../../src/protocol/sync/absence.js';
-import { encodeSealedEpoch } from '../../../src/protocol/sync/recall.js';
+import { gracePeriodOf } from '../../../src/protocol/sync/epoch-sync.js';
+import { encodeSealedEpoch } from '../../../src/protocol/sync/history-sync.js';
 import type { Effects } from '../../../src/protocol/wire/effects.js';
 import { logOfLost } from '../../../src/protocol/wire/write-ahead-log.js';
 import { ahead, Hosts } from '../fixtures/hosts.js';
@@ -125,7 +125,7 @@ it('a bank that is told of one epoch which its host never begins goes on with th
   const told = tell();
   expect(ends(told)).toEqual([]);
   expect(told.timers.filter(({ id, after }) => id === 'behind' && after !== null)).toEqual([
-    { id: 'behind', after: graceOf(fixture.manifest) },
+    { id: 'behind', after: gracePeriodOf(fixture.manifest) },
   ]);
   expect(ends(timeOut())).toEqual([[0, null]]);
   expect(ends(timeOut())).toEqual([]);

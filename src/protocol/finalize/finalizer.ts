@@ -8,7 +8,7 @@ import type { ChainState } from '../config/chain.js';
 import type { Certificate } from '../consensus/certificate.js';
 import { AGREEMENT_TIMERS } from '../consensus/pacemaker.js';
 import type { EpochContext } from '../context.js';
-import { MISSING_TIMER, Releasing } from '../dispersal/releasing.js';
+import { MISSING_TIMER, SliceReconstructor } from '../dispersal/slice-reconstructor.js';
 import type { SliceStore } from '../dispersal/slice-store.js';
 import type { Evidence } from '../evidence/evidence.js';
 import { type Contents, resultSalt, taggedResultSalt } from '../proposal/draft.js';
@@ -18,26 +18,26 @@ import type { Agreed } from '../proposal/value.js';
 import { resultStatement, type Seal } from '../seal/seal.js';
 import { chainAfter } from '../seal/sealed-epoch.js';
 import { invariant } from '../signing/invariant.js';
-import { proofStandings } from '../statistics/proof-check.js';
+import { proofStatuses } from '../statistics/proof-check.js';
 import type { MessageOf } from '../wire/messages.js';
 import type { ProofStanding } from '../wire/proof-messages.js';
 import type { SignedDealing } from '../wire/settling-messages.js';
-import { CATCH_UP_TIMER, CatchingUp, HOLDER_TIMER } from './catching-up.js';
+import { CATCH_UP_TIMER, CommonRecordsSync, HOLDER_TIMER } from './common-records-sync.js';
 import { EarlyRecords } from './early-records.js';
-import { askForSeal, COLLECTOR_TIMER, Sealing } from './sealing.js';
-import { FETCH_TIMER, Settlement } from './settlement.js';
+import { FETCH_TIMER, RecordExchange } from './record-exchange.js';
+import { COLLECTOR_TIMER, requestSeal, SealBuilder } from './seal-builder.js';
 import { WANT_TIMER } from './wanting.js';
 
-/** Messages that {@link Closing.handle} takes. */
-export type ClosingMessage = MessageOf<'fetch' | 'records' | 'release' | 'missing' | 'compare' | 'common'>;
+/** Messages that {@link Finalizer.handle} takes. */
+export type FinalizerMessage = MessageOf<'fetch' | 'records' | 'release' | 'missing' | 'compare' | 'common'>;
 
 /** What is agreed, and what of its data is here. */
 interface Decided {
   readonly read: ReadDraft;
   readonly agreed: Agreed;
-  readonly settlement: Settlement;
-  readonly releasing: Releasing;
-  readonly catchingUp: CatchingUp;
+  readonly exchange: RecordExchange;
+  readonly reconstructor: SliceReconstructor;
+  readonly catchUp: CommonRecordsSync;
 }
 
 /** All timers that may run in an epoch's last step. */
@@ -52,8 +52,8 @@ const TIMERS = [
 ];
 
 /** From agreed inputs to the end of the epoch: common records, missing records, open versions, the result, the seal. */
-export class Closing {
-  readonly #sealing: Sealing;
+export class Finalizer {
+  readonly #sealBuilder: SealBuilder;
   readonly #early = new EarlyRecords();
   #decided: Decided | null = null;
   #reconciling = false;
@@ -64,7 +64,7 @@ export class Closing {
   #finished = false;
   #proofs: readonly ProofStanding[] | null = null;
   /** Executors that this bank sent its seal to before their vote came: that vote is no request for it. */
-  #overtaken = new Set<number>();
+  #lateVoters = new Set<number>();
   /** Made once: it is asked for at every step. */
   #next: ChainState | null = null;
 
@@ -72,7 +72,7 @@ export class Closing {
     private readonly context: EpochContext,
     evidence: () => readonly Evidence[],
   ) {
-    this.#sealing = new Sealing(context, evidence);
+    this.#sealBuilder = new SealBuilder(context, evidence);
   }
 
   /** The seal, once this bank has verified it. */
@@ -98,12 +98,12 @@ export class Closing {
 
   /** Whether everything that is agreed is known by name: the draft, W, and the headers of W. */
   get headersKnown(): boolean {
-    return this.#decided?.releasing.headersKnown ?? false;
+    return this.#decided?.reconstructor.headersKnown ?? false;
   }
 
   /** The headers of W that this bank can show others. */
-  get dealings(): readonly SignedDealing[] {
-    return this.#decided?.releasing.dealings ?? [];
+  get headers(): readonly SignedDealing[] {
+    return this.#decided?.reconstructor.headers ?? [];
   }
 
   /**
@@ -120,41 +120,41 @@ export class Closing {
     this.#decided = {
       read,
       agreed,
-      settlement: new Settlement(this.context, decision.value, read),
-      releasing: new Releasing(this.context, { decision, read, agreed, held }),
-      catchingUp: new CatchingUp(this.context, decision.value, read),
+      exchange: new RecordExchange(this.context, decision.value, read),
+      reconstructor: new SliceReconstructor(this.context, { decision, read, agreed, held }),
+      catchUp: new CommonRecordsSync(this.context, decision.value, read),
     };
-    const { settlement, releasing, catchingUp } = this.#decided;
-    releasing.begin();
-    for (const message of this.#early.take()) settlement.onRecords(message);
-    settlement.begin();
-    catchingUp.begin();
-    if (!this.#seal) this.#sealing.begin(decision, { header: draft.header, agreed });
+    const { exchange, reconstructor, catchUp } = this.#decided;
+    reconstructor.begin();
+    for (const message of this.#early.take()) exchange.onRecords(message);
+    exchange.begin();
+    catchUp.begin();
+    if (!this.#seal) this.#sealBuilder.begin(decision, { header: draft.header, agreed });
     this.#advance();
     return read;
   }
 
   /** A timer of this part ran out. */
   onTimer(id: string): void {
-    if (id === COLLECTOR_TIMER) this.#sealing.onTimer();
-    else if (id === FETCH_TIMER) this.#decided?.settlement.request();
-    else if (id === MISSING_TIMER) this.#decided?.releasing.onTimer();
+    if (id === COLLECTOR_TIMER) this.#sealBuilder.onTimer();
+    else if (id === FETCH_TIMER) this.#decided?.exchange.request();
+    else if (id === MISSING_TIMER) this.#decided?.reconstructor.onTimer();
     else if (id === CATCH_UP_TIMER || id === HOLDER_TIMER) {
-      this.#decided?.catchingUp.onTimer();
+      this.#decided?.catchUp.onTimer();
       this.#advance();
     }
   }
 
   /** A bank is in the next epoch already, so it has this one's seal: asks for it, and again if the answer seems lost. */
-  onAhead(bank: number): void {
+  onPeerAhead(bank: number): void {
     const { rations, chain } = this.context;
     if (!this.#seal && rations.take({ to: bank, what: `asked/${chain.epoch}`, most: 1 }))
-      askForSeal(this.context, bank);
+      requestSeal(this.context, bank);
   }
 
   /** Bytes that are kept of what a bank sent before they can be checked. */
-  unchecked(bank: number): number {
-    return this.#decided?.releasing.unchecked(bank) ?? this.#early.bytesOf(bank);
+  bufferedBytes(bank: number): number {
+    return this.#decided?.reconstructor.bufferedBytes(bank) ?? this.#early.bytesOf(bank);
   }
 
   /** Keeps records that arrive before the decided draft, as far as their sender has space left. */
@@ -163,28 +163,28 @@ export class Closing {
   }
 
   /** Handles a message about the data of the decided draft. Returns a word for why it was refused, or null. */
-  handle(from: number, message: ClosingMessage): string | null {
+  handle(from: number, message: FinalizerMessage): string | null {
     invariant(
       this.#decided !== null,
       'messages about data are routed here only once the decided draft is here',
     );
-    const { settlement, releasing, catchingUp } = this.#decided;
+    const { exchange, reconstructor, catchUp } = this.#decided;
     switch (message.type) {
       case 'fetch':
-        return settlement.onFetch(from, message) ? null : 'fetch-invalid';
+        return exchange.onFetch(from, message) ? null : 'fetch-invalid';
       case 'missing':
-        return releasing.onMissing(from, message) ? null : 'missing-invalid';
+        return reconstructor.onMissing(from, message) ? null : 'missing-invalid';
       case 'compare':
-        return catchingUp.onCompare(from, message) ? null : 'compare-invalid';
+        return catchUp.onCompare(from, message) ? null : 'compare-invalid';
       case 'records':
-        settlement.onRecords(message);
-        catchingUp.onRecords(message);
+        exchange.onRecords(message);
+        catchUp.onRecords(message);
         break;
       case 'release':
-        releasing.onRelease(from, message);
+        reconstructor.onRelease(from, message);
         break;
       case 'common':
-        catchingUp.onCommon(from, message);
+        catchUp.onCommon(from, message);
         break;
     }
     this.#advance();
@@ -192,8 +192,8 @@ export class Closing {
   }
 
   /** Headers of W came with a copy of the draft. */
-  onDealings(dealings: readonly SignedDealing[]): void {
-    this.#decided?.releasing.onDealings(dealings);
+  onHeaders(dealings: readonly SignedDealing[]): void {
+    this.#decided?.reconstructor.onHeaders(dealings);
     this.#advance();
   }
 
@@ -202,34 +202,34 @@ export class Closing {
     if (!this.#reconciling || this.#outcome) return;
     this.#outcome = outcome;
     const { root, totals } = outcome;
-    if (!this.#seal) this.#sealing.vote({ root, totals, unopened: this.#unopened });
+    if (!this.#seal) this.#sealBuilder.vote({ root, totals, unopened: this.#unopened });
     this.#advance();
   }
 
   /** An executor voted for a result. */
   onResult(from: number, message: MessageOf<'result'>): void {
     if (this.#seal) {
-      if (!this.#overtaken.delete(from)) this.sendSeal(from);
+      if (!this.#lateVoters.delete(from)) this.sendSeal(from);
       return;
     }
     const statement = resultStatement(this.context.chain.epoch, message);
     this.context.observe(from, statement, message.signature, false);
-    this.#sealing.onResult(from, message);
+    this.#sealBuilder.onResult(from, message);
     this.#advance();
   }
 
   /** The seal that such a message stands for, unchecked; null if this bank has not voted. */
-  completed(message: MessageOf<'cosigned'>): Seal | null {
-    return this.#sealing.completed(message);
+  completeSeal(message: MessageOf<'cosigned'>): Seal | null {
+    return this.#sealBuilder.completeSeal(message);
   }
 
   /** Whether a seal that came in is this epoch's, in this chain. */
-  accepts(seal: Seal): boolean {
-    return this.#sealing.accepts(seal);
+  isValidSeal(seal: Seal): boolean {
+    return this.#sealBuilder.isValidSeal(seal);
   }
 
-  /** Takes a seal that {@link accepts} let through, or that this bank made itself. */
-  take(seal: Seal): void {
+  /** Takes a seal that {@link isValidSeal} let through, or that this bank made itself. */
+  adoptSeal(seal: Seal): void {
     invariant(seal.header.epoch === this.context.chain.epoch, 'an epoch ends with its own seal');
     this.#seal = seal;
     this.context.outbox.timer(COLLECTOR_TIMER, null);
@@ -262,12 +262,12 @@ export class Closing {
       outbox.output({ type: 'reconcile', epoch: chain.epoch, request });
     }
     // Who lacks the data cannot compute the result; it may still sign what f + 1 banks signed.
-    if (!this.#decided.catchingUp.entries) this.#sealing.endorse();
-    const seal = this.#seal ? null : this.#sealing.assemble();
+    if (!this.#decided.catchUp.entries) this.#sealBuilder.endorse();
+    const seal = this.#seal ? null : this.#sealBuilder.assemble();
     if (seal) {
-      this.#sealing.announce(seal);
-      this.#overtaken = new Set(this.#sealing.unheard);
-      this.take(seal);
+      this.#sealBuilder.announce(seal);
+      this.#lateVoters = new Set(this.#sealBuilder.missingVoters);
+      this.adoptSeal(seal);
     } else this.#finish();
   }
 
@@ -275,12 +275,12 @@ export class Closing {
   #reconcileRequest({
     agreed,
     read,
-    settlement,
-    releasing,
-    catchingUp,
+    exchange,
+    reconstructor,
+    catchUp,
   }: Decided): (Required<Pick<ReconcileRequest, 'unopened'>> & ReconcileRequest) | null {
-    const common = catchingUp.entries;
-    if (!common || !settlement.complete || !releasing.complete) return null;
+    const common = catchUp.entries;
+    if (!common || !exchange.complete || !reconstructor.complete) return null;
     const { manifest, own, self } = this.context;
     const keyed = own.keyed(read.opened.key);
     const place = read.draft.header.inputs.indexOf(self);
@@ -289,16 +289,16 @@ export class Closing {
     for (const row of read.table.rows) {
       versions.set(
         row,
-        releasing.versions(row).map((dealt, v) => dealt ?? settlement.record(row, v + 1)),
+        reconstructor.versions(row).map((dealt, v) => dealt ?? exchange.record(row, v + 1)),
       );
       invariant(versions.get(row)!.length === row.digests.length, 'every version of a row is told of');
       const mine = keyed.find(toHex(row.id));
       if (mine) local.set(row, mine.entry);
     }
     this.#proofs =
-      manifest.proofs && proofStandings(manifest, read, versions, (bank) => releasing.namedRows(bank));
+      manifest.proofs && proofStatuses(manifest, read, versions, (bank) => reconstructor.namedRows(bank));
     // Nobody is taken out of a sum that is open: the difference of two sums would be its figures.
-    const isSpoilt = this.#proofs?.some(
+    const hasUnprovenSummand = this.#proofs?.some(
       ({ bank, state }) => state !== 'proven' && agreed.summed.includes(bank),
     );
     return {
@@ -310,7 +310,7 @@ export class Closing {
       closed: read.plan.closed,
       versions,
       unopened: unopenedBy(read, versions),
-      statistics: isSpoilt ? null : releasing.statistics(),
+      statistics: hasUnprovenSummand ? null : reconstructor.statistics(),
       ...overridesUnder(this.context, read),
       local,
       self: place < 0 ? null : place,
@@ -324,7 +324,7 @@ export class Closing {
   /** Ends the epoch when there is a seal, its draft, and the result unless this bank cannot have the data for it. */
   #finish(): void {
     if (this.#finished || !this.#seal || !this.#decided) return;
-    if (!this.#outcome && !this.#decided.catchingUp.gaveUp) return;
+    if (!this.#outcome && !this.#decided.catchUp.gaveUp) return;
     this.#finished = true;
     const { outbox, journal, chain } = this.context;
     for (const timer of TIMERS) outbox.timer(timer, null);

@@ -6,9 +6,9 @@ import { MAX_RECORD_BYTES } from '../../../src/data/records/record.js';
 import { columnStatistics, scalarsToStatistics } from '../../../src/data/records/statistics.js';
 import { STATISTICS_MODES } from '../../../src/protocol/config/parameters.js';
 import { MAX_PAYLOAD } from '../../../src/protocol/config/payload-size.js';
-import { dealSlices } from '../../../src/protocol/dispersal/dealer.js';
-import { type Openings, OwnData } from '../../../src/protocol/dispersal/own-data.js';
-import { acceptSlices, dealingShape, openSlices } from '../../../src/protocol/dispersal/slice-check.js';
+import { dealSlices } from '../../../src/protocol/dispersal/avid-dealer.js';
+import { OwnData, type RecordOpenings } from '../../../src/protocol/dispersal/own-data.js';
+import { acceptSlices, dispersalShape, openSlices } from '../../../src/protocol/dispersal/slice-check.js';
 import {
   claimsDigest,
   NO_CLAIMS,
@@ -52,7 +52,7 @@ const codeOf = (run: () => unknown): string => {
 describe.each(STATISTICS_MODES)('slices of an honest dealer, statistics %s', (mode) => {
   it.each(SIZES)('are accepted, valid everywhere and open to its records, n = %i, f = %i', async (n, f) => {
     const fixture = await dealers(n, f, mode);
-    const { k } = dealingShape(fixture.manifest);
+    const { k } = dispersalShape(fixture.manifest);
     for (const records of [[17, 3, 8], [0], []]) {
       const dealing = honest(fixture, { records });
       const taken = accepted(fixture, dealing);
@@ -78,10 +78,10 @@ describe.each(STATISTICS_MODES)('slices of an honest dealer, statistics %s', (mo
 describe('a dealer', () => {
   it('deals nothing when there is nothing to open, and no slices to anybody', async () => {
     for (const mode of STATISTICS_MODES) {
-      const { header, parcels, claims } = dealt(await dealers(4, 1, mode), { records: [] });
+      const { header, fragments: parcels, claims } = dealt(await dealers(4, 1, mode), { records: [] });
       expect(claims.items).toEqual([]);
       expect(header.claims).toEqual(NO_CLAIMS);
-      expect(header.dealing === null).toBe(mode !== 'open');
+      expect(header.dispersal === null).toBe(mode !== 'open');
       expect(header.statistics === null).toBe(mode !== 'aggregate');
       for (const { slice, share } of parcels) {
         expect(slice === null).toBe(mode !== 'open');
@@ -97,7 +97,7 @@ describe('a dealer', () => {
       expect(encode(slicesHeaderCodec, again.header)).toEqual(encode(slicesHeaderCodec, once.header));
       expect(again.root).toEqual(once.root);
       expect(again.root).toEqual(slicesRoot(once.header));
-      expect(again.parcels).toEqual(once.parcels);
+      expect(again.fragments).toEqual(once.fragments);
     }
   });
 
@@ -116,15 +116,15 @@ describe('a dealer', () => {
     const different = (of: (deal: (typeof all)[number]) => unknown) =>
       expect(new Set(all.map((deal) => String(of(deal)))).size).toBe(places.length);
     different(({ root }) => root);
-    different(({ header }) => header.dealing!.keyCommitments[0]);
-    different(({ parcels }) => parcels[0]!.slice!.share);
+    different(({ header }) => header.dispersal!.keyCommitments[0]);
+    different(({ fragments: parcels }) => parcels[0]!.slice!.share);
     different(({ header }) => header.statistics![1]);
-    different(({ parcels }) => parcels[0]!.share);
+    different(({ fragments: parcels }) => parcels[0]!.share);
   });
 
   it('shares its statistics apart from the key: the commitments have nothing in common', async () => {
     const { header } = dealt(await dealers(7, 2, 'aggregate'));
-    const points = [...header.dealing!.keyCommitments, ...header.statistics!].map(String);
+    const points = [...header.dispersal!.keyCommitments, ...header.statistics!].map(String);
     expect(new Set(points).size).toBe(6);
   });
 
@@ -195,7 +195,7 @@ describe('a dealer', () => {
       constructor(private readonly count: number) {
         super(bookOf(1), fixture.secrets[1]!.vault, placeOf(fixture, 1));
       }
-      override openings(): Openings {
+      override openings(): RecordOpenings {
         const record = new Uint8Array(MAX_RECORD_BYTES);
         const records = Array.from({ length: this.count }, (_, index) => ({ index, salt: KEY, record }));
         return { records, items: records.map(() => new Uint8Array(24)), proof: [] };

@@ -14,25 +14,25 @@ import type { MessageOf } from '../wire/messages.js';
 import { missingStatement } from '../wire/requests.js';
 import type { SignedDealing } from '../wire/settling-messages.js';
 import { type AcceptedSlices, acceptSlices, openSlices, type SlicesOpening } from './slice-check.js';
-import { type DealingPart, slicesRoot, slicesStatement } from './slice-header.js';
-import { type HeldSlices, headerOf, sliceWeight } from './slice-store.js';
+import { type SlicesHeaderPart, slicesRoot, slicesStatement } from './slice-header.js';
+import { type HeldSlices, headerOf, sliceSize } from './slice-store.js';
 
 /** Runs out when slices that others hold are overdue. */
 export const MISSING_TIMER = 'missing';
 
 /** One dealing of W, as far as it is known. */
-interface Opened {
+interface DispersalState {
   readonly dealer: number;
   readonly root: Uint8Array;
   accepted: AcceptedSlices | null;
-  part: DealingPart | null;
+  part: SlicesHeaderPart | null;
   /** By holder: what it gave back. */
   readonly slices: Map<number, Slice>;
   opening: Exclude<SlicesOpening, { verdict: 'incomplete' }> | null;
 }
 
 /** What is decided, and what this bank holds of it. */
-export interface ReleasingOptions {
+export interface SliceReconstructorOptions {
   readonly decision: Certificate;
   readonly read: ReadDraft;
   readonly agreed: Agreed;
@@ -45,8 +45,8 @@ export interface ReleasingOptions {
  * and opens what it can. Every pair of W is held by q − f honest banks or more, so every dealing opens, or shows its dealer
  * faulty, and does so alike for everybody: a missing fragment means wait, never absent.
  */
-export class Releasing {
-  readonly #dealings: ReadonlyMap<number, Opened>;
+export class SliceReconstructor {
+  readonly #dispersals: ReadonlyMap<number, DispersalState>;
   readonly #shares = new Map<number, VectorShare>();
   #totals: bigint[] | null = null;
   /** Banks whose share of the sum was checked. */
@@ -58,11 +58,11 @@ export class Releasing {
 
   constructor(
     private readonly context: EpochContext,
-    private readonly options: ReleasingOptions,
+    private readonly options: SliceReconstructorOptions,
   ) {
     const { agreed, held, read } = options;
     this.#summed = context.manifest.proofs && !areProofsDue(context.manifest, read) ? [] : agreed.summed;
-    this.#dealings = new Map(
+    this.#dispersals = new Map(
       agreed.holdings.map(({ dealer, root }) => {
         const mine = held.get(dealer);
         const fits = mine && equalBytes(mine.accepted.root, root);
@@ -77,18 +77,18 @@ export class Releasing {
 
   /** Whether everything that is agreed to be opened is open, or proven unopenable. */
   get complete(): boolean {
-    const opened = [...this.#dealings.values()].every(({ opening }) => opening !== null);
+    const opened = [...this.#dispersals.values()].every(({ opening }) => opening !== null);
     return opened && (this.#summed.length === 0 || this.#totals !== null);
   }
 
   /** Whether the header of every dealing in W is known. */
   get headersKnown(): boolean {
-    return [...this.#dealings.values()].every(({ accepted }) => accepted !== null);
+    return [...this.#dispersals.values()].every(({ accepted }) => accepted !== null);
   }
 
   /** The headers of W, for those who lack some. */
-  get dealings(): SignedDealing[] {
-    return [...this.#dealings.values()].flatMap(({ dealer, part }) => (part ? [{ dealer, part }] : []));
+  get headers(): SignedDealing[] {
+    return [...this.#dispersals.values()].flatMap(({ dealer, part }) => (part ? [{ dealer, part }] : []));
   }
 
   /**
@@ -99,19 +99,19 @@ export class Releasing {
    * goes the certificate alone, so that they begin, too.
    */
   begin(): void {
-    if (this.#dealings.size === 0) return;
+    if (this.#dispersals.size === 0) return;
     const { manifest, self, courier } = this.context;
-    const whole = this.#release();
+    const whole = this.#releaseMessage();
     const empty = { ...whole, slices: [], share: null };
     for (let bank = 0; bank < manifest.size; bank++)
-      courier.send(bank, this.#distance(self, bank) < this.#needed ? whole : empty);
-    if (whole.slices.length > 0 || whole.share) this.#noteDisclosures();
+      courier.send(bank, this.#distance(self, bank) < this.#threshold ? whole : empty);
+    if (whole.slices.length > 0 || whole.share) this.#reportDisclosures();
     this.#armTimer();
     this.#advance();
   }
 
   /** How many slices rebuild a dealing: k. */
-  get #needed(): number {
+  get #threshold(): number {
     return this.context.manifest.quorum - this.context.manifest.faults;
   }
 
@@ -124,10 +124,10 @@ export class Releasing {
   /** What another bank gives back. Returns whether something is open now that was not. */
   onRelease(from: number, { slices, share }: MessageOf<'release'>): boolean {
     for (const { dealer, slice } of slices) {
-      const dealing = this.#dealings.get(dealer);
+      const dispersal = this.#dispersals.get(dealer);
       // Everybody gives back its own slice: one of another index would stand in that bank's way.
-      if (!dealing || dealing.opening || slice.index !== from || dealing.slices.has(from)) continue;
-      if (this.#fits(dealing, from, slice)) dealing.slices.set(from, slice);
+      if (!dispersal || dispersal.opening || slice.index !== from || dispersal.slices.has(from)) continue;
+      if (this.#canKeep(dispersal, from, slice)) dispersal.slices.set(from, slice);
     }
     if (share && !this.#shares.has(from) && !this.#checked.has(from))
       this.#shares.set(from, { x: from + 1, ys: share });
@@ -135,33 +135,33 @@ export class Releasing {
   }
 
   /** Whether a slice has the length of the dealing's; while its header is not known, whether there is room for it. */
-  #fits({ accepted }: Opened, from: number, slice: Slice): boolean {
-    if (!accepted) return sliceWeight(slice) <= this.context.roomFor(from);
-    return slice.fragment.length === accepted.dealing?.fragmentLength;
+  #canKeep({ accepted }: DispersalState, from: number, slice: Slice): boolean {
+    if (!accepted) return sliceSize(slice) <= this.context.roomFor(from);
+    return slice.fragment.length === accepted.dispersal?.fragmentLength;
   }
 
   /** Bytes that are kept of what a bank gave back and nobody can check yet. */
-  unchecked(bank: number): number {
+  bufferedBytes(bank: number): number {
     let total = 0;
-    for (const { accepted, slices } of this.#dealings.values())
-      if (!accepted) total += sliceWeight(slices.get(bank) ?? null);
+    for (const { accepted, slices } of this.#dispersals.values())
+      if (!accepted) total += sliceSize(slices.get(bank) ?? null);
     return total;
   }
 
   /** Headers of W that this bank did not have. Returns whether something is open now that was not. */
-  onDealings(dealings: readonly SignedDealing[]): boolean {
+  onHeaders(dealings: readonly SignedDealing[]): boolean {
     const { manifest, suite } = this.context;
     const { read } = this.options;
     for (const { dealer, part } of dealings) {
-      const dealing = this.#dealings.get(dealer);
-      if (!dealing || dealing.accepted) continue;
+      const dispersal = this.#dispersals.get(dealer);
+      if (!dispersal || dispersal.accepted) continue;
       const header = headerOf(read, dealer, part);
-      if (!equalBytes(slicesRoot(header), dealing.root)) continue;
+      if (!equalBytes(slicesRoot(header), dispersal.root)) continue;
       if (!authentic(this.context, dealer, slicesStatement(header), part.signature)) continue;
       const accepted = acceptSlices(manifest, suite, header, commitmentIn(read, dealer));
       if (typeof accepted === 'string') continue; // no honest bank attested that it holds such slices
-      dealing.accepted = accepted;
-      dealing.part = part;
+      dispersal.accepted = accepted;
+      dispersal.part = part;
     }
     return this.#advance();
   }
@@ -171,7 +171,7 @@ export class Releasing {
     if (!authentic(this.context, from, missingStatement(message), message.signature)) return false;
     if (!equalBytes(message.value, this.options.decision.value)) return true;
     if (this.context.rations.take({ to: from, what: `release/${message.epoch}` }))
-      this.context.courier.send(from, this.#release());
+      this.context.courier.send(from, this.#releaseMessage());
     return true;
   }
 
@@ -182,8 +182,8 @@ export class Releasing {
     const request = { epoch: chain.epoch, value: this.options.decision.value };
     const signature = journal.sign(missingStatement(request));
     this.#attempt++;
-    for (let i = 0; i < this.#needed; i++) {
-      const distance = (this.#attempt * this.#needed + i) % manifest.size;
+    for (let i = 0; i < this.#threshold; i++) {
+      const distance = (this.#attempt * this.#threshold + i) % manifest.size;
       const bank = (self - distance + manifest.size) % manifest.size;
       if (bank !== self) courier.send(bank, { type: 'missing', ...request, signature });
     }
@@ -205,7 +205,7 @@ export class Releasing {
 
   /** What a dealer of W signed of its commitments to named rows, where proofs are required. */
   namedRows(dealer: number): Uint8Array | undefined {
-    return this.#dealings.get(dealer)?.accepted?.namedRows;
+    return this.#dispersals.get(dealer)?.accepted?.namedRows;
   }
 
   /** What was opened of the banks' statistics; null when nothing was. */
@@ -214,7 +214,7 @@ export class Releasing {
     const summed = this.#summed;
     const names = (banks: readonly number[]): string[] => banks.map((bank) => manifest.banks[bank]!.id);
     if (this.#totals) return { banks: names(summed), totals: this.#totals, each: null };
-    const each = [...this.#dealings.values()].flatMap(({ dealer, opening }) =>
+    const each = [...this.#dispersals.values()].flatMap(({ dealer, opening }) =>
       opening?.verdict === 'opened' && opening.statistics ? [{ dealer, own: opening.statistics }] : [],
     );
     if (each.length === 0) return null;
@@ -226,17 +226,17 @@ export class Releasing {
   }
 
   #entryOf(dealer: number, row: ConflictRow): Entry | null {
-    const opening = this.#dealings.get(dealer)?.opening;
+    const opening = this.#dispersals.get(dealer)?.opening;
     if (opening?.verdict !== 'opened') return null;
-    if (!this.#places.has(dealer)) {
+    if (!this.#payloadIndices.has(dealer)) {
       const { items } = this.#claimsOf(dealer);
-      this.#places.set(dealer, new Map(items.map((item, at) => [toHex(item.subarray(0, 8)), at])));
+      this.#payloadIndices.set(dealer, new Map(items.map((item, at) => [toHex(item.subarray(0, 8)), at])));
     }
-    return opening.entries[this.#places.get(dealer)!.get(toHex(row.id))!] ?? null;
+    return opening.entries[this.#payloadIndices.get(dealer)!.get(toHex(row.id))!] ?? null;
   }
 
   /** By dealer, then by key id (hex): where a record stands in its payload. */
-  readonly #places = new Map<number, ReadonlyMap<string, number>>();
+  readonly #payloadIndices = new Map<number, ReadonlyMap<string, number>>();
   readonly #claims = new Map<number, ReturnType<typeof claimsOf>>();
   #claimsOf(dealer: number) {
     const known = this.#claims.get(dealer) ?? claimsOf(this.options.read, dealer);
@@ -244,12 +244,12 @@ export class Releasing {
     return known;
   }
 
-  #release(): MessageOf<'release'> {
+  #releaseMessage(): MessageOf<'release'> {
     const { decision, held } = this.options;
     // What a dealer gave this bank under another header than W's is of no use to anybody, and would look like a lie.
-    const given = [...this.#dealings.values()].flatMap(({ dealer, root }) => {
+    const given = [...this.#dispersals.values()].flatMap(({ dealer, root }) => {
       const mine = held.get(dealer);
-      return mine && equalBytes(mine.accepted.root, root) ? [{ dealer, parcel: mine.parcel }] : [];
+      return mine && equalBytes(mine.accepted.root, root) ? [{ dealer, parcel: mine.fragment }] : [];
     });
     const parts = this.#summed.flatMap((dealer) => {
       const share = given.find((each) => each.dealer === dealer)?.parcel.share;
@@ -265,9 +265,9 @@ export class Releasing {
   }
 
   /** This bank's own records in W are open to everybody now. */
-  #noteDisclosures(): void {
+  #reportDisclosures(): void {
     const { self, own, chain, outbox } = this.context;
-    if (!this.#dealings.has(self)) return;
+    if (!this.#dispersals.has(self)) return;
     const keyed = own.keyed(this.options.read.opened.key);
     for (const item of this.#claimsOf(self).items) {
       const keyDigest = keyed.find(toHex(item.subarray(0, 8)))?.entry.keyDigest;
@@ -276,21 +276,22 @@ export class Releasing {
   }
 
   #advance(): boolean {
-    let news = false;
-    for (const dealing of this.#dealings.values()) if (!dealing.opening && this.#open(dealing)) news = true;
-    if (this.#sum()) news = true;
+    let progressed = false;
+    for (const dispersal of this.#dispersals.values())
+      if (!dispersal.opening && this.#open(dispersal)) progressed = true;
+    if (this.#recoverTotals()) progressed = true;
     if (this.complete) this.context.outbox.timer(MISSING_TIMER, null);
-    return news;
+    return progressed;
   }
 
-  #open(dealing: Opened): boolean {
-    const { accepted, dealer, part } = dealing;
-    if (!accepted || (accepted.dealing && dealing.slices.size < this.#needed)) return false;
-    const slices = [...dealing.slices.values()];
+  #open(dispersal: DispersalState): boolean {
+    const { accepted, dealer, part } = dispersal;
+    if (!accepted || (accepted.dispersal && dispersal.slices.size < this.#threshold)) return false;
+    const slices = [...dispersal.slices.values()];
     const opening = openSlices(accepted, slices, this.#claimsOf(dealer));
     if (opening.verdict === 'incomplete') return false;
-    dealing.opening = opening;
-    dealing.slices.clear();
+    dispersal.opening = opening;
+    dispersal.slices.clear();
     if (opening.verdict !== 'opened') {
       const evidence = badSlices(accepted, part!.signature, this.#claimsOf(dealer), slices);
       if (evidence) this.context.accuse(evidence);
@@ -302,10 +303,10 @@ export class Releasing {
    * Adds up the statistics, once f + 1 shares of the sum are here. Every share is checked once, early or late: one that is
    * none is told of.
    */
-  #sum(): boolean {
+  #recoverTotals(): boolean {
     const { manifest, outbox, chain, suite } = this.context;
     const summed = this.#summed;
-    const parts = summed.flatMap((dealer) => this.#dealings.get(dealer)?.accepted?.statistics ?? []);
+    const parts = summed.flatMap((dealer) => this.#dispersals.get(dealer)?.accepted?.statistics ?? []);
     if (summed.length === 0 || parts.length < summed.length || this.#shares.size <= manifest.faults)
       return false;
     this.#commitments ??= suite.dispersal.sum?.(parts) ?? SharingCommitments.sum(parts);

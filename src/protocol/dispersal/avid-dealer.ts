@@ -15,13 +15,13 @@ import type { Manifest } from '../config/manifest.js';
 import { MAX_PAYLOAD } from '../config/payload-size.js';
 import type { Commitment } from '../proposal/commitment.js';
 import type { Slot } from '../signing/slot.js';
-import type { Openings, OwnData } from './own-data.js';
-import { dealingShape } from './slice-check.js';
+import type { OwnData, RecordOpenings } from './own-data.js';
+import { dispersalShape } from './slice-check.js';
 import {
+  type AvidFragment,
   type Claims,
   claimsDigest,
-  dealingContext,
-  type Parcel,
+  dispersalContext,
   type SlicesHeader,
   slicesRoot,
 } from './slice-header.js';
@@ -35,7 +35,7 @@ export type DealerError =
   | { readonly code: 'DEALER_PAYLOAD_TOO_LONG'; readonly limit: number; readonly got: number };
 
 /** What one bank deals under one draft. */
-export interface Deal {
+export interface DealSlicesOptions {
   readonly manifest: Manifest;
   readonly own: OwnData;
   /** The bank's own, of this epoch. */
@@ -52,14 +52,14 @@ export interface Deal {
 }
 
 /** What was dealt. */
-export interface Dealt {
+export interface DealtSlices {
   readonly header: SlicesHeader;
   /** `slicesRoot` of the header, 32 bytes. */
   readonly root: Uint8Array;
   /** What the header claims: items made from the bank's own records. */
   readonly claims: Claims;
   /** For each bank, in order, what its envelope holds. Secret. */
-  readonly parcels: readonly Parcel[];
+  readonly fragments: readonly AvidFragment[];
 }
 
 /**
@@ -74,7 +74,16 @@ export interface Dealt {
  * @throws {@link DealerError}; `OWN_DATA_NO_RECORD` for an id that the bank does not hold; `DealingError`
  * `DEALING_BAD_SHAPE` among more than 256 banks.
  */
-export function dealSlices({ manifest, own, commitment, draft, slot, key, ids, namedRows }: Deal): Dealt {
+export function dealSlices({
+  manifest,
+  own,
+  commitment,
+  draft,
+  slot,
+  key,
+  ids,
+  namedRows,
+}: DealSlicesOptions): DealtSlices {
   const mode = manifest.statistics;
   const statistics = own.statisticsCommitment(mode);
   if (!equalBytes(own.dataRoot(), commitment.dataRoot) || !equalBytes(statistics, commitment.statistics))
@@ -85,25 +94,30 @@ export function dealSlices({ manifest, own, commitment, draft, slot, key, ids, n
   const openings = own.openings(key, ids);
   const claims = { key, items: openings.items };
   const { epoch, bank: dealer } = commitment;
-  const place = { epoch, slot, dealer, draft, claims: claimsDigest(key, claims.items) };
-  const context = dealingContext(manifest, place, commitment.dataRoot);
+  const position = { epoch, slot, dealer, draft, claims: claimsDigest(key, claims.items) };
+  const context = dispersalContext(manifest, position, commitment.dataRoot);
 
   const opens = mode === 'open' || ids.length > 0;
   const dealt = opens ? dealPayload(manifest, own, openings, context) : null;
   const shared = mode === 'aggregate' ? shareStatistics(manifest, own, statistics, context) : null;
   const header: SlicesHeader = {
-    ...place,
-    dealing: dealt?.header ?? null,
+    ...position,
+    dispersal: dealt?.header ?? null,
     statistics: shared && [...shared.commitments, ...(namedRows ? [namedRows] : [])],
   };
-  const parcels = manifest.banks.map((_, receiver) => ({
+  const fragments = manifest.banks.map((_, receiver) => ({
     slice: dealt?.slices[receiver] ?? null,
     share: shared?.shares[receiver]?.ys ?? null,
   }));
-  return { header, root: slicesRoot(header), claims, parcels };
+  return { header, root: slicesRoot(header), claims, fragments };
 }
 
-function dealPayload(manifest: Manifest, own: OwnData, { records, proof }: Openings, context: Uint8Array) {
+function dealPayload(
+  manifest: Manifest,
+  own: OwnData,
+  { records, proof }: RecordOpenings,
+  context: Uint8Array,
+) {
   const statistics = manifest.statistics === 'open' ? own.statistics('open') : null;
   const parts = { records, proof, statistics };
   const payload =
@@ -117,7 +131,7 @@ function dealPayload(manifest: Manifest, own: OwnData, { records, proof }: Openi
     );
   const entropy = own.entropy('payload', context);
   try {
-    return deal({ ...dealingShape(manifest), payload, context, entropy });
+    return deal({ ...dispersalShape(manifest), payload, context, entropy });
   } finally {
     eraseBytes(entropy);
   }

@@ -17,7 +17,7 @@ import {
   type Seal,
   unopenedCodec,
 } from '../seal/seal.js';
-import { misplaced } from '../seal/sealed-epoch.js';
+import { chainMismatch } from '../seal/sealed-epoch.js';
 import { statementDigest } from '../signing/statement.js';
 import type { MessageOf } from '../wire/messages.js';
 import { wantStatement } from '../wire/requests.js';
@@ -44,13 +44,13 @@ interface Tally {
  * An executor that was left out of the inputs may lack the data. It signs what f + 1 executors signed, one of them
  * honest: otherwise a leader that leaves out f honest banks and then withholds f votes would leave fewer than 2f + 1.
  */
-export class Sealing {
+export class SealBuilder {
   /** One vote of each bank; whose votes count is known once the draft is. */
-  readonly #heard = new Map<number, MessageOf<'result'>>();
+  readonly #votes = new Map<number, MessageOf<'result'>>();
   readonly #tallies = new Map<string, Tally>();
   #decided: (AgreedDraft & { readonly decision: Certificate }) | null = null;
   #executors: readonly number[] = [];
-  #vote: MessageOf<'result'> | null = null;
+  #ownVote: MessageOf<'result'> | null = null;
   #attempt = 0;
 
   constructor(
@@ -64,7 +64,7 @@ export class Sealing {
     this.#decided = { decision, header, agreed };
     this.#executors = executorsOf(header, manifest.executors);
     this.#attempt = decision.slot.view;
-    for (const [from, message] of this.#heard) this.#count(from, message);
+    for (const [from, message] of this.#votes) this.#count(from, message);
     this.#armTimer();
   }
 
@@ -75,7 +75,7 @@ export class Sealing {
 
   /** Signs, without having computed it, a result that f + 1 executors have signed. */
   endorse(): void {
-    if (this.#vote || !this.#executors.includes(this.context.self)) return;
+    if (this.#ownVote || !this.#executors.includes(this.context.self)) return;
     for (const { claim, votes } of this.#tallies.values())
       if (votes.aggregate(this.context.manifest.faults + 1)) this.#sign(claim);
   }
@@ -83,21 +83,21 @@ export class Sealing {
   /** The collector did not seal: turn to the next one. */
   onTimer(): void {
     this.#attempt++;
-    if (this.#vote) this.#send(this.#vote);
-    else if (this.#collector !== this.context.self) askForSeal(this.context, this.#collector);
+    if (this.#ownVote) this.#send(this.#ownVote);
+    else if (this.#collector !== this.context.self) requestSeal(this.context, this.#collector);
     this.#armTimer();
   }
 
   /** Takes a bank's vote, the first one only. Whoever it reaches collects. */
   onResult(from: number, message: MessageOf<'result'>): void {
-    if (this.#heard.has(from)) return;
-    this.#heard.set(from, message);
+    if (this.#votes.has(from)) return;
+    this.#votes.set(from, message);
     if (this.#decided) this.#count(from, message);
   }
 
   /** Executors whose vote has not come. */
-  get unheard(): number[] {
-    return this.#executors.filter((bank) => !this.#heard.has(bank));
+  get missingVoters(): number[] {
+    return this.#executors.filter((bank) => !this.#votes.has(bank));
   }
 
   /** The seal, if 2f + 1 executors agree on a result of the decided value. */
@@ -138,11 +138,11 @@ export class Sealing {
   }
 
   /** The seal of the result that this bank voted for, unchecked. Null without a vote, as after a restart: then it asks in its time. */
-  completed({ certificate: commit, executors, signature }: MessageOf<'cosigned'>): Seal | null {
-    if (!this.#decided || !this.#vote) return null;
+  completeSeal({ certificate: commit, executors, signature }: MessageOf<'cosigned'>): Seal | null {
+    if (!this.#decided || !this.#ownVote) return null;
     const { consortiumId } = this.context.manifest;
     const { header, agreed } = this.#decided;
-    const { root, totals, unopened } = this.#vote;
+    const { root, totals, unopened } = this.#ownVote;
     return {
       consortiumId,
       header,
@@ -158,9 +158,9 @@ export class Sealing {
   }
 
   /** Whether a seal that came in is this epoch's, in this chain. */
-  accepts(seal: Seal): boolean {
+  isValidSeal(seal: Seal): boolean {
     const { manifest, suite, chain } = this.context;
-    if (misplaced(chain, seal)) return false;
+    if (chainMismatch(chain, seal)) return false;
     try {
       checkSeal(manifest, seal, suite);
       return true;
@@ -188,9 +188,9 @@ export class Sealing {
   #sign(claim: ResultClaim): void {
     const { chain, self, journal } = this.context;
     const statement = resultStatement(chain.epoch, claim);
-    if (this.#vote || !this.#executors.includes(self) || !journal.permits(statement)) return;
-    this.#vote = { type: 'result', epoch: chain.epoch, ...claim, signature: journal.signVote(statement) };
-    this.#send(this.#vote);
+    if (this.#ownVote || !this.#executors.includes(self) || !journal.permits(statement)) return;
+    this.#ownVote = { type: 'result', epoch: chain.epoch, ...claim, signature: journal.signVote(statement) };
+    this.#send(this.#ownVote);
     this.#armTimer();
   }
 
@@ -212,7 +212,7 @@ export class Sealing {
 }
 
 /** Asks a bank for the seal of this epoch; one that has it answers with it. */
-export function askForSeal({ chain, journal, courier }: EpochContext, bank: number): void {
+export function requestSeal({ chain, journal, courier }: EpochContext, bank: number): void {
   const want = { epoch: chain.epoch, value: null };
   courier.send(bank, { type: 'want', ...want, signature: journal.sign(wantStatement(want)) });
 }

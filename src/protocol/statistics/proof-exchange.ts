@@ -18,11 +18,11 @@ import { LAST_DRAFT_INDEX, type Slot, slotName } from '../signing/slot.js';
 import type { Statement } from '../signing/statement.js';
 import type { MessageOf } from '../wire/messages.js';
 import type { ProofAnswer, ProofMessage } from '../wire/proof-messages.js';
-import { checkProof, type Knowledge, knowledgeOf, type ProofFault } from './proof-check.js';
-import { areProofsDue, namedRowsDigest, ownRows, subjectOf } from './rows.js';
+import { checkProof, type ProofCheckContext, type ProofFault, proofCheckContextOf } from './proof-check.js';
+import { areProofsDue, namedRowsDigest, ownRows, proofSubjectOf } from './rows.js';
 
 /** Provings in one epoch and one life of a bank, at most: two drafts in each view until Δ doubles no more. */
-export const mostProvings = (faults: number): number => 2 * (faults + 11);
+export const maxProofAttempts = (faults: number): number => 2 * (faults + 11);
 
 /** The message of a proof that is well formed, each of its claims signed. */
 export function proofMessage(
@@ -43,9 +43,9 @@ export function proofMessage(
 }
 
 /** The proofs under one draft. */
-interface Round extends Knowledge {
+interface Round extends ProofCheckContext {
   /** Dealers that have had their one try. */
-  readonly heard: Set<number>;
+  readonly received: Set<number>;
   /** By dealer whose proof holds: the digest of its named rows. */
   readonly proven: Map<number, Uint8Array>;
   /** By dealer whose slices are in order: the digest in its header, and what takes them. */
@@ -56,14 +56,14 @@ interface Round extends Knowledge {
  * The proofs of one bank in one epoch: its own, and those of the dealers whose slices it is to hold. Nothing of it is logged. What a
  * bank has vouched for was verified before; and after a restart it proves again, since no two claims contradict each other.
  */
-export class Proving {
+export class ProofExchange {
   /** Of the current view, by slot; null where no proofs are due. */
   readonly #rounds = new Map<string, Round | null>();
   /** Proofs that came before their draft, by slot and dealer. */
   readonly #early = new Map<string, Map<number, ProofMessage>>();
   /** What the host was asked for. A job is named by its contents, so that no answer fits another. */
   readonly #jobs = new Map<string, (answer: ProofAnswer) => void>();
-  #provings = 0;
+  #attempts = 0;
 
   constructor(private readonly context: EpochContext) {}
 
@@ -73,7 +73,12 @@ export class Proving {
     const name = slotName(read.draft.header.slot);
     if (!manifest.proofs || this.#rounds.has(name)) return;
     const round: Round | null = areProofsDue(manifest, read)
-      ? { ...knowledgeOf(own, read, self), heard: new Set(), proven: new Map(), waiting: new Map() }
+      ? {
+          ...proofCheckContextOf(own, read, self),
+          received: new Set(),
+          proven: new Map(),
+          waiting: new Map(),
+        }
       : null;
     this.#rounds.set(name, round);
     if (round) this.#prove(round);
@@ -104,14 +109,14 @@ export class Proving {
     const round = this.#rounds.get(name);
     if (round === undefined) {
       const early = this.#early.get(name) ?? new Map<number, ProofMessage>();
-      if (!early.has(from) && weightOf(message) <= this.context.roomFor(from))
+      if (!early.has(from) && bufferedSizeOf(message) <= this.context.roomFor(from))
         this.#early.set(name, early.set(from, message));
       return null;
     }
     if (!round?.read.dealers.includes(from) || !equalBytes(message.draft, round.read.digest))
       return 'proof-unasked';
-    if (round.heard.has(from)) return null;
-    round.heard.add(from);
+    if (round.received.has(from)) return null;
+    round.received.add(from);
     const fault = this.#check(round, from, message);
     if (fault) this.#suspect(from, fault);
     return fault && 'proof-invalid';
@@ -125,8 +130,8 @@ export class Proving {
   }
 
   /** Bytes that are kept of what a bank sent before they can be checked. */
-  unchecked(bank: number): number {
-    return [...this.#early.values()].reduce((total, early) => total + weightOf(early.get(bank)), 0);
+  bufferedBytes(bank: number): number {
+    return [...this.#early.values()].reduce((total, early) => total + bufferedSizeOf(early.get(bank)), 0);
   }
 
   /** The view is over. */
@@ -140,16 +145,16 @@ export class Proving {
     const { epoch, slot, inputs } = read.draft.header;
     if (journal.mute(epoch)) return;
     // Records that stand aside are in its statistics, and neither under U nor in a row: there is no true proof.
-    const hasAside = own.keyed(read.opened.key).aside.length > 0;
-    if (hasAside || ++this.#provings > mostProvings(manifest.faults)) {
+    const hasCollisions = own.keyed(read.opened.key).colliding.length > 0;
+    if (hasCollisions || ++this.#attempts > maxProofAttempts(manifest.faults)) {
       outbox.output({
         type: 'refused',
         from: self,
-        code: hasAside ? 'PROVING_RECORDS_ASIDE' : 'PROVING_TOO_OFTEN',
+        code: hasCollisions ? 'PROVING_ID_COLLISION' : 'PROVING_TOO_OFTEN',
       });
       return;
     }
-    const subject = subjectOf(manifest, read, self, own);
+    const subject = proofSubjectOf(manifest, read, self, own);
     const secret = own.entropy('proof', subject.binding);
     const { blinding } = own.statistics('aggregate');
     const { committed, witnesses } = prepareStatistics(subject, ownRows(own, read, self), blinding, secret);
@@ -221,5 +226,5 @@ export class Proving {
   }
 }
 
-const weightOf = (message: ProofMessage | undefined): number =>
+const bufferedSizeOf = (message: ProofMessage | undefined): number =>
   message ? message.proof.length + message.signatures.length : 0;

@@ -27,7 +27,7 @@ const four = all.slice(0, 4);
 const limits = { budget: 10, allowance: 100 };
 const banks = four.map((bank) => ({
   ...protocol.joiningKeys(suite.bls, bank.secrets, bank.id, filled(0)),
-  keyOffer: protocol.keyOffer(bank.id, bank, null, bank.secrets, suite.identity),
+  keyOffer: protocol.createDkgOffer(bank.id, bank, null, bank.secrets, suite.identity),
 }));
 const guessing = { version: 1, ...limits };
 const proposal = protocol.propose(
@@ -54,8 +54,8 @@ function giveKey(from: readonly Uint8Array[], ...places: number[]): boolean {
   const key = lagrange(places).reduce((sum, weight, i) => sum + weight * Fn.fromBytes(from[places[i]!]!), 0n);
   return equalBytes(BASE.multiply(Fn.create(key)).toBytes(), sharing.commitments[0]!);
 }
-const next = (more: Partial<protocol.TagKeyOptions>) =>
-  protocol.generateTagKey(
+const next = (more: Partial<protocol.OprfKeyOptions>) =>
+  protocol.generateOprfKey(
     { ...limits, banks: four, faults: 1, entropy: filled(0), before: { manifest, shares }, ...more },
     suite,
   );

@@ -6,15 +6,15 @@ import { claimsOf, prepareStatistics, type Row } from '../../../src/crypto/proof
 import { Dataset } from '../../../src/data/records/dataset.js';
 import type { NodeOptions } from '../../../src/node/host/node-options.js';
 import type { EpochContext } from '../../../src/protocol/context.js';
-import { OwnData, placeIn } from '../../../src/protocol/dispersal/own-data.js';
+import { OwnData, ownDataScope } from '../../../src/protocol/dispersal/own-data.js';
 import { type AcceptedSlices, acceptSlices } from '../../../src/protocol/dispersal/slice-check.js';
 import { headerOf } from '../../../src/protocol/dispersal/slice-store.js';
 import { evidenceCodec, verifyEvidence } from '../../../src/protocol/evidence/evidence.js';
 import { claimStatement } from '../../../src/protocol/evidence/false-proof.js';
 import { commitmentIn, type ReadDraft } from '../../../src/protocol/proposal/reading.js';
 import { findFalseClaim } from '../../../src/protocol/statistics/proof-check.js';
-import { Proving, proofMessage } from '../../../src/protocol/statistics/proving.js';
-import { ownRows, subjectOf } from '../../../src/protocol/statistics/rows.js';
+import { ProofExchange, proofMessage } from '../../../src/protocol/statistics/proof-exchange.js';
+import { ownRows, proofSubjectOf } from '../../../src/protocol/statistics/rows.js';
 import { Outbox } from '../../../src/protocol/wire/outbox.js';
 import type { ProofMessage } from '../../../src/protocol/wire/proof-messages.js';
 import type { AttackContext } from '../../../src/sim/adversaries/strategy/adversary.js';
@@ -31,7 +31,7 @@ let read: ReadDraft;
 let slices: AcceptedSlices;
 const SECRET = new Uint8Array(32).fill(7);
 const ownOf = (bank: number) =>
-  new OwnData(fixture.datasets[bank]!, fixture.secrets[bank]!.vault, placeIn(fixture.manifest, bank, 0));
+  new OwnData(fixture.datasets[bank]!, fixture.secrets[bank]!.vault, ownDataScope(fixture.manifest, bank, 0));
 
 beforeAll(async () => {
   fixture = await proving();
@@ -46,7 +46,10 @@ beforeAll(async () => {
 });
 
 /** Bank 1 proves other rows than it has, as well as they can be proven. */
-function proofOf(alter = (rows: Row[]) => rows, subject = subjectOf(fixture.manifest, read, 1, ownOf(1))) {
+function proofOf(
+  alter = (rows: Row[]) => rows,
+  subject = proofSubjectOf(fixture.manifest, read, 1, ownOf(1)),
+) {
   const own = ownOf(1);
   const { committed, witnesses } = prepareStatistics(
     subject,
@@ -74,7 +77,7 @@ function verifier(room = 1 << 20) {
     observe: () => {},
     roomFor: () => room,
   };
-  return { outbox, proofs: new Proving(context as unknown as EpochContext) };
+  return { outbox, proofs: new ProofExchange(context as unknown as EpochContext) };
 }
 
 /** Whether bank 0 holds the slices of bank 1 beside these messages, and what it suspects. */
@@ -118,12 +121,12 @@ describe('slices are held', () => {
   );
 
   it('not with a proof under other bounds, other presence, or for another bank', () => {
-    const { binding, columns } = subjectOf(fixture.manifest, read, 1, ownOf(1));
+    const { binding, columns } = proofSubjectOf(fixture.manifest, read, 1, ownOf(1));
     const others = [{ min: -5n }, { max: 999n }, { mandatory: false }].map((rule) => ({
       binding,
       columns: [{ ...columns[0]!, ...rule }],
     }));
-    for (const subject of [...others, subjectOf(fixture.manifest, read, 2, ownOf(1))])
+    for (const subject of [...others, proofSubjectOf(fixture.manifest, read, 2, ownOf(1))])
       expect(judged([proofOf(undefined, subject).message])).toEqual([NOT_ITS]);
   });
 
@@ -151,7 +154,7 @@ it('a proof that comes before its draft is kept if there is room', () => {
   for (const room of [10, 1 << 20]) {
     const { outbox, proofs } = verifier(room);
     proofs.onMessage(1, proofOf().message);
-    expect(proofs.unchecked(1) > 0).toBe(room > 10);
+    expect(proofs.bufferedBytes(1) > 0).toBe(room > 10);
     proofs.begin(read);
     expect(outbox.take().output.some(({ type }) => type === 'verify')).toBe(room > 10);
   }
