@@ -1,21 +1,22 @@
-// Reference data: ten people's copies of one public list, reconciled into one. Run after `npm run build`.
-import { readdirSync, readFileSync } from 'node:fs';
-import { reconcile, verifySeal } from 'concordat';
-import { defineSchema, formatKey, formatValue, readCsv } from 'concordat/data';
+// Reference data: seven dated copies of a public directory, reconciled into one. Run it in a clone, after `npm ci`.
+import { readFileSync } from 'node:fs';
+import { Dataset, defineSchema, reconcile, verifySeal } from 'concordat';
+import { formatKey, formatValue } from 'concordat/data';
+import { readSnapshots } from './bank-branches/snapshots.mjs';
 
-const folder = new URL('failed-banks/', import.meta.url);
-const read = (name) => readFileSync(new URL(name, folder));
+const schema = defineSchema(JSON.parse(readFileSync(new URL('bank-branches/schema.json', import.meta.url))));
 
-const schema = defineSchema(JSON.parse(read('schema.json')));
-const files = readdirSync(folder).filter((name) => /^bank-\d+\.csv$/.test(name));
-const datasets = Object.fromEntries(
-  files.sort().map((file) => [file.replace('.csv', ''), readCsv(schema, read(file), { file }).dataset]),
-);
+// The banks with the lowest codes are enough for an example; `npm start` takes the whole directory.
+const datasets = {};
+for (const [member, rows] of Object.entries(readSnapshots())) {
+  const selected = rows.filter(({ bank }) => bank < '0125');
+  datasets[member] = Dataset.fromObjects(schema, selected);
+}
 
 const { report, rows, breaks, manifest, seal } = await reconcile({ schema, datasets });
 const { signers, totals } = await verifySeal(manifest, seal);
 
-console.log(`${report.banks} copies with ${report.records} failed banks between them`);
+console.log(`${report.banks} copies with ${report.records} branches between them`);
 console.log(`  ${totals.unanimous} are the same in every copy`);
 console.log(`  ${totals.settled} differ, and one version has the support that settles it`);
 console.log(
@@ -30,9 +31,9 @@ const deviations = breaks.filter(({ state, key }) => state === 'divergent' && ke
 const worst = deviations.reduce((a, b) => (b.dissenters.length > a.dissenters.length ? b : a));
 const agreed = rows.find(({ values }) => formatKey(schema, values) === worst.key);
 console.log(
-  `\nthe list's certificate ${worst.key}, on which the most copies deviate (${worst.dissenters.join(', ')}), reads`,
+  `\nthe branch ${worst.key}, on which the most copies deviate (${worst.dissenters.join(', ')}), reads`,
 );
 for (const [i, field] of schema.fields.entries())
   console.log(
-    `  ${field.name.padEnd(7)}${agreed.values[i] === undefined ? '?' : formatValue(field, agreed.values[i])}`,
+    `  ${field.name.padEnd(12)}${agreed.values[i] === undefined ? '?' : formatValue(field, agreed.values[i])}`,
   );

@@ -28,15 +28,15 @@ beforeAll(async () => {
 const printedBy = (example: string): string => printed.get(example)!;
 
 describe('the examples', () => {
-  it('reference data: ten copies come to one list, most of it unanimous, and few records leave their bank', () => {
+  it('reference data: seven copies become one table, and few records leave their bank', () => {
     const printed = printedBy('reference-data.mjs');
-    expect(printed).toContain('10 copies with 569 failed banks between them');
+    const total = Number(/^7 copies with (\d+) branches between them/.exec(printed)![1]);
     const counts = [...printed.matchAll(/^ {2}(\d+) (?:are|differ)/gm)].map(([, count]) => Number(count));
     expect(counts.length).toBe(4);
-    expect(counts.reduce((a, b) => a + b)).toBe(569);
-    expect(counts[0]).toBeGreaterThan(400);
-    expect(printed).toMatch(/sealed by (?:[7-9]|10) banks; \d{1,3} of 5485 records left their bank/);
-    expect(printed).toMatch(/^ {2}name {3}\S/m);
+    expect(counts.reduce((a, b) => a + b)).toBe(total);
+    expect(counts[0]).toBeGreaterThan(0.9 * total);
+    expect(printed).toMatch(/sealed by [5-7] banks; \d{1,3} of \d{5} records left their bank/);
+    expect(printed).toMatch(/^ {2}branchName +\S/m);
   });
 
   it('payments: the statistics name the book that is off as a whole, and the median decides cents', () => {
@@ -100,23 +100,21 @@ describe('the examples', () => {
   });
 
   // Seventeen processes, with the decoders: half a minute of processor.
-  it.runIf(process.env.PARTITIONS)(
-    'partitions: eight processes read one DuckDB file, and the seal over their seals verifies',
-    { timeout: 600_000 },
-    async ({ onTestFinished }) => {
-      const folder = new Folder();
-      onTestFinished(() => folder.remove());
-      const printed = await ran('examples/partitions/main.mjs', folder.path);
-      expect(
-        new Set(printed.match(/process \d+: 100 rows; west: amount 100 times too large in 5$/gm)).size,
-      ).toBe(8);
-      const { stdout } = await concordat(
-        folder.path,
-        ...'verify --partitions --json --manifest manifest.json seals.json'.split(' '),
-      );
-      expect(printed).toContain(`760 unanimous and 40 settled under the root ${JSON.parse(stdout).root}`);
-    },
-  );
+  it('partitions: eight processes read one DuckDB file, and the seal over their seals verifies', {
+    timeout: 600_000,
+  }, async ({ onTestFinished }) => {
+    const folder = new Folder();
+    onTestFinished(() => folder.remove());
+    const printed = await ran('examples/partitions/main.mjs', folder.path);
+    expect(
+      new Set(printed.match(/process \d+: 100 rows; west: amount 100 times too large in 5$/gm)).size,
+    ).toBe(8);
+    const { stdout } = await concordat(
+      folder.path,
+      ...'verify --partitions --json --manifest manifest.json seals.json'.split(' '),
+    );
+    expect(printed).toContain(`760 unanimous and 40 settled under the root ${JSON.parse(stdout).root}`);
+  });
 
   it('library: on a wide-area network and under a strategy of its own, no guarantee is violated', () => {
     const printed = printedBy('library.mjs');
@@ -133,7 +131,7 @@ describe('the examples', () => {
 
   it('are each named in the README', () => {
     const programs = readdirSync(join(ROOT, 'examples')).filter(
-      (name) => !['exports', 'failed-banks', 'statements'].includes(name), // data, which programs and guides read
+      (name) => !['exports', 'bank-branches', 'statements'].includes(name), // data, which programs and guides read
     );
     expect(programs.length).toBe(11);
     for (const program of programs) expect(textOf('README.md')).toContain(`(examples/${program}`);

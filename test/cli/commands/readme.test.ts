@@ -2,6 +2,7 @@ import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { writeSnapshots } from '../../../examples/bank-branches/snapshots.mjs';
 import { concordat, ROOT } from '../built.js';
 
 const readme = readFileSync(join(ROOT, 'README.md'), 'utf8');
@@ -24,28 +25,34 @@ describe('the README', () => {
   });
 });
 
-describe('what npm start runs', () => {
-  it('gives agreement, a table with every settled key and a seal that verifies', async () => {
-    const example = join(ROOT, 'examples/failed-banks');
-    const files = Array.from({ length: 10 }, (_, i) =>
-      join(example, `bank-${String(i + 1).padStart(2, '0')}.csv`),
-    );
+describe('the example that npm start runs', () => {
+  it('decides disputed keys through slices, beats naive broadcast and gives a seal that verifies', async () => {
+    const schema = join(ROOT, 'examples/bank-branches/schema.json');
     const options = [
       '--schema',
-      join(example, 'schema.json'),
+      schema,
       '--adversary',
-      'bank-05=falsify',
+      'bank-4=falsify',
+      '--baseline',
       '--seed',
       '1',
       '--json',
     ];
-    const { code, stdout } = await concordat(cwd, 'reconcile', ...options, ...files);
+    const { code, stdout } = await concordat(
+      cwd,
+      'reconcile',
+      ...options,
+      ...writeSnapshots(join(cwd, 'data')),
+    );
     expect(code).toBe(0);
     const report = JSON.parse(stdout);
-    expect(report).toMatchObject({ banks: 10, faults: 3, agreement: true, violations: [], skippedRows: [] });
-    expect(report.keys.total).toBe(569);
+    expect(report).toMatchObject({ banks: 7, faults: 2, agreement: true, violations: [], skippedRows: [] });
+    expect(report.keys.total).toBeGreaterThan(29_000);
+    expect(report.keys.disputed).toBeGreaterThan(10);
+    expect(report.bytes.total).toBeLessThan(report.naive.bytes / 20);
     const rows = readFileSync(join(cwd, 'out/reconciled.csv'), 'utf8').trimEnd().split('\n');
-    expect(rows.length - 1).toBeGreaterThanOrEqual(report.keys.unanimous + report.keys.settled);
+    expect(rows.length).toBeGreaterThan(28_900);
+    expect(rows).toContainEqual(expect.stringMatching(/^0001,001,/));
     expect((await concordat(cwd, 'verify', '--manifest', 'out/manifest.json', 'out/seal.json')).code).toBe(0);
   });
 });

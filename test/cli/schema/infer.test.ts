@@ -1,7 +1,7 @@
-import { readdirSync } from 'node:fs';
 import { afterAll, describe, expect, it } from 'vitest';
 import { defineSchema } from '../../../src/data/schema/schema-json.js';
 import type { ProposedSchema } from '../../../src/sources/inference/infer.js';
+import { externalPath, HAS_EXTERNAL_DATA } from '../../external-data.js';
 import { writeBook } from '../../sources/forms.js';
 import { concordat, ROOT, refusal } from '../built.js';
 import { Folder } from '../folder.js';
@@ -80,10 +80,12 @@ describe('a proposed schema', () => {
     expect(asked(proposed, 'key')).toContain('007 and 7');
   });
 
-  it('comes of real files, and of other sources', async () => {
-    const real = `${ROOT}/examples/failed-banks`;
-    const file = readdirSync(real).find((name) => name.endsWith('.csv'));
-    expect((await infer(`${real}/${file}`)).fields.closing_date!.type).toBe('date');
+  it.runIf(HAS_EXTERNAL_DATA)('is inferred from a real export', async () => {
+    const { fields } = await infer(externalPath('data/failed-banks/bank-01.csv'));
+    expect(fields.closing_date!.type).toBe('date');
+  });
+
+  it('is inferred from a bank statement', async () => {
     expect((await infer(`${ROOT}/examples/statements/owner.sta`)).fields).toMatchObject({
       account: { type: 'string' },
       amount: { type: 'decimal' },

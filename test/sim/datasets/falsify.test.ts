@@ -1,4 +1,3 @@
-import { readFileSync } from 'node:fs';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { encodeRecord, keyDigest } from '../../../src/data/records/record.js';
@@ -9,6 +8,7 @@ import { defineSchema } from '../../../src/data/schema/schema-json.js';
 import type { Value } from '../../../src/data/schema/value.js';
 import { Random } from '../../../src/protocol/local/random.js';
 import { falsifyRecord, misstateField } from '../../../src/sim/datasets/falsify.js';
+import { FAILED_BANKS_SCHEMA } from '../../fixtures/failed-banks.js';
 
 const schemaOf = (fields: Record<string, object>): Schema =>
   defineSchema({
@@ -110,8 +110,7 @@ describe('falsifyRecord', () => {
   });
 
   it('works on the failed-banks schema', () => {
-    const path = new URL('../../../examples/failed-banks/schema.json', import.meta.url);
-    const schema = defineSchema(JSON.parse(readFileSync(path, 'utf8')));
+    const schema = defineSchema(FAILED_BANKS_SCHEMA);
     const random = new Random(1);
     const values = schema.fields.map((field): Value => {
       switch (field.type) {

@@ -1,22 +1,21 @@
-import { readdirSync, readFileSync } from 'node:fs';
-import { beforeAll, describe, expect, it } from 'vitest';
+import { beforeAll, expect, it } from 'vitest';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
 import { formatKey } from '../../../src/data/records/record.js';
 import { defineSchema } from '../../../src/data/schema/schema-json.js';
-import type { Value } from '../../../src/data/schema/value.js';
-import type { ReconcileOutcome } from '../../../src/reconcile.js';
+import { type Value } from '../../../src/data/schema/value.js';
+import { type ReconcileOutcome } from '../../../src/reconcile.js';
 import { readCsv } from '../../../src/sources/readers/csv/read-csv.js';
 import { reconcile } from '../remembered.js';
+import { describeWithExternalData, HAS_EXTERNAL_DATA } from '../../external-data.js';
+import { FAILED_BANKS_SCHEMA, readFailedBanks } from '../../fixtures/failed-banks.js';
 
-const folder = new URL('../../../examples/failed-banks/', import.meta.url);
-const json = JSON.parse(readFileSync(new URL('schema.json', folder), 'utf8'));
-/** As the example's schema, but names keep their article, and what most copies give as the last column counts too. */
+/** The usual schema of these copies, but names keep their article, and what most copies give as the last column counts too. */
 const schema = defineSchema({
-  ...json,
+  ...FAILED_BANKS_SCHEMA,
   fields: {
-    ...json.fields,
-    name: { ...json.fields.name, normalise: ['trim', 'collapse-spaces'] },
+    ...FAILED_BANKS_SCHEMA.fields,
+    name: { ...FAILED_BANKS_SCHEMA.fields.name, normalise: ['trim', 'collapse-spaces'] },
     acquirer: {
       type: 'string',
       columns: ['Acquiring Institution', 'AcquiringInstitution'],
@@ -31,15 +30,12 @@ const LARGEST = 5000n;
 const SPLIT = new Set([24735n, 6782n]);
 const FAULTS = 3;
 
-const copies = readdirSync(folder)
-  .filter((file) => file.endsWith('.csv'))
-  .sort()
-  .map((file) => {
-    const { dataset } = readCsv(schema, readFileSync(new URL(file, folder)), { file, skipBadRows: true });
-    const rows = dataset.entries.map(({ values }) => values);
-    const kept = rows.filter(([cert]) => (cert as bigint) <= LARGEST || SPLIT.has(cert as bigint));
-    return { id: file.replace('.csv', ''), dataset: Dataset.fromRecords(schema, kept) };
-  });
+const copies = (HAS_EXTERNAL_DATA ? readFailedBanks() : []).map(({ file, bytes }) => {
+  const { dataset } = readCsv(schema, bytes, { file, skipBadRows: true });
+  const rows = dataset.entries.map(({ values }) => values);
+  const kept = rows.filter(([cert]) => (cert as bigint) <= LARGEST || SPLIT.has(cert as bigint));
+  return { id: file.replace('.csv', ''), dataset: Dataset.fromRecords(schema, kept) };
+});
 
 interface Counted {
   readonly disputed: ReadonlyMap<
@@ -125,7 +121,7 @@ function expectAsCounted({ report, explanations, breaks, rows }: ReconcileOutcom
   expect(new Set(unresolved.map(({ key }) => key))).toEqual(new Set(open));
 }
 
-describe('real disputed keys: the ten copies with the columns on which they differ', () => {
+describeWithExternalData('real disputed keys: the ten copies with the columns on which they differ', () => {
   let counted: Counted;
   beforeAll(() => {
     counted = countedByHand(copies);

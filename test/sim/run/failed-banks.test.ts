@@ -1,24 +1,21 @@
-import { readdirSync, readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { isConcordatError } from '../../../src/crypto/encoding/error.js';
 import { formatKey } from '../../../src/data/records/record.js';
 import { defineSchema } from '../../../src/data/schema/schema-json.js';
-import type { Value } from '../../../src/data/schema/value.js';
-import type { ReconcileOptions, ReconcileOutcome } from '../../../src/reconcile.js';
+import { type Value } from '../../../src/data/schema/value.js';
+import { type ReconcileOptions, type ReconcileOutcome } from '../../../src/reconcile.js';
 import { PAYMENTS } from '../../../src/sim/datasets/generate.js';
 import { readCsv } from '../../../src/sources/readers/csv/read-csv.js';
 import { reconcile } from '../remembered.js';
+import { describeWithExternalData, HAS_EXTERNAL_DATA } from '../../external-data.js';
+import { FAILED_BANKS_SCHEMA, readFailedBanks } from '../../fixtures/failed-banks.js';
 
-const folder = new URL('../../../examples/failed-banks/', import.meta.url);
-const schema = defineSchema(JSON.parse(readFileSync(new URL('schema.json', folder), 'utf8')));
-const copies = readdirSync(folder)
-  .filter((file) => file.endsWith('.csv'))
-  .sort()
-  .map((file) => ({
-    id: file.replace('.csv', ''),
-    dataset: readCsv(schema, readFileSync(new URL(file, folder)), { file, skipBadRows: true }).dataset,
-  }));
+const schema = defineSchema(FAILED_BANKS_SCHEMA);
+const copies = (HAS_EXTERNAL_DATA ? readFailedBanks() : []).map(({ id, file, bytes }) => ({
+  id,
+  dataset: readCsv(schema, bytes, { file, skipBadRows: true }).dataset,
+}));
 
 type Cells = ReadonlyMap<string, Value>;
 
@@ -78,7 +75,7 @@ async function rehearsal(lies: Readonly<Record<string, string>>, seed: number) {
   return { outcome, ...compare(cellsOfMost(honest), outcome) };
 }
 
-describe('the ten real copies of the failed-banks list', () => {
+describeWithExternalData('the ten real copies of the failed-banks list', () => {
   it('come out, cell by cell, as most of the nine others have them, whatever the tenth lies', async () => {
     for (const seed of [1, 2]) {
       const { outcome, wrong, open } = await rehearse({ 'bank-05': 'falsify' }, seed);

@@ -1,20 +1,18 @@
-import { readdirSync, readFileSync } from 'node:fs';
-import { describe, expect, it } from 'vitest';
+import { expect, it } from 'vitest';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { defineSchema } from '../../../src/data/schema/schema-json.js';
 import { formatValue } from '../../../src/data/schema/value.js';
 import { readCsv } from '../../../src/sources/readers/csv/read-csv.js';
+import { describeWithExternalData } from '../../external-data.js';
+import { FAILED_BANKS_SCHEMA, readFailedBanks } from '../../fixtures/failed-banks.js';
 
-const folder = new URL('../../../examples/failed-banks/', import.meta.url);
-const schema = defineSchema(JSON.parse(readFileSync(new URL('schema.json', folder), 'utf8')));
-const files = readdirSync(folder)
-  .filter((file) => file.endsWith('.csv'))
-  .sort();
-const tables = files.map((file) =>
-  readCsv(schema, readFileSync(new URL(file, folder)), { file, skipBadRows: true }),
-);
+const schema = defineSchema(FAILED_BANKS_SCHEMA);
 
-describe('the ten copies of the failed-banks list', () => {
+describeWithExternalData('the ten copies of the failed-banks list', () => {
+  const tables = readFailedBanks().map(({ file, bytes }) =>
+    readCsv(schema, bytes, { file, skipBadRows: true }),
+  );
+
   it('are read without a bad row', () => {
     expect(tables.map((table) => table.badRows)).toEqual(Array(10).fill([]));
     expect(tables.map((table) => table.dataset.size)).toEqual([

@@ -48,7 +48,7 @@ async function compare(flags: Flags): Promise<void> {
     now: runnerOf(now),
     skipped: new Set(flags.skip),
     scratch,
-    flights: process.env.CONCORDAT_FLIGHTS,
+    flights: process.env.CONCORDAT_TEST_DATA && `${process.env.CONCORDAT_TEST_DATA}/data/flights`,
     onFailure: ({ what }, error) => {
       console.error(`bench: ${what}: ${reasonOf(error)}`);
       process.exitCode = 1;
@@ -86,7 +86,7 @@ const command = new Command('npm run bench --')
   .option('--out <file>', 'where the sections are written', RESULTS)
   .addHelpText(
     'after',
-    '\nThe flights are measured if CONCORDAT_FLIGHTS names the folder of 20111201-claims.tsv.gz.',
+    '\nThe flights are measured if CONCORDAT_TEST_DATA names a folder with data/flights/20111201-claims.tsv.gz.',
   )
   .exitOverride(({ exitCode }) => process.exit(exitCode === 0 ? 0 : 2));
 

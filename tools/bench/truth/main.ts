@@ -1,6 +1,6 @@
 // How often the result is true. Prints the table of docs/truth.md.
 //
-//   CONCORDAT_FLIGHTS=folder npm run bench -- truth [--rules-only] [--scored-only] [DAY…]
+//   CONCORDAT_TEST_DATA=folder npm run bench -- truth [--rules-only] [--scored-only] [DAY…]
 //
 // --rules-only gives the rules what an epoch of honest banks would give them, without running one.
 // --scored-only takes the flights with a gold answer alone: the rules decide the same, and advice has less to learn from.
@@ -22,10 +22,10 @@ const { values: flags, positionals } = parseArgs({
   options: { 'rules-only': { type: 'boolean' }, 'scored-only': { type: 'boolean' } },
   allowPositionals: true,
 });
-const folder = process.env.CONCORDAT_FLIGHTS ?? '';
-if (folder === '') {
+const folder = `${process.env.CONCORDAT_TEST_DATA}/data/flights`;
+if (!process.env.CONCORDAT_TEST_DATA) {
   console.error(
-    'CONCORDAT_FLIGHTS must name a folder with DAY-claims.tsv.gz and DAY-truth.tsv: see docs/truth.md',
+    'CONCORDAT_TEST_DATA must name a folder whose data/flights has DAY-claims.tsv.gz and DAY-truth.tsv: see docs/truth.md',
   );
   process.exit(2);
 }
