@@ -63,13 +63,13 @@ export default defineConfig({
       },
       { extends: true, test: { name: 'alone', include: ALONE, exclude: [...LEFT_OUT] } },
     ],
-    // Only with --coverage: `npm run coverage` runs the tests of the cryptography.
+    // `npm run coverage` runs all tests. Code that runs only in child processes or in a browser is not counted as covered.
     coverage: {
       provider: 'v8',
-      include: ['src/crypto/**'],
-      reporter: ['text', 'html'],
+      include: ['src/**/*.ts'],
+      reporter: ['text-summary', 'html', 'json-summary'],
       reportOnFailure: true,
-      thresholds: { lines: 95, branches: 95 },
+      thresholds: { 'src/crypto/**': { lines: 95, branches: 95 } },
     },
   },
 });

@@ -9,10 +9,10 @@
 // 500 runs or more missed a protocol variant.
 
 import { parseArgs } from 'node:util';
-import { loadBls } from '../../dist/crypto/bls/bls-load.js';
-import { loadRistretto } from '../../dist/crypto/oprf/ristretto-load.js';
-import { defaultSuite } from '../../dist/protocol/signing/default-suite.js';
-import { smallerReplicationScenarios } from '../../dist/sim/replication/scenario.js';
+import { loadBls } from '../../src/crypto/bls/bls-load.js';
+import { loadRistretto } from '../../src/crypto/oprf/ristretto-load.js';
+import { defaultSuite } from '../../src/protocol/signing/default-suite.js';
+import { smallerReplicationScenarios } from '../../src/sim/replication/scenario.js';
 import { drawEngineScenario, EngineCampaign } from './consensus/run.js';
 import { drawDecisionScenario, runDecision, smallerDecisionScenarios } from './decisions/campaign.js';
 import { drawScenario, VARIANTS, variantOf } from './epochs/draw-scenario.js';

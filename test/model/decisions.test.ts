@@ -1,18 +1,18 @@
 import { describe, expect, it } from 'vitest';
 import { enterAttempt } from '../../src/replication/decisions/lock.js';
+import { IS_LONG } from '../sweep.js';
 import { type LockRules, searchDecisions } from './decisions/search.js';
 
 const FOUR = { honest: 3, liars: 1, threshold: 3, attempts: 2, rounds: 3 };
 /** Two rounds are the fewest that lock; an older lock takes three attempts to do harm. */
 const LONGER = { ...FOUR, attempts: 3, rounds: 2 };
-const LONG = process.env.npm_lifecycle_event === 'model:decisions';
 
 describe('the locking rule of decisions, in every state', () => {
   it('lets one outcome be certified and never both, in two attempts', () => {
     expect(searchDecisions(FOUR)).toEqual({ states: 15_385, certified: 1 });
   });
 
-  it.runIf(LONG)('does so in three attempts, unless an older lock replaces a later one', () => {
+  it.runIf(IS_LONG)('does so in three attempts, unless an older lock replaces a later one', () => {
     expect(searchDecisions(LONGER)).toEqual({ states: 342_968, certified: 1 });
     expect(searchDecisions(LONGER, { updateLock: (state, lock) => ({ ...state, lock }) }).certified).toBe(2);
   });

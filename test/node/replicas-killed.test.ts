@@ -9,11 +9,12 @@ import { isConcordatError } from '../../src/crypto/encoding/error.js';
 import { SqliteStore } from '../../src/node/sqlite/sqlite-store.js';
 import { Random } from '../../src/protocol/local/random.js';
 import { ENGINE_NAMES } from '../../src/replication/setup.js';
+import { sweep } from '../sweep.js';
 import type { ReplicasSaid } from './replicas-process.js';
 
 const ROOT = resolve(import.meta.dirname, '../..');
-/** Kills at random moments; 200 on each engine by `npm run kills`. */
-const KILLS = Number(process.env.REPLICA_KILLS ?? 2);
+/** Kills at random moments; 200 on each engine in `npm run test:long`. */
+const KILLS = sweep(2, 200);
 
 /** The package is optional, and built when it is installed: `npm install --no-save better-sqlite3@12`. */
 const isInstalled = await SqliteStore.open(':memory:').then(

@@ -1,9 +1,10 @@
 import { execFile } from 'node:child_process';
-import { existsSync, readFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { promisify } from 'node:util';
 import ts from 'typescript';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { ROOT } from '../cli/built.js';
 import {
   asModule,
   CONSUMERS,
@@ -35,26 +36,23 @@ describe('the packed package', () => {
 
   it('has nothing that is only for work on the project', () => {
     const wanted =
-      /^(dist|src|circuits|examples|docs)\/|^(README|CONTRIBUTING|CHANGELOG)\.md$|^(LICENSE|package\.json)$/;
+      /^(dist|circuits|examples|docs)\/|^(README|CHANGELOG|SECURITY)\.md$|^(LICENSE|package\.json)$/;
     expect(project.files.filter((file) => !wanted.test(file))).toEqual([]);
-    expect(project.files.filter((file) => /^docs\/api\/|tsbuildinfo|\.test\.|\.building/.test(file))).toEqual(
-      [],
-    );
+    expect(
+      project.files.filter((file) =>
+        /^docs\/api\/|tsbuildinfo|\.test\.|\.building|\.map$|\.zkey|(?<!\.d)\.ts$/.test(file),
+      ),
+    ).toEqual([]);
   });
 
   it('is not larger than docs/dependencies.md says', () => {
-    expect(textOf('docs/dependencies.md')).toContain('Concordat itself takes less than 23 MB');
-    expect(project.unpackedSize).toBeLessThan(23_000_000);
+    expect(textOf('docs/dependencies.md')).toContain('Concordat itself takes less than 8 MB');
+    expect(project.unpackedSize).toBeLessThan(8_000_000);
   });
 
-  it('has the sources that its maps name, so that a debugger and an editor find them', () => {
-    const maps = project.files.filter((file) => file.endsWith('.map'));
-    expect(maps.length).toBeGreaterThan(100);
-    for (const map of maps) {
-      const { sources } = JSON.parse(readFileSync(join(project.root, map), 'utf8')) as { sources: string[] };
-      for (const source of sources)
-        expect(existsSync(join(project.root, dirname(map), source)), `${map} names ${source}`).toBe(true);
-    }
+  it('has the source of every circuit', () => {
+    const circuits = readdirSync(join(ROOT, 'circuits')).filter((name) => name.endsWith('.circom'));
+    expect(project.files).toEqual(expect.arrayContaining(circuits.map((name) => `circuits/${name}`)));
   });
 
   it('imports no package that it does not declare', () => {

@@ -12,6 +12,7 @@ import { developmentZkey } from '../../src/zk/prover/development-zkey.js';
 import { openProver } from '../../src/zk/prover/prover.js';
 import { proofOf, type SnarkjsProof } from '../../src/zk/tools/formats.js';
 import { loadSnarkjs } from '../../src/zk/tools/snarkjs.js';
+import { IS_LONG } from '../sweep.js';
 import { drawn, outsideSubgroup, seeded, upTo, witnessesOf } from './fixture.js';
 
 interface Mutant {
@@ -58,8 +59,8 @@ const CHANGES = Object.entries<(mutant: Mutant, k: bigint) => Partial<Mutant>>({
   'a signal missing': ({ signals }, k) => ({ signals: signals.toSpliced(Number(k % 12n), 1) }),
 });
 
-/** `npm run zk:compare` takes 1,000 mutants of real proofs; otherwise one of each kind, of proofs by the trapdoor. */
-const IS_THOROUGH = process.env.npm_lifecycle_event === 'zk:compare';
+/** `npm run test:long` takes 1,000 mutants of real proofs; otherwise one of each kind, of proofs by the trapdoor. */
+const IS_THOROUGH = IS_LONG;
 const COUNT = IS_THOROUGH ? 1000 : CHANGES.length;
 
 function asJson({ a, b, c }: Mutant): SnarkjsProof {

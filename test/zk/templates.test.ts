@@ -5,11 +5,11 @@ import { ORDER, ZERO } from '../../src/crypto/groups/babyjubjub.js';
 import { FIELD, poseidon } from '../../src/crypto/proofs/poseidon.js';
 import { pedersen } from '../../src/crypto/sharing/sharing-basis.js';
 import { sourceOf } from '../../src/zk/tools/compile.js';
+import { sweep } from '../sweep.js';
 import { systemOf } from './constraint-system.js';
 import { drawn, mod, upTo } from './fixture.js';
 
-/** `npm run zk:compare` takes thousands. */
-const INPUTS = process.env.npm_lifecycle_event === 'zk:compare' ? 2000 : 12;
+const INPUTS = sweep(12, 2000);
 
 const template = (body: string, replaced: Record<string, string> = {}) =>
   systemOf({

@@ -32,7 +32,7 @@ function readOptions() {
     return { run, transport: 'tls', seed: 1, delta: 1000, patience: 300, ...values };
   } catch (error) {
     console.error(`harness: ${error.message}
-usage: npm run harness -- ${RUNS.join('|')} [--transport tls|libp2p] [--namespaces] [--keep]
+usage: node tools/harness/main.mjs ${RUNS.join('|')} [--transport tls|libp2p] [--namespaces] [--keep]
        [--seed N] [--scenario JSON] [--rows N] [--divergence SHARE] [--epochs N] [--delta MS] [--patience SECONDS]`);
     process.exit(2);
   }

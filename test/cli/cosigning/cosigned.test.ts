@@ -19,11 +19,12 @@ import { readManifest, readSeal, sealDocument } from '../../../src/protocol/seal
 import { resultStatement, type Seal, sealCodec } from '../../../src/protocol/seal/seal.js';
 import { statementDigest } from '../../../src/protocol/signing/statement.js';
 import { codeOf } from '../../code-of.js';
+import { IS_LONG } from '../../sweep.js';
 import { concordat, refusal } from '../built.js';
 import { BANKS, KEYS, MANIFEST, newKeys, PASSWORD, suite, until, World } from '../node/world.js';
 
-// Restart, rotation, signers and SLH-DSA take too long for every run: `npm run test:post-quantum`.
-const long = it.runIf(process.env.POST_QUANTUM);
+// Restart, rotation, and signers run only in `npm run test:long`. POST_QUANTUM=slh-dsa-128s selects the other scheme.
+const long = it.runIf(IS_LONG);
 const NAME = (process.env.POST_QUANTUM ?? 'ml-dsa-65') as PostQuantumName;
 const timeout = NAME === 'ml-dsa-65' ? 240_000 : 1_800_000;
 const scheme = await loadPostQuantum(NAME);

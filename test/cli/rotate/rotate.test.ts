@@ -9,6 +9,7 @@ import {
   rotationRequest,
 } from '../../../src/protocol/reconfiguration/key-rotation.js';
 import { codeOf } from '../../code-of.js';
+import { IS_LONG } from '../../sweep.js';
 import { concordat, ROOT, refusal } from '../built.js';
 import { BANKS, KEYS, MANIFEST, newKeys, PASSWORD, suite, World } from '../node/world.js';
 
@@ -150,23 +151,20 @@ describe('the commands of the guide, beside nodes that run', { timeout: 240_000 
     );
   });
 
-  it.runIf(process.env.LOST_KEYS)(
-    'take back a bank that lost its keys (npm run test:lost-keys)',
-    async () => {
-      await world.halt('b');
-      for (const path of ['rotation', 'b/keystore.json']) rmSync(world.at(path), { recursive: true });
-      await must('b', `${KEYGEN} --kdf-cost 10`);
-      ({ fingerprint } = await must('b', START.replace(/--old \S+/, '--lost')));
-      for (const bank of 'acd') await must(bank, `${APPROVE} --lost`);
-      for (const line of [SIGN, `${INSTALL} --epoch 2`]) for (const bank of BANKS) await must(bank, line);
-      const at = (bank: string) => world.at(`${bank}/successors/2.succession.json`);
-      await vi.waitUntil(() => existsSync(at('a')) && existsSync(at('c')), 90_000);
-      cpSync(at('c'), at('b'));
-      // Without d, a quorum takes the new keys of both.
-      await world.halt('d');
-      await world.start('b');
-      await sealUnderSuccessor('abc', 2);
-      expect(await must('b', verify(2))).toMatchObject({ successions: [1, 2], signers: ['a', 'b', 'c'] });
-    },
-  );
+  it.runIf(IS_LONG)('take back a bank that lost its keys', async () => {
+    await world.halt('b');
+    for (const path of ['rotation', 'b/keystore.json']) rmSync(world.at(path), { recursive: true });
+    await must('b', `${KEYGEN} --kdf-cost 10`);
+    ({ fingerprint } = await must('b', START.replace(/--old \S+/, '--lost')));
+    for (const bank of 'acd') await must(bank, `${APPROVE} --lost`);
+    for (const line of [SIGN, `${INSTALL} --epoch 2`]) for (const bank of BANKS) await must(bank, line);
+    const at = (bank: string) => world.at(`${bank}/successors/2.succession.json`);
+    await vi.waitUntil(() => existsSync(at('a')) && existsSync(at('c')), 90_000);
+    cpSync(at('c'), at('b'));
+    // Without d, a quorum takes the new keys of both.
+    await world.halt('d');
+    await world.start('b');
+    await sealUnderSuccessor('abc', 2);
+    expect(await must('b', verify(2))).toMatchObject({ successions: [1, 2], signers: ['a', 'b', 'c'] });
+  });
 });

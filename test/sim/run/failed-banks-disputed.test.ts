@@ -3,12 +3,12 @@ import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
 import { formatKey } from '../../../src/data/records/record.js';
 import { defineSchema } from '../../../src/data/schema/schema-json.js';
-import { type Value } from '../../../src/data/schema/value.js';
-import { type ReconcileOutcome } from '../../../src/reconcile.js';
+import type { Value } from '../../../src/data/schema/value.js';
+import type { ReconcileOutcome } from '../../../src/reconcile.js';
 import { readCsv } from '../../../src/sources/readers/csv/read-csv.js';
-import { reconcile } from '../remembered.js';
 import { describeWithExternalData, HAS_EXTERNAL_DATA } from '../../external-data.js';
 import { FAILED_BANKS_SCHEMA, readFailedBanks } from '../../fixtures/failed-banks.js';
+import { reconcile } from '../remembered.js';
 
 /** The usual schema of these copies, but names keep their article, and what most copies give as the last column counts too. */
 const schema = defineSchema({

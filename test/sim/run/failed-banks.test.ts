@@ -3,13 +3,13 @@ import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { isConcordatError } from '../../../src/crypto/encoding/error.js';
 import { formatKey } from '../../../src/data/records/record.js';
 import { defineSchema } from '../../../src/data/schema/schema-json.js';
-import { type Value } from '../../../src/data/schema/value.js';
-import { type ReconcileOptions, type ReconcileOutcome } from '../../../src/reconcile.js';
+import type { Value } from '../../../src/data/schema/value.js';
+import type { ReconcileOptions, ReconcileOutcome } from '../../../src/reconcile.js';
 import { PAYMENTS } from '../../../src/sim/datasets/generate.js';
 import { readCsv } from '../../../src/sources/readers/csv/read-csv.js';
-import { reconcile } from '../remembered.js';
 import { describeWithExternalData, HAS_EXTERNAL_DATA } from '../../external-data.js';
 import { FAILED_BANKS_SCHEMA, readFailedBanks } from '../../fixtures/failed-banks.js';
+import { reconcile } from '../remembered.js';
 
 const schema = defineSchema(FAILED_BANKS_SCHEMA);
 const copies = (HAS_EXTERNAL_DATA ? readFailedBanks() : []).map(({ id, file, bytes }) => ({
