@@ -1,6 +1,6 @@
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { defineAdversary } from '../../../src/sim/adversaries/strategy/adversary.js';
-import { dealFrom, ownData, redealing } from '../../../src/sim/adversaries/strategy/redealing.js';
+import { dealFrom, ownData, replaceDealing } from '../../../src/sim/adversaries/strategy/redealing.js';
 
 /** Strategies of dealers that hold what they deal together with as few as possible, and then keep it. */
 export function dealing() {
@@ -40,7 +40,7 @@ export function dealing() {
   /** Signs a share of its statistics that is as long as any list of numbers that can be read. */
   const longShare = defineAdversary({
     name: 'long-share',
-    attack: redealing((read, context) => {
+    attack: replaceDealing((read, context) => {
       const { header, parcels } = dealFrom(ownData(context), read, context);
       return (receiver) => ({ header, parcel: { ...parcels[receiver], share: new Array(4097).fill(1n) } });
     }),

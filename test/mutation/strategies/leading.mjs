@@ -3,7 +3,7 @@ import { buildConflictTable, conflictTableCodec } from '../../../src/data/confli
 import { AttestationTally } from '../../../src/protocol/proposal/attestations.js';
 import { classRule, draftSalt, symbolsDigest } from '../../../src/protocol/proposal/draft.js';
 import { defineAdversary } from '../../../src/sim/adversaries/strategy/adversary.js';
-import { holdingsOf, signedDraft, withTable } from '../../../src/sim/adversaries/strategy/lying-draft.js';
+import { holdingsOf, signDraft, withTable } from '../../../src/sim/adversaries/strategy/lying-draft.js';
 
 /** Strategies of leaders that bend the rules of thin drafts. */
 export function leading() {
@@ -103,7 +103,7 @@ export function leading() {
     'persuasive-leader': forgingLeader('persuasive-leader', falsifyDraft),
     'forking-leader': forgingLeader('forking-leader', ({ draft }, context) => {
       const header = { ...draft.header, parent: context.random.bytes(32) };
-      return signedDraft({ ...draft, header }, context);
+      return signDraft({ ...draft, header }, context);
     }),
     'misleading-leader': forgingLeader(
       'misleading-leader',
@@ -114,7 +114,7 @@ export function leading() {
           ...draft.header,
           symbols: symbolsDigest(draftSalt(draft.saltProof), symbols),
         };
-        return signedDraft({ ...draft, header, symbols }, context);
+        return signDraft({ ...draft, header, symbols }, context);
       },
       (context) => !hearsNothingOf(['commitment', 'sketch'], context),
     ),
@@ -155,5 +155,5 @@ function misquoted(message, context) {
   held[place] = held[place] === null ? held.find((digest) => digest !== null) : null;
   const table = buildConflictTable(inputs.length, holdings, rule);
   const lie = withTable(draft, table, rule);
-  return { ...signedDraft(lie, context), amendments };
+  return { ...signDraft(lie, context), amendments };
 }

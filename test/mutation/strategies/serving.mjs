@@ -5,7 +5,7 @@ import { SketchItems } from '../../../src/data/sketch/sketch-items.js';
 import { Random } from '../../../src/protocol/local/random.js';
 import { fetchStatement } from '../../../src/protocol/wire/requests.js';
 import { defineAdversary } from '../../../src/sim/adversaries/strategy/adversary.js';
-import { ownData, readAs } from '../../../src/sim/adversaries/strategy/redealing.js';
+import { decodeDraft, ownData } from '../../../src/sim/adversaries/strategy/redealing.js';
 import { misstateField } from '../../../src/sim/datasets/falsify.js';
 
 /** Strategies after the decision: of who serves records, asks for them, or collects results. */
@@ -52,7 +52,7 @@ export function serving() {
       return outgoing.map((send) => {
         const message = decode(send.bytes);
         if (message.type !== 'common' || received?.type !== 'compare') return send;
-        const read = readAs(context, [...drafts.values()].at(-1));
+        const read = decodeDraft(context, [...drafts.values()].at(-1));
         const { key, ids } = ownData(context).keyed(read.opened.key);
         const kept = dataset.entries.filter((_, i) => !read.rows.has(ids[i])).slice(1);
         const sketch = new Sketch(SketchItems.fromRecords(key, kept));
@@ -73,7 +73,7 @@ export function serving() {
       const draft = [...drafts.values()].at(-1);
       if (decided?.phase !== 'commit' || !draft || memory.has('asked')) return outgoing;
       memory.set('asked', true);
-      const read = readAs(context, draft);
+      const read = decodeDraft(context, draft);
       const { ids } = ownData(context).keyed(read.opened.key);
       const fetch = { epoch: bank.chain.epoch, value: decided.value, ids: ids.map(fromHex) };
       const bytes = encode({ type: 'fetch', ...fetch, signature: sign(fetchStatement(fetch)) });

@@ -7,7 +7,7 @@ import { resultStatement } from '../../../src/protocol/seal/seal.js';
 import { compareSlots } from '../../../src/protocol/signing/slot.js';
 import { openStatement, sketchStatement, symbolsStatement } from '../../../src/protocol/wire/requests.js';
 import { defineAdversary } from '../../../src/sim/adversaries/strategy/adversary.js';
-import { readAs } from '../../../src/sim/adversaries/strategy/redealing.js';
+import { decodeDraft } from '../../../src/sim/adversaries/strategy/redealing.js';
 
 /** Strategies that accuse honest banks. */
 export function slandering() {
@@ -55,7 +55,7 @@ export function slandering() {
     for (const draft of drafts.values()) {
       const { slot } = draft.header;
       if (slot.view !== received.slot.view || slot.index !== received.slot.index) continue;
-      const read = readAs(context, draft);
+      const read = decodeDraft(context, draft);
       if (!read) continue;
       const header = headerOf(read, input.from, received.dealing);
       const commitment = commitmentIn(read, input.from);
