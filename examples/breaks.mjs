@@ -9,8 +9,8 @@ import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { bls } from 'concordat/crypto';
 import { Dataset, defineSchema, reconcileOutcome } from 'concordat/data';
+import { openLedger } from 'concordat/node';
 import { Bank, defaultSuite, manifestDocument, nextRegister, signRegister } from 'concordat/protocol';
-import { openLedger } from 'concordat/report';
 import { createConsortium, memoisedSuite, Random } from 'concordat/sim';
 
 const out = process.argv[2] ?? 'out-breaks';

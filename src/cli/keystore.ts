@@ -3,11 +3,11 @@ import { isConcordatError } from '../crypto/encoding/error.js';
 import { createBankKeystore } from '../crypto/keys/bank-keystore.js';
 import { type BankSecrets, deriveSecrets, generateMnemonic } from '../crypto/keys/keys.js';
 import { DEFAULT_KEYSTORE_COST } from '../crypto/keys/keystore.js';
-import { readMnemonic, readPassword } from '../node/keys/secret-input.js';
 import { jsonText } from '../report/artifacts.js';
 import { inputError, usageError } from '../system/errors.js';
-import { expectNew } from '../system/new-files.js';
+import { expectNew } from '../system/output.js';
 import { progressOn } from './progress.js';
+import { readMnemonic, readPassword } from './terminal/secret-input.js';
 
 const random = (length: number): Uint8Array => crypto.getRandomValues(new Uint8Array(length));
 

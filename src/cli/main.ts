@@ -1,6 +1,6 @@
 #!/usr/bin/env node
 import { failureLine } from '../report/terminal/failure.js';
-import { systemReason } from '../system/system-reason.js';
+import { systemReason } from '../system/errors.js';
 
 /** Commands that compute for long. Others may ask for a password, which only this thread can. */
 const LONG = ['reconcile', 'check', 'simulate', 'compare', 'verify', 'receipt', 'manifest'];

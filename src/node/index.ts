@@ -15,6 +15,19 @@ export type { VoteRequest } from './host/signer-requests.js';
 export { type Clock, nodeClock, type Transport } from './host/transport.js';
 export { stayUpMs, type WaitEnd, type WaitOptions } from './host/waiting.js';
 export type {
+  BreaksLedger,
+  LedgerAct,
+  LedgerAudit,
+  LedgerBreak,
+  LedgerOptions,
+  LedgerPerson,
+  LedgerPromise,
+  LedgerSide,
+  OverrideEvent,
+  Pen,
+} from './ledger/contract.js';
+export { openLedger } from './ledger/open-ledger.js';
+export type {
   NodeTags,
   TagEvent,
   TagHostError,

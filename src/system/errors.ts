@@ -1,4 +1,6 @@
-import { ConcordatError } from '../crypto/encoding/error.js';
+// The folder `system` holds the Node.js primitives that the readers, the node and the command line share: bounded reads, atomic
+// writes, positions in JSON files, stop signals, and the typed errors in this file. It depends only on `crypto`.
+import { ConcordatError, isConcordatError } from '../crypto/encoding/error.js';
 
 /** A failure caused by an argument, an input file or an output path. Lines and columns count from 1. */
 export type InputOutputError =
@@ -11,22 +13,22 @@ export type InputOutputError =
       readonly reason: string;
     }
   | { readonly code: 'OUTPUT_FAILED'; readonly path: string; readonly reason: string }
-  /** `cause` is the code of what was found wrong. */
+  /** A file failed verification. `cause` is the code of the underlying error. */
   | { readonly code: 'NOT_VERIFIED'; readonly file: string; readonly cause: string; readonly reason: string };
 
-/** Throws `USAGE_INVALID`: the command cannot be what was meant. */
+/** Throws `USAGE_INVALID`, for wrong arguments or options. */
 export function usageError(reason: string, options?: ErrorOptions): never {
   throw new ConcordatError<InputOutputError>({ code: 'USAGE_INVALID', reason }, reason, options);
 }
 
-/** Throws `INPUT_UNREADABLE` with the place, as far as it is known. */
+/** Throws `INPUT_UNREADABLE`. The message starts with the file, and with the line and column if they are known. */
 export function inputError(
   file: string,
   reason: string,
-  place: { readonly line?: number; readonly column?: number } = {},
+  position: { readonly line?: number; readonly column?: number } = {},
   options?: ErrorOptions,
 ): never {
-  const { line = null, column = null } = place;
+  const { line = null, column = null } = position;
   const message = `${placeOf(file, line, column)}: ${reason}`;
   throw new ConcordatError<InputOutputError>(
     { code: 'INPUT_UNREADABLE', file, line, column, reason },
@@ -35,18 +37,7 @@ export function inputError(
   );
 }
 
-/** Throws `INPUT_UNREADABLE` with a message that names the place itself. */
-export function unreadable(
-  file: string,
-  message: string,
-  line: number | null,
-  options?: ErrorOptions,
-): never {
-  const detail = { code: 'INPUT_UNREADABLE', file, line, column: null, reason: message } as const;
-  throw new ConcordatError<InputOutputError>(detail, message, options);
-}
-
-/** Throws `OUTPUT_FAILED`; whatever was there before is as it was. */
+/** Throws `OUTPUT_FAILED`, for a path that could not be written. */
 export function outputError(path: string, reason: string, options?: ErrorOptions): never {
   throw new ConcordatError<InputOutputError>(
     { code: 'OUTPUT_FAILED', path, reason },
@@ -55,7 +46,44 @@ export function outputError(path: string, reason: string, options?: ErrorOptions
   );
 }
 
-/** `file`, `file:line` or `file:line:column`, the form that editors open. */
+/** Runs `read`, and rethrows any `ConcordatError` as `INPUT_UNREADABLE` for `file`. */
+export function asInput<T>(file: string, read: () => T): T {
+  try {
+    return read();
+  } catch (error) {
+    if (isConcordatError(error)) inputError(file, error.message, {}, { cause: error });
+    throw error;
+  }
+}
+
+/** Runs `write`, and rethrows any system error as `OUTPUT_FAILED` for `path`. */
+export function asOutput<T>(path: string, write: () => T): T {
+  try {
+    return write();
+  } catch (cause) {
+    return outputError(path, systemReason(cause), { cause });
+  }
+}
+
+/** Formats a position as `file`, `file:line` or `file:line:column`, which editors can open. */
 export function placeOf(file: string, line: number | null, column: string | number | null): string {
   return [file, line, column].filter((part) => part !== null).join(':');
+}
+
+const SYSTEM_REASONS: Readonly<Record<string, string>> = {
+  ENOENT: 'no such file or directory',
+  EISDIR: 'it is a directory',
+  EEXIST: 'a part of the path is not a directory',
+  ENOTDIR: 'a part of the path is not a directory',
+  EACCES: 'permission denied',
+  EPERM: 'not permitted',
+  EROFS: 'the file system is read-only',
+  ENOSPC: 'no space left on device',
+  ENAMETOOLONG: 'the name is too long',
+};
+
+/** Describes an error of the operating system. Rethrows every other error, so that a bug is not reported as a missing file. */
+export function systemReason(error: unknown): string {
+  if (error instanceof ConcordatError || !(error instanceof Error) || !('code' in error)) throw error;
+  return SYSTEM_REASONS[String(error.code)] ?? String(error.code);
 }

@@ -1,28 +1,18 @@
+// Reads input files, with a bound on their size and errors that name the file.
 import { accessSync, constants, readFileSync, statSync } from 'node:fs';
-import { basename } from 'node:path';
-import { utf8 } from '../crypto/encoding/bytes.js';
-import { isConcordatError } from '../crypto/encoding/error.js';
-import { MAX_NAME_BYTES } from '../data/schema/field.js';
-import type { Schema, SchemaError } from '../data/schema/schema.js';
-import { defineSchema } from '../data/schema/schema-json.js';
-import { readRoles } from '../protocol/config/role-documents.js';
-import type { Role } from '../protocol/config/roles.js';
-import { stemOf } from '../sources/locate.js';
-import { MAX_TABLE_BYTES } from '../sources/readers/csv/read-csv.js';
-import { inputError, usageError } from './errors.js';
-import { jsonFault } from './json-fault.js';
-import { jsonPlace } from './json-place.js';
-import { systemReason } from './system-reason.js';
+import { inputError, systemReason } from './errors.js';
+import { findSyntaxError } from './json-position.js';
 
-/** Most bytes of a schema, manifest or seal file. */
+/** The default size limit of an input file: 256 MiB, the same as for a table that is read into memory. */
+const MAX_INPUT_BYTES = 1 << 28;
+/** The default size limit of a JSON file, such as a schema, a manifest or a seal: 64 MiB. */
 const MAX_JSON_BYTES = 1 << 26;
 
 /**
- * The bytes of an input file.
- * @throws {@link InputOutputError} `INPUT_UNREADABLE`: missing, a directory, a pipe or device, not permitted, or above `limit` bytes. The size is
- * checked before anything is read.
+ * Reads a whole file. Its size is checked before anything is read.
+ * @throws `INPUT_UNREADABLE` if the file is missing, unreadable, not a regular file, or larger than `limit` bytes
  */
-export function readInput(file: string, limit: number = MAX_TABLE_BYTES): Uint8Array {
+export function readInput(file: string, limit = MAX_INPUT_BYTES): Uint8Array {
   if (sizeOfInput(file) > limit) inputError(file, `the file is larger than ${limit} bytes`);
   try {
     return readFileSync(file);
@@ -31,12 +21,15 @@ export function readInput(file: string, limit: number = MAX_TABLE_BYTES): Uint8A
   }
 }
 
-/** The bytes that an input file has; throws as {@link readInput} does. */
+/**
+ * Returns the size of a file in bytes.
+ * @throws `INPUT_UNREADABLE` if the file is missing, unreadable or not a regular file
+ */
 export function sizeOfInput(file: string): number {
   try {
     const stats = statSync(file);
-    if (stats.isDirectory()) readFileSync(file); // the system's own words
-    // A pipe or a device may have no end, or never begin.
+    if (stats.isDirectory()) inputError(file, 'it is a directory');
+    // Reading a pipe or a device could block or never end.
     if (!stats.isFile()) inputError(file, 'it is not a regular file');
     accessSync(file, constants.R_OK);
     return stats.size;
@@ -46,118 +39,51 @@ export function sizeOfInput(file: string): number {
 }
 
 /**
- * A JSON file, parsed.
- * @throws {@link InputOutputError} `INPUT_UNREADABLE` with line and column where it stops being JSON.
+ * Reads a UTF-8 file of at most `limit` bytes.
+ * @throws `INPUT_UNREADABLE`
+ */
+export function readText(file: string, limit: number): string {
+  const bytes = readInput(file, limit);
+  try {
+    return new TextDecoder('utf-8', { fatal: true }).decode(bytes);
+  } catch {
+    // The decoder's error is dropped, because it may show bytes of a secret file.
+    return inputError(file, 'the file is not UTF-8');
+  }
+}
+
+/**
+ * Reads and parses a JSON file.
+ * @throws `INPUT_UNREADABLE`, with the line and column of a syntax error
  */
 export function readJson(file: string): unknown {
   return readJsonText(file).json;
 }
 
-/** As {@link readJson}, with the text in which a member's place is found. */
+/** Like {@link readJson}, but also returns the text, in which `findMember` can locate an invalid member. */
 export function readJsonText(
   file: string,
   limit = MAX_JSON_BYTES,
 ): { readonly json: unknown; readonly text: string } {
-  const bytes = readInput(file, limit);
-  let text: string;
-  try {
-    text = new TextDecoder('utf-8', { fatal: true }).decode(bytes);
-  } catch (error) {
-    return inputError(file, 'the file is not UTF-8', {}, { cause: error });
-  }
+  const text = readText(file, limit);
   try {
     return { json: JSON.parse(text), text };
-  } catch (error) {
-    const { reason, ...place } = jsonFault(text);
-    return inputError(file, reason, place, { cause: error });
+  } catch {
+    // The error of `JSON.parse` is dropped, because it quotes the text.
+    const error = findSyntaxError(text);
+    return error ? inputError(file, `not JSON: ${error.reason}`, error) : inputError(file, 'not JSON');
   }
 }
 
 /**
- * The bank that each file belongs to, by its name without directory and extension.
- * @throws {@link InputOutputError} `USAGE_INVALID` when two files name one bank, or a name is longer than a manifest takes.
- */
-export function bankNames(files: readonly string[]): string[] {
-  const fileOf = new Map<string, string>();
-  for (const file of files) {
-    const bank = basename(stemOf(file)).normalize('NFC');
-    if (/[\p{Cc}\p{Cf}]/u.test(bank))
-      usageError(
-        `${file}: the bank's name has a character that cannot be seen, and would read as another bank's`,
-      );
-    if (utf8(bank).length > MAX_NAME_BYTES)
-      usageError(`${file}: the bank's name is longer than ${MAX_NAME_BYTES} bytes`);
-    const other = fileOf.get(bank);
-    if (other !== undefined) usageError(`${file}: bank "${bank}" is already named by ${other}`);
-    fileOf.set(bank, file);
-  }
-  return [...fileOf.keys()];
-}
-
-/**
- * A schema file, checked.
- * @throws {@link InputOutputError} `INPUT_UNREADABLE` when it is no JSON, or says where it is no schema.
- */
-export function readSchema(file: string): Schema {
-  return readSchemaFile(file).schema;
-}
-
-/**
- * A file of roles for replicated operations, checked.
- * @param banks in the order in which the roles shall count them
- * @throws {@link InputOutputError} `INPUT_UNREADABLE`
- */
-export function readRolesFile(file: string, banks: readonly { readonly id: string }[]): readonly Role[] {
-  try {
-    return readRoles(readJson(file), banks);
-  } catch (error) {
-    if (!isConcordatError(error, 'ROLES_MALFORMED')) throw error;
-    return inputError(file, error.message, {}, { cause: error });
-  }
-}
-
-/** A schema file: the schema, and the dialects of banks that it declares beside, as they stand there. */
-export interface SchemaFile {
-  readonly file: string;
-  readonly schema: Schema;
-  readonly dialects: Readonly<Record<string, unknown>>;
-}
-
-/**
- * As {@link readSchema}, of a file that may have `dialects`: an object of what `defineDialect` takes by the bank's name. They
- * are how files are written, so no part of the schema that banks agree on.
- * @throws {@link InputOutputError} `INPUT_UNREADABLE`
- */
-export function readSchemaFile(file: string): SchemaFile {
-  const { json, text } = readJsonText(file);
-  const { dialects, ...rest } = isObject(json) ? json : { dialects: undefined };
-  if (dialects !== undefined && !isObject(dialects))
-    inputError(file, '"dialects" is not an object', jsonPlace(text, 'dialects'));
-  try {
-    const schema = defineSchema(isObject(json) ? rest : json);
-    return { file, schema, dialects: (dialects as Record<string, unknown> | undefined) ?? {} };
-  } catch (error) {
-    if (!isConcordatError(error)) throw error;
-    const place = isConcordatError(error, 'SCHEMA_INVALID')
-      ? jsonPlace(text, (error.detail as SchemaError).path)
-      : {};
-    return inputError(file, error.message, place, { cause: error });
-  }
-}
-
-const isObject = (json: unknown): json is Record<string, unknown> =>
-  typeof json === 'object' && json !== null && !Array.isArray(json);
-
-/**
- * Refuses what other users may change, or, of a secret, read. A secret of root's may be read by its group, which is how systemd
- * and Kubernetes hand one over. Windows has no such bits, and nothing is checked there.
+ * Checks the permissions of a path, if it exists. A `trusted` path must not be world-writable. A `secret` must be accessible to its owner only; if root owns it, its group may also read it, because systemd and Kubernetes provide secrets that way. Nothing is checked on Windows.
  * @throws `INPUT_UNREADABLE`
  */
 export function expectGuarded(path: string, kind: 'secret' | 'trusted'): void {
   const stats = statSync(path, { throwIfNoEntry: false });
   if (!stats || process.platform === 'win32') return;
-  const isHanded = stats.uid === 0 && process.geteuid!() !== 0;
-  const forbidden = kind === 'trusted' ? 0o002 : isHanded ? 0o027 : 0o077;
+  const isProvidedByRoot = stats.uid === 0 && process.geteuid!() !== 0;
+  const forbidden = kind === 'trusted' ? 0o002 : isProvidedByRoot ? 0o027 : 0o077;
   if ((stats.mode & forbidden) === 0) return;
   const advice =
     kind === 'secret' ? 'others have access to it: chmod go=' : 'anybody may change it: chmod o-w';

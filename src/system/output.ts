@@ -1,3 +1,5 @@
+// Writes files and directories atomically and durably: the content is written and synced under a temporary name, which is then
+// renamed or linked into place, and the parent directory is synced. The `expect…` functions reject a bad path before a long run.
 import { randomBytes } from 'node:crypto';
 import {
   accessSync,
@@ -5,6 +7,7 @@ import {
   constants,
   existsSync,
   fsyncSync,
+  linkSync,
   mkdirSync,
   openSync,
   realpathSync,
@@ -14,44 +17,69 @@ import {
   writeSync,
 } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
-import { isConcordatError } from '../crypto/encoding/error.js';
-import { outputError } from './errors.js';
+import { asOutput, outputError, systemReason } from './errors.js';
 import { deferSignals } from './signals.js';
-import { systemReason } from './system-reason.js';
 
-/** What a command writes: file name → text, or pieces of text that are written one after the other. */
+/** The contents of files by name. A content is a string, or pieces of text that are written one after another. */
 export type OutputFiles = ReadonlyMap<string, string | Iterable<string>>;
 
+/** The mode of a file that everybody may read. */
+export const PUBLIC_FILE = 0o644;
+/** The mode of a file that only its owner may read. Windows ignores modes, so there the folder must protect the file. */
+export const SECRET_FILE = 0o600;
+
+const ALREADY_EXISTS = 'it exists already, and is not overwritten';
+
 /**
- * Refuses an output directory that cannot become one, before a long run rather than after it.
- * @throws {@link InputOutputError} `OUTPUT_FAILED`
+ * Checks that `path` is a writable directory or can be created as one.
+ * @throws `OUTPUT_FAILED`
  */
 export function expectDirectory(path: string): void {
-  expectName(path);
+  expectNonEmpty(path);
   if (existsSync(path) && !statSync(path).isDirectory())
     outputError(path, 'it exists and is not a directory');
   expectWritable(path, resolve(path));
 }
 
 /**
- * Refuses an output directory in which a file that is read has the name of one that is written, as a result has that is
- * reconciled again.
- * @throws {@link InputOutputError} `OUTPUT_FAILED`
+ * Checks that `path` is a regular file or does not exist, and that its directory exists and is writable.
+ * @throws `OUTPUT_FAILED`
+ */
+export function expectFile(path: string): void {
+  expectNonEmpty(path);
+  expectReplaceable(path);
+  const directory = dirname(resolve(path));
+  if (!existsSync(directory)) outputError(path, 'its directory does not exist');
+  expectWritable(path, directory);
+}
+
+/**
+ * Checks that a file can be created at `path` and that none exists there.
+ * @throws `OUTPUT_FAILED`
+ */
+export function expectNew(path: string): void {
+  expectFile(path);
+  if (existsSync(path)) outputError(path, ALREADY_EXISTS);
+}
+
+/**
+ * Checks that writing the files `names` into the directory `path` would overwrite none of `inputs`. That happens when a result is reconciled again.
+ * @throws `OUTPUT_FAILED`
  */
 export function expectNoInput(path: string, names: readonly string[], inputs: readonly string[]): void {
-  const places = names.map((name) => resolve(path, name)).filter((place) => existsSync(place));
-  const written = new Set(places.map((place) => realpathSync.native(place)));
+  const existing = names.map((name) => resolve(path, name)).filter((file) => existsSync(file));
+  const written = new Set(existing.map((file) => realpathSync.native(file)));
   for (const input of inputs)
     if (existsSync(input) && written.has(realpathSync.native(input)))
-      outputError(input, 'it is read, and would be overwritten; choose another --out');
+      outputError(input, 'it is an input and would be overwritten; choose another --out');
 }
 
-/** An empty name would be the current directory: it comes of a variable that is not set. */
-function expectName(path: string): void {
-  if (path === '') outputError('""', 'it names no place');
+/** Rejects an empty path. It would mean the current directory, and usually comes from an unset shell variable. */
+function expectNonEmpty(path: string): void {
+  if (path === '') outputError('""', 'the path is empty');
 }
 
-/** Refuses what is no regular file: a file is renamed over its place, which would take away `/dev/null`, or a pipe from its reader. */
+/** Rejects anything but a regular file, because a rename over it would remove `/dev/null` or take a pipe from its reader. */
 function expectReplaceable(path: string): void {
   if (!existsSync(path)) return;
   const stats = statSync(path);
@@ -59,64 +87,44 @@ function expectReplaceable(path: string): void {
   if (!stats.isFile()) outputError(path, 'it is not a regular file, and is not replaced');
 }
 
-/** Refuses what the system would refuse: the nearest directory that exists is where the first entry is made. */
-function expectWritable(path: string, place: string): void {
-  const nearest = nearestExisting(place);
-  try {
+/** Checks that `directory`, or else its nearest existing ancestor, is a writable directory. Errors name `path`. */
+function expectWritable(path: string, directory: string): void {
+  let nearest = directory;
+  while (!existsSync(nearest) && dirname(nearest) !== nearest) nearest = dirname(nearest);
+  asOutput(path, () => {
     if (!statSync(nearest).isDirectory()) outputError(path, `${nearest} is not a directory`);
     accessSync(nearest, constants.W_OK | constants.X_OK);
-  } catch (error) {
-    if (isConcordatError(error)) throw error;
-    outputError(path, systemReason(error), { cause: error });
-  }
+  });
 }
 
-function nearestExisting(place: string): string {
-  return existsSync(place) || dirname(place) === place ? place : nearestExisting(dirname(place));
-}
-
-/**
- * Refuses an output file whose place is taken by a directory, a device or a pipe, or has no directory around it.
- * @throws {@link InputOutputError} `OUTPUT_FAILED`
- */
-export function expectFile(path: string): void {
-  expectName(path);
-  expectReplaceable(path);
-  if (!existsSync(dirname(resolve(path)))) outputError(path, 'its directory does not exist');
-  expectWritable(path, dirname(resolve(path)));
-}
-
-/**
- * Writes `files` into the directory `path`, all or none.
- *
- * When `path` does not exist, they are written and synced in a sibling directory, which is then renamed. Else they are written
- * in a hidden directory within it, since it may be a mount point, or the only place where we may write, and renamed over their
- * namesakes; other files in it are left alone. When anything fails, what was renamed is taken back, and nothing of ours
- * remains; a signal that asks to stop is heeded when everything is in place. A crash of the machine between two renames may leave files of both runs.
- *
- * @throws {@link InputOutputError} `OUTPUT_FAILED`
- */
+/** Like {@link replaceDirectory}, but defers stop signals until the files are in place. Only commands may call it. */
 export function writeDirectory(path: string, files: OutputFiles): void {
   expectDirectory(path);
   deferSignals();
   replaceDirectory(path, files);
 }
 
-/** {@link writeDirectory} for a process that is not ours to end: signals are its own. */
+/**
+ * Writes `files` into the directory `path`, all or none.
+ *
+ * If `path` does not exist, the files are written to a sibling directory, which is then renamed. Otherwise they are written to a hidden directory inside `path`, which may be a mount point or the only writable place, and renamed over the files of the same names. Other files are left alone. A failure undoes all renames, but a crash of the machine between two renames may leave a mix of old and new files.
+ *
+ * @throws `OUTPUT_FAILED`
+ */
 export function replaceDirectory(path: string, files: OutputFiles): void {
   expectDirectory(path);
   const undo: (() => void)[] = [];
   try {
-    const target = existsSync(path) ? realpathSync(path) : resolve(path);
-    const made = mkdirSync(dirname(target), { recursive: true });
-    if (made !== undefined) undo.push(() => rmSync(made, { recursive: true, force: true }));
-    const isThere = existsSync(target);
-    const temporary = isThere ? temporaryBeside(join(target, '.concordat')) : temporaryBeside(target);
+    const target = followLinks(path);
+    const created = mkdirSync(dirname(target), { recursive: true });
+    if (created !== undefined) undo.push(() => rmSync(created, { recursive: true, force: true }));
+    const exists = existsSync(target);
+    const temporary = temporaryBeside(exists ? join(target, '.concordat') : target);
     undo.push(() => rmSync(temporary, { recursive: true, force: true }));
     mkdirSync(temporary);
     for (const [name, content] of files) writeSynced(join(temporary, name), content);
-    if (isThere) {
-      replaceFiles(temporary, target, [...files.keys()], undo);
+    if (exists) {
+      moveFiles(temporary, target, [...files.keys()], undo);
       rmSync(temporary, { recursive: true, force: true });
       syncDirectory(target);
     } else {
@@ -129,79 +137,124 @@ export function replaceDirectory(path: string, files: OutputFiles): void {
   }
 }
 
-/** Renames files of `from` over those of `to`; old ones are kept in `from` until the caller removes it. */
-function replaceFiles(from: string, to: string, names: readonly string[], undo: (() => void)[]): void {
+/** Moves files from one directory over those of another. The replaced files stay in `from` until the caller removes it. */
+function moveFiles(from: string, to: string, names: readonly string[], undo: (() => void)[]): void {
   for (const name of names) {
-    const [place, old] = [join(to, name), join(from, `${name}.old`)];
-    if (existsSync(place)) {
-      // What is no file is not ours, and would be lost with the old files.
-      expectReplaceable(place);
-      renameSync(place, old);
-      undo.push(() => renameSync(old, place));
+    const target = join(to, name);
+    const backup = join(from, `${name}.old`);
+    if (existsSync(target)) {
+      // A directory of that name is not ours, and would be deleted with the backups.
+      expectReplaceable(target);
+      renameSync(target, backup);
+      undo.push(() => renameSync(backup, target));
     }
-    renameSync(join(from, name), place);
-    undo.push(() => rmSync(place, { force: true }));
+    renameSync(join(from, name), target);
+    undo.push(() => rmSync(target, { force: true }));
   }
 }
 
-/**
- * Writes one file, all or nothing, by renaming a synced sibling over it.
- * @throws {@link InputOutputError} `OUTPUT_FAILED`
- */
+/** Like {@link replaceFile}, but defers stop signals until the file is in place. Only commands may call it. */
 export function writeFile(path: string, content: string): void {
   expectFile(path);
   deferSignals();
   replaceFile(path, content);
 }
 
-/** {@link writeFile} for a process that is not ours to end: signals are its own. */
+/**
+ * Creates or replaces one file atomically. A symbolic link is followed.
+ * @throws `OUTPUT_FAILED`
+ */
 export function replaceFile(path: string, content: string | Uint8Array): void {
   expectFile(path);
-  const target = existsSync(path) ? realpathSync(path) : resolve(path);
-  const temporary = temporaryBeside(target);
+  asOutput(path, () => writeAtomically(followLinks(path), content));
+}
+
+/**
+ * Creates files, all or none, and never overwrites one, because a lost keystore cannot be recreated. Each file is hard-linked into place, which fails if the name exists, even in a race. The mode is set at creation, so a secret is never readable by others. Defers stop signals.
+ * @throws `OUTPUT_FAILED`
+ */
+export function writeNewFiles(
+  files: readonly { readonly path: string; readonly text: string; readonly mode: number }[],
+): void {
+  const created: string[] = [];
+  deferSignals();
   try {
-    writeSynced(temporary, content);
-    renameSync(temporary, target);
-    syncDirectory(dirname(target));
+    for (const { path, text, mode } of files) {
+      expectNew(path);
+      const link = (temporary: string): void => {
+        try {
+          linkSync(temporary, path);
+        } catch (cause) {
+          if ((cause as NodeJS.ErrnoException).code === 'EEXIST')
+            outputError(path, ALREADY_EXISTS, { cause });
+          throw cause;
+        }
+        created.push(path);
+      };
+      asOutput(path, () => writeAtomically(resolve(path), text, { mode, install: link }));
+    }
   } catch (error) {
-    rmSync(temporary, { force: true });
-    outputError(path, systemReason(error), { cause: error });
+    for (const path of created) rmSync(path, { force: true });
+    throw error;
   }
 }
 
-/** In the same directory, so that a rename stays on one file system and is atomic. */
+/**
+ * Writes and syncs a temporary file next to `path`, moves it into place and syncs the directory. The path is not checked, and system errors are thrown unchanged.
+ * @param options `install` gives the temporary file its final name; the default is a rename
+ */
+export function writeAtomically(
+  path: string,
+  content: string | Uint8Array,
+  options: { readonly mode?: number; readonly install?: (temporary: string, path: string) => void } = {},
+): void {
+  const { mode, install = renameSync } = options;
+  const temporary = temporaryBeside(path);
+  try {
+    writeSynced(temporary, content, mode);
+    install(temporary, path);
+  } finally {
+    rmSync(temporary, { force: true });
+  }
+  syncDirectory(dirname(path));
+}
+
+/** Returns a random temporary name in the directory of `target`, so that a rename stays on one file system and is atomic. */
 export const temporaryBeside = (target: string): string =>
   join(dirname(target), `${basename(target)}.tmp-${randomBytes(6).toString('hex')}`);
 
-/** Characters collected before a write to the file. */
-const CHUNK = 1 << 16;
+const followLinks = (path: string): string => (existsSync(path) ? realpathSync(path) : resolve(path));
 
-function writeSynced(path: string, content: string | Uint8Array | Iterable<string>): void {
-  const file = openSync(path, 'wx');
+/** The number of characters that are buffered before a write. */
+const CHUNK_LENGTH = 1 << 16;
+
+function writeSynced(path: string, content: string | Uint8Array | Iterable<string>, mode?: number): void {
+  const file = openSync(path, 'wx', mode);
   try {
-    let pending = '';
-    if (content instanceof Uint8Array) writeAll(file, content);
-    else
-      for (const piece of typeof content === 'string' ? [content] : content) {
+    if (typeof content === 'string' || content instanceof Uint8Array) writeAll(file, content);
+    else {
+      let pending = '';
+      for (const piece of content) {
         pending += piece;
-        if (pending.length < CHUNK) continue;
+        if (pending.length < CHUNK_LENGTH) continue;
         writeAll(file, pending);
         pending = '';
       }
-    writeAll(file, pending);
+      writeAll(file, pending);
+    }
     fsyncSync(file);
   } finally {
     closeSync(file);
   }
 }
 
-/** The system may take fewer bytes than it is given. */
+/** Writes all of `content`, repeating after a short write. */
 function writeAll(file: number, content: string | Uint8Array): void {
   const bytes = typeof content === 'string' ? Buffer.from(content) : content;
   for (let at = 0; at < bytes.length; ) at += writeSync(file, bytes, at);
 }
 
-/** Makes renames durable. Windows cannot open a directory: there it is left to the file system. */
+/** Makes the names in a directory durable. Windows cannot open a directory, so there this is left to the file system. */
 function syncDirectory(path: string): void {
   if (process.platform === 'win32') return;
   const directory = openSync(path, 'r');

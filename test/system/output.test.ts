@@ -155,7 +155,7 @@ describe('an output directory', () => {
           inputs.map((name) => join(root, name)),
         );
     for (const input of ['out/result.csv', 'bank.csv'])
-      expect(expectNone(input)).toThrow('it is read, and would be overwritten');
+      expect(expectNone(input)).toThrow('it is an input and would be overwritten');
     writeFileSync(join(root, 'out/notes.csv'), 'mine');
     expect(expectNone('out/notes.csv', 'absent.csv')).not.toThrow();
   });

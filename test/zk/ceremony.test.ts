@@ -1,10 +1,10 @@
 import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
+import { openKeystore } from '../../src/cli/files/bank-files.js';
 import { loadBls } from '../../src/crypto/bls/bls-load.js';
 import { fromHex, toHex } from '../../src/crypto/encoding/bytes.js';
 import { identity } from '../../src/crypto/keys/identity.js';
 import { isDevelopmentKey, VerificationKey } from '../../src/crypto/proofs/proofs-exports.js';
-import { openKeystore } from '../../src/node/keys/bank-files.js';
 import { fileName, readStanding } from '../../src/zk/ceremony/ceremony-folder.js';
 import { recordsOf } from '../../src/zk/ceremony/records.js';
 import { headAfter, type Step, standingOf, type Transcript } from '../../src/zk/ceremony/transcript.js';

@@ -14,6 +14,7 @@ import { STOP_SIGNALS } from '../../system/signals.js';
 import { Bout } from '../attack-run.js';
 import { wholeNumber } from '../options.js';
 import { sayBeside } from '../output.js';
+import { keystoreTerminal } from '../terminal/secret-input.js';
 
 const HELP = `
 Runs in the place of that bank's node, with its keys. What it signs stays
@@ -76,7 +77,7 @@ export async function spar(strategies: readonly string[], flags: SparFlags): Pro
   const adversary = createTrackedAdversary({ strategies, trigger: trigger.output }, acted);
   expectFile(flags.report);
   // It needs no store, and touches none.
-  const { setup, mistakes } = await inspect(flags.config, { log: 'init' });
+  const { setup, mistakes } = await inspect(flags.config, { log: 'init' }, keystoreTerminal);
   if (!setup) usageError(mistakes.map(mistakeLine).join('; '));
   const stopping = new AbortController();
   const stop = (): void => stopping.abort();

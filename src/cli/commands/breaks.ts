@@ -4,8 +4,7 @@ import type { Command } from 'commander';
 import { loadBls } from '../../crypto/bls/bls-load.js';
 import { normaliseText } from '../../data/schema/normalise.js';
 import { ownIndex } from '../../node/host/own-keys.js';
-import type { OpeningFlags } from '../../node/keys/bank-files.js';
-import { maxKdfCostOption, openKeystore, toldAsJson } from '../../node/keys/bank-files.js';
+import type { OpeningFlags } from '../../node/keys/keystore.js';
 import type { Pen } from '../../node/ledger/contract.js';
 import { EXPORT_FORMATS, exported, promiseText, sideTexts } from '../../node/ledger/export.js';
 import { readShaped } from '../../node/ledger/folders.js';
@@ -34,8 +33,8 @@ import { printable } from '../../report/terminal/printable.js';
 import { drawTable } from '../../report/terminal/table.js';
 import { usageError } from '../../system/errors.js';
 import { expectGuarded, readJson } from '../../system/input.js';
-import { SECRET_FILE, writeNewFiles } from '../../system/new-files.js';
-import { replaceFile } from '../../system/output.js';
+import { replaceFile, SECRET_FILE, writeNewFiles } from '../../system/output.js';
+import { maxKdfCostOption, openKeystore, toldAsJson } from '../files/bank-files.js';
 import { choice, wholeNumber } from '../options.js';
 
 /** `concordat breaks`: the breaks of all epochs in a node's results. The node may run meanwhile. */

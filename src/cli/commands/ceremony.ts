@@ -3,15 +3,7 @@ import type { Command } from 'commander';
 import { loadBls } from '../../crypto/bls/bls-load.js';
 import { toHex } from '../../crypto/encoding/bytes.js';
 import { identity } from '../../crypto/keys/identity.js';
-import {
-  expectKeystore,
-  maxKdfCostOption,
-  type OpeningFlags,
-  openKeystore,
-  readOneOf,
-  toldAsJson,
-} from '../../node/keys/bank-files.js';
-import { PASSWORD_HELP } from '../../node/keys/secret-input.js';
+import { expectKeystore, type OpeningFlags } from '../../node/keys/keystore.js';
 import { jsonText } from '../../report/artifacts.js';
 import { paintFor } from '../../report/terminal/paint.js';
 import { label } from '../../report/text/summary.js';
@@ -23,7 +15,9 @@ import {
   verifyCeremony,
 } from '../../zk/ceremony/ceremony.js';
 import type { CeremonyOptions } from '../../zk/ceremony/ceremony-options.js';
+import { maxKdfCostOption, openKeystore, readOneOf, toldAsJson } from '../files/bank-files.js';
 import { progressOn } from '../progress.js';
+import { PASSWORD_HELP } from '../terminal/secret-input.js';
 
 interface Flags {
   readonly json?: boolean;

@@ -1,22 +1,17 @@
 import type { Command } from 'commander';
-import {
-  type FileReading,
-  readFiles,
-  type Selection,
-  selected,
-  tableFiles,
-} from '../../node/datasets/tables.js';
+import { type FileReading, readFiles } from '../../node/datasets/tables.js';
 import { jsonText } from '../../report/artifacts.js';
 import { failureLine } from '../../report/terminal/failure.js';
 import { type Paint, paintFor } from '../../report/terminal/paint.js';
 import { clipped, printable } from '../../report/terminal/printable.js';
 import { drawTable } from '../../report/terminal/table.js';
 import { counted, grouped } from '../../report/text/amount.js';
+import { bankNames, type Selection, selected, tableFiles } from '../../sources/bank-tables.js';
 import { type Dialect, PLAIN_DIALECT } from '../../sources/dialects/dialect.js';
+import { readSchemaFile } from '../../sources/schema-file.js';
 import type { ColumnSummary } from '../../sources/table/column-summary.js';
 import type { BadRow } from '../../sources/table/table-error.js';
 import { placeOf } from '../../system/errors.js';
-import { bankNames, readSchemaFile } from '../../system/input.js';
 import { asOfOption, whereOption } from '../options.js';
 import { progressOn } from '../progress.js';
 

@@ -9,8 +9,7 @@ import {
   type PostQuantumName,
   type PostQuantumScheme,
 } from '../../crypto/keys/post-quantum.js';
-import { bankFiles, maxKdfCostOption, type OpeningFlags, openKeystore } from '../../node/keys/bank-files.js';
-import { PASSWORD_HELP } from '../../node/keys/secret-input.js';
+import type { OpeningFlags } from '../../node/keys/keystore.js';
 import { sharesBeside } from '../../node/oprf/share-file.js';
 import { loadPostQuantum } from '../../node/post-quantum/schemes.js';
 import { readPredecessor } from '../../node/setup/manifest-file.js';
@@ -25,10 +24,12 @@ import { jsonText } from '../../report/artifacts.js';
 import { paintFor } from '../../report/terminal/paint.js';
 import { label } from '../../report/text/summary.js';
 import { usageError } from '../../system/errors.js';
-import { expectNew, PUBLIC_FILE, SECRET_FILE, writeNewFiles } from '../../system/new-files.js';
+import { expectNew, PUBLIC_FILE, SECRET_FILE, writeNewFiles } from '../../system/output.js';
+import { bankFiles, maxKdfCostOption, openKeystore } from '../files/bank-files.js';
 import { expectName, newKeystore, showMnemonic } from '../keystore.js';
 import { lostShareOption, oneOf, sharesOption, succeedsOption, wholeNumber } from '../options.js';
 import { SETTINGS } from '../settings.js';
+import { PASSWORD_HELP } from '../terminal/secret-input.js';
 
 interface KeygenFlags extends OpeningFlags {
   readonly profile?: Profile;

@@ -6,8 +6,6 @@ import { loadBls } from '../../crypto/bls/bls-load.js';
 import { toHex } from '../../crypto/encoding/bytes.js';
 import { DEFAULT_KEYSTORE_COST, MAX_KEYSTORE_COST, MIN_KEYSTORE_COST } from '../../crypto/keys/keystore.js';
 import { POST_QUANTUM_NAMES } from '../../crypto/keys/post-quantum.js';
-import { bankFiles, openKeystore, writeOnce } from '../../node/keys/bank-files.js';
-import { PASSWORD_HELP } from '../../node/keys/secret-input.js';
 import { readToken } from '../../node/operator/access.js';
 import { type OperatorServer, serveOperator } from '../../node/operator/server.js';
 import { loadPostQuantum } from '../../node/post-quantum/schemes.js';
@@ -31,14 +29,16 @@ import { consortiumLines, showPrivacyNotice } from '../../report/text/consortium
 import { expectKnownBanks } from '../../report/text/known-banks.js';
 import { label } from '../../report/text/summary.js';
 import { databaseUrl, isUrl } from '../../sources/locate.js';
+import { readSchema } from '../../sources/schema-file.js';
 import { usageError } from '../../system/errors.js';
-import { expectGuarded, readSchema } from '../../system/input.js';
-import { SECRET_FILE, writeNewFiles } from '../../system/new-files.js';
-import { expectDirectory } from '../../system/output.js';
+import { expectGuarded } from '../../system/input.js';
+import { expectDirectory, SECRET_FILE, writeNewFiles } from '../../system/output.js';
 import { deferSignals, STOP_SIGNALS, stoppedLate } from '../../system/signals.js';
+import { bankFiles, openKeystore, writeOnce } from '../files/bank-files.js';
 import { expectName, newKeystore, showMnemonic } from '../keystore.js';
 import { wholeNumber } from '../options.js';
 import { asMember, settingMembers } from '../settings.js';
+import { keystoreTerminal, PASSWORD_HELP } from '../terminal/secret-input.js';
 
 const HELP = `
 Without a command it runs the node: concordat node --config node.json
@@ -106,7 +106,7 @@ function tell(mistakes: readonly Mistake[], { json }: NodeFlags): void {
 
 /** `concordat node check`. */
 export async function checkNode(flags: NodeFlags): Promise<void> {
-  const { setup, mistakes } = await inspect(flags.config, { ...flags, thorough: true });
+  const { setup, mistakes } = await inspect(flags.config, { ...flags, thorough: true }, keystoreTerminal);
   if (!setup) return tell(mistakes, flags);
   setup.keyring.erase();
   const { bank, epochs } = setup.config;
@@ -122,7 +122,7 @@ export async function checkNode(flags: NodeFlags): Promise<void> {
 export async function runNode(flags: NodeFlags): Promise<void> {
   // Results have the bank's records in them.
   process.umask(process.umask(0o027) | 0o027);
-  const { setup, mistakes } = await inspect(flags.config, flags);
+  const { setup, mistakes } = await inspect(flags.config, flags, keystoreTerminal);
   if (!setup) return tell(mistakes, flags);
   const { http, results, directory } = setup.config;
   const log = new Log(openLogger(setup.config, flags.json ? 2 : 1));

@@ -4,8 +4,7 @@ import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { fileURLToPath } from 'node:url';
 import type { Command } from 'commander';
-import { inputError, usageError } from '../../system/errors.js';
-import { systemReason } from '../../system/system-reason.js';
+import { inputError, systemReason, usageError } from '../../system/errors.js';
 import { wholeNumber } from '../options.js';
 
 /** `concordat playground`: the simulator as a page. */

@@ -23,10 +23,10 @@ import { defaultSuite } from '../../protocol/signing/default-suite.js';
 import { jsonText } from '../../report/artifacts.js';
 import { printable } from '../../report/terminal/printable.js';
 import { toldReceipt } from '../../report/text/receipt.js';
-import { attributed } from '../../system/encoding-fault.js';
 import { usageError } from '../../system/errors.js';
 import { readJson } from '../../system/input.js';
 import { expectFile, expectNoInput, writeFile } from '../../system/output.js';
+import { attributed } from '../files/not-verified.js';
 
 const repeated = (value: string, earlier: readonly string[] = []): string[] => [...earlier, value];
 

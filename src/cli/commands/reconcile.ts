@@ -3,17 +3,7 @@ import { join } from 'node:path';
 import type { Command } from 'commander';
 import { listedNames } from '../../data/resolve/bank-names.js';
 import { type ReconcileOutcome, reconcile } from '../../index.js';
-import {
-  readFiles,
-  type Selection,
-  selected,
-  type Tables,
-  tableFiles,
-  tablesOf,
-  targetOf,
-  toldTo,
-} from '../../node/datasets/tables.js';
-import { rehearsedProofs } from '../../node/service/proof-keys.js';
+import { readFiles, tablesOf, toldTo } from '../../node/datasets/tables.js';
 import { SIGNERS_FILE, signaturesJson, TREE_FILE, treeJson } from '../../node/service/result-files.js';
 import { expectNoFounding } from '../../node/setup/manifest-file.js';
 import type { StatisticsMode } from '../../protocol/config/parameters.js';
@@ -35,10 +25,19 @@ import { expectKnownBanks } from '../../report/text/known-banks.js';
 import { exceededLimits, FAILURES, type Failure } from '../../report/text/limits.js';
 import { groupedNotices, skippedLines } from '../../report/text/notices.js';
 import { label, summarise } from '../../report/text/summary.js';
+import {
+  bankNames,
+  type Selection,
+  selected,
+  type Tables,
+  tableFiles,
+  targetOf,
+} from '../../sources/bank-tables.js';
+import { readSchemaFile, type SchemaFile } from '../../sources/schema-file.js';
 import { outputError, usageError } from '../../system/errors.js';
-import { bankNames, readSchemaFile, type SchemaFile } from '../../system/input.js';
 import { expectDirectory, expectNoInput, type OutputFiles, writeDirectory } from '../../system/output.js';
 import { ADVERSARIES_HELP } from '../adversaries-help.js';
+import { rehearsedProofs } from '../files/proof-keys.js';
 import {
   type Assignment,
   asOfOption,

@@ -2,18 +2,7 @@ import { existsSync } from 'node:fs';
 import type { Command } from 'commander';
 import { loadBls } from '../../crypto/bls/bls-load.js';
 import { equalBytes, toHex } from '../../crypto/encoding/bytes.js';
-import {
-  bankFiles,
-  expectEarlier,
-  expectKeystore,
-  maxKdfCostOption,
-  type OpeningFlags,
-  openKeystore,
-  readOneOf,
-  toldAsJson,
-  writeOnce,
-} from '../../node/keys/bank-files.js';
-import { PASSWORD_HELP } from '../../node/keys/secret-input.js';
+import { expectKeystore, type OpeningFlags } from '../../node/keys/keystore.js';
 import { sharesBeside } from '../../node/oprf/share-file.js';
 import { checkedScheme } from '../../node/post-quantum/schemes.js';
 import { KeyFolder } from '../../node/setup/share-folder.js';
@@ -27,7 +16,17 @@ import { paintFor } from '../../report/terminal/paint.js';
 import { consortiumLines, privacyLines } from '../../report/text/consortium-lines.js';
 import { label } from '../../report/text/summary.js';
 import { outputError } from '../../system/errors.js';
+import {
+  bankFiles,
+  expectEarlier,
+  maxKdfCostOption,
+  openKeystore,
+  readOneOf,
+  toldAsJson,
+  writeOnce,
+} from '../files/bank-files.js';
 import { sharesOption } from '../options.js';
+import { PASSWORD_HELP } from '../terminal/secret-input.js';
 
 interface RevealFlags extends OpeningFlags {
   readonly keystore: string;

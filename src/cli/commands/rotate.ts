@@ -5,15 +5,7 @@ import * as v from 'valibot';
 import { loadBls } from '../../crypto/bls/bls-load.js';
 import { equalBytes, toHex } from '../../crypto/encoding/bytes.js';
 import { type BankSecrets, publicKeys } from '../../crypto/keys/keys.js';
-import {
-  maxKdfCostOption,
-  type OpeningFlags,
-  openKeystore,
-  readOneOf,
-  toldAsJson,
-  writeOnce,
-} from '../../node/keys/bank-files.js';
-import { PASSWORD_HELP, readPassword } from '../../node/keys/secret-input.js';
+import type { OpeningFlags } from '../../node/keys/keystore.js';
 import { fileOfBank, readShare } from '../../node/oprf/share-file.js';
 import { checkedScheme } from '../../node/post-quantum/schemes.js';
 import { eraseFormerShares } from '../../node/service/keyring.js';
@@ -37,12 +29,13 @@ import { paintFor } from '../../report/terminal/paint.js';
 import { clipped } from '../../report/terminal/printable.js';
 import { profileFacts, showPrivacyNotice } from '../../report/text/consortium-lines.js';
 import { label } from '../../report/text/summary.js';
-import { inputError, outputError, usageError } from '../../system/errors.js';
+import { inputError, outputError, systemReason, usageError } from '../../system/errors.js';
 import { readJson } from '../../system/input.js';
-import { PUBLIC_FILE, SECRET_FILE, writeNewFiles } from '../../system/new-files.js';
-import { systemReason } from '../../system/system-reason.js';
+import { PUBLIC_FILE, SECRET_FILE, writeNewFiles } from '../../system/output.js';
+import { maxKdfCostOption, openKeystore, readOneOf, toldAsJson, writeOnce } from '../files/bank-files.js';
 import { bankName, lostShareOption, newKeyOption, wholeNumber } from '../options.js';
 import { sayBeside } from '../output.js';
+import { PASSWORD_HELP, readPassword } from '../terminal/secret-input.js';
 
 /** `concordat rotate`: a successor of the manifest in which one bank has other keys. */
 export function define(command: Command): void {

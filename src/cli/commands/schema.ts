@@ -1,10 +1,10 @@
 import { existsSync } from 'node:fs';
 import { Argument, type Command } from 'commander';
 import { isConcordatError } from '../../crypto/encoding/error.js';
-import { dialectBeside } from '../../node/datasets/tables.js';
 import { jsonText } from '../../report/artifacts.js';
 import { printable } from '../../report/terminal/printable.js';
 import { counted } from '../../report/text/amount.js';
+import { bankNames, dialectBeside } from '../../sources/bank-tables.js';
 import { defineDialect } from '../../sources/dialects/dialect.js';
 import { inferSchema } from '../../sources/inference/infer.js';
 import { csvSample, type TableSample } from '../../sources/inference/sample.js';
@@ -14,8 +14,8 @@ import { MAX_TABLE_BYTES } from '../../sources/readers/csv/read-csv.js';
 import type { SourceError } from '../../sources/source-error.js';
 import type { SourceRow } from '../../sources/table/source-row.js';
 import { inputError } from '../../system/errors.js';
-import { bankNames, readInput, readJson, sizeOfInput } from '../../system/input.js';
-import { expectNew, PUBLIC_FILE, writeNewFiles } from '../../system/new-files.js';
+import { readInput, readJson, sizeOfInput } from '../../system/input.js';
+import { expectNew, PUBLIC_FILE, writeNewFiles } from '../../system/output.js';
 import { wholeNumber } from '../options.js';
 
 /** `concordat schema`: a schema file to begin with. */

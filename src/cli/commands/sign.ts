@@ -2,20 +2,8 @@ import { dirname } from 'node:path';
 import type { Command } from 'commander';
 import { loadBls } from '../../crypto/bls/bls-load.js';
 import { toHex } from '../../crypto/encoding/bytes.js';
-import {
-  bankFiles,
-  expectEarlier,
-  expectKeystore,
-  maxKdfCostOption,
-  type OpeningFlags,
-  openKeystore,
-  readOneOf,
-  toldAsJson,
-  writeOnce,
-} from '../../node/keys/bank-files.js';
-import { PASSWORD_HELP } from '../../node/keys/secret-input.js';
+import { expectKeystore, type OpeningFlags } from '../../node/keys/keystore.js';
 import { sharesBeside } from '../../node/oprf/share-file.js';
-import { expectCeremony } from '../../node/service/proof-keys.js';
 import { complaining } from '../../node/setup/complaint.js';
 import { KeyFolder } from '../../node/setup/share-folder.js';
 import { openProposal, propose, signManifest } from '../../protocol/config/joining.js';
@@ -27,7 +15,18 @@ import { paintFor } from '../../report/terminal/paint.js';
 import { consortiumLines, showPrivacyNotice } from '../../report/text/consortium-lines.js';
 import { label } from '../../report/text/summary.js';
 import { usageError } from '../../system/errors.js';
+import {
+  bankFiles,
+  expectEarlier,
+  maxKdfCostOption,
+  openKeystore,
+  readOneOf,
+  toldAsJson,
+  writeOnce,
+} from '../files/bank-files.js';
+import { expectCeremony } from '../files/proof-keys.js';
 import { sharesOption } from '../options.js';
+import { PASSWORD_HELP } from '../terminal/secret-input.js';
 
 interface SignFlags extends OpeningFlags {
   readonly keystore: string;

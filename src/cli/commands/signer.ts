@@ -3,8 +3,7 @@ import { type Command, Option } from 'commander';
 import { loadBls } from '../../crypto/bls/bls-load.js';
 import { fromHex, toHex } from '../../crypto/encoding/bytes.js';
 import type { BankSecrets } from '../../crypto/keys/keys.js';
-import { maxKdfCostOption, type OpeningFlags, openKeystore } from '../../node/keys/bank-files.js';
-import { PASSWORD_HELP, readPassword } from '../../node/keys/secret-input.js';
+import type { OpeningFlags } from '../../node/keys/keystore.js';
 import type { TagOptions } from '../../node/oprf/contract.js';
 import { heldShare, sharesBeside } from '../../node/oprf/share-file.js';
 import { Token } from '../../node/pkcs11/token.js';
@@ -21,10 +20,12 @@ import { jsonText } from '../../report/artifacts.js';
 import { failureLine } from '../../report/terminal/failure.js';
 import { inputError, usageError } from '../../system/errors.js';
 import { expectGuarded, readJson } from '../../system/input.js';
-import { expectNew, SECRET_FILE, writeNewFiles } from '../../system/new-files.js';
+import { expectNew, SECRET_FILE, writeNewFiles } from '../../system/output.js';
 import { STOP_SIGNALS } from '../../system/signals.js';
+import { maxKdfCostOption, openKeystore } from '../files/bank-files.js';
 import { wholeNumber } from '../options.js';
 import { sayBeside } from '../output.js';
+import { PASSWORD_HELP, readPassword } from '../terminal/secret-input.js';
 
 const withKeys = (command: Command): Command =>
   command

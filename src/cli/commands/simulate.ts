@@ -1,7 +1,6 @@
 import { resolve } from 'node:path';
 import type { Command } from 'commander';
 import { type OutcomeDetails, type SimulateOptions, simulate } from '../../index.js';
-import { rehearsedProofs } from '../../node/service/proof-keys.js';
 import { MAX_BANKS } from '../../protocol/config/manifest.js';
 import type { StatisticsMode } from '../../protocol/config/parameters.js';
 import type { ProofsMode } from '../../protocol/config/proof-terms.js';
@@ -18,6 +17,7 @@ import { MAX_LATENCY_MS, NETWORK_PRESETS, type NetworkPreset } from '../../sim/n
 import { usageError } from '../../system/errors.js';
 import { expectFile, writeFile } from '../../system/output.js';
 import { ADVERSARIES_HELP } from '../adversaries-help.js';
+import { rehearsedProofs } from '../files/proof-keys.js';
 import {
   choice,
   commandLine,

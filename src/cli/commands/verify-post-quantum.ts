@@ -1,52 +1,14 @@
-import { existsSync, mkdirSync } from 'node:fs';
-import { dirname, resolve } from 'node:path';
+import { existsSync } from 'node:fs';
+import { dirname } from 'node:path';
 import { ConcordatError } from '../../crypto/encoding/error.js';
-import type { PostQuantumScheme } from '../../crypto/keys/post-quantum.js';
-import { asInput } from '../../node/keys/bank-files.js';
 import { loadPostQuantum } from '../../node/post-quantum/schemes.js';
-import type { Topic } from '../../node/service/signature-collector.js';
+import { cosignaturesBeside } from '../../node/service/signature-topics.js';
 import type { Manifest } from '../../protocol/config/manifest.js';
 import { schemeOf } from '../../protocol/config/post-quantum-keys.js';
-import {
-  type CosignedSeal,
-  checkCosignatures,
-  cosignaturesDocument,
-  cosignedDigest,
-  readCosignatures,
-} from '../../protocol/seal/cosignatures.js';
+import { checkCosignatures } from '../../protocol/seal/cosignatures.js';
 import type { Seal } from '../../protocol/seal/seal.js';
-import { jsonText } from '../../report/artifacts.js';
 import { usageError } from '../../system/errors.js';
 import { readJson } from '../../system/input.js';
-import { replaceFile } from '../../system/output.js';
-
-/** Beside the folder of an epoch, which never changes, while these grow. */
-const fileBeside = (folder: string): string => `${resolve(folder)}.cosignatures.json`;
-
-/** Post-quantum co-signatures, as a node gathers them. */
-export const postQuantumTopic = (
-  { manifest, genesisId: founding }: Omit<CosignedSeal, 'seal'>,
-  scheme: PostQuantumScheme,
-  folderOf: (epoch: number) => string,
-  sign: (epoch: number) => Promise<Uint8Array>,
-): Topic => ({
-  channel: 'cosignatures',
-  open(seal) {
-    const what = { manifest, seal, genesisId: founding };
-    const [digest, file] = [cosignedDigest(what), fileBeside(folderOf(seal.header.epoch))];
-    const kept = existsSync(file) ? readJson(file) : cosignaturesDocument(what, new Map());
-    const held = asInput(file, () => readCosignatures(manifest, seal, kept, scheme)).signatures;
-    return {
-      held,
-      holds: (bank, signature) => scheme.verify(manifest.banks[bank]!.postQuantum!.key, digest, signature),
-      sign: () => sign(seal.header.epoch),
-      keep() {
-        mkdirSync(dirname(file), { recursive: true });
-        replaceFile(file, jsonText(cosignaturesDocument(what, held)));
-      },
-    };
-  },
-});
 
 /** What `verify` is told of co-signatures. */
 export interface CosignedFlags {
@@ -79,7 +41,7 @@ export async function verifyCosigned(
     facts: [['Signatures', `BLS12-381 and Ed25519 hold; ${words}`]],
   });
   if (flags.classicalOnly) return told({ scheme: name, holds: null }, `${name} was NOT checked`);
-  const file = flags.cosignatures ?? fileBeside(dirname(sealFile));
+  const file = flags.cosignatures ?? cosignaturesBeside(dirname(sealFile));
   if (!name || !existsSync(file))
     return attributed(sealFile, () => {
       const lack = name

@@ -25,9 +25,10 @@ import { toldReceipt } from '../../report/text/receipt.js';
 import { asJson, lines, wholeJson, wholeLines } from '../../report/text/seal.js';
 import { label } from '../../report/text/summary.js';
 import { evidenceInWords } from '../../report/text/verdict.js';
-import { attributed } from '../../system/encoding-fault.js';
+import { readSchema } from '../../sources/schema-file.js';
 import { type InputOutputError, inputError, usageError } from '../../system/errors.js';
-import { readJson, readSchema } from '../../system/input.js';
+import { readJson } from '../../system/input.js';
+import { attributed } from '../files/not-verified.js';
 import { progressOn } from '../progress.js';
 import { type CosignedFlags, expectClassical, verifyCosigned } from './verify-post-quantum.js';
 

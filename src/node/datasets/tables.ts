@@ -1,40 +1,16 @@
 import { existsSync, statSync } from 'node:fs';
 import { join } from 'node:path';
-import { isConcordatError } from '../../crypto/encoding/error.js';
-import type { Dataset } from '../../data/records/dataset.js';
+import { ConcordatError, isConcordatError } from '../../crypto/encoding/error.js';
 import type { Schema } from '../../data/schema/schema.js';
 import { failureLine } from '../../report/terminal/failure.js';
 import { counted } from '../../report/text/amount.js';
-import {
-  type Dialect,
-  type DialectError,
-  defineDialect,
-  expectDialectFields,
-  PLAIN_DIALECT,
-} from '../../sources/dialects/dialect.js';
-import { isUrl, type Location, locate, splitName, stemOf } from '../../sources/locate.js';
+import { type TableFile, type Tables, targetOf } from '../../sources/bank-tables.js';
+import { isUrl, splitName } from '../../sources/locate.js';
 import { openSource } from '../../sources/open.js';
 import type { ReadTable } from '../../sources/readers/csv/read-csv.js';
-import type { ColumnSummary } from '../../sources/table/column-summary.js';
-import type { BadRow } from '../../sources/table/table-error.js';
-import { inputError, placeOf, unreadable, usageError } from '../../system/errors.js';
-import { readJson, type SchemaFile, sizeOfInput } from '../../system/input.js';
+import { type InputOutputError, placeOf, usageError } from '../../system/errors.js';
+import { sizeOfInput } from '../../system/input.js';
 import { readBook } from './book.js';
-
-/** How the file of a bank was read, column by column. */
-export interface BankColumns {
-  readonly bank: string;
-  readonly columns: readonly ColumnSummary[];
-}
-
-/** A bank's file, and the dialect that it is read in. */
-export interface TableFile {
-  readonly bank: string;
-  readonly file: string;
-  readonly dialect: Dialect;
-  /** Where the dialect is declared, null where none is. */
-  readonly declaredIn: string | null;
-}
 
 /** A file as read: its table, or why there is none. */
 export type FileReading = TableFile &
@@ -42,105 +18,6 @@ export type FileReading = TableFile &
     | { readonly table: ReadTable; readonly failure: null }
     | { readonly table: null; readonly failure: unknown }
   );
-
-/** The tables of all banks of a run. */
-export interface Tables {
-  readonly datasets: readonly { readonly id: string; readonly dataset: Dataset }[];
-  /** How a file was read; the library's sentence without the file's name before it. */
-  readonly notices: readonly { readonly bank: string; readonly file: string; readonly text: string }[];
-  readonly badRows: readonly BadRow[];
-  /** How the columns of each file were read. */
-  readonly columns: readonly BankColumns[];
-  /** How many of them each bank has, by its name; only banks that have any. */
-  readonly skippedOf: ReadonlyMap<string, number>;
-}
-
-/**
- * The dialect of each bank's file: that of `NAME.dialect.json` beside `NAME.csv`, else the one that the schema file declares
- * for the bank under `dialects`, else the plain one.
- *
- * @throws {@link InputOutputError} `INPUT_UNREADABLE` for a declaration that is none; `USAGE_INVALID` for one of no bank.
- */
-export function tableFiles(
-  files: readonly string[],
-  banks: readonly string[],
-  declared: SchemaFile,
-): TableFile[] {
-  for (const bank of Object.keys(declared.dialects))
-    if (!banks.includes(bank))
-      usageError(`${declared.file}: "dialects" has one for "${bank}", which no file is called`);
-  return files.map((file, i) => {
-    const bank = banks[i]!;
-    const beside = [file, targetOf(file)?.from ?? file]
-      .filter((name) => !isUrl(name))
-      .map(dialectBeside)
-      .find(existsSync);
-    if (beside)
-      return {
-        bank,
-        file,
-        dialect: readDialect(declared.schema, beside, '', readJson(beside)),
-        declaredIn: beside,
-      };
-    if (!Object.hasOwn(declared.dialects, bank))
-      return { bank, file, dialect: PLAIN_DIALECT, declaredIn: null };
-    const dialect = readDialect(
-      declared.schema,
-      declared.file,
-      `dialects.${bank}: `,
-      declared.dialects[bank],
-    );
-    return { bank, file, dialect, declaredIn: declared.file };
-  });
-}
-
-/** Where the dialect of a file is, if it has one of its own. */
-export const dialectBeside = (file: string): string => `${stemOf(file)}.dialect.json`;
-
-/** Which rows of every bank are read. */
-export interface Selection {
-  /** `yyyy-MM-dd`: the last day of the schema's `asOf` field that is taken. */
-  readonly asOf?: string | undefined;
-  /** Conditions, in which `{asOf}` stands for that day. */
-  readonly where?: readonly string[] | undefined;
-}
-
-/**
- * The files with these conditions after their own.
- * @throws {@link InputOutputError} `USAGE_INVALID`
- */
-export function selected(
-  files: readonly TableFile[],
-  schema: Schema,
-  { asOf, where = [] }: Selection,
-): TableFile[] {
-  const dated = schema.fields.find((field) => field.asOf);
-  if (asOf !== undefined && !dated)
-    usageError('to read as of a day, the schema must name a date field under "asOf"');
-  const common = [...(asOf === undefined ? [] : [`${dated!.name} <= ${asOf}`]), ...where];
-  const day = (): string => asOf ?? usageError('a condition has {asOf}, and no such day is given');
-  return files.map((each) => {
-    const all = [...each.dialect.where, ...common].map((text) => text.replaceAll('{asOf}', day));
-    return all.length === 0 ? each : { ...each, dialect: { ...each.dialect, where: all } };
-  });
-}
-
-function readDialect(schema: Schema, file: string, place: string, json: unknown): Dialect {
-  try {
-    const dialect = defineDialect(json);
-    expectDialectFields(dialect, schema.fields);
-    return dialect;
-  } catch (error) {
-    if (!isConcordatError(error, 'DIALECT_INVALID')) throw error;
-    const { member, reason } = error.detail as DialectError;
-    return inputError(
-      file,
-      `${place}${member === '' ? 'the dialect' : `"${member}"`} ${reason}`,
-      {},
-      { cause: error },
-    );
-  }
-}
 
 /**
  * Reads every file, whatever is wrong with one: a person who mends mistakes one at a time reads a file for each of them.
@@ -184,16 +61,6 @@ function expectDistinct(files: readonly string[]): void {
     const other = seen.get(identity);
     if (other !== undefined) usageError(`${file} and ${other} are one file: each bank needs its own`);
     seen.set(identity, file);
-  }
-}
-
-/** The file or database that a name leads to, and what is read of it; null where reading will say what is wrong. */
-export function targetOf(name: string): Location | null {
-  try {
-    return locate(name);
-  } catch (error) {
-    if (!isConcordatError(error)) throw error;
-    return null;
   }
 }
 
@@ -276,6 +143,12 @@ function adviceFor({ absence }: Schema, { skipBadRows, setting = '--skip-bad-row
 function refuseFirst({ file, failure }: FileReading, more: string): never {
   if (more === '') throw failure;
   return unreadable(file, `${failureLine(failure)}${more}`, null, { cause: failure });
+}
+
+/** Throws `INPUT_UNREADABLE` with a message that already names the position. */
+function unreadable(file: string, message: string, line: number | null, options?: ErrorOptions): never {
+  const detail = { code: 'INPUT_UNREADABLE', file, line, column: null, reason: message } as const;
+  throw new ConcordatError<InputOutputError>(detail, message, options);
 }
 
 /** What was found in reading, as far as it is about the bank that is told: cells of others are not to be shown to it. */

@@ -1,9 +1,8 @@
 import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import * as v from 'valibot';
-import { inputError } from '../../system/errors.js';
+import { inputError, systemReason } from '../../system/errors.js';
 import { readInput } from '../../system/input.js';
-import { systemReason } from '../../system/system-reason.js';
 
 /** Paths of what has such a name in a folder, numbers in their order; none where it is not made yet. @throws `INPUT_UNREADABLE` */
 export function pathsIn(folder: string, pattern: RegExp): string[] {

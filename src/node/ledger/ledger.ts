@@ -13,7 +13,7 @@ import { chainAfter } from '../../protocol/seal/sealed-epoch.js';
 import { jsonText } from '../../report/artifacts.js';
 import { compareKeyText, URGENCY } from '../../report/breaks-csv.js';
 import { failureLine } from '../../report/terminal/failure.js';
-import { writeNewFiles } from '../../system/new-files.js';
+import { writeNewFiles } from '../../system/output.js';
 import type { LedgerOptions, Pen } from './contract.js';
 import { epochFolders, pathsIn, readShaped, shaped } from './folders.js';
 import { type Followed, follow } from './following.js';

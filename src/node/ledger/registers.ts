@@ -16,9 +16,8 @@ import {
 import { matchesJson, readSeal } from '../../protocol/seal/documents.js';
 import type { Suite } from '../../protocol/signing/suite.js';
 import { jsonText } from '../../report/artifacts.js';
-import { inputError } from '../../system/errors.js';
+import { asInput, inputError } from '../../system/errors.js';
 import { replaceFile } from '../../system/output.js';
-import { asInput } from '../keys/bank-files.js';
 import { epochFolders, pathsIn, readShaped } from './folders.js';
 
 /** A register as people are shown it, sensitive fields masked. */

@@ -1,9 +1,8 @@
 import { createHmac, randomBytes, timingSafeEqual } from 'node:crypto';
 import { existsSync, statSync, writeFileSync } from 'node:fs';
 import type { IncomingHttpHeaders } from 'node:http';
-import { inputError, outputError } from '../../system/errors.js';
+import { inputError, outputError, systemReason } from '../../system/errors.js';
 import { readInput } from '../../system/input.js';
-import { systemReason } from '../../system/system-reason.js';
 
 /** For how many milliseconds the address of a file holds. */
 export const TICKET_MS = 60_000;

@@ -1,9 +1,8 @@
 import { dirname, resolve } from 'node:path';
 import * as v from 'valibot';
 import { fromHex, toHex } from '../../crypto/encoding/bytes.js';
-import { inputError } from '../../system/errors.js';
+import { inputError, systemReason } from '../../system/errors.js';
 import { readInput, readJson } from '../../system/input.js';
-import { systemReason } from '../../system/system-reason.js';
 
 const served = v.object({ http: v.object({ listen: v.string(), tokenFile: v.string() }) });
 const answered = v.union([v.object({ transcript: v.string() }), v.object({ error: v.string() })]);

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import * as v from 'valibot';
 import { parseCsv } from '../../sources/readers/csv/parser.js';
-import { systemReason } from '../../system/system-reason.js';
+import { systemReason } from '../../system/errors.js';
 
 /** What is served of an epoch's folder, and nothing else is. */
 export const RESULT_FILES = [

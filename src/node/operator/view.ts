@@ -5,7 +5,7 @@ import type { Section } from '../../report/html/page-shell.js';
 import { printable } from '../../report/terminal/printable.js';
 import { counted, grouped } from '../../report/text/amount.js';
 import { toleranceInWords } from '../../report/text/verdict.js';
-import { systemReason } from '../../system/system-reason.js';
+import { systemReason } from '../../system/errors.js';
 import type { Ledger } from '../ledger/ledger.js';
 import { ledgerSection } from './desk.js';
 import type { Monitor } from './monitor.js';

@@ -13,10 +13,9 @@ import { dkgHash } from '../../protocol/oprf/dkg/dleq.js';
 import type { Shareholders } from '../../protocol/oprf/dkg/resharing-rules.js';
 import type { OprfTerms } from '../../protocol/oprf/terms.js';
 import { jsonText } from '../../report/artifacts.js';
-import { inputError, outputError } from '../../system/errors.js';
+import { asOutput, inputError } from '../../system/errors.js';
 import { expectGuarded, readJson } from '../../system/input.js';
-import { SECRET_FILE, writeNewFiles } from '../../system/new-files.js';
-import { systemReason } from '../../system/system-reason.js';
+import { SECRET_FILE, writeNewFiles } from '../../system/output.js';
 
 const FORMAT = 'concordat-share';
 const shape = v.strictObject({
@@ -157,14 +156,6 @@ export function eraseShare(folder: string, old: OprfTerms, bank: string, inForce
   const paths = [...dead].map(({ path }) => path).reverse();
   for (const path of paths) eraseSecret(path);
   return paths;
-}
-
-function asOutput(path: string, act: () => void): void {
-  try {
-    act();
-  } catch (cause) {
-    outputError(path, systemReason(cause), { cause });
-  }
 }
 
 /** As {@link readShare}; null where the file is not there, since a bank has to run for the succession that gives it another. */

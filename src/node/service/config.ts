@@ -5,10 +5,9 @@ import { isConcordatError } from '../../crypto/encoding/error.js';
 import { failureLine } from '../../report/terminal/failure.js';
 import { printable } from '../../report/terminal/printable.js';
 import { databaseUrl, isUrl } from '../../sources/locate.js';
-import { usageError } from '../../system/errors.js';
+import { systemReason, usageError } from '../../system/errors.js';
 import { readJsonText } from '../../system/input.js';
-import { jsonPlace } from '../../system/json-place.js';
-import { systemReason } from '../../system/system-reason.js';
+import { findMember, formatJsonPath } from '../../system/json-position.js';
 import { configSchema, type NodeConfig } from './config-schema.js';
 import type { Era } from './succession.js';
 
@@ -43,15 +42,14 @@ export class Checked<T extends v.ObjectEntries> {
     const { issues = [], output } = v.safeParse(schema, json);
     const sound: Record<string, unknown> = typeof output === 'object' ? { ...output } : {};
     for (const { path = [], message, type } of issues) {
-      const keys = path.map(({ key }) => (typeof key === 'number' ? `[${key}]` : `.${String(key)}`));
-      this.note(keys.join('').slice(1), message);
+      this.note(formatJsonPath(path.map(({ key }) => key)), message);
       if (type !== 'never') delete sound[String(path[0]?.key)];
     }
     this.sound = sound as typeof this.sound;
   }
 
   note(member: string, reason: string): void {
-    this.mistakes.push({ file: this.file, ...jsonPlace(this.#text, member), member, reason });
+    this.mistakes.push({ file: this.file, ...findMember(this.#text, member), member, reason });
   }
 
   /** What `look` gives; what it throws is a mistake of this member. */

@@ -1,7 +1,5 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { postQuantumTopic } from '../../cli/commands/verify-post-quantum.js';
-import { rootTopic } from '../../cli/receipt/topic.js';
 import { equalBytes } from '../../crypto/encoding/bytes.js';
 import { decode } from '../../crypto/encoding/encoding.js';
 import { extendChain, sealedEpochCodec } from '../../protocol/seal/sealed-epoch.js';
@@ -36,6 +34,7 @@ import { Overriding } from './overriding.js';
 import type { Engine, Setup, Surroundings } from './parts.js';
 import { folderOf, readProgress } from './results.js';
 import { type Gatherer, Gathering } from './signature-collector.js';
+import { postQuantumTopic, rootTopic } from './signature-topics.js';
 import type { Era } from './succession.js';
 import type { Term } from './term.js';
 

@@ -9,7 +9,7 @@ import { placeOf } from '../../system/errors.js';
 import { expectGuarded } from '../../system/input.js';
 import { expectDirectory, expectFile } from '../../system/output.js';
 import { expectProver } from '../host/proof-work.js';
-import { expectKeystore } from '../keys/bank-files.js';
+import { expectKeystore, type KeystoreTerminal } from '../keys/keystore.js';
 import { readToken } from '../operator/access.js';
 import { checkedScheme } from '../post-quantum/schemes.js';
 import type { LogState } from '../storage/store.js';
@@ -42,6 +42,7 @@ const MAX_ROWS = 100;
 export async function inspect(
   file: string,
   scope: Scope,
+  terminal?: KeystoreTerminal,
 ): Promise<{ setup: Setup | null; mistakes: Mistake[] }> {
   const checked = readConfig(file);
   const { bank, manifest, successors, keys, proofKeys, transport } = checked.sound;
@@ -55,7 +56,8 @@ export async function inspect(
   if (transport) await checked.at('transport', () => loadLinks(transport));
   if (era) checkBanks(checked, era);
   if (era) await checked.at('manifest', () => checkedScheme(era.manifest.banks));
-  const keyring = bank && keys && successors ? new Keyring({ bank, keys, successors }, suite) : null;
+  const keyring =
+    bank && keys && successors ? new Keyring({ bank, keys, successors }, suite, terminal) : null;
   await checkKeys(checked, era, keyring, scope);
   let proving: Setup['proving'] = {};
   if (era && keys?.keystore) {

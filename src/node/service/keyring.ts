@@ -2,8 +2,7 @@ import type { BankSecrets } from '../../crypto/keys/keys.js';
 import type { Suite } from '../../protocol/signing/suite.js';
 import { expectGuarded } from '../../system/input.js';
 import { ownIndex } from '../host/own-keys.js';
-import { openKeystore } from '../keys/bank-files.js';
-import { readPassword } from '../keys/secret-input.js';
+import { findPassword, type KeystoreTerminal, unlockKeystore } from '../keys/keystore.js';
 import { eraseShare, heldShare, readShare, sharesBeside } from '../oprf/share-file.js';
 import { keystoreOf } from './config.js';
 import type { NodeConfig } from './config-schema.js';
@@ -17,6 +16,7 @@ export class Keyring {
   constructor(
     private readonly config: Pick<NodeConfig, 'bank' | 'keys' | 'successors'>,
     private readonly suite: Suite,
+    private readonly terminal?: KeystoreTerminal,
   ) {}
 
   /** @throws `INPUT_UNREADABLE`, `USAGE_INVALID` without a password, `NODE_KEYS_MISMATCH` */
@@ -62,9 +62,9 @@ export class Keyring {
 
   async #read(file: string, { passwordFile, maxKdfCost }: NodeConfig['keys']): Promise<BankSecrets> {
     expectGuarded(file, 'secret');
-    const password = this.#typed ?? (await readPassword(passwordFile, false));
+    const password = this.#typed ?? (await findPassword(passwordFile, this.terminal));
     if (!passwordFile) this.#typed = password;
-    return openKeystore(file, { password, ...(maxKdfCost && { maxKdfCost }) }, this.suite.bls);
+    return unlockKeystore(file, { password, maxKdfCost }, this.suite.bls, this.terminal);
   }
 }
 

@@ -3,9 +3,10 @@ import type { Dataset } from '../../data/records/dataset.js';
 import { daysFromCivil, formatDay } from '../../data/schema/date.js';
 import type { Manifest } from '../../protocol/config/manifest.js';
 import { expectProvable } from '../../protocol/statistics/rows.js';
+import { selected, tableFiles } from '../../sources/bank-tables.js';
 import { isUrl, locate } from '../../sources/locate.js';
 import { inputError } from '../../system/errors.js';
-import { readFiles, selected, tableFiles, tablesOf } from '../datasets/tables.js';
+import { readFiles, tablesOf } from '../datasets/tables.js';
 import type { NodeConfig } from './config-schema.js';
 
 /** A bank's records for an epoch, and what is to be said of how they were read. */

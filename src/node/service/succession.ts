@@ -17,11 +17,10 @@ import { sealedEpochCodec } from '../../protocol/seal/sealed-epoch.js';
 import { statementDigest } from '../../protocol/signing/statement.js';
 import type { Suite } from '../../protocol/signing/suite.js';
 import { jsonText } from '../../report/artifacts.js';
-import { inputError } from '../../system/errors.js';
+import { asInput, inputError } from '../../system/errors.js';
 import { readJson } from '../../system/input.js';
 import { replaceFile } from '../../system/output.js';
 import type { KeylessNode } from '../host/keyless-node.js';
-import { asInput } from '../keys/bank-files.js';
 import type { Consent, RollCall } from './roll-call.js';
 
 const FORMAT = 'concordat-handover';

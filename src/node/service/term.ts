@@ -8,10 +8,10 @@ import { type Evidence, evidenceName } from '../../protocol/evidence/evidence.js
 import { sealedEpochCodec } from '../../protocol/seal/sealed-epoch.js';
 import { missedEpochOutput } from '../../protocol/sync/epoch-sync.js';
 import type { Output } from '../../protocol/wire/effects.js';
+import { asInput } from '../../system/errors.js';
 import { replaceFile } from '../../system/output.js';
 import { datasetCodec } from '../host/signer-requests.js';
 import { stayUpMs } from '../host/waiting.js';
-import { asInput } from '../keys/bank-files.js';
 import { describeWait, TagDesk } from '../operator/oprf-status.js';
 import type { SealedOutput } from '../storage/store.js';
 import { factsOf } from './logger.js';

@@ -1,4 +1,5 @@
 import * as v from 'valibot';
+import { attributed } from '../../cli/files/not-verified.js';
 import { toHex } from '../../crypto/encoding/bytes.js';
 import { isConcordatError } from '../../crypto/encoding/error.js';
 import { header, hexUpTo } from '../../protocol/config/document-shapes.js';
@@ -11,7 +12,6 @@ import type { Suite } from '../../protocol/signing/suite.js';
 import { jsonText } from '../../report/artifacts.js';
 import { paintFor } from '../../report/terminal/paint.js';
 import { label } from '../../report/text/summary.js';
-import { attributed } from '../../system/encoding-fault.js';
 import { readJson } from '../../system/input.js';
 import { writeFile } from '../../system/output.js';
 import { fileOfBank } from '../oprf/share-file.js';

@@ -1,6 +1,7 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { type BankFiles, bankFiles, readOneOf, writeOnce } from '../../cli/files/bank-files.js';
 import { isConcordatError } from '../../crypto/encoding/error.js';
 import type { BankSecrets } from '../../crypto/keys/keys.js';
 import type { PostQuantumScheme } from '../../crypto/keys/post-quantum.js';
@@ -26,7 +27,6 @@ import type { Suite } from '../../protocol/signing/suite.js';
 import { failureLine } from '../../report/terminal/failure.js';
 import { printable } from '../../report/terminal/printable.js';
 import { inputError, usageError } from '../../system/errors.js';
-import { type BankFiles, bankFiles, readOneOf, writeOnce } from '../keys/bank-files.js';
 import { sharesBeside } from '../oprf/share-file.js';
 import { KeyFolder } from './share-folder.js';
 import { banksOfOtherProfile, type ProposedTerms, proofTerms, type Settings } from './terms.js';

@@ -4,9 +4,8 @@ import type { Bls } from '../../crypto/bls/bls.js';
 import type { Manifest } from '../../protocol/config/manifest.js';
 import { readManifest } from '../../protocol/seal/documents.js';
 import { defaultSuite } from '../../protocol/signing/default-suite.js';
-import { outputError } from '../../system/errors.js';
+import { asInput, outputError } from '../../system/errors.js';
 import { readJson } from '../../system/input.js';
-import { asInput } from '../keys/bank-files.js';
 
 /**
  * Refuses an output directory in which `manifest.json` is anything but the manifest of a rehearsal. That of a founding cannot

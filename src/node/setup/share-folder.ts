@@ -1,5 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import { existsSync } from 'node:fs';
+import { writeOnce } from '../../cli/files/bank-files.js';
 import { toHex } from '../../crypto/encoding/bytes.js';
 import { encode } from '../../crypto/encoding/encoding.js';
 import { unlessRefused } from '../../crypto/encoding/error.js';
@@ -12,7 +13,6 @@ import { planCodec } from '../../protocol/oprf/dkg/messages.js';
 import { createDkgOffer, type DkgContribution, type DkgPredecessor } from '../../protocol/oprf/dkg/offer.js';
 import { formerIndex } from '../../protocol/oprf/dkg/resharing-rules.js';
 import { inputError } from '../../system/errors.js';
-import { writeOnce } from '../keys/bank-files.js';
 import {
   eraseSecret,
   fileOfBank,

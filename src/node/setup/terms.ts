@@ -1,5 +1,8 @@
 // Turns the settings of `concordat manifest` or of consortium.json into the terms of a proposal, and explains what is wrong
 // with them in the user's own spelling.
+
+import { ceremonyKeys } from '../../cli/files/proof-keys.js';
+import { isConcordatError } from '../../crypto/encoding/error.js';
 import { listedNames } from '../../data/resolve/bank-names.js';
 import { labelProblem } from '../../data/schema/field-check.js';
 import type { Schema } from '../../data/schema/schema.js';
@@ -25,10 +28,11 @@ import {
 } from '../../protocol/config/proof-terms.js';
 import type { Proposal, ProposedBank } from '../../protocol/config/proposal.js';
 import { expectTolerance, maxFaults } from '../../protocol/config/quorum.js';
+import { readRoles } from '../../protocol/config/role-documents.js';
+import type { Role } from '../../protocol/config/roles.js';
 import type { OprfLimits } from '../../protocol/oprf/terms.js';
-import { usageError } from '../../system/errors.js';
-import { readRolesFile } from '../../system/input.js';
-import { ceremonyKeys } from '../service/proof-keys.js';
+import { inputError, usageError } from '../../system/errors.js';
+import { readJson } from '../../system/input.js';
 
 /** The settings with which a consortium is created. `concordat manifest --help` describes each. */
 export interface Settings {
@@ -195,4 +199,18 @@ export async function proofTerms(
   } = settings;
   if (ceremony === undefined) return {};
   return { proofs: { provingTime, maxRows, ...(await ceremonyKeys(ceremony, banks)) } };
+}
+
+/**
+ * Reads and validates a file of roles for replicated operations.
+ * @param banks the banks, in the order of their indices
+ * @throws `INPUT_UNREADABLE`
+ */
+function readRolesFile(file: string, banks: readonly { readonly id: string }[]): readonly Role[] {
+  try {
+    return readRoles(readJson(file), banks);
+  } catch (error) {
+    if (!isConcordatError(error, 'ROLES_MALFORMED')) throw error;
+    return inputError(file, error.message, {}, { cause: error });
+  }
 }

@@ -1,5 +1,5 @@
 import { listedNames } from '../../data/resolve/bank-names.js';
-import type { BankColumns } from '../../node/datasets/tables.js';
+import type { BankColumns } from '../../sources/bank-tables.js';
 import type { Differences } from './differences.js';
 
 /** A field that may have been read otherwise than some banks meant it, and on which the result depends. */

@@ -1,5 +1,5 @@
 import { listedNames } from '../../data/resolve/bank-names.js';
-import type { Tables } from '../../node/datasets/tables.js';
+import type { Tables } from '../../sources/bank-tables.js';
 import { placeOf } from '../../system/errors.js';
 import { counted, grouped } from './amount.js';
 

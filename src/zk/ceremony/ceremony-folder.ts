@@ -1,7 +1,7 @@
-import { randomUUID } from 'node:crypto';
-import { mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { writeAtomically } from '../../system/output.js';
 import { readBounded } from '../tools/bounded-file.js';
 import { type Circuit, practiceCircuit, statisticsCircuit } from '../tools/compile.js';
 import { digestOf } from '../tools/formats.js';
@@ -24,15 +24,7 @@ export const readStanding = (folder: string): Standing =>
 
 /** Writes a file whole or not at all. */
 export function replaceFile(path: string, content: Uint8Array | string): void {
-  const beside = `${path}.${randomUUID()}.part`;
-  withFile(path, () => {
-    try {
-      writeFileSync(beside, content, { flag: 'wx', flush: true });
-      renameSync(beside, path);
-    } finally {
-      rmSync(beside, { force: true });
-    }
-  });
+  withFile(path, () => writeAtomically(path, content));
 }
 
 /** The circuit of a ceremony. */

@@ -1,11 +1,11 @@
 import { existsSync, readdirSync, rmSync, statSync } from 'node:fs';
 import { afterEach, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest';
+import { askHidden, type HiddenInput } from '../../../src/cli/terminal/secret-input.js';
 import { nobleBls } from '../../../src/crypto/bls/bls-noble.js';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { deriveSecrets, generateMnemonic, publicKeys } from '../../../src/crypto/keys/keys.js';
 import { decryptKeystore } from '../../../src/crypto/keys/keystore.js';
-import { askHidden, type HiddenInput } from '../../../src/node/keys/secret-input.js';
-import { writeNewFiles } from '../../../src/system/new-files.js';
+import { writeNewFiles } from '../../../src/system/output.js';
 import { build, concordat as inProcess, spawned } from '../built.js';
 import { Folder } from '../folder.js';
 

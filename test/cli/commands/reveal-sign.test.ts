@@ -77,7 +77,7 @@ describe('a share is not opened', () => {
     const from = (name: string) =>
       concordat('reveal', '--keystore', folder.at(name), folder.at('manifest.proposal.json'));
     expectRefusal(await from('bank-a.csv'), 2, /^concordat: .*bank-a\.csv:1:1: not JSON/);
-    expectRefusal(await from('bank-a.pub.json'), 2, /^concordat: .*bank-a\.pub\.json: it is no keystore/);
+    expectRefusal(await from('bank-a.pub.json'), 2, /^concordat: .*bank-a\.pub\.json: it is not a keystore/);
     expectRefusal(await from('absent.keystore.json'), 2, /absent\.keystore\.json: no such file/);
   });
 

@@ -155,8 +155,8 @@ const WRONG: readonly (readonly [string[], string])[] = [
   [reconcile('--seed', '1.5', 'a.csv'), 'a whole number of at least 0'],
   [reconcile('--out', 'out-file', 'a.csv'), 'out-file: it exists and is not a directory'],
   [reconcile('--out', 'out-file/below', 'a.csv'), 'is not a directory'],
-  [reconcile('--out', '', 'a.csv', 'b.csv', 'c.csv', 'd.csv'), '"": it names no place'],
-  [simulate('--report', ''), '"": it names no place'],
+  [reconcile('--out', '', 'a.csv', 'b.csv', 'c.csv', 'd.csv'), '"": the path is empty'],
+  [simulate('--report', ''), '"": the path is empty'],
   [withSchema('absent.json'), 'absent.json: no such file or directory'],
   [withSchema('folder'), 'folder: it is a directory'],
   [withSchema('/dev/null'), '/dev/null: it is not a regular file'],
@@ -173,7 +173,7 @@ const WRONG: readonly (readonly [string[], string])[] = [
   [withSchema('format.json'), 'contradicts the ISO form yyyy-MM-dd'],
   [withSchema('function.json'), 'the function "mine" is its host\'s'],
   [withSchema('authority.json'), 'no bank is called "z"'],
-  [withSchema('dialect-of-nobody.json'), '"dialects" has one for "z", which no file is called'],
+  [withSchema('dialect-of-nobody.json'), '"dialects" has an entry for "z", but no file has that name'],
   [withSchema('dialect-member.json'), 'dialects.a: "delimeter" is unknown'],
   [withSchema('dialect-value.json'), 'dialects.a: "decimal" is none of ".", ","'],
   [withSchema('dialect-field.json'), 'dialects.a: "normalise" names "amount", which is no field'],
@@ -225,9 +225,9 @@ const WRONG: readonly (readonly [string[], string])[] = [
   [['keygen', '--words', '24', '--mnemonic-file', 'a.csv', '--id', 'a'], 'a mnemonic is 24 English words'],
   [['reveal'], "required option '--keystore"],
   [['reveal', '--keystore', 'absent.json', 's.json'], 'absent.json: no such file or directory'],
-  [['reveal', '--keystore', 's.json', 'no-seal.json'], 's.json: it is no keystore'],
+  [['reveal', '--keystore', 's.json', 'no-seal.json'], 's.json: it is not a keystore'],
   [['sign'], "required option '--keystore"],
-  [['sign', '--keystore', 's.json', 'no-seal.json'], 's.json: it is no keystore'],
+  [['sign', '--keystore', 's.json', 'no-seal.json'], 's.json: it is not a keystore'],
 ];
 
 let cwd: string;

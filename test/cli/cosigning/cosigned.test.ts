@@ -1,10 +1,10 @@
 import { existsSync, rmSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
+import { readOneOf } from '../../../src/cli/files/bank-files.js';
 import { bytes, encode, u53 } from '../../../src/crypto/encoding/encoding.js';
 import { BankSecrets, type SecretBytes } from '../../../src/crypto/keys/keys.js';
 import { type PostQuantumName, postQuantumSeed } from '../../../src/crypto/keys/post-quantum.js';
 import { epochRequestCodec } from '../../../src/node/host/signer-requests.js';
-import { readOneOf } from '../../../src/node/keys/bank-files.js';
 import { loadPostQuantum } from '../../../src/node/post-quantum/schemes.js';
 import { Gathering } from '../../../src/node/service/signature-collector.js';
 import { LocalSigner } from '../../../src/node/signer/local-signer.js';

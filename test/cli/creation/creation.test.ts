@@ -1,13 +1,13 @@
 import { existsSync, rmSync } from 'node:fs';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest';
+import { openKeystore, readOneOf } from '../../../src/cli/files/bank-files.js';
+import { ceremonyKeys } from '../../../src/cli/files/proof-keys.js';
 import { run } from '../../../src/cli/program.js';
 import { asOption, SETTINGS } from '../../../src/cli/settings.js';
 import { loadBls } from '../../../src/crypto/bls/bls-load.js';
 import { fromHex } from '../../../src/crypto/encoding/bytes.js';
 import { CIRCUIT_DIGEST } from '../../../src/crypto/proofs/circuit-constants.js';
-import { openKeystore, readOneOf } from '../../../src/node/keys/bank-files.js';
 import { readShare } from '../../../src/node/oprf/share-file.js';
-import { ceremonyKeys } from '../../../src/node/service/proof-keys.js';
 import { manifestIn } from '../../../src/node/service/succession.js';
 import type { SettingName } from '../../../src/node/setup/terms.js';
 import type { ManifestBody } from '../../../src/protocol/config/manifest.js';
@@ -22,7 +22,7 @@ import { password } from '../commands/joining-fixture.js';
 import { Folder } from '../folder.js';
 
 // A real ceremony takes minutes; test/zk has it.
-vi.mock('../../../src/node/service/proof-keys.js', async (original) => ({
+vi.mock('../../../src/cli/files/proof-keys.js', async (original) => ({
   ...(await original<object>()),
   ceremonyKeys: vi.fn(),
 }));

@@ -1,9 +1,9 @@
 import { chmodSync, existsSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest';
+import { openKeystore, readOneOf } from '../../../src/cli/files/bank-files.js';
 import { loadBls } from '../../../src/crypto/bls/bls-load.js';
 import { fromHex, toHex } from '../../../src/crypto/encoding/bytes.js';
-import { openKeystore, readOneOf } from '../../../src/node/keys/bank-files.js';
 import { eraseShare, readShare, shareFile, writeShare } from '../../../src/node/oprf/share-file.js';
 import { manifestIn } from '../../../src/node/service/succession.js';
 import { generationOf } from '../../../src/protocol/config/proposal.js';

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { defineSchema } from '../../../src/data/schema/schema-json.js';
-import type { BankColumns } from '../../../src/node/datasets/tables.js';
 import { parseWarningsFor, parseWarningsOf } from '../../../src/report/text/doubts.js';
+import type { BankColumns } from '../../../src/sources/bank-tables.js';
 import { readCsv } from '../../../src/sources/readers/csv/read-csv.js';
 import { differences } from './findings-fixture.js';
 

@@ -1,21 +1,23 @@
 import { StringDecoder } from 'node:string_decoder';
 import { ConcordatError } from '../../crypto/encoding/error.js';
 import { passwordLength } from '../../crypto/keys/keystore.js';
+import {
+  findPassword,
+  type KeystoreTerminal,
+  MAX_SECRET_BYTES,
+  PASSWORD_VARIABLE,
+} from '../../node/keys/keystore.js';
 import { type InputOutputError, inputError, usageError } from '../../system/errors.js';
-import { readInput } from '../../system/input.js';
+import { readText } from '../../system/input.js';
+import { progressOn } from '../progress.js';
 
-/** Most bytes of a password or mnemonic. */
-const MAX_BYTES = 4096;
 /** Fewest characters of a new password (NIST SP 800-63B §3.1.1.2). */
 const MIN_PASSWORD = 8;
-
-/** The environment variable that may hold the password. */
-const VARIABLE = 'CONCORDAT_PASSWORD';
 
 /** How the password of a keystore is given, for help. */
 export const PASSWORD_HELP = `
 The password is read from --password-file, else from the environment variable
-${VARIABLE}, else asked for on the terminal. It is never an argument,
+${PASSWORD_VARIABLE}, else asked for on the terminal. It is never an argument,
 which other users of the machine could see.`;
 
 /**
@@ -24,17 +26,24 @@ which other users of the machine could see.`;
  * @throws {@link InputOutputError} `USAGE_INVALID` when there is none, or `INPUT_UNREADABLE`
  */
 export async function readPassword(file: string | undefined, isNew: boolean): Promise<string> {
-  const given = file === undefined ? process.env[VARIABLE] : fileText(file).replace(/\r?\n$/, '');
-  const password = given || (file === undefined ? await askPassword(isNew) : '');
-  const length = passwordLength(password);
-  if (length === 0) usageError('the password is empty');
-  if (isNew && length < MIN_PASSWORD) usageError(`the password is shorter than ${MIN_PASSWORD} characters`);
+  const password = await findPassword(file, { askPassword: () => askPassword(isNew) });
+  if (isNew && passwordLength(password) < MIN_PASSWORD)
+    usageError(`the password is shorter than ${MIN_PASSWORD} characters`);
   return password;
 }
 
-async function askPassword(isNew: boolean): Promise<string> {
-  if (!process.stdin.isTTY)
-    usageError(`no password: give --password-file or the environment variable ${VARIABLE}`);
+/** The terminal of this process, for opening a keystore. */
+export const keystoreTerminal: KeystoreTerminal = {
+  askPassword: () => askPassword(false),
+  showProgress(text) {
+    const progress = progressOn(process.stderr);
+    progress.show(text);
+    return progress.clear;
+  },
+};
+
+async function askPassword(isNew: boolean): Promise<string | null> {
+  if (!process.stdin.isTTY) return null;
   const password = await askHidden('Password of the keystore: ');
   if (isNew && (await askHidden('The same once more: ')) !== password)
     usageError('the two passwords are not the same');
@@ -49,21 +58,11 @@ async function askPassword(isNew: boolean): Promise<string> {
 export async function readMnemonic(file: string): Promise<string> {
   const text =
     file !== '-'
-      ? fileText(file)
+      ? readText(file, MAX_SECRET_BYTES)
       : process.stdin.isTTY
         ? await askHidden('The 24 words: ')
         : await standardInput();
   return text.trim().split(/\s+/).join(' ');
-}
-
-function fileText(file: string): string {
-  try {
-    return new TextDecoder('utf-8', { fatal: true }).decode(readInput(file, MAX_BYTES));
-  } catch (error) {
-    // Without a cause: the decoder's error may show what it could not decode.
-    if (error instanceof TypeError) inputError(file, 'the file is not UTF-8');
-    throw error;
-  }
 }
 
 async function standardInput(): Promise<string> {
@@ -71,7 +70,7 @@ async function standardInput(): Promise<string> {
   let text = '';
   for await (const chunk of process.stdin) {
     text += decoder.write(chunk as Buffer);
-    if (text.length > MAX_BYTES) inputError('-', `more than ${MAX_BYTES} bytes`);
+    if (text.length > MAX_SECRET_BYTES) inputError('-', `more than ${MAX_SECRET_BYTES} bytes`);
   }
   return text + decoder.end();
 }
@@ -115,7 +114,7 @@ export function askHidden(
           return;
         }
         if (character === '\u007f' || character === '\b') typed = typed.slice(0, -1);
-        else if (character >= ' ' && typed.length < MAX_BYTES) typed.push(character);
+        else if (character >= ' ' && typed.length < MAX_SECRET_BYTES) typed.push(character);
       }
     };
     input.setRawMode(true);

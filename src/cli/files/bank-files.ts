@@ -2,12 +2,11 @@ import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { Option } from 'commander';
 import { wholeNumber } from '../../cli/options.js';
-import { progressOn } from '../../cli/progress.js';
 import type { Bls } from '../../crypto/bls/bls.js';
 import { isConcordatError } from '../../crypto/encoding/error.js';
-import { openBankKeystoreWith } from '../../crypto/keys/bank-keystore.js';
 import type { BankSecrets } from '../../crypto/keys/keys.js';
 import { DEFAULT_KEYSTORE_COST, MAX_OPENING_COST, MIN_KEYSTORE_COST } from '../../crypto/keys/keystore.js';
+import { type OpeningFlags, unlockKeystore } from '../../node/keys/keystore.js';
 import {
   JOINING_FORMATS,
   type JoiningDocument,
@@ -15,11 +14,10 @@ import {
 } from '../../protocol/config/joining-documents.js';
 import { jsonText } from '../../report/artifacts.js';
 import { exitCodeOf } from '../../report/terminal/failure.js';
-import { inputError, outputError, usageError } from '../../system/errors.js';
+import { asInput, inputError, outputError, usageError } from '../../system/errors.js';
 import { readInput, readJson } from '../../system/input.js';
-import { PUBLIC_FILE, writeNewFiles } from '../../system/new-files.js';
-import { nodeKeyDerivation } from '../host/key-derivation.js';
-import { readPassword } from './secret-input.js';
+import { PUBLIC_FILE, writeNewFiles } from '../../system/output.js';
+import { keystoreTerminal } from '../terminal/secret-input.js';
 
 /** The files of one bank, all beside its keystore: what it published is at hand when it goes on. */
 export interface BankFiles {
@@ -60,30 +58,6 @@ export function readOneOf<const K extends JoiningDocument['kind']>(
   return document as Extract<JoiningDocument, { kind: K }>;
 }
 
-/** What `read` gives; what it refuses is blamed on the file, as unreadable. */
-export function asInput<T>(file: string, read: () => T): T {
-  try {
-    return read();
-  } catch (error) {
-    return blame(file, error);
-  }
-}
-
-function blame(file: string, error: unknown): never {
-  if (isConcordatError(error)) inputError(file, error.message, {}, { cause: error });
-  throw error;
-}
-
-/** How a keystore is opened. */
-export interface OpeningFlags {
-  /** See {@link readPassword}. */
-  readonly passwordFile?: string;
-  /** The password, where it was read before. */
-  readonly password?: string;
-  /** Of {@link maxKdfCostOption}. */
-  readonly maxKdfCost?: number;
-}
-
 /** `--max-kdf-cost`, without which a file that costs more than the standard's keystores is not opened. */
 export const maxKdfCostOption = (): Option =>
   new Option(
@@ -91,28 +65,9 @@ export const maxKdfCostOption = (): Option =>
     `open a keystore that takes up to 2^n steps (default: ${DEFAULT_KEYSTORE_COST})`,
   ).argParser(wholeNumber(MIN_KEYSTORE_COST, MAX_OPENING_COST));
 
-/**
- * A bank's secrets, from its keystore and the password, which is asked for where it has to be.
- * @throws {@link InputOutputError} `INPUT_UNREADABLE` when the password is wrong or the keystore was altered
- */
-export async function openKeystore(
-  file: string,
-  { passwordFile, maxKdfCost, password: known }: OpeningFlags,
-  bls: Bls,
-): Promise<BankSecrets> {
-  const json = readJson(file);
-  const password = known ?? (await readPassword(passwordFile, false));
-  const progress = progressOn(process.stderr);
-  progress.show('opening the keystore');
-  try {
-    const limits = maxKdfCost === undefined ? {} : { maxCost: maxKdfCost };
-    return await openBankKeystoreWith(nodeKeyDerivation, json, password, bls, limits);
-  } catch (error) {
-    return blame(file, error);
-  } finally {
-    progress.clear();
-  }
-}
+/** Like {@link unlockKeystore}, on the terminal of this process. */
+export const openKeystore = (file: string, flags: OpeningFlags, bls: Bls): Promise<BankSecrets> =>
+  unlockKeystore(file, flags, bls, keystoreTerminal);
 
 /**
  * Writes a document that must never change once it is out; the same again is no fault.
@@ -123,16 +78,6 @@ export function writeOnce(path: string, document: object, conflict: string): voi
   const text = jsonText(document);
   if (!existsSync(path)) writeNewFiles([{ path, text, mode: PUBLIC_FILE }]);
   else if (!Buffer.from(text).equals(readInput(path))) outputError(path, conflict);
-}
-
-/**
- * Refuses a file that is no keystore, before anything is said of the files beside it.
- * @throws {@link InputOutputError} `INPUT_UNREADABLE`
- */
-export function expectKeystore(file: string): void {
-  const json = readJson(file);
-  if (typeof json !== 'object' || json === null || !('crypto' in json))
-    inputError(file, 'it is no keystore, which `concordat keygen` writes');
 }
 
 /**

@@ -1,8 +1,8 @@
-import type { EncodingError } from '../crypto/encoding/encoding.js';
-import { ConcordatError, isConcordatError } from '../crypto/encoding/error.js';
-import { counted, grouped } from '../report/text/amount.js';
-import type { InputOutputError } from './errors.js';
-import { placeOf } from './errors.js';
+import type { EncodingError } from '../../crypto/encoding/encoding.js';
+import { ConcordatError, isConcordatError } from '../../crypto/encoding/error.js';
+import { counted, grouped } from '../../report/text/amount.js';
+import type { InputOutputError } from '../../system/errors.js';
+import { placeOf } from '../../system/errors.js';
 
 /** Why the canonical bytes of a document were refused, for a reader; null for an error of another kind. */
 export function encodingInWords({ detail }: ConcordatError): string | null {

@@ -1,0 +1,150 @@
+// Describes the input files of a run: which bank each file belongs to, its dialect, and the rows that are selected.
+import { existsSync } from 'node:fs';
+import { basename } from 'node:path';
+import { utf8 } from '../crypto/encoding/bytes.js';
+import { isConcordatError } from '../crypto/encoding/error.js';
+import type { Dataset } from '../data/records/dataset.js';
+import { MAX_NAME_BYTES } from '../data/schema/field.js';
+import type { Schema } from '../data/schema/schema.js';
+import { inputError, usageError } from '../system/errors.js';
+import { readJson } from '../system/input.js';
+import {
+  type Dialect,
+  type DialectError,
+  defineDialect,
+  expectDialectFields,
+  PLAIN_DIALECT,
+} from './dialects/dialect.js';
+import { isUrl, type Location, locate, stemOf } from './locate.js';
+import type { SchemaFile } from './schema-file.js';
+import type { ColumnSummary } from './table/column-summary.js';
+import type { BadRow } from './table/table-error.js';
+
+/** A bank's input file and its dialect. */
+export interface TableFile {
+  readonly bank: string;
+  readonly file: string;
+  readonly dialect: Dialect;
+  /** The file that declares the dialect, or null for the plain dialect. */
+  readonly declaredIn: string | null;
+}
+
+/** The way in which each column of a bank's file was parsed. */
+export interface BankColumns {
+  readonly bank: string;
+  readonly columns: readonly ColumnSummary[];
+}
+
+/** The datasets of all banks in a run, with the diagnostics from reading them. */
+export interface Tables {
+  readonly datasets: readonly { readonly id: string; readonly dataset: Dataset }[];
+  /** The readers' notices, without the leading file name. */
+  readonly notices: readonly { readonly bank: string; readonly file: string; readonly text: string }[];
+  readonly badRows: readonly BadRow[];
+  readonly columns: readonly BankColumns[];
+  /** The number of skipped rows of each bank that has any. */
+  readonly skippedOf: ReadonlyMap<string, number>;
+}
+
+/**
+ * Derives a bank's name from each file name, without directory and extension.
+ * @throws `USAGE_INVALID` if two files name the same bank, or a name has invisible characters or is too long for a manifest
+ */
+export function bankNames(files: readonly string[]): string[] {
+  const fileOf = new Map<string, string>();
+  for (const file of files) {
+    const bank = basename(stemOf(file)).normalize('NFC');
+    if (/[\p{Cc}\p{Cf}]/u.test(bank))
+      usageError(
+        `${file}: the bank's name has a character that cannot be seen, and would read as another bank's`,
+      );
+    if (utf8(bank).length > MAX_NAME_BYTES)
+      usageError(`${file}: the bank's name is longer than ${MAX_NAME_BYTES} bytes`);
+    const other = fileOf.get(bank);
+    if (other !== undefined) usageError(`${file}: bank "${bank}" is already named by ${other}`);
+    fileOf.set(bank, file);
+  }
+  return [...fileOf.keys()];
+}
+
+/** Returns the path of the dialect file that belongs to a data file: `NAME.dialect.json` for `NAME.csv`. */
+export const dialectBeside = (file: string): string => `${stemOf(file)}.dialect.json`;
+
+/**
+ * Finds the dialect of each bank's file. It is the dialect file next to it, else the bank's entry under `dialects` in the schema file, else the plain dialect.
+ * @throws `INPUT_UNREADABLE` if a dialect is invalid; `USAGE_INVALID` if `dialects` names an unknown bank
+ */
+export function tableFiles(
+  files: readonly string[],
+  banks: readonly string[],
+  { file: schemaFile, schema, dialects }: SchemaFile,
+): TableFile[] {
+  for (const bank of Object.keys(dialects))
+    if (!banks.includes(bank))
+      usageError(`${schemaFile}: "dialects" has an entry for "${bank}", but no file has that name`);
+  return files.map((file, i) => {
+    const bank = banks[i]!;
+    const dialectFile = [file, targetOf(file)?.from ?? file]
+      .filter((name) => !isUrl(name))
+      .map(dialectBeside)
+      .find(existsSync);
+    if (dialectFile) {
+      const dialect = parseDialect(schema, dialectFile, '', readJson(dialectFile));
+      return { bank, file, dialect, declaredIn: dialectFile };
+    }
+    if (!Object.hasOwn(dialects, bank)) return { bank, file, dialect: PLAIN_DIALECT, declaredIn: null };
+    const dialect = parseDialect(schema, schemaFile, `dialects.${bank}: `, dialects[bank]);
+    return { bank, file, dialect, declaredIn: schemaFile };
+  });
+}
+
+function parseDialect(schema: Schema, file: string, prefix: string, json: unknown): Dialect {
+  try {
+    const dialect = defineDialect(json);
+    expectDialectFields(dialect, schema.fields);
+    return dialect;
+  } catch (error) {
+    if (!isConcordatError(error, 'DIALECT_INVALID')) throw error;
+    const { member, reason } = error.detail as DialectError;
+    const subject = member === '' ? 'the dialect' : `"${member}"`;
+    return inputError(file, `${prefix}${subject} ${reason}`, {}, { cause: error });
+  }
+}
+
+/** A row filter that applies to the files of all banks. */
+export interface Selection {
+  /** The last day to include, as `yyyy-MM-dd`. It is compared with the schema's `asOf` field. */
+  readonly asOf?: string | undefined;
+  /** Conditions that rows must meet. `{asOf}` in a condition stands for that day. */
+  readonly where?: readonly string[] | undefined;
+}
+
+/**
+ * Appends the conditions of a selection to those of each file's dialect.
+ * @throws `USAGE_INVALID`
+ */
+export function selected(
+  files: readonly TableFile[],
+  schema: Schema,
+  { asOf, where = [] }: Selection,
+): TableFile[] {
+  const dateField = schema.fields.find((field) => field.asOf);
+  if (asOf !== undefined && !dateField)
+    usageError('to read as of a day, the schema must name a date field under "asOf"');
+  const common = [...(asOf === undefined ? [] : [`${dateField!.name} <= ${asOf}`]), ...where];
+  const day = (): string => asOf ?? usageError('a condition has {asOf}, and no such day is given');
+  return files.map((each) => {
+    const all = [...each.dialect.where, ...common].map((text) => text.replaceAll('{asOf}', day));
+    return all.length === 0 ? each : { ...each, dialect: { ...each.dialect, where: all } };
+  });
+}
+
+/** Like `locate`, but returns null for an invalid name. The error is then reported when the source is read. */
+export function targetOf(name: string): Location | null {
+  try {
+    return locate(name);
+  } catch (error) {
+    if (!isConcordatError(error)) throw error;
+    return null;
+  }
+}

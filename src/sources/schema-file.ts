@@ -1,0 +1,39 @@
+import { isConcordatError } from '../crypto/encoding/error.js';
+import type { Schema, SchemaError } from '../data/schema/schema.js';
+import { defineSchema } from '../data/schema/schema-json.js';
+import { inputError } from '../system/errors.js';
+import { readJsonText } from '../system/input.js';
+import { findMember } from '../system/json-position.js';
+
+/** The contents of `schema.json`. */
+export interface SchemaFile {
+  readonly file: string;
+  readonly schema: Schema;
+  /** Unvalidated arguments of `defineDialect`, by bank. They describe files, and are not part of the schema that banks agree on. */
+  readonly dialects: Readonly<Record<string, unknown>>;
+}
+
+const isObject = (json: unknown): json is Record<string, unknown> =>
+  typeof json === 'object' && json !== null && !Array.isArray(json);
+
+/**
+ * Reads and validates a schema file, with its optional `dialects` member.
+ * @throws `INPUT_UNREADABLE`, with the line and column of the invalid member
+ */
+export function readSchemaFile(file: string): SchemaFile {
+  const { json, text } = readJsonText(file);
+  const { dialects = {}, ...rest } = isObject(json) ? json : {};
+  if (!isObject(dialects)) inputError(file, '"dialects" is not an object', findMember(text, 'dialects'));
+  try {
+    return { file, schema: defineSchema(isObject(json) ? rest : json), dialects };
+  } catch (error) {
+    if (!isConcordatError(error)) throw error;
+    const position = isConcordatError(error, 'SCHEMA_INVALID')
+      ? findMember(text, (error.detail as SchemaError).path)
+      : {};
+    return inputError(file, error.message, position, { cause: error });
+  }
+}
+
+/** Like {@link readSchemaFile}, but returns only the schema. */
+export const readSchema = (file: string): Schema => readSchemaFile(file).schema;

@@ -1,0 +1,91 @@
+// Finds lines and columns in JSON text, for error messages. Files are parsed by `JSON.parse`; jsonc-parser only locates.
+import { createRequire } from 'node:module';
+import type { JSONPath, JSONVisitor } from 'jsonc-parser';
+
+/** A position in a text as editors count it: from 1, with the column in UTF-16 code units. */
+export interface TextPosition {
+  readonly line: number;
+  readonly column: number;
+}
+
+const require = createRequire(import.meta.url);
+
+/** Loads jsonc-parser, which is needed only after an error. */
+const loadParser = (): typeof import('jsonc-parser') => require('jsonc-parser');
+
+/** The deepest nesting that is searched. jsonc-parser is recursive, so a hostile file could otherwise overflow the stack. */
+const MAX_DEPTH = 256;
+
+/** Thrown by a visitor to end the search. */
+const STOP = new Error('stop');
+
+/** Visits `text` as strict JSON until it ends, nests deeper than {@link MAX_DEPTH}, or the visitor throws {@link STOP}. */
+function visit(text: string, visitor: JSONVisitor, onValue?: JSONVisitor['onObjectBegin']): void {
+  let depth = 0;
+  const enter: JSONVisitor['onObjectBegin'] = (...token) => {
+    if (++depth > MAX_DEPTH) throw STOP;
+    onValue?.(...token);
+  };
+  const leave = (): void => void depth--;
+  const nesting: JSONVisitor = {
+    onObjectBegin: enter,
+    onArrayBegin: enter,
+    onObjectEnd: leave,
+    onArrayEnd: leave,
+    onLiteralValue: (_value, ...token) => void onValue?.(...token),
+  };
+  try {
+    loadParser().visit(text, { ...nesting, ...visitor }, { disallowComments: true });
+  } catch (error) {
+    if (error !== STOP) throw error;
+  }
+}
+
+/**
+ * Finds the first syntax error in `text`. The reason never quotes the text, which may be a secret.
+ * @returns null if the text is valid JSON, or nests too deeply before its first error
+ */
+export function findSyntaxError(text: string): (TextPosition & { readonly reason: string }) | null {
+  let found: ReturnType<typeof findSyntaxError> = null;
+  visit(text, {
+    onError(code, _offset, _length, line, column) {
+      // Turns a code such as "CommaExpected" into "comma expected".
+      const words = loadParser()
+        .printParseErrorCode(code)
+        .replaceAll(/\B[A-Z]/g, ' $&');
+      found = { line: line + 1, column: column + 1, reason: words.toLowerCase() };
+      throw STOP;
+    },
+  });
+  return found;
+}
+
+/** Formats a path as `fields.amount.columns[1]`. */
+export const formatJsonPath = (path: readonly unknown[]): string =>
+  path.map((key, i) => (typeof key === 'number' ? `[${key}]` : `${i > 0 ? '.' : ''}${String(key)}`)).join('');
+
+/**
+ * Finds the member with the given path, such as `fields.amount.columns[1]`. If it is missing, returns the position of the innermost enclosing member that exists.
+ * @param text valid JSON
+ */
+export function findMember(text: string, path: string): TextPosition {
+  let position = { line: 1, column: 1 };
+  let matchedLength = -1;
+  const consider = (keys: JSONPath, line: number, column: number): void => {
+    const prefix = formatJsonPath(keys);
+    const encloses =
+      prefix === '' || path === prefix || path.startsWith(`${prefix}.`) || path.startsWith(`${prefix}[`);
+    if (!encloses || prefix.length <= matchedLength) return;
+    position = { line: line + 1, column: column + 1 };
+    matchedLength = prefix.length;
+  };
+  visit(
+    text,
+    {
+      onObjectProperty: (name, _offset, _length, line, column, keys) =>
+        consider([...keys(), name], line, column),
+    },
+    (_offset, _length, line, column, keys) => consider(keys(), line, column),
+  );
+  return position;
+}
