@@ -10,7 +10,7 @@ import { join } from 'node:path';
 import { bls } from 'concordat/crypto';
 import { Dataset, defineSchema, reconcileOutcome } from 'concordat/data';
 import { openLedger } from 'concordat/node';
-import { Bank, defaultSuite, manifestDocument, nextRegister, signRegister } from 'concordat/protocol';
+import { Bank, defaultSuite, manifestDocument, nextOverrideSet, signOverrideSet } from 'concordat/protocol';
 import { createConsortium, memoisedSuite, Random } from 'concordat/sim';
 
 const out = process.argv[2] ?? 'out-breaks';
@@ -143,12 +143,12 @@ function promise(bank, i, due) {
 
 function edition(signers, change) {
   const last = north.ledger.lastRegister();
-  let register = nextRegister(manifest, last, {
+  let register = nextOverrideSet(manifest, last, {
     ...change,
     until: north.ledger.epoch + 2,
     salt: randomBytes(32),
   });
-  for (const { index, pen } of signers) register = signRegister(manifest, last, register, index, pen);
+  for (const { index, pen } of signers) register = signOverrideSet(manifest, last, register, index, pen);
   for (const { ledger } of signers) ledger.offer(register);
 }
 

@@ -14,8 +14,15 @@ export async function strategiesBefore(folder) {
     { deal },
     { claimsDigest, dispersalContext, slicesStatement },
     { dispersalShape },
-    { amendmentStatement, compareStatement, fetchStatement, missingStatement, sketchStatement, ...requests },
-    { openedBy, commitmentIn },
+    {
+      inclusionRequestStatement,
+      commonSketchRequestStatement,
+      fetchStatement,
+      releaseRequestStatement,
+      sketchStatement,
+      ...requests
+    },
+    { verifyViewProofs, commitmentIn },
     { leaderOf },
   ] = await Promise.all(
     [
@@ -52,7 +59,7 @@ export async function strategiesBefore(folder) {
 
   const strategies = {
     'early-slices-flood': (outgoing, context) => {
-      if (context.received?.type !== 'open' || !once(context, 'flooded')) return outgoing;
+      if (context.received?.type !== 'new-view' || !once(context, 'flooded')) return outgoing;
       const { bank, index, manifest, encode } = context;
       const { epoch } = bank.chain;
       const slice = { index: 0, fragment: new Uint8Array(1 << 23), proof: [], share: 1n };
@@ -77,8 +84,8 @@ export async function strategiesBefore(folder) {
       const messages = [
         { type: 'want', epoch, value, signature: sign(requests.wantStatement({ epoch, value })) },
         { type: 'want', epoch, value: null, signature: sign(requests.wantStatement({ epoch, value: null })) },
-        { type: 'missing', epoch, value, signature: sign(missingStatement({ epoch, value })) },
-        { type: 'recall', epoch: 0, incarnation: new Uint8Array(16) },
+        { type: 'release-request', epoch, value, signature: sign(releaseRequestStatement({ epoch, value })) },
+        { type: 'history-request', epoch: 0, incarnation: new Uint8Array(16) },
       ].map(encode);
       const begging = others(context).flatMap((to) =>
         messages.flatMap((bytes) => Array.from({ length: 40 }, () => ({ to, bytes }))),
@@ -135,21 +142,21 @@ export async function strategiesBefore(folder) {
     'padded-inclusion-request': (outgoing, context) => {
       const drafts = trackDrafts(outgoing, context);
       const said = outgoing.filter(({ bytes }) => context.decode(bytes).type !== 'commitment');
-      const pad = altering('amendment', (message) => {
+      const pad = altering('inclusion-request', (message) => {
         const { epoch, slot } = message;
         const matches = ({ header }) =>
           header.epoch === epoch && header.slot.view === slot.view && header.slot.index === slot.index;
         const read = readAs(context, [...drafts.values()].find(matches));
         const { sketch } = ownData(context).keyed(read.opened.key);
         const padded = { ...message, symbols: sketch.symbols(0, MANY) };
-        return { ...padded, signature: context.sign(amendmentStatement(padded)) };
+        return { ...padded, signature: context.sign(inclusionRequestStatement(padded)) };
       });
       return pad(said, context);
     },
     'long-sketch': (outgoing, context) => {
       const { received, manifest, suite, bank, sign } = context;
-      if (received?.type !== 'open') return outgoing;
-      const opened = openedBy({ manifest, suite, chain: bank.chain }, received.view, received.proof);
+      if (received?.type !== 'new-view') return outgoing;
+      const opened = verifyViewProofs({ manifest, suite, chain: bank.chain }, received.view, received.proof);
       const lengthen = altering('commitment', (message) => {
         const symbols = ownData(context).keyed(opened.key).sketch.symbols(0, MANY);
         symbols.fill(7, symbols.length - 20);
@@ -161,7 +168,9 @@ export async function strategiesBefore(folder) {
     straggler: (outgoing, context) => {
       const { bank, manifest, received, encode, sign, decode } = context;
       const drafts = trackDrafts(outgoing, context);
-      const kept = outgoing.filter(({ bytes }) => !['commitment', 'amendment'].includes(decode(bytes).type));
+      const kept = outgoing.filter(
+        ({ bytes }) => !['commitment', 'inclusion-request'].includes(decode(bytes).type),
+      );
       const value = decidedBy(received);
       const draft = [...drafts.values()].at(-1);
       if (!value || !draft || !once(context, 'strayed')) return kept;
@@ -170,7 +179,7 @@ export async function strategiesBefore(folder) {
       const compare = { epoch, value, from: 0, count: 2 * manifest.parameters.maxDifferences };
       const fetch = { epoch, value, ids: held.slice(0, 4096).map(({ keyDigest }) => key.keyId(keyDigest)) };
       const messages = [
-        { type: 'compare', ...compare, signature: sign(compareStatement(compare)) },
+        { type: 'common-sketch-request', ...compare, signature: sign(commonSketchRequestStatement(compare)) },
         { type: 'fetch', ...fetch, signature: sign(fetchStatement(fetch)) },
       ].map(encode);
       const after = manifest.parameters.delta;
@@ -184,8 +193,12 @@ export async function strategiesBefore(folder) {
       if (received?.type !== 'commitment') return outgoing;
       const { epoch, view } = received.sketch;
       const asked = { epoch, view, count: 2 * context.manifest.parameters.maxDifferences - 256 };
-      const bytes = encode({ type: 'symbols', ...asked, signature: sign(requests.symbolsStatement(asked)) });
-      const sent = outgoing.filter((send) => context.decode(send.bytes).type !== 'symbols');
+      const bytes = encode({
+        type: 'sketch-request',
+        ...asked,
+        signature: sign(requests.sketchRequestStatement(asked)),
+      });
+      const sent = outgoing.filter((send) => context.decode(send.bytes).type !== 'sketch-request');
       return [...sent, { to: input.from, bytes }];
     },
   };

@@ -192,7 +192,7 @@ function transcriptOf({ manifest, shares }, digest) {
   }));
   return encode(oprfTranscriptCodec, {
     ...batch,
-    commitments: manifest.guessing.commitments,
+    commitments: manifest.oprf.commitments,
     shares: evaluations,
   });
 }
@@ -208,9 +208,7 @@ function receiptOfAbsence({ consortium, record }) {
     suite,
   );
   const account = unused[record.epoch % unused.length];
-  const transcript = manifest.guessing
-    ? transcriptOf(consortium, candidates[account][0].keyDigest)
-    : undefined;
+  const transcript = manifest.oprf ? transcriptOf(consortium, candidates[account][0].keyDigest) : undefined;
   return issuer.receipt([`${account}`], { absence: true, transcript });
 }
 

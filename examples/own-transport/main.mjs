@@ -7,14 +7,14 @@ import { MessageChannel, Worker } from 'node:worker_threads';
 import { defineSchema, verifySeal } from 'concordat';
 import { bls, keys } from 'concordat/crypto';
 import {
+  assembleManifest,
+  buildManifestBody,
   DEFAULT_PARAMETERS,
   defaultSuite,
-  joiningKeys,
-  joinManifest,
   manifestDocument,
-  openProposal,
-  propose,
+  proposeManifest,
   revealShare,
+  setupKeys,
   signManifest,
 } from 'concordat/protocol';
 
@@ -40,17 +40,17 @@ const manifest = found();
 /** The founding in its three rounds: keys, then shares of the genesis seed, then signatures. */
 function found() {
   const banks = mnemonics.map(({ id, words }) => ({ id, secrets: keys.deriveSecrets(words) }));
-  const joining = banks.map(({ id, secrets }) => joiningKeys(suite.bls, secrets, id, random(32)));
+  const joining = banks.map(({ id, secrets }) => setupKeys(suite.bls, secrets, id, random(32)));
   // Threads start seconds apart on a busy machine, and a bank that is late is left out. Nobody waits for Δ once all have spoken.
   const parameters = { ...DEFAULT_PARAMETERS, delta: 30_000 };
-  const proposal = propose(
+  const proposal = proposeManifest(
     { name: 'Four', profile: 'shared', faults: 1, schema, parameters, banks: joining },
     suite.bls,
   );
   const reveals = banks.map(({ secrets }, i) => revealShare(proposal, joining[i], suite.bls, secrets));
-  const body = openProposal(proposal, reveals);
+  const body = buildManifestBody(proposal, reveals);
   const signatures = banks.map(({ secrets }, i) => signManifest(body, reveals[i], secrets, suite));
-  return joinManifest(body, signatures, suite);
+  return assembleManifest(body, signatures, suite);
 }
 
 const books = [

@@ -292,7 +292,7 @@ export class Referee {
   /** Asks a bank what was sealed since. */
   get question(): Uint8Array {
     return encode(messageCodec(this.manifest.size), {
-      type: 'recall',
+      type: 'history-request',
       epoch: this.chain.epoch,
       incarnation: this.#incarnation,
     });
@@ -300,10 +300,10 @@ export class Referee {
 
   /** @returns whether this was an answer to it @throws what `extendChain` does, or an encoding error */
   hear(from: number, message: Message): boolean {
-    if (message.type !== 'history' && message.type !== 'pruned') return false;
+    if (message.type !== 'history-response' && message.type !== 'pruned') return false;
     if (!equalBytes(message.incarnation, this.#incarnation)) return false;
     const { size, faults } = this.manifest;
-    if (message.type === 'history')
+    if (message.type === 'history-response')
       for (const bytes of message.epochs) this.take(decode(sealedEpochCodec(size), bytes).seal);
     else {
       this.#offers.set(from, message);

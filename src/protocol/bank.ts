@@ -9,27 +9,27 @@ import { OwnData, ownDataScope } from './dispersal/own-data.js';
 import { Epoch } from './epoch.js';
 import type { Evidence } from './evidence/evidence.js';
 import { EvidencePool } from './evidence/evidence-pool.js';
-import type { Draft } from './proposal/draft.js';
+import type { DraftProposal } from './proposal/draft.js';
 import { expectCompatibleSuccessor, reconfigurationStatement } from './reconfiguration/reconfiguration.js';
 import type { Statement } from './signing/statement.js';
 import { expectProvable } from './statistics/rows.js';
 import { selectOverrides } from './sync/bringing.js';
 import { EPOCH_SYNC_TIMERS, EpochSync, missedEpochOutput } from './sync/epoch-sync.js';
 import type { SyncedEpochs } from './sync/history-sync.js';
-import { Courier } from './wire/courier.js';
-import { EarlyMessages, type Letter } from './wire/early-messages.js';
+import { MessageSender } from './wire/courier.js';
+import { EarlyMessages, type ReceivedMessage } from './wire/early-messages.js';
 import type { Effects, Input } from './wire/effects.js';
 import { epochOf, isEpochMessage, type Message } from './wire/messages.js';
 import { Outbox } from './wire/outbox.js';
-import { RATION_TIMER, Rations } from './wire/response-rate-limiter.js';
+import { RATE_LIMIT_TIMER, ResponseRateLimiter } from './wire/response-rate-limiter.js';
 import { addressOf, routeOf } from './wire/routing.js';
-import { Journal, type LogEntry, logEntryCodec } from './wire/write-ahead-log.js';
+import { type LogEntry, logEntryCodec, WriteAheadLog } from './wire/write-ahead-log.js';
 
 /** Timers that belong to a bank, not to one of its epochs. */
-const BANK_TIMERS: ReadonlySet<string> = new Set([...EPOCH_SYNC_TIMERS, RATION_TIMER]);
+const BANK_TIMERS: ReadonlySet<string> = new Set([...EPOCH_SYNC_TIMERS, RATE_LIMIT_TIMER]);
 
 /** A message, who sent it, and the bytes it came in; null where it did not travel. */
-interface Delivered {
+interface DecodedMessage {
   readonly from: number;
   readonly message: Message;
   readonly encoded: Uint8Array | null;
@@ -69,15 +69,15 @@ interface Delivered {
  */
 export class Bank {
   readonly #outbox = new Outbox();
-  readonly #courier: Courier;
-  readonly #journal: Journal;
+  readonly #sender: MessageSender;
+  readonly #wal: WriteAheadLog;
   readonly #accusations: EvidencePool;
   readonly #log: readonly LogEntry[];
   readonly #early: EarlyMessages;
-  readonly #rations: Rations;
+  readonly #rateLimiter: ResponseRateLimiter;
   /** Whether this bank was shown its own signature in this step, of which its log knows nothing. */
-  #suspended = false;
-  readonly #absence: EpochSync;
+  #amnesiaDetected = false;
+  readonly #epochSync: EpochSync;
   #chain: ChainState;
   #epoch: Epoch | null = null;
   /** The epoch before, kept to serve those who are still in it. */
@@ -86,10 +86,10 @@ export class Bank {
   /** @throws `BankError`, or an encoding error when `log` is damaged */
   constructor(private readonly options: BankOptions) {
     const { manifest, index, secrets, suite } = options;
-    this.#courier = new Courier(manifest.size, index, this.#outbox);
-    this.#early = new EarlyMessages((bank) => this.#epoch?.unchecked(bank) ?? 0);
-    this.#rations = new Rations(this.#outbox, manifest.parameters.delta);
-    this.#journal = new Journal({
+    this.#sender = new MessageSender(manifest.size, index, this.#outbox);
+    this.#early = new EarlyMessages((bank) => this.#epoch?.unverifiedBytes(bank) ?? 0);
+    this.#rateLimiter = new ResponseRateLimiter(this.#outbox, manifest.parameters.delta);
+    this.#wal = new WriteAheadLog({
       banks: manifest.size,
       consortiumId: manifest.consortiumId,
       secrets,
@@ -100,21 +100,21 @@ export class Bank {
       manifest,
       suite,
       self: index,
-      courier: this.#courier,
+      sender: this.#sender,
       outbox: this.#outbox,
-      journal: this.#journal,
-      rations: this.#rations,
+      wal: this.#wal,
+      rateLimiter: this.#rateLimiter,
     };
     this.#accusations = new EvidencePool(common);
     this.#chain = options.chain ?? genesisChain(manifest);
-    this.#journal.beginAt(this.#chain.epoch);
+    this.#wal.beginAt(this.#chain.epoch);
     const codec = logEntryCodec(manifest.size);
     this.#log = (options.log ?? []).map((entry) => decode(codec, entry) as LogEntry);
     for (const entry of this.#log) {
-      this.#journal.restore(entry);
+      this.#wal.restore(entry);
       this.#accusations.restore(entry);
     }
-    this.#absence = new EpochSync(
+    this.#epochSync = new EpochSync(
       { ...common, incarnation: options.incarnation },
       {
         nextChain: () => this.next,
@@ -137,7 +137,7 @@ export class Bank {
   }
 
   /** The whole draft of this digest, if this bank keeps it in the epoch under way. */
-  draft(digest: Uint8Array): Draft | undefined {
+  draft(digest: Uint8Array): DraftProposal | undefined {
     return this.#epoch?.draft(digest);
   }
 
@@ -152,15 +152,15 @@ export class Bank {
   }
 
   /** Bytes that this bank keeps of what another sent before they can be checked, besides proposals of leaders: at most 2^25. */
-  unchecked(bank: number): number {
-    return this.#early.bytesOf(bank) + (this.#epoch?.unchecked(bank) ?? 0);
+  unverifiedBytes(bank: number): number {
+    return this.#early.bytesOf(bank) + (this.#epoch?.unverifiedBytes(bank) ?? 0);
   }
 
   /**
    * Handles one input. Never throws on anything a peer or the network did.
-   * @throws `JOURNAL_CONFLICT` on a `start` that would contradict the log: after a restart in the middle of an epoch,
+   * @throws `WAL_CONFLICT` on a `start` that would contradict the log: after a restart in the middle of an epoch,
    * the epoch starts again with the records it had; and on a `succeed` that would contradict it;
-   * `JOURNAL_TOO_FAR_AHEAD` on a `succeed` for an epoch after the one that follows the next to be sealed;
+   * `WAL_TOO_FAR_AHEAD` on a `succeed` for an epoch after the one that follows the next to be sealed;
    * `RECONFIGURATION_DRY_RUN` on a `succeed` of a rehearsal by what is none, or the other way round;
    * `VALUE_INVALID` on a `start` with a number that cannot be proven, where proofs are required.
    */
@@ -180,25 +180,25 @@ export class Bank {
         break;
       case 'proved':
       case 'verified':
-        this.#guard(this.index, () => this.#epoch?.onAnswer(input));
+        this.#guard(this.index, () => this.#epoch?.onProofAnswer(input));
         break;
       case 'catch-up':
-        this.#absence.requestHistory();
+        this.#epochSync.requestHistory();
         break;
-      case 'succeed': {
+      case 'reconfigure': {
         const { epoch, successor } = input;
         expectCompatibleSuccessor(this.options.manifest, successor);
-        const signature = this.#journal.sign(reconfigurationStatement(epoch, successor));
+        const signature = this.#wal.sign(reconfigurationStatement(epoch, successor));
         const signed = { bank: this.options.index, signature };
-        this.#outbox.output({ type: 'succession', epoch, signed });
+        this.#outbox.output({ type: 'reconfiguration-signed', epoch, signed });
         break;
       }
-      case 'recalled':
+      case 'history-response':
       case 'pruned':
-        this.#guard(input.request.to, () => this.#absence.respond(input));
+        this.#guard(input.request.to, () => this.#epochSync.respond(input));
         break;
     }
-    this.#settle();
+    this.#drain();
     if (this.#epoch?.finished) this.#accusations.onSealed(this.#epoch.seal!.evidence);
     const effects = this.#outbox.take();
     const prefix = `${this.#chain.epoch}/`;
@@ -207,25 +207,25 @@ export class Bank {
   }
 
   /** Whether this bank lost its log and has not heard enough others yet: it does not begin an epoch. */
-  get forgotten(): boolean {
-    return this.#journal.forgotten;
+  get hasAmnesia(): boolean {
+    return this.#wal.hasAmnesia;
   }
 
   /** Whether this bank follows the epoch under way, or the next one to start, without signing anything in it. */
   get abstains(): boolean {
-    return this.#journal.abstains(this.#chain.epoch);
+    return this.#wal.abstains(this.#chain.epoch);
   }
 
-  #start({ dataset, registers = [] }: Extract<Input, { type: 'start' }>): void {
-    if (this.#journal.forgotten) return;
-    expectOprfKey(this.options.manifest.guessing?.commitments[0], dataset);
+  #start({ dataset, overrideSets: registers = [] }: Extract<Input, { type: 'start' }>): void {
+    if (this.#wal.hasAmnesia) return;
+    expectOprfKey(this.options.manifest.oprf?.commitments[0], dataset);
     expectProvable(this.options.manifest, dataset);
     if (this.#epoch) {
       const next = this.#epoch.next();
       if (!next) return;
       this.#previous = this.#epoch;
       this.#chain = next;
-      this.#renew();
+      this.#resetEpochState();
     }
     const { manifest, suite, secrets, index } = this.options;
     const place = ownDataScope(manifest, index, this.#chain.epoch);
@@ -234,7 +234,7 @@ export class Bank {
     // The leader does this before its Open. So do all, before they begin to count the 3Δ that they wait for it.
     own.dataRoot();
     own.statistics(manifest.statistics);
-    const safety = new Safety(this.#chain.epoch, manifest.size, this.#journal);
+    const safety = new Safety(this.#chain.epoch, manifest.size, this.#wal);
     for (const entry of this.#log) safety.restore(entry);
     const setting = { manifest, suite, chain: this.#chain, lastAgreed: this.#previous?.agreed };
     this.#epoch = new Epoch(
@@ -244,27 +244,27 @@ export class Bank {
         secrets,
         own,
         initialSymbols: this.options.initialSymbols ?? FIRST_SYMBOLS,
-        brought: selectOverrides(setting, registers, this.#log),
-        courier: this.#courier,
+        overrideOffer: selectOverrides(setting, registers, this.#log),
+        sender: this.#sender,
         outbox: this.#outbox,
-        journal: this.#journal,
-        rations: this.#rations,
-        roomFor: (bank) => this.#early.roomFor(bank),
+        wal: this.#wal,
+        rateLimiter: this.#rateLimiter,
+        bufferSpaceFor: (bank) => this.#early.bufferSpaceFor(bank),
         observe: (bank, statement, signature, verified) =>
           this.#observe(bank, statement, signature, verified),
         observeCertificate: (certificate) => this.#accusations.observeCertificate(certificate),
         accuse: (evidence) => this.#accusations.accuse(evidence),
-        isProven: (bank) => this.#accusations.isProven(bank),
-        prove: (accused, to) => this.#accusations.sendProof(accused, to),
+        isProvenFaulty: (bank) => this.#accusations.isProven(bank),
+        sendEvidence: (accused, to) => this.#accusations.sendProof(accused, to),
       },
       safety,
       () => this.#accusations.unsealed,
     );
     const epoch = this.#epoch;
     // A bank that signs nothing follows all the same: what it would sign is refused, and what it learns is true.
-    if (this.#journal.mute(epoch.chain.epoch)) this.#guard(index, () => epoch.start(this.#log));
+    if (this.#wal.isMuted(epoch.chain.epoch)) this.#guard(index, () => epoch.start(this.#log));
     else this.#begin(epoch);
-    this.#absence.onEpochStarted();
+    this.#epochSync.onEpochStarted();
   }
 
   #begin(epoch: Epoch): void {
@@ -284,27 +284,27 @@ export class Bank {
       from === this.options.index
     )
       return;
-    this.#guard(from, () => this.#open({ from, encoded: bytes }));
+    this.#guard(from, () => this.#decodeAndDeliver({ from, encoded: bytes }));
   }
 
   #onTimer(id: string): void {
     const prefix = `${this.#chain.epoch}/`;
-    if (id === RATION_TIMER) this.#rations.onTimer();
-    else if (EPOCH_SYNC_TIMERS.has(id)) this.#absence.onTimer(id);
+    if (id === RATE_LIMIT_TIMER) this.#rateLimiter.onTimer();
+    else if (EPOCH_SYNC_TIMERS.has(id)) this.#epochSync.onTimer(id);
     else if (id.startsWith(prefix))
       this.#guard(this.options.index, () => this.#epoch?.onTimer(id.slice(prefix.length)));
   }
 
   /** Delivers what this bank sent itself, and what came too early, until nothing moves. */
-  #settle(): void {
+  #drain(): void {
     for (;;) {
-      if (this.#suspended) {
-        this.#suspended = false;
+      if (this.#amnesiaDetected) {
+        this.#amnesiaDetected = false;
         this.#epoch = null;
         this.#previous = null;
-        this.#absence.enterAmnesia();
+        this.#epochSync.enterAmnesia();
       }
-      const own = this.#courier.nextLoopback();
+      const own = this.#sender.nextLoopback();
       if (own) {
         const letter = { from: this.options.index, message: own, encoded: null };
         this.#guard(letter.from, () => this.#deliver(letter));
@@ -312,21 +312,21 @@ export class Bank {
       }
       // Somebody was proven faulty: the epoch may have waited for it.
       if (this.#accusations.takeHasNewProof()) {
-        this.#guard(this.options.index, () => this.#epoch?.onProof());
+        this.#guard(this.options.index, () => this.#epoch?.onEvidence());
         continue;
       }
       const due = this.#early.take(this.#chain, this.#epoch);
       if (!due) return;
-      this.#guard(due.from, () => this.#open(due));
+      this.#guard(due.from, () => this.#decodeAndDeliver(due));
     }
   }
 
-  #open({ from, encoded }: Letter): void {
-    this.#deliver({ from, message: this.#courier.decode(encoded), encoded });
+  #decodeAndDeliver({ from, encoded }: ReceivedMessage): void {
+    this.#deliver({ from, message: this.#sender.decode(encoded), encoded });
   }
 
   /** Handles, buffers or drops a message, as the routing table says. */
-  #deliver({ from, message, encoded }: Delivered): void {
+  #deliver({ from, message, encoded }: DecodedMessage): void {
     const address = addressOf(message);
     const current = this.#chain.epoch;
     const { epoch } = address;
@@ -339,8 +339,8 @@ export class Bank {
       case 'buffer':
         if (route.store === 'records') this.#epoch?.bufferRecords(from, message);
         else {
-          const letter = { from, encoded: encoded ?? this.#courier.encode(message) };
-          this.#early.keep(letter, message, this.#chain, this.#epoch);
+          const letter = { from, encoded: encoded ?? this.#sender.encode(message) };
+          this.#early.add(letter, message, this.#chain, this.#epoch);
         }
         break;
       case 'drop':
@@ -353,9 +353,9 @@ export class Bank {
     if (!isEpochMessage(message)) {
       if (from === this.options.index) return;
       if (message.type === 'evidence') this.#accusations.onEvidence(from, message.evidence);
-      else if (message.type === 'recall') this.#absence.onHistoryRequest(from, message);
-      else if (message.type === 'pruned') this.#absence.onPruned(from, message);
-      else this.#absence.onHistory(from, message);
+      else if (message.type === 'history-request') this.#epochSync.onHistoryRequest(from, message);
+      else if (message.type === 'pruned') this.#epochSync.onPruned(from, message);
+      else this.#epochSync.onHistory(from, message);
       return;
     }
     const epoch = epochOf(message);
@@ -369,11 +369,11 @@ export class Bank {
   #onAhead(from: number, epoch: number): void {
     // One epoch ahead are those whose seal is on its way; whoever is further ahead, nobody here has the data for any more.
     if (epoch > this.#chain.epoch + 1) {
-      this.#absence.onPeerFarAhead(from);
+      this.#epochSync.onPeerFarAhead(from);
       return;
     }
     this.#epoch?.onAhead(from);
-    this.#absence.onPeerAhead();
+    this.#epochSync.onPeerAhead();
   }
 
   /** Goes on after epochs that were sealed without this bank. */
@@ -383,15 +383,15 @@ export class Bank {
     this.#epoch = null;
     this.#previous = null;
     this.#chain = chain;
-    this.#journal.write({ type: 'sealed', epoch: chain.epoch - 1 });
-    this.#renew();
+    this.#wal.write({ type: 'sealed', epoch: chain.epoch - 1 });
+    this.#resetEpochState();
   }
 
   /** Another epoch is under way, or about to be: what was noted of the one before is forgotten. */
-  #renew(): void {
+  #resetEpochState(): void {
     this.#accusations.forgetEpoch();
-    this.#absence.onEpochChanged();
-    this.#rations.renew();
+    this.#epochSync.onEpochChanged();
+    this.#rateLimiter.reset();
   }
 
   #observe(bank: number, statement: Statement, signature: Uint8Array, verified: boolean): void {
@@ -399,10 +399,10 @@ export class Bank {
       bank === this.options.index &&
       verified &&
       this.options.incarnation &&
-      this.#journal.isForeign(statement)
+      this.#wal.isForeign(statement)
     ) {
-      this.#outbox.output({ type: 'forgotten', epoch: statement.epoch });
-      this.#suspended = true;
+      this.#outbox.output({ type: 'amnesia', epoch: statement.epoch });
+      this.#amnesiaDetected = true;
       return;
     }
     this.#accusations.observe(bank, statement, signature, verified);

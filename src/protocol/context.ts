@@ -2,18 +2,18 @@ import type { BankSecrets } from '../crypto/keys/keys.js';
 import type { ConflictTable } from '../data/conflict/conflict.js';
 import type { ChainState } from './config/chain.js';
 import type { Manifest } from './config/manifest.js';
-import type { Certificate } from './consensus/certificate.js';
+import type { QuorumCertificate } from './consensus/certificate.js';
 import type { OwnData } from './dispersal/own-data.js';
 import type { Evidence } from './evidence/evidence.js';
-import type { Draft } from './proposal/draft.js';
-import type { Brought } from './proposal/overrides.js';
+import type { DraftProposal } from './proposal/draft.js';
+import type { OverrideOffer } from './proposal/overrides.js';
 import type { Statement } from './signing/statement.js';
 import { statementDigest } from './signing/statement.js';
 import type { Suite } from './signing/suite.js';
-import type { Courier } from './wire/courier.js';
+import type { MessageSender } from './wire/courier.js';
 import type { Outbox } from './wire/outbox.js';
-import type { Rations } from './wire/response-rate-limiter.js';
-import type { Journal } from './wire/write-ahead-log.js';
+import type { ResponseRateLimiter } from './wire/response-rate-limiter.js';
+import type { WriteAheadLog } from './wire/write-ahead-log.js';
 
 /** What every part of one bank works with. */
 export interface BankContext {
@@ -21,11 +21,11 @@ export interface BankContext {
   readonly suite: Suite;
   /** This bank's index. */
   readonly self: number;
-  readonly courier: Courier;
+  readonly sender: MessageSender;
   readonly outbox: Outbox;
-  readonly journal: Journal;
+  readonly wal: WriteAheadLog;
   /** What each bank was given on request. */
-  readonly rations: Rations;
+  readonly rateLimiter: ResponseRateLimiter;
 }
 
 /** What every part of one epoch works with. */
@@ -36,11 +36,11 @@ export interface EpochContext extends BankContext {
   /** Symbols that this bank sends or requests first when it has no estimate of the difference. No other bank depends on it. */
   readonly initialSymbols: number;
   /** The overrides that this bank brings. */
-  readonly brought?: Brought;
+  readonly overrideOffer?: OverrideOffer;
   /** What was agreed in the epoch before; not known after a restart or an absence. */
   readonly lastAgreed?:
     | {
-        readonly draft: Draft;
+        readonly draft: DraftProposal;
         readonly table: ConflictTable;
       }
     | undefined;
@@ -50,19 +50,19 @@ export interface EpochContext extends BankContext {
    */
   readonly observe: (bank: number, statement: Statement, signature: Uint8Array, verified: boolean) => void;
   /** Notes a verified certificate, so that another vote of one of its signers in the same place becomes evidence. */
-  readonly observeCertificate: (certificate: Certificate) => void;
+  readonly observeCertificate: (certificate: QuorumCertificate) => void;
   /** How many bytes more may be kept of what a bank sent before it can be checked. */
-  readonly roomFor: (bank: number) => number;
+  readonly bufferSpaceFor: (bank: number) => number;
   /** Takes a proof of fault that this bank found, and tells everybody, unless every bank finds it by itself. */
   readonly accuse: (evidence: Evidence) => void;
   /** Whether a bank was proven faulty. */
-  readonly isProven: (bank: number) => boolean;
+  readonly isProvenFaulty: (bank: number) => boolean;
   /** Shows a bank the proof against another, once. */
-  readonly prove: (accused: number, to: number) => void;
+  readonly sendEvidence: (accused: number, to: number) => void;
 }
 
 /** Whether `bank` signed the statement with its identity key; what it signed is then remembered. */
-export function authentic(
+export function verifyAndObserve(
   context: Pick<EpochContext, 'manifest' | 'suite' | 'observe'>,
   bank: number,
   statement: Statement,

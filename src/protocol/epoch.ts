@@ -1,10 +1,10 @@
 import type { Outcome } from '../data/outcome/outcome.js';
 import { type ChainState, leaderOf } from './config/chain.js';
-import { Agreement } from './consensus/agreement.js';
-import type { Application } from './consensus/agreement-host.js';
+import { Consensus } from './consensus/agreement.js';
+import type { ConsensusApplication } from './consensus/agreement-host.js';
 import {
   ballotStatement,
-  type Certificate,
+  type QuorumCertificate,
   type TimeoutCertificate,
   timeoutStatement,
   verifyTimeoutCertificate,
@@ -15,29 +15,29 @@ import { observeDealerStatement, SliceStore } from './dispersal/slice-store.js';
 import type { Evidence } from './evidence/evidence.js';
 import { Finalizer } from './finalize/finalizer.js';
 import { WANT_TIMER } from './finalize/wanting.js';
-import type { EpochAgreement } from './proposal/attestations.js';
+import type { EpochConsensus } from './proposal/attestations.js';
 import type { SignedCommitment } from './proposal/commitment.js';
-import type { Draft } from './proposal/draft.js';
+import type { DraftProposal } from './proposal/draft.js';
 import { DraftStore } from './proposal/drafts.js';
 import { makeCommitment } from './proposal/following.js';
-import { Proposals } from './proposal/proposals.js';
-import { ShownBooks } from './proposal/shown-books.js';
+import { ProposalTracker } from './proposal/proposals.js';
+import { LeaderSketchAudit } from './proposal/shown-books.js';
 import { View } from './proposal/view.js';
 import type { Seal } from './seal/seal.js';
 import { invariant } from './signing/invariant.js';
 import { lastSlotIndex } from './signing/slot.js';
 import { DraftFetcher } from './sync/draft-fetcher.js';
 import { restoreKept } from './sync/restoring.js';
-import { speakerOf } from './wire/agreement-speaker.js';
+import { consensusSender } from './wire/agreement-speaker.js';
 import type { EpochMessage, Message, MessageOf } from './wire/messages.js';
 import type { ProofAnswer } from './wire/proof-messages.js';
 import type { EpochPhase } from './wire/routing.js';
-import type { OpenMessage } from './wire/view-messages.js';
+import type { NewViewMessage } from './wire/view-messages.js';
 import type { LogEntry } from './wire/write-ahead-log.js';
 
 /**
- * The state that exists only in some phases of an epoch. The view divides `agreeing` into `awaiting-open` and `open`, and `Finalizer`
- * divides `closing` into `decided`, `settling` and `finished`.
+ * The state that exists only in some phases of an epoch. The view divides `agreeing` into `awaiting-new-view` and `open`, and `Finalizer`
+ * divides `closing` into `decided`, `finalizing` and `finished`.
  */
 type EpochState =
   | { readonly stage: 'rejoining' }
@@ -45,24 +45,24 @@ type EpochState =
       readonly stage: 'agreeing';
       readonly view: View;
       /** For a leader that must repeat a prepared value: its certificate, until the draft is here. */
-      toRepeat: Certificate | null;
+      toRepropose: QuorumCertificate | null;
     }
-  | { readonly stage: 'closing'; readonly decision: Certificate };
+  | { readonly stage: 'closing'; readonly decision: QuorumCertificate };
 
 /**
  * One epoch of one bank: reconciliation as an application of agreement. It connects the parts (the current view,
  * agreement, closing), each of which has a file of its own, and owns only what more than one of them needs.
  */
-export class Epoch implements Application {
-  readonly #agreement: EpochAgreement;
-  readonly #closing: Finalizer;
+export class Epoch implements ConsensusApplication {
+  readonly #consensus: EpochConsensus;
+  readonly #finalizer: Finalizer;
   readonly #drafts = new DraftStore();
   readonly #slices: SliceStore;
-  readonly #proposals: Proposals;
+  readonly #proposals: ProposalTracker;
   readonly #copies: DraftFetcher;
-  readonly #shownBooks: ShownBooks;
+  readonly #leaderSketches: LeaderSketchAudit;
   /** Banks of which any message of this epoch has come. */
-  readonly #heard = new Set<number>();
+  readonly #activeBanks = new Set<number>();
   #commitment: SignedCommitment | null = null;
   #state: EpochState = { stage: 'rejoining' };
 
@@ -71,26 +71,26 @@ export class Epoch implements Application {
     private readonly safety: Safety,
     evidence: () => readonly Evidence[],
   ) {
-    const { manifest, suite, chain, self, courier, outbox, journal } = context;
+    const { manifest, suite, chain, self, sender, outbox, wal } = context;
     this.#slices = new SliceStore(context);
-    this.#proposals = new Proposals(context);
-    this.#shownBooks = new ShownBooks(context);
-    this.#closing = new Finalizer(context, evidence);
+    this.#proposals = new ProposalTracker(context);
+    this.#leaderSketches = new LeaderSketchAudit(context);
+    this.#finalizer = new Finalizer(context, evidence);
     this.#copies = new DraftFetcher(context, {
       drafts: this.#drafts,
       slices: this.#slices,
-      finalizer: this.#closing,
-      decision: () => this.#agreement.decision,
-      onDraft: () => this.#gotDraft(),
+      finalizer: this.#finalizer,
+      decision: () => this.#consensus.decision,
+      onDraft: () => this.#onDraftStored(),
     });
-    this.#agreement = new Agreement({
+    this.#consensus = new Consensus({
       manifest,
       suite,
       epoch: chain.epoch,
       self,
-      speaker: speakerOf(courier, (view) => this.#proposals.last(view)),
+      sender: consensusSender(sender, (view) => this.#proposals.last(view)),
       timers: outbox,
-      ledger: journal,
+      wal,
       safety,
       application: this,
     });
@@ -105,13 +105,13 @@ export class Epoch implements Application {
   get phase(): EpochPhase {
     const state = this.#state;
     if (state.stage === 'rejoining') return 'rejoining';
-    if (state.stage === 'closing') return this.#closing.phase;
-    return state.view.phase === 'open' ? 'open' : 'awaiting-open';
+    if (state.stage === 'closing') return this.#finalizer.phase;
+    return state.view.phase === 'active' ? 'active' : 'awaiting-new-view';
   }
 
   /** The seal, once this bank has verified it. */
   get seal(): Seal | null {
-    return this.#closing.seal;
+    return this.#finalizer.seal;
   }
 
   /** Whether the epoch is over for this bank: it has the seal, the draft under it, and the result if it can. */
@@ -121,44 +121,44 @@ export class Epoch implements Application {
 
   /** Whether the host was asked for the result and has not given it. */
   get computing(): boolean {
-    return this.#closing.computing;
+    return this.#finalizer.computing;
   }
 
   /** The draft that was agreed, once it is here. */
   get agreed(): EpochContext['lastAgreed'] {
-    return this.#closing.read;
+    return this.#finalizer.read;
   }
 
   /** The draft of this digest, if this bank keeps it. */
-  draft(digest: Uint8Array): Draft | undefined {
+  draft(digest: Uint8Array): DraftProposal | undefined {
     return this.#drafts.draft(digest);
   }
 
   /** The view of the agreement; −1 before the start. */
   get view(): number {
-    return this.#agreement.view;
+    return this.#consensus.view;
   }
 
   /** Bytes that are kept of what a bank sent before they can be checked. */
-  unchecked(bank: number): number {
-    return this.#slices.bufferedBytes(bank) + this.#closing.bufferedBytes(bank);
+  unverifiedBytes(bank: number): number {
+    return this.#slices.bufferedBytes(bank) + this.#finalizer.bufferedBytes(bank);
   }
 
   /** @param log of an earlier run: what this bank promised to keep in this epoch, it has again */
   start(log: readonly LogEntry[] = []): void {
     for (const entry of log) restoreKept(this.context, this.#drafts, this.#slices, entry);
-    this.#agreement.start();
+    this.#consensus.start();
   }
 
   /** Notes that a bank takes part in this epoch, so that a leader waits for its Commitment. */
   noteSender(bank: number): void {
-    this.#heard.add(bank);
+    this.#activeBanks.add(bank);
   }
 
   /** Keeps a message that the routing table assigns to the buffer for records. */
   bufferRecords(from: number, message: Message): void {
     invariant(message.type === 'records', 'only records are routed to the buffer for records');
-    this.#closing.bufferRecords(from, message);
+    this.#finalizer.bufferRecords(from, message);
   }
 
   /**
@@ -167,31 +167,31 @@ export class Epoch implements Application {
    */
   handle(from: number, message: EpochMessage): string | null {
     switch (message.type) {
-      case 'open':
-        return this.#onOpen(from, message);
+      case 'new-view':
+        return this.#onNewView(from, message);
       case 'forward':
         return this.#onForward(from, message);
       case 'commitment':
-      case 'symbols':
+      case 'sketch-request':
       case 'sketch':
       case 'draft':
       case 'slices':
       case 'proof':
-      case 'amendment':
+      case 'inclusion-request':
       case 'refusal':
       case 'acknowledgement':
       case 'proposal':
-      case 'repeat':
+      case 'reproposal':
         invariant(this.#state.stage === 'agreeing', 'messages of a view are routed only to that view');
         return this.#state.view.handle(from, message);
-      case 'notice':
+      case 'proposal-notice':
         return this.#proposals.check(message, this.view) ? null : 'notice-invalid';
-      case 'testimony':
+      case 'signed-statement':
         return observeDealerStatement(this.context, this.view, message);
       case 'vote':
         return this.#onVote(from, message);
       case 'certificate':
-        return this.#agreement.onCertificate(message.certificate, from) ? null : 'certificate-invalid';
+        return this.#consensus.onCertificate(message.certificate, from) ? null : 'certificate-invalid';
       case 'timeout':
         return this.#onTimeout(from, message);
       case 'want':
@@ -200,19 +200,19 @@ export class Epoch implements Application {
         return this.#copies.onDraftCopy(message);
       case 'release':
         // Whoever is given slices back learns by the certificate in it that it may give back its own.
-        if (!this.#agreement.onCertificate(message.certificate)) return 'certificate-invalid';
-        return this.phase === 'settling' ? this.#closing.handle(from, message) : null;
+        if (!this.#consensus.onCertificate(message.certificate)) return 'certificate-invalid';
+        return this.phase === 'finalizing' ? this.#finalizer.handle(from, message) : null;
       case 'fetch':
       case 'records':
-      case 'missing':
-      case 'compare':
-      case 'common':
-        return this.#closing.handle(from, message);
+      case 'release-request':
+      case 'common-sketch-request':
+      case 'common-sketch':
+        return this.#finalizer.handle(from, message);
       case 'result':
-        this.#closing.onResult(from, message);
+        this.#finalizer.onResult(from, message);
         return null;
-      case 'cosigned':
-        return this.#onSeal(this.#closing.completeSeal(message));
+      case 'compact-seal':
+        return this.#onSeal(this.#finalizer.completeSeal(message));
       case 'seal':
         return this.#onSeal(message.seal);
     }
@@ -220,39 +220,39 @@ export class Epoch implements Application {
 
   /** Bank `from` is in the next epoch already. */
   onAhead(from: number): void {
-    this.#closing.onPeerAhead(from);
+    this.#finalizer.onPeerAhead(from);
   }
 
   /**
    * Somebody was proven faulty. Its view, if it leads, is given up at once: a leader that tells one bank this and the
    * others that could keep the one from attesting what they wait for, and have it count as silent.
    */
-  onProof(): void {
-    if (this.view >= 0 && this.context.isProven(this.leader(this.view))) this.#agreement.abandon();
-    else this.#current?.onProof();
+  onEvidence(): void {
+    if (this.view >= 0 && this.context.isProvenFaulty(this.leader(this.view))) this.#consensus.abandon();
+    else this.#current?.onEvidence();
   }
 
   /** A timer of this epoch ran out. */
   onTimer(id: string): void {
     if (this.finished) return;
-    if (this.#agreement.onTimer(id)) return;
+    if (this.#consensus.onTimer(id)) return;
     if (id === WANT_TIMER) this.#copies.onTimer();
-    else if (!this.#current?.onTimer(id)) this.#closing.onTimer(id);
+    else if (!this.#current?.onTimer(id)) this.#finalizer.onTimer(id);
   }
 
   /** The host has proven or verified. */
-  onAnswer(answer: ProofAnswer): void {
-    this.#current?.onAnswer(answer);
+  onProofAnswer(answer: ProofAnswer): void {
+    this.#current?.onProofAnswer(answer);
   }
 
   /** The host computed the result. */
   onReconciled(outcome: Outcome): void {
-    this.#closing.onReconciled(outcome);
+    this.#finalizer.onReconciled(outcome);
   }
 
   /** The state of the next epoch; null until {@link finished}. */
   next(): ChainState | null {
-    return this.#closing.next();
+    return this.#finalizer.next();
   }
 
   // Application of agreement
@@ -269,79 +269,79 @@ export class Epoch implements Application {
     this.context.outbox.output({ type: 'view', epoch: this.chain.epoch, view });
     this.#current?.end();
     const needed = [justification?.certificate, this.safety.lock].flatMap((c) => (c ? [c.value] : []));
-    this.#drafts.forget(needed);
-    this.#slices.prune((digest) => this.#drafts.keeps(digest));
-    this.#proposals.forget(view - 1);
+    this.#drafts.prune(needed);
+    this.#slices.prune((digest) => this.#drafts.hasDraft(digest));
+    this.#proposals.pruneBefore(view - 1);
     const current = new View(this.context, this.#viewParts(), view, justification);
-    const state: EpochState = { stage: 'agreeing', view: current, toRepeat: null };
+    const state: EpochState = { stage: 'agreeing', view: current, toRepropose: null };
     this.#state = state;
     current.begin();
-    this.onProof();
+    this.onEvidence();
     if (!current.leads || !justification?.certificate) return;
-    state.toRepeat = justification.certificate;
-    this.#repeat();
-    if (state.toRepeat) this.#copies.requestNow(state.toRepeat);
+    state.toRepropose = justification.certificate;
+    this.#repropose();
+    if (state.toRepropose) this.#copies.requestNow(state.toRepropose);
   }
 
-  prepared(certificate: Certificate): void {
+  prepared(certificate: QuorumCertificate): void {
     this.context.observeCertificate(certificate);
-    if (!this.holds(certificate.value)) this.#current?.recognise(certificate);
+    if (!this.holds(certificate.value)) this.#current?.recognize(certificate);
     // One draft is fetched at a time, and a leader needs the one that it must repeat first.
-    const isRepeating = this.#state.stage === 'agreeing' && this.#state.toRepeat !== null;
+    const isRepeating = this.#state.stage === 'agreeing' && this.#state.toRepropose !== null;
     if (!this.holds(certificate.value) && !this.seal && !isRepeating) this.#copies.request(certificate);
     const digest = this.#drafts.digestOf(certificate.value);
     const notice = this.#proposals.contradictedBy(certificate, digest);
-    if (notice) this.context.courier.broadcast({ type: 'notice', ...notice });
+    if (notice) this.context.sender.broadcast({ type: 'proposal-notice', ...notice });
   }
 
-  decided(certificate: Certificate): void {
+  decided(certificate: QuorumCertificate): void {
     const { outbox, chain } = this.context;
     const { slot, value } = certificate;
     this.context.observeCertificate(certificate);
-    this.#current?.recognise(certificate);
+    this.#current?.recognize(certificate);
     this.#current?.end();
     this.#state = { stage: 'closing', decision: certificate };
     this.#slices.close();
     outbox.output({ type: 'agreed', epoch: chain.epoch, slot, value });
-    this.#close();
+    this.#finalize();
     this.#copies.request(certificate);
   }
 
   // Messages
 
-  #onOpen(from: number, message: MessageOf<'open'>): string | null {
-    const refusal = this.#agreement.onOpen(from, message);
+  #onNewView(from: number, message: MessageOf<'new-view'>): string | null {
+    const refusal = this.#consensus.onNewView(from, message);
     if (refusal) return refusal;
     // A forwarded Open also comes here after the decision, when there is no view any more.
-    return message.view === this.view ? (this.#current?.onOpen(message) ?? null) : null;
+    return message.view === this.view ? (this.#current?.onNewView(message) ?? null) : null;
   }
 
   /** A bank shows what the leader should have sent. The leader signed it: nobody else is believed. */
   #onForward(from: number, message: MessageOf<'forward'>): string | null {
-    const { open, draft } = message;
+    const { newView: open, draft } = message;
     const { slot, epoch } = draft.draft.header;
     if (open.epoch !== epoch || slot.view !== open.view) return 'forward-invalid';
     const leader = this.leader(open.view);
-    if (this.context.isProven(leader)) this.context.prove(leader, from);
+    if (this.context.isProvenFaulty(leader)) this.context.sendEvidence(leader, from);
     const fresh = this.#mayBeFresh(open);
     // Who shows an Open may have put another proof beside it: in the view already, this bank holds its leader to what it said.
-    const justification = open.view === this.view ? this.#agreement.justification : open.justification;
-    const refusal = this.#onOpen(leader, { type: 'open', ...open, justification });
+    const justification = open.view === this.view ? this.#consensus.justification : open.justification;
+    const refusal = this.#onNewView(leader, { type: 'new-view', ...open, justification });
     if (refusal || slot.view !== this.view) return refusal;
     return this.#current?.onForward(from, message, fresh) ?? null;
   }
 
   /** Whether what is shown beside an Open of this view proves that fresh drafts may be made in it. */
-  #mayBeFresh({ view, justification }: OpenMessage): boolean {
+  #mayBeFresh({ view, justification }: NewViewMessage): boolean {
     const { manifest, suite, chain } = this.context;
-    if (view !== this.view || !this.#agreement.justification?.certificate || !justification) return false;
+    if (view !== this.view || !this.#consensus.justification?.certificate || !justification) return false;
     if (justification.certificate || justification.view !== view - 1) return false;
     return justification.epoch === chain.epoch && verifyTimeoutCertificate(manifest, suite, justification);
   }
 
   #onVote(from: number, message: MessageOf<'vote'>): string | null {
     const { slot, signature } = message;
-    if (!this.#agreement.counts(message) || slot.index > lastSlotIndex(this.context.manifest.faults))
+    if (!this.#consensus.counts(message) || slot.index > lastSlotIndex(this.context.manifest.faults))
       return null;
     // Unverified: both votes are checked when a second one differs, and in the aggregate otherwise.
     this.context.observe(from, ballotStatement(message, this.context.manifest.size), signature, false);
@@ -351,7 +351,7 @@ export class Epoch implements Application {
 
   #onTimeout(from: number, message: MessageOf<'timeout'>): string | null {
     if (this.seal) {
-      this.#closing.sendSeal(from);
+      this.#finalizer.sendSeal(from);
       return null;
     }
     if (message.proposal && !this.#proposals.check(message.proposal, this.view)) return 'notice-invalid';
@@ -359,14 +359,14 @@ export class Epoch implements Application {
       const statement = timeoutStatement(this.chain.epoch, message.view, message.certificate?.slot ?? null);
       this.context.observe(from, statement, message.signature, false);
     }
-    return this.#agreement.onTimeout(from, message) ? null : 'timeout-invalid';
+    return this.#consensus.onTimeout(from, message) ? null : 'timeout-invalid';
   }
 
   #onSeal(seal: Seal | null): string | null {
     if (!seal || this.seal) return null;
-    if (!this.#closing.isValidSeal(seal)) return 'seal-invalid';
-    if (!this.#agreement.decision) this.#agreement.onCertificate(seal.commit);
-    this.#closing.adoptSeal(seal);
+    if (!this.#finalizer.isValidSeal(seal)) return 'seal-invalid';
+    if (!this.#consensus.decision) this.#consensus.onCertificate(seal.commit);
+    this.#finalizer.adoptSeal(seal);
     return null;
   }
 
@@ -385,41 +385,41 @@ export class Epoch implements Application {
 
   #viewParts() {
     return {
-      agreement: this.#agreement,
+      consensus: this.#consensus,
       drafts: this.#drafts,
       slices: this.#slices,
       proposals: this.#proposals,
-      shownBooks: this.#shownBooks,
-      heard: this.#heard,
+      leaderSketches: this.#leaderSketches,
+      activeBanks: this.#activeBanks,
       commitment: () => this.#ownCommitment(),
       lock: () => (this.safety.lock?.slot.view === this.view ? this.safety.lock : null),
-      gotDraft: () => this.#gotDraft(),
+      onDraftStored: () => this.#onDraftStored(),
     };
   }
 
   /** Leader: proposes the prepared value of an earlier view again, once its draft is here. */
-  #repeat(): void {
+  #repropose(): void {
     const state = this.#state;
-    if (state.stage !== 'agreeing' || !state.toRepeat) return;
-    const contents = this.#drafts.get(state.toRepeat.value);
+    if (state.stage !== 'agreeing' || !state.toRepropose) return;
+    const contents = this.#drafts.get(state.toRepropose.value);
     if (!contents) return;
-    state.toRepeat = null;
-    state.view.repeat(contents);
+    state.toRepropose = null;
+    state.view.repropose(contents);
   }
 
   /** A draft came: go on with whatever was waiting for it. */
-  #gotDraft(): void {
-    this.#repeat();
-    this.#agreement.recheck();
-    this.#close();
+  #onDraftStored(): void {
+    this.#repropose();
+    this.#consensus.recheck();
+    this.#finalize();
   }
 
   /** Goes on from agreement to the result, as soon as the draft that was decided is here. */
-  #close(): void {
+  #finalize(): void {
     if (this.#state.stage !== 'closing') return;
     const { decision } = this.#state;
     const contents = this.#drafts.get(decision.value);
-    const read = contents && this.#closing.begin(decision, contents, this.#slices);
-    if (read) this.#shownBooks.judge(read);
+    const read = contents && this.#finalizer.begin(decision, contents, this.#slices);
+    if (read) this.#leaderSketches.report(read);
   }
 }

@@ -15,24 +15,24 @@ export { Bank } from './bank.js';
 export type { BankOptions } from './bank-options.js';
 export { type ChainLink, type ChainState, chainCodec, genesisChain, nextChain } from './config/chain.js';
 export {
-  type JoiningError,
-  type JoiningKeys,
-  joiningKeys,
-  joinManifest,
+  assembleManifest,
+  buildManifestBody,
   type ManifestSignature,
-  openProposal,
-  propose,
+  proposeManifest,
   revealShare,
+  type SetupError,
+  type SetupKeys,
+  setupKeys,
   signManifest,
 } from './config/joining.js';
 export {
-  JOINING_FORMATS,
-  type JoiningDocument,
-  type JoiningDocumentError,
   keysDocument,
   proposalDocument,
-  readJoiningDocument,
+  readSetupDocument,
   revealDocument,
+  SETUP_FORMATS,
+  type SetupDocument,
+  type SetupDocumentError,
   signatureDocument,
 } from './config/joining-documents.js';
 export {
@@ -46,9 +46,9 @@ export {
 } from './config/manifest.js';
 export {
   DEFAULT_PARAMETERS,
-  type Parameters,
   PROFILES,
   type Profile,
+  type ProtocolParameters,
   STATISTICS_MODES,
   type StatisticsMode,
   type VoteRoute,
@@ -71,13 +71,13 @@ export {
   verificationKeyOf,
 } from './config/proof-terms.js';
 export {
+  type GenesisReveal,
   keySharingOf,
-  type Proposal,
-  type ProposalOptions,
+  type ManifestProposal,
+  type ManifestProposalOptions,
   type ProposedBank,
-  type ProposedGuessing,
+  type ProposedOprfTerms,
   proposalDigest,
-  type Reveal,
 } from './config/proposal.js';
 export {
   executorCount,
@@ -88,27 +88,27 @@ export {
   sealQuorum,
 } from './config/quorum.js';
 export {
-  type Edition,
-  type EditionMark,
-  editionMark,
-  nextRegister,
-  type Register,
-  type RegisterChange,
-  type RegisterError,
-  registerCodec,
-  signRegister,
+  nextOverrideSet,
+  type OverrideSet,
+  type OverrideSetChange,
+  type OverrideSetError,
+  type OverrideSetId,
+  type OverrideSetVersion,
+  overrideSetCodec,
+  overrideSetId,
+  signOverrideSet,
 } from './config/register.js';
 export type { Timeout } from './consensus/agreement-host.js';
 export type {
   Ballot,
-  Certificate,
-  Phase,
+  QuorumCertificate,
   SignedBallot,
   TimeoutCertificate,
+  VotePhase,
 } from './consensus/certificate.js';
 export {
   ballotStatement,
-  PHASES,
+  VOTE_PHASES,
   type Voters,
   verifyCertificate,
   verifyTimeoutCertificate,
@@ -178,11 +178,11 @@ export {
   oprfThreshold,
 } from './oprf/terms.js';
 export { type ProvenOprfOutput, verifyOprfTranscript } from './oprf/transcript.js';
-export type { Acknowledged, Attestations, Vote } from './proposal/attestations.js';
+export type { Attestations, EpochVote, PackedAcknowledgement } from './proposal/attestations.js';
 export { type Commitment, commitmentStatement, type SignedCommitment } from './proposal/commitment.js';
-export type { Contents, Draft, DraftHeader } from './proposal/draft.js';
-export type { SilentInput } from './proposal/silent-input.js';
-export type { Agreed, Holding } from './proposal/value.js';
+export type { DraftHeader, DraftProposal, ProposalContents } from './proposal/draft.js';
+export type { NonAttester } from './proposal/silent-input.js';
+export type { AgreedSlices, Holding } from './proposal/value.js';
 export {
   assembleReconfiguration,
   ConfigurationHistory,
@@ -251,54 +251,54 @@ export {
 export type {
   CertificateMessage,
   ProposalNotice,
-  TestimonyMessage,
+  SignedStatementMessage,
   TimeoutMessage,
   VoteMessage,
 } from './wire/agreement-messages.js';
 export type {
   Effects,
+  HistoryRequest,
   Input,
-  Outgoing,
+  OutgoingMessage,
   Output,
-  RecallRequest,
   StepEffects,
   TimerRequest,
 } from './wire/effects.js';
 export { messageCodec, messageTypeOf } from './wire/message-codec.js';
 export type { Message, MessageOf, MessageType, MessageTypes } from './wire/messages.js';
-export type { ProofAnswer, ProofMessage, ProofRequest, ProofStanding } from './wire/proof-messages.js';
+export type { ProofAnswer, ProofMessage, ProofRequest, ProofStatus } from './wire/proof-messages.js';
 export type {
   CheckpointOffer,
-  CommonMessage,
-  CompareMessage,
-  CosignedMessage,
+  CommonSketchMessage,
+  CommonSketchRequestMessage,
+  CompactSealMessage,
   DraftCopyMessage,
   EvidenceMessage,
   FetchMessage,
-  HistoryMessage,
-  MissingMessage,
+  HistoryRequestMessage,
+  HistoryResponseMessage,
   PrunedMessage,
-  RecallMessage,
   RecordsMessage,
   ReleaseMessage,
+  ReleaseRequestMessage,
   ResultMessage,
   SealMessage,
-  SignedDealing,
+  SignedDispersal,
   WantMessage,
 } from './wire/settling-messages.js';
 export type {
   AcknowledgementMessage,
-  Amendment,
-  CommitMessage,
+  CommitmentMessage,
   DraftMessage,
+  ForwardedDraft,
   ForwardMessage,
-  OpenedDraft,
-  OpenMessage,
+  InclusionRequest,
+  NewViewMessage,
   ProposalMessage,
   RefusalMessage,
-  RepeatMessage,
+  ReproposalMessage,
   SketchPart,
+  SketchRequestMessage,
   SlicesMessage,
-  SymbolsMessage,
 } from './wire/view-messages.js';
-export { logOfLost } from './wire/write-ahead-log.js';
+export { recoveryLog } from './wire/write-ahead-log.js';

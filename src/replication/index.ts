@@ -8,9 +8,9 @@
 export {
   CLASSIFICATIONS,
   type Classification,
-  type Demands,
   type Denial,
   denialOf,
+  type RequiredPermissions,
   type Role,
 } from '../protocol/config/roles.js';
 export type { StepEffects } from '../protocol/wire/effects.js';

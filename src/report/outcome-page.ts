@@ -40,7 +40,7 @@ export function outcomePage({ manifest, bank, sealed, details }: NamedResult): s
   const first = firstScreen({
     title: details.schema.name,
     report: told,
-    about: manifest.body.rehearsal ? REHEARSAL : aboutSeal(bank, epoch),
+    about: manifest.body.dryRun ? REHEARSAL : aboutSeal(bank, epoch),
     held: `sealed in epoch ${epoch}`,
     differences,
     hasFiles: true,

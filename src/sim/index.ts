@@ -6,7 +6,7 @@
 
 export { type BankKeys, type Consortium, createConsortium } from '../protocol/local/consortium.js';
 export type { EpochRecord, ExcessDifference, Suspicion } from '../protocol/local/epoch-record.js';
-export { memoisedSuite, type Work } from '../protocol/local/memoised-suite.js';
+export { memoisedSuite, type SignatureCounts } from '../protocol/local/memoised-suite.js';
 export type { OptionError } from '../protocol/local/option-error.js';
 export type { ProfileOptions } from '../protocol/local/options.js';
 export type { DryRunProofs, DryRunProver } from '../protocol/local/proof-host.js';

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import type { Bls, ProvenKey } from '../../src/crypto/bls/bls.js';
 import { toHex } from '../../src/crypto/encoding/bytes.js';
 import {
-  type Certificate,
+  type QuorumCertificate,
   type TimeoutCertificate,
   verifyTimeoutCertificate,
 } from '../../src/protocol/consensus/certificate.js';
@@ -55,12 +55,12 @@ const SLOTS: readonly Slot[] = [
 const HIGHS = [null, ...SLOTS];
 
 /** Every certificate of a quorum for a value in a slot, with every set of signers; none of them need verify. */
-const certificates: readonly (Certificate | null)[] = [
+const certificates: readonly (QuorumCertificate | null)[] = [
   null,
   ...SLOTS.flatMap((slot) =>
     [0, 1].flatMap((value) =>
       SIGNERS.map(
-        (signers): Certificate => ({
+        (signers): QuorumCertificate => ({
           phase: 'prepare',
           epoch: 0,
           slot,
@@ -87,7 +87,7 @@ function verified(banks: readonly Local[]): Set<number | null> {
           epoch: 0,
           view: 0,
           signers,
-          highs,
+          highSlots: highs,
           certificate,
           signature: new Uint8Array(96),
         };

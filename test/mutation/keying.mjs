@@ -14,7 +14,7 @@ import { nobleRistretto } from '../../src/crypto/oprf/ristretto-noble.js';
 import { defineSchema } from '../../src/data/schema/schema-json.js';
 import { eraseShare, writeShare } from '../../src/node/oprf/share-file.js';
 import { KeyFolder } from '../../src/node/setup/share-folder.js';
-import { joiningKeys, propose, revealShare, signManifest } from '../../src/protocol/config/joining.js';
+import { proposeManifest, revealShare, setupKeys, signManifest } from '../../src/protocol/config/joining.js';
 import { DEFAULT_PARAMETERS } from '../../src/protocol/config/parameters.js';
 import { Dkg } from '../../src/protocol/oprf/dkg/dkg.js';
 import { dkgHash, proveDleq } from '../../src/protocol/oprf/dkg/dleq.js';
@@ -153,7 +153,7 @@ export async function keyAttacks() {
     fields: { k: { type: 'integer' }, v: { type: 'integer' } },
   });
   const published = once(() => ({
-    ...joiningKeys(bls, four[0].secrets, 'a', filled(0)),
+    ...setupKeys(bls, four[0].secrets, 'a', filled(0)),
     createDkgOffer: withDigest(four[0], null),
     genesisShare: filled(0),
   }));
@@ -263,9 +263,9 @@ export async function keyAttacks() {
         unless(oprfTermsFault(terms({ commitments }), 1), 'two shares make a tag'),
       ),
     'a proposal that ignores offers': () =>
-      refused('OPRF_KEY_PLAN_INVALID', () => propose(proposed(published()), bls)),
+      refused('OPRF_KEY_PLAN_INVALID', () => proposeManifest(proposed(published()), bls)),
     'a proposal stripped of offers': () =>
-      refused('JOINING_KEYS_CHANGED', () =>
+      refused('SETUP_KEYS_CHANGED', () =>
         revealShare(
           proposed({ ...published(), createDkgOffer: undefined }),
           published(),
@@ -277,7 +277,7 @@ export async function keyAttacks() {
       [undefined, filled(1)].flatMap((share) =>
         refused('OPRF_KEY_NOT_OWN', () =>
           signManifest(
-            { ...proposed(published()), guessing: terms() },
+            { ...proposed(published()), oprf: terms() },
             published(),
             four[0].secrets,
             { identity },

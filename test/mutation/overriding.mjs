@@ -7,7 +7,7 @@ import { Dataset } from '../../src/data/records/dataset.js';
 import { defineSchema } from '../../src/data/schema/schema-json.js';
 import { Bank } from '../../src/protocol/bank.js';
 import { chainCodec, genesisChain, nextChain } from '../../src/protocol/config/chain.js';
-import { editionMark, nextRegister, signRegister } from '../../src/protocol/config/register.js';
+import { nextOverrideSet, overrideSetId, signOverrideSet } from '../../src/protocol/config/register.js';
 import { createConsortium } from '../../src/protocol/local/consortium.js';
 import { Random } from '../../src/protocol/local/random.js';
 import { commitmentStatement } from '../../src/protocol/proposal/commitment.js';
@@ -37,11 +37,11 @@ export async function overrideAttacks() {
   const codec = messageCodec(4);
   const pen = (bank) => (digest) => suite.identity.sign(secrets[bank].identity, digest);
   const sign = (bank, statement) => pen(bank)(statementDigest(manifest.consortiumId, statement));
-  const mark = ({ edition }) => editionMark(manifest.consortiumId, edition);
+  const mark = ({ edition }) => overrideSetId(manifest.consortiumId, edition);
   const after = (last, change, signers = [0, 1]) =>
     signers.reduce(
-      (register, bank) => signRegister(manifest, last, register, bank, pen(bank)),
-      nextRegister(manifest, last, { until: 9, salt: new Uint8Array(32), ...change }),
+      (register, bank) => signOverrideSet(manifest, last, register, bank, pen(bank)),
+      nextOverrideSet(manifest, last, { until: 9, salt: new Uint8Array(32), ...change }),
     );
   const add = [{ cells: ['1', '5'], exists: true, reason: 'other' }];
   const first = after(null, { add });
@@ -56,7 +56,7 @@ export async function overrideAttacks() {
   /** Up to the first vote or draft, or until nothing moves. */
   function run(offers, liar, lie, until = 'vote') {
     const banks = secrets.map((_, index) => bankOf(index));
-    const queue = banks.map((_, bank) => [bank, { type: 'start', dataset, registers: offers[bank] }]);
+    const queue = banks.map((_, bank) => [bank, { type: 'start', dataset, overrideSets: offers[bank] }]);
     const seen = { reached: false, refusals: [], queue, logs: banks.map(() => []) };
     for (const [from, input] of queue) {
       const { send, output, persist } = banks[from].step(input);
@@ -80,7 +80,7 @@ export async function overrideAttacks() {
   }
 
   /** A leader whose draft has this register, or none, whatever the others brought. */
-  const imposing = (register, { offers = {}, edition = register?.edition, named } = {}) =>
+  const imposing = (register, { offers = {}, edition = register?.version, named } = {}) =>
     run(offers, leader, (message) => {
       if (message.type !== 'draft') return message;
       const commitments = message.draft.commitments.map(({ register: _, ...each }) =>
@@ -106,8 +106,8 @@ export async function overrideAttacks() {
         ? []
         : [`the attack failed for another reason: ${refusals}`];
     };
-  const withSignatures = (signatures) => ({ ...next, edition: { ...next.edition, signatures } });
-  const [one, two] = next.edition.signatures;
+  const withSignatures = (signatures) => ({ ...next, version: { ...next.version, signatures } });
+  const [one, two] = next.version.signatures;
 
   return {
     'none: the leader alone brings a valid edition': () =>
@@ -121,7 +121,7 @@ export async function overrideAttacks() {
     'signed twice by one': refusedDraft(withSignatures([one, one])),
     'a forged signature': refusedDraft(withSignatures([one, { ...two, bank: 3 }])),
     'another value': refusedDraft({ ...next, overrides: [{ ...next.overrides[0], cells: ['1', '6'] }] }),
-    'another edition in the seal': refusedDraft(next, { edition: reversal.edition }),
+    'another edition in the seal': refusedDraft(next, { edition: reversal.version }),
     'outbid by a false number': refusedDraft(reversal, {
       offers: { [second]: [next] },
       named: { ...mark(reversal), number: 9 },
@@ -140,7 +140,7 @@ export async function overrideAttacks() {
       const bank = bankOf(second, logs[second]);
       const sent = queue
         .filter(([to]) => to === second)
-        .flatMap(([, input]) => bank.step({ ...input, registers: [next, reversal] }).send);
+        .flatMap(([, input]) => bank.step({ ...input, overrideSets: [next, reversal] }).send);
       return sent.some(({ bytes }) => decode(codec, bytes).commitment?.overrides.number === 2)
         ? []
         : ['overrides: a bank is lost to the epoch'];

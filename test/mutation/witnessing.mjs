@@ -13,7 +13,7 @@ import { judgePledge } from '../../src/node/ledger/promises.js';
 import { ledgerFiles } from '../../src/node/ledger/sightings.js';
 import { Bank } from '../../src/protocol/bank.js';
 import { genesisChain } from '../../src/protocol/config/chain.js';
-import { nextRegister, signRegister } from '../../src/protocol/config/register.js';
+import { nextOverrideSet, signOverrideSet } from '../../src/protocol/config/register.js';
 import { dealSlices } from '../../src/protocol/dispersal/avid-dealer.js';
 import { OwnData, ownDataScope } from '../../src/protocol/dispersal/own-data.js';
 import { checkPayload, payloadCodec, payloadLimit } from '../../src/protocol/dispersal/slice-payload.js';
@@ -44,7 +44,8 @@ export async function witnessAttacks() {
   const refuses = (code, act) =>
     assert.throws(act, (error) => error.code === code, `not refused with ${code}`);
   const override = { cells: ['8', '5'], exists: true, reason: 'other' };
-  const registerOf = (add, terms = manifest) => nextRegister(terms, null, { add, until: 9, salt: MADE_UP });
+  const registerOf = (add, terms = manifest) =>
+    nextOverrideSet(terms, null, { add, until: 9, salt: MADE_UP });
 
   const honest = once(() => run(ROWS));
   /** d has key 0 and its record of key 5 under made-up witnesses; 8 is overridden. */
@@ -58,7 +59,7 @@ export async function witnessAttacks() {
       },
       registers: [
         [0, 1].reduce(
-          (register, bank) => signRegister(manifest, null, register, bank, pen(bank)),
+          (register, bank) => signOverrideSet(manifest, null, register, bank, pen(bank)),
           registerOf([{ ...override, oprfElement: witness(keyOf(8)) }]),
         ),
       ],
@@ -156,7 +157,7 @@ export async function witnessAttacks() {
       );
     },
     'the right guess at a proof, without the tags of the common records'() {
-      const read = { digest: MADE_UP, opened: { key: MADE_UP }, rows: new Map() };
+      const read = { digest: MADE_UP, newView: { sketchKey: MADE_UP }, rows: new Map() };
       const [book] = booksOf(ROWS);
       const [one, two, guessed] = [[], [], [[plain(0).digest, MADE_UP]]].map(
         (instead, bank) =>
@@ -225,7 +226,9 @@ export async function witnessAttacks() {
       const late = genesisChain(manifest).schedule[3];
       const spoil = spoilt(1);
       const carry = (message, from, to) =>
-        from === late && ['commitment', 'amendment'].includes(message.type) ? null : spoil(message, from, to);
+        from === late && ['commitment', 'inclusion-request'].includes(message.type)
+          ? null
+          : spoil(message, from, to);
       const seen = run(['1111', [...'2222'].with(late, '-')], { carry });
       assert.equal(rowsOf(oneResult(seen)), '0=1 1=2');
       assert.equal(seen.requests[late].self, null);
@@ -254,7 +257,7 @@ export async function witnessAttacks() {
     'an override without the witness of its key, or twice under two'() {
       const [one, two] = [MADE_UP, witness(keyOf(8))].map((each) => ({ ...override, oprfElement: each }));
       for (const how of [[[override]], [[one], open], [[one, two]]])
-        refuses('REGISTER_INVALID', () => registerOf(...how));
+        refuses('OVERRIDE_SET_INVALID', () => registerOf(...how));
     },
     'an override with a false witness, to be co-signed'() {
       filed(honest(), 0, (epochs) => {

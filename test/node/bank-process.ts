@@ -44,8 +44,8 @@ export async function main(directory: string, bank: number, log: 'new' | 'existi
       stop: () => {},
     },
     onOutput: (output) => {
-      if (output.type === 'forgotten' || output.type === 'evidence') failed(output.type);
-      if (output.type === 'refused' && output.code === 'JOURNAL_CONFLICT') failed(output.code);
+      if (output.type === 'amnesia' || output.type === 'evidence') failed(output.type);
+      if (output.type === 'refused' && output.code === 'WAL_CONFLICT') failed(output.code);
     },
     onFailure: failed,
   });

@@ -22,7 +22,7 @@ async function sealedWithoutIt(): Promise<Cluster> {
   cluster.tamper = (letter) => {
     const { message } = letter;
     const ends =
-      ['seal', 'cosigned'].includes(message.type) ||
+      ['seal', 'compact-seal'].includes(message.type) ||
       message.type === 'release' ||
       message.type === 'certificate';
     return letter.to === BEHIND && ends ? null : letter;

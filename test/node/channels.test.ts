@@ -66,9 +66,9 @@ it('a node answers on the channel of epochs only, and reports every other frame 
     transport,
     onOutput,
   });
-  const question = fixture.encode({ type: 'recall', epoch: 0, incarnation: new Uint8Array(16) });
+  const question = fixture.encode({ type: 'history-request', epoch: 0, incarnation: new Uint8Array(16) });
   const answers = () =>
-    sent.map(decodeFrame).filter(({ message }) => fixture.decode(message).type === 'history');
+    sent.map(decodeFrame).filter(({ message }) => fixture.decode(message).type === 'history-response');
   deliver(1, Uint8Array.of(CHANNELS.length, ...question));
   deliver(2, new Uint8Array(0));
   deliver(3, encodeFrame('signer', question));

@@ -105,7 +105,8 @@ describe('an inbox', () => {
 });
 
 describe('requests for sealed epochs', () => {
-  const request = (to: number, epoch: number) => ({ type: 'recall', to, epoch, incarnation: EMPTY }) as const;
+  const request = (to: number, epoch: number) =>
+    ({ type: 'history-request', to, epoch, incarnation: EMPTY }) as const;
 
   it('are answered one at a time, of each bank the latest, banks in turn', () => {
     const recalls = new Recalls();

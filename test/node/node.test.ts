@@ -219,7 +219,7 @@ describe('a node', () => {
     );
     cluster.kill(leader);
     const node = await cluster.open(leader);
-    expect(await codeOf(node.reconcile(ledger({ 5: 1, 6: 2 })))).toBe('JOURNAL_CONFLICT');
+    expect(await codeOf(node.reconcile(ledger({ 5: 1, 6: 2 })))).toBe('WAL_CONFLICT');
     let again: SealedOutput | null = null;
     void node.reconcile(books(0)(leader)).then((output) => {
       again = output;
@@ -253,7 +253,7 @@ describe('a node', () => {
     // What stands for "no log yet" at a first start stands for a lost disk here: seals with its signature tell it so.
     await cluster.open(0, { log: 'init' });
     await cluster.run(() => cluster.nodes[0]!.epoch === 6);
-    expect(cluster.output(0, 'forgotten')).toHaveLength(1);
+    expect(cluster.output(0, 'amnesia')).toHaveLength(1);
     expect(
       cluster
         .output(0, 'sealed')
@@ -314,7 +314,7 @@ describe('a node', () => {
     });
     const codec = logEntryCodec(4);
     const types = store.entries.map((entry) => (decode(codec, entry) as LogEntry).type);
-    expect(types).toEqual(expect.arrayContaining(['forgotten', 'abstained']));
+    expect(types).toEqual(expect.arrayContaining(['amnesia', 'abstained']));
   });
 
   it('signs one successor of its manifest, which goes on where the old one ends', async () => {
@@ -324,11 +324,11 @@ describe('a node', () => {
     const other = await consortium(4, 1, { parameters: { statistics: 'none' }, name: 'another' });
     const calls = [0, 1, 2].map((bank) => cluster.nodes[bank]!.succeed(successor.manifest, 1));
     await cluster.run(() =>
-      ALL.every((bank) => !cluster.nodes[bank] || cluster.output(0, 'succession').length > 0),
+      ALL.every((bank) => !cluster.nodes[bank] || cluster.output(0, 'reconfiguration-signed').length > 0),
     );
     const signatures = await Promise.all(calls);
-    expect(await codeOf(cluster.nodes[0]!.succeed(other.manifest, 1))).toBe('JOURNAL_CONFLICT');
-    expect(await codeOf(cluster.nodes[3]!.succeed(other.manifest, 0))).toBe('JOURNAL_CONFLICT');
+    expect(await codeOf(cluster.nodes[0]!.succeed(other.manifest, 1))).toBe('WAL_CONFLICT');
+    expect(await codeOf(cluster.nodes[3]!.succeed(other.manifest, 0))).toBe('WAL_CONFLICT');
     const { manifest, suite } = fixture;
     const succession = assembleReconfiguration(manifest, successor.manifest, 1, signatures, suite);
     const lineage = new ConfigurationHistory(manifest, suite, cluster.nodes[0]!.next);
@@ -337,7 +337,7 @@ describe('a node', () => {
     await cluster.nodes[0]!.close();
     cluster.kill(0);
     await cluster.open(0);
-    expect(await codeOf(cluster.nodes[0]!.succeed(other.manifest, 2))).toBe('JOURNAL_CONFLICT');
+    expect(await codeOf(cluster.nodes[0]!.succeed(other.manifest, 2))).toBe('WAL_CONFLICT');
     await cluster.close();
     const disks = successor.secrets.map(() => new Disk());
     const after = new Cluster(successor, (bank) => ({ directory: '/bank', fileSystem: disks[bank]! }));

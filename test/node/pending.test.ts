@@ -47,17 +47,20 @@ it('a node begins no epoch that its host did not ask for', async () => {
     () => {},
   );
   await calm();
-  for (const type of ['open', 'draft'] as const) {
+  for (const type of ['new-view', 'draft'] as const) {
     const letter = net.letters(type).find(({ to }) => to === self)!;
     receive(leader, fixture.encode(letter.message));
     await calm();
   }
-  expect(outputs.map(({ type }) => type)).toContain('forgotten');
+  expect(outputs.map(({ type }) => type)).toContain('amnesia');
   for (let turn = 0; turn < 8 && !outputs.some(({ type }) => type === 'recovered'); turn++) {
     for (const { to, bytes } of sent.splice(0)) {
       const message = fixture.decode(bytes);
-      if (message.type !== 'recall') continue;
-      receive(to, fixture.encode({ ...message, type: 'history', epochs: message.epoch === 0 ? [page] : [] }));
+      if (message.type !== 'history-request') continue;
+      receive(
+        to,
+        fixture.encode({ ...message, type: 'history-response', epochs: message.epoch === 0 ? [page] : [] }),
+      );
     }
     await calm();
   }

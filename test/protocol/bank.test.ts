@@ -4,7 +4,7 @@ import { toHex } from '../../src/crypto/encoding/bytes.js';
 import { decode } from '../../src/crypto/encoding/encoding.js';
 import { Bank } from '../../src/protocol/bank.js';
 import { timeoutStatement } from '../../src/protocol/consensus/certificate.js';
-import type { Draft } from '../../src/protocol/proposal/draft.js';
+import type { DraftProposal } from '../../src/protocol/proposal/draft.js';
 import { compareSlots } from '../../src/protocol/signing/slot.js';
 import { type Statement, statementDigest } from '../../src/protocol/signing/statement.js';
 import type { Effects, Input } from '../../src/protocol/wire/effects.js';
@@ -36,8 +36,8 @@ function eventful(options: NetOptions = {}): Net {
 describe('a bank', () => {
   it('sends no signature whose statement is not in the log of that step or an earlier one', () => {
     const logged = [0, 1, 2, 3].map(() => new Set<string>());
-    const drafts: Draft[] = [];
-    const draftOf = ({ slot }: MessageOf<'slices'>): Draft | undefined =>
+    const drafts: DraftProposal[] = [];
+    const draftOf = ({ slot }: MessageOf<'slices'>): DraftProposal | undefined =>
       drafts.find(({ header }) => compareSlots(header.slot, slot) === 0);
     const types = new Set<string>();
     let signatures = 0;
@@ -59,7 +59,7 @@ describe('a bank', () => {
     expect(net.sealed([0, 1, 2, 3])).toBe(true);
     expect(signatures).toBeGreaterThan(30);
     for (const type of [
-      'open',
+      'new-view',
       'commitment',
       'sketch',
       'proposal',

@@ -89,7 +89,7 @@ export async function spar(strategies: readonly string[], flags: SparFlags): Pro
       usageError(
         `this may prove ${bank} faulty for good; if "${manifest.body.name}" is a consortium for tests, give the consortiumId of its manifest as --staging`,
       );
-    if (manifest.guessing)
+    if (manifest.oprf)
       usageError(
         'it keeps nothing on disk, so it would grant tags uncounted: spar under the `shared` profile, and try liars about tags with `concordat simulate`',
       );

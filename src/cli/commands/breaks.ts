@@ -18,12 +18,12 @@ import { keystoreOf, readConfig } from '../../node/service/config.js';
 import { ledgerOf } from '../../node/service/results.js';
 import { firstEra, latestEra, manifestIn } from '../../node/service/succession.js';
 import {
-  changeIn,
-  nextRegister,
-  overrideBanks,
-  type Register,
-  type RegisterChange,
-  signRegister,
+  nextOverrideSet,
+  type OverrideSet,
+  type OverrideSetChange,
+  overrideSetChange,
+  requiredOverrideSigners,
+  signOverrideSet,
 } from '../../protocol/config/register.js';
 import { defaultSuite } from '../../protocol/signing/default-suite.js';
 import { jsonText } from '../../report/artifacts.js';
@@ -237,26 +237,25 @@ const promise: Action = async (flags, ids) => {
 async function signEdition(
   flags: BreaksFlags,
   file: string,
-  make: (ledger: Ledger, last: Register | null) => Register,
+  make: (ledger: Ledger, last: OverrideSet | null) => OverrideSet,
 ): Promise<void> {
   const { ledger, asBank } = await open(flags);
   const { manifest, registers } = ledger;
   const last = registers.last();
   const unsigned = make(ledger, last);
-  for (const number of expectTrueWitnesses(ledger, changeIn(last, unsigned).add))
+  for (const number of expectTrueWitnesses(ledger, overrideSetChange(last, unsigned).add))
     process.stderr.write(
       `concordat: override ${number}: this bank's last breaks do not name its key, so its witness is not checked\n`,
     );
-  if (unsigned.edition.until <= ledger.epoch)
-    refused(`the edition had to be sealed by epoch ${unsigned.edition.until}`);
-  const register = await asBank((pen, index) => signRegister(manifest, last, unsigned, index, pen));
+  if (unsigned.version.until <= ledger.epoch)
+    refused(`the edition had to be sealed by epoch ${unsigned.version.until}`);
+  const register = await asBank((pen, index) => signOverrideSet(manifest, last, unsigned, index, pen));
   replaceFile(file, jsonText(registerDocument(manifest, register)));
   const complete = registers.offer(register);
   const summary = registerSummary(manifest, register);
-  const reversed =
-    last?.edition.standing.filter((number) => !register.edition.standing.includes(number)) ?? [];
+  const reversed = last?.version.active.filter((number) => !register.version.active.includes(number)) ?? [];
   tell(flags, { file, complete, ...summary, reversed }, [
-    `Edition ${summary.edition}, to be sealed by epoch ${summary.until}: ${summary.signers.length} of ${overrideBanks(manifest)} signatures`,
+    `Edition ${summary.edition}, to be sealed by epoch ${summary.until}: ${summary.signers.length} of ${requiredOverrideSigners(manifest)} signatures`,
     ...summary.overrides.map((each) => `  ${overrideText(each)}`),
     ...reversed.map((number) => `  ${number}: reversed`),
     `Send ${file} to ${complete ? 'all banks, for `concordat breaks adopt`' : 'another bank, for `concordat breaks cosign`'}.`,
@@ -266,20 +265,20 @@ async function signEdition(
 /** The next edition with this change, and those that `--out` has already. */
 const proposeEdition = (
   flags: BreaksFlags,
-  change: (ledger: Ledger) => Pick<RegisterChange, 'add' | 'reverse'>,
+  change: (ledger: Ledger) => Pick<OverrideSetChange, 'add' | 'reverse'>,
 ) =>
   signEdition(flags, flags.out, (ledger, last) => {
     const { add = [], reverse = [] } = change(ledger);
     const begun = existsSync(flags.out) ? ledger.registers.read(flags.out) : null;
-    if (begun && begun.edition.number !== (last?.edition.number ?? 0) + 1)
+    if (begun && begun.version.number !== (last?.version.number ?? 0) + 1)
       usageError(`${flags.out} has another edition than the next`);
     if (
       begun &&
-      !begun.edition.signatures.some(({ bank }) => bank === ledger.manifest.indexOf(ledger.options.bank))
+      !begun.version.signatures.some(({ bank }) => bank === ledger.manifest.indexOf(ledger.options.bank))
     )
       refused(`${flags.out} has changes that this bank has not signed`);
-    const earlier = begun ? changeIn(last, begun) : { add: [], reverse: [] };
-    return nextRegister(ledger.manifest, last, {
+    const earlier = begun ? overrideSetChange(last, begun) : { add: [], reverse: [] };
+    return nextOverrideSet(ledger.manifest, last, {
       add: [...earlier.add, ...add],
       reverse: [...earlier.reverse, ...reverse],
       until: ledger.epoch + flags.within,
@@ -308,14 +307,14 @@ const cosign: Action = (flags, [file]) =>
   signEdition(flags, file!, ({ registers, epoch }, last) => {
     const register = registers.read(file!);
     // In the file a reversal is only something that is not there, and this signature may be the last that is needed.
-    const reversed = changeIn(last, register).reverse.join();
+    const reversed = overrideSetChange(last, register).reverse.join();
     if (reversed !== (flags.reverses ?? ''))
       refused(
         reversed
           ? `the edition ends overrides that stand: --reverses ${reversed} agrees to that`
           : 'the edition reverses nothing',
       );
-    const { until } = register.edition;
+    const { until } = register.version;
     if (until > epoch + flags.within)
       refused(`the edition could be held back until epoch ${until}, which is not --within ${flags.within}`);
     return register;
@@ -328,7 +327,7 @@ const adopt: Action = async (flags, files) => {
     if ((readJson(file) as { format?: unknown } | null)?.format === undefined)
       ledger.adopt(readShaped(signedShape, file));
     else if (!registers.offer(registers.read(file)))
-      refused(`${file}: ${overrideBanks(manifest)} banks must sign it`);
+      refused(`${file}: ${requiredOverrideSigners(manifest)} banks must sign it`);
   tell(
     flags,
     { files },

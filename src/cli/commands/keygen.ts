@@ -15,8 +15,8 @@ import { loadPostQuantum } from '../../node/post-quantum/schemes.js';
 import { readPredecessor } from '../../node/setup/manifest-file.js';
 import { KeyFolder } from '../../node/setup/share-folder.js';
 import { chosenProfile } from '../../node/setup/terms.js';
-import { type JoiningKeys, joiningKeys } from '../../protocol/config/joining.js';
-import { keysDocument, readJoiningDocument } from '../../protocol/config/joining-documents.js';
+import { type SetupKeys, setupKeys } from '../../protocol/config/joining.js';
+import { keysDocument, readSetupDocument } from '../../protocol/config/joining-documents.js';
 import type { Profile } from '../../protocol/config/parameters.js';
 import { postQuantumKey } from '../../protocol/config/post-quantum-keys.js';
 import { dkgPredecessorOf } from '../../protocol/oprf/dkg/offer.js';
@@ -127,7 +127,7 @@ async function run(flags: KeygenFlags): Promise<void> {
   const offer = profile === 'private' && { keyOffer: shares.offer(predecessor, flags.lostShare) };
   const keys = keysDocument({ ...publicOf(bls, secrets, id, scheme), ...offer });
   // What is published is read as the others will read it, before anything of it is written.
-  readJoiningDocument(keys);
+  readSetupDocument(keys);
   writeNewFiles([
     ...(made === null ? [] : [{ path: files.keystore, text: made.text, mode: SECRET_FILE }]),
     { path: files.keys, text: jsonText(keys), mode: PUBLIC_FILE },
@@ -141,9 +141,9 @@ async function run(flags: KeygenFlags): Promise<void> {
 }
 
 /** What is published; the secrets are not needed afterwards. */
-function publicOf(bls: Bls, secrets: BankSecrets, id: string, scheme?: PostQuantumScheme): JoiningKeys {
+function publicOf(bls: Bls, secrets: BankSecrets, id: string, scheme?: PostQuantumScheme): SetupKeys {
   try {
-    const keys = joiningKeys(bls, secrets, id, crypto.getRandomValues(new Uint8Array(32)));
+    const keys = setupKeys(bls, secrets, id, crypto.getRandomValues(new Uint8Array(32)));
     return scheme ? { ...keys, postQuantum: postQuantumKey(keys, secrets, scheme) } : keys;
   } finally {
     secrets.erase();

@@ -7,11 +7,16 @@ import { checkedScheme } from '../../node/post-quantum/schemes.js';
 import { complaining } from '../../node/setup/complaint.js';
 import { expectNoOther, readPredecessor } from '../../node/setup/manifest-file.js';
 import { banksOfOtherProfile, proofTerms, proposedTerms, type Settings } from '../../node/setup/terms.js';
-import { type JoiningKeys, joinManifest, openProposal, propose } from '../../protocol/config/joining.js';
-import { type JoiningDocument, proposalDocument } from '../../protocol/config/joining-documents.js';
+import {
+  assembleManifest,
+  buildManifestBody,
+  proposeManifest,
+  type SetupKeys,
+} from '../../protocol/config/joining.js';
+import { proposalDocument, type SetupDocument } from '../../protocol/config/joining-documents.js';
 import type { Manifest } from '../../protocol/config/manifest.js';
 import { privacyNotice } from '../../protocol/config/profile.js';
-import { type Proposal, proposalDigest } from '../../protocol/config/proposal.js';
+import { type ManifestProposal, proposalDigest } from '../../protocol/config/proposal.js';
 import { dkgPredecessorOf } from '../../protocol/oprf/dkg/offer.js';
 import { nextKeyVersion } from '../../protocol/oprf/dkg/resharing-rules.js';
 import { manifestDocument } from '../../protocol/seal/documents.js';
@@ -86,14 +91,14 @@ async function make(files: readonly string[], flags: ManifestFlags): Promise<voi
     if (!documents.some(({ kind }) => kind === 'keys'))
       usageError('there is nothing to add to the proposal: reveals and signatures are missing');
     writeProposal(proposal, flags);
-  } else writeManifest(joinManifest(openProposal(proposal, reveals), signatures, suite), flags);
+  } else writeManifest(assembleManifest(buildManifestBody(proposal, reveals), signatures, suite), flags);
 }
 
 async function proposalOf(
-  documents: readonly JoiningDocument[],
+  documents: readonly SetupDocument[],
   flags: ManifestFlags,
   bls: Bls,
-): Promise<Proposal> {
+): Promise<ManifestProposal> {
   const proposals = documents.flatMap((each) => (each.kind === 'proposal' ? [each.proposal] : []));
   const keys = documents.flatMap((each) => (each.kind === 'keys' ? [each.keys] : []));
   const [given, other] = proposals;
@@ -103,10 +108,14 @@ async function proposalOf(
     usageError('a proposal holds the public keys: give it or the public-key files, not both');
   for (const option of proposalOptions())
     if (option.attributeName() in flags) usageError(`${option.long} is fixed in the proposal already`);
-  return propose(given, bls);
+  return proposeManifest(given, bls);
 }
 
-async function newProposal(banks: readonly JoiningKeys[], flags: ManifestFlags, bls: Bls): Promise<Proposal> {
+async function newProposal(
+  banks: readonly SetupKeys[],
+  flags: ManifestFlags,
+  bls: Bls,
+): Promise<ManifestProposal> {
   if (banks.length === 0) usageError('neither public-key files nor a proposal are given');
   if (flags.schema === undefined) usageError('--schema is needed to propose a manifest');
   const schema = readSchema(flags.schema);
@@ -119,7 +128,7 @@ async function newProposal(banks: readonly JoiningKeys[], flags: ManifestFlags, 
   const predecessor = inForce ? dkgPredecessorOf(inForce) : null;
   if (flags.newKey && !predecessor)
     usageError('--new-key goes with --succeeds, of a manifest that has a key of tags');
-  const { guessing, ...terms } = proposedTerms(flags, {
+  const { oprf: guessing, ...terms } = proposedTerms(flags, {
     schema,
     banks,
     predecessor: inForce,
@@ -131,18 +140,18 @@ async function newProposal(banks: readonly JoiningKeys[], flags: ManifestFlags, 
       `${otherProfile}: change --profile, or let each of them move its public-key file away and run \`concordat keygen --keystore FILE --profile ${terms.profile}\``,
     );
   const version = nextKeyVersion(predecessor ?? undefined, { banks, faults: terms.faults }, flags.newKey);
-  return propose(
+  return proposeManifest(
     {
       ...terms,
       banks,
-      ...(guessing && { guessing: { ...guessing, version, predecessor } }),
+      ...(guessing && { oprf: { ...guessing, version, predecessor } }),
       ...(await proofTerms(flags, schema, banks)),
     },
     bls,
   );
 }
 
-function writeProposal(proposal: Proposal, { out, json }: ManifestFlags): void {
+function writeProposal(proposal: ManifestProposal, { out, json }: ManifestFlags): void {
   const file = `${out.replace(/\.json$/, '')}.proposal.json`;
   writeFile(file, jsonText(proposalDocument(proposal)));
   const digest = toHex(proposalDigest(proposal));

@@ -93,10 +93,10 @@ export async function issue(folder: string, flags: ReceiptFlags): Promise<void> 
   writeFile(out, jsonText(receipt));
   const shows = {
     present: 'It shows all values of that row, and nothing of other rows.',
-    undecided: manifest.guessing
+    undecided: manifest.oprf
       ? 'It shows no values, and the tag of this key alone.'
       : 'It shows no values; its reader can tell the id of any key in this epoch.',
-    absent: manifest.guessing
+    absent: manifest.oprf
       ? 'Of neighbouring keys it shows tags, against which its reader can test no guess.'
       : 'It lets up to four neighbouring keys be guessed, and none of their values.',
   }[receipt.claim.state];

@@ -12,7 +12,7 @@ import { eraseFormerShares } from '../../node/service/keyring.js';
 import { firstEra, latestEra, manifestIn } from '../../node/service/succession.js';
 import { complaining } from '../../node/setup/complaint.js';
 import { KeyFolder } from '../../node/setup/share-folder.js';
-import { joinManifest, signManifest } from '../../protocol/config/joining.js';
+import { assembleManifest, signManifest } from '../../protocol/config/joining.js';
 import { inHex, signatureDocument } from '../../protocol/config/joining-documents.js';
 import type { BankEntry, ManifestBody } from '../../protocol/config/manifest.js';
 import { dkgPredecessorOf } from '../../protocol/oprf/dkg/offer.js';
@@ -153,12 +153,12 @@ export async function approve(folder: string, flags: Flags & { fingerprint: stri
 }
 
 const afterApproval = ({ inForce }: KeyRotation): string =>
-  `send it to every bank; with the approvals of all, run \`concordat rotate ${inForce.guessing ? 'deal' : 'sign'}\``;
+  `send it to every bank; with the approvals of all, run \`concordat rotate ${inForce.oprf ? 'deal' : 'sign'}\``;
 
 /** Writes the request of a refresh, which is the same at all banks, and approves it. */
 export async function refresh(folder: string, flags: Flags): Promise<void> {
   const { suite, manifest } = await inForce(flags);
-  if (!manifest.guessing) usageError(`there is nothing to refresh: ${NO_KEY}`);
+  if (!manifest.oprf) usageError(`there is nothing to refresh: ${NO_KEY}`);
   const request = { predecessor: manifest.consortiumId, id: null, newKey: flags.newKey ?? false };
   const rotation = new KeyRotation(manifest, request, suite);
   const file = await withKeys(flags.keystore, flags, suite, (secrets) => {
@@ -228,10 +228,10 @@ export async function install(folder: string, flags: Flags & { epoch: number }):
   const signatures = filesOfAll(folder, rotation, 'signature').map(
     (file) => readOneOf(file, ['signature']).signature,
   );
-  const successor = joinManifest(body, signatures, suite);
+  const successor = assembleManifest(body, signatures, suite);
   const { id } = await withKeys(keystore, flags, suite, (secrets) => {
     const own = ownEntry(body, secrets, suite);
-    if (body.guessing) readShare(flags.shares, body, own.id, secrets);
+    if (body.oprf) readShare(flags.shares, body, own.id, secrets);
     return own;
   });
   const at = (kind: string): string => join(successors, `${epoch}.${kind}.json`);
@@ -255,7 +255,7 @@ export async function install(folder: string, flags: Flags & { epoch: number }):
 export async function erase(flags: Omit<Flags, 'keystore'> & { bank: string }): Promise<void> {
   const { shares, bank, successors } = flags;
   const era = await inForce(flags);
-  if (!era.previous?.manifest.guessing)
+  if (!era.previous?.manifest.oprf)
     inputError(successors, 'it has no succession of a manifest with a key of tags: no share is old yet');
   const files = eraseFormerShares(shares, bank, era);
   const say = sayBeside(flags);
@@ -267,7 +267,7 @@ export async function erase(flags: Omit<Flags, 'keystore'> & { bank: string }): 
 async function inForce({ manifest, successors, newKey, lostShare }: Omit<Flags, 'keystore'>) {
   const suite = defaultSuite(await loadBls());
   const era = latestEra(firstEra(manifestIn(manifest, suite)), successors, suite);
-  if ((newKey || lostShare) && !era.manifest.guessing)
+  if ((newKey || lostShare) && !era.manifest.oprf)
     usageError(`${newKey ? '--new-key' : '--lost-share'}: ${NO_KEY}`);
   return { suite, ...era };
 }
@@ -290,7 +290,7 @@ function approvals(folder: string, rotation: KeyRotation) {
     all.map(({ proof }) => proof),
     all.map(({ keyOffer }) => keyOffer ?? new Uint8Array()),
   ];
-  return { proofs, generation: rotation.inForce.guessing && rotation.dkg(proofs, offers) };
+  return { proofs, generation: rotation.inForce.oprf && rotation.dkg(proofs, offers) };
 }
 
 function approved(folder: string, rotation: KeyRotation) {
@@ -393,7 +393,7 @@ function tell(
   const guessing = predecessor ? { ...predecessor.guessing, version, predecessor } : undefined;
   const facts = {
     'New keys': bank && `of ${bank}`,
-    ...Object.fromEntries(profileFacts({ banks, faults: inForce.faults, guessing })),
+    ...Object.fromEntries(profileFacts({ banks, faults: inForce.faults, oprf: guessing })),
     Fingerprint: fingerprint,
     Successor: made.consortiumId,
     Written: made.files.join(', '),

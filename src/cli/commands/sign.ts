@@ -6,7 +6,7 @@ import { expectKeystore, type OpeningFlags } from '../../node/keys/keystore.js';
 import { sharesBeside } from '../../node/oprf/share-file.js';
 import { complaining } from '../../node/setup/complaint.js';
 import { KeyFolder } from '../../node/setup/share-folder.js';
-import { openProposal, propose, signManifest } from '../../protocol/config/joining.js';
+import { buildManifestBody, proposeManifest, signManifest } from '../../protocol/config/joining.js';
 import { signatureDocument } from '../../protocol/config/joining-documents.js';
 import { keySharingOf } from '../../protocol/config/proposal.js';
 import { defaultSuite } from '../../protocol/signing/default-suite.js';
@@ -63,14 +63,14 @@ async function run(given: readonly string[], flags: SignFlags): Promise<void> {
   if (proposed === undefined || proposals.length > 1) usageError('one proposal is needed, and reveals');
   const reveals = documents.flatMap((each) => (each.kind === 'reveal' ? [each.reveal] : []));
   const suite = defaultSuite(await loadBls());
-  const proposal = propose(proposed, suite.bls);
-  const body = openProposal(proposal, [own, ...reveals]);
+  const proposal = proposeManifest(proposed, suite.bls);
+  const body = buildManifestBody(proposal, [own, ...reveals]);
   await expectCeremony(proposal, flags.ceremony);
   showPrivacyNotice(proposal);
   const secrets = await openKeystore(flags.keystore, flags, suite.bls);
   const sharing = keySharingOf(proposal, [own, ...reveals]);
   const shares = new KeyFolder(flags.shares ?? sharesBeside(flags.keystore), own.id, secrets);
-  const share = sharing ? shares.receive(body, sharing, proposal.guessing?.predecessor) : undefined;
+  const share = sharing ? shares.receive(body, sharing, proposal.oprf?.predecessor) : undefined;
   const signature = signManifest(body, own, secrets, suite, share);
   writeOnce(files.signature, signatureDocument(signature), 'it is for another manifest; move it away');
 

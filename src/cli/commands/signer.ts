@@ -152,7 +152,7 @@ async function serve(
         : [epochService({ keepEpochs: flags.keepEpochs })],
       anchor: flags.anchor === false ? null : flags.anchor!,
       onNotice: (notice) => say(noticeLine(manifest, notice)),
-      tags: manifest.guessing ? tagsOf(flags, manifest, keys.secrets) : undefined,
+      tags: manifest.oprf ? tagsOf(flags, manifest, keys.secrets) : undefined,
       onFailure: end,
     });
     // A host must not fill the disk with lines.

@@ -8,9 +8,9 @@ import type { BankSecrets } from '../../crypto/keys/keys.js';
 import { DEFAULT_KEYSTORE_COST, MAX_OPENING_COST, MIN_KEYSTORE_COST } from '../../crypto/keys/keystore.js';
 import { type OpeningFlags, unlockKeystore } from '../../node/keys/keystore.js';
 import {
-  JOINING_FORMATS,
-  type JoiningDocument,
-  readJoiningDocument,
+  readSetupDocument,
+  SETUP_FORMATS,
+  type SetupDocument,
 } from '../../protocol/config/joining-documents.js';
 import { jsonText } from '../../report/artifacts.js';
 import { exitCodeOf } from '../../report/terminal/failure.js';
@@ -42,20 +42,20 @@ export function bankFiles(keystore: string): BankFiles {
  * A document that banks exchange.
  * @throws {@link InputOutputError} `INPUT_UNREADABLE`
  */
-function readDocument(file: string): JoiningDocument {
+function readDocument(file: string): SetupDocument {
   const json = readJson(file);
-  return asInput(file, () => readJoiningDocument(json));
+  return asInput(file, () => readSetupDocument(json));
 }
 
 /** A document of one of these kinds. */
-export function readOneOf<const K extends JoiningDocument['kind']>(
+export function readOneOf<const K extends SetupDocument['kind']>(
   file: string,
   kinds: readonly K[],
-): Extract<JoiningDocument, { kind: K }> {
+): Extract<SetupDocument, { kind: K }> {
   const document = readDocument(file);
   if (!kinds.some((kind) => kind === document.kind))
-    inputError(file, `"format" is not ${kinds.map((kind) => JOINING_FORMATS[kind]).join(' or ')}`);
-  return document as Extract<JoiningDocument, { kind: K }>;
+    inputError(file, `"format" is not ${kinds.map((kind) => SETUP_FORMATS[kind]).join(' or ')}`);
+  return document as Extract<SetupDocument, { kind: K }>;
 }
 
 /** `--max-kdf-cost`, without which a file that costs more than the standard's keystores is not opened. */
@@ -85,7 +85,7 @@ export function writeOnce(path: string, document: object, conflict: string): voi
  * @throws {@link InputOutputError} `USAGE_INVALID` for a file that is given twice, or two of one bank that are of one kind;
  * `INPUT_UNREADABLE`
  */
-export function readDocuments(files: readonly string[]): JoiningDocument[] {
+export function readDocuments(files: readonly string[]): SetupDocument[] {
   const fileOf = new Map<string, string>();
   for (const file of files) {
     const path = resolve(file);
@@ -103,7 +103,7 @@ export function readDocuments(files: readonly string[]): JoiningDocument[] {
   });
 }
 
-function bankOf(document: JoiningDocument): string | null {
+function bankOf(document: SetupDocument): string | null {
   switch (document.kind) {
     case 'keys':
       return document.keys.id;

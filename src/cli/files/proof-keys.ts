@@ -1,7 +1,7 @@
 import { progressOn } from '../../cli/progress.js';
 import { equalBytes, fromHex } from '../../crypto/encoding/bytes.js';
 import type { ProofsMode, ProofTerms } from '../../protocol/config/proof-terms.js';
-import { type Proposal, type ProposedBank, proposalDigest } from '../../protocol/config/proposal.js';
+import { type ManifestProposal, type ProposedBank, proposalDigest } from '../../protocol/config/proposal.js';
 import type { ProofOptions } from '../../sim/run/proof-options.js';
 import { usageError } from '../../system/errors.js';
 
@@ -34,7 +34,7 @@ export async function ceremonyKeys(folder: string, banks: readonly ProposedBank[
 }
 
 /** Who proposes could have made up keys and contributors: a bank signs them only as the ceremony shows them. @throws `USAGE_INVALID` */
-export async function expectCeremony(proposal: Proposal, folder: string | undefined): Promise<void> {
+export async function expectCeremony(proposal: ManifestProposal, folder: string | undefined): Promise<void> {
   const { proofs, banks } = proposal;
   if (!proofs) {
     if (folder !== undefined) usageError('--ceremony: the proposal requires no proofs');

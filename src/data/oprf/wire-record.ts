@@ -29,12 +29,12 @@ export function oprfEntry(plain: Entry, witnesses: Uint8Array): Entry {
 /** What of a manifest says how records travel. */
 export interface WireRecordFormat {
   readonly schema: Schema;
-  readonly guessing: object | null;
+  readonly oprf: object | null;
 }
 
 /** Bytes that travel after each record. */
-export const oprfElementBytes = ({ guessing }: Pick<WireRecordFormat, 'guessing'>): number =>
-  guessing ? 2 * OPRF_ELEMENT_LENGTH : 0;
+export const oprfElementBytes = ({ oprf }: Pick<WireRecordFormat, 'oprf'>): number =>
+  oprf ? 2 * OPRF_ELEMENT_LENGTH : 0;
 
 /** A record as it is dealt, handed or fetched: its canonical bytes, then its witnesses if it has any. */
 export const encodeWireRecord = ({ bytes, oprfElements: witnesses }: Entry): Uint8Array =>
@@ -48,7 +48,7 @@ export const withoutOprfElements = (terms: WireRecordFormat, bytes: Uint8Array):
 export function decodeWireRecord(terms: WireRecordFormat, bytes: Uint8Array): Entry | null {
   // No record is empty, so one that decodes has both witnesses after it.
   const plain = unlessRefused(() => entryOf(terms.schema, withoutOprfElements(terms, bytes)));
-  return plain && terms.guessing ? oprfEntry(plain, bytes.slice(plain.bytes.length)) : plain;
+  return plain && terms.oprf ? oprfEntry(plain, bytes.slice(plain.bytes.length)) : plain;
 }
 
 /** The witness of an entry's key, as a member of a row; none of a plain entry. */

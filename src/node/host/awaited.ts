@@ -1,5 +1,5 @@
 import type { Dataset } from '../../data/records/dataset.js';
-import type { Register } from '../../protocol/config/register.js';
+import type { OverrideSet } from '../../protocol/config/register.js';
 import type { ReconfigurationSignature } from '../../protocol/reconfiguration/reconfiguration.js';
 import type { SealedOutput } from '../storage/store.js';
 import type { Clock } from './transport.js';
@@ -63,7 +63,7 @@ export class Successions {
 
 /** Whoever waits for the seal of an epoch. */
 export interface Run {
-  readonly registers: readonly Register[] | undefined;
+  readonly registers: readonly OverrideSet[] | undefined;
   readonly resolve: (sealed: SealedOutput) => void;
   readonly reject: (error: unknown) => void;
   readonly dataset: Dataset;

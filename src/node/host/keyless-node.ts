@@ -96,7 +96,7 @@ export class KeylessNode {
   /** As {@link Node.tags}. Share, counts and witnesses are the signer's. */
   get tags(): NodeTags | null {
     return (
-      this.options.manifest.guessing && {
+      this.options.manifest.oprf && {
         buy: async (dataset) => this.#epochs({ type: 'tags-buy', dataset: this.#expectSchema(dataset) }),
         transcript: (keyDigest) => this.#epochs({ type: 'tags-transcript', keyDigest }),
         standing: () => this.#epochs({ type: 'tags-standing' }),

@@ -86,7 +86,7 @@ export class Node {
       const incarnation = new Uint8Array(randomBytes(INCARNATION_LENGTH));
       const core = new Bank({ manifest, index, secrets, suite, log, chain, incarnation });
       const node = new Node(options, store, core);
-      if (manifest.guessing) {
+      if (manifest.oprf) {
         const send = (to: number, message: Uint8Array) =>
           options.transport.send(to, encodeFrame('oprf', message));
         tags = new TagHost({ ...options, suite, transport: { send }, clock: node.#clock }, core, (error) =>
@@ -162,7 +162,7 @@ export class Node {
    * stands, the others count on it, and its seal comes as the output `sealed`; until then the node is busy. One that had not
    * begun is not begun. After a seal keep the node open for the others for `stayUpMs`.
    *
-   * @throws {@link NodeError}; `JOURNAL_CONFLICT` when the records are others than before the restart and this bank leads
+   * @throws {@link NodeError}; `WAL_CONFLICT` when the records are others than before the restart and this bank leads
    * (one that does not is left out of the inputs then); or why the node stopped
    */
   async reconcile(dataset: Dataset, wait: WaitOptions = {}): Promise<SealedOutput> {
@@ -200,13 +200,13 @@ export class Node {
   /**
    * Signs that `successor` succeeds this manifest from `epoch` on, once it is durable that it did: see
    * `reconfigurationStatement` for what that promises. A quorum of these signatures makes a `Reconfiguration`.
-   * @throws `JOURNAL_CONFLICT` when this bank has signed something of that epoch or later, or another successor;
-   * `JOURNAL_TOO_FAR_AHEAD` when that epoch is later than the one after the next to be sealed
+   * @throws `WAL_CONFLICT` when this bank has signed something of that epoch or later, or another successor;
+   * `WAL_TOO_FAR_AHEAD` when that epoch is later than the one after the next to be sealed
    */
   succeed(successor: Manifest, epoch: number): Promise<ReconfigurationSignature> {
     if (this.#failure) return Promise.reject(this.#failure);
     return this.#successions.ask(epoch, (refused) =>
-      this.#put({ input: { type: 'succeed', epoch, successor }, refused }),
+      this.#put({ input: { type: 'reconfigure', epoch, successor }, refused }),
     );
   }
 
@@ -277,7 +277,7 @@ export class Node {
   }
 
   get #startable(): boolean {
-    return this.#pending !== null && !this.core.forgotten;
+    return this.#pending !== null && !this.core.hasAmnesia;
   }
 
   async #loop(): Promise<void> {
@@ -316,7 +316,7 @@ export class Node {
     this.#pending = null;
     try {
       expectEpoch(this.#run?.only, this.core.next.epoch);
-      const steps = [this.core.step({ type: 'start', dataset, registers: this.#run?.registers })];
+      const steps = [this.core.step({ type: 'start', dataset, overrideSets: this.#run?.registers })];
       if (this.#run) this.#run.epoch = this.core.chain.epoch;
       return steps;
     } catch (error) {
@@ -345,12 +345,12 @@ export class Node {
     if (work) this.#beside(work);
     if (event.type === 'prove') return; // its witnesses are not for a listener, which may log them
     if (event.type === 'reconcile') this.#beside(this.#reconcile(event.epoch, event.request));
-    if (event.type === 'recall') this.#recalls.add(event.request);
+    if (event.type === 'history-request') this.#recalls.add(event.request);
     // What was under way was dropped: it begins again, without signatures, once other banks have been heard.
-    if (event.type === 'forgotten' && typeof this.#run?.epoch === 'number') this.#pending = this.#run.dataset;
+    if (event.type === 'amnesia' && typeof this.#run?.epoch === 'number') this.#pending = this.#run.dataset;
     tell(this.options, event);
     if (event.type === 'sealed') this.#tags?.learn(event.outcome);
-    if (event.type === 'succession') this.#successions.signed(event);
+    if (event.type === 'reconfiguration-signed') this.#successions.signed(event);
     if (event.type === 'skipped' && this.#run && (this.#run.epoch ?? Infinity) < event.chain.epoch) {
       this.#run.reject(skippedError(this.#run.epoch!, event.chain.epoch));
       [this.#run, this.#pending] = [null, null];

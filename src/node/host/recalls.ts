@@ -1,4 +1,4 @@
-import type { Input, RecallRequest } from '../../protocol/wire/effects.js';
+import type { HistoryRequest, Input } from '../../protocol/wire/effects.js';
 import type { BankStore } from '../storage/store.js';
 
 /**
@@ -6,16 +6,16 @@ import type { BankStore } from '../storage/store.js';
  * the answer before. One answer, of up to 4 MiB, is in memory at a time; the banks take turns.
  */
 export class Recalls {
-  readonly #waiting = new Map<number, RecallRequest>();
+  readonly #waiting = new Map<number, HistoryRequest>();
   #answering = false;
 
   /** Somebody asks. */
-  add(request: RecallRequest): void {
+  add(request: HistoryRequest): void {
     this.#waiting.set(request.to, request);
   }
 
   /** The next one to answer, until {@link Recalls.answered}; null when there is none, or one is being answered. */
-  next(): RecallRequest | null {
+  next(): HistoryRequest | null {
     if (this.#answering) return null;
     for (const request of this.#waiting.values()) {
       this.#waiting.delete(request.to);
@@ -32,7 +32,9 @@ export class Recalls {
 }
 
 /** What a store has for a request. @throws `LogError` */
-export async function recalled(store: BankStore, request: RecallRequest): Promise<Input> {
+export async function recalled(store: BankStore, request: HistoryRequest): Promise<Input> {
   const epochs = await store.page(request.epoch);
-  return epochs ? { type: 'recalled', request, epochs } : { type: 'pruned', request, offer: store.offer };
+  return epochs
+    ? { type: 'history-response', request, epochs }
+    : { type: 'pruned', request, offer: store.offer };
 }

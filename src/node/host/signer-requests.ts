@@ -16,7 +16,7 @@ import type { Reader, Writer } from '../../crypto/encoding/encoding-io.js';
 import { Dataset } from '../../data/records/dataset.js';
 import { decodeRecord } from '../../data/records/record.js';
 import type { Schema } from '../../data/schema/schema.js';
-import { type Register, registerCodec } from '../../protocol/config/register.js';
+import { type OverrideSet, overrideSetCodec } from '../../protocol/config/register.js';
 import { DECISION_CHOICES, type DecisionChoice, MAX_REASON } from '../../replication/decisions/votes.js';
 import { BATCH_SIZE, type Operation, operationCodec } from '../../replication/operations/operation.js';
 
@@ -47,7 +47,7 @@ export const epochRequestCodec = (schema: Schema) =>
     history: { readonly epoch: number };
     cosign: { readonly epoch: number };
     'sign-root': { readonly epoch: number };
-    bring: { readonly dataset: Dataset; readonly epoch: number | null; readonly registers: Register[] };
+    bring: { readonly dataset: Dataset; readonly epoch: number | null; readonly registers: OverrideSet[] };
     'tags-buy': { readonly dataset: Dataset };
     'tags-transcript': { readonly keyDigest: Uint8Array };
     'tags-standing': object;
@@ -64,7 +64,7 @@ export const epochRequestCodec = (schema: Schema) =>
     bring: struct({
       dataset: datasetCodec(schema),
       epoch: nullable(u53),
-      registers: list(registerCodec, 64, 'registers'),
+      registers: list(overrideSetCodec, 64, 'registers'),
     }),
     'tags-buy': struct({ dataset: datasetCodec(schema) }),
     'tags-transcript': struct({ keyDigest: fixed(32, 'key digest') }),

@@ -1,5 +1,5 @@
 import type { Manifest } from '../../protocol/config/manifest.js';
-import type { Register } from '../../protocol/config/register.js';
+import type { OverrideSet } from '../../protocol/config/register.js';
 import { gracePeriodOf } from '../../protocol/sync/epoch-sync.js';
 import { nodeError } from './node-error.js';
 import type { Clock } from './transport.js';
@@ -13,7 +13,7 @@ export interface WaitOptions {
   /** The epoch that the records are for: where the bank has caught up beyond it, none is begun (`NODE_EPOCH_OTHER`). */
   readonly epoch?: number;
   /** Signed registers of overrides, at most 64: the bank brings the latest that may hold. After a restart, also those of before. */
-  readonly registers?: readonly Register[];
+  readonly registers?: readonly OverrideSet[];
 }
 
 /**

@@ -1,5 +1,5 @@
 import type { Manifest } from '../../protocol/config/manifest.js';
-import type { Register } from '../../protocol/config/register.js';
+import type { OverrideSet } from '../../protocol/config/register.js';
 import type { Suite } from '../../protocol/signing/suite.js';
 import type { SealedOutput } from '../storage/store.js';
 
@@ -177,14 +177,14 @@ export interface BreaksLedger {
    * The register of overrides that was sealed last; null before the first.
    * @throws `INPUT_UNREADABLE`, also where this bank lacks it
    */
-  lastRegister(): Register | null;
+  lastRegister(): OverrideSet | null;
   /**
    * Keeps a register for the next epochs; false, and keeps nothing, if too few banks have signed it.
    * @throws `OUTPUT_FAILED`
    */
-  offer(register: Register): boolean;
+  offer(register: OverrideSet): boolean;
   /** The registers to start an epoch with. A file that cannot be read is told of, and left out. */
-  offered(onFault: (error: unknown) => void): Register[];
+  offered(onFault: (error: unknown) => void): OverrideSet[];
   /**
    * Checks all seals, their links and their registers. The list of breaks is the host's own word.
    * @throws `SEAL_…`, `LEDGER_REFUSED`

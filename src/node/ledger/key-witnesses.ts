@@ -25,7 +25,7 @@ function witnessesIn({ epochs, manifest }: Epochs): (override: Proposed) => stri
 
 /** An override with the witness of its key, under the private profile. @throws `LEDGER_REFUSED`, `VALUE_INVALID` */
 export function withWitness(ledger: Epochs, override: Proposed): Proposed {
-  if (!ledger.manifest.guessing) return override;
+  if (!ledger.manifest.oprf) return override;
   const witness =
     witnessesIn(ledger)(override) ??
     refused('the profile is private: a bank proposes overrides only for keys that its last breaks name');
@@ -37,7 +37,7 @@ export function withWitness(ledger: Epochs, override: Proposed): Proposed {
  * @throws `LEDGER_REFUSED` where it knows another one
  */
 export function expectTrueWitnesses(ledger: Epochs, overrides: readonly Override[]): number[] {
-  if (!ledger.manifest.guessing) return [];
+  if (!ledger.manifest.oprf) return [];
   const find = witnessesIn(ledger);
   for (const each of overrides) {
     const known = find(each);

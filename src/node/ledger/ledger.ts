@@ -126,11 +126,11 @@ export class Ledger {
     const earlier = this.epochs.get(this.epoch)?.seal;
     const chain =
       earlier && equalBytes(earlier.consortiumId, seal.consortiumId) ? this.#chain! : genesisChain(manifest);
-    this.epochs.set(epoch, { folder, manifest, seal, owed: chain.owed });
+    this.epochs.set(epoch, { folder, manifest, seal, owed: chain.disclosureDebt });
     this.#chain = chainAfter(
       { ...chain, epoch },
       { seal },
-      this.options.suite.vrf.proofToHash(seal.header.opening),
+      this.options.suite.vrf.proofToHash(seal.header.vrfProof),
     );
     this.epoch = epoch;
   }
@@ -302,7 +302,7 @@ export class Ledger {
       const [old, now] = [before, seal.header.overrides];
       before = now;
       if (!now)
-        return old?.standing.length
+        return old?.active.length
           ? [
               {
                 epoch,
@@ -312,13 +312,13 @@ export class Ledger {
             ]
           : [];
       if (old && equalBytes(old.contents, now.contents)) return [];
-      const reversed = old?.standing.filter((number) => !now.standing.includes(number)).join(', ');
+      const reversed = old?.active.filter((number) => !now.active.includes(number)).join(', ');
       const signers = now.signatures.map(({ bank }) => manifest.banks[bank]?.id).join(', ');
       return [
         {
           epoch,
           isLapse: false as boolean,
-          text: `edition ${now.number}, signed by ${signers}; standing: ${now.standing.join(', ') || 'none'}${reversed ? `; reversed: ${reversed}` : ''}`,
+          text: `edition ${now.number}, signed by ${signers}; standing: ${now.active.join(', ') || 'none'}${reversed ? `; reversed: ${reversed}` : ''}`,
         },
       ];
     });
@@ -335,13 +335,13 @@ export class Ledger {
         refused(`epoch ${epoch} does not follow the one before`);
       next = checked.next;
       const file = join(folder, 'overrides.json');
-      const edition = existsSync(file) && new Registers(this.options, manifest, suite).read(file).edition;
+      const edition = existsSync(file) && new Registers(this.options, manifest, suite).read(file).version;
       if (seal.header.overrides && !edition) withoutRegister.push(epoch);
       if (edition && !(seal.header.overrides && equalBytes(edition.contents, seal.header.overrides.contents)))
         refused(`${file} is not the register that was sealed`);
     }
     return {
-      rehearsal: this.manifest.rehearsal,
+      rehearsal: this.manifest.dryRun,
       seals: this.epochs.size,
       missing: this.epoch + 1 - this.epochs.size,
       withoutRegister,

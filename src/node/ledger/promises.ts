@@ -8,7 +8,13 @@ import { conflictTableCodec } from '../../data/conflict/conflict.js';
 import { SketchKey } from '../../data/sketch/sketch-key.js';
 import type { Manifest } from '../../protocol/config/manifest.js';
 import { sketchKeyOf } from '../../protocol/proposal/commitment.js';
-import { draftCodec, draftDigest, isWhole, maxTableRows, tableRule } from '../../protocol/proposal/draft.js';
+import {
+  draftCodec,
+  draftDigest,
+  matchesHeader,
+  maxTableRows,
+  tableRule,
+} from '../../protocol/proposal/draft.js';
 import type { Seal } from '../../protocol/seal/seal.js';
 import type { Suite } from '../../protocol/signing/suite.js';
 import { readShaped } from './folders.js';
@@ -61,7 +67,7 @@ export function judgePledge(
 
 /** Whether keys and records go by the same names under two manifests of one schema. */
 export const haveSameTags = (a: Manifest, b: Manifest): boolean =>
-  equalOrAbsent(a.guessing?.commitments[0] ?? null, b.guessing?.commitments[0] ?? null);
+  equalOrAbsent(a.oprf?.commitments[0] ?? null, b.oprf?.commitments[0] ?? null);
 
 /** Whether it was as good as kept when it was made, as is any promise about a digest that is of no key. */
 function isIdle(pledge: Pledge, made: FiledEpoch | undefined, suite: Suite): boolean {
@@ -83,9 +89,9 @@ function byTable(
     fromHex(readShaped(v.object({ canonical: v.string() }), file).canonical),
   );
   const { header } = seal;
-  if (!isWhole(draft) || !equalBytes(draftDigest(draft.header), draftDigest(header)))
+  if (!matchesHeader(draft) || !equalBytes(draftDigest(draft.header), draftDigest(header)))
     refused(`${file} is not the draft that was sealed`);
-  const rule = tableRule(manifest, { owed }, header);
+  const rule = tableRule(manifest, { disclosureDebt: owed }, header);
   const table = unlessRefused(() =>
     decode(conflictTableCodec(header.inputs.length, rule, maxTableRows(manifest)), draft.table),
   );

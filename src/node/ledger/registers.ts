@@ -6,12 +6,12 @@ import { decode, encode } from '../../crypto/encoding/encoding.js';
 import { redactValue } from '../../data/schema/redaction.js';
 import type { Manifest } from '../../protocol/config/manifest.js';
 import {
-  checkContents,
-  type Edition,
-  editionMark,
+  checkOverrideSet,
   isCertified,
-  type Register,
-  registerCodec,
+  type OverrideSet,
+  type OverrideSetVersion,
+  overrideSetCodec,
+  overrideSetId,
 } from '../../protocol/config/register.js';
 import { matchesJson, readSeal } from '../../protocol/seal/documents.js';
 import type { Suite } from '../../protocol/signing/suite.js';
@@ -23,7 +23,7 @@ import { epochFolders, pathsIn, readShaped } from './folders.js';
 /** A register as people are shown it, sensitive fields masked. */
 export function registerSummary(
   { schema, banks }: Manifest,
-  { edition, overrides }: Register,
+  { version: edition, overrides }: OverrideSet,
   unmasked = false,
 ) {
   const shown = (cell: string | null, f: number) =>
@@ -42,12 +42,12 @@ export function registerSummary(
 }
 
 /** The file of a register, which goes from bank to bank. Nothing is masked: who signs must see what. */
-export const registerDocument = (manifest: Manifest, register: Register) => ({
+export const registerDocument = (manifest: Manifest, register: OverrideSet) => ({
   format: 'concordat-overrides',
   version: 1,
   consortiumId: toHex(manifest.consortiumId),
   ...registerSummary(manifest, register, true),
-  canonical: toHex(encode(registerCodec, register)),
+  canonical: toHex(encode(overrideSetCodec, register)),
 });
 
 /** Where a bank has its results and its ledger. */
@@ -65,28 +65,28 @@ export class Registers {
   ) {}
 
   /** A register whose signatures hold, however few they are. @throws `INPUT_UNREADABLE` */
-  read(file: string): Register {
+  read(file: string): OverrideSet {
     const { manifest, suite } = this;
     const json = readShaped(v.looseObject({ canonical: v.string() }), file);
     const register = asInput(file, () =>
-      checkContents(manifest, decode(registerCodec, fromHex(json.canonical))),
+      checkOverrideSet(manifest, decode(overrideSetCodec, fromHex(json.canonical))),
     );
     if (!matchesJson(json, registerDocument(manifest, register)))
       inputError(file, 'it is of another manifest, or what it shows is not what its bytes say');
-    if (!isCertified(manifest, suite, register.edition, 0)) inputError(file, 'a signature does not verify');
+    if (!isCertified(manifest, suite, register.version, 0)) inputError(file, 'a signature does not verify');
     return register;
   }
 
   /** Keeps one that enough banks signed, for the node to bring. @returns whether they have */
-  offer(register: Register): boolean {
-    if (!isCertified(this.manifest, this.suite, register.edition)) return false;
+  offer(register: OverrideSet): boolean {
+    if (!isCertified(this.manifest, this.suite, register.version)) return false;
     mkdirSync(this.#folder, { recursive: true, mode: 0o750 });
-    replaceFile(this.#fileOf(register.edition), jsonText(registerDocument(this.manifest, register)));
+    replaceFile(this.#fileOf(register.version), jsonText(registerDocument(this.manifest, register)));
     return true;
   }
 
   /** The latest that were kept. A file that cannot be read is told of, and stops no epoch. */
-  offered(onFault: (error: unknown) => void): Register[] {
+  offered(onFault: (error: unknown) => void): OverrideSet[] {
     const tried = <T>(read: () => T[]): T[] => {
       try {
         return read();
@@ -101,7 +101,7 @@ export class Registers {
   }
 
   /** The one that was sealed last; null before the first. @throws `INPUT_UNREADABLE`, also where this bank lacks it */
-  last(): Register | null {
+  last(): OverrideSet | null {
     for (const folder of epochFolders(this.places.results).reverse()) {
       const file = join(folder, 'seal.json');
       const json = readShaped(v.looseObject({ consortiumId: v.string() }), file);
@@ -110,7 +110,7 @@ export class Registers {
       if (!edition) continue;
       const kept = [join(folder, 'overrides.json'), this.#fileOf(edition)].find((each) => existsSync(each));
       const register = kept && this.read(kept);
-      if (register && this.#fileOf(register.edition) === this.#fileOf(edition)) return register;
+      if (register && this.#fileOf(register.version) === this.#fileOf(edition)) return register;
       inputError(
         folder,
         `edition ${edition.number} of the overrides is not here: get it from another bank, and run "breaks adopt"`,
@@ -123,10 +123,10 @@ export class Registers {
     return join(this.places.ledger, 'overrides', toHex(this.manifest.consortiumId).slice(0, 16));
   }
 
-  #fileOf(edition: Edition): string {
+  #fileOf(edition: OverrideSetVersion): string {
     return join(
       this.#folder,
-      `${edition.number}-${toHex(editionMark(this.manifest.consortiumId, edition).digest)}.json`,
+      `${edition.number}-${toHex(overrideSetId(this.manifest.consortiumId, edition).digest)}.json`,
     );
   }
 }

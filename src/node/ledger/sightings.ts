@@ -6,7 +6,7 @@ import { keyElementOf } from '../../data/oprf/wire-record.js';
 import { keyDigest } from '../../data/records/record.js';
 import type { Manifest } from '../../protocol/config/manifest.js';
 import { draftCodec } from '../../protocol/proposal/draft.js';
-import { registerIn } from '../../protocol/proposal/overrides.js';
+import { overrideSetIn } from '../../protocol/proposal/overrides.js';
 import { jsonText } from '../../report/artifacts.js';
 import { nameBreak } from '../../report/model/named-break.js';
 import { Redactor } from '../../report/model/redaction.js';
@@ -58,12 +58,12 @@ export function ledgerFiles(
       'draft.json',
       jsonText({ version: 1, canonical: toHex(encode(draftCodec(manifest.size), draft)) }),
     );
-    const register = registerIn(draft);
+    const register = overrideSetIn(draft);
     if (register) files.set('overrides.json', jsonText(registerDocument(manifest, register)));
   }
   if (!outcome || toHex(outcome.root) !== toHex(seal.root)) return files;
   const { schema } = manifest;
-  const decided = new Set(manifest.guessing && outcome.explanations.map((each) => toHex(each.keyDigest)));
+  const decided = new Set(manifest.oprf && outcome.explanations.map((each) => toHex(each.keyDigest)));
   const masking = new Redactor(schema);
   const breaks = outcome.breaks.flatMap((found): Sighting[] => {
     const plain = nameBreak(schema, found, () => undefined);

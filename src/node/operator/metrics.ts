@@ -22,7 +22,7 @@ function family(
   return `# HELP ${name} ${help}\n# TYPE ${name} ${type ?? (name.endsWith('_total') ? 'counter' : 'gauge')}\n${lines}`;
 }
 
-function tagFamilies({ manifest: { guessing }, tags }: NodeStatus): string[] {
+function tagFamilies({ manifest: { oprf: guessing }, tags }: NodeStatus): string[] {
   if (!guessing || !tags?.standing) return [];
   const { standing, progress } = tags;
   const meter = (name: string, help: string, of: Exclude<keyof OprfUsage, 'bank'>): string =>

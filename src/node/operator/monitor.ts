@@ -182,7 +182,7 @@ export class Monitor {
           `The records of ${name(event.bank)} and ours differ on more than ${event.limit} keys: look at both exports.`,
         );
         break;
-      case 'forgotten':
+      case 'amnesia':
         this.notice(
           'error',
           'This bank was shown a signature of its own that its log lacks: an old copy of the log, a second process, or a stolen key.',

@@ -74,7 +74,7 @@ export function peersSection(monitor: Monitor, last: PastEpoch | null, faulty: R
 /** What this bank buys, and what it has granted to each. */
 export function tagsSection(monitor: Monitor): Html {
   const {
-    manifest: { guessing },
+    manifest: { oprf: guessing },
     tags,
   } = monitor.status();
   if (!guessing || !tags?.standing) return remark('The node is starting.');

@@ -67,7 +67,7 @@ export async function operatorView(
   const sections: Section[] = [
     { id: 'now', title: 'Now', content: progressSection(monitor) },
     { id: 'peers', title: 'Peers', content: peersSection(monitor, last, faulty) },
-    ...(manifest.guessing ? [{ id: 'tags', title: 'Tags', content: tagsSection(monitor) }] : []),
+    ...(manifest.oprf ? [{ id: 'tags', title: 'Tags', content: tagsSection(monitor) }] : []),
     { id: 'epochs', title: 'Past epochs', content: epochsSection(listed, all, first, bank) },
     { id: 'breaks', title: 'Breaks', content: breaks },
     ...(ledger ? [{ id: 'ledger', title: 'Ledger', content: await ledgerSection(ledger, query) }] : []),
@@ -91,7 +91,7 @@ export async function operatorView(
   ];
   const { markup } =
     html`<div class="title"><h1>${bank}</h1><span class="verdict ${unready.length > 0 ? 'bad' : 'good'}">${verdict}</span></div>
-<p class="soft">${manifest.body.name}${manifest.rehearsal ? ' (a rehearsal)' : ''} · ${toleranceInWords(manifest.size, manifest.faults)} · profile ${manifest.profile} · manifest <code>${toHex(manifest.consortiumId).slice(0, 16)}</code> · times in UTC</p>
+<p class="soft">${manifest.body.name}${manifest.dryRun ? ' (a rehearsal)' : ''} · ${toleranceInWords(manifest.size, manifest.faults)} · profile ${manifest.profile} · manifest <code>${toHex(manifest.consortiumId).slice(0, 16)}</code> · times in UTC</p>
 <div>${troubles.map((text) => html`<p class="callout">${text}.</p>`)}</div>
 <dl class="tiles">${tiles}</dl>
 <nav aria-label="Sections"><ul>${sections.map(({ id, title }) => html`<li><a href="#${id}">${title}</a></li>`)}</ul></nav>

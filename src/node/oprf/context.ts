@@ -6,7 +6,7 @@ import type { Pool } from './pool.js';
 /** As much of a `Bank` as tags go by. */
 export interface BankStanding {
   readonly next: { readonly epoch: number };
-  readonly forgotten: boolean;
+  readonly hasAmnesia: boolean;
 }
 
 /** What the serving and the buying side of a bank share. */

@@ -88,8 +88,8 @@ export class Serving {
     const [found] = records;
     if (found && found.version > version)
       oprfProtocolError('OPRF_COUNTS_UNUSABLE', `${this.#path} is of a later key than the manifest's`);
-    this.#isForgotten = bank.forgotten;
-    if (bank.forgotten) this.#lose('log-lost');
+    this.#isForgotten = bank.hasAmnesia;
+    if (bank.hasAmnesia) this.#lose('log-lost');
     else if (!found) {
       // Guessed one way it refills allowances. Guessed the other way, at f + 1 banks alike, it ends them for all.
       if (!hasServed && isFirstShare === null && file === 'missing')
@@ -110,7 +110,7 @@ export class Serving {
   }
 
   /** Before the log is told where the bank stands. */
-  async note({ next: { epoch }, forgotten }: BankStanding): Promise<void> {
+  async note({ next: { epoch }, hasAmnesia: forgotten }: BankStanding): Promise<void> {
     const isLoss = forgotten && !this.#isForgotten;
     this.#isForgotten = forgotten;
     if (!isLoss && epoch <= this.#saved.reached) return;

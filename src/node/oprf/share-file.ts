@@ -106,7 +106,7 @@ export function writeShare(
 /** A bank's share under a manifest, 32 bytes, checked against its commitments. @throws `INPUT_UNREADABLE` */
 export function readShare(
   folder: string,
-  { guessing, banks }: Pick<Shareholders, 'banks'> & { readonly guessing?: OprfTerms | null | undefined },
+  { oprf: guessing, banks }: Pick<Shareholders, 'banks'> & { readonly oprf?: OprfTerms | null | undefined },
   bank: string,
   secrets: BankSecrets,
 ): Uint8Array {
@@ -169,7 +169,7 @@ export function heldShare(
   try {
     return readShare(folder, manifest, bank, secrets);
   } catch (error) {
-    if (!manifest.guessing || existsSync(shareFile(folder, manifest.guessing, bank))) throw error;
+    if (!manifest.oprf || existsSync(shareFile(folder, manifest.oprf, bank))) throw error;
     onMissing((error as Error).message);
     return null;
   }

@@ -39,7 +39,7 @@ interface Surroundings extends StoreOptions {
 
 /** Refuses options that do not fit the manifest. @throws `TAGS_UNFIT` */
 export function expectTagOptions({ manifest, tags }: Pick<Surroundings, 'manifest' | 'tags'>): void {
-  if (!manifest.guessing) return;
+  if (!manifest.oprf) return;
   if (typeof tags?.directory !== 'string' || tags.share === undefined)
     throw tagHostError(
       'TAGS_UNFIT',

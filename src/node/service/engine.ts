@@ -150,7 +150,7 @@ export async function openEngine(
     const onTags = (event: TagEvent): void =>
       event.type === 'refused' ? term.onOutput(event) : term.tags!.hear(event);
     const tags =
-      manifest.guessing && !keys.signer
+      manifest.oprf && !keys.signer
         ? { ...(await tagOptionsOf(setup, term.era, around)), onEvent: onTags }
         : undefined;
     const node =
@@ -210,9 +210,7 @@ async function tagOptionsOf(
     share: await keyring.shareOf(era, (reason) => log.trouble('error', 'no tags served', { reason })),
     directory: join(config.directory, 'tags'),
     isFirstShare:
-      !before ||
-      before.indexOf(config.bank) < 0 ||
-      before.guessing?.version !== era.manifest.guessing!.version,
+      !before || before.indexOf(config.bank) < 0 || before.oprf?.version !== era.manifest.oprf!.version,
     threads: config.tagThreads,
   };
 }
@@ -240,7 +238,7 @@ async function logStateOf({ directory, bank }: NodeConfig, era: Era): Promise<Lo
   const codec = logEntryCodec(manifest.size);
   let isLost = false;
   for (const entry of store.entries.map((bytes) => decode(codec, bytes))) {
-    if (entry.type === 'forgotten') isLost = true;
+    if (entry.type === 'amnesia') isLost = true;
     else if (entry.type === 'abstained') isLost = entry.through >= era.chain.epoch;
   }
   return isLost ? 'lost' : 'init';

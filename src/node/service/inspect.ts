@@ -161,8 +161,8 @@ async function checkKeys(
 
 /** Explains why the first tagging of so many records under a manifest's new OPRF key takes more than one period; null if it does not. */
 function firstTaggingShortfall({ manifest, previous }: Era, records: number): string | null {
-  const { guessing } = manifest;
-  if (!guessing || previous?.manifest.guessing?.version === guessing.version) return null;
+  const { oprf: guessing } = manifest;
+  if (!guessing || previous?.manifest.oprf?.version === guessing.version) return null;
   const needed = oprfCost(2 * records);
   const granted = guessing.allowance + guessing.budget;
   if (needed <= granted) return null;

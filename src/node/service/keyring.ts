@@ -42,7 +42,7 @@ export class Keyring {
   async shareOf(era: Era, onMissing?: (reason: string) => void): Promise<Uint8Array | null> {
     const { bank, keys } = this.config;
     const place = [sharesBeside(keys.keystore!), era.manifest, bank, await this.of(era)] as const;
-    return era.manifest.guessing && (onMissing ? heldShare(...place, onMissing) : readShare(...place));
+    return era.manifest.oprf && (onMissing ? heldShare(...place, onMissing) : readShare(...place));
   }
 
   /** Erases the files of shares from before an era that is in force. @throws `OUTPUT_FAILED` */
@@ -72,10 +72,10 @@ export class Keyring {
 export function eraseFormerShares(
   folder: string,
   bank: string,
-  { manifest: { guessing }, previous }: Era,
+  { manifest: { oprf: guessing }, previous }: Era,
 ): string[] {
   const files: string[] = [];
-  for (let era = previous; guessing && era?.manifest.guessing; era = era.previous)
-    files.push(...eraseShare(folder, era.manifest.guessing, bank, guessing));
+  for (let era = previous; guessing && era?.manifest.oprf; era = era.previous)
+    files.push(...eraseShare(folder, era.manifest.oprf, bank, guessing));
   return files;
 }

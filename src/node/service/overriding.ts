@@ -1,13 +1,13 @@
 import { equalBytes } from '../../crypto/encoding/bytes.js';
-import type { Register } from '../../protocol/config/register.js';
-import { registerIn } from '../../protocol/proposal/overrides.js';
+import type { OverrideSet } from '../../protocol/config/register.js';
+import { overrideSetIn } from '../../protocol/proposal/overrides.js';
 import type { Registers } from '../ledger/registers.js';
 import type { SealedOutput } from '../storage/store.js';
 import { factsOf, type Log } from './logger.js';
 
 /** Gives a bank its registers of overrides, keeps those that are sealed, and says when one was passed over. */
 export class Overriding {
-  #offered: Register[] = [];
+  #offered: OverrideSet[] = [];
 
   constructor(
     private readonly registers: Registers,
@@ -15,7 +15,7 @@ export class Overriding {
   ) {}
 
   /** For the epoch that begins. */
-  offers(): Register[] {
+  offers(): OverrideSet[] {
     this.#offered = this.registers.offered((error) =>
       this.log.trouble('error', 'overrides unreadable', { code: factsOf(error).code }),
     );
@@ -25,7 +25,7 @@ export class Overriding {
   /** What cannot be kept is told of: the bank has it in memory, and the others have it too. */
   onSealed({ epoch, seal, draft }: SealedOutput): void {
     const sealed = seal.header.overrides;
-    for (const { edition } of this.#offered.splice(0).slice(-1))
+    for (const { version: edition } of this.#offered.splice(0).slice(-1))
       if (
         !sealed ||
         (edition.number >= sealed.number &&
@@ -34,7 +34,7 @@ export class Overriding {
       )
         this.log.trouble('warn', 'overrides passed over', { epoch, edition: edition.number });
     try {
-      const register = draft && registerIn(draft);
+      const register = draft && overrideSetIn(draft);
       if (register) this.registers.offer(register);
     } catch (error) {
       this.log.trouble('error', 'overrides not kept', { epoch, code: factsOf(error).code });

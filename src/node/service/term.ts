@@ -70,7 +70,7 @@ export class Term {
   ) {
     const { manifest, chain } = era;
     this.epoch = chain.epoch;
-    this.tags = manifest.guessing && new TagDesk(manifest, around);
+    this.tags = manifest.oprf && new TagDesk(manifest, around);
     this.roll = new RollCall(
       manifest,
       around.config.epochs.follow.map((bank) => manifest.indexOf(bank)),
@@ -133,7 +133,7 @@ export class Term {
       });
     else if (event.type === 'suspected' || event.type === 'too-different')
       log.seldom('warn', event.type, { epoch: event.epoch, peer: this.#name(event.bank) });
-    else if (event.type === 'forgotten' || event.type === 'recovered') {
+    else if (event.type === 'amnesia' || event.type === 'recovered') {
       this.#abstains = true;
       log.say('warn', event.type, { epoch: event.epoch });
     }
@@ -299,7 +299,7 @@ export class Term {
     });
     // The seal comes as an output; also that of an epoch which a signer began for an earlier host.
     engine.reconcile(approach.dataset!, { epoch }).catch((error) => {
-      if (isConcordatError(error, 'JOURNAL_CONFLICT'))
+      if (isConcordatError(error, 'WAL_CONFLICT'))
         log.trouble('error', 'epoch left to the others', { epoch, ...factsOf(error) });
       else if (!['NODE_BUSY', 'NODE_EPOCH_OTHER', 'NODE_EPOCH_SKIPPED'].includes(factsOf(error).code))
         this.around.fail(error);

@@ -3,7 +3,7 @@ import { attributed } from '../../cli/files/not-verified.js';
 import { toHex } from '../../crypto/encoding/bytes.js';
 import { isConcordatError } from '../../crypto/encoding/error.js';
 import { header, hexUpTo } from '../../protocol/config/document-shapes.js';
-import { JOINING_FORMATS, readJoiningDocument } from '../../protocol/config/joining-documents.js';
+import { readSetupDocument, SETUP_FORMATS } from '../../protocol/config/joining-documents.js';
 import { Dkg } from '../../protocol/oprf/dkg/dkg.js';
 import { DEALING_FAULTS, type DkgError, dkgError } from '../../protocol/oprf/dkg/messages.js';
 import type { Shareholders } from '../../protocol/oprf/dkg/resharing-rules.js';
@@ -39,8 +39,8 @@ export async function complaining<T>(folder: string, step: () => Promise<T>): Pr
 /** The banks of a manifest, a proposal or a public-key file: a founding that failed has no manifest. */
 function banksOf(json: unknown, suite: Suite): Shareholders['banks'] {
   const { format } = (json ?? {}) as { format?: unknown };
-  const isEarly = format === JOINING_FORMATS.keys || format === JOINING_FORMATS.proposal;
-  const document = isEarly ? readJoiningDocument(json) : null;
+  const isEarly = format === SETUP_FORMATS.keys || format === SETUP_FORMATS.proposal;
+  const document = isEarly ? readSetupDocument(json) : null;
   if (document?.kind === 'keys') return [document.keys];
   return document?.kind === 'proposal' ? document.proposal.banks : readManifest(json, suite).banks;
 }

@@ -6,22 +6,22 @@ import { isConcordatError } from '../../crypto/encoding/error.js';
 import type { BankSecrets } from '../../crypto/keys/keys.js';
 import type { PostQuantumScheme } from '../../crypto/keys/post-quantum.js';
 import {
-  joiningKeys,
-  joinManifest,
-  openProposal,
-  propose,
+  assembleManifest,
+  buildManifestBody,
+  proposeManifest,
   revealShare,
+  setupKeys,
   signManifest,
 } from '../../protocol/config/joining.js';
 import {
-  type JoiningDocument,
   keysDocument,
   revealDocument,
+  type SetupDocument,
   signatureDocument,
 } from '../../protocol/config/joining-documents.js';
 import type { Manifest } from '../../protocol/config/manifest.js';
 import { postQuantumKey } from '../../protocol/config/post-quantum-keys.js';
-import { generationOf, keySharingOf } from '../../protocol/config/proposal.js';
+import { dkgOf, keySharingOf } from '../../protocol/config/proposal.js';
 import type { DkgContribution } from '../../protocol/oprf/dkg/offer.js';
 import type { Suite } from '../../protocol/signing/suite.js';
 import { failureLine } from '../../report/terminal/failure.js';
@@ -46,7 +46,7 @@ interface Agreement {
 }
 
 export async function found(
-  { agreed: { guessing, ...agreed }, settings, scheme }: Agreement,
+  { agreed: { oprf: guessing, ...agreed }, settings, scheme }: Agreement,
   among: Exchange,
   secrets: BankSecrets,
   suite: Suite,
@@ -55,7 +55,7 @@ export async function found(
   const { bank, files } = among;
   const shares = new KeyFolder(sharesBeside(files.keystore), bank, secrets);
   const earlier = existsSync(files.keys) ? readOneOf(files.keys, ['keys']).keys : null;
-  const keys = joiningKeys(
+  const keys = setupKeys(
     bls,
     secrets,
     bank,
@@ -70,26 +70,26 @@ export async function found(
   const otherProfile = banksOfOtherProfile(agreed.profile, banks);
   if (otherProfile)
     usageError(`${otherProfile}: all banks need the same consortium.json, and begin anew in empty folders`);
-  const proposal = propose(
+  const proposal = proposeManifest(
     {
       ...agreed,
       banks,
-      ...(guessing && { guessing: { ...guessing, version: 1 } }),
+      ...(guessing && { oprf: { ...guessing, version: 1 } }),
       ...(await proofTerms(settings, agreed.schema, banks)),
     },
     bls,
   );
-  const generation = generationOf(proposal);
+  const generation = dkgOf(proposal);
   const open = (contribution?: DkgContribution) => revealShare(proposal, own, bls, secrets, contribution);
   // A dealing cannot be made again once its one-time secret is erased. That it is for this proposal is checked with all others.
   const dealt = generation && existsSync(files.reveal) ? readOneOf(files.reveal, ['reveal']).reveal : null;
   const opened = dealt ?? (generation ? shares.dealing(generation, open) : open());
   const reveals = [opened, ...(await round(among, 'reveal', revealDocument(opened), ({ reveal }) => reveal))];
-  const body = openProposal(proposal, reveals);
+  const body = buildManifestBody(proposal, reveals);
   const sharing = keySharingOf(proposal, reveals);
   const share = sharing ? shares.receive(body, sharing) : undefined;
   const signed = signatureDocument(signManifest(body, opened, secrets, suite, share));
-  return joinManifest(body, await round(among, 'signature', signed, ({ signature }) => signature), suite);
+  return assembleManifest(body, await round(among, 'signature', signed, ({ signature }) => signature), suite);
 }
 
 /** Publishes a document and waits for those of all. The bank's own copy comes first: it keeps a share from a second proposal. */
@@ -97,7 +97,7 @@ async function round<K extends 'keys' | 'reveal' | 'signature', T extends { read
   { bank, ids, files, exchange }: Exchange,
   kind: K,
   document: object,
-  take: (document: Extract<JoiningDocument, { kind: K }>) => T,
+  take: (document: Extract<SetupDocument, { kind: K }>) => T,
 ): Promise<T[]> {
   const fileOf = (id: string): string => bankFiles(join(exchange, `${id}.keystore.json`))[kind];
   for (const path of [files[kind], fileOf(bank)]) writeOnce(path, document, OTHER);

@@ -75,8 +75,8 @@ export class KeyFolder {
     const { folder, bank, secrets } = this;
     const index = body.banks.findIndex(({ id }) => id === bank);
     const receive = () => sharing.receive(index, this.#readOneTime());
-    if (!existsSync(shareFile(folder, body.guessing!, bank)))
-      writeShare(folder, body.guessing!, bank, receive(), secrets, predecessor?.guessing);
+    if (!existsSync(shareFile(folder, body.oprf!, bank)))
+      writeShare(folder, body.oprf!, bank, receive(), secrets, predecessor?.guessing);
     const share = readShare(folder, body, bank, secrets);
     // Where a command is repeated, the secret that is there may be that of a later generation.
     if (unlessRefused(receive)) this.#forget();

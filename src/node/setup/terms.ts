@@ -10,8 +10,8 @@ import type { Manifest } from '../../protocol/config/manifest.js';
 import {
   DEFAULT_PARAMETERS,
   defaultStatistics,
-  type Parameters,
   type Profile,
+  type ProtocolParameters,
   type StatisticsMode,
 } from '../../protocol/config/parameters.js';
 import {
@@ -26,7 +26,7 @@ import {
   type ProofsMode,
   proofsConflict,
 } from '../../protocol/config/proof-terms.js';
-import type { Proposal, ProposedBank } from '../../protocol/config/proposal.js';
+import type { ManifestProposal, ProposedBank } from '../../protocol/config/proposal.js';
 import { expectTolerance, maxFaults } from '../../protocol/config/quorum.js';
 import { readRoles } from '../../protocol/config/role-documents.js';
 import type { Role } from '../../protocol/config/roles.js';
@@ -61,9 +61,9 @@ export type SettingName = keyof Settings;
 export type Spelling = (name: SettingName, value?: string) => string;
 
 /** The terms that are known before any bank has published its keys. */
-export interface ProposedTerms extends Omit<Proposal, 'banks' | 'guessing' | 'proofs'> {
+export interface ProposedTerms extends Omit<ManifestProposal, 'banks' | 'oprf' | 'proofs'> {
   /** The OPRF limits, under the `private` profile. */
-  readonly guessing?: OprfLimits;
+  readonly oprf?: OprfLimits;
 }
 
 /** The consortium that is being created. */
@@ -114,7 +114,7 @@ export function proposedTerms(settings: Settings, context: Context): ProposedTer
     schema,
     profile,
     parameters,
-    ...(guessing && { guessing }),
+    ...(guessing && { oprf: guessing }),
     ...(roles !== undefined && { roles: readRolesFile(roles, banks) }),
   };
 }
@@ -123,7 +123,11 @@ export function proposedTerms(settings: Settings, context: Context): ProposedTer
  * A successor keeps the parameters that are not given. By default it opens no more statistics than its predecessor or its profile does.
  * Every parameter is named here, so the compiler reports a new one that has no setting.
  */
-function parametersOf(settings: Settings, profile: Profile, predecessor: Context['predecessor']): Parameters {
+function parametersOf(
+  settings: Settings,
+  profile: Profile,
+  predecessor: Context['predecessor'],
+): ProtocolParameters {
   const defaults = predecessor?.parameters ?? DEFAULT_PARAMETERS;
   const statistics = defaults.statistics === 'none' ? 'none' : defaultStatistics(profile);
   return {
@@ -146,17 +150,21 @@ function oprfLimits(
       `${spell('tagBudget')}, ${spell('tagAllowance')} and ${spell('tagPeriod')} go with ${spell('profile', 'private')}`,
     );
   }
-  const defaults = records === undefined ? predecessor?.guessing : oprfLimitsFor(records);
+  const defaults = records === undefined ? predecessor?.oprf : oprfLimitsFor(records);
   const budget = tagBudget ?? defaults?.budget;
   const allowance = tagAllowance ?? defaults?.allowance;
   if (budget === undefined || allowance === undefined)
     usageError(
       `the private profile needs ${spell('records')}, the number of records of the largest bank, to derive its OPRF budget; if every member may see all records, choose ${spell('profile', 'shared')}`,
     );
-  return { budget, allowance, period: tagPeriod ?? predecessor?.guessing?.period };
+  return { budget, allowance, period: tagPeriod ?? predecessor?.oprf?.period };
 }
 
-function expectProofSettings(settings: Settings, parameters: Parameters, { schema, spell }: Context): void {
+function expectProofSettings(
+  settings: Settings,
+  parameters: ProtocolParameters,
+  { schema, spell }: Context,
+): void {
   const required = spell('proofs', 'required');
   if (settings.proofs !== 'required') {
     if ((settings.ceremony ?? settings.provingTime ?? settings.provenRows) === undefined) return;
@@ -191,7 +199,7 @@ export async function proofTerms(
   settings: Settings,
   schema: Schema,
   banks: readonly ProposedBank[],
-): Promise<Pick<Proposal, 'proofs'>> {
+): Promise<Pick<ManifestProposal, 'proofs'>> {
   const {
     ceremony,
     provenRows: maxRows = DEFAULT_PROOF_LIMITS.maxRows,

@@ -26,7 +26,7 @@ export interface EpochServiceOptions
 }
 
 /** Outputs that ask for work, which is done here. */
-const WORK: ReadonlySet<string> = new Set(['reconcile', 'prove', 'verify', 'recall']);
+const WORK: ReadonlySet<string> = new Set(['reconcile', 'prove', 'verify', 'history-request']);
 
 /** Reconciliation as the service `epochs` of a signer: a {@link Node}, with its journal, its lock and its certificates. */
 export function epochService({

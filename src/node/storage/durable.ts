@@ -1,5 +1,5 @@
 import type { Bank } from '../../protocol/bank.js';
-import type { Effects, Outgoing, Output, TimerRequest } from '../../protocol/wire/effects.js';
+import type { Effects, OutgoingMessage, Output, TimerRequest } from '../../protocol/wire/effects.js';
 import type { BankStore } from './store.js';
 
 /**
@@ -8,7 +8,7 @@ import type { BankStore } from './store.js';
  */
 export class Durable {
   private constructor(
-    readonly send: readonly Outgoing[],
+    readonly send: readonly OutgoingMessage[],
     readonly timers: readonly TimerRequest[],
     readonly output: readonly Output[],
   ) {}

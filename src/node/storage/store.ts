@@ -9,8 +9,8 @@ import type { CheckpointOffer } from '../../protocol/wire/settling-messages.js';
 import {
   type LogEntry,
   logEntryCodec,
-  logOfLost,
   outlivesItsEpoch,
+  recoveryLog,
 } from '../../protocol/wire/write-ahead-log.js';
 import { type FileSystem, nodeFileSystem } from './file-system.js';
 import { History } from './history.js';
@@ -154,7 +154,7 @@ export class BankStore {
   async advance(chain: ChainState, entries: readonly Uint8Array[]): Promise<void> {
     const decoded = this.#entries.map((bytes) => ({ bytes, entry: decode(this.#entryCodec, bytes) }));
     const disclosed = decoded
-      .filter(({ entry }) => entry.type === 'disclosed' || entry.type === 'handed')
+      .filter(({ entry }) => entry.type === 'disclosed' || entry.type === 'pushed')
       .map(({ bytes }) => bytes);
     for (const part of inRecords(disclosed))
       await this.history.file.append(encode(historyRecordCodec, { type: 'disclosed', entries: part }));
@@ -238,7 +238,7 @@ async function create(fs: FileSystem, directory: string, options: StoreOptions):
   await made.close();
   const begin = options.chain ?? genesisChain(options.manifest);
   const chain = encode(logRecordCodec, { type: 'chain', chain: begin });
-  const step = { type: 'step', entries: logOfLost(options.manifest.size) } as const;
+  const step = { type: 'step', entries: recoveryLog(options.manifest.size) } as const;
   const records = options.log === 'lost' ? [chain, encode(logRecordCodec, step)] : [chain];
   const log = await LogFile.create(fs, path, identityOf(options, 'log'), records);
   await log.close();

@@ -6,7 +6,7 @@ import { type ChainState, chainCodec } from '../../protocol/config/chain.js';
 import { checkSeal } from '../../protocol/seal/seal.js';
 import { extendChain, sealedEpochCodec } from '../../protocol/seal/sealed-epoch.js';
 import type { Suite } from '../../protocol/signing/suite.js';
-import { logEntryCodec, place } from '../../protocol/wire/write-ahead-log.js';
+import { logEntryCodec, statementKey } from '../../protocol/wire/write-ahead-log.js';
 import { type FileSystem, nodeFileSystem } from './file-system.js';
 import { historyRecordCodec } from './records.js';
 import { openHistory, openLog, type StoreOptions } from './store.js';
@@ -81,7 +81,7 @@ export async function verifyStore(options: StoreOptions, suite: Suite): Promise<
   const codec = logEntryCodec(manifest.size);
   for (const entry of log.entries.map((bytes) => decode(codec, bytes))) {
     if (entry.type !== 'signed') continue;
-    const [name, { body }] = [place(entry.statement), entry.statement];
+    const [name, { body }] = [statementKey(entry.statement), entry.statement];
     if (!equalBytes(signed.get(name) ?? body, body)) fault(`two statements were signed at ${name}`);
     signed.set(name, body);
   }

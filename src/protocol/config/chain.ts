@@ -3,7 +3,7 @@ import { type Codec, fixed, list, struct, u16, u53 } from '../../crypto/encoding
 import { extended } from '../../crypto/encoding/extended.js';
 import { hash } from '../../crypto/hashes/hash.js';
 import { MAX_BANKS, type Manifest } from './manifest.js';
-import { type EditionMark, markCodec } from './register.js';
+import { type OverrideSetId, overrideSetIdCodec } from './register.js';
 
 /**
  * What one epoch hands to the next: its place in the chain, its seed, and the order of leaders. Every honest bank
@@ -22,21 +22,21 @@ export interface ChainState {
    * For each bank, by how many records its disclosure rate limit is lowered in this epoch: it claimed versions in earlier
    * ones that never opened.
    */
-  readonly owed: readonly number[];
+  readonly disclosureDebt: readonly number[];
   /** The edition of the register of overrides that was sealed last: no earlier one holds again. Left out before the first. */
-  readonly overrides?: EditionMark;
+  readonly overrides?: OverrideSetId;
 }
 
 /** Strict encoding of a chain's state, for hosts that keep it. Says nothing of whether it is true. */
 export const chainCodec: Codec<ChainState> = extended<ChainState, 'overrides'>(
   'overrides',
-  markCodec,
+  overrideSetIdCodec,
   struct<Omit<ChainState, 'overrides'>>({
     epoch: u53,
     parent: fixed(32, 'parent'),
     seed: fixed(32, 'seed'),
     schedule: list(u16, MAX_BANKS, 'schedule') as Codec<readonly number[]>,
-    owed: list(u53, MAX_BANKS, 'owed') as Codec<readonly number[]>,
+    disclosureDebt: list(u53, MAX_BANKS, 'owed') as Codec<readonly number[]>,
   }),
 );
 
@@ -54,7 +54,7 @@ export function genesisChain(manifest: Manifest): ChainState {
     parent: manifest.consortiumId,
     seed: genesisSeed,
     schedule: ordered(manifest.banks.map((bank) => hash('ticket', genesisSeed, bank.vrf))),
-    owed: manifest.banks.map(() => 0),
+    disclosureDebt: manifest.banks.map(() => 0),
   };
 }
 
@@ -76,11 +76,11 @@ export interface ChainLink {
   /** For each of them, how many versions it claimed that were to be opened and never were. */
   readonly unopened: readonly number[];
   /** The edition of overrides in the agreed draft, if it had one. */
-  readonly overrides?: EditionMark | undefined;
+  readonly overrides?: OverrideSetId | undefined;
 }
 
 /** What is left of a debt in the next epoch: seven eighths, rounded down. */
-const left = (owed: number): number => owed - Math.ceil(owed / 8);
+const decayed = (debt: number): number => debt - Math.ceil(debt / 8);
 
 /**
  * The state of the epoch after a sealed one. Its leaders come in an order drawn from its seed; who led a view below the
@@ -102,7 +102,7 @@ export function nextChain(chain: ChainState, link: ChainLink): ChainState {
     parent: parentOf(chain.epoch, link.value, link.resultRoot),
     seed,
     schedule: [...drawn.filter((bank) => !failed.has(bank)), ...drawn.filter((bank) => failed.has(bank))],
-    owed: chain.owed.map((owed, bank) => left(owed) + (unopened.get(bank) ?? 0)),
+    disclosureDebt: chain.disclosureDebt.map((debt, bank) => decayed(debt) + (unopened.get(bank) ?? 0)),
     ...(overrides && { overrides }),
   };
 }

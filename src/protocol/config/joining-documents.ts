@@ -8,17 +8,17 @@ import { schemaCodec } from '../../data/schema/schema.js';
 import { MAX_DEALING_LENGTH } from '../oprf/dkg/messages.js';
 import { OFFER_LENGTH, predecessorCodec } from '../oprf/dkg/offer.js';
 import { header, hex, hexUpTo, postQuantumShape } from './document-shapes.js';
-import type { JoiningKeys, ManifestSignature } from './joining.js';
+import type { ManifestSignature, SetupKeys } from './joining.js';
 import { MAX_BANKS } from './manifest.js';
 import { DEFAULT_PARAMETERS, MIN_DIFFERENCES, PROFILES, STATISTICS_MODES } from './parameters.js';
 import { profileOf } from './profile.js';
 import { MAX_PROVEN_ROWS } from './proof-terms.js';
-import type { Proposal, Reveal } from './proposal.js';
+import type { GenesisReveal, ManifestProposal } from './proposal.js';
 import { proposalDigest } from './proposal.js';
 import { readRoles, rolesDocument, rolesShape } from './role-documents.js';
 
 /** The `format` of each document that banks exchange to make a manifest. */
-export const JOINING_FORMATS = {
+export const SETUP_FORMATS = {
   keys: 'concordat-public-keys',
   proposal: 'concordat-proposal',
   reveal: 'concordat-reveal',
@@ -26,20 +26,20 @@ export const JOINING_FORMATS = {
 } as const;
 
 /** Why a document was refused before anything in it was verified. */
-export type JoiningDocumentError = {
-  readonly code: 'JOINING_DOCUMENT_MALFORMED';
+export type SetupDocumentError = {
+  readonly code: 'SETUP_DOCUMENT_MALFORMED';
   /** What is wrong with it, in words. */
   readonly reason: string;
 };
 
-/** A document by its kind, as {@link readJoiningDocument} gives it. */
-export type JoiningDocument =
+/** A document by its kind, as {@link readSetupDocument} gives it. */
+export type SetupDocument =
   /** A bank's public keys: the first message. */
-  | { readonly kind: 'keys'; readonly keys: JoiningKeys }
+  | { readonly kind: 'keys'; readonly keys: SetupKeys }
   /** What all are to open their shares for. */
-  | { readonly kind: 'proposal'; readonly proposal: Proposal }
+  | { readonly kind: 'proposal'; readonly proposal: ManifestProposal }
   /** A bank's opened share: the second message. */
-  | { readonly kind: 'reveal'; readonly reveal: Reveal }
+  | { readonly kind: 'reveal'; readonly reveal: GenesisReveal }
   /** A bank's signature of the manifest: the third message. */
   | { readonly kind: 'signature'; readonly signature: ManifestSignature };
 
@@ -66,9 +66,9 @@ const bank = {
 };
 
 const shapes = {
-  keys: v.strictObject({ ...header(JOINING_FORMATS.keys), ...bank, genesisNonce: hex(32) }),
+  keys: v.strictObject({ ...header(SETUP_FORMATS.keys), ...bank, genesisNonce: hex(32) }),
   proposal: v.strictObject({
-    ...header(JOINING_FORMATS.proposal),
+    ...header(SETUP_FORMATS.proposal),
     digest: hex(32),
     name: v.pipe(
       v.string(),
@@ -88,7 +88,7 @@ const shapes = {
     }),
     banks: v.pipe(v.array(v.strictObject(bank)), v.maxLength(MAX_BANKS)),
     roles: v.optional(rolesShape),
-    guessing: v.optional(
+    oprf: v.optional(
       v.strictObject({
         version: whole(1, 2 ** 32 - 1),
         budget: whole(1, 2 ** 32 - 1),
@@ -116,14 +116,14 @@ const shapes = {
     schema: v.pipe(v.string(), v.maxLength(1 << 23)),
   }),
   reveal: v.strictObject({
-    ...header(JOINING_FORMATS.reveal),
+    ...header(SETUP_FORMATS.reveal),
     id,
     proposal: hex(32),
     genesisShare: hex(32),
     dealing: v.optional(hexUpTo(MAX_DEALING_LENGTH)),
   }),
   signature: v.strictObject({
-    ...header(JOINING_FORMATS.signature),
+    ...header(SETUP_FORMATS.signature),
     id,
     consortiumId: hex(32),
     signature: hex(64),
@@ -131,15 +131,15 @@ const shapes = {
 };
 
 /** The JSON document of a bank's public keys. */
-export function keysDocument(keys: JoiningKeys): object {
-  return { format: JOINING_FORMATS.keys, version: 1, ...inHex(keys) };
+export function keysDocument(keys: SetupKeys): object {
+  return { format: SETUP_FORMATS.keys, version: 1, ...inHex(keys) };
 }
 
 /** The JSON document of a proposal. `schema` is the hexadecimal of the schema's canonical bytes. */
-export function proposalDocument(proposal: Proposal): object {
-  const { predecessor, ...guessing } = proposal.guessing ?? {};
+export function proposalDocument(proposal: ManifestProposal): object {
+  const { predecessor, ...guessing } = proposal.oprf ?? {};
   return {
-    format: JOINING_FORMATS.proposal,
+    format: SETUP_FORMATS.proposal,
     version: 1,
     digest: toHex(proposalDigest(proposal)),
     name: proposal.name,
@@ -149,8 +149,8 @@ export function proposalDocument(proposal: Proposal): object {
     banks: proposal.banks.map(inHex),
     ...(proposal.roles && { roles: rolesDocument(proposal.roles, proposal.banks) }),
     ...(proposal.proofs && { proofs: inHex(proposal.proofs) }),
-    ...(proposal.guessing && {
-      guessing: {
+    ...(proposal.oprf && {
+      oprf: {
         ...guessing,
         ...(predecessor && { predecessor: toHex(encode(predecessorCodec, predecessor)) }),
       },
@@ -160,13 +160,13 @@ export function proposalDocument(proposal: Proposal): object {
 }
 
 /** The JSON document of an opened share. */
-export function revealDocument(reveal: Reveal): object {
-  return { format: JOINING_FORMATS.reveal, version: 1, ...inHex(reveal) };
+export function revealDocument(reveal: GenesisReveal): object {
+  return { format: SETUP_FORMATS.reveal, version: 1, ...inHex(reveal) };
 }
 
 /** The JSON document of a bank's signature of the manifest. */
 export function signatureDocument(signature: ManifestSignature): object {
-  return { format: JOINING_FORMATS.signature, version: 1, ...inHex(signature) };
+  return { format: SETUP_FORMATS.signature, version: 1, ...inHex(signature) };
 }
 
 /** The same members, with bytes in hexadecimal. */
@@ -179,35 +179,35 @@ export const inHex = (value: object): object =>
   );
 
 /**
- * Reads a document of any of {@link JOINING_FORMATS}. Checks its form only, and that a proposal has the digest it says:
+ * Reads a document of any of {@link SETUP_FORMATS}. Checks its form only, and that a proposal has the digest it says:
  * keys, shares and signatures are verified by what takes them.
  *
  * @param json parsed JSON, of any shape
- * @throws {@link JoiningDocumentError}
+ * @throws {@link SetupDocumentError}
  */
-export function readJoiningDocument(json: unknown): JoiningDocument {
+export function readSetupDocument(json: unknown): SetupDocument {
   const format = typeof json === 'object' && json !== null && 'format' in json ? json.format : undefined;
   switch (format) {
-    case JOINING_FORMATS.keys: {
+    case SETUP_FORMATS.keys: {
       const { format: _format, version: _version, ...keys } = checked(shapes.keys, json);
       return { kind: 'keys', keys };
     }
-    case JOINING_FORMATS.proposal:
+    case SETUP_FORMATS.proposal:
       return { kind: 'proposal', proposal: readProposal(json) };
-    case JOINING_FORMATS.reveal: {
+    case SETUP_FORMATS.reveal: {
       const { format: _format, version: _version, ...reveal } = checked(shapes.reveal, json);
       return { kind: 'reveal', reveal };
     }
-    case JOINING_FORMATS.signature: {
+    case SETUP_FORMATS.signature: {
       const { format: _format, version: _version, ...signature } = checked(shapes.signature, json);
       return { kind: 'signature', signature };
     }
     default:
-      return malformed(`"format" is none of ${Object.values(JOINING_FORMATS).join(', ')}`);
+      return malformed(`"format" is none of ${Object.values(SETUP_FORMATS).join(', ')}`);
   }
 }
 
-function readProposal(json: unknown): Proposal {
+function readProposal(json: unknown): ManifestProposal {
   const {
     format: _format,
     version: _version,
@@ -216,7 +216,7 @@ function readProposal(json: unknown): Proposal {
     roles,
     ...rest
   } = checked(shapes.proposal, json);
-  let proposal: Proposal;
+  let proposal: ManifestProposal;
   try {
     const named = roles && { roles: readRoles(roles, rest.banks) };
     proposal = { ...rest, ...named, schema: decode(schemaCodec, fromHex(schema, 'schema')) };
@@ -243,5 +243,5 @@ function checked<S extends v.GenericSchema>(shape: S, json: unknown): v.InferOut
 }
 
 function malformed(reason: string): never {
-  throw new ConcordatError<JoiningDocumentError>({ code: 'JOINING_DOCUMENT_MALFORMED', reason }, reason);
+  throw new ConcordatError<SetupDocumentError>({ code: 'SETUP_DOCUMENT_MALFORMED', reason }, reason);
 }

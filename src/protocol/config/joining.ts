@@ -22,57 +22,57 @@ import { isSameKey, postQuantumFault } from './post-quantum-keys.js';
 import { DEFAULT_PROFILE, oprfLimitsFor, profileError, profileFault } from './profile.js';
 import { proofTermsFault } from './proof-terms.js';
 import {
-  generationOf,
+  dkgOf,
+  type GenesisReveal,
   keySharingOf,
-  type Proposal,
-  type ProposalOptions,
+  type ManifestProposal,
+  type ManifestProposalOptions,
   type ProposedBank,
   proposalDigest,
-  type Reveal,
 } from './proposal.js';
 import { expectTolerance } from './quorum.js';
 
 /** Why banks could not be joined to a consortium. Each names the bank at fault. */
-export type JoiningError =
+export type SetupError =
   /** The terms of proofs are such as no manifest takes. */
-  | { readonly code: 'JOINING_PROOFS_INVALID'; readonly reason: string }
+  | { readonly code: 'SETUP_PROOFS_INVALID'; readonly reason: string }
   /** Some banks have a post-quantum key and others none, one of another scheme, or the same. */
-  | { readonly code: 'JOINING_POST_QUANTUM_INVALID'; readonly reason: string }
+  | { readonly code: 'SETUP_POST_QUANTUM_INVALID'; readonly reason: string }
   /** `what` names the key; `cause` is what was found wrong with it: for `bls` an error's code, else a `KeyFault`. */
   | {
-      readonly code: 'JOINING_KEY_INVALID';
+      readonly code: 'SETUP_KEY_INVALID';
       readonly bank: string;
       readonly what: 'bls' | EdwardsKeyName;
       readonly cause: string;
     }
   /** The BLS keys of the two banks are K and −K, which cancel out in an aggregate. */
-  | { readonly code: 'JOINING_KEYS_CANCEL'; readonly bank: string; readonly other: string }
+  | { readonly code: 'SETUP_KEYS_CANCEL'; readonly bank: string; readonly other: string }
   /** Two banks have the same id or key; `what` names it. */
   | {
-      readonly code: 'JOINING_DUPLICATE';
+      readonly code: 'SETUP_DUPLICATE';
       readonly bank: string;
       readonly other: string;
       readonly what: string;
     }
   /** The proposal has no bank of this name. */
-  | { readonly code: 'JOINING_BANK_UNKNOWN'; readonly bank: string }
+  | { readonly code: 'SETUP_BANK_UNKNOWN'; readonly bank: string }
   /** What the bank published, what the proposal has of it and its secrets do not fit. */
-  | { readonly code: 'JOINING_KEYS_CHANGED'; readonly bank: string }
+  | { readonly code: 'SETUP_KEYS_CHANGED'; readonly bank: string }
   /** The share was opened for another proposal. */
-  | { readonly code: 'JOINING_OTHER_PROPOSAL'; readonly bank: string }
+  | { readonly code: 'SETUP_OTHER_PROPOSAL'; readonly bank: string }
   /** The share is not the one that was committed to. */
-  | { readonly code: 'JOINING_SHARE_MISMATCH'; readonly bank: string }
+  | { readonly code: 'SETUP_SHARE_MISMATCH'; readonly bank: string }
   /** These banks have not opened their shares. */
-  | { readonly code: 'JOINING_SHARE_MISSING'; readonly banks: readonly string[] }
+  | { readonly code: 'SETUP_SHARE_MISSING'; readonly banks: readonly string[] }
   /** The bank signed another manifest. */
-  | { readonly code: 'JOINING_OTHER_MANIFEST'; readonly bank: string }
+  | { readonly code: 'SETUP_OTHER_MANIFEST'; readonly bank: string }
   /** The signature is not one of the bank on this manifest. */
-  | { readonly code: 'JOINING_SIGNATURE_INVALID'; readonly bank: string }
+  | { readonly code: 'SETUP_SIGNATURE_INVALID'; readonly bank: string }
   /** These banks have not signed. */
-  | { readonly code: 'JOINING_SIGNATURE_MISSING'; readonly banks: readonly string[] };
+  | { readonly code: 'SETUP_SIGNATURE_MISSING'; readonly banks: readonly string[] };
 
 /** What a bank publishes to join a consortium: the first of its three messages. */
-export interface JoiningKeys extends ProposedBank {
+export interface SetupKeys extends ProposedBank {
   /**
    * 32 bytes, from which and the vault key the bank's share of the genesis seed is derived, so that it need not be
    * stored. Random and new each time: a share that another consortium has seen would be no secret any more.
@@ -98,12 +98,7 @@ const shareOf = (secrets: BankSecrets, id: string, nonce: Uint8Array): Uint8Arra
  * A bank's public keys with the commitment to its share of the genesis seed.
  * @param genesisNonce 32 bytes from a cryptographic source, never used before
  */
-export function joiningKeys(
-  bls: Bls,
-  secrets: BankSecrets,
-  id: string,
-  genesisNonce: Uint8Array,
-): JoiningKeys {
+export function setupKeys(bls: Bls, secrets: BankSecrets, id: string, genesisNonce: Uint8Array): SetupKeys {
   const commitment = genesisCommitment(id, shareOf(secrets, id, genesisNonce));
   return { id, ...publicKeys(bls, secrets), genesisNonce, genesisCommitment: commitment };
 }
@@ -115,7 +110,7 @@ export function joiningKeys(
  * The profile is `private` unless `shared` is asked for. A private proposal needs `records` and a `keyOffer` of every bank:
  * docs/guides/tag-key.md has a program. Show each bank the `privacyNotice` of the proposal before it signs.
  *
- * @throws {@link JoiningError} `JOINING_KEY_INVALID`, `JOINING_KEYS_CANCEL` or `JOINING_DUPLICATE`, `TOO_MANY_FAULTS`,
+ * @throws {@link SetupError} `SETUP_KEY_INVALID`, `SETUP_KEYS_CANCEL` or `SETUP_DUPLICATE`, `TOO_MANY_FAULTS`,
  * `ProfileError`, or {@link DkgError}
  * @example
  * ```ts
@@ -134,21 +129,21 @@ export function joiningKeys(
  * const random = () => crypto.getRandomValues(new Uint8Array(32));
  * const joining = ['north', 'south', 'east', 'west'].map((id) => {
  *   const secrets = keys.deriveSecrets(keys.generateMnemonic(random())); // each bank alone, on a machine of its own
- *   return { secrets, published: protocol.joiningKeys(suite.bls, secrets, id, random()) };
+ *   return { secrets, published: protocol.setupKeys(suite.bls, secrets, id, random()) };
  * });
  * const banks = joining.map(({ published }) => published);
- * const proposal = protocol.propose({ name: 'accounts', profile: 'shared', faults: 1, schema, banks }, suite.bls);
+ * const proposal = protocol.proposeManifest({ name: 'accounts', profile: 'shared', faults: 1, schema, banks }, suite.bls);
  *
  * const reveals = joining.map(({ published, secrets }) =>
  *   protocol.revealShare(proposal, published, suite.bls, secrets),
  * );
- * const body = protocol.openProposal(proposal, reveals);
+ * const body = protocol.buildManifestBody(proposal, reveals);
  * const signatures = joining.map(({ secrets }, i) => protocol.signManifest(body, reveals[i]!, secrets, suite));
- * const manifest = protocol.joinManifest(body, signatures, suite);
+ * const manifest = protocol.assembleManifest(body, signatures, suite);
  * console.log(manifest.banks.map(({ id }) => id)); // [ 'east', 'north', 'south', 'west' ]
  * ```
  */
-export function propose(options: ProposalOptions, bls: Bls): Proposal {
+export function proposeManifest(options: ManifestProposalOptions, bls: Bls): ManifestProposal {
   const { banks, ...rest } = withDefaults(options);
   for (const what of ['id', 'bls', 'identity', 'vrf', 'x25519', 'genesisCommitment'] as const) {
     const owners = new Map<string, string>();
@@ -157,7 +152,7 @@ export function propose(options: ProposalOptions, bls: Bls): Proposal {
       const other = owners.get(value);
       if (other !== undefined)
         refuse(
-          { code: 'JOINING_DUPLICATE', bank: bank.id, other, what },
+          { code: 'SETUP_DUPLICATE', bank: bank.id, other, what },
           `${bank.id} and ${other} have the same ${what}`,
         );
       owners.set(value, bank.id);
@@ -166,15 +161,15 @@ export function propose(options: ProposalOptions, bls: Bls): Proposal {
   const cancelling = cancellingKeys(banks);
   if (cancelling !== null)
     refuse(
-      { code: 'JOINING_KEYS_CANCEL', ...cancelling },
+      { code: 'SETUP_KEYS_CANCEL', ...cancelling },
       `the BLS keys of ${cancelling.bank} and ${cancelling.other} cancel out: one was made of the other`,
     );
   expectTolerance(banks.length, rest.faults);
-  const reason = proofTermsFault({ ...rest, banks, rehearsal: false });
-  if (reason) refuse({ code: 'JOINING_PROOFS_INVALID', reason }, `proposal refused: ${reason}`);
+  const reason = proofTermsFault({ ...rest, banks, dryRun: false });
+  if (reason) refuse({ code: 'SETUP_PROOFS_INVALID', reason }, `proposal refused: ${reason}`);
   const misfit = postQuantumFault(banks);
-  if (misfit) refuse({ code: 'JOINING_POST_QUANTUM_INVALID', reason: misfit }, `proposal refused: ${misfit}`);
-  for (const bank of banks) expectProven(bank, bls);
+  if (misfit) refuse({ code: 'SETUP_POST_QUANTUM_INVALID', reason: misfit }, `proposal refused: ${misfit}`);
+  for (const bank of banks) expectValidKeys(bank, bls);
   const sorted = [...banks].sort((a, b) => (a.id < b.id ? -1 : 1));
   const proposal = {
     ...rest,
@@ -199,12 +194,16 @@ export function propose(options: ProposalOptions, bls: Bls): Proposal {
       }),
     ),
   };
-  generationOf(proposal);
+  dkgOf(proposal);
   return proposal;
 }
 
 /** Applies the defaults of the profile, and refuses terms that do not fit it. */
-function withDefaults({ profile = DEFAULT_PROFILE, records, ...options }: ProposalOptions): Proposal {
+function withDefaults({
+  profile = DEFAULT_PROFILE,
+  records,
+  ...options
+}: ManifestProposalOptions): ManifestProposal {
   if (!PROFILES.includes(profile))
     profileError(
       { code: 'PROFILE_INVALID', profile },
@@ -218,23 +217,23 @@ function withDefaults({ profile = DEFAULT_PROFILE, records, ...options }: Propos
     profile,
     parameters: { ...DEFAULT_PARAMETERS, statistics, ...options.parameters },
   };
-  if (profile === 'shared' && options.guessing)
+  if (profile === 'shared' && options.oprf)
     profileError({ code: 'PROFILE_INVALID', profile }, 'the shared profile has no OPRF limits');
-  if (profile === 'shared' || options.guessing) return proposal;
+  if (profile === 'shared' || options.oprf) return proposal;
   if (records === undefined)
     profileError(
       { code: 'PROFILE_RECORDS_MISSING' },
       "the private profile needs `records`, the number of records of the largest bank, to derive its OPRF budget; if every member may see all records, choose `profile: 'shared'`",
     );
-  return { ...proposal, guessing: { version: 1, ...oprfLimitsFor(records) } };
+  return { ...proposal, oprf: { version: 1, ...oprfLimitsFor(records) } };
 }
 
-function expectProven(bank: ProposedBank, bls: Bls): void {
+function expectValidKeys(bank: ProposedBank, bls: Bls): void {
   for (const what of ['identity', 'vrf', 'x25519'] as const) {
     const cause = keyFault(bank, what);
     if (cause !== null)
       refuse(
-        { code: 'JOINING_KEY_INVALID', bank: bank.id, what, cause },
+        { code: 'SETUP_KEY_INVALID', bank: bank.id, what, cause },
         `the key "${what}" of ${bank.id} is refused: ${cause}`,
       );
   }
@@ -243,7 +242,7 @@ function expectProven(bank: ProposedBank, bls: Bls): void {
   } catch (error) {
     if (!(error instanceof ConcordatError)) throw error;
     refuse(
-      { code: 'JOINING_KEY_INVALID', bank: bank.id, what: 'bls', cause: error.code },
+      { code: 'SETUP_KEY_INVALID', bank: bank.id, what: 'bls', cause: error.code },
       `the BLS key of ${bank.id} is refused: ${error.message}`,
     );
   }
@@ -257,36 +256,36 @@ function expectProven(bank: ProposedBank, bls: Bls): void {
  *
  * @param keys what the bank published, from its own copy
  * @param contribution what its `keyOffer` was made of, where it has one: the reveal then carries its dealing
- * @throws {@link JoiningError} `JOINING_BANK_UNKNOWN`, or `JOINING_KEYS_CHANGED` when the proposal has anything else of
+ * @throws {@link SetupError} `SETUP_BANK_UNKNOWN`, or `SETUP_KEYS_CHANGED` when the proposal has anything else of
  * this bank than it published, or `keys` are not of these secrets
  */
 export function revealShare(
-  proposal: Proposal,
-  keys: JoiningKeys,
+  proposal: ManifestProposal,
+  keys: SetupKeys,
   bls: Bls,
   secrets: BankSecrets,
   contribution?: DkgContribution,
-): Reveal {
+): GenesisReveal {
   const entry = entryOf(proposal, keys.id);
-  const own = joiningKeys(bls, secrets, keys.id, keys.genesisNonce);
+  const own = setupKeys(bls, secrets, keys.id, keys.genesisNonce);
   for (const what of ['bls', 'possession', 'identity', 'vrf', 'x25519', 'genesisCommitment'] as const)
     if (!equalBytes(entry[what], own[what]) || !equalBytes(keys[what], own[what]))
       refuse(
-        { code: 'JOINING_KEYS_CHANGED', bank: keys.id },
+        { code: 'SETUP_KEYS_CHANGED', bank: keys.id },
         `the proposal, the public-key file and the keystore of ${keys.id} differ in "${what}"`,
       );
   if (!isSameKey(entry.postQuantum, keys.postQuantum))
     refuse(
-      { code: 'JOINING_KEYS_CHANGED', bank: keys.id },
+      { code: 'SETUP_KEYS_CHANGED', bank: keys.id },
       `the proposal and the public-key file of ${keys.id} differ in "postQuantum"`,
     );
   // Also where the offer was taken out, to make the consortium `shared`.
   if (!equalOrAbsent(entry.keyOffer ?? null, keys.keyOffer ?? null))
     refuse(
-      { code: 'JOINING_KEYS_CHANGED', bank: keys.id },
+      { code: 'SETUP_KEYS_CHANGED', bank: keys.id },
       `the proposal and the public-key file of ${keys.id} differ in "keyOffer"`,
     );
-  const dealing = generationOf(proposal)?.deal(
+  const dealing = dkgOf(proposal)?.deal(
     proposal.banks.indexOf(entry),
     contribution ?? dkgError({ code: 'OPRF_KEY_NOT_OWN', bank: keys.id }, 'the one-time secret is needed'),
     secrets,
@@ -301,42 +300,45 @@ export function revealShare(
 
 /**
  * The manifest's body, from the proposal and every bank's share. Equal reveals may repeat.
- * @throws {@link JoiningError} `JOINING_BANK_UNKNOWN`, `JOINING_OTHER_PROPOSAL`, `JOINING_SHARE_MISMATCH` or
- * `JOINING_SHARE_MISSING`; {@link DkgError}
+ * @throws {@link SetupError} `SETUP_BANK_UNKNOWN`, `SETUP_OTHER_PROPOSAL`, `SETUP_SHARE_MISMATCH` or
+ * `SETUP_SHARE_MISSING`; {@link DkgError}
  */
-export function openProposal(proposal: Proposal, reveals: readonly Reveal[]): ManifestBody {
+export function buildManifestBody(
+  proposal: ManifestProposal,
+  reveals: readonly GenesisReveal[],
+): ManifestBody {
   const digest = proposalDigest(proposal);
   const shares = new Map<string, Uint8Array>();
   for (const reveal of reveals) {
     const entry = entryOf(proposal, reveal.id);
     if (!equalBytes(reveal.proposal, digest))
       refuse(
-        { code: 'JOINING_OTHER_PROPOSAL', bank: reveal.id },
+        { code: 'SETUP_OTHER_PROPOSAL', bank: reveal.id },
         `${reveal.id} opened its share for another proposal`,
       );
     // A bank that could open two shares would choose the seed after it has seen the others'.
     if (!equalBytes(genesisCommitment(reveal.id, reveal.genesisShare), entry.genesisCommitment))
       refuse(
-        { code: 'JOINING_SHARE_MISMATCH', bank: reveal.id },
+        { code: 'SETUP_SHARE_MISMATCH', bank: reveal.id },
         `the share of ${reveal.id} is not the one it committed to`,
       );
     shares.set(reveal.id, reveal.genesisShare);
   }
   const missing = proposal.banks.filter(({ id }) => !shares.has(id)).map(({ id }) => id);
   if (missing.length > 0)
-    refuse({ code: 'JOINING_SHARE_MISSING', banks: missing }, `no share yet of ${missing.join(', ')}`);
+    refuse({ code: 'SETUP_SHARE_MISSING', banks: missing }, `no share yet of ${missing.join(', ')}`);
   const banks = proposal.banks.map(({ keyOffer: _, ...bank }) => ({
     ...bank,
     genesisShare: shares.get(bank.id)!,
   }));
-  const { guessing, profile: _profile, ...rest } = proposal;
+  const { oprf: guessing, profile: _profile, ...rest } = proposal;
   // Each bank keeps its own keys: that is what the mark is not for.
-  const body = { ...rest, rehearsal: false, banks };
+  const body = { ...rest, dryRun: false, banks };
   if (!guessing) return body;
   const { version, budget, allowance, period = DEFAULT_BUDGET_PERIOD } = guessing;
   return {
     ...body,
-    guessing: {
+    oprf: {
       version,
       budget,
       allowance,
@@ -350,33 +352,33 @@ export function openProposal(proposal: Proposal, reveals: readonly Reveal[]): Ma
  * A bank's signature of the manifest that the opened proposal makes.
  * @param own what the bank itself revealed, from its own copy
  * @param share of the key of tags, where there is one ({@link keySharingOf}): the signature says that the bank has it
- * @throws {@link JoiningError} `JOINING_BANK_UNKNOWN` or `JOINING_SHARE_MISMATCH`: the bank signs with its own share only
+ * @throws {@link SetupError} `SETUP_BANK_UNKNOWN` or `SETUP_SHARE_MISMATCH`: the bank signs with its own share only
  */
 export function signManifest(
   body: ManifestBody,
-  own: Reveal,
+  own: GenesisReveal,
   secrets: BankSecrets,
   suite: Suite,
   share?: Uint8Array,
 ): ManifestSignature {
   const entry = entryOf(body, own.id);
   if (!equalBytes(entry.genesisShare, own.genesisShare))
-    refuse({ code: 'JOINING_SHARE_MISMATCH', bank: own.id }, `the share of ${own.id} is not its own`);
-  if (body.guessing && !(share && isShareOf(body.guessing, body.banks.indexOf(entry), share)))
+    refuse({ code: 'SETUP_SHARE_MISMATCH', bank: own.id }, `the share of ${own.id} is not its own`);
+  if (body.oprf && !(share && isShareOf(body.oprf, body.banks.indexOf(entry), share)))
     dkgError({ code: 'OPRF_KEY_NOT_OWN', bank: own.id }, `${own.id} has no share of this key of tags`);
   const consortiumId = manifestDigest(body);
   const signature = secrets.use('identity', (key) => suite.identity.sign(key, consortiumId));
   if (!suite.identity.verify(entry.identity, consortiumId, signature))
-    refuse({ code: 'JOINING_KEYS_CHANGED', bank: own.id }, `the keystore is not that of ${own.id}`);
+    refuse({ code: 'SETUP_KEYS_CHANGED', bank: own.id }, `the keystore is not that of ${own.id}`);
   return { id: own.id, consortiumId, signature };
 }
 
 /**
  * The manifest, from its body and every bank's signature, verified as a whole.
- * @throws {@link JoiningError} `JOINING_BANK_UNKNOWN`, `JOINING_OTHER_MANIFEST`, `JOINING_SIGNATURE_INVALID` or
- * `JOINING_SIGNATURE_MISSING`; or as {@link Manifest.assemble}
+ * @throws {@link SetupError} `SETUP_BANK_UNKNOWN`, `SETUP_OTHER_MANIFEST`, `SETUP_SIGNATURE_INVALID` or
+ * `SETUP_SIGNATURE_MISSING`; or as {@link Manifest.assemble}
  */
-export function joinManifest(
+export function assembleManifest(
   body: ManifestBody,
   signatures: readonly ManifestSignature[],
   suite: Suite,
@@ -386,17 +388,14 @@ export function joinManifest(
   for (const { id, consortiumId: signed, signature } of signatures) {
     const { identity } = entryOf(body, id);
     if (!equalBytes(signed, consortiumId))
-      refuse({ code: 'JOINING_OTHER_MANIFEST', bank: id }, `${id} signed another manifest`);
+      refuse({ code: 'SETUP_OTHER_MANIFEST', bank: id }, `${id} signed another manifest`);
     if (!suite.identity.verify(identity, consortiumId, signature))
-      refuse({ code: 'JOINING_SIGNATURE_INVALID', bank: id }, `the signature of ${id} is not valid`);
+      refuse({ code: 'SETUP_SIGNATURE_INVALID', bank: id }, `the signature of ${id} is not valid`);
     signatureOf.set(id, signature);
   }
   const missing = body.banks.filter(({ id }) => !signatureOf.has(id)).map(({ id }) => id);
   if (missing.length > 0)
-    refuse(
-      { code: 'JOINING_SIGNATURE_MISSING', banks: missing },
-      `no signature yet of ${missing.join(', ')}`,
-    );
+    refuse({ code: 'SETUP_SIGNATURE_MISSING', banks: missing }, `no signature yet of ${missing.join(', ')}`);
   return Manifest.assemble(
     body,
     body.banks.map(({ id }) => signatureOf.get(id)!),
@@ -407,10 +406,10 @@ export function joinManifest(
 function entryOf<B extends ProposedBank>({ banks }: { readonly banks: readonly B[] }, id: string): B {
   return (
     banks.find((bank) => bank.id === id) ??
-    refuse({ code: 'JOINING_BANK_UNKNOWN', bank: id }, `no bank of the proposal is called ${id}`)
+    refuse({ code: 'SETUP_BANK_UNKNOWN', bank: id }, `no bank of the proposal is called ${id}`)
   );
 }
 
-function refuse(detail: JoiningError, message: string): never {
-  throw new ConcordatError<JoiningError>(detail, message);
+function refuse(detail: SetupError, message: string): never {
+  throw new ConcordatError<SetupError>(detail, message);
 }

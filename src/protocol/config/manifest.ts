@@ -22,9 +22,9 @@ import { type OprfTerms, oprfTermsCodec, oprfTermsFault } from '../oprf/terms.js
 import { PROTOCOL_VERSION } from '../signing/statement.js';
 import type { IdentityScheme } from '../signing/suite.js';
 import {
-  MOST_VOTING_TO_ALL,
-  type Parameters,
+  MAX_BANKS_VOTING_TO_ALL,
   type Profile,
+  type ProtocolParameters,
   parameterFault,
   parametersCodec,
   type StatisticsMode,
@@ -91,12 +91,12 @@ export interface ManifestBody {
   /** What a record is, with the rules that decide what is disputed. */
   readonly schema: Schema;
   /** What all banks run with. */
-  readonly parameters: Parameters;
+  readonly parameters: ProtocolParameters;
   /**
    * Whether one process made every bank's keys, as a simulation does; false when left out. Whoever had them can make any seal
-   * under such a manifest: it proves nothing to others. See {@link Manifest.rehearsal} for what the mark does not say.
+   * under such a manifest: it proves nothing to others. See {@link Manifest.dryRun} for what the mark does not say.
    */
-  readonly rehearsal?: boolean;
+  readonly dryRun?: boolean;
   /** The banks; the place here is a bank's index everywhere. */
   readonly banks: readonly BankEntry[];
   /** Who may submit which replicated operations, ascending by name; left out where every bank may submit all. */
@@ -104,11 +104,11 @@ export interface ManifestBody {
   /** Present where statistics count only with a proof (`proofs: required`); left out for `proofs: none`. */
   readonly proofs?: ProofTerms | undefined;
   /** The OPRF key and its limits. Present under the `private` profile, left out under `shared`. */
-  readonly guessing?: OprfTerms | undefined;
+  readonly oprf?: OprfTerms | undefined;
 }
 
 /** A body as it is signed: with its protocol version, and nothing left out. */
-type SignedBody = ManifestBody & { readonly protocol: number; readonly rehearsal: boolean };
+type SignedBody = ManifestBody & { readonly protocol: number; readonly dryRun: boolean };
 
 /** Largest consortium: slices are dealt to at most so many banks. */
 export const MAX_BANKS = 256;
@@ -140,11 +140,11 @@ const bodyCodec = struct<Required<SignedBody>>({
   faults: u16,
   schema: schemaCodec,
   parameters: parametersCodec,
-  rehearsal: bool,
+  dryRun: bool,
   banks: list(bankCodec, MAX_BANKS, 'banks') as Codec<readonly BankEntry[]>,
   roles: optional(rolesCodec),
   proofs: optional(proofTermsCodec),
-  guessing: optional(oprfTermsCodec),
+  oprf: optional(oprfTermsCodec),
 }) as Codec<SignedBody>;
 
 const signedCodec = struct<{ body: Uint8Array; signatures: Uint8Array[] }>({
@@ -158,7 +158,7 @@ export function genesisCommitment(id: string, share: Uint8Array): Uint8Array {
 }
 
 const encodeBody = (body: ManifestBody): Uint8Array =>
-  encode(bodyCodec, { protocol: PROTOCOL_VERSION, ...body, rehearsal: body.rehearsal ?? false });
+  encode(bodyCodec, { protocol: PROTOCOL_VERSION, ...body, dryRun: body.dryRun ?? false });
 
 /** The bytes that every bank signs with its Ed25519 key: the manifest's canonical bytes, in their domain. */
 export function manifestDigest(body: ManifestBody): Uint8Array {
@@ -213,7 +213,7 @@ export class Manifest {
   }
 
   /** What all banks run with. */
-  get parameters(): Parameters {
+  get parameters(): ProtocolParameters {
     return this.body.parameters;
   }
 
@@ -222,8 +222,8 @@ export class Manifest {
    * The mark is that of who made the manifest, and stands under every signature. That it is absent is no proof that the banks
    * are apart: whoever makes all keys can leave it out, so a manifest is trusted for where it comes from.
    */
-  get rehearsal(): boolean {
-    return this.body.rehearsal ?? false;
+  get dryRun(): boolean {
+    return this.body.dryRun ?? false;
   }
 
   /**
@@ -237,13 +237,13 @@ export class Manifest {
     suite: { readonly bls: Bls; readonly identity: IdentityScheme },
   ): Manifest {
     expectTolerance(body.banks.length, body.faults);
-    const misfit =
+    const fault =
       parameterFault(body.parameters) ??
       proofTermsFault(body) ??
       postQuantumFault(body.banks) ??
       profileFault(profileOf(body), body.faults) ??
-      oprfTermsFault(body.guessing, body.faults);
-    if (misfit !== null) refuse({ code: 'MANIFEST_MALFORMED', reason: misfit });
+      oprfTermsFault(body.oprf, body.faults);
+    if (fault !== null) refuse({ code: 'MANIFEST_MALFORMED', reason: fault });
     expectNoHashPartition(profileOf(body), body.schema);
     for (const what of ['id', 'bls', 'identity', 'vrf', 'x25519', 'genesisShare'] as const)
       expectDistinct(body.banks, what);
@@ -312,11 +312,11 @@ export class Manifest {
   }
 
   /** The key of tags and their budgets; null under the `shared` profile. */
-  get guessing(): OprfTerms | null {
-    return this.body.guessing ?? null;
+  get oprf(): OprfTerms | null {
+    return this.body.oprf ?? null;
   }
 
-  /** The disclosure rate limit in effect, in records for each bank and epoch: see {@link Parameters.disclosureRateLimit}. */
+  /** The disclosure rate limit in effect, in records for each bank and epoch: see {@link ProtocolParameters.disclosureRateLimit}. */
   get disclosureRateLimit(): number {
     return this.parameters.disclosureRateLimit ?? defaultDisclosureRateLimit(this.schema);
   }
@@ -328,7 +328,7 @@ export class Manifest {
 
   /** The recipients of a bank's final votes: all banks in a consortium of up to 32, otherwise only the leader. */
   get votes(): VoteRoute {
-    return this.size <= MOST_VOTING_TO_ALL ? 'all' : 'leader';
+    return this.size <= MAX_BANKS_VOTING_TO_ALL ? 'all' : 'leader';
   }
 
   /** The index of the bank with this name, or −1. */

@@ -9,7 +9,7 @@ export const PROFILES = ['shared', 'private'] as const;
  */
 export type Profile = (typeof PROFILES)[number];
 
-/** The values of {@link Parameters.statistics}. */
+/** The values of {@link ProtocolParameters.statistics}. */
 export const STATISTICS_MODES = ['none', 'aggregate', 'open'] as const;
 /** What becomes of column statistics. */
 export type StatisticsMode = (typeof STATISTICS_MODES)[number];
@@ -20,10 +20,10 @@ export type VoteRoute = 'all' | 'leader';
  * The largest consortium in which votes go to all banks. That saves two message delays and costs 270 bytes from every bank to
  * every other. In a larger one they go to the leader, so that agreement takes messages linear in n.
  */
-export const MOST_VOTING_TO_ALL = 32;
+export const MAX_BANKS_VOTING_TO_ALL = 32;
 
 /** Protocol parameters, equal for all banks because they are signed by all. */
-export interface Parameters {
+export interface ProtocolParameters {
   /** Δ, the bound on a message's delay that termination relies on, in milliseconds. */
   readonly delta: number;
   /**
@@ -54,7 +54,7 @@ const MAX_DIFFERENCES = 1 << 18;
  * Parameters that suit a wide-area network under the `shared` profile. Under `private`, `statistics` defaults to `none`: give
  * `propose` only the parameters that you change.
  */
-export const DEFAULT_PARAMETERS: Parameters = {
+export const DEFAULT_PARAMETERS: ProtocolParameters = {
   delta: 1000,
   statistics: 'aggregate',
   maxDifferences: 1 << 16,
@@ -65,8 +65,8 @@ export const DEFAULT_PARAMETERS: Parameters = {
 export const defaultStatistics = (profile: Profile): StatisticsMode =>
   profile === 'private' ? 'none' : DEFAULT_PARAMETERS.statistics;
 
-/** Encoding of {@link Parameters}. */
-export const parametersCodec: Codec<Parameters> = struct<Parameters>({
+/** Encoding of {@link ProtocolParameters}. */
+export const parametersCodec: Codec<ProtocolParameters> = struct<ProtocolParameters>({
   delta: u32,
   statistics: oneOf(STATISTICS_MODES),
   maxDifferences: u32,
@@ -74,7 +74,7 @@ export const parametersCodec: Codec<Parameters> = struct<Parameters>({
 });
 
 /** Which parameter cannot be, in words; null when all can. */
-export function parameterFault({ delta, maxDifferences }: Parameters): string | null {
+export function parameterFault({ delta, maxDifferences }: ProtocolParameters): string | null {
   if (delta < 1) return `delta is ${delta}, not 1 or more`;
   if (maxDifferences < MIN_DIFFERENCES || maxDifferences > MAX_DIFFERENCES)
     return `maxDifferences is ${maxDifferences}, not from ${MIN_DIFFERENCES} to ${MAX_DIFFERENCES}`;

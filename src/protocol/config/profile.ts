@@ -4,13 +4,13 @@ import { ConcordatError } from '../../crypto/encoding/error.js';
 import { statisticsFields } from '../../data/records/statistics.js';
 import type { Schema } from '../../data/schema/schema.js';
 import { DEFAULT_BUDGET_PERIOD, guessBound, type OprfLimits } from '../oprf/terms.js';
-import type { Parameters, Profile } from './parameters.js';
+import type { Profile, ProtocolParameters } from './parameters.js';
 
 /** The profile of a real consortium whose creators name none. Dry runs default to `shared`. */
 export const DEFAULT_PROFILE: Profile = 'private';
 
 /** The profile of a manifest's body: `private` if it has OPRF terms, otherwise `shared`. */
-export const profileOf = ({ guessing }: Pick<PrivacyTerms, 'guessing'>): Profile =>
+export const profileOf = ({ oprf: guessing }: Pick<PrivacyTerms, 'oprf'>): Profile =>
   guessing ? 'private' : 'shared';
 
 /** Why the profile of a proposal or a manifest was refused. */
@@ -98,9 +98,9 @@ export interface PrivacyTerms {
   /** The schema, for its numeric columns and its partitions. */
   readonly schema: Schema;
   /** The parameters, for the mode of statistics. */
-  readonly parameters: Pick<Parameters, 'statistics'>;
+  readonly parameters: Pick<ProtocolParameters, 'statistics'>;
   /** The OPRF limits. They are present exactly under the `private` profile. */
-  readonly guessing?: OprfLimits | undefined;
+  readonly oprf?: OprfLimits | undefined;
 }
 
 /**
@@ -110,7 +110,7 @@ export interface PrivacyTerms {
  * @param terms a proposal, or the body of a manifest
  */
 export function privacyNotice(terms: PrivacyTerms): readonly string[] {
-  const { guessing, faults } = terms;
+  const { oprf: guessing, faults } = terms;
   const rateLimit = 'disclosure rate limit is renewed in every epoch, so it is no privacy bound.';
   const ranges = (terms.schema.partition?.count ?? 1) > 1 ? ', in each partition' : '';
   const metadata = `every member sees how many records each bank has${ranges} and, for every key that it holds or guesses, which banks hold that key and which of them agree`;

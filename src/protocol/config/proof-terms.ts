@@ -15,7 +15,7 @@ import { MAX_KEY_LENGTH, VerificationKey } from '../../crypto/proofs/groth16.js'
 import { chunkCount } from '../../crypto/proofs/statistics-proof.js';
 import { statisticsFields } from '../../data/records/statistics.js';
 import type { Schema } from '../../data/schema/schema.js';
-import type { Parameters } from './parameters.js';
+import type { ProtocolParameters } from './parameters.js';
 import { ascending, labelCodec } from './roles.js';
 
 /** Whether statistics count only with a proof. */
@@ -62,7 +62,7 @@ export const MAX_PROVEN_ROWS = 1 << 14;
 const MAX_CHUNKS = 1 << 12;
 
 /** The greatest {@link ProofTerms.maxRows} under a schema: fewer with more than 16 numeric columns. */
-export const mostProvenRows = (schema: Schema): number =>
+export const maxProvenRows = (schema: Schema): number =>
   Math.min(
     MAX_PROVEN_ROWS,
     CHUNK_ROWS * Math.floor(MAX_CHUNKS / chunkCount(1, statisticsFields(schema).length)),
@@ -99,7 +99,7 @@ export const provenColumns = (schema: Schema): Column[] =>
 /** Why proofs cannot go with this schema or these parameters, in words that follow "proofs"; null when they can. */
 export function proofsConflict(
   schema: Schema,
-  { statistics = 'aggregate' }: Partial<Parameters>,
+  { statistics = 'aggregate' }: Partial<ProtocolParameters>,
 ): string | null {
   // Only a sum of shared statistics can leave out a dealer whose proof fails.
   if (statistics !== 'aggregate') return `cannot go with statistics ${statistics}, only with aggregate`;
@@ -122,9 +122,9 @@ export function verificationKeyOf(terms: ProofTerms): VerificationKey {
 export function proofTermsFault(body: {
   readonly proofs?: ProofTerms | undefined;
   readonly schema: Schema;
-  readonly parameters: Parameters;
+  readonly parameters: ProtocolParameters;
   readonly faults: number;
-  readonly rehearsal?: boolean;
+  readonly dryRun?: boolean;
   readonly banks: readonly { readonly id: string }[];
 }): string | null {
   const { proofs, faults, banks } = body;
@@ -133,7 +133,7 @@ export function proofTermsFault(body: {
   const conflict = proofsConflict(body.schema, body.parameters);
   if (conflict) return `proofs ${conflict}`;
   if (provingTime < 1) return `provingTime is ${provingTime}, not 1 or more`;
-  const most = mostProvenRows(body.schema);
+  const most = maxProvenRows(body.schema);
   if (maxRows < 1 || maxRows > most) return `maxRows is ${maxRows}, not from 1 to ${most}`;
   if (toHex(proofs.circuit) !== CIRCUIT_DIGEST)
     return 'its proofs are of another circuit than this software has';
@@ -141,7 +141,7 @@ export function proofTermsFault(body: {
     return 'its verification key is none for the circuit of statistics';
   if (!contributors.flat().every((name) => banks.some(({ id }) => id === name)))
     return 'a contributor to its proof keys is none of its banks';
-  if (body.rehearsal) return null;
+  if (body.dryRun) return null;
   if (isDevelopmentKey(proofs.key) || !proofs.transcript)
     return 'development keys are for simulations and rehearsals: anybody proves anything under them';
   const fewest = Math.min(...[0, 1].map((phase) => contributors[phase]?.length ?? 0));

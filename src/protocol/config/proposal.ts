@@ -8,7 +8,7 @@ import { dkgError } from '../oprf/dkg/messages.js';
 import { type DkgPredecessor, predecessorCodec } from '../oprf/dkg/offer.js';
 import { DEFAULT_BUDGET_PERIOD, type OprfLimits, oprfNumbersFault } from '../oprf/terms.js';
 import { type BankEntry, type ManifestBody, manifestDigest } from './manifest.js';
-import type { Parameters, Profile } from './parameters.js';
+import type { Profile, ProtocolParameters } from './parameters.js';
 import { expectNoHashPartition } from './profile.js';
 
 /** A bank as all may know it before shares of the genesis seed are opened. */
@@ -18,7 +18,7 @@ export interface ProposedBank extends Omit<BankEntry, 'genesisShare'> {
 }
 
 /** The OPRF terms of a proposal, before the key is generated. */
-export interface ProposedGuessing extends OprfLimits {
+export interface ProposedOprfTerms extends OprfLimits {
   /** 1 for a first key; the predecessor's to keep its key, one more for a new one. */
   readonly version: number;
   /** Where a manifest with a key of tags is succeeded. */
@@ -26,17 +26,17 @@ export interface ProposedGuessing extends OprfLimits {
 }
 
 /** A manifest without shares and signatures: fixed before anybody opens a share, so that nobody chooses by the seed. */
-export interface Proposal extends Omit<ManifestBody, 'banks' | 'rehearsal' | 'guessing'> {
+export interface ManifestProposal extends Omit<ManifestBody, 'banks' | 'dryRun' | 'oprf'> {
   /** The privacy profile. Under `private`, `guessing` is present and every bank has a `keyOffer`. */
   readonly profile: Profile;
   /** The OPRF terms, under the `private` profile. */
-  readonly guessing?: ProposedGuessing | undefined;
+  readonly oprf?: ProposedOprfTerms | undefined;
   /** In order of their ids. */
   readonly banks: readonly ProposedBank[];
 }
 
-/** The input of `propose`: a {@link Proposal} in which the members that have defaults may be left out. */
-export interface ProposalOptions extends Omit<Proposal, 'profile' | 'parameters'> {
+/** The input of `propose`: a {@link ManifestProposal} in which the members that have defaults may be left out. */
+export interface ManifestProposalOptions extends Omit<ManifestProposal, 'profile' | 'parameters'> {
   /** The privacy profile; `private` by default. */
   readonly profile?: Profile | undefined;
   /**
@@ -45,11 +45,11 @@ export interface ProposalOptions extends Omit<Proposal, 'profile' | 'parameters'
    */
   readonly records?: number | undefined;
   /** The parameters that differ from their defaults. `statistics` defaults to `none` under `private`, else to `aggregate`. */
-  readonly parameters?: Partial<Parameters> | undefined;
+  readonly parameters?: Partial<ProtocolParameters> | undefined;
 }
 
 /** A bank's share of the genesis seed, opened for one proposal: the second message. */
-export interface Reveal {
+export interface GenesisReveal {
   /** The bank's name. */
   readonly id: string;
   /** {@link proposalDigest}, 32 bytes. */
@@ -61,9 +61,9 @@ export interface Reveal {
 }
 
 /** 32 bytes that name a proposal: over everything in the manifest but shares and signatures. */
-export function proposalDigest({ guessing, ...proposal }: Proposal): Uint8Array {
+export function proposalDigest({ oprf: guessing, ...proposal }: ManifestProposal): Uint8Array {
   const banks = proposal.banks.map((bank) => ({ ...bank, genesisShare: new Uint8Array(32) }));
-  const digest = hash('proposal', manifestDigest({ ...proposal, rehearsal: false, banks }));
+  const digest = hash('proposal', manifestDigest({ ...proposal, dryRun: false, banks }));
   if (!guessing) return digest;
   const { version, budget, allowance, period = DEFAULT_BUDGET_PERIOD, predecessor = null } = guessing;
   return dkgHash(
@@ -76,8 +76,8 @@ export function proposalDigest({ guessing, ...proposal }: Proposal): Uint8Array 
 }
 
 /** The making of the key that a proposal plans; null under the `shared` profile. @throws `DkgError`, `PROFILE_HASH_PARTITION` */
-export function generationOf(proposal: Proposal): Dkg | null {
-  const { guessing, faults, banks } = proposal;
+export function dkgOf(proposal: ManifestProposal): Dkg | null {
+  const { oprf: guessing, faults, banks } = proposal;
   if (!guessing) {
     const bank = banks.find(({ keyOffer }) => keyOffer)?.id;
     if (bank === undefined) return null;
@@ -104,7 +104,10 @@ const offersOf = (banks: readonly ProposedBank[]): Uint8Array[] =>
  * `shared` profile. Of two reveals of one bank the first counts.
  * @throws {@link DkgError}
  */
-export function keySharingOf(proposal: Proposal, reveals: readonly Reveal[]): DkgResult | null {
+export function keySharingOf(
+  proposal: ManifestProposal,
+  reveals: readonly GenesisReveal[],
+): DkgResult | null {
   const dealings = proposal.banks.map((bank) => reveals.find(({ id }) => id === bank.id)?.dealing);
-  return generationOf(proposal)?.combine(dealings) ?? null;
+  return dkgOf(proposal)?.combine(dealings) ?? null;
 }

@@ -22,10 +22,10 @@ import type { Suite } from '../signing/suite.js';
 import type { Manifest } from './manifest.js';
 
 /** Why a register of overrides was refused. */
-export type RegisterError = { readonly code: 'REGISTER_INVALID'; readonly reason: string };
+export type OverrideSetError = { readonly code: 'OVERRIDE_SET_INVALID'; readonly reason: string };
 
 /** Names an edition of the register. */
-export interface EditionMark {
+export interface OverrideSetId {
   /** From 1. */
   readonly number: number;
   /** What its banks signed, 32 bytes. */
@@ -33,7 +33,7 @@ export interface EditionMark {
 }
 
 /** An edition of the register of overrides as a seal carries it. It tells nothing of keys or values. */
-export interface Edition {
+export interface OverrideSetVersion {
   /** From 1. */
   readonly number: number;
   /** Digest of the edition that it replaces, 32 bytes; of the first, the consortium's id. */
@@ -43,22 +43,22 @@ export interface Edition {
   /** The highest number that an override has had. */
   readonly issued: number;
   /** Numbers of the overrides that stand, ascending; the others up to `issued` were reversed. */
-  readonly standing: readonly number[];
+  readonly active: readonly number[];
   /** Salted digest of those overrides, 32 bytes. */
   readonly contents: Uint8Array;
   /** By ascending bank. */
   readonly signatures: readonly {
     /** Its index. */
     readonly bank: number;
-    /** Ed25519 over the digest of {@link editionMark}, 64 bytes. */
+    /** Ed25519 over the digest of {@link overrideSetId}, 64 bytes. */
     readonly signature: Uint8Array;
   }[];
 }
 
 /** An edition with its overrides, as banks have it. */
-export interface Register {
+export interface OverrideSet {
   /** What seals show of it. */
-  readonly edition: Edition;
+  readonly version: OverrideSetVersion;
   /** 32 random bytes, without which a seal would be a test of guesses. */
   readonly salt: Uint8Array;
   /** All that stand, by ascending number. */
@@ -66,7 +66,7 @@ export interface Register {
 }
 
 const MAX_OVERRIDES = 1024;
-const MAX_REGISTER_BYTES = 1 << 16;
+const MAX_OVERRIDE_SET_BYTES = 1 << 16;
 const listOf = <T>(item: Codec<T>, most: number, what: string) =>
   list(item, most, what) as Codec<readonly T[]>;
 
@@ -75,9 +75,9 @@ const terms = {
   previous: fixed(32, 'previous edition'),
   until: varint,
   issued: varint,
-  standing: listOf(varint, MAX_OVERRIDES, 'overrides'),
+  active: listOf(varint, MAX_OVERRIDES, 'overrides'),
 };
-const termsCodec = struct<Omit<Edition, 'contents' | 'signatures'>>(terms);
+const termsCodec = struct<Omit<OverrideSetVersion, 'contents' | 'signatures'>>(terms);
 const overridesCodec = listOf(
   extended<Override, 'oprfElement'>(
     'oprfElement',
@@ -85,7 +85,7 @@ const overridesCodec = listOf(
     struct<Omit<Override, 'oprfElement'>>({
       number: varint,
       exists: bool,
-      cells: listOf(nullable(text(MAX_REGISTER_BYTES, 'cell')), MAX_REGISTER_BYTES, 'cells'),
+      cells: listOf(nullable(text(MAX_OVERRIDE_SET_BYTES, 'cell')), MAX_OVERRIDE_SET_BYTES, 'cells'),
       reason: text(32, 'reason'),
     }),
   ),
@@ -93,31 +93,34 @@ const overridesCodec = listOf(
   'overrides',
 );
 
-export const markCodec = struct<EditionMark>({ number: varint, digest: fixed(32, 'edition digest') });
-export const editionCodec = struct<Edition>({
+export const overrideSetIdCodec = struct<OverrideSetId>({
+  number: varint,
+  digest: fixed(32, 'edition digest'),
+});
+export const overrideSetVersionCodec = struct<OverrideSetVersion>({
   ...terms,
   contents: fixed(32, 'contents'),
   signatures: listOf(
-    struct<Edition['signatures'][number]>({ bank: u16, signature: fixed(64, 'signature') }),
+    struct<OverrideSetVersion['signatures'][number]>({ bank: u16, signature: fixed(64, 'signature') }),
     256,
     'signatures',
   ),
 });
-const wholeCodec = struct<Register>({
-  edition: editionCodec,
+const wholeCodec = struct<OverrideSet>({
+  version: overrideSetVersionCodec,
   salt: fixed(32, 'salt'),
   overrides: overridesCodec,
 });
-const bounded = bytes(MAX_REGISTER_BYTES, 'register');
+const bounded = bytes(MAX_OVERRIDE_SET_BYTES, 'register');
 
 /** Strict encoding of a register: at most 1,024 overrides and 64 KiB. */
-export const registerCodec: Codec<Register> = {
+export const overrideSetCodec: Codec<OverrideSet> = {
   write: (writer, register) => bounded.write(writer, encode(wholeCodec, register)),
   read: (reader) => decode(wholeCodec, bounded.read(reader)),
 };
 
 /** The name of an edition in a consortium. Its signatures are not under it. */
-export function editionMark(consortiumId: Uint8Array, edition: Edition): EditionMark {
+export function overrideSetId(consortiumId: Uint8Array, edition: OverrideSetVersion): OverrideSetId {
   return {
     number: edition.number,
     digest: hash('overrides', consortiumId, encode(termsCodec, edition), edition.contents),
@@ -128,17 +131,17 @@ const contentsOf = (salt: Uint8Array, overrides: readonly Override[]) =>
   hash('overrides', salt, encode(overridesCodec, overrides));
 
 /** k: how many banks must sign an edition. */
-export const overrideBanks = ({ faults, schema }: Manifest): number =>
+export const requiredOverrideSigners = ({ faults, schema }: Manifest): number =>
   Math.max(faults + 1, schema.breaks?.overrideBanks ?? 0);
 
 /** Whether `least` different banks signed it, and it has no other signature. */
 export function isCertified(
   manifest: Manifest,
   suite: Suite,
-  edition: Edition,
-  least = overrideBanks(manifest),
+  edition: OverrideSetVersion,
+  least = requiredOverrideSigners(manifest),
 ): boolean {
-  const { digest } = editionMark(manifest.consortiumId, edition);
+  const { digest } = overrideSetId(manifest.consortiumId, edition);
   const { signatures } = edition;
   return (
     signatures.length >= least &&
@@ -152,13 +155,13 @@ export function isCertified(
 }
 
 /** Whether an edition may hold in an epoch: it is the one that was sealed last, or replaces that very one, in time. */
-export function mayHold(
+export function mayApply(
   { consortiumId }: Manifest,
-  chain: { readonly epoch: number; readonly overrides?: EditionMark | undefined },
-  edition: Edition,
+  chain: { readonly epoch: number; readonly overrides?: OverrideSetId | undefined },
+  edition: OverrideSetVersion,
 ): boolean {
   const last = chain.overrides ?? { number: 0, digest: consortiumId };
-  if (equalBytes(editionMark(consortiumId, edition).digest, last.digest)) return true;
+  if (equalBytes(overrideSetId(consortiumId, edition).digest, last.digest)) return true;
   return (
     edition.number === last.number + 1 &&
     equalBytes(edition.previous, last.digest) &&
@@ -168,16 +171,16 @@ export function mayHold(
 
 /**
  * Checks that a register has the overrides that its edition names, and that they are of this schema; not its signatures.
- * @throws {@link RegisterError}, `VALUE_INVALID`, `ENCODING_TOO_LARGE`
+ * @throws {@link OverrideSetError}, `VALUE_INVALID`, `ENCODING_TOO_LARGE`
  */
-export function checkContents({ schema, guessing }: Manifest, register: Register): Register {
-  const { edition, salt, overrides } = register;
-  encode(registerCodec, register);
+export function checkOverrideSet({ schema, oprf: guessing }: Manifest, register: OverrideSet): OverrideSet {
+  const { version: edition, salt, overrides } = register;
+  encode(overrideSetCodec, register);
   if (!equalBytes(contentsOf(salt, overrides), edition.contents))
     refuse('its overrides are not those that were signed');
   const numbers = overrides.map(({ number }) => number);
   if (
-    numbers.join() !== edition.standing.join() ||
+    numbers.join() !== edition.active.join() ||
     numbers.some((n, i) => n <= (numbers[i - 1] ?? 0) || n > edition.issued)
   )
     refuse('its overrides are misnumbered');
@@ -194,12 +197,12 @@ export function checkContents({ schema, guessing }: Manifest, register: Register
 }
 
 /** What an edition changes. */
-export interface RegisterChange {
+export interface OverrideSetChange {
   /** New overrides, which get the next numbers. */
   readonly add?: readonly Omit<Override, 'number'>[];
   /** Numbers of those that end. */
   readonly reverse?: readonly number[];
-  /** See {@link Edition.until}. */
+  /** See {@link OverrideSetVersion.until}. */
   readonly until: number;
   /** 32 fresh random bytes. */
   readonly salt: Uint8Array;
@@ -207,33 +210,37 @@ export interface RegisterChange {
 
 /**
  * The edition after `last`, which is null before the first; nobody has signed it yet.
- * @throws {@link RegisterError}, `VALUE_INVALID`, `ENCODING_TOO_LARGE`
+ * @throws {@link OverrideSetError}, `VALUE_INVALID`, `ENCODING_TOO_LARGE`
  */
-export function nextRegister(manifest: Manifest, last: Register | null, change: RegisterChange): Register {
+export function nextOverrideSet(
+  manifest: Manifest,
+  last: OverrideSet | null,
+  change: OverrideSetChange,
+): OverrideSet {
   const { add = [], reverse = [], until, salt } = change;
-  const issued = last?.edition.issued ?? 0;
+  const issued = last?.version.issued ?? 0;
   for (const number of reverse)
-    if (!last?.edition.standing.includes(number)) refuse(`override ${number} does not stand`);
+    if (!last?.version.active.includes(number)) refuse(`override ${number} does not stand`);
   const overrides = [
     ...(last?.overrides ?? []).filter(({ number }) => !reverse.includes(number)),
     ...add.map((each, i) => ({ ...each, number: issued + 1 + i })),
   ];
   const edition = {
-    number: (last?.edition.number ?? 0) + 1,
-    previous: last ? editionMark(manifest.consortiumId, last.edition).digest : manifest.consortiumId,
+    number: (last?.version.number ?? 0) + 1,
+    previous: last ? overrideSetId(manifest.consortiumId, last.version).digest : manifest.consortiumId,
     until,
     issued: issued + add.length,
-    standing: overrides.map(({ number }) => number),
+    active: overrides.map(({ number }) => number),
     contents: contentsOf(salt, overrides),
     signatures: [],
   };
-  return checkContents(manifest, { edition, salt, overrides });
+  return checkOverrideSet(manifest, { version: edition, salt, overrides });
 }
 
 /** What a register adds to the one before it, and what it reverses. */
-export function changeIn(last: Register | null, { edition, overrides }: Register) {
-  const add = overrides.filter(({ number }) => number > (last?.edition.issued ?? 0));
-  const reverse = (last?.edition.standing ?? []).filter((number) => !edition.standing.includes(number));
+export function overrideSetChange(last: OverrideSet | null, { version: edition, overrides }: OverrideSet) {
+  const add = overrides.filter(({ number }) => number > (last?.version.issued ?? 0));
+  const reverse = (last?.version.active ?? []).filter((number) => !edition.active.includes(number));
   return { add, reverse };
 }
 
@@ -241,34 +248,34 @@ export function changeIn(last: Register | null, { edition, overrides }: Register
  * The register with one bank's signature more. It must follow from `last` by reversals and new numbers alone, so that no number
  * comes back or changes its meaning.
  * @param sign Ed25519 with the bank's identity key
- * @throws as {@link nextRegister} does
+ * @throws as {@link nextOverrideSet} does
  */
-export function signRegister(
+export function signOverrideSet(
   manifest: Manifest,
-  last: Register | null,
-  register: Register,
+  last: OverrideSet | null,
+  register: OverrideSet,
   bank: number,
   sign: (digest: Uint8Array) => Uint8Array,
-): Register {
-  const { edition, salt } = checkContents(manifest, register);
-  const due = nextRegister(manifest, last, {
-    ...changeIn(last, register),
+): OverrideSet {
+  const { version: edition, salt } = checkOverrideSet(manifest, register);
+  const due = nextOverrideSet(manifest, last, {
+    ...overrideSetChange(last, register),
     salt,
     until: edition.until,
-  }).edition;
-  const { digest } = editionMark(manifest.consortiumId, edition);
-  if (!equalBytes(editionMark(manifest.consortiumId, due).digest, digest))
+  }).version;
+  const { digest } = overrideSetId(manifest.consortiumId, edition);
+  if (!equalBytes(overrideSetId(manifest.consortiumId, due).digest, digest))
     refuse('it does not follow from the edition in force');
   const signatures = [
     ...edition.signatures.filter((each) => each.bank !== bank),
     { bank, signature: sign(digest) },
   ];
-  return { ...register, edition: { ...edition, signatures: signatures.sort((a, b) => a.bank - b.bank) } };
+  return { ...register, version: { ...edition, signatures: signatures.sort((a, b) => a.bank - b.bank) } };
 }
 
 function refuse(reason: string): never {
-  throw new ConcordatError<RegisterError>(
-    { code: 'REGISTER_INVALID', reason },
+  throw new ConcordatError<OverrideSetError>(
+    { code: 'OVERRIDE_SET_INVALID', reason },
     `register refused: ${reason}`,
   );
 }

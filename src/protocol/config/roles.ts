@@ -29,7 +29,7 @@ export interface Role {
 }
 
 /** What an operation demands of who submits it. */
-export interface Demands {
+export interface RequiredPermissions {
   /** Its kind. */
   readonly kind: string;
   /** How much harm its data can do. */
@@ -101,8 +101,12 @@ export const rolesCodec: Codec<readonly Role[]> = ascending(
  * classification and regimes alone: two halves of two roles do not make one that was granted.
  * @param roles of the manifest; null when it has none, and then banks may submit everything that asks for no role by name
  */
-export function denialOf(roles: readonly Role[] | null, bank: number, demands: Demands): Denial | null {
-  const { kind, classification, compliance, access } = demands;
+export function denialOf(
+  roles: readonly Role[] | null,
+  bank: number,
+  required: RequiredPermissions,
+): Denial | null {
+  const { kind, classification, compliance, access } = required;
   const own = (roles ?? []).filter(({ banks }) => banks.includes(bank));
   if (access !== null && !own.some(({ name }) => name === access)) return 'access';
   if (roles === null) return null;

@@ -3,9 +3,17 @@ import type { Manifest } from '../config/manifest.js';
 import { invariant } from '../signing/invariant.js';
 import type { Slot } from '../signing/slot.js';
 import type { Suite } from '../signing/suite.js';
-import type { Application, Ledger, Opening, Proposed, Speaker, Timeout, Timers } from './agreement-host.js';
+import type {
+  CheckedProposal,
+  ConsensusApplication,
+  ConsensusLog,
+  ConsensusSender,
+  NewView,
+  Timeout,
+  TimerScheduler,
+} from './agreement-host.js';
 import {
-  type Certificate,
+  type QuorumCertificate,
   type Round,
   type SignedBallot,
   type TimeoutCertificate,
@@ -13,41 +21,41 @@ import {
   verifyTimeoutCertificate,
 } from './certificate.js';
 import {
-  AGREEMENT_TIMERS,
-  LIFE_TIMER,
+  CONSENSUS_TIMERS,
+  firstProposalTimeout,
   LIMIT_TIMER,
-  lifeTimeout,
-  openingTimeout,
+  NEW_VIEW_TIMER,
+  newViewTimeout,
+  PROGRESS_TIMER,
   paceOf,
   provingTimeIn,
-  REPEAT_TIMER,
-  repeatAfter,
+  RESEND_TIMER,
+  resendInterval,
   slotTimeout,
   TimeoutCollector,
-  VIEW_TIMER,
   VIEW_TIMERS,
   viewLimit,
 } from './pacemaker.js';
 import type { Safety } from './safety.js';
 import { type Tally, VoteCollector } from './votes.js';
-import { Voting } from './voting.js';
+import { VoteRouter } from './voting.js';
 
 /**
  * Leader-based agreement in two phases over slots, with aggregate certificates and certified timeouts, on opaque
- * values of 32 bytes. Every vote is made by {@link Safety}; {@link Voting} moves and counts them; this class
+ * values of 32 bytes. Every vote is made by {@link Safety}; {@link VoteRouter} moves and counts them; this class
  * acts on certificates, and changes views.
  */
-export class Agreement<V extends SignedBallot = SignedBallot, A = unknown> {
+export class Consensus<V extends SignedBallot = SignedBallot, A = unknown> {
   #view = -1;
   #justification: TimeoutCertificate | null = null;
-  #decision: Certificate | null = null;
+  #decision: QuorumCertificate | null = null;
   /** A prepare certificate of this view whose value the application does not hold yet. */
-  #waiting: Certificate | null = null;
+  #waiting: QuorumCertificate | null = null;
   /** Milliseconds that the current view allows for proofs: none until it has a draft that requires them. */
   #provingTime = 0;
   /** Whether the limit of the current view has been postponed by that time. */
   #limitPostponed = false;
-  readonly #voting: Voting<V, A>;
+  readonly #voting: VoteRouter<V, A>;
   readonly #timeouts: TimeoutCollector;
 
   constructor(
@@ -56,14 +64,14 @@ export class Agreement<V extends SignedBallot = SignedBallot, A = unknown> {
       readonly suite: Suite;
       readonly epoch: number;
       readonly self: number;
-      readonly speaker: Speaker<A>;
-      readonly timers: Timers;
-      readonly ledger: Ledger;
+      readonly sender: ConsensusSender<A>;
+      readonly timers: TimerScheduler;
+      readonly wal: ConsensusLog;
       readonly safety: Safety;
-      readonly application: Application;
+      readonly application: ConsensusApplication;
     },
   ) {
-    this.#voting = new Voting(deps);
+    this.#voting = new VoteRouter(deps);
     this.#timeouts = new TimeoutCollector(deps.manifest, deps.suite, deps.epoch);
   }
 
@@ -73,7 +81,7 @@ export class Agreement<V extends SignedBallot = SignedBallot, A = unknown> {
   }
 
   /** The commit certificate, once there is one. */
-  get decision(): Certificate | null {
+  get decision(): QuorumCertificate | null {
     return this.#decision;
   }
 
@@ -92,7 +100,7 @@ export class Agreement<V extends SignedBallot = SignedBallot, A = unknown> {
     const { abandoned, entered } = this.deps.safety;
     if (entered && entered.view >= abandoned) this.#enter(entered.view + 1, entered);
     else if (abandoned < 0) this.#enter(0, null);
-    if (abandoned >= 0) this.#armRepeat();
+    if (abandoned >= 0) this.#scheduleResend();
   }
 
   /**
@@ -118,8 +126,8 @@ export class Agreement<V extends SignedBallot = SignedBallot, A = unknown> {
   }
 
   /** The application has the Open of the current view, and found it to be its leader's. */
-  opened(): void {
-    this.deps.timers.timer(LIFE_TIMER, null);
+  onLeaderAlive(): void {
+    this.deps.timers.timer(NEW_VIEW_TIMER, null);
   }
 
   /**
@@ -131,11 +139,11 @@ export class Agreement<V extends SignedBallot = SignedBallot, A = unknown> {
     const { manifest, timers, safety } = this.deps;
     if (this.#decision || safety.abandoned >= this.#view) return;
     if (requiresProofs) this.#provingTime = provingTimeIn(manifest, this.#view);
-    timers.timer(VIEW_TIMER, slotTimeout(paceOf(manifest), this.#view) + this.#provingTime);
+    timers.timer(PROGRESS_TIMER, slotTimeout(paceOf(manifest), this.#view) + this.#provingTime);
   }
 
   /** Votes for a proposal that the application has checked, if the safety rules allow it. */
-  vote({ ballot, attachment, vouched, final = false }: Proposed<A>): boolean {
+  vote({ ballot, attachment, validated: vouched, final = false }: CheckedProposal<A>): boolean {
     if (this.#decision || ballot.slot.view !== this.#view) return false;
     const signature = this.deps.safety.prepare(ballot, this.#justification, vouched);
     if (typeof signature === 'string') return false;
@@ -155,14 +163,14 @@ export class Agreement<V extends SignedBallot = SignedBallot, A = unknown> {
   onVote(from: number, vote: V): void {
     if (this.#decision) return;
     const certificate = this.#voting.count(from, vote);
-    if (certificate) this.#take(certificate);
+    if (certificate) this.#onVerified(certificate);
   }
 
   /** A certificate reached this bank; it is verified here. Returns false when it does not verify. */
-  onCertificate(certificate: Certificate, from?: number): boolean {
+  onCertificate(certificate: QuorumCertificate, from?: number): boolean {
     if (this.#decision || certificate.epoch !== this.deps.epoch) return true;
     if (!verifyCertificate(this.deps.manifest, this.deps.suite, certificate)) return false;
-    this.#take(certificate, from);
+    this.#onVerified(certificate, from);
     return true;
   }
 
@@ -177,7 +185,7 @@ export class Agreement<V extends SignedBallot = SignedBallot, A = unknown> {
       this.#limitPostponed = true;
       this.deps.timers.timer(LIMIT_TIMER, this.#provingTime);
     } else if (VIEW_TIMERS.includes(id)) this.abandon();
-    else if (id === REPEAT_TIMER) this.#repeatTimeout();
+    else if (id === RESEND_TIMER) this.#resendTimeout();
     else return false;
     return true;
   }
@@ -194,7 +202,7 @@ export class Agreement<V extends SignedBallot = SignedBallot, A = unknown> {
   /** A bank gave up on a view. Returns false when the message contradicts itself. */
   onTimeout(from: number, timeout: Timeout): boolean {
     if (this.#decision) {
-      this.deps.speaker.certificate(this.#decision, from);
+      this.deps.sender.certificate(this.#decision, from);
       return true;
     }
     const { certificate } = timeout;
@@ -222,14 +230,14 @@ export class Agreement<V extends SignedBallot = SignedBallot, A = unknown> {
    * The Open of a view, which may be ahead of this bank's: what justifies it takes this bank there. Returns a word for why it
    * was refused, or null; also for one that comes too late to matter. What else is in it is the application's to check.
    */
-  onOpen(from: number, { view, justification }: Opening): string | null {
+  onNewView(from: number, { view, justification }: NewView): string | null {
     if (from !== this.deps.application.leader(view)) return 'not-the-leader';
     if (view < this.#view || this.#decision) return null;
     if ((view === 0) !== (justification === null)) return 'unjustified';
     // Shown again with another proof, perhaps by a bank that the leader told something else: that one counts as well.
     const known = this.#justification;
-    const news = justification && !(known && equalBytes(known.signature, justification.signature));
-    if (news && (justification.view !== view - 1 || !this.onJustification(justification)))
+    const isNew = justification && !(known && equalBytes(known.signature, justification.signature));
+    if (isNew && (justification.view !== view - 1 || !this.onJustification(justification)))
       return 'unjustified';
     return null;
   }
@@ -259,31 +267,31 @@ export class Agreement<V extends SignedBallot = SignedBallot, A = unknown> {
     );
     this.#view = view;
     this.#justification = justification;
-    this.#voting.keep((round) => this.counts(round));
+    this.#voting.retain((round) => this.counts(round));
     this.#waiting = null;
     this.#provingTime = 0;
     this.#limitPostponed = false;
     const pace = paceOf(this.deps.manifest);
-    this.deps.timers.timer(LIFE_TIMER, lifeTimeout(pace, view));
+    this.deps.timers.timer(NEW_VIEW_TIMER, newViewTimeout(pace, view));
     this.deps.timers.timer(LIMIT_TIMER, viewLimit(pace, view));
-    this.deps.timers.timer(VIEW_TIMER, openingTimeout(pace, view));
+    this.deps.timers.timer(PROGRESS_TIMER, firstProposalTimeout(pace, view));
     if (justification) this.deps.safety.enter(justification);
     if (justification?.certificate) this.#learn(justification.certificate);
     // Whoever was let in by the leader's word has not given up on the view before, and must say so all the same: the
     // others may be one timeout short of a quorum, and this bank cannot sign it any more once it gives up on this view.
     // All are told what lets them in: by timeouts alone some would take a Δ longer, which liars can cost in every view.
     if (this.deps.safety.abandoned < view - 1) this.#giveUp(view - 1, justification);
-    else if (justification) this.#repeatTimeout();
+    else if (justification) this.#resendTimeout();
     this.deps.application.enteredView(view, justification);
   }
 
-  #take(certificate: Certificate, from?: number): void {
-    if (this.counts(certificate)) this.#voting.passOn(certificate, from);
+  #onVerified(certificate: QuorumCertificate, from?: number): void {
+    if (this.counts(certificate)) this.#voting.relay(certificate, from);
     if (certificate.phase === 'commit') this.#decide(certificate);
     else this.#onPrepared(certificate);
   }
 
-  #onPrepared(certificate: Certificate): void {
+  #onPrepared(certificate: QuorumCertificate): void {
     const { application, safety } = this.deps;
     if (certificate.slot.view !== this.#view || safety.abandoned >= this.#view) {
       this.#learn(certificate);
@@ -302,18 +310,18 @@ export class Agreement<V extends SignedBallot = SignedBallot, A = unknown> {
     this.#voting.cast({ ...ballot, signature }, null, true);
   }
 
-  #learn(certificate: Certificate): void {
-    this.deps.safety.hold(certificate);
+  #learn(certificate: QuorumCertificate): void {
+    this.deps.safety.updateLock(certificate);
     this.deps.application.prepared(certificate);
   }
 
-  #decide(certificate: Certificate): void {
+  #decide(certificate: QuorumCertificate): void {
     invariant(this.#decision === null, 'an epoch is decided once');
     invariant(certificate.phase === 'commit', 'votes of the second phase decide');
     this.#decision = certificate;
-    this.#voting.keep(() => false);
-    for (const timer of AGREEMENT_TIMERS) this.deps.timers.timer(timer, null);
-    this.deps.ledger.write({ type: 'committed', certificate });
+    this.#voting.retain(() => false);
+    for (const timer of CONSENSUS_TIMERS) this.deps.timers.timer(timer, null);
+    this.deps.wal.write({ type: 'committed', certificate });
     this.deps.application.decided(certificate);
   }
 
@@ -321,17 +329,17 @@ export class Agreement<V extends SignedBallot = SignedBallot, A = unknown> {
     const signature = this.deps.safety.abandon(view);
     if (typeof signature === 'string') return;
     this.#sendTimeout(view, signature, justification);
-    this.#armRepeat();
+    this.#scheduleResend();
   }
 
   /**
    * A timeout may have been lost, or its receiver restarted. Said again at an even pace until the epoch is decided, however
    * long views take by then: so all are in one view soon after the network has healed, whoever had run ahead.
    */
-  #repeatTimeout(): void {
+  #resendTimeout(): void {
     if (this.#decision) return;
-    this.#armRepeat();
-    const { safety, epoch, ledger } = this.deps;
+    this.#scheduleResend();
+    const { safety, epoch, wal: ledger } = this.deps;
     const view = safety.abandoned;
     const statement = { type: 'timeout', epoch, slot: { view, index: 0 } } as const;
     const body = ledger.signed(statement);
@@ -342,11 +350,11 @@ export class Agreement<V extends SignedBallot = SignedBallot, A = unknown> {
   }
 
   #sendTimeout(view: number, signature: Uint8Array, justification: TimeoutCertificate | null): void {
-    const { speaker, epoch, safety } = this.deps;
+    const { sender: speaker, epoch, safety } = this.deps;
     speaker.timeout({ epoch, view, certificate: safety.reported, justification, signature });
   }
 
-  #armRepeat(): void {
-    this.deps.timers.timer(REPEAT_TIMER, repeatAfter(this.deps.manifest.parameters.delta));
+  #scheduleResend(): void {
+    this.deps.timers.timer(RESEND_TIMER, resendInterval(this.deps.manifest.parameters.delta));
   }
 }

@@ -13,7 +13,7 @@ import {
   varint,
 } from '../../crypto/encoding/encoding.js';
 import type { Manifest } from '../config/manifest.js';
-import { compareSlots, type Slot, shortSlotCodec, slotCodec, slotName } from '../signing/slot.js';
+import { compareSlots, type Slot, shortSlotCodec, slotCodec, slotKey } from '../signing/slot.js';
 import { type Statement, statementDigest } from '../signing/statement.js';
 import type { Suite } from '../signing/suite.js';
 
@@ -21,9 +21,9 @@ import type { Suite } from '../signing/suite.js';
 export type Voters = Pick<Manifest, 'consortiumId' | 'keys' | 'size' | 'faults' | 'quorum'>;
 
 /** The two phases of agreement. A vote's phase is part of what is signed. */
-export const PHASES = ['prepare', 'commit'] as const;
+export const VOTE_PHASES = ['prepare', 'commit'] as const;
 /** `prepare` votes lock a value, `commit` votes decide it. */
-export type Phase = (typeof PHASES)[number];
+export type VotePhase = (typeof VOTE_PHASES)[number];
 
 /**
  * What one vote says. With `electorate`, the voter vouches for its own part in a value that is made of parts of exactly these
@@ -31,7 +31,7 @@ export type Phase = (typeof PHASES)[number];
  */
 export interface Ballot {
   /** `prepare` for the first of the two phases, `commit` for the second. */
-  readonly phase: Phase;
+  readonly phase: VotePhase;
   /** The epoch that is voted in. */
   readonly epoch: number;
   /** The slot of the proposal that is voted for. */
@@ -46,7 +46,7 @@ export interface Ballot {
 export type Round = Pick<Ballot, 'phase' | 'slot'>;
 
 /** Names a round in a map. */
-export const roundName = ({ phase, slot }: Round): string => `${phase}/${slotName(slot)}`;
+export const roundKey = ({ phase, slot }: Round): string => `${phase}/${slotKey(slot)}`;
 
 /** One bank's vote. */
 export interface SignedBallot extends Ballot {
@@ -73,9 +73,9 @@ export function ballotStatement(ballot: Ballot, banks: number): Statement {
  * One constant-size proof that a quorum voted alike: an aggregate signature and the bitmap of its signers. Size:
  * 96 + ⌈n/8⌉ + 48 bytes.
  */
-export interface Certificate {
+export interface QuorumCertificate {
   /** The phase of the votes in it. */
-  readonly phase: Phase;
+  readonly phase: VotePhase;
   /** The epoch they were given in. */
   readonly epoch: number;
   /** The slot they were given in. */
@@ -90,9 +90,9 @@ export interface Certificate {
   readonly signature: Uint8Array;
 }
 
-export function certificateCodec(banks: number): Codec<Certificate> {
-  return struct<Certificate>({
-    phase: oneOf(PHASES),
+export function certificateCodec(banks: number): Codec<QuorumCertificate> {
+  return struct<QuorumCertificate>({
+    phase: oneOf(VOTE_PHASES),
     epoch: varint,
     slot: shortSlotCodec,
     value: fixed(32),
@@ -103,7 +103,7 @@ export function certificateCodec(banks: number): Codec<Certificate> {
 }
 
 /** The ballot all signers of a certificate signed. */
-export function certifiedBallot(certificate: Certificate): Ballot {
+export function certifiedBallot(certificate: QuorumCertificate): Ballot {
   const { phase, epoch, slot, value, attested, signers } = certificate;
   return { phase, epoch, slot, value, electorate: attested ? signers : null };
 }
@@ -115,7 +115,7 @@ export function certifiedBallot(certificate: Certificate): Ballot {
 export function verifyCertificate(
   manifest: Voters,
   suite: Pick<Suite, 'bls'>,
-  certificate: Certificate,
+  certificate: QuorumCertificate,
 ): boolean {
   if (!areAscending(certificate.signers, manifest.size)) return false;
   if (certificate.attested && certificate.phase !== 'prepare') return false;
@@ -141,9 +141,9 @@ export interface TimeoutCertificate {
   /** Ascending indices of the banks that gave it up. */
   readonly signers: readonly number[];
   /** As many as the signers, in their order: each one's highest prepared slot, null for none. */
-  readonly highs: readonly (Slot | null)[];
+  readonly highSlots: readonly (Slot | null)[];
   /** The prepare certificate of the highest of these slots; null when there is none. */
-  readonly certificate: Certificate | null;
+  readonly certificate: QuorumCertificate | null;
   /** Aggregate BLS signature over the signers' (different) statements, 96 bytes. */
   readonly signature: Uint8Array;
 }
@@ -153,7 +153,7 @@ export function timeoutCertificateCodec(banks: number): Codec<TimeoutCertificate
     epoch: varint,
     view: u32,
     signers: bitmapCodec(banks) as Codec<readonly number[]>,
-    highs: list(nullable(slotCodec), banks) as Codec<readonly (Slot | null)[]>,
+    highSlots: list(nullable(slotCodec), banks) as Codec<readonly (Slot | null)[]>,
     certificate: nullable(certificateCodec(banks)),
     signature: fixed(96),
   });
@@ -174,8 +174,8 @@ export function verifyTimeoutCertificate(
   proof: TimeoutCertificate,
 ): boolean {
   if (!areAscending(proof.signers, manifest.size)) return false;
-  if (proof.signers.length < manifest.quorum || proof.highs.length !== proof.signers.length) return false;
-  const highest = highestSlot(proof.highs);
+  if (proof.signers.length < manifest.quorum || proof.highSlots.length !== proof.signers.length) return false;
+  const highest = highestSlot(proof.highSlots);
   if ((highest === null) !== (proof.certificate === null)) return false;
   if (highest !== null && proof.certificate !== null) {
     const { phase, epoch, slot } = proof.certificate;
@@ -184,7 +184,7 @@ export function verifyTimeoutCertificate(
     if (!verifyCertificate(manifest, suite, proof.certificate)) return false;
   }
   const keys = proof.signers.map((bank) => manifest.keys[bank]!);
-  const messages = proof.highs.map((high) =>
+  const messages = proof.highSlots.map((high) =>
     statementDigest(manifest.consortiumId, timeoutStatement(proof.epoch, proof.view, high)),
   );
   return suite.bls.aggregateVerify(keys, messages, proof.signature);

@@ -11,17 +11,17 @@ import {
 } from './certificate.js';
 
 /** Runs out when the leader of the current view has given no sign of life. */
-export const LIFE_TIMER = 'view-life';
+export const NEW_VIEW_TIMER = 'view-life';
 /** Runs out when nothing new was proposed in the current view for too long. */
-export const VIEW_TIMER = 'view';
+export const PROGRESS_TIMER = 'view';
 /** Runs out when the current view has taken too long, whatever was proposed in it. */
 export const LIMIT_TIMER = 'view-limit';
 /** Runs out when this bank says again which view it gave up on, and what let it into the one it is in. */
-export const REPEAT_TIMER = 'repeat';
+export const RESEND_TIMER = 'repeat';
 /** The timers that end a view. */
-export const VIEW_TIMERS: readonly string[] = [LIFE_TIMER, VIEW_TIMER, LIMIT_TIMER];
+export const VIEW_TIMERS: readonly string[] = [NEW_VIEW_TIMER, PROGRESS_TIMER, LIMIT_TIMER];
 /** All timers of agreement. */
-export const AGREEMENT_TIMERS: readonly string[] = [...VIEW_TIMERS, REPEAT_TIMER];
+export const CONSENSUS_TIMERS: readonly string[] = [...VIEW_TIMERS, RESEND_TIMER];
 
 /** Doublings of the view timers, at most: 2^10 views' worth of waiting heals any partition we can wait for. */
 const MAX_DOUBLINGS = 10;
@@ -56,25 +56,25 @@ export const provingTimeIn = ({ faults, proofs }: Manifest, view: number): numbe
  * Milliseconds that a bank waits for the Open of a view, its leader's sign of life: for the leader to have entered the view (Δ),
  * to have gone through its records (Δ), and for the Open (Δ).
  */
-export const lifeTimeout = (pace: Pace, view: number): number => 3 * deltaIn(pace, view);
+export const newViewTimeout = (pace: Pace, view: number): number => 3 * deltaIn(pace, view);
 
 /**
  * Milliseconds that a bank waits for the first proposal of a view: for all to have entered it (Δ), the leader's waits for
  * commitments (2 Δ) and for three parts of symbols at most (6 Δ), and the proposal (Δ); or for a leader that has to repeat a
  * value to get it from one of its signers (10 Δ, see `Wanting`).
  */
-export const openingTimeout = (pace: Pace, view: number): number => 12 * deltaIn(pace, view);
+export const firstProposalTimeout = (pace: Pace, view: number): number => 12 * deltaIn(pace, view);
 
 /**
  * Milliseconds that a bank waits after a proposal for the next one or for the decision: a draft is attested in
- * {@link attestPatience}, votes on W are there 6 Δ after it was proposed, and certificates and votes go round in 3 Δ more.
+ * {@link attestationTimeout}, votes on W are there 6 Δ after it was proposed, and certificates and votes go round in 3 Δ more.
  */
 export const slotTimeout = (pace: Pace, view: number): number => 10 * deltaIn(pace, view);
 
 /**
  * Milliseconds that a bank stays in a view, whatever its leader proposes in it: all that an honest leader may need, however
- * many liars there are. All enter (Δ), the leader collects (8 Δ), a draft is refused ({@link OBJECTIONS}), the next one is
- * attested ({@link attestPatience}), W is refused (6 Δ), and proposed again, voted for and certified (3 Δ). The votes of the
+ * many liars there are. All enter (Δ), the leader collects (8 Δ), a draft is refused ({@link OBJECTION_DELAYS}), the next one is
+ * attested ({@link attestationTimeout}), W is refused (6 Δ), and proposed again, voted for and certified (3 Δ). The votes of the
  * second phase are cast then, and the leader counts them in the next view, too.
  */
 export const viewLimit = (pace: Pace, view: number): number => 28 * deltaIn(pace, view);
@@ -83,7 +83,7 @@ export const viewLimit = (pace: Pace, view: number): number => 28 * deltaIn(pace
  * Milliseconds after which a bank says again which view it gave up on: not doubled, since nobody waits for work to be done.
  * A view that goes well is over by then.
  */
-export function repeatAfter(delta: number): number {
+export function resendInterval(delta: number): number {
   return 12 * delta;
 }
 
@@ -91,14 +91,14 @@ export function repeatAfter(delta: number): number {
  * Δ in which a leader hears whom its draft wrongly leaves out: it reaches all (Δ), they show it to those banks and hear their
  * amendments (2 Δ), and refuse (Δ).
  */
-export const OBJECTIONS = 4;
+export const OBJECTION_DELAYS = 4;
 
 /**
  * Δ in which a leader hears who refuses W for the acknowledgement of an input that it does without: W reaches all (Δ), they
  * wait for that of each such input (4 Δ), once for all W of a draft, and refuse (Δ). What liars show later would have
  * W proposed once more for each of them, and each time cost the view 2 Δ that it has not.
  */
-export const REFUSALS = 6;
+export const REFUSAL_DELAYS = 6;
 
 /**
  * Milliseconds that a leader waits for the attestations of a draft. It reaches all within Δ; a bank may wait 2 Δ for
@@ -106,7 +106,7 @@ export const REFUSALS = 6;
  *
  * @param delta as it is reckoned in the view
  */
-export const attestPatience = (delta: number): number => 6 * delta;
+export const attestationTimeout = (delta: number): number => 6 * delta;
 
 /**
  * Counts timeouts and makes timeout certificates. It holds one timeout of each bank, the one for the highest view, so
@@ -160,7 +160,7 @@ export class TimeoutCollector {
         epoch: this.epoch,
         view,
         signers: chosen.map(([bank]) => bank),
-        highs,
+        highSlots: highs,
         certificate: highest === null ? null : (holder?.certificate ?? null),
         signature: this.suite.bls.aggregate(chosen.map(([, timeout]) => timeout.signature)),
       };

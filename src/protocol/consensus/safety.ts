@@ -1,16 +1,16 @@
 import { equalBytes } from '../../crypto/encoding/bytes.js';
 import { compareSlots, type Slot } from '../signing/slot.js';
-import { isAgreementEntry, type Ledger } from './agreement-host.js';
+import { type ConsensusLog, isConsensusLogEntry } from './agreement-host.js';
 import {
   type Ballot,
   ballotStatement,
-  type Certificate,
+  type QuorumCertificate,
   type TimeoutCertificate,
   timeoutStatement,
 } from './certificate.js';
 
 /** Why a signature was withheld. */
-export type Refusal =
+export type VoteRefusal =
   | 'view-abandoned'
   | 'slot-passed'
   | 'against-lock'
@@ -33,18 +33,18 @@ export type Refusal =
 export class Safety {
   #highestSigned: Slot | null = null;
   #abandoned = -1;
-  #lock: Certificate | null = null;
-  #reported: Certificate | null = null;
+  #lock: QuorumCertificate | null = null;
+  #reported: QuorumCertificate | null = null;
   #entered: TimeoutCertificate | null = null;
 
   constructor(
     private readonly epoch: number,
     private readonly banks: number,
-    private readonly ledger: Ledger,
+    private readonly wal: ConsensusLog,
   ) {}
 
   /** The highest prepare certificate this bank holds. */
-  get lock(): Certificate | null {
+  get lock(): QuorumCertificate | null {
     return this.#lock;
   }
 
@@ -54,7 +54,7 @@ export class Safety {
   }
 
   /** The lock as the timeout for {@link abandoned} reported it; the lock may have moved since. */
-  get reported(): Certificate | null {
+  get reported(): QuorumCertificate | null {
     return this.#reported;
   }
 
@@ -66,22 +66,26 @@ export class Safety {
   /** Notes what lets this bank into a view. The caller has verified it. */
   enter(proof: TimeoutCertificate): void {
     this.#entered = proof;
-    this.ledger.write({ type: 'entered', proof });
+    this.wal.write({ type: 'entered', proof });
   }
 
   /** Notes a prepare certificate. The caller has verified it. */
-  hold(certificate: Certificate): void {
+  updateLock(certificate: QuorumCertificate): void {
     if (this.#lock && compareSlots(certificate.slot, this.#lock.slot) <= 0) return;
     this.#lock = certificate;
-    this.ledger.write({ type: 'locked', certificate });
+    this.wal.write({ type: 'locked', certificate });
   }
 
   /**
    * Signs a first-phase vote, or says why not.
    * @param justification the verified timeout certificate of the view before; null exactly in view 0
-   * @param vouched whether the application knows that any quorum may vote for the value: see `Proposed`
+   * @param validated whether the application knows that any quorum may vote for the value: see `Proposed`
    */
-  prepare(ballot: Ballot, justification: TimeoutCertificate | null, vouched = false): Uint8Array | Refusal {
+  prepare(
+    ballot: Ballot,
+    justification: TimeoutCertificate | null,
+    validated = false,
+  ): Uint8Array | VoteRefusal {
     const { slot, value } = ballot;
     if (slot.view <= this.#abandoned) return 'view-abandoned';
     if (this.#highestSigned && compareSlots(slot, this.#highestSigned) <= 0) return 'slot-passed';
@@ -94,26 +98,26 @@ export class Safety {
     if (required && !equalBytes(required.value, value)) return 'against-justification';
     // Contents are checked by attesters only. Any quorum may vote for a value that all inputs attested, now or, when it
     // was prepared, in an earlier view; without such proof a leader could have any contents at all agreed.
-    if (!required && ballot.electorate === null && !vouched) return 'unattested';
+    if (!required && ballot.electorate === null && !validated) return 'unattested';
     return this.#sign(ballot);
   }
 
   /** Signs a second-phase vote for what this certificate prepared, or says why not. The caller has verified it. */
-  commit(prepared: Certificate): Uint8Array | Refusal {
+  commit(prepared: QuorumCertificate): Uint8Array | VoteRefusal {
     const { slot, value } = prepared;
     if (prepared.phase !== 'prepare' || prepared.epoch !== this.epoch) return 'not-prepared';
     if (slot.view <= this.#abandoned) return 'view-abandoned';
     if (this.#highestSigned && compareSlots(slot, this.#highestSigned) < 0) return 'slot-passed';
-    this.hold(prepared);
+    this.updateLock(prepared);
     return this.#sign({ phase: 'commit', epoch: this.epoch, slot, value, electorate: null });
   }
 
   /** Signs the end of a view and everything below it, reporting the lock. */
-  abandon(view: number): Uint8Array | Refusal {
+  abandon(view: number): Uint8Array | VoteRefusal {
     if (view <= this.#abandoned) return 'already-signed';
     const statement = timeoutStatement(this.epoch, view, this.#lock?.slot ?? null);
-    if (this.ledger.mute(this.epoch)) return 'abstaining';
-    const signature = this.ledger.signVote(statement);
+    if (this.wal.isMuted(this.epoch)) return 'abstaining';
+    const signature = this.wal.signVote(statement);
     this.#abandoned = view;
     this.#reported = this.#lock;
     return signature;
@@ -121,7 +125,7 @@ export class Safety {
 
   /** Takes over one entry of an earlier run's log. */
   restore(entry: { readonly type: string }): void {
-    if (!isAgreementEntry(entry)) return;
+    if (!isConsensusLogEntry(entry)) return;
     if (entry.type === 'locked' && entry.certificate.epoch === this.epoch) {
       if (!this.#lock || compareSlots(entry.certificate.slot, this.#lock.slot) > 0)
         this.#lock = entry.certificate;
@@ -136,11 +140,11 @@ export class Safety {
     if (type === 'prepare' || type === 'commit') this.#raise(slot);
   }
 
-  #sign(ballot: Ballot): Uint8Array | Refusal {
+  #sign(ballot: Ballot): Uint8Array | VoteRefusal {
     const statement = ballotStatement(ballot, this.banks);
-    if (!this.ledger.permits(statement)) return 'already-signed';
+    if (!this.wal.permits(statement)) return 'already-signed';
     this.#raise(ballot.slot);
-    return this.ledger.signVote(statement);
+    return this.wal.signVote(statement);
   }
 
   #raise(slot: Slot): void {

@@ -4,15 +4,15 @@ import { statementDigest } from '../signing/statement.js';
 import type { Suite } from '../signing/suite.js';
 import {
   ballotStatement,
-  type Certificate,
+  type QuorumCertificate,
   type Round,
-  roundName,
+  roundKey,
   type SignedBallot,
   type Voters,
 } from './certificate.js';
 
 /** The votes of one phase of one slot. */
-interface Pooled {
+interface RoundVotes {
   readonly round: Round;
   readonly voters: Set<number>;
   /** By the digest (hex) of what was signed; null once one of them is certified. */
@@ -25,7 +25,7 @@ interface Pooled {
  * slots.
  */
 export class VotePool {
-  readonly #rounds = new Map<string, Pooled>();
+  readonly #rounds = new Map<string, RoundVotes>();
 
   constructor(
     private readonly manifest: Voters,
@@ -33,13 +33,13 @@ export class VotePool {
   ) {}
 
   /** Takes a vote, unverified. Returns the certificate that it completes, verified; once in a phase and slot. */
-  add(bank: number, vote: SignedBallot): Certificate | null {
+  add(bank: number, vote: SignedBallot): QuorumCertificate | null {
     const { consortiumId, keys, quorum, size } = this.manifest;
     const { phase, epoch, slot, value, electorate } = vote;
     // Liars may name any electorate, themselves alone too.
     if (electorate && (phase !== 'prepare' || electorate.length < quorum || !electorate.includes(bank)))
       return null;
-    const pooled = this.#pooled({ phase, slot });
+    const pooled = this.#votesOf({ phase, slot });
     if (!pooled.ballots || pooled.voters.has(bank)) return null;
     pooled.voters.add(bank);
     const digest = statementDigest(consortiumId, ballotStatement(vote, size));
@@ -54,13 +54,13 @@ export class VotePool {
   }
 
   /** Drops the votes of all rounds but those that still count. */
-  keep(counts: (round: Round) => boolean): void {
+  retain(counts: (round: Round) => boolean): void {
     for (const [name, { round }] of this.#rounds) if (!counts(round)) this.#rounds.delete(name);
   }
 
-  #pooled(round: Round): Pooled {
-    const pooled = this.#rounds.get(roundName(round)) ?? { round, voters: new Set(), ballots: new Map() };
-    this.#rounds.set(roundName(round), pooled);
+  #votesOf(round: Round): RoundVotes {
+    const pooled = this.#rounds.get(roundKey(round)) ?? { round, voters: new Set(), ballots: new Map() };
+    this.#rounds.set(roundKey(round), pooled);
     return pooled;
   }
 }

@@ -4,7 +4,7 @@ import type { Manifest } from '../config/manifest.js';
 import { compareSlots } from '../signing/slot.js';
 import { statementDigest } from '../signing/statement.js';
 import type { Suite } from '../signing/suite.js';
-import { type Ballot, ballotStatement, type Certificate, type SignedBallot } from './certificate.js';
+import { type Ballot, ballotStatement, type QuorumCertificate, type SignedBallot } from './certificate.js';
 
 /** The votes of one ballot, as its leader gathers them. */
 export interface Tally<V extends SignedBallot = SignedBallot> {
@@ -13,7 +13,7 @@ export interface Tally<V extends SignedBallot = SignedBallot> {
   /** Members of the electorate whose vote is missing; none where any quorum will do. */
   readonly missing: number[];
   /** The certificate, once enough have voted. */
-  certify(): Certificate | null;
+  certify(): QuorumCertificate | null;
 }
 
 /** Gathers the votes of one ballot into a certificate: those of any quorum. */
@@ -42,7 +42,7 @@ export class VoteCollector implements Tally {
     return [];
   }
 
-  certify(): Certificate | null {
+  certify(): QuorumCertificate | null {
     const aggregate = this.#signatures.aggregate(this.manifest.quorum);
     if (!aggregate) return null;
     const { phase, epoch, slot, value } = this.ballot;

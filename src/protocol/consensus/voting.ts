@@ -1,8 +1,8 @@
 import type { Manifest } from '../config/manifest.js';
 import type { Slot } from '../signing/slot.js';
 import type { Suite } from '../signing/suite.js';
-import type { Application, Speaker } from './agreement-host.js';
-import { type Certificate, type Round, roundName, type SignedBallot } from './certificate.js';
+import type { ConsensusApplication, ConsensusSender } from './agreement-host.js';
+import { type QuorumCertificate, type Round, roundKey, type SignedBallot } from './certificate.js';
 import { VotePool } from './vote-pool.js';
 import { type Tally, VoteCollector } from './votes.js';
 
@@ -13,22 +13,22 @@ import { type Tally, VoteCollector } from './votes.js';
  * The leader always gets every vote and tells all of its certificates. Among up to 32 banks every bank also gets the votes that are
  * *final*, those after which an honest leader proposes no other value in the view, and need not wait for the leader.
  */
-export class Voting<V extends SignedBallot, A> {
+export class VoteRouter<V extends SignedBallot, A> {
   /** This bank's open ballots as a leader, by phase and slot. */
   readonly #ballots = new Map<string, Round & { readonly tally: Tally<V> }>();
   /** Null where votes go to the leader alone. */
   readonly #pool: VotePool | null;
   /** Rounds whose vote went to all, and whose certificate was passed on: a certificate may come from every bank. */
   readonly #cast = new Set<string>();
-  readonly #told = new Set<string>();
+  readonly #announced = new Set<string>();
 
   constructor(
     private readonly deps: {
       readonly manifest: Manifest;
       readonly suite: Suite;
       readonly self: number;
-      readonly speaker: Speaker<A>;
-      readonly application: Pick<Application, 'leader'>;
+      readonly sender: ConsensusSender<A>;
+      readonly application: Pick<ConsensusApplication, 'leader'>;
     },
   ) {
     this.#pool = deps.manifest.votes === 'all' ? new VotePool(deps.manifest, deps.suite) : null;
@@ -47,12 +47,12 @@ export class Voting<V extends SignedBallot, A> {
 
   /** Sends a vote of this bank. */
   cast(vote: SignedBallot, attachment: A | null, final: boolean): void {
-    const { manifest, speaker, application } = this.deps;
+    const { manifest, sender: speaker, application } = this.deps;
     const leader = application.leader(vote.slot.view);
-    if (this.#cast.has(roundName(vote))) return;
+    if (this.#cast.has(roundKey(vote))) return;
     speaker.vote(leader, vote, attachment);
     if (!this.#pool || !final) return;
-    this.#cast.add(roundName(vote));
+    this.#cast.add(roundKey(vote));
     for (const bank of manifest.banks.keys()) if (bank !== leader) speaker.vote(bank, vote, null);
   }
 
@@ -60,21 +60,21 @@ export class Voting<V extends SignedBallot, A> {
    * Counts a vote. Returns a certificate that this bank made for itself, verified; one that it makes as the leader goes to all,
    * itself included.
    */
-  count(from: number, vote: V): Certificate | null {
+  count(from: number, vote: V): QuorumCertificate | null {
     const { manifest, suite, self, application } = this.deps;
     // Second votes may reach the leader before the last first one does.
     if (this.#pool && (vote.phase === 'commit' || application.leader(vote.slot.view) !== self))
       return this.#pool.add(from, vote);
-    const tally = this.#ballots.get(roundName(vote))?.tally;
+    const tally = this.#ballots.get(roundKey(vote))?.tally;
     tally?.add(from, vote);
     const certificate = tally?.certify();
     if (!certificate) return null;
-    this.#ballots.delete(roundName(certificate));
+    this.#ballots.delete(roundKey(certificate));
     if (certificate.phase === 'prepare') {
       const second = { ...certificate, phase: 'commit' } as const;
       this.#open(second, new VoteCollector(manifest, suite, second));
     }
-    this.#tell(certificate);
+    this.#announce(certificate);
     return null;
   }
 
@@ -83,27 +83,27 @@ export class Voting<V extends SignedBallot, A> {
    * give in that phase. So the leader is told, and tells all. Not of attestations: nobody's is missing from their certificate.
    * @param from who showed it, where that is known
    */
-  passOn(certificate: Certificate, from?: number): void {
+  relay(certificate: QuorumCertificate, from?: number): void {
     const { self, application } = this.deps;
     if (!this.#pool || certificate.attested) return;
     const leader = application.leader(certificate.slot.view);
-    if (leader === self) this.#tell(certificate);
-    else if (from !== leader) this.#tell(certificate, leader);
+    if (leader === self) this.#announce(certificate);
+    else if (from !== leader) this.#announce(certificate, leader);
   }
 
   /** Drops the votes of all rounds but those that still count. */
-  keep(counts: (round: Round) => boolean): void {
+  retain(counts: (round: Round) => boolean): void {
     for (const [name, ballot] of this.#ballots) if (!counts(ballot)) this.#ballots.delete(name);
-    this.#pool?.keep(counts);
+    this.#pool?.retain(counts);
   }
 
   #open({ phase, slot }: Round, tally: Tally<V>): void {
-    this.#ballots.set(roundName({ phase, slot }), { phase, slot, tally });
+    this.#ballots.set(roundKey({ phase, slot }), { phase, slot, tally });
   }
 
-  #tell(certificate: Certificate, to?: number): void {
-    if (this.#told.has(roundName(certificate))) return;
-    this.#told.add(roundName(certificate));
-    this.deps.speaker.certificate(certificate, to);
+  #announce(certificate: QuorumCertificate, to?: number): void {
+    if (this.#announced.has(roundKey(certificate))) return;
+    this.#announced.add(roundKey(certificate));
+    this.deps.sender.certificate(certificate, to);
   }
 }

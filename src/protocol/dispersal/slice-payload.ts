@@ -116,10 +116,10 @@ export function decodePadded(records: number, padded: Uint8Array): Payload {
  * its receivers hold and show one another is so much and no more.
  */
 export function payloadLimit(
-  { schema, statistics, guessing }: Pick<Manifest, 'schema' | 'guessing' | 'statistics'>,
+  { schema, statistics, oprf: guessing }: Pick<Manifest, 'schema' | 'oprf' | 'statistics'>,
   records: number,
 ): number {
-  const each = longestOpening(schema) + oprfElementBytes({ guessing });
+  const each = longestOpening(schema) + oprfElementBytes({ oprf: guessing });
   const opened = statistics === 'open' ? openedStatisticsLength(schema) : 0;
   return Math.min(MAX_PAYLOAD, PAYLOAD_OVERHEAD + records * each + opened);
 }

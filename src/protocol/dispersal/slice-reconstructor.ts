@@ -4,15 +4,15 @@ import type { Slice } from '../../crypto/slices/slices.js';
 import type { ConflictRow } from '../../data/conflict/conflict.js';
 import type { Entry } from '../../data/records/dataset.js';
 import { type OpenedStatistics, scalarsToStatistics } from '../../data/records/statistics.js';
-import type { Certificate } from '../consensus/certificate.js';
-import { authentic, type EpochContext } from '../context.js';
+import type { QuorumCertificate } from '../consensus/certificate.js';
+import { type EpochContext, verifyAndObserve } from '../context.js';
 import { badSlices } from '../evidence/slice-evidence.js';
-import { claimsOf, commitmentIn, type ReadDraft } from '../proposal/reading.js';
-import type { Agreed } from '../proposal/value.js';
+import { claimsOf, commitmentIn, type DecodedDraft } from '../proposal/reading.js';
+import type { AgreedSlices } from '../proposal/value.js';
 import { areProofsDue } from '../statistics/rows.js';
 import type { MessageOf } from '../wire/messages.js';
-import { missingStatement } from '../wire/requests.js';
-import type { SignedDealing } from '../wire/settling-messages.js';
+import { releaseRequestStatement } from '../wire/requests.js';
+import type { SignedDispersal } from '../wire/settling-messages.js';
 import { type AcceptedSlices, acceptSlices, openSlices, type SlicesOpening } from './slice-check.js';
 import { type SlicesHeaderPart, slicesRoot, slicesStatement } from './slice-header.js';
 import { type HeldSlices, headerOf, sliceSize } from './slice-store.js';
@@ -33,9 +33,9 @@ interface DispersalState {
 
 /** What is decided, and what this bank holds of it. */
 export interface SliceReconstructorOptions {
-  readonly decision: Certificate;
-  readonly read: ReadDraft;
-  readonly agreed: Agreed;
+  readonly decision: QuorumCertificate;
+  readonly read: DecodedDraft;
+  readonly agreed: AgreedSlices;
   /** What this bank holds under the draft. */
   readonly held: ReadonlyMap<number, HeldSlices>;
 }
@@ -87,7 +87,7 @@ export class SliceReconstructor {
   }
 
   /** The headers of W, for those who lack some. */
-  get headers(): SignedDealing[] {
+  get headers(): SignedDispersal[] {
     return [...this.#dispersals.values()].flatMap(({ dealer, part }) => (part ? [{ dealer, part }] : []));
   }
 
@@ -100,7 +100,7 @@ export class SliceReconstructor {
    */
   begin(): void {
     if (this.#dispersals.size === 0) return;
-    const { manifest, self, courier } = this.context;
+    const { manifest, self, sender: courier } = this.context;
     const whole = this.#releaseMessage();
     const empty = { ...whole, slices: [], share: null };
     for (let bank = 0; bank < manifest.size; bank++)
@@ -136,7 +136,7 @@ export class SliceReconstructor {
 
   /** Whether a slice has the length of the dealing's; while its header is not known, whether there is room for it. */
   #canKeep({ accepted }: DispersalState, from: number, slice: Slice): boolean {
-    if (!accepted) return sliceSize(slice) <= this.context.roomFor(from);
+    if (!accepted) return sliceSize(slice) <= this.context.bufferSpaceFor(from);
     return slice.fragment.length === accepted.dispersal?.fragmentLength;
   }
 
@@ -149,7 +149,7 @@ export class SliceReconstructor {
   }
 
   /** Headers of W that this bank did not have. Returns whether something is open now that was not. */
-  onHeaders(dealings: readonly SignedDealing[]): boolean {
+  onHeaders(dealings: readonly SignedDispersal[]): boolean {
     const { manifest, suite } = this.context;
     const { read } = this.options;
     for (const { dealer, part } of dealings) {
@@ -157,7 +157,7 @@ export class SliceReconstructor {
       if (!dispersal || dispersal.accepted) continue;
       const header = headerOf(read, dealer, part);
       if (!equalBytes(slicesRoot(header), dispersal.root)) continue;
-      if (!authentic(this.context, dealer, slicesStatement(header), part.signature)) continue;
+      if (!verifyAndObserve(this.context, dealer, slicesStatement(header), part.signature)) continue;
       const accepted = acceptSlices(manifest, suite, header, commitmentIn(read, dealer));
       if (typeof accepted === 'string') continue; // no honest bank attested that it holds such slices
       dispersal.accepted = accepted;
@@ -167,25 +167,26 @@ export class SliceReconstructor {
   }
 
   /** A bank asks for this bank's slices once more. Returns false when the request is not signed by it. */
-  onMissing(from: number, message: MessageOf<'missing'>): boolean {
-    if (!authentic(this.context, from, missingStatement(message), message.signature)) return false;
+  onMissing(from: number, message: MessageOf<'release-request'>): boolean {
+    if (!verifyAndObserve(this.context, from, releaseRequestStatement(message), message.signature))
+      return false;
     if (!equalBytes(message.value, this.options.decision.value)) return true;
-    if (this.context.rations.take({ to: from, what: `release/${message.epoch}` }))
-      this.context.courier.send(from, this.#releaseMessage());
+    if (this.context.rateLimiter.take({ to: from, resource: `release/${message.epoch}` }))
+      this.context.sender.send(from, this.#releaseMessage());
     return true;
   }
 
   /** Slices are overdue: asks the next k banks of the ring. */
   onTimer(): void {
     if (this.complete) return;
-    const { chain, journal, courier, manifest, self } = this.context;
+    const { chain, wal: journal, sender: courier, manifest, self } = this.context;
     const request = { epoch: chain.epoch, value: this.options.decision.value };
-    const signature = journal.sign(missingStatement(request));
+    const signature = journal.sign(releaseRequestStatement(request));
     this.#attempt++;
     for (let i = 0; i < this.#threshold; i++) {
       const distance = (this.#attempt * this.#threshold + i) % manifest.size;
       const bank = (self - distance + manifest.size) % manifest.size;
-      if (bank !== self) courier.send(bank, { type: 'missing', ...request, signature });
+      if (bank !== self) courier.send(bank, { type: 'release-request', ...request, signature });
     }
     this.#armTimer();
   }
@@ -268,7 +269,7 @@ export class SliceReconstructor {
   #reportDisclosures(): void {
     const { self, own, chain, outbox } = this.context;
     if (!this.#dispersals.has(self)) return;
-    const keyed = own.keyed(this.options.read.opened.key);
+    const keyed = own.keyed(this.options.read.newView.sketchKey);
     for (const item of this.#claimsOf(self).items) {
       const keyDigest = keyed.find(toHex(item.subarray(0, 8)))?.entry.keyDigest;
       if (keyDigest) outbox.output({ type: 'disclosed', epoch: chain.epoch, to: null, keyDigest });

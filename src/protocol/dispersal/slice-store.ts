@@ -1,18 +1,18 @@
 import { toHex } from '../../crypto/encoding/bytes.js';
 import type { Slice } from '../../crypto/slices/dealing.js';
-import { authentic, type EpochContext } from '../context.js';
+import { type EpochContext, verifyAndObserve } from '../context.js';
 import { badShares } from '../evidence/slice-evidence.js';
 import type { SignedCommitment } from '../proposal/commitment.js';
-import { claimsOf, commitmentIn, type ReadDraft } from '../proposal/reading.js';
+import { claimsOf, commitmentIn, type DecodedDraft } from '../proposal/reading.js';
 import type { Holding } from '../proposal/value.js';
-import { LAST_DRAFT_INDEX, lastSlotIndex, slotName } from '../signing/slot.js';
+import { LAST_DRAFT_INDEX, lastSlotIndex, slotKey } from '../signing/slot.js';
 import { statementDigest } from '../signing/statement.js';
 import { ProofExchange } from '../statistics/proof-exchange.js';
 import { ownNamedRows } from '../statistics/rows.js';
 import type { MessageOf } from '../wire/messages.js';
-import type { SignedDealing } from '../wire/settling-messages.js';
+import type { SignedDispersal } from '../wire/settling-messages.js';
 import type { SlicesMessage } from '../wire/view-messages.js';
-import type { HeldParcel } from '../wire/write-ahead-log.js';
+import type { StoredFragment } from '../wire/write-ahead-log.js';
 import { dealSlices } from './avid-dealer.js';
 import { type AcceptedSlices, acceptSlices, checkEnvelope, isOverlong } from './slice-check.js';
 import {
@@ -53,22 +53,22 @@ export class SliceStore {
   }
 
   /** Takes slices under this draft from now on, those first that came before it. */
-  expect(read: ReadDraft): void {
+  expect(read: DecodedDraft): void {
     if (read.dealers.length === 0) return;
     const { slot } = read.draft.header;
     this.proofs.begin(read);
-    this.#expected.set(slotName(slot), expectedUnder(read));
+    this.#expected.set(slotKey(slot), expectedUnder(read));
     if (!this.#held.has(toHex(read.digest))) this.#held.set(toHex(read.digest), new Map());
-    for (const [dealer, message] of this.#early.get(slotName(slot)) ?? []) this.#take(dealer, message);
-    this.#early.delete(slotName(slot));
+    for (const [dealer, message] of this.#early.get(slotKey(slot)) ?? []) this.#take(dealer, message);
+    this.#early.delete(slotKey(slot));
   }
 
   /**
    * Deals this bank's own slices under a draft that it has checked, to everybody.
    * @throws `DealerError` when it has too much to open
    */
-  deal(read: ReadDraft, commitment: SignedCommitment): void {
-    const { manifest, self, own, journal, courier, chain } = this.context;
+  deal(read: DecodedDraft, commitment: SignedCommitment): void {
+    const { manifest, self, own, wal: journal, sender: courier, chain } = this.context;
     if (!read.dealers.includes(self)) return;
     const { slot } = read.draft.header;
     const {
@@ -81,7 +81,7 @@ export class SliceStore {
       commitment,
       draft: read.digest,
       slot,
-      key: read.opened.key,
+      key: read.newView.sketchKey,
       namedRows: ownNamedRows(manifest, own, read, self),
       ids: claimsOf(read, self).items.map((item) => item.subarray(0, 8)),
     });
@@ -98,18 +98,18 @@ export class SliceStore {
       );
       const signature = journal.sign(signed);
       const envelope = { ...parcel, signature };
-      courier.send(receiver, { type: 'slices', epoch: chain.epoch, slot, dealing: part, envelope });
+      courier.send(receiver, { type: 'slices', epoch: chain.epoch, slot, dispersal: part, envelope });
     }
   }
 
   /** A dealer's slices for this bank. Returns a word for why they were refused, or null. */
   onSlices(from: number, message: MessageOf<'slices'>): string | null {
-    if (this.#expected.has(slotName(message.slot))) return this.#take(from, message);
+    if (this.#expected.has(slotKey(message.slot))) return this.#take(from, message);
     if (message.slot.index > LAST_DRAFT_INDEX) return 'no-such-slot';
-    const early = this.#early.get(slotName(message.slot)) ?? new Map<number, SlicesMessage>();
+    const early = this.#early.get(slotKey(message.slot)) ?? new Map<number, SlicesMessage>();
     // Nobody signed anything yet that could be checked: a liar may send one for every slot.
-    if (!early.has(from) && bufferedSizeOf(message) <= this.context.roomFor(from))
-      this.#early.set(slotName(message.slot), early.set(from, message));
+    if (!early.has(from) && bufferedSizeOf(message) <= this.context.bufferSpaceFor(from))
+      this.#early.set(slotKey(message.slot), early.set(from, message));
     return null;
   }
 
@@ -124,13 +124,13 @@ export class SliceStore {
   }
 
   /** The dealers of a draft whose slices this bank lacks. */
-  missing(read: Pick<ReadDraft, 'digest' | 'dealers'>): number[] {
+  missing(read: Pick<DecodedDraft, 'digest' | 'dealers'>): number[] {
     const held = this.held(read.digest);
     return read.dealers.filter((dealer) => !held.has(dealer));
   }
 
   /** The missing dealers whose slices have not arrived at all. The others have the draft, and only their proof is missing. */
-  undelivered(read: Pick<ReadDraft, 'draft' | 'digest' | 'dealers'>): number[] {
+  undelivered(read: Pick<DecodedDraft, 'draft' | 'digest' | 'dealers'>): number[] {
     return this.missing(read).filter((dealer) => !this.proofs.hasDealt(read.draft.header.slot, dealer));
   }
 
@@ -148,20 +148,21 @@ export class SliceStore {
 
   /** Writes down what this bank attests that it holds: after a restart it must still be able to give it back. */
   persist(digest: Uint8Array): void {
-    const slices = [...this.held(digest)].map(([dealer, { part, fragment: parcel }]) => ({
+    const slices = [...this.held(digest)].map(([dealer, { part, fragment }]) => ({
       dealer,
       part,
-      parcel,
+      fragment,
     }));
-    const { journal, chain } = this.context;
-    if (slices.length > 0) journal.write({ type: 'held', epoch: chain.epoch, draft: digest, slices });
+    const { wal: journal, chain } = this.context;
+    if (slices.length > 0)
+      journal.write({ type: 'slices-stored', epoch: chain.epoch, draft: digest, slices });
   }
 
   /** Takes over what a log says that this bank holds under a draft. */
-  restore(read: ReadDraft, slices: readonly HeldParcel[]): void {
+  restore(read: DecodedDraft, slices: readonly StoredFragment[]): void {
     const { manifest, suite } = this.context;
     const held = new Map<number, HeldSlices>();
-    for (const { dealer, part, parcel } of slices) {
+    for (const { dealer, part, fragment: parcel } of slices) {
       const header = headerOf(read, dealer, part);
       const accepted = acceptSlices(manifest, suite, header, commitmentIn(read, dealer));
       if (typeof accepted !== 'string') held.set(dealer, { accepted, part, fragment: parcel });
@@ -170,7 +171,7 @@ export class SliceStore {
   }
 
   /** The headers under a draft that this bank can show others. */
-  headers(digest: Uint8Array): SignedDealing[] {
+  headers(digest: Uint8Array): SignedDispersal[] {
     return [...this.held(digest)].map(([dealer, { part }]) => ({ dealer, part }));
   }
 
@@ -187,8 +188,8 @@ export class SliceStore {
     for (const digest of this.#held.keys()) if (!kept(digest)) this.#held.delete(digest);
   }
 
-  #take(from: number, { slot, dealing: part, envelope }: SlicesMessage): string | null {
-    const { draft, dealers } = this.#expected.get(slotName(slot))!;
+  #take(from: number, { slot, dispersal: part, envelope }: SlicesMessage): string | null {
+    const { draft, dealers } = this.#expected.get(slotKey(slot))!;
     const held = this.#held.get(toHex(draft))!;
     const dealer = dealers.get(from);
     if (!dealer) return 'slices-unasked';
@@ -199,7 +200,8 @@ export class SliceStore {
     const header = { epoch: chain.epoch, slot, dealer: from, draft, claims, dispersal, statistics };
     const root = slicesRoot(header);
     // Signed for another draft of this slot, perhaps: then the leader proposed two, and their notices will show it.
-    if (!authentic(this.context, from, slicesStatement(header), part.signature)) return 'slices-unsigned';
+    if (!verifyAndObserve(this.context, from, slicesStatement(header), part.signature))
+      return 'slices-unsigned';
     if (held.has(from)) return null;
     const accepted = acceptSlices(manifest, suite, header, commitment);
     if (typeof accepted === 'string') {
@@ -223,7 +225,7 @@ export class SliceStore {
 }
 
 /** Bytes of slices as they are kept: those of their parts that can have any number. */
-function bufferedSizeOf({ dealing: { dispersal, statistics }, envelope }: SlicesMessage): number {
+function bufferedSizeOf({ dispersal: { dispersal, statistics }, envelope }: SlicesMessage): number {
   const { slice, share } = envelope;
   const points = (dispersal?.keyCommitments.length ?? 0) + (statistics?.length ?? 0) + (share?.length ?? 0);
   return sliceSize(slice) + 32 * points + MESSAGE_OVERHEAD;
@@ -246,7 +248,7 @@ interface ExpectedDispersals {
   >;
 }
 
-function expectedUnder(read: ReadDraft): ExpectedDispersals {
+function expectedUnder(read: DecodedDraft): ExpectedDispersals {
   const dealers = read.dealers.map((dealer) => {
     const { key, items } = claimsOf(read, dealer);
     return [dealer, { claims: claimsDigest(key, items), commitment: commitmentIn(read, dealer) }] as const;
@@ -255,7 +257,7 @@ function expectedUnder(read: ReadDraft): ExpectedDispersals {
 }
 
 /** A dealer's whole header: what it sends of it, and what follows from the draft. */
-export function headerOf(read: ReadDraft, dealer: number, part: SlicesHeaderPart): SlicesHeader {
+export function headerOf(read: DecodedDraft, dealer: number, part: SlicesHeaderPart): SlicesHeader {
   const { epoch, slot } = read.draft.header;
   const { key, items } = claimsOf(read, dealer);
   const { dispersal, statistics } = part;
@@ -266,11 +268,11 @@ export function headerOf(read: ReadDraft, dealer: number, part: SlicesHeaderPart
 export function observeDealerStatement(
   context: EpochContext,
   view: number,
-  { bank, testimony }: MessageOf<'testimony'>,
+  { bank, signed: testimony }: MessageOf<'signed-statement'>,
 ): string | null {
   const { statement, signature } = testimony;
   if (bank >= context.manifest.size || statement.epoch !== context.chain.epoch) return null;
   if (statement.type !== 'slices' || statement.slot?.view !== view) return null;
   if (statement.slot.index > lastSlotIndex(context.manifest.faults)) return null;
-  return authentic(context, bank, statement, signature) ? null : 'testimony-unsigned';
+  return verifyAndObserve(context, bank, statement, signature) ? null : 'testimony-unsigned';
 }

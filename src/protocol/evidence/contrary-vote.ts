@@ -2,9 +2,9 @@ import { type Codec, struct, u16 } from '../../crypto/encoding/encoding.js';
 import { MAX_BANKS, type Manifest } from '../config/manifest.js';
 import {
   ballotStatement,
-  type Certificate,
   certificateCodec,
   certifiedBallot,
+  type QuorumCertificate,
 } from '../consensus/certificate.js';
 import type { Statement } from '../signing/statement.js';
 import { type SignedStatement, signedStatementCodec } from './signed-statement.js';
@@ -20,7 +20,7 @@ export interface ContraryVote {
   /** Index of the faulty bank. */
   readonly accused: number;
   /** Names the accused among its signers. */
-  readonly certificate: Certificate;
+  readonly certificate: QuorumCertificate;
   /** The accused's vote for something else in the certificate's epoch, phase and slot. */
   readonly vote: SignedStatement;
 }
@@ -33,5 +33,5 @@ export const contraryVoteCodec: Codec<Omit<ContraryVote, 'kind'>> = struct<Omit<
 });
 
 /** What each signer of a verified certificate signed. */
-export const certifiedStatement = ({ size }: Manifest, certificate: Certificate): Statement =>
+export const certifiedStatement = ({ size }: Manifest, certificate: QuorumCertificate): Statement =>
   ballotStatement(certifiedBallot(certificate), size);

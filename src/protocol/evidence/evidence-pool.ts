@@ -1,4 +1,4 @@
-import type { Certificate } from '../consensus/certificate.js';
+import type { QuorumCertificate } from '../consensus/certificate.js';
 import type { BankContext } from '../context.js';
 import type { Statement } from '../signing/statement.js';
 import type { LogEntry } from '../wire/write-ahead-log.js';
@@ -33,7 +33,7 @@ export class EvidencePool {
   /** A seal with these proofs is part of the chain: later ones need not repeat them. */
   onSealed(evidence: readonly Evidence[]): void {
     for (const { accused } of evidence) {
-      if (!this.#sealed.has(accused)) this.context.journal.write({ type: 'published', accused });
+      if (!this.#sealed.has(accused)) this.context.wal.write({ type: 'published', accused });
       this.#sealed.add(accused);
     }
   }
@@ -71,7 +71,7 @@ export class EvidencePool {
   }
 
   /** Notes a verified certificate, and accuses those of its signers that were heard to vote otherwise in its place. */
-  observeCertificate(certificate: Certificate): void {
+  observeCertificate(certificate: QuorumCertificate): void {
     for (const evidence of this.#witness.observeCertificate(certificate))
       if (evidence.accused !== this.context.self) this.#publish(evidence);
   }
@@ -111,7 +111,7 @@ export class EvidencePool {
     const evidence = this.#evidence.find((each) => each.accused === accused);
     if (!evidence || isFoundByAll(evidence) || this.#sentProofs.has(name)) return;
     this.#sentProofs.add(name);
-    this.context.courier.send(to, { type: 'evidence', evidence });
+    this.context.sender.send(to, { type: 'evidence', evidence });
   }
 
   /**
@@ -120,7 +120,7 @@ export class EvidencePool {
    * bytes that telling everybody would take from each.
    */
   #gossip(from: number, evidence: Evidence): void {
-    const { manifest, self, courier } = this.context;
+    const { manifest, self, sender: courier } = this.context;
     const n = manifest.banks.length;
     for (let step = 1; step <= Math.min(manifest.faults + 1, n - 1); step++) {
       const next = (self + step) % n;
@@ -130,12 +130,12 @@ export class EvidencePool {
 
   #publish(evidence: Evidence): void {
     this.#record(evidence);
-    this.context.courier.broadcast({ type: 'evidence', evidence });
+    this.context.sender.broadcast({ type: 'evidence', evidence });
   }
 
   #record(evidence: Evidence): void {
     this.#evidence.push(evidence);
-    this.context.journal.write({ type: 'proven', evidence });
+    this.context.wal.write({ type: 'proven', evidence });
     this.context.outbox.output({ type: 'evidence', evidence });
     this.#hasNewProof = true;
   }

@@ -2,8 +2,8 @@ import { equalBytes } from '../../crypto/encoding/bytes.js';
 import { type Codec, oneOf, struct, u16 } from '../../crypto/encoding/encoding.js';
 import { ConcordatError } from '../../crypto/encoding/error.js';
 import type { Manifest } from '../config/manifest.js';
-import { type Certificate, verifyCertificate } from '../consensus/certificate.js';
-import { compareSlots, slotName } from '../signing/slot.js';
+import { type QuorumCertificate, verifyCertificate } from '../consensus/certificate.js';
+import { compareSlots, slotKey } from '../signing/slot.js';
 import { REPEATABLE, STATEMENT_TYPES, type Statement, type StatementType } from '../signing/statement.js';
 import type { Suite } from '../signing/suite.js';
 import { type ContraryVote, certifiedStatement, contraryVoteCodec } from './contrary-vote.js';
@@ -156,7 +156,7 @@ function refuse(reason: EvidenceError['reason']): never {
 
 /** Names the place of a bank's statement in a map. */
 const positionOf = (bank: number, { type, epoch, slot }: Statement): string =>
-  `${bank}/${type}/${epoch}/${slot ? slotName(slot) : ''}`;
+  `${bank}/${type}/${epoch}/${slot ? slotKey(slot) : ''}`;
 
 /** A statement that was seen, and whether its signature was checked. */
 interface Noted {
@@ -171,7 +171,7 @@ interface Noted {
 export class Witness {
   readonly #seen = new Map<string, Noted>();
   /** For each bank and place, a certificate that has its vote, and what that says. */
-  readonly #certified = new Map<string, { certificate: Certificate; statement: Statement }>();
+  readonly #certified = new Map<string, { certificate: QuorumCertificate; statement: Statement }>();
   readonly #proven = new Set<number>();
 
   constructor(
@@ -210,7 +210,7 @@ export class Witness {
   }
 
   /** Notes a verified certificate. Returns evidence against those that it proves faulty for the first time. */
-  observeCertificate(certificate: Certificate): Evidence[] {
+  observeCertificate(certificate: QuorumCertificate): Evidence[] {
     const statement = certifiedStatement(this.manifest, certificate);
     return certificate.signers.flatMap((bank) => {
       const key = positionOf(bank, statement);

@@ -1,7 +1,7 @@
 import { type Codec, decode, fixed, struct, u16 } from '../../crypto/encoding/encoding.js';
 import { unlessRefused } from '../../crypto/encoding/error.js';
 import type { Manifest } from '../config/manifest.js';
-import { openInput, saltInput } from '../proposal/commitment.js';
+import { saltVrfInput, seedVrfInput } from '../proposal/commitment.js';
 import type { Suite } from '../signing/suite.js';
 import { type SignedStatement, signedStatementCodec, verifySignedStatement } from './signed-statement.js';
 
@@ -44,7 +44,7 @@ export function badProofRefusal(
   return hasInvalidVrfProof(manifest, suite, accused, testimony) ? null : 'no-fault';
 }
 
-/** The body that `openStatement` signs: the seed and the two proofs. */
+/** The body that `newViewStatement` signs: the seed and the two proofs. */
 const openBodyCodec = struct({
   seed: fixed(32, 'seed'),
   proof: fixed(80, 'proof'),
@@ -63,7 +63,7 @@ function hasInvalidVrfProof(
   if (!open) return false;
   const { vrf } = manifest.banks[accused]!;
   return (
-    suite.vrf.verify(vrf, openInput(manifest, open, slot.view), open.proof) === null ||
-    suite.vrf.verify(vrf, saltInput(manifest, open, slot.view), open.saltProof) === null
+    suite.vrf.verify(vrf, seedVrfInput(manifest, open, slot.view), open.proof) === null ||
+    suite.vrf.verify(vrf, saltVrfInput(manifest, open, slot.view), open.saltProof) === null
   );
 }

@@ -9,12 +9,12 @@ import { FIRST_SYMBOLS, symbolsFor, symbolsForBound } from '../../data/sketch/sk
 import { SketchItems } from '../../data/sketch/sketch-items.js';
 import { SKETCH_ITEM_LENGTH } from '../../data/sketch/sketch-key.js';
 import { decodeSymbols, encodeSymbols, MIN_SYMBOL_LENGTH } from '../../data/sketch/sketch-symbols.js';
-import { authentic, type EpochContext } from '../context.js';
+import { type EpochContext, verifyAndObserve } from '../context.js';
 import { commonSketch } from '../proposal/amendment.js';
 import { draftSalt, saltedRoot } from '../proposal/draft.js';
-import type { ReadDraft } from '../proposal/reading.js';
+import type { DecodedDraft } from '../proposal/reading.js';
 import type { MessageOf } from '../wire/messages.js';
-import { compareStatement } from '../wire/requests.js';
+import { commonSketchRequestStatement } from '../wire/requests.js';
 import { requestRecords } from './fetching.js';
 
 /** Runs out when what was asked for to catch up is overdue. */
@@ -62,10 +62,10 @@ export class CommonRecordsSync {
   constructor(
     private readonly context: EpochContext,
     private readonly value: Uint8Array,
-    private readonly read: ReadDraft,
+    private readonly read: DecodedDraft,
   ) {
     const { inputs, commonRoot } = read.draft.header;
-    const common = context.own.common(read.opened.key, new Set(read.rows.keys()));
+    const common = context.own.common(read.newView.sketchKey, new Set(read.rows.keys()));
     if (
       inputs.includes(context.self) ||
       equalBytes(saltedRoot(draftSalt(read.draft.saltProof), common.root), commonRoot)
@@ -111,7 +111,7 @@ export class CommonRecordsSync {
    * and is asked for more a few times only: one that gave a symbol at a time, none, or ones that decode to nothing just in
    * time would be listened to for as long as others are still there to help.
    */
-  onCommon(from: number, message: MessageOf<'common'>): boolean {
+  onCommon(from: number, message: MessageOf<'common-sketch'>): boolean {
     const decoder = this.#decoder;
     if (this.#entries || from !== this.#holder || !decoder || decoder.complete) return false;
     if (message.from !== decoder.received || this.#missing.size > 0) return false;
@@ -152,7 +152,7 @@ export class CommonRecordsSync {
   /** Records came. Returns whether this bank has caught up by them. */
   onRecords({ records }: MessageOf<'records'>): boolean {
     if (this.#entries || this.#missing.size === 0) return false;
-    const { key } = this.context.own.keyed(this.read.opened.key);
+    const { key } = this.context.own.keyed(this.read.newView.sketchKey);
     for (const { id, record } of records) {
       const wanted = this.#missing.get(toHex(id));
       const entry = wanted === undefined ? null : decodeWireRecord(this.context.manifest, record);
@@ -172,12 +172,13 @@ export class CommonRecordsSync {
    * A bank that was left out wants to compare. Answered by inputs only, who are sure to hold U. Returns false when the
    * request is not signed by it.
    */
-  onCompare(bank: number, message: MessageOf<'compare'>): boolean {
-    const { self, courier, chain } = this.context;
+  onCompare(bank: number, message: MessageOf<'common-sketch-request'>): boolean {
+    const { self, sender: courier, chain } = this.context;
     const { inputs } = this.read.draft.header;
     if (!inputs.includes(self) || inputs.includes(bank) || !equalBytes(message.value, this.value))
       return true;
-    if (!authentic(this.context, bank, compareStatement(message), message.signature)) return false;
+    if (!verifyAndObserve(this.context, bank, commonSketchRequestStatement(message), message.signature))
+      return false;
     const { from, count } = message;
     if (from + count > this.#maxSymbols()) return true;
     this.#sketch ??= commonSketch(this.context, this.read);
@@ -186,10 +187,17 @@ export class CommonRecordsSync {
     const listed = whole < MIN_SYMBOL_LENGTH * count;
     const amount = listed ? whole : MIN_SYMBOL_LENGTH * count;
     // An estimate is hardly ever wrong twice: what comes before the list has as many bytes at most.
-    const cost = { to: bank, what: `common/${chain.epoch}`, amount, most: 2 * whole, back: whole };
-    if (!this.context.rations.take(cost)) return true;
+    const cost = { to: bank, resource: `common/${chain.epoch}`, amount, burst: 2 * whole, refill: whole };
+    if (!this.context.rateLimiter.take(cost)) return true;
     const symbols = listed ? this.#sketch.items.list() : this.#sketch.symbols(from, count);
-    courier.send(bank, { type: 'common', epoch: chain.epoch, value: this.value, from, listed, symbols });
+    courier.send(bank, {
+      type: 'common-sketch',
+      epoch: chain.epoch,
+      value: this.value,
+      from,
+      listed,
+      symbols,
+    });
     return true;
   }
 
@@ -231,12 +239,12 @@ export class CommonRecordsSync {
   }
 
   #requestSymbols(count: number): void {
-    const { chain, journal, courier, outbox, manifest } = this.context;
+    const { chain, wal: journal, sender: courier, outbox, manifest } = this.context;
     this.#requestedSymbols = count;
     this.#rounds++;
     const request = { epoch: chain.epoch, value: this.value, from: this.#decoder!.received, count };
-    const signature = journal.sign(compareStatement(request));
-    courier.send(this.#holder, { type: 'compare', ...request, signature });
+    const signature = journal.sign(commonSketchRequestStatement(request));
+    courier.send(this.#holder, { type: 'common-sketch-request', ...request, signature });
     outbox.timer(CATCH_UP_TIMER, 4 * manifest.parameters.delta);
   }
 
@@ -250,7 +258,7 @@ export class CommonRecordsSync {
   /** Own records under U and fetched ones, if their root is U; else begins again with another bank. */
   #finish(): boolean {
     const { own, outbox } = this.context;
-    const keyed = own.keyed(this.read.opened.key);
+    const keyed = own.keyed(this.read.newView.sketchKey);
     const mine = keyed.entries.filter((_, i) => {
       const id = keyed.ids[i]!;
       return !this.read.rows.has(id) && !this.#extra.has(id);

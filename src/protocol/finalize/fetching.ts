@@ -3,7 +3,7 @@ import { fetchStatement, MAX_FETCH } from '../wire/requests.js';
 
 /** Asks one holder for the raw records under these key ids, in as many requests as it takes. */
 export function requestRecords(
-  { chain, journal, courier }: EpochContext,
+  { chain, wal: journal, sender: courier }: EpochContext,
   holder: number,
   value: Uint8Array,
   ids: readonly Uint8Array[],

@@ -5,23 +5,23 @@ import type { ReconcileRequest } from '../../data/outcome/request.js';
 import type { Entry } from '../../data/records/dataset.js';
 import { idKeyOf } from '../../data/sketch/sketch-key.js';
 import type { ChainState } from '../config/chain.js';
-import type { Certificate } from '../consensus/certificate.js';
-import { AGREEMENT_TIMERS } from '../consensus/pacemaker.js';
+import type { QuorumCertificate } from '../consensus/certificate.js';
+import { CONSENSUS_TIMERS } from '../consensus/pacemaker.js';
 import type { EpochContext } from '../context.js';
 import { MISSING_TIMER, SliceReconstructor } from '../dispersal/slice-reconstructor.js';
 import type { SliceStore } from '../dispersal/slice-store.js';
 import type { Evidence } from '../evidence/evidence.js';
-import { type Contents, resultSalt, taggedResultSalt } from '../proposal/draft.js';
-import { openedFor } from '../proposal/opening.js';
-import { overridesUnder, type ReadDraft, readDraft } from '../proposal/reading.js';
-import type { Agreed } from '../proposal/value.js';
+import { oprfResultSalt, type ProposalContents, resultSalt } from '../proposal/draft.js';
+import { verifyDraftProofs } from '../proposal/opening.js';
+import { type DecodedDraft, decodeDraft, overridesUnder } from '../proposal/reading.js';
+import type { AgreedSlices } from '../proposal/value.js';
 import { resultStatement, type Seal } from '../seal/seal.js';
 import { chainAfter } from '../seal/sealed-epoch.js';
 import { invariant } from '../signing/invariant.js';
 import { proofStatuses } from '../statistics/proof-check.js';
 import type { MessageOf } from '../wire/messages.js';
-import type { ProofStanding } from '../wire/proof-messages.js';
-import type { SignedDealing } from '../wire/settling-messages.js';
+import type { ProofStatus } from '../wire/proof-messages.js';
+import type { SignedDispersal } from '../wire/settling-messages.js';
 import { CATCH_UP_TIMER, CommonRecordsSync, HOLDER_TIMER } from './common-records-sync.js';
 import { EarlyRecords } from './early-records.js';
 import { FETCH_TIMER, RecordExchange } from './record-exchange.js';
@@ -29,12 +29,14 @@ import { COLLECTOR_TIMER, requestSeal, SealBuilder } from './seal-builder.js';
 import { WANT_TIMER } from './wanting.js';
 
 /** Messages that {@link Finalizer.handle} takes. */
-export type FinalizerMessage = MessageOf<'fetch' | 'records' | 'release' | 'missing' | 'compare' | 'common'>;
+export type FinalizerMessage = MessageOf<
+  'fetch' | 'records' | 'release' | 'release-request' | 'common-sketch-request' | 'common-sketch'
+>;
 
 /** What is agreed, and what of its data is here. */
 interface Decided {
-  readonly read: ReadDraft;
-  readonly agreed: Agreed;
+  readonly read: DecodedDraft;
+  readonly agreed: AgreedSlices;
   readonly exchange: RecordExchange;
   readonly reconstructor: SliceReconstructor;
   readonly catchUp: CommonRecordsSync;
@@ -48,7 +50,7 @@ const TIMERS = [
   HOLDER_TIMER,
   COLLECTOR_TIMER,
   WANT_TIMER,
-  ...AGREEMENT_TIMERS,
+  ...CONSENSUS_TIMERS,
 ];
 
 /** From agreed inputs to the end of the epoch: common records, missing records, open versions, the result, the seal. */
@@ -62,7 +64,7 @@ export class Finalizer {
   #unopened: readonly number[] = [];
   #seal: Seal | null = null;
   #finished = false;
-  #proofs: readonly ProofStanding[] | null = null;
+  #proofs: readonly ProofStatus[] | null = null;
   /** Executors that this bank sent its seal to before their vote came: that vote is no request for it. */
   #lateVoters = new Set<number>();
   /** Made once: it is asked for at every step. */
@@ -81,9 +83,9 @@ export class Finalizer {
   }
 
   /** The phase of the epoch, given that it has a commit certificate. */
-  get phase(): 'decided' | 'settling' | 'finished' {
+  get phase(): 'decided' | 'finalizing' | 'finished' {
     if (this.#finished) return 'finished';
-    return this.#decided ? 'settling' : 'decided';
+    return this.#decided ? 'finalizing' : 'decided';
   }
 
   /** Whether the host was asked for the result and has not given it. */
@@ -92,7 +94,7 @@ export class Finalizer {
   }
 
   /** The draft that was agreed, once it is here. */
-  get read(): ReadDraft | undefined {
+  get read(): DecodedDraft | undefined {
     return this.#decided?.read;
   }
 
@@ -102,7 +104,7 @@ export class Finalizer {
   }
 
   /** The headers of W that this bank can show others. */
-  get headers(): readonly SignedDealing[] {
+  get headers(): readonly SignedDispersal[] {
     return this.#decided?.reconstructor.headers ?? [];
   }
 
@@ -111,10 +113,14 @@ export class Finalizer {
    * @param slices what this bank holds under the draft
    * @returns the agreed draft when this begins, null when it had begun before
    */
-  begin(decision: Certificate, { draft, agreed }: Contents, slices: SliceStore): ReadDraft | null {
+  begin(
+    decision: QuorumCertificate,
+    { draft, agreed }: ProposalContents,
+    slices: SliceStore,
+  ): DecodedDraft | null {
     if (this.#decided) return null;
-    const opened = openedFor(this.context, draft);
-    const read = opened && readDraft(this.context, draft, opened);
+    const opened = verifyDraftProofs(this.context, draft);
+    const read = opened && decodeDraft(this.context, draft, opened);
     if (!read) return null; // not of a value that attesters prepared
     const held = slices.held(read.digest);
     this.#decided = {
@@ -147,8 +153,8 @@ export class Finalizer {
 
   /** A bank is in the next epoch already, so it has this one's seal: asks for it, and again if the answer seems lost. */
   onPeerAhead(bank: number): void {
-    const { rations, chain } = this.context;
-    if (!this.#seal && rations.take({ to: bank, what: `asked/${chain.epoch}`, most: 1 }))
+    const { rateLimiter: rations, chain } = this.context;
+    if (!this.#seal && rations.take({ to: bank, resource: `asked/${chain.epoch}`, burst: 1 }))
       requestSeal(this.context, bank);
   }
 
@@ -159,7 +165,7 @@ export class Finalizer {
 
   /** Keeps records that arrive before the decided draft, as far as their sender has space left. */
   bufferRecords(from: number, message: MessageOf<'records'>): void {
-    this.#early.keep(from, message, this.context.roomFor(from));
+    this.#early.keep(from, message, this.context.bufferSpaceFor(from));
   }
 
   /** Handles a message about the data of the decided draft. Returns a word for why it was refused, or null. */
@@ -172,9 +178,9 @@ export class Finalizer {
     switch (message.type) {
       case 'fetch':
         return exchange.onFetch(from, message) ? null : 'fetch-invalid';
-      case 'missing':
+      case 'release-request':
         return reconstructor.onMissing(from, message) ? null : 'missing-invalid';
-      case 'compare':
+      case 'common-sketch-request':
         return catchUp.onCompare(from, message) ? null : 'compare-invalid';
       case 'records':
         exchange.onRecords(message);
@@ -183,7 +189,7 @@ export class Finalizer {
       case 'release':
         reconstructor.onRelease(from, message);
         break;
-      case 'common':
+      case 'common-sketch':
         catchUp.onCommon(from, message);
         break;
     }
@@ -192,7 +198,7 @@ export class Finalizer {
   }
 
   /** Headers of W came with a copy of the draft. */
-  onHeaders(dealings: readonly SignedDealing[]): void {
+  onHeaders(dealings: readonly SignedDispersal[]): void {
     this.#decided?.reconstructor.onHeaders(dealings);
     this.#advance();
   }
@@ -219,7 +225,7 @@ export class Finalizer {
   }
 
   /** The seal that such a message stands for, unchecked; null if this bank has not voted. */
-  completeSeal(message: MessageOf<'cosigned'>): Seal | null {
+  completeSeal(message: MessageOf<'compact-seal'>): Seal | null {
     return this.#sealBuilder.completeSeal(message);
   }
 
@@ -238,15 +244,15 @@ export class Finalizer {
 
   /** Shows a bank the seal, if it is here: a seal may have megabytes, and what it answers has next to nothing. */
   sendSeal(to: number): void {
-    const { rations, courier, chain } = this.context;
-    if (this.#seal && rations.take({ to, what: `seal/${chain.epoch}` }))
+    const { rateLimiter: rations, sender: courier, chain } = this.context;
+    if (this.#seal && rations.take({ to, resource: `seal/${chain.epoch}` }))
       courier.send(to, { type: 'seal', seal: this.#seal });
   }
 
   /** The state of the next epoch; null until {@link finished}. */
   next(): ChainState | null {
     if (!this.#finished || !this.#seal || !this.#decided) return null;
-    const { output } = this.#decided.read.opened;
+    const { output } = this.#decided.read.newView;
     this.#next ??= chainAfter(this.context.chain, { seal: this.#seal }, output);
     return this.#next;
   }
@@ -282,7 +288,7 @@ export class Finalizer {
     const common = catchUp.entries;
     if (!common || !exchange.complete || !reconstructor.complete) return null;
     const { manifest, own, self } = this.context;
-    const keyed = own.keyed(read.opened.key);
+    const keyed = own.keyed(read.newView.sketchKey);
     const place = read.draft.header.inputs.indexOf(self);
     const versions = new Map<ConflictRow, (Entry | null)[]>();
     const local = new Map<ConflictRow, Entry>();
@@ -314,10 +320,10 @@ export class Finalizer {
       ...overridesUnder(this.context, read),
       local,
       self: place < 0 ? null : place,
-      salt: manifest.guessing
-        ? taggedResultSalt(read.draft.saltProof, common, versions.values())
+      salt: manifest.oprf
+        ? oprfResultSalt(read.draft.saltProof, common, versions.values())
         : resultSalt(read.draft.saltProof),
-      idKey: idKeyOf(read.opened.key),
+      idKey: idKeyOf(read.newView.sketchKey),
     };
   }
 
@@ -326,7 +332,7 @@ export class Finalizer {
     if (this.#finished || !this.#seal || !this.#decided) return;
     if (!this.#outcome && !this.#decided.catchUp.gaveUp) return;
     this.#finished = true;
-    const { outbox, journal, chain } = this.context;
+    const { outbox, wal: journal, chain } = this.context;
     for (const timer of TIMERS) outbox.timer(timer, null);
     journal.write({ type: 'sealed', epoch: chain.epoch });
     outbox.output({
@@ -344,7 +350,7 @@ export class Finalizer {
 
 /** For each input, how many versions it was to open and nobody could. */
 function unopenedBy(
-  { draft, plan }: ReadDraft,
+  { draft, plan }: DecodedDraft,
   versions: ReadonlyMap<ConflictRow, readonly (Entry | null)[]>,
 ): number[] {
   const counts = draft.header.inputs.map(() => 0);

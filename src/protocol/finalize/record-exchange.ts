@@ -2,8 +2,8 @@ import { equalBytes, toHex } from '../../crypto/encoding/bytes.js';
 import type { ConflictRow } from '../../data/conflict/conflict.js';
 import { decodeWireRecord, encodeWireRecord } from '../../data/oprf/wire-record.js';
 import type { Entry } from '../../data/records/dataset.js';
-import { authentic, type EpochContext } from '../context.js';
-import type { ReadDraft } from '../proposal/reading.js';
+import { type EpochContext, verifyAndObserve } from '../context.js';
+import type { DecodedDraft } from '../proposal/reading.js';
 import type { MessageOf } from '../wire/messages.js';
 import { fetchStatement, MAX_FETCH } from '../wire/requests.js';
 import { requestRecords } from './fetching.js';
@@ -41,9 +41,9 @@ export class RecordExchange {
   constructor(
     private readonly context: EpochContext,
     private readonly value: Uint8Array,
-    private readonly read: ReadDraft,
+    private readonly read: DecodedDraft,
   ) {
-    const keyed = context.own.keyed(read.opened.key);
+    const keyed = context.own.keyed(read.newView.sketchKey);
     for (const settled of settledVersionsOf(read)) {
       const id = toHex(settled.row.id);
       const digest = settled.row.digests[settled.version - 1]!;
@@ -68,7 +68,7 @@ export class RecordExchange {
 
   /** Sends every input the records that it lacks and that this bank is the first to turn to for, and waits for its own. */
   begin(): void {
-    const { self, journal, chain } = this.context;
+    const { self, wal: journal, chain } = this.context;
     const served = [...this.#served.values()];
     for (const [place, to] of this.read.draft.header.inputs.entries()) {
       const lacked = served.filter(({ row, version }) => row.column[place] !== version);
@@ -78,7 +78,7 @@ export class RecordExchange {
         const entries = part.map(({ entry }) => entry);
         if (!this.#chargeRateLimit(to, part.length, entries)) break;
         const ids = part.map(({ row }) => row.id);
-        journal.write({ type: 'handed', to, epoch: chain.epoch, value: this.value, ids });
+        journal.write({ type: 'pushed', to, epoch: chain.epoch, value: this.value, ids });
         this.#send(to, entries);
       }
     }
@@ -115,14 +115,14 @@ export class RecordExchange {
 
   /** Answers a bank that lacks records. Returns false when the request is not signed by it. */
   onFetch(from: number, message: MessageOf<'fetch'>): boolean {
-    if (!authentic(this.context, from, fetchStatement(message), message.signature)) return false;
+    if (!verifyAndObserve(this.context, from, fetchStatement(message), message.signature)) return false;
     if (!equalBytes(message.value, this.value)) return true;
     const entitled = message.ids.flatMap((id) => this.#recordFor(from, toHex(id)) ?? []);
     if (entitled.length === 0) return true;
     if (!this.#chargeRateLimit(from, message.ids.length, entitled)) return true;
     // The signed request is why these records leave the bank: in the log before they do.
     const { value, ids, signature } = message;
-    this.context.journal.write({ type: 'disclosed', to: from, epoch: message.epoch, value, ids, signature });
+    this.context.wal.write({ type: 'disclosed', to: from, epoch: message.epoch, value, ids, signature });
     this.#send(from, entitled);
     return true;
   }
@@ -144,12 +144,12 @@ export class RecordExchange {
   }
 
   get #keyed() {
-    return this.context.own.keyed(this.read.opened.key);
+    return this.context.own.keyed(this.read.newView.sketchKey);
   }
 
   /** @param entries {@link MAX_FETCH} at most */
   #send(to: number, entries: readonly Entry[]): void {
-    const { courier, outbox, chain } = this.context;
+    const { sender: courier, outbox, chain } = this.context;
     let records: { id: Uint8Array; record: Uint8Array }[] = [];
     let size = 0;
     for (const [i, entry] of entries.entries()) {
@@ -184,13 +184,13 @@ export class RecordExchange {
    * not.
    */
   #chargeRateLimit(from: number, ids: number, entitled: readonly Entry[]): boolean {
-    const { rations, chain } = this.context;
+    const { rateLimiter: rations, chain } = this.context;
     const due = this.#entitlementOf(from);
-    const asked = { amount: ids, most: MAX_FETCH + due.length, back: due.length };
-    const given = { amount: sizeOf(entitled), most: sizeOf(due), back: sizeOf(due) };
+    const asked = { amount: ids, burst: MAX_FETCH + due.length, refill: due.length };
+    const given = { amount: sizeOf(entitled), burst: sizeOf(due), refill: sizeOf(due) };
     return (
-      rations.take({ to: from, what: `keys/${chain.epoch}`, ...asked }) &&
-      rations.take({ to: from, what: `records/${chain.epoch}`, ...given })
+      rations.take({ to: from, resource: `keys/${chain.epoch}`, ...asked }) &&
+      rations.take({ to: from, resource: `records/${chain.epoch}`, ...given })
     );
   }
 
@@ -217,7 +217,7 @@ const nextAfter = (bank: number, holders: readonly number[]): number | undefined
   holders.find((holder) => holder > bank) ?? holders[0];
 
 /** The winners of settled rows, each with the banks that hand it out. */
-function settledVersionsOf({ table, plan, draft }: ReadDraft): SettledVersion[] {
+function settledVersionsOf({ table, plan, draft }: DecodedDraft): SettledVersion[] {
   const { inputs } = draft.header;
   const banksAt = (places: readonly number[]): number[] => places.map((place) => inputs[place]!);
   return table.rows.flatMap((row) => {

@@ -3,12 +3,12 @@ import { equalBytes, toHex } from '../../crypto/encoding/bytes.js';
 import { encode } from '../../crypto/encoding/encoding.js';
 import { isConcordatError } from '../../crypto/encoding/error.js';
 import { totalsCodec } from '../../data/outcome/outcome.js';
-import type { Certificate } from '../consensus/certificate.js';
+import type { QuorumCertificate } from '../consensus/certificate.js';
 import type { EpochContext } from '../context.js';
 import type { Evidence } from '../evidence/evidence.js';
 import { evidenceForSeal } from '../evidence/seal-evidence.js';
 import type { DraftHeader } from '../proposal/draft.js';
-import type { Agreed } from '../proposal/value.js';
+import type { AgreedSlices } from '../proposal/value.js';
 import {
   checkSeal,
   executorsOf,
@@ -28,7 +28,7 @@ export const COLLECTOR_TIMER = 'collector';
 /** What the agreed value is made of. */
 export interface AgreedDraft {
   readonly header: DraftHeader;
-  readonly agreed: Agreed;
+  readonly agreed: AgreedSlices;
 }
 
 interface Tally {
@@ -48,7 +48,7 @@ export class SealBuilder {
   /** One vote of each bank; whose votes count is known once the draft is. */
   readonly #votes = new Map<number, MessageOf<'result'>>();
   readonly #tallies = new Map<string, Tally>();
-  #decided: (AgreedDraft & { readonly decision: Certificate }) | null = null;
+  #decided: (AgreedDraft & { readonly decision: QuorumCertificate }) | null = null;
   #executors: readonly number[] = [];
   #ownVote: MessageOf<'result'> | null = null;
   #attempt = 0;
@@ -59,7 +59,7 @@ export class SealBuilder {
   ) {}
 
   /** The inputs are agreed and their draft is here. */
-  begin(decision: Certificate, { header, agreed }: AgreedDraft): void {
+  begin(decision: QuorumCertificate, { header, agreed }: AgreedDraft): void {
     const { manifest } = this.context;
     this.#decided = { decision, header, agreed };
     this.#executors = executorsOf(header, manifest.executors);
@@ -125,20 +125,20 @@ export class SealBuilder {
 
   /** Tells all of a seal that this bank made; its signers only what they do not know. */
   announce(seal: Seal): void {
-    const { manifest, courier, self } = this.context;
+    const { manifest, sender: courier, self } = this.context;
     const { commit: certificate, executors, signature, evidence } = seal;
     for (let bank = 0; bank < manifest.size; bank++) {
       const knows = evidence.length === 0 && executors.includes(bank);
       if (bank !== self)
         courier.send(
           bank,
-          knows ? { type: 'cosigned', certificate, executors, signature } : { type: 'seal', seal },
+          knows ? { type: 'compact-seal', certificate, executors, signature } : { type: 'seal', seal },
         );
     }
   }
 
   /** The seal of the result that this bank voted for, unchecked. Null without a vote, as after a restart: then it asks in its time. */
-  completeSeal({ certificate: commit, executors, signature }: MessageOf<'cosigned'>): Seal | null {
+  completeSeal({ certificate: commit, executors, signature }: MessageOf<'compact-seal'>): Seal | null {
     if (!this.#decided || !this.#ownVote) return null;
     const { consortiumId } = this.context.manifest;
     const { header, agreed } = this.#decided;
@@ -186,7 +186,7 @@ export class SealBuilder {
   }
 
   #sign(claim: ResultClaim): void {
-    const { chain, self, journal } = this.context;
+    const { chain, self, wal: journal } = this.context;
     const statement = resultStatement(chain.epoch, claim);
     if (this.#ownVote || !this.#executors.includes(self) || !journal.permits(statement)) return;
     this.#ownVote = { type: 'result', epoch: chain.epoch, ...claim, signature: journal.signVote(statement) };
@@ -198,7 +198,7 @@ export class SealBuilder {
   #send(vote: MessageOf<'result'>): void {
     const { inputs } = this.#decided!.header;
     const leftOut = this.#executors.filter((bank) => !inputs.includes(bank));
-    for (const bank of new Set([this.#collector, ...leftOut])) this.context.courier.send(bank, vote);
+    for (const bank of new Set([this.#collector, ...leftOut])) this.context.sender.send(bank, vote);
   }
 
   get #collector(): number {
@@ -212,7 +212,7 @@ export class SealBuilder {
 }
 
 /** Asks a bank for the seal of this epoch; one that has it answers with it. */
-export function requestSeal({ chain, journal, courier }: EpochContext, bank: number): void {
+export function requestSeal({ chain, wal: journal, sender: courier }: EpochContext, bank: number): void {
   const want = { epoch: chain.epoch, value: null };
   courier.send(bank, { type: 'want', ...want, signature: journal.sign(wantStatement(want)) });
 }

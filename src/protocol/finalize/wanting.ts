@@ -1,5 +1,5 @@
 import { equalBytes } from '../../crypto/encoding/bytes.js';
-import type { Certificate } from '../consensus/certificate.js';
+import type { QuorumCertificate } from '../consensus/certificate.js';
 import type { EpochContext } from '../context.js';
 import { compareSlots } from '../signing/slot.js';
 import { wantStatement } from '../wire/requests.js';
@@ -16,7 +16,7 @@ const FAN_OUT_GROWTH = 4;
  * at a time.
  */
 export class Wanting {
-  #wanted: Certificate | null = null;
+  #wanted: QuorumCertificate | null = null;
   #turn: number;
   /** Signers that were asked since all had been, and how many are next. */
   #asked = 0;
@@ -35,7 +35,7 @@ export class Wanting {
    * wanted for a higher certificate stays wanted: old certificates, sent again and again, must not keep it from being
    * asked for.
    */
-  want(certificate: Certificate): void {
+  want(certificate: QuorumCertificate): void {
     if (this.#wanted && !this.holds(this.#wanted.value)) {
       if (this.wants(certificate.value)) return;
       if (certificate.phase !== 'commit' && compareSlots(certificate.slot, this.#wanted.slot) <= 0) return;
@@ -45,7 +45,7 @@ export class Wanting {
   }
 
   /** Asks for the draft of this certificate's value at once, and for no other. */
-  insist(certificate: Certificate): void {
+  insist(certificate: QuorumCertificate): void {
     this.#begin(certificate);
     this.onTimer();
   }
@@ -63,7 +63,7 @@ export class Wanting {
       this.#wanted = null;
       return;
     }
-    const { chain, courier, journal, outbox, manifest, self } = this.context;
+    const { chain, sender: courier, wal: journal, outbox, manifest, self } = this.context;
     const signers = this.#wanted.signers.filter((bank) => bank !== self);
     const want = { epoch: chain.epoch, value: this.#wanted.value };
     const signature = journal.sign(wantStatement(want));
@@ -82,7 +82,7 @@ export class Wanting {
     this.context.outbox.timer(WANT_TIMER, null);
   }
 
-  #begin(certificate: Certificate): void {
+  #begin(certificate: QuorumCertificate): void {
     this.#wanted = certificate;
     this.#restart();
   }

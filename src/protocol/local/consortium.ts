@@ -4,7 +4,7 @@ import { hash } from '../../crypto/hashes/hash.js';
 import { type BankSecrets, deriveSecrets, generateMnemonic, publicKeys } from '../../crypto/keys/keys.js';
 import type { Schema } from '../../data/schema/schema.js';
 import { genesisCommitment, Manifest, type ManifestBody, manifestDigest } from '../config/manifest.js';
-import { DEFAULT_PARAMETERS, defaultStatistics, type Parameters } from '../config/parameters.js';
+import { DEFAULT_PARAMETERS, defaultStatistics, type ProtocolParameters } from '../config/parameters.js';
 import type { ProofTerms } from '../config/proof-terms.js';
 import { generateOprfKey } from '../oprf/dkg/in-process.js';
 import type { OprfLimits } from '../oprf/terms.js';
@@ -96,7 +96,7 @@ export function createConsortium(options: {
   readonly schema: Schema;
   readonly suite: Suite;
   readonly random: Random;
-  readonly parameters?: Partial<Parameters>;
+  readonly parameters?: Partial<ProtocolParameters>;
   /** Where statistics are to be proven; the parameters that go with that are then the defaults. */
   readonly proofs?: ProofTerms | undefined;
   /** Of each bank, when they were made before: making them takes longer than an epoch. */
@@ -139,8 +139,8 @@ export function createConsortium(options: {
       ...options.parameters,
     },
     ...(options.proofs && { proofs: options.proofs }),
-    ...(oprfKey && { guessing: oprfKey.terms }),
-    rehearsal: true,
+    ...(oprfKey && { oprf: oprfKey.terms }),
+    dryRun: true,
     banks: ids.map((id, i) => ({
       id,
       ...keys[i]!.publicKeys,

@@ -5,7 +5,7 @@ import type { OprfRecord } from '../../report/model/oprf-report.js';
 import type { ProofCost } from '../../report/model/proofs-report.js';
 import type { Evidence } from '../evidence/evidence.js';
 import type { Output } from '../wire/effects.js';
-import type { Work } from './memoised-suite.js';
+import type { SignatureCounts } from './memoised-suite.js';
 import { type Traffic, trafficBetween } from './traffic.js';
 
 /** What an epoch of a simulation left behind. */
@@ -37,7 +37,7 @@ export interface EpochRecord {
   /** Of this epoch alone. */
   readonly traffic: Traffic;
   /** Signatures and checks of each bank, by index. */
-  readonly work: readonly Work[];
+  readonly work: readonly SignatureCounts[];
   /** Records that left their bank, for one other or, disputed, for all: for each bank, key digests (hex). */
   readonly disclosed: readonly ReadonlySet<string>[];
   /** Banks of which any honest bank heard anything in this epoch. */
@@ -115,12 +115,14 @@ export interface RunningEpoch {
   readonly stopped: Set<number>;
   /** What had been sent, and done by each bank, before it began. */
   readonly before: Traffic | null;
-  readonly workBefore: readonly Work[];
+  readonly workBefore: readonly SignatureCounts[];
 }
 
 /** Nothing of an epoch has happened yet. */
 export function beginRecord(
-  begun: Pick<RunningEpoch, 'epoch' | 'datasets' | 'before' | 'oprf'> & { readonly work: readonly Work[] },
+  begun: Pick<RunningEpoch, 'epoch' | 'datasets' | 'before' | 'oprf'> & {
+    readonly work: readonly SignatureCounts[];
+  },
 ): RunningEpoch {
   const { datasets, work, ...rest } = begun;
   return {

@@ -9,7 +9,7 @@ import type { Report } from '../../report/model/report.js';
 import { methodsOf } from '../signing/counting-suite.js';
 import type { DispersalScheme, Suite } from '../signing/suite.js';
 
-export { countingSuite, methodsOf, type Work } from '../signing/counting-suite.js';
+export { countingSuite, methodsOf, type SignatureCounts } from '../signing/counting-suite.js';
 
 /**
  * A suite whose pure verifications are computed once for all simulated banks: each is a function of its arguments, so

@@ -7,7 +7,7 @@ import type { ProofCost } from '../../report/model/proofs-report.js';
 import type { Manifest } from '../config/manifest.js';
 import {
   developmentTerms,
-  mostProvenRows,
+  maxProvenRows,
   type ProofTerms,
   verificationKeyOf,
 } from '../config/proof-terms.js';
@@ -43,7 +43,7 @@ export interface DryRunProofs {
 /** Development keys, and ten Δ for proofs: long enough that a wait which forgot them would show. */
 export const dryRunProofTerms = ({ maxRows }: DryRunProofs, schema: Schema, deltaMs: number): ProofTerms => ({
   ...developmentTerms(),
-  maxRows: maxRows ?? mostProvenRows(schema),
+  maxRows: maxRows ?? maxProvenRows(schema),
   provingTime: Math.ceil(10 * deltaMs),
 });
 

@@ -33,7 +33,7 @@ export interface OprfParty {
 
 /** The terms of a manifest that has them. */
 export const oprfTermsOf = (manifest: Manifest): OprfTerms =>
-  manifest.guessing ?? oprfProtocolError('OPRF_MISUSED', 'the manifest has the shared profile');
+  manifest.oprf ?? oprfProtocolError('OPRF_MISUSED', 'the manifest has the shared profile');
 
 /** Returns a time in milliseconds since 1970, after checking that it is one. */
 export const expectTime = (now: number): number =>

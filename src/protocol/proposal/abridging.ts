@@ -4,25 +4,25 @@ import { abridgeTable, restoreTable } from '../../data/conflict/abridged.js';
 import { type ConflictRow, encodeConflictTable } from '../../data/conflict/conflict.js';
 import type { EpochContext } from '../context.js';
 import type { MessageOf } from '../wire/messages.js';
-import { classRule, type Draft, electorateOf, MAX_TABLE_BYTES, maxTableRows } from './draft.js';
-import type { Opened } from './opening.js';
+import { classRule, type DraftProposal, electorateOf, MAX_TABLE_BYTES, maxTableRows } from './draft.js';
+import type { VerifiedNewView } from './opening.js';
 
 /** Bytes of a table below which all banks get the same message. */
-const LEAST_ABRIDGED = 200;
+const MIN_ABRIDGED_BYTES = 200;
 
 /** Leader: sends every bank the draft whose table has these rows; to its electorate without what each of them knows. */
 export function sendDraft(
-  { manifest, self, courier }: EpochContext,
+  { manifest, self, sender }: EpochContext,
   message: MessageOf<'draft'>,
   rows: readonly ConflictRow[],
 ): void {
   const { draft } = message;
   const { inputs } = draft.header;
-  const readers = draft.table.length < LEAST_ABRIDGED ? [] : electorateOf(draft.header);
+  const readers = draft.table.length < MIN_ABRIDGED_BYTES ? [] : electorateOf(draft.header);
   const tableFor = abridgeTable({ inputs: inputs.length, rows });
   for (let bank = 0; bank < manifest.size; bank++) {
     const table = bank !== self && readers.includes(bank) ? tableFor(inputs.indexOf(bank)) : draft.table;
-    courier.send(
+    sender.send(
       bank,
       table.length < draft.table.length ? { ...message, draft: { ...draft, table } } : message,
     );
@@ -35,9 +35,9 @@ export function sendDraft(
  */
 export function restoreDraft(
   { manifest, self, own }: EpochContext,
-  draft: Draft,
-  { key }: Opened,
-): Draft | null {
+  draft: DraftProposal,
+  { sketchKey: key }: VerifiedNewView,
+): DraftProposal | null {
   const { inputs } = draft.header;
   if (!inputs.includes(self)) return null;
   const keyed = own.keyed(key);

@@ -11,11 +11,11 @@ import {
 import { SketchItems } from '../../data/sketch/sketch-items.js';
 import type { SketchKey } from '../../data/sketch/sketch-key.js';
 import { MAX_SYMBOL_LENGTH } from '../../data/sketch/sketch-symbols.js';
-import type { Amendment } from '../wire/view-messages.js';
-import type { ReadDraft } from './reading.js';
+import type { InclusionRequest } from '../wire/view-messages.js';
+import type { DecodedDraft } from './reading.js';
 
 /** Fewest symbols that are tried. */
-const FEWEST = 8;
+const MIN_SYMBOLS = 8;
 
 /**
  * How many symbols an amendment has: an amendment goes to every bank, and with the next draft to every bank again, so it has
@@ -31,7 +31,7 @@ export function symbolsToList(key: SketchKey, decoder: SketchDecoder): number {
   const [mine, theirs] = [localOnly, remoteOnly].map(
     (items) => new Sketch(SketchItems.fromItems(key, items)),
   );
-  let count = FEWEST;
+  let count = MIN_SYMBOLS;
   for (; count < received; count *= 2) {
     const few = new SketchDecoder(mine!);
     few.add(theirs!.symbols(0, count));
@@ -45,7 +45,7 @@ export function symbolsToList(key: SketchKey, decoder: SketchDecoder): number {
  * Symbols that an amendment may have, whose sender differs from the records under U on so many keys: an honest bank's have so
  * many at most, but with negligible probability. A liar that pads its own would have all others pass on what it likes.
  */
-export function symbolsAllowed(keys: number): number {
+export function maxRequestSymbols(keys: number): number {
   const sure = symbolsForBound(keys);
   if (sure <= FIRST_SYMBOLS) return sure;
   return Math.max(sure, 2 * symbolsFor(maxEstimate(2 * keys, FIRST_SYMBOLS), FIRST_SYMBOLS));
@@ -56,16 +56,18 @@ export function symbolsAllowed(keys: number): number {
  * no input, and cannot judge more of them, but passes them on: whatever they list besides the records under U is in rows of
  * the table.
  */
-export function areAmendmentsBounded(
-  { draft, rows }: Pick<ReadDraft, 'draft' | 'rows'>,
-  amendments: readonly Amendment[],
+export function areInclusionRequestsBounded(
+  { draft, rows }: Pick<DecodedDraft, 'draft' | 'rows'>,
+  inclusionRequests: readonly InclusionRequest[],
 ): boolean {
-  const { amended, commonRecords } = draft.header;
+  const { includedByRequest: amended, commonRecords } = draft.header;
   // Neither the sender's book nor the common records of the draft that it amended have a key that this draft lacks.
-  const forBothBooks = symbolsForBound(2 * (commonRecords + rows.size));
-  const bytes = MAX_SYMBOL_LENGTH * Math.min(symbolsAllowed(rows.size), forBothBooks);
+  const forBothDatasets = symbolsForBound(2 * (commonRecords + rows.size));
+  const bytes = MAX_SYMBOL_LENGTH * Math.min(maxRequestSymbols(rows.size), forBothDatasets);
   return (
-    amendments.length === amended.length &&
-    amendments.every((each) => each.symbols.length <= bytes && each.rows.length <= commonRecords + rows.size)
+    inclusionRequests.length === amended.length &&
+    inclusionRequests.every(
+      (each) => each.symbols.length <= bytes && each.rows.length <= commonRecords + rows.size,
+    )
   );
 }

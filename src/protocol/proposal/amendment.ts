@@ -11,18 +11,18 @@ import type { Manifest } from '../config/manifest.js';
 import type { EpochContext } from '../context.js';
 import type { OwnData } from '../dispersal/own-data.js';
 import type { VersionDifferences } from '../dispersal/records-digest.js';
-import { amendmentStatement } from '../wire/requests.js';
-import type { Amendment } from '../wire/view-messages.js';
-import { symbolsAllowed, symbolsToList } from './amendment-size.js';
+import { inclusionRequestStatement } from '../wire/requests.js';
+import type { InclusionRequest } from '../wire/view-messages.js';
+import { maxRequestSymbols, symbolsToList } from './amendment-size.js';
 import { commitmentStatement, type SignedCommitment } from './commitment.js';
 import { differenceLimit, MAX_SKETCH_BYTES } from './draft.js';
-import { commitmentIn, type ReadDraft } from './reading.js';
+import { commitmentIn, type DecodedDraft } from './reading.js';
 
 /** Standing of the symbols that a thin draft carries: those of the records under U, the same for all its inputs. */
-export function commonSketch(context: EpochContext, read: Pick<ReadDraft, 'opened' | 'rows'>): Sketch {
+export function commonSketch(context: EpochContext, read: Pick<DecodedDraft, 'newView' | 'rows'>): Sketch {
   const { own } = context;
-  const { entries } = own.common(read.opened.key, new Set(read.rows.keys()));
-  return new Sketch(SketchItems.fromRecords(own.keyed(read.opened.key).key, entries));
+  const { entries } = own.common(read.newView.sketchKey, new Set(read.rows.keys()));
+  return new Sketch(SketchItems.fromRecords(own.keyed(read.newView.sketchKey).key, entries));
 }
 
 /** Symbols of any sketch that one bank takes from another about a draft, at most: no more than fit into a message. */
@@ -32,8 +32,8 @@ function symbolLimit(manifest: Manifest): number {
 }
 
 /** What an amendment says of a bank's records apart from symbols: the digest of all, and those in the rows of the table. */
-export function recordsIn(own: OwnData, read: ReadDraft): Pick<Amendment, 'records' | 'rows'> {
-  const keyed = own.keyed(read.opened.key);
+export function recordsIn(own: OwnData, read: DecodedDraft): Pick<InclusionRequest, 'records' | 'rows'> {
+  const keyed = own.keyed(read.newView.sketchKey);
   const rows = [...read.rows].flatMap(([id, row]) => {
     const held = keyed.find(id);
     return held ? [concatBytes(row.id, held.version)] : [];
@@ -48,16 +48,16 @@ export function recordsIn(own: OwnData, read: ReadDraft): Pick<Amendment, 'recor
  * the key and chooses what the table has: of items of its choice it could put two into the same symbols, which then nobody
  * can tell apart. What all inputs hold outside the table it does not choose. The same for the same draft; null when this bank signed another one in the slot, before a restart.
  */
-export function makeAmendment(
+export function makeInclusionRequest(
   context: EpochContext,
-  read: ReadDraft,
+  read: DecodedDraft,
   commitment: SignedCommitment,
-): Amendment | null {
-  const { manifest, own, journal, chain } = context;
-  const keyed = own.keyed(read.opened.key);
+): InclusionRequest | null {
+  const { manifest, own, wal, chain } = context;
+  const keyed = own.keyed(read.newView.sketchKey);
   const decoder = new SketchDecoder(commonSketch(context, read), symbolLimit(manifest));
   // If the draft's symbols are malformed, send as many as any amendment may have.
-  let wanted = symbolsAllowed(0);
+  let wanted = maxRequestSymbols(0);
   try {
     decoder.add(read.draft.symbols);
     const most = symbolsForBound(keyed.size + read.draft.header.commonRecords);
@@ -68,8 +68,8 @@ export function makeAmendment(
   const symbols = keyed.sketch.symbols(0, Math.min(wanted, symbolLimit(manifest)));
   const { records, rows } = recordsIn(own, read);
   const amendment = { epoch: chain.epoch, slot: read.draft.header.slot, commitment, records, rows, symbols };
-  const statement = amendmentStatement(amendment);
-  return journal.permits(statement) ? { ...amendment, signature: journal.sign(statement) } : null;
+  const statement = inclusionRequestStatement(amendment);
+  return wal.permits(statement) ? { ...amendment, signature: wal.sign(statement) } : null;
 }
 
 /**
@@ -80,11 +80,11 @@ export function makeAmendment(
  *
  * @param common sketch of the records under U, which this bank holds
  */
-export function readAmendment(
+export function decodeInclusionRequest(
   context: EpochContext,
-  read: ReadDraft,
+  read: DecodedDraft,
   common: Sketch,
-  { commitment, records, rows, symbols }: Amendment,
+  { commitment, records, rows, symbols }: InclusionRequest,
 ): VersionDifferences | null {
   const { manifest, own } = context;
   const claimed = rowsOf(read, rows);
@@ -98,7 +98,7 @@ export function readAmendment(
     throw error;
   }
   if (!decoder.complete || decoder.remoteCount > commitment.records) return null;
-  const keyed = own.keyed(read.opened.key);
+  const keyed = own.keyed(read.newView.sketchKey);
   const differences = new Map<string, Uint8Array | null>();
   for (const item of decoder.localOnly) differences.set(toHex(item.subarray(0, 8)), null);
   const seen = new Set<string>();
@@ -110,7 +110,7 @@ export function readAmendment(
     differences.set(id, item.subarray(8));
   }
   if (differences.size > differenceLimit(manifest)) return null;
-  if (decoder.received > symbolsAllowed(differences.size)) return null;
+  if (decoder.received > maxRequestSymbols(differences.size)) return null;
   // An estimate from few symbols allows far more than would list both books whole, where an honest bank stops.
   if (decoder.received > symbolsForBound(decoder.remoteCount + read.draft.header.commonRecords)) return null;
   // Keys of the table are not under U: what the sender does not name of them, it lacks.
@@ -127,20 +127,20 @@ export function readAmendment(
  *
  * @param common sketch of the records under U
  */
-export function fitsAmendment(
+export function matchesInclusionRequest(
   context: EpochContext,
-  read: ReadDraft,
+  read: DecodedDraft,
   common: Sketch,
-  { commitment, records, rows, symbols }: Amendment,
+  { commitment, records, rows, symbols }: InclusionRequest,
 ): boolean {
   const listed = commitmentIn(read, commitment.bank);
   if (!equalBytes(commitmentStatement(listed).body, commitmentStatement(commitment).body)) return false;
   const place = read.draft.header.inputs.indexOf(commitment.bank);
-  const { told, hidden } = columnOf(context, read, place, rows);
-  const held = new Map(told.map((item) => [toHex(item.subarray(0, 8)), item.subarray(8)]));
+  const { told: known, hidden } = columnOf(context, read, place, rows);
+  const held = new Map(known.map((item) => [toHex(item.subarray(0, 8)), item.subarray(8)]));
   const decoder = new SketchDecoder(common, symbolLimit(context.manifest));
   try {
-    decoder.assume(told);
+    decoder.assume(known);
     decoder.add(symbols);
   } catch (error) {
     if (isConcordatError(error)) return false;
@@ -157,17 +157,17 @@ export function fitsAmendment(
     held.set(id, item.subarray(8));
   }
   if (hidden.size > 0) return false;
-  const { digest } = context.own.keyed(read.opened.key);
+  const { digest } = context.own.keyed(read.newView.sketchKey);
   return equalBytes(digest.of(differencesInRows(context, read, held)).digest, records);
 }
 
 /** How a bank that holds these versions of a draft's rows, by key id (hex), and no other, differs in them from this one. */
 export function differencesInRows(
   { own }: EpochContext,
-  read: ReadDraft,
+  read: DecodedDraft,
   held: ReadonlyMap<string, Uint8Array>,
 ): VersionDifferences {
-  const keyed = own.keyed(read.opened.key);
+  const keyed = own.keyed(read.newView.sketchKey);
   const differences = new Map<string, Uint8Array | null>();
   for (const id of read.rows.keys()) {
     const version = held.get(id) ?? null;
@@ -179,7 +179,7 @@ export function differencesInRows(
 }
 
 /** What an amendment names of the rows of a draft, by key id (hex); null unless it names each once, in their order. */
-function rowsOf(read: ReadDraft, rows: readonly Uint8Array[]): Map<string, Uint8Array> | null {
+function rowsOf(read: DecodedDraft, rows: readonly Uint8Array[]): Map<string, Uint8Array> | null {
   const claimed = new Map<string, Uint8Array>();
   let previous = '';
   for (const item of rows) {
@@ -195,11 +195,16 @@ function rowsOf(read: ReadDraft, rows: readonly Uint8Array[]): Map<string, Uint8
  * What a draft says that an input holds: versions that its table tells, or this bank's own record where both are in one class,
  * or the input's amendment; and rows of which none tells the version.
  */
-function columnOf({ own, self }: EpochContext, read: ReadDraft, place: number, rows: readonly Uint8Array[]) {
+function columnOf(
+  { own, self }: EpochContext,
+  read: DecodedDraft,
+  place: number,
+  rows: readonly Uint8Array[],
+) {
   const named = new Map(rows.map((item) => [toHex(item.subarray(0, 8)), item]));
   const mine = read.draft.header.inputs.indexOf(self);
-  const keyed = own.keyed(read.opened.key);
-  const told: Uint8Array[] = [];
+  const keyed = own.keyed(read.newView.sketchKey);
+  const known: Uint8Array[] = [];
   const hidden = new Map<string, ConflictRow>();
   for (const [id, row] of read.rows) {
     const version = row.column[place]!;
@@ -207,9 +212,9 @@ function columnOf({ own, self }: EpochContext, read: ReadDraft, place: number, r
     const digest =
       row.digests[version - 1] ?? (row.column[mine] === version ? keyed.find(id)?.version : undefined);
     const amended = named.get(id);
-    if (digest) told.push(concatBytes(row.id, digest));
-    else if (amended && mayBeVersion(row, version, amended.subarray(8))) told.push(amended);
+    if (digest) known.push(concatBytes(row.id, digest));
+    else if (amended && mayBeVersion(row, version, amended.subarray(8))) known.push(amended);
     else hidden.set(id, row);
   }
-  return { told, hidden };
+  return { told: known, hidden };
 }

@@ -11,11 +11,11 @@ import {
   type Writer,
 } from '../../crypto/encoding/encoding.js';
 import type { Manifest } from '../config/manifest.js';
-import type { Agreement } from '../consensus/agreement.js';
+import type { Consensus } from '../consensus/agreement.js';
 import {
   type Ballot,
   ballotStatement,
-  type Certificate,
+  type QuorumCertificate,
   type SignedBallot,
 } from '../consensus/certificate.js';
 import type { Tally } from '../consensus/votes.js';
@@ -24,11 +24,11 @@ import { statementDigest } from '../signing/statement.js';
 import type { Suite } from '../signing/suite.js';
 import { type Acknowledgement, verifyAcknowledgement } from './acknowledgements.js';
 import { type DraftHeader, draftDigest, electorateOf } from './draft.js';
-import { isSignedFor, type SilentInput, silentInputCodec } from './silent-input.js';
+import { type NonAttester, nonAttesterCodec, verifyNonAttester } from './silent-input.js';
 import {
-  type Agreed,
-  agreedAlike,
+  type AgreedSlices,
   agreedFrom,
+  agreedUnanimously,
   agreedValue,
   areHoldings,
   type Holding,
@@ -36,13 +36,13 @@ import {
 } from './value.js';
 
 /** One bank's vote, as an epoch has it. With `electorate` it is an attestation of a draft. */
-export interface Vote extends SignedBallot {
+export interface EpochVote extends SignedBallot {
   /** Of an attestation, the slices the voter holds: its value follows from them. */
   readonly holdings: readonly Holding[] | null;
 }
 
 /** Agreement as an epoch uses it: votes come with the slices that a bank holds. */
-export type EpochAgreement = Agreement<Vote, readonly Holding[]>;
+export type EpochConsensus = Consensus<EpochVote, readonly Holding[]>;
 
 /** Proof that a quorum of a draft's electorate attested it, each bank with the slices it holds, and what the others signed. */
 export interface Attestations {
@@ -51,15 +51,15 @@ export interface Attestations {
   /** For each bank that attested, ascending, the places in `pairs` of what it holds. */
   readonly lists: readonly (readonly number[])[];
   /** The rest of the electorate, by bank ascending: those that did not attest, and what they had signed before. */
-  readonly silent: readonly SilentInput[];
+  readonly nonAttesters: readonly NonAttester[];
   /** What inputs that did not attest hold, by bank ascending; perhaps not of all of them. */
-  readonly acknowledged: readonly Acknowledged[];
+  readonly acknowledged: readonly PackedAcknowledgement[];
   /** Aggregate BLS signature over the (different) attestations, 96 bytes. */
   readonly signature: Uint8Array;
 }
 
 /** An acknowledgement, its holdings as places in the pairs of a bundle. */
-export interface Acknowledged {
+export interface PackedAcknowledgement {
   /** Index of the bank. */
   readonly bank: number;
   /** Places in {@link Attestations.pairs} of what it holds, ascending. */
@@ -77,12 +77,12 @@ export interface Acknowledged {
 export function attestationsCodec(banks: number): Codec<Attestations> {
   const pairs = list(holdingCodec, banks * banks, 'pairs');
   const listsOf = (size: number) => list(bitmapCodec(size, banks), banks, 'lists');
-  const silent = list(silentInputCodec, banks, 'silent inputs');
+  const silent = list(nonAttesterCodec, banks, 'silent inputs');
   const signature = fixed(96, 'signature');
   const own = fixed(64, 'signature');
   const acknowledgedOf = (size: number) =>
     list(
-      struct<Acknowledged>({ bank: u16, list: bitmapCodec(size, banks), signature: own }),
+      struct<PackedAcknowledgement>({ bank: u16, list: bitmapCodec(size, banks), signature: own }),
       banks,
       'acknowledged',
     );
@@ -93,7 +93,7 @@ export function attestationsCodec(banks: number): Codec<Attestations> {
         writer,
         value.lists.map((each) => [...each]),
       );
-      silent.write(writer, [...value.silent]);
+      silent.write(writer, [...value.nonAttesters]);
       acknowledgedOf(value.pairs.length).write(writer, [...value.acknowledged]);
       signature.write(writer, value.signature);
     },
@@ -102,7 +102,7 @@ export function attestationsCodec(banks: number): Codec<Attestations> {
       const lists = listsOf(read.length).read(reader);
       const unheard = silent.read(reader);
       const acknowledged = acknowledgedOf(read.length).read(reader);
-      return { pairs: read, lists, silent: unheard, acknowledged, signature: signature.read(reader) };
+      return { pairs: read, lists, nonAttesters: unheard, acknowledged, signature: signature.read(reader) };
     },
   };
 }
@@ -113,7 +113,7 @@ export function attestationBallot(
   header: DraftHeader,
   holdings: readonly Holding[],
 ): Ballot {
-  const value = agreedValue(draftDigest(header), agreedAlike(manifest, holdings));
+  const value = agreedValue(draftDigest(header), agreedUnanimously(manifest, holdings));
   const electorate = electorateOf(header);
   return { phase: 'prepare', epoch: header.epoch, slot: header.slot, value, electorate };
 }
@@ -122,7 +122,7 @@ export function attestationBallot(
  * The ballot that a vote signs when it is an attestation of this draft, with slices of its inputs and with the value that
  * follows from them; null when it is none. Its signature is not looked at.
  */
-export function attestedBallot(manifest: Manifest, header: DraftHeader, vote: Vote): Ballot | null {
+export function attestedBallot(manifest: Manifest, header: DraftHeader, vote: EpochVote): Ballot | null {
   const { phase, slot, value, electorate, holdings } = vote;
   const members = electorateOf(header);
   if (phase !== 'prepare' || compareSlots(slot, header.slot) !== 0 || !holdings) return null;
@@ -134,7 +134,7 @@ export function attestedBallot(manifest: Manifest, header: DraftHeader, vote: Vo
 }
 
 /** Whether `bank` signed this ballot. */
-export function signedBallot(
+export function verifyBallot(
   manifest: Manifest,
   suite: Suite,
   bank: number,
@@ -149,20 +149,20 @@ export function signedBallot(
  * What is agreed by the attestations shown; null unless a quorum of the draft's electorate signed the lists that stand for it,
  * each bank of the rest signed for its records in that view, and each that acknowledges for its list. Attested by fewer, a
  * draft has no honest bank to vouch for its contents: its leader and f liars could attest it. Whether it has the columns of
- * silent inputs as they signed for them, only its inputs can tell: see `fitsColumn`.
+ * silent inputs as they signed for them, only its inputs can tell: see `matchesSignedColumn`.
  */
 export function verifyAttestations(
   manifest: Manifest,
   suite: Suite,
   header: DraftHeader,
-  { pairs, lists, silent, acknowledged, signature }: Attestations,
-): { readonly agreed: Agreed; readonly lists: ReadonlyMap<number, readonly Holding[]> } | null {
+  { pairs, lists, nonAttesters: silent, acknowledged, signature }: Attestations,
+): { readonly agreed: AgreedSlices; readonly lists: ReadonlyMap<number, readonly Holding[]> } | null {
   const members = electorateOf(header);
   const unheard = silent.map(({ bank }) => bank);
   if (!areAscending(unheard, manifest.size) || unheard.some((bank) => !members.includes(bank))) return null;
   const electorate = members.filter((bank) => !unheard.includes(bank));
   if (electorate.length < manifest.quorum || lists.length !== electorate.length) return null;
-  if (!silent.every((each) => isSignedFor(manifest, suite, header, each))) return null;
+  if (!silent.every((each) => verifyNonAttester(manifest, suite, header, each))) return null;
   const places = [...lists, ...acknowledged.map(({ list }) => list)].flat();
   if (places.some((place) => pairs[place] === undefined)) return null;
   const named = (list: readonly number[]) => list.map((place) => pairs[place]!);
@@ -185,7 +185,7 @@ export function verifyAttestations(
   return { agreed: agreedFrom(manifest, held), lists: held };
 }
 
-interface Attested {
+interface ReceivedAttestation {
   readonly value: string;
   readonly holdings: readonly Holding[];
   readonly signature: Uint8Array;
@@ -197,9 +197,9 @@ interface Attested {
  * Gathers the attestations of one draft. When its whole electorate attested the same, they are its prepare certificate; when
  * they hold different slices, or a quorum alone attested in time, they are what the leader proposes W with.
  */
-export class AttestationTally implements Tally<Vote> {
+export class AttestationTally implements Tally<EpochVote> {
   readonly #electorate: readonly number[];
-  readonly #attested = new Map<number, Attested>();
+  readonly #attested = new Map<number, ReceivedAttestation>();
   readonly #bad = new Set<number>();
 
   constructor(
@@ -211,7 +211,7 @@ export class AttestationTally implements Tally<Vote> {
   }
 
   /** Keeps one attestation of each bank of the electorate, if its value is that of its list: the first one that holds. */
-  add(bank: number, vote: Vote): void {
+  add(bank: number, vote: EpochVote): void {
     if (!this.#electorate.includes(bank)) return;
     const ballot = attestedBallot(this.manifest, this.header, vote);
     if (!ballot) return;
@@ -219,7 +219,7 @@ export class AttestationTally implements Tally<Vote> {
     const earlier = this.#attested.get(bank);
     if (earlier?.verified || (earlier && equalBytes(earlier.signature, signature))) return;
     const verified = earlier !== undefined || this.#bad.has(bank);
-    if (verified && !signedBallot(this.manifest, this.suite, bank, ballot, signature)) return;
+    if (verified && !verifyBallot(this.manifest, this.suite, bank, ballot, signature)) return;
     this.#attested.set(bank, { value: toHex(ballot.value), holdings: vote.holdings!, signature, verified });
   }
 
@@ -228,7 +228,7 @@ export class AttestationTally implements Tally<Vote> {
     return this.#electorate.filter((bank) => !this.#attested.has(bank));
   }
 
-  certify(): Certificate | null {
+  certify(): QuorumCertificate | null {
     const groups = this.#groups(this.#electorate.length);
     if (groups?.length !== 1) return null;
     const { epoch, slot } = this.header;
@@ -245,7 +245,7 @@ export class AttestationTally implements Tally<Vote> {
    */
   bundle(
     acknowledgements: readonly Acknowledgement[],
-    silentInput: ((bank: number) => SilentInput) | null = null,
+    silentInput: ((bank: number) => NonAttester) | null = null,
   ): Attestations | null {
     const groups = this.#groups(silentInput ? this.manifest.quorum : this.#electorate.length);
     const { missing } = this;
@@ -262,7 +262,7 @@ export class AttestationTally implements Tally<Vote> {
     return {
       pairs: names.map((name) => pairs.get(name)!),
       lists: attesters.map((bank) => placesOf(this.#attested.get(bank)!.holdings)),
-      silent: silentInput ? missing.map(silentInput) : [],
+      nonAttesters: silentInput ? missing.map(silentInput) : [],
       acknowledged: said.map(({ bank, holdings, signature }) => {
         return { bank, list: placesOf(holdings), signature };
       }),

@@ -1,6 +1,6 @@
 import { equalBytes, toHex } from '../../crypto/encoding/bytes.js';
 import { deltaIn, paceOf } from '../consensus/pacemaker.js';
-import { authentic, type EpochContext } from '../context.js';
+import { type EpochContext, verifyAndObserve } from '../context.js';
 import type { AcknowledgementMessage } from '../wire/view-messages.js';
 import { acknowledgementStatement } from './acknowledgements.js';
 import { type DraftHeader, draftDigest } from './draft.js';
@@ -10,11 +10,11 @@ import { areHoldings } from './value.js';
 export const AWAIT_TIMER = 'await/';
 
 /** The acknowledgements of one draft. */
-interface Wait {
+interface DraftAcknowledgements {
   readonly header: DraftHeader;
   /** Banks that were asked, by the wait that began then. */
   readonly asked: (readonly number[])[];
-  readonly held: Map<number, AcknowledgementMessage>;
+  readonly received: Map<number, AcknowledgementMessage>;
   /** Banks whose 4 Δ are over. */
   readonly overdue: Set<number>;
   /** Banks whose acknowledgement had not come when their wait was over. */
@@ -27,9 +27,9 @@ interface Wait {
  * come. So a leader cannot keep what an honest bank holds, and with it an honest dealer, out of W; and liars that acknowledge
  * later cannot have one proposal of W after the other refused.
  */
-export class Awaiting {
+export class AcknowledgementTracker {
   /** By draft (hex), those of which somebody was asked. */
-  readonly #waits = new Map<string, Wait>();
+  readonly #waits = new Map<string, DraftAcknowledgements>();
   /** Acknowledgements of other drafts: the first of each bank in a slot. */
   readonly #early = new Map<string, AcknowledgementMessage>();
 
@@ -45,10 +45,10 @@ export class Awaiting {
    */
   begin(header: DraftHeader, banks: readonly number[]): readonly number[] {
     const name = toHex(draftDigest(header));
-    const wait: Wait = this.#waits.get(name) ?? {
+    const wait: DraftAcknowledgements = this.#waits.get(name) ?? {
       header,
       asked: [],
-      held: new Map(),
+      received: new Map(),
       overdue: new Set(),
       late: new Set(),
     };
@@ -60,7 +60,7 @@ export class Awaiting {
     outbox.timer(`${AWAIT_TIMER}${name}/${wait.asked.length}`, 4 * delta);
     wait.asked.push(asked);
     for (const bank of header.inputs) {
-      const early = this.#early.get(placeOf(header.slot.index, bank));
+      const early = this.#early.get(earlyKey(header.slot.index, bank));
       if (early) this.#take(early);
     }
     return asked;
@@ -76,7 +76,7 @@ export class Awaiting {
 
   /** Stops waiting for the overdue banks that proofs no longer excuse. */
   expire(): void {
-    for (const { header, overdue, held, late } of this.#waits.values())
+    for (const { header, overdue, received: held, late } of this.#waits.values())
       for (const bank of overdue) if (!held.has(bank) && !this.isExcused(header, bank)) late.add(bank);
   }
 
@@ -85,32 +85,32 @@ export class Awaiting {
     const { manifest, chain } = this.context;
     const { bank, slot, draft } = said;
     const known = this.#waits.get(toHex(draft));
-    const early = this.#early.get(placeOf(slot.index, bank));
-    if (known?.held.has(bank) || (early && equalBytes(early.signature, said.signature))) return null;
+    const early = this.#early.get(earlyKey(slot.index, bank));
+    if (known?.received.has(bank) || (early && equalBytes(early.signature, said.signature))) return null;
     if (bank >= manifest.size || said.epoch !== chain.epoch) return 'acknowledgement-invalid';
-    if (!authentic(this.context, bank, acknowledgementStatement(said), said.signature))
+    if (!verifyAndObserve(this.context, bank, acknowledgementStatement(said), said.signature))
       return 'acknowledgement-unsigned';
     if (known) return this.#take(said);
-    if (!early) this.#early.set(placeOf(slot.index, bank), said);
+    if (!early) this.#early.set(earlyKey(slot.index, bank), said);
     return null;
   }
 
   /** The acknowledgements of a draft that are here, by bank ascending. */
-  held(header: DraftHeader): readonly AcknowledgementMessage[] {
-    const held = this.#waits.get(toHex(draftDigest(header)))?.held;
+  received(header: DraftHeader): readonly AcknowledgementMessage[] {
+    const held = this.#waits.get(toHex(draftDigest(header)))?.received;
     return header.inputs.flatMap((bank) => held?.get(bank) ?? []);
   }
 
   /** Those of these banks that came in time. */
   inTime(header: DraftHeader, banks: readonly number[]): readonly AcknowledgementMessage[] {
     const late = this.#waits.get(toHex(draftDigest(header)))?.late;
-    return this.held(header).filter(({ bank }) => banks.includes(bank) && !late?.has(bank));
+    return this.received(header).filter(({ bank }) => banks.includes(bank) && !late?.has(bank));
   }
 
   /** Whether none of these banks is still waited for. */
   isOver(header: DraftHeader, banks: readonly number[]): boolean {
     const wait = this.#waits.get(toHex(draftDigest(header)));
-    return !wait || banks.every((bank) => wait.held.has(bank) || wait.late.has(bank));
+    return !wait || banks.every((bank) => wait.received.has(bank) || wait.late.has(bank));
   }
 
   #take(said: AcknowledgementMessage): string | null {
@@ -121,9 +121,9 @@ export class Awaiting {
       header.slot.index === said.slot.index &&
       areHoldings(said.holdings, header.inputs);
     if (!wait || !fitting) return 'acknowledgement-invalid';
-    if (!wait.held.has(said.bank)) wait.held.set(said.bank, said);
+    if (!wait.received.has(said.bank)) wait.received.set(said.bank, said);
     return null;
   }
 }
 
-const placeOf = (index: number, bank: number): string => `${index}/${bank}`;
+const earlyKey = (index: number, bank: number): string => `${index}/${bank}`;

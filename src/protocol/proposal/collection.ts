@@ -12,16 +12,22 @@ import { symbolsForBound } from '../../data/sketch/sketch-estimate.js';
 import { SketchItems } from '../../data/sketch/sketch-items.js';
 import type { KeyedRecords } from '../dispersal/own-data.js';
 import type { VersionDifferences } from '../dispersal/records-digest.js';
-import { symbolsOf } from '../wire/requests.js';
+import { hashSymbols } from '../wire/requests.js';
 import type { SketchPart } from '../wire/view-messages.js';
-import { rowsHiding } from './column.js';
+import { rowsWithHiddenVersion } from './column.js';
 import type { SignedCommitment } from './commitment.js';
-import { mostFirstSymbols } from './first-symbols.js';
-import { differenceSeen, furtherSymbols, isListed, leastKeys, MAX_PARTS } from './further-symbols.js';
-import type { SilentInput } from './silent-input.js';
+import { maxFirstSymbols } from './first-symbols.js';
+import {
+  estimateDifferingKeys,
+  furtherSymbols,
+  MAX_PARTS,
+  observedDifference,
+  shouldSendList,
+} from './further-symbols.js';
+import type { NonAttester } from './silent-input.js';
 
 /** One bank's answer to an Open, as far as the leader has decoded it. */
-interface Answer {
+interface BankSketch {
   readonly commitment: SignedCommitment;
   /** The first part of its sketch, by which it signed for its records; null of the leader, and where its amendment does. */
   readonly sketch: SketchPart | null;
@@ -39,7 +45,7 @@ interface Answer {
 }
 
 /** The items that only the leader has, and those that only a bank has. */
-type Apart = Pick<SketchDecoder, 'localOnly' | 'remoteOnly'>;
+type ItemDifference = Pick<SketchDecoder, 'localOnly' | 'remoteOnly'>;
 
 /** What became of the symbols a bank sent. */
 export type SketchProgress =
@@ -54,8 +60,8 @@ export type SketchProgress =
  * The leader's side of one view: it collects commitments and sketches, decodes each against its own records, and knows
  * the differences between all of them.
  */
-export class Collection {
-  readonly #answers = new Map<number, Answer>();
+export class SketchCollector {
+  readonly #sketches = new Map<number, BankSketch>();
   readonly #undecodable = new Set<number>();
 
   constructor(
@@ -68,7 +74,7 @@ export class Collection {
 
   /** Banks whose records are known relative to the leader's own, ascending. */
   get decoded(): number[] {
-    return [...this.#answers]
+    return [...this.#sketches]
       .filter(([, answer]) => answer.differences !== null)
       .map(([bank]) => bank)
       .sort((a, b) => a - b);
@@ -76,37 +82,38 @@ export class Collection {
 
   /** Banks that answered, decoded or not. */
   get answered(): number {
-    return this.#answers.size;
+    return this.#sketches.size;
   }
 
   /** Whether no bank that answered is still expected to send symbols. */
   get settled(): boolean {
-    return [...this.#answers].every(([bank, a]) => a.differences !== null || this.#undecodable.has(bank));
+    return [...this.#sketches].every(([bank, a]) => a.differences !== null || this.#undecodable.has(bank));
   }
 
   /** The commitment of a bank that answered. */
   commitment(bank: number): SignedCommitment | undefined {
-    return this.#answers.get(bank)?.commitment;
+    return this.#sketches.get(bank)?.commitment;
   }
 
   /** Takes the leader's own commitment: it differs from itself in nothing. */
   addOwn(commitment: SignedCommitment): void {
-    this.#answers.set(this.options.self, this.#answer(commitment, null, new Map()));
+    this.#sketches.set(this.options.self, this.#newSketch(commitment, null, new Map()));
   }
 
   /** Takes a bank's commitment and the first part of its sketch. The caller has verified both signatures. */
   add(bank: number, commitment: SignedCommitment, sketch: SketchPart): SketchProgress {
-    if (this.#answers.has(bank)) return { state: 'undecodable' };
-    const answer = this.#answer(commitment, sketch, null);
-    this.#answers.set(bank, answer);
+    if (this.#sketches.has(bank)) return { state: 'undecodable' };
+    const answer = this.#newSketch(commitment, sketch, null);
+    this.#sketches.set(bank, answer);
     return this.#decode(bank, answer, sketch.symbols);
   }
 
   /** Takes a part of the sketch; null when it is not the one that is due. */
   addMore(bank: number, part: number, symbols: Uint8Array): SketchProgress | null {
-    const answer = this.#answers.get(bank);
+    const answer = this.#sketches.get(bank);
     if (answer?.parts !== part || answer.differences || this.#undecodable.has(bank)) return null;
-    if (isListed(answer.further, answer.commitment.records)) return this.#compare(bank, answer, symbols);
+    if (shouldSendList(answer.further, answer.commitment.records))
+      return this.#compare(bank, answer, symbols);
     return this.#decode(bank, answer, symbols);
   }
 
@@ -116,7 +123,7 @@ export class Collection {
    */
   wait(): boolean {
     let waiting = false;
-    for (const [bank, answer] of this.#answers) {
+    for (const [bank, answer] of this.#sketches) {
       if (answer.differences !== null || this.#undecodable.has(bank)) continue;
       waiting ||= !answer.overdue;
       answer.overdue = true;
@@ -124,17 +131,17 @@ export class Collection {
     return waiting;
   }
 
-  #answer(
+  #newSketch(
     commitment: SignedCommitment,
     sketch: SketchPart | null,
     differences: VersionDifferences | null,
-  ): Answer {
+  ): BankSketch {
     const { own, maxDifferences } = this.options;
     const decoder = new SketchDecoder(own.sketch, symbolsForBound(maxDifferences));
     return { commitment, sketch, decoder, parts: 0, due: 0, further: 0, overdue: false, differences };
   }
 
-  #decode(bank: number, answer: Answer, symbols: Uint8Array): SketchProgress {
+  #decode(bank: number, answer: BankSketch, symbols: Uint8Array): SketchProgress {
     const { decoder } = answer;
     const before = decoder.received;
     try {
@@ -148,11 +155,11 @@ export class Collection {
     if (answer.parts > 0 && decoder.received !== before + answer.due) return this.#giveUp(bank);
     if (decoder.complete) return this.#found(bank, answer, decoder);
     // The leader shows as many of its own: who sent more than it may would choose how many.
-    const most = mostFirstSymbols(answer.commitment.records);
+    const most = maxFirstSymbols(answer.commitment.records);
     if (answer.parts === 0 && decoder.received > most) return this.#giveUp(bank);
-    const seen = differenceSeen(decoder);
+    const seen = observedDifference(decoder);
     const count = furtherSymbols(seen, this.options.maxDifferences);
-    if (count === null) return this.#tooDifferent(bank, leastKeys(seen));
+    if (count === null) return this.#tooDifferent(bank, estimateDifferingKeys(seen));
     if (answer.parts === MAX_PARTS) return this.#giveUp(bank);
     answer.parts++;
     answer.due = count;
@@ -163,14 +170,14 @@ export class Collection {
   }
 
   /** All items of a bank, in place of symbols that would be longer. */
-  #compare(bank: number, answer: Answer, list: Uint8Array): SketchProgress {
+  #compare(bank: number, answer: BankSketch, list: Uint8Array): SketchProgress {
     const own = this.options.own.sketch.items;
     const theirs = SketchItems.fromList(own.key, list, answer.commitment.records);
     if (!theirs) return this.#giveUp(bank);
     return this.#found(bank, answer, { localOnly: own.without(theirs), remoteOnly: theirs.without(own) });
   }
 
-  #found(bank: number, answer: Answer, apart: Apart): SketchProgress {
+  #found(bank: number, answer: BankSketch, apart: ItemDifference): SketchProgress {
     const differences = differencesOf(apart);
     if (!differences) return this.#giveUp(bank);
     if (differences.size > this.options.maxDifferences) return this.#tooDifferent(bank, differences.size);
@@ -197,15 +204,15 @@ export class Collection {
    * one differs.
    */
   withoutMostDifferent(inputs: readonly number[]): { readonly others: number[]; readonly most: number } {
-    const count = (bank: number): number => this.#answers.get(bank)!.differences!.size;
+    const count = (bank: number): number => this.#sketches.get(bank)!.differences!.size;
     const candidates = inputs.filter((bank) => bank !== this.options.self);
     const furthest = candidates.reduce((a, b) => (count(b) > count(a) ? b : a));
     return { others: inputs.filter((bank) => bank !== furthest), most: count(furthest) };
   }
 
   /** Takes what a bank that was left out says of its records, in place of what was known of it. */
-  amend(commitment: SignedCommitment, differences: VersionDifferences): void {
-    this.#answers.set(commitment.bank, this.#answer(commitment, null, differences));
+  include(commitment: SignedCommitment, differences: VersionDifferences): void {
+    this.#sketches.set(commitment.bank, this.#newSketch(commitment, null, differences));
     this.#undecodable.delete(commitment.bank);
   }
 
@@ -215,19 +222,25 @@ export class Collection {
    * @param place of the bank among its inputs
    * @param sketch what the leader signs for its own records, should it have to stand for itself
    */
-  silentInput(
+  nonAttester(
     bank: number,
     rows: readonly ConflictRow[],
     place: number,
     sketch: () => SketchPart,
-  ): SilentInput {
-    const { differences, sketch: shown } = this.#answers.get(bank)!;
+  ): NonAttester {
+    const { differences, sketch: shown } = this.#sketches.get(bank)!;
     const { records, symbols, signature } = shown ?? sketch();
-    const versions = [...rowsHiding(rows, place)].map(({ id }) => {
+    const versions = [...rowsWithHiddenVersion(rows, place)].map(({ id }) => {
       const name = toHex(id);
       return differences!.get(name) ?? this.options.own.find(name)!.version;
     });
-    return { bank, records: records!, symbols: symbolsOf(symbols), signature, versions: joinBytes(versions) };
+    return {
+      bank,
+      records: records!,
+      symbols: hashSymbols(symbols),
+      signature,
+      versions: joinBytes(versions),
+    };
   }
 
   /**
@@ -236,12 +249,12 @@ export class Collection {
    */
   table(inputs: readonly number[], rule: TableRule): ConflictTable {
     const ids = new Set<string>();
-    for (const bank of inputs) for (const id of this.#answers.get(bank)!.differences!.keys()) ids.add(id);
+    for (const bank of inputs) for (const id of this.#sketches.get(bank)!.differences!.keys()) ids.add(id);
     const holdings: [Uint8Array, Holdings][] = [];
     for (const id of ids) {
       const own = this.options.own.find(id)?.version ?? null;
       const held = inputs.map((bank) => {
-        const difference = this.#answers.get(bank)!.differences!.get(id);
+        const difference = this.#sketches.get(bank)!.differences!.get(id);
         return difference === undefined ? own : difference;
       });
       holdings.push([fromHex(id), held]);
@@ -251,7 +264,7 @@ export class Collection {
 }
 
 /** Differences by key id; null when one bank shows two versions of a key, which no honest one does. */
-function differencesOf({ localOnly, remoteOnly }: Apart): Map<string, Uint8Array | null> | null {
+function differencesOf({ localOnly, remoteOnly }: ItemDifference): Map<string, Uint8Array | null> | null {
   const differences = new Map<string, Uint8Array | null>();
   for (const item of localOnly) differences.set(toHex(item.subarray(0, 8)), null);
   const seen = new Set<string>();

@@ -4,7 +4,12 @@ import { extended } from '../../crypto/encoding/extended.js';
 import { hash } from '../../crypto/hashes/hash.js';
 import type { ChainState } from '../config/chain.js';
 import type { Manifest } from '../config/manifest.js';
-import { type EditionMark, markCodec, type Register, registerCodec } from '../config/register.js';
+import {
+  type OverrideSet,
+  type OverrideSetId,
+  overrideSetCodec,
+  overrideSetIdCodec,
+} from '../config/register.js';
 import { type Statement, statementDigest } from '../signing/statement.js';
 import type { Suite } from '../signing/suite.js';
 
@@ -21,7 +26,7 @@ export interface Commitment {
   /** Pedersen vector commitment to its column statistics, a compressed Baby Jubjub point, 32 bytes. */
   readonly statistics: Uint8Array;
   /** The edition of the register of overrides that it brings; left out where it has none. */
-  readonly overrides?: EditionMark;
+  readonly overrides?: OverrideSetId;
 }
 
 /** A commitment with the bank's Ed25519 signature, 64 bytes. */
@@ -29,7 +34,7 @@ export interface SignedCommitment extends Commitment {
   /** The bank's, over `commitmentStatement`. */
   readonly signature: Uint8Array;
   /** What `overrides` names, on the way to a leader and once in a draft. It proves itself, and is never in evidence. */
-  readonly register?: Register;
+  readonly overrideSet?: OverrideSet;
 }
 
 const fields = {
@@ -41,11 +46,11 @@ const fields = {
 };
 export const commitmentCodec = extended<Commitment, 'overrides'>(
   'overrides',
-  markCodec,
+  overrideSetIdCodec,
   struct<Omit<Commitment, 'overrides'>>(fields),
 );
 const signatureCodec = fixed(64, 'signature');
-const attachedCodec = nullable(registerCodec);
+const attachedCodec = nullable(overrideSetCodec);
 
 /** A signed commitment without its register, for evidence, which outsiders see. */
 export const bareCommitmentCodec: Codec<SignedCommitment> = {
@@ -60,12 +65,12 @@ export const bareCommitmentCodec: Codec<SignedCommitment> = {
 export const signedCommitmentCodec: Codec<SignedCommitment> = {
   write(writer, commitment) {
     bareCommitmentCodec.write(writer, commitment);
-    if (commitment.overrides) attachedCodec.write(writer, commitment.register ?? null);
+    if (commitment.overrides) attachedCodec.write(writer, commitment.overrideSet ?? null);
   },
   read(reader) {
     const bare = bareCommitmentCodec.read(reader);
     const register = bare.overrides && attachedCodec.read(reader);
-    return register ? { ...bare, register } : bare;
+    return register ? { ...bare, overrideSet: register } : bare;
   },
 };
 
@@ -76,7 +81,11 @@ export function commitmentStatement(commitment: Commitment): Statement {
 }
 
 /** VRF input of the Open of a view. */
-export function openInput(manifest: Manifest, { seed }: Pick<ChainState, 'seed'>, view: number): Uint8Array {
+export function seedVrfInput(
+  manifest: Manifest,
+  { seed }: Pick<ChainState, 'seed'>,
+  view: number,
+): Uint8Array {
   return concatBytes(utf8('open'), manifest.consortiumId, seed, uint64(view));
 }
 
@@ -84,11 +93,15 @@ export function openInput(manifest: Manifest, { seed }: Pick<ChainState, 'seed'>
  * VRF input of the second proof of an Open, which drafts carry outside their header: whoever has the seal alone knows
  * neither the view's key nor any salt, and the leader has no choice of the key, as it has none of the seed.
  */
-export function saltInput(manifest: Manifest, { seed }: Pick<ChainState, 'seed'>, view: number): Uint8Array {
+export function saltVrfInput(
+  manifest: Manifest,
+  { seed }: Pick<ChainState, 'seed'>,
+  view: number,
+): Uint8Array {
   return concatBytes(utf8('salt'), manifest.consortiumId, seed, uint64(view));
 }
 
-/** The key of a view's sketches, from the VRF output on {@link saltInput}. */
+/** The key of a view's sketches, from the VRF output on {@link saltVrfInput}. */
 export function sketchKeyOf(manifest: Manifest, output: Uint8Array): Uint8Array {
   return hash('sketch-key', manifest.consortiumId, output);
 }

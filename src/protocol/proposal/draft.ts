@@ -20,11 +20,11 @@ import type { Entry } from '../../data/records/dataset.js';
 import { mayAbstain } from '../../data/schema/field.js';
 import type { ChainState } from '../config/chain.js';
 import { MAX_BANKS, type Manifest } from '../config/manifest.js';
-import { type Edition, editionCodec } from '../config/register.js';
+import { type OverrideSetVersion, overrideSetVersionCodec } from '../config/register.js';
 import { type Slot, shortSlotCodec } from '../signing/slot.js';
 import type { Statement } from '../signing/statement.js';
 import { type SignedCommitment, signedCommitmentCodec } from './commitment.js';
-import { type Agreed, agreedCodec } from './value.js';
+import { type AgreedSlices, agreedCodec } from './value.js';
 
 /**
  * The part of a draft that is hashed into the agreed value; the commitments and the conflict table stand in it by
@@ -40,14 +40,14 @@ export interface DraftHeader {
   /** Order of leaders of this epoch, as bank indices. */
   readonly schedule: readonly number[];
   /** VRF proof of the leader's Open: the seed of a later epoch comes of it. Tells nothing of the key of the table's ids. */
-  readonly opening: Uint8Array;
+  readonly vrfProof: Uint8Array;
   /** C, the banks whose data is an input, ascending. */
   readonly inputs: readonly number[];
   /**
    * Those of C that are in it by their amendment, ascending: the others have checked what they hold against it, and their
    * own attestation is not needed. See `electorateOf`.
    */
-  readonly amended: readonly number[];
+  readonly includedByRequest: readonly number[];
   /** U: salted root over the record digests that all inputs hold alike, in key-digest order. See `saltedRoot`. */
   readonly commonRoot: Uint8Array;
   /** How many records are under U. */
@@ -59,11 +59,11 @@ export interface DraftHeader {
   /** Salted digest of the common records' first symbols, of none unless the draft is thin. */
   readonly symbols: Uint8Array;
   /** The edition of the register of overrides that holds in this epoch; left out where none does. */
-  readonly overrides?: Edition;
+  readonly overrides?: OverrideSetVersion;
 }
 
 /** A leader's draft of the inputs. */
-export interface Draft {
+export interface DraftProposal {
   /** What of it is hashed into the agreed value. */
   readonly header: DraftHeader;
   /**
@@ -115,20 +115,20 @@ export function draftHeaderCodec(banks: number): Codec<DraftHeader> {
     slot: shortSlotCodec,
     parent: fixed(32, 'parent'),
     schedule: list(u16, MAX_BANKS, 'schedule') as Codec<readonly number[]>,
-    opening: fixed(80, 'opening'),
+    vrfProof: fixed(80, 'opening'),
     inputs: bitmapCodec(banks) as Codec<readonly number[]>,
-    amended: bitmapCodec(banks) as Codec<readonly number[]>,
+    includedByRequest: bitmapCodec(banks) as Codec<readonly number[]>,
     commonRoot: fixed(32, 'common root'),
     commonRecords: varint,
     table: fixed(32, 'table digest'),
     commitments: fixed(32, 'commitments digest'),
     symbols: fixed(32, 'symbols digest'),
   });
-  return extended<DraftHeader, 'overrides'>('overrides', editionCodec, plain);
+  return extended<DraftHeader, 'overrides'>('overrides', overrideSetVersionCodec, plain);
 }
 
-export function draftCodec(banks: number): Codec<Draft> {
-  return struct<Draft>({
+export function draftCodec(banks: number): Codec<DraftProposal> {
+  return struct<DraftProposal>({
     header: draftHeaderCodec(banks),
     saltProof: fixed(80, 'salt proof'),
     commitments: commitmentsCodec as Codec<readonly SignedCommitment[]>,
@@ -138,15 +138,15 @@ export function draftCodec(banks: number): Codec<Draft> {
 }
 
 /** Everything that stands behind a value: the draft, and what of the slices dealt under it is agreed. */
-export interface Contents {
+export interface ProposalContents {
   /** The draft with its commitments and its table. */
-  readonly draft: Draft;
+  readonly draft: DraftProposal;
   /** Which slices and whose statistics; nothing of either where nothing was dealt. */
-  readonly agreed: Agreed;
+  readonly agreed: AgreedSlices;
 }
 
-export function contentsCodec(banks: number): Codec<Contents> {
-  return struct<Contents>({ draft: draftCodec(banks), agreed: agreedCodec });
+export function contentsCodec(banks: number): Codec<ProposalContents> {
+  return struct<ProposalContents>({ draft: draftCodec(banks), agreed: agreedCodec });
 }
 
 const commitmentsCodec = list(signedCommitmentCodec, MAX_BANKS, 'commitments');
@@ -170,7 +170,7 @@ export function resultSalt(saltProof: Uint8Array): Uint8Array {
  * The same under the private profile. Leaves commit to plain values, so their salts must take the tags of all records that the
  * result is made of: who has kept the draft, and the keys' tags of earlier epochs, could else try values against the root.
  */
-export function taggedResultSalt(
+export function oprfResultSalt(
   saltProof: Uint8Array,
   common: readonly Entry[],
   versions: Iterable<readonly (Entry | null)[]>,
@@ -210,20 +210,20 @@ export function draftDigest(header: DraftHeader): Uint8Array {
  * dealer's slices out of W, and at 2f + 1 they break the bound that reconciliation rests on; so whoever was left out of
  * a thin draft is asked first.
  */
-export function isThin(manifest: Manifest, inputs: readonly number[]): boolean {
+export function isPartial(manifest: Manifest, inputs: readonly number[]): boolean {
   return inputs.length < Math.min(manifest.size, manifest.quorum + manifest.faults);
 }
 
 /** The inputs whose attestations together certify a draft: all but those that are in it by their amendment. */
 export function electorateOf({
   inputs,
-  amended,
-}: Pick<DraftHeader, 'inputs' | 'amended'>): readonly number[] {
+  includedByRequest: amended,
+}: Pick<DraftHeader, 'inputs' | 'includedByRequest'>): readonly number[] {
   return inputs.filter((bank) => !amended.includes(bank));
 }
 
 /** Whether a draft's parts are those its header names. */
-export function isWhole(draft: Draft): boolean {
+export function matchesHeader(draft: DraftProposal): boolean {
   const { header, commitments, table } = draft;
   const salt = draftSalt(draft.saltProof);
   return (
@@ -246,7 +246,7 @@ export function proposalStatement(epoch: number, slot: Slot, subject: Uint8Array
 /** The rule that decides which rows of a draft's conflict table are closed, and so which digests the table shows. */
 export function tableRule(
   manifest: Manifest,
-  { owed }: Pick<ChainState, 'owed'>,
+  { disclosureDebt: owed }: Pick<ChainState, 'disclosureDebt'>,
   { inputs }: Pick<DraftHeader, 'inputs'>,
 ): TableRule & Required<Pick<TableRule, 'disclosure'>> {
   const { faults, profile } = manifest;

@@ -1,18 +1,18 @@
 import { toHex } from '../../crypto/encoding/bytes.js';
 import type { EpochContext } from '../context.js';
 import { commitmentStatement } from './commitment.js';
-import { type Contents, type Draft, draftDigest, isWhole } from './draft.js';
-import { type Agreed, agreedValue } from './value.js';
+import { type DraftProposal, draftDigest, matchesHeader, type ProposalContents } from './draft.js';
+import { type AgreedSlices, agreedValue } from './value.js';
 
 /**
  * The drafts one bank keeps in an epoch, by digest, and what values made of them it knows. As bytes: a decoded conflict
  * table takes ten times as much or more, and of several drafts in a view at most one is ever decided.
  */
 export class DraftStore {
-  readonly #kept = new Map<string, Draft>();
+  readonly #drafts = new Map<string, DraftProposal>();
   readonly #pinned = new Set<string>();
   /** By agreed value: which draft, and which slices. */
-  readonly #values = new Map<string, { readonly digest: Uint8Array; readonly agreed: Agreed }>();
+  readonly #values = new Map<string, { readonly digest: Uint8Array; readonly agreed: AgreedSlices }>();
 
   /** Whether everything behind this value is here. */
   has(value: Uint8Array): boolean {
@@ -20,15 +20,15 @@ export class DraftStore {
   }
 
   /** What stands behind this value. */
-  get(value: Uint8Array): Contents | undefined {
+  get(value: Uint8Array): ProposalContents | undefined {
     const known = this.#values.get(toHex(value));
-    const draft = known && this.#kept.get(toHex(known.digest));
+    const draft = known && this.#drafts.get(toHex(known.digest));
     return draft && { draft, agreed: known.agreed };
   }
 
   /** The draft of this digest. */
-  draft(digest: Uint8Array): Draft | undefined {
-    return this.#kept.get(toHex(digest));
+  draft(digest: Uint8Array): DraftProposal | undefined {
+    return this.#drafts.get(toHex(digest));
   }
 
   /** The digest of the draft behind a value, as far as it is known, be the draft here or not. */
@@ -37,12 +37,12 @@ export class DraftStore {
   }
 
   /** Keeps a draft that this bank has checked. */
-  keep(draft: Draft): void {
-    this.#kept.set(toHex(draftDigest(draft.header)), draft);
+  add(draft: DraftProposal): void {
+    this.#drafts.set(toHex(draftDigest(draft.header)), draft);
   }
 
   /** Notes that these slices under this draft may be agreed; returns their value. */
-  note(digest: Uint8Array, agreed: Agreed): Uint8Array {
+  addValue(digest: Uint8Array, agreed: AgreedSlices): Uint8Array {
     const value = agreedValue(digest, agreed);
     this.#values.set(toHex(value), { digest, agreed });
     return value;
@@ -54,17 +54,17 @@ export class DraftStore {
    *
    * The Commitments go to the equivocation detector: where nothing is dealt, an input that the leader passed over sees them nowhere else.
    */
-  take(context: Pick<EpochContext, 'observe'>, contents: Contents): boolean {
-    if (!this.#keepIfWhole(contents)) return false;
+  addCertified(context: Pick<EpochContext, 'observe'>, contents: ProposalContents): boolean {
+    if (!this.#addIfComplete(contents)) return false;
     for (const commitment of contents.draft.commitments)
       context.observe(commitment.bank, commitmentStatement(commitment), commitment.signature, true);
     return true;
   }
 
-  #keepIfWhole({ draft, agreed }: Contents): boolean {
-    if (!isWhole(draft)) return false;
-    this.keep(draft);
-    this.note(draftDigest(draft.header), agreed);
+  #addIfComplete({ draft, agreed }: ProposalContents): boolean {
+    if (!matchesHeader(draft)) return false;
+    this.add(draft);
+    this.addValue(draftDigest(draft.header), agreed);
     return true;
   }
 
@@ -73,27 +73,27 @@ export class DraftStore {
    * unseen until that bank reports it views later; if the voters had dropped the draft by then, nobody could repeat it and
    * no view would ever end in a decision.
    */
-  vouch({ journal }: EpochContext, contents: Contents): void {
-    journal.write({ type: 'kept', contents });
+  pin({ wal }: EpochContext, contents: ProposalContents): void {
+    wal.write({ type: 'draft-stored', contents });
     this.#pinned.add(toHex(draftDigest(contents.draft.header)));
   }
 
   /** Takes over what a log says that this bank voted for. */
-  restore(contents: Contents): void {
-    if (this.#keepIfWhole(contents)) this.#pinned.add(toHex(draftDigest(contents.draft.header)));
+  restore(contents: ProposalContents): void {
+    if (this.#addIfComplete(contents)) this.#pinned.add(toHex(draftDigest(contents.draft.header)));
   }
 
   /** Whether the draft of this digest (hex) is here. */
-  keeps(digest: string): boolean {
-    return this.#kept.has(digest);
+  hasDraft(digest: string): boolean {
+    return this.#drafts.has(digest);
   }
 
   /** Drops all drafts but the pinned ones and those behind the values given. */
-  forget(needed: readonly Uint8Array[]): void {
+  prune(needed: readonly Uint8Array[]): void {
     const names = new Set(needed.flatMap((value) => this.digestOf(value) ?? []).map(toHex));
-    for (const name of this.#kept.keys())
-      if (!names.has(name) && !this.#pinned.has(name)) this.#kept.delete(name);
+    for (const name of this.#drafts.keys())
+      if (!names.has(name) && !this.#pinned.has(name)) this.#drafts.delete(name);
     for (const [name, { digest }] of this.#values)
-      if (!this.#kept.has(toHex(digest))) this.#values.delete(name);
+      if (!this.#drafts.has(toHex(digest))) this.#values.delete(name);
   }
 }

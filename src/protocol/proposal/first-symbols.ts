@@ -6,7 +6,7 @@ import { differenceLimit } from './draft.js';
  * Symbols that travel with the Commitment to so many records, at most. They go to a leader that has shown nothing, and that may
  * have differed on purpose in the epoch before: they are to list a small part of the book.
  */
-export const mostFirstSymbols = (records: number, initial = FIRST_SYMBOLS): number =>
+export const maxFirstSymbols = (records: number, initial = FIRST_SYMBOLS): number =>
   Math.max(initial, Math.floor(records / 4));
 
 /**
@@ -26,7 +26,7 @@ export function firstSymbols(
     for (const [place, version] of column.entries())
       if (version !== column[led]) items[place]! += version && column[led] ? 2 : 1;
   const median = items.toSorted((a, b) => a - b)[inputs.length >> 1]!;
-  const most = mostFirstSymbols(own.dataset.size, initialSymbols);
+  const most = maxFirstSymbols(own.dataset.size, initialSymbols);
   return Math.min(
     symbolsForRepeat(Math.max(items[mine]!, median)),
     most,

@@ -4,14 +4,14 @@ import { minDifferences, symbolsFor, symbolsForBound } from '../../data/sketch/s
 /** Times that a leader may ask one bank for more symbols in a view. */
 export const MAX_PARTS = 3;
 /** Symbols that are given for one that the leader showed in the same request and before. */
-const FACTOR = 16;
+const MAX_GROWTH = 16;
 /** Symbols that are given at once however few were shown, 120 kB: the difference is then known to a few per cent. */
-const FLOOR = 1 << 12;
+const ALWAYS_ALLOWED = 1 << 12;
 /** Symbols in all for each difference that is estimated, at most, and besides: what an estimate from few is off by costs a round. */
-const MOST_PER_DIFFERENCE = 3;
-const MOST_BESIDES = 64;
+const MAX_PER_DIFFERENCE = 3;
+const MAX_EXTRA = 64;
 /** The share of those received that is asked for at least: what did not decode may lack hardly any. */
-const LEAST_MORE = 1 / 4;
+const MIN_GROWTH = 1 / 4;
 
 /**
  * How many symbols a leader is given after those that both sides have shown each other, in which they do not find their
@@ -28,14 +28,17 @@ export function furtherSymbols(
   keys: number,
 ): number | null {
   const limit = symbolsForBound(keys);
-  if (surelyKeys({ estimate, surplus, received }) > keys || received >= limit) return null;
-  const wanted = Math.min(symbolsFor(estimate, received), MOST_PER_DIFFERENCE * estimate + MOST_BESIDES);
-  const least = Math.ceil(received * (1 + LEAST_MORE));
-  return Math.min(Math.max(wanted, least), limit, received + Math.max(FLOOR, FACTOR * received)) - received;
+  if (minDifferingKeys({ estimate, surplus, received }) > keys || received >= limit) return null;
+  const wanted = Math.min(symbolsFor(estimate, received), MAX_PER_DIFFERENCE * estimate + MAX_EXTRA);
+  const least = Math.ceil(received * (1 + MIN_GROWTH));
+  return (
+    Math.min(Math.max(wanted, least), limit, received + Math.max(ALWAYS_ALLOWED, MAX_GROWTH * received)) -
+    received
+  );
 }
 
 /** Further symbols beyond one a record, before a list takes their place: small differences have a long tail. */
-const BEYOND_THE_BOOK = 128;
+const LIST_MARGIN = 128;
 
 /**
  * Whether a bank gives the list of its items in place of the next part of its sketch, and nothing after it. An estimate is the
@@ -43,10 +46,10 @@ const BEYOND_THE_BOOK = 128;
  *
  * @param further symbols after the first part, the next part included
  */
-export const isListed = (further: number, records: number): boolean => further > records + BEYOND_THE_BOOK;
+export const shouldSendList = (further: number, records: number): boolean => further > records + LIST_MARGIN;
 
 /** What a decoder says of the difference so far. */
-export function differenceSeen(decoder: SketchDecoder): {
+export function observedDifference(decoder: SketchDecoder): {
   readonly estimate: number;
   readonly surplus: number;
   readonly received: number;
@@ -55,10 +58,10 @@ export function differenceSeen(decoder: SketchDecoder): {
 }
 
 /** Keys on which two sides differ at least, whatever luck the estimate had. */
-export const surelyKeys = (seen: { estimate: number; surplus: number; received: number }): number =>
-  leastKeys({ estimate: minDifferences(seen.estimate, seen.received), surplus: seen.surplus });
+export const minDifferingKeys = (seen: { estimate: number; surplus: number; received: number }): number =>
+  estimateDifferingKeys({ estimate: minDifferences(seen.estimate, seen.received), surplus: seen.surplus });
 
 /** Keys on which two sides differ at least: one that both hold in different versions is two differences. */
-export function leastKeys({ estimate, surplus }: { estimate: number; surplus: number }): number {
+export function estimateDifferingKeys({ estimate, surplus }: { estimate: number; surplus: number }): number {
   return Math.ceil((Math.max(estimate, surplus) + surplus) / 2);
 }

@@ -1,20 +1,25 @@
 import { toHex } from '../../crypto/encoding/bytes.js';
 import type { Sketch } from '../../data/sketch/sketch.js';
 import { FIRST_SYMBOLS } from '../../data/sketch/sketch-estimate.js';
-import { authentic, type EpochContext } from '../context.js';
+import { type EpochContext, verifyAndObserve } from '../context.js';
 import type { VersionDifferences } from '../dispersal/records-digest.js';
 import { compareSlots } from '../signing/slot.js';
-import { amendmentStatement } from '../wire/requests.js';
-import type { Amendment, OpenedDraft } from '../wire/view-messages.js';
-import { commonSketch, fitsAmendment, makeAmendment, readAmendment } from './amendment.js';
+import { inclusionRequestStatement } from '../wire/requests.js';
+import type { ForwardedDraft, InclusionRequest } from '../wire/view-messages.js';
+import {
+  commonSketch,
+  decodeInclusionRequest,
+  makeInclusionRequest,
+  matchesInclusionRequest,
+} from './amendment.js';
 import { commitmentStatement, type SignedCommitment, verifyCommitment } from './commitment.js';
-import { type DraftHeader, isThin } from './draft.js';
-import { isBacked } from './overrides.js';
-import type { ReadDraft } from './reading.js';
+import { type DraftHeader, isPartial } from './draft.js';
+import { isValidOffer } from './overrides.js';
+import type { DecodedDraft } from './reading.js';
 
 /** What a well-formed amendment says. */
-export interface Claimed {
-  readonly amendment: Amendment;
+export interface ValidInclusionRequest {
+  readonly request: InclusionRequest;
   readonly differences: VersionDifferences;
 }
 
@@ -31,19 +36,19 @@ export interface Claimed {
  * it than that. Who had its 2 Δ once and said nothing has no more say in that view: so all liars that hold their amendments
  * back cost a view two drafts together, one without them and one with them.
  */
-export class Inclusion {
+export class InclusionTracker {
   /** The last draft, if it is thin and has this bank: then this bank holds U, and can judge amendments of it. */
-  #read: ReadDraft | null = null;
+  #partial: DecodedDraft | null = null;
   /** By bank, what the well-formed amendments of that draft say. */
-  readonly #claimed = new Map<number, Claimed>();
+  readonly #valid = new Map<number, ValidInclusionRequest>();
   /** Banks that a thin draft of this view left out and that did not amend it in time. */
-  readonly #silent = new Set<number>();
+  readonly #unresponsive = new Set<number>();
   /** Banks whose amendment of that draft was read: reading one takes long, and each has one. */
-  readonly #judged = new Set<number>();
+  readonly #decodedBanks = new Set<number>();
   /** Who was given an amendment, by slot index and bank: each is answered once a slot. */
   readonly #answered = new Set<string>();
   /** The last amendment that this bank made. */
-  #own: { readonly digest: string; readonly amendment: Amendment | null } | null = null;
+  #own: { readonly digest: string; readonly amendment: InclusionRequest | null } | null = null;
   #common: { readonly root: string; readonly sketch: Sketch } | null = null;
 
   constructor(private readonly context: EpochContext) {}
@@ -52,101 +57,102 @@ export class Inclusion {
    * Shows a draft that this bank finds right to those that it takes in by their amendment, and a thin one to the banks that
    * it leaves out: the leader may not have done so.
    */
-  show(read: ReadDraft, forward: OpenedDraft): void {
-    const { manifest, self, courier } = this.context;
-    const { inputs, amended } = read.draft.header;
-    const shown = isThin(manifest, inputs) ? [...amended, ...this.#outside(inputs)] : amended;
+  forward(read: DecodedDraft, forward: ForwardedDraft): void {
+    const { manifest, self, sender } = this.context;
+    const { inputs, includedByRequest: amended } = read.draft.header;
+    const shown = isPartial(manifest, inputs) ? [...amended, ...this.#outside(inputs)] : amended;
     for (const bank of shown)
-      if (bank !== self) courier.send(bank, { type: 'forward', ...forward, asks: inputs.includes(bank) });
+      if (bank !== self)
+        sender.send(bank, { type: 'forward', ...forward, wantsAcknowledgement: inputs.includes(bank) });
   }
 
   /** From now on amendments are of this draft, or of none that this bank can judge by. */
-  expect(read: ReadDraft): void {
+  expect(read: DecodedDraft): void {
     const { inputs } = read.draft.header;
     const { manifest, self } = this.context;
-    this.#read = isThin(manifest, inputs) && inputs.includes(self) ? read : null;
-    this.#claimed.clear();
-    this.#judged.clear();
+    this.#partial = isPartial(manifest, inputs) && inputs.includes(self) ? read : null;
+    this.#valid.clear();
+    this.#decodedBanks.clear();
   }
 
   /** A bank shows a thin draft that leaves this bank out: it gets this bank's amendment. */
-  answer(to: number, read: ReadDraft, commitment: SignedCommitment): void {
-    const { manifest, self, courier } = this.context;
+  answer(to: number, read: DecodedDraft, commitment: SignedCommitment): void {
+    const { manifest, self, sender } = this.context;
     const { inputs, slot } = read.draft.header;
     const name = `${slot.index}/${to}`;
-    if (inputs.includes(self) || !isThin(manifest, inputs) || this.#answered.has(name)) return;
+    if (inputs.includes(self) || !isPartial(manifest, inputs) || this.#answered.has(name)) return;
     this.#answered.add(name);
     const digest = toHex(read.digest);
     if (this.#own?.digest !== digest)
-      this.#own = { digest, amendment: makeAmendment(this.context, read, commitment) };
-    if (this.#own.amendment) courier.send(to, { type: 'amendment', ...this.#own.amendment });
+      this.#own = { digest, amendment: makeInclusionRequest(this.context, read, commitment) };
+    if (this.#own.amendment) sender.send(to, { type: 'inclusion-request', ...this.#own.amendment });
   }
 
   /** Takes an amendment, from its sender or shown by another bank. Returns a word for why it was refused, or null. */
-  onAmendment(amendment: Amendment): string | null {
-    const read = this.#read;
+  onRequest(amendment: InclusionRequest): string | null {
+    const read = this.#partial;
     const { bank } = amendment.commitment;
     if (!read || compareSlots(read.draft.header.slot, amendment.slot) !== 0) return null;
-    if (read.draft.header.inputs.includes(bank) || this.#claimed.has(bank)) return null;
-    if (!this.#isSigned(amendment)) return 'amendment-invalid';
-    if (this.#judged.has(bank)) return null;
-    this.#judged.add(bank);
+    if (read.draft.header.inputs.includes(bank) || this.#valid.has(bank)) return null;
+    if (!this.#isSigned(amendment)) return 'inclusion-request-invalid';
+    if (this.#decodedBanks.has(bank)) return null;
+    this.#decodedBanks.add(bank);
     const common = this.#sketchOf(read.draft.header.commonRoot, read);
-    const differences = readAmendment(this.context, read, common, amendment);
-    if (!differences) return 'amendment-malformed';
-    this.#claimed.set(bank, { amendment, differences });
+    const differences = decodeInclusionRequest(this.context, read, common, amendment);
+    if (!differences) return 'inclusion-request-malformed';
+    this.#valid.set(bank, { request: amendment, differences });
     return null;
   }
 
   /** Whether a draft leaves out banks that have not had their time to amend one. */
-  isOpen({ inputs }: Pick<DraftHeader, 'inputs'>): boolean {
-    return this.#outside(inputs).some((bank) => !this.#silent.has(bank));
+  mustWait({ inputs }: Pick<DraftHeader, 'inputs'>): boolean {
+    return this.#outside(inputs).some((bank) => !this.#unresponsive.has(bank));
   }
 
   /** The time for amendments of the draft of {@link expect} is over. Returns those on which this bank refuses it. */
-  conclude(): readonly Amendment[] {
+  endWait(): readonly InclusionRequest[] {
     const heeded = this.wronglyLeftOut().filter(
-      ({ amendment }) => !this.#silent.has(amendment.commitment.bank),
+      ({ request: amendment }) => !this.#unresponsive.has(amendment.commitment.bank),
     );
-    const { inputs } = this.#read?.draft.header ?? {};
+    const { inputs } = this.#partial?.draft.header ?? {};
     for (const bank of inputs ? this.#outside(inputs) : [])
-      if (!this.#claimed.has(bank)) this.#silent.add(bank);
-    return heeded.map(({ amendment }) => amendment);
+      if (!this.#valid.has(bank)) this.#unresponsive.add(bank);
+    return heeded.map(({ request: amendment }) => amendment);
   }
 
   /** Banks that the draft of {@link expect} wrongly leaves out: those with a well-formed amendment of it, late ones as well. */
-  wronglyLeftOut(): readonly Claimed[] {
-    return [...this.#claimed.values()];
+  wronglyLeftOut(): readonly ValidInclusionRequest[] {
+    return [...this.#valid.values()];
   }
 
   /**
    * Whether a draft has the banks that it takes in as their amendments say. Only for its inputs: they hold U.
    * @param amendments those that came with it
    */
-  fits(read: ReadDraft, amendments: readonly Amendment[]): boolean {
-    const { amended, slot, commonRoot } = read.draft.header;
-    if (amendments.length !== amended.length) return false;
-    return amendments.every((amendment, i) => {
+  matchesRequests(read: DecodedDraft, inclusionRequests: readonly InclusionRequest[]): boolean {
+    const { includedByRequest: amended, slot, commonRoot } = read.draft.header;
+    if (inclusionRequests.length !== amended.length) return false;
+    return inclusionRequests.every((amendment, i) => {
       if (amendment.commitment.bank !== amended[i] || amendment.slot.view !== slot.view) return false;
       if (!this.#isSigned(amendment)) return false;
-      return fitsAmendment(this.context, read, this.#sketchOf(commonRoot, read), amendment);
+      return matchesInclusionRequest(this.context, read, this.#sketchOf(commonRoot, read), amendment);
     });
   }
 
   /** The symbols that a thin draft must carry. */
-  symbolsOf(commonRoot: Uint8Array, read: Pick<ReadDraft, 'opened' | 'rows'>): Uint8Array {
+  symbolsOf(commonRoot: Uint8Array, read: Pick<DecodedDraft, 'newView' | 'rows'>): Uint8Array {
     return this.#sketchOf(commonRoot, read).symbols(0, FIRST_SYMBOLS);
   }
 
-  #isSigned(amendment: Amendment): boolean {
+  #isSigned(amendment: InclusionRequest): boolean {
     const { manifest, suite, chain } = this.context;
     const { commitment, signature } = amendment;
     const { bank } = commitment;
     if (commitment.epoch !== chain.epoch || amendment.epoch !== chain.epoch) return false;
     if (!verifyCommitment(manifest, suite, commitment)) return false;
     this.context.observe(bank, commitmentStatement(commitment), commitment.signature, true);
-    if (!isBacked(this.context, commitment)) return false;
-    return authentic(this.context, bank, amendmentStatement(amendment), signature);
+    if (!isValidOffer(this.context, commitment)) return false;
+    return verifyAndObserve(this.context, bank, inclusionRequestStatement(amendment), signature);
   }
 
   #outside(inputs: readonly number[]): number[] {
@@ -154,7 +160,7 @@ export class Inclusion {
   }
 
   /** Sketch of the records under U, kept for the last U asked for. */
-  #sketchOf(commonRoot: Uint8Array, read: Pick<ReadDraft, 'opened' | 'rows'>): Sketch {
+  #sketchOf(commonRoot: Uint8Array, read: Pick<DecodedDraft, 'newView' | 'rows'>): Sketch {
     const root = toHex(commonRoot);
     if (this.#common?.root !== root) this.#common = { root, sketch: commonSketch(this.context, read) };
     return this.#common.sketch;

@@ -1,35 +1,41 @@
 import type { ConflictRow } from '../../data/conflict/conflict.js';
 import type { TimeoutCertificate } from '../consensus/certificate.js';
-import { attestPatience, deltaIn, OBJECTIONS, paceOf, REFUSALS } from '../consensus/pacemaker.js';
-import { authentic, type EpochContext } from '../context.js';
+import {
+  attestationTimeout,
+  deltaIn,
+  OBJECTION_DELAYS,
+  paceOf,
+  REFUSAL_DELAYS,
+} from '../consensus/pacemaker.js';
+import { type EpochContext, verifyAndObserve } from '../context.js';
 import { compareSlots, LAST_DRAFT_INDEX, lastSlotIndex, type Slot } from '../signing/slot.js';
 import type { MessageOf } from '../wire/messages.js';
-import { openStatement, sketchStatement, symbolsStatement } from '../wire/requests.js';
+import { newViewStatement, sketchRequestStatement, sketchStatement } from '../wire/requests.js';
 import { sendDraft } from './abridging.js';
 import type { Acknowledgement } from './acknowledgements.js';
 import { AttestationTally, verifyAttestations } from './attestations.js';
-import { Collection, type SketchProgress } from './collection.js';
+import { SketchCollector, type SketchProgress } from './collection.js';
 import {
   commitmentStatement,
-  openInput,
   type SignedCommitment,
-  saltInput,
+  saltVrfInput,
+  seedVrfInput,
   verifyCommitment,
 } from './commitment.js';
 import {
-  type Contents,
   type DraftHeader,
   differenceLimit,
   draftDigest,
   electorateOf,
+  type ProposalContents,
   proposalStatement,
 } from './draft.js';
-import { Drafting } from './drafting.js';
+import { DraftBuilder } from './drafting.js';
 import { makeSketchPart } from './following.js';
 import { MAX_PARTS } from './further-symbols.js';
-import type { Claimed } from './inclusion.js';
-import { type Opened, openedBy } from './opening.js';
-import { isBacked } from './overrides.js';
+import type { ValidInclusionRequest } from './inclusion.js';
+import { type VerifiedNewView, verifyViewProofs } from './opening.js';
+import { isValidOffer } from './overrides.js';
 import type { ProofDeadlines } from './proof-deadlines.js';
 import { agreedValue } from './value.js';
 
@@ -39,7 +45,7 @@ export const COLLECT_TIMER = 'collect';
 export const ATTEST_TIMER = 'attest';
 
 /** Waits of 2 Δ for commitments and parts of sketches, at most: what liars send late does not lengthen them. */
-const COLLECTING = 4;
+const MAX_COLLECT_WAITS = 4;
 
 /** What a leader asks of the epoch around it. */
 export interface LeadingHost {
@@ -52,7 +58,7 @@ export interface LeadingHost {
   /** Banks of which any message of this epoch has come. */
   readonly heard: ReadonlySet<number>;
   /** Banks that the last draft wrongly leaves out, as this bank sees it. */
-  wronglyLeftOut(): readonly Claimed[];
+  wronglyLeftOut(): readonly ValidInclusionRequest[];
   /** Acknowledgements of a draft that are here. */
   acknowledged(header: DraftHeader): readonly Acknowledgement[];
   /** Whether nobody else's acknowledgement of a draft is to be waited for, given those of these banks. */
@@ -62,7 +68,7 @@ export interface LeadingHost {
 }
 
 /** The leader's last draft. */
-interface Drafted {
+interface OwnDraft {
   readonly header: DraftHeader;
   /** Rows of its table. */
   readonly rows: readonly ConflictRow[];
@@ -73,7 +79,7 @@ interface Drafted {
   waiting: 'objections' | 'attestations' | 'proofs' | 'quorum';
   /** Banks whose acknowledgement the last proposal of its W has; null while there is none. */
   proposed: readonly number[] | null;
-  /** Whether honest banks may still refuse its W, all of them for what came within one wait: see `Awaiting`. */
+  /** Whether honest banks may still refuse its W, all of them for what came within one wait: see `AcknowledgementTracker`. */
   refusable: boolean;
 }
 
@@ -83,16 +89,16 @@ interface Drafted {
  * However many liars there are, they cost it no more time than one of them: all that were left out object to one draft, those
  * that do not attest are vouched for by what they had signed, and none is waited for twice.
  */
-export class Leading {
-  readonly #opened: Opened;
-  readonly #collection: Collection;
-  readonly #drafting: Drafting;
+export class Proposer {
+  readonly #newView: VerifiedNewView;
+  readonly #collector: SketchCollector;
+  readonly #builder: DraftBuilder;
   #slot: Slot;
   /** Waits for commitments and symbols that are over. */
   #waits = 0;
   /** Whether no more symbols are waited for. */
-  #waited = false;
-  #drafted: Drafted | null = null;
+  #collectionEnded = false;
+  #lastDraft: OwnDraft | null = null;
   /** Δ in this view. */
   readonly #delta: number;
 
@@ -103,23 +109,28 @@ export class Leading {
     private readonly justification: TimeoutCertificate | null,
     commitment: SignedCommitment,
   ) {
-    const { manifest, suite, chain, secrets, self, journal, courier, own } = context;
+    const { manifest, suite, chain, secrets, self, wal, sender, own } = context;
     const prove = (input: Uint8Array) => secrets.use('vrf', (key) => suite.vrf.prove(key, input));
-    const proof = prove(openInput(manifest, chain, view));
-    const saltProof = prove(saltInput(manifest, chain, view));
+    const proof = prove(seedVrfInput(manifest, chain, view));
+    const saltProof = prove(saltVrfInput(manifest, chain, view));
     this.#slot = { view, index: 0 };
-    this.#opened = openedBy(context, view, proof, saltProof)!;
-    const keyed = own.keyed(this.#opened.key);
+    this.#newView = verifyViewProofs(context, view, proof, saltProof)!;
+    const keyed = own.keyed(this.#newView.sketchKey);
     this.#delta = deltaIn(paceOf(manifest), view);
-    this.#collection = new Collection({
+    this.#collector = new SketchCollector({
       self,
       own: keyed,
       maxDifferences: differenceLimit(manifest),
     });
-    this.#collection.addOwn(commitment);
-    this.#drafting = new Drafting(context, this.#opened, this.#collection);
+    this.#collector.addOwn(commitment);
+    this.#builder = new DraftBuilder(context, this.#newView, this.#collector);
     const open = { epoch: chain.epoch, view, seed: chain.seed, proof, saltProof };
-    courier.broadcast({ type: 'open', ...open, justification, signature: journal.sign(openStatement(open)) });
+    sender.broadcast({
+      type: 'new-view',
+      ...open,
+      justification,
+      signature: wal.sign(newViewStatement(open)),
+    });
     if (!justification?.certificate) context.outbox.timer(COLLECT_TIMER, 2 * this.#delta);
   }
 
@@ -130,12 +141,12 @@ export class Leading {
     if (commitment.bank !== from || commitment.epoch !== chain.epoch || sketch.part !== 0) return false;
     if (!verifyCommitment(manifest, suite, commitment)) return false;
     this.context.observe(from, commitmentStatement(commitment), commitment.signature, true);
-    if (!isBacked(this.context, commitment)) return false;
-    if (!authentic(this.context, from, sketchStatement(sketch), sketch.signature)) return false;
+    if (!isValidOffer(this.context, commitment)) return false;
+    if (!verifyAndObserve(this.context, from, sketchStatement(sketch), sketch.signature)) return false;
     // Banks that a liar showed another justification commit in a view that repeats: a draft would take the repetition's slot.
     if (this.justification?.certificate) return true;
-    if (this.#drafted || this.#collection.commitment(from)) return true;
-    this.#progress(from, this.#collection.add(from, commitment, sketch));
+    if (this.#lastDraft || this.#collector.commitment(from)) return true;
+    this.#progress(from, this.#collector.add(from, commitment, sketch));
     return true;
   }
 
@@ -143,9 +154,9 @@ export class Leading {
   onSketch(from: number, message: MessageOf<'sketch'>): boolean {
     // What a bank signs of each part is remembered: of parts that there are not it could sign any number.
     if (message.part > MAX_PARTS) return false;
-    if (!authentic(this.context, from, sketchStatement(message), message.signature)) return false;
+    if (!verifyAndObserve(this.context, from, sketchStatement(message), message.signature)) return false;
     const { part, symbols } = message;
-    const progress = this.#drafted ? null : this.#collection.addMore(from, part, symbols);
+    const progress = this.#lastDraft ? null : this.#collector.addMore(from, part, symbols);
     if (progress) this.#progress(from, progress);
     return true;
   }
@@ -153,14 +164,14 @@ export class Leading {
   /** The time for commitments, or for symbols that were asked for in it, is over. */
   onCollectTimer(): void {
     this.#waits++;
-    if (this.#waits < COLLECTING && this.#collection.wait())
+    if (this.#waits < MAX_COLLECT_WAITS && this.#collector.wait())
       this.context.outbox.timer(COLLECT_TIMER, 2 * this.#delta);
-    else this.#waited = true;
+    else this.#collectionEnded = true;
     this.#draftIfReady();
   }
 
   /** Something that the last draft waits for came, or is not to be waited for any more. */
-  onVote(): void {
+  advance(): void {
     const drafted = this.#pending;
     if (drafted?.proposed === null) this.#proceed(drafted);
   }
@@ -194,33 +205,40 @@ export class Leading {
     if (drafted.waiting === 'objections') {
       drafted.waiting = 'attestations';
       if (this.#draftAgain(drafted)) return;
-      this.context.outbox.timer(ATTEST_TIMER, attestPatience(this.#delta) - OBJECTIONS * this.#delta);
+      this.context.outbox.timer(
+        ATTEST_TIMER,
+        attestationTimeout(this.#delta) - OBJECTION_DELAYS * this.#delta,
+      );
     } else drafted.waiting = 'proofs';
     this.#proceed(drafted);
   }
 
   /** Proposes again the value that the view before may have decided. */
-  repeat(contents: Contents): void {
+  repropose(contents: ProposalContents): void {
     const { epoch } = this.context.chain;
     const value = agreedValue(draftDigest(contents.draft.header), contents.agreed);
     const slot = this.#slot;
     this.host.proposeValue(slot, value);
-    const signature = this.context.journal.sign(proposalStatement(epoch, slot, value));
-    this.context.courier.broadcast({ type: 'repeat', slot, contents, signature });
+    const signature = this.context.wal.sign(proposalStatement(epoch, slot, value));
+    this.context.sender.broadcast({ type: 'reproposal', slot, contents, signature });
   }
 
   /** The last draft, as long as something may be proposed after it. */
-  get #pending(): Drafted | null {
-    return this.host.isCertified() ? null : this.#drafted;
+  get #pending(): OwnDraft | null {
+    return this.host.isCertified() ? null : this.#lastDraft;
   }
 
   #progress(from: number, progress: SketchProgress): void {
-    const { chain, journal, courier, outbox, own, manifest } = this.context;
+    const { chain, wal, sender, outbox, own, manifest } = this.context;
     const { view } = this.#slot;
     if (progress.state === 'need-symbols') {
-      const symbols = own.keyed(this.#opened.key).sketch.symbols(progress.from, progress.count);
+      const symbols = own.keyed(this.#newView.sketchKey).sketch.symbols(progress.from, progress.count);
       const request = { epoch: chain.epoch, view, part: progress.part, symbols };
-      courier.send(from, { type: 'symbols', ...request, signature: journal.sign(symbolsStatement(request)) });
+      sender.send(from, {
+        type: 'sketch-request',
+        ...request,
+        signature: wal.sign(sketchRequestStatement(request)),
+      });
     }
     if (progress.state === 'too-different') {
       const found = { epoch: chain.epoch, view, bank: from, keys: progress.keys };
@@ -231,26 +249,26 @@ export class Leading {
 
   #draftIfReady(): void {
     const { manifest, outbox, own } = this.context;
-    const decoded = this.#collection.decoded;
+    const decoded = this.#collector.decoded;
     // Who has let its own view pass without a word, not even a timeout, was waited for then.
     const { chain, self } = this.context;
     const gone = chain.schedule
       .slice(0, this.#slot.view)
       .filter((bank) => bank !== self && !this.host.heard.has(bank));
-    const everyone = this.#waits > 0 || this.#collection.answered + gone.length === manifest.size;
-    const ready = this.#waited || (everyone && this.#collection.settled);
-    if (this.#drafted || !ready || decoded.length < manifest.quorum) return;
+    const everyone = this.#waits > 0 || this.#collector.answered + gone.length === manifest.size;
+    const ready = this.#collectionEnded || (everyone && this.#collector.settled);
+    if (this.#lastDraft || !ready || decoded.length < manifest.quorum) return;
     // It could not attest its own draft. The next view has another key.
-    if (own.keyed(this.#opened.key).colliding.length > 0) return;
+    if (own.keyed(this.#newView.sketchKey).colliding.length > 0) return;
     outbox.timer(COLLECT_TIMER, null);
-    this.#draft(this.#drafting.withoutStrangers(decoded));
+    this.#draft(this.#builder.withoutOutliers(decoded));
   }
 
   /**
    * Goes on from the last draft as soon as it can: to another one, when everybody has attested or refused it while objections
    * are due, or when too few attest it; or else to W. Liars that object later would cost the view time that it has not.
    */
-  #proceed(drafted: Drafted): void {
+  #proceed(drafted: OwnDraft): void {
     const { header, tally, refusing } = drafted;
     const { missing } = tally;
     if (drafted.waiting === 'proofs' && !this.host.deadlines()?.excusesAny(header, missing, 'attestations'))
@@ -263,35 +281,35 @@ export class Leading {
     this.#proposeSlices(drafted);
   }
 
-  #proposeSlices(drafted: Drafted): void {
+  #proposeSlices(drafted: OwnDraft): void {
     const { header, rows, tally, waiting } = drafted;
-    const { manifest, suite, chain, courier, journal, outbox } = this.context;
+    const { manifest, suite, chain, sender, wal, outbox } = this.context;
     const acknowledged = this.host.acknowledged(header);
     const banks = acknowledged.map(({ bank }) => bank);
     if (!this.host.isAcknowledged(header, banks)) return;
     // The leader, too, may have attested something else in this slot before it restarted.
-    const own = () => makeSketchPart(this.context, this.#opened, 0, 0, 0);
+    const own = () => makeSketchPart(this.context, this.#newView, 0, 0, 0);
     const silentInput = (bank: number) =>
-      this.#collection.silentInput(bank, rows, header.inputs.indexOf(bank), own);
+      this.#collector.nonAttester(bank, rows, header.inputs.indexOf(bank), own);
     const attestations = tally.bundle(acknowledged, waiting === 'quorum' ? silentInput : null);
     const attested = attestations && verifyAttestations(manifest, suite, header, attestations);
     if (!attested || !this.#nextSlot()) return;
-    if (drafted.proposed === null) outbox.timer(ATTEST_TIMER, REFUSALS * this.#delta);
+    if (drafted.proposed === null) outbox.timer(ATTEST_TIMER, REFUSAL_DELAYS * this.#delta);
     drafted.proposed = attestations.acknowledged.map(({ bank }) => bank);
     const slot = this.#slot;
     const value = agreedValue(draftDigest(header), attested.agreed);
     this.host.proposeValue(slot, value);
-    const signature = journal.sign(proposalStatement(chain.epoch, slot, value));
-    courier.broadcast({ type: 'proposal', slot, header, attestations, signature });
+    const signature = wal.sign(proposalStatement(chain.epoch, slot, value));
+    sender.broadcast({ type: 'proposal', slot, header, attestations, signature });
   }
 
   /** Drafts again with the banks that a draft leaves out wrongly, if anybody refuses it for that. Returns whether it did. */
-  #draftAgain({ header, refusing }: Drafted): boolean {
+  #draftAgain({ header, refusing }: OwnDraft): boolean {
     const leftOut = this.host.wronglyLeftOut();
     if (refusing.size === 0 || leftOut.length === 0) return false;
     if (this.#slot.index === LAST_DRAFT_INDEX || !this.#nextSlot()) return false;
-    for (const claimed of leftOut) this.#drafting.takeIn(claimed);
-    const taken = leftOut.map(({ amendment }) => amendment.commitment.bank);
+    for (const claimed of leftOut) this.#builder.include(claimed);
+    const taken = leftOut.map(({ request: amendment }) => amendment.commitment.bank);
     this.#draft([...header.inputs, ...taken].sort((a, b) => a - b));
     return true;
   }
@@ -304,11 +322,11 @@ export class Leading {
   }
 
   #draft(candidates: readonly number[]): void {
-    const { chain, journal, outbox, manifest, suite } = this.context;
-    const { draft, amendments, rows } = this.#drafting.draft(this.#slot, candidates);
+    const { chain, wal, outbox, manifest, suite } = this.context;
+    const { draft, inclusionRequests, rows } = this.#builder.draft(this.#slot, candidates);
     const { header } = draft;
     const tally = new AttestationTally(manifest, suite, header);
-    this.#drafted = {
+    this.#lastDraft = {
       header,
       rows,
       tally,
@@ -318,9 +336,9 @@ export class Leading {
       refusable: true,
     };
     this.host.propose(this.#slot, tally);
-    const signature = journal.sign(proposalStatement(chain.epoch, this.#slot, draftDigest(header)));
-    sendDraft(this.context, { type: 'draft', draft, amendments, signature }, rows);
-    outbox.timer(ATTEST_TIMER, OBJECTIONS * this.#delta);
+    const signature = wal.sign(proposalStatement(chain.epoch, this.#slot, draftDigest(header)));
+    sendDraft(this.context, { type: 'draft', draft, inclusionRequests, signature }, rows);
+    outbox.timer(ATTEST_TIMER, OBJECTION_DELAYS * this.#delta);
   }
 }
 

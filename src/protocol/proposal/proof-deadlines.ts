@@ -7,9 +7,9 @@ import { toHex } from '../../crypto/encoding/bytes.js';
 import { deltaIn, paceOf, provingTimeIn } from '../consensus/pacemaker.js';
 import type { EpochContext } from '../context.js';
 import type { SliceStore } from '../dispersal/slice-store.js';
-import type { OpenedDraft } from '../wire/view-messages.js';
+import type { ForwardedDraft } from '../wire/view-messages.js';
 import { type DraftHeader, draftDigest } from './draft.js';
-import type { ReadDraft } from './reading.js';
+import type { DecodedDraft } from './reading.js';
 
 /** Prefix of the timers that mark the deadlines of a draft. */
 export const PROOF_TIMER = 'proofs/';
@@ -21,9 +21,9 @@ const DEADLINES = ['proofs', 'attestations', 'acknowledgements', 'refusals'] as 
 export type ProofDeadline = (typeof DEADLINES)[number];
 
 interface TimedDraft {
-  readonly read: ReadDraft;
+  readonly read: DecodedDraft;
   /** The draft as it is forwarded to dealers that have sent no slices after 2 Δ; null once that is done. */
-  forward: OpenedDraft | null;
+  forward: ForwardedDraft | null;
   /** The number of deadlines that have passed. */
   passed: number;
 }
@@ -39,7 +39,7 @@ export class ProofDeadlines {
   ) {}
 
   /** Starts the deadlines of a draft that this bank has just taken. */
-  begin(read: ReadDraft, forward: OpenedDraft): void {
+  begin(read: DecodedDraft, forward: ForwardedDraft): void {
     const { manifest, outbox } = this.context;
     const name = toHex(read.digest);
     this.#drafts.set(name, { read, forward, passed: 0 });
@@ -60,7 +60,7 @@ export class ProofDeadlines {
   }
 
   /** Whether this bank still waits for the proof of a dealer whose slices have arrived. */
-  awaitsProof(read: Pick<ReadDraft, 'draft' | 'digest' | 'dealers'>): boolean {
+  awaitsProof(read: Pick<DecodedDraft, 'draft' | 'digest' | 'dealers'>): boolean {
     return this.excusesAny(read.draft.header, this.slices.missing(read), 'proofs');
   }
 
@@ -68,13 +68,13 @@ export class ProofDeadlines {
   onTimer(id: string): void {
     const draft = this.#drafts.get(id.slice(PROOF_TIMER.length));
     if (!draft) return;
-    const { manifest, outbox, courier } = this.context;
+    const { manifest, outbox, sender } = this.context;
     const { view } = draft.read.draft.header.slot;
     const step = 2 * deltaIn(paceOf(manifest), view);
     if (draft.forward) {
       // The deadlines assume that every honest dealer has the draft 3 Δ after this bank, whatever the leader has proposed since.
       for (const bank of this.slices.undelivered(draft.read))
-        courier.send(bank, { type: 'forward', ...draft.forward, asks: false });
+        sender.send(bank, { type: 'forward', ...draft.forward, wantsAcknowledgement: false });
       draft.forward = null;
       outbox.timer(id, step + provingTimeIn(manifest, view));
       return;

@@ -1,8 +1,8 @@
 import { equalBytes } from '../../crypto/encoding/bytes.js';
 import { leaderOf } from '../config/chain.js';
-import type { Certificate } from '../consensus/certificate.js';
-import { authentic, type EpochContext } from '../context.js';
-import { lastSlotIndex, type Slot, slotName } from '../signing/slot.js';
+import type { QuorumCertificate } from '../consensus/certificate.js';
+import { type EpochContext, verifyAndObserve } from '../context.js';
+import { lastSlotIndex, type Slot, slotKey } from '../signing/slot.js';
 import type { ProposalNotice } from '../wire/agreement-messages.js';
 import { proposalStatement } from './draft.js';
 
@@ -10,12 +10,12 @@ import { proposalStatement } from './draft.js';
  * What leaders proposed, as far as this bank has seen it: the first proposal of each slot of the last two views. Two of
  * one slot prove the leader faulty; banks show one another their notices so that the halves of a split view find out.
  */
-export class Proposals {
+export class ProposalTracker {
   readonly #first = new Map<
     string,
     {
       readonly notice: ProposalNotice;
-      told: boolean;
+      announced: boolean;
       examined: boolean;
       readonly tried: Set<number | 'abridged'>;
     }
@@ -32,11 +32,11 @@ export class Proposals {
     const { manifest, chain } = this.context;
     if (slot.view > view || slot.index > lastSlotIndex(manifest.faults)) return true;
     const statement = proposalStatement(chain.epoch, slot, subject);
-    if (!authentic(this.context, leaderOf(chain, slot.view), statement, signature)) return false;
-    if (slot.view === view && !this.#first.has(slotName(slot)))
-      this.#first.set(slotName(slot), {
+    if (!verifyAndObserve(this.context, leaderOf(chain, slot.view), statement, signature)) return false;
+    if (slot.view === view && !this.#first.has(slotKey(slot)))
+      this.#first.set(slotKey(slot), {
         notice,
-        told: false,
+        announced: false,
         examined: false,
         tried: new Set(),
       });
@@ -45,24 +45,24 @@ export class Proposals {
 
   /** Whether this is what was first proposed in its slot. A leader that proposes more gets no room for them. */
   isFirst(slot: Slot, subject: Uint8Array): boolean {
-    const first = this.#first.get(slotName(slot));
+    const first = this.#first.get(slotKey(slot));
     return first !== undefined && equalBytes(first.notice.subject, subject);
   }
 
   /** True the first time it is asked of a slot: a proposal that comes again is not checked again. */
-  examine(slot: Slot): boolean {
-    const first = this.#first.get(slotName(slot));
+  markExamined(slot: Slot): boolean {
+    const first = this.#first.get(slotKey(slot));
     if (!first || first.examined) return false;
     first.examined = true;
     return true;
   }
 
   /**
-   * The same of what a bank shows, which may not be all that the leader signed for: until something {@link examine}d holds,
+   * The same of what a bank shows, which may not be all that the leader signed for: until something {@link markExamined}d holds,
    * each bank has one try a slot, and the leader one more with an abridged table.
    */
-  try(slot: Slot, from: number | 'abridged'): boolean {
-    const first = this.#first.get(slotName(slot));
+  takeAttempt(slot: Slot, from: number | 'abridged'): boolean {
+    const first = this.#first.get(slotKey(slot));
     if (!first || first.examined || first.tried.has(from)) return false;
     first.tried.add(from);
     return true;
@@ -70,7 +70,7 @@ export class Proposals {
 
   /** Whether a proposal of this slot was examined. */
   isExamined(slot: Slot): boolean {
-    return this.#first.get(slotName(slot))?.examined ?? false;
+    return this.#first.get(slotKey(slot))?.examined ?? false;
   }
 
   /** The last proposal seen in a view, null when there was none. */
@@ -87,19 +87,19 @@ export class Proposals {
    * than the one it saw
    */
   contradictedBy(
-    { slot, value }: Pick<Certificate, 'slot' | 'value'>,
+    { slot, value }: Pick<QuorumCertificate, 'slot' | 'value'>,
     draft: Uint8Array | null,
   ): ProposalNotice | null {
-    const first = this.#first.get(slotName(slot));
-    if (!first || first.told) return null;
+    const first = this.#first.get(slotKey(slot));
+    if (!first || first.announced) return null;
     const { subject } = first.notice;
     if (equalBytes(subject, value) || (draft && equalBytes(subject, draft))) return null;
-    first.told = true;
+    first.announced = true;
     return first.notice;
   }
 
   /** Forgets what was proposed before this view. */
-  forget(view: number): void {
+  pruneBefore(view: number): void {
     for (const [name, { notice }] of this.#first) if (notice.slot.view < view) this.#first.delete(name);
   }
 }

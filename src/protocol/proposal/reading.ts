@@ -14,16 +14,16 @@ import type { Manifest } from '../config/manifest.js';
 import type { EpochContext } from '../context.js';
 import type { Claims } from '../dispersal/slice-header.js';
 import type { SignedCommitment } from './commitment.js';
-import { type Draft, draftDigest, maxTableRows, tableRule } from './draft.js';
-import type { Opened } from './opening.js';
-import { registerIn } from './overrides.js';
+import { type DraftProposal, draftDigest, maxTableRows, tableRule } from './draft.js';
+import type { VerifiedNewView } from './opening.js';
+import { overrideSetIn } from './overrides.js';
 
 /** A draft, decoded, with all that follows from it alone. Whether it is right is another question: see `checkDraft`. */
-export interface ReadDraft {
-  readonly draft: Draft;
+export interface DecodedDraft {
+  readonly draft: DraftProposal;
   /** `draftDigest` of its header. */
   readonly digest: Uint8Array;
-  readonly opened: Opened;
+  readonly newView: VerifiedNewView;
   readonly table: ConflictTable;
   /** Rows by key id (hex). */
   readonly rows: ReadonlyMap<string, ConflictRow>;
@@ -36,9 +36,13 @@ export interface ReadDraft {
  * Decodes a draft; null when its table is malformed.
  * @param opened the Open it was made under
  */
-export function readDraft(context: EpochContext, draft: Draft, opened: Opened): ReadDraft | null {
+export function decodeDraft(
+  context: EpochContext,
+  draft: DraftProposal,
+  opened: VerifiedNewView,
+): DecodedDraft | null {
   const { manifest, chain } = context;
-  const { inputs, amended } = draft.header;
+  const { inputs, includedByRequest: amended } = draft.header;
   if (amended.some((bank) => !inputs.includes(bank))) return null;
   const rule = tableRule(manifest, chain, draft.header);
   const table = decodeTable(manifest, draft, rule);
@@ -51,7 +55,7 @@ export function readDraft(context: EpochContext, draft: Draft, opened: Opened): 
   return {
     draft,
     digest: draftDigest(draft.header),
-    opened,
+    newView: opened,
     table,
     rows: new Map(table.rows.map((row) => [toHex(row.id), row])),
     plan,
@@ -59,32 +63,32 @@ export function readDraft(context: EpochContext, draft: Draft, opened: Opened): 
   };
 }
 
-function decodeTable(manifest: Manifest, draft: Draft, rule: TableRule): ConflictTable | null {
+function decodeTable(manifest: Manifest, draft: DraftProposal, rule: TableRule): ConflictTable | null {
   const codec = conflictTableCodec(draft.header.inputs.length, rule, maxTableRows(manifest));
   return unlessRefused(() => decode(codec, draft.table));
 }
 
 /** The versions that a bank has to open under a draft, by what its column says. */
-export function claimsOf({ draft, opened, table, plan }: ReadDraft, dealer: number): Claims {
+export function claimsOf({ draft, newView: opened, table, plan }: DecodedDraft, dealer: number): Claims {
   const place = draft.header.inputs.indexOf(dealer);
   const items = dealtBy(table, plan, place).map(({ row, version }) =>
     concatBytes(row.id, row.digests[version - 1]!),
   );
-  return { key: opened.key, items };
+  return { key: opened.sketchKey, items };
 }
 
 /** The Commitment in a draft of a bank that is an input. */
-export function commitmentIn({ draft }: ReadDraft, bank: number): SignedCommitment {
+export function commitmentIn({ draft }: DecodedDraft, bank: number): SignedCommitment {
   return draft.commitments[draft.header.inputs.indexOf(bank)]!;
 }
 
 /** The overrides that hold under a draft, by the row of their key; nothing where it has no register. */
 export function overridesUnder(
   { manifest, own }: EpochContext,
-  { draft, opened, rows }: ReadDraft,
+  { draft, newView: opened, rows }: DecodedDraft,
 ): Pick<ReconcileRequest, 'overrides'> {
-  const { key } = own.keyed(opened.key);
-  const placed = registerIn(draft)?.overrides.flatMap((override) => {
+  const { key } = own.keyed(opened.sketchKey);
+  const placed = overrideSetIn(draft)?.overrides.flatMap((override) => {
     const row = rows.get(toHex(key.keyId(readOverride(manifest.schema, override).keyDigest)));
     return row ? [[row, override] as const] : [];
   });

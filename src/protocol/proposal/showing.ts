@@ -9,11 +9,17 @@ import type { SketchPart } from '../wire/view-messages.js';
 import { differenceLimit } from './draft.js';
 import { firstSymbols } from './first-symbols.js';
 import { makeSketchPart, sketchPart } from './following.js';
-import { differenceSeen, furtherSymbols, isListed, MAX_PARTS, surelyKeys } from './further-symbols.js';
-import type { Opened } from './opening.js';
+import {
+  furtherSymbols,
+  MAX_PARTS,
+  minDifferingKeys,
+  observedDifference,
+  shouldSendList,
+} from './further-symbols.js';
+import type { VerifiedNewView } from './opening.js';
 
 /** What this bank does about a request for symbols: answers, says nothing, or refuses for a reason in a word. */
-export type Answer =
+export type SketchResponse =
   /** `differences`: keys on which the leader's symbols differ from this bank's, at least. */
   | { readonly part: SketchPart; readonly differences: number }
   | { readonly refused: string | null; readonly suspected?: string };
@@ -23,24 +29,24 @@ export type Answer =
  * own, by which it sees itself how many the leader lacks. So a leader is shown what its difference from this bank takes and
  * no more, whatever it would like; of the difference that *it shows*, since nobody else knows what a leader holds.
  */
-export class Showing {
+export class SketchResponder {
   readonly #decoder: SketchDecoder;
   /** Symbols that this bank has shown. */
-  #shown: number;
+  #sent: number;
   /** Those of them that the leader asked for. */
   #further = 0;
   #parts = 0;
 
   constructor(
     private readonly context: EpochContext,
-    private readonly opened: Opened,
+    private readonly opened: VerifiedNewView,
   ) {
     const { manifest, own } = context;
     this.#decoder = new SketchDecoder(
-      own.keyed(opened.key).sketch,
+      own.keyed(opened.sketchKey).sketch,
       symbolsForBound(differenceLimit(manifest)),
     );
-    this.#shown = firstSymbols(context, leaderOf(context.chain, opened.view));
+    this.#sent = firstSymbols(context, leaderOf(context.chain, opened.view));
   }
 
   /**
@@ -48,22 +54,22 @@ export class Showing {
    * epoch before, and gave another number.
    */
   first(): SketchPart | null {
-    const { journal } = this.context;
-    const part = sketchPart(this.context, this.opened, 0, 0, this.#shown);
+    const { wal } = this.context;
+    const part = sketchPart(this.context, this.opened, 0, 0, this.#sent);
     const statement = sketchStatement(part);
-    return journal.permits(statement) ? { ...part, signature: journal.sign(statement) } : null;
+    return wal.permits(statement) ? { ...part, signature: wal.sign(statement) } : null;
   }
 
   /** The leader's request for the next part, whose signature holds. Each part is given once. */
-  answer({ part, symbols }: MessageOf<'symbols'>): Answer {
-    const { journal, chain, manifest } = this.context;
+  answer({ part, symbols }: MessageOf<'sketch-request'>): SketchResponse {
+    const { wal, chain, manifest } = this.context;
     const place = {
       type: 'sketch',
       epoch: chain.epoch,
       slot: { view: this.opened.view, index: part },
     } as const;
     // What was given before a restart is not given again: the parts before it are not here.
-    if (part > MAX_PARTS || part !== this.#parts + 1 || journal.signed(place)) return { refused: null };
+    if (part > MAX_PARTS || part !== this.#parts + 1 || wal.signed(place)) return { refused: null };
     this.#parts = part;
     const decoder = this.#decoder;
     try {
@@ -72,13 +78,13 @@ export class Showing {
       if (!isConcordatError(error)) throw error;
       return { refused: 'symbols-invalid' };
     }
-    if (decoder.received !== this.#shown) return { refused: 'symbols-invalid' };
+    if (decoder.received !== this.#sent) return { refused: 'symbols-invalid' };
     if (decoder.complete)
       return {
         refused: 'symbols-too-many',
         suspected: 'asked for symbols of a difference that it could list already',
       };
-    const seen = differenceSeen(decoder);
+    const seen = observedDifference(decoder);
     const count = furtherSymbols(seen, differenceLimit(manifest));
     if (count === null)
       return {
@@ -86,10 +92,10 @@ export class Showing {
         suspected: 'asked for symbols of a difference that is larger than any that is drafted',
       };
     this.#further += count;
-    const lists = isListed(this.#further, this.context.own.dataset.size);
+    const lists = shouldSendList(this.#further, this.context.own.dataset.size);
     if (lists) this.#parts = MAX_PARTS;
-    const given = makeSketchPart(this.context, this.opened, part, this.#shown, lists ? 'list' : count);
-    this.#shown += count;
-    return { part: given, differences: surelyKeys(seen) };
+    const given = makeSketchPart(this.context, this.opened, part, this.#sent, lists ? 'list' : count);
+    this.#sent += count;
+    return { part: given, differences: minDifferingKeys(seen) };
   }
 }

@@ -1,5 +1,5 @@
 import type { EpochContext } from '../context.js';
-import type { ReadDraft } from './reading.js';
+import type { DecodedDraft } from './reading.js';
 
 /**
  * The books that the leaders of an epoch showed this bank, to be given symbols for what they lack, held against what each of
@@ -7,18 +7,18 @@ import type { ReadDraft } from './reading.js';
  * from this bank: if its symbols differed in more, it showed another book than its own, and had this bank list records for
  * nothing.
  */
-export class ShownBooks {
+export class LeaderSketchAudit {
   readonly #differences = new Map<number, number>();
 
   constructor(private readonly context: EpochContext) {}
 
   /** @param keys on which the book that a leader shows differs from this bank's, at least */
-  note(leader: number, keys: number): void {
+  record(leader: number, keys: number): void {
     this.#differences.set(leader, Math.max(keys, this.#differences.get(leader) ?? 0));
   }
 
   /** The inputs are agreed: reports leaders that showed other books than they are inputs with. No proof of a fault. */
-  judge({ draft, table }: ReadDraft): void {
+  report({ draft, table }: DecodedDraft): void {
     const { self, chain, outbox } = this.context;
     const { inputs } = draft.header;
     const own = inputs.indexOf(self);

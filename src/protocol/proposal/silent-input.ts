@@ -10,7 +10,7 @@ import { type DraftHeader, MAX_TABLE_ROWS } from './draft.js';
  * An input that did not attest a draft. It had signed for all its records with the first part of its sketch, so whoever holds
  * the records under U can tell whether the draft has its column right: nobody need wait for it, nor draft without it.
  */
-export interface SilentInput {
+export interface NonAttester {
   /** Index of the bank. */
   readonly bank: number;
   /** Digest of all its records under the view's key, 32 bytes, as it stands in the first part of its sketch. */
@@ -23,7 +23,7 @@ export interface SilentInput {
   readonly versions: Uint8Array;
 }
 
-export const silentInputCodec: Codec<SilentInput> = struct<SilentInput>({
+export const nonAttesterCodec: Codec<NonAttester> = struct<NonAttester>({
   bank: u16,
   records: fixed(32, 'records'),
   symbols: fixed(32, 'symbols'),
@@ -32,7 +32,7 @@ export const silentInputCodec: Codec<SilentInput> = struct<SilentInput>({
 });
 
 /** A part of a sketch as it is signed. */
-export interface SketchedPart {
+export interface HashedSketchPart {
   readonly epoch: number;
   readonly view: number;
   readonly part: number;
@@ -43,19 +43,19 @@ export interface SketchedPart {
 }
 
 /** What a bank signs with a part of its sketch: whoever is shown later that it signed for its records need not see the symbols. */
-export function sketchedStatement({ epoch, view, part, symbols, records }: SketchedPart): Statement {
+export function hashedSketchStatement({ epoch, view, part, symbols, records }: HashedSketchPart): Statement {
   const body = records ? hash('statement', symbols, records) : symbols;
   return { type: 'sketch', epoch, slot: { view, index: part }, body };
 }
 
 /** Whether a bank signed for these records in the view of the draft. */
-export function isSignedFor(
+export function verifyNonAttester(
   manifest: Manifest,
   suite: Suite,
   { epoch, slot }: DraftHeader,
-  { bank, records, symbols, signature }: SilentInput,
+  { bank, records, symbols, signature }: NonAttester,
 ): boolean {
-  const statement = sketchedStatement({
+  const statement = hashedSketchStatement({
     epoch,
     view: slot.view,
     part: 0,

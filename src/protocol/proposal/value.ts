@@ -21,20 +21,23 @@ export const holdingsCodec = list(holdingCodec, MAX_BANKS, 'holdings') as Codec<
 const dealersCodec = list(u16, MAX_BANKS, 'dealers') as Codec<readonly number[]>;
 
 /** What of the dealt slices is agreed besides the draft. */
-export interface Agreed {
+export interface AgreedSlices {
   /** W: slices that a quorum of attesters holds, so that f + 1 honest banks can give back every one. */
   readonly holdings: readonly Holding[];
   /** Dealers whose statistics are added up: f + 1 honest banks hold the shares of all of them. */
   readonly summed: readonly number[];
 }
 
-export const agreedCodec: Codec<Agreed> = struct<Agreed>({ holdings: holdingsCodec, summed: dealersCodec });
+export const agreedCodec: Codec<AgreedSlices> = struct<AgreedSlices>({
+  holdings: holdingsCodec,
+  summed: dealersCodec,
+});
 
 /** The members of a manifest that decide which dealings are agreed and summed. */
-export type DealingTerms = Pick<Manifest, 'quorum' | 'faults' | 'statistics'>;
+export type DispersalTerms = Pick<Manifest, 'quorum' | 'faults' | 'statistics'>;
 
 /** What is agreed when nothing was dealt. */
-export const NOTHING_DEALT: Agreed = { holdings: [], summed: [] };
+export const NOTHING_DEALT: AgreedSlices = { holdings: [], summed: [] };
 
 /**
  * The agreed value, 32 bytes: H(draft, W, statistics dealers). Certificates stay outside it, so that every quorum
@@ -42,7 +45,7 @@ export const NOTHING_DEALT: Agreed = { holdings: [], summed: [] };
  *
  * @param draft the draft's digest
  */
-export function agreedValue(draft: Uint8Array, { holdings, summed }: Agreed): Uint8Array {
+export function agreedValue(draft: Uint8Array, { holdings, summed }: AgreedSlices): Uint8Array {
   return hash('value', draft, encode(holdingsCodec, holdings), encode(dealersCodec, summed));
 }
 
@@ -61,7 +64,7 @@ export function areHoldings(holdings: readonly Holding[], dealers: readonly numb
  * those of f liars that tell it theirs; of f + 3 dealers at least two others' are left, and only their sum is known. With
  * f + 2 it would be the figures of one bank, exactly.
  */
-export const leastSummed = ({ quorum, faults }: Pick<Manifest, 'quorum' | 'faults'>): number =>
+export const minSummedDealers = ({ quorum, faults }: Pick<Manifest, 'quorum' | 'faults'>): number =>
   Math.max(quorum, faults + 3);
 
 /**
@@ -72,17 +75,20 @@ export const leastSummed = ({ quorum, faults }: Pick<Manifest, 'quorum' | 'fault
  *
  * A sum needs banks that hold all its parts. The q attesters who list most of W (the first of them, where equally many)
  * have at least f + 1 honest banks among them, and what all q list is summed; but nothing when that is fewer than
- * {@link leastSummed} dealers, for a total over few banks tells too much of each.
+ * {@link minSummedDealers} dealers, for a total over few banks tells too much of each.
  *
  * @param lists by attester, each sorted by dealer
  */
-export function agreedFrom(manifest: DealingTerms, lists: ReadonlyMap<number, readonly Holding[]>): Agreed {
+export function agreedFrom(
+  manifest: DispersalTerms,
+  lists: ReadonlyMap<number, readonly Holding[]>,
+): AgreedSlices {
   const counts = new Map<string, { holding: Holding; count: number }>();
   for (const list of lists.values())
     for (const holding of list) {
-      const entry = counts.get(nameOf(holding)) ?? { holding, count: 0 };
+      const entry = counts.get(holdingKey(holding)) ?? { holding, count: 0 };
       entry.count++;
-      counts.set(nameOf(holding), entry);
+      counts.set(holdingKey(holding), entry);
     }
   const holdings = [...counts.values()]
     .filter(({ count }) => count >= manifest.quorum)
@@ -92,9 +98,9 @@ export function agreedFrom(manifest: DealingTerms, lists: ReadonlyMap<number, re
 }
 
 /** What is agreed when every attester lists the same. */
-export function agreedAlike(manifest: DealingTerms, holdings: readonly Holding[]): Agreed {
+export function agreedUnanimously(manifest: DispersalTerms, holdings: readonly Holding[]): AgreedSlices {
   const dealers = holdings.map(({ dealer }) => dealer);
-  const sums = manifest.statistics === 'aggregate' && dealers.length >= leastSummed(manifest);
+  const sums = manifest.statistics === 'aggregate' && dealers.length >= minSummedDealers(manifest);
   return { holdings, summed: sums ? dealers : [] };
 }
 
@@ -107,22 +113,22 @@ export function sameHoldings(a: readonly Holding[], b: readonly Holding[]): bool
 }
 
 function summedOf(
-  manifest: DealingTerms,
+  manifest: DispersalTerms,
   lists: ReadonlyMap<number, readonly Holding[]>,
   holdings: readonly Holding[],
 ): number[] {
   if (manifest.statistics !== 'aggregate') return [];
-  const agreed = new Set(holdings.map(nameOf));
+  const agreed = new Set(holdings.map(holdingKey));
   const held = [...lists].map(([bank, list]) => ({
     bank,
-    names: new Set(list.map(nameOf).filter((name) => agreed.has(name))),
+    names: new Set(list.map(holdingKey).filter((name) => agreed.has(name))),
   }));
   held.sort((a, b) => b.names.size - a.names.size || a.bank - b.bank);
   const holders = held.slice(0, manifest.quorum);
   const summed = holdings
-    .filter((holding) => holders.every(({ names }) => names.has(nameOf(holding))))
+    .filter((holding) => holders.every(({ names }) => names.has(holdingKey(holding))))
     .map(({ dealer }) => dealer);
-  return summed.length >= leastSummed(manifest) ? summed : [];
+  return summed.length >= minSummedDealers(manifest) ? summed : [];
 }
 
-const nameOf = ({ dealer, root }: Holding): string => `${dealer}/${toHex(root)}`;
+const holdingKey = ({ dealer, root }: Holding): string => `${dealer}/${toHex(root)}`;

@@ -1,84 +1,87 @@
 import { equalBytes } from '../../crypto/encoding/bytes.js';
 import { isAbridged } from '../../data/conflict/abridged.js';
 import { leaderOf } from '../config/chain.js';
-import type { Certificate, TimeoutCertificate } from '../consensus/certificate.js';
-import { authentic, type EpochContext } from '../context.js';
+import type { QuorumCertificate, TimeoutCertificate } from '../consensus/certificate.js';
+import { type EpochContext, verifyAndObserve } from '../context.js';
 import type { SliceStore } from '../dispersal/slice-store.js';
 import { invariant } from '../signing/invariant.js';
 import { compareSlots, lastSlotIndex, type Slot } from '../signing/slot.js';
 import { requiresProving } from '../statistics/rows.js';
 import type { MessageOf } from '../wire/messages.js';
 import type { ProofAnswer } from '../wire/proof-messages.js';
-import { symbolsStatement } from '../wire/requests.js';
+import { sketchRequestStatement } from '../wire/requests.js';
 import { restoreDraft } from './abridging.js';
-import type { EpochAgreement } from './attestations.js';
-import { Attesting, SLICES_TIMER, THIN_TIMER } from './attesting.js';
+import type { EpochConsensus } from './attestations.js';
+import { Attester, INCLUSION_TIMER, SLICES_TIMER } from './attesting.js';
 import type { SignedCommitment } from './commitment.js';
-import { type Contents, type DraftHeader, draftDigest, isWhole } from './draft.js';
+import { type DraftHeader, draftDigest, matchesHeader, type ProposalContents } from './draft.js';
 import type { DraftStore } from './drafts.js';
-import { checkDraft, checkOpen } from './following.js';
-import { ATTEST_TIMER, COLLECT_TIMER, Leading } from './leading.js';
-import type { Opened } from './opening.js';
-import type { Proposals } from './proposals.js';
-import { readDraft } from './reading.js';
-import { Showing } from './showing.js';
-import type { ShownBooks } from './shown-books.js';
-import { agreedAlike, agreedValue } from './value.js';
+import { checkDraft, checkNewView } from './following.js';
+import { ATTEST_TIMER, COLLECT_TIMER, Proposer } from './leading.js';
+import type { VerifiedNewView } from './opening.js';
+import type { ProposalTracker } from './proposals.js';
+import { decodeDraft } from './reading.js';
+import { SketchResponder } from './showing.js';
+import type { LeaderSketchAudit } from './shown-books.js';
+import { agreedUnanimously, agreedValue } from './value.js';
 
 /** Messages that {@link View.handle} takes. */
 export type ViewMessage = MessageOf<
   | 'commitment'
-  | 'symbols'
+  | 'sketch-request'
   | 'sketch'
   | 'draft'
   | 'slices'
   | 'proof'
-  | 'amendment'
+  | 'inclusion-request'
   | 'refusal'
   | 'acknowledgement'
   | 'proposal'
-  | 'repeat'
+  | 'reproposal'
 >;
 
 /** What a view shares with the rest of its epoch. */
 export interface ViewParts {
-  readonly agreement: EpochAgreement;
+  readonly consensus: EpochConsensus;
   readonly drafts: DraftStore;
   readonly slices: SliceStore;
-  readonly proposals: Proposals;
+  readonly proposals: ProposalTracker;
   /** This bank's Commitment of the epoch. */
   readonly commitment: () => SignedCommitment;
   /** This bank's prepare certificate of the view, if it has one. */
-  readonly lock: () => Certificate | null;
-  readonly shownBooks: ShownBooks;
+  readonly lock: () => QuorumCertificate | null;
+  readonly leaderSketches: LeaderSketchAudit;
   /** Banks of which any message of this epoch has come. */
-  readonly heard: ReadonlySet<number>;
+  readonly activeBanks: ReadonlySet<number>;
   /** What stands behind some value came: something may have waited for it. */
-  readonly gotDraft: () => void;
+  readonly onDraftStored: () => void;
 }
 
 /** A bank's part in collecting the sketches of a view. */
 type Role =
-  | { readonly kind: 'leader'; readonly leading: Leading }
+  | { readonly kind: 'leader'; readonly leading: Proposer }
   /** A follower that has not sent its sketch: the Open has not arrived, or the view repeats a prepared value. */
   | { readonly kind: 'follower' }
   /** A follower that has sent its first symbols, and answers the leader's requests for more. */
-  | { readonly kind: 'responder'; readonly showing: Showing }
+  | { readonly kind: 'responder'; readonly showing: SketchResponder }
   /** A bank whose log forbids it to sign its Open or its sketch. It may still attest and vote. */
   | { readonly kind: 'passive' };
 
 /** The state of a view from its leader's Open on. */
-interface OpenState {
-  readonly phase: 'open';
+interface ActiveState {
+  readonly phase: 'active';
   role: Role;
-  readonly opened: Opened;
-  readonly attesting: Attesting;
+  readonly opened: VerifiedNewView;
+  readonly attesting: Attester;
   /** The leader's last repetition of a value that the justification at hand does not name: it may have overtaken its Open. */
-  unjustified: MessageOf<'repeat'> | null;
+  unjustified: MessageOf<'reproposal'> | null;
 }
 
 /** The phase of a view, with the state that exists in it. A view can end in the middle of a handler, if a certificate decides it. */
-type ViewState = { readonly phase: 'awaiting-open'; role: Role } | OpenState | { readonly phase: 'ended' };
+type ViewState =
+  | { readonly phase: 'awaiting-new-view'; role: Role }
+  | ActiveState
+  | { readonly phase: 'ended' };
 
 /**
  * One view of one bank, from its Open to a decision or the next view: what its leader sends, and what this bank does if
@@ -97,7 +100,7 @@ export class View {
     private readonly justification: TimeoutCertificate | null,
   ) {
     this.#leader = leaderOf(context.chain, number);
-    this.#state = { phase: 'awaiting-open', role: { kind: this.leads ? 'passive' : 'follower' } };
+    this.#state = { phase: 'awaiting-new-view', role: { kind: this.leads ? 'passive' : 'follower' } };
   }
 
   /** The phase of this view. */
@@ -114,79 +117,79 @@ export class View {
   begin(): void {
     if (!this.leads) return;
     const host = {
-      propose: this.parts.agreement.propose.bind(this.parts.agreement),
-      proposeValue: this.parts.agreement.proposeValue.bind(this.parts.agreement),
-      isCertified: () => this.parts.agreement.certified,
-      heard: this.parts.heard,
-      deadlines: () => this.#attesting?.deadlines,
-      wronglyLeftOut: () => this.#attesting?.inclusion.wronglyLeftOut() ?? [],
-      acknowledged: (header: DraftHeader) => this.#attesting?.awaiting.held(header) ?? [],
+      propose: this.parts.consensus.propose.bind(this.parts.consensus),
+      proposeValue: this.parts.consensus.proposeValue.bind(this.parts.consensus),
+      isCertified: () => this.parts.consensus.certified,
+      heard: this.parts.activeBanks,
+      deadlines: () => this.#attester?.deadlines,
+      wronglyLeftOut: () => this.#attester?.inclusion.wronglyLeftOut() ?? [],
+      acknowledged: (header: DraftHeader) => this.#attester?.acknowledgements.received(header) ?? [],
       isAcknowledged: (header: DraftHeader, by: readonly number[]) => {
-        const others = header.amended.filter((bank) => !by.includes(bank));
-        return this.#attesting?.awaiting.isOver(header, others) ?? false;
+        const others = header.includedByRequest.filter((bank) => !by.includes(bank));
+        return this.#attester?.acknowledgements.isOver(header, others) ?? false;
       },
     };
     const commitment = this.parts.commitment();
-    const leading = new Leading(this.context, host, this.number, this.justification, commitment);
-    this.#state = { phase: 'awaiting-open', role: { kind: 'leader', leading } };
+    const leading = new Proposer(this.context, host, this.number, this.justification, commitment);
+    this.#state = { phase: 'awaiting-new-view', role: { kind: 'leader', leading } };
   }
 
   /** Leader: proposes the value that the view before may have decided. */
-  repeat(contents: Contents): void {
-    this.#leading?.repeat(contents);
+  repropose(contents: ProposalContents): void {
+    this.#proposer?.repropose(contents);
   }
 
   /** Ends the view: nothing is led or attested in it any more, and nothing that leading signs is signed. */
   end(): void {
-    this.#attesting?.deadlines.close();
+    this.#attester?.deadlines.close();
     this.#state = { phase: 'ended' };
-    for (const timer of [COLLECT_TIMER, ATTEST_TIMER, SLICES_TIMER, THIN_TIMER])
+    for (const timer of [COLLECT_TIMER, ATTEST_TIMER, SLICES_TIMER, INCLUSION_TIMER])
       this.context.outbox.timer(timer, null);
   }
 
   /** A timer of this part ran out. Returns whether it is one. */
   onTimer(id: string): boolean {
-    if (id === COLLECT_TIMER) this.#leading?.onCollectTimer();
-    else if (id === ATTEST_TIMER) this.#leading?.onAttestTimer();
-    else if (this.#attesting?.onTimer(id)) this.#leading?.onVote();
+    if (id === COLLECT_TIMER) this.#proposer?.onCollectTimer();
+    else if (id === ATTEST_TIMER) this.#proposer?.onAttestTimer();
+    else if (this.#attester?.onTimer(id)) this.#proposer?.advance();
     else return false;
     return true;
   }
 
   /** The host has proven or verified. */
-  onAnswer(answer: ProofAnswer): void {
-    this.#attesting?.onAnswer(answer);
+  onProofAnswer(answer: ProofAnswer): void {
+    this.#attester?.onProofAnswer(answer);
   }
 
   /** Somebody was proven faulty. */
-  onProof(): void {
-    this.#attesting?.retry();
+  onEvidence(): void {
+    this.#attester?.retry();
   }
 
   /** The leader's Open, justified. Returns a word for why it was refused, or null. */
-  onOpen(message: MessageOf<'open'>): string | null {
+  onNewView(message: MessageOf<'new-view'>): string | null {
     const state = this.#state;
     if (state.phase === 'ended') return null;
-    if (state.phase === 'open') {
+    if (state.phase === 'active') {
       // The other half of an equivocation, if the leader signed it: banks shown two Opens could not agree on a draft.
       const { proof, saltProof } = state.opened;
       const isSame = equalBytes(message.proof, proof) && equalBytes(message.saltProof, saltProof);
       if (isSame) this.#onJustified(state);
-      else checkOpen(this.context, this.#leader, message);
+      else checkNewView(this.context, this.#leader, message);
       return null;
     }
-    const opened = checkOpen(this.context, this.#leader, message);
-    if (!opened) return 'open-invalid';
-    const { drafts, slices, agreement, lock } = this.parts;
-    agreement.opened();
+    const opened = checkNewView(this.context, this.#leader, message);
+    if (!opened) return 'new-view-invalid';
+    const { drafts, slices, consensus: agreement, lock } = this.parts;
+    agreement.onLeaderAlive();
     const host = {
       vote: agreement.vote.bind(agreement),
       lock,
       leader: () => this.#leader,
       justification: () => agreement.justification,
     };
-    const attesting = new Attesting(this.context, host, drafts, slices, message);
-    this.#state = { phase: 'open', role: state.role, opened, attesting, unjustified: null };
+    const attesting = new Attester(this.context, host, drafts, slices, message);
+    this.#state = { phase: 'active', role: state.role, opened, attesting, unjustified: null };
     this.#onJustified(this.#state);
     return null;
   }
@@ -195,35 +198,36 @@ export class View {
    * Does what the view's justification asks for. That is under no signature of the Open: a liar may have brought this bank here
    * with another one, before the leader's own came.
    */
-  #onJustified(state: OpenState): void {
-    if (state.unjustified) this.#onRepeat(state, this.#leader, state.unjustified);
-    if (!this.parts.agreement.justification?.certificate && state.role.kind === 'follower') this.#show(state);
+  #onJustified(state: ActiveState): void {
+    if (state.unjustified) this.#onReproposal(state, this.#leader, state.unjustified);
+    if (!this.parts.consensus.justification?.certificate && state.role.kind === 'follower')
+      this.#sendCommitment(state);
   }
 
   /** Sends the leader this bank's Commitment with the first symbols. */
-  #show(state: OpenState): void {
+  #sendCommitment(state: ActiveState): void {
     const { commitment } = this.parts;
-    const showing = new Showing(this.context, state.opened);
+    const showing = new SketchResponder(this.context, state.opened);
     const sketch = showing.first();
     state.role = sketch ? { kind: 'responder', showing } : { kind: 'passive' };
     if (!sketch) return;
     const answer = { commitment: commitment(), sketch };
-    this.context.courier.send(this.#leader, { type: 'commitment', ...answer });
+    this.context.sender.send(this.#leader, { type: 'commitment', ...answer });
   }
 
   /** Handles a message of this view that the routing table lets through. Returns a word for why it was refused, or null. */
   handle(from: number, message: ViewMessage): string | null {
     if (message.type === 'refusal') return this.#onRefusal(from, message);
     const state = this.#state;
-    invariant(state.phase === 'open', 'only refusals are routed to a view before its Open');
+    invariant(state.phase === 'active', 'only refusals are routed to a view before its Open');
     const { role, attesting } = state;
     switch (message.type) {
       case 'commitment':
         return role.kind === 'leader' && !role.leading.onCommitment(from, message)
           ? 'commitment-invalid'
           : null;
-      case 'symbols':
-        return role.kind === 'responder' ? this.#onSymbols(role.showing, from, message) : null;
+      case 'sketch-request':
+        return role.kind === 'responder' ? this.#onSketchRequest(role.showing, from, message) : null;
       case 'sketch':
         return role.kind === 'leader' && !role.leading.onSketch(from, message) ? 'sketch-invalid' : null;
       case 'draft':
@@ -233,14 +237,16 @@ export class View {
       case 'slices':
       case 'proof':
         return attesting.onSlices(from, message);
-      case 'amendment':
-        return this.#isSlot(message.slot) ? attesting.onAmendment(message) : 'amendment-invalid';
+      case 'inclusion-request':
+        return this.#isSlot(message.slot)
+          ? attesting.onInclusionRequest(message)
+          : 'inclusion-request-invalid';
       case 'acknowledgement':
         return this.#onAcknowledgement(state, message);
       case 'proposal':
         return this.#onProposal(state, from, message);
-      case 'repeat':
-        return this.#onRepeat(state, from, message);
+      case 'reproposal':
+        return this.#onReproposal(state, from, message);
     }
   }
 
@@ -248,56 +254,64 @@ export class View {
    * A draft that another bank shows. The leader signed it: nobody else is believed. Whoever shows it waits for an answer.
    * @param fresh whether it came with a proof that fresh drafts may be made in the view, be it this bank's or not
    */
-  onForward(from: number, { draft, asks }: MessageOf<'forward'>, fresh: boolean): string | null {
+  onForward(
+    from: number,
+    { draft, wantsAcknowledgement: asks }: MessageOf<'forward'>,
+    fresh: boolean,
+  ): string | null {
     const state = this.#state;
-    if (state.phase !== 'open') return null;
+    if (state.phase !== 'active') return null;
     const { opened, attesting } = state;
     const message = { type: 'draft', ...draft } as const;
     const refusal = this.#onDraft(state, this.#leader, message, from, fresh);
     if (refusal) return refusal;
     const last = attesting.read;
     const isLast = last && equalBytes(last.digest, draftDigest(message.draft.header));
-    const read = isLast ? last : readDraft(this.context, message.draft, opened);
-    if (read) attesting.onShown(from, read, this.parts.commitment());
-    if (read && asks) attesting.onAsked(from, read, draft);
+    const read = isLast ? last : decodeDraft(this.context, message.draft, opened);
+    if (read) attesting.onForwarded(from, read, this.parts.commitment());
+    if (read && asks) attesting.onAcknowledgementRequest(from, read, draft);
     return null;
   }
 
   /** A vote: counted, if this bank leads or votes go to all. */
   onVote(from: number, message: MessageOf<'vote'>): void {
-    this.parts.agreement.onVote(from, message);
-    if (message.phase === 'prepare') this.#leading?.onVote();
+    this.parts.consensus.onVote(from, message);
+    if (message.phase === 'prepare') this.#proposer?.advance();
   }
 
   /** A certified value may be that of the draft in its slot, attested with the slices that this bank holds. */
-  recognise({ slot, value }: Certificate): void {
-    const read = this.#attesting?.read;
+  recognize({ slot, value }: QuorumCertificate): void {
+    const read = this.#attester?.read;
     if (!read || slot.view !== this.number || read.draft.header.slot.index !== slot.index) return;
     const { drafts, slices } = this.parts;
-    const agreed = agreedAlike(this.context.manifest, slices.holdings(read.digest));
-    if (equalBytes(agreedValue(read.digest, agreed), value)) drafts.note(read.digest, agreed);
+    const agreed = agreedUnanimously(this.context.manifest, slices.holdings(read.digest));
+    if (equalBytes(agreedValue(read.digest, agreed), value)) drafts.addValue(read.digest, agreed);
   }
 
   /** The leader's work, for timers and votes, which may occur in any phase; null at other banks and after the view has ended. */
-  get #leading(): Leading | null {
+  get #proposer(): Proposer | null {
     const state = this.#state;
     return state.phase !== 'ended' && state.role.kind === 'leader' ? state.role.leading : null;
   }
 
   /** The attester's work, for events that may occur in any phase; null unless the view is open. */
-  get #attesting(): Attesting | null {
-    return this.#state.phase === 'open' ? this.#state.attesting : null;
+  get #attester(): Attester | null {
+    return this.#state.phase === 'active' ? this.#state.attesting : null;
   }
 
-  #onSymbols(showing: Showing, from: number, message: MessageOf<'symbols'>): string | null {
-    const { outbox, chain, courier } = this.context;
+  #onSketchRequest(
+    showing: SketchResponder,
+    from: number,
+    message: MessageOf<'sketch-request'>,
+  ): string | null {
+    const { outbox, chain, sender } = this.context;
     if (from !== this.#leader) return null;
-    if (!authentic(this.context, from, symbolsStatement(message), message.signature))
+    if (!verifyAndObserve(this.context, from, sketchRequestStatement(message), message.signature))
       return 'symbols-invalid';
     const answer = showing.answer(message);
     if ('part' in answer) {
-      this.parts.shownBooks.note(from, answer.differences);
-      courier.send(from, { type: 'sketch', ...answer.part });
+      this.parts.leaderSketches.record(from, answer.differences);
+      sender.send(from, { type: 'sketch', ...answer.part });
       return null;
     }
     if (answer.suspected)
@@ -306,16 +320,16 @@ export class View {
   }
 
   /** What is left out for one reader is under no signature: a wrong part spends the leader's one try at that, and not the slot. */
-  #onAbridged(state: OpenState, from: number, message: MessageOf<'draft'>): string | null {
+  #onAbridged(state: ActiveState, from: number, message: MessageOf<'draft'>): string | null {
     const { header } = message.draft;
     const unsigned = this.#checkProposal(from, header.slot, draftDigest(header), message.signature);
-    if (unsigned || !this.parts.proposals.try(header.slot, 'abridged')) return unsigned;
+    if (unsigned || !this.parts.proposals.takeAttempt(header.slot, 'abridged')) return unsigned;
     const draft = restoreDraft(this.context, message.draft, state.opened);
     return draft ? this.#onDraft(state, from, { ...message, draft }, from) : 'not-whole';
   }
 
   #onDraft(
-    { opened, attesting }: OpenState,
+    { opened, attesting }: ActiveState,
     from: number,
     message: MessageOf<'draft'>,
     shownBy: number,
@@ -325,50 +339,50 @@ export class View {
     const { slot } = draft.header;
     const refusal = this.#checkProposal(from, slot, draftDigest(draft.header), signature);
     if (refusal) return refusal;
-    if (!isWhole(draft)) return 'not-whole';
+    if (!matchesHeader(draft)) return 'not-whole';
     // Nobody may vote for it, so nobody deals for it either; unless the leader may have justified the view otherwise to others.
-    if (!fresh && this.parts.agreement.justification?.certificate) return 'not-prepared';
+    if (!fresh && this.parts.consensus.justification?.certificate) return 'not-prepared';
     const { proposals } = this.parts;
-    if (!proposals.try(slot, shownBy)) return null;
-    const read = readDraft(this.context, draft, opened);
+    if (!proposals.takeAttempt(slot, shownBy)) return null;
+    const read = decodeDraft(this.context, draft, opened);
     const commitment = this.parts.commitment();
     const { inclusion } = attesting;
     const wrong = checkDraft(this.context, message, opened, read, commitment, inclusion);
     // The amendments are not under the leader's signature: another bank may show the right ones.
-    if (wrong !== 'amendment-wrong') proposals.examine(slot);
+    if (wrong !== 'inclusion-request-wrong') proposals.markExamined(slot);
     if (wrong || !read) return wrong;
-    this.parts.drafts.keep(draft);
-    this.parts.agreement.extend(requiresProving(this.context.manifest, read));
-    attesting.onDraft(read, { draft, amendments: message.amendments, signature }, commitment);
-    this.parts.gotDraft();
+    this.parts.drafts.add(draft);
+    this.parts.consensus.extend(requiresProving(this.context.manifest, read));
+    attesting.onDraft(read, { draft, inclusionRequests: message.inclusionRequests, signature }, commitment);
+    this.parts.onDraftStored();
     return null;
   }
 
   #onRefusal(from: number, message: MessageOf<'refusal'>): string | null {
-    const { certificate, amendments, acknowledgements } = message;
-    if (certificate && !this.parts.agreement.onCertificate(certificate)) return 'certificate-invalid';
-    const attesting = this.#attesting;
-    if (!attesting || !this.#leading) return null;
-    if (amendments.some(({ slot }) => !this.#isSlot(slot))) return 'amendment-invalid';
+    const { certificate, inclusionRequests, acknowledgements } = message;
+    if (certificate && !this.parts.consensus.onCertificate(certificate)) return 'certificate-invalid';
+    const attesting = this.#attester;
+    if (!attesting || !this.#proposer) return null;
+    if (inclusionRequests.some(({ slot }) => !this.#isSlot(slot))) return 'inclusion-request-invalid';
     if (acknowledgements.some(({ slot }) => !this.#isSlot(slot))) return 'acknowledgement-invalid';
     const refusals = [
-      ...amendments.map((amendment) => attesting.onAmendment(amendment)),
+      ...inclusionRequests.map((amendment) => attesting.onInclusionRequest(amendment)),
       ...acknowledgements.map((said) => attesting.onAcknowledgement(said)),
     ];
-    this.#leading.onRefusal(from, message);
+    this.#proposer.onRefusal(from, message);
     return refusals.find((refusal) => refusal !== null) ?? null;
   }
 
-  #onAcknowledgement({ attesting }: OpenState, message: MessageOf<'acknowledgement'>): string | null {
+  #onAcknowledgement({ attesting }: ActiveState, message: MessageOf<'acknowledgement'>): string | null {
     if (!this.#isSlot(message.slot)) return 'acknowledgement-invalid';
     const refusal = attesting.onAcknowledgement(message);
-    this.#leading?.onVote();
+    this.#proposer?.advance();
     return refusal;
   }
 
-  #onProposal({ attesting }: OpenState, from: number, message: MessageOf<'proposal'>): string | null {
+  #onProposal({ attesting }: ActiveState, from: number, message: MessageOf<'proposal'>): string | null {
     const { slot, header, signature } = message;
-    const { proposals, drafts, agreement } = this.parts;
+    const { proposals, drafts, consensus: agreement } = this.parts;
     if (from !== this.#leader) return 'not-the-leader';
     if (proposals.isExamined(slot)) return null;
     if (header.slot.view !== slot.view || compareSlots(header.slot, slot) >= 0) return 'no-such-slot';
@@ -380,24 +394,24 @@ export class View {
     if (refusal) return refusal;
     // The leader may have shown this bank another draft: those who attested this one have the other half of the proof.
     const notice = proposals.contradictedBy({ slot: header.slot, value }, digest);
-    if (notice) this.context.courier.broadcast({ type: 'notice', ...notice });
+    if (notice) this.context.sender.broadcast({ type: 'proposal-notice', ...notice });
     // What silent inputs signed is not under the leader's signature: it has one try to show it.
-    if (!proposals.try(slot, from)) return null;
-    if (!attesting.vouches(message)) return 'input-not-vouched-for';
-    proposals.examine(slot);
-    drafts.note(digest, agreed);
+    if (!proposals.takeAttempt(slot, from)) return null;
+    if (!attesting.verifyNonAttesters(message)) return 'input-not-vouched-for';
+    proposals.markExamined(slot);
+    drafts.addValue(digest, agreed);
     agreement.extend();
     attesting.onProposal(message, value, () => {
       const contents = drafts.get(value);
-      if (contents) drafts.vouch(this.context, contents);
+      if (contents) drafts.pin(this.context, contents);
     });
-    this.parts.gotDraft();
+    this.parts.onDraftStored();
     return null;
   }
 
-  #onRepeat(state: OpenState, from: number, message: MessageOf<'repeat'>): string | null {
+  #onReproposal(state: ActiveState, from: number, message: MessageOf<'reproposal'>): string | null {
     const { slot, contents, signature } = message;
-    const { proposals, drafts, agreement } = this.parts;
+    const { proposals, drafts, consensus: agreement } = this.parts;
     const digest = draftDigest(contents.draft.header);
     const value = agreedValue(digest, contents.agreed);
     const refusal = this.#checkProposal(from, slot, value, signature);
@@ -406,14 +420,14 @@ export class View {
     const prepared = agreement.justification?.certificate;
     state.unjustified = prepared && equalBytes(prepared.value, value) ? null : message;
     if (state.unjustified) return 'not-prepared';
-    if (!proposals.examine(slot)) return null;
-    if (!drafts.take(this.context, contents)) return 'not-whole';
+    if (!proposals.markExamined(slot)) return null;
+    if (!drafts.addCertified(this.context, contents)) return 'not-whole';
     agreement.extend();
     const { epoch } = this.context.chain;
     const ballot = { phase: 'prepare', epoch, slot, value, electorate: null } as const;
-    if (agreement.vote({ ballot, attachment: null, vouched: false, final: true }))
-      drafts.vouch(this.context, contents);
-    this.parts.gotDraft();
+    if (agreement.vote({ ballot, attachment: null, validated: false, final: true }))
+      drafts.pin(this.context, contents);
+    this.parts.onDraftStored();
     return null;
   }
 

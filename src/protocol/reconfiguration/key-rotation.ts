@@ -6,7 +6,7 @@ import { hash } from '../../crypto/hashes/hash.js';
 import { type BankPublicKeys, type BankSecrets, publicKeys } from '../../crypto/keys/keys.js';
 import type { PostQuantumScheme } from '../../crypto/keys/post-quantum.js';
 import { header, hex, hexUpTo, postQuantumShape } from '../config/document-shapes.js';
-import { propose } from '../config/joining.js';
+import { proposeManifest } from '../config/joining.js';
 import { type BankEntry, genesisCommitment, type Manifest, type ManifestBody } from '../config/manifest.js';
 import {
   isSameKey,
@@ -125,7 +125,7 @@ export class KeyRotation {
   /** In their old places, with the keys that they will have. */
   readonly banks: readonly BankEntry[];
 
-  /** @throws {@link RotationError}, or a `JoiningError` for a key that no founding would take */
+  /** @throws {@link RotationError}, or a `SetupError` for a key that no founding would take */
   constructor(
     readonly inForce: Manifest,
     readonly request: RotationRequest | RefreshRequest,
@@ -155,7 +155,7 @@ export class KeyRotation {
         : bank,
     );
     // This only checks the new keys. The successor keeps the profile and the OPRF limits of the manifest in force.
-    propose({ ...inForce.body, banks: this.banks, profile: 'shared', guessing: undefined }, suite.bls);
+    proposeManifest({ ...inForce.body, banks: this.banks, profile: 'shared', oprf: undefined }, suite.bls);
   }
 
   /** A bank's approval, a VRF proof of 80 bytes; the bank that asked gives it with its new keys. */
@@ -192,11 +192,11 @@ export class KeyRotation {
    */
   successor(approvals: readonly Uint8Array[], sharing?: DkgResult): ManifestBody {
     const body = { ...this.inForce.body, banks: this.#banksWithSeedShares(approvals) };
-    if (!body.guessing) return body;
+    if (!body.oprf) return body;
     if (!sharing) dkgError({ code: 'OPRF_KEY_PLAN_INVALID' }, 'the key of tags must be shared anew');
     return {
       ...body,
-      guessing: { ...body.guessing, version: this.keyVersion, commitments: sharing.commitments },
+      oprf: { ...body.oprf, version: this.keyVersion, commitments: sharing.commitments },
     };
   }
 

@@ -62,7 +62,7 @@ export interface Reconfiguration {
 
 /**
  * What a bank of the old manifest signs. By it, the bank promises to sign nothing under that manifest in this epoch or a
- * later one, nor another succession, unless the epoch is sealed under it all the same; `Journal` holds it to that, and
+ * later one, nor another succession, unless the epoch is sealed under it all the same; `WriteAheadLog` holds it to that, and
  * lets it sign only where it has signed nothing in these epochs yet.
  *
  * So of two quorums, one behind a succession at epoch E and one behind a seal of E or of a later epoch under the old
@@ -99,8 +99,8 @@ export function assembleReconfiguration(
 export function expectCompatibleSuccessor(inForce: Manifest, successor: Manifest): void {
   const reason = keyReconfigurationFault(inForce.body, successor.body);
   if (reason) refuse({ code: 'RECONFIGURATION_OPRF_KEY', reason }, reason);
-  if (inForce.rehearsal === successor.rehearsal) return;
-  const dryRun = inForce.rehearsal ? 'predecessor' : 'successor';
+  if (inForce.dryRun === successor.dryRun) return;
+  const dryRun = inForce.dryRun ? 'predecessor' : 'successor';
   refuse({ code: 'RECONFIGURATION_DRY_RUN', dryRun }, `the ${dryRun} is a rehearsal, and the other is not`);
 }
 

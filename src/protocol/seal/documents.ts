@@ -50,7 +50,7 @@ export interface ManifestDocument {
   readonly schema: { readonly name: string; readonly version: number; readonly digest: string };
   /** The range of keys that its seals are about; left out for a whole table. */
   readonly partition?: Partition;
-  /** What all banks run with, by the names of `Parameters`. */
+  /** What all banks run with, by the names of `ProtocolParameters`. */
   readonly parameters: Readonly<Record<string, number | string | boolean | null>>;
   /** Whether one process made all keys: a seal under it proves nothing to others. */
   readonly rehearsal: boolean;
@@ -108,7 +108,7 @@ export interface SealDocument {
 /** The JSON document of a manifest. */
 export function manifestDocument(manifest: Manifest): ManifestDocument {
   const postQuantum = schemeOf(manifest.banks);
-  const { guessing } = manifest;
+  const { oprf: guessing } = manifest;
   return {
     format: 'concordat-manifest',
     version: 1,
@@ -124,7 +124,7 @@ export function manifestDocument(manifest: Manifest): ManifestDocument {
     },
     ...(manifest.schema.partition && { partition: manifest.schema.partition }),
     parameters: { ...manifest.parameters },
-    rehearsal: manifest.rehearsal,
+    rehearsal: manifest.dryRun,
     ...(manifest.proofs && { proofs: proofTermsSummary(manifest.proofs) }),
     ...(guessing && {
       guessing: {
@@ -187,7 +187,7 @@ export function sealDocument(manifest: Manifest, seal: Seal): SealDocument {
     ...(overrides && {
       overrides: {
         edition: overrides.number,
-        standing: overrides.standing,
+        standing: overrides.active,
         signers: names(overrides.signatures.map(({ bank }) => bank)),
       },
     }),

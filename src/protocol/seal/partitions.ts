@@ -92,7 +92,7 @@ export function checkPartitionSeals(trusted: Manifest, parts: unknown, suite: Su
   for (const name of Object.keys(totals) as (keyof Totals)[])
     totals[name] = seals.reduce((sum, seal) => sum + seal.totals[name], 0);
   return {
-    dryRun: trusted.rehearsal,
+    dryRun: trusted.dryRun,
     epoch: first.epoch,
     root: toHex(hash('partitions', ...seals.flatMap(({ next }, i) => [ids[i]!, next]))),
     totals,

@@ -6,11 +6,17 @@ import { type Totals, totalsCodec, type UnopenedVersions } from '../../data/outc
 import { parentOf } from '../config/chain.js';
 import { MAX_BANKS, type Manifest } from '../config/manifest.js';
 import { isCertified } from '../config/register.js';
-import { type Certificate, certificateCodec, verifyCertificate } from '../consensus/certificate.js';
+import { certificateCodec, type QuorumCertificate, verifyCertificate } from '../consensus/certificate.js';
 import { type Evidence, evidenceCodec, verifyEvidence } from '../evidence/evidence.js';
 import { surplusEvidence } from '../evidence/seal-evidence.js';
 import { type DraftHeader, draftDigest, draftHeaderCodec } from '../proposal/draft.js';
-import { type Agreed, agreedCodec, agreedValue, areHoldings, leastSummed } from '../proposal/value.js';
+import {
+  type AgreedSlices,
+  agreedCodec,
+  agreedValue,
+  areHoldings,
+  minSummedDealers,
+} from '../proposal/value.js';
 import { type Statement, statementDigest } from '../signing/statement.js';
 import type { Suite } from '../signing/suite.js';
 
@@ -55,9 +61,9 @@ export interface Seal {
   /** From which, with `agreed`, the agreed value is recomputed. */
   readonly header: DraftHeader;
   /** What of the dealt slices was agreed. */
-  readonly agreed: Agreed;
+  readonly agreed: AgreedSlices;
   /** Proof that a quorum decided the value. */
-  readonly commit: Certificate;
+  readonly commit: QuorumCertificate;
   /** Result root and totals. */
   readonly root: Uint8Array;
   /** How many keys fell into which class; under the executors' signature, as the root is. */
@@ -179,7 +185,7 @@ export function checkSeal(manifest: Manifest, seal: Seal, suite: Suite): Verifie
   if (!areHoldings(agreed.holdings, header.inputs) || agreed.summed.some((bank) => !dealers.includes(bank)))
     refuse({ code: 'SEAL_HEADER_INVALID', reason: 'dealers' }, 'slices of banks that are no inputs');
   const { summed } = agreed;
-  if (summed.length > 0 && summed.length < leastSummed(manifest))
+  if (summed.length > 0 && summed.length < minSummedDealers(manifest))
     refuse({ code: 'SEAL_HEADER_INVALID', reason: 'summed' }, 'totals over fewer banks than may be added up');
   const value = agreedValue(draftDigest(header), agreed);
   if (commit.phase !== 'commit' || commit.epoch !== header.epoch || !equalBytes(commit.value, value))
@@ -202,7 +208,7 @@ export function checkSeal(manifest: Manifest, seal: Seal, suite: Suite): Verifie
   });
   const names = (banks: readonly number[]): string[] => banks.map((bank) => manifest.banks[bank]!.id);
   return {
-    dryRun: manifest.rehearsal,
+    dryRun: manifest.dryRun,
     epoch: header.epoch,
     value,
     resultRoot: seal.root,
@@ -216,7 +222,7 @@ export function checkSeal(manifest: Manifest, seal: Seal, suite: Suite): Verifie
     ...(header.overrides && {
       overrides: {
         version: header.overrides.number,
-        standing: header.overrides.standing,
+        standing: header.overrides.active,
         signers: names(header.overrides.signatures.map(({ bank }) => bank)),
       },
     }),

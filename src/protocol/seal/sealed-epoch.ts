@@ -3,8 +3,8 @@ import { type Codec, decode, struct } from '../../crypto/encoding/encoding.js';
 import { ConcordatError } from '../../crypto/encoding/error.js';
 import { type ChainState, nextChain } from '../config/chain.js';
 import type { Manifest } from '../config/manifest.js';
-import { editionMark } from '../config/register.js';
-import { openingOutput } from '../proposal/opening.js';
+import { overrideSetId } from '../config/register.js';
+import { leaderOutputOf } from '../proposal/opening.js';
 import type { Suite } from '../signing/suite.js';
 import { checkSeal, type Seal, sealCodec } from './seal.js';
 
@@ -58,7 +58,7 @@ export function chainMismatch(chain: ChainState, { header }: Seal): 'epoch' | 'p
 export function chainAfter(chain: ChainState, { seal }: SealedEpoch, leaderOutput: Uint8Array): ChainState {
   const { view } = seal.header.slot;
   const { inputs } = seal.header;
-  const overrides = seal.header.overrides && editionMark(seal.consortiumId, seal.header.overrides);
+  const overrides = seal.header.overrides && overrideSetId(seal.consortiumId, seal.header.overrides);
   const sealed = { overrides, value: seal.commit.value, resultRoot: seal.root, unopened: seal.unopened };
   return nextChain(chain, { ...sealed, leaderOutput, view, inputs });
 }
@@ -85,7 +85,7 @@ export function extendChain(context: ChainContext, sealed: SealedEpoch): ChainSt
   if (mismatch) refuse(mismatch);
   checkSeal(manifest, seal, suite);
   const { header } = seal;
-  const output = openingOutput(context, header.slot.view, header.opening);
+  const output = leaderOutputOf(context, header.slot.view, header.vrfProof);
   return output ? chainAfter(chain, sealed, output) : refuse('opening');
 }
 

@@ -2,7 +2,7 @@ import type { Bls } from '../../crypto/bls/bls.js';
 import type { Suite } from './suite.js';
 
 /** How often a bank signed and verified. A check of an aggregate counts once. */
-export interface Work {
+export interface SignatureCounts {
   /** Signatures and VRF proofs made. */
   signatures: number;
   /** Signatures, aggregates and VRF proofs checked. */
@@ -10,7 +10,7 @@ export interface Work {
 }
 
 /** A suite that counts one bank's work. */
-export function countingSuite(suite: Suite, work: Work): Suite {
+export function countingSuite(suite: Suite, work: SignatureCounts): Suite {
   const signed = <T>(result: T): T => {
     work.signatures++;
     return result;

@@ -27,7 +27,7 @@ export const shortSlotCodec: Codec<Slot> = struct<Slot>({
 });
 
 /** Names a slot in a map: no two slots of an epoch have one name. */
-export const slotName = ({ view, index }: Slot): string => `${view}.${index}`;
+export const slotKey = ({ view, index }: Slot): string => `${view}.${index}`;
 
 /** Negative when `a` comes before `b`, zero when they are the same slot. */
 export function compareSlots(a: Slot, b: Slot): number {

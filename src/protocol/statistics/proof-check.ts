@@ -15,8 +15,8 @@ import type { Entry } from '../../data/records/record-store.js';
 import { statisticsFields } from '../../data/records/statistics.js';
 import type { Manifest } from '../config/manifest.js';
 import type { OwnData } from '../dispersal/own-data.js';
-import { commitmentIn, type ReadDraft } from '../proposal/reading.js';
-import type { ProofStanding } from '../wire/proof-messages.js';
+import { commitmentIn, type DecodedDraft } from '../proposal/reading.js';
+import type { ProofStatus } from '../wire/proof-messages.js';
 import {
   areProofsDue,
   type HeldRow,
@@ -30,7 +30,7 @@ import {
 
 /** What an input knows of its own accord when it checks proofs under a draft. */
 export interface ProofCheckContext {
-  readonly read: ReadDraft;
+  readonly read: DecodedDraft;
   readonly own: OwnData;
   /** The statistics of the records under U, as scalars. */
   readonly common: readonly bigint[];
@@ -39,11 +39,11 @@ export interface ProofCheckContext {
 }
 
 /** Takes time by the rows of the table: the figures under U are this bank's own less those of its other records. */
-export function proofCheckContextOf(own: OwnData, read: ReadDraft, self: number): ProofCheckContext {
+export function proofCheckContextOf(own: OwnData, read: DecodedDraft, self: number): ProofCheckContext {
   const { schema } = own.dataset;
   const rows = ownRows(own, read, self);
   const colliding = own
-    .keyed(read.opened.key)
+    .keyed(read.newView.sketchKey)
     .colliding.map((entry) => ({ values: numbersOf(schema, entry) }));
   const outsideCommon = figuresOf([...rows, ...colliding], statisticsFields(schema).length);
   return {
@@ -117,10 +117,10 @@ export function findFalseClaim(
  */
 export function proofStatuses(
   manifest: Manifest,
-  read: ReadDraft,
+  read: DecodedDraft,
   versions: ReadonlyMap<ConflictRow, readonly (Entry | null)[]>,
   signed: (dealer: number) => Uint8Array | undefined,
-): ProofStanding[] {
+): ProofStatus[] {
   const due = areProofsDue(manifest, read);
   const commitments = new Map<Entry, Uint8Array>();
   const commitmentOf = (entry: Entry): Uint8Array => {
@@ -128,10 +128,7 @@ export function proofStatuses(
       commitments.set(entry, rowCommitment(namedRow(manifest.schema, read, entry)));
     return commitments.get(entry)!;
   };
-  const stateOf = (
-    signedDigest: Uint8Array | undefined,
-    named: readonly HeldRow[],
-  ): ProofStanding['state'] => {
+  const stateOf = (signedDigest: Uint8Array | undefined, named: readonly HeldRow[]): ProofStatus['state'] => {
     if (!due) return 'not-asked';
     if (!signedDigest) return 'unproven';
     const entries = named.flatMap(({ row, version }) => versions.get(row)?.[version - 1] ?? []);

@@ -10,11 +10,11 @@ import {
   type Subject,
   statisticsProofCodec,
 } from '../../crypto/proofs/statistics-proof.js';
-import { authentic, type EpochContext } from '../context.js';
+import { type EpochContext, verifyAndObserve } from '../context.js';
 import type { AcceptedSlices } from '../dispersal/slice-check.js';
 import { claimStatement } from '../evidence/false-proof.js';
-import type { ReadDraft } from '../proposal/reading.js';
-import { LAST_DRAFT_INDEX, type Slot, slotName } from '../signing/slot.js';
+import type { DecodedDraft } from '../proposal/reading.js';
+import { LAST_DRAFT_INDEX, type Slot, slotKey } from '../signing/slot.js';
 import type { Statement } from '../signing/statement.js';
 import type { MessageOf } from '../wire/messages.js';
 import type { ProofAnswer, ProofMessage } from '../wire/proof-messages.js';
@@ -27,7 +27,7 @@ export const maxProofAttempts = (faults: number): number => 2 * (faults + 11);
 /** The message of a proof that is well formed, each of its claims signed. */
 export function proofMessage(
   subject: Subject,
-  { draft: { header }, digest }: ReadDraft,
+  { draft: { header }, digest }: DecodedDraft,
   proof: StatisticsProof,
   sign: (statement: Statement) => Uint8Array,
 ): MessageOf<'proof'> {
@@ -68,9 +68,9 @@ export class ProofExchange {
   constructor(private readonly context: EpochContext) {}
 
   /** A draft that this bank has checked and is an input of: proves, and takes the proofs of others. */
-  begin(read: ReadDraft): void {
+  begin(read: DecodedDraft): void {
     const { manifest, own, self } = this.context;
-    const name = slotName(read.draft.header.slot);
+    const name = slotKey(read.draft.header.slot);
     if (!manifest.proofs || this.#rounds.has(name)) return;
     const round: Round | null = areProofsDue(manifest, read)
       ? {
@@ -88,7 +88,7 @@ export class ProofExchange {
 
   /** Calls `hold` once these slices have a true proof of the rows that their header names; at once where none is due. */
   whenProven({ slot, header: { dealer }, namedRows }: AcceptedSlices, hold: () => void): void {
-    const round = this.#rounds.get(slotName(slot));
+    const round = this.#rounds.get(slotKey(slot));
     if (!round) hold();
     else if (namedRows && !round.waiting.has(dealer)) {
       round.waiting.set(dealer, { namedRows, hold });
@@ -98,18 +98,18 @@ export class ProofExchange {
 
   /** Whether valid slices of a dealer have arrived under a draft that requires proofs, with or without its proof. */
   hasDealt(slot: Slot, dealer: number): boolean {
-    return this.#rounds.get(slotName(slot))?.waiting.has(dealer) ?? false;
+    return this.#rounds.get(slotKey(slot))?.waiting.has(dealer) ?? false;
   }
 
   /** A dealer's proof, of the current view. Returns a word for why it was refused, or null. */
   onMessage(from: number, message: ProofMessage): string | null {
     if (!this.context.manifest.proofs) return 'proof-unasked';
     if (message.slot.index > LAST_DRAFT_INDEX) return 'no-such-slot';
-    const name = slotName(message.slot);
+    const name = slotKey(message.slot);
     const round = this.#rounds.get(name);
     if (round === undefined) {
       const early = this.#early.get(name) ?? new Map<number, ProofMessage>();
-      if (!early.has(from) && bufferedSizeOf(message) <= this.context.roomFor(from))
+      if (!early.has(from) && bufferedSizeOf(message) <= this.context.bufferSpaceFor(from))
         this.#early.set(name, early.set(from, message));
       return null;
     }
@@ -140,12 +140,12 @@ export class ProofExchange {
   }
 
   #prove(round: Round): void {
-    const { manifest, own, self, outbox, journal, courier } = this.context;
+    const { manifest, own, self, outbox, wal: journal, sender: courier } = this.context;
     const { read } = round;
     const { epoch, slot, inputs } = read.draft.header;
-    if (journal.mute(epoch)) return;
+    if (journal.isMuted(epoch)) return;
     // Records that stand aside are in its statistics, and neither under U nor in a row: there is no true proof.
-    const hasCollisions = own.keyed(read.opened.key).colliding.length > 0;
+    const hasCollisions = own.keyed(read.newView.sketchKey).colliding.length > 0;
     if (hasCollisions || ++this.#attempts > maxProofAttempts(manifest.faults)) {
       outbox.output({
         type: 'refused',
@@ -183,7 +183,7 @@ export class ProofExchange {
     const { claims, namedRows } = checked;
     const signatureOf = (i: number): Uint8Array => signatures.slice(64 * i, 64 * i + 64);
     const isSigned = (claim: Claim, i: number) =>
-      authentic(this.context, dealer, claimStatement(epoch, claim), signatureOf(i));
+      verifyAndObserve(this.context, dealer, claimStatement(epoch, claim), signatureOf(i));
     if (signatures.length !== 64 * claims.length || !claims.every(isSigned)) return 'a malformed proof';
     if (claims.length === 0) {
       this.#accept(round, dealer, namedRows);

@@ -12,7 +12,7 @@ import { valueError } from '../../data/schema/value.js';
 import type { Manifest } from '../config/manifest.js';
 import { provenColumns } from '../config/proof-terms.js';
 import type { OwnData } from '../dispersal/own-data.js';
-import type { ReadDraft } from '../proposal/reading.js';
+import type { DecodedDraft } from '../proposal/reading.js';
 
 /** A row of the table in which an input holds a record. */
 export interface HeldRow {
@@ -24,7 +24,7 @@ export interface HeldRow {
 }
 
 /** The rows that an input proves, in the table's order. */
-export function rowsHeldBy({ draft, table }: ReadDraft, bank: number): HeldRow[] {
+export function rowsHeldBy({ draft, table }: DecodedDraft, bank: number): HeldRow[] {
   const place = draft.header.inputs.indexOf(bank);
   return table.rows.flatMap((row) => {
     const version = row.column[place];
@@ -36,12 +36,12 @@ export function rowsHeldBy({ draft, table }: ReadDraft, bank: number): HeldRow[]
  * Whether proofs are made under a draft. A liar can lengthen everybody's list of rows by lacking records: beyond `maxRows` that
  * costs the totals, and must not make honest dealers late.
  */
-export const areProofsDue = ({ proofs }: Manifest, read: ReadDraft): boolean =>
+export const areProofsDue = ({ proofs }: Manifest, read: DecodedDraft): boolean =>
   proofs !== null &&
   read.draft.header.inputs.every((bank) => rowsHeldBy(read, bank).length <= proofs.maxRows);
 
 /** Whether the host of some input has to prove under a draft. Without rows a proof is made and checked at once, within Δ. */
-export const requiresProving = (manifest: Manifest, read: ReadDraft): boolean =>
+export const requiresProving = (manifest: Manifest, read: DecodedDraft): boolean =>
   areProofsDue(manifest, read) && read.draft.header.inputs.some((bank) => rowsHeldBy(read, bank).length > 0);
 
 /**
@@ -49,8 +49,13 @@ export const requiresProving = (manifest: Manifest, read: ReadDraft): boolean =>
  * the proof confirms a guess of the figures under U: so under tags it takes their unsalted root too, which only holders have.
  * @param own the records of any input
  */
-export function proofSubjectOf(manifest: Manifest, read: ReadDraft, dealer: number, own: OwnData): Subject {
-  const held = manifest.guessing ? [own.common(read.opened.key, new Set(read.rows.keys())).root] : [];
+export function proofSubjectOf(
+  manifest: Manifest,
+  read: DecodedDraft,
+  dealer: number,
+  own: OwnData,
+): Subject {
+  const held = manifest.oprf ? [own.common(read.newView.sketchKey, new Set(read.rows.keys())).root] : [];
   return {
     binding: hash('proving', utf8('binding'), manifest.consortiumId, read.digest, uint64(dealer), ...held),
     columns: provenColumns(manifest.schema),
@@ -65,15 +70,15 @@ export const numbersOf = (schema: Schema, { values }: Entry): (bigint | null)[] 
  * A record as every holder commits to it. The salt is of the record's own digest, not of the one in the table, with which any bank
  * could guess the amounts apart from the other fields; and of the view's key, which readers of a seal lack.
  */
-export const namedRow = (schema: Schema, read: ReadDraft, entry: Entry): Row => ({
-  salt: hash('proving', utf8('salt'), read.opened.key, read.digest, entry.digest),
+export const namedRow = (schema: Schema, read: DecodedDraft, entry: Entry): Row => ({
+  salt: hash('proving', utf8('salt'), read.newView.sketchKey, read.digest, entry.digest),
   values: numbersOf(schema, entry),
 });
 
 /** This bank's rows under a draft that it has checked. Secret. */
-export function ownRows(own: OwnData, read: ReadDraft, self: number): (HeldRow & Row)[] {
+export function ownRows(own: OwnData, read: DecodedDraft, self: number): (HeldRow & Row)[] {
   const { schema } = own.dataset;
-  const keyed = own.keyed(read.opened.key);
+  const keyed = own.keyed(read.newView.sketchKey);
   return rowsHeldBy(read, self).flatMap((held) => {
     const entry = keyed.find(toHex(held.row.id))?.entry;
     if (!entry) return []; // not under a draft whose column of this bank is true
@@ -90,7 +95,7 @@ export const namedRowsDigest = (commitments: readonly Uint8Array[]): Uint8Array 
 export function ownNamedRows(
   manifest: Manifest,
   own: OwnData,
-  read: ReadDraft,
+  read: DecodedDraft,
   self: number,
 ): Uint8Array | null {
   if (!manifest.proofs) return null;

@@ -1,6 +1,6 @@
 import { equalBytes, toHex } from '../../crypto/encoding/bytes.js';
-import type { Certificate } from '../consensus/certificate.js';
-import { authentic, type EpochContext } from '../context.js';
+import type { QuorumCertificate } from '../consensus/certificate.js';
+import { type EpochContext, verifyAndObserve } from '../context.js';
 import type { SliceStore } from '../dispersal/slice-store.js';
 import type { Finalizer } from '../finalize/finalizer.js';
 import { Wanting } from '../finalize/wanting.js';
@@ -15,7 +15,7 @@ export interface DraftFetcherHost {
   readonly drafts: DraftStore;
   readonly slices: SliceStore;
   readonly finalizer: Finalizer;
-  readonly decision: () => Certificate | null;
+  readonly decision: () => QuorumCertificate | null;
   readonly onDraft: () => void;
 }
 
@@ -31,12 +31,12 @@ export class DraftFetcher {
   }
 
   /** A value was prepared or decided: asks for what stands behind it, unless it is here or comes in a moment. */
-  request(certificate: Certificate): void {
+  request(certificate: QuorumCertificate): void {
     if (!this.#holdsAll(certificate.value)) this.#wanting.want(certificate);
   }
 
   /** Asks for the draft of this certificate's value at once, and for no other. */
-  requestNow(certificate: Certificate): void {
+  requestNow(certificate: QuorumCertificate): void {
     this.#wanting.insist(certificate);
   }
 
@@ -51,27 +51,28 @@ export class DraftFetcher {
     const { drafts, slices, finalizer } = this.host;
     const contents = value && drafts.get(value);
     if (value === null ? !finalizer.seal : !contents) return null;
-    if (!authentic(this.context, from, wantStatement(message), message.signature)) return 'want-invalid';
+    if (!verifyAndObserve(this.context, from, wantStatement(message), message.signature))
+      return 'want-invalid';
     if (!value || !contents) {
       finalizer.sendSeal(from);
       return null;
     }
-    if (!this.context.rations.take({ to: from, what: `draft/${toHex(value)}` })) return null;
+    if (!this.context.rateLimiter.take({ to: from, resource: `draft/${toHex(value)}` })) return null;
     const agreed = new Set(contents.agreed.holdings.map(({ dealer }) => dealer));
     const known = this.#isDecided(value)
       ? finalizer.headers
       : slices.headers(draftDigest(contents.draft.header));
     const dealings = known.filter(({ dealer }) => agreed.has(dealer));
-    this.context.courier.send(from, { type: 'draft-copy', contents, dealings });
+    this.context.sender.send(from, { type: 'draft-copy', contents, dispersals: dealings });
     return null;
   }
 
   /** A draft that this bank asked for. */
-  onDraftCopy({ contents, dealings }: MessageOf<'draft-copy'>): string | null {
+  onDraftCopy({ contents, dispersals: dealings }: MessageOf<'draft-copy'>): string | null {
     const { drafts, finalizer, onDraft: gotDraft } = this.host;
     const value = agreedValue(draftDigest(contents.draft.header), contents.agreed);
     if (!this.#wanting.wants(value)) return null;
-    if (!drafts.take(this.context, contents)) return 'not-whole';
+    if (!drafts.addCertified(this.context, contents)) return 'not-whole';
     gotDraft();
     if (this.#isDecided(value)) finalizer.onHeaders(dealings);
     if (this.#holdsAll(value)) this.#wanting.stop();

@@ -7,7 +7,7 @@ import type { Seal } from '../seal/seal.js';
 import type { Input, Output } from '../wire/effects.js';
 import type { MessageOf } from '../wire/messages.js';
 import { INCARNATION_LENGTH } from '../wire/requests.js';
-import { SUCCESSION_AHEAD } from '../wire/write-ahead-log.js';
+import { MAX_RECONFIGURATION_LEAD } from '../wire/write-ahead-log.js';
 import { CHECKPOINT_TIMER, HISTORY_TIMER, HistorySync, type SyncedEpochs } from './history-sync.js';
 
 /** Why a bank was not made. */
@@ -58,17 +58,17 @@ export class EpochSync {
     private readonly host: EpochSyncHost,
   ) {
     this.#history = new HistorySync({ ...context, chain: host.nextChain });
-    if (context.journal.forgotten) expectIncarnation(context.incarnation);
+    if (context.wal.hasAmnesia) expectIncarnation(context.incarnation);
   }
 
   /** Asks the others what was sealed. */
   requestHistory(): void {
-    this.#history.queryAll(this.context.journal.forgotten);
+    this.#history.queryAll(this.context.wal.hasAmnesia);
   }
 
   /** The log does not have all that was signed with this bank's keys. */
   enterAmnesia(): void {
-    this.context.journal.write({ type: 'forgotten' });
+    this.context.wal.write({ type: 'amnesia' });
     this.requestHistory();
   }
 
@@ -80,7 +80,7 @@ export class EpochSync {
   /** The epoch under way, or about to begin, is over for another bank. */
   onPeerAhead(): void {
     // Who lost its log asks everybody already, and counts who answers.
-    if (this.#waiting || this.context.journal.forgotten) return;
+    if (this.#waiting || this.context.wal.hasAmnesia) return;
     this.#waiting = true;
     this.context.outbox.timer(BEHIND_TIMER, gracePeriodOf(this.context.manifest));
   }
@@ -128,24 +128,24 @@ export class EpochSync {
   }
 
   /** Somebody asks for sealed epochs; the host has them. */
-  onHistoryRequest(from: number, { epoch, incarnation }: MessageOf<'recall'>): void {
-    const { journal, outbox } = this.context;
+  onHistoryRequest(from: number, { epoch, incarnation }: MessageOf<'history-request'>): void {
+    const { wal: journal, outbox } = this.context;
     // What a bank without its log knows is not all that it knew: others may not count it as an answer.
     if (journal.abstains(this.host.nextChain().epoch) || !this.#history.admitRequest(from, epoch)) return;
-    outbox.output({ type: 'recall', request: { to: from, epoch, incarnation } });
+    outbox.output({ type: 'history-request', request: { to: from, epoch, incarnation } });
   }
 
   /** Passes the host's answer on to the bank that asked. */
-  respond(input: Extract<Input, { type: 'recalled' | 'pruned' }>): void {
+  respond(input: Extract<Input, { type: 'history-response' | 'pruned' }>): void {
     const { to, epoch, incarnation } = input.request;
-    const { courier } = this.context;
+    const { sender: courier } = this.context;
     this.#history.onServed(
       to,
       epoch,
       input.type === 'pruned' ? input.offer.first - epoch : input.epochs.length,
     );
     if (input.type === 'pruned') courier.send(to, { type: 'pruned', epoch, incarnation, ...input.offer });
-    else courier.send(to, { type: 'history', epoch, incarnation, epochs: input.epochs });
+    else courier.send(to, { type: 'history-response', epoch, incarnation, epochs: input.epochs });
   }
 
   /** Checkpoints, in the place of what this bank asked for. @throws `HistorySyncError` */
@@ -164,12 +164,12 @@ export class EpochSync {
    * Sealed epochs that this bank asked for.
    * @throws what `HistorySync.onHistory` does
    */
-  onHistory(from: number, message: MessageOf<'history'>): void {
-    const { journal } = this.context;
+  onHistory(from: number, message: MessageOf<'history-response'>): void {
+    const { wal: journal } = this.context;
     const synced = this.#history.onHistory(from, message);
     const { length } = synced.epochs;
     // Where the epoch after is proven as well, nobody needs this bank in this one.
-    const adopted = length > 1 || (length === 1 && journal.forgotten);
+    const adopted = length > 1 || (length === 1 && journal.hasAmnesia);
     if (adopted && this.#adopt(synced)) return; // all others are asked anew
     if (!adopted && length === 1) {
       const known = this.#sealedAheadOf(synced.epochs[0]!.seal.header.epoch) !== null;
@@ -179,7 +179,7 @@ export class EpochSync {
       this.onPeerAhead();
     }
     this.#history.proceed(from, adopted);
-    if (journal.forgotten && this.#history.complete) this.#recover();
+    if (journal.hasAmnesia && this.#history.complete) this.#recover();
   }
 
   /**
@@ -188,30 +188,30 @@ export class EpochSync {
    * @returns whether that is so
    */
   #adopt(synced: SyncedEpochs): boolean {
-    const { journal, outbox, incarnation } = this.context;
+    const { wal: journal, outbox, incarnation } = this.context;
     // Looked at first: what was signed in epochs that are over is forgotten.
     const foreign = incarnation && synced.epochs.find(({ seal }) => this.#hasUnloggedSignature(seal));
     this.host.adopt(synced);
-    if (!foreign || journal.forgotten) return false;
-    outbox.output({ type: 'forgotten', epoch: foreign.seal.header.epoch });
+    if (!foreign || journal.hasAmnesia) return false;
+    outbox.output({ type: 'amnesia', epoch: foreign.seal.header.epoch });
     this.enterAmnesia();
     return true;
   }
 
   #hasUnloggedSignature({ header: { epoch }, commit, executors }: Seal): boolean {
-    const { journal, self } = this.context;
+    const { wal: journal, self } = this.context;
     return (commit.signers.includes(self) || executors.includes(self)) && journal.isUnsigned(epoch);
   }
 
   /**
    * Enough banks were heard. This bank signed in an epoch p only once it had the seal of p − 1, which q banks had decided;
    * one of them that is honest was heard, and had by then sealed p − 2. So p is at most the epoch after the next one, and
-   * a succession that it signed then is of no later epoch than {@link SUCCESSION_AHEAD} after p.
+   * a succession that it signed then is of no later epoch than {@link MAX_RECONFIGURATION_LEAD} after p.
    */
   #recover(): void {
-    const { journal, outbox } = this.context;
+    const { wal: journal, outbox } = this.context;
     const { epoch } = this.host.nextChain();
-    const through = epoch + 1 + SUCCESSION_AHEAD;
+    const through = epoch + 1 + MAX_RECONFIGURATION_LEAD;
     this.#history.end();
     journal.write({ type: 'abstained', through });
     outbox.output({ type: 'recovered', epoch, through });

@@ -4,12 +4,12 @@ import type { ChainState } from '../config/chain.js';
 import type { Manifest } from '../config/manifest.js';
 import { extendChain, type SealedEpoch, sealedEpochCodec } from '../seal/sealed-epoch.js';
 import type { Suite } from '../signing/suite.js';
-import type { Courier } from '../wire/courier.js';
+import type { MessageSender } from '../wire/courier.js';
 import type { MessageOf } from '../wire/messages.js';
 import type { Outbox } from '../wire/outbox.js';
 import { INCARNATION_LENGTH, PAGE_EPOCHS } from '../wire/requests.js';
-import type { Rations } from '../wire/response-rate-limiter.js';
-import type { CheckpointOffer, RecallMessage } from '../wire/settling-messages.js';
+import type { ResponseRateLimiter } from '../wire/response-rate-limiter.js';
+import type { CheckpointOffer, HistoryRequestMessage } from '../wire/settling-messages.js';
 import { selectCheckpoint } from './checkpoints.js';
 
 /** Runs out when a bank that was asked for sealed epochs has not answered. */
@@ -70,9 +70,9 @@ export class HistorySync {
       readonly manifest: Manifest;
       readonly suite: Suite;
       readonly self: number;
-      readonly courier: Courier;
+      readonly sender: MessageSender;
       readonly outbox: Outbox;
-      readonly rations: Rations;
+      readonly rateLimiter: ResponseRateLimiter;
       readonly incarnation: Uint8Array | undefined;
       /** Where this bank's chain goes on: the first epoch that it does not know to be sealed. */
       readonly chain: () => ChainState;
@@ -122,7 +122,7 @@ export class HistorySync {
    * An answer. Nothing of it is taken when anything in it does not hold: its sender is then taken to have said nothing.
    * @throws {@link HistorySyncError}, `SealedEpochError`, `SealError` or an encoding error
    */
-  onHistory(from: number, message: MessageOf<'history'>): SyncedEpochs {
+  onHistory(from: number, message: MessageOf<'history-response'>): SyncedEpochs {
     const { manifest, suite } = this.deps;
     this.#matchResponse(from, message);
     const codec = sealedEpochCodec(manifest.size);
@@ -195,7 +195,7 @@ export class HistorySync {
       this.#serving.add(bank);
       return true;
     }
-    return this.deps.rations.take({ to: bank, what: 'history' });
+    return this.deps.rateLimiter.take({ to: bank, resource: 'history' });
   }
 
   /** A bank was told of so many epochs. */
@@ -210,7 +210,7 @@ export class HistorySync {
     this.#prompted.clear();
   }
 
-  #matchResponse(from: number, message: RecallMessage): void {
+  #matchResponse(from: number, message: HistoryRequestMessage): void {
     if (this.#pending.get(from) !== message.epoch || !this.#isCurrent(message.incarnation))
       refuse('not-asked');
     this.#pending.delete(from);
@@ -231,13 +231,13 @@ export class HistorySync {
   }
 
   #sendQueries(): void {
-    const { manifest, courier, outbox } = this.deps;
+    const { manifest, sender, outbox } = this.deps;
     const { epoch } = this.deps.chain();
     for (const bank of this.#toQuery) {
       if (!this.#hasAmnesia && !this.#checkpointPoll && this.#pending.size > 0) break;
       this.#toQuery.delete(bank);
       this.#pending.set(bank, epoch);
-      courier.send(bank, { type: 'recall', epoch, incarnation: this.#incarnation });
+      sender.send(bank, { type: 'history-request', epoch, incarnation: this.#incarnation });
       outbox.timer(HISTORY_TIMER, 4 * manifest.parameters.delta);
     }
   }

@@ -1,8 +1,8 @@
 import type { EpochContext } from '../context.js';
 import type { SliceStore } from '../dispersal/slice-store.js';
 import type { DraftStore } from '../proposal/drafts.js';
-import { openedFor } from '../proposal/opening.js';
-import { readDraft } from '../proposal/reading.js';
+import { verifyDraftProofs } from '../proposal/opening.js';
+import { decodeDraft } from '../proposal/reading.js';
 import type { LogEntry } from '../wire/write-ahead-log.js';
 
 /**
@@ -16,10 +16,11 @@ export function restoreKept(
   entry: LogEntry,
 ): void {
   const { epoch } = context.chain;
-  if (entry.type === 'kept' && entry.contents.draft.header.epoch === epoch) drafts.restore(entry.contents);
-  if (entry.type !== 'held' || entry.epoch !== epoch) return;
+  if (entry.type === 'draft-stored' && entry.contents.draft.header.epoch === epoch)
+    drafts.restore(entry.contents);
+  if (entry.type !== 'slices-stored' || entry.epoch !== epoch) return;
   const draft = drafts.draft(entry.draft);
-  const opened = draft && openedFor(context, draft);
-  const read = opened && readDraft(context, draft, opened);
+  const opened = draft && verifyDraftProofs(context, draft);
+  const read = opened && decodeDraft(context, draft, opened);
   if (read) slices.restore(read, entry.slices);
 }

@@ -1,7 +1,7 @@
 import type { Timeout } from '../consensus/agreement-host.js';
-import type { Certificate } from '../consensus/certificate.js';
+import type { QuorumCertificate } from '../consensus/certificate.js';
 import type { SignedStatement } from '../evidence/signed-statement.js';
-import type { Vote } from '../proposal/attestations.js';
+import type { EpochVote } from '../proposal/attestations.js';
 import type { Slot } from '../signing/slot.js';
 
 /** A signed proposal without its contents: what one bank shows another to find a leader that proposed two things. */
@@ -17,20 +17,20 @@ export interface ProposalNotice {
 }
 
 /** What one bank signed, shown by another, so that a bank that says two things to two banks is found out. */
-export interface TestimonyMessage {
+export interface SignedStatementMessage {
   /** Index of the bank that signed it. */
   readonly bank: number;
   /** The statement with its signature. */
-  readonly testimony: SignedStatement;
+  readonly signed: SignedStatement;
 }
 
 /** A vote of either phase; with `electorate` it is an attestation. */
-export type VoteMessage = Vote;
+export type VoteMessage = EpochVote;
 
 /** A certificate of either phase. */
 export interface CertificateMessage {
   /** It proves itself, so the message is unsigned. */
-  readonly certificate: Certificate;
+  readonly certificate: QuorumCertificate;
 }
 
 /** A bank gives up on a view. */

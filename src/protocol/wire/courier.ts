@@ -4,7 +4,7 @@ import type { Message } from './messages.js';
 import type { Outbox } from './outbox.js';
 
 /** Encodes messages for the wire. What a bank sends to itself does not travel: it waits here until the step's end. */
-export class Courier {
+export class MessageSender {
   readonly #codec: Codec<Message>;
   #loopback: Message[] = [];
 

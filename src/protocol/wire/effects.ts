@@ -4,13 +4,13 @@ import type { ReconcileRequest } from '../../data/outcome/request.js';
 import type { Dataset } from '../../data/records/dataset.js';
 import type { ChainState } from '../config/chain.js';
 import type { Manifest } from '../config/manifest.js';
-import type { Register } from '../config/register.js';
+import type { OverrideSet } from '../config/register.js';
 import type { Evidence } from '../evidence/evidence.js';
-import type { Draft } from '../proposal/draft.js';
+import type { DraftProposal } from '../proposal/draft.js';
 import type { Seal } from '../seal/seal.js';
 import type { Slot } from '../signing/slot.js';
-import type { ProofAnswer, ProofRequest, ProofStanding } from './proof-messages.js';
-import type { CheckpointOffer, RecallMessage } from './settling-messages.js';
+import type { ProofAnswer, ProofRequest, ProofStatus } from './proof-messages.js';
+import type { CheckpointOffer, HistoryRequestMessage } from './settling-messages.js';
 
 /** What the host feeds a {@link Bank}. The host owns clock, network, disk and randomness; the bank owns none. */
 export type Input =
@@ -21,7 +21,7 @@ export type Input =
       readonly type: 'start';
       readonly dataset: Dataset;
       /** Registers of overrides, of which the bank brings the latest that may hold; after a restart also the one it brought. */
-      readonly registers?: readonly Register[] | undefined;
+      readonly overrideSets?: readonly OverrideSet[] | undefined;
     }
   /** Bytes that the authenticated link with bank `from` delivered. Anything at all may be in them. */
   | { readonly type: 'message'; readonly from: number; readonly bytes: Uint8Array }
@@ -35,20 +35,24 @@ export type Input =
    * Sign that this manifest succeeds the one in force from this epoch on, as `reconfigurationStatement` says. The host has
    * found the banks to be at one about it: who signs takes no part in that epoch under the old manifest any more.
    */
-  | { readonly type: 'succeed'; readonly epoch: number; readonly successor: Manifest }
+  | { readonly type: 'reconfigure'; readonly epoch: number; readonly successor: Manifest }
   /** The answer to a `recall` output: what `historyPageOf` takes of the stored epochs, none when there are none. */
-  | { readonly type: 'recalled'; readonly request: RecallRequest; readonly epochs: readonly Uint8Array[] }
+  | {
+      readonly type: 'history-response';
+      readonly request: HistoryRequest;
+      readonly epochs: readonly Uint8Array[];
+    }
   /** The answer to a `recall` output for an epoch whose seal the host does not keep. */
-  | { readonly type: 'pruned'; readonly request: RecallRequest; readonly offer: CheckpointOffer };
+  | { readonly type: 'pruned'; readonly request: HistoryRequest; readonly offer: CheckpointOffer };
 
 /** Another bank asks what was sealed from an epoch on. */
-export interface RecallRequest extends RecallMessage {
+export interface HistoryRequest extends HistoryRequestMessage {
   /** Index of the bank that asks: the answer goes to it alone. */
   readonly to: number;
 }
 
 /** A message for one bank. */
-export interface Outgoing {
+export interface OutgoingMessage {
   /** Index of the receiver. */
   readonly to: number;
   /** The encoded message. */
@@ -87,10 +91,10 @@ export type Output =
       readonly epoch: number;
       readonly seal: Seal;
       /** The agreed draft, with its salts and the register of overrides: confidential. Left out where the bank was away. */
-      readonly draft?: Draft;
+      readonly draft?: DraftProposal;
       readonly outcome: Outcome | null;
       /** Of each input, where the manifest requires proofs and this bank has the result. */
-      readonly proofs?: readonly ProofStanding[];
+      readonly proofs?: readonly ProofStatus[];
       readonly table: ConflictTable | null;
       readonly inputs: readonly number[];
     }
@@ -98,15 +102,15 @@ export type Output =
    * Another bank asks for sealed epochs. A host that stores them owes a `recalled` input with those from
    * `request.epoch` on, as encoded by `encodeSealedEpoch`.
    */
-  | { readonly type: 'recall'; readonly request: RecallRequest }
+  | { readonly type: 'history-request'; readonly request: HistoryRequest }
   /**
    * This bank's own signatures were shown to it that its log does not have: the log is not its own any more, or somebody
    * else signs with its keys. It signs nothing until other banks have told it how far the consortium is.
    */
-  | { readonly type: 'forgotten'; readonly epoch: number }
+  | { readonly type: 'amnesia'; readonly epoch: number }
   /** The answer to a `succeed` input: what `assembleReconfiguration` takes of this bank. */
   | {
-      readonly type: 'succession';
+      readonly type: 'reconfiguration-signed';
       readonly epoch: number;
       readonly signed: { readonly bank: number; readonly signature: Uint8Array };
     }
@@ -155,7 +159,7 @@ export interface StepEffects<O> {
   /** Entries to append to the log, durable before anything of this step is sent. */
   readonly persist: readonly Uint8Array[];
   /** Messages for others. */
-  readonly send: readonly Outgoing[];
+  readonly send: readonly OutgoingMessage[];
   /** Timers to set or to cancel. */
   readonly timers: readonly TimerRequest[];
   /** What happened, in order. */

@@ -17,7 +17,7 @@ import type { Slice } from '../../crypto/slices/slices.js';
 import { MAX_WIRE_RECORD_BYTES } from '../../data/oprf/wire-record.js';
 import { SKETCH_ITEM_LENGTH } from '../../data/sketch/sketch-key.js';
 import { checkpointsCodec } from '../config/chain.js';
-import { certificateCodec, PHASES, timeoutCertificateCodec } from '../consensus/certificate.js';
+import { certificateCodec, timeoutCertificateCodec, VOTE_PHASES } from '../consensus/certificate.js';
 import { sliceCodecs, slicesHeaderPartCodec } from '../dispersal/slice-header.js';
 import { evidenceCodec } from '../evidence/evidence.js';
 import { signedStatementCodec } from '../evidence/signed-statement.js';
@@ -37,7 +37,7 @@ import { slotCodec } from '../signing/slot.js';
 import type {
   CertificateMessage,
   ProposalNotice,
-  TestimonyMessage,
+  SignedStatementMessage,
   TimeoutMessage,
   VoteMessage,
 } from './agreement-messages.js';
@@ -45,36 +45,36 @@ import type { Message, MessageType, MessageTypes } from './messages.js';
 import { proofMessageCodec } from './proof-messages.js';
 import { INCARNATION_LENGTH, MAX_FETCH, MAX_SEALED_EPOCH_BYTES, PAGE_EPOCHS } from './requests.js';
 import type {
-  CommonMessage,
-  CompareMessage,
-  CosignedMessage,
+  CommonSketchMessage,
+  CommonSketchRequestMessage,
+  CompactSealMessage,
   DraftCopyMessage,
   EvidenceMessage,
   FetchMessage,
-  HistoryMessage,
-  MissingMessage,
+  HistoryRequestMessage,
+  HistoryResponseMessage,
   PrunedMessage,
-  RecallMessage,
   RecordsMessage,
   ReleaseMessage,
+  ReleaseRequestMessage,
   ResultMessage,
   SealMessage,
-  SignedDealing,
+  SignedDispersal,
   WantMessage,
 } from './settling-messages.js';
 import type {
   AcknowledgementMessage,
-  Amendment,
-  CommitMessage,
+  CommitmentMessage,
   DraftMessage,
   ForwardMessage,
-  OpenMessage,
+  InclusionRequest,
+  NewViewMessage,
   ProposalMessage,
   RefusalMessage,
-  RepeatMessage,
+  ReproposalMessage,
   SketchPart,
+  SketchRequestMessage,
   SlicesMessage,
-  SymbolsMessage,
 } from './view-messages.js';
 
 const signature64 = fixed(64, 'signature');
@@ -82,20 +82,20 @@ const signature96 = fixed(96, 'signature');
 const incarnation = fixed(INCARNATION_LENGTH, 'incarnation');
 
 const TYPES = [
-  'open',
+  'new-view',
   'commitment',
-  'symbols',
+  'sketch-request',
   'sketch',
   'draft',
   'slices',
   'forward',
-  'amendment',
+  'inclusion-request',
   'refusal',
   'acknowledgement',
   'proposal',
-  'repeat',
-  'notice',
-  'testimony',
+  'reproposal',
+  'proposal-notice',
+  'signed-statement',
   'vote',
   'certificate',
   'timeout',
@@ -104,15 +104,15 @@ const TYPES = [
   'fetch',
   'records',
   'release',
-  'missing',
-  'compare',
-  'common',
+  'release-request',
+  'common-sketch-request',
+  'common-sketch',
   'result',
   'seal',
   'evidence',
-  'recall',
-  'history',
-  'cosigned',
+  'history-request',
+  'history-response',
+  'compact-seal',
   'proof',
   'pruned',
 ] as const satisfies readonly MessageType[];
@@ -141,7 +141,7 @@ export function messageCodec(banks: number): Codec<Message> {
     subject: fixed(32, 'subject'),
     signature: signature64,
   });
-  const open = struct<OpenMessage>({
+  const open = struct<NewViewMessage>({
     epoch: varint,
     view: u32,
     seed: fixed(32, 'seed'),
@@ -151,7 +151,7 @@ export function messageCodec(banks: number): Codec<Message> {
     signature: signature64,
   });
   const vote = struct<VoteMessage>({
-    phase: oneOf(PHASES),
+    phase: oneOf(VOTE_PHASES),
     // Votes may go from every bank to every other.
     epoch: varint,
     slot: struct<VoteMessage['slot']>({ view: varint, index: varint }),
@@ -160,7 +160,7 @@ export function messageCodec(banks: number): Codec<Message> {
     holdings: nullable(holdingsCodec),
     signature: signature96,
   });
-  const amendment = struct<Amendment>({
+  const amendment = struct<InclusionRequest>({
     epoch: varint,
     slot: slotCodec,
     commitment: signedCommitmentCodec,
@@ -180,23 +180,25 @@ export function messageCodec(banks: number): Codec<Message> {
   const signedDraft = struct<DraftMessage>({
     draft,
     // A quorum of its inputs attests a draft: fewer than half are in it by their amendment.
-    amendments: list(amendment, Math.floor((banks - 1) / 2), 'amendments') as Codec<readonly Amendment[]>,
+    inclusionRequests: list(amendment, Math.floor((banks - 1) / 2), 'amendments') as Codec<
+      readonly InclusionRequest[]
+    >,
     signature: signature64,
   });
   const contents = contentsCodec(banks);
-  const signedDealing = struct<SignedDealing>({ dealer: u16, part: slicesHeaderPartCodec });
+  const signedDealing = struct<SignedDispersal>({ dealer: u16, part: slicesHeaderPartCodec });
   const released = struct<{ dealer: number; slice: Slice }>({ dealer: u16, slice });
   const record = struct<{ id: Uint8Array; record: Uint8Array }>({
     id: fixed(8, 'key id'),
     record: bytes(MAX_WIRE_RECORD_BYTES, 'record'),
   });
   return union<MessageTypes>({
-    open,
-    commitment: struct<CommitMessage>({
+    'new-view': open,
+    commitment: struct<CommitmentMessage>({
       commitment: signedCommitmentCodec,
       sketch: sketchPart,
     }),
-    symbols: struct<SymbolsMessage>({
+    'sketch-request': struct<SketchRequestMessage>({
       epoch: varint,
       view: u32,
       part: u16,
@@ -208,16 +210,16 @@ export function messageCodec(banks: number): Codec<Message> {
     slices: struct<SlicesMessage>({
       epoch: varint,
       slot: slotCodec,
-      dealing: slicesHeaderPartCodec,
+      dispersal: slicesHeaderPartCodec,
       envelope,
     }),
-    forward: struct<ForwardMessage>({ open, draft: signedDraft, asks: bool }),
-    amendment,
+    forward: struct<ForwardMessage>({ newView: open, draft: signedDraft, wantsAcknowledgement: bool }),
+    'inclusion-request': amendment,
     refusal: struct<RefusalMessage>({
       epoch: varint,
       slot: slotCodec,
       certificate: nullable(certificate),
-      amendments: list(amendment, banks, 'amendments') as Codec<readonly Amendment[]>,
+      inclusionRequests: list(amendment, banks, 'amendments') as Codec<readonly InclusionRequest[]>,
       acknowledgements: list(acknowledgement, banks, 'acknowledgements') as Codec<
         readonly AcknowledgementMessage[]
       >,
@@ -229,9 +231,9 @@ export function messageCodec(banks: number): Codec<Message> {
       attestations: attestationsCodec(banks),
       signature: signature64,
     }),
-    repeat: struct<RepeatMessage>({ slot: slotCodec, contents, signature: signature64 }),
-    notice,
-    testimony: struct<TestimonyMessage>({ bank: u16, testimony: signedStatementCodec }),
+    reproposal: struct<ReproposalMessage>({ slot: slotCodec, contents, signature: signature64 }),
+    'proposal-notice': notice,
+    'signed-statement': struct<SignedStatementMessage>({ bank: u16, signed: signedStatementCodec }),
     vote,
     certificate: struct<CertificateMessage>({ certificate }),
     timeout: struct<TimeoutMessage>({
@@ -249,7 +251,7 @@ export function messageCodec(banks: number): Codec<Message> {
     }),
     'draft-copy': struct<DraftCopyMessage>({
       contents,
-      dealings: list(signedDealing, banks, 'dealings') as Codec<readonly SignedDealing[]>,
+      dispersals: list(signedDealing, banks, 'dealings') as Codec<readonly SignedDispersal[]>,
     }),
     fetch: struct<FetchMessage>({
       epoch: varint,
@@ -266,15 +268,19 @@ export function messageCodec(banks: number): Codec<Message> {
       slices: list(released, banks, 'slices') as Codec<ReleaseMessage['slices']>,
       share: nullable(scalarsCodec),
     }),
-    missing: struct<MissingMessage>({ epoch: varint, value: fixed(32, 'value'), signature: signature64 }),
-    compare: struct<CompareMessage>({
+    'release-request': struct<ReleaseRequestMessage>({
+      epoch: varint,
+      value: fixed(32, 'value'),
+      signature: signature64,
+    }),
+    'common-sketch-request': struct<CommonSketchRequestMessage>({
       epoch: varint,
       value: fixed(32, 'value'),
       from: varint,
       count: varint,
       signature: signature64,
     }),
-    common: struct<CommonMessage>({
+    'common-sketch': struct<CommonSketchMessage>({
       epoch: varint,
       value: fixed(32, 'value'),
       from: varint,
@@ -291,13 +297,13 @@ export function messageCodec(banks: number): Codec<Message> {
     }),
     seal: struct<SealMessage>({ seal: sealCodec(banks) }),
     evidence: struct<EvidenceMessage>({ evidence: evidenceCodec }),
-    recall: struct<RecallMessage>({ epoch: varint, incarnation }),
-    history: struct<HistoryMessage>({
+    'history-request': struct<HistoryRequestMessage>({ epoch: varint, incarnation }),
+    'history-response': struct<HistoryResponseMessage>({
       epoch: varint,
       incarnation,
       epochs: list(bytes(MAX_SEALED_EPOCH_BYTES, 'sealed epoch'), PAGE_EPOCHS, 'sealed epochs'),
     }),
-    cosigned: struct<CosignedMessage>({
+    'compact-seal': struct<CompactSealMessage>({
       certificate,
       executors: bitmapCodec(banks) as Codec<readonly number[]>,
       signature: signature96,

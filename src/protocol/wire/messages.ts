@@ -1,51 +1,51 @@
 import type {
   CertificateMessage,
   ProposalNotice,
-  TestimonyMessage,
+  SignedStatementMessage,
   TimeoutMessage,
   VoteMessage,
 } from './agreement-messages.js';
 import type { ProofMessage } from './proof-messages.js';
 import type {
-  CommonMessage,
-  CompareMessage,
-  CosignedMessage,
+  CommonSketchMessage,
+  CommonSketchRequestMessage,
+  CompactSealMessage,
   DraftCopyMessage,
   EvidenceMessage,
   FetchMessage,
-  HistoryMessage,
-  MissingMessage,
+  HistoryRequestMessage,
+  HistoryResponseMessage,
   PrunedMessage,
-  RecallMessage,
   RecordsMessage,
   ReleaseMessage,
+  ReleaseRequestMessage,
   ResultMessage,
   SealMessage,
   WantMessage,
 } from './settling-messages.js';
 import type {
   AcknowledgementMessage,
-  Amendment,
-  CommitMessage,
+  CommitmentMessage,
   DraftMessage,
   ForwardMessage,
-  OpenMessage,
+  InclusionRequest,
+  NewViewMessage,
   ProposalMessage,
   RefusalMessage,
-  RepeatMessage,
+  ReproposalMessage,
   SketchPart,
+  SketchRequestMessage,
   SlicesMessage,
-  SymbolsMessage,
 } from './view-messages.js';
 
 /** Every message on the wire, by type. */
 export type MessageTypes = {
   /** Leader to all, at the beginning of a view. */
-  open: OpenMessage;
+  'new-view': NewViewMessage;
   /** A bank to the leader, in answer to its Open. */
-  commitment: CommitMessage;
+  commitment: CommitmentMessage;
   /** Leader to a bank whose differences the first symbols do not list. */
-  symbols: SymbolsMessage;
+  'sketch-request': SketchRequestMessage;
   /** That bank to the leader. */
   sketch: SketchPart;
   /** Leader to all. */
@@ -55,7 +55,7 @@ export type MessageTypes = {
   /** A bank to those that may not have the leader's draft. */
   forward: ForwardMessage;
   /** A bank that a thin draft leaves out to those that show it the draft. */
-  amendment: Amendment;
+  'inclusion-request': InclusionRequest;
   /** A bank to the leader whose proposal it may not vote for. */
   refusal: RefusalMessage;
   /** A bank in a draft by its amendment to all others. */
@@ -63,11 +63,11 @@ export type MessageTypes = {
   /** Leader to all, when the attesters hold different slices. */
   proposal: ProposalMessage;
   /** Leader of a later view to all, when a value is prepared already. */
-  repeat: RepeatMessage;
+  reproposal: ReproposalMessage;
   /** A bank to all others, some of which may have seen another proposal of that slot. */
-  notice: ProposalNotice;
+  'proposal-notice': ProposalNotice;
   /** A bank to all others, one of which may hold a contradiction to it. */
-  testimony: TestimonyMessage;
+  'signed-statement': SignedStatementMessage;
   /** A bank to the leader, in either phase; among up to 32 banks to the others as well. */
   vote: VoteMessage;
   /** Whoever has one to all, and to a bank that is behind. */
@@ -85,11 +85,11 @@ export type MessageTypes = {
   /** A bank to all others, after agreement. */
   release: ReleaseMessage;
   /** A bank to one whose release has not come. */
-  missing: MissingMessage;
+  'release-request': ReleaseRequestMessage;
   /** A bank that was left out to one that holds the records under U. */
-  compare: CompareMessage;
+  'common-sketch-request': CommonSketchRequestMessage;
   /** The answer to a `compare`. */
-  common: CommonMessage;
+  'common-sketch': CommonSketchMessage;
   /** Executor to the collector, and to executors that may not be able to compute the result. */
   result: ResultMessage;
   /** The collector to all, and whoever has it to a bank that wants it. */
@@ -97,13 +97,13 @@ export type MessageTypes = {
   /** Whoever finds a proof of fault to all. */
   evidence: EvidenceMessage;
   /** A bank that was away to all others. */
-  recall: RecallMessage;
+  'history-request': HistoryRequestMessage;
   /** The answer to a `recall`. */
-  history: HistoryMessage;
+  'history-response': HistoryResponseMessage;
   /** The answer to a `recall` for an epoch that is not kept any more. */
   pruned: PrunedMessage;
   /** The collector to those whose votes are in its seal, in place of it. */
-  cosigned: CosignedMessage;
+  'compact-seal': CompactSealMessage;
   /** Every input to every input, under one draft, where proofs are required. */
   proof: ProofMessage;
 };
@@ -116,12 +116,17 @@ export type Message = { [T in MessageType]: { readonly type: T } & MessageTypes[
 export type MessageOf<T extends MessageType> = Extract<Message, { readonly type: T }>;
 
 /** Evidence, and what is said of sealed epochs, belongs to no epoch; everything else does. */
-export type EpochMessage = Exclude<Message, { type: 'evidence' | 'recall' | 'history' | 'pruned' }>;
+export type EpochMessage = Exclude<
+  Message,
+  { type: 'evidence' | 'history-request' | 'history-response' | 'pruned' }
+>;
 
 /** Whether a message belongs to an epoch. */
 export function isEpochMessage(message: Message): message is EpochMessage {
   const { type } = message;
-  return type !== 'evidence' && type !== 'recall' && type !== 'history' && type !== 'pruned';
+  return (
+    type !== 'evidence' && type !== 'history-request' && type !== 'history-response' && type !== 'pruned'
+  );
 }
 
 /** The epoch a message belongs to. */
@@ -133,16 +138,16 @@ export function epochOf(message: EpochMessage): number {
       return message.draft.header.epoch;
     case 'forward':
       return message.draft.draft.header.epoch;
-    case 'repeat':
+    case 'reproposal':
     case 'draft-copy':
       return message.contents.draft.header.epoch;
     case 'proposal':
       return message.header.epoch;
-    case 'testimony':
-      return message.testimony.statement.epoch;
+    case 'signed-statement':
+      return message.signed.statement.epoch;
     case 'certificate':
     case 'release':
-    case 'cosigned':
+    case 'compact-seal':
       return message.certificate.epoch;
     case 'seal':
       return message.seal.header.epoch;
@@ -156,18 +161,18 @@ export function viewOf(message: EpochMessage): number | null {
   switch (message.type) {
     case 'commitment':
       return message.sketch.view;
-    case 'symbols':
+    case 'sketch-request':
     case 'sketch':
       return message.view;
     case 'draft':
       return message.draft.header.slot.view;
     case 'slices':
     case 'proof':
-    case 'amendment':
+    case 'inclusion-request':
     case 'refusal':
     case 'acknowledgement':
     case 'proposal':
-    case 'repeat':
+    case 'reproposal':
     case 'vote':
       return message.slot.view;
     default:

@@ -1,9 +1,9 @@
-import type { Outgoing, Output, StepEffects, TimerRequest } from './effects.js';
+import type { OutgoingMessage, Output, StepEffects, TimerRequest } from './effects.js';
 
 /** Collects the effects of one step, of a bank or of another state machine. */
 export class Outbox<O = Output> {
   #persist: Uint8Array[] = [];
-  #send: Outgoing[] = [];
+  #send: OutgoingMessage[] = [];
   #timers: TimerRequest[] = [];
   #output: O[] = [];
 

@@ -53,7 +53,7 @@ export type ProofAnswer =
   | { readonly type: 'verified'; readonly job: string; readonly falseClaim: number | null };
 
 /** What became of one input's proof: the same at every bank that has the result. */
-export interface ProofStanding {
+export interface ProofStatus {
   /** Index of the input. */
   readonly bank: number;
   /**

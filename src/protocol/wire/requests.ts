@@ -3,10 +3,15 @@ import { encode, fixed, list, nullable } from '../../crypto/encoding/encoding.js
 import { hash } from '../../crypto/hashes/hash.js';
 import { SKETCH_ITEM_LENGTH } from '../../data/sketch/sketch-key.js';
 import { MAX_TABLE_ROWS } from '../proposal/draft.js';
-import { sketchedStatement } from '../proposal/silent-input.js';
+import { hashedSketchStatement } from '../proposal/silent-input.js';
 import type { Statement } from '../signing/statement.js';
-import type { CompareMessage, FetchMessage, MissingMessage, WantMessage } from './settling-messages.js';
-import type { Amendment, OpenMessage, SketchPart, SymbolsMessage } from './view-messages.js';
+import type {
+  CommonSketchRequestMessage,
+  FetchMessage,
+  ReleaseRequestMessage,
+  WantMessage,
+} from './settling-messages.js';
+import type { InclusionRequest, NewViewMessage, SketchPart, SketchRequestMessage } from './view-messages.js';
 
 /** Keys that one fetch asks for, at most. */
 export const MAX_FETCH = 4096;
@@ -19,27 +24,27 @@ export const MAX_SEALED_EPOCH_BYTES = 1 << 17;
 export const PAGE_EPOCHS = 32;
 
 /** What the leader of a view signs when it opens it. The justification proves itself and stays outside. */
-export function openStatement({
+export function newViewStatement({
   epoch,
   view,
   seed,
   proof,
   saltProof,
-}: Omit<OpenMessage, 'justification' | 'signature'>): Statement {
+}: Omit<NewViewMessage, 'justification' | 'signature'>): Statement {
   const body = concatBytes(seed, proof, saltProof);
   return { type: 'open', epoch, slot: { view, index: 0 }, body };
 }
 
 /** What a bank signs with each part of its sketch: one for each view and part. */
 export function sketchStatement(part: Omit<SketchPart, 'signature'>): Statement {
-  return sketchedStatement({ ...part, symbols: symbolsOf(part.symbols) });
+  return hashedSketchStatement({ ...part, symbols: hashSymbols(part.symbols) });
 }
 
 /** Digest of symbols, 32 bytes. */
-export const symbolsOf = (symbols: Uint8Array): Uint8Array => hash('statement', symbols);
+export const hashSymbols = (symbols: Uint8Array): Uint8Array => hash('statement', symbols);
 
 /** What the leader signs when it asks for more symbols. */
-export function symbolsStatement(request: Omit<SymbolsMessage, 'signature'>): Statement {
+export function sketchRequestStatement(request: Omit<SketchRequestMessage, 'signature'>): Statement {
   const slot = { view: request.view, index: request.part };
   return { type: 'symbols', epoch: request.epoch, slot, body: hash('statement', request.symbols) };
 }
@@ -62,13 +67,13 @@ export function fetchStatement(fetch: Omit<FetchMessage, 'signature'>): Statemen
 const rowsCodec = list(fixed(SKETCH_ITEM_LENGTH), MAX_TABLE_ROWS);
 
 /** What a left-out bank signs when it wants to be an input: once a slot. Its Commitment is signed apart. */
-export function amendmentStatement({
+export function inclusionRequestStatement({
   epoch,
   slot,
   records,
   rows,
   symbols,
-}: Omit<Amendment, 'signature'>): Statement {
+}: Omit<InclusionRequest, 'signature'>): Statement {
   return {
     type: 'amendment',
     epoch,
@@ -78,16 +83,19 @@ export function amendmentStatement({
 }
 
 /** What a bank signs when it asks for a release once more. */
-export function missingStatement({ epoch, value }: Omit<MissingMessage, 'signature'>): Statement {
+export function releaseRequestStatement({
+  epoch,
+  value,
+}: Omit<ReleaseRequestMessage, 'signature'>): Statement {
   return { type: 'missing', epoch, slot: null, body: value };
 }
 
 /** What a bank signs when it asks for symbols of the common records: the holder keeps it as the reason to answer. */
-export function compareStatement({
+export function commonSketchRequestStatement({
   epoch,
   value,
   from,
   count,
-}: Omit<CompareMessage, 'signature'>): Statement {
+}: Omit<CommonSketchRequestMessage, 'signature'>): Statement {
   return { type: 'compare', epoch, slot: null, body: concatBytes(value, uint64(from), uint64(count)) };
 }

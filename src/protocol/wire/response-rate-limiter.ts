@@ -1,34 +1,34 @@
 import type { Outbox } from './outbox.js';
 
 /** Runs out when banks that were given much may be given some again. */
-export const RATION_TIMER = 'rations';
+export const RATE_LIMIT_TIMER = 'rateLimiter';
 
 /** How often one bank is given the same thing before anything comes back: an answer may be lost, and asked for again. */
-export const AT_ONCE = 2;
+export const DEFAULT_BURST = 2;
 
 /** Times that the pause until something comes back doubles, at most: from 4 Δ to 4,096 Δ. */
 const MAX_DOUBLINGS = 10;
 
 /** What a bank asks for. */
-export interface Ration {
+export interface ResponseCost {
   /** The bank that is to get it. */
   readonly to: number;
   /** What it is; what is named alike counts together. */
-  readonly what: string;
+  readonly resource: string;
   /** How much of it this is; 1 by default. */
   readonly amount?: number;
-  /** How much of it is given before anything comes back; {@link AT_ONCE} by default. */
-  readonly most?: number;
+  /** How much of it is given before anything comes back; {@link DEFAULT_BURST} by default. */
+  readonly burst?: number;
   /** How much comes back each time; 1 by default. */
-  readonly back?: number;
+  readonly refill?: number;
 }
 
-interface Given {
+interface Bucket {
   amount: number;
-  readonly back: number;
+  readonly refill: number;
   /** Turns of the timer until something comes back, and how many that will be the next time. */
-  left: number;
-  pause: number;
+  ticksLeft: number;
+  interval: number;
 }
 
 /**
@@ -37,8 +37,8 @@ interface Given {
  * latest when it has worked for as long as it had not; and a liar that does nothing but ask for a day gets each thing some thirty
  * times, where an even pace would give it thousands.
  */
-export class Rations {
-  readonly #given = new Map<string, Given>();
+export class ResponseRateLimiter {
+  readonly #buckets = new Map<string, Bucket>();
   #armed = false;
 
   constructor(
@@ -47,12 +47,18 @@ export class Rations {
   ) {}
 
   /** Counts this, if the bank may have it now. */
-  take({ to, what, amount = 1, most = AT_ONCE, back = 1 }: Ration): boolean {
+  take({
+    to,
+    resource: what,
+    amount = 1,
+    burst: most = DEFAULT_BURST,
+    refill: back = 1,
+  }: ResponseCost): boolean {
     const name = `${to}/${what}`;
-    const given = this.#given.get(name) ?? { amount: 0, back, left: 1, pause: 1 };
-    if (given.amount + amount > most) return false;
-    given.amount += amount;
-    this.#given.set(name, given);
+    const bucket = this.#buckets.get(name) ?? { amount: 0, refill: back, ticksLeft: 1, interval: 1 };
+    if (bucket.amount + amount > most) return false;
+    bucket.amount += amount;
+    this.#buckets.set(name, bucket);
     this.#arm();
     return true;
   }
@@ -60,23 +66,23 @@ export class Rations {
   /** The time is over: something comes back. */
   onTimer(): void {
     this.#armed = false;
-    for (const given of this.#given.values()) {
-      if (given.amount <= 0 || --given.left > 0) continue;
-      given.amount = Math.max(0, given.amount - given.back);
-      given.pause = Math.min(2 * given.pause, 2 ** MAX_DOUBLINGS);
-      given.left = given.pause;
+    for (const bucket of this.#buckets.values()) {
+      if (bucket.amount <= 0 || --bucket.ticksLeft > 0) continue;
+      bucket.amount = Math.max(0, bucket.amount - bucket.refill);
+      bucket.interval = Math.min(2 * bucket.interval, 2 ** MAX_DOUBLINGS);
+      bucket.ticksLeft = bucket.interval;
     }
-    if ([...this.#given.values()].some(({ amount }) => amount > 0)) this.#arm();
+    if ([...this.#buckets.values()].some(({ amount }) => amount > 0)) this.#arm();
   }
 
   /** Another epoch has begun: what was given in the ones before does not count any more. */
-  renew(): void {
-    this.#given.clear();
+  reset(): void {
+    this.#buckets.clear();
   }
 
   #arm(): void {
     if (this.#armed) return;
     this.#armed = true;
-    this.outbox.timer(RATION_TIMER, 4 * this.delta);
+    this.outbox.timer(RATE_LIMIT_TIMER, 4 * this.delta);
   }
 }

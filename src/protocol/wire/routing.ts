@@ -7,16 +7,16 @@ import { epochOf, isEpochMessage, type Message, type MessageType, viewOf } from 
 /**
  * The phase of an epoch that has started.
  * - `rejoining`: the bank restarted after it gave up on a view, and is in no view until it sees a timeout certificate.
- * - `awaiting-open`: it is in a view, and the leader's Open has not arrived.
+ * - `awaiting-new-view`: it is in a view, and the leader's Open has not arrived.
  * - `open`: it has the Open of its view.
  * - `decided`: it has a commit certificate, but not the draft that was decided.
- * - `settling`: it has that draft, exchanges records, computes the result and waits for the seal.
+ * - `finalizing`: it has that draft, exchanges records, computes the result and waits for the seal.
  * - `finished`: it has reported the sealed result.
  */
-export type EpochPhase = 'rejoining' | 'awaiting-open' | 'open' | 'decided' | 'settling' | 'finished';
+export type EpochPhase = 'rejoining' | 'awaiting-new-view' | 'active' | 'decided' | 'finalizing' | 'finished';
 
 /** A bank's progress in an epoch that has started. */
-export interface Progress {
+export interface EpochProgress {
   readonly phase: EpochPhase;
   /** The last view that the bank entered; −1 if none. */
   readonly view: number;
@@ -29,17 +29,17 @@ export interface Progress {
  * - `before-view`: it has not entered the message's view, or is `rejoining`.
  * - `after-view`: it has left the message's view, or is `decided`.
  */
-export const PHASES = [
+export const ROUTING_PHASES = [
   'not-started',
   'before-view',
-  'awaiting-open',
-  'open',
+  'awaiting-new-view',
+  'active',
   'after-view',
-  'settling',
+  'finalizing',
   'finished',
 ] as const;
-/** One of {@link PHASES}. */
-export type Phase = (typeof PHASES)[number];
+/** One of {@link ROUTING_PHASES}. */
+export type RoutingPhase = (typeof ROUTING_PHASES)[number];
 
 /**
  * One cell of the table. A buffered message waits in one of three stores, each with its own bound:
@@ -52,8 +52,8 @@ export type Route =
   | { readonly action: 'buffer'; readonly store: 'messages' | 'proposals' | 'records' }
   | { readonly action: 'drop' };
 
-/** A route for each column, in the order of {@link PHASES}. */
-type Row<Columns = typeof PHASES> = { readonly [Column in keyof Columns]: Route };
+/** A route for each column, in the order of {@link ROUTING_PHASES}. */
+type Row<Columns = typeof ROUTING_PHASES> = { readonly [Column in keyof Columns]: Route };
 
 const HANDLE: Route = { action: 'handle' };
 const BUFFER: Route = { action: 'buffer', store: 'messages' };
@@ -69,44 +69,44 @@ const DROP: Route = { action: 'drop' };
  */
 // biome-ignore format: the columns are aligned
 export const ROUTES: Readonly<Record<MessageType, Row>> = {
-  //                not-started before-view awaiting-open open      after-view settling  finished
-  open:            [BUFFER,     HANDLE,     HANDLE,       HANDLE,   DROP,      DROP,     DROP],
-  commitment:      [DROP,       DROP,       DROP,         HANDLE,   DROP,      DROP,     DROP],
-  symbols:         [BUFFER,     BUFFER,     BUFFER,       HANDLE,   DROP,      DROP,     DROP],
-  sketch:          [DROP,       DROP,       DROP,         HANDLE,   DROP,      DROP,     DROP],
-  draft:           [BUFFER_P,   BUFFER_P,   BUFFER_P,     HANDLE,   DROP,      DROP,     DROP],
-  slices:          [BUFFER,     BUFFER,     BUFFER,       HANDLE,   DROP,      DROP,     DROP],
-  proof:           [BUFFER,     BUFFER,     BUFFER,       HANDLE,   DROP,      DROP,     DROP],
-  forward:         [BUFFER,     HANDLE,     HANDLE,       HANDLE,   HANDLE,    HANDLE,   DROP],
-  amendment:       [BUFFER,     BUFFER,     BUFFER,       HANDLE,   DROP,      DROP,     DROP],
-  refusal:         [DROP,       DROP,       HANDLE,       HANDLE,   DROP,      DROP,     DROP],
-  acknowledgement: [DROP,       DROP,       DROP,         HANDLE,   DROP,      DROP,     DROP],
-  proposal:        [BUFFER_P,   BUFFER_P,   BUFFER_P,     HANDLE,   DROP,      DROP,     DROP],
-  repeat:          [BUFFER_P,   BUFFER_P,   BUFFER_P,     HANDLE,   DROP,      DROP,     DROP],
-  notice:          [DROP,       DROP,       HANDLE,       HANDLE,   HANDLE,    HANDLE,   HANDLE],
-  testimony:       [DROP,       DROP,       HANDLE,       HANDLE,   HANDLE,    HANDLE,   HANDLE],
-  vote:            [BUFFER,     BUFFER,     HANDLE,       HANDLE,   HANDLE,    HANDLE,   HANDLE],
-  certificate:     [BUFFER,     HANDLE,     HANDLE,       HANDLE,   DROP,      DROP,     DROP],
-  timeout:         [BUFFER,     HANDLE,     HANDLE,       HANDLE,   HANDLE,    HANDLE,   HANDLE],
-  want:            [DROP,       HANDLE,     HANDLE,       HANDLE,   HANDLE,    HANDLE,   HANDLE],
-  'draft-copy':    [DROP,       HANDLE,     HANDLE,       HANDLE,   HANDLE,    HANDLE,   DROP],
-  release:         [DROP,       HANDLE,     HANDLE,       HANDLE,   DROP,      HANDLE,   DROP],
-  missing:         [DROP,       DROP,       DROP,         DROP,     DROP,      HANDLE,   HANDLE],
-  fetch:           [DROP,       DROP,       DROP,         DROP,     DROP,      HANDLE,   HANDLE],
-  records:         [DROP,       BUFFER_R,   BUFFER_R,     BUFFER_R, BUFFER_R,  HANDLE,   DROP],
-  compare:         [DROP,       DROP,       DROP,         DROP,     DROP,      HANDLE,   HANDLE],
-  common:          [DROP,       DROP,       DROP,         DROP,     DROP,      HANDLE,   DROP],
-  result:          [BUFFER,     HANDLE,     HANDLE,       HANDLE,   HANDLE,    HANDLE,   HANDLE],
-  seal:            [BUFFER,     HANDLE,     HANDLE,       HANDLE,   HANDLE,    HANDLE,   DROP],
-  cosigned:        [DROP,       DROP,       DROP,         DROP,     DROP,      HANDLE,   DROP],
-  evidence:        [HANDLE,     HANDLE,     HANDLE,       HANDLE,   HANDLE,    HANDLE,   HANDLE],
-  recall:          [HANDLE,     HANDLE,     HANDLE,       HANDLE,   HANDLE,    HANDLE,   HANDLE],
-  history:         [HANDLE,     HANDLE,     HANDLE,       HANDLE,   HANDLE,    HANDLE,   HANDLE],
-  pruned:          [HANDLE,     HANDLE,     HANDLE,       HANDLE,   HANDLE,    HANDLE,   HANDLE],
+  //                        not-started before-view awaiting-new-view active    after-view finalizing finished
+  'new-view':              [BUFFER,     HANDLE,     HANDLE,           HANDLE,   DROP,      DROP,      DROP],
+  commitment:              [DROP,       DROP,       DROP,             HANDLE,   DROP,      DROP,      DROP],
+  'sketch-request':        [BUFFER,     BUFFER,     BUFFER,           HANDLE,   DROP,      DROP,      DROP],
+  sketch:                  [DROP,       DROP,       DROP,             HANDLE,   DROP,      DROP,      DROP],
+  draft:                   [BUFFER_P,   BUFFER_P,   BUFFER_P,         HANDLE,   DROP,      DROP,      DROP],
+  slices:                  [BUFFER,     BUFFER,     BUFFER,           HANDLE,   DROP,      DROP,      DROP],
+  proof:                   [BUFFER,     BUFFER,     BUFFER,           HANDLE,   DROP,      DROP,      DROP],
+  forward:                 [BUFFER,     HANDLE,     HANDLE,           HANDLE,   HANDLE,    HANDLE,    DROP],
+  'inclusion-request':     [BUFFER,     BUFFER,     BUFFER,           HANDLE,   DROP,      DROP,      DROP],
+  refusal:                 [DROP,       DROP,       HANDLE,           HANDLE,   DROP,      DROP,      DROP],
+  acknowledgement:         [DROP,       DROP,       DROP,             HANDLE,   DROP,      DROP,      DROP],
+  proposal:                [BUFFER_P,   BUFFER_P,   BUFFER_P,         HANDLE,   DROP,      DROP,      DROP],
+  'reproposal':            [BUFFER_P,   BUFFER_P,   BUFFER_P,         HANDLE,   DROP,      DROP,      DROP],
+  'proposal-notice':       [DROP,       DROP,       HANDLE,           HANDLE,   HANDLE,    HANDLE,    HANDLE],
+  'signed-statement':      [DROP,       DROP,       HANDLE,           HANDLE,   HANDLE,    HANDLE,    HANDLE],
+  vote:                    [BUFFER,     BUFFER,     HANDLE,           HANDLE,   HANDLE,    HANDLE,    HANDLE],
+  certificate:             [BUFFER,     HANDLE,     HANDLE,           HANDLE,   DROP,      DROP,      DROP],
+  timeout:                 [BUFFER,     HANDLE,     HANDLE,           HANDLE,   HANDLE,    HANDLE,    HANDLE],
+  want:                    [DROP,       HANDLE,     HANDLE,           HANDLE,   HANDLE,    HANDLE,    HANDLE],
+  'draft-copy':            [DROP,       HANDLE,     HANDLE,           HANDLE,   HANDLE,    HANDLE,    DROP],
+  release:                 [DROP,       HANDLE,     HANDLE,           HANDLE,   DROP,      HANDLE,    DROP],
+  'release-request':       [DROP,       DROP,       DROP,             DROP,     DROP,      HANDLE,    HANDLE],
+  fetch:                   [DROP,       DROP,       DROP,             DROP,     DROP,      HANDLE,    HANDLE],
+  records:                 [DROP,       BUFFER_R,   BUFFER_R,         BUFFER_R, BUFFER_R,  HANDLE,    DROP],
+  'common-sketch-request': [DROP,       DROP,       DROP,             DROP,     DROP,      HANDLE,    HANDLE],
+  'common-sketch':         [DROP,       DROP,       DROP,             DROP,     DROP,      HANDLE,    DROP],
+  result:                  [BUFFER,     HANDLE,     HANDLE,           HANDLE,   HANDLE,    HANDLE,    HANDLE],
+  seal:                    [BUFFER,     HANDLE,     HANDLE,           HANDLE,   HANDLE,    HANDLE,    DROP],
+  'compact-seal':          [DROP,       DROP,       DROP,             DROP,     DROP,      HANDLE,    DROP],
+  evidence:                [HANDLE,     HANDLE,     HANDLE,           HANDLE,   HANDLE,    HANDLE,    HANDLE],
+  'history-request':       [HANDLE,     HANDLE,     HANDLE,           HANDLE,   HANDLE,    HANDLE,    HANDLE],
+  'history-response':      [HANDLE,     HANDLE,     HANDLE,           HANDLE,   HANDLE,    HANDLE,    HANDLE],
+  pruned:                  [HANDLE,     HANDLE,     HANDLE,           HANDLE,   HANDLE,    HANDLE,    HANDLE],
 };
 
 /** The type of a message and the epoch and view that it belongs to. */
-export interface Address {
+export interface MessageAddress {
   readonly type: MessageType;
   /** Null for a message that belongs to no epoch. */
   readonly epoch: number | null;
@@ -115,7 +115,7 @@ export interface Address {
 }
 
 /** Returns the parts of a message that decide its route. */
-export function addressOf(message: Message): Address {
+export function addressOf(message: Message): MessageAddress {
   if (!isEpochMessage(message)) return { type: message.type, epoch: null, view: null };
   return { type: message.type, epoch: epochOf(message), view: viewOf(message) };
 }
@@ -125,24 +125,24 @@ export function addressOf(message: Message): Address {
  * @param epoch the bank's current epoch
  * @param progress null if the bank has not started that epoch
  */
-export function routeOf(address: Address, epoch: number, progress: Progress | null): Route {
-  return ROUTES[address.type][PHASES.indexOf(phaseFor(address, epoch, progress))]!;
+export function routeOf(address: MessageAddress, epoch: number, progress: EpochProgress | null): Route {
+  return ROUTES[address.type][ROUTING_PHASES.indexOf(phaseFor(address, epoch, progress))]!;
 }
 
-function phaseFor(message: Address, epoch: number, progress: Progress | null): Phase {
+function phaseFor(message: MessageAddress, epoch: number, progress: EpochProgress | null): RoutingPhase {
   if (message.epoch !== null && message.epoch < epoch) return 'finished';
   if (message.epoch !== null && message.epoch > epoch) return 'not-started';
   if (!progress) return 'not-started';
   switch (progress.phase) {
     case 'rejoining':
       return 'before-view';
-    case 'awaiting-open':
-    case 'open':
+    case 'awaiting-new-view':
+    case 'active':
       if (message.view === null || message.view === progress.view) return progress.phase;
       return message.view > progress.view ? 'before-view' : 'after-view';
     case 'decided':
       return 'after-view';
-    case 'settling':
+    case 'finalizing':
     case 'finished':
       return progress.phase;
   }

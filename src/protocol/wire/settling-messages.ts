@@ -1,10 +1,10 @@
 import type { Slice } from '../../crypto/slices/slices.js';
 import type { Totals } from '../../data/outcome/outcome.js';
 import type { ChainState } from '../config/chain.js';
-import type { Certificate } from '../consensus/certificate.js';
+import type { QuorumCertificate } from '../consensus/certificate.js';
 import type { SlicesHeaderPart } from '../dispersal/slice-header.js';
 import type { Evidence } from '../evidence/evidence.js';
-import type { Contents } from '../proposal/draft.js';
+import type { ProposalContents } from '../proposal/draft.js';
 import type { Seal } from '../seal/seal.js';
 
 /** Asks for a draft, or for the seal of the epoch. */
@@ -18,7 +18,7 @@ export interface WantMessage {
 }
 
 /** A slices header of a dealer, as far as the draft does not give it. */
-export interface SignedDealing {
+export interface SignedDispersal {
   /** Index of the bank that deals. */
   readonly dealer: number;
   /** Its header without what the draft says, and its signature. */
@@ -28,9 +28,9 @@ export interface SignedDealing {
 /** Answers {@link WantMessage}; checked against the value, so unsigned. */
 export interface DraftCopyMessage {
   /** What is behind the value that was asked for. */
-  readonly contents: Contents;
+  readonly contents: ProposalContents;
   /** The headers of W that the sender has. */
-  readonly dealings: readonly SignedDealing[];
+  readonly dispersals: readonly SignedDispersal[];
 }
 
 /** Asks for the raw records of settled keys that the sender lacks. */
@@ -56,7 +56,7 @@ export interface RecordsMessage {
 /** Gives back slices of W. Carries the commit certificate: before it, nobody gives anything back. */
 export interface ReleaseMessage {
   /** The commit certificate of the value under which they were dealt. */
-  readonly certificate: Certificate;
+  readonly certificate: QuorumCertificate;
   /** The sender's slice of each dealer in W that dealt a payload, by dealer index. */
   readonly slices: readonly { readonly dealer: number; readonly slice: Slice }[];
   /** The sender's share of the summed statistics: it and f more give the totals. */
@@ -64,7 +64,7 @@ export interface ReleaseMessage {
 }
 
 /** Asks a bank to release its slices once more. */
-export interface MissingMessage {
+export interface ReleaseRequestMessage {
   /** The epoch that was agreed on. */
   readonly epoch: number;
   /** The agreed value, 32 bytes. */
@@ -74,7 +74,7 @@ export interface MissingMessage {
 }
 
 /** A bank that was left out asks for symbols of the sketch of the records under U. */
-export interface CompareMessage {
+export interface CommonSketchRequestMessage {
   /** The epoch that was agreed on. */
   readonly epoch: number;
   /** The agreed value, 32 bytes. */
@@ -87,8 +87,8 @@ export interface CompareMessage {
   readonly signature: Uint8Array;
 }
 
-/** Answers {@link CompareMessage}; what comes of it is checked against U, so unsigned. */
-export interface CommonMessage {
+/** Answers {@link CommonSketchRequestMessage}; what comes of it is checked against U, so unsigned. */
+export interface CommonSketchMessage {
   /** As in the request. */
   readonly epoch: number;
   /** As in the request, 32 bytes. */
@@ -130,15 +130,15 @@ export interface EvidenceMessage {
 }
 
 /** Asks what was sealed from an epoch on. */
-export interface RecallMessage {
+export interface HistoryRequestMessage {
   /** The first epoch that the sender does not know to be sealed. */
   readonly epoch: number;
   /** Chosen by the sender's host at random, 16 bytes: the answer repeats it. */
   readonly incarnation: Uint8Array;
 }
 
-/** Answers {@link RecallMessage}; every sealed epoch proves itself, so unsigned. */
-export interface HistoryMessage {
+/** Answers {@link HistoryRequestMessage}; every sealed epoch proves itself, so unsigned. */
+export interface HistoryResponseMessage {
   /** As in the request. */
   readonly epoch: number;
   /** As in the request, 16 bytes. */
@@ -155,13 +155,13 @@ export interface CheckpointOffer {
   readonly checkpoints: readonly ChainState[];
 }
 
-/** Answers a {@link RecallMessage}, which it repeats, for an epoch that was pruned. Proves nothing: f + 1 banks must say the same. */
-export interface PrunedMessage extends RecallMessage, CheckpointOffer {}
+/** Answers a {@link HistoryRequestMessage}, which it repeats, for an epoch that was pruned. Proves nothing: f + 1 banks must say the same. */
+export interface PrunedMessage extends HistoryRequestMessage, CheckpointOffer {}
 
 /** A seal without evidence, for a bank whose result vote is in it: all the rest that bank has signed itself. */
-export interface CosignedMessage {
+export interface CompactSealMessage {
   /** The seal's commit certificate. */
-  readonly certificate: Certificate;
+  readonly certificate: QuorumCertificate;
   /** Who signed the result, ascending. */
   readonly executors: readonly number[];
   /** Their aggregate BLS signature, 96 bytes. */

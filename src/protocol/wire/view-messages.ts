@@ -1,13 +1,13 @@
-import type { Certificate, TimeoutCertificate } from '../consensus/certificate.js';
+import type { QuorumCertificate, TimeoutCertificate } from '../consensus/certificate.js';
 import type { Envelope, SlicesHeaderPart } from '../dispersal/slice-header.js';
 import type { Acknowledgement } from '../proposal/acknowledgements.js';
 import type { Attestations } from '../proposal/attestations.js';
 import type { SignedCommitment } from '../proposal/commitment.js';
-import type { Contents, Draft, DraftHeader } from '../proposal/draft.js';
+import type { DraftHeader, DraftProposal, ProposalContents } from '../proposal/draft.js';
 import type { Slot } from '../signing/slot.js';
 
 /** Opens a view: the key of its sketches, and from view 1 on what ended the view before. */
-export interface OpenMessage {
+export interface NewViewMessage {
   /** The epoch of the view. */
   readonly epoch: number;
   /** The view that is opened, from 0. */
@@ -44,7 +44,7 @@ export interface SketchPart {
 }
 
 /** A bank's commitment with the first symbols of its sketch. */
-export interface CommitMessage {
+export interface CommitmentMessage {
   /** The same in every view of an epoch. */
   readonly commitment: SignedCommitment;
   /** Of the committed records, under the view's key. */
@@ -52,7 +52,7 @@ export interface CommitMessage {
 }
 
 /** The leader's request for more symbols, by which it shows as many of its own as it was shown. */
-export interface SymbolsMessage {
+export interface SketchRequestMessage {
   /** The epoch of the view. */
   readonly epoch: number;
   /** The view whose leader asks. */
@@ -71,9 +71,9 @@ export interface SymbolsMessage {
 /** A fresh draft, in the slot its header names. */
 export interface DraftMessage {
   /** The leader's draft of the inputs. */
-  readonly draft: Draft;
+  readonly draft: DraftProposal;
   /** One of each bank that the draft takes in by its amendment, in the order of `header.amended`. */
-  readonly amendments: readonly Amendment[];
+  readonly inclusionRequests: readonly InclusionRequest[];
   /** The leader's Ed25519 signature over the draft's digest in its slot, 64 bytes. */
   readonly signature: Uint8Array;
 }
@@ -85,27 +85,27 @@ export interface SlicesMessage {
   /** The slot of the draft. */
   readonly slot: Slot;
   /** The header without what the draft says, and the dealer's signature. */
-  readonly dealing: SlicesHeaderPart;
+  readonly dispersal: SlicesHeaderPart;
   /** The receiver's slice and share, signed for it alone. */
   readonly envelope: Envelope;
 }
 
 /** A draft with the Open it was made under. Both are the leader's, signed by it. */
-export interface OpenedDraft {
+export interface ForwardedDraft {
   /** What opened the view of the draft. */
-  readonly open: OpenMessage;
+  readonly newView: NewViewMessage;
   /** With the amendments that it takes in. */
   readonly draft: DraftMessage;
 }
 
 /** A draft that another bank may not have. The sender waits for the receiver's slices, its amendment or its acknowledgement. */
-export interface ForwardMessage extends OpenedDraft {
+export interface ForwardMessage extends ForwardedDraft {
   /** Whether it waits for the acknowledgement: an input that only is to deal need not say which slices it holds. */
-  readonly asks: boolean;
+  readonly wantsAcknowledgement: boolean;
 }
 
 /** A bank that a thin draft leaves out wants to be an input of it. */
-export interface Amendment {
+export interface InclusionRequest {
   /** The epoch of the draft. */
   readonly epoch: number;
   /** The slot of the draft. */
@@ -132,9 +132,9 @@ export interface RefusalMessage {
   /** The slot of what is refused. */
   readonly slot: Slot;
   /** The sender's prepare certificate, against which the proposal does not stand. */
-  readonly certificate: Certificate | null;
+  readonly certificate: QuorumCertificate | null;
   /** Of banks that the draft should have taken in. */
-  readonly amendments: readonly Amendment[];
+  readonly inclusionRequests: readonly InclusionRequest[];
   /** Those that W should have counted. */
   readonly acknowledgements: readonly AcknowledgementMessage[];
 }
@@ -162,11 +162,11 @@ export interface ProposalMessage {
 }
 
 /** A prepared value proposed again in a later view, with what demands it. */
-export interface RepeatMessage {
+export interface ReproposalMessage {
   /** The slot it is proposed in. */
   readonly slot: Slot;
   /** What is behind the prepared value. */
-  readonly contents: Contents;
+  readonly contents: ProposalContents;
   /** The leader's Ed25519 signature over the value in its slot, 64 bytes. */
   readonly signature: Uint8Array;
 }

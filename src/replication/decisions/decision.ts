@@ -1,6 +1,6 @@
 import { expectObject } from '../../crypto/encoding/argument.js';
 import { isConcordatError } from '../../crypto/encoding/error.js';
-import type { Outgoing, StepEffects, TimerRequest } from '../../protocol/wire/effects.js';
+import type { OutgoingMessage, StepEffects, TimerRequest } from '../../protocol/wire/effects.js';
 import { VoteStore } from './ballot-box.js';
 import { enterAttempt, INITIAL_STATE, nextRound, updateLock, type VoterState } from './lock.js';
 import { byzantineRule, guaranteeOf } from './rules.js';
@@ -29,7 +29,7 @@ const RESENDS = 4;
 /** What a step has asked for so far. */
 interface Asked {
   readonly persist: Uint8Array[];
-  readonly send: Outgoing[];
+  readonly send: OutgoingMessage[];
   readonly timers: TimerRequest[];
   readonly output: DecisionOutput[];
 }

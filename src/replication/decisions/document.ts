@@ -97,6 +97,6 @@ export function verifyDecision(
   return {
     ...summaryOf(manifest, record),
     ...guaranteeOf(context.committee, terms.threshold, proofs.length),
-    dryRun: manifest.rehearsal,
+    dryRun: manifest.dryRun,
   };
 }

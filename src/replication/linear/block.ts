@@ -1,7 +1,7 @@
 import { equalBytes, uint64, utf8 } from '../../crypto/encoding/bytes.js';
 import { bytes, type Codec, list, struct, varint } from '../../crypto/encoding/encoding.js';
 import { hash } from '../../crypto/hashes/hash.js';
-import type { Certificate } from '../../protocol/consensus/certificate.js';
+import type { QuorumCertificate } from '../../protocol/consensus/certificate.js';
 import { MAX_PAYLOAD } from '../engine/engine.js';
 
 /** Most payloads of a block. */
@@ -21,7 +21,7 @@ export interface Block {
 /** A block with a quorum's votes for it; the certificate's `epoch` is the height, its `slot.view` the round. */
 export interface CertifiedBlock {
   readonly block: Block;
-  readonly certificate: Certificate;
+  readonly certificate: QuorumCertificate;
 }
 
 export const blockCodec = struct<Block>({
@@ -43,7 +43,7 @@ export function digestOf(block: Block): Uint8Array {
 }
 
 /** Whether the certificate is about this block; not whether it holds. */
-export const isCertificateFor = (certificate: Certificate, block: Block): boolean =>
+export const isCertificateFor = (certificate: QuorumCertificate, block: Block): boolean =>
   equalBytes(certificate.value, digestOf(block));
 
 /** Index of the last payload. */

@@ -4,7 +4,11 @@ import { encode } from '../../crypto/encoding/encoding.js';
 import { hash } from '../../crypto/hashes/hash.js';
 import type { Manifest } from '../../protocol/config/manifest.js';
 import { quorum } from '../../protocol/config/quorum.js';
-import { type Certificate, type Voters, verifyCertificate } from '../../protocol/consensus/certificate.js';
+import {
+  type QuorumCertificate,
+  type Voters,
+  verifyCertificate,
+} from '../../protocol/consensus/certificate.js';
 import { Outbox } from '../../protocol/wire/outbox.js';
 import type { EngineOutput } from '../engine/engine.js';
 import { type LinearMessage, type LinearRecord, linearCodecs } from './messages.js';
@@ -80,7 +84,7 @@ export class LinearContext {
   }
 
   /** Whether a quorum signed it. */
-  verify(certificate: Certificate): boolean {
+  verify(certificate: QuorumCertificate): boolean {
     return verifyCertificate(this.voters, this, certificate);
   }
 }

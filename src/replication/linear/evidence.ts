@@ -3,10 +3,10 @@ import { equalBytes } from '../../crypto/encoding/bytes.js';
 import { type Codec, decode, encode, struct, varint } from '../../crypto/encoding/encoding.js';
 import { isConcordatError } from '../../crypto/encoding/error.js';
 import {
-  type Certificate,
   certificateCodec,
-  PHASES,
-  roundName,
+  type QuorumCertificate,
+  roundKey,
+  VOTE_PHASES,
   type Voters,
   verifyCertificate,
 } from '../../protocol/consensus/certificate.js';
@@ -15,8 +15,8 @@ import { type LinearContext, type LinearKeys, votersOf } from './context.js';
 /** Two votes of one replica in one phase of one round, for different blocks: each alone, or within an aggregate. */
 interface Equivocation {
   readonly replica: number;
-  readonly one: Certificate;
-  readonly other: Certificate;
+  readonly one: QuorumCertificate;
+  readonly other: QuorumCertificate;
 }
 
 export function equivocationCodec(replicas: number): Codec<Equivocation> {
@@ -25,13 +25,13 @@ export function equivocationCodec(replicas: number): Codec<Equivocation> {
 }
 
 /** Whether all that it names signed it, however few they are. */
-export const isSigned = (voters: Voters, bls: Bls, votes: Certificate): boolean =>
+export const isSigned = (voters: Voters, bls: Bls, votes: QuorumCertificate): boolean =>
   verifyCertificate({ ...voters, quorum: 1 }, { bls }, votes);
 
 function convicted(voters: Voters, bls: Bls, proof: Uint8Array): number | null {
   try {
     const { replica, one, other } = decode(equivocationCodec(voters.size), proof);
-    if (one.epoch !== other.epoch || roundName(one) !== roundName(other)) return null;
+    if (one.epoch !== other.epoch || roundKey(one) !== roundKey(other)) return null;
     if (equalBytes(one.value, other.value)) return null;
     return [one, other].every((votes) => votes.signers.includes(replica) && isSigned(voters, bls, votes))
       ? replica
@@ -54,17 +54,20 @@ export function verifyLinearProof({ manifest, bls }: LinearKeys, proof: Uint8Arr
 /** Compares the votes of the current round, and keeps one proof against each replica. Signatures are checked only where two differ. */
 export class Witness {
   readonly proven = new Map<number, Uint8Array>();
-  readonly #seen = { prepare: new Map<number, Certificate>(), commit: new Map<number, Certificate>() };
+  readonly #seen = {
+    prepare: new Map<number, QuorumCertificate>(),
+    commit: new Map<number, QuorumCertificate>(),
+  };
 
   constructor(private readonly context: LinearContext) {}
 
   /** Another round begins. */
   clear(): void {
-    for (const phase of PHASES) this.#seen[phase].clear();
+    for (const phase of VOTE_PHASES) this.#seen[phase].clear();
   }
 
   /** A vote from its signer, or a certificate that holds. */
-  see(other: Certificate): void {
+  see(other: QuorumCertificate): void {
     const seen = this.#seen[other.phase];
     for (const replica of other.signers) {
       const one = seen.get(replica);

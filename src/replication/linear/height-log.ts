@@ -1,6 +1,6 @@
 import { equalBytes } from '../../crypto/encoding/bytes.js';
-import type { AgreementEntry, Ledger } from '../../protocol/consensus/agreement-host.js';
-import type { Certificate } from '../../protocol/consensus/certificate.js';
+import type { ConsensusLog, ConsensusLogEntry } from '../../protocol/consensus/agreement-host.js';
+import type { QuorumCertificate } from '../../protocol/consensus/certificate.js';
 import { invariant } from '../../protocol/signing/invariant.js';
 import { type Statement, type StatementType, statementDigest } from '../../protocol/signing/statement.js';
 import { type Block, isCertificateFor } from './block.js';
@@ -13,7 +13,7 @@ type HeightRecord = LinearRecord<'proposal' | 'signed' | 'locked'>;
  * The log of the open height, and the `Ledger` of its `Safety`: what was signed, the lock, and the blocks behind both. A timeout makes all
  * before it needless but the lock, so this holds two blocks at most however many rounds there are.
  */
-export class HeightLog implements Ledger {
+export class HeightLog implements ConsensusLog {
   #records: HeightRecord[] = [];
 
   constructor(private readonly context: LinearContext) {}
@@ -29,7 +29,7 @@ export class HeightLog implements Ledger {
   }
 
   /** The block that a certificate is about, if it is here. */
-  block(certificate: Certificate): Block | undefined {
+  block(certificate: QuorumCertificate): Block | undefined {
     return this.#proposals.find(({ block }) => isCertificateFor(certificate, block))?.block;
   }
 
@@ -42,7 +42,7 @@ export class HeightLog implements Ledger {
     return !earlier || equalBytes(earlier, statement.body);
   }
 
-  mute(): boolean {
+  isMuted(): boolean {
     return false;
   }
 
@@ -65,7 +65,7 @@ export class HeightLog implements Ledger {
     return body && this.signVote({ ...place, body });
   }
 
-  write(record: HeightRecord | AgreementEntry): void {
+  write(record: HeightRecord | ConsensusLogEntry): void {
     invariant(
       record.type !== 'entered' && record.type !== 'committed',
       'views and decisions outlive a height',

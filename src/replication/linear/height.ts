@@ -1,12 +1,12 @@
 import {
   type Ballot,
-  type Certificate,
-  type Phase,
+  type QuorumCertificate,
   type TimeoutCertificate,
+  type VotePhase,
   verifyTimeoutCertificate,
 } from '../../protocol/consensus/certificate.js';
 import { TimeoutCollector } from '../../protocol/consensus/pacemaker.js';
-import { type Refusal, Safety } from '../../protocol/consensus/safety.js';
+import { Safety, type VoteRefusal } from '../../protocol/consensus/safety.js';
 import { VotePool } from '../../protocol/consensus/vote-pool.js';
 import { invariant } from '../../protocol/signing/invariant.js';
 import type { EngineOptions } from '../engine/engine.js';
@@ -36,11 +36,11 @@ interface RoundState {
   readonly voters: Set<number>;
   /** What this replica has said, and to whom. */
   readonly sent: Map<
-    Phase | 'timeout' | 'certificate',
+    VotePhase | 'timeout' | 'certificate',
     { readonly to: readonly number[]; readonly message: HeightMessage }
   >;
   justification: TimeoutCertificate | null;
-  prepared: Certificate | null;
+  prepared: QuorumCertificate | null;
   /** Whether the rules have refused the proposal. */
   refused: boolean;
 }
@@ -58,7 +58,7 @@ export class HeightConsensus {
   readonly log: HeightLog;
   readonly #safety: Safety;
   #round!: RoundState;
-  #decision: Certificate | null = null;
+  #decision: QuorumCertificate | null = null;
 
   /** @param before the block of the height before; none for height 1 */
   constructor(
@@ -80,7 +80,7 @@ export class HeightConsensus {
   }
 
   /** The commit certificate, once there is one; its block may be missing. */
-  get decision(): Certificate | null {
+  get decision(): QuorumCertificate | null {
     return this.#decision;
   }
 
@@ -246,7 +246,7 @@ export class HeightConsensus {
     return null;
   }
 
-  #castVote(phase: Phase, proposal: BlockProposal, signature: Uint8Array | Refusal): void {
+  #castVote(phase: VotePhase, proposal: BlockProposal, signature: Uint8Array | VoteRefusal): void {
     const { self, others, settings } = this.context;
     const { leader, number: round } = this.#round;
     if (typeof signature === 'string') {
@@ -263,7 +263,7 @@ export class HeightConsensus {
   }
 
   /** No vote is checked alone unless the sum of a quorum's fails. */
-  #countVote(from: number, phase: Phase, value: Uint8Array, signature: Uint8Array): void {
+  #countVote(from: number, phase: VotePhase, value: Uint8Array, signature: Uint8Array): void {
     const round = this.#round;
     const vote = { ...this.#ballot(phase, value), signature };
     this.witness.see({ ...vote, attested: false, signers: [from] });
@@ -276,7 +276,7 @@ export class HeightConsensus {
     if (phase === 'commit') this.context.send([round.leader], { type: 'certificate', certificate });
   }
 
-  #onCertificate(certificate: Certificate): void {
+  #onCertificate(certificate: QuorumCertificate): void {
     const { self, others } = this.context;
     if (certificate.phase === 'commit') this.#decision = certificate;
     else this.#round.prepared = certificate;
@@ -285,12 +285,12 @@ export class HeightConsensus {
       this.#sendAndRemember('certificate', others, { type: 'certificate', certificate });
   }
 
-  #ballot(phase: Phase, value: Uint8Array): Ballot {
+  #ballot(phase: VotePhase, value: Uint8Array): Ballot {
     return { phase, epoch: this.number, slot: { view: this.round, index: 0 }, value, electorate: null };
   }
 
   #sendAndRemember(
-    what: Phase | 'timeout' | 'certificate',
+    what: VotePhase | 'timeout' | 'certificate',
     to: readonly number[],
     message: HeightMessage,
   ): void {

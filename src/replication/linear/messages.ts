@@ -11,12 +11,12 @@ import {
   varint,
 } from '../../crypto/encoding/encoding.js';
 import {
-  type Certificate,
   certificateCodec,
-  PHASES,
-  type Phase,
+  type QuorumCertificate,
   type TimeoutCertificate,
   timeoutCertificateCodec,
+  VOTE_PHASES,
+  type VotePhase,
 } from '../../protocol/consensus/certificate.js';
 import { type Statement, statementCodec } from '../../protocol/signing/statement.js';
 import type { Checkpoint } from '../engine/engine.js';
@@ -58,8 +58,8 @@ interface Signed {
 type Messages = {
   /** The signature is the leader's first vote. */
   proposal: BlockProposal & Signed;
-  vote: HeightRound & Signed & { readonly phase: Phase; readonly value: Uint8Array };
-  certificate: { readonly certificate: Certificate };
+  vote: HeightRound & Signed & { readonly phase: VotePhase; readonly value: Uint8Array };
+  certificate: { readonly certificate: QuorumCertificate };
   /** To the leader of `round`: the sender has given up all rounds before, with this lock. */
   timeout: HeightRound & Signed & { readonly lock: CertifiedBlock | null };
   status: LinearStatus;
@@ -76,9 +76,9 @@ type Records = {
   /** Written before the first vote for it. */
   proposal: BlockProposal;
   signed: { readonly statement: Statement };
-  locked: { readonly certificate: Certificate };
+  locked: { readonly certificate: QuorumCertificate };
   /** Without the block where a `proposal` of the open height has it. */
-  decided: { readonly certificate: Certificate; readonly block: Block | null };
+  decided: { readonly certificate: QuorumCertificate; readonly block: Block | null };
   view: { readonly view: number; readonly wish: number };
   stable: { readonly checkpoint: Checkpoint };
   proven: { readonly replica: number; readonly proof: Uint8Array };
@@ -123,7 +123,7 @@ export function linearCodecs(replicas: number): {
   return {
     message: union<Messages>({
       proposal: struct({ ...proposal, signature }),
-      vote: struct({ ...heightRound, phase: oneOf(PHASES), value: digest, signature }),
+      vote: struct({ ...heightRound, phase: oneOf(VOTE_PHASES), value: digest, signature }),
       certificate: struct({ certificate }),
       timeout: struct({ ...heightRound, lock: nullable(certified), signature }),
       status: struct({

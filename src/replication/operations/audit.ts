@@ -14,11 +14,16 @@ import {
 } from '../../crypto/encoding/encoding.js';
 import { ConcordatError, isConcordatError } from '../../crypto/encoding/error.js';
 import { hash } from '../../crypto/hashes/hash.js';
-import { ascending, CLASSIFICATIONS, type Demands, labelCodec } from '../../protocol/config/roles.js';
+import {
+  ascending,
+  CLASSIFICATIONS,
+  labelCodec,
+  type RequiredPermissions,
+} from '../../protocol/config/roles.js';
 import { BATCH_SIZE } from './operation.js';
 
 /** What the audit log says of one operation: everything but its payload, which the digest of its batch binds. */
-export interface AuditedOperation extends Demands {
+export interface AuditedOperation extends RequiredPermissions {
   /** Version of the schema that its payload follows. */
   readonly schema: number;
   /** What became of it: the type of its `Outcome`. */

@@ -14,11 +14,16 @@ import {
   u53,
 } from '../../crypto/encoding/encoding.js';
 import { hash } from '../../crypto/hashes/hash.js';
-import { ascending, CLASSIFICATIONS, type Demands, labelCodec } from '../../protocol/config/roles.js';
+import {
+  ascending,
+  CLASSIFICATIONS,
+  labelCodec,
+  type RequiredPermissions,
+} from '../../protocol/config/roles.js';
 import { type Authenticator, SIGNATURE_LENGTH } from '../engine/authenticator.js';
 
 /** Something to be done at every bank, in the same order. */
-export interface Operation extends Demands {
+export interface Operation extends RequiredPermissions {
   /** Version of the schema that `payload` follows, for its kind. */
   readonly schema: number;
   /** What the state machine takes, at most {@link MAX_OPERATION} bytes. */

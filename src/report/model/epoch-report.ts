@@ -18,7 +18,7 @@ import { statisticsReport, statisticsWithheld } from './statistics-report.js';
 /** What an epoch is measured against. */
 export interface MeasureContext {
   readonly manifest: Pick<Manifest, 'banks' | 'parameters' | 'schema' | 'quorum' | 'faults'> &
-    Partial<Pick<Manifest, 'guessing'>>;
+    Partial<Pick<Manifest, 'oprf'>>;
   readonly honest: readonly number[];
   /** Null where it is not known. */
   readonly truth: Dataset | null;
@@ -63,7 +63,7 @@ export function measureEpoch(record: EpochRecord, context: MeasureContext): Epoc
     ...(proven && { proofs: proofReports(manifest, proven, record.proofCosts!) }),
     statisticsWithheld:
       (proven && totalsWithheldByProofs(manifest, proven)) ?? statisticsWithheld(manifest, outcome ?? null),
-    ...(record.oprf && { oprf: oprfReport(manifest, manifest.guessing!, record.oprf) }),
+    ...(record.oprf && { oprf: oprfReport(manifest, manifest.oprf!, record.oprf) }),
     suspicions: suspicionsOf(record, honest, manifest),
     tooDifferent: tooDifferentOf(record, manifest),
     ...accuracyOf(outcome?.rows ?? [], truth),

@@ -12,7 +12,7 @@ import { formatKey } from '../../data/records/record.js';
 import { hasSensitive } from '../../data/schema/redaction.js';
 import type { Schema } from '../../data/schema/schema.js';
 import type { Value } from '../../data/schema/value.js';
-import type { Parameters } from '../../protocol/config/parameters.js';
+import type { ProtocolParameters } from '../../protocol/config/parameters.js';
 import type { Timeline } from '../../sim/metrics/timeline.js';
 import type { Run, RunOptions } from '../../sim/run/run.js';
 import { type NamedBreak, nameBreak } from './named-break.js';
@@ -51,7 +51,7 @@ export interface OutcomeDetails {
   /** Which rule decided each value in dispute, and who supported it; empty without agreement. */
   readonly explanations: readonly NamedExplanation[];
   /** What the manifest of the run lays down, defaults included. */
-  readonly parameters: Parameters;
+  readonly parameters: ProtocolParameters;
   /** What went between the banks, and when. */
   readonly timeline: Timeline;
 }

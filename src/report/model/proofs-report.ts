@@ -3,7 +3,7 @@ import type { Field } from '../../data/schema/field.js';
 import { formatValue } from '../../data/schema/value.js';
 import type { Manifest } from '../../protocol/config/manifest.js';
 import type { Output } from '../../protocol/wire/effects.js';
-import type { ProofStanding } from '../../protocol/wire/proof-messages.js';
+import type { ProofStatus } from '../../protocol/wire/proof-messages.js';
 
 /** What proofs cost one bank in one epoch. */
 export interface ProofCost {
@@ -18,7 +18,7 @@ export interface ProofCost {
 }
 
 /** What one input proved. */
-export interface ProofReport extends Readonly<ProofCost>, Omit<ProofStanding, 'bank'> {
+export interface ProofReport extends Readonly<ProofCost>, Omit<ProofStatus, 'bank'> {
   /** Its name. */
   readonly bank: string;
   /** Whether its figures are in the totals. */

@@ -5,7 +5,7 @@ import { divideHalfEven } from '../../data/resolve/order-statistics.js';
 import { redactValue } from '../../data/schema/redaction.js';
 import { formatValue } from '../../data/schema/value.js';
 import type { Manifest } from '../../protocol/config/manifest.js';
-import { leastSummed } from '../../protocol/proposal/value.js';
+import { minSummedDealers } from '../../protocol/proposal/value.js';
 import type { StatisticsReport } from './report.js';
 
 /** Why a sealed epoch has no totals where they were to be opened, as a sentence; null where it has, or was to have none. */
@@ -16,7 +16,7 @@ export function statisticsWithheld(
   const { parameters, schema, banks } = manifest;
   const mode = statisticsFields(schema).length > 0 ? parameters.statistics : 'none';
   if (mode !== 'aggregate' || !outcome || outcome.statistics) return null;
-  const least = leastSummed(manifest);
+  const least = minSummedDealers(manifest);
   return banks.length < least
     ? `no totals: of ${banks.length} banks they would tell what one of them has; they are opened over ${least} or more`
     : `no totals: the statistics of fewer than ${least} banks were there to add up, and would tell what one of them has`;

@@ -13,7 +13,7 @@ export function auditFacts(manifest: Manifest, audit: VerifiedAudit) {
     for (const { outcome } of batch.operations) operations[outcome]++;
   return {
     valid: true,
-    rehearsal: manifest.body.rehearsal === true,
+    rehearsal: manifest.body.dryRun === true,
     consortium: manifest.body.name,
     consortiumId: toHex(manifest.consortiumId),
     engine: audit.engine,

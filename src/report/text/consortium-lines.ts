@@ -3,7 +3,7 @@ import { listedNames } from '../../data/resolve/bank-names.js';
 import { defaultDisclosureRateLimit } from '../../protocol/config/payload-size.js';
 import { schemeOf } from '../../protocol/config/post-quantum-keys.js';
 import { type PrivacyTerms, privacyNotice, profileOf } from '../../protocol/config/profile.js';
-import type { Proposal } from '../../protocol/config/proposal.js';
+import type { ManifestProposal } from '../../protocol/config/proposal.js';
 import { newKeyReason, type Shareholders } from '../../protocol/oprf/dkg/resharing-rules.js';
 import { DEFAULT_BUDGET_PERIOD, oprfThreshold } from '../../protocol/oprf/terms.js';
 import type { Paint } from '../terminal/paint.js';
@@ -21,8 +21,8 @@ export function consortiumLines(
     schema,
     parameters,
     proofs,
-    guessing,
-  }: Omit<Proposal, 'banks' | 'profile'> & Pick<Shareholders, 'banks'>,
+    oprf: guessing,
+  }: Omit<ManifestProposal, 'banks' | 'profile'> & Pick<Shareholders, 'banks'>,
   paint: Paint,
 ): string[] {
   const scheme = schemeOf(banks);
@@ -41,15 +41,15 @@ export function consortiumLines(
       paint,
     ),
     ...(scheme ? label('Co-signed', `with ${scheme}, by ${faults + 1} executors at least`, paint) : []),
-    ...[...proofKeyFacts(proofs), ...profileFacts({ banks, faults, guessing })].flatMap(([name, text]) =>
-      label(name, text, paint),
+    ...[...proofKeyFacts(proofs), ...profileFacts({ banks, faults, oprf: guessing })].flatMap(
+      ([name, text]) => label(name, text, paint),
     ),
   ];
 }
 
 /** The profile and, under `private`, the OPRF limits and what becomes of the key, as labelled facts. */
-export function profileFacts(terms: Shareholders & Pick<Proposal, 'guessing'>): [string, string][] {
-  const { banks, faults, guessing } = terms;
+export function profileFacts(terms: Shareholders & Pick<ManifestProposal, 'oprf'>): [string, string][] {
+  const { banks, faults, oprf: guessing } = terms;
   const profile: [string, string] = ['Profile', profileOf(terms)];
   if (!guessing) return [profile];
   const { version, budget, allowance, period = DEFAULT_BUDGET_PERIOD, predecessor } = guessing;

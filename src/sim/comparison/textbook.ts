@@ -1,4 +1,4 @@
-import { MOST_VOTING_TO_ALL } from '../../protocol/config/parameters.js';
+import { MAX_BANKS_VOTING_TO_ALL } from '../../protocol/config/parameters.js';
 import { maxFaults, quorum } from '../../protocol/config/quorum.js';
 import { UPLINK_BYTES_PER_MS } from './engine-run.js';
 import type { ComparisonRow, Expectation, OperationsRow } from './rows.js';
@@ -52,14 +52,14 @@ export function reconciliationTextbook(protocol: string, n: number): Textbook {
       delays: is('2', 2),
       certificateBytes: is('none', 0),
     };
-  const toAll = n <= MOST_VOTING_TO_ALL;
+  const toAll = n <= MAX_BANKS_VOTING_TO_ALL;
   return {
     messages: is(
-      `(n − 1)(2n + 7, or 8 for n > ${MOST_VOTING_TO_ALL}) + 3f`,
+      `(n − 1)(2n + 7, or 8 for n > ${MAX_BANKS_VOTING_TO_ALL}) + 3f`,
       (toAll ? 2 * n + 7 : 8) * (n - 1) + 3 * maxFaults(n),
     ),
     bytes: is('O(nd + n²)'),
-    delays: is(`5, or 7 for n > ${MOST_VOTING_TO_ALL}`, toAll ? 5 : 7),
+    delays: is(`5, or 7 for n > ${MAX_BANKS_VOTING_TO_ALL}`, toAll ? 5 : 7),
     certificateBytes: aggregate(n),
   };
 }

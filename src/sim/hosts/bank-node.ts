@@ -137,7 +137,7 @@ export class BankNode implements SimNode {
 
   /** Signs that another manifest succeeds this one from an epoch on, if it may: see the output `succession`. */
   signReconfiguration(successor: Manifest, epoch: number): NodeEffects {
-    return this.#carryOut([{ type: 'succeed', successor, epoch }]);
+    return this.#carryOut([{ type: 'reconfigure', successor, epoch }]);
   }
 
   message(from: number, bytes: Uint8Array): NodeEffects {
@@ -190,7 +190,7 @@ export class BankNode implements SimNode {
 
   /** The next epoch, if this bank may begin it and its records are there. What replaces a core is told by others. */
   #due(): Input | null {
-    if (this.#replaced || this.#bank.forgotten) return null;
+    if (this.#replaced || this.#bank.hasAmnesia) return null;
     if (this.#started >= Math.max(...this.#books.keys())) return null;
     const { epoch } = this.#bank.next;
     const dataset = this.#books.get(epoch);
@@ -206,9 +206,9 @@ export class BankNode implements SimNode {
     switch (output.type) {
       case 'reconcile':
         return [{ type: 'reconciled', epoch: output.epoch, outcome: this.options.reconcile(output.request) }];
-      case 'recall':
+      case 'history-request':
         return [this.#store.answerHistoryRequest(output.request)];
-      case 'forgotten':
+      case 'amnesia':
         this.#started = this.#bank.chain.epoch - 1;
         return [];
       default:
@@ -269,7 +269,7 @@ export class BankNode implements SimNode {
 
 /** Strategies work on whole drafts and seals, which every bank takes as well. */
 function unabridged(send: AdversarialSend, context: AttackContext, effects: Effects): AdversarialSend {
-  if (messageTypeOf(send.bytes) === 'cosigned')
+  if (messageTypeOf(send.bytes) === 'compact-seal')
     return { ...(effects.send.find(({ bytes }) => messageTypeOf(bytes) === 'seal') ?? send), to: send.to };
   const message = messageTypeOf(send.bytes) === 'draft' ? context.decode(send.bytes) : null;
   if (message?.type !== 'draft') return send;

@@ -3,12 +3,12 @@ import type { ChainState } from '../../protocol/config/chain.js';
 import type { Manifest } from '../../protocol/config/manifest.js';
 import { checkpointsAt } from '../../protocol/sync/checkpoints.js';
 import { encodeSealedEpoch, historyPageOf } from '../../protocol/sync/history-sync.js';
-import type { Effects, Input, RecallRequest } from '../../protocol/wire/effects.js';
+import type { Effects, HistoryRequest, Input } from '../../protocol/wire/effects.js';
 import {
   type LogEntry,
   logEntryCodec,
-  logOfLost,
   outlivesItsEpoch,
+  recoveryLog,
 } from '../../protocol/wire/write-ahead-log.js';
 import { type CrashPoint, crashDuring } from './crash-point.js';
 import { DurableLog } from './durable-log.js';
@@ -68,9 +68,9 @@ export class SimulatedStore {
   }
 
   /** What the bank is given for another that asks what was sealed. */
-  answerHistoryRequest(request: RecallRequest): Input {
+  answerHistoryRequest(request: HistoryRequest): Input {
     if (request.epoch >= this.#firstAvailable)
-      return { type: 'recalled', request, epochs: this.historyPage(request.epoch) };
+      return { type: 'history-response', request, epochs: this.historyPage(request.epoch) };
     return {
       type: 'pruned',
       request,
@@ -100,6 +100,6 @@ export class SimulatedStore {
     this.#sealed.clear();
     [this.#firstAvailable, this.#checkpoints] = [0, []];
     this.#chain = this.initialChain;
-    if (disk === 'lost') this.#log.append(logOfLost(this.manifest.size));
+    if (disk === 'lost') this.#log.append(recoveryLog(this.manifest.size));
   }
 }

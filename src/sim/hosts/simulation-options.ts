@@ -1,7 +1,7 @@
 import type { Dataset } from '../../data/records/dataset.js';
 import type { Schema } from '../../data/schema/schema.js';
 import type { ChainState } from '../../protocol/config/chain.js';
-import type { Parameters, VoteRoute } from '../../protocol/config/parameters.js';
+import type { ProtocolParameters, VoteRoute } from '../../protocol/config/parameters.js';
 import type { BankKeys, Consortium } from '../../protocol/local/consortium.js';
 import type { DryRunProofs } from '../../protocol/local/proof-host.js';
 import type { ResultRules } from '../../protocol/local/result-rules.js';
@@ -30,7 +30,7 @@ export interface SimulationOptions extends ResultRules {
   /** Decides keys, network and every choice of an adversary: a whole number from 0, or bytes. */
   readonly seed: number | Uint8Array;
   /** Of the manifest; left out, they are `DEFAULT_PARAMETERS` with the Δ of the network, and under tags without statistics. */
-  readonly parameters?: Partial<Parameters>;
+  readonly parameters?: Partial<ProtocolParameters>;
   /** @internal Replaces the route of votes that follows from the number of banks, for campaigns and tests. */
   readonly voteRoute?: VoteRoute | undefined;
   /** @internal Lowers the first symbol count of every bank, for campaigns and tests: see `BankOptions.initialSymbols`. */

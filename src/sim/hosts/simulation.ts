@@ -13,14 +13,14 @@ import {
   type RunningEpoch,
   recordOutput,
 } from '../../protocol/local/epoch-record.js';
-import { countingSuite, memoisedSuite, type Work } from '../../protocol/local/memoised-suite.js';
+import { countingSuite, memoisedSuite, type SignatureCounts } from '../../protocol/local/memoised-suite.js';
 import { dryRunProofTerms, ProofHost } from '../../protocol/local/proof-host.js';
 import { Random } from '../../protocol/local/random.js';
 import { reconcileFunctionOf } from '../../protocol/local/result-rules.js';
 import { sketchKeyOf } from '../../protocol/proposal/commitment.js';
 import { differenceLimit } from '../../protocol/proposal/draft.js';
 import type { ReconfigurationSignature } from '../../protocol/reconfiguration/reconfiguration.js';
-import { slotName } from '../../protocol/signing/slot.js';
+import { slotKey } from '../../protocol/signing/slot.js';
 import type { Suite } from '../../protocol/signing/suite.js';
 import type { Output } from '../../protocol/wire/effects.js';
 import { messageTypeOf } from '../../protocol/wire/message-codec.js';
@@ -42,7 +42,7 @@ import { OprfRounds } from './tag-rounds.js';
 export type { SimulationOptions };
 
 /** Messages that do not lengthen the chain that leads to agreement: gossip about faults. */
-const GOSSIP_TYPES: ReadonlySet<string> = new Set<MessageType>(['evidence', 'notice']);
+const GOSSIP_TYPES: ReadonlySet<string> = new Set<MessageType>(['evidence', 'proposal-notice']);
 /** Simulated milliseconds after which an epoch that has not ended counts as stuck, in Δ. */
 const DEFAULT_PATIENCE = 2000;
 /** Events of one epoch, at most, for each pair of banks. */
@@ -59,7 +59,7 @@ export class Simulation {
   readonly checker: InvariantChecker;
   readonly #nodes: readonly BankNode[];
   readonly #world: World;
-  readonly #work: readonly Work[];
+  readonly #work: readonly SignatureCounts[];
   readonly #trace = new TraceDigest();
   readonly #read: (bytes: Uint8Array) => Message | null;
   readonly #random: Random;
@@ -124,7 +124,7 @@ export class Simulation {
         isTimely(network) && !options.crashes?.length && !options.outages?.length && !options.oprf?.maySitOut,
     });
     this.#oprfRounds =
-      manifest.guessing &&
+      manifest.oprf &&
       new OprfRounds({
         ...options,
         consortium: this.consortium,
@@ -267,7 +267,7 @@ export class Simulation {
 
   /**
    * Asks an honest bank to sign that another manifest succeeds this one from an epoch on.
-   * @throws `JOURNAL_CONFLICT` when the bank has signed what contradicts that
+   * @throws `WAL_CONFLICT` when the bank has signed what contradicts that
    */
   signReconfiguration(bank: number, successor: Manifest, epoch: number): ReconfigurationSignature | null {
     this.#reconfigurationSignature = null;
@@ -379,7 +379,7 @@ export class Simulation {
     this.checker.onOutput(bank, output);
     this.options.onOutput?.(bank, output);
     const isHonest = !this.options.adversaries.has(bank);
-    if (output.type === 'succession') this.#reconfigurationSignature = output.signed;
+    if (output.type === 'reconfiguration-signed') this.#reconfigurationSignature = output.signed;
     if (output.type === 'sealed' && isHonest) this.#noteSealed(bank, output.epoch);
     if (output.type === 'sealed' && isHonest) this.#oprfRounds?.learn(bank, output.outcome?.learnedElements);
     // Who was away, or is behind, still speaks of earlier ones.
@@ -416,7 +416,7 @@ export class Simulation {
     }
     if (!this.options.adversaries.has(index))
       for (const byzantine of this.options.adversaries.keys())
-        this.checker.onBuffered(index, byzantine, this.#nodes[index]!.bank.unchecked(byzantine));
+        this.checker.onBuffered(index, byzantine, this.#nodes[index]!.bank.unverifiedBytes(byzantine));
     return effects;
   }
 
@@ -426,9 +426,9 @@ export class Simulation {
       if (this.#current.someoneAgreed) this.#current.lateSenders.add(from);
     }
     if (!message) return; // bytes that an adversary made up
-    if (message.type === 'draft') this.#current.proposals.add(slotName(message.draft.header.slot));
-    if (message.type === 'repeat' || message.type === 'proposal')
-      this.#current.proposals.add(slotName(message.slot));
+    if (message.type === 'draft') this.#current.proposals.add(slotKey(message.draft.header.slot));
+    if (message.type === 'reproposal' || message.type === 'proposal')
+      this.#current.proposals.add(slotKey(message.slot));
   }
 }
 

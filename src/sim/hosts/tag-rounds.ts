@@ -301,7 +301,7 @@ export class OprfRounds {
   }
 
   #emptyCache(): OprfElementCache {
-    return new OprfElementCache(this.options.consortium.manifest.guessing!.commitments[0]!);
+    return new OprfElementCache(this.options.consortium.manifest.oprf!.commitments[0]!);
   }
 
   readonly #alarm = (guarantee: string, what: string): void => {

@@ -1,4 +1,4 @@
-import { slotName } from '../../protocol/signing/slot.js';
+import { slotKey } from '../../protocol/signing/slot.js';
 import { epochOf, type Message, type MessageOf, type MessageType } from '../../protocol/wire/messages.js';
 import type { Alarm, CheckerFacts } from './facts.js';
 
@@ -50,7 +50,7 @@ export class ResponseRateChecker {
 
   #onForward(from: number, to: number, { draft: { draft } }: MessageOf<'forward'>): void {
     const { ids } = this.facts;
-    const what = `${ids[from]} shows ${ids[to]} the draft ${draft.header.epoch}/${slotName(draft.header.slot)}`;
+    const what = `${ids[from]} shows ${ids[to]} the draft ${draft.header.epoch}/${slotKey(draft.header.slot)}`;
     this.#forwards.set(what, (this.#forwards.get(what) ?? 0) + 1);
     if (this.#forwards.get(what) === MAX_FORWARDS + 1)
       this.alarm('bytes', `${what} more than ${MAX_FORWARDS} times`);

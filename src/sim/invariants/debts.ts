@@ -37,7 +37,7 @@ export function checkCheckpoint(
   facts: CheckerFacts,
   seals: ReadonlyMap<number, Seal>,
   bank: number,
-  { epoch, parent, owed }: ChainState,
+  { epoch, parent, disclosureDebt: owed }: ChainState,
   alarm: Alarm,
 ): void {
   const seal = seals.get(epoch - 1);

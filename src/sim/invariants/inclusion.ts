@@ -126,7 +126,7 @@ function slotOf(message: Message): Slot | null {
     case 'draft':
       return message.draft.header.slot;
     case 'proposal':
-    case 'repeat':
+    case 'reproposal':
       return message.slot;
     default:
       return null;

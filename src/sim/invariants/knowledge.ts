@@ -83,7 +83,7 @@ export class PrivacyChecker {
 
   /** Notes a message of any bank and of any epoch, when it is sent. */
   onMessage(from: number, to: number, message: Message): void {
-    if (message.type === 'open') this.#onNewView(message);
+    if (message.type === 'new-view') this.#onNewView(message);
     if (!this.facts.honest.includes(from)) return;
     if (message.type === 'commitment') this.#onSketch(from, message);
     if (message.type === 'slices') this.#onSlices(from, to, message);
@@ -105,7 +105,7 @@ export class PrivacyChecker {
             this.#checkDealing(epoch, dealer, dispersal, dealing);
   }
 
-  #onNewView({ epoch, view, saltProof }: MessageOf<'open'>): void {
+  #onNewView({ epoch, view, saltProof }: MessageOf<'new-view'>): void {
     const views = this.#epochs.get(epoch)?.saltProofs;
     views?.set(view, (views.get(view) ?? new Map()).set(toHex(saltProof), saltProof));
   }
@@ -126,7 +126,7 @@ export class PrivacyChecker {
     }
   }
 
-  #onSlices(dealer: number, to: number, { epoch, dealing, envelope }: MessageOf<'slices'>): void {
+  #onSlices(dealer: number, to: number, { epoch, dispersal: dealing, envelope }: MessageOf<'slices'>): void {
     const dispersal = this.#dispersal(epoch, dealer);
     if (!dispersal || !dealing.dispersal || !envelope.slice) return;
     dispersal.roots.add(toHex(dealing.dispersal.fragmentRoot));

@@ -400,4 +400,4 @@ export class InvariantChecker {
 }
 
 const isEpochMessage = (message: Message): message is EpochMessage =>
-  !['evidence', 'recall', 'history', 'pruned'].includes(message.type);
+  !['evidence', 'history-request', 'history-response', 'pruned'].includes(message.type);

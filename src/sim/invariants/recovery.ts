@@ -39,7 +39,7 @@ export class RecoveryChecker {
   /** What an honest bank reports of its log. */
   onOutput(bank: number, output: Output): void {
     const loss = this.#losses.get(bank);
-    if (output.type === 'forgotten' && !loss)
+    if (output.type === 'amnesia' && !loss)
       this.alarm('integrity', `${this.#name(bank)} finds signatures that its log does not have`);
     if (output.type !== 'recovered' || !loss) return;
     loss.through = output.through;

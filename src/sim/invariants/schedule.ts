@@ -35,7 +35,7 @@ export class ScheduleChecker {
       );
   }
 
-  #orderAfter({ epoch, schedule, slot, opening }: Seal['header']): number[] {
+  #orderAfter({ epoch, schedule, slot, vrfProof: opening }: Seal['header']): number[] {
     const seed = hash('epoch-seed', uint64(epoch + 1), ell2.proofToHash(opening));
     const place = this.facts.ids.map((_, bank) => hash('ticket', seed, uint64(bank)));
     const failed = this.facts.ids.map((_, bank) => schedule.indexOf(bank) < slot.view);

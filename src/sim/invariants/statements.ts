@@ -59,7 +59,7 @@ export function signaturesIn(message: Message): SentSignature[] {
     }
     case 'sketch':
       return [signed(message.epoch, 'sketch', `${message.view}.${message.part}`, message.signature)];
-    case 'open':
+    case 'new-view':
     case 'timeout':
       return [signed(message.epoch, message.type, `${message.view}`, message.signature)];
     case 'vote':
@@ -67,13 +67,13 @@ export function signaturesIn(message: Message): SentSignature[] {
     case 'result':
       return [signed(message.epoch, 'result', '', message.signature)];
     case 'slices':
-      return [signed(message.epoch, 'slices', at(message.slot), message.dealing.signature)];
+      return [signed(message.epoch, 'slices', at(message.slot), message.dispersal.signature)];
     case 'acknowledgement':
-    case 'amendment':
+    case 'inclusion-request':
       return [signed(message.epoch, message.type, at(message.slot), message.signature)];
     case 'draft':
       return [signed(epochOf(message), 'proposal', at(message.draft.header.slot), message.signature)];
-    case 'repeat':
+    case 'reproposal':
     case 'proposal':
       return [signed(epochOf(message), 'proposal', at(message.slot), message.signature)];
     default:

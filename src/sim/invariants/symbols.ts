@@ -40,7 +40,7 @@ export class SketchChecker {
 
   /** A message of any bank, as it is sent. */
   onMessage(from: number, to: number, message: Message): void {
-    if (message.type === 'symbols') this.#onRequest(from, to, message);
+    if (message.type === 'sketch-request') this.#onRequest(from, to, message);
     if (!this.facts.honest.includes(from)) return;
     if (message.type === 'commitment') {
       const exchange = this.#between(to, from, message.sketch.view);
@@ -51,7 +51,11 @@ export class SketchChecker {
     if (message.type === 'sketch') this.#onPart(from, to, message);
   }
 
-  #onRequest(from: number, to: number, { view, part, symbols }: Extract<Message, { type: 'symbols' }>): void {
+  #onRequest(
+    from: number,
+    to: number,
+    { view, part, symbols }: Extract<Message, { type: 'sketch-request' }>,
+  ): void {
     const exchange = this.#between(from, to, view);
     const counts = symbolCounts(symbols, part === 1);
     if (!counts || exchange.readings.length >= MAX_READINGS) return;

@@ -107,7 +107,7 @@ export class OprfChecker {
   ) {
     const { manifest, shares, group } = facts;
     const keyOf = (count: number): bigint => keyOfShares(shares, [...Array(count).keys()]);
-    this.#terms = manifest.guessing!;
+    this.#terms = manifest.oprf!;
     this.#key = keyOf(manifest.size);
     const isKept = previous && previous.#key === this.#key;
     this.#accounts = isKept ? previous.#accounts : new Map();

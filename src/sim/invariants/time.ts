@@ -36,10 +36,10 @@ export class TimingChecker {
 
   /** A message of any bank, as it is sent. An honest one gives up on a view after 28Δ, and after 3Δ where there is no Open. */
   onMessage(from: number, to: number, message: Message): void {
-    const open = message.type === 'open' ? message : message.type === 'forward' ? message.open : null;
+    const open = message.type === 'new-view' ? message : message.type === 'forward' ? message.newView : null;
     if (open) for (const bank of [from, to]) this.#opened.add(`${bank}/${open.view}`);
     if (message.type === 'draft') this.#drafted.add(message.draft.header.slot.view);
-    if (message.type === 'forward') this.#drafted.add(message.open.view);
+    if (message.type === 'forward') this.#drafted.add(message.newView.view);
     if (message.type !== 'timeout') return;
     const { view } = message;
     const since = this.#entered.get(`${from}/${view}`);

@@ -3,7 +3,7 @@ import type { Dataset } from '../../data/records/dataset.js';
 import { FIRST_SYMBOLS } from '../../data/sketch/sketch-estimate.js';
 import { evidenceCodec } from '../../protocol/evidence/evidence.js';
 import type { Message, MessageOf } from '../../protocol/wire/messages.js';
-import type { Amendment } from '../../protocol/wire/view-messages.js';
+import type { InclusionRequest } from '../../protocol/wire/view-messages.js';
 import type { Alarm, CheckerFacts } from './facts.js';
 import { symbolCounts } from './symbol-counts.js';
 
@@ -48,18 +48,18 @@ export class MessageSizeChecker {
         );
         break;
       case 'refusal':
-        for (const request of message.amendments) this.#onInclusionRequest(from, request);
+        for (const request of message.inclusionRequests) this.#onInclusionRequest(from, request);
         break;
       case 'draft':
-        for (const request of message.amendments) this.#onInclusionRequest(from, request);
+        for (const request of message.inclusionRequests) this.#onInclusionRequest(from, request);
         break;
       case 'forward':
-        for (const request of message.draft.amendments) this.#onInclusionRequest(from, request);
+        for (const request of message.draft.inclusionRequests) this.#onInclusionRequest(from, request);
         break;
-      case 'symbols':
+      case 'sketch-request':
         this.#onSymbols(from, message);
         break;
-      case 'common':
+      case 'common-sketch':
         this.#expect(from, 'the common records', message.symbols.length, ITEM_BYTES * this.#records);
         break;
       case 'records':
@@ -74,7 +74,7 @@ export class MessageSizeChecker {
     return OVERHEAD_BYTES + 96 * schema.fields.length + 64 * (faults + 1);
   }
 
-  #onInclusionRequest(from: number, { rows, symbols }: Amendment): void {
+  #onInclusionRequest(from: number, { rows, symbols }: InclusionRequest): void {
     const limit =
       MAX_SYMBOL_BYTES * (SYMBOLS_PER_KEY * 2 * this.#records + EXTRA_SYMBOLS) +
       2 * ITEM_BYTES * this.#records;
@@ -82,7 +82,7 @@ export class MessageSizeChecker {
   }
 
   /** The first time a leader asks, it has been shown as many as travel with a Commitment, and shows as many. */
-  #onSymbols(from: number, { part, symbols }: MessageOf<'symbols'>): void {
+  #onSymbols(from: number, { part, symbols }: MessageOf<'sketch-request'>): void {
     const count = symbolCounts(symbols, part === 1)?.length ?? 0;
     if (part === 1)
       this.#expect(from, 'its first request', count, Math.max(FIRST_SYMBOLS, this.#records / 4), 'symbols');

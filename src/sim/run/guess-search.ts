@@ -15,8 +15,8 @@ import { type ChainState, genesisChain } from '../../protocol/config/chain.js';
 import type { EpochContext } from '../../protocol/context.js';
 import type { Consortium } from '../../protocol/local/consortium.js';
 import type { EpochRecord } from '../../protocol/local/epoch-record.js';
-import { type Opened, openedBy } from '../../protocol/proposal/opening.js';
-import { readDraft } from '../../protocol/proposal/reading.js';
+import { type VerifiedNewView, verifyViewProofs } from '../../protocol/proposal/opening.js';
+import { decodeDraft } from '../../protocol/proposal/reading.js';
 import type { Suite } from '../../protocol/signing/suite.js';
 import { keyOfShares } from '../invariants/tags.js';
 import { createMessageReader } from '../network/message-reader.js';
@@ -128,7 +128,7 @@ function itemsSeen(epoch: Overheard, banks: readonly number[]) {
   // Reading a draft takes no more of the context than this.
   const context = { manifest, suite, chain: epoch.chain ?? genesisChain(manifest) } as EpochContext;
   const read = createMessageReader(manifest.size);
-  const views = new Map<number, { opened: Opened; key: SketchKey; items: Set<string> }>();
+  const views = new Map<number, { opened: VerifiedNewView; key: SketchKey; items: Set<string> }>();
   const note = (view: number, table: ConflictTable | undefined): void => {
     for (const { id, digests } of table?.rows ?? [])
       for (const digest of digests) if (digest) views.get(view)?.items.add(toHex(id) + toHex(digest));
@@ -139,9 +139,9 @@ function itemsSeen(epoch: Overheard, banks: readonly number[]) {
     ({ from, to }) => banks.includes(from) || banks.includes(to),
   )) {
     const message = read(bytes);
-    if (message?.type === 'open' && !views.has(message.view)) {
-      const opened = openedBy(context, message.view, message.proof, message.saltProof);
-      if (opened) views.set(message.view, { opened, key: new SketchKey(opened.key), items: new Set() });
+    if (message?.type === 'new-view' && !views.has(message.view)) {
+      const opened = verifyViewProofs(context, message.view, message.proof, message.saltProof);
+      if (opened) views.set(message.view, { opened, key: new SketchKey(opened.sketchKey), items: new Set() });
     }
     const part =
       message?.type === 'commitment' ? message.sketch : message?.type === 'sketch' ? message : null;
@@ -163,7 +163,7 @@ function itemsSeen(epoch: Overheard, banks: readonly number[]) {
     if (message?.type === 'draft' && !isAbridged(message.draft.table)) {
       const { view } = message.draft.header.slot;
       const opened = views.get(view)?.opened;
-      if (opened) note(view, readDraft(context, message.draft, opened)?.table);
+      if (opened) note(view, decodeDraft(context, message.draft, opened)?.table);
     }
   }
   // The agreed table travels abridged: this is what each bank restored of it.

@@ -1,5 +1,5 @@
 import type { Schema } from '../../data/schema/schema.js';
-import type { Parameters } from '../../protocol/config/parameters.js';
+import type { ProtocolParameters } from '../../protocol/config/parameters.js';
 import { PROOFS_MODES, type ProofsMode, proofsConflict } from '../../protocol/config/proof-terms.js';
 import { optionError } from '../../protocol/local/option-error.js';
 import type { DryRunProver } from '../../protocol/local/proof-host.js';
@@ -16,7 +16,7 @@ export interface ProofOptions {
 export function proverOf(
   { proofs = 'none', prover }: ProofOptions,
   schema: Schema,
-  parameters: Partial<Parameters>,
+  parameters: Partial<ProtocolParameters>,
 ): DryRunProver | undefined {
   if (!PROOFS_MODES.includes(proofs)) optionError('proofs', 'is neither none nor required');
   if (proofs === 'none') return prover && optionError('prover', 'is given, and no proofs are required');

@@ -1,6 +1,6 @@
 import type { Dataset } from '../../data/records/dataset.js';
 import type { Schema } from '../../data/schema/schema.js';
-import type { Parameters } from '../../protocol/config/parameters.js';
+import type { ProtocolParameters } from '../../protocol/config/parameters.js';
 import { expectTolerance, quorum } from '../../protocol/config/quorum.js';
 import { type Evidence, evidenceName, verifyEvidence } from '../../protocol/evidence/evidence.js';
 import { freshBytes, freshKeys } from '../../protocol/local/consortium.js';
@@ -36,7 +36,7 @@ export interface RunOptions {
   readonly network: NetworkModel;
   readonly rules: ResultRules;
   /** Of the manifest; what is left out has its default. */
-  readonly manifestParameters: Pick<Parameters, 'statistics'> & Partial<Parameters>;
+  readonly manifestParameters: Pick<ProtocolParameters, 'statistics'> & Partial<ProtocolParameters>;
   readonly suite: Suite;
   /** Where proofs are required. */
   readonly prover?: DryRunProver | undefined;
@@ -69,7 +69,7 @@ const MAX_RATE_LIMIT = 2 ** 32 - 1;
  * The manifest's parameter for the option `disclosureRateLimit`; empty if the option is left out.
  * @throws `OPTION_INVALID`
  */
-export function rateLimitParameter(limit: number | undefined): Partial<Parameters> {
+export function rateLimitParameter(limit: number | undefined): Partial<ProtocolParameters> {
   if (limit === undefined) return {};
   if (!Number.isSafeInteger(limit) || limit < 0 || limit > MAX_RATE_LIMIT)
     optionError('disclosureRateLimit', `is ${limit}, not a whole number from 0 to ${MAX_RATE_LIMIT}`);

@@ -5,8 +5,8 @@ import type { Manifest } from '../../../src/protocol/config/manifest.js';
 import {
   type Ballot,
   ballotStatement,
-  type Certificate,
   highestSlot,
+  type QuorumCertificate,
   type TimeoutCertificate,
   timeoutStatement,
 } from '../../../src/protocol/consensus/certificate.js';
@@ -17,7 +17,7 @@ import { proposalStatement } from '../../../src/protocol/proposal/draft.js';
 import type { Slot } from '../../../src/protocol/signing/slot.js';
 import { type Statement, statementDigest } from '../../../src/protocol/signing/statement.js';
 import type { Suite } from '../../../src/protocol/signing/suite.js';
-import type { Outgoing } from '../../../src/protocol/wire/effects.js';
+import type { OutgoingMessage } from '../../../src/protocol/wire/effects.js';
 import { messageCodec } from '../../../src/protocol/wire/message-codec.js';
 import type { Message, MessageOf } from '../../../src/protocol/wire/messages.js';
 import type { EngineMessage } from './honest-node.js';
@@ -27,7 +27,7 @@ export class Cabal {
   readonly #codec: Codec<Message>;
   readonly #tallies = new Map<string, VoteCollector>();
   readonly #values: Uint8Array[] = [];
-  readonly #certificates: Certificate[] = [];
+  readonly #certificates: QuorumCertificate[] = [];
   readonly #others = new Map<string, Uint8Array>();
   readonly #conspiracies = new Map<number, boolean>();
   /** By view and bank, every timeout heard. */
@@ -60,9 +60,9 @@ export class Cabal {
   }
 
   /** What a liar heard, or its core was about to say. Returns a certificate that the cabal can show now. */
-  learn(from: number, message: EngineMessage): Certificate | null {
+  learn(from: number, message: EngineMessage): QuorumCertificate | null {
     switch (message.type) {
-      case 'notice':
+      case 'proposal-notice':
         this.#values.push(message.subject);
         return null;
       case 'certificate':
@@ -77,7 +77,7 @@ export class Cabal {
       }
       case 'vote':
         return this.#count(from, message);
-      case 'open':
+      case 'new-view':
         return null;
     }
   }
@@ -104,7 +104,7 @@ export class Cabal {
   }
 
   /** A prepare certificate that may be reported in this view, or none; sometimes one that is moved to a slot of it. */
-  reported(view: number): Certificate | null {
+  reported(view: number): QuorumCertificate | null {
     const known = this.#certificates.filter(({ phase, slot }) => phase === 'prepare' && slot.view <= view);
     if (this.random.chance(0.4) || known.length === 0) return null;
     const picked = this.random.pick(known);
@@ -112,7 +112,7 @@ export class Cabal {
     return this.random.chance(0.1) ? { ...picked, slot } : picked;
   }
 
-  certificate(): Certificate | null {
+  certificate(): QuorumCertificate | null {
     return this.#certificates.length > 0 ? this.random.pick(this.#certificates) : null;
   }
 
@@ -156,13 +156,13 @@ export class Cabal {
       epoch: 0,
       view,
       signers: chosen.map(({ bank }) => bank),
-      highs,
+      highSlots: highs,
       certificate: this.conspires(view + 1) ? null : shown,
       signature: suite.bls.aggregate(chosen.map(({ signature }) => signature)),
     };
   }
 
-  #count(from: number, vote: MessageOf<'vote'>): Certificate | null {
+  #count(from: number, vote: MessageOf<'vote'>): QuorumCertificate | null {
     const { phase, slot, value } = vote;
     const name = `${phase}/${slot.view}.${slot.index}/${toHex(value)}`;
     const known = this.#tallies.get(name);
@@ -183,17 +183,17 @@ export function lie(
   liar: number,
   leader: (view: number) => number,
   heard: { readonly from: number; readonly message: EngineMessage } | null,
-  outgoing: readonly Outgoing[],
-): Outgoing[] {
+  outgoing: readonly OutgoingMessage[],
+): OutgoingMessage[] {
   const { random, manifest } = cabal;
   const others = [...manifest.banks.keys()].filter((bank) => bank !== liar);
   const some = (): number[] => others.filter(() => random.chance(0.5));
-  const said: Outgoing[] = [];
+  const said: OutgoingMessage[] = [];
   const say = (to: readonly number[], message: EngineMessage): void => {
     const bytes = cabal.bytes(message);
     for (const bank of to) said.push({ to: bank, bytes });
   };
-  const show = (certificate: Certificate | null): void => {
+  const show = (certificate: QuorumCertificate | null): void => {
     // To those who voted for it: the others may be told another thing.
     const to = others.filter((bank) => random.chance(certificate?.signers.includes(bank) ? 0.9 : 0.25));
     if (certificate) say(to, { type: 'certificate', certificate });
@@ -205,7 +205,7 @@ export function lie(
     if (random.chance(0.15)) continue;
     for (const version of versions(cabal, liar, message)) say([to], version);
   }
-  if (heard?.message.type === 'notice') {
+  if (heard?.message.type === 'proposal-notice') {
     const { slot, subject } = heard.message;
     const value = random.chance(0.8) ? subject : cabal.value();
     for (const { vote } of cabal.votesFor({ slot, value }).filter((each) => each.liar === liar))
@@ -219,8 +219,8 @@ export function lie(
 /** What one receiver is told: this, or another thing in its place, or both. */
 function versions(cabal: Cabal, liar: number, message: EngineMessage): EngineMessage[] {
   const { random } = cabal;
-  const conspires = message.type === 'notice' && cabal.conspires(message.slot.view);
-  if (message.type === 'notice' && (conspires || random.chance(0.5))) {
+  const conspires = message.type === 'proposal-notice' && cabal.conspires(message.slot.view);
+  if (message.type === 'proposal-notice' && (conspires || random.chance(0.5))) {
     const subject = conspires ? cabal.other(message.slot) : cabal.value();
     const signature = cabal.sign(liar, proposalStatement(0, message.slot, subject));
     const other = { ...message, subject, signature };
@@ -231,7 +231,11 @@ function versions(cabal: Cabal, liar: number, message: EngineMessage): EngineMes
     const signature = cabal.sign(liar, timeoutStatement(0, message.view, certificate?.slot ?? null));
     return [{ ...message, certificate, signature }];
   }
-  if (message.type === 'open' && message.view > 0 && (cabal.conspires(message.view) || random.chance(0.7))) {
+  if (
+    message.type === 'new-view' &&
+    message.view > 0 &&
+    (cabal.conspires(message.view) || random.chance(0.7))
+  ) {
     const justification = cabal.justification(message.view - 1);
     return justification ? [{ ...message, justification }] : [message];
   }

@@ -39,7 +39,7 @@ export function engineConsortium(
     faults,
     schema: PAYMENTS,
     parameters: { ...DEFAULT_PARAMETERS, delta },
-    rehearsal: true,
+    dryRun: true,
     banks: secrets.map((secret, i) => {
       const share = hash('simulation', uint64(i));
       const { vrf, x25519 } = publicKeys(suite.bls, secret);

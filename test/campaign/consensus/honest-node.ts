@@ -4,30 +4,30 @@ import { isConcordatError } from '../../../src/crypto/encoding/error.js';
 import type { BankSecrets } from '../../../src/crypto/keys/keys.js';
 import { type ChainState, genesisChain, leaderOf } from '../../../src/protocol/config/chain.js';
 import type { Manifest } from '../../../src/protocol/config/manifest.js';
-import { Agreement } from '../../../src/protocol/consensus/agreement.js';
-import type { Application } from '../../../src/protocol/consensus/agreement-host.js';
+import { Consensus } from '../../../src/protocol/consensus/agreement.js';
+import type { ConsensusApplication } from '../../../src/protocol/consensus/agreement-host.js';
 import {
   ballotStatement,
-  type Certificate,
+  type QuorumCertificate,
   type TimeoutCertificate,
   timeoutStatement,
 } from '../../../src/protocol/consensus/certificate.js';
-import { attestPatience } from '../../../src/protocol/consensus/pacemaker.js';
+import { attestationTimeout } from '../../../src/protocol/consensus/pacemaker.js';
 import { Safety } from '../../../src/protocol/consensus/safety.js';
 import { type Evidence, Witness } from '../../../src/protocol/evidence/evidence.js';
-import type { EpochAgreement } from '../../../src/protocol/proposal/attestations.js';
+import type { EpochConsensus } from '../../../src/protocol/proposal/attestations.js';
 import { proposalStatement } from '../../../src/protocol/proposal/draft.js';
-import { Proposals } from '../../../src/protocol/proposal/proposals.js';
+import { ProposalTracker } from '../../../src/protocol/proposal/proposals.js';
 import { lastSlotIndex } from '../../../src/protocol/signing/slot.js';
 import type { Suite } from '../../../src/protocol/signing/suite.js';
-import { speakerOf } from '../../../src/protocol/wire/agreement-speaker.js';
-import { Courier } from '../../../src/protocol/wire/courier.js';
+import { consensusSender } from '../../../src/protocol/wire/agreement-speaker.js';
+import { MessageSender } from '../../../src/protocol/wire/courier.js';
 import { EarlyMessages } from '../../../src/protocol/wire/early-messages.js';
 import type { Effects } from '../../../src/protocol/wire/effects.js';
 import type { EpochMessage, MessageOf } from '../../../src/protocol/wire/messages.js';
 import { Outbox } from '../../../src/protocol/wire/outbox.js';
-import { addressOf, type Progress, routeOf } from '../../../src/protocol/wire/routing.js';
-import { Journal, type LogEntry, logEntryCodec } from '../../../src/protocol/wire/write-ahead-log.js';
+import { addressOf, type EpochProgress, routeOf } from '../../../src/protocol/wire/routing.js';
+import { type LogEntry, logEntryCodec, WriteAheadLog } from '../../../src/protocol/wire/write-ahead-log.js';
 
 /** What an {@link EngineCore} is made of. */
 export interface EngineOptions {
@@ -48,20 +48,20 @@ export interface EngineOptions {
 
 const REDRAFT_TIMER = 'redraft';
 /** What travels: a proposal is its notice, which is a signed proposal without its contents. */
-export type EngineMessage = MessageOf<'open' | 'notice' | 'vote' | 'certificate' | 'timeout'>;
+export type EngineMessage = MessageOf<'new-view' | 'proposal-notice' | 'vote' | 'certificate' | 'timeout'>;
 
 /**
  * Agreement with its safety rules, pacemaker, log and certificates, as a bank runs them, on opaque values: the application
  * on top does no more than propose, look whether a value is valid, and vote. A leader that gets nowhere proposes another
  * value in the next slot of its view, as one does whose draft is not attested.
  */
-export class EngineCore implements Application {
+export class EngineCore implements ConsensusApplication {
   readonly #outbox = new Outbox();
-  readonly #courier: Courier;
-  readonly #journal: Journal;
+  readonly #courier: MessageSender;
+  readonly #journal: WriteAheadLog;
   readonly #witness: Witness;
-  readonly #agreement: EpochAgreement;
-  readonly #proposals: Proposals;
+  readonly #agreement: EpochConsensus;
+  readonly #proposals: ProposalTracker;
   readonly #early: EarlyMessages;
   readonly #chain: ChainState;
   /** Values (hex) that were proposed or prepared: this bank knows what they stand for. */
@@ -78,9 +78,9 @@ export class EngineCore implements Application {
     const { manifest, suite, secrets, index, schedule } = options;
     this.#chain = { ...genesisChain(manifest), schedule };
     this.#early = new EarlyMessages();
-    this.#courier = new Courier(manifest.size, index, this.#outbox);
+    this.#courier = new MessageSender(manifest.size, index, this.#outbox);
     this.#witness = new Witness(manifest, suite);
-    this.#journal = new Journal({
+    this.#journal = new WriteAheadLog({
       banks: manifest.size,
       consortiumId: manifest.consortiumId,
       secrets,
@@ -88,21 +88,21 @@ export class EngineCore implements Application {
       outbox: this.#outbox,
     });
     const observe = this.#observe.bind(this);
-    this.#proposals = new Proposals({ manifest, suite, chain: this.#chain, observe });
+    this.#proposals = new ProposalTracker({ manifest, suite, chain: this.#chain, observe });
     const safety = new Safety(0, manifest.size, this.#journal);
     const codec = logEntryCodec(manifest.size);
     for (const entry of log.map((each) => decode(codec, each) as LogEntry)) {
       this.#journal.restore(entry);
       safety.restore(entry);
     }
-    this.#agreement = new Agreement({
+    this.#agreement = new Consensus({
       manifest,
       suite,
       epoch: 0,
       self: index,
-      speaker: speakerOf(this.#courier, (view) => this.#proposals.last(view)),
+      sender: consensusSender(this.#courier, (view) => this.#proposals.last(view)),
       timers: this.#outbox,
-      ledger: this.#journal,
+      wal: this.#journal,
       safety,
       application: this,
     });
@@ -134,7 +134,7 @@ export class EngineCore implements Application {
     const { index, onView } = this.options;
     this.#nextIndex = 0;
     this.#opened = false;
-    this.#proposals.forget(view - 1);
+    this.#proposals.pruneBefore(view - 1);
     this.#outbox.timer(REDRAFT_TIMER, null);
     onView(view);
     if (justification?.certificate) this.#held.add(toHex(justification.certificate.value));
@@ -145,7 +145,7 @@ export class EngineCore implements Application {
       saltProof: new Uint8Array(80),
     };
     const unproven = { seed: new Uint8Array(32), ...proofs, signature: new Uint8Array(64) };
-    this.#courier.broadcast({ type: 'open', epoch: 0, view, justification, ...unproven });
+    this.#courier.broadcast({ type: 'new-view', epoch: 0, view, justification, ...unproven });
     this.#guard(() => this.#propose());
   }
 
@@ -155,7 +155,7 @@ export class EngineCore implements Application {
 
   prepared(): void {}
 
-  decided({ value }: Certificate): void {
+  decided({ value }: QuorumCertificate): void {
     this.#outbox.timer(REDRAFT_TIMER, null);
     this.options.onDecided(value);
   }
@@ -172,34 +172,34 @@ export class EngineCore implements Application {
       return;
     const slot = { view, index: this.#nextIndex++ };
     const subject = this.#agreement.justification?.certificate?.value ?? value();
-    this.#outbox.timer(REDRAFT_TIMER, attestPatience(manifest.parameters.delta));
+    this.#outbox.timer(REDRAFT_TIMER, attestationTimeout(manifest.parameters.delta));
     const signature = this.#journal.sign(proposalStatement(0, slot, subject));
     this.#agreement.proposeValue(slot, subject);
-    this.#courier.broadcast({ type: 'notice', epoch: 0, slot, subject, signature });
+    this.#courier.broadcast({ type: 'proposal-notice', epoch: 0, slot, subject, signature });
   }
 
   // Messages, as a bank and its epoch hand them on
 
-  get #progress(): Progress {
+  get #progress(): EpochProgress {
     const { view, decision } = this.#agreement;
     if (decision) return { view, phase: 'decided' };
     if (view < 0) return { view, phase: 'rejoining' };
-    return { view, phase: this.#opened ? 'open' : 'awaiting-open' };
+    return { view, phase: this.#opened ? 'active' : 'awaiting-new-view' };
   }
 
   #receive(from: number, message: EngineMessage, encoded: Uint8Array): void {
     const known = withContents(message);
     const { action } = routeOf(addressOf(known), this.#chain.epoch, this.#progress);
-    if (action === 'buffer') this.#early.keep({ from, encoded }, known, this.#chain, this.#progress);
+    if (action === 'buffer') this.#early.add({ from, encoded }, known, this.#chain, this.#progress);
     else if (action === 'handle') this.#deliver(from, message);
   }
 
   #deliver(from: number, message: EngineMessage): void {
     switch (message.type) {
-      case 'open':
+      case 'new-view':
         this.#onOpen(from, message);
         break;
-      case 'notice':
+      case 'proposal-notice':
         this.#onProposal(from, message);
         break;
       case 'vote':
@@ -220,26 +220,26 @@ export class EngineCore implements Application {
     }
   }
 
-  #onOpen(from: number, message: MessageOf<'open'>): void {
-    if (this.#agreement.onOpen(from, message)) return;
+  #onOpen(from: number, message: MessageOf<'new-view'>): void {
+    if (this.#agreement.onNewView(from, message)) return;
     if (message.view !== this.#agreement.view) return;
     this.#opened = true;
-    this.#agreement.opened();
+    this.#agreement.onLeaderAlive();
   }
 
-  #onProposal(from: number, notice: MessageOf<'notice'>): void {
+  #onProposal(from: number, notice: MessageOf<'proposal-notice'>): void {
     const { manifest, valid } = this.options;
     const { slot, subject } = notice;
     const { view } = this.#agreement;
     if (from !== this.leader(view) || slot.view !== view || slot.index > lastSlotIndex(manifest.faults))
       return;
     if (!this.#proposals.check(notice, view) || !this.#proposals.isFirst(slot, subject)) return;
-    if (!this.#proposals.examine(slot) || !valid(subject)) return;
+    if (!this.#proposals.markExamined(slot) || !valid(subject)) return;
     this.#held.add(toHex(subject));
     this.#agreement.extend();
     const ballot = { phase: 'prepare', epoch: 0, slot, value: subject, electorate: null } as const;
     const final = Boolean(this.#agreement.justification?.certificate);
-    this.#agreement.vote({ ballot, attachment: null, vouched: true, final });
+    this.#agreement.vote({ ballot, attachment: null, validated: true, final });
     this.#agreement.recheck();
   }
 
@@ -283,7 +283,7 @@ export class EngineCore implements Application {
  * one comes with them, and is kept for that, where a mere notice would not be.
  */
 function withContents(message: EngineMessage): EpochMessage {
-  if (message.type !== 'notice') return message;
+  if (message.type !== 'proposal-notice') return message;
   const { epoch, slot } = message;
   return { ...message, type: 'proposal', header: { epoch, slot } } as unknown as EpochMessage;
 }

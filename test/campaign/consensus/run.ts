@@ -1,6 +1,6 @@
 import { concatBytes, toHex } from '../../../src/crypto/encoding/bytes.js';
 import { Random } from '../../../src/protocol/local/random.js';
-import type { Effects, Outgoing } from '../../../src/protocol/wire/effects.js';
+import type { Effects, OutgoingMessage } from '../../../src/protocol/wire/effects.js';
 import { messageTypeOf } from '../../../src/protocol/wire/message-codec.js';
 import { PAYMENTS } from '../../../src/sim/datasets/generate.js';
 import { crashDuring } from '../../../src/sim/hosts/crash-point.js';
@@ -240,7 +240,7 @@ class EngineRun {
     const talks = (instance: number, other: number): boolean =>
       instances === 1 || !this.#honest.has(other) || this.#sidesOf(view)[other] === instance;
     // Among liars every message says of which instance it is: twins take those of their own side.
-    const tagged = (instance: number, send: readonly Outgoing[]): Outgoing[] =>
+    const tagged = (instance: number, send: readonly OutgoingMessage[]): OutgoingMessage[] =>
       send.map(({ to, bytes }) => ({
         to,
         bytes: this.#honest.has(to)

@@ -3,7 +3,7 @@ import { loadBls } from '../../../src/crypto/bls/bls-load.js';
 import { loadRistretto } from '../../../src/crypto/oprf/ristretto-load.js';
 import { defaultSuite } from '../../../src/protocol/signing/default-suite.js';
 import type { Suite } from '../../../src/protocol/signing/suite.js';
-import { Journal } from '../../../src/protocol/wire/write-ahead-log.js';
+import { WriteAheadLog } from '../../../src/protocol/wire/write-ahead-log.js';
 import { calm } from './calm-scenario.js';
 import { drawScenario } from './draw-scenario.js';
 import { Campaign, type Verdict } from './run.js';
@@ -86,7 +86,7 @@ describe('a bank that lost its disk', () => {
   });
 
   it('is found out when it signs all the same', () => {
-    vi.spyOn(Journal.prototype, 'abstains').mockReturnValue(false);
+    vi.spyOn(WriteAheadLog.prototype, 'abstains').mockReturnValue(false);
     expect(run(lost).violations).toContainEqual(
       expect.stringMatching(/^integrity: .*bank-1 lost its log and signs: /),
     );
@@ -133,7 +133,7 @@ describe('another manifest', () => {
   });
 
   it('is found to come beside that epoch when a promise does not bind', () => {
-    vi.spyOn(Journal.prototype, 'mute').mockReturnValue(false);
+    vi.spyOn(WriteAheadLog.prototype, 'isMuted').mockReturnValue(false);
     const contested = { ...succession, late: [1] };
     expect(run({ succession: contested }).violations.map(guaranteeOf)).toContain('succession');
   });

@@ -4,7 +4,7 @@ import { isConcordatError } from '../../../src/crypto/encoding/error.js';
 import type { Dataset } from '../../../src/data/records/dataset.js';
 import { type ChainState, chainCodec } from '../../../src/protocol/config/chain.js';
 import type { Manifest } from '../../../src/protocol/config/manifest.js';
-import { MIN_DIFFERENCES, type Parameters } from '../../../src/protocol/config/parameters.js';
+import { MIN_DIFFERENCES, type ProtocolParameters } from '../../../src/protocol/config/parameters.js';
 import { maxFaults } from '../../../src/protocol/config/quorum.js';
 import { type BankKeys, type Consortium, createConsortium } from '../../../src/protocol/local/consortium.js';
 import { Random } from '../../../src/protocol/local/random.js';
@@ -40,7 +40,7 @@ const ATTEMPT = 60;
 export const idsOf = (banks: number): string[] => Array.from({ length: banks }, (_, i) => `bank-${i}`);
 
 /** What the manifests of a scenario have beside the defaults. */
-export const parametersOf = (scenario: Scenario): Partial<Parameters> => ({
+export const parametersOf = (scenario: Scenario): Partial<ProtocolParameters> => ({
   // Under `private` this is the default, which is left to the protocol so that the oracle checks it.
   ...(!(scenario.guessing && scenario.statistics === 'none') && { statistics: scenario.statistics }),
   ...(scenario.rateLimit === null ? {} : { disclosureRateLimit: scenario.rateLimit }),
@@ -230,7 +230,7 @@ export class Change {
       const signature = this.simulation.signReconfiguration(bank, successor, epoch);
       return signature ? [signature] : [];
     } catch (error) {
-      if (isConcordatError(error, 'JOURNAL_CONFLICT')) return [];
+      if (isConcordatError(error, 'WAL_CONFLICT')) return [];
       throw error;
     }
   }

@@ -342,7 +342,7 @@ describe('a manifest is refused', () => {
     folder.alter('bank-b.signature.json', { consortiumId: '44'.repeat(32) });
     const ran = await joins(undefined, '--json');
     expect(ran.code).toBe(1);
-    expect(JSON.parse(ran.stdout)).toMatchObject({ valid: false, code: 'JOINING_OTHER_MANIFEST' });
+    expect(JSON.parse(ran.stdout)).toMatchObject({ valid: false, code: 'SETUP_OTHER_MANIFEST' });
   });
 
   it('and what was there before stays as it was', async () => {

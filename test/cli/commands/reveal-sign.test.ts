@@ -4,7 +4,7 @@ import { nobleBls } from '../../../src/crypto/bls/bls-noble.js';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { identity } from '../../../src/crypto/keys/identity.js';
 import { deriveSecrets, generateMnemonic } from '../../../src/crypto/keys/keys.js';
-import { proposalDocument, readJoiningDocument } from '../../../src/protocol/config/joining-documents.js';
+import { proposalDocument, readSetupDocument } from '../../../src/protocol/config/joining-documents.js';
 import {
   all,
   at,
@@ -152,7 +152,7 @@ describe('a signature is not given', () => {
 describe('a proposal by somebody who checks nothing', () => {
   it('does not bring a bad key past the other banks', async () => {
     rmSync(folder.at('bank-a.reveal.json'));
-    const document = readJoiningDocument(folder.json('manifest.proposal.json'));
+    const document = readSetupDocument(folder.json('manifest.proposal.json'));
     if (document.kind !== 'proposal') throw new Error('not a proposal');
     const [a, b, c, d] = document.proposal.banks;
     const unchecked = { ...document.proposal, banks: [a!, b!, c!, { ...d!, possession: c!.possession }] };

@@ -9,7 +9,7 @@ import { loadPostQuantum } from '../../../src/node/post-quantum/schemes.js';
 import { Gathering } from '../../../src/node/service/signature-collector.js';
 import { LocalSigner } from '../../../src/node/signer/local-signer.js';
 import { serveSigner } from '../../../src/node/signer/serve.js';
-import { openProposal, revealShare, signManifest } from '../../../src/protocol/config/joining.js';
+import { buildManifestBody, revealShare, signManifest } from '../../../src/protocol/config/joining.js';
 import { revealDocument, signatureDocument } from '../../../src/protocol/config/joining-documents.js';
 import { Manifest } from '../../../src/protocol/config/manifest.js';
 import { checkCrossSignatures } from '../../../src/protocol/config/post-quantum-keys.js';
@@ -68,7 +68,12 @@ beforeAll(async () => {
     ),
   );
   for (const i of [1, 2, 3]) {
-    const signature = signManifest(openProposal(proposal, reveals), reveals[i]!, KEYS[i]!.secrets, suite);
+    const signature = signManifest(
+      buildManifestBody(proposal, reveals),
+      reveals[i]!,
+      KEYS[i]!.secrets,
+      suite,
+    );
     world.write(`${BANKS[i]}.reveal.json`, revealDocument(reveals[i]!));
     world.write(`${BANKS[i]}.signature.json`, signatureDocument(signature));
   }

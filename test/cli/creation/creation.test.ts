@@ -11,7 +11,7 @@ import { readShare } from '../../../src/node/oprf/share-file.js';
 import { manifestIn } from '../../../src/node/service/succession.js';
 import type { SettingName } from '../../../src/node/setup/terms.js';
 import type { ManifestBody } from '../../../src/protocol/config/manifest.js';
-import { DEFAULT_PARAMETERS, type Parameters } from '../../../src/protocol/config/parameters.js';
+import { DEFAULT_PARAMETERS, type ProtocolParameters } from '../../../src/protocol/config/parameters.js';
 import { privacyNotice } from '../../../src/protocol/config/profile.js';
 import type { ProofTerms } from '../../../src/protocol/config/proof-terms.js';
 import type { OprfLimits } from '../../../src/protocol/oprf/terms.js';
@@ -96,7 +96,7 @@ describe('a consortium that takes the defaults', () => {
     expect(proposal()).toMatchObject({
       profile: 'private',
       parameters: { statistics: 'none' },
-      guessing: { budget: 50, allowance: 2100 },
+      oprf: { budget: 50, allowance: 2100 },
     });
     expect(JSON.parse(stdout)).toMatchObject({ profile: 'private', privacy: privacyNotice(proposal()) });
   });
@@ -108,7 +108,7 @@ describe('a consortium that takes the defaults', () => {
     expect(folder.json('a/manifest.json')).toMatchObject({
       profile: 'private',
       parameters: { statistics: 'none' },
-      guessing: { budget: 50, allowance: 2100 },
+      oprf: { budget: 50, allowance: 2100 },
     });
     expect(said.slice(0, said.indexOf('.pub.json'))).toContain(privacyNotice(created.body).join('\n  '));
 
@@ -197,7 +197,7 @@ describe('every parameter of a manifest', () => {
     provenRows: 15,
     roles: 'roles.json',
   } satisfies Record<SettingName, unknown>;
-  type Chosen = Exclude<keyof ManifestBody, 'schema' | 'banks' | 'rehearsal'>;
+  type Chosen = Exclude<keyof ManifestBody, 'schema' | 'banks' | 'dryRun'>;
   type FromCeremony = 'circuit' | 'key' | 'transcript' | 'contributors';
   const expected = {
     name: 'Four',
@@ -207,8 +207,8 @@ describe('every parameter of a manifest', () => {
       statistics: 'aggregate',
       maxDifferences: 999,
       disclosureRateLimit: 7,
-    } satisfies Parameters,
-    guessing: { budget: 11, allowance: 12, period: 13 } satisfies Required<OprfLimits>,
+    } satisfies ProtocolParameters,
+    oprf: { budget: 11, allowance: 12, period: 13 } satisfies Required<OprfLimits>,
     proofs: { provingTime: 14, maxRows: 15 } satisfies Omit<ProofTerms, FromCeremony>,
     roles: [{ name: 'auditor', banks: [1] }],
   } satisfies Record<Chosen, unknown>;

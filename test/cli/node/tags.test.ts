@@ -52,7 +52,7 @@ afterEach(async ({ task }) => {
 
 function install({ manifest, shares, secrets }: Consortium, file: string): void {
   for (const [i, bank] of BANKS.entries()) {
-    writeShare(world.at(`${bank}/shares`), manifest.guessing!, bank, shares![i]!, secrets[i]!);
+    writeShare(world.at(`${bank}/shares`), manifest.oprf!, bank, shares![i]!, secrets[i]!);
     world.write(`${bank}/${file}`, manifestDocument(manifest));
   }
 }
@@ -78,7 +78,7 @@ describe('nodes under the private profile', () => {
     install(second, 'successors/1.manifest.json');
     // As a signer has them, out of the node's reach.
     for (const each of [first, second])
-      writeShare(world.at('a/apart'), each.manifest.guessing!, 'a', each.shares![0]!, each.secrets[0]!);
+      writeShare(world.at('a/apart'), each.manifest.oprf!, 'a', each.shares![0]!, each.secrets[0]!);
     const erase = (...flags: string[]) =>
       concordat(world.at('a'), 'rotate', 'erase', '--bank', 'a', '--shares', 'apart', ...flags);
     expect((await erase()).stderr).toContain('no share is old yet');
@@ -275,7 +275,7 @@ describe('nodes under the private profile', () => {
   });
 
   it('keep a false answer in a file, which outlives them and convinces under its manifest alone', async () => {
-    const blinded = manifest.guessing!.commitments[0]!;
+    const blinded = manifest.oprf!.commitments[0]!;
     const heading = { client: 0, server: 3, periodEnd: 0, version: 1, left: 0, batch: batchId(blinded) };
     const answer = signOprfMessage(
       { manifest, secrets: first.secrets[3]!, identity: suite.identity },

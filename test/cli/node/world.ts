@@ -11,11 +11,11 @@ import { Log } from '../../../src/node/service/logger.js';
 import { folderOf } from '../../../src/node/service/results.js';
 import { type RunOptions, Service } from '../../../src/node/service/service.js';
 import {
-  joiningKeys,
-  joinManifest,
-  openProposal,
-  propose,
+  assembleManifest,
+  buildManifestBody,
+  proposeManifest,
   revealShare,
+  setupKeys,
   signManifest,
 } from '../../../src/protocol/config/joining.js';
 import type { Manifest } from '../../../src/protocol/config/manifest.js';
@@ -44,12 +44,12 @@ export function newKeys(id: string, occasion = 'rotation') {
   const mnemonic = generateMnemonic(random(32));
   const secrets = deriveSecrets(mnemonic);
   const keystore = createBankKeystore(mnemonic, suite.bls, { password: PASSWORD, random, cost: 10 });
-  return { secrets, keystore, published: joiningKeys(suite.bls, secrets, id, random(32)) };
+  return { secrets, keystore, published: setupKeys(suite.bls, secrets, id, random(32)) };
 }
 
 export function founded(keys: readonly ReturnType<typeof newKeys>[], schema = SCHEMA): Manifest {
   const banks = keys.map(({ published }) => published);
-  const proposal = propose(
+  const proposal = proposeManifest(
     {
       name: 'x',
       profile: 'shared',
@@ -61,8 +61,8 @@ export function founded(keys: readonly ReturnType<typeof newKeys>[], schema = SC
     suite.bls,
   );
   const shares = keys.map(({ published, secrets }) => revealShare(proposal, published, suite.bls, secrets));
-  const body = openProposal(proposal, shares);
-  return joinManifest(
+  const body = buildManifestBody(proposal, shares);
+  return assembleManifest(
     body,
     keys.map(({ secrets }, i) => signManifest(body, shares[i]!, secrets, suite)),
     suite,

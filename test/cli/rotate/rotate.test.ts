@@ -38,8 +38,8 @@ describe('a rotation', () => {
     ['for a stranger', { id: 'z' }, 'ROTATION_BANK_UNKNOWN'],
     ['in another bank’s name', { id: 'b' }, 'ROTATION_ENDORSEMENT_INVALID'],
     ['with an old key', { endorsement: null, vrf: a!.vrf }, 'ROTATION_KEY_NOT_NEW'],
-    ['with another’s key', { endorsement: null, vrf: b!.vrf }, 'JOINING_DUPLICATE'],
-    ['without possession', { possession: a!.possession }, 'JOINING_KEY_INVALID'],
+    ['with another’s key', { endorsement: null, vrf: b!.vrf }, 'SETUP_DUPLICATE'],
+    ['without possession', { possession: a!.possession }, 'SETUP_KEY_INVALID'],
   ])('is refused %s', (_, change, code) => expect(codeOf(() => altered(change))).toBe(code));
 
   it.each(['bls', 'identity', 'vrf', 'x25519'] as const)('has the key %s under its fingerprint', (key) =>

@@ -104,7 +104,7 @@ describe('concordat signer', () => {
         /has this store open/,
       );
       // Its first signature is recorded, and reaches no bank.
-      const isSigned = ({ type }: { type: string }) => type === 'open' || type === 'commitment';
+      const isSigned = ({ type }: { type: string }) => type === 'new-view' || type === 'commitment';
       world.passes = ({ from, message }) => from !== 0 || !message || !isSigned(message);
       world.begin();
       await world.carryUntil(() => world.said(0).some(isSigned));

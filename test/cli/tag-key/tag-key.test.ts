@@ -6,7 +6,7 @@ import { loadBls } from '../../../src/crypto/bls/bls-load.js';
 import { fromHex, toHex } from '../../../src/crypto/encoding/bytes.js';
 import { eraseShare, readShare, shareFile, writeShare } from '../../../src/node/oprf/share-file.js';
 import { manifestIn } from '../../../src/node/service/succession.js';
-import { generationOf } from '../../../src/protocol/config/proposal.js';
+import { dkgOf } from '../../../src/protocol/config/proposal.js';
 import { expectCompatibleSuccessor } from '../../../src/protocol/reconfiguration/reconfiguration.js';
 import { defaultSuite } from '../../../src/protocol/signing/default-suite.js';
 import { concordat, ROOT, refusal } from '../built.js';
@@ -58,9 +58,9 @@ const manifestAt = (file = 'manifest.json') => manifestIn(folder.at(file), suite
 function versionOf(file: string): number {
   const [old, next] = [manifestAt(), manifestAt(file)];
   expectCompatibleSuccessor(old, next);
-  expect(next.guessing!.commitments[1]).not.toEqual(old.guessing!.commitments[1]);
+  expect(next.oprf!.commitments[1]).not.toEqual(old.oprf!.commitments[1]);
   expect(named('one-time.json', 'shares')).toEqual([]);
-  return next.guessing!.version;
+  return next.oprf!.version;
 }
 
 function moveAway(): void {
@@ -89,7 +89,7 @@ describe('the founding of the guide', () => {
 
   it('leaves each bank its share alone, encrypted and guarded, and can be signed again', async () => {
     const [manifest, own, other] = [manifestAt(), await secretsOf('bank-a'), await secretsOf('bank-b')];
-    const [shares, terms] = [folder.at('shares'), manifest.guessing!];
+    const [shares, terms] = [folder.at('shares'), manifest.oprf!];
     const read = (secrets = own) => readShare(shares, manifest, 'bank-a', secrets);
     const file = shareFile(shares, terms, 'bank-a');
     await all(FOUNDING[3], ['bank-a']);
@@ -167,7 +167,7 @@ describe('the founding of the guide', () => {
     expect(refusal(await run(FOUNDING[3]), 1)).toContain('no dealing that bank-d signed');
     expect(named('complaint.json')).toEqual([]);
 
-    const generation = generationOf(readOneOf(folder.at('manifest.proposal.json'), ['proposal']).proposal)!;
+    const generation = dkgOf(readOneOf(folder.at('manifest.proposal.json'), ['proposal']).proposal)!;
     dealing.set(
       suite.identity.sign((await secretsOf('bank-d')).identity, generation.dealingDigest(3, body)),
       body.length,
@@ -186,7 +186,7 @@ describe('a successor', { timeout: 240_000 }, () => {
   const NEXT = 'successors/1.manifest.json';
 
   it('by a refresh keeps the key, and replaces a share that was lost', async () => {
-    rmSync(shareFile(folder.at('shares'), manifestAt().guessing!, 'bank-a'));
+    rmSync(shareFile(folder.at('shares'), manifestAt().oprf!, 'bank-a'));
     expect(refusal(await run(REFRESH[0]), 2)).toContain('--lost-share');
     await all(`${REFRESH[0]} --lost-share`, ['bank-a']);
     expect(refusal(await run(REFRESH[0]), 2)).toContain('approved already');
@@ -237,7 +237,7 @@ describe('a successor', { timeout: 240_000 }, () => {
   });
 
   it('in force erases the old share and abandoned ones, and none that is or will be needed', async () => {
-    const [old, shares, secrets] = [manifestAt().guessing!, folder.at('shares'), await secretsOf('bank-a')];
+    const [old, shares, secrets] = [manifestAt().oprf!, folder.at('shares'), await secretsOf('bank-a')];
     const signed = (before: typeof old, mark: number) => {
       const terms = { ...old, commitments: [Uint8Array.of(mark)] };
       writeShare(shares, terms, 'bank-a', new Uint8Array(32), secrets, before);

@@ -1,13 +1,17 @@
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { decode, encode, nullable } from '../../../src/crypto/encoding/encoding.js';
 import { BankSecrets } from '../../../src/crypto/keys/keys.js';
-import type { Ballot, Certificate, TimeoutCertificate } from '../../../src/protocol/consensus/certificate.js';
-import { type Refusal, Safety } from '../../../src/protocol/consensus/safety.js';
+import type {
+  Ballot,
+  QuorumCertificate,
+  TimeoutCertificate,
+} from '../../../src/protocol/consensus/certificate.js';
+import { Safety, type VoteRefusal } from '../../../src/protocol/consensus/safety.js';
 import { slotCodec } from '../../../src/protocol/signing/slot.js';
 import type { Statement } from '../../../src/protocol/signing/statement.js';
 import type { Suite } from '../../../src/protocol/signing/suite.js';
 import { Outbox } from '../../../src/protocol/wire/outbox.js';
-import { Journal, type LogEntry, logEntryCodec } from '../../../src/protocol/wire/write-ahead-log.js';
+import { type LogEntry, logEntryCodec, WriteAheadLog } from '../../../src/protocol/wire/write-ahead-log.js';
 import { type Space, VALUES } from './bounds.js';
 import type { Call, Ended } from './call.js';
 import type { Removal } from './removals.js';
@@ -41,13 +45,13 @@ export interface Local {
 
 /**
  * The states of one honest bank and the steps between them, found by asking the rules of the protocol: for each call a
- * {@link Safety} and a {@link Journal} are restored from the bank's log, as after a restart, and what they write makes the
+ * {@link Safety} and a {@link WriteAheadLog} are restored from the bank's log, as after a restart, and what they write makes the
  * next state. Steps are remembered.
  */
 export class Locals {
   readonly #known: Local[] = [];
   readonly #byName = new Map<string, Local>();
-  readonly #steps: Map<Call, Local | Refusal>[] = [];
+  readonly #steps: Map<Call, Local | VoteRefusal>[] = [];
   readonly #codec = logEntryCodec(1);
   readonly initial: Local;
 
@@ -78,7 +82,7 @@ export class Locals {
   }
 
   /** The state after this call, or why nothing was signed. Remembered for as long as the very same call is asked. */
-  ask(local: Local, call: Call): Local | Refusal {
+  ask(local: Local, call: Call): Local | VoteRefusal {
     const steps = this.#steps[local.id]!;
     let next = steps.get(call);
     if (next === undefined) {
@@ -88,10 +92,10 @@ export class Locals {
     return next;
   }
 
-  #ask(local: Local, call: Call): Local | Refusal {
+  #ask(local: Local, call: Call): Local | VoteRefusal {
     const { removal } = this;
     const outbox = new Outbox();
-    const journal = new Journal({ banks: 1, consortiumId: secret, secrets, suite, outbox });
+    const journal = new WriteAheadLog({ banks: 1, consortiumId: secret, secrets, suite, outbox });
     const safety = new Safety(EPOCH, 1, journal);
     for (const entry of local.log) {
       if (!removal?.unjournalled) journal.restore(entry);
@@ -146,7 +150,7 @@ export class Locals {
 }
 
 /** Asks the rules. `hold` signs nothing, and cannot be refused. */
-function put(safety: Safety, call: Call): Uint8Array | Refusal {
+function put(safety: Safety, call: Call): Uint8Array | VoteRefusal {
   switch (call.act) {
     case 'prepare': {
       const electorate = call.vouched === 'itself' ? [0] : null;
@@ -162,14 +166,14 @@ function put(safety: Safety, call: Call): Uint8Array | Refusal {
     case 'commit':
       return safety.commit(certificateOf(call));
     case 'hold':
-      safety.hold(certificateOf(call));
+      safety.updateLock(certificateOf(call));
       return new Uint8Array(96);
     case 'timeout':
       return safety.abandon(call.view);
   }
 }
 
-const certificateOf = ({ slot, value }: Pick<Ballot, 'slot'> & { value: number }): Certificate => ({
+const certificateOf = ({ slot, value }: Pick<Ballot, 'slot'> & { value: number }): QuorumCertificate => ({
   phase: 'prepare',
   epoch: EPOCH,
   slot,
@@ -184,7 +188,7 @@ const proofOf = ({ view, value }: Ended): TimeoutCertificate => ({
   epoch: EPOCH,
   view,
   signers: [0],
-  highs: [null],
+  highSlots: [null],
   certificate: value === null ? null : certificateOf({ slot: { view, index: 0 }, value }),
   signature: new Uint8Array(96),
 });

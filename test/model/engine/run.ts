@@ -1,4 +1,4 @@
-import type { Refusal } from '../../../src/protocol/consensus/safety.js';
+import type { VoteRefusal } from '../../../src/protocol/consensus/safety.js';
 import { nameOfSlot, VALUES } from './bounds.js';
 import type { Call } from './call.js';
 import { replaced, type Step } from './explore.js';
@@ -103,7 +103,7 @@ export function tell(world: World, removal: Removal, deeds: readonly Deed[], unc
 }
 
 /** What all the rules say to a bank with this log. */
-function refusalOf(unchanged: Locals, local: Local, call: Call): Refusal | null {
+function refusalOf(unchanged: Locals, local: Local, call: Call): VoteRefusal | null {
   const answer = unchanged.ask(unchanged.taken(local.log), call);
   return typeof answer === 'string' ? answer : null;
 }

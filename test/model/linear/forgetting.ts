@@ -53,7 +53,7 @@ function restored(log: Written): { promises: HeightLog; safety: Safety; written:
 /** Giving the round up, then both votes for both values. */
 function questionsOf(round: number): Question[] {
   const signed = { epoch: 1, signers: [], signature: new Uint8Array() };
-  const justification = round === 0 ? null : { ...signed, view: round - 1, highs: [], certificate: null };
+  const justification = round === 0 ? null : { ...signed, view: round - 1, highSlots: [], certificate: null };
   const votes = [0, 1].flatMap((byte): Question[] => {
     const ballot = {
       phase: 'prepare',

@@ -1,8 +1,8 @@
 import { quorum } from '../../../src/protocol/config/quorum.js';
 import {
-  agreedAlike,
   agreedFrom,
-  type DealingTerms,
+  agreedUnanimously,
+  type DispersalTerms,
   type Holding,
   sameHoldings,
 } from '../../../src/protocol/proposal/value.js';
@@ -72,7 +72,7 @@ export function checkFinal(banks: number, faults: number, attesters: number): Ch
         .flatMap((list) => (list ? [list] : []));
       if (shown.length < terms.quorum) continue; // nothing is proposed
       cases++;
-      const locked = agreedAlike(terms, holdingsOf(held));
+      const locked = agreedUnanimously(terms, holdingsOf(held));
       const proposed = agreedFrom(terms, new Map(shown.map(holdingsOf).entries()));
       if (
         !sameHoldings(locked.holdings, proposed.holdings) ||
@@ -85,7 +85,7 @@ export function checkFinal(banks: number, faults: number, attesters: number): Ch
 
 /** Why what is agreed of these lists is not held by f + 1 honest banks; null when it is. */
 function wrongIn(
-  manifest: DealingTerms,
+  manifest: DispersalTerms,
   faults: number,
   honest: readonly number[],
   lists: ReadonlyMap<number, List>,

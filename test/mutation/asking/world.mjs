@@ -47,7 +47,7 @@ function createManifest({
     faults,
     schema,
     parameters,
-    rehearsal: true,
+    dryRun: true,
     banks: ordered(banks),
     guessing,
   };
@@ -131,7 +131,7 @@ export class World {
 
   /** A request of bank 0 to bank 1, but for `changes`. */
   request(blinded, changes = {}, signer = changes.client ?? 0) {
-    const heading = { client: 0, server: 1, periodEnd: endOf(0), version: this.manifest.guessing.version };
+    const heading = { client: 0, server: 1, periodEnd: endOf(0), version: this.manifest.oprf.version };
     return signOprfMessage(this.party(signer), {
       type: 'request',
       ...heading,

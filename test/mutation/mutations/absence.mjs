@@ -68,7 +68,7 @@ export const absence = [
     edits: [
       {
         file: 'protocol/wire/write-ahead-log.ts',
-        find: '    return this.#forgotten || epoch <= this.#abstained;\n',
+        find: '    return this.#hasAmnesia || epoch <= this.#abstainsThrough;\n',
         replace: '    return epoch < 0;\n',
       },
     ],
@@ -82,7 +82,7 @@ export const absence = [
     edits: [
       {
         file: 'protocol/wire/write-ahead-log.ts',
-        find: '    return this.abstains(epoch) || (this.#succession !== null && epoch >= this.#succession);\n',
+        find: '    return this.abstains(epoch) || (this.#reconfigurationEpoch !== null && epoch >= this.#reconfigurationEpoch);\n',
         replace: '    return this.abstains(epoch);\n',
       },
     ],

@@ -33,9 +33,8 @@ export const agreement = [
     edits: [
       {
         file: 'protocol/wire/write-ahead-log.ts',
-        find: `      this.options.outbox.persist(encode(this.#codec, { type: 'signed', statement }));
-      this.#keep(statement);`,
-        replace: '      this.#keep(statement);',
+        find: "      this.options.outbox.persist(encode(this.#codec, { type: 'signed', statement }));\n      this.#remember(statement);",
+        replace: '      this.#remember(statement);',
       },
     ],
     rings: /^integrity: .*contradicts itself/,
@@ -47,7 +46,7 @@ export const agreement = [
     edits: [
       {
         file: 'protocol/wire/write-ahead-log.ts',
-        find: "    if (entry.type === 'signed') this.#keep(entry.statement);\n",
+        find: "    if (entry.type === 'signed') this.#remember(entry.statement);\n",
         replace: '',
       },
     ],
@@ -61,7 +60,7 @@ export const agreement = [
     edits: [
       {
         file: 'protocol/consensus/safety.ts',
-        find: "    this.ledger.write({ type: 'locked', certificate });\n",
+        find: "    this.wal.write({ type: 'locked', certificate });\n",
         replace: '',
       },
     ],
@@ -230,7 +229,7 @@ export const agreement = [
     edits: [
       {
         file: 'protocol/consensus/agreement.ts',
-        find: '    else if (id === REPEAT_TIMER) this.#repeatTimeout();\n',
+        find: '    else if (id === RESEND_TIMER) this.#resendTimeout();\n',
         replace: '',
       },
     ],

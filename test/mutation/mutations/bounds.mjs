@@ -29,7 +29,7 @@ export const bounds = [
       },
       {
         file: 'protocol/dispersal/slice-store.ts',
-        find: 'bufferedSizeOf(message) <= this.context.roomFor(from)',
+        find: 'bufferedSizeOf(message) <= this.context.bufferSpaceFor(from)',
         replace: 'this.bufferedBytes(from) + bufferedSizeOf(message) <= 2 ** 25',
       },
     ],
@@ -57,7 +57,7 @@ export const bounds = [
     edits: [
       {
         file: 'protocol/sync/draft-fetcher.ts',
-        find: '    if (!this.context.rations.take(',
+        find: '    if (!this.context.rateLimiter.take(',
         replace: '    const all = (..._: unknown[]) => true;\n    if (!all(',
       },
     ],
@@ -71,8 +71,8 @@ export const bounds = [
     edits: [
       {
         file: 'protocol/wire/response-rate-limiter.ts',
-        find: '    if (given.amount + amount > most) return false;\n',
-        replace: '    if (given.amount + amount > most) given.amount = 0;\n',
+        find: '    if (bucket.amount + amount > most) return false;\n',
+        replace: '    if (bucket.amount + amount > most) bucket.amount = 0;\n',
       },
     ],
     rings: /^bytes:/,
@@ -113,8 +113,8 @@ export const bounds = [
     edits: [
       {
         file: 'protocol/proposal/amendment.ts',
-        find: '  if (decoder.received > symbolsAllowed(differences.size)) return null;\n',
-        replace: '  void symbolsAllowed;\n',
+        find: '  if (decoder.received > maxRequestSymbols(differences.size)) return null;\n',
+        replace: '  void maxRequestSymbols;\n',
       },
       {
         file: 'protocol/proposal/amendment.ts',
@@ -151,7 +151,7 @@ export const bounds = [
       },
       {
         file: 'protocol/finalize/common-records-sync.ts',
-        find: '    if (!this.context.rations.take(cost)) return true;\n',
+        find: '    if (!this.context.rateLimiter.take(cost)) return true;\n',
         replace: '    void cost;\n',
       },
     ],

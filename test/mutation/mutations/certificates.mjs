@@ -110,8 +110,8 @@ export const certificates = [
     edits: [
       {
         file: 'protocol/consensus/certificate.ts',
-        find: 'if (proof.signers.length < manifest.quorum || proof.highs.length !== proof.signers.length) return false;',
-        replace: 'if (proof.highs.length !== proof.signers.length) return false;',
+        find: 'if (proof.signers.length < manifest.quorum || proof.highSlots.length !== proof.signers.length) return false;',
+        replace: 'if (proof.highSlots.length !== proof.signers.length) return false;',
       },
     ],
     rings: /^termination: .*views/,

@@ -11,10 +11,8 @@ export const disclosure = [
       {
         file: 'protocol/epoch.ts',
         find: '    const digest = this.#drafts.digestOf(certificate.value);\n',
-        replace: `    const prepared = this.#drafts.get(certificate.value);
-    if (prepared) this.#closing.begin(certificate, prepared, this.#slices);
-    const digest = this.#drafts.digestOf(certificate.value);
-`,
+        replace:
+          '    const prepared = this.#drafts.get(certificate.value);\n    if (prepared) this.#finalizer.begin(certificate, prepared, this.#slices);\n    const digest = this.#drafts.digestOf(certificate.value);\n',
       },
     ],
   }),
@@ -164,8 +162,8 @@ export const disclosure = [
     edits: [
       {
         file: 'protocol/config/chain.ts',
-        find: 'left(owed) + (unopened.get(bank) ?? 0)',
-        replace: 'left(owed) + 0 * (unopened.get(bank) ?? 0)',
+        find: 'decayed(debt) + (unopened.get(bank) ?? 0)',
+        replace: 'decayed(disclosureDebt) + 0 * (unopened.get(bank) ?? 0)',
       },
     ],
   }),

@@ -87,7 +87,7 @@ export const drafts = [
         file: 'protocol/proposal/view.ts',
         find: 'const draft = restoreDraft(this.context, message.draft, state.opened);',
         replace:
-          'const draft = restoreDraft(this.context, message.draft, state.opened); if (!draft || !isWhole(draft)) this.parts.proposals.examine(header.slot);',
+          'const draft = restoreDraft(this.context, message.draft, state.opened); if (!draft || !matchesHeader(draft)) this.parts.proposals.markExamined(header.slot);',
       },
     ],
     rings: /^inclusion/,

@@ -41,9 +41,9 @@ export const evidence = [
     edits: [
       {
         file: 'protocol/evidence/proof-evidence.ts',
-        find: '    suite.vrf.verify(vrf, openInput(manifest, open, slot.view), open.proof) === null ||\n',
+        find: '    suite.vrf.verify(vrf, seedVrfInput(manifest, open, slot.view), open.proof) === null ||\n',
         replace:
-          '    suite.vrf.verify(vrf, openInput(manifest, { seed: new Uint8Array(32) }, slot.view), open.proof) === null ||\n',
+          '    suite.vrf.verify(vrf, seedVrfInput(manifest, { seed: new Uint8Array(32) }, slot.view), open.proof) === null ||\n',
       },
     ],
   }),

@@ -16,7 +16,7 @@ export const inclusion = [
     edits: [
       {
         file: 'protocol/proposal/attesting.ts',
-        find: '      pending.thinWait = true;\n',
+        find: '      pending.awaitsInclusion = true;\n',
         replace: '',
       },
     ],
@@ -40,7 +40,7 @@ export const inclusion = [
     edits: [
       {
         file: 'protocol/proposal/attesting.ts',
-        find: '    this.inclusion.show(read, forward);\n',
+        find: '    this.inclusion.forward(read, forward);\n',
         replace: '',
       },
     ],
@@ -77,8 +77,8 @@ export const inclusion = [
     edits: [
       {
         file: 'protocol/proposal/attesting.ts',
-        find: 'const kept = this.awaiting.inTime(header, lacking);',
-        replace: 'const kept = this.awaiting.inTime(header, []);',
+        find: 'const kept = this.acknowledgements.inTime(header, lacking);',
+        replace: 'const kept = this.acknowledgements.inTime(header, []);',
       },
       {
         file: 'protocol/proposal/awaiting.ts',
@@ -96,8 +96,8 @@ export const inclusion = [
     edits: [
       {
         file: 'protocol/proposal/attesting.ts',
-        find: 'const kept = this.awaiting.inTime(header, lacking);',
-        replace: 'const kept = this.awaiting.inTime(header, []);',
+        find: 'const kept = this.acknowledgements.inTime(header, lacking);',
+        replace: 'const kept = this.acknowledgements.inTime(header, []);',
       },
     ],
     rings: /^inclusion: .*was not given a version/,
@@ -124,7 +124,7 @@ export const inclusion = [
     edits: [
       {
         file: 'protocol/proposal/attesting.ts',
-        find: 'const asked = isDealt ? this.awaiting.begin(header, lacking) : [];',
+        find: 'const asked = isDealt ? this.acknowledgements.begin(header, lacking) : [];',
         replace: 'const asked: readonly number[] = isDealt ? [] : lacking;',
       },
     ],
@@ -138,8 +138,8 @@ export const inclusion = [
     edits: [
       {
         file: 'protocol/proposal/attesting.ts',
-        find: 'return silent.every((each) => fitsColumn(this.context, read, each));',
-        replace: 'return silent.every(() => fitsColumn !== null);',
+        find: 'return silent.every((each) => matchesSignedColumn(this.context, read, each));',
+        replace: 'return silent.every(() => matchesSignedColumn !== null);',
       },
     ],
     rings: /^result: .*the table/,
@@ -152,8 +152,8 @@ export const inclusion = [
     edits: [
       {
         file: 'protocol/proposal/inclusion.ts',
-        find: 'if (!this.#claimed.has(bank)) this.#silent.add(bank);',
-        replace: 'if (this.#silent.has(bank)) this.#silent.add(bank);',
+        find: 'if (!this.#valid.has(bank)) this.#unresponsive.add(bank);',
+        replace: 'if (this.#unresponsive.has(bank)) this.#unresponsive.add(bank);',
       },
     ],
     rings: /^termination: .*(views|Δ)/,
@@ -180,8 +180,8 @@ export const inclusion = [
     edits: [
       {
         file: 'protocol/proposal/attesting.ts',
-        find: 'outbox.timer(THIN_TIMER, 2 * this.#delta);',
-        replace: 'outbox.timer(THIN_TIMER, this.#delta);',
+        find: 'outbox.timer(INCLUSION_TIMER, 2 * this.#delta);',
+        replace: 'outbox.timer(INCLUSION_TIMER, this.#delta);',
       },
     ],
   }),
@@ -193,7 +193,7 @@ export const inclusion = [
     edits: [
       {
         file: 'protocol/proposal/following.ts',
-        find: "  if (!inclusion.fits(read, amendments)) return 'amendment-wrong';\n",
+        find: "  if (!inclusion.matchesRequests(read, amendments)) return 'inclusion-request-wrong';\n",
         replace: '',
       },
     ],
@@ -221,8 +221,8 @@ export const inclusion = [
     edits: [
       {
         file: 'protocol/proposal/awaiting.ts',
-        find: "    if (!authentic(this.context, bank, acknowledgementStatement(said), said.signature))\n      return 'acknowledgement-unsigned';\n",
-        replace: '    void [authentic, acknowledgementStatement];\n',
+        find: "    if (!verifyAndObserve(this.context, bank, acknowledgementStatement(said), said.signature))\n      return 'acknowledgement-unsigned';\n",
+        replace: '    void [verifyAndObserve, acknowledgementStatement];\n',
       },
     ],
     rings: /^termination: .*views/,

@@ -134,7 +134,7 @@ export const linear = [
     name: 'linear-proof-across-rounds',
     does: 'takes votes of two places for a contradiction',
     breaks: 'an honest replica is proven faulty',
-    find: '    if (one.epoch !== other.epoch || roundName(one) !== roundName(other)) return null;\n',
+    find: '    if (one.epoch !== other.epoch || roundKey(one) !== roundKey(other)) return null;\n',
     replace: '',
     settings: { adversaries: ['slander'] },
     rings: /^(accusation)/,

@@ -21,7 +21,7 @@ export const overrides = [
     does: 'does not hold an edition against the chain',
     attack: 'replayed',
     file: 'protocol/proposal/overrides.ts',
-    find: '!mayHold(manifest, chain, register.edition)',
+    find: '!mayApply(manifest, chain, register.version)',
     replace: 'false',
   },
   {
@@ -69,7 +69,7 @@ export const overrides = [
     does: 'leads with an input that cannot show its edition',
     attack: 'an input names what it cannot show',
     file: 'protocol/proposal/leading.ts',
-    find: '!isBacked(this.context, commitment)',
+    find: '!isValidOffer(this.context, commitment)',
     replace: 'false',
   },
   {

@@ -6,7 +6,7 @@ export const signer = [
     breaks: 'one word for each place',
     campaign: 'signer',
     settings: { attack: 'other records after a restart' },
-    edits: [{ file: 'protocol/bank.ts', find: 'this.#journal.restore(entry);', replace: '' }],
+    edits: [{ file: 'protocol/bank.ts', find: 'this.#wal.restore(entry);', replace: '' }],
     rings: /^equivocation:/,
   },
   {

@@ -312,7 +312,7 @@ export const tagKey = [
     breaks: 'all banks have shares of one key',
     attack: 'a signature without the share',
     file: 'protocol/config/joining.ts',
-    find: 'if (body.guessing &&',
+    find: 'if (body.oprf &&',
     replace: 'if (false &&',
   },
   {

@@ -41,7 +41,7 @@ export const views = [
     does: 'gives up after 3Δ although the Open came',
     breaks: 'termination: an honest leader has no time to wait for a silent bank',
     settings: { liars: ['silent'] },
-    edits: [{ file: 'protocol/proposal/view.ts', find: '    agreement.opened();\n', replace: '' }],
+    edits: [{ file: 'protocol/proposal/view.ts', find: '    agreement.onLeaderAlive();\n', replace: '' }],
     rings: /^termination: .*views/,
   }),
   epochs({
@@ -67,7 +67,7 @@ export const views = [
     edits: [
       {
         file: 'protocol/proposal/further-symbols.ts',
-        find: 'further > records + BEYOND_THE_BOOK',
+        find: 'further > records + LIST_MARGIN',
         replace: 'false',
       },
     ],
@@ -81,7 +81,7 @@ export const views = [
     edits: [
       {
         file: 'protocol/proposal/further-symbols.ts',
-        find: 'surelyKeys({ estimate, surplus, received }) > keys',
+        find: 'minDifferingKeys({ estimate, surplus, received }) > keys',
         replace: 'estimate > keys',
       },
     ],

@@ -42,7 +42,7 @@ export const votes = [
     edits: [
       {
         file: 'protocol/consensus/voting.ts',
-        find: '    if (this.#cast.has(roundName(vote))) return;\n',
+        find: '    if (this.#cast.has(roundKey(vote))) return;\n',
         replace: '',
       },
     ],

@@ -5,7 +5,7 @@ export const witnesses = [
     does: 'starts with any data set',
     attack: 'a plain book, or one of another key',
     file: 'protocol/bank.ts',
-    find: 'expectOprfKey(this.options.manifest.guessing?.commitments[0], dataset);',
+    find: 'expectOprfKey(this.options.manifest.oprf?.commitments[0], dataset);',
     replace: '',
   },
   {
@@ -32,7 +32,7 @@ export const witnesses = [
     does: 'salts the result by the draft alone',
     attack: 'the right guess at the result root, with the draft and all key tags',
     file: 'protocol/finalize/finalizer.ts',
-    find: 'salt: manifest.guessing',
+    find: 'salt: manifest.oprf',
     replace: 'salt: false',
   },
   {

@@ -39,7 +39,7 @@ export function acknowledging() {
       const [left] = victimsOf(context);
       return outgoing.map((send) => {
         const message = decode(send.bytes);
-        if (message.type !== 'proposal' || !message.header.amended.includes(left)) return send;
+        if (message.type !== 'proposal' || !message.header.includedByRequest.includes(left)) return send;
         const forged = { bank: left, list: [], signature: random.bytes(64) };
         const attestations = { ...message.attestations, acknowledged: [forged] };
         return { ...send, bytes: encode({ ...message, attestations }) };
@@ -57,7 +57,8 @@ export function acknowledging() {
       return outgoing.flatMap((send) => {
         const message = context.decode(send.bytes);
         if (send.to !== other) return [send];
-        if (message.type === 'draft' && message.draft.header.amended.length > 0) return [{ ...send, after }];
+        if (message.type === 'draft' && message.draft.header.includedByRequest.length > 0)
+          return [{ ...send, after }];
         return message.type === 'forward' ? [] : [send];
       });
     },
@@ -86,7 +87,7 @@ export function acknowledging() {
       outgoing.filter(({ bytes }) => {
         const message = decode(bytes);
         if (message.type === 'commitment') return false;
-        return message.type !== 'amendment' || message.slot.index === accomplices.indexOf(index);
+        return message.type !== 'inclusion-request' || message.slot.index === accomplices.indexOf(index);
       }),
   });
 

@@ -13,7 +13,7 @@ export function committing() {
     accepts: ({ received, input, manifest, accomplices }) => {
       const victim = [...manifest.banks.keys()].find((bank) => !accomplices.includes(bank));
       if (received?.type === 'commitment') return input.from !== victim;
-      return received?.type !== 'refusal' && received?.type !== 'amendment';
+      return received?.type !== 'refusal' && received?.type !== 'inclusion-request';
     },
     attack: (outgoing, { decode, encode, random, sign }) =>
       outgoing.map((send) => {

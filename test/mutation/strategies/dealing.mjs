@@ -26,15 +26,15 @@ export function dealing() {
         const message = decode(send.bytes);
         if (message.type === 'slices') {
           const parts = memory.get('parts') ?? new Map();
-          memory.set('parts', parts.set(toHex(message.dealing.signature), message.dealing));
+          memory.set('parts', parts.set(toHex(message.dispersal.signature), message.dispersal));
         }
         if (message.type !== 'draft-copy') return send;
-        const dealings = message.dealings.map((each) => {
+        const dealings = message.dispersals.map((each) => {
           const parts = [...(memory.get('parts') ?? new Map()).values()];
           const other = parts.find(({ signature }) => toHex(signature) !== toHex(each.part.signature));
           return each.dealer === index && other ? { ...each, part: other } : each;
         });
-        return { ...send, bytes: encode({ ...message, dealings }) };
+        return { ...send, bytes: encode({ ...message, dispersals: dealings }) };
       }),
   });
   /** Signs a share of its statistics that is as long as any list of numbers that can be read. */

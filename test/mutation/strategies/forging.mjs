@@ -81,7 +81,7 @@ export function forging() {
     name: 'hurrying',
     attack: (outgoing, context) => {
       const { received, memory, bank, index, sign, random } = context;
-      const view = received?.type === 'open' ? received.view : null;
+      const view = received?.type === 'new-view' ? received.view : null;
       if (view === null || memory.has(`view ${view}`)) return outgoing;
       memory.set(`view ${view}`, true);
       const { epoch } = bank.chain;

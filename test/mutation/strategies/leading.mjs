@@ -79,7 +79,7 @@ export function leading() {
       outgoing.filter(({ bytes }) => {
         const message = decode(bytes);
         if (message.type === 'certificate') return message.certificate.phase !== 'commit';
-        return !['release', 'seal', 'cosigned', 'result'].includes(message.type); // which show or follow the decision
+        return !['release', 'seal', 'compact-seal', 'result'].includes(message.type); // which show or follow the decision
       }),
   });
 
@@ -120,7 +120,8 @@ export function leading() {
     ),
     'misquoting-leader': forgingLeader(
       'misquoting-leader',
-      (message, context) => (message.draft.header.amended.length > 0 ? misquoted(message, context) : null),
+      (message, context) =>
+        message.draft.header.includedByRequest.length > 0 ? misquoted(message, context) : null,
       (context) => !hearsNothingOf(['commitment', 'sketch'], context),
     ),
   };
@@ -134,7 +135,7 @@ function signedFor(bank, { records, symbols, signature }, { symbolsOf }) {
 /** What a core sends, without what it says of the draft that it believes it proposed. */
 function withoutCore(send, message, view, encode) {
   const slot = message.draft?.header?.slot ?? message.certificate?.slot ?? message.slot;
-  const isOfLeader = ['draft', 'certificate', 'proposal', 'notice', 'slices'].includes(message.type);
+  const isOfLeader = ['draft', 'certificate', 'proposal', 'proposal-notice', 'slices'].includes(message.type);
   if (isOfLeader && slot?.view === view) return [];
   if (message.type === 'forward' && message.open.view === view) return [];
   if (message.type !== 'timeout') return [send];

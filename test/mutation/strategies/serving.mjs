@@ -51,9 +51,9 @@ export function serving() {
       const drafts = trackDrafts(outgoing, context);
       return outgoing.map((send) => {
         const message = decode(send.bytes);
-        if (message.type !== 'common' || received?.type !== 'compare') return send;
+        if (message.type !== 'common-sketch' || received?.type !== 'common-sketch-request') return send;
         const read = decodeDraft(context, [...drafts.values()].at(-1));
-        const { key, ids } = ownData(context).keyed(read.opened.key);
+        const { key, ids } = ownData(context).keyed(read.newView.sketchKey);
         const kept = dataset.entries.filter((_, i) => !read.rows.has(ids[i])).slice(1);
         const sketch = new Sketch(SketchItems.fromRecords(key, kept));
         const symbols = sketch.symbols(received.from, received.count);
@@ -74,7 +74,7 @@ export function serving() {
       if (decided?.phase !== 'commit' || !draft || memory.has('asked')) return outgoing;
       memory.set('asked', true);
       const read = decodeDraft(context, draft);
-      const { ids } = ownData(context).keyed(read.opened.key);
+      const { ids } = ownData(context).keyed(read.newView.sketchKey);
       const fetch = { epoch: bank.chain.epoch, value: decided.value, ids: ids.map(fromHex) };
       const bytes = encode({ type: 'fetch', ...fetch, signature: sign(fetchStatement(fetch)) });
       // The commit certificate comes to others a moment later than to this bank.
@@ -100,7 +100,7 @@ export function serving() {
   const keepingCollector = defineAdversary({
     name: 'keeping-collector',
     attack: (outgoing, { decode }) =>
-      outgoing.filter(({ bytes }) => !['seal', 'cosigned'].includes(decode(bytes).type)),
+      outgoing.filter(({ bytes }) => !['seal', 'compact-seal'].includes(decode(bytes).type)),
   });
 
   return {

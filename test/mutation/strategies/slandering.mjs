@@ -5,7 +5,11 @@ import { draftDigest, proposalStatement } from '../../../src/protocol/proposal/d
 import { commitmentIn } from '../../../src/protocol/proposal/reading.js';
 import { resultStatement } from '../../../src/protocol/seal/seal.js';
 import { compareSlots } from '../../../src/protocol/signing/slot.js';
-import { openStatement, sketchStatement, symbolsStatement } from '../../../src/protocol/wire/requests.js';
+import {
+  newViewStatement,
+  sketchRequestStatement,
+  sketchStatement,
+} from '../../../src/protocol/wire/requests.js';
 import { defineAdversary } from '../../../src/sim/adversaries/strategy/adversary.js';
 import { decodeDraft } from '../../../src/sim/adversaries/strategy/redealing.js';
 
@@ -73,9 +77,9 @@ export function slandering() {
 
   /** An honest leader's Open, in which there is no fault. */
   const slanderByProof = accuser('slander-by-proof', ({ received, input, accomplices }) => {
-    if (received?.type !== 'open' || input.type !== 'message' || accomplices.includes(input.from))
+    if (received?.type !== 'new-view' || input.type !== 'message' || accomplices.includes(input.from))
       return null;
-    const testimony = { statement: openStatement(received), signature: received.signature };
+    const testimony = { statement: newViewStatement(received), signature: received.signature };
     return { kind: 'bad-proof', accused: input.from, testimony };
   });
 
@@ -90,8 +94,8 @@ export function slandering() {
       return { statement: sketchStatement(received.sketch), signature: received.sketch.signature };
     if (received?.type === 'result')
       return { statement: resultStatement(received.epoch, received), signature: received.signature };
-    if (received?.type === 'symbols')
-      return { statement: symbolsStatement(received), signature: received.signature };
+    if (received?.type === 'sketch-request')
+      return { statement: sketchRequestStatement(received), signature: received.signature };
     return received?.type === 'vote' ? { vote: received } : null;
   };
 

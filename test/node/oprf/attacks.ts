@@ -94,9 +94,9 @@ export const ATTACKS: Record<string, (rig: Rig) => Promise<void>> = {
     same((await rig.hosts[0]!.standing()).kept, 21, 'termination: the clock renewed nothing');
   },
 
-  async 'a bank that has forgotten takes its counts for lost'(rig) {
+  async 'a bank with amnesia takes its counts for lost'(rig) {
     await rig.openAll();
-    rig.banks[1]!.forgotten = true;
+    rig.banks[1]!.hasAmnesia = true;
     await rig.enter(0);
     same(await rig.left(), 0, 'budget: it trusts the counts beside an old log');
     await rig.pass(2 * PERIOD);

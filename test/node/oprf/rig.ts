@@ -42,7 +42,7 @@ export class Rig {
   consortium = FOUNDED;
   store = 'store';
   readonly disks = ids.map(() => new Disk());
-  readonly banks = ids.map(() => ({ next: { epoch: 0 }, forgotten: false }));
+  readonly banks = ids.map(() => ({ next: { epoch: 0 }, hasAmnesia: false }));
   readonly events = ids.map((): TagEvent[] => []);
   readonly failures: unknown[] = [];
   readonly hosts: TagHost[] = [];

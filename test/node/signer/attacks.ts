@@ -68,7 +68,7 @@ export const ATTACKS: Record<string, (world: World) => Promise<void>> = {
   },
 
   async 'another value in a later view'(world) {
-    const repeats = (of: World) => ofType(of.said(SECOND), 'repeat');
+    const repeats = (of: World) => ofType(of.said(SECOND), 'reproposal');
     const rival = await inWorld(fixture, async (elsewhere) => {
       await elsewhere.openAll();
       elsewhere.passes = noCommits;
@@ -77,7 +77,7 @@ export const ATTACKS: Record<string, (world: World) => Promise<void>> = {
       return repeats(elsewhere)[0]!;
     });
     await world.openAll();
-    world.passes = (each) => noCommits(each) && !(each.to === VICTIM && each.message?.type === 'repeat');
+    world.passes = (each) => noCommits(each) && !(each.to === VICTIM && each.message?.type === 'reproposal');
     world.begin();
     const votes = (bank: number) => ofType(world.said(bank), 'vote');
     await world.run(1000, () => votes(VICTIM).some(({ phase }) => phase === 'commit'));

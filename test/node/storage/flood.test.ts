@@ -56,10 +56,12 @@ async function host(options: { fileSystem?: FileSystem; chain?: ChainState } = {
 
 const JUNK = Uint8Array.of(255, 1, 2);
 const ask = (epoch: number): Uint8Array =>
-  fixture.encode({ type: 'recall', epoch, incarnation: new Uint8Array(16) });
+  fixture.encode({ type: 'history-request', epoch, incarnation: new Uint8Array(16) });
 const refusals = ({ outputs }: Host): number => outputs.filter(({ type }) => type === 'refused').length;
 const answers = ({ sent }: Host): [number, number][] =>
-  sent.flatMap(({ to, message }) => (message.type === 'history' ? [[to, message.epochs.length]] : []));
+  sent.flatMap(({ to, message }) =>
+    message.type === 'history-response' ? [[to, message.epochs.length]] : [],
+  );
 
 describe('a node that is flooded', () => {
   it('answers the others first, and lets timers and links do their work', async () => {

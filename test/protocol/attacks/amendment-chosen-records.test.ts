@@ -18,7 +18,7 @@ it('no two keys that a leader lacks make an honest amendment unreadable', async 
   const leader = new Net(fixture).leader(0);
   const [first, second, victim] = others(fixture, leader) as [number, number, number];
   const { opened } = openView(fixture);
-  const { key } = deskOf(fixture, leader, same).context.own.keyed(opened.key);
+  const { key } = deskOf(fixture, leader, same).context.own.keyed(opened.sketchKey);
   const { table } = SketchItems.fromRecords(key, same.entries);
   const walk = new Cursors(1);
   const seen = new Map<string, number>();
@@ -41,13 +41,13 @@ it('no two keys that a leader lacks make an honest amendment unreadable', async 
   const { forward } = draftOf(fixture, desks, inputs);
   const net = new Net(fixture, { datasets: [same, same, same, same], absent: [leader] }).start();
   for (const to of [first, second, victim])
-    net.post({ from: leader, to, message: { type: 'open', ...forward.open } });
+    net.post({ from: leader, to, message: { type: 'new-view', ...forward.newView } });
   net.run(500);
   for (const to of [first, second])
     net.post({ from: leader, to, message: { type: 'draft', ...forward.draft } });
   net.run(8000);
-  expect(net.letters('amendment').length).toBe(2);
-  for (const { message } of net.letters('amendment'))
+  expect(net.letters('inclusion-request').length).toBe(2);
+  for (const { message } of net.letters('inclusion-request'))
     expect(message.symbols.length).toBeLessThanOrEqual(sharedSymbols * MIN_SYMBOL_LENGTH);
   const attesters = net.letters('vote').filter(({ message }) => message.phase === 'prepare');
   expect(attesters.map(({ from }) => from)).toEqual([]);

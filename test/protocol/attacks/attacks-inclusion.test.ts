@@ -96,7 +96,8 @@ describe('a liar that does not attest', () => {
       const { type } = letter.message;
       if (letter.from === left && type === 'commitment') return [];
       if (letter.from === mute && isAttestation(letter)) return [];
-      if (type === 'amendment' || type === 'acknowledgement') return letter.to === witness ? [letter] : [];
+      if (type === 'inclusion-request' || type === 'acknowledgement')
+        return letter.to === witness ? [letter] : [];
       return [letter];
     };
     let decided = 0;
@@ -109,9 +110,9 @@ describe('a liar that does not attest', () => {
     });
     const drafts = net.letters('draft').filter(({ to }) => to === witness);
     const proposals = net.letters('proposal').filter(({ to }) => to === witness);
-    expect(drafts.map(({ message }) => message.draft.header.amended)).toEqual([[], [left]]);
+    expect(drafts.map(({ message }) => message.draft.header.includedByRequest)).toEqual([[], [left]]);
     for (const { message } of proposals)
-      expect(message.attestations.silent.map(({ bank }) => bank)).toEqual([mute]);
+      expect(message.attestations.nonAttesters.map(({ bank }) => bank)).toEqual([mute]);
     expect(proposals.map(({ message }) => message.attestations.acknowledged.length)).toEqual([0, 1, 2]);
     expect(decided / DELTA).toBeGreaterThan(15);
     expect(decided / DELTA).toBeLessThan(28);
@@ -122,18 +123,18 @@ describe('a liar that does not attest', () => {
 describe('a liar that has an honest leader propose two things at once', () => {
   /** What a bank that was left out says to the leader, later than the leader can object to its own draft. */
   const refusalWith = (net: Net, liar: number, leader: number): Letter[] => {
-    const amendment = kept.get(net)?.message as MessageOf<'amendment'> | undefined;
+    const amendment = kept.get(net)?.message as MessageOf<'inclusion-request'> | undefined;
     if (!amendment) return [];
     const { slot } = amendment;
     const nothing = { certificate: null, acknowledgements: [] };
-    const message = { type: 'refusal', epoch: 0, slot, ...nothing, amendments: [amendment] } as const;
+    const message = { type: 'refusal', epoch: 0, slot, ...nothing, inclusionRequests: [amendment] } as const;
     return [{ from: liar, to: leader, message }];
   };
   const kept = new Map<Net, Letter>();
   /** Says nothing while it is asked, and keeps its amendment. */
   const leftOut = (letter: Letter, net: Net): Letter[] | null => {
-    if (letter.message.type === 'amendment') kept.set(net, letter);
-    return ['amendment', 'commitment'].includes(letter.message.type) ? [] : null;
+    if (letter.message.type === 'inclusion-request') kept.set(net, letter);
+    return ['inclusion-request', 'commitment'].includes(letter.message.type) ? [] : null;
   };
 
   it('by objecting to a draft that all have attested, ends its view no later', () => {
@@ -145,7 +146,7 @@ describe('a liar that has an honest leader propose two things at once', () => {
       byzantine: {
         [liar]: (letter, net) => {
           const { message } = letter;
-          if (message.type === 'notice') return refusalWith(net, liar, leader);
+          if (message.type === 'proposal-notice') return refusalWith(net, liar, leader);
           return leftOut(letter, net) ?? [letter];
         },
       },
@@ -187,7 +188,7 @@ describe('liars that vote for nothing and show late which slices they hold', () 
     if (message.type === 'vote' && message.phase === 'prepare') return [];
     if (message.type !== 'acknowledgement') return [letter];
     if (letter.to !== leader) return [];
-    const nothing = { certificate: null, amendments: [] };
+    const nothing = { certificate: null, inclusionRequests: [] };
     const { epoch, slot } = message;
     return [
       { ...letter, message: { type: 'refusal', epoch, slot, ...nothing, acknowledgements: [message] } },
@@ -265,7 +266,7 @@ describe('a liar that refuses', () => {
         epoch: 0,
         slot,
         certificate: null,
-        amendments: [amendment],
+        inclusionRequests: [amendment],
         acknowledgements: [],
       },
     };

@@ -6,10 +6,10 @@ import { SketchItems } from '../../../src/data/sketch/sketch-items.js';
 import { SketchKey } from '../../../src/data/sketch/sketch-key.js';
 import { timeoutStatement } from '../../../src/protocol/consensus/certificate.js';
 import { slotTimeout } from '../../../src/protocol/consensus/pacemaker.js';
-import { type Draft, draftDigest, proposalStatement } from '../../../src/protocol/proposal/draft.js';
+import { type DraftProposal, draftDigest, proposalStatement } from '../../../src/protocol/proposal/draft.js';
 import { agreedValue, NOTHING_DEALT } from '../../../src/protocol/proposal/value.js';
 import type { MessageOf } from '../../../src/protocol/wire/messages.js';
-import { symbolsStatement, wantStatement } from '../../../src/protocol/wire/requests.js';
+import { sketchRequestStatement, wantStatement } from '../../../src/protocol/wire/requests.js';
 import { consortium, DELTA, type Fixture, type Letter, ledger, Net, others } from '../fixtures/network.js';
 
 let four: Fixture;
@@ -32,12 +32,12 @@ function secondLeader(fixture: Fixture): number {
 const viewMs = (view: number): number => slotTimeout({ faults: 1, delta: DELTA }, view) + 500;
 
 /** A draft whose contents nobody vouches for: the honest one with another table root. */
-function forged(draft: Draft, salt: number): Draft {
+function forged(draft: DraftProposal, salt: number): DraftProposal {
   const commonRoot = draft.header.commonRoot.map((byte, i) => (i < 4 ? byte ^ (salt >> (8 * i)) : byte ^ 1));
   return { ...draft, header: { ...draft.header, commonRoot } };
 }
 
-function repeatOf(fixture: Fixture, draft: Draft, slot = draft.header.slot): MessageOf<'repeat'> {
+function repeatOf(fixture: Fixture, draft: DraftProposal, slot = draft.header.slot): MessageOf<'reproposal'> {
   const leader = draft.header.schedule[slot.view % draft.header.schedule.length]!;
   const contents = { draft, agreed: NOTHING_DEALT };
   const statement = proposalStatement(
@@ -45,7 +45,7 @@ function repeatOf(fixture: Fixture, draft: Draft, slot = draft.header.slot): Mes
     slot,
     agreedValue(draftDigest(draft.header), NOTHING_DEALT),
   );
-  return { type: 'repeat', slot, contents, signature: fixture.sign(leader, statement) };
+  return { type: 'reproposal', slot, contents, signature: fixture.sign(leader, statement) };
 }
 
 /** Symbols of records that no bank has, which differ from everybody's. */
@@ -102,7 +102,12 @@ describe('a Byzantine leader', () => {
             const statement = proposalStatement(0, draft.header.slot, draftDigest(lie.header));
             return {
               ...letter,
-              message: { type: 'draft', draft: lie, amendments: [], signature: four.sign(liar, statement) },
+              message: {
+                type: 'draft',
+                draft: lie,
+                inclusionRequests: [],
+                signature: four.sign(liar, statement),
+              },
             };
           });
           return [letter, ...flood];
@@ -141,8 +146,8 @@ describe('a Byzantine leader', () => {
       datasets,
       delay: ({ from, to, message }) =>
         (from === victim && to === liar && message.type === 'commitment') ||
-        (from === victim && message.type === 'amendment') ||
-        (from === liar && (message.type === 'result' || ['seal', 'cosigned'].includes(message.type)))
+        (from === victim && message.type === 'inclusion-request') ||
+        (from === liar && (message.type === 'result' || ['seal', 'compact-seal'].includes(message.type)))
           ? null
           : 100,
     });
@@ -161,7 +166,9 @@ describe('a Byzantine leader', () => {
     const net = new Net(six, {
       // The leader collects the votes and gives the seal to executors only.
       delay: ({ from, to, message }) =>
-        ['seal', 'cosigned'].includes(message.type) && from === leader && outsiders.includes(to) ? null : 100,
+        ['seal', 'compact-seal'].includes(message.type) && from === leader && outsiders.includes(to)
+          ? null
+          : 100,
     });
     net.start().run(40 * DELTA);
     expect(net.sealed([0, 1, 2, 3, 4, 5])).toBe(true);
@@ -197,8 +204,8 @@ describe('a Byzantine leader', () => {
     const ask = (seed: number): void => {
       const symbols = foreignSymbols(seed, FIRST_SYMBOLS);
       const request = { epoch: 0, view: 0, part: 1, symbols };
-      const signature = four.sign(leader, symbolsStatement(request));
-      net.post({ from: leader, to: victim, message: { type: 'symbols', ...request, signature } });
+      const signature = four.sign(leader, sketchRequestStatement(request));
+      net.post({ from: leader, to: victim, message: { type: 'sketch-request', ...request, signature } });
       net.run();
     };
     ask(16);
@@ -220,7 +227,7 @@ describe('a Byzantine leader', () => {
     const net = new Net(seven, {
       byzantine: {
         [first]: (letter) => (letter.to === second && letter.message.type === 'timeout' ? [letter] : []),
-        [second]: (letter) => (letter.to === early && letter.message.type === 'open' ? [letter] : []),
+        [second]: (letter) => (letter.to === early && letter.message.type === 'new-view' ? [letter] : []),
       },
       // The bank that is let in hears of the others' timeouts only afterwards.
       delay: ({ from, to, message }) =>
@@ -258,7 +265,8 @@ describe('a Byzantine leader', () => {
     });
     const honest = [next, shown, third];
     net.start().run(viewMs(0) + viewMs(1), () => net.sealed(honest));
-    const justified = net.letters('open').find(({ message }) => message.view === 1)!.message.justification;
+    const justified = net.letters('new-view').find(({ message }) => message.view === 1)!
+      .message.justification;
     expect(justified!.certificate).toBeNull();
     expect(net.sealed(honest)).toBe(true);
     expect(net.output(third, 'agreed')[0]!.slot.view).toBe(1);
@@ -274,7 +282,7 @@ describe('a Byzantine leader', () => {
       delay: ({ to, message }, now) =>
         to === victim &&
         now < 12 * DELTA &&
-        (message.type === 'certificate' || ['seal', 'cosigned'].includes(message.type))
+        (message.type === 'certificate' || ['seal', 'compact-seal'].includes(message.type))
           ? null
           : 100,
     });
@@ -351,7 +359,7 @@ describe('a slow network', () => {
       // With one bank's result missing, the slow one's is needed.
       delay: (letter) => {
         const { from, message } = letter;
-        if (from === silent && (message.type === 'result' || ['seal', 'cosigned'].includes(message.type)))
+        if (from === silent && (message.type === 'result' || ['seal', 'compact-seal'].includes(message.type)))
           return null;
         if (from === slow && message.type === 'commitment') return null; // left out: the others decide without it
         return late(letter) ? 900 : 100;
@@ -397,7 +405,7 @@ describe('a slow network', () => {
     const bytes = four.encode({
       type: 'draft-copy',
       contents: { draft: message.draft, agreed: NOTHING_DEALT },
-      dealings: [],
+      dispersals: [],
     });
     expect(net.input(left, { type: 'message', from: leader, bytes })!.timers).toEqual([]);
   });

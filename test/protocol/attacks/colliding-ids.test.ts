@@ -6,17 +6,17 @@ import { Dataset } from '../../../src/data/records/dataset.js';
 import { SketchKey } from '../../../src/data/sketch/sketch-key.js';
 import {
   commonSketch,
-  fitsAmendment,
-  makeAmendment,
-  readAmendment,
+  decodeInclusionRequest,
+  makeInclusionRequest,
+  matchesInclusionRequest,
 } from '../../../src/protocol/proposal/amendment.js';
 import { checkDraft } from '../../../src/protocol/proposal/following.js';
-import { Inclusion } from '../../../src/protocol/proposal/inclusion.js';
+import { InclusionTracker } from '../../../src/protocol/proposal/inclusion.js';
 import { deskOf, draftOf, openView } from '../fixtures/drafting.js';
 import { consortium, type Fixture, LEDGER, ledger, Net, RECORDS } from '../fixtures/network.js';
 
 const fixture: Fixture = await consortium(4, 1, { parameters: { statistics: 'none' }, initialSymbols: 64 });
-const key = openView(fixture).opened.key;
+const key = openView(fixture).opened.sketchKey;
 const full = ledger({}, RECORDS + 8);
 const [first, second] = full.entries.filter(({ values }) => Number(values[0]) >= RECORDS);
 
@@ -106,7 +106,7 @@ describe('two records of one bank with one id', () => {
         BANKS.map((bank) => (bank === victim ? book('first', 'second') : book(held))),
       );
       expect(header.slot.view).toBe(0);
-      expect([header.inputs, header.amended]).toEqual([BANKS, [victim]]);
+      expect([header.inputs, header.includedByRequest]).toEqual([BANKS, [victim]]);
       expect([has(first), has(second)]).toEqual([held === 'first', held === 'second']);
     },
   );
@@ -118,8 +118,8 @@ describe('two records of one bank with one id', () => {
       const desks = books.map((each, bank) => deskOf(fixture, bank, each));
       const { read, forward } = draftOf(fixture, desks, BANKS);
       for (const { bank, context, commitment } of desks.slice(1)) {
-        const { opened } = read;
-        const inclusion = new Inclusion(context);
+        const { newView: opened } = read;
+        const inclusion = new InclusionTracker(context);
         expect(checkDraft(context, forward.draft, opened, read, commitment, inclusion), `${bank}`).toBe(
           'ids-collide',
         );
@@ -139,16 +139,16 @@ describe('two records of one bank with one id', () => {
       const desks = books.map((each, bank) => deskOf(fixture, bank, each));
       const { read } = draftOf(fixture, desks, [0, 1, 2]);
       const victim = desks[3]!;
-      const amendment = makeAmendment(victim.context, read, victim.commitment)!;
+      const amendment = makeInclusionRequest(victim.context, read, victim.commitment)!;
       for (const { context } of desks.slice(1, 3))
-        expect(readAmendment(context, read, commonSketch(context, read), amendment)).not.toBeNull();
+        expect(decodeInclusionRequest(context, read, commonSketch(context, read), amendment)).not.toBeNull();
       const { read: again, forward } = draftOf(fixture, desks, BANKS, 1, [amendment]);
       for (const { context } of desks.slice(1, 3))
-        expect(fitsAmendment(context, again, commonSketch(context, again), amendment)).toBe(true);
+        expect(matchesInclusionRequest(context, again, commonSketch(context, again), amendment)).toBe(true);
       // It finds the draft right, and so deals and acknowledges.
       const { context, commitment } = victim;
-      const inclusion = new Inclusion(context);
-      const { opened } = again;
+      const inclusion = new InclusionTracker(context);
+      const { newView: opened } = again;
       expect(checkDraft(context, forward.draft, opened, again, commitment, inclusion)).toBeNull();
     }
   });

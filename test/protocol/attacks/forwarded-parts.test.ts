@@ -25,19 +25,19 @@ function changed(forward: Forward, parts: object): Forward {
 function spoiled(change: (forward: Forward) => Forward) {
   const leader = new Net(four).leader(0);
   const liar = others(four, leader)[0]!;
-  let open: MessageOf<'open'> | null = null;
+  let open: MessageOf<'new-view'> | null = null;
   const options: NetOptions = {
     delay: ({ from, to }) => (from === liar || to === liar ? 1 : 900),
     onStep: (bank, input) => {
       if (bank !== liar || input.type !== 'message') return;
       const message = four.decode(input.bytes);
-      if (message.type === 'open') open = message;
+      if (message.type === 'new-view') open = message;
       if (message.type !== 'draft' || !open || message.draft.header.slot.view !== open.view) return;
       const [{ type: _, ...opened }, { type: __, ...draft }] = [open, message];
-      const forward = change({ type: 'forward', open: opened, draft, asks: false });
+      const forward = change({ type: 'forward', newView: opened, draft, wantsAcknowledgement: false });
       for (const to of others(four, liar, input.from)) net.post({ from: liar, to, message: forward });
     },
-    byzantine: { [liar]: (letter) => (['open', 'draft'].includes(letter.message.type) ? [] : [letter]) },
+    byzantine: { [liar]: (letter) => (['new-view', 'draft'].includes(letter.message.type) ? [] : [letter]) },
   };
   const net: Net = new Net(four, options);
   return { net, leader, liar, honest: others(four, liar) };
@@ -64,9 +64,9 @@ describe('a leader that shows a bank it takes in the draft without its amendment
       byzantine: {
         [leader]: (letter) => {
           const { message } = letter;
-          if (message.type !== 'draft' || letter.to !== victim || message.amendments.length === 0)
+          if (message.type !== 'draft' || letter.to !== victim || message.inclusionRequests.length === 0)
             return [letter];
-          return [{ ...letter, message: { ...message, amendments: [] } }];
+          return [{ ...letter, message: { ...message, inclusionRequests: [] } }];
         },
       },
     }).start();
@@ -75,7 +75,7 @@ describe('a leader that shows a bank it takes in the draft without its amendment
     expect(net.sealed(honest)).toBe(true);
     const { seal } = net.output(honest[1]!, 'sealed')[0]!;
     expect(seal.header.inputs).toEqual([0, 1, 2, 3]);
-    expect(seal.header.amended).toEqual([victim]);
+    expect(seal.header.includedByRequest).toEqual([victim]);
     expect(seal.agreed.holdings.map(({ dealer }) => dealer)).toContain(victim);
   });
 });

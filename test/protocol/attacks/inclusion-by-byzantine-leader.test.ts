@@ -3,18 +3,18 @@ import { buildConflictTable, encodeConflictTable } from '../../../src/data/confl
 import { FIRST_SYMBOLS } from '../../../src/data/sketch/sketch-estimate.js';
 import { OwnData } from '../../../src/protocol/dispersal/own-data.js';
 import { recordsIn } from '../../../src/protocol/proposal/amendment.js';
-import { symbolsAllowed } from '../../../src/protocol/proposal/amendment-size.js';
+import { maxRequestSymbols } from '../../../src/protocol/proposal/amendment-size.js';
 import type { SignedCommitment } from '../../../src/protocol/proposal/commitment.js';
 import {
   commitmentStatement,
-  openInput,
-  saltInput,
+  saltVrfInput,
+  seedVrfInput,
   sketchKeyOf,
 } from '../../../src/protocol/proposal/commitment.js';
 import {
   classRule,
   commitmentsDigest,
-  type Draft,
+  type DraftProposal,
   draftDigest,
   draftSalt,
   proposalStatement,
@@ -22,10 +22,10 @@ import {
   symbolsDigest,
   tableDigest,
 } from '../../../src/protocol/proposal/draft.js';
-import type { ReadDraft } from '../../../src/protocol/proposal/reading.js';
-import { agreedAlike, agreedValue } from '../../../src/protocol/proposal/value.js';
+import type { DecodedDraft } from '../../../src/protocol/proposal/reading.js';
+import { agreedUnanimously, agreedValue } from '../../../src/protocol/proposal/value.js';
 import type { Message, MessageOf } from '../../../src/protocol/wire/messages.js';
-import { amendmentStatement, openStatement } from '../../../src/protocol/wire/requests.js';
+import { inclusionRequestStatement, newViewStatement } from '../../../src/protocol/wire/requests.js';
 import { consortium, type Fixture, ledger, Net } from '../fixtures/network.js';
 import { otherProof } from '../fixtures/other-proof.js';
 import { placeOf } from '../fixtures/slice-fixture.js';
@@ -43,19 +43,19 @@ function scripted(twoOpens = false, late = false) {
   const leader = net.leader(0);
   const { chain } = net.banks[0]!;
   const own = new OwnData(same, secrets[leader]!.vault, placeOf(fixture, leader, 0));
-  const proof = suite.vrf.prove(secrets[leader]!.vrf, openInput(manifest, chain, 0));
-  const saltProof = suite.vrf.prove(secrets[leader]!.vrf, saltInput(manifest, chain, 0));
+  const proof = suite.vrf.prove(secrets[leader]!.vrf, seedVrfInput(manifest, chain, 0));
+  const saltProof = suite.vrf.prove(secrets[leader]!.vrf, saltVrfInput(manifest, chain, 0));
   const salt = draftSalt(saltProof);
   const key = sketchKeyOf(
     manifest,
-    suite.vrf.verify(manifest.banks[leader]!.vrf, saltInput(manifest, chain, 0), saltProof)!,
+    suite.vrf.verify(manifest.banks[leader]!.vrf, saltVrfInput(manifest, chain, 0), saltProof)!,
   );
   const unsigned = { epoch: 0, view: 0, seed: chain.seed, proof, saltProof };
-  const open: MessageOf<'open'> = {
-    type: 'open',
+  const open: MessageOf<'new-view'> = {
+    type: 'new-view',
     ...unsigned,
     justification: null,
-    signature: fixture.sign(leader, openStatement(unsigned)),
+    signature: fixture.sign(leader, newViewStatement(unsigned)),
   };
   const commitment = {
     bank: leader,
@@ -80,11 +80,11 @@ function scripted(twoOpens = false, late = false) {
       epoch: 0,
       view: 0,
       seed: chain.seed,
-      proof: otherProof(secrets[leader]!.vrf, openInput(manifest, chain, 0)),
+      proof: otherProof(secrets[leader]!.vrf, seedVrfInput(manifest, chain, 0)),
       saltProof,
     };
-    const signature = fixture.sign(leader, openStatement(second));
-    post(honest.slice(2), { type: 'open', ...second, justification: null, signature });
+    const signature = fixture.sign(leader, newViewStatement(second));
+    post(honest.slice(2), { type: 'new-view', ...second, justification: null, signature });
   }
   net.run(late ? 150 : 1000);
   const commitments = new Map<number, SignedCommitment>([[leader, mine]]);
@@ -112,15 +112,15 @@ function scripted(twoOpens = false, late = false) {
     const signed = sorted.map((bank) => commitments.get(bank)!);
     const common = own.common(key, new Set());
     const symbols = sorted.length < 4 ? own.keyed(key).sketch.symbols(0, FIRST_SYMBOLS) : new Uint8Array(0);
-    const made: Draft = {
+    const made: DraftProposal = {
       header: {
         epoch: 0,
         slot: { view: 0, index },
         parent: chain.parent,
         schedule: chain.schedule,
-        opening: proof,
+        vrfProof: proof,
         inputs: sorted,
-        amended: [],
+        includedByRequest: [],
         commonRoot: saltedRoot(salt, common.root),
         commonRecords: common.entries.length,
         table: tableDigest(salt, table),
@@ -133,31 +133,31 @@ function scripted(twoOpens = false, late = false) {
       symbols,
     };
     const statement = proposalStatement(0, made.header.slot, draftDigest(made.header));
-    return { type: 'draft', draft: made, amendments: [], signature: fixture.sign(leader, statement) };
+    return { type: 'draft', draft: made, inclusionRequests: [], signature: fixture.sign(leader, statement) };
   };
   const attesters = (message: MessageOf<'draft'>): number[] => {
     // Were a draft of the script malformed, nobody would attest it, and a test would show nothing.
     const codes = honest.flatMap((bank) => net.output(bank, 'refused').map(({ code }) => code));
     expect(codes.filter((code) => !EXPECTED_REFUSALS.has(code))).toEqual([]);
-    const value = agreedValue(draftDigest(message.draft.header), agreedAlike(manifest, []));
+    const value = agreedValue(draftDigest(message.draft.header), agreedUnanimously(manifest, []));
     const votes = net
       .letters('vote')
       .filter(({ message: vote }) => vote.phase === 'prepare' && Buffer.from(vote.value).equals(value));
     return [...new Set(votes.map(({ from }) => from))];
   };
-  const amend = (index: number): MessageOf<'amendment'> => {
+  const amend = (index: number): MessageOf<'inclusion-request'> => {
     const amendment = {
       epoch: 0,
       slot: { view: 0, index },
       commitment: mine,
-      records: recordsIn(own, { opened: { key }, rows: new Map() } as unknown as ReadDraft).records,
+      records: recordsIn(own, { opened: { key }, rows: new Map() } as unknown as DecodedDraft).records,
       rows: [],
-      symbols: own.keyed(key).sketch.symbols(0, symbolsAllowed(0)),
+      symbols: own.keyed(key).sketch.symbols(0, maxRequestSymbols(0)),
     };
     return {
-      type: 'amendment',
+      type: 'inclusion-request',
       ...amendment,
-      signature: fixture.sign(leader, amendmentStatement(amendment)),
+      signature: fixture.sign(leader, inclusionRequestStatement(amendment)),
     };
   };
   return { net, leader, honest, draft, post, attesters, amend, same, open, mine, own, commitments };
@@ -174,7 +174,7 @@ describe('a Byzantine leader that wants an honest bank left out', () => {
     const without = draft(0, [leader, h1, h2]);
     post([h1, h2], without);
     net.run(8000);
-    expect(net.letters('amendment').length).toBeGreaterThan(0);
+    expect(net.letters('inclusion-request').length).toBeGreaterThan(0);
     expect(attesters(without)).toEqual([]);
   });
 
@@ -209,8 +209,8 @@ describe('a Byzantine leader that wants an honest bank left out', () => {
     shown(leader, { type: 'evidence', evidence });
     const forward = {
       type: 'forward',
-      asks: false,
-      open: (({ type: _, ...rest }) => rest)(net.letters('open')[0]!.message),
+      wantsAcknowledgement: false,
+      newView: (({ type: _, ...rest }) => rest)(net.letters('new-view')[0]!.message),
       draft: (({ type: _, ...rest }) => rest)(without),
     } as const;
     expect(shown(h1, forward)).toContainEqual({ to: h1, type: 'evidence' });
@@ -314,8 +314,8 @@ describe('a Byzantine leader that wants an honest bank left out', () => {
       to: victim,
       message: {
         type: 'forward',
-        asks: false,
-        open: (({ type: _, ...o }) => o)(open),
+        wantsAcknowledgement: false,
+        newView: (({ type: _, ...o }) => o)(open),
         draft: (({ type: _, ...o }) => o)(without),
       },
     });

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { type Certificate, timeoutStatement } from '../../../src/protocol/consensus/certificate.js';
+import { type QuorumCertificate, timeoutStatement } from '../../../src/protocol/consensus/certificate.js';
 import { TimeoutCollector } from '../../../src/protocol/consensus/pacemaker.js';
 import type { MessageOf } from '../../../src/protocol/wire/messages.js';
 import { consortium, Net, others } from '../fixtures/network.js';
@@ -10,16 +10,16 @@ it('nobody but the leader of a view says what justifies it', async () => {
   const liar = new Net(fixture).leader(0);
   const leader = new Net(fixture).leader(1);
   const [locked, free] = others(fixture, liar, leader) as [number, number];
-  let open: MessageOf<'open'> | null = null;
+  let open: MessageOf<'new-view'> | null = null;
   let draft: MessageOf<'draft'> | null = null;
   let gaveUp = false;
   const net: Net = new Net(fixture, {
     // What the leader repeats has a table in it, and takes longer than its Open.
-    delay: ({ from, message }) => (from === liar ? 1 : message.type === 'repeat' ? 900 : 100),
+    delay: ({ from, message }) => (from === liar ? 1 : message.type === 'reproposal' ? 900 : 100),
     onStep: (bank, input) => {
       if (bank !== liar || input.type !== 'message') return;
       const message = fixture.decode(input.bytes);
-      if (message.type === 'open' && message.view === 1) open = message;
+      if (message.type === 'new-view' && message.view === 1) open = message;
     },
     byzantine: {
       // One bank alone gets the prepare certificate of view 0, and nobody the liar's timeout.
@@ -47,11 +47,11 @@ it('nobody but the leader of a view says what justifies it', async () => {
   const { type: __, ...shown } = draft!;
   const header = { ...shown.draft.header, slot: { view: 1, index: 0 } };
   const forward = {
-    open: { ...opened, justification: other },
+    newView: { ...opened, justification: other },
     draft: { ...shown, draft: { ...shown.draft, header } },
   };
   for (const to of [leader, locked, free])
-    net.post({ from: liar, to, message: { type: 'forward', ...forward, asks: false } });
+    net.post({ from: liar, to, message: { type: 'forward', ...forward, wantsAcknowledgement: false } });
   const honest = others(fixture, liar);
   net.run(200_000, () => net.sealed(honest));
   expect(net.sealed(honest)).toBe(true);
@@ -70,12 +70,12 @@ async function overtaken(known: boolean) {
     number,
     number,
   ];
-  let prepared: Certificate | undefined;
+  let prepared: QuorumCertificate | undefined;
   const net = new Net(fixture, {
     delay: ({ from, to, message }) => {
       if (from === liar) return 1;
       if (message.type === 'vote' && message.slot.view === 1) return 900;
-      return to !== leader && ['timeout', 'open'].includes(message.type) ? 900 : 100;
+      return to !== leader && ['timeout', 'new-view'].includes(message.type) ? 900 : 100;
     },
     byzantine: {
       [liar]: (letter) => {
@@ -86,7 +86,7 @@ async function overtaken(known: boolean) {
       },
     },
   }).start();
-  const open = () => net.letters('open').find(({ message }) => message.view === 1)?.message;
+  const open = () => net.letters('new-view').find(({ message }) => message.view === 1)?.message;
   net.run(60_000, () => open() !== undefined);
   const timeouts = new TimeoutCollector(fixture.manifest, fixture.suite, 0);
   for (const { from, message } of net.letters('timeout')) if (from !== leader) timeouts.add(from, message);
@@ -106,10 +106,15 @@ async function overtaken(known: boolean) {
     net.post({
       from: to === liar ? leader : liar,
       to,
-      message: { type: 'forward', open: { ...open()!, justification }, draft, asks: false },
+      message: {
+        type: 'forward',
+        newView: { ...open()!, justification },
+        draft,
+        wantsAcknowledgement: false,
+      },
     });
   net.run(200_000, () => net.sealed(others(fixture, liar)));
-  expect(net.output(leader, 'refused').map(({ code }) => code)).not.toContain('JOURNAL_CONFLICT');
+  expect(net.output(leader, 'refused').map(({ code }) => code)).not.toContain('WAL_CONFLICT');
   return { net, victim, seal: net.output(victim, 'sealed')[0]!.seal };
 }
 
@@ -117,7 +122,7 @@ it('a bank that was told first that a value must be repeated commits all the sam
   const { net, victim, seal } = await overtaken(false);
   expect([seal.header.slot.view, seal.commit.slot.view]).toEqual([1, 1]);
   const shown = net.letters('forward').filter(({ from }) => from === victim);
-  expect(shown.map(({ message }) => message.open.justification!.certificate)).toEqual([null]);
+  expect(shown.map(({ message }) => message.newView.justification!.certificate)).toEqual([null]);
 });
 
 it('a bank that was told first that none must be votes for a repetition that overtook the true Open', async () => {

@@ -8,23 +8,23 @@ import type { Dataset } from '../../../src/data/records/dataset.js';
 import { entriesRoot } from '../../../src/data/records/records-root.js';
 import { encodeStatistics } from '../../../src/data/records/statistics.js';
 import { genesisChain } from '../../../src/protocol/config/chain.js';
-import { openInput, sketchKeyOf } from '../../../src/protocol/proposal/commitment.js';
+import { seedVrfInput, sketchKeyOf } from '../../../src/protocol/proposal/commitment.js';
 import {
   draftSalt,
-  isWhole,
+  matchesHeader,
   resultSalt,
   saltedRoot,
   symbolsDigest,
   tableDigest,
 } from '../../../src/protocol/proposal/draft.js';
-import { openedFor } from '../../../src/protocol/proposal/opening.js';
+import { verifyDraftProofs } from '../../../src/protocol/proposal/opening.js';
 import type { Seal } from '../../../src/protocol/seal/seal.js';
 import type { MessageOf } from '../../../src/protocol/wire/messages.js';
 import { consortium, type Fixture, ledger, Net, others } from '../fixtures/network.js';
 
 let fixture: Fixture;
 let seal: Seal;
-let open: MessageOf<'open'>;
+let open: MessageOf<'new-view'>;
 let draft: MessageOf<'draft'>['draft'];
 let outcome: Outcome;
 /** The one record on which the outsider has only a list of guesses: it knows all else. */
@@ -35,7 +35,7 @@ beforeAll(async () => {
   const datasets = others(fixture).map((bank) => (bank === 3 ? ledger({ 3: 9 }, 12) : ledger({}, 12)));
   const net = new Net(fixture, { datasets }).start().run();
   [seal, outcome] = [net.output(0, 'sealed')[0]!.seal, net.output(0, 'sealed')[0]!.outcome!];
-  open = net.letters('open')[0]!.message;
+  open = net.letters('new-view')[0]!.message;
   draft = net.letters('draft')[0]!.message.draft;
   guesses = Array.from({ length: 20 }, (_, i) => ledger({ 5: 40 + i }, 12));
 });
@@ -54,11 +54,11 @@ describe('whoever has a seal and the manifest, and all records but one', () => {
     const shown = [
       new Uint8Array(0),
       new Uint8Array(32),
-      header.opening,
+      header.vrfProof,
       header.parent,
       seal.consortiumId,
       seal.root,
-      fixture.suite.vrf.proofToHash(header.opening),
+      fixture.suite.vrf.proofToHash(header.vrfProof),
     ];
     for (const known of shown)
       for (const tried of [known, draftSalt(known), resultSalt(known)]) {
@@ -77,10 +77,10 @@ describe('whoever has a seal and the manifest, and all records but one', () => {
   it('does not get the key of the view by the proof in the header', () => {
     const { manifest, suite } = fixture;
     const chain = genesisChain(manifest);
-    const opened = openedFor({ manifest, suite, chain }, draft)!;
+    const opened = verifyDraftProofs({ manifest, suite, chain }, draft)!;
     const leader = manifest.banks[chain.schedule[0]!]!;
-    const output = suite.vrf.verify(leader.vrf, openInput(manifest, chain, 0), seal.header.opening)!;
-    expect(toHex(sketchKeyOf(manifest, output))).not.toBe(toHex(opened.key));
+    const output = suite.vrf.verify(leader.vrf, seedVrfInput(manifest, chain, 0), seal.header.vrfProof)!;
+    expect(toHex(sketchKeyOf(manifest, output))).not.toBe(toHex(opened.sketchKey));
     expect(opened.saltProof).toEqual(open.saltProof);
   });
 
@@ -90,9 +90,9 @@ describe('whoever has a seal and the manifest, and all records but one', () => {
   });
 
   it('is given nothing that a bank takes with another salt', () => {
-    expect(isWhole(draft)).toBe(true);
+    expect(matchesHeader(draft)).toBe(true);
     const bent = draft.saltProof.map((byte, i) => (i === 0 ? byte ^ 1 : byte));
-    expect(isWhole({ ...draft, saltProof: bent })).toBe(false);
+    expect(matchesHeader({ ...draft, saltProof: bent })).toBe(false);
   });
 });
 

@@ -3,14 +3,14 @@ import { encodeConflictTable } from '../../../src/data/conflict/conflict.js';
 import { FIRST_SYMBOLS } from '../../../src/data/sketch/sketch-estimate.js';
 import { OwnData } from '../../../src/protocol/dispersal/own-data.js';
 import type { SignedCommitment } from '../../../src/protocol/proposal/commitment.js';
-import { saltInput, sketchKeyOf } from '../../../src/protocol/proposal/commitment.js';
+import { saltVrfInput, sketchKeyOf } from '../../../src/protocol/proposal/commitment.js';
 import {
   classRule,
   commitmentsDigest,
-  type Draft,
+  type DraftProposal,
   draftDigest,
   draftSalt,
-  isThin,
+  isPartial,
   proposalStatement,
   saltedRoot,
   symbolsDigest,
@@ -28,15 +28,15 @@ it('what a bank dealt to others before they had the Open is not lost, whatever e
   const leader = new Net(fixture).leader(1);
   const honest = others(fixture, first, leader);
   const [dealer, ...rest] = honest as [number, ...number[]];
-  let open: MessageOf<'open'> | null = null;
+  let open: MessageOf<'new-view'> | null = null;
   const net: Net = new Net(fixture, {
     datasets: fixture.datasets.map(() => same),
     delay: ({ to, message }) => (to === leader ? 1 : message.type === 'forward' ? 900 : 50),
     byzantine: {
       // Collects and does nothing else, so that its view runs out.
-      [first]: (letter) => (['open', 'commitment'].includes(letter.message.type) ? [letter] : []),
+      [first]: (letter) => (['new-view', 'commitment'].includes(letter.message.type) ? [letter] : []),
       [leader]: (letter) => {
-        if (letter.message.type === 'open') {
+        if (letter.message.type === 'new-view') {
           open = letter.message;
           return [dealer, first].includes(letter.to) ? [letter] : [];
         }
@@ -50,7 +50,7 @@ it('what a bank dealt to others before they had the Open is not lost, whatever e
   const salt = draftSalt(saltProof);
   const key = sketchKeyOf(
     manifest,
-    suite.vrf.verify(manifest.banks[leader]!.vrf, saltInput(manifest, chain, 1), saltProof)!,
+    suite.vrf.verify(manifest.banks[leader]!.vrf, saltVrfInput(manifest, chain, 1), saltProof)!,
   );
   const own = new OwnData(same, secrets[leader]!.vault, placeOf(fixture, leader, 0));
   const commitments = new Map<number, SignedCommitment>();
@@ -61,18 +61,18 @@ it('what a bank dealt to others before they had the Open is not lost, whatever e
     const table = encodeConflictTable({ inputs: inputs.length, rows: [] }, rule);
     const signed = inputs.map((bank) => commitments.get(bank)!);
     const common = own.common(key, new Set());
-    const symbols = isThin(manifest, inputs)
+    const symbols = isPartial(manifest, inputs)
       ? own.keyed(key).sketch.symbols(0, FIRST_SYMBOLS)
       : new Uint8Array(0);
-    const made: Draft = {
+    const made: DraftProposal = {
       header: {
         epoch: 0,
         slot: { view: 1, index },
         parent: chain.parent,
         schedule: chain.schedule,
-        opening: proof,
+        vrfProof: proof,
         inputs,
-        amended: [],
+        includedByRequest: [],
         commonRoot: saltedRoot(salt, common.root),
         commonRecords: common.entries.length,
         table: tableDigest(salt, table),
@@ -85,7 +85,7 @@ it('what a bank dealt to others before they had the Open is not lost, whatever e
       symbols,
     };
     const statement = proposalStatement(0, made.header.slot, draftDigest(made.header));
-    return { type: 'draft', draft: made, amendments: [], signature: fixture.sign(leader, statement) };
+    return { type: 'draft', draft: made, inclusionRequests: [], signature: fixture.sign(leader, statement) };
   };
   const post = (to: readonly number[], message: Parameters<Net['post']>[0]['message']) => {
     for (const bank of to) net.post({ from: leader, to: bank, message });

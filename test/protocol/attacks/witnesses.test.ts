@@ -36,7 +36,7 @@ describe('an epoch under tags', () => {
 
   it('is sealed after as many delays as one without', async () => {
     const times = [];
-    for (const guessing of [undefined, manifest.guessing]) {
+    for (const guessing of [undefined, manifest.oprf]) {
       const fixture = await consortium(4, 1, { guessing });
       const books = [0, 0, 1, 1].map((i) => fixture.datasets[i]!);
       const net = new Net(fixture, { datasets: guessing ? books.map((book) => tagged(book)) : books });
@@ -91,7 +91,7 @@ describe('an epoch under tags', () => {
 
   it('has evidence against a dealer of other witnesses than it claims, and none against an honest one', async () => {
     const fixture = await consortium(4, 1, {
-      guessing: manifest.guessing,
+      guessing: manifest.oprf,
       parameters: { statistics: 'none' },
     });
     const { manifest: terms, sign } = fixture;

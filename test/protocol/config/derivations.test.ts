@@ -7,12 +7,12 @@ import * as pedersen from '../../../src/crypto/sharing/pedersen.js';
 import { deal, sliceCodec } from '../../../src/crypto/slices/slices.js';
 import type { Dataset } from '../../../src/data/records/dataset.js';
 import { genesisChain } from '../../../src/protocol/config/chain.js';
-import { joiningKeys } from '../../../src/protocol/config/joining.js';
+import { setupKeys } from '../../../src/protocol/config/joining.js';
 import { STATISTICS_MODES, type StatisticsMode } from '../../../src/protocol/config/parameters.js';
 import { dealSlices } from '../../../src/protocol/dispersal/avid-dealer.js';
 import { OwnData } from '../../../src/protocol/dispersal/own-data.js';
 import { slicesStatement } from '../../../src/protocol/dispersal/slice-header.js';
-import { commitmentStatement, openInput, sketchKeyOf } from '../../../src/protocol/proposal/commitment.js';
+import { commitmentStatement, seedVrfInput, sketchKeyOf } from '../../../src/protocol/proposal/commitment.js';
 import { consortium, type Fixture, ledger } from '../fixtures/network.js';
 import { placeOf } from '../fixtures/slice-fixture.js';
 
@@ -44,11 +44,11 @@ function derived({ fixture, book, epoch }: Use): Map<string, string> {
     seed: hash('simulation', Uint8Array.of(epoch)),
     nextSeed: DRAFT,
   };
-  const opened = suite.vrf.prove(secrets[BANK]!.vrf, openInput(manifest, chain, 0));
+  const opened = suite.vrf.prove(secrets[BANK]!.vrf, seedVrfInput(manifest, chain, 0));
   note('open', opened);
   const key = sketchKeyOf(
     manifest,
-    suite.vrf.verify(manifest.banks[BANK]!.vrf, openInput(manifest, chain, 0), opened)!,
+    suite.vrf.verify(manifest.banks[BANK]!.vrf, seedVrfInput(manifest, chain, 0), opened)!,
   );
   note('view key', key);
   const mode = manifest.statistics;
@@ -152,10 +152,10 @@ it('a share of the genesis seed is another for another nonce, name or vault', as
   const { suite, secrets } = await banksOf('one');
   const nonces = [1, 2].map((i) => new Uint8Array(32).fill(i));
   const shares = [
-    joiningKeys(suite.bls, secrets[0]!, 'north', nonces[0]!),
-    joiningKeys(suite.bls, secrets[0]!, 'north', nonces[1]!),
-    joiningKeys(suite.bls, secrets[0]!, 'south', nonces[0]!),
-    joiningKeys(suite.bls, secrets[1]!, 'north', nonces[0]!),
+    setupKeys(suite.bls, secrets[0]!, 'north', nonces[0]!),
+    setupKeys(suite.bls, secrets[0]!, 'north', nonces[1]!),
+    setupKeys(suite.bls, secrets[0]!, 'south', nonces[0]!),
+    setupKeys(suite.bls, secrets[1]!, 'north', nonces[0]!),
   ].map((keys) => toHex(keys.genesisCommitment));
   expect(new Set(shares).size).toBe(4);
 });

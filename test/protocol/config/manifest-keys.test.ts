@@ -2,7 +2,7 @@ import { bls12_381 } from '@noble/curves/bls12-381.js';
 import { ed25519 } from '@noble/curves/ed25519.js';
 import { bytesToNumberBE, numberToBytesBE, numberToBytesLE } from '@noble/curves/utils.js';
 import { beforeAll, describe, expect, it } from 'vitest';
-import { propose } from '../../../src/protocol/config/joining.js';
+import { proposeManifest } from '../../../src/protocol/config/joining.js';
 import {
   type BankEntry,
   Manifest,
@@ -63,14 +63,14 @@ describe('a manifest has only keys that a secret can have', () => {
     const changed = withBank(2, { [what]: change(body.banks[2]![what]) });
     const bank = body.banks[2]!.id;
     expect(() => assemble(changed)).toThrow(refusal({ code: 'MANIFEST_KEY_INVALID', bank, what, reason }));
-    expect(() => propose({ ...changed, profile: 'shared' }, fixture.suite.bls)).toThrow(
-      refusal({ code: 'JOINING_KEY_INVALID', bank, what, cause: reason }),
+    expect(() => proposeManifest({ ...changed, profile: 'shared' }, fixture.suite.bls)).toThrow(
+      refusal({ code: 'SETUP_KEY_INVALID', bank, what, cause: reason }),
     );
   });
 
   it('the keys of the fixture are such', () => {
     expect(assemble(body).size).toBe(4);
-    expect(propose({ ...body, profile: 'shared' }, fixture.suite.bls).banks).toHaveLength(4);
+    expect(proposeManifest({ ...body, profile: 'shared' }, fixture.suite.bls).banks).toHaveLength(4);
   });
 });
 
@@ -86,8 +86,8 @@ describe('BLS keys that cancel out', () => {
     const changed = withBank(2, { bls: key, possession });
     const facts = { bank: third.id, other: first.id };
     expect(() => assemble(changed)).toThrow(refusal({ code: 'MANIFEST_KEYS_CANCEL', ...facts }));
-    expect(() => propose({ ...changed, profile: 'shared' }, bls)).toThrow(
-      refusal({ code: 'JOINING_KEYS_CANCEL', ...facts }),
+    expect(() => proposeManifest({ ...changed, profile: 'shared' }, bls)).toThrow(
+      refusal({ code: 'SETUP_KEYS_CANCEL', ...facts }),
     );
   });
 });

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { loadBls } from '../../../src/crypto/bls/bls-load.js';
 import { partition } from '../../../src/data/schema/partition.js';
 import { defineSchema } from '../../../src/data/schema/schema-json.js';
-import { readJoiningDocument } from '../../../src/protocol/config/joining-documents.js';
+import { readSetupDocument } from '../../../src/protocol/config/joining-documents.js';
 import * as protocol from '../../../src/protocol/index.js';
 import { createConsortium } from '../../../src/protocol/local/consortium.js';
 import { dryRunSecrets } from '../../../src/protocol/local/dry-run-secrets.js';
@@ -23,18 +23,18 @@ const banks = [...'abcd'].map((id, i) => {
     secrets,
     suite.identity,
   );
-  return { ...protocol.joiningKeys(suite.bls, secrets, id, filled(0)), keyOffer };
+  return { ...protocol.setupKeys(suite.bls, secrets, id, filled(0)), keyOffer };
 });
 const withoutOffers = banks.map(({ keyOffer: _, ...bank }) => bank);
-const propose = (options: Partial<protocol.ProposalOptions>) =>
-  protocol.propose({ name: 'x', faults: 1, schema, banks, ...options }, suite.bls);
+const propose = (options: Partial<protocol.ManifestProposalOptions>) =>
+  protocol.proposeManifest({ name: 'x', faults: 1, schema, banks, ...options }, suite.bls);
 
 describe('a proposal', () => {
   it('is private and opens no statistics by default', () =>
     expect(propose({ records: 1000, parameters: { delta: 5 } })).toMatchObject({
       profile: 'private',
       parameters: { delta: 5, statistics: 'none' },
-      guessing: { version: 1, budget: 50, allowance: 2100 },
+      oprf: { version: 1, budget: 50, allowance: 2100 },
     }));
 
   it('opens totals by default under shared', () =>
@@ -47,7 +47,7 @@ describe('a proposal', () => {
     ['PROFILE_PROTECTS_NOTHING', { records: 9, faults: 0 }],
     ['PROFILE_HASH_PARTITION', { records: 9, schema: partition(schema, 2)[0]! }],
     ['PROFILE_INVALID', { profile: 'open' as never }],
-    ['PROFILE_INVALID', { profile: 'shared' as const, guessing: { version: 1, budget: 1, allowance: 1 } }],
+    ['PROFILE_INVALID', { profile: 'shared' as const, oprf: { version: 1, budget: 1, allowance: 1 } }],
     ['OPRF_KEY_OFFER_INVALID', { records: 9, banks: withoutOffers }],
   ])('is refused with %s rather than made shared', (code, options) =>
     expect(() => propose(options)).toThrow(expect.objectContaining({ code })),
@@ -72,7 +72,7 @@ describe('a proposal', () => {
 
   it('cannot be labelled private in its document while its terms are shared', () => {
     const document = protocol.proposalDocument(propose({ profile: 'shared', banks: withoutOffers }));
-    expect(() => readJoiningDocument({ ...document, profile: 'private' })).toThrow(
+    expect(() => readSetupDocument({ ...document, profile: 'private' })).toThrow(
       'the terms are those of shared',
     );
   });
@@ -96,7 +96,7 @@ it.each([1, 2, 255, 256, 100_000, 1_000_000_000])(
 
 describe('the privacy notice', () => {
   const shared = { banks: Array(7).fill(0), faults: 2, schema, parameters: { statistics: 'none' } } as const;
-  const hidden = { ...shared, guessing: { budget: 3000, allowance: 30, period: 3600 } };
+  const hidden = { ...shared, oprf: { budget: 3000, allowance: 30, period: 3600 } };
 
   it('has five lines, and never presents the rate limit as a bound', () => {
     for (const terms of [shared, hidden]) {

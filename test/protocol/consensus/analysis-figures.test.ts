@@ -39,14 +39,15 @@ describe('the figures of docs/complexity.md', () => {
 
   it('are those of runs whose first leader is silent, or leaves a bank out, and of one whose liar does not lead', async () => {
     const silent = await withLiar('silent', 2);
-    const { timeout, forward, missing } = silent.messages.byStep;
+    const { timeout, forward, 'release-request': missing } = silent.messages.byStep;
     expect(prose).toContain(
       `first leader: ${silent.rounds} delays, ${silent.views} views, ${timeout} timeouts,`,
     );
     expect([forward, missing]).toEqual([3, 2]);
 
     const leading = await withLiar('censor', 2);
-    const amendment = leading.bytes.byStep.amendment! / leading.messages.byStep.amendment!;
+    const amendment =
+      leading.bytes.byStep['inclusion-request']! / leading.messages.byStep['inclusion-request']!;
     expect(prose).toContain(`3 amendments of ${(amendment / 1000).toFixed(1)} kB each, 2 refusals`);
     expect(prose).toContain(`${leading.rounds} delays, ${figure(leading.bytes.total)} bytes.`);
 

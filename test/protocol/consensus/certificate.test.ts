@@ -3,9 +3,9 @@ import { decode, encode } from '../../../src/crypto/encoding/encoding.js';
 import {
   type Ballot,
   ballotStatement,
-  type Certificate,
   certificateCodec,
   highestSlot,
+  type QuorumCertificate,
   type TimeoutCertificate,
   timeoutCertificateCodec,
   timeoutStatement,
@@ -18,9 +18,9 @@ import { consortium, type Fixture } from '../fixtures/network.js';
 const N = 7;
 let fixture: Fixture;
 let foreign: Fixture;
-let attested: Certificate;
-let open: Certificate;
-let commit: Certificate;
+let attested: QuorumCertificate;
+let open: QuorumCertificate;
+let commit: QuorumCertificate;
 
 const ballot: Ballot = {
   phase: 'prepare',
@@ -30,7 +30,7 @@ const ballot: Ballot = {
   electorate: null,
 };
 
-function certify(by: Fixture, signers: readonly number[], change: Partial<Ballot> = {}): Certificate {
+function certify(by: Fixture, signers: readonly number[], change: Partial<Ballot> = {}): QuorumCertificate {
   const signed = { ...ballot, ...change };
   const votes = signers.map((bank) => by.sign(bank, ballotStatement(signed, N)));
   const { phase, epoch, slot, value, electorate } = signed;
@@ -41,14 +41,14 @@ function certify(by: Fixture, signers: readonly number[], change: Partial<Ballot
 function timeouts(
   by: Fixture,
   highs: Readonly<Record<number, Slot | null>>,
-  certificate: Certificate | null,
+  certificate: QuorumCertificate | null,
   view = 1,
   epoch = 2,
 ): TimeoutCertificate {
   const signers = Object.keys(highs).map(Number);
   const votes = signers.map((bank) => by.sign(bank, timeoutStatement(epoch, view, highs[bank]!)));
   const signature = by.suite.bls.aggregate(votes);
-  return { epoch, view, signers, highs: signers.map((bank) => highs[bank]!), certificate, signature };
+  return { epoch, view, signers, highSlots: signers.map((bank) => highs[bank]!), certificate, signature };
 }
 
 beforeAll(async () => {
@@ -59,7 +59,7 @@ beforeAll(async () => {
   commit = certify(fixture, [1, 2, 3, 4, 6], { phase: 'commit' });
 });
 
-const holds = (certificate: Certificate, by = fixture): boolean =>
+const holds = (certificate: QuorumCertificate, by = fixture): boolean =>
   verifyCertificate(by.manifest, by.suite, certificate);
 const timeoutsHold = (proof: TimeoutCertificate, by = fixture): boolean =>
   verifyTimeoutCertificate(by.manifest, by.suite, proof);
@@ -72,7 +72,7 @@ describe('a certificate', () => {
   it('does not hold with any field altered', () => {
     for (const certificate of [attested, open, commit]) {
       const { slot, value, signature } = certificate;
-      const changes: Partial<Certificate>[] = [
+      const changes: Partial<QuorumCertificate>[] = [
         { phase: certificate.phase === 'prepare' ? 'commit' : 'prepare' },
         { epoch: 1 },
         { epoch: 3 },
@@ -172,7 +172,7 @@ describe('a certificate', () => {
     for (let i = 0; i < encoded.length; i++) {
       const bad = encoded.slice();
       bad[i]! ^= 1 << (i % 8);
-      let read: Certificate | null = null;
+      let read: QuorumCertificate | null = null;
       try {
         read = decode(certificateCodec(N), bad);
       } catch {}
@@ -183,7 +183,7 @@ describe('a certificate', () => {
 
 describe('a timeout certificate', () => {
   const low = { view: 0, index: 1 };
-  let lower: Certificate;
+  let lower: QuorumCertificate;
   let proof: TimeoutCertificate;
   let bare: TimeoutCertificate;
   beforeAll(() => {
@@ -195,7 +195,7 @@ describe('a timeout certificate', () => {
   it('holds with the certificate of the highest slot in it, and with none when there is none', () => {
     expect(timeoutsHold(proof)).toBe(true);
     expect(timeoutsHold(bare)).toBe(true);
-    expect(highestSlot(proof.highs)).toEqual(open.slot);
+    expect(highestSlot(proof.highSlots)).toEqual(open.slot);
     expect(highestSlot([null, null])).toBeNull();
   });
 
@@ -222,15 +222,17 @@ describe('a timeout certificate', () => {
       [2, open.slot],
       [4, low],
     ] as const) {
-      const highs = proof.highs.map((each, j) => (j === i ? high : each));
-      expect(timeoutsHold({ ...proof, highs })).toBe(false);
+      const highs = proof.highSlots.map((each, j) => (j === i ? high : each));
+      expect(timeoutsHold({ ...proof, highSlots: highs })).toBe(false);
     }
     // The highest report hidden, and a lower certificate shown in its place.
-    const highs = proof.highs.map((each) => (each === open.slot ? low : each));
-    expect(timeoutsHold({ ...proof, highs, certificate: lower })).toBe(false);
-    expect(timeoutsHold({ ...proof, highs: proof.highs.map(() => null), certificate: null })).toBe(false);
-    expect(timeoutsHold({ ...proof, highs: proof.highs.slice(1) })).toBe(false);
-    expect(timeoutsHold({ ...proof, highs: [...proof.highs].reverse() })).toBe(false);
+    const highs = proof.highSlots.map((each) => (each === open.slot ? low : each));
+    expect(timeoutsHold({ ...proof, highSlots: highs, certificate: lower })).toBe(false);
+    expect(timeoutsHold({ ...proof, highSlots: proof.highSlots.map(() => null), certificate: null })).toBe(
+      false,
+    );
+    expect(timeoutsHold({ ...proof, highSlots: proof.highSlots.slice(1) })).toBe(false);
+    expect(timeoutsHold({ ...proof, highSlots: [...proof.highSlots].reverse() })).toBe(false);
   });
 
   it('does not hold for another view, epoch or consortium, or for other signers', () => {

@@ -5,14 +5,14 @@ import { decode } from '../../../src/crypto/encoding/encoding.js';
 import {
   type Ballot,
   ballotStatement,
-  type Certificate,
+  type QuorumCertificate,
   type TimeoutCertificate,
 } from '../../../src/protocol/consensus/certificate.js';
 import { Safety } from '../../../src/protocol/consensus/safety.js';
 import { compareSlots, type Slot } from '../../../src/protocol/signing/slot.js';
 import type { Suite } from '../../../src/protocol/signing/suite.js';
 import { Outbox } from '../../../src/protocol/wire/outbox.js';
-import { Journal, type LogEntry, logEntryCodec } from '../../../src/protocol/wire/write-ahead-log.js';
+import { type LogEntry, logEntryCodec, WriteAheadLog } from '../../../src/protocol/wire/write-ahead-log.js';
 import { consortium, type Fixture } from '../fixtures/network.js';
 
 const EPOCH = 5;
@@ -25,14 +25,14 @@ beforeAll(async () => {
 /** One bank's rules with its log; `suite` may stand in for real signatures where only the rules matter. */
 class Subject {
   readonly outbox = new Outbox();
-  readonly journal: Journal;
+  readonly journal: WriteAheadLog;
   readonly safety: Safety;
   readonly log: Uint8Array[] = [];
 
   constructor(log: readonly Uint8Array[] = [], suite: Suite = fixture.suite) {
     const { manifest, secrets } = fixture;
     const { outbox } = this;
-    this.journal = new Journal({
+    this.journal = new WriteAheadLog({
       banks: 4,
       consortiumId: manifest.consortiumId,
       secrets: secrets[0]!,
@@ -67,7 +67,7 @@ const ballot = (slot: Slot, value = A, electorate: readonly number[] | null = [0
   value,
   electorate,
 });
-const prepared = (slot: Slot, value = A, change: Partial<Certificate> = {}): Certificate => ({
+const prepared = (slot: Slot, value = A, change: Partial<QuorumCertificate> = {}): QuorumCertificate => ({
   phase: 'prepare',
   epoch: EPOCH,
   slot,
@@ -77,11 +77,15 @@ const prepared = (slot: Slot, value = A, change: Partial<Certificate> = {}): Cer
   signature: new Uint8Array(96),
   ...change,
 });
-const ended = (view: number, certificate: Certificate | null = null, epoch = EPOCH): TimeoutCertificate => ({
+const ended = (
+  view: number,
+  certificate: QuorumCertificate | null = null,
+  epoch = EPOCH,
+): TimeoutCertificate => ({
   epoch,
   view,
   signers: [0, 1, 2],
-  highs: [certificate?.slot ?? null, null, null],
+  highSlots: [certificate?.slot ?? null, null, null],
   certificate,
   signature: new Uint8Array(96),
 });
@@ -114,15 +118,15 @@ describe('a first-phase vote', () => {
 
   it('is never given against a prepare certificate of the same view', () => {
     const { safety } = new Subject();
-    safety.hold(prepared(at(0, 0)));
+    safety.updateLock(prepared(at(0, 0)));
     expect(safety.prepare(ballot(at(0, 1), B), null)).toBe('against-lock');
     expect(signed(safety.prepare(ballot(at(0, 1), A), null))).toBe(true);
   });
 
   it('is not given below a view of which a prepare certificate is held', () => {
     const { safety } = new Subject();
-    safety.hold(prepared(at(0, 0)));
-    safety.hold(prepared(at(2, 0), B));
+    safety.updateLock(prepared(at(0, 0)));
+    safety.updateLock(prepared(at(2, 0), B));
     expect(safety.prepare(ballot(at(0, 1), B), null)).toBe('view-abandoned');
     expect(safety.prepare(ballot(at(1, 0), B), ended(0))).toBe('view-abandoned');
   });
@@ -138,7 +142,7 @@ describe('a first-phase vote', () => {
   it('is not given against its justification, whatever the lock is', () => {
     for (const lock of [null, prepared(at(0), B)]) {
       const { safety } = new Subject();
-      if (lock) safety.hold(lock);
+      if (lock) safety.updateLock(lock);
       expect(safety.prepare(ballot(at(1), B), ended(0, prepared(at(0, 1), A)))).toBe('against-justification');
       expect(signed(safety.prepare(ballot(at(1), A, null), ended(0, prepared(at(0, 1), A))))).toBe(true);
     }
@@ -148,7 +152,7 @@ describe('a first-phase vote', () => {
     const { safety } = new Subject();
     expect(safety.prepare(ballot(at(0), A, null), null)).toBe('unattested');
     expect(safety.prepare(ballot(at(1), A, null), ended(0))).toBe('unattested');
-    safety.hold(prepared(at(0)));
+    safety.updateLock(prepared(at(0)));
     expect(safety.prepare(ballot(at(1), A, null), ended(0))).toBe('unattested');
     expect(safety.prepare(ballot(at(1), B, null), ended(0, prepared(at(0))))).toBe('against-justification');
   });
@@ -210,9 +214,9 @@ describe('a second-phase vote', () => {
 describe('a timeout', () => {
   it('is signed once a view, upwards, and reports the lock of that moment', () => {
     const { safety } = new Subject();
-    safety.hold(prepared(at(0)));
+    safety.updateLock(prepared(at(0)));
     expect(signed(safety.abandon(0))).toBe(true);
-    safety.hold(prepared(at(0, 1), B));
+    safety.updateLock(prepared(at(0, 1), B));
     expect(safety.reported!.value).toEqual(A);
     for (const view of [0, -1]) expect(safety.abandon(view)).toBe('already-signed');
     expect(signed(safety.abandon(4))).toBe(true);
@@ -223,7 +227,7 @@ describe('a timeout', () => {
   it('never reports less than a commit vote was given to', () => {
     const { safety } = new Subject();
     safety.commit(prepared(at(1, 1)));
-    safety.hold(prepared(at(1, 0), B));
+    safety.updateLock(prepared(at(1, 0), B));
     safety.abandon(1);
     expect(safety.reported!.slot).toEqual(at(1, 1));
   });
@@ -253,7 +257,7 @@ describe('a restart', () => {
     const before = new Subject();
     const { manifest, secrets, suite } = fixture;
     const { outbox } = before;
-    const elsewhere = new Journal({
+    const elsewhere = new WriteAheadLog({
       banks: 4,
       consortiumId: manifest.consortiumId,
       secrets: secrets[0]!,
@@ -286,7 +290,7 @@ describe('any sequence of calls and restarts', () => {
     const quick: Suite = { ...fixture.suite, bls: { ...fixture.suite.bls, sign: () => new Uint8Array(96) } };
     fc.assert(
       fc.property(certified, fc.array(call, { maxLength: 24 }), (values, calls) => {
-        const certificate = (s: Slot): Certificate => prepared(s, values[3 * s.view + s.index]!);
+        const certificate = (s: Slot): QuorumCertificate => prepared(s, values[3 * s.view + s.index]!);
         let subject = new Subject([], quick);
         for (const each of calls) {
           const { safety } = subject;
@@ -299,7 +303,7 @@ describe('any sequence of calls and restarts', () => {
               expect(each.value).toEqual(certificate(each.high).value);
             if (signed(result) && !each.attested) expect(each.slot.view > 0 && each.high !== null).toBe(true);
           } else if (each.call === 'commit') safety.commit(certificate(each.slot));
-          else if (each.call === 'hold') safety.hold(certificate(each.slot));
+          else if (each.call === 'hold') safety.updateLock(certificate(each.slot));
           else if (each.call === 'abandon') safety.abandon(each.view);
           else subject = subject.restarted(quick);
         }
@@ -314,7 +318,7 @@ describe('any sequence of calls and restarts', () => {
     const places = new Map<string, string>();
     let highest: Slot | null = null;
     let abandoned = -1;
-    let lock: Certificate | null = null;
+    let lock: QuorumCertificate | null = null;
     const committed: Slot[] = [];
     for (const entry of entries) {
       if (entry.type === 'locked') {

@@ -27,7 +27,7 @@ it('a bank takes the proof that its leader shows for the end of a view in place 
   }).start();
   net.run(400 * DELTA, () => net.sealed([locked, leader, other]));
   expect(net.sealed([locked, leader, other])).toBe(true);
-  const shown = net.letters('open').find(({ message }) => message.view === 1)!.message.justification!;
+  const shown = net.letters('new-view').find(({ message }) => message.view === 1)!.message.justification!;
   expect(shown.certificate).toBeNull();
   const reports = net.letters('timeout').filter(({ from, message }) => from === locked && message.view === 0);
   expect(reports[0]!.message.certificate).not.toBeNull();

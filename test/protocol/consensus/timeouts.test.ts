@@ -1,15 +1,15 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import {
   ballotStatement,
-  type Certificate,
+  type QuorumCertificate,
   timeoutStatement,
   verifyTimeoutCertificate,
 } from '../../../src/protocol/consensus/certificate.js';
 import {
-  attestPatience,
+  attestationTimeout,
   deltaIn,
-  OBJECTIONS,
-  openingTimeout,
+  firstProposalTimeout,
+  OBJECTION_DELAYS,
   slotTimeout,
   TimeoutCollector,
   viewLimit,
@@ -24,7 +24,7 @@ beforeAll(async () => {
   fixture = await consortium(N, 2);
 });
 
-function prepared(slot: Slot): Certificate {
+function prepared(slot: Slot): QuorumCertificate {
   const value = new Uint8Array(32).fill(slot.view);
   const ballot = { phase: 'prepare', epoch: 0, slot, value, electorate: null } as const;
   const signers = [0, 1, 2, 3, 4];
@@ -41,7 +41,7 @@ function prepared(slot: Slot): Certificate {
   };
 }
 
-function timeout(bank: number, view: number, certificate: Certificate | null = null): TimeoutMessage {
+function timeout(bank: number, view: number, certificate: QuorumCertificate | null = null): TimeoutMessage {
   const signature = fixture.sign(bank, timeoutStatement(0, view, certificate?.slot ?? null));
   return { epoch: 0, view, certificate, proposal: null, justification: null, signature };
 }
@@ -97,7 +97,7 @@ describe('a collector of timeouts', () => {
 
 describe('the times of a view', () => {
   const paces = [0, 1, 2, 3, 85].map((faults) => ({ faults, delta: DELTA }));
-  const all = [deltaIn, openingTimeout, slotTimeout, viewLimit];
+  const all = [deltaIn, firstProposalTimeout, slotTimeout, viewLimit];
 
   it('are the same however many faults are borne', () => {
     for (const pace of paces) expect(all.map((time) => time(pace, 0) / DELTA)).toEqual([1, 12, 10, 28]);
@@ -122,15 +122,15 @@ describe('the times of a view', () => {
 
   it('cover the waits of an honest leader, and of those who wait for it', () => {
     const pace = { faults: 2, delta: 1 };
-    expect(OBJECTIONS).toBe(message + thin + message);
-    expect(attestPatience(1)).toBe(attested);
-    expect(openingTimeout(pace, 0)).toBeGreaterThanOrEqual(message + collecting + message);
+    expect(OBJECTION_DELAYS).toBe(message + thin + message);
+    expect(attestationTimeout(1)).toBe(attested);
+    expect(firstProposalTimeout(pace, 0)).toBeGreaterThanOrEqual(message + collecting + message);
     for (const last of [attested + message, votes + 3 * message, attested + 3 * message])
       expect(slotTimeout(pace, 0)).toBeGreaterThanOrEqual(last);
   });
 
   it('leave an honest leader all that liars can cost it, until everybody has the certificate of the first phase', () => {
-    const needed = message + collecting + OBJECTIONS + attested + votes + 3 * message;
+    const needed = message + collecting + OBJECTION_DELAYS + attested + votes + 3 * message;
     expect(viewLimit({ faults: 2, delta: 1 }, 0)).toBe(needed);
   });
 });
@@ -161,7 +161,7 @@ describe('a bank', () => {
       epoch: 0,
       view: 40,
       signers: [0, 1, 2, 3, 4],
-      highs: [null, null, null, null, null],
+      highSlots: [null, null, null, null, null],
       certificate: null,
       signature: timeout(from, 0).signature,
     };

@@ -1,6 +1,6 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
-import { openingTimeout, paceOf } from '../../../src/protocol/consensus/pacemaker.js';
+import { firstProposalTimeout, paceOf } from '../../../src/protocol/consensus/pacemaker.js';
 import { consortium, DELTA, type Fixture, Net, others } from '../fixtures/network.js';
 
 let four: Fixture;
@@ -33,7 +33,7 @@ describe('a view whose leader is silent', () => {
     expect(net.sealed(honest)).toBe(true);
     for (const bank of honest) expect(viewOf(net, bank)).toBe(2);
     expect(valuesOf(net, honest).size).toBe(1);
-    expect(net.now).toBeLessThan(2 * openingTimeout(paceOf(seven.manifest), 0) + 12 * DELTA);
+    expect(net.now).toBeLessThan(2 * firstProposalTimeout(paceOf(seven.manifest), 0) + 12 * DELTA);
   });
 });
 
@@ -62,7 +62,7 @@ describe('a value that was prepared', () => {
       expect(net.sealed(honest)).toBe(true);
       const first = toHex(net.letters('certificate')[0]!.message.certificate.value);
       expect([...valuesOf(net, honest)]).toEqual([first]);
-      expect(net.letters('repeat').length).toBeGreaterThan(0);
+      expect(net.letters('reproposal').length).toBeGreaterThan(0);
       for (const bank of honest) expect(viewOf(net, bank)).toBe(1);
       const views = new Set(net.letters('draft').map(({ message }) => message.draft.header.slot.view));
       expect([...views]).toEqual([0]);
@@ -84,7 +84,7 @@ describe('a value that was prepared', () => {
     const net = new Net(four, {
       // The next leader is no input, gets no draft, and learns of the certificate by timeouts.
       delay: ({ from, to, message }) => {
-        if (from === next && ['commitment', 'amendment'].includes(message.type)) return null;
+        if (from === next && ['commitment', 'inclusion-request'].includes(message.type)) return null;
         if (to === next && message.type === 'forward') return null;
         if (from === leader && to === next && message.type === 'draft') return null;
         return message.type === 'vote' && message.phase === 'commit' && message.slot.view === 0 ? null : 100;

@@ -130,11 +130,11 @@ describe('a leader’s sign of life', () => {
   };
 
   it('is waited for 3Δ, and its draft 12Δ after one', () => {
-    expect([gaveUpAt('open'), gaveUpAt('commitment')]).toEqual([3 * DELTA, 12 * DELTA]);
+    expect([gaveUpAt('new-view'), gaveUpAt('commitment')]).toEqual([3 * DELTA, 12 * DELTA]);
   });
 
   it('is no Open that it has not signed', () => {
-    const { message } = new Net(four).start().letters('open')[0]!;
+    const { message } = new Net(four).start().letters('new-view')[0]!;
     const net = new Net(four, { absent: [leader] }).start();
     net.post({ from: leader, to: third, message: { ...message, signature: new Uint8Array(64) } });
     expect(

@@ -16,7 +16,7 @@ const forged = (index: number, fragment: number, view = 0, epoch = 0): MessageOf
   type: 'slices',
   epoch,
   slot: { view, index },
-  dealing: { dispersal: null, statistics: null, signature: new Uint8Array(64) },
+  dispersal: { dispersal: null, statistics: null, signature: new Uint8Array(64) },
   envelope: {
     slice: { index: 0, fragment: BYTES.subarray(0, fragment), proof: [], share: 1n },
     share: null,
@@ -55,16 +55,16 @@ it('slices before their Open, before their draft and of the next epoch count tog
   const most = maxFragment(4);
   for (let index = 0; index < 5; index++) send(liar, forged(index, most)); // before the Open
   const subject = net.banks[bank]!;
-  expect(subject.unchecked(liar)).toBeLessThanOrEqual(MAX_EARLY_BYTES);
+  expect(subject.unverifiedBytes(liar)).toBeLessThanOrEqual(MAX_EARLY_BYTES);
   net.input(leader, { type: 'start', dataset: net.dataset(leader) });
   net.run(100, () => net.output(bank, 'view').length > 1);
   net.run(150); // the Open is here, no draft is
   for (let index = 0; index < 5; index++) send(liar, forged(index, most));
   for (let index = 0; index < 5; index++) send(liar, forged(index, most, 1));
   for (let index = 0; index < 5; index++) send(liar, forged(index, most, 0, 1));
-  expect(subject.unchecked(liar)).toBeLessThanOrEqual(MAX_EARLY_BYTES);
-  expect(subject.unchecked(liar)).toBeGreaterThan(MAX_EARLY_BYTES / 2);
-  expect(subject.unchecked(other)).toBe(0);
+  expect(subject.unverifiedBytes(liar)).toBeLessThanOrEqual(MAX_EARLY_BYTES);
+  expect(subject.unverifiedBytes(liar)).toBeGreaterThan(MAX_EARLY_BYTES / 2);
+  expect(subject.unverifiedBytes(other)).toBe(0);
   send(other, forged(0, 1000));
-  expect(subject.unchecked(other)).toBeGreaterThan(1000);
+  expect(subject.unverifiedBytes(other)).toBeGreaterThan(1000);
 });

@@ -1,7 +1,7 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import type { Dataset } from '../../../src/data/records/dataset.js';
 import { slicesStatement } from '../../../src/protocol/dispersal/slice-header.js';
-import type { Draft } from '../../../src/protocol/proposal/draft.js';
+import type { DraftProposal } from '../../../src/protocol/proposal/draft.js';
 import type { MessageOf } from '../../../src/protocol/wire/messages.js';
 import { consortium, DELTA, type Fixture, type Letter, ledger, Net, others } from '../fixtures/network.js';
 import { headerUnder } from '../fixtures/signed.js';
@@ -85,25 +85,25 @@ describe('a header that is shown to a bank that lacks it', () => {
   });
 
   it('is passed over with any part of it altered, signed by its dealer or not, and without its signature', () => {
-    type Part = MessageOf<'draft-copy'>['dealings'][number]['part'];
+    type Part = MessageOf<'draft-copy'>['dispersals'][number]['part'];
     const longer = (part: Part): Part => ({
       ...part,
       dispersal: part.dispersal && { ...part.dispersal, length: part.dispersal.length + 1 },
     });
-    const changes: ((part: Part, dealer: number, draft: Draft) => Part)[] = [
+    const changes: ((part: Part, dealer: number, draft: DraftProposal) => Part)[] = [
       longer,
       (part) => ({ ...part, signature: new Uint8Array(64) }),
       // A second header of the dealer's own: signed, and not the one whose root is in W.
       (part, dealer, draft) => {
-        const slices = { dealing: longer(part) } as MessageOf<'slices'>;
+        const slices = { dispersal: longer(part) } as MessageOf<'slices'>;
         const header = headerUnder(fixture, draft, dealer, slices);
-        return { ...slices.dealing, signature: fixture.sign(dealer, slicesStatement(header)) };
+        return { ...slices.dispersal, signature: fixture.sign(dealer, slicesStatement(header)) };
       },
     ];
     for (const change of changes) {
       const { net, bank, dealer, heard } = lacking(({ message }) => ({
         ...message,
-        dealings: message.dealings.map((each) => ({
+        dispersals: message.dispersals.map((each) => ({
           ...each,
           part: change(each.part, each.dealer, message.contents.draft),
         })),

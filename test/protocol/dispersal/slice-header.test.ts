@@ -204,7 +204,7 @@ describe('the wire form', () => {
 
   /** Bytes of a message: 140 and what is in it, to the byte. Counts of lists of points and scalars take one each. */
   const exactLength = (
-    { dealing: { dispersal: dealing }, envelope }: MessageOf<'slices'>,
+    { dispersal: { dispersal: dealing }, envelope }: MessageOf<'slices'>,
     f: number,
     c: number,
   ): number => {
@@ -232,7 +232,7 @@ describe('the wire form', () => {
             type: 'slices',
             epoch,
             slot,
-            dealing: part(signed),
+            dispersal: part(signed),
             envelope,
           };
           const got = encode(messageCodec(n), message).length;

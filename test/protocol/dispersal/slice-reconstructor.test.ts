@@ -2,7 +2,7 @@ import { beforeAll, describe, expect, it } from 'vitest';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import type { Dataset } from '../../../src/data/records/dataset.js';
 import type { MessageOf } from '../../../src/protocol/wire/messages.js';
-import { missingStatement } from '../../../src/protocol/wire/requests.js';
+import { releaseRequestStatement } from '../../../src/protocol/wire/requests.js';
 import {
   consortium,
   DELTA,
@@ -44,8 +44,8 @@ const expectSame = (net: Net): void => {
 
 function askAgain(net: Net, from: number, to: number, value: Uint8Array, signer = from) {
   const request = { epoch: 0, value };
-  const signature = fixture.sign(signer, missingStatement(request));
-  const bytes = fixture.encode({ type: 'missing', ...request, signature });
+  const signature = fixture.sign(signer, releaseRequestStatement(request));
+  const bytes = fixture.encode({ type: 'release-request', ...request, signature });
   const { send, output } = net.input(to, { type: 'message', from, bytes })!;
   return {
     released: send.filter((each) => fixture.decode(each.bytes).type === 'release').map((each) => each.to),
@@ -101,7 +101,7 @@ describe('slices', () => {
       expect(net.output(bank, 'reconcile')).toEqual([]);
     }
     net.run(100 * DELTA, () => net.sealed(others(fixture)));
-    expect(net.letters('missing').length).toBeGreaterThan(0);
+    expect(net.letters('release-request').length).toBeGreaterThan(0);
     expectSame(net);
   });
 
@@ -174,7 +174,9 @@ describe('slices', () => {
     });
     expectSame(net);
     const copies = net.letters('draft-copy').filter(({ to }) => to === lacking);
-    expect(copies.some(({ message }) => message.dealings.some((each) => each.dealer === dealer))).toBe(true);
+    expect(copies.some(({ message }) => message.dispersals.some((each) => each.dealer === dealer))).toBe(
+      true,
+    );
     expect(net.output(lacking, 'reconcile')[0]!.request.statistics!.banks).toContain(`bank-${dealer}`);
   });
 
@@ -187,11 +189,11 @@ describe('slices', () => {
         [liar]: (letter) => {
           const { message } = letter;
           if (message.type !== 'draft-copy') return [letter];
-          const dealings = message.dealings.map(({ part }) => ({
+          const dealings = message.dispersals.map(({ part }) => ({
             dealer,
             part: { ...part, statistics: [...(part.statistics ?? [])].reverse() },
           }));
-          return [{ ...letter, message: { ...message, dealings } }];
+          return [{ ...letter, message: { ...message, dispersals: dealings } }];
         },
       },
     });

@@ -5,7 +5,7 @@ import { type Evidence, evidenceCodec, verifyEvidence } from '../../../src/proto
 import { badProof } from '../../../src/protocol/evidence/proof-evidence.js';
 import { commitmentStatement } from '../../../src/protocol/proposal/commitment.js';
 import type { Statement } from '../../../src/protocol/signing/statement.js';
-import { openStatement } from '../../../src/protocol/wire/requests.js';
+import { newViewStatement } from '../../../src/protocol/wire/requests.js';
 import { consortium, type Fixture, Net, others } from '../fixtures/network.js';
 
 let fixture: Fixture;
@@ -33,7 +33,7 @@ function honest() {
   const net = new Net(fixture).start();
   net.run();
   const leader = net.leader(0);
-  const open = net.letters('open')[0]!.message;
+  const open = net.letters('new-view')[0]!.message;
   const { from, message } = net.letters('commitment')[0]!;
   return { leader, open, from, commitment: message.commitment };
 }
@@ -47,9 +47,11 @@ describe('a VRF proof that does not hold for the seed beside it', () => {
         byzantine: {
           [liar]: (letter) => {
             const { message } = letter;
-            if (message.type !== 'open') return [letter];
+            if (message.type !== 'new-view') return [letter];
             const open = { ...message, [which]: bent(message[which]) };
-            return [{ ...letter, message: { ...open, signature: fixture.sign(liar, openStatement(open)) } }];
+            return [
+              { ...letter, message: { ...open, signature: fixture.sign(liar, newViewStatement(open)) } },
+            ];
           },
         },
       }).start();
@@ -68,7 +70,7 @@ describe('a VRF proof that does not hold for the seed beside it', () => {
 
   it('is not what an honest bank signs, whatever is made of its words', () => {
     const { leader, open, from, commitment } = honest();
-    const opening = openStatement(open);
+    const opening = newViewStatement(open);
     const committed = commitmentStatement(commitment);
     expect(reasonOf(signed(leader, opening))).toBe('no-fault');
     expect(reasonOf(signed(from, committed))).toBe('no-fault');
@@ -85,7 +87,7 @@ describe('a VRF proof that does not hold for the seed beside it', () => {
 
   it('is looked for in an Open only, of its signer, in the form that it has', () => {
     const { leader, open, from, commitment } = honest();
-    const opening = openStatement(open);
+    const opening = newViewStatement(open);
     for (const statement of [
       { ...opening, slot: null },
       { ...opening, body: new Uint8Array(0) },

@@ -8,7 +8,7 @@ import { consortium, DELTA, ledger, Net, others } from '../fixtures/network.js';
 it.each([
   ['aggregate', 'forward'],
   ['none', 'draft-copy'],
-  ['none', 'repeat'],
+  ['none', 'reproposal'],
 ] as const)(
   'two Commitments are evidence with statistics %s, where the second arrives in a %s',
   async (statistics, carrier) => {
@@ -16,8 +16,8 @@ it.each([
     const [observer, byzantine] = [0, 1].map((view) => new Net(fixture).leader(view)) as [number, number];
     const isLost = (to: number, message: Message): boolean => {
       if (message.type === 'draft') return message.draft.header.slot.view === 0;
-      if (message.type === 'forward') return message.open.view === 0;
-      if (carrier !== 'repeat') return false;
+      if (message.type === 'forward') return message.newView.view === 0;
+      if (carrier !== 'reproposal') return false;
       // The second view prepares its value and does not decide it, so the third repeats it.
       if (message.type === 'vote') return message.phase === 'commit' && message.slot.view === 1;
       return message.type === 'draft-copy' && to === observer;

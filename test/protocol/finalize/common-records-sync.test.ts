@@ -4,7 +4,7 @@ import { Dataset } from '../../../src/data/records/dataset.js';
 import { symbolsForBound } from '../../../src/data/sketch/sketch-estimate.js';
 import { HOLDER_TIMEOUT_DELTAS } from '../../../src/protocol/finalize/common-records-sync.js';
 import type { Message, MessageOf } from '../../../src/protocol/wire/messages.js';
-import { compareStatement } from '../../../src/protocol/wire/requests.js';
+import { commonSketchRequestStatement } from '../../../src/protocol/wire/requests.js';
 import { adversaries } from '../../../src/sim/adversaries/adversaries.js';
 import type { AttackContext } from '../../../src/sim/adversaries/strategy/adversary.js';
 import {
@@ -47,7 +47,7 @@ function run(options: NetOptions = {}, limit = 200 * DELTA): Net {
     datasets,
     ...options,
     delay: (letter, now) =>
-      letter.from === behind && ['commitment', 'amendment'].includes(letter.message.type)
+      letter.from === behind && ['commitment', 'inclusion-request'].includes(letter.message.type)
         ? null
         : delay
           ? delay(letter, now)
@@ -74,13 +74,13 @@ function compare(
   net: Net,
   from: number,
   to: number,
-  change: Partial<MessageOf<'compare'>> = {},
+  change: Partial<MessageOf<'common-sketch-request'>> = {},
   signer = from,
 ) {
   const value = net.output(to, 'agreed')[0]?.value ?? new Uint8Array(32);
   const request = { epoch: 0, value, from: 0, count: 16, ...change };
-  const signature = fixture.sign(signer, compareStatement(request));
-  const bytes = fixture.encode({ type: 'compare', ...request, signature });
+  const signature = fixture.sign(signer, commonSketchRequestStatement(request));
+  const bytes = fixture.encode({ type: 'common-sketch-request', ...request, signature });
   const { send, output } = net.input(to, { type: 'message', from, bytes })!;
   return {
     send: send.map((each) => each.bytes),
@@ -104,7 +104,7 @@ describe('a bank that was left out', () => {
   it('asks the next input when one gives it no symbols, others, too few, too many, or those of no set', () => {
     const symbolsOf = (change: (symbols: Uint8Array) => Uint8Array | null) =>
       lying((message) => {
-        if (message.type !== 'common') return message;
+        if (message.type !== 'common-sketch') return message;
         const symbols = change(message.symbols);
         return symbols && { ...message, symbols };
       });
@@ -119,7 +119,7 @@ describe('a bank that was left out', () => {
     ]) {
       const net = run(symbolsOf(change));
       expectCaughtUp(net);
-      const asked = net.letters('compare').filter(({ from }) => from === behind);
+      const asked = net.letters('common-sketch-request').filter(({ from }) => from === behind);
       expect(asked.filter(({ to }) => to === holder).length).toBeLessThan(20);
       expect(asked.some(({ to }) => to !== holder)).toBe(true);
     }
@@ -150,14 +150,14 @@ describe('a bank that was left out', () => {
         const asked: { readonly to: number; readonly at: number; readonly count: number }[] = [];
         const net = run({
           ...lying((message) => {
-            if (message.type !== 'common') return message;
+            if (message.type !== 'common-sketch') return message;
             const { count } = asked.findLast(({ to }) => to === holder)!;
             const symbols = new Uint8Array(29 * count).fill(fill).map((byte, i) => (i % 29 === 0 ? 9 : byte));
             return { ...message, listed: false, symbols };
           }),
           delay: ({ from, to, message }, now) => {
-            if (message.type === 'compare') asked.push({ to, at: now, count: message.count });
-            return from === holder && to === behind && message.type === 'common' ? late : 100;
+            if (message.type === 'common-sketch-request') asked.push({ to, at: now, count: message.count });
+            return from === holder && to === behind && message.type === 'common-sketch' ? late : 100;
           },
         });
         expectCaughtUp(net);
@@ -184,8 +184,8 @@ describe('a bank that was left out', () => {
         },
       },
       delay: ({ from, to, message }) => {
-        if (message.type === 'compare') asked.push({ to, message });
-        return from === holder && message.type === 'common' ? 3.5 * DELTA : 100;
+        if (message.type === 'common-sketch-request') asked.push({ to, message });
+        return from === holder && message.type === 'common-sketch' ? 3.5 * DELTA : 100;
       },
     });
     expectCaughtUp(net);
@@ -196,7 +196,7 @@ describe('a bank that was left out', () => {
     const close = datasets.map((book, bank) => (bank === behind ? ledger({ 7: 1 }, 101) : book));
     const net = run({ datasets: close });
     expectCaughtUp(net);
-    expect(net.letters('compare')).toEqual([]);
+    expect(net.letters('common-sketch-request')).toEqual([]);
     expect(
       net
         .letters('fetch')
@@ -213,26 +213,29 @@ describe('a bank that was left out', () => {
           if (letter.message.type !== 'release' || letter.to !== behind) return [letter];
           const { value, epoch } = letter.message.certificate;
           const symbols = new Uint8Array(512);
-          const common = { type: 'common', epoch, value, from: 0, listed: false, symbols } as const;
+          const common = { type: 'common-sketch', epoch, value, from: 0, listed: false, symbols } as const;
           return [letter, { ...letter, message: common }];
         },
       },
     });
     expectCaughtUp(net);
-    expect(net.letters('compare').every(({ to }) => to === holder)).toBe(true);
+    expect(net.letters('common-sketch-request').every(({ to }) => to === holder)).toBe(true);
   });
 
   it('stays behind, and its epoch ends, when nobody helps it', () => {
-    const net = run({ delay: ({ message }) => (message.type === 'common' ? null : 100) }, 1200 * DELTA);
+    const net = run(
+      { delay: ({ message }) => (message.type === 'common-sketch' ? null : 100) },
+      1200 * DELTA,
+    );
     const [sealed] = net.output(behind, 'sealed');
     expect(sealed!.outcome).toBeNull();
-    const asked = net.letters('compare').map(({ to }) => to);
+    const asked = net.letters('common-sketch-request').map(({ to }) => to);
     for (const bank of inputs) expect(asked.filter((to) => to === bank)).toHaveLength(10);
   });
 
   it.each([30, 60, 500])('has its result after %i Δ in which all answers were lost', (lost) => {
     const isLost = ({ message }: Letter, now: number) =>
-      now < lost * DELTA && ['common', 'records'].includes(message.type);
+      now < lost * DELTA && ['common-sketch', 'records'].includes(message.type);
     expectCaughtUp(run({ delay: (letter, now) => (isLost(letter, now) ? null : 100) }, 3 * lost * DELTA));
   });
 });
@@ -253,7 +256,7 @@ describe('an input', () => {
       answers: [],
       refused: ['compare-invalid'],
     });
-    expect(compare(net, behind, holder)).toMatchObject({ answers: ['common'], refused: [] });
+    expect(compare(net, behind, holder)).toMatchObject({ answers: ['common-sketch'], refused: [] });
   });
 
   it('serves one bank no more than the list of the common records, twice at once', () => {

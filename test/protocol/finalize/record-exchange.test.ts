@@ -133,7 +133,7 @@ describe('a record that leaves its bank', () => {
       onStep: (bank, _, { persist, send }) => {
         for (const bytes of persist) {
           const entry = decode(logEntryCodec(N), bytes) as LogEntry;
-          if (entry.type !== 'disclosed' && entry.type !== 'handed') continue;
+          if (entry.type !== 'disclosed' && entry.type !== 'pushed') continue;
           kinds.add(entry.type);
           const { to, epoch, value, ids } = entry;
           const statement = fetchStatement({ epoch, value, ids });

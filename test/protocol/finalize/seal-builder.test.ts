@@ -46,7 +46,7 @@ describe('a seal', () => {
   it('is made by the next collector when one withholds it', () => {
     const net = new Net(fixture, {
       delay: ({ from, message }) =>
-        from === leader && ['seal', 'cosigned'].includes(message.type) ? null : 100,
+        from === leader && ['seal', 'compact-seal'].includes(message.type) ? null : 100,
     });
     net.start().run(12 * DELTA);
     expect(net.sealed(others(fixture))).toBe(true);
@@ -56,7 +56,8 @@ describe('a seal', () => {
     const silent = others(fixture, leader).slice(0, 3);
     const net = new Net(fixture, {
       delay: ({ from, message }) =>
-        silent.includes(from) && (message.type === 'result' || ['seal', 'cosigned'].includes(message.type))
+        silent.includes(from) &&
+        (message.type === 'result' || ['seal', 'compact-seal'].includes(message.type))
           ? null
           : 100,
     });
@@ -89,9 +90,10 @@ describe('an executor that was left out and lacks the data', () => {
     return new Net(fixture, {
       datasets: others(fixture).map((bank) => ledger(out.includes(bank) ? { [bank]: 1 } : {})),
       delay: ({ from, message }) =>
-        (out.includes(from) && ['commitment', 'amendment'].includes(message.type)) ||
+        (out.includes(from) && ['commitment', 'inclusion-request'].includes(message.type)) ||
         message.type === 'records' ||
-        (silent.includes(from) && (message.type === 'result' || ['seal', 'cosigned'].includes(message.type)))
+        (silent.includes(from) &&
+          (message.type === 'result' || ['seal', 'compact-seal'].includes(message.type)))
           ? null
           : 100,
       ...options,

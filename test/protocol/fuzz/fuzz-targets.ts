@@ -13,16 +13,16 @@ import { SketchItems } from '../../../src/data/sketch/sketch-items.js';
 import { SketchKey } from '../../../src/data/sketch/sketch-key.js';
 import { chainCodec, genesisChain } from '../../../src/protocol/config/chain.js';
 import {
-  type JoiningKeys,
-  joiningKeys,
-  propose,
+  proposeManifest,
   revealShare,
+  type SetupKeys,
+  setupKeys,
   signManifest,
 } from '../../../src/protocol/config/joining.js';
 import {
   keysDocument,
   proposalDocument,
-  readJoiningDocument,
+  readSetupDocument,
   revealDocument,
   signatureDocument,
 } from '../../../src/protocol/config/joining-documents.js';
@@ -121,7 +121,7 @@ function structures(corpus: Corpus): Target[] {
   const given = slices.flatMap(({ envelope }) =>
     envelope.slice ? [encode(sliceCodec, envelope.slice)] : [],
   );
-  const headers = slices.map(({ dealing }) => encode(slicesHeaderPartCodec, dealing));
+  const headers = slices.map(({ dispersal: dealing }) => encode(slicesHeaderPartCodec, dealing));
   const record = { index: 3, salt: new Uint8Array(32).fill(1), record: new Uint8Array(30).fill(2) };
   const payload = {
     records: [record, { ...record, index: 9 }],
@@ -151,7 +151,7 @@ const lettersOf = <T extends MessageType>({ byType }: Corpus, type: T) =>
 function certificates(corpus: Corpus, suite: Suite): Target[] {
   const { manifest } = corpus.fixture;
   const some = spread(lettersOf(corpus, 'certificate'), 8).map(({ certificate }) => certificate);
-  const justified = lettersOf(corpus, 'open').flatMap(({ justification }) => justification ?? []);
+  const justified = lettersOf(corpus, 'new-view').flatMap(({ justification }) => justification ?? []);
   const certificate = certificateCodec(manifest.size);
   const timeout = timeoutCertificateCodec(manifest.size);
   const samples = some.map((each) => encode(certificate, each));
@@ -245,7 +245,7 @@ function manifests({ fixture }: Corpus, suite: Suite): Target[] {
       (document) => readManifest(document, suite),
       SIGNED,
     ),
-    json('joining document', joiningDocuments(manifest, suite), readJoiningDocument, CHEAP / 4),
+    json('joining document', joiningDocuments(manifest, suite), readSetupDocument, CHEAP / 4),
     coded('schema', schemaCodec, [encode(schemaCodec, manifest.schema), encode(schemaCodec, everyType)]),
     json('schema document', [everyTypeJson], defineSchema),
   ];
@@ -254,14 +254,14 @@ function manifests({ fixture }: Corpus, suite: Suite): Target[] {
 /** One document of each kind, of one bank that founds a consortium. */
 function joiningDocuments({ schema, parameters }: Manifest, suite: Suite): object[] {
   const secrets = deriveSecrets(generateMnemonic(new Uint8Array(32).fill(7)));
-  const keys: JoiningKeys = joiningKeys(suite.bls, secrets, 'bank', new Uint8Array(32).fill(8));
+  const keys: SetupKeys = setupKeys(suite.bls, secrets, 'bank', new Uint8Array(32).fill(8));
   const { genesisNonce: _, ...bank } = keys;
-  const proposal = propose(
+  const proposal = proposeManifest(
     { name: 'alone', profile: 'shared', faults: 0, schema, parameters, banks: [bank] },
     suite.bls,
   );
   const reveal = revealShare(proposal, keys, suite.bls, secrets);
-  const body = { ...proposal, guessing: undefined, banks: [{ ...bank, genesisShare: reveal.genesisShare }] };
+  const body = { ...proposal, oprf: undefined, banks: [{ ...bank, genesisShare: reveal.genesisShare }] };
   return [
     keysDocument(keys),
     proposalDocument(proposal),

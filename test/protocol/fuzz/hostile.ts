@@ -19,10 +19,10 @@ import { encodeSealedEpoch } from '../../../src/protocol/sync/history-sync.js';
 import type { Input } from '../../../src/protocol/wire/effects.js';
 import type { Message, MessageOf, MessageType } from '../../../src/protocol/wire/messages.js';
 import {
-  amendmentStatement,
-  compareStatement,
+  commonSketchRequestStatement,
   fetchStatement,
-  missingStatement,
+  inclusionRequestStatement,
+  releaseRequestStatement,
 } from '../../../src/protocol/wire/requests.js';
 import {
   consortium,
@@ -83,33 +83,33 @@ export async function makeCorpus(): Promise<Corpus> {
 }
 
 const EXPECTED: readonly MessageType[] = [
-  'open',
+  'new-view',
   'commitment',
-  'symbols',
+  'sketch-request',
   'sketch',
   'draft',
   'slices',
   'forward',
-  'amendment',
+  'inclusion-request',
   'refusal',
   'acknowledgement',
   'proposal',
-  'repeat',
+  'reproposal',
   'vote',
   'certificate',
   'timeout',
   'fetch',
   'records',
   'release',
-  'missing',
-  'compare',
-  'common',
+  'release-request',
+  'common-sketch-request',
+  'common-sketch',
   'result',
   'seal',
   'evidence',
-  'recall',
-  'history',
-  'cosigned',
+  'history-request',
+  'history-response',
+  'compact-seal',
   'proof',
   'pruned',
 ];
@@ -140,7 +140,7 @@ const EPOCHS: readonly ((fixture: Fixture) => NetOptions)[] = [
         ledger(i === left ? errors : { [i]: 1, 20: i % 2 }, i === left ? 24 : 24 + i),
       ),
       delay: ({ from, message }, now) =>
-        (from === left && ['commitment', 'amendment'].includes(message.type)) ||
+        (from === left && ['commitment', 'inclusion-request'].includes(message.type)) ||
         (now < 14_000 && message.type === 'vote' && message.phase === 'commit')
           ? null
           : 100,
@@ -187,8 +187,8 @@ function history(fixture: Fixture, net: Net): Letter[] {
   );
   const asked = { epoch: 0, incarnation: INCARNATION };
   return [
-    { from: 0, to: 1, message: { type: 'recall', ...asked } },
-    { from: 1, to: 0, message: { type: 'history', ...asked, epochs } },
+    { from: 0, to: 1, message: { type: 'history-request', ...asked } },
+    { from: 1, to: 0, message: { type: 'history-response', ...asked, epochs } },
     {
       from: 1,
       to: 0,
@@ -230,21 +230,21 @@ export function resigned(fixture: Fixture, net: Net, message: Message, from: num
       const draft = resigned(fixture, net, { type: 'draft', ...message.draft }, net.leader(view));
       return draft.type === 'draft' ? { ...message, draft } : message;
     }
-    case 'repeat': {
+    case 'reproposal': {
       const { slot, contents } = message;
       const value = agreedValue(draftDigest(contents.draft.header), contents.agreed);
       return { ...message, signature: fixture.sign(from, proposalStatement(0, slot, value)) };
     }
     case 'slices':
       return resignedSlices(fixture, net, message, from);
-    case 'amendment':
-      return { ...message, signature: fixture.sign(from, amendmentStatement(message)) };
+    case 'inclusion-request':
+      return { ...message, signature: fixture.sign(from, inclusionRequestStatement(message)) };
     case 'acknowledgement':
       return { ...message, signature: fixture.sign(from, acknowledgementStatement(message)) };
-    case 'compare':
-      return { ...message, signature: fixture.sign(from, compareStatement(message)) };
-    case 'missing':
-      return { ...message, signature: fixture.sign(from, missingStatement(message)) };
+    case 'common-sketch-request':
+      return { ...message, signature: fixture.sign(from, commonSketchRequestStatement(message)) };
+    case 'release-request':
+      return { ...message, signature: fixture.sign(from, releaseRequestStatement(message)) };
     case 'fetch':
       return { ...message, signature: fixture.sign(from, fetchStatement(message)) };
     default:
@@ -257,9 +257,9 @@ function resignedSlices(fixture: Fixture, net: Net, message: MessageOf<'slices'>
   if (!draft) return message;
   const header = headerUnder(fixture, draft, from, message);
   const { slot, envelope } = message;
-  const dealing = { ...message.dealing, signature: fixture.sign(from, slicesStatement(header)) };
+  const dealing = { ...message.dispersal, signature: fixture.sign(from, slicesStatement(header)) };
   const name = { epoch: 0, slot, root: slicesRoot(header) };
   const receiver = envelope.slice ? envelope.slice.index % 4 : from;
   const signature = fixture.sign(from, envelopeStatement(name, receiver, digestAvidFragment(envelope)));
-  return { ...message, dealing, envelope: { ...envelope, signature } };
+  return { ...message, dispersal: dealing, envelope: { ...envelope, signature } };
 }

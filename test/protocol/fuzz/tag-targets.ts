@@ -2,7 +2,7 @@ import { equalBytes, joinBytes } from '../../../src/crypto/encoding/bytes.js';
 import { decode } from '../../../src/crypto/encoding/encoding.js';
 import { ConcordatError, isConcordatError } from '../../../src/crypto/encoding/error.js';
 import type { Schema } from '../../../src/data/schema/schema.js';
-import { generationOf } from '../../../src/protocol/config/proposal.js';
+import { dkgOf } from '../../../src/protocol/config/proposal.js';
 import * as protocol from '../../../src/protocol/index.js';
 import { dryRunSecrets } from '../../../src/protocol/local/dry-run-secrets.js';
 import {
@@ -25,25 +25,25 @@ function found(schema: Schema, suite: protocol.Suite) {
     share: null,
   }));
   const banks = members.map((member) => ({
-    ...protocol.joiningKeys(suite.bls, member.secrets, member.id, filled(0)),
+    ...protocol.setupKeys(suite.bls, member.secrets, member.id, filled(0)),
     keyOffer: protocol.createDkgOffer(member.id, member, null, member.secrets, suite.identity),
   }));
   const guessing = { version: 1, budget: 10, allowance: 0 };
   const parameters = protocol.DEFAULT_PARAMETERS;
-  const proposal = protocol.propose(
-    { name: 'tags', faults: 1, schema, parameters, banks, guessing },
+  const proposal = protocol.proposeManifest(
+    { name: 'tags', faults: 1, schema, parameters, banks, oprf: guessing },
     suite.bls,
   );
   const reveals = members.map((member, i) =>
     protocol.revealShare(proposal, banks[i]!, suite.bls, member.secrets, member),
   );
-  const body = protocol.openProposal(proposal, reveals);
+  const body = protocol.buildManifestBody(proposal, reveals);
   const sharing = protocol.keySharingOf(proposal, reveals)!;
   const shares = members.map(({ oneTime }, i) => sharing.receive(i, oneTime));
   const signatures = members.map(({ secrets }, i) =>
     protocol.signManifest(body, reveals[i]!, secrets, suite, shares[i]),
   );
-  return { members, proposal, reveals, shares, manifest: protocol.joinManifest(body, signatures, suite) };
+  return { members, proposal, reveals, shares, manifest: protocol.assembleManifest(body, signatures, suite) };
 }
 
 type Founded = ReturnType<typeof found>;
@@ -105,7 +105,7 @@ function asking({ manifest, members, shares }: Founded, { identity, ristretto }:
   const right = bodyOf(answers[LIAR]!) as OprfMessageBody & { type: 'answer' };
   const transcript = hear(right).transcript!;
   const { oprfOutput: tag } = protocol.verifyOprfTranscript(manifest, transcript);
-  const lies = [{ proof: new Uint8Array() }, { evaluated: manifest.guessing!.commitments[0]! }];
+  const lies = [{ proof: new Uint8Array() }, { evaluated: manifest.oprf!.commitments[0]! }];
   const refusal = { ...right, type: 'refusal', reason: 'stale', sequence: 7 } as const;
   return [
     coded('tag message', oprfMessageCodec, [requests[0]!.bytes, ...answers], { weight: CHEAP }),
@@ -148,7 +148,7 @@ function asking({ manifest, members, shares }: Founded, { identity, ristretto }:
 }
 
 function dealing({ members, proposal, reveals }: Founded, { identity }: protocol.Suite): Target[] {
-  const generation = generationOf(proposal)!;
+  const generation = dkgOf(proposal)!;
   const dealings = reveals.map((reveal) => reveal.dealing!);
   const honest = dealings[LIAR]!.subarray(0, -64);
   const judge = (evidence: Uint8Array): void => {

@@ -66,7 +66,7 @@ describe('a consortium with all keys in one process', () => {
     const common = { name: 'four', ids, faults: 1, schema, suite, random: new Random(1) };
     const keys = ids.map(() => freshKeys(suite.bls));
     for (const { manifest } of [createConsortium(common), createConsortium({ ...common, keys })])
-      expect(manifest.rehearsal).toBe(true);
+      expect(manifest.dryRun).toBe(true);
     expect(new Set(keys.map(({ publicKeys }) => publicKeys.identity.join())).size).toBe(4);
   });
 });

@@ -26,23 +26,23 @@ const all = [...'defgabc'].map((id, i) => {
 const four = all.slice(0, 4);
 const limits = { budget: 10, allowance: 100 };
 const banks = four.map((bank) => ({
-  ...protocol.joiningKeys(suite.bls, bank.secrets, bank.id, filled(0)),
+  ...protocol.setupKeys(suite.bls, bank.secrets, bank.id, filled(0)),
   keyOffer: protocol.createDkgOffer(bank.id, bank, null, bank.secrets, suite.identity),
 }));
 const guessing = { version: 1, ...limits };
-const proposal = protocol.propose(
-  { name: 'x', faults: 1, schema: LEDGER, parameters: protocol.DEFAULT_PARAMETERS, banks, guessing },
+const proposal = protocol.proposeManifest(
+  { name: 'x', faults: 1, schema: LEDGER, parameters: protocol.DEFAULT_PARAMETERS, banks, oprf: guessing },
   suite.bls,
 );
 const reveals = four.map((bank, i) =>
   protocol.revealShare(proposal, banks[i]!, suite.bls, bank.secrets, bank),
 );
-const body = protocol.openProposal(proposal, reveals);
+const body = protocol.buildManifestBody(proposal, reveals);
 const sharing = protocol.keySharingOf(proposal, reveals)!;
 const shares = four.map(({ oneTime }, i) => sharing.receive(i, oneTime));
 const sign = (i: number, share?: Uint8Array) =>
   protocol.signManifest(body, reveals[i]!, four[i]!.secrets, suite, share);
-const manifest = protocol.joinManifest(
+const manifest = protocol.assembleManifest(
   body,
   shares.map((share, i) => sign(i, share)),
   suite,
@@ -97,7 +97,7 @@ describe('the key of tags', () => {
   it.each(['version', 'budget', 'allowance'])(
     'has its %s under the digests of proposal and manifest',
     (name) => {
-      const other = { guessing: { ...body.guessing!, [name]: 2 } };
+      const other = { oprf: { ...body.oprf!, [name]: 2 } };
       expect(protocol.proposalDigest({ ...proposal, ...other })).not.toEqual(reveals[0]!.proposal);
       expect(protocol.manifestDigest({ ...body, ...other })).not.toEqual(manifest.consortiumId);
     },
@@ -105,7 +105,7 @@ describe('the key of tags', () => {
 
   it('survives the encoding of a manifest, whose profile is then private', () => {
     const decoded = protocol.Manifest.decode(manifest.encode(), suite);
-    expect(decoded.guessing).toEqual(body.guessing);
+    expect(decoded.oprf).toEqual(body.oprf);
     expect(decoded.profile).toBe('private');
   });
 });

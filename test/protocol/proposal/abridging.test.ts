@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { isAbridged } from '../../../src/data/conflict/abridged.js';
-import { isWhole } from '../../../src/protocol/proposal/draft.js';
+import { matchesHeader } from '../../../src/protocol/proposal/draft.js';
 import { consortium, type Letter, ledger, Net, others } from '../fixtures/network.js';
 
 it('a bank that is sent a false part of a table takes the draft from another bank, and attests it in the same slot', async () => {
@@ -21,7 +21,7 @@ it('a bank that is sent a false part of a table takes the draft from another ban
     true,
   ]);
   expect(
-    net.letters('forward').map(({ to, message }) => to === victim && isWhole(message.draft.draft)),
+    net.letters('forward').map(({ to, message }) => to === victim && matchesHeader(message.draft.draft)),
   ).toEqual([true, true, true]);
   expect(net.output(victim, 'sealed')[0]!.seal.commit.slot).toEqual({ view: 0, index: 0 });
 });
@@ -30,10 +30,15 @@ it('signers of a result complete the very seal that others are sent, and none fr
   const fixture = await consortium(4, 1);
   const calm = new Net(fixture).start().run();
   const { seal } = calm.letters('seal')[0]!.message;
-  expect(calm.letters('cosigned').map(({ to }) => calm.output(to, 'sealed')[0]!.seal)).toEqual([seal, seal]);
+  expect(calm.letters('compact-seal').map(({ to }) => calm.output(to, 'sealed')[0]!.seal)).toEqual([
+    seal,
+    seal,
+  ]);
   const { signature } = seal.commit;
   const lie = (letter: Letter): Letter[] => [
-    letter.message.type === 'cosigned' ? { ...letter, message: { ...letter.message, signature } } : letter,
+    letter.message.type === 'compact-seal'
+      ? { ...letter, message: { ...letter.message, signature } }
+      : letter,
   ];
   const net = new Net(fixture, { byzantine: { [calm.leader(0)]: lie } }).start().run();
   for (const bank of others(fixture))

@@ -1,13 +1,13 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import { SliceStore } from '../../../src/protocol/dispersal/slice-store.js';
-import { ACKNOWLEDGE_TIMER, Acknowledging } from '../../../src/protocol/proposal/acknowledging.js';
-import { makeAmendment } from '../../../src/protocol/proposal/amendment.js';
+import { ACKNOWLEDGE_TIMER, AcknowledgementSender } from '../../../src/protocol/proposal/acknowledging.js';
+import { makeInclusionRequest } from '../../../src/protocol/proposal/amendment.js';
 import {
   type Attestations,
   AttestationTally,
   verifyAttestations,
 } from '../../../src/protocol/proposal/attestations.js';
-import { AWAIT_TIMER, Awaiting } from '../../../src/protocol/proposal/awaiting.js';
+import { AcknowledgementTracker, AWAIT_TIMER } from '../../../src/protocol/proposal/awaiting.js';
 import { ProofDeadlines } from '../../../src/protocol/proposal/proof-deadlines.js';
 import { acknowledgement, attestation, type Desk, deskOf, draftOf } from '../fixtures/drafting.js';
 import { consortium, DELTA, type Fixture, ledger } from '../fixtures/network.js';
@@ -26,7 +26,7 @@ beforeAll(async () => {
 function taking() {
   const { read: thin } = draftOf(fixture, desks, ELECTORATE, 0);
   const { context, commitment } = desks[TAKEN_IN]!;
-  return draftOf(fixture, desks, ALL, 1, [makeAmendment(context, thin, commitment)!]);
+  return draftOf(fixture, desks, ALL, 1, [makeInclusionRequest(context, thin, commitment)!]);
 }
 
 describe('a bundle of attestations', () => {
@@ -68,9 +68,9 @@ describe('a bundle of attestations', () => {
   });
 });
 
-function acknowledgingOf(context: Desk['context']): Acknowledging {
+function acknowledgingOf(context: Desk['context']): AcknowledgementSender {
   const slices = new SliceStore(context);
-  return new Acknowledging(context, slices, new ProofDeadlines(context, slices));
+  return new AcknowledgementSender(context, slices, new ProofDeadlines(context, slices));
 }
 
 describe('the waits of a draft that takes a bank in', () => {
@@ -85,7 +85,7 @@ describe('the waits of a draft that takes a bank in', () => {
   it('are 4Δ for those who wait for its word: Δ to show the draft, its 2Δ, and Δ for the word to come', () => {
     const { context } = desks[1]!;
     context.outbox.take();
-    new Awaiting(context, () => false).begin(taking().read.draft.header, [TAKEN_IN]);
+    new AcknowledgementTracker(context, () => false).begin(taking().read.draft.header, [TAKEN_IN]);
     const [timer, ...none] = context.outbox.take().timers;
     expect(none).toEqual([]);
     expect(timer!.id.startsWith(AWAIT_TIMER)).toBe(true);
@@ -95,21 +95,24 @@ describe('the waits of a draft that takes a bank in', () => {
   it('are none where nobody is asked', () => {
     const { context } = desks[1]!;
     context.outbox.take();
-    new Awaiting(context, () => false).begin(draftOf(fixture, desks, ALL, 0).read.draft.header, []);
+    new AcknowledgementTracker(context, () => false).begin(
+      draftOf(fixture, desks, ALL, 0).read.draft.header,
+      [],
+    );
     expect(context.outbox.take().timers).toEqual([]);
   });
 
   it('do not begin anew when the draft is seen again, and lose no acknowledgement', () => {
     const { context } = desks[1]!;
     const { header } = taking().read.draft;
-    const awaiting = new Awaiting(context, () => false);
+    const awaiting = new AcknowledgementTracker(context, () => false);
     awaiting.begin(header, [TAKEN_IN]);
     const said = acknowledgement(fixture, TAKEN_IN, header);
     expect(awaiting.add(said)).toBeNull();
     context.outbox.take();
     awaiting.begin(header, [TAKEN_IN]);
     expect(context.outbox.take().timers).toEqual([]);
-    expect(awaiting.held(header)).toEqual([said]);
+    expect(awaiting.received(header)).toEqual([said]);
   });
 });
 
@@ -117,12 +120,12 @@ describe('an acknowledgement', () => {
   it('stands as it was first said, whatever its bank says later', () => {
     const { context } = desks[1]!;
     const { header } = taking().read.draft;
-    const awaiting = new Awaiting(context, () => false);
+    const awaiting = new AcknowledgementTracker(context, () => false);
     awaiting.begin(header, [TAKEN_IN]);
     const first = acknowledgement(fixture, TAKEN_IN, header);
     awaiting.add(first);
     awaiting.add(acknowledgement(fixture, TAKEN_IN, header, [{ dealer: 1, root: new Uint8Array(32) }]));
-    expect(awaiting.held(header)).toEqual([first]);
+    expect(awaiting.received(header)).toEqual([first]);
   });
 
   it('is said again to a bank that shows the draft, once, and to none before it was said', () => {

@@ -6,10 +6,14 @@ import { FIRST_SYMBOLS, maxEstimate, symbolsForBound } from '../../../src/data/s
 import { SketchItems } from '../../../src/data/sketch/sketch-items.js';
 import { SketchKey } from '../../../src/data/sketch/sketch-key.js';
 import { Random } from '../../../src/protocol/local/random.js';
-import { commonSketch, makeAmendment, readAmendment } from '../../../src/protocol/proposal/amendment.js';
 import {
-  areAmendmentsBounded,
-  symbolsAllowed,
+  commonSketch,
+  decodeInclusionRequest,
+  makeInclusionRequest,
+} from '../../../src/protocol/proposal/amendment.js';
+import {
+  areInclusionRequestsBounded,
+  maxRequestSymbols,
   symbolsToList,
 } from '../../../src/protocol/proposal/amendment-size.js';
 import { symbolCounts } from '../../../src/sim/invariants/symbol-counts.js';
@@ -28,12 +32,12 @@ function scene(own: Dataset) {
     deskOf(fixture, bank, book),
   );
   const { read } = draftOf(fixture, desks, [0, 1, 2]);
-  const amendment = makeAmendment(desks[OUT]!.context, read, desks[OUT]!.commitment)!;
+  const amendment = makeInclusionRequest(desks[OUT]!.context, read, desks[OUT]!.commitment)!;
   const { context } = desks[0]!;
-  const { sketch } = desks[OUT]!.context.own.keyed(read.opened.key);
+  const { sketch } = desks[OUT]!.context.own.keyed(read.newView.sketchKey);
   const formed = (count: number): boolean => {
     const padded = { ...amendment, symbols: sketch.symbols(0, count) };
-    return readAmendment(context, read, commonSketch(context, read), padded) !== null;
+    return decodeInclusionRequest(context, read, commonSketch(context, read), padded) !== null;
   };
   return { read, amendment, formed, count: symbolCounts(amendment.symbols, true)!.length };
 }
@@ -45,7 +49,7 @@ describe('the symbols of an amendment', () => {
   it('are as many as its few differences take, and a bank that pads them is not heeded', () => {
     for (const differing of [0, 1, 5, 20]) {
       const { formed, count } = scene(ledger(errors(differing), 300));
-      const allowed = symbolsAllowed(differing);
+      const allowed = maxRequestSymbols(differing);
       expect(count).toBeLessThanOrEqual(8 + 6 * differing);
       expect(formed(count)).toBe(true);
       expect(formed(allowed)).toBe(true);
@@ -59,7 +63,7 @@ describe('the symbols of an amendment', () => {
       const { formed, count } = scene(ledger({}, 300 + more));
       expect(count).toBeGreaterThan(1.4 * more);
       expect(formed(count)).toBe(true);
-      expect(formed(symbolsAllowed(more) + 1)).toBe(false);
+      expect(formed(maxRequestSymbols(more) + 1)).toBe(false);
     }
     const stranger = Dataset.fromRecords(
       LEDGER,
@@ -85,7 +89,7 @@ describe('the symbols of an amendment', () => {
         const decoder = new SketchDecoder(mine);
         decoder.add(theirs.symbols(0, FIRST_SYMBOLS));
         const count = symbolsToList(key, decoder);
-        expect(count).toBeLessThanOrEqual(symbolsAllowed(keys));
+        expect(count).toBeLessThanOrEqual(maxRequestSymbols(keys));
         const full = new SketchDecoder(mine);
         full.add(theirs.symbols(0, count));
         expect(full.complete).toBe(true);
@@ -97,18 +101,21 @@ describe('the symbols of an amendment', () => {
       deskOf(fixture, bank, ledger(bank === OUT ? { 3: 7 } : {}, 300)),
     );
     const { read } = draftOf(fixture, desks, [0, 1, 2]);
-    const amendment = makeAmendment(desks[OUT]!.context, read, desks[OUT]!.commitment)!;
+    const amendment = makeInclusionRequest(desks[OUT]!.context, read, desks[OUT]!.commitment)!;
     const { read: again } = draftOf(fixture, desks, [0, 1, 2, 3], 1);
     const amended = {
       ...again,
-      draft: { ...again.draft, header: { ...again.draft.header, amended: [OUT] } },
+      draft: { ...again.draft, header: { ...again.draft.header, includedByRequest: [OUT] } },
     };
-    const bounded = (change: object): boolean => areAmendmentsBounded(amended, [{ ...amendment, ...change }]);
+    const bounded = (change: object): boolean =>
+      areInclusionRequestsBounded(amended, [{ ...amendment, ...change }]);
     expect(bounded({})).toBe(true);
     expect(bounded({ symbols: new Uint8Array(40 * symbolsForBound(1)) })).toBe(false);
     expect(bounded({ rows: new Array(302).fill(new Uint8Array(24)) })).toBe(false);
-    expect(areAmendmentsBounded(amended, [])).toBe(false);
-    expect(areAmendmentsBounded(again, [amendment])).toBe(again.draft.header.amended.length === 1);
+    expect(areInclusionRequestsBounded(amended, [])).toBe(false);
+    expect(areInclusionRequestsBounded(again, [amendment])).toBe(
+      again.draft.header.includedByRequest.length === 1,
+    );
   });
 });
 

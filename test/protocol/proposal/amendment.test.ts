@@ -6,15 +6,15 @@ import { SketchItems } from '../../../src/data/sketch/sketch-items.js';
 import type { VersionDifferences } from '../../../src/protocol/dispersal/records-digest.js';
 import {
   commonSketch,
-  fitsAmendment,
-  makeAmendment,
-  readAmendment,
+  decodeInclusionRequest,
+  makeInclusionRequest,
+  matchesInclusionRequest,
 } from '../../../src/protocol/proposal/amendment.js';
 import { commitmentStatement } from '../../../src/protocol/proposal/commitment.js';
-import type { Draft } from '../../../src/protocol/proposal/draft.js';
-import { openedFor } from '../../../src/protocol/proposal/opening.js';
-import type { ReadDraft } from '../../../src/protocol/proposal/reading.js';
-import type { Amendment } from '../../../src/protocol/wire/view-messages.js';
+import type { DraftProposal } from '../../../src/protocol/proposal/draft.js';
+import { verifyDraftProofs } from '../../../src/protocol/proposal/opening.js';
+import type { DecodedDraft } from '../../../src/protocol/proposal/reading.js';
+import type { InclusionRequest } from '../../../src/protocol/wire/view-messages.js';
 import { type Desk, deskOf, draftOf, signDraft } from '../fixtures/drafting.js';
 import { consortium, type Fixture, ledger, RECORDS } from '../fixtures/network.js';
 
@@ -31,10 +31,10 @@ function scene(
 ) {
   const desks: Desk[] = books.map((book, bank) => deskOf(fixture, bank, book));
   const { read } = draftOf(fixture, desks, [0, 1, 2]);
-  const amendment = makeAmendment(desks[OUT]!.context, read, desks[OUT]!.commitment)!;
+  const amendment = makeInclusionRequest(desks[OUT]!.context, read, desks[OUT]!.commitment)!;
   const readBy = (bank: number, changed = amendment, of = read): VersionDifferences | null => {
     const { context } = desks[bank]!;
-    return readAmendment(context, of, commonSketch(context, of), changed);
+    return decodeInclusionRequest(context, of, commonSketch(context, of), changed);
   };
   return { desks, read, amendment, readBy };
 }
@@ -42,11 +42,11 @@ function scene(
 /** What bank 3 holds under a key id, by what another bank makes of its amendment. */
 function versionsBy(
   desk: Desk,
-  read: ReadDraft,
+  read: DecodedDraft,
   differences: VersionDifferences,
   ids: Iterable<string>,
 ): Map<string, string> {
-  const keyed = desk.context.own.keyed(read.opened.key);
+  const keyed = desk.context.own.keyed(read.newView.sketchKey);
   return new Map(
     [...ids].map((id) => {
       const different = differences.get(id);
@@ -65,8 +65,8 @@ describe('an amendment', () => {
       [ledger(), ledger(), ledger({}, 20), ledger({ 1: 1, 2: 2, 22: 3 }, 40)],
     ]) {
       const { desks, read, readBy } = scene(books);
-      const own = desks[OUT]!.context.own.keyed(read.opened.key);
-      const ids = new Set(desks.flatMap(({ context }) => context.own.keyed(read.opened.key).ids));
+      const own = desks[OUT]!.context.own.keyed(read.newView.sketchKey);
+      const ids = new Set(desks.flatMap(({ context }) => context.own.keyed(read.newView.sketchKey).ids));
       const truth = new Map(
         [...ids].map((id) => {
           const version = own.find(id)?.version;
@@ -108,23 +108,23 @@ describe('an amendment', () => {
   it('is not well-formed when it shows two versions of one key', () => {
     // Two sketches added up: that of the sender's records and one symbol stream of a second version of record 5.
     const { desks, read } = scene();
-    const { opened } = read;
+    const { newView: opened } = read;
     const two = deskOf(fixture, OUT, ledger({ 3: 7 }));
     const entry = ledger({ 5: 1 }).entries.find(({ values }) => values[0] === 5n)!;
-    const made = makeAmendment(two.context, read, two.commitment)!;
-    const { key } = two.context.own.keyed(opened.key);
+    const made = makeInclusionRequest(two.context, read, two.commitment)!;
+    const { key } = two.context.own.keyed(opened.sketchKey);
     const items = [...two.context.own.dataset.entries, entry].map((each) =>
       key.item(each.keyDigest, each.digest),
     );
-    const amendment: Amendment = {
+    const amendment: InclusionRequest = {
       ...made,
       commitment: { ...made.commitment, records: items.length },
       symbols: new Sketch(SketchItems.fromItems(key, items)).symbols(0, 64),
     };
     for (const bank of [0, 1, 2]) {
       const { context } = desks[bank]!;
-      expect(context.own.keyed(opened.key).find('')).toBeUndefined();
-      expect(readAmendment(context, read, commonSketch(context, read), amendment)).toBeNull();
+      expect(context.own.keyed(opened.sketchKey).find('')).toBeUndefined();
+      expect(decodeInclusionRequest(context, read, commonSketch(context, read), amendment)).toBeNull();
     }
   });
 
@@ -136,12 +136,12 @@ describe('an amendment', () => {
       new Uint8Array(64 * 32).fill(255),
       new Uint8Array(32),
     ]) {
-      const lying = { ...read, draft: { ...read.draft, symbols } as Draft };
+      const lying = { ...read, draft: { ...read.draft, symbols } as DraftProposal };
       const sender = deskOf(fixture, OUT, ledger({ 3: 7 }));
-      const amendment = makeAmendment(sender.context, lying, sender.commitment)!;
+      const amendment = makeInclusionRequest(sender.context, lying, sender.commitment)!;
       expect(amendment.symbols.length).toBeGreaterThan(1000);
       const { context } = desks[0]!;
-      expect(readAmendment(context, read, commonSketch(context, read), amendment)).not.toBeNull();
+      expect(decodeInclusionRequest(context, read, commonSketch(context, read), amendment)).not.toBeNull();
     }
   });
 });
@@ -150,9 +150,9 @@ describe('a draft that takes a bank in', () => {
   function back() {
     const { desks, amendment } = scene();
     const { read: again, forward } = draftOf(fixture, desks, [0, 1, 2, 3], 1);
-    const fits = (of: ReadDraft, bank = 0): boolean => {
+    const fits = (of: DecodedDraft, bank = 0): boolean => {
       const { context } = desks[bank]!;
-      return fitsAmendment(context, of, commonSketch(context, of), amendment);
+      return matchesInclusionRequest(context, of, commonSketch(context, of), amendment);
     };
     return { desks, again, forward, fits };
   }
@@ -185,7 +185,7 @@ describe('a draft that takes a bank in', () => {
   it('is opened under the key that its leader proved', () => {
     const { again } = back();
     const { context } = deskOf(fixture, 0);
-    expect(openedFor(context, again.draft)!.key).toEqual(again.opened.key);
+    expect(verifyDraftProofs(context, again.draft)!.sketchKey).toEqual(again.newView.sketchKey);
   });
 });
 
@@ -197,8 +197,8 @@ describe('the digest of all records in an amendment', () => {
     const records = amendment.records.map((byte, i) => (i === 7 ? byte ^ 1 : byte));
     for (const bank of [0, 1, 2]) expect(readBy(bank, { ...amendment, records })).toBeNull();
     const common = commonSketch(context, again);
-    expect(fitsAmendment(context, again, common, amendment)).toBe(true);
-    expect(fitsAmendment(context, again, common, { ...amendment, records })).toBe(false);
+    expect(matchesInclusionRequest(context, again, common, amendment)).toBe(true);
+    expect(matchesInclusionRequest(context, again, common, { ...amendment, records })).toBe(false);
     expect(read.rows.size).toBeGreaterThan(0);
   });
 

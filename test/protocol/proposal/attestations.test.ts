@@ -9,7 +9,7 @@ import {
   verifyAttestations,
 } from '../../../src/protocol/proposal/attestations.js';
 import type { DraftHeader } from '../../../src/protocol/proposal/draft.js';
-import { agreedAlike, agreedFrom, type Holding } from '../../../src/protocol/proposal/value.js';
+import { agreedFrom, agreedUnanimously, type Holding } from '../../../src/protocol/proposal/value.js';
 import type { VoteMessage } from '../../../src/protocol/wire/agreement-messages.js';
 import { attestation, type Desk, deskOf, draftOf } from '../fixtures/drafting.js';
 import { consortium, type Fixture } from '../fixtures/network.js';
@@ -82,7 +82,7 @@ describe('attestations that differ', () => {
     const attested = verify(votes.bundle([])!)!;
     expect(attested.lists).toEqual(lists);
     expect(attested.agreed).toEqual(agreedFrom(fixture.manifest, lists));
-    expect(attested.agreed).not.toEqual(agreedAlike(fixture.manifest, full));
+    expect(attested.agreed).not.toEqual(agreedUnanimously(fixture.manifest, full));
   });
 
   it('come back from their bytes, and from no others', () => {
@@ -153,7 +153,7 @@ describe('attestations that differ', () => {
     }));
     const lists = Array.from({ length: banks }, () => [0, pairs.length - 1]);
     const acknowledged = [{ bank: 9, list: [1], signature: new Uint8Array(64) }];
-    const value = { pairs, lists, silent: [], acknowledged, signature: new Uint8Array(96) };
+    const value = { pairs, lists, nonAttesters: [], acknowledged, signature: new Uint8Array(96) };
     expect(decode(attestationsCodec(banks), encode(attestationsCodec(banks), value))).toEqual(value);
   });
 });

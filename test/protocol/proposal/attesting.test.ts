@@ -1,18 +1,18 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
-import type { Proposed } from '../../../src/protocol/consensus/agreement-host.js';
-import type { Certificate } from '../../../src/protocol/consensus/certificate.js';
+import type { CheckedProposal } from '../../../src/protocol/consensus/agreement-host.js';
+import type { QuorumCertificate } from '../../../src/protocol/consensus/certificate.js';
 import { SliceStore } from '../../../src/protocol/dispersal/slice-store.js';
 import { acknowledgementStatement } from '../../../src/protocol/proposal/acknowledgements.js';
 import { ACKNOWLEDGE_TIMER } from '../../../src/protocol/proposal/acknowledging.js';
-import { makeAmendment } from '../../../src/protocol/proposal/amendment.js';
+import { makeInclusionRequest } from '../../../src/protocol/proposal/amendment.js';
 import { AttestationTally, verifyAttestations } from '../../../src/protocol/proposal/attestations.js';
-import { Attesting, SLICES_TIMER, THIN_TIMER } from '../../../src/protocol/proposal/attesting.js';
+import { Attester, INCLUSION_TIMER, SLICES_TIMER } from '../../../src/protocol/proposal/attesting.js';
 import { AWAIT_TIMER } from '../../../src/protocol/proposal/awaiting.js';
 import { DraftStore } from '../../../src/protocol/proposal/drafts.js';
 import { agreedValue, type Holding } from '../../../src/protocol/proposal/value.js';
 import type { Message, MessageOf } from '../../../src/protocol/wire/messages.js';
-import type { Amendment } from '../../../src/protocol/wire/view-messages.js';
+import type { InclusionRequest } from '../../../src/protocol/wire/view-messages.js';
 import { acknowledgement, attestation, type Desk, deskOf, draftOf, openView } from '../fixtures/drafting.js';
 import { consortium, type Fixture, ledger } from '../fixtures/network.js';
 
@@ -28,11 +28,11 @@ beforeAll(async () => {
 function scene(fixture: Fixture, bank: number) {
   const desks: Desk[] = [0, 1, 2, 3].map((each) => deskOf(fixture, each, ledger()));
   const { context, commitment } = desks[bank]!;
-  const votes: Proposed<readonly Holding[]>[] = [];
-  let lock: Certificate | null = null;
+  const votes: CheckedProposal<readonly Holding[]>[] = [];
+  let lock: QuorumCertificate | null = null;
   let allowed = true;
   const host = {
-    vote: (proposed: Proposed<readonly Holding[]>) => {
+    vote: (proposed: CheckedProposal<readonly Holding[]>) => {
       if (allowed) votes.push(proposed);
       return allowed;
     },
@@ -42,22 +42,22 @@ function scene(fixture: Fixture, bank: number) {
   };
   const slices = new SliceStore(context);
   const { message } = openView(fixture);
-  const attesting = new Attesting(context, host, new DraftStore(), slices, message);
+  const attesting = new Attester(context, host, new DraftStore(), slices, message);
   return {
     desks,
     attesting,
     votes,
     slots: () => votes.map(({ ballot }) => ballot.slot.index),
-    see(index: number, inputs: readonly number[], amendments: readonly Amendment[] = []) {
+    see(index: number, inputs: readonly number[], amendments: readonly InclusionRequest[] = []) {
       const { read, forward } = draftOf(fixture, desks, inputs, index, amendments);
       attesting.onDraft(read, forward.draft, commitment);
       return read;
     },
     amends(index: number, of: readonly number[], whose = 3) {
       const { read } = draftOf(fixture, desks, of, index);
-      return makeAmendment(desks[whose]!.context, read, desks[whose]!.commitment)!;
+      return makeInclusionRequest(desks[whose]!.context, read, desks[whose]!.commitment)!;
     },
-    forbid(certificate: Certificate | null) {
+    forbid(certificate: QuorumCertificate | null) {
       allowed = false;
       lock = certificate;
     },
@@ -105,7 +105,7 @@ describe('a bank with a draft that it found right', () => {
     const { see, attesting, slots } = scene(bare, 1);
     see(0, THREE);
     expect(slots()).toEqual([]);
-    attesting.onTimer(THIN_TIMER);
+    attesting.onTimer(INCLUSION_TIMER);
     expect(slots()).toEqual([0]);
   });
 
@@ -113,17 +113,17 @@ describe('a bank with a draft that it found right', () => {
     const { see, attesting, slots, sent, amends } = scene(bare, 1);
     see(0, THREE);
     const amendment = amends(0, THREE);
-    attesting.onAmendment(amendment);
-    for (let i = 0; i < 3; i++) attesting.onTimer(THIN_TIMER);
+    attesting.onInclusionRequest(amendment);
+    for (let i = 0; i < 3; i++) attesting.onTimer(INCLUSION_TIMER);
     expect(slots()).toEqual([]);
     const refusals = sent('refusal');
     expect(refusals).toHaveLength(1);
-    expect(refusals[0]).toMatchObject({ to: LEADER, amendments: [amendment], certificate: null });
+    expect(refusals[0]).toMatchObject({ to: LEADER, inclusionRequests: [amendment], certificate: null });
   });
 
   it('shows the leader the certificate that its vote would contradict', () => {
     const { see, forbid, sent } = scene(bare, 1);
-    const certificate: Certificate = {
+    const certificate: QuorumCertificate = {
       phase: 'prepare',
       epoch: 0,
       slot: { view: 0, index: 0 },
@@ -134,7 +134,7 @@ describe('a bank with a draft that it found right', () => {
     };
     forbid(certificate);
     see(1, ALL);
-    expect(sent('refusal')).toMatchObject([{ certificate, amendments: [] }]);
+    expect(sent('refusal')).toMatchObject([{ certificate, inclusionRequests: [] }]);
   });
 
   it('does not go back to a draft of an earlier slot that comes late', () => {
@@ -143,7 +143,7 @@ describe('a bank with a draft that it found right', () => {
     see(0, ALL);
     expect(slots()).toEqual([]);
     expect(attesting.read).toBe(later);
-    attesting.onTimer(THIN_TIMER);
+    attesting.onTimer(INCLUSION_TIMER);
     expect(slots()).toEqual([1]);
   });
 });
@@ -266,8 +266,8 @@ describe('a proposal of W', () => {
     const { read } = draftOf(dealing, desk.desks, ALL, 1, amendments);
     const said = acknowledgement(dealing, 3, read.draft.header);
     expect(desk.attesting.onAcknowledgement(said)).toBeNull();
-    expect(desk.attesting.awaiting.held(read.draft.header)).toEqual([]);
+    expect(desk.attesting.acknowledgements.received(read.draft.header)).toEqual([]);
     desk.see(1, ALL, amendments);
-    expect(desk.attesting.awaiting.held(read.draft.header)).toEqual([said]);
+    expect(desk.attesting.acknowledgements.received(read.draft.header)).toEqual([said]);
   });
 });

@@ -8,25 +8,25 @@ import { commitmentStatement, type SignedCommitment } from '../../../src/protoco
 import {
   classRule,
   commitmentsDigest,
-  type Draft,
   type DraftHeader,
+  type DraftProposal,
   differenceLimit,
   draftDigest,
   draftHeaderCodec,
   draftSalt,
-  isWhole,
   MAX_TABLE_ROWS,
+  matchesHeader,
   maxTableRows,
   proposalStatement,
   tableDigest,
 } from '../../../src/protocol/proposal/draft.js';
-import { agreedAlike, agreedValue } from '../../../src/protocol/proposal/value.js';
+import { agreedUnanimously, agreedValue } from '../../../src/protocol/proposal/value.js';
 import type { MessageOf } from '../../../src/protocol/wire/messages.js';
 import { consortium, type Fixture, ledger, Net, others } from '../fixtures/network.js';
 
 let fixture: Fixture;
 let leader: number;
-let honest: Draft;
+let honest: DraftProposal;
 let table: ConflictTable;
 beforeAll(async () => {
   fixture = await consortium(4, 1);
@@ -38,7 +38,7 @@ beforeAll(async () => {
 
 const flip = (bytes: Uint8Array, at = 0): Uint8Array => bytes.map((byte, i) => (i === at ? byte ^ 1 : byte));
 /** A draft whose header names its parts, whatever these are. */
-const consistent = (draft: Draft, header: Partial<DraftHeader> = {}): Draft => ({
+const consistent = (draft: DraftProposal, header: Partial<DraftHeader> = {}): DraftProposal => ({
   ...draft,
   header: {
     ...draft.header,
@@ -49,11 +49,13 @@ const consistent = (draft: Draft, header: Partial<DraftHeader> = {}): Draft => (
 });
 
 /** What honest banks say to a draft that their leader sends in place of an honest one. */
-function answers(alter: (draft: Draft) => Draft): { codes: Set<string>; votes: Set<number> } {
+function answers(alter: (draft: DraftProposal) => DraftProposal): { codes: Set<string>; votes: Set<number> } {
   const digests: Uint8Array[] = [];
   const attests = ({ value, holdings }: MessageOf<'vote'>): boolean =>
     holdings !== null &&
-    digests.some((digest) => equalBytes(agreedValue(digest, agreedAlike(fixture.manifest, holdings)), value));
+    digests.some((digest) =>
+      equalBytes(agreedValue(digest, agreedUnanimously(fixture.manifest, holdings)), value),
+    );
   const net = new Net(fixture, {
     byzantine: {
       [leader]: (letter) => {
@@ -97,8 +99,8 @@ describe('a draft', () => {
   });
 
   it('is attested by nobody when its header or a part of it is wrong', () => {
-    const inHeader = (change: Partial<DraftHeader>) => (draft: Draft) => consistent(draft, change);
-    const recommitted = (change: Partial<SignedCommitment>, signed: boolean) => (draft: Draft) =>
+    const inHeader = (change: Partial<DraftHeader>) => (draft: DraftProposal) => consistent(draft, change);
+    const recommitted = (change: Partial<SignedCommitment>, signed: boolean) => (draft: DraftProposal) =>
       consistent({
         ...draft,
         commitments: draft.commitments.map((commitment) => {
@@ -109,12 +111,12 @@ describe('a draft', () => {
             : changed;
         }),
       });
-    const retabled = (rows: ConflictTable['rows']) => (draft: Draft) =>
+    const retabled = (rows: ConflictTable['rows']) => (draft: DraftProposal) =>
       consistent({ ...draft, table: encodeConflictTable({ inputs: 4, rows }, classRule(fixture.manifest)) });
-    const cases: readonly (readonly [string, string, (draft: Draft) => Draft])[] = [
+    const cases: readonly (readonly [string, string, (draft: DraftProposal) => DraftProposal])[] = [
       ['another parent', 'wrong-chain', inHeader({ parent: new Uint8Array(32) })],
       ['another schedule', 'wrong-chain', inHeader({ schedule: [...honest.header.schedule].reverse() })],
-      ['another opening', 'wrong-opening', inHeader({ opening: flip(honest.header.opening) })],
+      ['another opening', 'wrong-opening', inHeader({ vrfProof: flip(honest.header.vrfProof) })],
       ['another common root', 'common-root-wrong', inHeader({ commonRoot: flip(honest.header.commonRoot) })],
       ['another count', 'common-root-wrong', inHeader({ commonRecords: honest.header.commonRecords + 1 })],
       ['a commitment unsigned', 'commitment-invalid', recommitted({ dataRoot: new Uint8Array(32) }, false)],
@@ -185,10 +187,10 @@ describe('a draft', () => {
   });
 
   it('is whole only with the parts its header names', () => {
-    expect(isWhole(honest)).toBe(true);
-    expect(isWhole({ ...honest, table: flip(honest.table) })).toBe(false);
-    expect(isWhole({ ...honest, commitments: honest.commitments.slice(1) })).toBe(false);
-    expect(isWhole({ ...honest, header: { ...honest.header, inputs: [0, 1, 2] } })).toBe(false);
+    expect(matchesHeader(honest)).toBe(true);
+    expect(matchesHeader({ ...honest, table: flip(honest.table) })).toBe(false);
+    expect(matchesHeader({ ...honest, commitments: honest.commitments.slice(1) })).toBe(false);
+    expect(matchesHeader({ ...honest, header: { ...honest.header, inputs: [0, 1, 2] } })).toBe(false);
   });
 
   it('has another value for every field of its header', () => {
@@ -200,7 +202,7 @@ describe('a draft', () => {
       { slot: { view: 0, index: 1 } },
       { parent: flip(header.parent) },
       { schedule: [...header.schedule].reverse() },
-      { opening: flip(header.opening) },
+      { vrfProof: flip(header.vrfProof) },
       { inputs: [0, 1, 2] },
       { commonRoot: flip(header.commonRoot) },
       { commonRecords: 0 },
@@ -225,7 +227,7 @@ describe('a draft', () => {
     expect(drafts.map(({ message }) => message.draft.header.inputs)).toEqual([[0, 1, 2, 3]]);
     // What it signed before stands in for its attestation, in the proposal of W.
     const [proposal] = net.letters('proposal');
-    expect(proposal!.message.attestations.silent.map(({ bank }) => bank)).toEqual([mute]);
+    expect(proposal!.message.attestations.nonAttesters.map(({ bank }) => bank)).toEqual([mute]);
     expect(net.output(leader, 'sealed')[0]!.inputs).toEqual([0, 1, 2, 3]);
   });
 });

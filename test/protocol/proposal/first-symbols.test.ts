@@ -24,7 +24,7 @@ function epoch(net: Net, datasets: readonly Dataset[]) {
   const first = net
     .letters('commitment')
     .map(({ message }) => symbolCounts(message.sketch.symbols, true)!.length);
-  return { first: [...new Set(first)], asked: net.letters('symbols').length };
+  return { first: [...new Set(first)], asked: net.letters('sketch-request').length };
 }
 
 describe('the first sketch', () => {
@@ -55,7 +55,7 @@ describe('the first sketch', () => {
     const net = new Net(four).start().run().start().run(100);
     const { from } = net.letters('commitment').at(-1)!;
     net.restart(from);
-    net.post({ ...net.letters('open').at(-1)!, to: from });
+    net.post({ ...net.letters('new-view').at(-1)!, to: from });
     net.run();
     expect(net.output(from, 'sealed')).toHaveLength(2);
     expect(net.outputs.flat().filter(({ type }) => type === 'evidence' || type === 'refused')).toEqual([]);

@@ -6,10 +6,10 @@ import { SketchItems } from '../../../src/data/sketch/sketch-items.js';
 import { SketchKey } from '../../../src/data/sketch/sketch-key.js';
 import { Random } from '../../../src/protocol/local/random.js';
 import {
-  differenceSeen,
+  estimateDifferingKeys,
   furtherSymbols,
-  leastKeys,
   MAX_PARTS,
+  observedDifference,
 } from '../../../src/protocol/proposal/further-symbols.js';
 
 /** Sketches of two sets that hold so many keys in different versions. */
@@ -37,8 +37,8 @@ function collect([leader, bank]: [Sketch, Sketch], first: number, limit: number)
     const { received } = seenByLeader;
     if (seenByLeader.complete) return { parts, received, complete: true };
     seenByBank.add(leader.symbols(seenByBank.received, received - seenByBank.received));
-    const count = furtherSymbols(differenceSeen(seenByLeader), limit);
-    expect(furtherSymbols(differenceSeen(seenByBank), limit)).toBe(count);
+    const count = furtherSymbols(observedDifference(seenByLeader), limit);
+    expect(furtherSymbols(observedDifference(seenByBank), limit)).toBe(count);
     expect(seenByBank.complete).toBe(false);
     if (count === null || parts === MAX_PARTS) return { parts, received, complete: false };
     seenByLeader.add(bank.symbols(received, count));
@@ -79,8 +79,8 @@ describe('further symbols', () => {
   it('are none for records that one side lacks on more keys than may differ', () => {
     expect(furtherSymbols({ estimate: 300, surplus: 300, received: 4000 }, 200)).toBeNull();
     expect(furtherSymbols({ estimate: 300, surplus: 0, received: 256 }, 200)).not.toBeNull();
-    expect(leastKeys({ estimate: 300, surplus: 300 })).toBe(300);
-    expect(leastKeys({ estimate: 300, surplus: 0 })).toBe(150);
-    expect(leastKeys({ estimate: 0, surplus: 7 })).toBe(7);
+    expect(estimateDifferingKeys({ estimate: 300, surplus: 300 })).toBe(300);
+    expect(estimateDifferingKeys({ estimate: 300, surplus: 0 })).toBe(150);
+    expect(estimateDifferingKeys({ estimate: 0, surplus: 7 })).toBe(7);
   });
 });

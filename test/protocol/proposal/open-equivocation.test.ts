@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { genesisChain } from '../../../src/protocol/config/chain.js';
-import { openInput } from '../../../src/protocol/proposal/commitment.js';
-import { openStatement } from '../../../src/protocol/wire/requests.js';
+import { seedVrfInput } from '../../../src/protocol/proposal/commitment.js';
+import { newViewStatement } from '../../../src/protocol/wire/requests.js';
 import { consortium, Net, others } from '../fixtures/network.js';
 import { otherProof } from '../fixtures/other-proof.js';
 
@@ -13,10 +13,10 @@ it('a leader that sends two different Opens is proven faulty once a bank sees bo
     byzantine: {
       [leader]: (letter) => {
         const { message, to } = letter;
-        if (message.type !== 'open' || to !== victim) return [letter];
-        const input = openInput(fixture.manifest, genesisChain(fixture.manifest), 0);
+        if (message.type !== 'new-view' || to !== victim) return [letter];
+        const input = seedVrfInput(fixture.manifest, genesisChain(fixture.manifest), 0);
         const open = { ...message, proof: otherProof(fixture.secrets[leader]!.vrf, input) };
-        return [{ ...letter, message: { ...open, signature: fixture.sign(leader, openStatement(open)) } }];
+        return [{ ...letter, message: { ...open, signature: fixture.sign(leader, newViewStatement(open)) } }];
       },
     },
   });

@@ -6,9 +6,9 @@ import { Dataset } from '../../../src/data/records/dataset.js';
 import { buildSchema, schemaCodec } from '../../../src/data/schema/schema.js';
 import {
   isCertified,
-  nextRegister,
-  type Register,
-  signRegister,
+  nextOverrideSet,
+  type OverrideSet,
+  signOverrideSet,
 } from '../../../src/protocol/config/register.js';
 import { bareCommitmentCodec } from '../../../src/protocol/proposal/commitment.js';
 import { sealDocument } from '../../../src/protocol/seal/documents.js';
@@ -23,10 +23,12 @@ const fixture = await consortium(4, 1, { parameters: { statistics: 'none' } });
 const { manifest, suite, secrets } = fixture;
 const terms = { until: 3, salt: new Uint8Array(32).fill(7) };
 const of = (...cells: (string | null)[]) => ({ cells, exists: true, reason: 'other' });
-const signed = (register: Register, last: Register | null = null, under = manifest) =>
+const signed = (register: OverrideSet, last: OverrideSet | null = null, under = manifest) =>
   [0, 1].reduce(
     (each, bank) =>
-      signRegister(under, last, each, bank, (digest) => suite.identity.sign(secrets[bank]!.identity, digest)),
+      signOverrideSet(under, last, each, bank, (digest) =>
+        suite.identity.sign(secrets[bank]!.identity, digest),
+      ),
     register,
   );
 
@@ -42,7 +44,7 @@ describe('overrides', () => {
         ...of(String(key), '9', key === 6 ? null : 'by people'),
         exists: key !== 5,
       }));
-      const register = signed(nextRegister(manifest, null, { ...terms, add }));
+      const register = signed(nextOverrideSet(manifest, null, { ...terms, add }));
       const net: Net = new Net(fixture, {
         delay: ({ from, message }) =>
           how !== 'as an input' && from === net.leader(3) && message.type === 'commitment' ? null : 100,
@@ -52,12 +54,12 @@ describe('overrides', () => {
           LEDGER,
           amounts.flatMap((row, key) => (row[bank] === '-' ? [] : [[BigInt(key), BigInt(row[bank]!), 'n']])),
         );
-        net.input(bank, { type: 'start', dataset, registers: bank === net.leader(3) ? [register] : [] });
+        net.input(bank, { type: 'start', dataset, overrideSets: bank === net.leader(3) ? [register] : [] });
       }
       net.run();
       for (const bank of secrets.keys()) {
         const { outcome, seal, draft } = net.output(bank, 'sealed')[0]!;
-        expect(seal.header.amended.length).toBe(how === 'as an input' ? 0 : 1);
+        expect(seal.header.includedByRequest.length).toBe(how === 'as an input' ? 0 : 1);
         expect(outcome!.root).toEqual(seal.root);
         expect(outcome!.rows.map(({ values }) => values.join()).sort()).toEqual([
           '0,1,n',
@@ -99,20 +101,20 @@ describe('overrides', () => {
   );
 
   it('are not signed where a number comes back, a key has two, or a value is none', () => {
-    const first = nextRegister(manifest, null, { ...terms, add: [of('1', '9', null)] });
-    const reversal = nextRegister(manifest, first, { ...terms, reverse: [1] });
+    const first = nextOverrideSet(manifest, null, { ...terms, add: [of('1', '9', null)] });
+    const reversal = nextOverrideSet(manifest, first, { ...terms, reverse: [1] });
     const edition = {
-      ...nextRegister(manifest, reversal, terms).edition,
+      ...nextOverrideSet(manifest, reversal, terms).version,
       standing: [1],
-      contents: first.edition.contents,
+      contents: first.version.contents,
     };
-    expect(() => signed({ ...first, edition }, reversal)).toThrow('does not follow');
-    expect(() => nextRegister(manifest, first, { ...terms, add: [of('1', '8', null)] })).toThrow(
+    expect(() => signed({ ...first, version: edition }, reversal)).toThrow('does not follow');
+    expect(() => nextOverrideSet(manifest, first, { ...terms, add: [of('1', '8', null)] })).toThrow(
       'two overrides',
     );
-    expect(() => nextRegister(manifest, reversal, { ...terms, reverse: [1] })).toThrow('does not stand');
-    expect(() => nextRegister(manifest, null, { ...terms, add: [of('1', 'x', null)] })).toThrow('amount');
-    expect(() => nextRegister(manifest, null, { ...terms, add: [of(null, '1', null)] })).toThrow('"id"');
+    expect(() => nextOverrideSet(manifest, reversal, { ...terms, reverse: [1] })).toThrow('does not stand');
+    expect(() => nextOverrideSet(manifest, null, { ...terms, add: [of('1', 'x', null)] })).toThrow('amount');
+    expect(() => nextOverrideSet(manifest, null, { ...terms, add: [of(null, '1', null)] })).toThrow('"id"');
   });
 
   it('are refused for a key of another partition, where they would do nothing', () => {
@@ -126,7 +128,7 @@ describe('overrides', () => {
       encode(schemaCodec, buildSchema({ ...LEDGER, breaks: { reasons: ['other'], overrideBanks: 3 } })),
     );
     const strict = (await consortium(4, 1, { schema })).manifest;
-    const { edition } = signed(nextRegister(strict, null, terms), null, strict);
+    const { version: edition } = signed(nextOverrideSet(strict, null, terms), null, strict);
     expect([
       isCertified(strict, suite, edition, 2),
       isCertified(strict, suite, edition),

@@ -9,12 +9,12 @@ import {
   AttestationTally,
   verifyAttestations,
 } from '../../../src/protocol/proposal/attestations.js';
-import { Collection } from '../../../src/protocol/proposal/collection.js';
-import { fitsColumn } from '../../../src/protocol/proposal/column.js';
+import { SketchCollector } from '../../../src/protocol/proposal/collection.js';
+import { matchesSignedColumn } from '../../../src/protocol/proposal/column.js';
 import { classRule, draftSalt, tableDigest } from '../../../src/protocol/proposal/draft.js';
 import { makeSketchPart } from '../../../src/protocol/proposal/following.js';
-import type { ReadDraft } from '../../../src/protocol/proposal/reading.js';
-import type { SilentInput } from '../../../src/protocol/proposal/silent-input.js';
+import type { DecodedDraft } from '../../../src/protocol/proposal/reading.js';
+import type { NonAttester } from '../../../src/protocol/proposal/silent-input.js';
 import {
   acknowledgement,
   attestation,
@@ -31,8 +31,8 @@ const ALL = [0, 1, 2, 3];
 const SILENT = 3;
 let fixture: Fixture;
 let desks: Desk[];
-let read: ReadDraft;
-let silent: SilentInput;
+let read: DecodedDraft;
+let silent: NonAttester;
 beforeAll(async () => {
   fixture = await consortium(4, 1, { initialSymbols: 64 });
   // Bank 3 errs alone on one record, with bank 2 on another, and has one that nobody else has: of none is its version shown.
@@ -43,20 +43,20 @@ beforeAll(async () => {
 });
 
 /** What a leader shows for the silent bank, having collected its sketch. */
-function standing(leader: number): SilentInput {
+function standing(leader: number): NonAttester {
   const { opened } = openView(fixture);
-  const own = desks[leader]!.context.own.keyed(opened.key);
-  const collection = new Collection({ self: leader, own, maxDifferences: 100 });
+  const own = desks[leader]!.context.own.keyed(opened.sketchKey);
+  const collection = new SketchCollector({ self: leader, own, maxDifferences: 100 });
   collection.addOwn(desks[leader]!.commitment);
   const { context, commitment } = desks[SILENT]!;
   const sketch = makeSketchPart(context, opened, 0, 0, 64);
   expect(collection.add(SILENT, commitment, sketch)).toEqual({ state: 'decoded' });
-  return collection.silentInput(SILENT, read.table.rows, SILENT, () => sketch);
+  return collection.nonAttester(SILENT, read.table.rows, SILENT, () => sketch);
 }
 
 describe('the column of an input that attests nothing', () => {
-  const fits = (input: SilentInput, of = read) =>
-    [0, 1, 2].map((bank) => fitsColumn(desks[bank]!.context, of, input));
+  const fits = (input: NonAttester, of = read) =>
+    [0, 1, 2].map((bank) => matchesSignedColumn(desks[bank]!.context, of, input));
 
   it('is what it signed for, as every other input finds, whoever leads', () => {
     expect(silent.versions.length).toBeGreaterThan(0);
@@ -115,7 +115,7 @@ describe('attestations of a quorum', () => {
     expect(tally(0, 1).bundle([], () => silent)).toBeNull();
     const bundle = tally(0, 1, 2).bundle([], () => silent)!;
     expect(verified(bundle)!.agreed.holdings).toEqual(holdings);
-    expect(verified({ ...bundle, silent: [] })).toBeNull();
+    expect(verified({ ...bundle, nonAttesters: [] })).toBeNull();
   });
 
   it('count the list of a silent input as it signed that', () => {
@@ -134,7 +134,7 @@ describe('attestations of a quorum', () => {
   it('are refused with anything altered of what a silent input signed', () => {
     const bundle = tally(0, 1, 2).bundle([], () => silent)!;
     const flip = (bytes: Uint8Array) => bytes.map((byte, i) => (i === 3 ? byte ^ 1 : byte));
-    const bad: Record<string, readonly SilentInput[]> = {
+    const bad: Record<string, readonly NonAttester[]> = {
       'other records': [{ ...silent, records: flip(silent.records) }],
       'other symbols': [{ ...silent, symbols: flip(silent.symbols) }],
       'another signature': [{ ...silent, signature: flip(silent.signature) }],
@@ -143,7 +143,7 @@ describe('attestations of a quorum', () => {
       twice: [silent, silent],
     };
     for (const [what, each] of Object.entries(bad))
-      expect(verified({ ...bundle, silent: each }), what).toBeNull();
+      expect(verified({ ...bundle, nonAttesters: each }), what).toBeNull();
   });
 });
 

@@ -4,8 +4,8 @@ import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { decode, encode } from '../../../src/crypto/encoding/encoding.js';
 import type { Manifest } from '../../../src/protocol/config/manifest.js';
 import {
-  agreedAlike,
   agreedFrom,
+  agreedUnanimously,
   agreedValue,
   areHoldings,
   type Holding,
@@ -116,7 +116,7 @@ describe('what is agreed of lists that differ', () => {
   it('sums nothing where statistics are not summed', () => {
     const held = lists(...Array.from({ length: N }, () => all()));
     expect(agreedFrom(bare.manifest, held)).toEqual({ holdings: all(), summed: [] });
-    expect(agreedAlike(bare.manifest, all()).summed).toEqual([]);
+    expect(agreedUnanimously(bare.manifest, all()).summed).toEqual([]);
   });
 });
 
@@ -125,7 +125,7 @@ describe('what is agreed of lists that are alike', () => {
     fc.assert(
       fc.property(fc.uniqueArray(fc.nat(N - 1)), (some) => {
         const list = some.sort((a, b) => a - b).map((dealer) => holding(dealer));
-        const alike = agreedAlike(fixture.manifest, list);
+        const alike = agreedUnanimously(fixture.manifest, list);
         expect(alike.holdings).toEqual(list);
         expect(alike).toEqual(agreedFrom(fixture.manifest, lists(...Array.from({ length: N }, () => list))));
       }),
@@ -133,16 +133,16 @@ describe('what is agreed of lists that are alike', () => {
   });
 
   it('sums from a quorum of dealers on, and nothing below', () => {
-    expect(agreedAlike(fixture.manifest, all().slice(0, 5)).summed).toEqual([0, 1, 2, 3, 4]);
-    expect(agreedAlike(fixture.manifest, all().slice(0, 4)).summed).toEqual([]);
+    expect(agreedUnanimously(fixture.manifest, all().slice(0, 5)).summed).toEqual([0, 1, 2, 3, 4]);
+    expect(agreedUnanimously(fixture.manifest, all().slice(0, 4)).summed).toEqual([]);
     // n = 4, f = 1: a quorum is three, and of three one bank with one liar would know the third's own.
     const few = { statistics: 'aggregate', quorum: 3, faults: 1 } as Manifest;
-    expect(agreedAlike(few, all().slice(0, 3)).summed).toEqual([]);
+    expect(agreedUnanimously(few, all().slice(0, 3)).summed).toEqual([]);
     expect(agreedFrom(few, lists(...[0, 1, 2].map(() => all().slice(0, 3)))).summed).toEqual([]);
-    expect(agreedAlike(few, all().slice(0, 4)).summed).toEqual([0, 1, 2, 3]);
+    expect(agreedUnanimously(few, all().slice(0, 4)).summed).toEqual([0, 1, 2, 3]);
     const two = { ...few, quorum: 2, faults: 0 } as Manifest;
-    expect(agreedAlike(two, all().slice(0, 2)).summed).toEqual([]);
-    expect(agreedAlike(two, all().slice(0, 3)).summed).toEqual([0, 1, 2]);
+    expect(agreedUnanimously(two, all().slice(0, 2)).summed).toEqual([]);
+    expect(agreedUnanimously(two, all().slice(0, 3)).summed).toEqual([0, 1, 2]);
   });
 });
 

@@ -13,7 +13,7 @@ import {
 } from '../../../src/protocol/reconfiguration/reconfiguration.js';
 import { checkSeal } from '../../../src/protocol/seal/seal.js';
 import type { SealedEpoch } from '../../../src/protocol/seal/sealed-epoch.js';
-import { logOfLost } from '../../../src/protocol/wire/write-ahead-log.js';
+import { recoveryLog } from '../../../src/protocol/wire/write-ahead-log.js';
 import { codeOf } from '../../code-of.js';
 import { consortium, type Fixture, Net } from '../fixtures/network.js';
 
@@ -100,19 +100,20 @@ describe('a succession', () => {
   it('is signed by a bank once, and only where it has signed nothing yet; two of one epoch prove it faulty', () => {
     const { manifest, secrets, suite } = old;
     const bank = new Bank({ manifest, index: 1, secrets: secrets[1]!, suite, chain: lineage(1).chain });
-    const succeed = (successor: Manifest, epoch = CHANGE) => bank.step({ type: 'succeed', epoch, successor });
+    const succeed = (successor: Manifest, epoch = CHANGE) =>
+      bank.step({ type: 'reconfigure', epoch, successor });
     const effects = succeed(next.manifest);
     expect(effects.persist).toHaveLength(1);
-    expect(effects.output).toEqual([{ type: 'succession', epoch: CHANGE, signed: signed(1) }]);
+    expect(effects.output).toEqual([{ type: 'reconfiguration-signed', epoch: CHANGE, signed: signed(1) }]);
     expect(succeed(next.manifest).persist).toEqual([]);
     for (const epoch of [CHANGE, CHANGE - 1])
-      expect(codeOf(() => succeed(other.manifest, epoch))).toBe('JOURNAL_CONFLICT');
-    expect(codeOf(() => succeed(other.manifest, CHANGE + 1))).toBe('JOURNAL_TOO_FAR_AHEAD');
+      expect(codeOf(() => succeed(other.manifest, epoch))).toBe('WAL_CONFLICT');
+    expect(codeOf(() => succeed(other.manifest, CHANGE + 1))).toBe('WAL_TOO_FAR_AHEAD');
     // Goes on in a later epoch, with a log that has dropped the earlier ones: what it signed in them it cannot know.
     const { chain } = lineage(1);
     const later = new Bank({ manifest, index: 1, secrets: secrets[1]!, suite, chain });
-    const input = { type: 'succeed', successor: other.manifest } as const;
-    expect(codeOf(() => later.step({ ...input, epoch: 0 }))).toBe('JOURNAL_CONFLICT');
+    const input = { type: 'reconfigure', successor: other.manifest } as const;
+    expect(codeOf(() => later.step({ ...input, epoch: 0 }))).toBe('WAL_CONFLICT');
     expect(codeOf(() => later.step({ ...input, epoch: 1 }))).toBe('none');
     const witness = new Witness(manifest, suite);
     const testimony = (successor: Manifest) => {
@@ -130,27 +131,25 @@ describe('a bank that lost its log', () => {
   const recovered = (index: number): Bank => {
     const incarnation = new Uint8Array(16).fill(9);
     const { manifest, secrets, suite, encode } = old;
-    const log = logOfLost(manifest.size);
+    const log = recoveryLog(manifest.size);
     const bank = new Bank({ manifest, index, secrets: secrets[index]!, suite, log, incarnation });
     bank.step({ type: 'catch-up' });
     for (const from of [0, 1, 2, 3].filter((other) => other !== index))
       bank.step({
         type: 'message',
         from,
-        bytes: encode({ type: 'history', epoch: 0, incarnation, epochs: [] }),
+        bytes: encode({ type: 'history-response', epoch: 0, incarnation, epochs: [] }),
       });
-    expect(bank.forgotten).toBe(false);
+    expect(bank.hasAmnesia).toBe(false);
     return bank;
   };
 
   it('signs no successor that it may have signed another of, nor does anybody sign one for a later epoch', () => {
     const { manifest, secrets, suite } = old;
     const before = new Bank({ manifest, index: 1, secrets: secrets[1]!, suite });
-    const input = { type: 'succeed', successor: next.manifest } as const;
-    expect(codeOf(() => before.step({ ...input, epoch: 2 }))).toBe('JOURNAL_TOO_FAR_AHEAD');
-    expect(codeOf(() => before.step({ ...input, epoch: Number.MAX_SAFE_INTEGER }))).toBe(
-      'JOURNAL_TOO_FAR_AHEAD',
-    );
+    const input = { type: 'reconfigure', successor: next.manifest } as const;
+    expect(codeOf(() => before.step({ ...input, epoch: 2 }))).toBe('WAL_TOO_FAR_AHEAD');
+    expect(codeOf(() => before.step({ ...input, epoch: Number.MAX_SAFE_INTEGER }))).toBe('WAL_TOO_FAR_AHEAD');
     expect(codeOf(() => before.step({ ...input, epoch: 1 }))).toBe('none');
     // It may have had the seal of an epoch that nobody told of, and have signed for the one after the next then.
     const after = recovered(1);
@@ -170,7 +169,7 @@ describe('a bank that lost its log', () => {
         ),
       ),
     ).toBe('none');
-    net.banks[1]!.step({ type: 'succeed', epoch: begins, successor: next.manifest });
+    net.banks[1]!.step({ type: 'reconfigure', epoch: begins, successor: next.manifest });
     net.banks[0] = recovered(0);
     for (let epoch = 0; epoch <= begins; epoch++) net.start().run(200_000);
     expect(net.output(2, 'sealed').map(({ epoch }) => epoch)).toEqual([0]);
@@ -222,7 +221,7 @@ describe('a consortium that changes', () => {
     const net = new Net(old);
     for (let epoch = 0; epoch < CHANGE; epoch++) net.start().run();
     for (const bank of [0, 1, 2])
-      net.input(bank, { type: 'succeed', epoch: CHANGE, successor: next.manifest });
+      net.input(bank, { type: 'reconfigure', epoch: CHANGE, successor: next.manifest });
     net.start();
     net.run(100_000);
     for (const bank of [0, 1, 2, 3]) expect(net.output(bank, 'sealed')).toHaveLength(CHANGE);

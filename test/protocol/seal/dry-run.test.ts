@@ -2,9 +2,14 @@ import { beforeAll, describe, expect, it } from 'vitest';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { Bank } from '../../../src/protocol/bank.js';
 import { genesisChain } from '../../../src/protocol/config/chain.js';
-import { joiningKeys, openProposal, propose, revealShare } from '../../../src/protocol/config/joining.js';
+import {
+  buildManifestBody,
+  proposeManifest,
+  revealShare,
+  setupKeys,
+} from '../../../src/protocol/config/joining.js';
 import { Manifest, type ManifestBody, manifestDigest } from '../../../src/protocol/config/manifest.js';
-import type { Proposal } from '../../../src/protocol/config/proposal.js';
+import type { ManifestProposal } from '../../../src/protocol/config/proposal.js';
 import {
   assembleReconfiguration,
   ConfigurationHistory,
@@ -34,16 +39,16 @@ const both = (): readonly (readonly [Fixture, boolean])[] => [
 describe('the mark of a rehearsal', () => {
   it('stands under every signature, comes back from the bytes, and is absent unless it is made', () => {
     for (const [{ manifest, suite }, rehearsal] of both()) {
-      expect(manifest.rehearsal).toBe(rehearsal);
-      expect(Manifest.decode(manifest.encode(), suite).rehearsal).toBe(rehearsal);
+      expect(manifest.dryRun).toBe(rehearsal);
+      expect(Manifest.decode(manifest.encode(), suite).dryRun).toBe(rehearsal);
       const { body, signatures } = manifest;
-      const turned: ManifestBody = { ...body, rehearsal: !rehearsal };
+      const turned: ManifestBody = { ...body, dryRun: !rehearsal };
       expect(toHex(manifestDigest(turned))).not.toBe(toHex(manifest.consortiumId));
       expect(codeOf(() => Manifest.assemble(turned, signatures, suite))).toBe('MANIFEST_SIGNATURE_INVALID');
     }
     // Left out and false are the same manifest.
     const { body, consortiumId } = founded.manifest;
-    expect(manifestDigest({ ...body, rehearsal: false })).toEqual(consortiumId);
+    expect(manifestDigest({ ...body, dryRun: false })).toEqual(consortiumId);
     // All else being equal, the two are two consortia: no signature of one is one of the other.
     expect(toHex(consortiumId)).not.toBe(toHex(rehearsed.manifest.consortiumId));
   });
@@ -66,7 +71,7 @@ describe('the mark of a rehearsal', () => {
     for (const [{ manifest, suite }, rehearsal] of both()) {
       const document = manifestDocument(manifest);
       expect(document.rehearsal).toBe(rehearsal);
-      expect(readManifest({ ...document }, suite).rehearsal).toBe(rehearsal);
+      expect(readManifest({ ...document }, suite).dryRun).toBe(rehearsal);
       const { rehearsal: _, ...without } = document;
       for (const said of [!rehearsal, String(rehearsal), Number(rehearsal), null])
         expect(codeOf(() => readManifest({ ...document, rehearsal: said }, suite))).toBe(
@@ -89,14 +94,14 @@ describe('the mark of a rehearsal', () => {
   it('is not made by a founding, whatever its proposal says besides', () => {
     const { suite, secrets } = founded;
     const banks = secrets.map((each, i) =>
-      joiningKeys(suite.bls, each, `bank-${i}`, new Uint8Array(32).fill(i + 1)),
+      setupKeys(suite.bls, each, `bank-${i}`, new Uint8Array(32).fill(i + 1)),
     );
     const { name, faults, schema, parameters } = founded.manifest.body;
-    const plain = propose({ name, profile: 'shared', faults, schema, parameters, banks }, suite.bls);
-    const marked = { ...plain, rehearsal: true } as Proposal;
+    const plain = proposeManifest({ name, profile: 'shared', faults, schema, parameters, banks }, suite.bls);
+    const marked = { ...plain, dryRun: true } as ManifestProposal;
     for (const proposal of [plain, marked]) {
       const reveals = banks.map((keys, i) => revealShare(proposal, keys, suite.bls, secrets[i]!));
-      expect(openProposal(proposal, reveals).rehearsal).toBe(false);
+      expect(buildManifestBody(proposal, reveals).dryRun).toBe(false);
     }
   });
 });
@@ -137,11 +142,11 @@ describe('a succession', () => {
     for (const [i, [{ manifest, secrets, suite }]] of both().entries()) {
       const chain = genesisChain(manifest);
       const bank = new Bank({ manifest, index: 1, secrets: secrets[1]!, suite, chain });
-      const ask = (successor: Manifest) => bank.step({ type: 'succeed', epoch: 0, successor });
+      const ask = (successor: Manifest) => bank.step({ type: 'reconfigure', epoch: 0, successor });
       expect(codeOf(() => ask(next[1 - i]!.manifest))).toBe('RECONFIGURATION_DRY_RUN');
       const { persist, output } = ask(next[i]!.manifest);
       expect(persist).toHaveLength(1);
-      expect(output).toMatchObject([{ type: 'succession', epoch: 0, signed: { bank: 1 } }]);
+      expect(output).toMatchObject([{ type: 'reconfiguration-signed', epoch: 0, signed: { bank: 1 } }]);
     }
   });
 });

@@ -6,7 +6,7 @@ import { parentOf } from '../../../src/protocol/config/chain.js';
 import {
   type Ballot,
   ballotStatement,
-  type Certificate,
+  type QuorumCertificate,
   verifyCertificate,
 } from '../../../src/protocol/consensus/certificate.js';
 import type { Evidence } from '../../../src/protocol/evidence/evidence.js';
@@ -55,7 +55,7 @@ function resealed(header: DraftHeader, signers: readonly number[], executors: re
   const { epoch } = header;
   const ballot: Ballot = { phase: 'commit', epoch, slot: seal.commit.slot, value, electorate: null };
   const votes = signers.map((bank) => fixture.sign(bank, ballotStatement(ballot, N)));
-  const commit: Certificate = {
+  const commit: QuorumCertificate = {
     ...seal.commit,
     value,
     signers,
@@ -92,7 +92,7 @@ describe('a seal', () => {
       { schedule: [first, first, ...rest] },
       { schedule: [first, second] },
       { schedule: [] },
-      { opening: flip(header.opening) },
+      { vrfProof: flip(header.vrfProof) },
       { inputs: header.inputs.slice(1) },
       { inputs: [] },
       { commonRoot: flip(header.commonRoot) },

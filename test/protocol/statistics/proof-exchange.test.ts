@@ -11,7 +11,7 @@ import { type AcceptedSlices, acceptSlices } from '../../../src/protocol/dispers
 import { headerOf } from '../../../src/protocol/dispersal/slice-store.js';
 import { evidenceCodec, verifyEvidence } from '../../../src/protocol/evidence/evidence.js';
 import { claimStatement } from '../../../src/protocol/evidence/false-proof.js';
-import { commitmentIn, type ReadDraft } from '../../../src/protocol/proposal/reading.js';
+import { commitmentIn, type DecodedDraft } from '../../../src/protocol/proposal/reading.js';
 import { findFalseClaim } from '../../../src/protocol/statistics/proof-check.js';
 import { ProofExchange, proofMessage } from '../../../src/protocol/statistics/proof-exchange.js';
 import { ownRows, proofSubjectOf } from '../../../src/protocol/statistics/rows.js';
@@ -27,7 +27,7 @@ import { otherKey, proving } from './proving-fixture.js';
 
 let fixture: Fixture;
 /** The first draft of an epoch in which each bank errs on one record: four rows each, three of them named. */
-let read: ReadDraft;
+let read: DecodedDraft;
 let slices: AcceptedSlices;
 const SECRET = new Uint8Array(32).fill(7);
 const ownOf = (bank: number) =>
@@ -41,7 +41,7 @@ beforeAll(async () => {
     { manifest, suite, bank: net.banks[0] } as AttackContext,
     net.letters('draft')[0]!.message.draft,
   )!;
-  const { dealing } = net.letters('slices').find(({ from }) => from === 1)!.message;
+  const { dispersal: dealing } = net.letters('slices').find(({ from }) => from === 1)!.message;
   slices = acceptSlices(manifest, suite, headerOf(read, 1, dealing), commitmentIn(read, 1)) as AcceptedSlices;
 });
 
@@ -75,7 +75,7 @@ function verifier(room = 1 << 20) {
     chain: { epoch: 0 },
     journal: { mute: () => false },
     observe: () => {},
-    roomFor: () => room,
+    bufferSpaceFor: () => room,
   };
   return { outbox, proofs: new ProofExchange(context as unknown as EpochContext) };
 }

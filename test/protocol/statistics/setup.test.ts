@@ -3,8 +3,8 @@ import { ceremonyKeys, expectCeremony } from '../../../src/cli/files/proof-keys.
 import { CIRCUIT_DIGEST } from '../../../src/crypto/proofs/circuit-constants.js';
 import { developmentKey } from '../../../src/crypto/proofs/development-key.js';
 import { VerificationKey } from '../../../src/crypto/proofs/groth16.js';
-import { propose } from '../../../src/protocol/config/joining.js';
-import { proposalDocument, readJoiningDocument } from '../../../src/protocol/config/joining-documents.js';
+import { proposeManifest } from '../../../src/protocol/config/joining.js';
+import { proposalDocument, readSetupDocument } from '../../../src/protocol/config/joining-documents.js';
 import { developmentTerms } from '../../../src/protocol/config/proof-terms.js';
 import { proofKeyFacts } from '../../../src/report/text/proof-words.js';
 import { verifyCeremony } from '../../../src/zk/index.js';
@@ -28,8 +28,8 @@ it('a bank signs no other keys than a finished ceremony among the proposal’s b
     vi.mocked(verifyCeremony).mockResolvedValue({ ...status, ...other } as never);
   answers({});
   const { manifest, suite } = await proving(await ceremonyKeys('c', []), { rehearsal: false });
-  const proposal = propose({ ...manifest.body, profile: 'shared' }, suite.bls);
-  expect(readJoiningDocument(proposalDocument(proposal))).toMatchObject({
+  const proposal = proposeManifest({ ...manifest.body, profile: 'shared' }, suite.bls);
+  expect(readSetupDocument(proposalDocument(proposal))).toMatchObject({
     proposal: { proofs: manifest.proofs },
   });
   expect(proofKeyFacts(proposal.proofs).join()).toMatch(/phase 1 by bank-0.*phase 2 by bank-2/);
@@ -46,5 +46,7 @@ it('a bank signs no other keys than a finished ceremony among the proposal’s b
     answers(other);
     await expect(expectCeremony(proposal, 'c')).rejects.toMatchObject({ code: 'USAGE_INVALID' });
   }
-  expect(() => propose({ ...proposal, proofs: developmentTerms() }, suite.bls)).toThrow(/development keys/);
+  expect(() => proposeManifest({ ...proposal, proofs: developmentTerms() }, suite.bls)).toThrow(
+    /development keys/,
+  );
 });

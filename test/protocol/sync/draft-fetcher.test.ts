@@ -1,15 +1,15 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import { FIRST_SYMBOLS } from '../../../src/data/sketch/sketch-estimate.js';
 import { genesisChain } from '../../../src/protocol/config/chain.js';
-import type { Certificate } from '../../../src/protocol/consensus/certificate.js';
+import type { QuorumCertificate } from '../../../src/protocol/consensus/certificate.js';
 import type { EpochContext } from '../../../src/protocol/context.js';
 import { OwnData } from '../../../src/protocol/dispersal/own-data.js';
 import { WANT_TIMER, Wanting } from '../../../src/protocol/finalize/wanting.js';
-import { Courier } from '../../../src/protocol/wire/courier.js';
+import { MessageSender } from '../../../src/protocol/wire/courier.js';
 import { MAX_EARLY_BYTES } from '../../../src/protocol/wire/early-messages.js';
 import { Outbox } from '../../../src/protocol/wire/outbox.js';
-import { Rations } from '../../../src/protocol/wire/response-rate-limiter.js';
-import { Journal } from '../../../src/protocol/wire/write-ahead-log.js';
+import { ResponseRateLimiter } from '../../../src/protocol/wire/response-rate-limiter.js';
+import { WriteAheadLog } from '../../../src/protocol/wire/write-ahead-log.js';
 import { consortium, DELTA, type Fixture } from '../fixtures/network.js';
 
 let fixture: Fixture;
@@ -18,7 +18,11 @@ beforeAll(async () => {
 });
 
 const value = (fill: number): Uint8Array => new Uint8Array(32).fill(fill);
-const certificate = (fill: number, view: number, phase: 'prepare' | 'commit' = 'prepare'): Certificate => ({
+const certificate = (
+  fill: number,
+  view: number,
+  phase: 'prepare' | 'commit' = 'prepare',
+): QuorumCertificate => ({
   phase,
   epoch: 0,
   slot: { view, index: 0 },
@@ -40,16 +44,16 @@ function subject(held: Uint8Array[] = []) {
     self: 0,
     secrets: secret,
     own: new OwnData(datasets[0]!, secret.vault, { consortiumId: manifest.consortiumId, bank: 0, epoch: 0 }),
-    courier: new Courier(4, 0, outbox),
+    sender: new MessageSender(4, 0, outbox),
     outbox,
-    journal: new Journal({ banks: 4, consortiumId: manifest.consortiumId, secrets: secret, suite, outbox }),
-    rations: new Rations(outbox, manifest.parameters.delta),
-    roomFor: () => MAX_EARLY_BYTES,
+    wal: new WriteAheadLog({ banks: 4, consortiumId: manifest.consortiumId, secrets: secret, suite, outbox }),
+    rateLimiter: new ResponseRateLimiter(outbox, manifest.parameters.delta),
+    bufferSpaceFor: () => MAX_EARLY_BYTES,
     observe: () => {},
     observeCertificate: () => {},
     accuse: () => {},
-    isProven: () => false,
-    prove: () => {},
+    isProvenFaulty: () => false,
+    sendEvidence: () => {},
   };
   const wanting = new Wanting(context, (wanted) => held.some((each) => each[0] === wanted[0]));
   const asked = (): { to: number; fill: number }[] =>

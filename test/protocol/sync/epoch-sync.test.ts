@@ -3,7 +3,7 @@ import { Bank } from '../../../src/protocol/bank.js';
 import { gracePeriodOf } from '../../../src/protocol/sync/epoch-sync.js';
 import { encodeSealedEpoch } from '../../../src/protocol/sync/history-sync.js';
 import type { Effects } from '../../../src/protocol/wire/effects.js';
-import { logOfLost } from '../../../src/protocol/wire/write-ahead-log.js';
+import { recoveryLog } from '../../../src/protocol/wire/write-ahead-log.js';
 import { ahead, Hosts } from '../fixtures/hosts.js';
 import { consortium, DELTA, type Letter, ledger, Net, others } from '../fixtures/network.js';
 
@@ -21,7 +21,7 @@ for (const lies of [false, true])
           from === liar && to === victim ? 1 : Math.max(late - now, 0) + (to === victim ? 900 : 100),
       },
       (bank, input) =>
-        lies && bank === liar && input.type === 'recalled' && net.output(liar, 'sealed').length === 0,
+        lies && bank === liar && input.type === 'history-response' && net.output(liar, 'sealed').length === 0,
     );
     net.start();
     if (lies) net.post({ from: liar, to: victim, message: ahead(1) });
@@ -97,7 +97,12 @@ it('a timer that was due before it was called off changes nothing', async () => 
   const { output } = bank.step({
     type: 'message',
     from: 1,
-    bytes: fixture.encode({ type: 'history', epoch: 0, incarnation: new Uint8Array(16), epochs: [page] }),
+    bytes: fixture.encode({
+      type: 'history-response',
+      epoch: 0,
+      incarnation: new Uint8Array(16),
+      epochs: [page],
+    }),
   });
   expect(output.filter(({ type }) => type === 'sealed')).toEqual([]);
 });
@@ -112,7 +117,7 @@ async function idle() {
     bank.step({ type: 'message', from: 1, bytes: fixture.encode(message) });
   const tell = (epochs: readonly Uint8Array[] = [page]): Effects => {
     hear(ahead(2));
-    return hear({ type: 'history', epoch: 0, incarnation: new Uint8Array(16), epochs: [...epochs] });
+    return hear({ type: 'history-response', epoch: 0, incarnation: new Uint8Array(16), epochs: [...epochs] });
   };
   const timeOut = (): Effects => bank.step({ type: 'timer', id: 'behind' });
   const ends = ({ output }: Effects) =>
@@ -137,7 +142,7 @@ it('a bank that went on with the seal alone asks what else was sealed: who told 
   const asked = ({ send }: Effects) =>
     send.flatMap(({ to, bytes }) => {
       const message = fixture.decode(bytes);
-      return message.type === 'recall' ? [[to, message.epoch]] : [];
+      return message.type === 'history-request' ? [[to, message.epoch]] : [];
     });
   tell();
   expect(asked(timeOut())).toEqual([[1, 1]]);
@@ -164,18 +169,25 @@ it('a bank that has recovered from a lost log asks a bank once for what it does 
   const { manifest, secrets, suite } = fixture;
   const page = encodeSealedEpoch(manifest, new Net(fixture).start().run().output(0, 'sealed')[0]!);
   const incarnation = new Uint8Array(16).fill(5);
-  const bank = new Bank({ manifest, index: 0, secrets: secrets[0]!, suite, incarnation, log: logOfLost(4) });
+  const bank = new Bank({
+    manifest,
+    index: 0,
+    secrets: secrets[0]!,
+    suite,
+    incarnation,
+    log: recoveryLog(4),
+  });
   const asked = ({ send }: Effects) =>
-    send.filter(({ bytes }) => fixture.decode(bytes).type === 'recall').map(({ to }) => to);
+    send.filter(({ bytes }) => fixture.decode(bytes).type === 'history-request').map(({ to }) => to);
   const answer = (from: number, epochs: Uint8Array[]) =>
     bank.step({
       type: 'message',
       from,
-      bytes: fixture.encode({ type: 'history', epoch: 0, incarnation, epochs }),
+      bytes: fixture.encode({ type: 'history-response', epoch: 0, incarnation, epochs }),
     });
   bank.step({ type: 'catch-up' });
   for (const from of [1, 2, 3]) answer(from, []);
-  expect(bank.forgotten).toBe(false);
+  expect(bank.hasAmnesia).toBe(false);
   bank.step({ type: 'start', dataset: fixture.datasets[0]! });
   let to = asked(bank.step({ type: 'message', from: 1, bytes: fixture.encode(ahead(2)) }));
   let times = 0;
@@ -193,10 +205,10 @@ for (const silent of [[], [1, 2, 3]] as number[][])
     let lying = false;
     // Answers what is compared, late, and what is sealed, and nothing else.
     const mean = (letter: Letter) =>
-      !lying || ['common', 'history'].includes(letter.message.type) ? [letter] : [];
+      !lying || ['common-sketch', 'history-response'].includes(letter.message.type) ? [letter] : [];
     const byzantine = Object.fromEntries(silent.map((bank) => [bank, mean]));
     const delay = ({ from, message }: Letter) =>
-      silent.includes(from) && message.type === 'common' ? 2900 : 900;
+      silent.includes(from) && message.type === 'common-sketch' ? 2900 : 900;
     const net: Hosts = new Hosts(fixture, { datasets, absent: [0], delay, byzantine });
     net.start();
     const rest = [1, 2, 3, 4, 5, 6, 7, 8, 9];

@@ -17,8 +17,8 @@ import {
 import type { Effects } from '../../../src/protocol/wire/effects.js';
 import type { Message, MessageOf } from '../../../src/protocol/wire/messages.js';
 import { PAGE_EPOCHS } from '../../../src/protocol/wire/requests.js';
-import { RATION_TIMER } from '../../../src/protocol/wire/response-rate-limiter.js';
-import { type LogEntry, logEntryCodec, logOfLost } from '../../../src/protocol/wire/write-ahead-log.js';
+import { RATE_LIMIT_TIMER } from '../../../src/protocol/wire/response-rate-limiter.js';
+import { type LogEntry, logEntryCodec, recoveryLog } from '../../../src/protocol/wire/write-ahead-log.js';
 import { codeOf } from '../../code-of.js';
 import { consortium, type Fixture, Net } from '../fixtures/network.js';
 
@@ -88,7 +88,7 @@ describe('a sealed epoch', () => {
       { ...seal, commit: second.seal.commit },
       { ...seal, header: { ...header, commonRecords: 0 } },
       // With another opening, or made in another view, the next leaders would come in another order.
-      { ...seal, header: { ...header, opening: second.seal.header.opening } },
+      { ...seal, header: { ...header, opening: second.seal.header.vrfProof } },
       { ...seal, header: { ...header, slot: { view: header.slot.view + 1, index: header.slot.index } } },
     ].map((each) => ({ seal: each }));
     for (const [i, epoch] of forged.entries())
@@ -122,14 +122,14 @@ class Alone {
   }
 
   answer(from: number, epoch: number, epochs: readonly Uint8Array[], incarnation = LIFE): Effects {
-    return this.hear(from, { type: 'history', epoch, incarnation, epochs });
+    return this.hear(from, { type: 'history-response', epoch, incarnation, epochs });
   }
 
   /** Whom the last step asked, for which epoch. */
   get asked(): [number, number][] {
     return this.effects.at(-1)!.send.flatMap(({ to, bytes }) => {
       const message = fixture.decode(bytes);
-      return message.type === 'recall' ? [[to, message.epoch] as [number, number]] : [];
+      return message.type === 'history-request' ? [[to, message.epoch] as [number, number]] : [];
     });
   }
 
@@ -161,7 +161,7 @@ describe('a bank that was away', () => {
     for (let turn = 0; turn < 4 && alone.asked.length > 0; turn++) alone.answer(alone.asked[0]![0], 2, []);
     expect(alone.asked).toEqual([]);
     expect(alone.logged).toEqual(['sealed']);
-    expect(alone.bank.forgotten).toBe(false);
+    expect(alone.bank.hasAmnesia).toBe(false);
   });
 
   it('takes nothing of an answer that is forged, reordered, gappy, foreign or not asked for, and asks another', () => {
@@ -215,8 +215,8 @@ describe('a bank that was away', () => {
   it('asks whoever speaks of an epoch two ahead, and gives its own up only when the one after is sealed too', () => {
     const net = new Net(fixture);
     for (let epoch = 0; epoch < 3; epoch++) net.start().run();
-    const late = net.letters('open').find(({ message }) => message.epoch === 2)!;
-    const soon = net.letters('open').find(({ message }) => message.epoch === 1)!;
+    const late = net.letters('new-view').find(({ message }) => message.epoch === 2)!;
+    const soon = net.letters('new-view').find(({ message }) => message.epoch === 1)!;
     const alone = new Alone();
     alone.step({ type: 'start', dataset: fixture.datasets[0]! });
     const from = late.from === 0 ? 1 : late.from;
@@ -236,23 +236,23 @@ describe('a bank that was away', () => {
 
   it('is told once, and what it was told before twice at once and then once in 4 Δ, by its host, in pages of a bounded size', () => {
     const alone = new Alone();
-    const request = { type: 'recall', epoch: 0, incarnation: LIFE } as const;
+    const request = { type: 'history-request', epoch: 0, incarnation: LIFE } as const;
     let asked = 0;
     for (let i = 0; i < 100; i++)
-      asked += alone.hear(3, request).output.filter(({ type }) => type === 'recall').length;
+      asked += alone.hear(3, request).output.filter(({ type }) => type === 'history-request').length;
     expect(asked).toBe(3);
-    const { send } = alone.step({ type: 'recalled', request: { ...request, to: 3 }, epochs: pages });
+    const { send } = alone.step({ type: 'history-response', request: { ...request, to: 3 }, epochs: pages });
     expect(fixture.decode(send[0]!.bytes)).toEqual({
-      type: 'history',
+      type: 'history-response',
       epoch: 0,
       incarnation: LIFE,
       epochs: pages,
     });
     const asks = (epoch: number): boolean =>
-      alone.hear(3, { ...request, epoch }).output.some(({ type }) => type === 'recall');
+      alone.hear(3, { ...request, epoch }).output.some(({ type }) => type === 'history-request');
     const after = pages.length;
     expect([asks(after), asks(after), asks(0)]).toEqual([true, false, false]);
-    alone.step({ type: 'timer', id: RATION_TIMER });
+    alone.step({ type: 'timer', id: RATE_LIMIT_TIMER });
     expect([asks(0), asks(0)]).toEqual([true, false]);
     expect(historyPageOf(Array.from({ length: 100 }, () => pages[0]!)).length).toBe(PAGE_EPOCHS);
     expect(historyPageOf([new Uint8Array(1 << 23), pages[0]!]).length).toBe(1);
@@ -261,9 +261,9 @@ describe('a bank that was away', () => {
 });
 
 describe('a bank that lost its log', () => {
-  const lost = (): Alone => new Alone({ log: logOfLost(4) });
+  const lost = (): Alone => new Alone({ log: recoveryLog(4) });
   const uniqueTypes = new Set([
-    'open',
+    'new-view',
     'commitment',
     'sketch',
     'draft',
@@ -286,20 +286,20 @@ describe('a bank that lost its log', () => {
       [2, 0],
       [3, 0],
     ]);
-    expect(alone.hear(1, { type: 'recall', epoch: 0, incarnation: LIFE }).output).toEqual([]);
+    expect(alone.hear(1, { type: 'history-request', epoch: 0, incarnation: LIFE }).output).toEqual([]);
     alone.answer(1, 0, []);
     alone.answer(2, 0, pages.slice(0, 1));
     expect(alone.bank.chain).toEqual(chains[1]);
     alone.answer(2, 1, []);
-    expect(alone.bank.forgotten).toBe(true);
+    expect(alone.bank.hasAmnesia).toBe(true);
     // The same bank twice is one, and a liar is none.
     alone.answer(1, 1, []);
     alone.answer(3, 0, [pages[1]!]);
-    expect(alone.bank.forgotten).toBe(true);
+    expect(alone.bank.hasAmnesia).toBe(true);
     alone.step({ type: 'timer', id: HISTORY_TIMER });
     expect(alone.asked).toEqual([[3, 1]]);
     expect(alone.answer(3, 1, []).output).toContainEqual({ type: 'recovered', epoch: 1, through: 3 });
-    expect(alone.bank.forgotten).toBe(false);
+    expect(alone.bank.hasAmnesia).toBe(false);
     expect(alone.bank.abstains).toBe(true);
     expect(alone.logged.filter((type) => type === 'abstained')).toHaveLength(1);
     expect(signs(alone.effects)).toEqual([]);
@@ -309,21 +309,21 @@ describe('a bank that lost its log', () => {
     const alone = lost();
     alone.step({ type: 'catch-up' });
     for (const from of [1, 2, 3]) alone.answer(from, 0, [], new Uint8Array(16).fill(6));
-    expect(alone.bank.forgotten).toBe(true);
+    expect(alone.bank.hasAmnesia).toBe(true);
     const { manifest, secrets, suite } = fixture;
-    const nameless = { manifest, index: 0, secrets: secrets[0]!, suite, log: logOfLost(4) };
+    const nameless = { manifest, index: 0, secrets: secrets[0]!, suite, log: recoveryLog(4) };
     expect(codeOf(() => new Bank(nameless))).toBe('BANK_WITHOUT_INCARNATION');
   });
 
   it('still knows of it after a restart, before and after the others were heard', () => {
     const before = lost();
     before.step({ type: 'catch-up' });
-    const log = [...logOfLost(4), ...before.effects.flatMap(({ persist }) => persist)];
-    expect(new Alone({ log }).bank.forgotten).toBe(true);
+    const log = [...recoveryLog(4), ...before.effects.flatMap(({ persist }) => persist)];
+    expect(new Alone({ log }).bank.hasAmnesia).toBe(true);
     for (const from of [1, 2, 3]) before.answer(from, 0, []);
-    const all = [...logOfLost(4), ...before.effects.flatMap(({ persist }) => persist)];
+    const all = [...recoveryLog(4), ...before.effects.flatMap(({ persist }) => persist)];
     const after = new Alone({ log: all });
-    expect(after.bank.forgotten).toBe(false);
+    expect(after.bank.hasAmnesia).toBe(false);
     expect(after.bank.abstains).toBe(true);
     expect(signs([after.step({ type: 'start', dataset: fixture.datasets[0]! })])).toEqual([]);
   });
@@ -332,8 +332,8 @@ describe('a bank that lost its log', () => {
     const forgetful = new Alone();
     forgetful.step({ type: 'catch-up' });
     forgetful.answer(1, 0, pages);
-    expect(forgetful.effects.at(-1)!.output).toContainEqual({ type: 'forgotten', epoch: 0 });
-    expect([forgetful.bank.forgotten, forgetful.bank.chain]).toEqual([true, chains[4]]);
+    expect(forgetful.effects.at(-1)!.output).toContainEqual({ type: 'amnesia', epoch: 0 });
+    expect([forgetful.bank.hasAmnesia, forgetful.bank.chain]).toEqual([true, chains[4]]);
     expect(forgetful.asked.map(([bank]) => bank).sort()).toEqual([1, 2, 3]);
     for (const from of [1, 2, 3]) forgetful.answer(from, 4, []);
     forgetful.step({ type: 'start', dataset: fixture.datasets[0]! });
@@ -344,7 +344,7 @@ describe('a bank that lost its log', () => {
     const remembers = new Alone({ log: net.logs[0]! });
     remembers.step({ type: 'catch-up' });
     remembers.answer(1, 0, pages.slice(0, 2));
-    expect(remembers.bank.forgotten).toBe(false);
+    expect(remembers.bank.hasAmnesia).toBe(false);
   });
 
   it('finds out by its own signature that its log is not all, and stops at once', () => {
@@ -356,7 +356,7 @@ describe('a bank that lost its log', () => {
     const amnesiac = new Bank({ manifest, index: self, secrets: secrets[self]!, suite, incarnation: LIFE });
     const effects: Effects[] = [amnesiac.step({ type: 'start', dataset: fixture.datasets[self]! })];
     for (const { from, message } of net.sent.filter(({ to }) => to === self)) {
-      if (message.type === 'open') continue; // so that it commits to nothing itself
+      if (message.type === 'new-view') continue; // so that it commits to nothing itself
       effects.push(amnesiac.step({ type: 'message', from, bytes: fixture.encode(message) }));
     }
     // With the Open it makes the same Commitment again: nothing is foreign then. With other records it is.
@@ -365,9 +365,9 @@ describe('a bank that lost its log', () => {
     for (const { from, message } of net.sent.filter(({ to }) => to === self))
       seen.push(other.step({ type: 'message', from, bytes: fixture.encode(message) }));
     const outputs = seen.flatMap(({ output }) => output);
-    expect(outputs.some(({ type }) => type === 'forgotten')).toBe(true);
-    expect(other.forgotten).toBe(true);
-    const first = seen.findIndex(({ output }) => output.some(({ type }) => type === 'forgotten'));
+    expect(outputs.some(({ type }) => type === 'amnesia')).toBe(true);
+    expect(other.hasAmnesia).toBe(true);
+    const first = seen.findIndex(({ output }) => output.some(({ type }) => type === 'amnesia'));
     expect(signs(seen.slice(first))).toEqual([]);
   });
 
@@ -391,7 +391,7 @@ describe('a bank that lost its log', () => {
         message.type === 'draft' ? { ...message, draft: { ...message.draft, commitments } } : message;
       bank.step({ type: 'message', from, bytes: fixture.encode(shown) });
     }
-    expect(bank.forgotten).toBe(false);
+    expect(bank.hasAmnesia).toBe(false);
   });
 });
 
@@ -458,7 +458,7 @@ describe('a checkpoint', () => {
     alone.hear(1, pruned([chains[2]!], new Uint8Array(16)));
     expect(alone.refused).toEqual(['HISTORY_INVALID']);
     alone.hear(1, pruned([chains[2]!]));
-    alone.hear(2, pruned([{ ...chains[2]!, owed: [1, 0, 0, 0] }]));
+    alone.hear(2, pruned([{ ...chains[2]!, disclosureDebt: [1, 0, 0, 0] }]));
     alone.step({ type: 'timer', id: CHECKPOINT_TIMER });
     expect([alone.bank.next.epoch, alone.asked]).toEqual([0, []]);
   });
@@ -475,8 +475,8 @@ describe('a checkpoint', () => {
   });
 
   it('does not let a bank without its log speak: the others have not told all they know', () => {
-    const alone = asking({ log: logOfLost(4) });
+    const alone = asking({ log: recoveryLog(4) });
     for (const from of [1, 2, 3]) alone.hear(from, pruned([chains[2]!]));
-    expect([alone.bank.forgotten, alone.asked]).toEqual([true, [1, 2, 3].map((bank) => [bank, 2])]);
+    expect([alone.bank.hasAmnesia, alone.asked]).toEqual([true, [1, 2, 3].map((bank) => [bank, 2])]);
   });
 });

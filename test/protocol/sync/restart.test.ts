@@ -106,7 +106,7 @@ describe('a bank that restarts from its log', () => {
         expect(new Set(roots).size).toBe(1);
         expect(net.outputs.flat().filter(({ type }) => type === 'evidence')).toEqual([]);
       }
-    expect([...types]).toEqual(expect.arrayContaining(['slices', 'amendment', 'refusal', 'release']));
+    expect([...types]).toEqual(expect.arrayContaining(['slices', 'inclusion-request', 'refusal', 'release']));
   });
 
   it('does not say another thing to a draft that a leader changed meanwhile', () => {
@@ -119,7 +119,9 @@ describe('a bank that restarts from its log', () => {
       net.input(out, { type: 'message', from: leader, bytes: fixture.encode(message) })!;
     const { draft } = draftOf(fixture, desks, others(fixture, out)).forward;
     const types = (effects: Effects): string[] => effects.send.map(({ bytes }) => fixture.decode(bytes).type);
-    expect(types(deliver({ type: 'forward', open, draft, asks: false }))).toContain('amendment');
+    expect(types(deliver({ type: 'forward', newView: open, draft, wantsAcknowledgement: false }))).toContain(
+      'inclusion-request',
+    );
     // Other symbols ask for another amendment in the same slot.
     const symbols = new Uint8Array(0);
     const header = {
@@ -129,11 +131,11 @@ describe('a bank that restarts from its log', () => {
     const other = signDraft(fixture, { ...draft.draft, header, symbols }).forward.draft;
     net.crash(out);
     net.restart(out);
-    const said = deliver({ type: 'forward', open, draft: other, asks: false });
-    const before = net.letters('amendment')[0]!.message;
+    const said = deliver({ type: 'forward', newView: open, draft: other, wantsAcknowledgement: false });
+    const before = net.letters('inclusion-request')[0]!.message;
     for (const { bytes } of said.send) {
       const message = fixture.decode(bytes);
-      if (message.type === 'amendment') expect(message).toEqual(before);
+      if (message.type === 'inclusion-request') expect(message).toEqual(before);
     }
     expect(accused(net)).toEqual([]);
   });

@@ -16,8 +16,8 @@ const shown = (epoch: number, slot: Slot): MessageOf<'forward'> => {
   const { draft } = forward.draft;
   return {
     type: 'forward',
-    asks: false,
-    open: { ...forward.open, epoch, view: slot.view },
+    wantsAcknowledgement: false,
+    newView: { ...forward.newView, epoch, view: slot.view },
     draft: { ...forward.draft, draft: { ...draft, header: { ...draft.header, epoch, slot } } },
   };
 };
@@ -29,11 +29,11 @@ function left(forwards: readonly (readonly [number, Slot])[], epoch: number): Sl
   const kept = new EarlyMessages();
   for (const [of, slot] of forwards) {
     const message = shown(of, slot);
-    kept.keep({ from: 1, encoded: fixture.encode(message) }, message, chain, null);
+    kept.add({ from: 1, encoded: fixture.encode(message) }, message, chain, null);
   }
   const slots: Slot[] = [];
   for (;;) {
-    const letter = kept.take({ ...chain, epoch }, { view: 0, phase: 'open' });
+    const letter = kept.take({ ...chain, epoch }, { view: 0, phase: 'active' });
     if (!letter) return slots;
     const message = fixture.decode(letter.encoded);
     if (message.type === 'forward') slots.push(message.draft.draft.header.slot);
@@ -65,6 +65,6 @@ it('nothing is kept of an epoch after the next, or that is said again anyway', (
   const chain = genesisChain(fixture.manifest);
   const kept = new EarlyMessages();
   const message = { type: 'want', epoch: 0, value: null, signature: new Uint8Array(64) } as const;
-  kept.keep({ from: 1, encoded: fixture.encode(message) }, message, chain, null);
-  expect(kept.take(chain, { view: 0, phase: 'open' })).toBeUndefined();
+  kept.add({ from: 1, encoded: fixture.encode(message) }, message, chain, null);
+  expect(kept.take(chain, { view: 0, phase: 'active' })).toBeUndefined();
 });

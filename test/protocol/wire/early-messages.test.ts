@@ -15,13 +15,13 @@ it('slices that come before their time take a bounded number of bytes of each de
     type: 'slices',
     epoch: 1,
     slot: { view: 0, index },
-    dealing: { dispersal: dealing, statistics, signature: signed.signature },
+    dispersal: { dispersal: dealing, statistics, signature: signed.signature },
     envelope: { slice: slices[0]!, share: envelopes[0]!.share, signature: envelopes[0]!.signature },
   });
   const chain = genesisChain(fixture.manifest);
   const kept = new EarlyMessages();
   const keep = (from: number, index: number, bytes: number): void =>
-    kept.keep({ from, encoded: new Uint8Array(bytes) }, early(index), chain, null);
+    kept.add({ from, encoded: new Uint8Array(bytes) }, early(index), chain, null);
   for (let index = 0; index < 5; index++) keep(1, index, 10 * MIB); // drafts have two slots
   keep(1, 0, 12 * MIB); // in place of the first
   keep(1, 1, 21 * MIB); // would be too much
@@ -29,7 +29,7 @@ it('slices that come before their time take a bounded number of bytes of each de
   keep(3, 0, 32 * MIB + 1);
   keep(3, 7, 1);
   const then = { ...chain, epoch: 1 };
-  const opened = { view: 0, phase: 'open' } as const;
+  const opened = { view: 0, phase: 'active' } as const;
   const taken: [number, number][] = [];
   for (let letter = kept.take(then, opened); letter; letter = kept.take(then, opened))
     taken.push([letter.from, letter.encoded.length / MIB]);
@@ -51,19 +51,19 @@ it('a bank that leads nothing has no draft of 90 MiB kept for an epoch that has 
   const header = { ...draft.draft.header, epoch: 1, slot: { view: 77, index: 0 } };
   const forged = {
     ...forward,
-    open: { ...forward.open, epoch: 1, view: 77 },
+    newView: { ...forward.newView, epoch: 1, view: 77 },
     draft: { ...draft, signature: new Uint8Array(64), draft: { ...draft.draft, header } },
   };
   const kept = new EarlyMessages();
   const chain = genesisChain(fixture.manifest);
   for (const from of others(fixture, leader))
-    kept.keep({ from, encoded: new Uint8Array(90 * MIB) }, forged, chain, {
+    kept.add({ from, encoded: new Uint8Array(90 * MIB) }, forged, chain, {
       view: 0,
-      phase: 'open',
+      phase: 'active',
     });
   let bytes = 0;
   const then = { ...chain, epoch: 1 };
-  const at = { view: 77, phase: 'open' } as const;
+  const at = { view: 77, phase: 'active' } as const;
   for (let letter = kept.take(then, at); letter; letter = kept.take(then, at)) bytes += letter.encoded.length;
   expect(bytes).toBeLessThanOrEqual(3 * (1 << 25));
 });
@@ -72,18 +72,24 @@ it('a message that waits takes as many bytes as it came in, though what is in it
   const fixture = await consortium(4, 1);
   const zeros = (length: number) => new Uint8Array(length);
   const commitment = { bank: 1, epoch: 0, dataRoot: zeros(32), records: 1, statistics: zeros(32) };
-  const amendment: MessageOf<'amendment'> = {
-    ...{ type: 'amendment', epoch: 0, slot: { view: 0, index: 0 }, records: zeros(32), symbols: zeros(0) },
+  const amendment: MessageOf<'inclusion-request'> = {
+    ...{
+      type: 'inclusion-request',
+      epoch: 0,
+      slot: { view: 0, index: 0 },
+      records: zeros(32),
+      symbols: zeros(0),
+    },
     ...{ commitment: { ...commitment, signature: zeros(64) }, signature: zeros(64) },
     rows: new Array(500).fill(zeros(24)),
   };
   const buffer = fixture.encode(amendment);
   const kept = new EarlyMessages();
   const chain = genesisChain(fixture.manifest);
-  kept.keep({ from: 1, encoded: buffer }, amendment, chain, null);
+  kept.add({ from: 1, encoded: buffer }, amendment, chain, null);
   expect(kept.bytesOf(1)).toBe(buffer.length);
   buffer.fill(0); // the host reads the next message into it
-  const { encoded } = kept.take(chain, { view: 0, phase: 'open' })!;
+  const { encoded } = kept.take(chain, { view: 0, phase: 'active' })!;
   expect(fixture.decode(encoded)).toEqual(amendment);
 });
 
@@ -92,8 +98,8 @@ it('a second vote that comes before its time does not displace the first, and a 
   const kept = new EarlyMessages();
   for (const [index, phase] of (['prepare', 'commit', 'commit'] as const).entries()) {
     const vote = { type: 'vote', phase, epoch: 0, slot: { view: 1, index } } as MessageOf<'vote'>;
-    kept.keep({ from: 1, encoded: Uint8Array.of(index) }, vote, chain, null);
+    kept.add({ from: 1, encoded: Uint8Array.of(index) }, vote, chain, null);
   }
-  const take = () => kept.take(chain, { view: 1, phase: 'open' })?.encoded[0];
+  const take = () => kept.take(chain, { view: 1, phase: 'active' })?.encoded[0];
   expect([take(), take(), take()]).toEqual([0, 2, undefined]);
 });

@@ -16,20 +16,20 @@ let fixture: Fixture;
 /** One message of each type or more, as honest banks and an equivocator really sent them. */
 let samples: Message[];
 const TYPES: readonly MessageType[] = [
-  'open',
+  'new-view',
   'commitment',
-  'symbols',
+  'sketch-request',
   'sketch',
   'draft',
   'slices',
   'forward',
-  'amendment',
+  'inclusion-request',
   'refusal',
   'acknowledgement',
   'proposal',
-  'repeat',
-  'notice',
-  'testimony',
+  'reproposal',
+  'proposal-notice',
+  'signed-statement',
   'vote',
   'certificate',
   'timeout',
@@ -38,15 +38,15 @@ const TYPES: readonly MessageType[] = [
   'fetch',
   'records',
   'release',
-  'missing',
-  'compare',
-  'common',
+  'release-request',
+  'common-sketch-request',
+  'common-sketch',
   'result',
   'seal',
   'evidence',
-  'recall',
-  'history',
-  'cosigned',
+  'history-request',
+  'history-response',
+  'compact-seal',
   'proof',
   'pruned',
 ];
@@ -59,7 +59,7 @@ beforeAll(async () => {
     datasets: [0, 1, 2, 3].map((i) => ledger(Object.fromEntries([0, 1, 2, 3, 4].map((k) => [5 * i + k, 1])))),
     // What view 0 prepared is not decided, and the next leader lacks the draft.
     delay: ({ from, to, message }) => {
-      if (from === next && ['commitment', 'amendment'].includes(message.type)) return null;
+      if (from === next && ['commitment', 'inclusion-request'].includes(message.type)) return null;
       if (to === next && message.type === 'forward') return null;
       if (from === first && to === next && message.type === 'draft') return null;
       return message.type === 'vote' && message.phase === 'commit' && message.slot.view === 0 ? null : 100;
@@ -80,7 +80,7 @@ beforeAll(async () => {
   const behind = new Net(fixture, {
     datasets: [0, 1, 2, 3].map((bank) => (bank === left ? ledger({}, 8) : ledger())),
     delay: ({ from, message }) =>
-      from === left && ['commitment', 'amendment'].includes(message.type) ? null : 100,
+      from === left && ['commitment', 'inclusion-request'].includes(message.type) ? null : 100,
   });
   for (const each of [net, plain, thin, behind]) each.start().run();
   samples = [net, plain, thin, behind].flatMap(({ sent }) => sent.map(({ message }) => message));
@@ -105,15 +105,15 @@ beforeAll(async () => {
   } as const;
   samples.push({ type: 'evidence', evidence });
   samples.push({
-    type: 'notice',
+    type: 'proposal-notice',
     epoch: 0,
     slot: { view: 3, index: 1 },
     subject: new Uint8Array(32),
     signature: first64.signature,
   });
-  samples.push({ type: 'testimony', bank: 1, testimony: first64 });
+  samples.push({ type: 'signed-statement', bank: 1, signed: first64 });
   const recall = { epoch: 3, incarnation: new Uint8Array(16).fill(4) };
-  samples.push({ type: 'recall', ...recall });
+  samples.push({ type: 'history-request', ...recall });
   samples.push({
     type: 'proof',
     epoch: 0,
@@ -122,7 +122,7 @@ beforeAll(async () => {
     proof: new Uint8Array(4),
     signatures: new Uint8Array(64),
   });
-  samples.push({ type: 'history', ...recall, epochs: [new Uint8Array(0), new Uint8Array(300)] });
+  samples.push({ type: 'history-response', ...recall, epochs: [new Uint8Array(0), new Uint8Array(300)] });
   samples.push({ type: 'pruned', ...recall, first: 9, checkpoints: [genesisChain(fixture.manifest)] });
   if (vote.type === 'vote') samples.push({ ...vote, electorate: null });
 });
@@ -167,9 +167,9 @@ describe('messages', () => {
           'proposal',
           'release',
           'certificate',
-          'cosigned',
+          'compact-seal',
           'seal',
-          'repeat',
+          'reproposal',
           'draft-copy',
         ].includes(message.type)
       )

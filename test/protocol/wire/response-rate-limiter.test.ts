@@ -4,7 +4,11 @@ import { timeoutStatement } from '../../../src/protocol/consensus/certificate.js
 import type { Message } from '../../../src/protocol/wire/messages.js';
 import { Outbox } from '../../../src/protocol/wire/outbox.js';
 import { wantStatement } from '../../../src/protocol/wire/requests.js';
-import { AT_ONCE, RATION_TIMER, Rations } from '../../../src/protocol/wire/response-rate-limiter.js';
+import {
+  DEFAULT_BURST,
+  RATE_LIMIT_TIMER,
+  ResponseRateLimiter,
+} from '../../../src/protocol/wire/response-rate-limiter.js';
 import { consortium, DELTA, type Fixture, Net, others } from '../fixtures/network.js';
 
 let fixture: Fixture;
@@ -15,21 +19,21 @@ beforeAll(async () => {
 describe('what one bank is given on request', () => {
   it('comes back with time, one at a time, after twice as long each time, and the timer runs only while anything is missing', () => {
     const outbox = new Outbox();
-    const rations = new Rations(outbox, DELTA);
+    const rations = new ResponseRateLimiter(outbox, DELTA);
     const takes = (to: number, what: string): number =>
-      Array.from({ length: 20 }, () => rations.take({ to, what })).filter(Boolean).length;
-    expect(takes(1, 'a')).toBe(AT_ONCE);
-    expect(takes(1, 'b')).toBe(AT_ONCE);
-    expect(takes(2, 'a')).toBe(AT_ONCE);
-    expect(outbox.take().timers).toEqual([{ id: RATION_TIMER, after: 4 * DELTA }]);
+      Array.from({ length: 20 }, () => rations.take({ to, resource: what })).filter(Boolean).length;
+    expect(takes(1, 'a')).toBe(DEFAULT_BURST);
+    expect(takes(1, 'b')).toBe(DEFAULT_BURST);
+    expect(takes(2, 'a')).toBe(DEFAULT_BURST);
+    expect(outbox.take().timers).toEqual([{ id: RATE_LIMIT_TIMER, after: 4 * DELTA }]);
     const given: number[] = [];
     for (let turn = 1; turn <= 40; turn++) {
       rations.onTimer();
       if (takes(1, 'a') > 0) given.push(turn);
     }
     expect(given).toEqual([1, 3, 7, 15, 31]);
-    rations.renew();
-    expect(takes(1, 'a')).toBe(AT_ONCE);
+    rations.reset();
+    expect(takes(1, 'a')).toBe(DEFAULT_BURST);
     outbox.take();
     for (let turn = 0; turn < 3; turn++) rations.onTimer();
     expect(outbox.take().timers).toHaveLength(2);
@@ -38,19 +42,19 @@ describe('what one bank is given on request', () => {
   });
 
   it('comes to some thirty of each thing in a day, where a bank asks without end', () => {
-    const rations = new Rations(new Outbox(), DELTA);
+    const rations = new ResponseRateLimiter(new Outbox(), DELTA);
     let given = 0;
     for (let turn = 0; turn < 86_400 / 4; turn++) {
-      while (rations.take({ to: 1, what: 'seal/0' })) given++;
+      while (rations.take({ to: 1, resource: 'seal/0' })) given++;
       rations.onTimer();
     }
     expect(given).toBeLessThan(40);
   });
 
   it('is counted by amount where it has one, and never more than there is', () => {
-    const rations = new Rations(new Outbox(), DELTA);
+    const rations = new ResponseRateLimiter(new Outbox(), DELTA);
     const take = (amount: number): boolean =>
-      rations.take({ to: 0, what: 'symbols', amount, most: 10, back: 4 });
+      rations.take({ to: 0, resource: 'symbols', amount, burst: 10, refill: 4 });
     expect([take(11), take(7), take(4), take(3), take(1)]).toEqual([false, true, false, true, false]);
     rations.onTimer();
     expect([take(5), take(4), take(1)]).toEqual([false, true, false]);
@@ -65,7 +69,7 @@ describe('answers that a network loses', () => {
       delay: ({ to, message: { type } }, now) => {
         if (to !== slow) return 100;
         if (type === 'draft' || type === 'forward') return null;
-        return now < 60 * DELTA && (type === 'draft-copy' || ['seal', 'cosigned'].includes(type))
+        return now < 60 * DELTA && (type === 'draft-copy' || ['seal', 'compact-seal'].includes(type))
           ? null
           : 100;
       },
@@ -100,9 +104,9 @@ describe('a bank that does nothing but ask', () => {
       net.run(300);
       return net.letters('seal').length - had;
     };
-    expect(beg()).toBe(AT_ONCE);
+    expect(beg()).toBe(DEFAULT_BURST);
     net.run(4 * DELTA);
     expect(beg()).toBe(1);
-    expect(net.letters('seal').length - before).toBe(AT_ONCE + 1);
+    expect(net.letters('seal').length - before).toBe(DEFAULT_BURST + 1);
   });
 });

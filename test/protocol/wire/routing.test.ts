@@ -6,7 +6,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { Bank } from '../../../src/protocol/bank.js';
-import { Agreement } from '../../../src/protocol/consensus/agreement.js';
+import { Consensus } from '../../../src/protocol/consensus/agreement.js';
 import { SliceReconstructor } from '../../../src/protocol/dispersal/slice-reconstructor.js';
 import { SliceStore } from '../../../src/protocol/dispersal/slice-store.js';
 import { EvidencePool } from '../../../src/protocol/evidence/evidence-pool.js';
@@ -19,7 +19,7 @@ import { DraftFetcher } from '../../../src/protocol/sync/draft-fetcher.js';
 import { EpochSync } from '../../../src/protocol/sync/epoch-sync.js';
 import type { Effects, Input } from '../../../src/protocol/wire/effects.js';
 import type { Message, MessageOf, MessageType } from '../../../src/protocol/wire/messages.js';
-import { PHASES, type Phase, ROUTES, type Route } from '../../../src/protocol/wire/routing.js';
+import { ROUTES, ROUTING_PHASES, type Route, type RoutingPhase } from '../../../src/protocol/wire/routing.js';
 import { textOf } from '../../package/documents.js';
 import { consortium, DELTA, ledger, Net, others } from '../fixtures/network.js';
 
@@ -61,12 +61,12 @@ function record(bank: number, view: 0 | 1, restarts = false): Recording {
       if (index === bank) steps.push({ input, effects });
     },
     delay({ to, message }) {
-      if (message.type === 'open' && message.view < view) return null;
+      if (message.type === 'new-view' && message.view < view) return null;
       if (message.type === 'timeout') return 100 + (message.justification ? DELTA : 0);
       if (to !== FOLLOWER) return 100;
-      if (message.type === 'open') return 300;
+      if (message.type === 'new-view') return 300;
       if (['draft', 'forward', 'proposal'].includes(message.type)) return null;
-      return ['seal', 'cosigned', 'result'].includes(message.type) ? 5 * DELTA : 100;
+      return ['seal', 'compact-seal', 'result'].includes(message.type) ? 5 * DELTA : 100;
     },
   }).start();
   if (restarts) {
@@ -94,7 +94,7 @@ const EVENTS = {
   // A leader receives its own Open in the step in which it sends it.
   opened: ({ input, effects }: Step) =>
     [...(input.type === 'message' ? [input] : []), ...effects.send].some(
-      ({ bytes }) => fixture.decode(bytes).type === 'open',
+      ({ bytes }) => fixture.decode(bytes).type === 'new-view',
     ),
   agreed: ({ effects }: Step) => effects.output.some(({ type }) => type === 'agreed'),
   copied: ({ input }: Step) => input.type === 'message' && fixture.decode(input.bytes).type === 'draft-copy',
@@ -112,21 +112,21 @@ interface Moment {
 /** The types that belong to one view. */
 const OF_A_VIEW: readonly MessageType[] = [
   'commitment',
-  'symbols',
+  'sketch-request',
   'sketch',
   'draft',
   'slices',
   'proof',
-  'amendment',
+  'inclusion-request',
   'refusal',
   'acknowledgement',
   'proposal',
-  'repeat',
+  'reproposal',
   'vote',
 ];
 
 /** The moments that belong to a column of the table: two where there are two ways to reach it. */
-function momentsOf(type: MessageType, phase: Phase): Moment[] {
+function momentsOf(type: MessageType, phase: RoutingPhase): Moment[] {
   const isForLeader = type === 'commitment' || type === 'sketch';
   const first = isForLeader ? RUNS.leader : RUNS.follower;
   const second = isForLeader ? RUNS.secondLeader : RUNS.secondFollower;
@@ -137,21 +137,21 @@ function momentsOf(type: MessageType, phase: Phase): Moment[] {
     case 'before-view':
       return [
         // Only a proposal of the view after the last one that the bank entered is buffered, and a restarted bank has entered none.
-        ...(['draft', 'proposal', 'repeat'].includes(type)
+        ...(['draft', 'proposal', 'reproposal'].includes(type)
           ? []
           : [{ run: RUNS.restarted, after: 'started', view: 1 } as const]),
         ...(hasView ? [{ run: second, after: 'started', view: 1 } as const] : []),
       ];
-    case 'awaiting-open':
+    case 'awaiting-new-view':
       return [{ run: RUNS.follower, after: 'started', view: 0 }];
-    case 'open':
+    case 'active':
       return [{ run: first, after: 'opened', view: 0 }];
     case 'after-view':
       return [
         { run: RUNS.follower, after: 'agreed', view: 0 },
         ...(hasView ? [{ run: second, after: 'opened', view: 0 } as const] : []),
       ];
-    case 'settling':
+    case 'finalizing':
       return [{ run: RUNS.follower, after: 'copied', view: 0 }];
     case 'finished':
       return [{ run: first, after: 'sealed', view: 0 }];
@@ -185,23 +185,23 @@ function probesFor(view: number): { [T in MessageType]: Probe<T> } {
   const { value } = seal.commit;
   const forged = { ...seal.commit, value: junk(32) };
   const { commitment, sketch } = sent('commitment');
-  const open = { ...sent('open'), view, signature };
+  const open = { ...sent('new-view'), view, signature };
   const header = { ...seal.header, slot };
   const contents = {
     ...sent('draft-copy').contents,
     draft: { ...sent('draft-copy').contents.draft, header },
   };
-  const draft = { draft: contents.draft, amendments: [], signature };
+  const draft = { draft: contents.draft, inclusionRequests: [], signature };
   const statement = { type: 'slices', epoch, slot, body: junk(32) } as const;
   const testimony = { statement, signature };
   const recall = { epoch: 7, incarnation: junk(16) };
   return {
-    open: { message: open, refusal: 'not-the-leader' },
+    'new-view': { message: open, refusal: 'not-the-leader' },
     commitment: {
       message: { commitment: { ...commitment, signature }, sketch: { ...sketch, view } },
       refusal: 'commitment-invalid',
     },
-    symbols: {
+    'sketch-request': {
       message: { epoch, view, part: 1, symbols: junk(1), signature },
       from: leader,
       refusal: 'symbols-invalid',
@@ -216,13 +216,16 @@ function probesFor(view: number): { [T in MessageType]: Probe<T> } {
       message: { epoch, slot, draft: junk(32), proof: junk(4), signatures: signature },
       consumer: [ProofExchange, 'onMessage'],
     },
-    forward: { message: { open: { ...open, epoch: 1 }, draft, asks: false }, refusal: 'forward-invalid' },
-    amendment: {
+    forward: {
+      message: { newView: { ...open, epoch: 1 }, draft, wantsAcknowledgement: false },
+      refusal: 'forward-invalid',
+    },
+    'inclusion-request': {
       message: { epoch, slot: noSlot, commitment, records: junk(32), rows: [], symbols: junk(0), signature },
-      refusal: 'amendment-invalid',
+      refusal: 'inclusion-request-invalid',
     },
     refusal: {
-      message: { epoch, slot, certificate: forged, amendments: [], acknowledgements: [] },
+      message: { epoch, slot, certificate: forged, inclusionRequests: [], acknowledgements: [] },
       refusal: 'certificate-invalid',
     },
     acknowledgement: {
@@ -230,40 +233,40 @@ function probesFor(view: number): { [T in MessageType]: Probe<T> } {
       refusal: 'acknowledgement-invalid',
     },
     proposal: { message: { ...sent('proposal'), slot, header }, from: leader, refusal: 'no-such-slot' },
-    repeat: { message: { slot, contents, signature }, from: leader, refusal: 'draft-unsigned' },
-    notice: { message: { epoch, slot, subject: junk(32), signature }, refusal: 'notice-invalid' },
-    testimony: { message: { bank: PEER, testimony }, refusal: 'testimony-unsigned' },
-    vote: { message: { ...sent('vote'), slot: noSlot }, consumer: [Agreement, 'counts'] },
+    reproposal: { message: { slot, contents, signature }, from: leader, refusal: 'draft-unsigned' },
+    'proposal-notice': { message: { epoch, slot, subject: junk(32), signature }, refusal: 'notice-invalid' },
+    'signed-statement': { message: { bank: PEER, signed: testimony }, refusal: 'testimony-unsigned' },
+    vote: { message: { ...sent('vote'), slot: noSlot }, consumer: [Consensus, 'counts'] },
     certificate: { message: { certificate: forged }, refusal: 'certificate-invalid' },
     timeout: {
       message: { epoch, view, certificate: forged, justification: null, proposal: null, signature: junk(96) },
-      consumer: [Agreement, 'onTimeout'],
+      consumer: [Consensus, 'onTimeout'],
       answer: 'seal',
     },
     want: { message: { epoch, value: junk(32), signature }, consumer: [DraftFetcher, 'onWant'] },
-    'draft-copy': { message: { contents, dealings: [] }, consumer: [DraftFetcher, 'onDraftCopy'] },
+    'draft-copy': { message: { contents, dispersals: [] }, consumer: [DraftFetcher, 'onDraftCopy'] },
     release: {
       message: { certificate: forged, slices: [], share: null },
       refusal: 'certificate-invalid',
       consumer: [SliceReconstructor, 'onRelease'],
     },
-    missing: { message: { epoch, value, signature }, refusal: 'missing-invalid' },
+    'release-request': { message: { epoch, value, signature }, refusal: 'missing-invalid' },
     fetch: { message: { epoch, value, ids: [], signature }, refusal: 'fetch-invalid' },
     records: {
       message: { epoch, records: [{ id: junk(8), record: junk(1) }] },
       consumer: [RecordExchange, 'onRecords'],
     },
-    compare: {
+    'common-sketch-request': {
       message: { epoch, value, from: 0, count: 1, signature },
       consumer: [CommonRecordsSync, 'onCompare'],
     },
-    common: {
+    'common-sketch': {
       message: { epoch, value, from: 0, listed: false, symbols: junk(1) },
       consumer: [CommonRecordsSync, 'onCommon'],
     },
     result: { message: { ...sent('result'), root: junk(32) }, consumer: [Finalizer, 'onResult'] },
     seal: { message: { seal: { ...seal, root: junk(32) } }, refusal: 'seal-invalid' },
-    cosigned: {
+    'compact-seal': {
       message: { certificate: forged, executors: [0], signature: junk(96) },
       consumer: [SealBuilder, 'completed'],
     },
@@ -271,8 +274,8 @@ function probesFor(view: number): { [T in MessageType]: Probe<T> } {
       message: { evidence: { kind: 'equivocation', accused: PEER, first: testimony, second: testimony } },
       consumer: [EvidencePool, 'onEvidence'],
     },
-    recall: { message: recall, consumer: [EpochSync, 'onHistoryRequest'] },
-    history: { message: { ...recall, epochs: [] }, consumer: [EpochSync, 'onHistory'] },
+    'history-request': { message: recall, consumer: [EpochSync, 'onHistoryRequest'] },
+    'history-response': { message: { ...recall, epochs: [] }, consumer: [EpochSync, 'onHistory'] },
     pruned: { message: { ...recall, first: 9, checkpoints: [] }, consumer: [EpochSync, 'onPruned'] },
   };
 }
@@ -298,13 +301,13 @@ function observe(type: MessageType, { run, after, view }: Moment): Route['action
   for (const { input } of run.steps.slice(0, position)) feed(input);
   expect(handled, 'the recording alone shows no sign of the probe').toBe(0);
   const from = probe.from ?? PEER;
-  const kept = bank.unchecked(from);
+  const kept = bank.unverifiedBytes(from);
   const { send } = feed({ type: 'message', from, bytes });
   const isAnswered = send.some(
     (each) => each.to === from && fixture.decode(each.bytes).type === probe.answer,
   );
   if (handled > 0 || isAnswered) return 'handle';
-  const hasGrown = bank.unchecked(from) > kept;
+  const hasGrown = bank.unverifiedBytes(from) > kept;
   for (const { input } of run.steps.slice(position)) {
     feed(input);
     if (handled > 0) return 'buffer';
@@ -333,7 +336,7 @@ afterEach(() => vi.restoreAllMocks());
 
 describe('a real bank follows the routing table', () => {
   it.each(TYPES)('for %s', (type) => {
-    for (const [column, phase] of PHASES.entries())
+    for (const [column, phase] of ROUTING_PHASES.entries())
       for (const moment of momentsOf(type, phase)) {
         expect(observe(type, moment), `${phase}, after ${moment.after}`).toBe(ROUTES[type][column]!.action);
         vi.restoreAllMocks();
@@ -345,7 +348,7 @@ it('the table in docs/protocol.md equals the one in the code', () => {
   const cell = (route: Route): string =>
     route.action === 'buffer' && route.store !== 'messages' ? `buffer (${route.store})` : route.action;
   const line = (cells: readonly string[]): string => `| ${cells.join(' | ')} |`;
-  const head = line(['message', ...PHASES.map((phase) => `\`${phase}\``)]);
+  const head = line(['message', ...ROUTING_PHASES.map((phase) => `\`${phase}\``)]);
   const text = textOf('docs/protocol.md');
   const [, , ...rows] = text.slice(text.indexOf(head)).split('\n\n')[0]!.split('\n');
   expect(rows).toEqual(TYPES.map((type) => line([`\`${type}\``, ...ROUTES[type].map(cell)])));

@@ -9,11 +9,11 @@ import {
 } from '../../../src/protocol/signing/statement.js';
 import { Outbox } from '../../../src/protocol/wire/outbox.js';
 import {
-  Journal,
   type LogEntry,
   logEntryCodec,
+  MAX_RECONFIGURATION_LEAD,
   outlivesItsEpoch,
-  SUCCESSION_AHEAD,
+  WriteAheadLog,
 } from '../../../src/protocol/wire/write-ahead-log.js';
 import { consortium, type Fixture } from '../fixtures/network.js';
 
@@ -23,9 +23,9 @@ beforeAll(async () => {
 });
 
 const outbox = new Outbox();
-const journal = (log: readonly Uint8Array[] = []): Journal => {
+const journal = (log: readonly Uint8Array[] = []): WriteAheadLog => {
   const { manifest, secrets, suite } = fixture;
-  const made = new Journal({
+  const made = new WriteAheadLog({
     banks: 1,
     consortiumId: manifest.consortiumId,
     secrets: secrets[0]!,
@@ -43,12 +43,12 @@ const statement = (change: Partial<Statement> = {}): Statement => ({
   ...change,
 });
 const other = { body: Uint8Array.of(2) };
-const refuses = (made: Journal, what: Statement): boolean => {
+const refuses = (made: WriteAheadLog, what: Statement): boolean => {
   try {
     made.sign(what);
     return false;
   } catch (error) {
-    return isConcordatError(error, 'JOURNAL_CONFLICT');
+    return isConcordatError(error, 'WAL_CONFLICT');
   }
 };
 
@@ -112,9 +112,7 @@ describe('a signature', () => {
       let made = journal();
       made.sign(statement({ epoch: 4 }));
       made.write({ type: 'sealed', epoch: 4 });
-      expect(() => made.sign(succession(7))).toThrow(
-        expect.objectContaining({ code: 'JOURNAL_TOO_FAR_AHEAD' }),
-      );
+      expect(() => made.sign(succession(7))).toThrow(expect.objectContaining({ code: 'WAL_TOO_FAR_AHEAD' }));
       expect(refuses(made, succession(4))).toBe(true);
       expect(refuses(made, succession(3))).toBe(true);
       expect(refuses(made, succession(6))).toBe(false);
@@ -155,11 +153,11 @@ describe('a signature', () => {
     const shown = 3;
     const before = journal();
     before.write({ type: 'sealed', epoch: shown });
-    before.sign(succession(shown + 1 + SUCCESSION_AHEAD, 1));
+    before.sign(succession(shown + 1 + MAX_RECONFIGURATION_LEAD, 1));
     const after = journal();
     after.beginAt(shown);
-    after.write({ type: 'forgotten' });
-    const through = shown + 1 + SUCCESSION_AHEAD;
+    after.write({ type: 'amnesia' });
+    const through = shown + 1 + MAX_RECONFIGURATION_LEAD;
     after.write({ type: 'abstained', through });
     for (let epoch = shown; epoch < through; epoch++) {
       expect(refuses(after, succession(epoch + 1, 2))).toBe(true);

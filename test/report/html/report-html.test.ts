@@ -170,7 +170,7 @@ describe('the figures', () => {
     const { timeline } = figures(page());
     expect(timeline).toMatchObject({ deltaMs: 100, endMs: 250, linked: true });
     expect(timeline.steps).toEqual([
-      { name: 'open', phase: 'inputs' },
+      { name: 'new-view', phase: 'inputs' },
       { name: 'commitment', phase: 'inputs' },
       { name: 'draft', phase: 'draft' },
     ]);
@@ -213,7 +213,7 @@ describe('the figures', () => {
       'all steps',
       'draft',
       'commit-vote',
-      'open',
+      'new-view',
     ]);
     expect(steps.lines.map(({ bytes }: { bytes: number }) => bytes)).toEqual([24_400_000, 12_000]);
     expect(banks.names).toEqual(['bank-01', 'bank-02', 'bank-03', 'bank-04']);

@@ -9,8 +9,8 @@ export function sampleTimeline(changes: Partial<Timeline> = {}): Timeline {
     resolutionMs: 1,
     endMs: 250,
     flows: [
-      { step: 'open', ...fromFirst(1), sentMs: 0, arrivedMs: 40, bytes: 158 },
-      { step: 'open', ...fromFirst(2), sentMs: 0, arrivedMs: 50, bytes: 158 },
+      { step: 'new-view', ...fromFirst(1), sentMs: 0, arrivedMs: 40, bytes: 158 },
+      { step: 'new-view', ...fromFirst(2), sentMs: 0, arrivedMs: 50, bytes: 158 },
       { step: 'commitment', from: 1, to: 0, sentMs: 40, arrivedMs: 90, messages: 1, bytes: 4_000 },
       { step: 'draft', ...fromFirst(1), sentMs: 100, arrivedMs: 250, bytes: 2_000 },
     ],

@@ -11,12 +11,12 @@ describe('combined', () => {
   it('hands what is sent from one attack to the next, and noise past them', () => {
     const both = combineAdversaries([named('bad-encoding'), named('forge-vrf')]);
     expect(both.name).toBe('bad-encoding+forge-vrf');
-    const sent = both.attack!(sentBy(leader, 'open'), contextOf(leader, 3));
+    const sent = both.attack!(sentBy(leader, 'new-view'), contextOf(leader, 3));
     expect(sent.some(({ bytes }) => read(bytes) === null)).toBe(true);
-    const proofs = ({ proof, saltProof }: MessageOf<'open'>): string => toHex(proof) + toHex(saltProof);
-    const genuine = new Set(messagesIn(sentBy(leader, 'open'), 'open').map(proofs));
-    expect(messagesIn(sent, 'open').length).toBeGreaterThan(0);
-    for (const open of messagesIn(sent, 'open')) expect(genuine.has(proofs(open))).toBe(false);
+    const proofs = ({ proof, saltProof }: MessageOf<'new-view'>): string => toHex(proof) + toHex(saltProof);
+    const genuine = new Set(messagesIn(sentBy(leader, 'new-view'), 'new-view').map(proofs));
+    expect(messagesIn(sent, 'new-view').length).toBeGreaterThan(0);
+    for (const open of messagesIn(sent, 'new-view')) expect(genuine.has(proofs(open))).toBe(false);
   });
 
   it('lets be what an attack cannot be carried out on', () => {
@@ -27,7 +27,7 @@ describe('combined', () => {
         return outgoing;
       },
     };
-    const wanted = sentBy(leader, 'open');
+    const wanted = sentBy(leader, 'new-view');
     expect(combineAdversaries([named('silent'), helpless]).attack!(wanted, contextOf(leader))).toEqual([]);
     expect(combineAdversaries([helpless, helpless]).attack!(wanted, contextOf(leader))).toEqual(wanted);
   });
@@ -63,9 +63,9 @@ describe('triggered', () => {
     expect([0, 1].map((share) => acts({ kind: 'chance', share }))).toEqual([false, true]);
     const between = { kind: 'between', fromMs: 10, untilMs: 20 } as const;
     expect([9, 10, 19, 20].map((now) => acts(between, { now }))).toEqual([false, true, true, false]);
-    const after = { kind: 'after', received: 'open' } as const;
+    const after = { kind: 'after', received: 'new-view' } as const;
     const memory = new Map();
-    const [open] = messagesIn(sentBy(leader, 'open'), 'open');
+    const [open] = messagesIn(sentBy(leader, 'new-view'), 'new-view');
     expect([null, open!, null].map((received) => acts(after, { received, memory }))).toEqual([
       false,
       true,

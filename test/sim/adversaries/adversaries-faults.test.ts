@@ -3,16 +3,16 @@ import { equalBytes, toHex } from '../../../src/crypto/encoding/bytes.js';
 import type { Dataset } from '../../../src/data/records/dataset.js';
 import type { Bank } from '../../../src/protocol/bank.js';
 import { nextChain } from '../../../src/protocol/config/chain.js';
-import { type Certificate, timeoutStatement } from '../../../src/protocol/consensus/certificate.js';
+import { type QuorumCertificate, timeoutStatement } from '../../../src/protocol/consensus/certificate.js';
 import { verifySignedStatement } from '../../../src/protocol/evidence/signed-statement.js';
 import { Random } from '../../../src/protocol/local/random.js';
-import { openInput, saltInput } from '../../../src/protocol/proposal/commitment.js';
+import { saltVrfInput, seedVrfInput } from '../../../src/protocol/proposal/commitment.js';
 import { draftDigest, proposalStatement } from '../../../src/protocol/proposal/draft.js';
 import type { Statement } from '../../../src/protocol/signing/statement.js';
 import type { Effects, Input } from '../../../src/protocol/wire/effects.js';
 import { messageTypeOf } from '../../../src/protocol/wire/message-codec.js';
 import type { Message, MessageOf } from '../../../src/protocol/wire/messages.js';
-import { openStatement } from '../../../src/protocol/wire/requests.js';
+import { newViewStatement } from '../../../src/protocol/wire/requests.js';
 import type { AdversarialSend, Adversary } from '../../../src/sim/adversaries/strategy/adversary.js';
 import { generate } from '../../../src/sim/datasets/generate.js';
 import {
@@ -143,7 +143,7 @@ describe('selective-send', () => {
 describe('flood', () => {
   it('sends many copies and messages that are far too long, but no more than its bound', () => {
     const context = contextOf(leader);
-    const wanted = sentBy(leader, 'open');
+    const wanted = sentBy(leader, 'new-view');
     const sent = Array.from({ length: 60 }, () => named('flood').attack!(wanted, context)).flat();
     expect(sent.length).toBe(60 * wanted.length + 300);
     const long = sent.filter(({ bytes }) => bytes.length >= 1 << 18);
@@ -155,7 +155,7 @@ describe('flood', () => {
 describe('bad-encoding', () => {
   it('sends malformed bytes under every type of message, and damaged copies of its own, and comes to an end', () => {
     const contexts = [1, 2, 3, 4].map((seed) => contextOf(leader, seed));
-    const wanted = sentBy(leader, 'open', 'draft', 'certificate');
+    const wanted = sentBy(leader, 'new-view', 'draft', 'certificate');
     const sent = contexts.flatMap((context) =>
       Array.from({ length: 60 }, () => named('bad-encoding').attack!(wanted, context)).flat(),
     );
@@ -177,16 +177,16 @@ describe('forge-vrf', () => {
   it('opens views with proofs that do not hold, signed as they should be, one for all', () => {
     for (let seed = 1; seed <= 12; seed++) {
       const forged = messagesIn(
-        named('forge-vrf').attack!(sentBy(leader, 'open'), contextOf(leader, seed)),
-        'open',
+        named('forge-vrf').attack!(sentBy(leader, 'new-view'), contextOf(leader, seed)),
+        'new-view',
       );
       expect(new Set(forged.map(({ proof }) => toHex(proof))).size).toBe(1);
       const [open] = forged;
-      expect(isSigned(leader, openStatement(open!), open!.signature)).toBe(true);
+      expect(isSigned(leader, newViewStatement(open!), open!.signature)).toBe(true);
       const { vrf } = manifest.banks[leader]!;
       const outputs = [
-        suite.vrf.verify(vrf, openInput(manifest, chain, 0), open!.proof),
-        suite.vrf.verify(vrf, saltInput(manifest, chain, 0), open!.saltProof),
+        suite.vrf.verify(vrf, seedVrfInput(manifest, chain, 0), open!.proof),
+        suite.vrf.verify(vrf, saltVrfInput(manifest, chain, 0), open!.saltProof),
       ];
       expect(outputs.filter((output) => output === null)).toHaveLength(1);
     }
@@ -195,7 +195,7 @@ describe('forge-vrf', () => {
 
 describe('grind-schedule', () => {
   const grind = named('grind-schedule').attack!;
-  const opening = messagesIn(sentBy(leader, 'open'), 'open')[0]!;
+  const opening = messagesIn(sentBy(leader, 'new-view'), 'new-view')[0]!;
   const outcome = (index: number, seed: number, send: AdversarialSend[], heard: Message | null = null) =>
     grind(send, contextOf(index, seed, { received: heard }));
 
@@ -225,7 +225,7 @@ describe('stale-certificate', () => {
   const [{ certificate }] = messagesIn(sentBy(leader, 'certificate'), 'certificate') as [
     MessageOf<'certificate'>,
   ];
-  const shown = (seed: number, held: Certificate | null, heard: Message | null): Message[] => {
+  const shown = (seed: number, held: QuorumCertificate | null, heard: Message | null): Message[] => {
     const context = contextOf(follower, seed, { received: heard });
     const signature = context.sign(timeoutStatement(0, 1, held?.slot ?? null));
     const said = { type: 'timeout', epoch: 0, view: 1, proposal: null, justification: null } as const;
@@ -275,11 +275,11 @@ describe('fork-schedule', () => {
   });
 
   it('opens, once, a view that it does not lead', () => {
-    const [open] = messagesIn(sentBy(leader, 'open'), 'open');
+    const [open] = messagesIn(sentBy(leader, 'new-view'), 'new-view');
     const context = contextOf(follower, 1, { received: open! });
-    const usurped = messagesIn(named('fork-schedule').attack!([], context), 'open');
+    const usurped = messagesIn(named('fork-schedule').attack!([], context), 'new-view');
     expect(usurped).toHaveLength(BANKS - 1);
-    expect(isSigned(follower, openStatement(usurped[0]!), usurped[0]!.signature)).toBe(true);
+    expect(isSigned(follower, newViewStatement(usurped[0]!), usurped[0]!.signature)).toBe(true);
     expect(named('fork-schedule').attack!([], context)).toEqual([]);
   });
 });

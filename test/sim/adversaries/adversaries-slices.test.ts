@@ -11,7 +11,7 @@ import {
 import { digestAvidFragment } from '../../../src/protocol/dispersal/slice-header.js';
 import { headerOf } from '../../../src/protocol/dispersal/slice-store.js';
 import { Random } from '../../../src/protocol/local/random.js';
-import { claimsOf, commitmentIn, type ReadDraft } from '../../../src/protocol/proposal/reading.js';
+import { claimsOf, commitmentIn, type DecodedDraft } from '../../../src/protocol/proposal/reading.js';
 import type { Message, MessageOf } from '../../../src/protocol/wire/messages.js';
 import { adversaries } from '../../../src/sim/adversaries/adversaries.js';
 import { decodeDraft, ownData } from '../../../src/sim/adversaries/strategy/redealing.js';
@@ -32,7 +32,7 @@ const sentOf = <T extends Message['type']>({ sent }: Liar, type: T) =>
   );
 
 /** The draft that a liar dealt under, as it heard it. */
-function draftHeard({ heard, context }: Liar): ReadDraft {
+function draftHeard({ heard, context }: Liar): DecodedDraft {
   const draft = heard.flatMap(({ message }) => (message.type === 'draft' ? [message.draft] : []))[0]!;
   return decodeDraft(context!, draft)!;
 }
@@ -41,7 +41,7 @@ function draftHeard({ heard, context }: Liar): ReadDraft {
 function judged({ manifest }: Seen, liar: Liar) {
   const read = draftHeard(liar);
   return sentOf(liar, 'slices').map(({ to, message }) => {
-    const header = headerOf(read, liar.bank, message.dealing);
+    const header = headerOf(read, liar.bank, message.dispersal);
     const accepted = acceptSlices(manifest, suite, header, commitmentIn(read, liar.bank));
     expect(typeof accepted, 'the header').toBe('object');
     const { root } = accepted as AcceptedSlices;
@@ -152,9 +152,11 @@ describe('late-inclusion', () => {
   it('never commits in time, and speaks to one bank only', () => {
     const { seen, liar } = run('late-inclusion');
     expect(sentOf(liar, 'commitment')).toEqual([]);
-    const told = [...sentOf(liar, 'amendment'), ...sentOf(liar, 'acknowledgement')].map(({ to }) => to);
+    const told = [...sentOf(liar, 'inclusion-request'), ...sentOf(liar, 'acknowledgement')].map(
+      ({ to }) => to,
+    );
     expect(new Set(told).size).toBeLessThanOrEqual(1);
-    expect(sentOf(liar, 'amendment')).toHaveLength(1);
+    expect(sentOf(liar, 'inclusion-request')).toHaveLength(1);
     expect(seen.record.slots).toBeGreaterThan(1);
   });
 });
@@ -178,7 +180,7 @@ describe('copycat', () => {
     const { seal, inputs } = sealedBy(seen);
     expect(toHex(seal.header.table)).toBe(toHex(draft!.message.draft.header.table));
     const read = decodeDraft(liar.context!, draft!.message.draft)!;
-    const own = ownData(liar.context!).keyed(read.opened.key);
+    const own = ownData(liar.context!).keyed(read.newView.sketchKey);
     const copied = read.table.rows.filter(({ id, column, digests }) => {
       const listed = digests[column[inputs.indexOf(liar.bank)]! - 1];
       const held = own.find(toHex(id))?.version;

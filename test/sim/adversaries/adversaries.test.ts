@@ -8,7 +8,12 @@ import { ballotStatement } from '../../../src/protocol/consensus/certificate.js'
 import { verifySignedStatement } from '../../../src/protocol/evidence/signed-statement.js';
 import { Random } from '../../../src/protocol/local/random.js';
 import { verifyCommitment } from '../../../src/protocol/proposal/commitment.js';
-import { classRule, draftDigest, isWhole, proposalStatement } from '../../../src/protocol/proposal/draft.js';
+import {
+  classRule,
+  draftDigest,
+  matchesHeader,
+  proposalStatement,
+} from '../../../src/protocol/proposal/draft.js';
 import { resultStatement } from '../../../src/protocol/seal/seal.js';
 import { defaultSuite } from '../../../src/protocol/signing/default-suite.js';
 import type { Statement } from '../../../src/protocol/signing/statement.js';
@@ -247,7 +252,7 @@ describe('equivocate', () => {
     expect(distinct(values)).toBe(2);
     expect(toHex(values[0]!)).toBe(toHex(values[2]!));
     for (const { draft, signature } of drafts) {
-      expect(isWhole(draft)).toBe(true);
+      expect(matchesHeader(draft)).toBe(true);
       const { epoch, slot } = draft.header;
       expect(leader.verifies(proposalStatement(epoch, slot, draftDigest(draft.header)), signature)).toBe(
         true,
@@ -320,7 +325,7 @@ describe('replay', () => {
         expect(known.has(bytes)).toBe(true);
         expect(to).not.toBe(context.index);
         replays++;
-        if (message.type === 'open' || message.type === 'draft') foreign++;
+        if (message.type === 'new-view' || message.type === 'draft') foreign++;
       }
       for (const { message } of sent.slice(0, wanted.length)) known.add(toHex(context.encode(message)));
     }
@@ -342,7 +347,7 @@ describe('lying-leader', () => {
         expect(distinct(drafts.map(({ draft }) => draftDigest(draft.header)))).toBe(1);
         const { draft, signature } = drafts[0]!;
         const { epoch, slot, inputs } = draft.header;
-        expect(isWhole(draft)).toBe(true);
+        expect(matchesHeader(draft)).toBe(true);
         expect(verifies(proposalStatement(epoch, slot, draftDigest(draft.header)), signature)).toBe(true);
         const codec = conflictTableCodec(inputs.length, classRule(manifest), 1000);
         const [right, wrong] = [decode(codec, truth.table).rows, decode(codec, draft.table).rows];

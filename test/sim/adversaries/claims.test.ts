@@ -39,7 +39,11 @@ describe('a bank whose versions never open', () => {
     const epochs = [null, disputed, disputed].map((books) => {
       const { sealed } = books ? simulation.runEpoch(books) : simulation.runEpoch();
       const { seal, outcome } = sealed[0]!;
-      return { unopened: seal.unopened[3], named: outcome!.unopened, owed: simulation.chainOf(0).owed };
+      return {
+        unopened: seal.unopened[3],
+        named: outcome!.unopened,
+        owed: simulation.chainOf(0).disclosureDebt,
+      };
     });
     expect(simulation.checker.violations).toEqual([]);
     expect(epochs).toEqual([

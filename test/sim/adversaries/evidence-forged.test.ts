@@ -48,7 +48,7 @@ const [{ from: victim, message: dealing }, { from: other }] = [dealt[0]!, dealt.
 /** What every proof against a dealer rests on, here of an honest one. */
 const proofOf = (bank: number) => {
   const { message } = dealt.find(({ from }) => from === bank)!;
-  const slices = { header: headerOf(read, bank, message.dealing), signature: message.dealing.signature };
+  const slices = { header: headerOf(read, bank, message.dispersal), signature: message.dispersal.signature };
   return { accused: bank, slices, commitment: commitmentIn(read, bank) };
 };
 const released = heardOf(liar, 'release').flatMap(({ message }) =>

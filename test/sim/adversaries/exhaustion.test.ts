@@ -23,7 +23,7 @@ describe('beggar', () => {
     const honest = sentBeside(null);
     const { counts, total } = sentBeside('beggar');
     expect(counts.get('want')).toBeGreaterThan(100);
-    expect(counts.get('missing')).toBeGreaterThan(100);
+    expect(counts.get('release-request')).toBeGreaterThan(100);
     expect(total).toBeLessThan(5 * honest.total);
   });
 });

@@ -37,8 +37,9 @@ describe('a greedy leader', () => {
       const { simulation, record, liar, sent, outputs } = greedy(seed);
       expect([record.complete, simulation.checker.violations]).toEqual([true, []]);
       for (const { from, message } of sent) {
-        if (message.type === 'symbols' && from === liar) rounds = Math.max(rounds, message.part);
-        if (message.type === 'symbols' && from === liar) shown += countOf(message.symbols, message.part - 1);
+        if (message.type === 'sketch-request' && from === liar) rounds = Math.max(rounds, message.part);
+        if (message.type === 'sketch-request' && from === liar)
+          shown += countOf(message.symbols, message.part - 1);
         if (message.type === 'sketch') given += countOf(message.symbols, message.part);
       }
       for (const output of outputs.flat())
@@ -63,7 +64,9 @@ describe('a greedy leader', () => {
     const watch = new SketchChecker(facts, (guarantee, what) => alarms.push(`${guarantee}: ${what}`));
     const { sent, liar } = greedy(1);
     const commitment = sent.find(({ message }) => message.type === 'commitment')!.message;
-    const request = sent.find(({ from, message }) => from === liar && message.type === 'symbols')!.message;
+    const request = sent.find(
+      ({ from, message }) => from === liar && message.type === 'sketch-request',
+    )!.message;
     const part = sent.find(({ message }) => message.type === 'commitment')!.message;
     if (commitment.type !== 'commitment' || part.type !== 'commitment') throw new Error('no commitment');
     watch.onMessage(1, 0, commitment);

@@ -12,7 +12,7 @@ const recommitting = defineAdversary({
       const message = decode(send.bytes);
       // Too late for the first draft: the leader hears it all the same.
       if (message.type === 'commitment') return [{ ...send, after: 2 * manifest.parameters.delta }];
-      if (message.type !== 'amendment') return [send];
+      if (message.type !== 'inclusion-request') return [send];
       const { commitment: first } = message;
       const other = { ...first, dataRoot: hash('statement', first.dataRoot) };
       const commitment = { ...other, signature: sign(commitmentStatement(other)) };

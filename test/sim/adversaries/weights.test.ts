@@ -35,7 +35,7 @@ describe('what a liar sends once, and others would pass on or answer in kind', (
   it.each([
     ['heavy-proof', 'evidence', 300_000],
     ['heavy-slices', 'slices', 700_000],
-    ['padded-inclusion-request', 'amendment', 300_000],
+    ['padded-inclusion-request', 'inclusion-request', 300_000],
     ['long-sketch', 'commitment', 100_000],
     ['straggler', 'fetch', 5000],
   ])('%s has honest banks send less than five times what they do without it', (strategy, type, sent) => {

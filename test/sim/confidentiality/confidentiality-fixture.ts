@@ -11,9 +11,9 @@ import { OwnData } from '../../../src/protocol/dispersal/own-data.js';
 import { type AcceptedSlices, acceptSlices } from '../../../src/protocol/dispersal/slice-check.js';
 import { headerOf } from '../../../src/protocol/dispersal/slice-store.js';
 import { restoreDraft } from '../../../src/protocol/proposal/abridging.js';
-import { draftDigest, isWhole } from '../../../src/protocol/proposal/draft.js';
-import { openedFor } from '../../../src/protocol/proposal/opening.js';
-import { commitmentIn, type ReadDraft, readDraft } from '../../../src/protocol/proposal/reading.js';
+import { draftDigest, matchesHeader } from '../../../src/protocol/proposal/draft.js';
+import { verifyDraftProofs } from '../../../src/protocol/proposal/opening.js';
+import { commitmentIn, type DecodedDraft, decodeDraft } from '../../../src/protocol/proposal/reading.js';
 import type { Message } from '../../../src/protocol/wire/messages.js';
 import type { SlicesMessage } from '../../../src/protocol/wire/view-messages.js';
 import { GroundTruth } from '../../../src/sim/invariants/keys.js';
@@ -205,12 +205,12 @@ function slicesOf({ dealer, dealt }: Dealing, coalition: readonly number[], know
 function dealingsOf({ manifest, sent, books }: Transcript): Dealing[] {
   // Reading a draft takes no more of the context than this.
   const context = { manifest, suite, chain: genesisChain(manifest) } as unknown as EpochContext;
-  const drafts = new Map<string, ReadDraft>();
+  const drafts = new Map<string, DecodedDraft>();
   const dealings = new Map<string, Dealing & { dealt: Map<number, SlicesMessage> }>();
   for (const { message, to } of sent) {
     const draft =
       message?.type === 'draft' ? message.draft : message?.type === 'forward' ? message.draft.draft : null;
-    const opened = draft && openedFor(context, draft);
+    const opened = draft && verifyDraftProofs(context, draft);
     if (!opened || drafts.has(toHex(draftDigest(draft.header)))) continue;
     const own = new OwnData(books[to]!, new Uint8Array(32), {
       consortiumId: manifest.consortiumId,
@@ -220,7 +220,7 @@ function dealingsOf({ manifest, sent, books }: Transcript): Dealing[] {
     const whole = isAbridged(draft.table)
       ? restoreDraft({ ...context, self: to, own }, draft, opened)
       : draft;
-    const read = whole && isWhole(whole) && readDraft(context, whole, opened);
+    const read = whole && matchesHeader(whole) && decodeDraft(context, whole, opened);
     if (read) drafts.set(toHex(read.digest), read);
   }
   for (const { from, to, message } of sent) {
@@ -229,14 +229,14 @@ function dealingsOf({ manifest, sent, books }: Transcript): Dealing[] {
       const { slot, inputs } = read.draft.header;
       if (slot.view !== message.slot.view || slot.index !== message.slot.index || !inputs.includes(from))
         continue;
-      const { dispersal: dealing } = message.dealing;
+      const { dispersal: dealing } = message.dispersal;
       const name = `${digest} ${from} ${dealing && toHex(encode(headerCodec, dealing))}`;
       let known = dealings.get(name);
       if (!known) {
         const accepted = acceptSlices(
           manifest,
           suite,
-          headerOf(read, from, message.dealing),
+          headerOf(read, from, message.dispersal),
           commitmentIn(read, from),
         );
         if (typeof accepted === 'string') continue;

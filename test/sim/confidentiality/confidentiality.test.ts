@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { concatBytes } from '../../../src/crypto/encoding/bytes.js';
 import type { Slice } from '../../../src/crypto/slices/slices.js';
 import type { Dataset, Entry } from '../../../src/data/records/dataset.js';
-import type { Certificate } from '../../../src/protocol/consensus/certificate.js';
+import type { QuorumCertificate } from '../../../src/protocol/consensus/certificate.js';
 import type { Message } from '../../../src/protocol/wire/messages.js';
 import {
   type Adversary,
@@ -151,7 +151,7 @@ function planted(leaker: Adversary, setup: Setup = {}): Leak[] {
   const transcript = transcriptOf(BOOKS, { ...setup, liars: { [LEAKER]: leaker } }, [LEAKER]);
   return leaksOf(transcript, [[ACCOMPLICE]]);
 }
-const FORGED: Certificate = {
+const FORGED: QuorumCertificate = {
   phase: 'commit',
   epoch: 0,
   slot: { view: 0, index: 0 },
@@ -215,7 +215,7 @@ describe('the search rings', () => {
   it('when slices are released before commit', () => {
     const early = when('vote', ({ encode, memory }, message) => {
       const vote = message as Extract<Message, { type: 'vote' }>;
-      const commit: Certificate = { ...vote, phase: 'commit', attested: false, signers: [] };
+      const commit: QuorumCertificate = { ...vote, phase: 'commit', attested: false, signers: [] };
       const slices = memory.get('slices') as { dealer: number; slice: Slice }[];
       const release = { type: 'release', certificate: commit, slices, share: null } as const;
       return [{ to: ACCOMPLICE, bytes: encode(release) }];

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
 import { defineSchema } from '../../../src/data/schema/schema-json.js';
-import type { Parameters, Profile } from '../../../src/protocol/config/parameters.js';
+import type { Profile, ProtocolParameters } from '../../../src/protocol/config/parameters.js';
 import type { EpochRecord } from '../../../src/protocol/local/epoch-record.js';
 import { resolveAdversary } from '../../../src/sim/adversaries/adversaries.js';
 import type { Adversary } from '../../../src/sim/adversaries/strategy/adversary.js';
@@ -34,7 +34,7 @@ interface Setup {
   readonly own: readonly (readonly Row[])[];
   /** The strategy of the last bank; it is honest if this is left out. */
   readonly strategy?: string | Adversary;
-  readonly parameters?: Partial<Parameters>;
+  readonly parameters?: Partial<ProtocolParameters>;
 }
 
 /** A consortium that keeps all its traffic, and is held to the promises of `private` in either profile. */

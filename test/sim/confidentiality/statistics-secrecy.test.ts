@@ -89,7 +89,7 @@ function epoch(banks: number, faults: number, liar: number) {
       const message = read(bytes);
       if (message?.type === 'release' && message.share) sums.set(from, message.share);
       if (message?.type !== 'slices') return;
-      const { slot, dealing, envelope } = message;
+      const { slot, dispersal: dealing, envelope } = message;
       const name = `${slot.index}/${from}`;
       const known = dealt.get(name) ?? { share: [], commitments: dealing.statistics!.map(toHex) };
       known.share[to] = envelope.share!;

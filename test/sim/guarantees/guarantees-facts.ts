@@ -36,7 +36,7 @@ function wasOpened(liar: Liar, seen: Seen): boolean {
 function misclaims({ context, bank, sent, heard }: Liar, seen: Seen): boolean {
   const { seal, table } = sealedBy(seen);
   const { saltProof } = [...sent, ...heard].flatMap(({ message }) =>
-    message.type === 'open' && message.view === seal.header.slot.view ? [message] : [],
+    message.type === 'new-view' && message.view === seal.header.slot.view ? [message] : [],
   )[0]!;
   const encoded = encodeConflictTable(table!, classRule(seen.manifest));
   const draft = {
@@ -47,7 +47,7 @@ function misclaims({ context, bank, sent, heard }: Liar, seen: Seen): boolean {
     symbols: new Uint8Array(0),
   };
   const read = decodeDraft(context!, draft)!;
-  const own = ownData(context!).keyed(read.opened.key);
+  const own = ownData(context!).keyed(read.newView.sketchKey);
   return claimsOf(read, bank).items.some((item) => {
     const { entry } = own.find(toHex(item.subarray(0, 8)))!;
     return !equalBytes(entry.digest, entryOf(seen.manifest.schema, entry.bytes).digest);
@@ -64,7 +64,7 @@ export const PROVABLE: Readonly<Record<string, Provable>> = {
   'split-slices': {
     kinds: ['two-slices'],
     must: (liar, seen) =>
-      new Set(dealtInAgreed(liar, seen).map(({ dealing }) => toHex(dealing.signature))).size > 1,
+      new Set(dealtInAgreed(liar, seen).map(({ dispersal: dealing }) => toHex(dealing.signature))).size > 1,
   },
   'bad-shares': { kinds: ['bad-shares'], must: (liar, seen) => dealtInAgreed(liar, seen).length > 0 },
   'false-attestation': {

@@ -41,7 +41,7 @@ function led(
     parameters,
     onSend: (from, _, bytes) => {
       const message = liars[from] ? null : read(bytes);
-      if (message?.type !== 'draft' && message?.type !== 'proposal' && message?.type !== 'repeat') return;
+      if (message?.type !== 'draft' && message?.type !== 'proposal' && message?.type !== 'reproposal') return;
       const { view, index } = message.type === 'draft' ? message.draft.header.slot : message.slot;
       const name = `${from}/${view}`;
       used.set(name, (used.get(name) ?? new Set()).add(index));

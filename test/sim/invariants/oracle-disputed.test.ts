@@ -286,7 +286,7 @@ describe('slots', () => {
       const message = {
         type: 'draft',
         draft: { header: { epoch: 0, slot: { view: 0, index } }, commitments: [] },
-        amendments: [],
+        inclusionRequests: [],
       };
       oracle.onMessage(from, 1, message as unknown as Message);
     }
@@ -305,7 +305,7 @@ describe('slots', () => {
     const apart = (from: number) => (oracle: InvariantChecker) => {
       for (const index of [0, 2]) {
         const draft = { header: { epoch: 0, slot: { view: 0, index } }, commitments: [] };
-        oracle.onMessage(from, 1, { type: 'draft', draft, amendments: [] } as unknown as Message);
+        oracle.onMessage(from, 1, { type: 'draft', draft, inclusionRequests: [] } as unknown as Message);
       }
     };
     expect(judge({ early: apart(0) })).toEqual([
@@ -322,7 +322,7 @@ describe('slots', () => {
       const slot = { view: 0, index: 1 };
       for (const what of [
         { type: 'proposal', header },
-        { type: 'repeat', contents: { draft: { header } } },
+        { type: 'reproposal', contents: { draft: { header } } },
       ])
         oracle.onMessage(0, 1, { ...what, slot } as unknown as Message);
     };

@@ -111,7 +111,7 @@ export const HEADER = {
   slot: { view: 0, index: 0 },
   opening: ell2.prove(new Uint8Array(32).fill(7), new Uint8Array(0)),
   inputs: [0, 1, 2, 3],
-  amended: [],
+  includedByRequest: [],
 };
 
 export const SEAL = {

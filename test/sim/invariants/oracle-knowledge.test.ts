@@ -55,7 +55,7 @@ describe('the checker of what banks can know', () => {
       watch.onMessage(0, to, {
         type: 'slices',
         epoch: 0,
-        dealing: { dispersal: header },
+        dispersal: { dispersal: header },
         envelope: { slice },
       } as Message);
     watch.check();

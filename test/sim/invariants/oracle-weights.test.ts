@@ -27,10 +27,14 @@ function alarmsAt(messages: readonly Message[]): string[] {
   return alarms;
 }
 
-const common = (bytes: number) => ({ type: 'common', symbols: new Uint8Array(bytes) }) as unknown as Message;
+const common = (bytes: number) =>
+  ({ type: 'common-sketch', symbols: new Uint8Array(bytes) }) as unknown as Message;
 const records = (count: number) => ({ type: 'records', records: Array(count) }) as unknown as Message;
 const refusal = (bytes: number) =>
-  ({ type: 'refusal', amendments: [{ rows: [], symbols: new Uint8Array(bytes) }] }) as unknown as Message;
+  ({
+    type: 'refusal',
+    inclusionRequests: [{ rows: [], symbols: new Uint8Array(bytes) }],
+  }) as unknown as Message;
 
 describe('what an honest bank sends about twenty records', () => {
   it('is as long as their list, and is given again a few times', () => {

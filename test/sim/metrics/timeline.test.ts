@@ -8,7 +8,7 @@ const deliver = (changes: Partial<Extract<TraceEvent, { kind: 'deliver' }>> = {}
   kind: 'deliver',
   from: 0,
   to: 1,
-  label: 'open',
+  label: 'new-view',
   bytes: new Uint8Array(10),
   sentAt: 0,
   ...changes,
@@ -29,7 +29,7 @@ describe('a timeline', () => {
       resolutionMs: 1,
       endMs: 90,
       flows: [
-        { step: 'open', from: 0, to: 1, sentMs: 0, arrivedMs: 40, messages: 1, bytes: 10 },
+        { step: 'new-view', from: 0, to: 1, sentMs: 0, arrivedMs: 40, messages: 1, bytes: 10 },
         { step: 'commitment', from: 1, to: 0, sentMs: 40, arrivedMs: 90, messages: 1, bytes: 10 },
       ],
     });
@@ -58,7 +58,7 @@ describe('a timeline', () => {
   it('of many banks merges receivers, and keeps the last arrival', () => {
     const events = Array.from({ length: 99 }, (_, i) => deliver({ to: i + 1, at: 40 + i }));
     expect(recorded(100, events).flows).toEqual([
-      { step: 'open', from: 0, to: null, sentMs: 0, arrivedMs: 138, messages: 99, bytes: 990 },
+      { step: 'new-view', from: 0, to: null, sentMs: 0, arrivedMs: 138, messages: 99, bytes: 990 },
     ]);
   });
 
@@ -95,7 +95,7 @@ describe('a timeline', () => {
     expect(total(timeline!)).toEqual([report.messages.total, report.bytes.total]);
     const steps = new Set(timeline!.flows.map(({ step }) => step));
     expect([...steps].sort()).toEqual(Object.keys(report.messages.byStep).sort());
-    expect(timeline!.flows[0]).toMatchObject({ step: 'open', sentMs: 0 });
+    expect(timeline!.flows[0]).toMatchObject({ step: 'new-view', sentMs: 0 });
     for (const { sentMs, arrivedMs } of timeline!.flows) {
       expect(arrivedMs - sentMs).toBeGreaterThan(0);
       expect(arrivedMs - sentMs).toBeLessThanOrEqual(timeline!.deltaMs);

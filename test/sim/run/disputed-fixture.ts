@@ -3,7 +3,7 @@ import { Dataset } from '../../../src/data/records/dataset.js';
 import type { Schema } from '../../../src/data/schema/schema.js';
 import { defineSchema } from '../../../src/data/schema/schema-json.js';
 import type { Value } from '../../../src/data/schema/value.js';
-import type { Parameters } from '../../../src/protocol/config/parameters.js';
+import type { ProtocolParameters } from '../../../src/protocol/config/parameters.js';
 import type { EpochRecord } from '../../../src/protocol/local/epoch-record.js';
 import { defaultSuite } from '../../../src/protocol/signing/default-suite.js';
 import type { Output } from '../../../src/protocol/wire/effects.js';
@@ -63,7 +63,7 @@ export interface Setup {
   /** Adversaries by bank: their names, or what they are. */
   readonly liars?: Readonly<Record<number, string | Adversary>>;
   readonly seed?: number;
-  readonly parameters?: Partial<Parameters>;
+  readonly parameters?: Partial<ProtocolParameters>;
   readonly initialSymbols?: number;
   readonly network?: NetworkModel;
   readonly patience?: number;

@@ -1,4 +1,4 @@
-import type { Parameters, VoteRoute } from '../../../src/protocol/config/parameters.js';
+import type { ProtocolParameters, VoteRoute } from '../../../src/protocol/config/parameters.js';
 import { verifyAttestations } from '../../../src/protocol/proposal/attestations.js';
 import { draftDigest, proposalStatement } from '../../../src/protocol/proposal/draft.js';
 import { agreedValue } from '../../../src/protocol/proposal/value.js';
@@ -28,7 +28,7 @@ interface Script {
   readonly happens: string;
   readonly interesting: string;
   readonly banks?: number;
-  readonly parameters?: Partial<Parameters>;
+  readonly parameters?: Partial<ProtocolParameters>;
   /** `leader` when left out: the traces are shorter. */
   readonly votes?: VoteRoute;
   readonly initialSymbols?: number;
@@ -230,7 +230,7 @@ first honest leader C must repeat it, collects nothing, and it is decided five d
             return letter.message.certificate.phase === 'prepare' && shown.includes(letter.to)
               ? [letter]
               : [];
-          return letter.message.type === 'open' || isDraft(letter.message) ? [letter] : [];
+          return letter.message.type === 'new-view' || isDraft(letter.message) ? [letter] : [];
         },
       },
     }),

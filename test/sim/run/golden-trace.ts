@@ -1,7 +1,7 @@
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { highestSlot } from '../../../src/protocol/consensus/certificate.js';
 import { evidenceName } from '../../../src/protocol/evidence/evidence.js';
-import { electorateOf, isThin } from '../../../src/protocol/proposal/draft.js';
+import { electorateOf, isPartial } from '../../../src/protocol/proposal/draft.js';
 import type { Holding } from '../../../src/protocol/proposal/value.js';
 import type { Slot } from '../../../src/protocol/signing/slot.js';
 import type { Effects, Input, Output } from '../../../src/protocol/wire/effects.js';
@@ -19,7 +19,7 @@ interface Event {
 }
 
 /** Outputs of the core that a trace has no line for: the host's business, and what each draws from the rest. */
-const QUIET: ReadonlySet<Output['type']> = new Set(['reconcile', 'disclosed', 'recall']);
+const QUIET: ReadonlySet<Output['type']> = new Set(['reconcile', 'disclosed', 'history-request']);
 
 /**
  * Writes down what happens in an epoch, for people. Banks are letters, in the order in which they lead views: A leads view
@@ -127,16 +127,16 @@ export class GoldenTrace {
   /** What the message says, in a few words. */
   #facts(message: Message): string {
     switch (message.type) {
-      case 'open': {
+      case 'new-view': {
         const { view, justification } = message;
         if (!justification) return `view ${view}`;
-        const high = highestSlot(justification.highs);
+        const high = highestSlot(justification.highSlots);
         const held = high ? `a value prepared in ${slotName(high)}` : 'nothing';
         return `view ${view}, the last ended by ${this.#banks(justification.signers)}, who hold ${held}`;
       }
       case 'commitment':
         return count(message.commitment.records, 'record');
-      case 'symbols':
+      case 'sketch-request':
         return `part ${message.part}, for ${message.symbols.length} bytes of its own symbols`;
       case 'draft':
         return this.#draft(message.draft.header);
@@ -148,19 +148,19 @@ export class GoldenTrace {
           ...(message.envelope.slice ? ['a slice'] : []),
           ...(message.envelope.share ? ['a share of the statistics'] : []),
         ].join(', ');
-      case 'amendment':
+      case 'inclusion-request':
         return `of draft ${slotName(message.slot)}`;
       case 'refusal':
         return `${slotName(message.slot)}, for ${this.#reason(message)}`;
       case 'acknowledgement':
         return `${slotName(message.slot)}, holds ${this.#holdings(message.holdings)}`;
       case 'proposal': {
-        const { silent, acknowledged } = message.attestations;
+        const { nonAttesters: silent, acknowledged } = message.attestations;
         const unheard = silent.length > 0 ? `, without ${this.#banks(silent.map(({ bank }) => bank))}` : '';
         const by = this.#banks(acknowledged.map(({ bank }) => bank));
         return `${slotName(message.slot)}, W of draft ${slotName(message.header.slot)}${unheard}, acknowledged by ${by}`;
       }
-      case 'repeat':
+      case 'reproposal':
         return `${slotName(message.slot)}, draft ${slotName(message.contents.draft.header.slot)}`;
       case 'vote': {
         const holds = message.holdings ? `, holds ${this.#holdings(message.holdings)}` : '';
@@ -186,7 +186,7 @@ export class GoldenTrace {
         const parts = [slices, message.share ? 'share of the totals' : ''].filter((part) => part !== '');
         return parts.length > 0 ? parts.join(', ') : 'the certificate alone';
       }
-      case 'compare':
+      case 'common-sketch-request':
         return `${message.count} from ${message.from}`;
       case 'seal':
         return `by ${this.#banks(message.seal.executors)}`;
@@ -198,12 +198,17 @@ export class GoldenTrace {
   }
 
   #draft(header: Extract<Message, { type: 'draft' }>['draft']['header']): string {
-    const thin = isThin(this.fixture.manifest, header.inputs) ? ', thin' : '';
-    const amended = header.amended.length > 0 ? `, attested by ${this.#banks(electorateOf(header))}` : '';
+    const thin = isPartial(this.fixture.manifest, header.inputs) ? ', thin' : '';
+    const amended =
+      header.includedByRequest.length > 0 ? `, attested by ${this.#banks(electorateOf(header))}` : '';
     return `${slotName(header.slot)}, inputs ${this.#banks(header.inputs)}${amended}${thin}`;
   }
 
-  #reason({ amendments, acknowledgements, certificate }: Extract<Message, { type: 'refusal' }>): string {
+  #reason({
+    inclusionRequests: amendments,
+    acknowledgements,
+    certificate,
+  }: Extract<Message, { type: 'refusal' }>): string {
     if (amendments.length > 0)
       return `the amendment of ${this.#banks(amendments.map(({ commitment }) => commitment.bank))}`;
     if (acknowledgements.length > 0)

@@ -1,4 +1,4 @@
-import type { Parameters } from '../../../src/protocol/index.js';
+import type { ProtocolParameters } from '../../../src/protocol/index.js';
 import type { Adversary, GeneratedDatasets, TraceEvent } from '../../../src/sim/index.js';
 import type { Build } from './build.js';
 
@@ -13,7 +13,7 @@ export interface CourseOptions {
   readonly banks: number;
   readonly records: number;
   /** Of the manifest. */
-  readonly parameters: Partial<Parameters>;
+  readonly parameters: Partial<ProtocolParameters>;
   /** Who says nothing in the second epoch, or deals its slices to every other bank only. */
   readonly fault?: { readonly kind: 'silent' | 'partial'; readonly banks: readonly number[] };
 }
@@ -117,7 +117,7 @@ class Chains {
 
   note(event: TraceEvent): void {
     // Gossip about faults lengthens no chain.
-    if (event.kind !== 'deliver' || event.label === 'evidence' || event.label === 'notice') return;
+    if (event.kind !== 'deliver' || event.label === 'evidence' || event.label === 'proposal-notice') return;
     const depth = this.#sent.get(event.bytes)?.get(`${event.from}/${event.to}/${event.sentAt}`) ?? 0;
     this.#depths[event.to] = Math.max(this.#depths[event.to] ?? 0, depth);
   }

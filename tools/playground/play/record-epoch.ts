@@ -45,9 +45,9 @@ const FIRST_MESSAGE_NARRATION: Readonly<Record<string, string>> = {
 
 /** Descriptions of messages for readers who do not know the protocol. They replace those of the report. */
 const PLAIN_MEANINGS: Readonly<Record<string, string>> = {
-  open: 'the leader starts a round',
+  'new-view': 'the leader starts a round',
   commitment: 'the fingerprint of a book',
-  symbols: 'asks for a longer fingerprint',
+  'sketch-request': 'asks for a longer fingerprint',
   sketch: 'the rest of a fingerprint',
   draft: 'the list of differences',
   vote: 'a signature for a draft',
@@ -55,7 +55,7 @@ const PLAIN_MEANINGS: Readonly<Record<string, string>> = {
   slices: 'locked pieces of a secret',
   result: 'a signature for the result',
   seal: 'the proof of what was agreed',
-  cosigned: 'the seal, in short',
+  'compact-seal': 'the seal, in short',
 };
 
 const accuracyInWords = (accuracy: number | null): string =>

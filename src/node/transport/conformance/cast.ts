@@ -57,7 +57,7 @@ async function make(): Promise<Cast> {
   const secrets = (id: string) => all.get(id)!.secrets;
   const found = (name: string): Manifest => {
     const banks = [...name].map((id) => all.get(id)!.entry);
-    const body = { name, faults: 1, schema, parameters: DEFAULT_PARAMETERS, rehearsal: true, banks };
+    const body = { name, faults: 1, schema, parameters: DEFAULT_PARAMETERS, dryRun: true, banks };
     const signatures = banks.map(({ id }) =>
       secrets(id).use('identity', (key) => suite.identity.sign(key, manifestDigest(body))),
     );

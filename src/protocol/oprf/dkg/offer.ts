@@ -46,9 +46,9 @@ export const predecessorCodec = nullable(
 
 /** What a generation needs of the `Manifest` in force; null where that has no key of tags. */
 export function dkgPredecessorOf(
-  manifest: Shareholders & { readonly consortiumId: Uint8Array; readonly guessing: OprfTerms | null },
+  manifest: Shareholders & { readonly consortiumId: Uint8Array; readonly oprf: OprfTerms | null },
 ): DkgPredecessor | null {
-  const { consortiumId, faults, banks, guessing } = manifest;
+  const { consortiumId, faults, banks, oprf: guessing } = manifest;
   return (
     guessing && { consortiumId, faults, banks: banks.map(({ id, identity }) => ({ id, identity })), guessing }
   );

@@ -14,7 +14,7 @@ export interface Shareholders {
   }[];
 }
 
-type Configuration = Shareholders & { readonly guessing?: OprfTerms | undefined };
+type Configuration = Shareholders & { readonly oprf?: OprfTerms | undefined };
 
 /** The index that a bank had, under this name and this key; −1 for one that joins or has new keys. */
 export const formerIndex = (before: Shareholders, { id, identity }: Shareholders['banks'][number]): number =>
@@ -55,7 +55,7 @@ export const nextKeyVersion = (
   after: Shareholders,
   newKey = false,
 ): number =>
-  before?.guessing ? before.guessing.version + Number(newKey || newKeyReason(before, after) !== null) : 1;
+  before?.oprf ? before.oprf.version + Number(newKey || newKeyReason(before, after) !== null) : 1;
 
 /** Why a key of this version cannot follow, or null. */
 export function keyVersionFault(
@@ -63,7 +63,7 @@ export function keyVersionFault(
   after: Shareholders,
   version: number,
 ): string | null {
-  const old = before?.guessing?.version ?? 0;
+  const old = before?.oprf?.version ?? 0;
   if (version === old + 1) return null;
   if (!before || version !== old)
     return `the key of tags has version ${version}, where a new one has ${old + 1}`;
@@ -73,7 +73,7 @@ export function keyVersionFault(
 
 /** Why one manifest cannot succeed another as far as guessing goes, or null. */
 export function keyReconfigurationFault(before: Configuration, after: Configuration): string | null {
-  const [old, next] = [before.guessing, after.guessing];
+  const [old, next] = [before.oprf, after.oprf];
   if (!next) return old ? 'the profile is private, and the successor would be shared' : null;
   const fault = keyVersionFault(before, after, next.version);
   if (fault || !old) return fault;

@@ -66,7 +66,7 @@ export function checkReceipt(manifest: Manifest, document: unknown, suite: Suite
   const signers = [...signed.keys()].map((bank) => manifest.banks[bank]!.id);
   const absentByOverride = claim.state === 'absent' ? readHead(entries[0]!).absent : 0;
   return {
-    dryRun: manifest.rehearsal,
+    dryRun: manifest.dryRun,
     consortiumId,
     epoch,
     resultRoot,
@@ -125,7 +125,7 @@ function provenEntry(
 function leafNameOf(manifest: Manifest, { key, claim, witness, transcript }: ReceiptDocument): Uint8Array {
   const digest = digestOfKey(manifest.schema, key);
   const isRow = claim.state === 'present';
-  if (!manifest.guessing) {
+  if (!manifest.oprf) {
     if (!witness && !transcript) return digest;
   } else if (isRow && witness && !transcript) return tagOf(digest, fromHex(witness));
   else if (!isRow && transcript && !witness) return provenOprfOutput(manifest, digest, fromHex(transcript));

@@ -118,7 +118,7 @@ export class ReceiptIssuer {
     const { manifest } = this.#sealed;
     const { absence = false, transcript } = options;
     const digest = digestOfKey(manifest.schema, key);
-    if (!manifest.guessing) return this.#receiptFor(key, digest, absence);
+    if (!manifest.oprf) return this.#receiptFor(key, digest, absence);
     this.#byPlainKey ??= this.#tree.rows.toSorted((a, b) => compareBytes(a.plain, b.plain));
     const place = search(this.#byPlainKey, ({ plain }) => plain, digest);
     const row = typeof place === 'number' ? this.#byPlainKey[place] : undefined;
@@ -136,7 +136,7 @@ export class ReceiptIssuer {
 
   /** @param digest what the key goes by in the tree */
   #receiptFor(key: readonly string[], digest: Uint8Array, absence: boolean): ReceiptDocument {
-    const { schema, guessing } = this.#sealed.manifest;
+    const { schema, oprf: guessing } = this.#sealed.manifest;
     const { rows } = this.#tree;
     const { undecided, idKey } = this.#opening;
     const row = search(rows, (each) => each.keyDigest, digest);

@@ -5,8 +5,8 @@ import { SketchItems } from '../../../data/sketch/sketch-items.js';
 import { decodeSymbols, MAX_SKETCH_SYMBOLS } from '../../../data/sketch/sketch-symbols.js';
 import { Random } from '../../../protocol/local/random.js';
 import { commitmentStatement, type SignedCommitment } from '../../../protocol/proposal/commitment.js';
-import { amendmentStatement } from '../../../protocol/wire/requests.js';
-import type { Amendment } from '../../../protocol/wire/view-messages.js';
+import { inclusionRequestStatement } from '../../../protocol/wire/requests.js';
+import type { InclusionRequest } from '../../../protocol/wire/view-messages.js';
 import { falsifyRecord } from '../../datasets/falsify.js';
 import { type AdversarialSend, type AttackContext, defineAdversary } from '../strategy/adversary.js';
 import { withHoldings } from '../strategy/copied-draft.js';
@@ -56,7 +56,7 @@ export const twoNewViews = defineAdversary({
   attack: (outgoing, context) => {
     const { memory, received: heard, input, decode } = context;
     const victim = victimOf(context);
-    const isHeldBack = ({ to, bytes }: AdversarialSend) => to !== victim && decode(bytes).type === 'open';
+    const isHeldBack = ({ to, bytes }: AdversarialSend) => to !== victim && decode(bytes).type === 'new-view';
     const sent = copyVictimVersions(outgoing, context);
     if (sent.some(isHeldBack)) memory.set('opens', sent.filter(isHeldBack));
     const rest = sent.filter((send) => !isHeldBack(send));
@@ -107,10 +107,10 @@ export const keySplitter = defineAdversary({
 const MAX_LATE_CLAIMS = 64;
 
 /** An amendment by which its sender holds a version of each key in the table that few hold. */
-function addFalseClaims(request: Amendment, context: AttackContext): Amendment | null {
+function addFalseClaims(request: InclusionRequest, context: AttackContext): InclusionRequest | null {
   const { memory, random, manifest, sign } = context;
   const name = `late/${request.epoch}/${request.slot.view}/${request.slot.index}`;
-  const made = memory.get(name) as Amendment | undefined;
+  const made = memory.get(name) as InclusionRequest | undefined;
   if (made) return made;
   const draft = [...trackDrafts([], context).values()].find(
     ({ header: { epoch, slot } }) =>
@@ -118,7 +118,7 @@ function addFalseClaims(request: Amendment, context: AttackContext): Amendment |
   );
   const read = draft && decodeDraft(context, draft);
   if (!read) return null;
-  const { key, entries: held, digest } = ownData(context).keyed(read.opened.key);
+  const { key, entries: held, digest } = ownData(context).keyed(read.newView.sketchKey);
   const own = held.map(({ keyDigest, digest }) => key.item(keyDigest, digest));
   const ids = new Set(own.map((item) => toHex(item.subarray(0, 8))));
   const claimed = read.table.rows
@@ -139,7 +139,7 @@ function addFalseClaims(request: Amendment, context: AttackContext): Amendment |
     rows: [...request.rows, ...claimed].sort(compareBytes),
     symbols: new Sketch(SketchItems.fromItems(key, items)).symbols(0, length),
   };
-  const signed = { ...claim, signature: sign(amendmentStatement(claim)) };
+  const signed = { ...claim, signature: sign(inclusionRequestStatement(claim)) };
   memory.set(name, signed);
   return signed;
 }
@@ -154,9 +154,11 @@ export const lateClaimant = defineAdversary({
     return outgoing.flatMap((send) => {
       const message = context.decode(send.bytes);
       if (message.type === 'commitment') return [];
-      if (message.type !== 'amendment') return [send];
+      if (message.type !== 'inclusion-request') return [send];
       const request = addFalseClaims(message, context);
-      return request ? [{ ...send, bytes: context.encode({ type: 'amendment', ...request }) }] : [send];
+      return request
+        ? [{ ...send, bytes: context.encode({ type: 'inclusion-request', ...request }) }]
+        : [send];
     });
   },
 });

@@ -3,8 +3,8 @@ import { type AttackContext, defineAdversary } from '../strategy/adversary.js';
 
 /** What a leader sends. */
 const LEADER_MESSAGES: ReadonlySet<MessageType> = new Set([
-  'open',
-  'symbols',
+  'new-view',
+  'sketch-request',
   'draft',
   'proposal',
   'certificate',
@@ -40,7 +40,7 @@ export const censor = defineAdversary({
     if (input.type !== 'message' || !heard) return true;
     const { victims, stubborn } = censorshipOf(context);
     if (heard.type === 'commitment' || heard.type === 'sketch') return !victims.has(input.from);
-    return !(stubborn && (heard.type === 'refusal' || heard.type === 'amendment'));
+    return !(stubborn && (heard.type === 'refusal' || heard.type === 'inclusion-request'));
   },
   attack: (outgoing, context) => {
     const { victims, mute } = censorshipOf(context);
@@ -51,7 +51,7 @@ export const censor = defineAdversary({
 });
 
 /** How late a bank may speak that was left out and taken in, in Δ: within what others wait for it, or just not. */
-const MAX_LATENESS = { amendment: 2, acknowledgement: 4 };
+const MAX_LATENESS = { 'inclusion-request': 2, acknowledgement: 4 };
 
 /** Spends the time of thin drafts: it is left out, objects to one bank only, is taken in, and acknowledges to one only. */
 export const lateInclusion = defineAdversary({
@@ -67,7 +67,7 @@ export const lateInclusion = defineAdversary({
     return outgoing.flatMap((send) => {
       const { type } = context.decode(send.bytes);
       if (type === 'commitment') return [];
-      if (type !== 'amendment' && type !== 'acknowledgement') return [send];
+      if (type !== 'inclusion-request' && type !== 'acknowledgement') return [send];
       if (send.to !== confidant) return [];
       return [{ ...send, after: random.int(MAX_LATENESS[type] * delta) }];
     });

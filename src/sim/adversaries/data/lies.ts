@@ -53,7 +53,7 @@ export const lyingLeader = defineAdversary({
       // Its core would show the others the draft it never sent, and so prove it faulty.
       if (message.type === 'timeout' && message.proposal && leads(context, message.proposal.slot.view))
         return [{ ...send, bytes: context.encode({ ...message, proposal: null }) }];
-      if (message.type === 'forward' && leads(context, message.open.view)) return [];
+      if (message.type === 'forward' && leads(context, message.newView.view)) return [];
       return [send];
     });
   },

@@ -7,7 +7,7 @@ import { chunkCount, contextOf, statisticsProofCodec } from '../../../crypto/pro
 import { commit } from '../../../crypto/sharing/pedersen.js';
 import { Dataset } from '../../../data/records/dataset.js';
 import { columnStatistics, statisticsFields } from '../../../data/records/statistics.js';
-import type { ReadDraft } from '../../../protocol/proposal/reading.js';
+import type { DecodedDraft } from '../../../protocol/proposal/reading.js';
 import { proofMessage } from '../../../protocol/statistics/proof-exchange.js';
 import { ownRows, proofSubjectOf } from '../../../protocol/statistics/rows.js';
 import { messageTypeOf } from '../../../protocol/wire/message-codec.js';
@@ -52,7 +52,7 @@ export const falsifyStatistics =
   };
 
 /** A proof that passes all but the pairings: true rows, and chunks that hide whatever makes the false statistics add up. */
-function forgeProofMessage(message: MessageOf<'proof'>, read: ReadDraft, context: AttackContext): Message {
+function forgeProofMessage(message: MessageOf<'proof'>, read: DecodedDraft, context: AttackContext): Message {
   const { manifest, index, dataset, sign } = context;
   const own = ownData(context);
   const subject = proofSubjectOf(manifest, read, index, own);

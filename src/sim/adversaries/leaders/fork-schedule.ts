@@ -1,8 +1,8 @@
 import { leaderOf } from '../../../protocol/config/chain.js';
-import { openInput, saltInput } from '../../../protocol/proposal/commitment.js';
+import { saltVrfInput, seedVrfInput } from '../../../protocol/proposal/commitment.js';
 import { type DraftHeader, draftDigest, proposalStatement } from '../../../protocol/proposal/draft.js';
 import type { Message } from '../../../protocol/wire/messages.js';
-import { openStatement } from '../../../protocol/wire/requests.js';
+import { newViewStatement } from '../../../protocol/wire/requests.js';
 import { type AdversarialSend, type AttackContext, defineAdversary } from '../strategy/adversary.js';
 import { flipBit } from '../strategy/forgery.js';
 
@@ -17,11 +17,11 @@ function forkHeader(header: DraftHeader, { index, random }: AttackContext): Draf
 function usurpView(view: number, context: AttackContext): AdversarialSend[] {
   const { manifest, bank, suite, secrets, index, sign, encode } = context;
   const { chain } = bank;
-  const proof = suite.vrf.prove(secrets.vrf, openInput(manifest, chain, view));
-  const saltProof = suite.vrf.prove(secrets.vrf, saltInput(manifest, chain, view));
+  const proof = suite.vrf.prove(secrets.vrf, seedVrfInput(manifest, chain, view));
+  const saltProof = suite.vrf.prove(secrets.vrf, saltVrfInput(manifest, chain, view));
   const proofs = { seed: chain.seed, proof, saltProof };
   const open = { epoch: chain.epoch, view, ...proofs, justification: null };
-  const bytes = encode({ type: 'open', ...open, signature: sign(openStatement(open)) });
+  const bytes = encode({ type: 'new-view', ...open, signature: sign(newViewStatement(open)) });
   return [...manifest.banks.keys()].filter((to) => to !== index).map((to) => ({ to, bytes }));
 }
 
@@ -40,7 +40,7 @@ export const forkSchedule = defineAdversary({
       memory.set(place, bytes);
       return { ...send, bytes };
     });
-    const view = heard?.type === 'open' ? heard.view : null;
+    const view = heard?.type === 'new-view' ? heard.view : null;
     if (view === null || leaderOf(bank.chain, view) === index || memory.has(`usurped ${view}`)) return sent;
     memory.set(`usurped ${view}`, true);
     return [...sent, ...usurpView(view, context)];

@@ -2,9 +2,9 @@ import { toHex } from '../../../crypto/encoding/bytes.js';
 import { Sketch } from '../../../data/sketch/sketch.js';
 import { SketchItems } from '../../../data/sketch/sketch-items.js';
 import { SketchKey } from '../../../data/sketch/sketch-key.js';
-import { openedBy } from '../../../protocol/proposal/opening.js';
+import { verifyViewProofs } from '../../../protocol/proposal/opening.js';
 import type { MessageOf } from '../../../protocol/wire/messages.js';
-import { symbolsStatement } from '../../../protocol/wire/requests.js';
+import { sketchRequestStatement } from '../../../protocol/wire/requests.js';
 import { symbolCounts } from '../../invariants/symbol-counts.js';
 import { type AdversarialSend, type AttackContext, defineAdversary } from '../strategy/adversary.js';
 import { ownData } from '../strategy/redealing.js';
@@ -29,10 +29,10 @@ function sketchToShow(view: number, context: AttackContext): Sketch | null {
   const { memory, random, manifest, suite, bank, dataset } = context;
   const name = `greedy/${bank.chain.epoch}/${view}`;
   const made = memory.get(name) as Sketch | undefined;
-  const open = memory.get(`${name}/open`) as MessageOf<'open'> | undefined;
+  const open = memory.get(`${name}/open`) as MessageOf<'new-view'> | undefined;
   if (made || !open) return made ?? null;
   const kind = random.pick(SKETCH_KINDS);
-  const opened = openedBy({ manifest, suite, chain: bank.chain }, view, open.proof, open.saltProof);
+  const opened = verifyViewProofs({ manifest, suite, chain: bank.chain }, view, open.proof, open.saltProof);
   if (!opened) return null;
   const count = { own: 0, none: 0, foreign: dataset.size, inflated: 4 * dataset.size + INVENTED_RECORDS }[
     kind
@@ -41,8 +41,8 @@ function sketchToShow(view: number, context: AttackContext): Sketch | null {
   const distinct = [...new Map(items.map((item) => [toHex(item), item])).values()];
   const sketch =
     kind === 'own'
-      ? ownData(context).keyed(opened.key).sketch
-      : new Sketch(SketchItems.fromItems(new SketchKey(opened.key), distinct));
+      ? ownData(context).keyed(opened.sketchKey).sketch
+      : new Sketch(SketchItems.fromItems(new SketchKey(opened.sketchKey), distinct));
   memory.set(name, sketch);
   return sketch;
 }
@@ -61,7 +61,11 @@ function nextSymbolRequest(context: AttackContext): AdversarialSend[] {
   memory.set(name, now);
   const symbols = sketch.symbols(before.shown, now.shown - before.shown);
   const asked = { epoch, view, part: now.part, symbols };
-  const message = { type: 'symbols', ...asked, signature: sign(symbolsStatement(asked)) } as const;
+  const message = {
+    type: 'sketch-request',
+    ...asked,
+    signature: sign(sketchRequestStatement(asked)),
+  } as const;
   return [{ to: input.from, bytes: encode(message) }];
 }
 
@@ -73,9 +77,9 @@ export const greedyLeader = defineAdversary({
   attack: (outgoing, context) => {
     const kept = outgoing.filter(({ bytes }) => {
       const message = context.decode(bytes);
-      if (message.type === 'open')
+      if (message.type === 'new-view')
         context.memory.set(`greedy/${message.epoch}/${message.view}/open`, message);
-      return message.type !== 'symbols';
+      return message.type !== 'sketch-request';
     });
     return [...kept, ...nextSymbolRequest(context)];
   },

@@ -6,9 +6,9 @@ import { commonSketch } from '../../../protocol/proposal/amendment.js';
 import { AttestationTally } from '../../../protocol/proposal/attestations.js';
 import {
   commitmentsDigest,
-  type Draft,
+  type DraftProposal,
   draftSalt,
-  isThin,
+  isPartial,
   symbolsDigest,
   tableRule,
 } from '../../../protocol/proposal/draft.js';
@@ -37,7 +37,7 @@ function favorsAccomplice(
  * The leader's draft without the leader among its inputs: everything else is as it should be, so that the others attest it.
  * Null when the others agree on a record that the leader does not hold, since it does not know their common root.
  */
-export function draftWithoutLeader(draft: Draft, context: AttackContext): Draft | null {
+export function draftWithoutLeader(draft: DraftProposal, context: AttackContext): DraftProposal | null {
   const { manifest, index, random } = context;
   const read = decodeDraft(context, draft);
   const place = draft.header.inputs.indexOf(index);
@@ -49,11 +49,11 @@ export function draftWithoutLeader(draft: Draft, context: AttackContext): Draft 
   const holdings = rows.map(({ row }) => [row.id, holdingsOf(row, random).toSpliced(place, 1)] as const);
   const commitments = draft.commitments.toSpliced(place, 1);
   const common = commonSketch({ own: ownData(context) } as EpochContext, read);
-  const symbols = isThin(manifest, inputs) ? common.symbols(0, FIRST_SYMBOLS) : new Uint8Array(0);
+  const symbols = isPartial(manifest, inputs) ? common.symbols(0, FIRST_SYMBOLS) : new Uint8Array(0);
   const header = {
     ...draft.header,
     inputs,
-    amended: draft.header.amended.filter((bank) => bank !== index),
+    amended: draft.header.includedByRequest.filter((bank) => bank !== index),
     commitments: commitmentsDigest(commitments),
     symbols: symbolsDigest(draftSalt(draft.saltProof), symbols),
   };
@@ -103,11 +103,11 @@ function isOfCore(message: Message, view: number): boolean {
     case 'certificate':
       return message.certificate.slot.view === view;
     case 'proposal':
-    case 'notice':
+    case 'proposal-notice':
     case 'slices':
       return message.slot.view === view;
     case 'forward':
-      return message.open.view === view;
+      return message.newView.view === view;
     case 'timeout':
       return message.proposal !== null && message.view === view;
     default:
@@ -133,12 +133,12 @@ export const grindSchedule = defineAdversary({
     return outgoing.filter(({ bytes }) => {
       const message = context.decode(bytes);
       if (tactic === 'keeps' && message.type === 'draft') {
-        const { opening, slot } = message.draft.header;
+        const { vrfProof: opening, slot } = message.draft.header;
         return favorsAccomplice(context, opening, slot.view);
       }
       if (tactic === 'hoards' && message.type === 'commitment') {
         const { received: heard } = context;
-        return heard?.type !== 'open' || favorsAccomplice(context, heard.proof, heard.view);
+        return heard?.type !== 'new-view' || favorsAccomplice(context, heard.proof, heard.view);
       }
       return true;
     });

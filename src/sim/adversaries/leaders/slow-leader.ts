@@ -14,7 +14,7 @@ const REPLY_TYPES: ReadonlySet<string> = new Set<MessageType>([
   'refusal',
   'acknowledgement',
 ]);
-const PROPOSAL_TYPES: ReadonlySet<string> = new Set<MessageType>(['draft', 'proposal', 'repeat']);
+const PROPOSAL_TYPES: ReadonlySet<string> = new Set<MessageType>(['draft', 'proposal', 'reproposal']);
 
 const NOTHING: Effects = { persist: [], send: [], timers: [], output: [] };
 
@@ -45,7 +45,7 @@ export const slowLeader = defineAdversary({
     let hasProposed = false;
     let leads = false;
     const stretched = (effects: Effects): Effects => {
-      if (effects.output.some(({ type }) => type === 'view')) leads = sends(effects, new Set(['open']));
+      if (effects.output.some(({ type }) => type === 'view')) leads = sends(effects, new Set(['new-view']));
       const delay = SLOT_DELTAS * manifest.parameters.delta;
       return {
         ...effects,

@@ -1,5 +1,5 @@
 import {
-  type Certificate,
+  type QuorumCertificate,
   type TimeoutCertificate,
   timeoutStatement,
 } from '../../../protocol/consensus/certificate.js';
@@ -8,7 +8,7 @@ import { type AdversarialSend, type AttackContext, defineAdversary } from '../st
 
 /** What an attack remembers of earlier views: the first of each. */
 interface OldCertificates {
-  readonly certificates: Certificate[];
+  readonly certificates: QuorumCertificate[];
   readonly justifications: TimeoutCertificate[];
 }
 
@@ -20,7 +20,7 @@ function collectCertificates({ memory, received: heard }: AttackContext): OldCer
   memory.set('old', old);
   if (heard?.type === 'certificate' && old.certificates.length < MAX_OLD_CERTIFICATES)
     old.certificates.push(heard.certificate);
-  const shown = heard?.type === 'open' || heard?.type === 'timeout' ? heard.justification : null;
+  const shown = heard?.type === 'new-view' || heard?.type === 'timeout' ? heard.justification : null;
   if (shown && old.justifications.length < MAX_OLD_CERTIFICATES) old.justifications.push(shown);
   return old;
 }
@@ -37,7 +37,7 @@ function withOldCertificate(
     const signature = sign(timeoutStatement(message.epoch, message.view, certificate?.slot ?? null));
     return { ...message, certificate, justification: random.pick([null, ...justifications]), signature };
   }
-  if (message.type === 'open' && message.justification)
+  if (message.type === 'new-view' && message.justification)
     return { ...message, justification: random.pick([null, ...justifications]) };
   if (message.type === 'certificate' && random.chance(0.5) && certificates.length > 0)
     return { ...message, certificate: random.pick(certificates) };
@@ -45,7 +45,7 @@ function withOldCertificate(
 }
 
 /** The second phase without its votes: what prepared a value, shown as if it had decided it. */
-const relabelAsCommit = (certificate: Certificate): Message => ({
+const relabelAsCommit = (certificate: QuorumCertificate): Message => ({
   type: 'certificate',
   certificate: { ...certificate, phase: 'commit', attested: false },
 });

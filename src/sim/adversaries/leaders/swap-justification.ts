@@ -1,5 +1,5 @@
 import { leaderOf } from '../../../protocol/config/chain.js';
-import { type Certificate, timeoutStatement } from '../../../protocol/consensus/certificate.js';
+import { type QuorumCertificate, timeoutStatement } from '../../../protocol/consensus/certificate.js';
 import { TimeoutCollector } from '../../../protocol/consensus/pacemaker.js';
 import type { MessageOf } from '../../../protocol/wire/messages.js';
 import { type AdversarialSend, type AttackContext, defineAdversary } from '../strategy/adversary.js';
@@ -8,12 +8,12 @@ import { type AdversarialSend, type AttackContext, defineAdversary } from '../st
 interface HiddenView {
   readonly draft: MessageOf<'draft'>;
   readonly timeouts: TimeoutCollector;
-  prepared: Certificate | null;
+  prepared: QuorumCertificate | null;
 }
 
 /** The next leader's Open beside a proof that demands the secret value, for all: it may come before the true one. */
 function forwardWithHiddenLock(
-  open: MessageOf<'open'>,
+  open: MessageOf<'new-view'>,
   { draft, timeouts, prepared }: HiddenView,
   context: AttackContext,
 ): AdversarialSend[] {
@@ -25,8 +25,11 @@ function forwardWithHiddenLock(
   const justification = timeouts.certify(slot.view);
   if (!justification) return [];
   const header = { ...draft.draft.header, slot: { view: open.view, index: 0 } };
-  const shown = { open: { ...open, justification }, draft: { ...draft, draft: { ...draft.draft, header } } };
-  const bytes = encode({ type: 'forward', ...shown, asks: false });
+  const shown = {
+    newView: { ...open, justification },
+    draft: { ...draft, draft: { ...draft.draft, header } },
+  };
+  const bytes = encode({ type: 'forward', ...shown, wantsAcknowledgement: false });
   return [...manifest.banks.keys()].filter((to) => to !== index).map((to) => ({ to, bytes }));
 }
 
@@ -41,7 +44,7 @@ export const swapJustification = defineAdversary({
     let secret = memory.get(name) as HiddenView | undefined;
     if (secret?.prepared) {
       if (heard?.type === 'timeout' && input.type === 'message') secret.timeouts.add(input.from, heard);
-      return heard?.type === 'open' ? forwardWithHiddenLock(heard, secret, context) : [];
+      return heard?.type === 'new-view' ? forwardWithHiddenLock(heard, secret, context) : [];
     }
     return outgoing.filter(({ bytes }) => {
       const message = decode(bytes);

@@ -1,4 +1,4 @@
-import { openStatement } from '../../../protocol/wire/requests.js';
+import { newViewStatement } from '../../../protocol/wire/requests.js';
 import { type AttackContext, defineAdversary } from '../strategy/adversary.js';
 import { flipBit } from '../strategy/forgery.js';
 
@@ -39,7 +39,7 @@ export const forgeVrf = defineAdversary({
   attack: (outgoing, context) =>
     outgoing.map((send) => {
       const message = context.decode(send.bytes);
-      if (message.type !== 'open') return send;
+      if (message.type !== 'new-view') return send;
       const place = `open ${message.epoch}.${message.view}`;
       const which = context.random.chance(0.5) ? 'proof' : 'saltProof';
       const { proof, saltProof } = once(context, place, () => ({
@@ -48,6 +48,6 @@ export const forgeVrf = defineAdversary({
         [which]: forgeVrfProof(message[which], context),
       }));
       const open = { ...message, proof, saltProof };
-      return { ...send, bytes: context.encode({ ...open, signature: context.sign(openStatement(open)) }) };
+      return { ...send, bytes: context.encode({ ...open, signature: context.sign(newViewStatement(open)) }) };
     }),
 });

@@ -5,7 +5,7 @@ import { PAGE_EPOCHS } from '../../../protocol/wire/requests.js';
 import { type AttackContext, defineAdversary } from '../strategy/adversary.js';
 import { flipBit } from '../strategy/forgery.js';
 
-type History = MessageOf<'history'>;
+type History = MessageOf<'history-response'>;
 type HistoryLie = (history: History, context: AttackContext) => History;
 
 /** An answer whose last epoch is changed: nothing in it comes after that could contradict. */
@@ -42,7 +42,7 @@ const HISTORY_LIES: readonly HistoryLie[] = [
   alterLastSeal(({ seal, ...epoch }) => ({ ...epoch, seal: { ...seal, root: flipBit(seal.root) } })),
   // With another opening, or made in another view, the next leaders would come in another order.
   alterLastSeal(({ seal }) => ({
-    seal: { ...seal, header: { ...seal.header, opening: flipBit(seal.header.opening) } },
+    seal: { ...seal, header: { ...seal.header, vrfProof: flipBit(seal.header.vrfProof) } },
   })),
   alterLastSeal(({ seal }) => {
     const { view, index } = seal.header.slot;
@@ -57,7 +57,7 @@ function falseOffer(offer: MessageOf<'pruned'>, { random, manifest }: AttackCont
     .map((chain) =>
       random.chance(0.5)
         ? { ...chain, parent: flipBit(chain.parent) }
-        : { ...chain, owed: chain.owed.map((owed) => owed + 9) },
+        : { ...chain, disclosureDebt: chain.disclosureDebt.map((owed) => owed + 9) },
     );
   const checkpoints = lies.flatMap((chain) => Array(Math.min(manifest.faults + 1, 32)).fill(chain));
   return { ...offer, first: random.pick([offer.epoch + 1, offer.first, 2 ** 30]), checkpoints };
@@ -70,7 +70,7 @@ export const falseHistory = defineAdversary({
     outgoing.map((send) => {
       const message = context.decode(send.bytes);
       if (message.type === 'pruned') return { ...send, bytes: context.encode(falseOffer(message, context)) };
-      if (message.type !== 'history') return send;
+      if (message.type !== 'history-response') return send;
       const lie = context.random.pick(message.epochs.length > 0 ? HISTORY_LIES : EMPTY_HISTORY_LIES);
       return { ...send, bytes: context.encode(lie(message, context)) };
     }),

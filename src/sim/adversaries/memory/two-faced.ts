@@ -1,9 +1,9 @@
 import { leaderOf } from '../../../protocol/config/chain.js';
 import { recordsIn } from '../../../protocol/proposal/amendment.js';
-import { symbolsAllowed } from '../../../protocol/proposal/amendment-size.js';
+import { maxRequestSymbols } from '../../../protocol/proposal/amendment-size.js';
 import { lastSlotIndex } from '../../../protocol/signing/slot.js';
 import type { MessageOf } from '../../../protocol/wire/messages.js';
-import { amendmentStatement } from '../../../protocol/wire/requests.js';
+import { inclusionRequestStatement } from '../../../protocol/wire/requests.js';
 import { type AdversarialSend, type AttackContext, defineAdversary } from '../strategy/adversary.js';
 import { signDraft } from '../strategy/lying-draft.js';
 import { decodeDraft, ownData } from '../strategy/redealing.js';
@@ -29,27 +29,27 @@ function twoFacedPlanOf({ memory, random, manifest, accomplices }: AttackContext
 
 /** The same draft in a later slot, for the victim alone: whoever has seen it cannot vote in the slots before. */
 function inLastSlot(message: MessageOf<'draft'>, context: AttackContext): MessageOf<'draft'> | null {
-  const { draft, amendments } = message;
+  const { draft, inclusionRequests: amendments } = message;
   const index = lastSlotIndex(context.manifest.faults);
   if (draft.header.slot.index >= index) return null;
   const header = { ...draft.header, slot: { ...draft.header.slot, index } };
-  return { ...signDraft({ ...draft, header }, context), amendments };
+  return { ...signDraft({ ...draft, header }, context), inclusionRequests: amendments };
 }
 
 /** An amendment of its own draft: who believes it alone refuses what the others do not. */
 function ownInclusionRequest(
   { draft }: MessageOf<'draft'>,
   context: AttackContext,
-): MessageOf<'amendment'> | null {
+): MessageOf<'inclusion-request'> | null {
   const { index, bank, sign } = context;
   const place = draft.header.inputs.indexOf(index);
   const read = decodeDraft(context, draft);
   if (place < 0 || !read) return null;
   const { slot } = draft.header;
   const own = ownData(context);
-  const { sketch } = own.keyed(read.opened.key);
+  const { sketch } = own.keyed(read.newView.sketchKey);
   // All that it holds is in its draft: any symbols list the rest.
-  const symbols = sketch.symbols(0, symbolsAllowed(0));
+  const symbols = sketch.symbols(0, maxRequestSymbols(0));
   const request = {
     epoch: bank.chain.epoch,
     slot,
@@ -57,7 +57,7 @@ function ownInclusionRequest(
     ...recordsIn(own, read),
     symbols,
   };
-  return { type: 'amendment', ...request, signature: sign(amendmentStatement(request)) };
+  return { type: 'inclusion-request', ...request, signature: sign(inclusionRequestStatement(request)) };
 }
 
 /** One draft, as one bank is shown it: sooner or later than others, and the victim more than that. */
@@ -101,7 +101,7 @@ export const twoFaced = defineAdversary({
     return outgoing.flatMap((send) => {
       const message = context.decode(send.bytes);
       if (message.type === 'draft') return deliverDraft(send, message, context);
-      const own = message.type === 'forward' && leaderOf(bank.chain, message.open.view) === index;
+      const own = message.type === 'forward' && leaderOf(bank.chain, message.newView.view) === index;
       return own ? [] : [send];
     });
   },

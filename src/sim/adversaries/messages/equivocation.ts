@@ -1,8 +1,8 @@
 import { leaderOf } from '../../../protocol/config/chain.js';
 import {
   ballotStatement,
-  type Certificate,
   certifiedBallot,
+  type QuorumCertificate,
 } from '../../../protocol/consensus/certificate.js';
 import { commitmentStatement } from '../../../protocol/proposal/commitment.js';
 import { draftDigest, proposalStatement } from '../../../protocol/proposal/draft.js';
@@ -52,7 +52,7 @@ export const equivocate = defineAdversary({
 });
 
 /** A leader's own vote never travels: this one shows both of its votes to a bank that can see through it. */
-function revealBothVotes(certificate: Certificate, context: AttackContext): AdversarialSend[] {
+function revealBothVotes(certificate: QuorumCertificate, context: AttackContext): AdversarialSend[] {
   const { manifest, index, accomplices, sign, encode } = context;
   const ballot = certifiedBallot(certificate);
   const vote: Message = {

@@ -2,7 +2,7 @@ import { leaderOf } from '../../../protocol/config/chain.js';
 import { maxFragment } from '../../../protocol/dispersal/fragment-limit.js';
 import { lastSlotIndex } from '../../../protocol/signing/slot.js';
 import type { Message } from '../../../protocol/wire/messages.js';
-import { missingStatement, wantStatement } from '../../../protocol/wire/requests.js';
+import { releaseRequestStatement, wantStatement } from '../../../protocol/wire/requests.js';
 import { type AdversarialSend, type AttackContext, defineAdversary } from '../strategy/adversary.js';
 
 /** Views for which slices are sent before anything is dealt in them: that of the epoch's beginning and two more. */
@@ -16,7 +16,7 @@ export const earlySlicesFlood = defineAdversary({
   attack: (outgoing, context) => {
     const { bank, received: heard, memory, manifest, index, encode } = context;
     const { epoch } = bank.chain;
-    if (heard?.type !== 'open' || memory.get('flooded') === epoch) return outgoing;
+    if (heard?.type !== 'new-view' || memory.get('flooded') === epoch) return outgoing;
     memory.set('flooded', epoch);
     const fragment = new Uint8Array(maxFragment(manifest.size));
     const more: AdversarialSend[] = [];
@@ -26,7 +26,7 @@ export const earlySlicesFlood = defineAdversary({
           type: 'slices',
           epoch,
           slot: { view, index: slot },
-          dealing: { dispersal: null, statistics: null, signature: new Uint8Array(64) },
+          dispersal: { dispersal: null, statistics: null, signature: new Uint8Array(64) },
           envelope: {
             slice: { index: 0, fragment, proof: [], share: 1n },
             share: null,
@@ -53,10 +53,10 @@ export const beggar = defineAdversary({
     const { bank, received: heard, memory } = context;
     const { epoch } = bank.chain;
     const decided =
-      heard?.type === 'certificate' || heard?.type === 'release' || heard?.type === 'cosigned'
+      heard?.type === 'certificate' || heard?.type === 'release' || heard?.type === 'compact-seal'
         ? heard.certificate
         : null;
-    const sealed = heard?.type === 'seal' || heard?.type === 'cosigned';
+    const sealed = heard?.type === 'seal' || heard?.type === 'compact-seal';
     const value =
       decided?.phase === 'commit' ? decided.value : heard?.type === 'seal' ? heard.seal.commit.value : null;
     const name = `begged/${epoch}/${sealed}`;
@@ -74,8 +74,8 @@ function beggarRequests(value: Uint8Array, context: AttackContext): AdversarialS
   const messages: Message[] = [
     { type: 'want', ...draft, signature: sign(wantStatement(draft)) },
     { type: 'want', ...seal, signature: sign(wantStatement(seal)) },
-    { type: 'missing', ...draft, signature: sign(missingStatement(draft)) },
-    { type: 'recall', epoch: 0, incarnation: new Uint8Array(16) },
+    { type: 'release-request', ...draft, signature: sign(releaseRequestStatement(draft)) },
+    { type: 'history-request', epoch: 0, incarnation: new Uint8Array(16) },
   ];
   const requests = messages.map((message) => encode(message));
   const others = [...manifest.banks.keys()].filter((to) => to !== index);

@@ -55,7 +55,7 @@ export const drip = defineAdversary({
     outgoing.flatMap((send) => {
       const message = decode(send.bytes);
       if (message.type === 'records') return [];
-      if (message.type !== 'common' || heard?.type !== 'compare') return [send];
+      if (message.type !== 'common-sketch' || heard?.type !== 'common-sketch-request') return [send];
       const symbols = joinBytes(Array.from({ length: heard.count }, () => INVALID_SYMBOL));
       const after = DRIP_DELTAS * manifest.parameters.delta;
       return [{ to: send.to, bytes: encode({ ...message, listed: false, symbols }), after }];

@@ -3,13 +3,13 @@ import { maxFragment } from '../../../protocol/dispersal/fragment-limit.js';
 import { dispersalShape } from '../../../protocol/dispersal/slice-check.js';
 import { claimsDigest, dispersalContext, slicesStatement } from '../../../protocol/dispersal/slice-header.js';
 import { payloadLimit } from '../../../protocol/dispersal/slice-payload.js';
-import { openedBy } from '../../../protocol/proposal/opening.js';
+import { verifyViewProofs } from '../../../protocol/proposal/opening.js';
 import { compareSlots } from '../../../protocol/signing/slot.js';
 import type { MessageOf } from '../../../protocol/wire/messages.js';
 import {
-  amendmentStatement,
-  compareStatement,
+  commonSketchRequestStatement,
   fetchStatement,
+  inclusionRequestStatement,
   sketchStatement,
 } from '../../../protocol/wire/requests.js';
 import { type AdversarialSend, type AttackContext, defineAdversary } from '../strategy/adversary.js';
@@ -82,16 +82,16 @@ export const paddedInclusionRequest = defineAdversary({
     return outgoing.flatMap((send) => {
       const message = context.decode(send.bytes);
       if (message.type === 'commitment') return [];
-      if (message.type !== 'amendment') return [send];
+      if (message.type !== 'inclusion-request') return [send];
       const { epoch, slot } = message;
       const draft = [...drafts.values()].find(
         ({ header }) => header.epoch === epoch && compareSlots(header.slot, slot) === 0,
       );
       const read = draft && decodeDraft(context, draft);
       if (!read) return [send];
-      const { sketch } = ownData(context).keyed(read.opened.key);
+      const { sketch } = ownData(context).keyed(read.newView.sketchKey);
       const padded = { ...message, symbols: sketch.symbols(0, EXCESS_SYMBOLS) };
-      const signature = context.sign(amendmentStatement(padded));
+      const signature = context.sign(inclusionRequestStatement(padded));
       return [{ ...send, bytes: context.encode({ ...padded, signature }) }];
     });
   },
@@ -103,13 +103,13 @@ export const longSketch = defineAdversary({
   description: 'sends thousands of symbols with its Commitment, of which the last ones are of no records',
   attack: (outgoing, context) => {
     const { received: heard, manifest, suite, bank } = context;
-    if (heard?.type !== 'open') return outgoing;
+    if (heard?.type !== 'new-view') return outgoing;
     const place = { manifest, suite, chain: bank.chain };
-    const opened = openedBy(place, heard.view, heard.proof, heard.saltProof);
+    const opened = verifyViewProofs(place, heard.view, heard.proof, heard.saltProof);
     return outgoing.map((send) => {
       const message = context.decode(send.bytes);
       if (message.type !== 'commitment' || !opened) return send;
-      const symbols = ownData(context).keyed(opened.key).sketch.symbols(0, EXCESS_SYMBOLS);
+      const symbols = ownData(context).keyed(opened.sketchKey).sketch.symbols(0, EXCESS_SYMBOLS);
       symbols.fill(7, symbols.length - 20);
       const part = { ...message.sketch, symbols };
       const sketch = { ...part, signature: context.sign(sketchStatement(part)) };
@@ -119,7 +119,7 @@ export const longSketch = defineAdversary({
 });
 
 /** What a straggler never says: with any of it the others would take it in. */
-const INCLUSION_MESSAGES: ReadonlySet<string> = new Set(['commitment', 'amendment']);
+const INCLUSION_MESSAGES: ReadonlySet<string> = new Set(['commitment', 'inclusion-request']);
 /** Requests of each kind to each bank. */
 const STRAGGLER_REQUESTS = 12;
 
@@ -158,12 +158,16 @@ function stragglerRequests(
   const { epoch } = bank.chain;
   const read = decodeDraft(context, draft);
   if (!read) return []; // the last draft seen is of the epoch before
-  const { key, entries: held } = ownData(context).keyed(read.opened.key);
+  const { key, entries: held } = ownData(context).keyed(read.newView.sketchKey);
   const compare = { epoch, value, from: 0, count: 4 * manifest.parameters.maxDifferences };
   const ids = held.slice(0, 4096).map(({ keyDigest }) => key.keyId(keyDigest));
   const fetch = { epoch, value, ids };
   return [
-    encode({ type: 'compare', ...compare, signature: sign(compareStatement(compare)) }),
+    encode({
+      type: 'common-sketch-request',
+      ...compare,
+      signature: sign(commonSketchRequestStatement(compare)),
+    }),
     encode({ type: 'fetch', ...fetch, signature: sign(fetchStatement(fetch)) }),
   ];
 }

@@ -29,7 +29,7 @@ function misuses(bytes: Uint8Array, isPaid: boolean, context: OprfAttackContext)
     { to, bytes },
     { to: other, as, bytes },
     { to: other, as, bytes: altered({ server: other }) },
-    { to, as, bytes: altered({ periodEnd: periodEnd + manifest.guessing!.period }) },
+    { to, as, bytes: altered({ periodEnd: periodEnd + manifest.oprf!.period }) },
     { to, as, bytes: altered({ blinded: group.fromUniform(random.bytes(64)) }) },
     { ...signRequest(to, context, { client: as }), as },
     // Within its period, to deliver late what a bank did ask for and has not got is the network's right, and no theft.
@@ -52,7 +52,7 @@ function replayRequests(context: OprfAttackContext): OprfSend[] {
   return [
     ...stolen.flatMap((bytes) => misuses(bytes, isPaid(oprfBodyOf(bytes) as OprfRequest), context)),
     ...honestServers(context).map((to) =>
-      signRequest(to, context, { periodEnd: periodEnd + manifest.guessing!.period }),
+      signRequest(to, context, { periodEnd: periodEnd + manifest.oprf!.period }),
     ),
   ];
 }

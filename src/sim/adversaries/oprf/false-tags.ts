@@ -28,7 +28,7 @@ export const oldKey = defineAdversary({
         const element = former ? former.cache.get(digest) : witnessOf(group, FOREIGN_KEY, digest);
         if (element) pretend(digest, element);
       }
-    const version = manifest.guessing!.version - 1;
+    const version = manifest.oprf!.version - 1;
     return [...honestServers(context).map((to) => signRequest(to, context, { version })), ...outgoing];
   },
 });
@@ -54,7 +54,7 @@ export const falseOprfElement = defineAdversary({
   },
   attack: (outgoing, { manifest, decode, encode, random }) =>
     outgoing.map((send) => {
-      const message = manifest.guessing && decode(send.bytes);
+      const message = manifest.oprf && decode(send.bytes);
       if (message?.type !== 'records') return send;
       const records = message.records.map(({ id, record }) => {
         const at = record.length - 1 - random.int(2 * OPRF_ELEMENT_LENGTH);

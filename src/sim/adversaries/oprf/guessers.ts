@@ -57,7 +57,7 @@ class GuessingCoalition {
     private readonly goal: GuessingGoal,
   ) {
     const { manifest, memory, former, shares } = context;
-    const { budget, allowance, commitments } = manifest.guessing!;
+    const { budget, allowance, commitments } = manifest.oprf!;
     const isDrawn = memory.has('bought') || (former && equalBytes(former.cache.publicKey, commitments[0]!));
     this.#credit = Math.min(MAX_EVALUATIONS, budget + (isDrawn ? 0 : allowance));
     this.#needed = Math.max(1, commitments.length - shares.size);
@@ -75,7 +75,7 @@ class GuessingCoalition {
 
   /** More of every server, in the name of this period and of the next. */
   overdraw(member: OprfAttackContext): OprfSend[] {
-    const next = member.periodEnd + member.manifest.guessing!.period;
+    const next = member.periodEnd + member.manifest.oprf!.period;
     return [member.periodEnd, next].flatMap((periodEnd) => {
       const guesses = this.#take(2);
       return honestServers(member).flatMap((server) => this.#order(member, server, guesses, periodEnd));

@@ -14,7 +14,7 @@ export function signRequest(to: number, context: OprfAttackContext, given: Parti
   const sequence = ((memory.get('sequence') as number | undefined) ?? FIRST_SEQUENCE) + 1;
   memory.set('sequence', sequence);
   const blinded = given.blinded ?? group.fromUniform(random.bytes(64));
-  const { version } = manifest.guessing!;
+  const { version } = manifest.oprf!;
   return {
     to,
     bytes: sign({

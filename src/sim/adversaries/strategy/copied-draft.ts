@@ -1,6 +1,6 @@
 import { toHex } from '../../../crypto/encoding/bytes.js';
 import { buildConflictTable, type ConflictRow } from '../../../data/conflict/conflict.js';
-import { type Draft, tableRule } from '../../../protocol/proposal/draft.js';
+import { type DraftProposal, tableRule } from '../../../protocol/proposal/draft.js';
 import type { AttackContext } from './adversary.js';
 import type { SeenVersions } from './forged-leading.js';
 import { holdingsOf, withTable } from './lying-draft.js';
@@ -11,15 +11,15 @@ import { decodeDraft, ownData } from './redealing.js';
  * @param change what each input is said to hold in a row, given what it holds; null to leave the row
  */
 export function withHoldings(
-  draft: Draft,
+  draft: DraftProposal,
   seen: SeenVersions,
   context: AttackContext,
   change: (row: ConflictRow, held: readonly (Uint8Array | null)[]) => readonly (Uint8Array | null)[] | null,
-): Draft | null {
+): DraftProposal | null {
   const { manifest, bank, random } = context;
   const read = decodeDraft(context, draft)!;
   const { inputs } = draft.header;
-  const own = ownData(context).keyed(read.opened.key);
+  const own = ownData(context).keyed(read.newView.sketchKey);
   let isChanged = false;
   const holdings = read.table.rows.map((row) => {
     const id = toHex(row.id);
@@ -42,7 +42,11 @@ export function withHoldings(
  * The draft with a version of one honest bank in the liars' columns, so that more banks seem to hold it than do; null
  * where none is known that can be shown.
  */
-export function copyHonestVersion(draft: Draft, seen: SeenVersions, context: AttackContext): Draft | null {
+export function copyHonestVersion(
+  draft: DraftProposal,
+  seen: SeenVersions,
+  context: AttackContext,
+): DraftProposal | null {
   const { accomplices, random, index } = context;
   const read = decodeDraft(context, draft)!;
   const { inputs } = draft.header;

@@ -3,11 +3,11 @@ import { type Tally, VoteCollector } from '../../../protocol/consensus/votes.js'
 import {
   AttestationTally,
   attestationBallot,
-  type Vote,
+  type EpochVote,
   verifyAttestations,
 } from '../../../protocol/proposal/attestations.js';
 import { type DraftHeader, draftDigest, proposalStatement } from '../../../protocol/proposal/draft.js';
-import type { SilentInput } from '../../../protocol/proposal/silent-input.js';
+import type { NonAttester } from '../../../protocol/proposal/silent-input.js';
 import { agreedValue } from '../../../protocol/proposal/value.js';
 import type { Message, MessageOf } from '../../../protocol/wire/messages.js';
 import type { AttackContext } from './adversary.js';
@@ -16,7 +16,7 @@ import type { AttackContext } from './adversary.js';
 export interface ForgedBallot {
   readonly view: number;
   readonly header: DraftHeader;
-  tally: Tally<Vote>;
+  tally: Tally<EpochVote>;
 }
 
 /** An attestation that says yes to any column, and holds no slices. */
@@ -37,7 +37,7 @@ export function countForgedVote(
   from: number,
   vote: MessageOf<'vote'>,
   context: AttackContext,
-  nonAttesting: ((bank: number) => SilentInput) | null = null,
+  nonAttesting: ((bank: number) => NonAttester) | null = null,
 ): Message | null {
   const { manifest, suite, sign } = context;
   const { header, tally } = forged;

@@ -3,11 +3,11 @@ import { isConcordatError } from '../../../crypto/encoding/error.js';
 import { checkColumn } from '../../../data/conflict/conflict.js';
 import { SketchDecoder } from '../../../data/sketch/sketch-decoder.js';
 import { AttestationTally } from '../../../protocol/proposal/attestations.js';
-import { rowsHiding } from '../../../protocol/proposal/column.js';
-import type { Draft } from '../../../protocol/proposal/draft.js';
-import type { SilentInput } from '../../../protocol/proposal/silent-input.js';
+import { rowsWithHiddenVersion } from '../../../protocol/proposal/column.js';
+import type { DraftProposal } from '../../../protocol/proposal/draft.js';
+import type { NonAttester } from '../../../protocol/proposal/silent-input.js';
 import type { Message } from '../../../protocol/wire/messages.js';
-import { symbolsOf } from '../../../protocol/wire/requests.js';
+import { hashSymbols } from '../../../protocol/wire/requests.js';
 import type { SketchPart } from '../../../protocol/wire/view-messages.js';
 import type { AdversarialSend, Adversary, AttackContext } from './adversary.js';
 import { blindAttestation, countForgedVote, type ForgedBallot } from './forged-ballot.js';
@@ -18,7 +18,11 @@ import { decodeDraft, ownData } from './redealing.js';
 export type SeenVersions = ReadonlyMap<number, ReadonlyMap<string, Uint8Array>>;
 
 /** What a leader makes of its core's draft; null for nothing else. */
-export type DraftForgery = (draft: Draft, seen: SeenVersions, context: AttackContext) => Draft | null;
+export type DraftForgery = (
+  draft: DraftProposal,
+  seen: SeenVersions,
+  context: AttackContext,
+) => DraftProposal | null;
 
 /** Whether a core says this of the draft that it believes it proposed in a view; nobody else knows that draft. */
 function isAboutCoreDraft(message: Message, view: number): boolean {
@@ -26,12 +30,12 @@ function isAboutCoreDraft(message: Message, view: number): boolean {
     case 'draft':
       return message.draft.header.slot.view === view;
     case 'forward':
-      return message.open.view === view;
+      return message.newView.view === view;
     case 'certificate':
       return message.certificate.slot.view === view;
     case 'slices':
     case 'proposal':
-    case 'notice':
+    case 'proposal-notice':
       return message.slot.view === view;
     default:
       return false;
@@ -45,11 +49,11 @@ const toOthers = (message: Message, { manifest, index, encode }: AttackContext):
 
 /** What the first symbols of the banks' sketches tell a leader, as far as they list anything. */
 function decodeSeenVersions(
-  draft: Draft,
+  draft: DraftProposal,
   sketches: ReadonlyMap<number, SketchPart>,
   context: AttackContext,
 ): SeenVersions {
-  const { sketch } = ownData(context).keyed(decodeDraft(context, draft)!.opened.key);
+  const { sketch } = ownData(context).keyed(decodeDraft(context, draft)!.newView.sketchKey);
   const seen = new Map<number, ReadonlyMap<string, Uint8Array>>();
   for (const [bank, { symbols }] of sketches) {
     const decoder = new SketchDecoder(sketch);
@@ -68,16 +72,16 @@ function decodeSeenVersions(
 function presentAsNonAttesting(
   bank: number,
   { records, symbols, signature }: SketchPart,
-  draft: Draft,
+  draft: DraftProposal,
   seen: SeenVersions,
   context: AttackContext,
-): SilentInput {
-  const { table, opened } = decodeDraft(context, draft)!;
-  const own = ownData(context).keyed(opened.key);
-  const versions = [...rowsHiding(table.rows, draft.header.inputs.indexOf(bank))].flatMap(
+): NonAttester {
+  const { table, newView: opened } = decodeDraft(context, draft)!;
+  const own = ownData(context).keyed(opened.sketchKey);
+  const versions = [...rowsWithHiddenVersion(table.rows, draft.header.inputs.indexOf(bank))].flatMap(
     ({ id }) => seen.get(bank)?.get(toHex(id)) ?? own.find(toHex(id))?.version ?? [],
   );
-  return { bank, records: records!, symbols: symbolsOf(symbols), signature, versions: joinBytes(versions) };
+  return { bank, records: records!, symbols: hashSymbols(symbols), signature, versions: joinBytes(versions) };
 }
 
 /** As leader: sends a forged draft instead of its core's first one, and has it voted on. */
@@ -110,7 +114,7 @@ function leadWithForgery(
   }
   if (!forged) return [...outgoing];
   if (heard?.type === 'vote' && input.type === 'message' && heard.slot.view === forged.view) {
-    const silent = memory.get('silent') as SilentInput | undefined;
+    const silent = memory.get('silent') as NonAttester | undefined;
     const missing = forged.tally instanceof AttestationTally ? forged.tally.missing : [];
     const isLast = missing.every((bank) => bank === victim || bank === input.from);
     const answer = countForgedVote(
@@ -147,7 +151,7 @@ export const forgeDrafts =
     const read = decodeDraft(context, draft);
     if (!read) return sent;
     // Its core attests a column that is right. Two votes would prove it faulty.
-    const own = ownData(context).keyed(read.opened.key);
+    const own = ownData(context).keyed(read.newView.sketchKey);
     if (!checkColumn(read.table, place, (id) => own.find(toHex(id))?.version ?? null)) return sent;
     return [...sent, { to: input.from, bytes: context.encode(blindAttestation(draft, context)) }];
   };

@@ -12,7 +12,7 @@ import {
 import { firstBits } from '../../../data/conflict/withheld-digests.js';
 import type { Random } from '../../../protocol/local/random.js';
 import {
-  type Draft,
+  type DraftProposal,
   draftDigest,
   draftSalt,
   proposalStatement,
@@ -28,7 +28,7 @@ import type { AttackContext } from './adversary.js';
  * Everything else is as it was, whole and signed.
  */
 export function falsifyDraft(
-  { draft, amendments }: MessageOf<'draft'>,
+  { draft, inclusionRequests: amendments }: MessageOf<'draft'>,
   context: AttackContext,
 ): MessageOf<'draft'> {
   const { manifest, random, bank } = context;
@@ -40,22 +40,22 @@ export function falsifyDraft(
     truth.rows.length === 0
       ? withFalseCommonRoot(draft, random)
       : withTable(draft, falseTable(truth, rule, random), rule);
-  return { ...signDraft(lie, context), amendments };
+  return { ...signDraft(lie, context), inclusionRequests: amendments };
 }
 
 /** A draft that takes nobody in, as its leader sends it. */
-export function signDraft(draft: Draft, { sign }: AttackContext): MessageOf<'draft'> {
+export function signDraft(draft: DraftProposal, { sign }: AttackContext): MessageOf<'draft'> {
   const { epoch, slot } = draft.header;
   const signature = sign(proposalStatement(epoch, slot, draftDigest(draft.header)));
-  return { type: 'draft', draft, amendments: [], signature };
+  return { type: 'draft', draft, inclusionRequests: [], signature };
 }
 
-function withFalseCommonRoot(draft: Draft, random: Random): Draft {
+function withFalseCommonRoot(draft: DraftProposal, random: Random): DraftProposal {
   return { ...draft, header: { ...draft.header, commonRoot: random.bytes(32) } };
 }
 
 /** The draft with another table, and the header that goes with it. */
-export function withTable(draft: Draft, table: ConflictTable, rule: TableRule): Draft {
+export function withTable(draft: DraftProposal, table: ConflictTable, rule: TableRule): DraftProposal {
   const encoded = encodeConflictTable(table, rule);
   return {
     ...draft,
@@ -94,5 +94,5 @@ function falseHoldings(row: ConflictRow, random: Random): Holdings {
 }
 
 /** A draft whose table may be abridged, whole as soon as the liar's core keeps it. */
-export const wholeDraft = (draft: Draft, { bank }: Pick<AttackContext, 'bank'>): Draft =>
+export const wholeDraft = (draft: DraftProposal, { bank }: Pick<AttackContext, 'bank'>): DraftProposal =>
   (isAbridged(draft.table) && bank.draft(draftDigest(draft.header))) || draft;

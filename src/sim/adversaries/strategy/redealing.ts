@@ -11,9 +11,14 @@ import {
 } from '../../../protocol/dispersal/slice-header.js';
 import { headerOf } from '../../../protocol/dispersal/slice-store.js';
 import { verifySignedStatement } from '../../../protocol/evidence/signed-statement.js';
-import { type Draft, draftDigest } from '../../../protocol/proposal/draft.js';
-import { openedFor } from '../../../protocol/proposal/opening.js';
-import { claimsOf, commitmentIn, type ReadDraft, readDraft } from '../../../protocol/proposal/reading.js';
+import { type DraftProposal, draftDigest } from '../../../protocol/proposal/draft.js';
+import { verifyDraftProofs } from '../../../protocol/proposal/opening.js';
+import {
+  claimsOf,
+  commitmentIn,
+  type DecodedDraft,
+  decodeDraft as decodeVerifiedDraft,
+} from '../../../protocol/proposal/reading.js';
 import { ownNamedRows } from '../../../protocol/statistics/rows.js';
 import { messageTypeOf } from '../../../protocol/wire/message-codec.js';
 import type { MessageOf } from '../../../protocol/wire/messages.js';
@@ -24,11 +29,14 @@ import { wholeDraft } from './lying-draft.js';
 export type DealtFragment = Pick<DealtSlices, 'header'> & { readonly parcel: AvidFragment };
 
 /** Decodes a draft under the Open that it names; null when it is malformed. */
-export function decodeDraft({ manifest, suite, bank }: AttackContext, draft: Draft): ReadDraft | null {
+export function decodeDraft(
+  { manifest, suite, bank }: AttackContext,
+  draft: DraftProposal,
+): DecodedDraft | null {
   // All of an epoch's context that reading takes: the rest is inside the bank's core.
   const context = { manifest, suite, chain: bank.chain } as EpochContext;
-  const opened = openedFor(context, draft);
-  return opened && readDraft(context, wholeDraft(draft, { bank }), opened);
+  const opened = verifyDraftProofs(context, draft);
+  return opened && decodeVerifiedDraft(context, wholeDraft(draft, { bank }), opened);
 }
 
 /** The bank's records as its core uses them in the epoch. */
@@ -44,8 +52,9 @@ export const ownDataPlace = ({ manifest, index, bank }: AttackContext): OwnDataS
 export function trackDrafts(
   outgoing: readonly AdversarialSend[],
   { memory, received: heard, decode }: AttackContext,
-): ReadonlyMap<string, Draft> {
-  const seen = (memory.get('drafts') as Map<string, Draft> | undefined) ?? new Map<string, Draft>();
+): ReadonlyMap<string, DraftProposal> {
+  const seen =
+    (memory.get('drafts') as Map<string, DraftProposal> | undefined) ?? new Map<string, DraftProposal>();
   memory.set('drafts', seen);
   const sent = outgoing.flatMap(({ bytes }) => (messageTypeOf(bytes) === 'draft' ? [decode(bytes)] : []));
   for (const message of heard ? [heard, ...sent] : sent) {
@@ -58,10 +67,10 @@ export function trackDrafts(
 
 /** The draft under which the core dealt these slices: the one that its signature holds for. */
 function findDealtDraft(
-  { slot, dealing }: MessageOf<'slices'>,
-  drafts: Iterable<Draft>,
+  { slot, dispersal: dealing }: MessageOf<'slices'>,
+  drafts: Iterable<DraftProposal>,
   context: AttackContext,
-): ReadDraft | null {
+): DecodedDraft | null {
   const { manifest, suite, index } = context;
   for (const draft of drafts) {
     if (draft.header.slot.view !== slot.view || draft.header.slot.index !== slot.index) continue;
@@ -75,14 +84,14 @@ function findDealtDraft(
 }
 
 /** Deals under a draft as the core does, from these data: other ones than its own, for an attack. */
-export function dealFrom(own: OwnData, read: ReadDraft, { manifest, index }: AttackContext): DealtSlices {
+export function dealFrom(own: OwnData, read: DecodedDraft, { manifest, index }: AttackContext): DealtSlices {
   return dealSlices({
     manifest,
     own,
     commitment: commitmentIn(read, index),
     draft: read.digest,
     slot: read.draft.header.slot,
-    key: read.opened.key,
+    key: read.newView.sketchKey,
     namedRows: ownNamedRows(manifest, own, read, index),
     ids: claimsOf(read, index).items.map((item) => item.subarray(0, 8)),
   });
@@ -93,7 +102,7 @@ export function dealFrom(own: OwnData, read: ReadDraft, { manifest, index }: Att
  * in order. The core holds what it dealt itself, which it must not show: that would be a second header.
  */
 export function replaceDealing(
-  redeal: (read: ReadDraft, context: AttackContext) => (receiver: number) => DealtFragment,
+  redeal: (read: DecodedDraft, context: AttackContext) => (receiver: number) => DealtFragment,
 ): NonNullable<Adversary['attack']> {
   return (outgoing, context) => {
     const { index, sign, encode } = context;
@@ -101,7 +110,7 @@ export function replaceDealing(
     const deals = new Map<string, ReturnType<typeof redeal>>();
     return outgoing.flatMap((send) => {
       const message = context.decode(send.bytes);
-      if (message.type === 'testimony' && message.bank === index) return [];
+      if (message.type === 'signed-statement' && message.bank === index) return [];
       if (message.type !== 'slices') return [send];
       const { epoch, slot } = message;
       const read = findDealtDraft(message, drafts.values(), context);
@@ -114,7 +123,7 @@ export function replaceDealing(
       const signed = envelopeStatement(place, send.to, digestAvidFragment(parcel));
       const part = { dispersal: dealing, statistics, signature: sign(slicesStatement(header)) };
       const envelope = { ...parcel, signature: sign(signed) };
-      return [{ ...send, bytes: encode({ type: 'slices', epoch, slot, dealing: part, envelope }) }];
+      return [{ ...send, bytes: encode({ type: 'slices', epoch, slot, dispersal: part, envelope }) }];
     });
   };
 }

@@ -1,6 +1,6 @@
 import { certificateCodec as signersCodec } from '../../../../src/crypto/bls/bls-certificate.js';
 import { encode } from '../../../../src/crypto/encoding/encoding.js';
-import { type Certificate, PHASES } from '../../../../src/protocol/consensus/certificate.js';
+import { type QuorumCertificate, VOTE_PHASES } from '../../../../src/protocol/consensus/certificate.js';
 import { digestOf } from '../../../../src/replication/linear/block.js';
 import { checkpointDigest } from '../../../../src/replication/linear/checkpoints.js';
 import { equivocationCodec } from '../../../../src/replication/linear/evidence.js';
@@ -34,7 +34,7 @@ const falseVotes = linearAdversary((forger, { random }) => ({
  * height, and shows the first decision to one replica.
  */
 const secretDecision = linearAdversary((forger, { random, index, keys }) => {
-  let secret: Certificate | null = null;
+  let secret: QuorumCertificate | null = null;
   return {
     send(message) {
       if (message.type === 'certificate' && message.certificate.phase === 'commit')
@@ -49,7 +49,7 @@ const secretDecision = linearAdversary((forger, { random, index, keys }) => {
       );
       return [
         ...forger.frame([victim], { type: 'certificate', certificate: secret }),
-        ...PHASES.flatMap((phase) =>
+        ...VOTE_PHASES.flatMap((phase) =>
           forger.frame([from], forger.vote(phase, message, digestOf(message.block))),
         ),
       ];
@@ -67,7 +67,7 @@ const usurper = linearAdversary((forger, { random }) => {
       if (message.type !== 'proposal' || !message.justification?.certificate) return null;
       const shown = message.justification;
       const justification = strips
-        ? { ...shown, certificate: null, highs: shown.highs.map(() => null) }
+        ? { ...shown, certificate: null, highs: shown.highSlots.map(() => null) }
         : shown;
       return [
         forger.propose({ ...message, justification, block: { ...forger.rivalOf(message.block), view } }),
@@ -96,7 +96,7 @@ const falseCertificate = linearAdversary((forger, { random }) => ({
     if (message.type !== 'proposal' || random.chance(0.7)) return null;
     const block = forger.rivalOf(message.block);
     const claimed = random.chance(0.5) && { signers: forger.all };
-    const forged = PHASES.map((phase) => ({
+    const forged = VOTE_PHASES.map((phase) => ({
       ...forger.certificate(phase, message, digestOf(block)),
       ...claimed,
     }));
@@ -197,7 +197,7 @@ const restless = linearAdversary((forger, { random }) => {
 
 /** Accuses honest replicas: with two true certificates of different places, or a true one and a changed one. */
 const slander = linearAdversary((forger, { random }) => {
-  let before: Certificate | undefined;
+  let before: QuorumCertificate | undefined;
   return {
     onMessage(message) {
       if (message.type !== 'certificate' || message.certificate.signers.length === 0 || random.chance(0.5))

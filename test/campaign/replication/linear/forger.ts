@@ -3,10 +3,10 @@ import { type Codec, decode, encode } from '../../../../src/crypto/encoding/enco
 import { isConcordatError } from '../../../../src/crypto/encoding/error.js';
 import {
   ballotStatement,
-  type Certificate,
-  PHASES,
-  type Phase,
+  type QuorumCertificate,
   timeoutStatement,
+  VOTE_PHASES,
+  type VotePhase,
   type Voters,
 } from '../../../../src/protocol/consensus/certificate.js';
 import { statementDigest } from '../../../../src/protocol/signing/statement.js';
@@ -75,11 +75,11 @@ export class LinearForger {
   }
 
   /** The sum of what all its keys sign. */
-  signAll(digest: Uint8Array): Pick<Certificate, 'signers' | 'signature'> {
+  signAll(digest: Uint8Array): Pick<QuorumCertificate, 'signers' | 'signature'> {
     return this.#sum(this.#signatures(digest));
   }
 
-  vote(phase: Phase, { height, round }: HeightRound, value: Uint8Array): LinearMessage<'vote'> {
+  vote(phase: VotePhase, { height, round }: HeightRound, value: Uint8Array): LinearMessage<'vote'> {
     return {
       type: 'vote',
       phase,
@@ -91,7 +91,7 @@ export class LinearForger {
   }
 
   /** The votes of all its keys, enough or not. */
-  certificate(phase: Phase, place: HeightRound, value: Uint8Array): Certificate {
+  certificate(phase: VotePhase, place: HeightRound, value: Uint8Array): QuorumCertificate {
     const slot = { view: place.round, index: 0 };
     return {
       phase,
@@ -117,7 +117,7 @@ export class LinearForger {
   /** Signs a proposal, whose votes {@link LinearForger.count} then gathers. */
   propose(proposal: BlockProposal): LinearMessage<'proposal'> {
     const value = digestOf(proposal.block);
-    for (const phase of PHASES) {
+    for (const phase of VOTE_PHASES) {
       const digest = this.#digest(phase, proposal, value);
       if (!this.#tallies.has(toHex(digest))) this.#tallies.set(toHex(digest), this.#signatures(digest));
     }
@@ -149,7 +149,7 @@ export class LinearForger {
     }
   }
 
-  #digest(phase: Phase, { height, round }: HeightRound, value: Uint8Array): Uint8Array {
+  #digest(phase: VotePhase, { height, round }: HeightRound, value: Uint8Array): Uint8Array {
     const ballot = {
       phase,
       epoch: height,
@@ -164,7 +164,7 @@ export class LinearForger {
     return new Map([...this.context.keys.keys()].map((replica) => [replica, this.sign(digest, replica)]));
   }
 
-  #sum(votes: ReadonlyMap<number, Uint8Array>): Pick<Certificate, 'signers' | 'signature'> {
+  #sum(votes: ReadonlyMap<number, Uint8Array>): Pick<QuorumCertificate, 'signers' | 'signature'> {
     return {
       signers: [...votes.keys()].sort((a, b) => a - b),
       signature: this.#keys.bls.aggregate([...votes.values()]),
