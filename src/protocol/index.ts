@@ -124,7 +124,7 @@ export type {
   SlicesHeader,
   SlicesHeaderPart,
 } from './dispersal/slice-header.js';
-export type { ContraryVote } from './evidence/contrary-vote.js';
+export type { ContraryVote } from './evidence/evidence.js';
 export {
   type Equivocation,
   type Evidence,
@@ -133,8 +133,7 @@ export {
   evidenceName,
   verifyEvidence,
 } from './evidence/evidence.js';
-export type { FalseProof } from './evidence/false-proof.js';
-export type { BadProof, BadProofRefusal } from './evidence/proof-evidence.js';
+export type { BadProof, BadProofRefusal, FalseProof } from './evidence/proof-evidence.js';
 export type { SignedStatement } from './evidence/signed-statement.js';
 export type {
   BadShares,
@@ -158,8 +157,8 @@ export {
 } from './oprf/dkg/offer.js';
 export { newKeyReason, type Shareholders } from './oprf/dkg/resharing-rules.js';
 export type { OprfEffect } from './oprf/effects.js';
+export { type OprfJob, type OprfJobResult, runOprfJob } from './oprf/effects.js';
 export { type OprfFault, verifyOprfEvidence } from './oprf/evidence.js';
-export { type OprfJob, type OprfJobResult, runOprfJob } from './oprf/jobs.js';
 export {
   isOprfRequest,
   MAX_OPRF_MESSAGE,

@@ -21,7 +21,7 @@ import { createConsortium } from '../../src/protocol/local/consortium.js';
 import { memoisedSuite } from '../../src/protocol/local/memoised-suite.js';
 import { Random } from '../../src/protocol/local/random.js';
 import { OprfClient } from '../../src/protocol/oprf/client.js';
-import { runOprfJob } from '../../src/protocol/oprf/jobs.js';
+import { runOprfJob } from '../../src/protocol/oprf/effects.js';
 import { OprfServer } from '../../src/protocol/oprf/server.js';
 import { defaultSuite } from '../../src/protocol/signing/default-suite.js';
 import { messageCodec } from '../../src/protocol/wire/message-codec.js';

@@ -9,7 +9,7 @@ import { toHex } from '../../src/crypto/encoding/bytes.js';
 import { decodeFrame } from '../../src/node/host/channels.js';
 import { Node } from '../../src/node/host/node.js';
 import { genesisChain } from '../../src/protocol/config/chain.js';
-import { Witness } from '../../src/protocol/evidence/evidence.js';
+import { statementDetector } from '../../src/protocol/evidence/evidence.js';
 import { Random } from '../../src/protocol/local/random.js';
 import type { Fixture } from '../protocol/fixtures/network.js';
 import { signedIn } from '../protocol/fixtures/signed.js';
@@ -51,7 +51,7 @@ class Consortium {
   readonly failures: string[] = [];
   /** Signatures of the bank in its own process, so far. */
   signatures = 0;
-  readonly #witness = new Witness(fixture.manifest, fixture.suite);
+  readonly #detector = statementDetector(fixture.manifest, fixture.suite);
   readonly #receivers = new Map<number, (from: number, bytes: Uint8Array) => void>();
   /** Bodies of what that bank signed in the epoch under way. */
   readonly #signed: Buffer[] = [];
@@ -153,7 +153,7 @@ class Consortium {
   }
 
   proven(): number[] {
-    return [...fixture.manifest.banks.keys()].filter((bank) => this.#witness.isProven(bank));
+    return [...fixture.manifest.banks.keys()].filter((bank) => this.#detector.isProven(bank));
   }
 
   async close(): Promise<void> {
@@ -168,7 +168,7 @@ class Consortium {
       fixture.decode(decodeFrame(bytes).message),
       () => undefined,
     )) {
-      this.#witness.observe(from, testimony, false);
+      this.#detector.observe(from, testimony, false);
       if (from !== this.apart || testimony.statement.epoch !== this.#epoch) continue;
       this.signatures++;
       this.#signed.push(Buffer.from(testimony.statement.body));

@@ -7,7 +7,7 @@ import { decode } from '../../src/crypto/encoding/encoding.js';
 import { isConcordatError } from '../../src/crypto/encoding/error.js';
 import { Node } from '../../src/node/host/node.js';
 import { BankStore, type SealedOutput } from '../../src/node/storage/store.js';
-import { Witness } from '../../src/protocol/evidence/evidence.js';
+import { statementDetector } from '../../src/protocol/evidence/evidence.js';
 import {
   assembleReconfiguration,
   ConfigurationHistory,
@@ -38,11 +38,11 @@ async function inMemory(): Promise<{ cluster: Cluster; disks: Disk[] }> {
 
 /** Who can be proven faulty by all that was sent. */
 function proven(letters: readonly Letter[]): number[] {
-  const witness = new Witness(fixture.manifest, fixture.suite);
+  const detector = statementDetector(fixture.manifest, fixture.suite);
   for (const { from, message } of letters)
     for (const testimony of signedIn(fixture, from, message, () => undefined))
-      witness.observe(from, testimony, false);
-  return ALL.filter((bank) => witness.isProven(bank));
+      detector.observe(from, testimony, false);
+  return ALL.filter((bank) => detector.isProven(bank));
 }
 
 async function codeOf(action: Promise<unknown>): Promise<string> {

@@ -2,7 +2,7 @@ import { setImmediate } from 'node:timers/promises';
 import { Worker } from 'node:worker_threads';
 import type { Ristretto } from '../../crypto/oprf/ristretto.js';
 import { loadRistretto } from '../../crypto/oprf/ristretto-load.js';
-import { type OprfJob, type OprfJobResult, runOprfJob } from '../../protocol/oprf/jobs.js';
+import { type OprfJob, type OprfJobResult, runOprfJob } from '../../protocol/oprf/effects.js';
 import { tagHostError } from './contract.js';
 import { Turns } from './turns.js';
 

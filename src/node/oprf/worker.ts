@@ -1,7 +1,7 @@
 import { getPriority, setPriority } from 'node:os';
 import { parentPort } from 'node:worker_threads';
 import { loadRistretto } from '../../crypto/oprf/ristretto-load.js';
-import { type OprfJob, runOprfJob } from '../../protocol/oprf/jobs.js';
+import { type OprfJob, runOprfJob } from '../../protocol/oprf/effects.js';
 
 try {
   // Epochs go first. On Linux a priority is a thread's; elsewhere it would be the whole node's.

@@ -20,15 +20,30 @@ import {
   type SliceDigest,
   sliceCodecOf,
   sliceDigestCodec,
+  TAG_LENGTH,
 } from '../../crypto/slices/dealing.js';
+import { fragmentLength } from '../../crypto/slices/erasure.js';
 import { SKETCH_ITEM_LENGTH } from '../../data/sketch/sketch-key.js';
 import { MAX_BANKS, type Manifest } from '../config/manifest.js';
+import { MAX_PAYLOAD } from '../config/payload-size.js';
+import { maxFaults, quorum } from '../config/quorum.js';
 import { type Slot, slotCodec } from '../signing/slot.js';
 import type { Statement } from '../signing/statement.js';
-import { MAX_FRAGMENT, maxFragment } from './fragment-limit.js';
 
 /** Versions that one bank can open at most: as many as the longest conflict table has rows. */
 export const MAX_CLAIMS = 1 << 19;
+
+/** Most bytes of a fragment anywhere: of a payload that is not divided. */
+export const MAX_FRAGMENT: number = fragmentLength(MAX_PAYLOAD + TAG_LENGTH, 1, 1);
+
+/**
+ * Most bytes of a fragment among so many banks: a payload is divided by q − f, which is the smallest where they bear the
+ * most faults.
+ */
+export function maxFragment(banks: number): number {
+  const faults = maxFaults(banks);
+  return fragmentLength(MAX_PAYLOAD + TAG_LENGTH, quorum(banks, faults) - faults, banks);
+}
 
 /** Which versions a dealer opens, as the conflict table has them. */
 export interface Claims {

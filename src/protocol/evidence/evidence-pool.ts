@@ -2,11 +2,17 @@ import type { QuorumCertificate } from '../consensus/certificate.js';
 import type { BankContext } from '../context.js';
 import type { Statement } from '../signing/statement.js';
 import type { LogEntry } from '../wire/write-ahead-log.js';
-import { type Evidence, verifyEvidence, Witness } from './evidence.js';
+import {
+  certifiedStatement,
+  type Evidence,
+  type StatementDetector,
+  statementDetector,
+  verifyEvidence,
+} from './evidence.js';
 
 /** Proofs of fault: found by this bank, shown by others, kept in its log over all epochs, told to everybody. */
 export class EvidencePool {
-  readonly #witness: Witness;
+  readonly #detector: StatementDetector;
   readonly #evidence: Evidence[] = [];
   /** Banks that showed evidence which does not hold. */
   readonly #falseAccusers = new Set<number>();
@@ -17,7 +23,7 @@ export class EvidencePool {
   #hasNewProof = false;
 
   constructor(private readonly context: BankContext) {
-    this.#witness = new Witness(context.manifest, context.suite);
+    this.#detector = statementDetector(context.manifest, context.suite);
   }
 
   /** Every fault this bank has proof of. */
@@ -40,7 +46,7 @@ export class EvidencePool {
 
   /** Whether this bank was proven faulty. */
   isProven(bank: number): boolean {
-    return this.#witness.isProven(bank);
+    return this.#detector.isProven(bank);
   }
 
   /** Whether somebody was proven faulty since this was last asked. */
@@ -52,13 +58,14 @@ export class EvidencePool {
 
   /** Takes over one entry of an earlier run's log. */
   restore(entry: LogEntry): void {
-    if (entry.type === 'proven' && this.#witness.adopt(entry.evidence)) this.#evidence.push(entry.evidence);
+    if (entry.type === 'proven' && this.#detector.adopt(entry.evidence.accused, entry.evidence))
+      this.#evidence.push(entry.evidence);
     if (entry.type === 'published') this.#sealed.add(entry.accused);
   }
 
   /** Forgets what banks signed in an epoch; proofs stay. */
   forgetEpoch(): void {
-    this.#witness.forgetEpoch();
+    this.#detector.clear();
   }
 
   /**
@@ -66,19 +73,21 @@ export class EvidencePool {
    * @param verified whether the signature was already checked
    */
   observe(bank: number, statement: Statement, signature: Uint8Array, verified: boolean): void {
-    const evidence = this.#witness.observe(bank, { statement, signature }, verified);
+    const evidence = this.#detector.observe(bank, { statement, signature }, verified);
     if (evidence && bank !== this.context.self) this.#publish(evidence);
   }
 
   /** Notes a verified certificate, and accuses those of its signers that were heard to vote otherwise in its place. */
   observeCertificate(certificate: QuorumCertificate): void {
-    for (const evidence of this.#witness.observeCertificate(certificate))
+    const statement = certifiedStatement(this.context.manifest, certificate);
+    const { signers, signature } = certificate;
+    for (const evidence of this.#detector.observeAggregate(signers, { statement, signature, certificate }))
       if (evidence.accused !== this.context.self) this.#publish(evidence);
   }
 
   /** Takes a proof of fault that this bank found, and tells everybody, unless every bank finds it by itself. */
   accuse(evidence: Evidence): void {
-    if (evidence.accused === this.context.self || !this.#witness.adopt(evidence)) return;
+    if (evidence.accused === this.context.self || !this.#detector.adopt(evidence.accused, evidence)) return;
     if (isFoundByAll(evidence)) this.#record(evidence);
     else this.#publish(evidence);
   }
@@ -96,7 +105,7 @@ export class EvidencePool {
     if (isFoundByAll(evidence)) return;
     verifyEvidence(manifest, evidence, suite);
     this.#falseAccusers.delete(from);
-    if (!this.#witness.adopt(evidence)) return;
+    if (!this.#detector.adopt(evidence.accused, evidence)) return;
     this.#record(evidence);
     this.#gossip(from, evidence);
   }

@@ -1,14 +1,26 @@
 import { equalBytes } from '../../crypto/encoding/bytes.js';
-import { type Codec, oneOf, struct, u16 } from '../../crypto/encoding/encoding.js';
+import { type Codec, encode, oneOf, struct, u16 } from '../../crypto/encoding/encoding.js';
 import { ConcordatError } from '../../crypto/encoding/error.js';
-import type { Manifest } from '../config/manifest.js';
-import { type QuorumCertificate, verifyCertificate } from '../consensus/certificate.js';
+import { MAX_BANKS, type Manifest } from '../config/manifest.js';
+import type { QuorumCertificate } from '../consensus/certificate.js';
+import {
+  ballotStatement,
+  certificateCodec,
+  certifiedBallot,
+  verifyCertificate,
+} from '../consensus/certificate.js';
 import { compareSlots, slotKey } from '../signing/slot.js';
 import { REPEATABLE, STATEMENT_TYPES, type Statement, type StatementType } from '../signing/statement.js';
 import type { Suite } from '../signing/suite.js';
-import { type ContraryVote, certifiedStatement, contraryVoteCodec } from './contrary-vote.js';
-import { type FalseProof, falseProofCodec, falseProofRefusal } from './false-proof.js';
-import { type BadProof, badProofCodec, badProofRefusal } from './proof-evidence.js';
+import { EquivocationDetector } from './equivocation-detector.js';
+import {
+  type BadProof,
+  badProofCodec,
+  badProofRefusal,
+  type FalseProof,
+  falseProofCodec,
+  falseProofRefusal,
+} from './proof-evidence.js';
 import { type SignedStatement, signedStatementCodec, verifySignedStatement } from './signed-statement.js';
 import {
   badSharesCodec,
@@ -42,6 +54,33 @@ export interface Equivocation {
   /** Another of the same type, epoch and slot, signed by the accused too. */
   readonly second: SignedStatement;
 }
+
+/**
+ * Two votes in one phase and slot, of which one is known only inside a certificate: where votes go to all, the halves of an
+ * equivocation lie at different banks. Sound because every key has a proof of possession: an aggregate that holds has the
+ * signature of each honest bank that it names.
+ */
+export interface ContraryVote {
+  /** Tells it from other `Evidence`. */
+  readonly kind: 'contrary-vote';
+  /** Index of the faulty bank. */
+  readonly accused: number;
+  /** Names the accused among its signers. */
+  readonly certificate: QuorumCertificate;
+  /** The accused's vote for something else in the certificate's epoch, phase and slot. */
+  readonly vote: SignedStatement;
+}
+
+/** The canonical form of {@link ContraryVote}, without its kind. Evidence is read without a manifest, hence the widest bitmap. */
+const contraryVoteCodec = struct<Omit<ContraryVote, 'kind'>>({
+  accused: u16,
+  certificate: certificateCodec(MAX_BANKS),
+  vote: signedStatementCodec,
+});
+
+/** What each signer of a verified certificate signed. */
+export const certifiedStatement = ({ size }: Manifest, certificate: QuorumCertificate): Statement =>
+  ballotStatement(certifiedBallot(certificate), size);
 
 /** A proof of fault that anyone who has the manifest can check. */
 export type Evidence = Equivocation | SliceEvidence | BadProof | ContraryVote | FalseProof;
@@ -116,145 +155,98 @@ export function evidenceName(evidence: Evidence): string {
  * each place, even after a crash, as long as its log and its keys are its own; of what it deals, see `sliceRefusal`.
  */
 export function verifyEvidence(manifest: Manifest, evidence: Evidence, suite: Suite): void {
-  if (!manifest.banks[evidence.accused]) refuse('unknown-bank');
-  if (evidence.kind === 'contrary-vote') {
-    const { accused, certificate, vote: testimony } = evidence;
-    if (!certificate.signers.includes(accused)) refuse('no-fault');
-    if (!verifyCertificate(manifest, suite, certificate)) refuse('signature');
-    if (!inConflict(certifiedStatement(manifest, certificate), testimony.statement))
-      refuse('not-in-conflict');
-    if (!verifySignedStatement(manifest, suite, accused, testimony)) refuse('signature');
-    return;
-  }
-  if (evidence.kind === 'false-proof') {
-    const reason = falseProofRefusal(manifest, suite, evidence);
-    if (reason) refuse(reason);
-    return;
-  }
-  if (evidence.kind === 'bad-proof') {
-    const reason = badProofRefusal(manifest, suite, evidence);
-    if (reason) refuse(reason);
-    return;
-  }
-  if (evidence.kind !== 'equivocation') {
-    const reason = sliceRefusal(manifest, suite, evidence);
-    if (reason) refuse(reason);
-    return;
-  }
-  if (!STATEMENT_TYPES.includes(evidence.first.statement.type)) refuse('not-unique');
-  if (!inConflict(evidence.first.statement, evidence.second.statement)) refuse('not-in-conflict');
-  for (const testimony of [evidence.first, evidence.second])
-    if (!verifySignedStatement(manifest, suite, evidence.accused, testimony)) refuse('signature');
+  const reason = evidenceRefusal(manifest, suite, evidence);
+  if (reason)
+    throw new ConcordatError<EvidenceError>(
+      { code: 'EVIDENCE_INVALID', reason },
+      `evidence refused: ${reason}`,
+    );
 }
 
-function refuse(reason: EvidenceError['reason']): never {
-  throw new ConcordatError<EvidenceError>(
-    { code: 'EVIDENCE_INVALID', reason },
-    `evidence refused: ${reason}`,
-  );
+function evidenceRefusal(
+  manifest: Manifest,
+  suite: Suite,
+  evidence: Evidence,
+): EvidenceError['reason'] | null {
+  if (!manifest.banks[evidence.accused]) return 'unknown-bank';
+  const isSigned = (signed: SignedStatement) =>
+    verifySignedStatement(manifest, suite, evidence.accused, signed);
+  switch (evidence.kind) {
+    case 'equivocation': {
+      const { first, second } = evidence;
+      if (!STATEMENT_TYPES.includes(first.statement.type)) return 'not-unique';
+      if (!inConflict(first.statement, second.statement)) return 'not-in-conflict';
+      return isSigned(first) && isSigned(second) ? null : 'signature';
+    }
+    case 'contrary-vote': {
+      const { accused, certificate, vote } = evidence;
+      if (!certificate.signers.includes(accused)) return 'no-fault';
+      if (!verifyCertificate(manifest, suite, certificate)) return 'signature';
+      if (!inConflict(certifiedStatement(manifest, certificate), vote.statement)) return 'not-in-conflict';
+      return isSigned(vote) ? null : 'signature';
+    }
+    case 'false-proof':
+      return falseProofRefusal(manifest, suite, evidence);
+    case 'bad-proof':
+      return badProofRefusal(manifest, suite, evidence);
+    default:
+      return sliceRefusal(manifest, suite, evidence);
+  }
 }
 
-/** Names the place of a bank's statement in a map. */
-const positionOf = (bank: number, { type, epoch, slot }: Statement): string =>
-  `${bank}/${type}/${epoch}/${slot ? slotKey(slot) : ''}`;
+/** A statement signed by one bank, or by all signers of a certificate. */
+type ObservedStatement = SignedStatement & { readonly certificate?: QuorumCertificate };
 
-/** A statement that was seen, and whether its signature was checked. */
-interface Noted {
-  testimony: SignedStatement;
-  verified: boolean;
+/** The equivocation detector for the statements of banks. */
+export type StatementDetector = EquivocationDetector<ObservedStatement, Evidence>;
+
+/** Creates a detector that turns two conflicting statements of one bank into evidence. */
+export function statementDetector(manifest: Manifest, suite: Suite): StatementDetector {
+  return new EquivocationDetector<ObservedStatement, Evidence>({
+    positionOf: ({ statement: { type, epoch, slot } }) =>
+      REPEATABLE.has(type) ? null : `${type}/${epoch}/${slot ? slotKey(slot) : ''}`,
+    conflict: (earlier, later) => inConflict(earlier.statement, later.statement),
+    verify: (bank, signed) => verifySignedStatement(manifest, suite, bank, signed),
+    prove: (accused, first, second) =>
+      first.certificate
+        ? { kind: 'contrary-vote', accused, certificate: first.certificate, vote: second }
+        : { kind: 'equivocation', accused, first, second },
+  });
 }
 
 /**
- * Remembers one statement for each bank and place, and makes evidence of a second one. Votes are observed unverified,
- * since verifying each would cost what aggregation saves: both are verified only when two of them differ.
+ * Bytes of evidence in a seal, at most: proofs by slices that opened some hundred records, or hundreds of other ones. What is
+ * left out stays with the banks, each of which has found it. A seal is shown to every bank, kept for ever, and told to whoever
+ * was away, and a collector may put into it whatever proof against itself it has made up.
  */
-export class Witness {
-  readonly #seen = new Map<string, Noted>();
-  /** For each bank and place, a certificate that has its vote, and what that says. */
-  readonly #certified = new Map<string, { certificate: QuorumCertificate; statement: Statement }>();
-  readonly #proven = new Set<number>();
+export const MAX_EVIDENCE_BYTES = 1 << 16;
 
-  constructor(
-    private readonly manifest: Manifest,
-    private readonly suite: Suite,
-  ) {}
+/** As much evidence as a seal may carry, the lightest first: a proof of bad slices weighs as much as they do. */
+export function evidenceForSeal(evidence: readonly Evidence[]): Evidence[] {
+  const weighed = evidence.map((each) => ({ each, weight: encodedSizeOf(each) }));
+  weighed.sort((a, b) => a.weight - b.weight || a.each.accused - b.each.accused);
+  let total = 0;
+  return weighed.flatMap(({ each, weight }) => {
+    total += weight;
+    return total <= MAX_EVIDENCE_BYTES ? [each] : [];
+  });
+}
 
-  /**
-   * Notes what `bank` signed. Returns evidence the first time it proves that bank faulty.
-   * @param verified whether the signature was already checked
-   */
-  observe(bank: number, testimony: SignedStatement, verified: boolean): Evidence | null {
-    const { statement } = testimony;
-    if (REPEATABLE.has(statement.type)) return null;
-    const key = positionOf(bank, statement);
-    const earlier = this.#seen.get(key);
-    if (!earlier) {
-      this.#seen.set(key, { testimony, verified });
-      return this.#againstCertificate(bank, key);
-    }
-    if (!inConflict(earlier.testimony.statement, statement)) {
-      // The same words again under another signature: a first one that does not hold would hide the fault of this bank.
-      if (equalBytes(earlier.testimony.signature, testimony.signature)) earlier.verified ||= verified;
-      else this.#settleSignature(key, bank, earlier, { testimony, verified });
-      return null;
-    }
-    if (this.#proven.has(bank)) return null;
-    if (!verified && !verifySignedStatement(this.manifest, this.suite, bank, testimony)) return null;
-    if (!earlier.verified && !verifySignedStatement(this.manifest, this.suite, bank, earlier.testimony)) {
-      this.#seen.set(key, { testimony, verified: true });
-      return this.#againstCertificate(bank, key);
-    }
-    earlier.verified = true;
-    this.#proven.add(bank);
-    return { kind: 'equivocation', accused: bank, first: earlier.testimony, second: testimony };
-  }
+/**
+ * Index of the first piece of evidence that a seal may not carry: more than it has room for, or a second against one bank.
+ * −1 for none. Evidence is under no signature of the seal, so whoever passes a seal on could hang anything on it that holds.
+ */
+export function surplusEvidence(evidence: readonly Evidence[]): number {
+  const accused = new Set<number>();
+  let total = 0;
+  return evidence.findIndex((each) => {
+    total += encodedSizeOf(each);
+    const again = accused.has(each.accused);
+    accused.add(each.accused);
+    return again || total > MAX_EVIDENCE_BYTES;
+  });
+}
 
-  /** Notes a verified certificate. Returns evidence against those that it proves faulty for the first time. */
-  observeCertificate(certificate: QuorumCertificate): Evidence[] {
-    const statement = certifiedStatement(this.manifest, certificate);
-    return certificate.signers.flatMap((bank) => {
-      const key = positionOf(bank, statement);
-      this.#certified.set(key, { certificate, statement });
-      return this.#againstCertificate(bank, key) ?? [];
-    });
-  }
-
-  #againstCertificate(bank: number, key: string): ContraryVote | null {
-    const certified = this.#certified.get(key);
-    const testimony = this.#seen.get(key)?.testimony;
-    if (!certified || !testimony || this.#proven.has(bank)) return null;
-    if (!inConflict(certified.statement, testimony.statement)) return null;
-    if (!verifySignedStatement(this.manifest, this.suite, bank, testimony)) {
-      this.#seen.delete(key);
-      return null;
-    }
-    this.#proven.add(bank);
-    return { kind: 'contrary-vote', accused: bank, certificate: certified.certificate, vote: testimony };
-  }
-
-  /** Of two signatures under one statement keeps one that holds. */
-  #settleSignature(key: string, bank: number, earlier: Noted, later: Noted): void {
-    const holds = ({ testimony, verified }: Noted) =>
-      verified || verifySignedStatement(this.manifest, this.suite, bank, testimony);
-    if (holds(earlier)) earlier.verified = true;
-    else if (holds(later)) this.#seen.set(key, { ...later, verified: true });
-  }
-
-  /** Takes over evidence that someone else found. False when it is not news. The caller has verified it. */
-  adopt(evidence: Evidence): boolean {
-    if (this.#proven.has(evidence.accused)) return false;
-    this.#proven.add(evidence.accused);
-    return true;
-  }
-
-  /** Whether this bank was proven faulty. */
-  isProven(bank: number): boolean {
-    return this.#proven.has(bank);
-  }
-
-  /** Forgets the places of an epoch; proofs stay. */
-  forgetEpoch(): void {
-    this.#seen.clear();
-    this.#certified.clear();
-  }
+function encodedSizeOf(evidence: Evidence): number {
+  return encode(evidenceCodec, evidence).length;
 }

@@ -15,7 +15,7 @@ import { draftSalt, saltedRoot } from '../proposal/draft.js';
 import type { DecodedDraft } from '../proposal/reading.js';
 import type { MessageOf } from '../wire/messages.js';
 import { commonSketchRequestStatement } from '../wire/requests.js';
-import { requestRecords } from './fetching.js';
+import { requestRecords } from './record-exchange.js';
 
 /** Runs out when what was asked for to catch up is overdue. */
 export const CATCH_UP_TIMER = 'catch-up';

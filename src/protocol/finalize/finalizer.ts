@@ -19,6 +19,7 @@ import { resultStatement, type Seal } from '../seal/seal.js';
 import { chainAfter } from '../seal/sealed-epoch.js';
 import { invariant } from '../signing/invariant.js';
 import { proofStatuses } from '../statistics/proof-check.js';
+import { WANT_TIMER } from '../sync/draft-fetcher.js';
 import type { MessageOf } from '../wire/messages.js';
 import type { ProofStatus } from '../wire/proof-messages.js';
 import type { SignedDispersal } from '../wire/settling-messages.js';
@@ -26,7 +27,6 @@ import { CATCH_UP_TIMER, CommonRecordsSync, HOLDER_TIMER } from './common-record
 import { EarlyRecords } from './early-records.js';
 import { FETCH_TIMER, RecordExchange } from './record-exchange.js';
 import { COLLECTOR_TIMER, requestSeal, SealBuilder } from './seal-builder.js';
-import { WANT_TIMER } from './wanting.js';
 
 /** Messages that {@link Finalizer.handle} takes. */
 export type FinalizerMessage = MessageOf<

@@ -6,7 +6,6 @@ import { type EpochContext, verifyAndObserve } from '../context.js';
 import type { DecodedDraft } from '../proposal/reading.js';
 import type { MessageOf } from '../wire/messages.js';
 import { fetchStatement, MAX_FETCH } from '../wire/requests.js';
-import { requestRecords } from './fetching.js';
 
 /** Runs out when records are overdue. */
 export const FETCH_TIMER = 'fetch';
@@ -228,4 +227,17 @@ function settledVersionsOf({ table, plan, draft }: DecodedDraft): SettledVersion
     const servers = serving ? banksAt(serving) : inputs.filter((_, i) => row.column[i] === version);
     return [{ row, version, servers }];
   });
+}
+
+/** Asks one holder for the raw records under these key ids, in as many requests as it takes. */
+export function requestRecords(
+  { chain, wal: journal, sender: courier }: EpochContext,
+  holder: number,
+  value: Uint8Array,
+  ids: readonly Uint8Array[],
+): void {
+  for (let i = 0; i < ids.length; i += MAX_FETCH) {
+    const fetch = { epoch: chain.epoch, value, ids: ids.slice(i, i + MAX_FETCH) };
+    courier.send(holder, { type: 'fetch', ...fetch, signature: journal.sign(fetchStatement(fetch)) });
+  }
 }

@@ -6,7 +6,7 @@ import { totalsCodec } from '../../data/outcome/outcome.js';
 import type { QuorumCertificate } from '../consensus/certificate.js';
 import type { EpochContext } from '../context.js';
 import type { Evidence } from '../evidence/evidence.js';
-import { evidenceForSeal } from '../evidence/seal-evidence.js';
+import { evidenceForSeal } from '../evidence/evidence.js';
 import type { DraftHeader } from '../proposal/draft.js';
 import type { AgreedSlices } from '../proposal/value.js';
 import {

@@ -3,9 +3,9 @@ import { encode } from '../../crypto/encoding/encoding.js';
 import { keyedHash } from '../../crypto/hashes/hash.js';
 import { PROOF_LENGTH } from '../../crypto/oprf/proof.js';
 import { ELEMENT_LENGTH } from '../../crypto/oprf/ristretto.js';
-import type { OprfEffect } from './effects.js';
+import { type Batch, blindedCount, type ShareEvaluation } from '../../crypto/oprf/threshold.js';
+import type { OprfEffect, OprfJob, OprfJobResult } from './effects.js';
 import { oprfEvidenceCodec } from './evidence.js';
-import type { OprfJob, OprfJobResult } from './jobs.js';
 import {
   batchId,
   OPRF_BATCH_SIZE,
@@ -15,9 +15,7 @@ import {
   signOprfMessage,
 } from './messages.js';
 import { checkParty, type OprfParty, oprfProtocolError, periodEndAt } from './oprf.js';
-import { PendingBatch, type SignedShare } from './order.js';
 import { MAX_JOBS } from './server.js';
-import { ServerState } from './server-view.js';
 import type { OprfTerms } from './terms.js';
 import { oprfTranscriptCodec } from './transcript.js';
 
@@ -45,6 +43,112 @@ export interface OprfClientStatus {
 
 /** Batches from the first that lacks tags to the last that is begun. Servers remember more, so all are free after a crash. */
 const WINDOW = 4;
+
+/** A server's evaluation, and the message in which it signed it. */
+interface SignedShare {
+  readonly share: ShareEvaluation;
+  readonly message: Uint8Array;
+}
+
+/** One batch of a client, from its blinding to its last tag. */
+class PendingBatch {
+  /** Inputs. */
+  readonly count: number;
+  /** Elements. */
+  readonly cost: number;
+  /** Once it is blinded: its elements, and their id in hexadecimal. */
+  request: { readonly blinded: Uint8Array; readonly id: string } | null = null;
+  /** Inputs whose tags the host has: the first ones. */
+  delivered = 0;
+  /** Whether a job for it runs. */
+  isWorking = true;
+  /** Whether a tick has come since it was blinded. */
+  isOverdue = false;
+  /** Each server's longest answer. */
+  readonly answers = new Map<number, SignedShare>();
+  /** Servers that have said that the budget covers no more of it, with the time of their renewal in milliseconds. */
+  readonly short = new Map<number, number>();
+  /** Servers that were asked since the last tick. */
+  readonly asked = new Set<number>();
+  /** Its sequence number at each server. */
+  readonly sequences = new Map<number, number>();
+
+  constructor(
+    readonly batch: Batch,
+    readonly wantsTranscript: boolean,
+  ) {
+    this.count = batch.inputs.length / ELEMENT_LENGTH;
+    this.cost = blindedCount(this.count);
+  }
+
+  get isDone(): boolean {
+    return this.delivered === this.count;
+  }
+
+  /** Elements that a server has evaluated. */
+  covered(server: number): number {
+    return (this.answers.get(server)?.share.evaluated.length ?? 0) / ELEMENT_LENGTH;
+  }
+
+  /** The `threshold` longest answers, if each has at least so many elements. */
+  quorum(threshold: number, elements: number): SignedShare[] | null {
+    const servers = [...this.answers.keys()].filter((server) => this.covered(server) >= elements);
+    if (servers.length < threshold) return null;
+    servers.sort((a, b) => this.covered(b) - this.covered(a) || a - b);
+    return servers.slice(0, threshold).map((server) => this.answers.get(server)!);
+  }
+}
+
+/** Requests that are signed anew at one server's word between two ticks. */
+const MAX_CORRECTIONS = 2 * MAX_JOBS;
+
+/** What a client has from one server's own mouth. It governs what is sent to that server only, so a lie harms no other. */
+class ServerState {
+  /** Whether there is evidence against it. */
+  isFaulty = false;
+  /** Elements of each request that it has not replied to, by the batch's id. */
+  readonly awaited = new Map<string, number>();
+  /** The period that it wants in requests, where that is not the client's. */
+  wantedPeriodEnd: number | null = null;
+  #reported = { periodEnd: -1, left: 0 };
+  #sequence = 0;
+  #corrections = 0;
+
+  /** The sequence number of a new request. */
+  nextSequence(): number {
+    this.#sequence = Math.min(this.#sequence + 1, Number.MAX_SAFE_INTEGER);
+    return this.#sequence;
+  }
+
+  /** Replies overtake each other; within a period what is left only falls. */
+  onReply({ periodEnd, left }: OprfAnswer | OprfRefusal): void {
+    if (
+      periodEnd > this.#reported.periodEnd ||
+      (periodEnd === this.#reported.periodEnd && left < this.#reported.left)
+    )
+      this.#reported = { periodEnd, left };
+  }
+
+  /** Whether it has room for one more request, and says that so many elements are covered beside all that are under way. */
+  covers(elements: number): boolean {
+    const due = [...this.awaited.values()].reduce((sum, each) => sum + each, elements);
+    return this.awaited.size < MAX_JOBS && due <= this.#reported.left;
+  }
+
+  /** Takes over the period or the sequence number of a refusal for either, and says whether to ask again at once. */
+  correct({ reason, periodEnd, sequence }: OprfRefusal): boolean {
+    if (reason === 'period') this.wantedPeriodEnd = periodEnd;
+    else if (reason === 'stale') this.#sequence = Math.max(this.#sequence, sequence);
+    else return false;
+    return this.#corrections++ < MAX_CORRECTIONS;
+  }
+
+  /** Takes what is under way for lost, but for the batches of these ids. */
+  tick(open: ReadonlySet<string | undefined>): void {
+    this.#corrections = 0;
+    for (const id of this.awaited.keys()) if (!open.has(id)) this.awaited.delete(id);
+  }
+}
 
 /**
  * Gets tags from any 2f + 1 servers, which learn how many and nothing else. A state machine without IO or clock. The budget goes

@@ -4,8 +4,7 @@ import type { Evaluation } from '../../crypto/oprf/proof.js';
 import { decodeScalar, ELEMENT_LENGTH } from '../../crypto/oprf/ristretto.js';
 import { nobleRistretto } from '../../crypto/oprf/ristretto-noble.js';
 import { BudgetCounts, type ChargedBatch, type OprfCountsSource } from './budget-counts.js';
-import type { OprfEffect } from './effects.js';
-import type { OprfJobResult } from './jobs.js';
+import type { OprfEffect, OprfJobResult } from './effects.js';
 import {
   batchId,
   type OprfRefusalReason,

@@ -7,8 +7,7 @@ import { parentOf } from '../config/chain.js';
 import { MAX_BANKS, type Manifest } from '../config/manifest.js';
 import { isCertified } from '../config/register.js';
 import { certificateCodec, type QuorumCertificate, verifyCertificate } from '../consensus/certificate.js';
-import { type Evidence, evidenceCodec, verifyEvidence } from '../evidence/evidence.js';
-import { surplusEvidence } from '../evidence/seal-evidence.js';
+import { type Evidence, evidenceCodec, surplusEvidence, verifyEvidence } from '../evidence/evidence.js';
 import { type DraftHeader, draftDigest, draftHeaderCodec } from '../proposal/draft.js';
 import {
   type AgreedSlices,

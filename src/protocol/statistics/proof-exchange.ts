@@ -12,7 +12,7 @@ import {
 } from '../../crypto/proofs/statistics-proof.js';
 import { type EpochContext, verifyAndObserve } from '../context.js';
 import type { AcceptedSlices } from '../dispersal/slice-check.js';
-import { claimStatement } from '../evidence/false-proof.js';
+import { claimStatement } from '../evidence/proof-evidence.js';
 import type { DecodedDraft } from '../proposal/reading.js';
 import { LAST_DRAFT_INDEX, type Slot, slotKey } from '../signing/slot.js';
 import type { Statement } from '../signing/statement.js';

@@ -6,10 +6,10 @@ import {
   certificateCodec,
   type QuorumCertificate,
   roundKey,
-  VOTE_PHASES,
   type Voters,
   verifyCertificate,
 } from '../../protocol/consensus/certificate.js';
+import { EquivocationDetector } from '../../protocol/evidence/equivocation-detector.js';
 import { type LinearContext, type LinearKeys, votersOf } from './context.js';
 
 /** Two votes of one replica in one phase of one round, for different blocks: each alone, or within an aggregate. */
@@ -51,43 +51,41 @@ export function verifyLinearProof({ manifest, bls }: LinearKeys, proof: Uint8Arr
   return convicted(votersOf(manifest), bls, proof);
 }
 
-/** Compares the votes of the current round, and keeps one proof against each replica. Signatures are checked only where two differ. */
-export class Witness {
-  readonly proven = new Map<number, Uint8Array>();
-  readonly #seen = {
-    prepare: new Map<number, QuorumCertificate>(),
-    commit: new Map<number, QuorumCertificate>(),
-  };
+/** Finds replicas that vote twice in the current round, and logs and broadcasts one proof against each. */
+export class LinearEvidencePool {
+  readonly detector: EquivocationDetector<QuorumCertificate, Uint8Array>;
 
-  constructor(private readonly context: LinearContext) {}
-
-  /** Another round begins. */
-  clear(): void {
-    for (const phase of VOTE_PHASES) this.#seen[phase].clear();
+  constructor(private readonly context: LinearContext) {
+    const { voters, bls, outbox } = context;
+    this.detector = new EquivocationDetector<QuorumCertificate, Uint8Array>({
+      positionOf: ({ phase }) => phase,
+      conflict: (earlier, later) => !equalBytes(earlier.value, later.value),
+      verify: (_, votes) => isSigned(voters, bls, votes),
+      prove: (replica, one, other) => encode(equivocationCodec(voters.size), { replica, one, other }),
+      onInvalidSignature: (replica) => outbox.output({ type: 'suspected', replica, reason: 'bad-signature' }),
+      keepsLatest: true,
+    });
   }
 
-  /** A vote from its signer, or a certificate that holds. */
-  see(other: QuorumCertificate): void {
-    const seen = this.#seen[other.phase];
-    for (const replica of other.signers) {
-      const one = seen.get(replica);
-      seen.set(replica, other);
-      if (!one || equalBytes(one.value, other.value) || this.proven.has(replica)) continue;
-      if (!this.take(encode(equivocationCodec(this.context.voters.size), { replica, one, other })))
-        this.context.outbox.output({ type: 'suspected', replica, reason: 'bad-signature' });
+  /** Records a vote of the current round that came from its signer, or a verified certificate of that round. */
+  observe(votes: QuorumCertificate): void {
+    for (const replica of votes.signers) {
+      const proof = this.detector.observe(replica, votes, false);
+      if (proof) this.#publish(replica, proof);
     }
   }
 
-  /** Whether this is a proof. One that is news is kept, and shown to all. */
-  take(proof: Uint8Array): boolean {
+  /** Handles a proof that another replica sent. Returns whether it is valid. */
+  onProof(proof: Uint8Array): boolean {
+    const replica = convicted(this.context.voters, this.context.bls, proof);
+    if (replica !== null && this.detector.adopt(replica, proof)) this.#publish(replica, proof);
+    return replica !== null;
+  }
+
+  #publish(replica: number, proof: Uint8Array): void {
     const { context } = this;
-    const replica = convicted(context.voters, context.bls, proof);
-    if (replica === null) return false;
-    if (this.proven.has(replica)) return true;
-    this.proven.set(replica, proof);
     context.write({ type: 'proven', replica, proof });
     context.send(context.others, { type: 'proof', proof });
     context.outbox.output({ type: 'proven', replica, fault: 'equivocation', proof });
-    return true;
   }
 }

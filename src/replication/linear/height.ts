@@ -20,7 +20,7 @@ import {
   sizeOf,
 } from './block.js';
 import type { LinearContext } from './context.js';
-import { isSigned, type Witness } from './evidence.js';
+import { isSigned, type LinearEvidencePool } from './evidence.js';
 import { HeightLog } from './height-log.js';
 import type { BlockProposal, HeightMessage, LinearMessage, LinearRecord } from './messages.js';
 
@@ -63,7 +63,7 @@ export class HeightConsensus {
   /** @param before the block of the height before; none for height 1 */
   constructor(
     private readonly context: LinearContext,
-    private readonly witness: Witness,
+    private readonly evidence: LinearEvidencePool,
     private readonly accept: EngineOptions['accept'],
     before: CertifiedBlock | undefined,
   ) {
@@ -99,7 +99,7 @@ export class HeightConsensus {
   enter(view: number): void {
     const { context } = this;
     const [round, leader, { lock }] = [view - this.base, context.leaderOf(view), this.#safety];
-    this.witness.clear();
+    this.evidence.detector.clear();
     this.#round = {
       number: round,
       leader,
@@ -266,7 +266,7 @@ export class HeightConsensus {
   #countVote(from: number, phase: VotePhase, value: Uint8Array, signature: Uint8Array): void {
     const round = this.#round;
     const vote = { ...this.#ballot(phase, value), signature };
-    this.witness.see({ ...vote, attested: false, signers: [from] });
+    this.evidence.observe({ ...vote, attested: false, signers: [from] });
     round.voters.add(from);
     if (phase === 'commit' ? this.#decision : round.prepared) return;
     const certificate = round.votes.add(from, vote);
@@ -280,7 +280,7 @@ export class HeightConsensus {
     const { self, others } = this.context;
     if (certificate.phase === 'commit') this.#decision = certificate;
     else this.#round.prepared = certificate;
-    if (certificate.slot.view === this.round) this.witness.see(certificate);
+    if (certificate.slot.view === this.round) this.evidence.observe(certificate);
     if (this.#round.leader === self)
       this.#sendAndRemember('certificate', others, { type: 'certificate', certificate });
   }

@@ -16,7 +16,7 @@ import { Chain } from './chain.js';
 import { LinearCheckpoints } from './checkpoints.js';
 import type { LinearContext } from './context.js';
 import { FutureMessageBuffer, type ReceivedMessage } from './early.js';
-import { Witness } from './evidence.js';
+import { LinearEvidencePool } from './evidence.js';
 import { BlockBatcher, GATHER_TIMER } from './gathering.js';
 import { HeightConsensus } from './height.js';
 import { type BlockProposal, heightRoundOf, type LinearMessage, type LinearRecord } from './messages.js';
@@ -31,7 +31,7 @@ export class LinearEngine implements Engine {
   readonly #chain = new Chain();
   readonly #future = new FutureMessageBuffer();
   readonly #views: ViewSynchronizer;
-  readonly #witness: Witness;
+  readonly #evidence: LinearEvidencePool;
   readonly #checkpoints: LinearCheckpoints;
   readonly #blockSync: BlockSync;
   readonly #batcher: BlockBatcher;
@@ -63,10 +63,10 @@ export class LinearEngine implements Engine {
     this.#committed = applied;
     this.#views = new ViewSynchronizer(context);
     this.#batcher = new BlockBatcher(context);
-    this.#witness = new Witness(context);
+    this.#evidence = new LinearEvidencePool(context);
     this.#checkpoints = new LinearCheckpoints(context, this.#chain);
     this.#blockSync = new BlockSync(context, this.#chain);
-    this.#height = new HeightConsensus(context, this.#witness, accept, undefined);
+    this.#height = new HeightConsensus(context, this.#evidence, accept, undefined);
     for (const [entry, bytes] of log.entries()) {
       const record = decodeOrCode(context.codecs.record, bytes);
       const reason = typeof record === 'string' ? record : this.#restore(record);
@@ -108,7 +108,8 @@ export class LinearEngine implements Engine {
     const { stable, index } = this.#checkpoints;
     const records: LinearRecord[] = [this.#views.record];
     if (stable) records.push({ type: 'stable', checkpoint: stable });
-    for (const [replica, proof] of this.#witness.proven) records.push({ type: 'proven', replica, proof });
+    for (const [replica, proof] of this.#evidence.detector.proofs)
+      records.push({ type: 'proven', replica, proof });
     for (const decided of this.#chain.after(index)) records.push({ type: 'decided', ...decided });
     records.push(...this.#height.log.records);
     return records.map((record) => encode(this.context.codecs.record, record));
@@ -119,7 +120,7 @@ export class LinearEngine implements Engine {
     const height = this.#height;
     if (record.type === 'view') this.#views.restore(record);
     else if (record.type === 'stable') this.#checkpoints.stable = record.checkpoint;
-    else if (record.type === 'proven') this.#witness.proven.set(record.replica, record.proof);
+    else if (record.type === 'proven') this.#evidence.detector.adopt(record.replica, record.proof);
     else if (record.type === 'decided') {
       const block = record.block ?? height.log.block(record.certificate);
       if (!block || !isCertificateFor(record.certificate, block)) return 'a decision without its block';
@@ -200,7 +201,7 @@ export class LinearEngine implements Engine {
       case 'stable':
         return this.#onStable(from, message);
       case 'proof':
-        return this.#witness.take(message.proof) ? null : 'bad-proof';
+        return this.#evidence.onProof(message.proof) ? null : 'bad-proof';
       default:
         return this.#route({ from, message, size });
     }
@@ -251,7 +252,7 @@ export class LinearEngine implements Engine {
   /** Does what can be done at the open height. Returns whether that is decided. */
   #advance(): boolean {
     const [height, views] = [this.#height, this.#views];
-    if (this.#witness.proven.has(views.leader)) views.wishNextView();
+    if (this.#evidence.detector.isProven(views.leader)) views.wishNextView();
     if (views.view !== this.#announced.view) this.#queue = [];
     if (height.base + height.round < views.view) {
       this.#hasMoved = true;
@@ -292,7 +293,7 @@ export class LinearEngine implements Engine {
   #append(decided: CertifiedBlock): void {
     if (!this.#chain.at(decided.block.first)) this.#chain.add(decided);
     if (decided.certificate.epoch >= this.#height.number)
-      this.#height = new HeightConsensus(this.context, this.#witness, this.#accept, decided);
+      this.#height = new HeightConsensus(this.context, this.#evidence, this.#accept, decided);
   }
 
   #deliver(): void {

@@ -39,7 +39,7 @@ export const STATE_MARK: Readonly<Record<BankState, string>> = {
 
 /** What somebody has signed two of, by the evidence's kind. */
 const SIGNED: Readonly<Record<string, string>> = {
-  'two-new-views': 'Opens in one view',
+  'two-opens': 'Opens in one view',
   'two-commitments': 'Commitments in one epoch',
   'two-sketches': 'sketches in one view',
   'two-amendments': 'amendments in one view',

@@ -4,7 +4,7 @@ import { DIGEST } from '../../data/records/record-store.js';
 import type { OprfCountsSource } from '../../protocol/oprf/budget-counts.js';
 import { OprfClient } from '../../protocol/oprf/client.js';
 import type { OprfEffect } from '../../protocol/oprf/effects.js';
-import { runOprfJob } from '../../protocol/oprf/jobs.js';
+import { runOprfJob } from '../../protocol/oprf/effects.js';
 import { isOprfRequest, type OprfMessageBody } from '../../protocol/oprf/messages.js';
 import type { OprfParty } from '../../protocol/oprf/oprf.js';
 import { OprfServer } from '../../protocol/oprf/server.js';

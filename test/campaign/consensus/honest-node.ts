@@ -14,7 +14,11 @@ import {
 } from '../../../src/protocol/consensus/certificate.js';
 import { attestationTimeout } from '../../../src/protocol/consensus/pacemaker.js';
 import { Safety } from '../../../src/protocol/consensus/safety.js';
-import { type Evidence, Witness } from '../../../src/protocol/evidence/evidence.js';
+import {
+  type Evidence,
+  type StatementDetector,
+  statementDetector,
+} from '../../../src/protocol/evidence/evidence.js';
 import type { EpochConsensus } from '../../../src/protocol/proposal/attestations.js';
 import { proposalStatement } from '../../../src/protocol/proposal/draft.js';
 import { ProposalTracker } from '../../../src/protocol/proposal/proposals.js';
@@ -59,7 +63,7 @@ export class EngineCore implements ConsensusApplication {
   readonly #outbox = new Outbox();
   readonly #courier: MessageSender;
   readonly #journal: WriteAheadLog;
-  readonly #witness: Witness;
+  readonly #detector: StatementDetector;
   readonly #agreement: EpochConsensus;
   readonly #proposals: ProposalTracker;
   readonly #early: EarlyMessages;
@@ -79,7 +83,7 @@ export class EngineCore implements ConsensusApplication {
     this.#chain = { ...genesisChain(manifest), schedule };
     this.#early = new EarlyMessages();
     this.#courier = new MessageSender(manifest.size, index, this.#outbox);
-    this.#witness = new Witness(manifest, suite);
+    this.#detector = statementDetector(manifest, suite);
     this.#journal = new WriteAheadLog({
       banks: manifest.size,
       consortiumId: manifest.consortiumId,
@@ -245,11 +249,11 @@ export class EngineCore implements ConsensusApplication {
 
   #observe(
     from: number,
-    statement: Parameters<Witness['observe']>[1]['statement'],
+    statement: Parameters<StatementDetector['observe']>[1]['statement'],
     signature: Uint8Array,
     verified: boolean,
   ): void {
-    const evidence = this.#witness.observe(from, { statement, signature }, verified);
+    const evidence = this.#detector.observe(from, { statement, signature }, verified);
     if (evidence) this.options.onEvidence(evidence);
   }
 

@@ -5,8 +5,8 @@ import { GENERATOR, ORDER, unpack } from '../../../src/crypto/oprf/ristretto.js'
 import { blind } from '../../../src/crypto/oprf/threshold.js';
 import { hashToGroup, tagOf } from '../../../src/crypto/oprf/voprf.js';
 import { OprfClient } from '../../../src/protocol/oprf/client.js';
+import { runOprfJob } from '../../../src/protocol/oprf/effects.js';
 import { oprfEvidenceCodec, verifyOprfEvidence } from '../../../src/protocol/oprf/evidence.js';
-import { runOprfJob } from '../../../src/protocol/oprf/jobs.js';
 import { oprfCost, signOprfMessage } from '../../../src/protocol/oprf/messages.js';
 import { oprfTranscriptCodec, verifyOprfTranscript } from '../../../src/protocol/oprf/transcript.js';
 import { endOf, group, noon } from './world.mjs';

@@ -11,7 +11,7 @@ import { Manifest, manifestDigest } from '../../../src/protocol/config/manifest.
 import { createConsortium } from '../../../src/protocol/local/consortium.js';
 import { Random } from '../../../src/protocol/local/random.js';
 import { OprfClient } from '../../../src/protocol/oprf/client.js';
-import { runOprfJob } from '../../../src/protocol/oprf/jobs.js';
+import { runOprfJob } from '../../../src/protocol/oprf/effects.js';
 import { isOprfRequest, oprfMessageCodec, signOprfMessage } from '../../../src/protocol/oprf/messages.js';
 import { OprfServer } from '../../../src/protocol/oprf/server.js';
 import { defaultSuite } from '../../../src/protocol/signing/default-suite.js';

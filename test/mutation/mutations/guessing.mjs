@@ -136,7 +136,7 @@ export const guessing = [
     'tag-of-witness',
     'makes a tag without its input',
     {},
-    ['protocol/oprf/jobs.ts', 'tagOf(inputs[i]!, witness)', 'witness'],
+    ['protocol/oprf/effects.ts', 'tagOf(inputs[i]!, witness)', 'witness'],
     /^tags: .*false tag/,
   ),
   mistake(

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { nobleRistretto } from '../../../src/crypto/oprf/ristretto-noble.js';
 import { Pool } from '../../../src/node/oprf/pool.js';
-import { runOprfJob } from '../../../src/protocol/oprf/jobs.js';
+import { runOprfJob } from '../../../src/protocol/oprf/effects.js';
 import { build } from '../../cli/built.js';
 import { ATTACKS, attack } from './attacks.js';
 

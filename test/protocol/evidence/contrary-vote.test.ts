@@ -4,7 +4,7 @@ import {
   ballotStatement,
   certifiedBallot,
 } from '../../../src/protocol/consensus/certificate.js';
-import type { ContraryVote } from '../../../src/protocol/evidence/contrary-vote.js';
+import type { ContraryVote } from '../../../src/protocol/evidence/evidence.js';
 import { verifyEvidence } from '../../../src/protocol/evidence/evidence.js';
 import { consortium, type Letter, Net, others } from '../fixtures/network.js';
 

@@ -7,8 +7,9 @@ import {
   type Evidence,
   evidenceCodec,
   evidenceName,
+  type StatementDetector,
+  statementDetector,
   verifyEvidence,
-  Witness,
 } from '../../../src/protocol/evidence/evidence.js';
 import { BLS_STATEMENTS } from '../../../src/protocol/evidence/signed-statement.js';
 import {
@@ -55,35 +56,35 @@ const reasonOf = (evidence: Evidence, by = fixture): string => {
   }
 };
 
-describe('a witness that sees votes unverified', () => {
+describe('a detector that sees votes unverified', () => {
   const said = (body: Uint8Array): Statement => ({ ...statement('prepare'), body });
   const unsigned = (body: Uint8Array) => ({ statement: said(body), signature: new Uint8Array(96).fill(7) });
 
   it('proves a double vote though the first vote came with a signature that does not hold, before it came with one', () => {
     for (const verified of [false, true]) {
-      const witness = new Witness(fixture.manifest, fixture.suite);
-      expect(witness.observe(2, unsigned(Uint8Array.of(1)), false)).toBeNull();
-      expect(witness.observe(2, testimony(2, said(Uint8Array.of(1))), verified)).toBeNull();
-      const evidence = witness.observe(2, testimony(2, said(Uint8Array.of(9))), false)!;
+      const detector = statementDetector(fixture.manifest, fixture.suite);
+      expect(detector.observe(2, unsigned(Uint8Array.of(1)), false)).toBeNull();
+      expect(detector.observe(2, testimony(2, said(Uint8Array.of(1))), verified)).toBeNull();
+      const evidence = detector.observe(2, testimony(2, said(Uint8Array.of(9))), false)!;
       expect(evidence.accused).toBe(2);
       expect(reasonOf(evidence)).toBe('holds');
     }
   });
 
   it('keeps a first signature that holds, whatever comes after it', () => {
-    const witness = new Witness(fixture.manifest, fixture.suite);
-    witness.observe(2, testimony(2, said(Uint8Array.of(1))), false);
-    witness.observe(2, unsigned(Uint8Array.of(1)), false);
-    const evidence = witness.observe(2, testimony(2, said(Uint8Array.of(9))), false)!;
+    const detector = statementDetector(fixture.manifest, fixture.suite);
+    detector.observe(2, testimony(2, said(Uint8Array.of(1))), false);
+    detector.observe(2, unsigned(Uint8Array.of(1)), false);
+    const evidence = detector.observe(2, testimony(2, said(Uint8Array.of(9))), false)!;
     expect(reasonOf(evidence)).toBe('holds');
   });
 
   it('accuses nobody of words that were never signed', () => {
-    const witness = new Witness(fixture.manifest, fixture.suite);
-    witness.observe(2, unsigned(Uint8Array.of(1)), false);
-    witness.observe(2, { ...unsigned(Uint8Array.of(1)), signature: new Uint8Array(96) }, false);
-    expect(witness.observe(2, testimony(2, said(Uint8Array.of(9))), false)).toBeNull();
-    expect(witness.isProven(2)).toBe(false);
+    const detector = statementDetector(fixture.manifest, fixture.suite);
+    detector.observe(2, unsigned(Uint8Array.of(1)), false);
+    detector.observe(2, { ...unsigned(Uint8Array.of(1)), signature: new Uint8Array(96) }, false);
+    expect(detector.observe(2, testimony(2, said(Uint8Array.of(9))), false)).toBeNull();
+    expect(detector.isProven(2)).toBe(false);
   });
 });
 
@@ -152,7 +153,7 @@ describe('evidence', () => {
 
   it('has a name, and one byte form', () => {
     expect(UNIQUE.map((type) => evidenceName(proof(type)))).toEqual([
-      'two-new-views',
+      'two-opens',
       'two-commitments',
       'two-sketches',
       'two-amendments',
@@ -187,9 +188,13 @@ describe('evidence', () => {
   });
 });
 
-describe('a witness', () => {
-  const observe = (witness: Witness, said: Statement, verified: boolean, signature = fixture.sign(2, said)) =>
-    witness.observe(2, { statement: said, signature }, verified);
+describe('a detector', () => {
+  const observe = (
+    detector: StatementDetector,
+    said: Statement,
+    verified: boolean,
+    signature = fixture.sign(2, said),
+  ) => detector.observe(2, { statement: said, signature }, verified);
 
   it('makes evidence of a second statement, once, whether or not signatures were checked before', () => {
     for (const [first, second] of [
@@ -198,37 +203,37 @@ describe('a witness', () => {
       [false, true],
       [false, false],
     ] as const) {
-      const witness = new Witness(fixture.manifest, fixture.suite);
-      expect(observe(witness, statement('prepare'), first)).toBeNull();
-      expect(reasonOf(observe(witness, statement('prepare', other), second)!)).toBe('holds');
-      expect(observe(witness, statement('prepare', other), second)).toBeNull();
-      expect(observe(witness, statement('commit'), true)).toBeNull();
-      expect(observe(witness, statement('commit', other), true)).toBeNull();
-      expect(witness.isProven(2)).toBe(true);
-      expect([0, 1, 3].some((bank) => witness.isProven(bank))).toBe(false);
+      const detector = statementDetector(fixture.manifest, fixture.suite);
+      expect(observe(detector, statement('prepare'), first)).toBeNull();
+      expect(reasonOf(observe(detector, statement('prepare', other), second)!)).toBe('holds');
+      expect(observe(detector, statement('prepare', other), second)).toBeNull();
+      expect(observe(detector, statement('commit'), true)).toBeNull();
+      expect(observe(detector, statement('commit', other), true)).toBeNull();
+      expect(detector.isProven(2)).toBe(true);
+      expect([0, 1, 3].some((bank) => detector.isProven(bank))).toBe(false);
     }
   });
 
   it('is not led by a signature that does not hold, whichever comes first', () => {
     const bad = new Uint8Array(96);
-    const early = new Witness(fixture.manifest, fixture.suite);
+    const early = statementDetector(fixture.manifest, fixture.suite);
     expect(observe(early, statement('prepare'), false, bad)).toBeNull();
     expect(observe(early, statement('prepare', other), false)).toBeNull();
     expect(observe(early, statement('prepare'), false)).not.toBeNull();
-    const late = new Witness(fixture.manifest, fixture.suite);
+    const late = statementDetector(fixture.manifest, fixture.suite);
     expect(observe(late, statement('prepare'), false)).toBeNull();
     expect(observe(late, statement('prepare', other), false, bad)).toBeNull();
     expect(late.isProven(2)).toBe(false);
   });
 
   it('sees no fault in what one bank says in different places, or several say in one', () => {
-    const witness = new Witness(fixture.manifest, fixture.suite);
+    const detector = statementDetector(fixture.manifest, fixture.suite);
     for (const type of UNIQUE)
       for (const [i, change] of [{}, { epoch: 5 }, { slot: { view: 2, index: 0 } }, { slot: null }].entries())
         for (const bank of [0, 1, 2, 3]) {
           const said = statement(type, { ...change, body: Uint8Array.of(bank, i) });
-          expect(witness.observe(bank, testimony(bank, said), true)).toBeNull();
-          expect(witness.observe(bank, testimony(bank, said), false)).toBeNull();
+          expect(detector.observe(bank, testimony(bank, said), true)).toBeNull();
+          expect(detector.observe(bank, testimony(bank, said), false)).toBeNull();
         }
   });
 });
@@ -243,14 +248,14 @@ describe('honest banks', () => {
     net.start().run();
     expect(net.sealed([0, 1, 2, 3])).toBe(true);
     expect(net.banks.flatMap((bank) => bank.evidence)).toEqual([]);
-    const witness = new Witness(fixture.manifest, fixture.suite);
+    const detector = statementDetector(fixture.manifest, fixture.suite);
     for (const { from, message } of net.letters('vote')) {
       const said = ballotStatement(message, 4);
-      expect(witness.observe(from, { statement: said, signature: message.signature }, false)).toBeNull();
+      expect(detector.observe(from, { statement: said, signature: message.signature }, false)).toBeNull();
     }
     for (const { from, message } of net.letters('timeout')) {
       const said = timeoutStatement(0, message.view, message.certificate?.slot ?? null);
-      expect(witness.observe(from, { statement: said, signature: message.signature }, false)).toBeNull();
+      expect(detector.observe(from, { statement: said, signature: message.signature }, false)).toBeNull();
     }
   });
 });

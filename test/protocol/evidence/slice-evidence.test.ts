@@ -8,7 +8,7 @@ import {
   slicesStatement,
 } from '../../../src/protocol/dispersal/slice-header.js';
 import { payloadLimit } from '../../../src/protocol/dispersal/slice-payload.js';
-import { evidenceCodec, evidenceName, Witness } from '../../../src/protocol/evidence/evidence.js';
+import { evidenceCodec, evidenceName, statementDetector } from '../../../src/protocol/evidence/evidence.js';
 import { type BadShares, badShares } from '../../../src/protocol/evidence/slice-evidence.js';
 import type { Fixture } from '../fixtures/network.js';
 import {
@@ -288,28 +288,30 @@ describe('evidence about slices', () => {
 
   it('of two headers in one slot is plain equivocation', async () => {
     const fixture = await dealers(4, 1, 'none');
-    const witness = new Witness(fixture.manifest, fixture.suite);
+    const detector = statementDetector(fixture.manifest, fixture.suite);
     const testimony = ({ signed }: SignedDealing) => ({
       statement: slicesStatement(signed.header),
       signature: signed.signature,
     });
-    expect(witness.observe(1, testimony(honest(fixture)), true)).toBeNull();
-    expect(witness.observe(1, testimony(honest(fixture, { slot: { ...SLOT, index: 0 } })), true)).toBeNull();
-    const evidence = witness.observe(1, testimony(honest(fixture, { draft: zeros })), true)!;
+    expect(detector.observe(1, testimony(honest(fixture)), true)).toBeNull();
+    expect(detector.observe(1, testimony(honest(fixture, { slot: { ...SLOT, index: 0 } })), true)).toBeNull();
+    const evidence = detector.observe(1, testimony(honest(fixture, { draft: zeros })), true)!;
     expect(evidenceName(evidence)).toBe('two-slices');
     expect(reasonOf(evidence, fixture)).toBe('holds');
-    expect(witness.isProven(1)).toBe(true);
+    expect(detector.isProven(1)).toBe(true);
   });
 
   it('counts once for each bank, whatever its kinds', async () => {
     const fixture = await dealers(4, 1, 'none');
-    const witness = new Witness(fixture.manifest, fixture.suite);
+    const detector = statementDetector(fixture.manifest, fixture.suite);
     const dealing = lying(fixture, otherKey(fixture));
-    expect(witness.adopt(proofOf(fixture, dealing)!)).toBe(true);
-    expect(witness.adopt(badShares(dealing.signed, dealing.commitment))).toBe(false);
+    expect(detector.adopt(dealing.commitment.bank, proofOf(fixture, dealing)!)).toBe(true);
+    expect(detector.adopt(dealing.commitment.bank, badShares(dealing.signed, dealing.commitment))).toBe(
+      false,
+    );
     const said = (body: Uint8Array) => {
       const statement = { type: 'slices' as const, epoch: EPOCH, slot: SLOT, body };
-      return witness.observe(1, { statement, signature: fixture.sign(1, statement) }, true);
+      return detector.observe(1, { statement, signature: fixture.sign(1, statement) }, true);
     };
     expect(said(zeros)).toBeNull();
     expect(said(DRAFT)).toBeNull();

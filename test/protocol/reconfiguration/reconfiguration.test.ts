@@ -1,7 +1,7 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import { Bank } from '../../../src/protocol/bank.js';
 import type { Manifest } from '../../../src/protocol/config/manifest.js';
-import { verifyEvidence, Witness } from '../../../src/protocol/evidence/evidence.js';
+import { statementDetector, verifyEvidence } from '../../../src/protocol/evidence/evidence.js';
 import {
   assembleReconfiguration,
   ConfigurationHistory,
@@ -115,13 +115,13 @@ describe('a succession', () => {
     const input = { type: 'reconfigure', successor: other.manifest } as const;
     expect(codeOf(() => later.step({ ...input, epoch: 0 }))).toBe('WAL_CONFLICT');
     expect(codeOf(() => later.step({ ...input, epoch: 1 }))).toBe('none');
-    const witness = new Witness(manifest, suite);
+    const detector = statementDetector(manifest, suite);
     const testimony = (successor: Manifest) => {
       const statement = reconfigurationStatement(CHANGE, successor);
       return { statement, signature: old.sign(3, statement) };
     };
-    expect(witness.observe(3, testimony(next.manifest), false)).toBeNull();
-    const evidence = witness.observe(3, testimony(other.manifest), false)!;
+    expect(detector.observe(3, testimony(next.manifest), false)).toBeNull();
+    const evidence = detector.observe(3, testimony(other.manifest), false)!;
     expect(codeOf(() => verifyEvidence(manifest, evidence, suite))).toBe('none');
   });
 });

@@ -14,7 +14,7 @@ import {
   evidenceForSeal,
   MAX_EVIDENCE_BYTES,
   surplusEvidence,
-} from '../../../src/protocol/evidence/seal-evidence.js';
+} from '../../../src/protocol/evidence/evidence.js';
 import { type DraftHeader, draftDigest } from '../../../src/protocol/proposal/draft.js';
 import { agreedValue } from '../../../src/protocol/proposal/value.js';
 import {

@@ -10,7 +10,7 @@ import { OwnData, ownDataScope } from '../../../src/protocol/dispersal/own-data.
 import { type AcceptedSlices, acceptSlices } from '../../../src/protocol/dispersal/slice-check.js';
 import { headerOf } from '../../../src/protocol/dispersal/slice-store.js';
 import { evidenceCodec, verifyEvidence } from '../../../src/protocol/evidence/evidence.js';
-import { claimStatement } from '../../../src/protocol/evidence/false-proof.js';
+import { claimStatement } from '../../../src/protocol/evidence/proof-evidence.js';
 import { commitmentIn, type DecodedDraft } from '../../../src/protocol/proposal/reading.js';
 import { findFalseClaim } from '../../../src/protocol/statistics/proof-check.js';
 import { ProofExchange, proofMessage } from '../../../src/protocol/statistics/proof-exchange.js';

@@ -4,7 +4,7 @@ import { genesisChain } from '../../../src/protocol/config/chain.js';
 import type { QuorumCertificate } from '../../../src/protocol/consensus/certificate.js';
 import type { EpochContext } from '../../../src/protocol/context.js';
 import { OwnData } from '../../../src/protocol/dispersal/own-data.js';
-import { WANT_TIMER, Wanting } from '../../../src/protocol/finalize/wanting.js';
+import { WANT_TIMER, Wanting } from '../../../src/protocol/sync/draft-fetcher.js';
 import { MessageSender } from '../../../src/protocol/wire/courier.js';
 import { MAX_EARLY_BYTES } from '../../../src/protocol/wire/early-messages.js';
 import { Outbox } from '../../../src/protocol/wire/outbox.js';

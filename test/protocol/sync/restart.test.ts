@@ -3,7 +3,7 @@ import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { isConcordatError } from '../../../src/crypto/encoding/error.js';
 import { Bank } from '../../../src/protocol/bank.js';
 import { ballotStatement } from '../../../src/protocol/consensus/certificate.js';
-import { Witness } from '../../../src/protocol/evidence/evidence.js';
+import { statementDetector } from '../../../src/protocol/evidence/evidence.js';
 import { draftSalt, symbolsDigest } from '../../../src/protocol/proposal/draft.js';
 import type { Effects, Input } from '../../../src/protocol/wire/effects.js';
 import type { Message } from '../../../src/protocol/wire/messages.js';
@@ -52,17 +52,17 @@ describe('a bank that restarts from its log', () => {
           suite,
           log: log.slice(0, kept),
         });
-        const witness = new Witness(manifest, suite);
+        const detector = statementDetector(manifest, suite);
         for (const { entries: logged, signed } of sent)
-          if (logged <= kept) for (const each of signed) witness.observe(bank, each, true);
+          if (logged <= kept) for (const each of signed) detector.observe(bank, each, true);
         // Everything that ever reached it reaches it once more, and the timers run out that did.
         for (const { input } of own) {
           const effects = again.step(input);
           for (const { bytes } of effects.send)
             for (const each of signedIn(fixture, bank, fixture.decode(bytes), draftIn(net)))
-              witness.observe(bank, each, true);
+              detector.observe(bank, each, true);
         }
-        expect(witness.isProven(bank), `bank ${bank} with ${kept} entries`).toBe(false);
+        expect(detector.isProven(bank), `bank ${bank} with ${kept} entries`).toBe(false);
       }
     }
     expect(stops).toBeGreaterThan(25);

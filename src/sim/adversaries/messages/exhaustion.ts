@@ -1,5 +1,5 @@
 import { leaderOf } from '../../../protocol/config/chain.js';
-import { maxFragment } from '../../../protocol/dispersal/fragment-limit.js';
+import { maxFragment } from '../../../protocol/dispersal/slice-header.js';
 import { lastSlotIndex } from '../../../protocol/signing/slot.js';
 import type { Message } from '../../../protocol/wire/messages.js';
 import { releaseRequestStatement, wantStatement } from '../../../protocol/wire/requests.js';

@@ -1,7 +1,11 @@
 import { deal } from '../../../crypto/slices/slices.js';
-import { maxFragment } from '../../../protocol/dispersal/fragment-limit.js';
 import { dispersalShape } from '../../../protocol/dispersal/slice-check.js';
-import { claimsDigest, dispersalContext, slicesStatement } from '../../../protocol/dispersal/slice-header.js';
+import {
+  claimsDigest,
+  dispersalContext,
+  maxFragment,
+  slicesStatement,
+} from '../../../protocol/dispersal/slice-header.js';
 import { payloadLimit } from '../../../protocol/dispersal/slice-payload.js';
 import { verifyViewProofs } from '../../../protocol/proposal/opening.js';
 import { compareSlots } from '../../../protocol/signing/slot.js';
