@@ -142,7 +142,7 @@ function promise(bank, i, due) {
 }
 
 function edition(signers, change) {
-  const last = north.ledger.lastRegister();
+  const last = north.ledger.lastOverrideSet();
   let register = nextOverrideSet(manifest, last, {
     ...change,
     until: north.ledger.epoch + 2,
@@ -154,7 +154,7 @@ function edition(signers, change) {
 
 for (let epoch = 0; epoch < 10; epoch++) {
   await runEpoch();
-  const left = north.ledger.lines().filter(({ status }) => status !== 'cleared');
+  const left = north.ledger.breaks().filter(({ status }) => status !== 'cleared');
   console.log(`epoch ${epoch}: ${left.length} left, P-139 is ${breakOf(north, 39).status}`);
   for (const bank of [north, south, east]) {
     if (epoch === 0) {

@@ -25,7 +25,7 @@ function isOfProject(property, project) {
 function isExplained(reflection) {
   if (reflection.hasComment()) return true;
   const { parent } = reflection;
-  if (parent.kindOf(ReflectionKind.TypeAlias)) return isTagged(parent) && parent.hasComment();
+  if (parent.kindOf(ReflectionKind.TypeAlias)) return ensureOutputs(parent) && parent.hasComment();
   if (!parent.kindOf(ReflectionKind.TypeLiteral)) return false;
   const owner = parent.parent;
   // An argument is explained by @param, what a function returns or demands of a type by what is said of the function.
@@ -35,7 +35,7 @@ function isExplained(reflection) {
 }
 
 /** Whether a type is what could be one variant of a union: a literal with a constant `code`, `type` or `kind`. */
-const isTagged = ({ children }) => children.some(({ type }) => type?.type === 'literal');
+const ensureOutputs = ({ children }) => children.some(({ type }) => type?.type === 'literal');
 
 /** Whether the variant of a union that is this literal, or holds it, has a comment. */
 const hasSummary = (union, literal) =>

@@ -9,9 +9,9 @@ import type { Dataset } from '../data/records/dataset.js';
 import { Timers } from '../node/host/awaited.js';
 import { type Channel, decodeFrame, encodeFrame } from '../node/host/channels.js';
 import { nodeClock } from '../node/host/transport.js';
-import type { Setup } from '../node/service/parts.js';
-import { decodeCall, encodeCall, RollCall } from '../node/service/roll-call.js';
-import { readRecords } from '../node/service/source.js';
+import { readRecords } from '../node/service/data-source.js';
+import { decodeBarrierStatus, encodeBarrierStatus, StartBarrier } from '../node/service/start-barrier.js';
+import type { NodeSetup } from '../node/service/types.js';
 import type { LinkOptions, PeerTransport } from '../node/transport/contract.js';
 import { Bank } from '../protocol/bank.js';
 import type { ChainState } from '../protocol/config/chain.js';
@@ -60,7 +60,7 @@ const TURN_MS = 25;
 export class Bout {
   readonly #manifest: Manifest;
   readonly #links: PeerTransport;
-  readonly #roll: RollCall;
+  readonly #roll: StartBarrier;
   readonly #referee: Referee;
   readonly #statements: EquivocationChecker;
   readonly #read: ReturnType<typeof createMessageReader>;
@@ -76,16 +76,16 @@ export class Bout {
   #failure: unknown = null;
 
   constructor(
-    private readonly setup: Setup,
+    private readonly setup: NodeSetup,
     private readonly secrets: BankSecrets,
     makeLinks: (options: LinkOptions) => PeerTransport,
     private readonly plan: Plan,
   ) {
-    const { manifest, chain } = setup.era;
+    const { manifest, chain } = setup.consortium;
     const { bank, listen, peers } = setup.config;
     const ids = manifest.banks.map(({ id }) => id);
     this.#manifest = manifest;
-    this.#roll = new RollCall(manifest);
+    this.#roll = new StartBarrier(manifest);
     this.#read = createMessageReader(manifest.size);
     this.#referee = new Referee(manifest, setup.suite, chain, (seal) => this.#onSealed(seal));
     this.#statements = new EquivocationChecker({ ids }, (guarantee, text) =>
@@ -153,8 +153,8 @@ export class Bout {
     if (!this.#round && roll.isWanted(epoch)) await this.#prepare(chain);
     const round = this.#round;
     const call = { epoch, stage: round ? 'go' : 'idle', due: 0, served: 0, consent: null } as const;
-    roll.calls.set(this.#manifest.indexOf(this.setup.config.bank), call);
-    if (this.#said !== `${epoch} ${call.stage}`) this.#tellAll('start-barrier', encodeCall(call));
+    roll.statuses.set(this.#manifest.indexOf(this.setup.config.bank), call);
+    if (this.#said !== `${epoch} ${call.stage}`) this.#tellAll('start-barrier', encodeBarrierStatus(call));
     this.#said = `${epoch} ${call.stage}`;
     if (!round || round.beganAt !== undefined || !roll.mayBegin(epoch)) return;
     round.beganAt = performance.now();
@@ -215,8 +215,8 @@ export class Bout {
 
   #receive(from: number, frame: Uint8Array): void {
     const { channel, message } = decodeFrame(frame);
-    const call = channel === 'start-barrier' && decodeCall(message);
-    if (call) this.#roll.calls.set(from, call);
+    const call = channel === 'start-barrier' && decodeBarrierStatus(message);
+    if (call) this.#roll.statuses.set(from, call);
     else if (channel === 'epochs') this.#onMessage(from, message);
     else if (!channel && !this.plan.accomplices.includes(from))
       this.#violations.add(`integrity: ${this.#name(from)} sent a frame of no channel`);

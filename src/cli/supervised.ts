@@ -1,6 +1,6 @@
 import { Worker } from 'node:worker_threads';
 import { failureLine } from '../report/terminal/failure.js';
-import { Phase, STOP_SIGNALS, stoppedLate } from '../system/signals.js';
+import { STOP_SIGNALS, StopGate, stoppedAfterWriting } from '../system/signals.js';
 import { progressOn } from './progress.js';
 
 /** What the thread of a command is told of the process that it is in. */
@@ -21,7 +21,7 @@ const TICK_MS = 1000;
  * @returns the exit code
  */
 export async function supervised(args: readonly string[]): Promise<number> {
-  const phase = new Phase();
+  const phase = new StopGate();
   const progress = progressOn(process.stderr);
   const surroundings: Surroundings = {
     args,
@@ -47,7 +47,7 @@ export async function supervised(args: readonly string[]): Promise<number> {
   let late: (typeof STOP_SIGNALS)[number] | null = null;
   for (const each of STOP_SIGNALS)
     process.on(each[0], () => {
-      if (!phase.stop()) {
+      if (!phase.tryStop()) {
         late = each;
         return;
       }
@@ -77,6 +77,6 @@ function failed(error: unknown): number {
 }
 
 function stopped([signal, code]: (typeof STOP_SIGNALS)[number]): number {
-  process.stderr.write(stoppedLate(signal));
+  process.stderr.write(stoppedAfterWriting(signal));
   return code;
 }

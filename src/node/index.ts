@@ -13,10 +13,10 @@ export type { NodeError } from './host/node-error.js';
 export type { Signer, SignerError, SignerListener } from './host/signer.js';
 export type { VoteRequest } from './host/signer-requests.js';
 export { type Clock, nodeClock, type Transport } from './host/transport.js';
-export { stayUpMs, type WaitEnd, type WaitOptions } from './host/waiting.js';
+export { lingerMs, type WaitEnd, type WaitOptions } from './host/waiting.js';
 export type {
-  BreaksLedger,
-  LedgerAct,
+  BreakLedger,
+  LedgerAction,
   LedgerAudit,
   LedgerBreak,
   LedgerOptions,
@@ -24,7 +24,7 @@ export type {
   LedgerPromise,
   LedgerSide,
   OverrideEvent,
-  Pen,
+  SignFunction,
 } from './ledger/contract.js';
 export { openLedger } from './ledger/open-ledger.js';
 export type {

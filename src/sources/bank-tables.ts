@@ -36,14 +36,14 @@ export interface BankColumns {
 }
 
 /** The datasets of all banks in a run, with the diagnostics from reading them. */
-export interface Tables {
+export interface BankTables {
   readonly datasets: readonly { readonly id: string; readonly dataset: Dataset }[];
   /** The readers' notices, without the leading file name. */
   readonly notices: readonly { readonly bank: string; readonly file: string; readonly text: string }[];
   readonly badRows: readonly BadRow[];
   readonly columns: readonly BankColumns[];
   /** The number of skipped rows of each bank that has any. */
-  readonly skippedOf: ReadonlyMap<string, number>;
+  readonly skippedByBank: ReadonlyMap<string, number>;
 }
 
 /**
@@ -84,7 +84,7 @@ export function tableFiles(
       usageError(`${schemaFile}: "dialects" has an entry for "${bank}", but no file has that name`);
   return files.map((file, i) => {
     const bank = banks[i]!;
-    const dialectFile = [file, targetOf(file)?.from ?? file]
+    const dialectFile = [file, tryLocate(file)?.from ?? file]
       .filter((name) => !isUrl(name))
       .map(dialectBeside)
       .find(existsSync);
@@ -112,7 +112,7 @@ function parseDialect(schema: Schema, file: string, prefix: string, json: unknow
 }
 
 /** A row filter that applies to the files of all banks. */
-export interface Selection {
+export interface RowSelection {
   /** The last day to include, as `yyyy-MM-dd`. It is compared with the schema's `asOf` field. */
   readonly asOf?: string | undefined;
   /** Conditions that rows must meet. `{asOf}` in a condition stands for that day. */
@@ -123,10 +123,10 @@ export interface Selection {
  * Appends the conditions of a selection to those of each file's dialect.
  * @throws `USAGE_INVALID`
  */
-export function selected(
+export function applySelection(
   files: readonly TableFile[],
   schema: Schema,
-  { asOf, where = [] }: Selection,
+  { asOf, where = [] }: RowSelection,
 ): TableFile[] {
   const dateField = schema.fields.find((field) => field.asOf);
   if (asOf !== undefined && !dateField)
@@ -140,7 +140,7 @@ export function selected(
 }
 
 /** Like `locate`, but returns null for an invalid name. The error is then reported when the source is read. */
-export function targetOf(name: string): Location | null {
+export function tryLocate(name: string): Location | null {
   try {
     return locate(name);
   } catch (error) {

@@ -29,7 +29,7 @@ export function inputError(
   options?: ErrorOptions,
 ): never {
   const { line = null, column = null } = position;
-  const message = `${placeOf(file, line, column)}: ${reason}`;
+  const message = `${formatPosition(file, line, column)}: ${reason}`;
   throw new ConcordatError<InputOutputError>(
     { code: 'INPUT_UNREADABLE', file, line, column, reason },
     message,
@@ -66,7 +66,7 @@ export function asOutput<T>(path: string, write: () => T): T {
 }
 
 /** Formats a position as `file`, `file:line` or `file:line:column`, which editors can open. */
-export function placeOf(file: string, line: number | null, column: string | number | null): string {
+export function formatPosition(file: string, line: number | null, column: string | number | null): string {
   return [file, line, column].filter((part) => part !== null).join(':');
 }
 

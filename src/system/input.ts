@@ -79,7 +79,7 @@ export function readJsonText(
  * Checks the permissions of a path, if it exists. A `trusted` path must not be world-writable. A `secret` must be accessible to its owner only; if root owns it, its group may also read it, because systemd and Kubernetes provide secrets that way. Nothing is checked on Windows.
  * @throws `INPUT_UNREADABLE`
  */
-export function expectGuarded(path: string, kind: 'secret' | 'trusted'): void {
+export function expectPermissions(path: string, kind: 'secret' | 'trusted'): void {
   const stats = statSync(path, { throwIfNoEntry: false });
   if (!stats || process.platform === 'win32') return;
   const isProvidedByRoot = stats.uid === 0 && process.geteuid!() !== 0;

@@ -11,7 +11,7 @@ export const STOP_SIGNALS = [
  * How far a command is, as signals that ask to stop need to know it: one number that the thread in which it runs and the one
  * that hears signals share. Whoever changes it first decides: either it is stopped, or its output is written whole.
  */
-export class Phase {
+export class StopGate {
   static readonly #RUNNING = 0;
   static readonly #WRITING = 1;
   static readonly #STOPPED = 2;
@@ -19,19 +19,21 @@ export class Phase {
   constructor(readonly shared = new Int32Array(new SharedArrayBuffer(4))) {}
 
   /** Stops a command that has not begun to write; false when it has. */
-  stop(): boolean {
-    return Atomics.compareExchange(this.shared, 0, Phase.#RUNNING, Phase.#STOPPED) !== Phase.#WRITING;
+  tryStop(): boolean {
+    return (
+      Atomics.compareExchange(this.shared, 0, StopGate.#RUNNING, StopGate.#STOPPED) !== StopGate.#WRITING
+    );
   }
 
   /** To be called before the first file is written. It never returns in a command that is stopped: its process is about to end. */
-  write(): void {
-    if (Atomics.compareExchange(this.shared, 0, Phase.#RUNNING, Phase.#WRITING) === Phase.#STOPPED)
-      Atomics.wait(this.shared, 0, Phase.#STOPPED);
+  beginWriting(): void {
+    if (Atomics.compareExchange(this.shared, 0, StopGate.#RUNNING, StopGate.#WRITING) === StopGate.#STOPPED)
+      Atomics.wait(this.shared, 0, StopGate.#STOPPED);
   }
 }
 
 /** What a command that was stopped while it wrote says at its end. */
-export const stoppedLate = (signal: string): string =>
+export const stoppedAfterWriting = (signal: string): string =>
   `concordat: stopped by ${signal} after the output was written whole\n`;
 
 let isDeferring = false;
@@ -41,12 +43,12 @@ let isDeferring = false;
  * at once, and nothing has been written.
  * @param farewell what is said then, for a command of the main thread that is not done with its first files; the first call decides
  */
-export function deferSignals(farewell = stoppedLate): void {
+export function deferSignals(farewell = stoppedAfterWriting): void {
   if (isDeferring) return;
   isDeferring = true;
   if (!isMainThread) {
     const { phase } = (workerData ?? {}) as { phase?: Int32Array<SharedArrayBuffer> };
-    if (phase) new Phase(phase).write();
+    if (phase) new StopGate(phase).beginWriting();
     return;
   }
   // Writing does not return to the loop that hears signals: they are heard after it.

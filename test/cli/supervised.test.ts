@@ -3,7 +3,7 @@ import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { Phase } from '../../src/system/signals.js';
+import { StopGate } from '../../src/system/signals.js';
 import { build, ROOT } from './built.js';
 
 let cwd: string;
@@ -50,14 +50,14 @@ describe('a command that is computing', () => {
 
 describe('whether a signal or the writing comes first', () => {
   it('is decided once: what writes is not stopped', () => {
-    const phase = new Phase();
-    phase.write();
-    phase.write();
-    expect(phase.stop()).toBe(false);
+    const phase = new StopGate();
+    phase.beginWriting();
+    phase.beginWriting();
+    expect(phase.tryStop()).toBe(false);
   });
 
   it('and what is stopped stays so', () => {
-    const phase = new Phase();
-    expect([phase.stop(), phase.stop()]).toEqual([true, true]);
+    const phase = new StopGate();
+    expect([phase.tryStop(), phase.tryStop()]).toEqual([true, true]);
   });
 });

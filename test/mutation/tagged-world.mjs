@@ -14,7 +14,7 @@ import { OprfElementCache } from '../../src/data/oprf/element-cache.js';
 import { reconcileOutcome } from '../../src/data/outcome/outcome.js';
 import { Dataset } from '../../src/data/records/dataset.js';
 import { defineSchema } from '../../src/data/schema/schema-json.js';
-import { ledgerFiles } from '../../src/node/ledger/sightings.js';
+import { ledgerFiles } from '../../src/node/ledger/observations.js';
 import { Bank } from '../../src/protocol/bank.js';
 import { Manifest, manifestDigest } from '../../src/protocol/config/manifest.js';
 import { createConsortium } from '../../src/protocol/local/consortium.js';

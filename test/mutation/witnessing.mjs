@@ -7,10 +7,10 @@ import { encode } from '../../src/crypto/encoding/encoding.js';
 import { tagOf as oprfOutputOf } from '../../src/crypto/oprf/voprf.js';
 import { reconcileOutcome } from '../../src/data/outcome/outcome.js';
 import { Dataset } from '../../src/data/records/dataset.js';
-import { follow } from '../../src/node/ledger/following.js';
-import { expectTrueWitnesses, withWitness } from '../../src/node/ledger/key-witnesses.js';
-import { judgePledge } from '../../src/node/ledger/promises.js';
-import { ledgerFiles } from '../../src/node/ledger/sightings.js';
+import { trackBreaks } from '../../src/node/ledger/following.js';
+import { ledgerFiles } from '../../src/node/ledger/observations.js';
+import { checkOprfElements, withOprfElement } from '../../src/node/ledger/oprf-elements.js';
+import { judgePromise } from '../../src/node/ledger/promises.js';
 import { Bank } from '../../src/protocol/bank.js';
 import { genesisChain } from '../../src/protocol/config/chain.js';
 import { nextOverrideSet, signOverrideSet } from '../../src/protocol/config/register.js';
@@ -105,7 +105,7 @@ export async function witnessAttacks() {
       seen,
       0,
       (epochs) =>
-        judgePledge(
+        judgePromise(
           { bank, key: toHex(tagOf(k)), wrong: null, epoch: -1, due: 0 },
           manifest,
           epochs,
@@ -261,13 +261,13 @@ export async function witnessAttacks() {
     },
     'an override with a false witness, to be co-signed'() {
       filed(honest(), 0, (epochs) => {
-        const proposed = withWitness({ epochs, manifest }, override);
+        const proposed = withOprfElement({ epochs, manifest }, override);
         assert.deepEqual(proposed.oprfElement, witness(keyOf(8)));
-        expectTrueWitnesses({ epochs, manifest }, [proposed]);
+        checkOprfElements({ epochs, manifest }, [proposed]);
         refuses('LEDGER_REFUSED', () =>
-          expectTrueWitnesses({ epochs, manifest }, [{ ...proposed, oprfElement: MADE_UP }]),
+          checkOprfElements({ epochs, manifest }, [{ ...proposed, oprfElement: MADE_UP }]),
         );
-        refuses('LEDGER_REFUSED', () => withWitness({ epochs, manifest: other.manifest }, override));
+        refuses('LEDGER_REFUSED', () => withOprfElement({ epochs, manifest: other.manifest }, override));
       });
     },
     'a present key called absent by a made-up witness'() {
@@ -314,8 +314,8 @@ export async function witnessAttacks() {
     'a break cleared by a new key'() {
       const followed = new Map();
       const inputs = [0, 1, 2, 3];
-      follow(followed, manifest, { epoch: 0, inputs }, sighted(honest()), 0);
-      follow(followed, manifest, { epoch: 1, inputs }, sighted(rekeyed()), 1);
+      trackBreaks(followed, manifest, { epoch: 0, inputs }, sighted(honest()), 0);
+      trackBreaks(followed, manifest, { epoch: 1, inputs }, sighted(rekeyed()), 1);
       assert.deepEqual(
         [...followed.values()].map(({ since, cleared, keys }) => [since, cleared, keys.length]),
         Array(6).fill([0, null, 2]),

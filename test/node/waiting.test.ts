@@ -1,6 +1,6 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import { isConcordatError } from '../../src/crypto/encoding/error.js';
-import { stayUpMs, type WaitOptions } from '../../src/node/host/waiting.js';
+import { lingerMs, type WaitOptions } from '../../src/node/host/waiting.js';
 import type { Manifest } from '../../src/protocol/config/manifest.js';
 import { consortium, type Fixture, ledger } from '../protocol/fixtures/network.js';
 import { Cluster } from './cluster.js';
@@ -28,9 +28,9 @@ const book = (bank: number) => ledger({ [bank]: 7 });
 it('a node stays up for a message longer than a bank waits that learns that the epoch is sealed', () => {
   const { manifest } = fixture;
   // docs/operations.md has both figures.
-  expect(stayUpMs(manifest)).toBe(58 * manifest.parameters.delta);
+  expect(lingerMs(manifest)).toBe(58 * manifest.parameters.delta);
   const ten = { faults: 3, parameters: manifest.parameters };
-  expect(stayUpMs(ten as Manifest)).toBe(88 * manifest.parameters.delta);
+  expect(lingerMs(ten as Manifest)).toBe(88 * manifest.parameters.delta);
 });
 
 describe('a wait for an epoch', () => {

@@ -6,7 +6,7 @@ import { readSheet } from 'read-excel-file/node';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { Dataset, defineSchema } from '../../src/data/index.js';
 import { recordsRoot } from '../../src/data/records/records-root.js';
-import { readRecords } from '../../src/node/service/source.js';
+import { readRecords } from '../../src/node/service/data-source.js';
 import type { Manifest } from '../../src/protocol/config/manifest.js';
 import { openSource, readSource } from '../../src/sources/index.js';
 import { build, concordat, ROOT, refusal } from '../cli/built.js';

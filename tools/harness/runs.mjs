@@ -5,7 +5,7 @@ import { connect } from 'node:net';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { toHex } from '../../dist/crypto/encoding/bytes.js';
-import { loadLinks } from '../../dist/node/service/engine.js';
+import { loadTransport } from '../../dist/node/service/connected-bank.js';
 import { drawKeys } from '../../dist/protocol/local/consortium.js';
 import { Random } from '../../dist/protocol/local/random.js';
 import { oprfCost } from '../../dist/protocol/oprf/messages.js';
@@ -128,7 +128,7 @@ export async function soak(stage, options) {
 export async function tags(stage, options) {
   const scenario = calm(options, 600);
   const guessing = { budget: Math.ceil(scenario.records / 10), allowance: 4 * scenario.records };
-  await stage.open({ ...scenario, guessing }, { ...FOR_ALL, tagAhead: 'never' });
+  await stage.open({ ...scenario, guessing }, { ...FOR_ALL, oprfPrefetch: 'never' });
   const { members } = stage;
   const [, killed] = members;
   const books = booksOf(scenario, 0);
@@ -283,7 +283,7 @@ export async function intruders(stage, options) {
       .resume();
   const { secrets, publicKeys } = drawKeys(suite.bls, random);
   const { consortiumId, size, banks } = manifest;
-  const stranger = (await loadLinks(options.transport))({
+  const stranger = (await loadTransport(options.transport))({
     manifest: {
       consortiumId,
       size,

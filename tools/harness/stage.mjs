@@ -13,7 +13,7 @@ import { loadRistretto } from '../../dist/crypto/oprf/ristretto-load.js';
 import { formatValue } from '../../dist/data/schema/value.js';
 import { decodeFrame } from '../../dist/node/host/channels.js';
 import { writeShare } from '../../dist/node/oprf/share-file.js';
-import { folderOf } from '../../dist/node/service/results.js';
+import { epochFolder } from '../../dist/node/service/result-writer.js';
 import { verifyStore } from '../../dist/node/storage/verify-store.js';
 import { genesisChain } from '../../dist/protocol/config/chain.js';
 import { createConsortium } from '../../dist/protocol/local/consortium.js';
@@ -237,7 +237,7 @@ export class Stage {
     for (let epoch = 0; epoch < this.epochs; epoch++) {
       const texts = new Set();
       for (const member of this.honest) {
-        const file = join(folderOf(join(member.folder, 'disk/results'), epoch), 'seal.json');
+        const file = join(epochFolder(join(member.folder, 'disk/results'), epoch), 'seal.json');
         if (existsSync(file)) texts.add(readFileSync(file, 'utf8'));
         else
           this.expect(

@@ -104,10 +104,10 @@ async function createConsortium(folder, step) {
     key: ['id'],
     fields: { id: { type: 'string' }, balance: { type: 'integer', min: '0', max: '1000000' } },
   });
-  const keystoreOf = (id) => ['--keystore', `${id}.keystore.json`];
+  const keystoreFile = (id) => ['--keystore', `${id}.keystore.json`];
   for (const id of BANKS) {
     copyFileSync(join(folder, '..', `${id}.keystore.json`), join(folder, `${id}.keystore.json`));
-    await step(`public keys of ${id}`, 'keygen', ...keystoreOf(id), '--profile', 'shared');
+    await step(`public keys of ${id}`, 'keygen', ...keystoreFile(id), '--profile', 'shared');
   }
   const ceremony = ['--ceremony', '../setup'];
   const terms = ['--schema', 'schema.json', '--profile', 'shared', '--proofs', 'required', ...ceremony];
@@ -115,9 +115,9 @@ async function createConsortium(folder, step) {
   const waits = ['--delta', '10000', '--proving-time', '600000'];
   await step('propose', 'manifest', ...terms, ...waits, ...filesOfAll('pub'));
   const proposal = 'manifest.proposal.json';
-  for (const id of BANKS) await step(`${id} reveals`, 'reveal', ...keystoreOf(id), proposal);
+  for (const id of BANKS) await step(`${id} reveals`, 'reveal', ...keystoreFile(id), proposal);
   for (const id of BANKS)
-    await step(`${id} signs`, 'sign', ...keystoreOf(id), ...ceremony, proposal, ...filesOfAll('reveal'));
+    await step(`${id} signs`, 'sign', ...keystoreFile(id), ...ceremony, proposal, ...filesOfAll('reveal'));
   await step('manifest', 'manifest', proposal, ...filesOfAll('reveal'), ...filesOfAll('signature'));
 }
 

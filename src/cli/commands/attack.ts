@@ -1,9 +1,9 @@
 import type { Command } from 'commander';
 import * as v from 'valibot';
 import { toHex } from '../../crypto/encoding/bytes.js';
-import { mistakeLine } from '../../node/service/config.js';
-import { loadLinks } from '../../node/service/engine.js';
-import { inspect } from '../../node/service/inspect.js';
+import { formatProblem } from '../../node/service/config.js';
+import { loadTransport } from '../../node/service/connected-bank.js';
+import { inspectNode } from '../../node/service/inspect.js';
 import { messageTypeOf } from '../../protocol/wire/message-codec.js';
 import type { MessageType } from '../../protocol/wire/messages.js';
 import { jsonText } from '../../report/artifacts.js';
@@ -77,12 +77,12 @@ export async function spar(strategies: readonly string[], flags: SparFlags): Pro
   const adversary = createTrackedAdversary({ strategies, trigger: trigger.output }, acted);
   expectFile(flags.report);
   // It needs no store, and touches none.
-  const { setup, mistakes } = await inspect(flags.config, { log: 'init' }, keystoreTerminal);
-  if (!setup) usageError(mistakes.map(mistakeLine).join('; '));
+  const { setup, mistakes } = await inspectNode(flags.config, { log: 'init' }, keystoreTerminal);
+  if (!setup) usageError(mistakes.map(formatProblem).join('; '));
   const stopping = new AbortController();
   const stop = (): void => stopping.abort();
   try {
-    const { manifest } = setup.era;
+    const { manifest } = setup.consortium;
     const { bank, keys, transport } = setup.config;
     const consortiumId = toHex(manifest.consortiumId);
     if (flags.staging !== consortiumId)
@@ -101,7 +101,12 @@ export async function spar(strategies: readonly string[], flags: SparFlags): Pro
     for (const [signal] of STOP_SIGNALS) process.on(signal, stop);
     const { seed, epochs = Infinity, patience = 2 * manifest.parameters.delta } = flags;
     const plan = { adversary, accomplices, seed, epochs, patienceMs: 1000 * patience, say };
-    const bout = new Bout(setup, await setup.keyring.of(setup.era), await loadLinks(transport), plan);
+    const bout = new Bout(
+      setup,
+      await setup.keyring.secretsOf(setup.consortium),
+      await loadTransport(transport),
+      plan,
+    );
     const found = await bout.run(stopping.signal);
     const held = found.violations.length === 0 && found.epochs.length > 0;
     const report = {

@@ -4,19 +4,23 @@ import type { Command } from 'commander';
 import { loadBls } from '../../crypto/bls/bls-load.js';
 import { normaliseText } from '../../data/schema/normalise.js';
 import { ownIndex } from '../../node/host/own-keys.js';
-import type { OpeningFlags } from '../../node/keys/keystore.js';
-import type { Pen } from '../../node/ledger/contract.js';
-import { EXPORT_FORMATS, exported, promiseText, sideTexts } from '../../node/ledger/export.js';
-import { readShaped } from '../../node/ledger/folders.js';
-import { actText } from '../../node/ledger/journal.js';
-import { expectTrueWitnesses, withWitness } from '../../node/ledger/key-witnesses.js';
-import type { Ledger, LedgerLine } from '../../node/ledger/ledger.js';
-import { personOf, publicHex } from '../../node/ledger/person-keys.js';
-import { overrideText, registerDocument, registerSummary } from '../../node/ledger/registers.js';
-import { type Act, peopleShape, refused, signedShape } from '../../node/ledger/statements.js';
-import { keystoreOf, readConfig } from '../../node/service/config.js';
-import { ledgerOf } from '../../node/service/results.js';
-import { firstEra, latestEra, manifestIn } from '../../node/service/succession.js';
+import type { UnlockOptions } from '../../node/keys/keystore.js';
+import type { SignFunction } from '../../node/ledger/contract.js';
+import { EXPORT_FORMATS, exportBreaks, promiseText, sideTexts } from '../../node/ledger/export.js';
+import { readJsonAs } from '../../node/ledger/files.js';
+import { actionText } from '../../node/ledger/journal.js';
+import type { BreakRow, Ledger } from '../../node/ledger/ledger.js';
+import { checkOprfElements, withOprfElement } from '../../node/ledger/oprf-elements.js';
+import { overrideSetDocument, overrideSetSummary, overrideText } from '../../node/ledger/override-sets.js';
+import { loadPersonKey, publicKeyHex } from '../../node/ledger/person-keys.js';
+import { type JournalAction, ledgerError, peopleShape, signedShape } from '../../node/ledger/statements.js';
+import { keystoreFile, readConfig } from '../../node/service/config.js';
+import {
+  genesisConfiguration,
+  latestConfiguration,
+  readManifestFile,
+} from '../../node/service/reconfiguration.js';
+import { ledgerOf } from '../../node/service/result-writer.js';
 import {
   nextOverrideSet,
   type OverrideSet,
@@ -32,7 +36,7 @@ import { paintFor } from '../../report/terminal/paint.js';
 import { printable } from '../../report/terminal/printable.js';
 import { drawTable } from '../../report/terminal/table.js';
 import { usageError } from '../../system/errors.js';
-import { expectGuarded, readJson } from '../../system/input.js';
+import { expectPermissions, readJson } from '../../system/input.js';
 import { replaceFile, SECRET_FILE, writeNewFiles } from '../../system/output.js';
 import { maxKdfCostOption, openKeystore, toldAsJson } from '../files/bank-files.js';
 import { choice, wholeNumber } from '../options.js';
@@ -106,7 +110,7 @@ export function define(command: Command): void {
 
 /** The options of all commands; each has those that it declares. */
 export interface BreaksFlags
-  extends OpeningFlags,
+  extends UnlockOptions,
     Readonly<Record<'config' | 'key' | 'to' | 'out', string>>,
     Readonly<Partial<Record<'status' | 'owner' | 'comment' | 'reason' | 'keystore' | 'reverses', string>>>,
     Readonly<Partial<Record<'json' | 'approve' | 'absent' | 'verbatim', boolean>>> {
@@ -122,20 +126,24 @@ function tell({ json }: BreaksFlags, value: object, lines: readonly string[]): v
 
 async function open(flags: BreaksFlags) {
   process.umask(process.umask(0o027) | 0o027);
-  const config = readConfig(flags.config).whole();
+  const config = readConfig(flags.config).orThrow();
   const suite = defaultSuite(await loadBls());
-  const era = latestEra(firstEra(manifestIn(config.manifest, suite)), config.successors, suite);
+  const era = latestConfiguration(
+    genesisConfiguration(readManifestFile(config.manifest, suite)),
+    config.successors,
+    suite,
+  );
   const ledger = await ledgerOf(config, era, suite).refresh();
   const { passwordFile, maxKdfCost } = config.keys;
   const opening = { ...(passwordFile && { passwordFile }), ...(maxKdfCost && { maxKdfCost }), ...flags };
-  const asBank = <T>(use: (pen: Pen, index: number) => T) =>
-    withBankKey(ledger, flags.keystore ?? keystoreOf(config, era), opening, use);
+  const asBank = <T>(use: (pen: SignFunction, index: number) => T) =>
+    withBankKey(ledger, flags.keystore ?? keystoreFile(config, era), opening, use);
   return { ledger, asBank };
 }
 
-const chosen = (ledger: Ledger, { status, owner, minAge = 0 }: BreaksFlags): LedgerLine[] =>
+const chosen = (ledger: Ledger, { status, owner, minAge = 0 }: BreaksFlags): BreakRow[] =>
   ledger
-    .lines()
+    .breaks()
     .filter(
       (line) =>
         line.status === (status ?? line.status) && line.owner === (owner ?? line.owner) && line.age >= minAge,
@@ -174,34 +182,34 @@ const list: Action = async (flags) => {
 
 const show: Action = async (flags, [id]) => {
   const { ledger } = await open(flags);
-  const line = ledger.line(id!);
-  const acts = ledger.journal.work.get(line.id)?.acts ?? [];
+  const line = ledger.row(id!);
+  const acts = ledger.journal.work.get(line.id)?.actions ?? [];
   tell(flags, { ...line, acts }, [
     `${line.key}, ${line.field}: ${line.class}, ${line.status}${line.override ? ` (override ${line.override})` : ''}`,
     `Seen     epochs ${line.first} to ${line.last}, age ${line.age}`,
     ...sideTexts(line).map((text) => `Side     ${text}`),
     ...line.promises.map((each) => `Promise  ${promiseText(each)}`),
-    ...acts.map((act) => `Signed   ${actText(act)}`),
+    ...acts.map((act) => `Signed   ${actionText(act)}`),
   ]);
 };
 
 async function personally(
   flags: BreaksFlags,
   ids: readonly string[],
-  type: Act['type'],
+  type: JournalAction['type'],
   more = {},
 ): Promise<void> {
   const { ledger } = await open(flags);
-  const { by, pen } = personOf(ledger, flags.key);
-  for (const id of ids) ledger.line(id);
+  const { by, sign: pen } = loadPersonKey(ledger, flags.key);
+  for (const id of ids) ledger.row(id);
   for (const [i, id] of ids.entries())
     try {
       ledger.act({ type, by, break: id, comment: flags.comment ?? '', ...more }, pen);
     } catch (error) {
       if (i === 0) throw error;
-      refused(`${id}: ${failureLine(error)}; those before it are signed`);
+      ledgerError(`${id}: ${failureLine(error)}; those before it are signed`);
     }
-  const breaks = ids.map((id) => ledger.line(id));
+  const breaks = ids.map((id) => ledger.row(id));
   tell(
     flags,
     { breaks },
@@ -223,13 +231,13 @@ const write: Action = async (flags, [file]) => {
     EXPORT_FORMATS.find((each) => file!.endsWith(`.${each}`)) ??
     usageError('the file must end in .csv, .xlsx or .json');
   const lines = chosen((await open(flags)).ledger, flags);
-  replaceFile(file!, await exported(lines, format));
+  replaceFile(file!, await exportBreaks(lines, format));
   tell(flags, { file, breaks: lines.length }, [`${file}: ${lines.length} written`]);
 };
 
 const promise: Action = async (flags, ids) => {
   const { ledger, asBank } = await open(flags);
-  for (const id of ids) ledger.line(id);
+  for (const id of ids) ledger.row(id);
   const files = await asBank((pen) => ids.map((id) => ledger.promise(id, flags.by, pen)));
   tell(flags, { files }, [...files, 'Send that to the other banks, for `concordat breaks adopt`.']);
 };
@@ -240,19 +248,19 @@ async function signEdition(
   make: (ledger: Ledger, last: OverrideSet | null) => OverrideSet,
 ): Promise<void> {
   const { ledger, asBank } = await open(flags);
-  const { manifest, registers } = ledger;
+  const { manifest, overrideSets: registers } = ledger;
   const last = registers.last();
   const unsigned = make(ledger, last);
-  for (const number of expectTrueWitnesses(ledger, overrideSetChange(last, unsigned).add))
+  for (const number of checkOprfElements(ledger, overrideSetChange(last, unsigned).add))
     process.stderr.write(
       `concordat: override ${number}: this bank's last breaks do not name its key, so its witness is not checked\n`,
     );
   if (unsigned.version.until <= ledger.epoch)
-    refused(`the edition had to be sealed by epoch ${unsigned.version.until}`);
+    ledgerError(`the edition had to be sealed by epoch ${unsigned.version.until}`);
   const register = await asBank((pen, index) => signOverrideSet(manifest, last, unsigned, index, pen));
-  replaceFile(file, jsonText(registerDocument(manifest, register)));
+  replaceFile(file, jsonText(overrideSetDocument(manifest, register)));
   const complete = registers.offer(register);
-  const summary = registerSummary(manifest, register);
+  const summary = overrideSetSummary(manifest, register);
   const reversed = last?.version.active.filter((number) => !register.version.active.includes(number)) ?? [];
   tell(flags, { file, complete, ...summary, reversed }, [
     `Edition ${summary.edition}, to be sealed by epoch ${summary.until}: ${summary.signers.length} of ${requiredOverrideSigners(manifest)} signatures`,
@@ -269,14 +277,14 @@ const proposeEdition = (
 ) =>
   signEdition(flags, flags.out, (ledger, last) => {
     const { add = [], reverse = [] } = change(ledger);
-    const begun = existsSync(flags.out) ? ledger.registers.read(flags.out) : null;
+    const begun = existsSync(flags.out) ? ledger.overrideSets.read(flags.out) : null;
     if (begun && begun.version.number !== (last?.version.number ?? 0) + 1)
       usageError(`${flags.out} has another edition than the next`);
     if (
       begun &&
       !begun.version.signatures.some(({ bank }) => bank === ledger.manifest.indexOf(ledger.options.bank))
     )
-      refused(`${flags.out} has changes that this bank has not signed`);
+      ledgerError(`${flags.out} has changes that this bank has not signed`);
     const earlier = begun ? overrideSetChange(last, begun) : { add: [], reverse: [] };
     return nextOverrideSet(ledger.manifest, last, {
       add: [...earlier.add, ...add],
@@ -300,34 +308,36 @@ const override: Action = (flags, pairs) =>
       if (type === 'string' && cell && !flags.verbatim && normaliseText(normalise, cell) !== cell)
         usageError(`${name} is not written as the schema normalises it; --verbatim if results have it so`);
     }
-    return { add: [withWitness(ledger, { cells, exists: !flags.absent, reason: flags.reason! })] };
+    return { add: [withOprfElement(ledger, { cells, exists: !flags.absent, reason: flags.reason! })] };
   });
 const reverse: Action = (flags, numbers) => proposeEdition(flags, () => ({ reverse: numbers.map(Number) }));
 const cosign: Action = (flags, [file]) =>
-  signEdition(flags, file!, ({ registers, epoch }, last) => {
+  signEdition(flags, file!, ({ overrideSets: registers, epoch }, last) => {
     const register = registers.read(file!);
     // In the file a reversal is only something that is not there, and this signature may be the last that is needed.
     const reversed = overrideSetChange(last, register).reverse.join();
     if (reversed !== (flags.reverses ?? ''))
-      refused(
+      ledgerError(
         reversed
           ? `the edition ends overrides that stand: --reverses ${reversed} agrees to that`
           : 'the edition reverses nothing',
       );
     const { until } = register.version;
     if (until > epoch + flags.within)
-      refused(`the edition could be held back until epoch ${until}, which is not --within ${flags.within}`);
+      ledgerError(
+        `the edition could be held back until epoch ${until}, which is not --within ${flags.within}`,
+      );
     return register;
   });
 
 const adopt: Action = async (flags, files) => {
   const { ledger } = await open(flags);
-  const { registers, manifest } = ledger;
+  const { overrideSets: registers, manifest } = ledger;
   for (const file of files)
     if ((readJson(file) as { format?: unknown } | null)?.format === undefined)
-      ledger.adopt(readShaped(signedShape, file));
+      ledger.adopt(readJsonAs(signedShape, file));
     else if (!registers.offer(registers.read(file)))
-      refused(`${file}: ${requiredOverrideSigners(manifest)} banks must sign it`);
+      ledgerError(`${file}: ${requiredOverrideSigners(manifest)} banks must sign it`);
   tell(
     flags,
     { files },
@@ -341,10 +351,10 @@ const verify: Action = async (flags) => {
   const found = ledger.verify();
   tell(flags, { valid: true, ...found }, [
     `${found.seals} seals, ${found.statements} statements and ${found.promises.length} promises verify; ${found.missing} epochs are not here.`,
-    ...(found.rehearsal ? ['This is a rehearsal: it proves nothing to others.'] : []),
-    ...(found.withoutRegister.length > 0
+    ...(found.dryRun ? ['This is a rehearsal: it proves nothing to others.'] : []),
+    ...(found.withoutOverrideSet.length > 0
       ? [
-          `NOT checked: the overrides of epochs ${found.withoutRegister.join(', ')}, which have no overrides.json.`,
+          `NOT checked: the overrides of epochs ${found.withoutOverrideSet.join(', ')}, which have no overrides.json.`,
         ]
       : []),
     `Head of the journal: ${found.head ?? 'none'}`,
@@ -358,11 +368,11 @@ const person: Action = async (flags, [path]) => {
   writeNewFiles([
     { path: path!, text: String(privateKey.export({ type: 'pkcs8', format: 'pem' })), mode: SECRET_FILE },
   ]);
-  tell(flags, { key: publicHex(privateKey) }, [publicHex(privateKey)]);
+  tell(flags, { key: publicKeyHex(privateKey) }, [publicKeyHex(privateKey)]);
 };
 
 const policy: Action = async (flags, [file]) => {
-  const people = readShaped(peopleShape, file!);
+  const people = readJsonAs(peopleShape, file!);
   const { ledger, asBank } = await open(flags);
   await asBank((pen) => ledger.act({ type: 'policy', people }, pen));
   tell(
@@ -394,12 +404,12 @@ const ACTIONS = {
 export async function withBankKey<T>(
   ledger: Ledger,
   keystore: string | undefined,
-  flags: OpeningFlags,
-  use: (pen: Pen, index: number) => T,
+  flags: UnlockOptions,
+  use: (pen: SignFunction, index: number) => T,
 ): Promise<T> {
   if (!keystore) usageError('the node has a signer, which signs nothing of the ledger: give --keystore');
   const { suite, bank } = ledger.options;
-  expectGuarded(keystore, 'secret');
+  expectPermissions(keystore, 'secret');
   const secrets = await openKeystore(keystore, flags, suite.bls);
   try {
     const index = ownIndex(ledger.manifest, bank, secrets, suite);

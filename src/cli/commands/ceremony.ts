@@ -3,7 +3,7 @@ import type { Command } from 'commander';
 import { loadBls } from '../../crypto/bls/bls-load.js';
 import { toHex } from '../../crypto/encoding/bytes.js';
 import { identity } from '../../crypto/keys/identity.js';
-import { expectKeystore, type OpeningFlags } from '../../node/keys/keystore.js';
+import { expectKeystore, type UnlockOptions } from '../../node/keys/keystore.js';
 import { jsonText } from '../../report/artifacts.js';
 import { paintFor } from '../../report/terminal/paint.js';
 import { label } from '../../report/text/summary.js';
@@ -47,7 +47,7 @@ export function define(command: Command): void {
     .option('--password-file <file>', 'the password is in this file')
     .addOption(maxKdfCostOption())
     .addHelpText('after', PASSWORD_HELP)
-    .action(async (folder: string, flags: Flags & OpeningFlags & { keystore: string }) => {
+    .action(async (folder: string, flags: Flags & UnlockOptions & { keystore: string }) => {
       expectKeystore(flags.keystore);
       const secrets = await openKeystore(flags.keystore, flags, await loadBls());
       const contributor = {

@@ -1,17 +1,17 @@
 import type { Command } from 'commander';
-import { type FileReading, readFiles } from '../../node/datasets/tables.js';
+import { readTableFiles, type TableReadResult } from '../../node/datasets/tables.js';
 import { jsonText } from '../../report/artifacts.js';
 import { failureLine } from '../../report/terminal/failure.js';
 import { type Paint, paintFor } from '../../report/terminal/paint.js';
 import { clipped, printable } from '../../report/terminal/printable.js';
 import { drawTable } from '../../report/terminal/table.js';
 import { counted, grouped } from '../../report/text/amount.js';
-import { bankNames, type Selection, selected, tableFiles } from '../../sources/bank-tables.js';
+import { applySelection, bankNames, type RowSelection, tableFiles } from '../../sources/bank-tables.js';
 import { type Dialect, PLAIN_DIALECT } from '../../sources/dialects/dialect.js';
 import { readSchemaFile } from '../../sources/schema-file.js';
 import type { ColumnSummary } from '../../sources/table/column-summary.js';
 import type { BadRow } from '../../sources/table/table-error.js';
-import { placeOf } from '../../system/errors.js';
+import { formatPosition } from '../../system/errors.js';
 import { asOfOption, whereOption } from '../options.js';
 import { progressOn } from '../progress.js';
 
@@ -58,7 +58,7 @@ bank-a.csv, or in the schema file under "dialects": { "bank-a": { … } }:
 
 Exit code 2 when a file or a row cannot be read.`;
 
-interface CheckFlags extends Selection {
+interface CheckFlags extends RowSelection {
   readonly schema: string;
   readonly json?: boolean;
 }
@@ -88,9 +88,9 @@ async function run(files: readonly string[], flags: CheckFlags): Promise<void> {
   const banks = bankNames(files);
   const source = readSchemaFile(flags.schema);
   const progress = progressOn(process.stderr);
-  const readings = await readFiles(
+  const readings = await readTableFiles(
     source.schema,
-    selected(tableFiles(files, banks, source), source.schema, flags),
+    applySelection(tableFiles(files, banks, source), source.schema, flags),
     progress.show,
   );
   progress.clear();
@@ -100,7 +100,7 @@ async function run(files: readonly string[], flags: CheckFlags): Promise<void> {
   if (readings.some(({ table }) => table === null || table.badRows.length > 0)) process.exitCode = 2;
 }
 
-function document(readings: readonly FileReading[]): object {
+function document(readings: readonly TableReadResult[]): object {
   return {
     version: 1,
     files: readings.map(({ bank, file, dialect, declaredIn, table, failure }) => ({
@@ -117,7 +117,7 @@ function document(readings: readonly FileReading[]): object {
   };
 }
 
-function page(readings: readonly FileReading[], paint: Paint): string {
+function page(readings: readonly TableReadResult[], paint: Paint): string {
   const lines = readings.flatMap((reading) => [...fileLines(reading, paint), '']);
   const failed = readings.filter(({ table }) => table === null).length;
   const bad = readings.reduce((sum, { table }) => sum + (table?.badRows.length ?? 0), 0);
@@ -131,7 +131,7 @@ function page(readings: readonly FileReading[], paint: Paint): string {
   return `${[...lines, verdict].join('\n')}\n`;
 }
 
-function fileLines({ file, dialect, declaredIn, table, failure }: FileReading, paint: Paint): string[] {
+function fileLines({ file, dialect, declaredIn, table, failure }: TableReadResult, paint: Paint): string[] {
   const title = paint.bold(printable(file));
   if (table === null) return [title, `  ${failureLine(failure)}`];
   const { badRows, columns, dataset, notices } = table;
@@ -179,7 +179,7 @@ function badLines(rows: readonly BadRow[]): string[] {
     for (const { column, reason } of [first, ...more]) {
       const faults = faultsOf.get(column) ?? [];
       if (faults.length === 0) faultsOf.set(column, faults);
-      faults.push(printable(`${placeOf(file, line, column)}: ${reason}`));
+      faults.push(printable(`${formatPosition(file, line, column)}: ${reason}`));
     }
   return [...faultsOf].flatMap(([column, faults]) => {
     const rest = faults.length - MAX_LISTED;

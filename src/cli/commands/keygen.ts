@@ -9,7 +9,7 @@ import {
   type PostQuantumName,
   type PostQuantumScheme,
 } from '../../crypto/keys/post-quantum.js';
-import type { OpeningFlags } from '../../node/keys/keystore.js';
+import type { UnlockOptions } from '../../node/keys/keystore.js';
 import { sharesBeside } from '../../node/oprf/share-file.js';
 import { loadPostQuantum } from '../../node/post-quantum/schemes.js';
 import { readPredecessor } from '../../node/setup/manifest-file.js';
@@ -31,7 +31,7 @@ import { lostShareOption, oneOf, sharesOption, succeedsOption, wholeNumber } fro
 import { SETTINGS } from '../settings.js';
 import { PASSWORD_HELP } from '../terminal/secret-input.js';
 
-interface KeygenFlags extends OpeningFlags {
+interface KeygenFlags extends UnlockOptions {
   readonly profile?: Profile;
   readonly succeeds?: string;
   readonly shares?: string;

@@ -9,13 +9,25 @@ import { POST_QUANTUM_NAMES } from '../../crypto/keys/post-quantum.js';
 import { readToken } from '../../node/operator/access.js';
 import { type OperatorServer, serveOperator } from '../../node/operator/server.js';
 import { loadPostQuantum } from '../../node/post-quantum/schemes.js';
-import { Checked, hasLog, type Mistake, mistakeLine, storeOf } from '../../node/service/config.js';
-import { address, addressOf, configSchema, epochsSchema, section } from '../../node/service/config-schema.js';
-import { inspect } from '../../node/service/inspect.js';
-import { factsOf, Log, openLogger } from '../../node/service/logger.js';
-import { ledgerOf } from '../../node/service/results.js';
+import {
+  CheckedFile,
+  type ConfigProblem,
+  formatProblem,
+  hasLog,
+  storeFolder,
+} from '../../node/service/config.js';
+import {
+  address,
+  configSchema,
+  epochsSchema,
+  parseHostPort,
+  strictSection,
+} from '../../node/service/config-schema.js';
+import { inspectNode } from '../../node/service/inspect.js';
+import { errorFields, NodeLog, openLogger } from '../../node/service/logger.js';
+import { ledgerOf } from '../../node/service/result-writer.js';
 import { Schedule } from '../../node/service/schedule.js';
-import { type RunOptions, Service } from '../../node/service/service.js';
+import { NodeService, type ServiceOptions } from '../../node/service/service.js';
 import { complaining } from '../../node/setup/complaint.js';
 import { found, OTHER } from '../../node/setup/exchange.js';
 import { proposedTerms } from '../../node/setup/terms.js';
@@ -31,9 +43,9 @@ import { label } from '../../report/text/summary.js';
 import { databaseUrl, isUrl } from '../../sources/locate.js';
 import { readSchema } from '../../sources/schema-file.js';
 import { usageError } from '../../system/errors.js';
-import { expectGuarded } from '../../system/input.js';
+import { expectPermissions } from '../../system/input.js';
 import { expectDirectory, SECRET_FILE, writeNewFiles } from '../../system/output.js';
-import { deferSignals, STOP_SIGNALS, stoppedLate } from '../../system/signals.js';
+import { deferSignals, STOP_SIGNALS, stoppedAfterWriting } from '../../system/signals.js';
 import { bankFiles, openKeystore, writeOnce } from '../files/bank-files.js';
 import { expectName, newKeystore, showMnemonic } from '../keystore.js';
 import { wholeNumber } from '../options.js';
@@ -93,24 +105,24 @@ export function define(command: Command): void {
     .action(async (terms, flags) => initNode(terms, flags));
 }
 
-interface NodeFlags extends RunOptions {
+interface NodeFlags extends ServiceOptions {
   readonly config: string;
   readonly json?: boolean;
 }
 
-function tell(mistakes: readonly Mistake[], { json }: NodeFlags): void {
+function tell(mistakes: readonly ConfigProblem[], { json }: NodeFlags): void {
   if (json) process.stdout.write(jsonText({ valid: false, mistakes }));
-  for (const mistake of mistakes) process.stderr.write(`concordat: ${mistakeLine(mistake)}\n`);
+  for (const mistake of mistakes) process.stderr.write(`concordat: ${formatProblem(mistake)}\n`);
   process.exitCode = 2;
 }
 
 /** `concordat node check`. */
 export async function checkNode(flags: NodeFlags): Promise<void> {
-  const { setup, mistakes } = await inspect(flags.config, { ...flags, thorough: true }, keystoreTerminal);
+  const { setup, mistakes } = await inspectNode(flags.config, { ...flags, thorough: true }, keystoreTerminal);
   if (!setup) return tell(mistakes, flags);
   setup.keyring.erase();
   const { bank, epochs } = setup.config;
-  const consortiumId = toHex(setup.era.manifest.consortiumId);
+  const consortiumId = toHex(setup.consortium.manifest.consortiumId);
   const next: string | null = new Date(new Schedule(epochs, Date.now()).next).toJSON();
   const line = `${flags.config} is in order: ${bank} of ${consortiumId}; ${next ? `next scheduled for ${next}` : 'no schedule'}`;
   process.stdout.write(
@@ -122,36 +134,36 @@ export async function checkNode(flags: NodeFlags): Promise<void> {
 export async function runNode(flags: NodeFlags): Promise<void> {
   // Results have the bank's records in them.
   process.umask(process.umask(0o027) | 0o027);
-  const { setup, mistakes } = await inspect(flags.config, flags, keystoreTerminal);
+  const { setup, mistakes } = await inspectNode(flags.config, flags, keystoreTerminal);
   if (!setup) return tell(mistakes, flags);
   const { http, results, directory } = setup.config;
-  const log = new Log(openLogger(setup.config, flags.json ? 2 : 1));
+  const log = new NodeLog(openLogger(setup.config, flags.json ? 2 : 1));
   let server: OperatorServer | undefined;
-  let service: Service | undefined;
+  let service: NodeService | undefined;
   const stop = (): void => service?.stop();
   try {
     mkdirSync(directory, { recursive: true, mode: 0o700 });
-    service = new Service(setup, log, flags);
+    service = new NodeService(setup, log, flags);
     for (const [signal] of STOP_SIGNALS) process.on(signal, stop);
     const { monitor } = service;
     if (http) {
       const token = readToken(http.tokenFile);
       server = await serveOperator({
-        ...addressOf(http.listen)!,
+        ...parseHostPort(http.listen)!,
         token,
         monitor,
         results,
-        ledger: ledgerOf(setup.config, setup.era, setup.suite),
+        ledger: ledgerOf(setup.config, setup.consortium, setup.suite),
         transcript: (keyDigest) => service!.transcript(keyDigest),
         requestEpoch: () => service!.request(),
       });
-      log.say('info', 'page served', { url: server.url, tokenFile: http.tokenFile });
+      log.write('info', 'page served', { url: server.url, tokenFile: http.tokenFile });
     }
     const done = await service.run();
     if (flags.json) process.stdout.write(jsonText({ done, nextEpoch: monitor.status().epoch }));
     if (!done) process.exitCode = 1;
   } catch (error) {
-    log.say('error', 'failed', factsOf(error));
+    log.write('error', 'failed', errorFields(error));
     throw error;
   } finally {
     setup.keyring.erase();
@@ -173,7 +185,7 @@ interface InitFlags {
 }
 
 /** What the banks agree on beforehand. Each makes the proposal from its own copy, so nobody signs terms that it was only sent. */
-const termsSchema = section({
+const termsSchema = strictSection({
   schema: v.string('must be the name of a file'),
   banks: v.record(v.string(), address, 'must be an object of addresses by bank'),
   ...settingMembers,
@@ -186,11 +198,11 @@ const termsSchema = section({
 export async function initNode(file: string, flags: InitFlags): Promise<void> {
   if (isUrl(flags.data)) databaseUrl(flags.data);
   const { bank, out = bank, exchange, passwordFile, kdfCost = 0 } = flags;
-  const terms = new Checked(file, termsSchema).whole();
+  const terms = new CheckedFile(file, termsSchema).orThrow();
   const ids = Object.keys(terms.banks).map((id) => expectName(id, `${file}: banks`));
   if (!ids.includes(bank)) usageError(`--bank: ${file} has ${ids.join(', ')}`);
   for (const flag of ['listen', 'http'] as const)
-    if (flags[flag] !== undefined && !addressOf(flags[flag])) usageError(`--${flag} must be host:port`);
+    if (flags[flag] !== undefined && !parseHostPort(flags[flag])) usageError(`--${flag} must be host:port`);
   const beside = (path: string): string => resolve(dirname(file), path);
   const schemaFile = beside(terms.schema);
   const schema = readSchema(schemaFile);
@@ -199,7 +211,7 @@ export async function initNode(file: string, flags: InitFlags): Promise<void> {
   const settings = { ...terms, roles: roles && beside(roles), ceremony: ceremony && beside(ceremony) };
   const agreed = proposedTerms(settings, { schema, banks: ids.map((id) => ({ id })), spell: asMember });
   const scheme = terms.postQuantum && (await loadPostQuantum(terms.postQuantum));
-  if (passwordFile) expectGuarded(passwordFile, 'secret');
+  if (passwordFile) expectPermissions(passwordFile, 'secret');
   const config = join(out, 'node.json');
   // Or a bank that has lost its log would be given a new one.
   if (existsSync(config)) usageError(`${config} is there: this bank is set up`);
@@ -225,7 +237,7 @@ export async function initNode(file: string, flags: InitFlags): Promise<void> {
   const secrets = made?.secrets ?? (await openKeystore(files.keystore, { ...flags, ...limit }, suite.bls));
   deferSignals((signal) =>
     existsSync(config)
-      ? stoppedLate(signal)
+      ? stoppedAfterWriting(signal)
       : `concordat: stopped by ${signal}; the founding is not finished: keep all files, and run the same command again\n`,
   );
   if (made) {
@@ -239,7 +251,7 @@ export async function initNode(file: string, flags: InitFlags): Promise<void> {
   for (const folder of ['state', 'successors'])
     mkdirSync(join(out, folder), { recursive: true, mode: 0o700 });
   await (
-    await BankStore.open({ directory: storeOf(join(out, 'state'), 0), manifest, bank, log: 'init' })
+    await BankStore.open({ directory: storeFolder(join(out, 'state'), 0), manifest, bank, log: 'init' })
   ).close();
   writeOnce(join(out, 'manifest.json'), manifestDocument(manifest), OTHER);
   const document = {

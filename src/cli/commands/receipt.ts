@@ -4,7 +4,7 @@ import type { Command } from 'commander';
 import { loadBls } from '../../crypto/bls/bls-load.js';
 import { fromHex } from '../../crypto/encoding/bytes.js';
 import { isConcordatError } from '../../crypto/encoding/error.js';
-import { askNodeForTag } from '../../node/operator/client.js';
+import { requestOprfTranscript } from '../../node/operator/client.js';
 import {
   readResult,
   readSignatures,
@@ -127,7 +127,7 @@ async function receiptFor(
     if (digest) {
       if (!node) usageError(`${error.message}: --node buys one, --tag takes that of an earlier receipt`);
 
-      return receiptFor(issuer, flags, await askNodeForTag(node, digest));
+      return receiptFor(issuer, flags, await requestOprfTranscript(node, digest));
     }
     return usageError(
       error.code === 'RECEIPT_KEY_ABSENT' ? `${error.message}: --absent makes it` : `--key: ${error.message}`,

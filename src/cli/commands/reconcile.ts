@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import type { Command } from 'commander';
 import { listedNames } from '../../data/resolve/bank-names.js';
 import { type ReconcileOutcome, reconcile } from '../../index.js';
-import { readFiles, tablesOf, toldTo } from '../../node/datasets/tables.js';
+import { collectTables, readTableFiles, tablesVisibleTo } from '../../node/datasets/tables.js';
 import { SIGNERS_FILE, signaturesJson, TREE_FILE, treeJson } from '../../node/service/result-files.js';
 import { expectNoFounding } from '../../node/setup/manifest-file.js';
 import type { StatisticsMode } from '../../protocol/config/parameters.js';
@@ -26,12 +26,12 @@ import { exceededLimits, FAILURES, type Failure } from '../../report/text/limits
 import { groupedNotices, skippedLines } from '../../report/text/notices.js';
 import { label, summarise } from '../../report/text/summary.js';
 import {
+  applySelection,
+  type BankTables,
   bankNames,
-  type Selection,
-  selected,
-  type Tables,
+  type RowSelection,
   tableFiles,
-  targetOf,
+  tryLocate,
 } from '../../sources/bank-tables.js';
 import { readSchemaFile, type SchemaFile } from '../../sources/schema-file.js';
 import { outputError, usageError } from '../../system/errors.js';
@@ -60,7 +60,7 @@ import {
 } from '../options.js';
 import { progressOn } from '../progress.js';
 
-interface ReconcileFlags extends Selection, ProfileOptions {
+interface ReconcileFlags extends RowSelection, ProfileOptions {
   readonly schema: string;
   readonly out: string;
   readonly state?: string;
@@ -151,25 +151,28 @@ async function run(bankFiles: readonly string[], flags: ReconcileFlags): Promise
   expectEnough(banks, flags);
   expectDirectory(flags.out);
   expectNoFounding(flags.out);
-  expectNoInput(flags.out, WRITTEN, [flags.schema, ...bankFiles.map((name) => targetOf(name)?.from ?? name)]);
+  expectNoInput(flags.out, WRITTEN, [
+    flags.schema,
+    ...bankFiles.map((name) => tryLocate(name)?.from ?? name),
+  ]);
   const progress = progressOn(process.stderr);
   try {
     const source = readSchemaFile(flags.schema);
     const { schema } = source;
     expectKnown(source, banks);
     const { skipBadRows = false, maxBadRows = () => false } = flags;
-    const all = tablesOf(
+    const all = collectTables(
       schema,
-      await readFiles(
+      await readTableFiles(
         schema,
-        selected(tableFiles(bankFiles, banks, source), schema, flags),
+        applySelection(tableFiles(bankFiles, banks, source), schema, flags),
         progress.show,
         flags.state,
       ),
       { skipBadRows, isTooMany: maxBadRows },
       commandLine('check', { schema: flags.schema, asOf: flags.asOf, where: flags.where }, bankFiles),
     );
-    const tables = toldTo(flags.for, all, bankFiles[banks.indexOf(flags.for ?? '')]);
+    const tables = tablesVisibleTo(flags.for, all, bankFiles[banks.indexOf(flags.for ?? '')]);
     const outcome = await reconcile({
       schema,
       datasets: tables.datasets,
@@ -208,7 +211,7 @@ async function run(bankFiles: readonly string[], flags: ReconcileFlags): Promise
             files: names,
             notices: tables.notices,
             skippedRows: tables.badRows,
-            skippedByBank: Object.fromEntries(tables.skippedOf),
+            skippedByBank: Object.fromEntries(tables.skippedByBank),
             doubts: doubtsIn(outcome, tables),
             beyondLimits: isSound(outcome.report) ? beyondOf(outcome, all, flags) : [],
           })
@@ -221,11 +224,11 @@ async function run(bankFiles: readonly string[], flags: ReconcileFlags): Promise
   }
 }
 
-const beyondOf = (outcome: ReconcileOutcome, { badRows }: Tables, flags: ReconcileFlags): string[] =>
+const beyondOf = (outcome: ReconcileOutcome, { badRows }: BankTables, flags: ReconcileFlags): string[] =>
   exceededLimits(flags, outcome.report, differencesOf(outcome), badRows.length);
 
 /** A line on stderr and exit code 1 for each limit that the result is beyond, and a word where there is no result. */
-function concludeLimits(outcome: ReconcileOutcome, tables: Tables, flags: ReconcileFlags): void {
+function concludeLimits(outcome: ReconcileOutcome, tables: BankTables, flags: ReconcileFlags): void {
   const found = beyondOf(outcome, tables, flags);
   if (outcome.rows.length === 0 && !flags.failOn?.includes('empty'))
     process.stderr.write('concordat: the agreed table is empty\n');
@@ -289,7 +292,7 @@ function commandOf(files: readonly string[], flags: ReconcileFlags): string {
 
 function outputFiles(
   outcome: ReconcileOutcome,
-  tables: Tables,
+  tables: BankTables,
   command: string,
   flags: ReconcileFlags,
 ): OutputFiles {
@@ -323,7 +326,7 @@ function outputFiles(
         notices,
         hasFiles: true,
         skippedRows: tables.badRows.length,
-        skippedOf: tables.skippedOf,
+        skippedOf: tables.skippedByBank,
         doubts: doubtsIn(outcome, tables),
       }),
     ],
@@ -344,7 +347,7 @@ const PURPOSES: readonly (readonly [string, string])[] = [
 ];
 const WRITTEN = [...PURPOSES.map(([name]) => name), UNMASKED];
 
-function page(outcome: ReconcileOutcome, tables: Tables, out: string, paint: Paint): string {
+function page(outcome: ReconcileOutcome, tables: BankTables, out: string, paint: Paint): string {
   const notices = [...groupedNotices(tables.notices), ...skippedLines(tables)];
   const purposes = PURPOSES.filter(([name]) => name !== 'rejects.csv' || tables.badRows.length > 0);
   const written = isSound(outcome.report)
@@ -360,16 +363,16 @@ function page(outcome: ReconcileOutcome, tables: Tables, out: string, paint: Pai
 }
 
 /** What was perhaps misread, as far as whoever is told may know it. */
-function doubtsIn(outcome: ReconcileOutcome, { columns }: Tables): ParseWarning[] {
+function doubtsIn(outcome: ReconcileOutcome, { columns }: BankTables): ParseWarning[] {
   const doubts = parseWarningsOf(columns, differencesOf(outcome));
   const { reportOf = null } = outcome;
   return reportOf === null ? doubts : parseWarningsFor(reportOf, doubts);
 }
 
-const findingsOf = (outcome: ReconcileOutcome, tables: Tables): Findings => ({
+const findingsOf = (outcome: ReconcileOutcome, tables: BankTables): Findings => ({
   differences: differencesOf(outcome),
   skippedRows: tables.badRows.length,
-  skippedOf: tables.skippedOf,
+  skippedOf: tables.skippedByBank,
   parseWarnings: doubtsIn(outcome, tables),
   place: 'breaks.csv',
   reportOf: outcome.reportOf ?? null,

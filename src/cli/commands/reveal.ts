@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import type { Command } from 'commander';
 import { loadBls } from '../../crypto/bls/bls-load.js';
 import { equalBytes, toHex } from '../../crypto/encoding/bytes.js';
-import { expectKeystore, type OpeningFlags } from '../../node/keys/keystore.js';
+import { expectKeystore, type UnlockOptions } from '../../node/keys/keystore.js';
 import { sharesBeside } from '../../node/oprf/share-file.js';
 import { checkedScheme } from '../../node/post-quantum/schemes.js';
 import { KeyFolder } from '../../node/setup/share-folder.js';
@@ -28,7 +28,7 @@ import {
 import { sharesOption } from '../options.js';
 import { PASSWORD_HELP } from '../terminal/secret-input.js';
 
-interface RevealFlags extends OpeningFlags {
+interface RevealFlags extends UnlockOptions {
   readonly keystore: string;
   readonly shares?: string;
   readonly json?: boolean;

@@ -5,11 +5,15 @@ import * as v from 'valibot';
 import { loadBls } from '../../crypto/bls/bls-load.js';
 import { equalBytes, toHex } from '../../crypto/encoding/bytes.js';
 import { type BankSecrets, publicKeys } from '../../crypto/keys/keys.js';
-import type { OpeningFlags } from '../../node/keys/keystore.js';
+import type { UnlockOptions } from '../../node/keys/keystore.js';
 import { fileOfBank, readShare } from '../../node/oprf/share-file.js';
 import { checkedScheme } from '../../node/post-quantum/schemes.js';
 import { eraseFormerShares } from '../../node/service/keyring.js';
-import { firstEra, latestEra, manifestIn } from '../../node/service/succession.js';
+import {
+  genesisConfiguration,
+  latestConfiguration,
+  readManifestFile,
+} from '../../node/service/reconfiguration.js';
 import { complaining } from '../../node/setup/complaint.js';
 import { KeyFolder } from '../../node/setup/share-folder.js';
 import { assembleManifest, signManifest } from '../../protocol/config/joining.js';
@@ -88,7 +92,7 @@ export function define(command: Command): void {
     .action(async (flags) => erase(flags));
 }
 
-interface Flags extends OpeningFlags {
+interface Flags extends UnlockOptions {
   readonly keystore: string;
   readonly manifest: string;
   readonly successors: string;
@@ -266,7 +270,7 @@ export async function erase(flags: Omit<Flags, 'keystore'> & { bank: string }): 
 
 async function inForce({ manifest, successors, newKey, lostShare }: Omit<Flags, 'keystore'>) {
   const suite = defaultSuite(await loadBls());
-  const era = latestEra(firstEra(manifestIn(manifest, suite)), successors, suite);
+  const era = latestConfiguration(genesisConfiguration(readManifestFile(manifest, suite)), successors, suite);
   if ((newKey || lostShare) && !era.manifest.oprf)
     usageError(`${newKey ? '--new-key' : '--lost-share'}: ${NO_KEY}`);
   return { suite, ...era };
@@ -335,7 +339,7 @@ function ownEntry({ banks }: Pick<ManifestBody, 'banks'>, secrets: BankSecrets, 
 
 async function withKeys<T>(
   file: string,
-  flags: OpeningFlags,
+  flags: UnlockOptions,
   suite: Suite,
   use: (secrets: BankSecrets) => T | Promise<T>,
 ): Promise<T> {

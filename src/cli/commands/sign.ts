@@ -2,7 +2,7 @@ import { dirname } from 'node:path';
 import type { Command } from 'commander';
 import { loadBls } from '../../crypto/bls/bls-load.js';
 import { toHex } from '../../crypto/encoding/bytes.js';
-import { expectKeystore, type OpeningFlags } from '../../node/keys/keystore.js';
+import { expectKeystore, type UnlockOptions } from '../../node/keys/keystore.js';
 import { sharesBeside } from '../../node/oprf/share-file.js';
 import { complaining } from '../../node/setup/complaint.js';
 import { KeyFolder } from '../../node/setup/share-folder.js';
@@ -28,7 +28,7 @@ import { expectCeremony } from '../files/proof-keys.js';
 import { sharesOption } from '../options.js';
 import { PASSWORD_HELP } from '../terminal/secret-input.js';
 
-interface SignFlags extends OpeningFlags {
+interface SignFlags extends UnlockOptions {
   readonly keystore: string;
   readonly shares?: string;
   readonly ceremony?: string;

@@ -3,9 +3,9 @@ import { type Command, Option } from 'commander';
 import { loadBls } from '../../crypto/bls/bls-load.js';
 import { fromHex, toHex } from '../../crypto/encoding/bytes.js';
 import type { BankSecrets } from '../../crypto/keys/keys.js';
-import type { OpeningFlags } from '../../node/keys/keystore.js';
+import type { UnlockOptions } from '../../node/keys/keystore.js';
 import type { TagOptions } from '../../node/oprf/contract.js';
-import { heldShare, sharesBeside } from '../../node/oprf/share-file.js';
+import { readShareIfPresent, sharesBeside } from '../../node/oprf/share-file.js';
 import { Token } from '../../node/pkcs11/token.js';
 import { epochService } from '../../node/signer/epoch-service.js';
 import { LocalSigner } from '../../node/signer/local-signer.js';
@@ -19,7 +19,7 @@ import type { Suite } from '../../protocol/signing/suite.js';
 import { jsonText } from '../../report/artifacts.js';
 import { failureLine } from '../../report/terminal/failure.js';
 import { inputError, usageError } from '../../system/errors.js';
-import { expectGuarded, readJson } from '../../system/input.js';
+import { expectPermissions, readJson } from '../../system/input.js';
 import { expectNew, SECRET_FILE, writeNewFiles } from '../../system/output.js';
 import { STOP_SIGNALS } from '../../system/signals.js';
 import { maxKdfCostOption, openKeystore } from '../files/bank-files.js';
@@ -76,7 +76,7 @@ export function define(command: Command): void {
 
 const FORMAT = 'concordat-wrapped-keys';
 
-interface KeyFlags extends OpeningFlags {
+interface KeyFlags extends UnlockOptions {
   readonly keystore?: string;
   readonly pkcs11?: string;
   readonly token?: string;
@@ -181,9 +181,11 @@ async function serve(
 function tagsOf(flags: RunFlags, manifest: Manifest, secrets: BankSecrets): TagOptions {
   const { bank, tags: directory, shares = sharesBeside(flags.keystore ?? flags.wrapped!) } = flags;
   if (!directory) usageError('this manifest has the private profile: --tags is needed');
-  expectGuarded(directory, 'secret');
+  expectPermissions(directory, 'secret');
   const say = sayBeside(flags);
-  const share = heldShare(shares, manifest, bank, secrets, (reason) => say(`no tags served: ${reason}`));
+  const share = readShareIfPresent(shares, manifest, bank, secrets, (reason) =>
+    say(`no tags served: ${reason}`),
+  );
   secrets.alsoErase({ erase: () => void share?.fill(0) });
   const onEvent: TagOptions['onEvent'] = (event) => {
     if (event.type === 'counts-lost') say(`counts of tags lost: ${event.reason}; see docs/guides/tags.md`);

@@ -3,9 +3,9 @@ import { type Command, Option } from 'commander';
 import { loadBls } from '../../crypto/bls/bls-load.js';
 import { toHex } from '../../crypto/encoding/bytes.js';
 import { ConcordatError, isConcordatError } from '../../crypto/encoding/error.js';
-import { checkTagEvidence } from '../../node/oprf/documents.js';
+import { checkOprfEvidence } from '../../node/oprf/evidence-file.js';
+import type { ConsortiumConfiguration } from '../../node/service/reconfiguration.js';
 import { readResult } from '../../node/service/result-files.js';
-import type { Era } from '../../node/service/succession.js';
 import { COMPLAINT_FORMAT, toldComplaint } from '../../node/setup/complaint.js';
 import type { Manifest } from '../../protocol/config/manifest.js';
 import { readManifest, readSeal } from '../../protocol/seal/documents.js';
@@ -122,14 +122,14 @@ async function run(sealFile: string, flags: VerifyFlags): Promise<void> {
     const manifest = era?.manifest ?? given;
     const lineage = era && {
       founding: toHex(given.consortiumId),
-      successions: [...era.earlier, era.chain.epoch].slice(1),
+      successions: [...era.earlierEpochs, era.chain.epoch].slice(1),
     };
     if (flags.decision || flags.partitions || flags.audit || flags.receipt || flags.tagEvidence)
       // Also the one that was given: a forged successor would have no post-quantum keys.
       for (const each of [given, manifest]) expectClassical(each, flags);
     if (flags.schema !== undefined) expectSchema(manifest, flags.schema);
     if (flags.tagEvidence) {
-      const fault = attributed(sealFile, () => checkTagEvidence(manifest, sealJson));
+      const fault = attributed(sealFile, () => checkOprfEvidence(manifest, sealJson));
       const line = `Proven: ${fault.accused} ${evidenceInWords(fault.kind)}.`;
       progress.clear();
       process.stdout.write(flags.json ? jsonText({ valid: true, ...fault }) : `${printable(line)}\n`);
@@ -220,13 +220,18 @@ async function run(sealFile: string, flags: VerifyFlags): Promise<void> {
  * The manifest of the epoch that a seal states, which `readSeal` holds it to. Not the one that it names: keys that were given up
  * must not seal later epochs.
  */
-async function eraOf(seal: unknown, founding: Manifest, folder: string, suite: Suite): Promise<Era> {
-  const { firstEra, latestEra } = await import('../../node/service/succession.js');
+async function eraOf(
+  seal: unknown,
+  founding: Manifest,
+  folder: string,
+  suite: Suite,
+): Promise<ConsortiumConfiguration> {
+  const { genesisConfiguration, latestConfiguration } = await import('../../node/service/reconfiguration.js');
   if (!statSync(folder, { throwIfNoEntry: false })?.isDirectory())
     inputError(folder, 'there is no such folder');
   const { epoch } = (seal ?? {}) as { epoch?: unknown };
   return attributed(folder, () =>
-    latestEra(firstEra(founding), folder, suite, typeof epoch === 'number' ? epoch : 0),
+    latestConfiguration(genesisConfiguration(founding), folder, suite, typeof epoch === 'number' ? epoch : 0),
   );
 }
 

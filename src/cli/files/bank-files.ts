@@ -6,7 +6,7 @@ import type { Bls } from '../../crypto/bls/bls.js';
 import { isConcordatError } from '../../crypto/encoding/error.js';
 import type { BankSecrets } from '../../crypto/keys/keys.js';
 import { DEFAULT_KEYSTORE_COST, MAX_OPENING_COST, MIN_KEYSTORE_COST } from '../../crypto/keys/keystore.js';
-import { type OpeningFlags, unlockKeystore } from '../../node/keys/keystore.js';
+import { type UnlockOptions, unlockKeystore } from '../../node/keys/keystore.js';
 import {
   readSetupDocument,
   SETUP_FORMATS,
@@ -66,7 +66,7 @@ export const maxKdfCostOption = (): Option =>
   ).argParser(wholeNumber(MIN_KEYSTORE_COST, MAX_OPENING_COST));
 
 /** Like {@link unlockKeystore}, on the terminal of this process. */
-export const openKeystore = (file: string, flags: OpeningFlags, bls: Bls): Promise<BankSecrets> =>
+export const openKeystore = (file: string, flags: UnlockOptions, bls: Bls): Promise<BankSecrets> =>
   unlockKeystore(file, flags, bls, keystoreTerminal);
 
 /**

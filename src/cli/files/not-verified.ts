@@ -2,7 +2,7 @@ import type { EncodingError } from '../../crypto/encoding/encoding.js';
 import { ConcordatError, isConcordatError } from '../../crypto/encoding/error.js';
 import { counted, grouped } from '../../report/text/amount.js';
 import type { InputOutputError } from '../../system/errors.js';
-import { placeOf } from '../../system/errors.js';
+import { formatPosition } from '../../system/errors.js';
 
 /** Why the canonical bytes of a document were refused, for a reader; null for an error of another kind. */
 export function encodingInWords({ detail }: ConcordatError): string | null {
@@ -34,7 +34,7 @@ export function attributed<T>(file: string, check: () => T): T {
     const reason = `it does not verify: ${encodingInWords(error) ?? error.message}`;
     throw new ConcordatError<InputOutputError>(
       { code: 'NOT_VERIFIED', file, cause: error.code, reason },
-      `${placeOf(file, null, null)}: ${reason}`,
+      `${formatPosition(file, null, null)}: ${reason}`,
       { cause: error },
     );
   }

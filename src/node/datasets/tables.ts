@@ -4,16 +4,16 @@ import { ConcordatError, isConcordatError } from '../../crypto/encoding/error.js
 import type { Schema } from '../../data/schema/schema.js';
 import { failureLine } from '../../report/terminal/failure.js';
 import { counted } from '../../report/text/amount.js';
-import { type TableFile, type Tables, targetOf } from '../../sources/bank-tables.js';
+import { type BankTables, type TableFile, tryLocate } from '../../sources/bank-tables.js';
 import { isUrl, splitName } from '../../sources/locate.js';
 import { openSource } from '../../sources/open.js';
 import type { ReadTable } from '../../sources/readers/csv/read-csv.js';
-import { type InputOutputError, placeOf, usageError } from '../../system/errors.js';
+import { formatPosition, type InputOutputError, usageError } from '../../system/errors.js';
 import { sizeOfInput } from '../../system/input.js';
 import { readBook } from './book.js';
 
 /** A file as read: its table, or why there is none. */
-export type FileReading = TableFile &
+export type TableReadResult = TableFile &
   (
     | { readonly table: ReadTable; readonly failure: null }
     | { readonly table: null; readonly failure: unknown }
@@ -25,14 +25,14 @@ export type FileReading = TableFile &
  * @param folder keeps the records and digests of each bank for the next reading
  * @throws {@link InputOutputError} `USAGE_INVALID` when two arguments are one file.
  */
-export async function readFiles(
+export async function readTableFiles(
   schema: Schema,
   files: readonly TableFile[],
   onProgress: (text: string) => void,
   folder?: string,
-): Promise<FileReading[]> {
+): Promise<TableReadResult[]> {
   expectDistinct(files.map(({ file }) => file));
-  const readings: FileReading[] = [];
+  const readings: TableReadResult[] = [];
   for (const each of files) {
     const { file, dialect } = each;
     onProgress(`reading ${file}`);
@@ -65,7 +65,7 @@ function expectDistinct(files: readonly string[]): void {
 }
 
 function identityOf(name: string): string | null {
-  const target = targetOf(name);
+  const target = tryLocate(name);
   if (target === null) return null;
   const { from, options } = target;
   const part = JSON.stringify([options.sheet, options.table, options.query]);
@@ -75,7 +75,7 @@ function identityOf(name: string): string | null {
 }
 
 /** What may be left out of the tables of a run. */
-export interface Skipping {
+export interface BadRowPolicy {
   /** Whether rows that cannot be read may be left out at all. */
   readonly skipBadRows: boolean;
   /** What the user sets for that, if it is not `--skip-bad-rows`. */
@@ -92,12 +92,12 @@ export interface Skipping {
  * such rows are to be left out. Under `"absence": "vote"` they never are: a row that is left out would say that its key does
  * not exist, against the banks that have it.
  */
-export function tablesOf(
+export function collectTables(
   schema: Schema,
-  readings: readonly FileReading[],
-  skipping: Skipping,
+  readings: readonly TableReadResult[],
+  skipping: BadRowPolicy,
   check: string | null,
-): Tables {
+): BankTables {
   const bad = readings.flatMap(({ table }) => table?.badRows ?? []);
   const failed = readings.filter(({ table }) => table === null);
   const mayStay = skipping.skipBadRows && schema.absence === 'abstain';
@@ -106,11 +106,11 @@ export function tablesOf(
     const first = failed[0];
     const listed = check === null ? '' : `, which ${check} lists`;
     const more = faults === 1 ? '' : `; ${counted(faults - 1, 'more fault')}${listed}`;
-    if (first) refuseFirst(first, more);
+    if (first) throwFileError(first, more);
     const { file, line, column, reason } = bad[0]!;
     return unreadable(
       file,
-      `${placeOf(file, line, column)}: ${reason}${adviceFor(schema, skipping)}${more}`,
+      `${formatPosition(file, line, column)}: ${reason}${adviceFor(schema, skipping)}${more}`,
       line,
     );
   }
@@ -126,7 +126,7 @@ export function tablesOf(
     ),
     badRows: bad,
     columns: readings.map(({ bank, table }) => ({ bank, columns: table!.columns })),
-    skippedOf: new Map(
+    skippedByBank: new Map(
       readings.flatMap(({ bank, table }) =>
         table!.badRows.length > 0 ? [[bank, table!.badRows.length] as const] : [],
       ),
@@ -134,13 +134,13 @@ export function tablesOf(
   };
 }
 
-function adviceFor({ absence }: Schema, { skipBadRows, setting = '--skip-bad-rows' }: Skipping): string {
+function adviceFor({ absence }: Schema, { skipBadRows, setting = '--skip-bad-rows' }: BadRowPolicy): string {
   if (skipBadRows)
     return `; ${setting} is refused under "absence": "vote", where a row left out says that its key does not exist`;
   return absence === 'vote' ? '' : `; ${setting} leaves such rows out, as if the bank did not know them`;
 }
 
-function refuseFirst({ file, failure }: FileReading, more: string): never {
+function throwFileError({ file, failure }: TableReadResult, more: string): never {
   if (more === '') throw failure;
   return unreadable(file, `${failureLine(failure)}${more}`, null, { cause: failure });
 }
@@ -152,12 +152,16 @@ function unreadable(file: string, message: string, line: number | null, options?
 }
 
 /** What was found in reading, as far as it is about the bank that is told: cells of others are not to be shown to it. */
-export function toldTo(reader: string | undefined, tables: Tables, ownFile: string | undefined): Tables {
+export function tablesVisibleTo(
+  reader: string | undefined,
+  tables: BankTables,
+  ownFile: string | undefined,
+): BankTables {
   if (reader === undefined) return tables;
   return {
     ...tables,
     notices: tables.notices.filter(({ bank }) => bank === reader),
     badRows: tables.badRows.filter(({ file }) => file === ownFile),
-    skippedOf: new Map([...tables.skippedOf].filter(([bank]) => bank === reader)),
+    skippedByBank: new Map([...tables.skippedByBank].filter(([bank]) => bank === reader)),
   };
 }

@@ -160,7 +160,7 @@ export class Node {
    *
    * The wait ends by `signal` or `timeoutMs` with `NODE_WAIT_OVER`. An epoch that has begun goes on: what this bank signed
    * stands, the others count on it, and its seal comes as the output `sealed`; until then the node is busy. One that had not
-   * begun is not begun. After a seal keep the node open for the others for `stayUpMs`.
+   * begun is not begun. After a seal keep the node open for the others for `lingerMs`.
    *
    * @throws {@link NodeError}; `WAL_CONFLICT` when the records are others than before the restart and this bank leads
    * (one that does not is left out of the inputs then); or why the node stopped

@@ -20,7 +20,7 @@ export interface WaitOptions {
  * Milliseconds for which a node stays open after its own seal, so that every bank that it is connected with has from it what
  * it needs for its own result. One that closes earlier counts to the f banks that may fail.
  */
-export const stayUpMs = (manifest: Manifest): number => gracePeriodOf(manifest) + manifest.parameters.delta;
+export const lingerMs = (manifest: Manifest): number => gracePeriodOf(manifest) + manifest.parameters.delta;
 
 /** What ended a wait. */
 export type WaitEnd = 'aborted' | 'timeout';

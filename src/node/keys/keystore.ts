@@ -23,7 +23,7 @@ export interface KeystoreTerminal {
 }
 
 /** The options for opening a keystore. */
-export interface OpeningFlags {
+export interface UnlockOptions {
   /** The file that holds the password. */
   readonly passwordFile?: string;
   /** The password, if the caller has already read it. */
@@ -56,7 +56,7 @@ export async function findPassword(
  */
 export async function unlockKeystore(
   file: string,
-  { passwordFile, maxKdfCost, password: known }: OpeningFlags,
+  { passwordFile, maxKdfCost, password: known }: UnlockOptions,
   bls: Bls,
   terminal?: KeystoreTerminal,
 ): Promise<BankSecrets> {

@@ -4,7 +4,7 @@ import type { Suite } from '../../protocol/signing/suite.js';
 import type { SealedOutput } from '../storage/store.js';
 
 /** Signs a message by Ed25519 (RFC 8032) with somebody's key, and gives 64 bytes. */
-export type Pen = (message: Uint8Array) => Uint8Array;
+export type SignFunction = (message: Uint8Array) => Uint8Array;
 
 /** Whose ledger it is, and where. */
 export interface LedgerOptions {
@@ -31,7 +31,7 @@ export interface LedgerPerson {
 }
 
 /** What a person does about a break. */
-export interface LedgerAct {
+export interface LedgerAction {
   /** A resolution is proposed by one person and approved by another. */
   readonly type: 'assign' | 'propose' | 'approve' | 'comment' | 'reopen';
   /** The name of who signs. */
@@ -119,13 +119,13 @@ export interface OverrideEvent {
 /** What was verified of a ledger. */
 export interface LedgerAudit {
   /** Whether one process made all keys, so that it proves nothing to others. */
-  readonly rehearsal: boolean;
+  readonly dryRun: boolean;
   /** How many seals hold. */
   readonly seals: number;
   /** How many earlier epochs have no folder. */
   readonly missing: number;
   /** Epochs whose overrides are not here to be checked. */
-  readonly withoutRegister: readonly number[];
+  readonly withoutOverrideSet: readonly number[];
   /** Entries of the journal. */
   readonly statements: number;
   /** SHA-256 of the last. Entries cut off the end are missed only by who has noted it. */
@@ -137,7 +137,7 @@ export interface LedgerAudit {
 }
 
 /** One bank's breaks over epochs, with what was signed about them. Of two programs that append at once, one fails. */
-export interface BreaksLedger {
+export interface BreakLedger {
   /** The last epoch that was read; −1 before the first. */
   readonly epoch: number;
   /** Texts by file name that a host of one's own puts into the epoch's folder before the next `refresh`. As confidential as the records. */
@@ -148,23 +148,23 @@ export interface BreaksLedger {
    */
   refresh(): Promise<void>;
   /** All breaks: what needs a person first, and of that the oldest. */
-  lines(): LedgerBreak[];
+  breaks(): LedgerBreak[];
   /**
    * Says who works here from now on, signed with the bank's identity key. Needs a sealed epoch.
    * @throws `LEDGER_REFUSED`, `INPUT_UNREADABLE`, `OUTPUT_FAILED`
    */
-  setPolicy(people: readonly LedgerPerson[], pen: Pen): void;
+  setPolicy(people: readonly LedgerPerson[], pen: SignFunction): void;
   /**
    * Appends a statement, signed with the person's key, if the policy allows it.
    * @throws `LEDGER_REFUSED`, `INPUT_UNREADABLE`, `OUTPUT_FAILED`
    */
-  act(act: LedgerAct, pen: Pen): void;
+  act(act: LedgerAction, pen: SignFunction): void;
   /**
    * Signs with the bank's identity key that its record in this break is mended by epoch `due`.
    * @returns the path of the file, for the other banks
    * @throws `LEDGER_REFUSED`, `INPUT_UNREADABLE`, `OUTPUT_FAILED`
    */
-  promise(id: string, due: number, pen: Pen): string;
+  promise(id: string, due: number, pen: SignFunction): string;
   /**
    * Verifies and keeps the promise of any bank, given as the text of its file.
    * @returns the path of the copy
@@ -177,7 +177,7 @@ export interface BreaksLedger {
    * The register of overrides that was sealed last; null before the first.
    * @throws `INPUT_UNREADABLE`, also where this bank lacks it
    */
-  lastRegister(): OverrideSet | null;
+  lastOverrideSet(): OverrideSet | null;
   /**
    * Keeps a register for the next epochs; false, and keeps nothing, if too few banks have signed it.
    * @throws `OUTPUT_FAILED`

@@ -2,11 +2,11 @@ import { jsonText } from '../../report/artifacts.js';
 import { csvLine, joinedNames, neutralise } from '../../report/csv-text.js';
 import { printable } from '../../report/terminal/printable.js';
 import { usageError } from '../../system/errors.js';
-import type { LedgerLine } from './ledger.js';
+import type { BreakRow } from './ledger.js';
 
 export const EXPORT_FORMATS = ['csv', 'xlsx', 'json'] as const;
 
-const PLAIN = [
+const SCALAR_COLUMNS = [
   'id',
   'status',
   'key',
@@ -26,25 +26,25 @@ const PLAIN = [
 ] as const;
 
 /** Who holds what, a text for each side. */
-export const sideTexts = ({ sides }: LedgerLine): string[] =>
+export const sideTexts = ({ sides }: BreakRow): string[] =>
   sides.map(
     ({ banks, holds, value }) => `${value === null ? holds : JSON.stringify(value)}: ${joinedNames(banks)}`,
   );
 
 /** A promise in a sentence. */
-export const promiseText = ({ bank, due, verdict, why }: LedgerLine['promises'][number]): string =>
+export const promiseText = ({ bank, due, verdict, why }: BreakRow['promises'][number]): string =>
   `${bank} by epoch ${due}: ${verdict} (${why})`;
 
 /** The bytes of a file of these breaks. No cell of it is run by a spreadsheet. @throws `USAGE_INVALID` beyond the rows of a sheet */
-export async function exported(
-  lines: readonly LedgerLine[],
+export async function exportBreaks(
+  lines: readonly BreakRow[],
   format: (typeof EXPORT_FORMATS)[number],
 ): Promise<Uint8Array> {
   if (format === 'json') return Buffer.from(jsonText({ version: 1, breaks: lines }));
   const rows = [
-    [...PLAIN, 'sides', 'promises'],
+    [...SCALAR_COLUMNS, 'sides', 'promises'],
     ...lines.map((line) => [
-      ...PLAIN.map((name) => line[name] ?? ''),
+      ...SCALAR_COLUMNS.map((name) => line[name] ?? ''),
       sideTexts(line).join(' | '),
       line.promises.map(promiseText).join(' | '),
     ]),
@@ -55,13 +55,13 @@ export async function exported(
 }
 
 const OOXML = 'http://schemas.openxmlformats.org';
-const MAX_CELL = 32_767;
+const MAX_CELL_LENGTH = 32_767;
 
 /** Texts are inline strings, which are never formulas, and keep their leading zeros. */
 function cellXml(cell: string | number, place: string): string {
   if (typeof cell === 'number') return `<c r="${place}"><v>${cell}</v></c>`;
   const shown = printable(cell);
-  const text = (shown.length > MAX_CELL ? `${shown.slice(0, MAX_CELL - 1)}…` : shown)
+  const text = (shown.length > MAX_CELL_LENGTH ? `${shown.slice(0, MAX_CELL_LENGTH - 1)}…` : shown)
     .replace(
       /_(?=x[\da-f]{4}_)|[\ufffe\uffff]/gi,
       (each) => `_x${each.charCodeAt(0).toString(16).padStart(4, '0')}_`,

@@ -1,10 +1,10 @@
 import type { Manifest } from '../../protocol/config/manifest.js';
 import type { DraftHeader } from '../../protocol/proposal/draft.js';
-import type { Sighting } from './sightings.js';
+import type { BreakObservation } from './observations.js';
 
 /** A break over epochs. */
-export interface Followed {
-  readonly seen: Sighting;
+export interface TrackedBreak {
+  readonly observation: BreakObservation;
   /** What promises have called its key: a tag is another under each key of the consortium. */
   readonly keys: readonly string[];
   readonly first: number;
@@ -19,18 +19,18 @@ export interface Followed {
  * Takes in the breaks of an epoch, by their ids in the ledger, and clears those that are gone.
  * @param begins the epoch since which one that is new or changed counts as what it is
  */
-export function follow(
-  followed: Map<string, Followed>,
+export function trackBreaks(
+  followed: Map<string, TrackedBreak>,
   { banks }: Manifest,
   { epoch, inputs }: DraftHeader,
-  sighted: readonly (readonly [string, Sighting])[],
+  sighted: readonly (readonly [string, BreakObservation])[],
   begins: number,
 ): void {
   for (const [id, seen] of sighted) {
     const old = followed.get(id);
-    const isSame = old?.cleared === null && old.seen.secret.facts === seen.secret.facts;
+    const isSame = old?.cleared === null && old.observation.secret.facts === seen.secret.facts;
     followed.set(id, {
-      seen,
+      observation: seen,
       keys: [...new Set(old?.keys).add(seen.secret.key)],
       first: old?.first ?? epoch,
       last: epoch,
@@ -41,8 +41,8 @@ export function follow(
   }
   // A bank that differed and is no input may have fixed nothing.
   const away = banks.flatMap(({ id }, bank) => (inputs.includes(bank) ? [] : [id]));
-  const isUnheard = (side: Sighting['sides'][number]): boolean =>
+  const isUnheard = (side: BreakObservation['sides'][number]): boolean =>
     side.holds !== 'agreed' && side.banks.some((bank) => away.includes(bank));
   for (const each of followed.values())
-    if (each.last < epoch && !each.seen.sides.some(isUnheard)) each.cleared ??= epoch;
+    if (each.last < epoch && !each.observation.sides.some(isUnheard)) each.cleared ??= epoch;
 }

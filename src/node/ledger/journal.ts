@@ -2,28 +2,28 @@ import { fromHex } from '../../crypto/encoding/bytes.js';
 import { reasonsOf } from '../../data/schema/schema.js';
 import type { Manifest } from '../../protocol/config/manifest.js';
 import type { Suite } from '../../protocol/signing/suite.js';
-import { digestOf } from './sightings.js';
-import { type Act, expectSigned, refused, type SignedText } from './statements.js';
+import { sha256Hex } from './observations.js';
+import { expectSigned, type JournalAction, ledgerError, type SignedStatementText } from './statements.js';
 
-type Person = Extract<Act, { type: 'policy' }>['people'][number];
+type Person = Extract<JournalAction, { type: 'policy' }>['people'][number];
 
 /** What people have done about one break. */
-export interface Work {
+export interface BreakWork {
   readonly owner?: string;
   readonly comment?: string;
   readonly proposal?:
-    | (Extract<Act, { type: 'propose' }> & { digest: string; key: string; approver?: string })
+    | (Extract<JournalAction, { type: 'propose' }> & { digest: string; key: string; approver?: string })
     | undefined;
-  readonly acts: readonly Exclude<Act, { type: 'policy' }>[];
+  readonly actions: readonly Exclude<JournalAction, { type: 'policy' }>[];
 }
 
 /** A bank's statements, each linked to the one before and held against the policy of its time. */
-export class WorkJournal {
+export class LedgerJournal {
   people: readonly Person[] = [];
   /** Digest of the last entry. Entries cut off the end are missed only by who has noted it. */
   head: string | null = null;
   length = 0;
-  readonly work = new Map<string, Work>();
+  readonly work = new Map<string, BreakWork>();
   #epoch = 0;
 
   constructor(
@@ -35,66 +35,68 @@ export class WorkJournal {
    * @param keep makes it durable, once it is known to hold
    * @throws `LEDGER_REFUSED`, and is as before
    */
-  add(manifest: Manifest, act: Act, signed: SignedText, keep = () => {}): void {
-    if (act.bank !== this.bank) refused('the statement is of another bank');
+  add(manifest: Manifest, act: JournalAction, signed: SignedStatementText, keep = () => {}): void {
+    if (act.bank !== this.bank) ledgerError('the statement is of another bank');
     if (act.previous !== this.head || act.epoch < this.#epoch)
-      refused('the statement does not follow the last one in the journal');
+      ledgerError('the statement does not follow the last one in the journal');
     if (act.type === 'policy') {
       expectSigned(this.suite, manifest.banks[manifest.indexOf(act.bank)]?.identity, signed, act.bank);
       for (const member of ['name', 'key'] as const)
         if (new Set(act.people.map((each) => each[member])).size < act.people.length)
-          refused(`two people have one ${member}`);
+          ledgerError(`two people have one ${member}`);
       keep();
       this.people = act.people;
     } else {
       const person =
-        this.people.find(({ name }) => name === act.by) ?? refused(`${act.by} is not in the bank’s policy`);
+        this.people.find(({ name }) => name === act.by) ??
+        ledgerError(`${act.by} is not in the bank’s policy`);
       expectSigned(this.suite, fromHex(person.key), signed, act.by);
-      const work = this.work.get(act.break) ?? { acts: [] };
-      const change = this.#change(manifest, act, person, digestOf(signed.text));
+      const work = this.work.get(act.break) ?? { actions: [] };
+      const change = this.#change(manifest, act, person, sha256Hex(signed.text));
       keep();
       this.work.set(act.break, {
         ...work,
         ...change,
         ...(act.comment && { comment: act.comment }),
-        acts: [...work.acts, act],
+        actions: [...work.actions, act],
       });
     }
-    [this.head, this.#epoch] = [digestOf(signed.text), act.epoch];
+    [this.head, this.#epoch] = [sha256Hex(signed.text), act.epoch];
     this.length++;
   }
 
   #change(
     { schema }: Manifest,
-    act: Work['acts'][number],
+    act: BreakWork['actions'][number],
     { name, key, may }: Person,
     digest: string,
-  ): Partial<Work> {
+  ): Partial<BreakWork> {
     if (act.type === 'assign')
       return this.people.some((each) => each.name === act.owner)
         ? { owner: act.owner }
-        : refused(`${act.owner} is not in the bank’s policy`);
+        : ledgerError(`${act.owner} is not in the bank’s policy`);
     if (act.type === 'comment') return {};
     const right = act.type === 'propose' ? 'propose' : 'approve';
-    if (!may.includes(right)) refused(`${name} may not ${act.type}`);
+    if (!may.includes(right)) ledgerError(`${name} may not ${act.type}`);
     if (act.type === 'propose') {
       if (!reasonsOf(schema).includes(act.reason))
-        refused(`the reason is none of ${reasonsOf(schema).join(', ')}`);
+        ledgerError(`the reason is none of ${reasonsOf(schema).join(', ')}`);
       return { proposal: { ...act, digest, key } };
     }
     if (act.type !== 'approve') return { proposal: undefined };
     const { proposal } = this.work.get(act.break) ?? {};
     if (proposal?.digest !== act.proposal || proposal.approver || proposal.facts !== act.facts)
-      refused('no such proposal waits for approval');
-    if (proposal.by === name || proposal.key === key) refused('who proposed a resolution cannot approve it');
+      ledgerError('no such proposal waits for approval');
+    if (proposal.by === name || proposal.key === key)
+      ledgerError('who proposed a resolution cannot approve it');
     if (!this.people.some((each) => each.key === proposal.key && each.may.includes('propose')))
-      refused(`${proposal.by} may not propose any more`);
+      ledgerError(`${proposal.by} may not propose any more`);
     return { proposal: { ...proposal, approver: name } };
   }
 }
 
 /** What a person signed, in a line. */
-export function actText(act: Work['acts'][number]): string {
+export function actionText(act: BreakWork['actions'][number]): string {
   const what = act.type === 'assign' ? ` to ${act.owner}` : act.type === 'propose' ? ` as ${act.reason}` : '';
   return `${act.at.slice(0, 10)}, after epoch ${act.epoch}, ${act.by}: ${act.type}${what}${act.comment && `, “${act.comment}”`}`;
 }

@@ -14,52 +14,52 @@ import { jsonText } from '../../report/artifacts.js';
 import { compareKeyText, URGENCY } from '../../report/breaks-csv.js';
 import { failureLine } from '../../report/terminal/failure.js';
 import { writeNewFiles } from '../../system/output.js';
-import type { LedgerOptions, Pen } from './contract.js';
-import { epochFolders, pathsIn, readShaped, shaped } from './folders.js';
-import { type Followed, follow } from './following.js';
-import { WorkJournal } from './journal.js';
-import { type FiledEpoch, judgePledge, type Ruling } from './promises.js';
-import { Registers } from './registers.js';
-import { digestOf, hex32, sightingsShape } from './sightings.js';
+import type { LedgerOptions, SignFunction } from './contract.js';
+import { epochFolders, parseJsonAs, pathsIn, readJsonAs } from './files.js';
+import { type TrackedBreak, trackBreaks } from './following.js';
+import { LedgerJournal } from './journal.js';
+import { hex32, observationsShape, sha256Hex } from './observations.js';
+import { OverrideSetStore } from './override-sets.js';
+import { judgePromise, type PromiseVerdict, type StoredEpoch } from './promises.js';
 import {
-  type Act,
-  actShape,
+  actionShape,
   expectSigned,
-  type Pledge,
-  pledgeShape,
-  refused,
-  type SignedText,
+  type JournalAction,
+  ledgerError,
+  type PromiseStatement,
+  promiseShape,
+  type SignedStatementText,
   signedShape,
-  signedText,
+  signStatement,
 } from './statements.js';
 
 /** In the order in which they are listed. `cleared`: the books agree again. */
 export const STATUSES = ['open', 'proposed', 'overridden', 'resolved', 'cleared'] as const;
 
 /** A break as it is listed and exported: nothing in it is sensitive, or a test of guesses. */
-export type LedgerLine = ReturnType<Ledger['line']>;
+export type BreakRow = ReturnType<Ledger['row']>;
 
-function create(path: string, content: object): void {
+function createJsonFile(path: string, content: object): void {
   mkdirSync(dirname(path), { recursive: true, mode: 0o750 });
   writeNewFiles([{ path, text: jsonText(content), mode: 0o640 }]);
 }
 
 /** One bank's breaks, computed from its results and its signed statements: there is no state besides that could disagree. */
 export class Ledger {
-  readonly journal: WorkJournal;
-  readonly epochs = new Map<number, FiledEpoch>();
+  readonly journal: LedgerJournal;
+  readonly epochs = new Map<number, StoredEpoch>();
   /** The last epoch that is here; −1 before the first. */
   epoch = -1;
   /** Breaks of the last result whose keys this bank may not know. */
   unnamed = 0;
-  readonly #followed = new Map<string, Followed>();
-  readonly #promises = new Map<string, Pledge & Ruling>();
+  readonly #tracked = new Map<string, TrackedBreak>();
+  readonly #promises = new Map<string, PromiseStatement & PromiseVerdict>();
   readonly #read = new Set<string>();
   #chain: ChainState | undefined;
   #secret: string | undefined;
 
   constructor(readonly options: LedgerOptions) {
-    this.journal = new WorkJournal(options.bank, options.suite);
+    this.journal = new LedgerJournal(options.bank, options.suite);
   }
 
   /** The manifest of the next epoch. */
@@ -67,8 +67,8 @@ export class Ledger {
     return this.options.manifestAt(this.epoch + 1);
   }
 
-  get registers(): Registers {
-    return new Registers(this.options, this.manifest, this.options.suite);
+  get overrideSets(): OverrideSetStore {
+    return new OverrideSetStore(this.options, this.manifest, this.options.suite);
   }
 
   /**
@@ -80,27 +80,27 @@ export class Ledger {
     // Listed first: no statement is of an epoch that is not read.
     const [entries, promises] = ['journal', 'promises'].map((name) => pathsIn(join(ledger, name), /\.json$/));
     const before = this.epoch;
-    await this.#each(epochFolders(results), (folder) => this.#addEpoch(folder));
-    await this.#each(entries!, (file) => {
-      const signed = readShaped(signedShape, file);
-      const act = shaped(actShape, signed.text, file);
+    await this.#readNew(epochFolders(results), (folder) => this.#addEpoch(folder));
+    await this.#readNew(entries!, (file) => {
+      const signed = readJsonAs(signedShape, file);
+      const act = parseJsonAs(actionShape, signed.text, file);
       this.journal.add(this.#manifestOf(act), act, signed);
     });
     for (const [file, { verdict }] of this.#promises)
       if (this.epoch > before && (verdict === 'pending' || verdict === 'unproven')) this.#read.delete(file);
-    await this.#each(promises!, (file) =>
-      this.#promises.set(file, this.#judged(readShaped(signedShape, file))),
+    await this.#readNew(promises!, (file) =>
+      this.#promises.set(file, this.#judge(readJsonAs(signedShape, file))),
     );
     return this;
   }
 
-  async #each(paths: readonly string[], take: (path: string) => void): Promise<void> {
+  async #readNew(paths: readonly string[], take: (path: string) => void): Promise<void> {
     for (const path of paths) {
       if (this.#read.has(path)) continue;
       try {
         take(path);
       } catch (error) {
-        if (isConcordatError(error, 'LEDGER_REFUSED')) refused(`${path}: ${failureLine(error)}`);
+        if (isConcordatError(error, 'LEDGER_REFUSED')) ledgerError(`${path}: ${failureLine(error)}`);
         throw error;
       }
       this.#read.add(path);
@@ -109,24 +109,24 @@ export class Ledger {
   }
 
   #addEpoch(folder: string): void {
-    const json = readShaped(v.looseObject({ epoch: v.number() }), join(folder, 'seal.json'));
+    const json = readJsonAs(v.looseObject({ epoch: v.number() }), join(folder, 'seal.json'));
     const { epoch } = json;
     const manifest = this.options.manifestAt(epoch);
     const seal = readSeal(json, manifest);
-    if (epoch <= this.epoch) refused('its seal is out of order');
+    if (epoch <= this.epoch) ledgerError('its seal is out of order');
     this.#ownSecret();
     const file = join(folder, 'sightings.json');
     if (existsSync(file)) {
-      const { breaks, unnamed } = readShaped(sightingsShape, file);
-      const sighted = breaks.map((seen) => [this.#tag(seen.secret.identity), seen] as const);
+      const { breaks, unnamed } = readJsonAs(observationsShape, file);
+      const sighted = breaks.map((seen) => [this.#pseudonym(seen.secret.identity), seen] as const);
       // Where older folders were moved away, what was resolved in their time stays so.
-      follow(this.#followed, manifest, seal.header, sighted, this.epoch < 0 ? 0 : epoch);
+      trackBreaks(this.#tracked, manifest, seal.header, sighted, this.epoch < 0 ? 0 : epoch);
       this.unnamed = unnamed;
     }
     const earlier = this.epochs.get(this.epoch)?.seal;
     const chain =
       earlier && equalBytes(earlier.consortiumId, seal.consortiumId) ? this.#chain! : genesisChain(manifest);
-    this.epochs.set(epoch, { folder, manifest, seal, owed: chain.disclosureDebt });
+    this.epochs.set(epoch, { folder, manifest, seal, disclosureDebt: chain.disclosureDebt });
     this.#chain = chainAfter(
       { ...chain, epoch },
       { seal },
@@ -136,7 +136,7 @@ export class Ledger {
   }
 
   /** Under a secret of this ledger, since keys and values can be guessed. */
-  #tag(digest: string): string {
+  #pseudonym(digest: string): string {
     return createHmac('sha256', this.#ownSecret()).update(digest).digest('hex').slice(0, 16);
   }
 
@@ -145,34 +145,34 @@ export class Ledger {
       const file = join(this.options.ledger, 'secret.json');
       if (!existsSync(file)) {
         if (pathsIn(join(this.options.ledger, 'journal'), /\.json$/).length > 0)
-          refused(`${file} is missing: the journal names its breaks under it`);
-        create(file, { secret: toHex(randomBytes(32)) });
+          ledgerError(`${file} is missing: the journal names its breaks under it`);
+        createJsonFile(file, { secret: toHex(randomBytes(32)) });
       }
-      this.#secret = readShaped(v.object({ secret: hex32 }), file).secret;
+      this.#secret = readJsonAs(v.object({ secret: hex32 }), file).secret;
     }
     return this.#secret;
   }
 
   /** A statement is signed under the manifest of the last seal, or its successor. */
-  #manifestOf({ consortium, epoch, root }: Act | Pledge): Manifest {
+  #manifestOf({ consortium, epoch, root }: JournalAction | PromiseStatement): Manifest {
     const seal = this.epochs.get(epoch)?.seal;
     if (epoch > this.epoch || (seal && toHex(seal.root) !== root))
-      refused(`the statement names a seal of epoch ${epoch} that is not here`);
+      ledgerError(`the statement names a seal of epoch ${epoch} that is not here`);
     return (
       [epoch, epoch + 1]
         .map((each) => this.options.manifestAt(each))
         .find(({ consortiumId }) => toHex(consortiumId) === consortium) ??
-      refused('the statement is of another consortium')
+      ledgerError('the statement is of another consortium')
     );
   }
 
-  #judged(signed: SignedText): Pledge & Ruling {
+  #judge(signed: SignedStatementText): PromiseStatement & PromiseVerdict {
     const { suite, manifestAt } = this.options;
-    const pledge = shaped(pledgeShape, signed.text, 'the promise');
+    const pledge = parseJsonAs(promiseShape, signed.text, 'the promise');
     const manifest = this.#manifestOf(pledge);
     expectSigned(suite, manifest.banks[manifest.indexOf(pledge.bank)]?.identity, signed, pledge.bank);
-    if (pledge.due <= pledge.epoch) refused(`a promise is for an epoch after ${pledge.epoch}`);
-    return { ...pledge, ...judgePledge(pledge, manifestAt(pledge.epoch), this.epochs, this.epoch, suite) };
+    if (pledge.due <= pledge.epoch) ledgerError(`a promise is for an epoch after ${pledge.epoch}`);
+    return { ...pledge, ...judgePromise(pledge, manifestAt(pledge.epoch), this.epochs, this.epoch, suite) };
   }
 
   /** All promises, or those about a key that has gone by these digests or tags. */
@@ -183,20 +183,20 @@ export class Ledger {
       .sort((a, b) => a.due - b.due);
   }
 
-  #find(id: string): Followed {
-    return this.#followed.get(id) ?? refused(`there is no break ${id}`);
+  #find(id: string): TrackedBreak {
+    return this.#tracked.get(id) ?? ledgerError(`there is no break ${id}`);
   }
 
   /** One break. A resolution holds for as long as the break stays as it was. @throws `LEDGER_REFUSED` */
-  line(id: string) {
+  row(id: string) {
     const {
-      seen: { secret, ...shown },
+      observation: { secret, ...shown },
       since,
       keys,
       ...times
     } = this.#find(id);
     const work = this.journal.work.get(id);
-    const facts = this.#tag(secret.facts);
+    const facts = this.#pseudonym(secret.facts);
     const proposal =
       work?.proposal?.facts === facts && work.proposal.epoch >= since ? work.proposal : undefined;
     let status: (typeof STATUSES)[number] = shown.override === null ? 'open' : 'overridden';
@@ -220,9 +220,9 @@ export class Ledger {
   }
 
   /** All breaks: what needs a person first, and of that the oldest. */
-  lines(): LedgerLine[] {
-    return [...this.#followed.keys()]
-      .map((id) => this.line(id))
+  breaks(): BreakRow[] {
+    return [...this.#tracked.keys()]
+      .map((id) => this.row(id))
       .sort(
         (a, b) =>
           STATUSES.indexOf(a.status) - STATUSES.indexOf(b.status) ||
@@ -233,8 +233,8 @@ export class Ledger {
   }
 
   /** What every statement begins with. */
-  origin() {
-    const { seal } = this.epochs.get(this.epoch) ?? refused('no epoch is sealed yet');
+  statementHeader() {
+    const { seal } = this.epochs.get(this.epoch) ?? ledgerError('no epoch is sealed yet');
     return {
       consortium: toHex(this.manifest.consortiumId),
       bank: this.options.bank,
@@ -246,58 +246,64 @@ export class Ledger {
 
   /** Signs a statement of which `body` is the particular part, and appends it. */
   act(
-    body: { readonly type: Act['type']; readonly break?: string; readonly [member: string]: unknown },
-    pen: Pen,
+    body: {
+      readonly type: JournalAction['type'];
+      readonly break?: string;
+      readonly [member: string]: unknown;
+    },
+    pen: SignFunction,
   ): void {
-    const line = body.break === undefined ? null : this.line(body.break);
+    const line = body.break === undefined ? null : this.row(body.break);
     const proposal =
-      body.type === 'approve' ? (line?.proposal ?? refused('no proposal waits for approval')) : undefined;
+      body.type === 'approve' ? (line?.proposal ?? ledgerError('no proposal waits for approval')) : undefined;
     const about = line && { facts: line.facts, comment: '', proposal };
-    this.append(signedText({ ...this.origin(), previous: this.journal.head, ...about, ...body }, pen));
+    this.append(
+      signStatement({ ...this.statementHeader(), previous: this.journal.head, ...about, ...body }, pen),
+    );
   }
 
   /** Of two that write at once, one fails: an entry's file is created, never replaced. @throws `LEDGER_REFUSED`, `OUTPUT_FAILED` */
-  append(signed: SignedText): void {
-    const act = shaped(actShape, signed.text, 'the statement');
+  append(signed: SignedStatementText): void {
+    const act = parseJsonAs(actionShape, signed.text, 'the statement');
     if (act.epoch !== this.epoch || act.consortium !== toHex(this.manifest.consortiumId))
-      refused('the statement is not of the last epoch');
+      ledgerError('the statement is not of the last epoch');
     if (act.type !== 'policy') {
-      const line = this.line(act.break);
+      const line = this.row(act.break);
       if (line.facts !== act.facts || (act.type === 'approve' && line.proposal !== act.proposal))
-        refused('the break has changed meanwhile: look at it again');
-      if (act.type === 'propose' && line.approver) refused('the break is resolved: reopen it first');
+        ledgerError('the break has changed meanwhile: look at it again');
+      if (act.type === 'propose' && line.approver) ledgerError('the break is resolved: reopen it first');
     }
     const file = join(this.options.ledger, 'journal', `${String(this.journal.length).padStart(8, '0')}.json`);
-    this.journal.add(this.#manifestOf(act), act, signed, () => create(file, signed));
+    this.journal.add(this.#manifestOf(act), act, signed, () => createJsonFile(file, signed));
     this.#read.add(file);
   }
 
   /** Signs, as the bank, that its record was wrong and is fixed by epoch `due`. @returns the file, for the other banks */
-  promise(id: string, due: number, pen: Pen): string {
-    const { seen, last } = this.#find(id);
+  promise(id: string, due: number, pen: SignFunction): string {
+    const { observation: seen, last } = this.#find(id);
     const side = seen.sides.find(({ banks }) => banks.includes(this.options.bank));
     if (last !== this.epoch || !side || side.holds === 'agreed')
-      refused('this bank did not differ there in the last epoch');
+      ledgerError('this bank did not differ there in the last epoch');
     return this.adopt(
-      signedText(
-        { type: 'promise', ...this.origin(), key: seen.secret.key, wrong: seen.secret.own, due },
+      signStatement(
+        { type: 'promise', ...this.statementHeader(), key: seen.secret.key, wrong: seen.secret.own, due },
         pen,
       ),
     );
   }
 
   /** Keeps the promise of any bank. @returns its file @throws `LEDGER_REFUSED` */
-  adopt(signed: SignedText): string {
-    const judged = this.#judged(signed);
-    const file = join(this.options.ledger, 'promises', `${digestOf(signed.text).slice(0, 32)}.json`);
-    if (!existsSync(file)) create(file, signed);
+  adopt(signed: SignedStatementText): string {
+    const judged = this.#judge(signed);
+    const file = join(this.options.ledger, 'promises', `${sha256Hex(signed.text).slice(0, 32)}.json`);
+    if (!existsSync(file)) createJsonFile(file, signed);
     this.#promises.set(file, judged);
     return file;
   }
 
   /** Every change of the overrides that the seals show, and every epoch in which those of the epoch before were left out. */
   overrideEvents(): { epoch: number; text: string; isLapse: boolean }[] {
-    let before: FiledEpoch['seal']['header']['overrides'];
+    let before: StoredEpoch['seal']['header']['overrides'];
     return [...this.epochs].flatMap(([epoch, { seal, manifest }]) => {
       const [old, now] = [before, seal.header.overrides];
       before = now;
@@ -328,23 +334,24 @@ export class Ledger {
   verify() {
     const { suite } = this.options;
     let next: Uint8Array | undefined;
-    const withoutRegister: number[] = [];
+    const withoutOverrideSet: number[] = [];
     for (const [epoch, { folder, manifest, seal }] of this.epochs) {
       const checked = checkSeal(manifest, seal, suite);
       if (this.epochs.has(epoch - 1) && !equalBytes(checked.parent, next!))
-        refused(`epoch ${epoch} does not follow the one before`);
+        ledgerError(`epoch ${epoch} does not follow the one before`);
       next = checked.next;
       const file = join(folder, 'overrides.json');
-      const edition = existsSync(file) && new Registers(this.options, manifest, suite).read(file).version;
-      if (seal.header.overrides && !edition) withoutRegister.push(epoch);
+      const edition =
+        existsSync(file) && new OverrideSetStore(this.options, manifest, suite).read(file).version;
+      if (seal.header.overrides && !edition) withoutOverrideSet.push(epoch);
       if (edition && !(seal.header.overrides && equalBytes(edition.contents, seal.header.overrides.contents)))
-        refused(`${file} is not the register that was sealed`);
+        ledgerError(`${file} is not the register that was sealed`);
     }
     return {
-      rehearsal: this.manifest.dryRun,
+      dryRun: this.manifest.dryRun,
       seals: this.epochs.size,
       missing: this.epoch + 1 - this.epochs.size,
-      withoutRegister,
+      withoutOverrideSet,
       statements: this.journal.length,
       head: this.journal.head,
       promises: this.promises(),

@@ -1,17 +1,17 @@
 import { sealDocument } from '../../protocol/seal/documents.js';
 import { jsonText } from '../../report/artifacts.js';
-import type { BreaksLedger, LedgerOptions } from './contract.js';
-import { shaped } from './folders.js';
+import type { BreakLedger, LedgerOptions } from './contract.js';
+import { parseJsonAs } from './files.js';
 import { Ledger } from './ledger.js';
-import { ledgerFiles } from './sightings.js';
+import { ledgerFiles } from './observations.js';
 import { signedShape } from './statements.js';
 
 /**
  * Reads a bank's ledger of breaks from the folders in which `concordat node` and `concordat breaks` keep it; they need not exist yet.
- * Statements are verified as they are read, seals only by {@link BreaksLedger.verify}.
+ * Statements are verified as they are read, seals only by {@link BreakLedger.verify}.
  * @throws `LEDGER_REFUSED`, `INPUT_UNREADABLE`, `OUTPUT_FAILED`
  */
-export async function openLedger(options: LedgerOptions): Promise<BreaksLedger> {
+export async function openLedger(options: LedgerOptions): Promise<BreakLedger> {
   const ledger = await new Ledger(options).refresh();
   return {
     get epoch() {
@@ -25,15 +25,15 @@ export async function openLedger(options: LedgerOptions): Promise<BreaksLedger> 
       );
     },
     refresh: async () => void (await ledger.refresh()),
-    lines: () => ledger.lines(),
+    breaks: () => ledger.breaks(),
     setPolicy: (people, pen) => ledger.act({ type: 'policy', people }, pen),
     act: (act, pen) => ledger.act({ ...act }, pen),
     promise: (id, due, pen) => ledger.promise(id, due, pen),
-    adopt: (text) => ledger.adopt(shaped(signedShape, text, 'the promise')),
+    adopt: (text) => ledger.adopt(parseJsonAs(signedShape, text, 'the promise')),
     promises: () => ledger.promises(),
-    lastRegister: () => ledger.registers.last(),
-    offer: (register) => ledger.registers.offer(register),
-    offered: (onFault) => ledger.registers.offered(onFault),
+    lastOverrideSet: () => ledger.overrideSets.last(),
+    offer: (register) => ledger.overrideSets.offer(register),
+    offered: (onFault) => ledger.overrideSets.offered(onFault),
     verify: () => ledger.verify(),
   };
 }

@@ -17,20 +17,20 @@ import {
 } from '../../protocol/proposal/draft.js';
 import type { Seal } from '../../protocol/seal/seal.js';
 import type { Suite } from '../../protocol/signing/suite.js';
-import { readShaped } from './folders.js';
-import { type Pledge, refused } from './statements.js';
+import { readJsonAs } from './files.js';
+import { ledgerError, type PromiseStatement } from './statements.js';
 
 /** An epoch in a bank's results. */
-export interface FiledEpoch {
+export interface StoredEpoch {
   readonly folder: string;
   readonly manifest: Manifest;
   readonly seal: Seal;
   /** Each bank's debt against its disclosure rate limit as the epoch began, by the seals before: the form of its table depends on them. */
-  readonly owed: readonly number[];
+  readonly disclosureDebt: readonly number[];
 }
 
 /** What the seals say of a promise. `unproven`: it is due, and they show neither. */
-export interface Ruling {
+export interface PromiseVerdict {
   readonly verdict: 'pending' | 'kept' | 'broken' | 'unproven';
   readonly why: string;
 }
@@ -40,23 +40,23 @@ export interface Ruling {
  * vouched for its column, so nobody's word is taken. No epoch can be skipped for a more convenient one.
  * @throws `LEDGER_REFUSED` where a draft is not the sealed one
  */
-export function judgePledge(
-  pledge: Pledge,
+export function judgePromise(
+  pledge: PromiseStatement,
   under: Manifest,
-  epochs: ReadonlyMap<number, FiledEpoch>,
+  epochs: ReadonlyMap<number, StoredEpoch>,
   last: number,
   suite: Suite,
-): Ruling {
+): PromiseVerdict {
   for (let epoch = pledge.due; epoch <= last; epoch++) {
     const filed = epochs.get(epoch);
     if (!filed || !equalBytes(filed.manifest.schema.digest, under.schema.digest))
       return { verdict: 'unproven', why: `epoch ${epoch} is not here, or has another schema` };
-    if (!haveSameTags(filed.manifest, under))
+    if (!haveSameOprfKey(filed.manifest, under))
       return { verdict: 'unproven', why: `epoch ${epoch} has another key of tags` };
     const place = filed.seal.header.inputs.indexOf(filed.manifest.indexOf(pledge.bank));
     if (place < 0) continue;
-    const [verdict, why] = byTable(pledge, filed, place, suite);
-    if (verdict === 'kept' && isIdle(pledge, epochs.get(pledge.epoch), suite))
+    const [verdict, why] = verdictByTable(pledge, filed, place, suite);
+    if (verdict === 'kept' && isVacuous(pledge, epochs.get(pledge.epoch), suite))
       return { verdict: 'unproven', why: `epoch ${pledge.epoch} shows nothing that it had to mend` };
     return { verdict, why: `in epoch ${epoch} ${why}` };
   }
@@ -66,31 +66,31 @@ export function judgePledge(
 }
 
 /** Whether keys and records go by the same names under two manifests of one schema. */
-export const haveSameTags = (a: Manifest, b: Manifest): boolean =>
+export const haveSameOprfKey = (a: Manifest, b: Manifest): boolean =>
   equalOrAbsent(a.oprf?.commitments[0] ?? null, b.oprf?.commitments[0] ?? null);
 
 /** Whether it was as good as kept when it was made, as is any promise about a digest that is of no key. */
-function isIdle(pledge: Pledge, made: FiledEpoch | undefined, suite: Suite): boolean {
+function isVacuous(pledge: PromiseStatement, made: StoredEpoch | undefined, suite: Suite): boolean {
   if (!made) return false;
   const place = made.seal.header.inputs.indexOf(made.manifest.indexOf(pledge.bank));
-  return place < 0 || byTable(pledge, made, place, suite)[0] === 'kept';
+  return place < 0 || verdictByTable(pledge, made, place, suite)[0] === 'kept';
 }
 
-function byTable(
-  pledge: Pledge,
-  { folder, manifest, seal, owed }: FiledEpoch,
+function verdictByTable(
+  pledge: PromiseStatement,
+  { folder, manifest, seal, disclosureDebt: owed }: StoredEpoch,
   place: number,
   suite: Suite,
-): [Ruling['verdict'], string] {
+): [PromiseVerdict['verdict'], string] {
   const file = join(folder, 'draft.json');
   if (!existsSync(file)) return ['unproven', 'this bank has no draft.json; that of any other will do'];
   const draft = decode(
     draftCodec(manifest.size),
-    fromHex(readShaped(v.object({ canonical: v.string() }), file).canonical),
+    fromHex(readJsonAs(v.object({ canonical: v.string() }), file).canonical),
   );
   const { header } = seal;
   if (!matchesHeader(draft) || !equalBytes(draftDigest(draft.header), draftDigest(header)))
-    refused(`${file} is not the draft that was sealed`);
+    ledgerError(`${file} is not the draft that was sealed`);
   const rule = tableRule(manifest, { disclosureDebt: owed }, header);
   const table = unlessRefused(() =>
     decode(conflictTableCodec(header.inputs.length, rule, maxTableRows(manifest)), draft.table),

@@ -2,13 +2,13 @@ import * as v from 'valibot';
 import { fromHex, toHex, utf8 } from '../../crypto/encoding/bytes.js';
 import { ConcordatError } from '../../crypto/encoding/error.js';
 import type { Suite } from '../../protocol/signing/suite.js';
-import type { Pen } from './contract.js';
-import { hex32, whole } from './sightings.js';
+import type { SignFunction } from './contract.js';
+import { hex32, naturalNumber } from './observations.js';
 
 /** A statement does not hold, or is against the policy. */
 export type LedgerError = { readonly code: 'LEDGER_REFUSED'; readonly reason: string };
 
-export function refused(reason: string): never {
+export function ledgerError(reason: string): never {
   throw new ConcordatError<LedgerError>({ code: 'LEDGER_REFUSED', reason }, reason);
 }
 
@@ -22,61 +22,61 @@ export const peopleShape = v.pipe(
 );
 
 /** `at` is the signer's word. `epoch` and `root` are of the last seal, so it was not signed before that. */
-const origin = {
+const headerFields = {
   consortium: hex32,
   bank: v.string(),
   at: v.pipe(v.string(), v.isoTimestamp()),
-  epoch: whole,
+  epoch: naturalNumber,
   root: hex32,
 };
-const linked = { ...origin, previous: v.nullable(hex32) };
+const linked = { ...headerFields, previous: v.nullable(hex32) };
 const personal = { ...linked, by: name, break: name, facts: name, comment };
 
 /** An entry of a bank's journal. The bank signs a policy, people the rest. */
-export const actShape = v.variant('type', [
+export const actionShape = v.variant('type', [
   v.strictObject({ type: v.literal('policy'), ...linked, people: peopleShape }),
   v.strictObject({ type: v.literal('assign'), ...personal, owner: name }),
   v.strictObject({ type: v.literal('propose'), ...personal, reason: name }),
   v.strictObject({ type: v.literal('approve'), ...personal, proposal: hex32 }),
   v.strictObject({ type: v.picklist(['comment', 'reopen']), ...personal }),
 ]);
-export type Act = v.InferOutput<typeof actShape>;
+export type JournalAction = v.InferOutput<typeof actionShape>;
 
 /** "My record of this key was wrong, and is fixed by epoch `due`": digests of the key, and of that record if there was one. */
-export const pledgeShape = v.strictObject({
+export const promiseShape = v.strictObject({
   type: v.literal('promise'),
-  ...origin,
+  ...headerFields,
   key: hex32,
   wrong: v.nullable(hex32),
-  due: whole,
+  due: naturalNumber,
 });
-export type Pledge = v.InferOutput<typeof pledgeShape>;
+export type PromiseStatement = v.InferOutput<typeof promiseShape>;
 
-/** A statement's JSON as it was signed, and Ed25519 over {@link PREFIX} and that text. */
+/** A statement's JSON as it was signed, and Ed25519 over {@link STATEMENT_PREFIX} and that text. */
 export const signedShape = v.strictObject({
   text: v.pipe(v.string(), v.maxLength(2 ** 17)),
   signature: v.pipe(v.string(), v.regex(/^[\da-f]{128}$/)),
 });
-export type SignedText = v.InferOutput<typeof signedShape>;
+export type SignedStatementText = v.InferOutput<typeof signedShape>;
 
 /** With it a statement is no digest of 32 bytes, which is what the protocol signs. */
-export const PREFIX = 'concordat/1/ledger-of-breaks/statement\n';
+export const STATEMENT_PREFIX = 'concordat/1/ledger-of-breaks/statement\n';
 
-export function signedText(statement: object, pen: Pen): SignedText {
+export function signStatement(statement: object, pen: SignFunction): SignedStatementText {
   const text = JSON.stringify(statement);
-  return { text, signature: toHex(pen(utf8(PREFIX + text))) };
+  return { text, signature: toHex(pen(utf8(STATEMENT_PREFIX + text))) };
 }
 
 /** @param signed whose text is JSON @throws {@link LedgerError} */
 export function expectSigned(
   suite: Suite,
   key: Uint8Array | undefined,
-  { text, signature }: SignedText,
+  { text, signature }: SignedStatementText,
   who: string,
 ): void {
   // A member that stands twice would read differently to people and to programs.
   if (JSON.stringify(JSON.parse(text)) !== text)
-    refused('the statement is not compact JSON with each member once');
-  if (!key || !suite.identity.verify(key, utf8(PREFIX + text), fromHex(signature)))
-    refused(`the signature is not that of ${who}`);
+    ledgerError('the statement is not compact JSON with each member once');
+  if (!key || !suite.identity.verify(key, utf8(STATEMENT_PREFIX + text), fromHex(signature)))
+    ledgerError(`the signature is not that of ${who}`);
 }

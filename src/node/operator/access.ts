@@ -33,13 +33,13 @@ export const isLoopback = (address = ''): boolean => /^((::ffff:)?127\.[\d.]+|::
  * Whether a browser may have sent this for another site: under a name that is not loopback's (DNS rebinding), or from another
  * origin. Any port is taken, since a tunnel changes it.
  */
-export function isForeign({ host = '', origin }: IncomingHttpHeaders): boolean {
+export function isCrossSite({ host = '', origin }: IncomingHttpHeaders): boolean {
   if (!/^(localhost|127(\.\d{1,3}){3}|\[::1\])(:\d{1,5})?$/i.test(host)) return true;
   return origin !== undefined && origin !== `http://${host}`;
 }
 
 /** Who may see a node's results. There is no cookie: browsers send those to every port of a host. */
-export class Access {
+export class AccessControl {
   readonly #key = randomBytes(32);
   readonly #token: string;
 
@@ -52,9 +52,9 @@ export class Access {
   }
 
   /** Whether an `Authorization` header bears the token (RFC 6750). */
-  admits(authorization = ''): boolean {
+  hasToken(authorization = ''): boolean {
     const given = /^Bearer +(\S+)$/i.exec(authorization)?.[1];
-    return given !== undefined && this.#same(given, this.#token);
+    return given !== undefined && this.#isEqual(given, this.#token);
   }
 
   /** Lets a browser, which sends no header with a link, fetch this one path for {@link TICKET_MS}. */
@@ -63,16 +63,16 @@ export class Access {
   }
 
   /** Whether this process gave out the ticket for this path, and it still holds. */
-  honours(path: string, ticket: string): boolean {
+  isTicketValid(path: string, ticket: string): boolean {
     const until = Number.parseInt(ticket, 10);
-    return until > this.now() && this.#same(ticket, this.ticket(path, until));
+    return until > this.now() && this.#isEqual(ticket, this.ticket(path, until));
   }
 
   #mac(text: string): Buffer {
     return createHmac('sha256', this.#key).update(text).digest();
   }
 
-  #same(a: string, b: string): boolean {
+  #isEqual(a: string, b: string): boolean {
     return timingSafeEqual(this.#mac(a), this.#mac(b));
   }
 }

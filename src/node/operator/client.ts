@@ -4,16 +4,16 @@ import { fromHex, toHex } from '../../crypto/encoding/bytes.js';
 import { inputError, systemReason } from '../../system/errors.js';
 import { readInput, readJson } from '../../system/input.js';
 
-const served = v.object({ http: v.object({ listen: v.string(), tokenFile: v.string() }) });
-const answered = v.union([v.object({ transcript: v.string() }), v.object({ error: v.string() })]);
+const httpConfigShape = v.object({ http: v.object({ listen: v.string(), tokenFile: v.string() }) });
+const responseShape = v.union([v.object({ transcript: v.string() }), v.object({ error: v.string() })]);
 
 /**
  * Has the running node of a configuration buy the transcript of a key's tag, over loopback. The caller verifies it.
  * @throws `INPUT_UNREADABLE`
  */
-export async function askNodeForTag(config: string, keyDigest: Uint8Array): Promise<Uint8Array> {
+export async function requestOprfTranscript(config: string, keyDigest: Uint8Array): Promise<Uint8Array> {
   const json = readJson(config);
-  if (!v.is(served, json)) inputError(config, 'it has no "http", where the node could be asked');
+  if (!v.is(httpConfigShape, json)) inputError(config, 'it has no "http", where the node could be asked');
   const address = json.http.listen.replace(/^0\.0\.0\.0:/, '127.0.0.1:').replace(/^\[::\]:/, '[::1]:');
   if (!/^(localhost|127(\.\d+){3}|\[::1\]):\d+$/.test(address))
     inputError(config, 'the node does not listen on loopback, and its token is sent nowhere else');
@@ -26,7 +26,7 @@ export async function askNodeForTag(config: string, keyDigest: Uint8Array): Prom
     redirect: 'error',
   } as const;
   const answer = await fetch(`http://${address}/tags/${toHex(keyDigest)}`, request)
-    .then(async (response) => v.parse(answered, await response.json()))
+    .then(async (response) => v.parse(responseShape, await response.json()))
     .catch(({ cause }) => ({
       error: `no node answers at ${address}${cause ? `: ${systemReason(cause)}` : ''}`,
     }));

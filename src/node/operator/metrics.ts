@@ -1,6 +1,6 @@
 import type { OprfUsage } from '../../protocol/oprf/server.js';
-import { BUCKETS, type Monitor, type NodeStatus, PHASES } from './monitor.js';
-import type { PastEpoch } from './results.js';
+import { DURATION_BUCKETS, type Monitor, type NodeStatus, PHASES } from './monitor.js';
+import type { PastEpoch } from './result-reader.js';
 
 /** What follows a metric's name, and its value. */
 type Sample = readonly [suffix: string, value: number | boolean];
@@ -22,9 +22,9 @@ function family(
   return `# HELP ${name} ${help}\n# TYPE ${name} ${type ?? (name.endsWith('_total') ? 'counter' : 'gauge')}\n${lines}`;
 }
 
-function tagFamilies({ manifest: { oprf: guessing }, tags }: NodeStatus): string[] {
-  if (!guessing || !tags?.standing) return [];
-  const { standing, progress } = tags;
+function oprfMetrics({ manifest: { oprf: guessing }, oprf: tags }: NodeStatus): string[] {
+  if (!guessing || !tags?.status) return [];
+  const { status: standing, progress } = tags;
   const meter = (name: string, help: string, of: Exclude<keyof OprfUsage, 'bank'>): string =>
     family(
       `concordat_tag_${name}`,
@@ -71,7 +71,7 @@ function tagFamilies({ manifest: { oprf: guessing }, tags }: NodeStatus): string
  * @param last the newest epoch on disk, so that an alarm on its age outlives a restart
  */
 export function metricsText(monitor: Monitor, last: PastEpoch | null): string {
-  const { manifest, epoch, linked, failure, nextAt, tags, evidence = [] } = monitor.status();
+  const { manifest, epoch, linked, failure, nextAt, oprf: tags, evidence = [] } = monitor.status();
   const { totals, durations, progress } = monitor;
   const peers = manifest.banks.map(({ id }) => id).filter((id) => id !== monitor.bank);
   const byPeer = (of: (peer: string) => number | boolean) =>
@@ -82,7 +82,7 @@ export function metricsText(monitor: Monitor, last: PastEpoch | null): string {
   const { unresolved, ...classes } = last?.totals ?? { unresolved: [] };
   const { user, system } = process.cpuUsage();
   const histogram: Sample[] = [
-    ...BUCKETS.map(
+    ...DURATION_BUCKETS.map(
       (bound, i): Sample => [
         `_bucket{le="${Number.isFinite(bound) ? bound : '+Inf'}"}`,
         durations.buckets[i]!,
@@ -94,7 +94,7 @@ export function metricsText(monitor: Monitor, last: PastEpoch | null): string {
   return [
     family('concordat_node_info', 'The bank of this node.', by('bank', [[monitor.bank, 1]])),
     family('concordat_healthy', '1 unless the node has failed.', !failure),
-    family('concordat_ready', '1 when it could take part in an epoch.', monitor.unready.length === 0),
+    family('concordat_ready', '1 when it could take part in an epoch.', monitor.notReadyReasons.length === 0),
     family('concordat_epoch', 'The epoch under way, or the next.', epoch),
     family(
       'concordat_epoch_phase',
@@ -176,7 +176,7 @@ export function metricsText(monitor: Monitor, last: PastEpoch | null): string {
         ['error', totals.error],
       ]),
     ),
-    ...tagFamilies(monitor.status()),
+    ...oprfMetrics(monitor.status()),
     family('process_resident_memory_bytes', 'Resident memory.', process.memoryUsage.rss()),
     family('process_cpu_seconds_total', 'Processor time, user and system.', (user + system) / 1e6),
     family('process_start_time_seconds', 'When the process began.', performance.timeOrigin / 1000),

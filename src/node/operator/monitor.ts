@@ -3,7 +3,7 @@ import { evidenceName } from '../../protocol/evidence/evidence.js';
 import type { Evidence, Output } from '../../protocol/index.js';
 import { clipped } from '../../report/terminal/printable.js';
 import { evidenceInWords } from '../../report/text/verdict.js';
-import type { TagDesk } from './oprf-status.js';
+import type { OprfStatusTracker } from './oprf-status.js';
 
 /** What a node says of itself whenever it is asked. */
 export interface NodeStatus {
@@ -16,11 +16,11 @@ export interface NodeStatus {
   /** Why it has stopped working. */
   readonly failure?: string | null;
   /** Why it would take part in no epoch now, links aside: it starts, stops, has lost its log. */
-  readonly hindrance?: string | null;
+  readonly notReadyReason?: string | null;
   /** When its schedule asks for the next epoch. */
   readonly nextAt?: Date | null;
   /** Under the private profile. */
-  readonly tags?: Pick<TagDesk, 'standing' | 'progress' | 'wait' | 'silent' | 'proven'> | null;
+  readonly oprf?: Pick<OprfStatusTracker, 'status' | 'progress' | 'wait' | 'silent' | 'proven'> | null;
   /** Faults of which its log has proof. */
   readonly evidence?: readonly Evidence[];
 }
@@ -29,19 +29,19 @@ export interface NodeStatus {
 export const PHASES = ['asked', 'gathering', 'agreeing', 'opening', 'sealing', 'sealed'] as const;
 
 /** One of {@link PHASES}. */
-export type Phase = (typeof PHASES)[number];
+export type ProgressPhase = (typeof PHASES)[number];
 
 /** The latest epoch that this process has worked on. */
-export interface Progress {
+export interface EpochProgress {
   readonly epoch: number;
   view: number;
-  phase: Phase;
+  phase: ProgressPhase;
   /** When each phase began, in milliseconds of a monotonic clock. */
-  readonly began: Partial<Record<Phase, number>>;
+  readonly began: Partial<Record<ProgressPhase, number>>;
 }
 
 /** Something that a person should know; repeats are counted. */
-export interface Notice {
+export interface OperatorNotice {
   readonly level: 'info' | 'warn' | 'error';
   readonly text: string;
   readonly at: Date;
@@ -49,11 +49,11 @@ export interface Notice {
 }
 
 /** Traffic with one bank since the process began: bytes of messages, without those of the transport. */
-export interface Traffic {
+export interface PeerTraffic {
   sent: number;
   received: number;
   refused: number;
-  heardAt: Date | null;
+  lastReceivedAt: Date | null;
 }
 
 /** Most notices of each level that are kept: a flood of warnings does not push an error out. */
@@ -61,7 +61,7 @@ export const MAX_NOTICES = 50;
 /** Most labels of a counter; further ones are counted as `other`. */
 export const MAX_LABELS = 128;
 /** Upper bounds, in seconds, of the histogram of epochs. */
-export const BUCKETS = [0.25, 1, 2.5, 5, 10, 30, 60, 300, 900, 3600, Number.POSITIVE_INFINITY];
+export const DURATION_BUCKETS = [0.25, 1, 2.5, 5, 10, 30, 60, 300, 900, 3600, Number.POSITIVE_INFINITY];
 
 function count(counts: Map<string, number>, label: string, times = 1): void {
   const key = counts.has(label) || counts.size < MAX_LABELS ? label : 'other';
@@ -76,10 +76,10 @@ export class Monitor {
   readonly linkRefusals = new Map<string, number>();
   readonly messageRefusals = new Map<string, number>();
   readonly totals = { sealed: 0, missed: 0, viewChanges: 0, disclosed: 0, info: 0, warn: 0, error: 0 };
-  readonly durations = { buckets: BUCKETS.map(() => 0), seconds: 0 };
-  progress: Progress | null = null;
-  readonly #traffic = new Map<string, Traffic>();
-  #notices: Notice[] = [];
+  readonly durations = { buckets: DURATION_BUCKETS.map(() => 0), seconds: 0 };
+  progress: EpochProgress | null = null;
+  readonly #traffic = new Map<string, PeerTraffic>();
+  #notices: OperatorNotice[] = [];
 
   /** @param now milliseconds of a monotonic clock */
   constructor(
@@ -89,13 +89,13 @@ export class Monitor {
   ) {}
 
   /** Newest first. */
-  get notices(): readonly Notice[] {
+  get notices(): readonly OperatorNotice[] {
     return this.#notices;
   }
 
   /** Why the node could not take part in an epoch now; empty when it could. */
-  get unready(): string[] {
-    const { failure, hindrance, linked, manifest } = this.status();
+  get notReadyReasons(): string[] {
+    const { failure, notReadyReason: hindrance, linked, manifest } = this.status();
     const needed = manifest.quorum - 1;
     const few =
       linked.length < needed && `linked to ${linked.length} of the other banks, and a quorum takes ${needed}`;
@@ -103,9 +103,9 @@ export class Monitor {
   }
 
   /** Of the bank of this name in the manifest. */
-  traffic(bank: string): Traffic {
+  traffic(bank: string): PeerTraffic {
     if (!this.#traffic.has(bank))
-      this.#traffic.set(bank, { sent: 0, received: 0, refused: 0, heardAt: null });
+      this.#traffic.set(bank, { sent: 0, received: 0, refused: 0, lastReceivedAt: null });
     return this.#traffic.get(bank)!;
   }
 
@@ -113,7 +113,7 @@ export class Monitor {
   message(direction: 'sent' | 'received', bank: string, bytes: number): void {
     const traffic = this.traffic(bank);
     traffic[direction] += bytes;
-    if (direction === 'received') traffic.heardAt = new Date();
+    if (direction === 'received') traffic.lastReceivedAt = new Date();
   }
 
   /** The transport refused a connection. @param reason one of a fixed set of words, never an address */
@@ -122,7 +122,7 @@ export class Monitor {
   }
 
   /** Tells the operator, in a sentence without secrets. */
-  notice(level: Notice['level'], sentence: string): void {
+  notice(level: OperatorNotice['level'], sentence: string): void {
     const text = clipped(sentence, 600);
     const before = this.#notices.find((each) => each.level === level && each.text === text);
     const notice = { level, text, at: new Date(), count: (before?.count ?? 0) + 1 };
@@ -134,7 +134,7 @@ export class Monitor {
   }
 
   /** An epoch has reached a phase. Nothing goes back: neither to an earlier phase nor to an earlier epoch. */
-  phase(epoch: number, phase: Phase): void {
+  phase(epoch: number, phase: ProgressPhase): void {
     if (!this.progress || epoch > this.progress.epoch) this.progress = { epoch, view: 0, phase, began: {} };
     const { progress } = this;
     if (epoch < progress.epoch || PHASES.indexOf(phase) < PHASES.indexOf(progress.phase)) return;
@@ -201,6 +201,6 @@ export class Monitor {
     if (began === undefined) return;
     const seconds = (this.now() - began) / 1000;
     this.durations.seconds += seconds;
-    for (const [i, bound] of BUCKETS.entries()) if (seconds <= bound) this.durations.buckets[i]!++;
+    for (const [i, bound] of DURATION_BUCKETS.entries()) if (seconds <= bound) this.durations.buckets[i]!++;
   }
 }

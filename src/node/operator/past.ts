@@ -3,25 +3,25 @@ import { type Html, html } from '../../report/html/html.js';
 import { clipped } from '../../report/terminal/printable.js';
 import { counted, grouped } from '../../report/text/amount.js';
 import { evidenceInWords } from '../../report/text/verdict.js';
+import { badge, fileButton, remark, table, time } from './components.js';
 import type { NodeStatus } from './monitor.js';
-import { fileButton, remark, state, table, time } from './parts.js';
-import type { PastEpoch, Results, UnreadEpoch } from './results.js';
+import type { PastEpoch, ResultReader, UnreadableEpoch } from './result-reader.js';
 
 /** Epochs that are listed at once. */
-export const PAGE = 10;
+export const EPOCHS_PER_PAGE = 10;
 
 /** Keys that the protocol did not decide. */
 export const openKeys = ({ totals }: PastEpoch): number => totals.unresolved + totals.unvouched;
 
-function standing(past: PastEpoch, bank: string): Html {
-  if (past.differs) return state('bad', 'ours differs');
-  if (!past.files.includes('reconciled.csv')) return state('odd', 'seal only');
-  return past.inputs.includes(bank) ? state('good', 'sealed') : state('odd', 'without us');
+function epochBadge(past: PastEpoch, bank: string): Html {
+  if (past.differs) return badge('bad', 'ours differs');
+  if (!past.files.includes('reconciled.csv')) return badge('odd', 'seal only');
+  return past.inputs.includes(bank) ? badge('good', 'sealed') : badge('odd', 'without us');
 }
 
 /** A page of epochs. @param all the numbers of all, newest first @param first the place among them of the first one listed */
 export function epochsSection(
-  listed: readonly (PastEpoch | UnreadEpoch)[],
+  listed: readonly (PastEpoch | UnreadableEpoch)[],
   all: readonly number[],
   first: number,
   bank: string,
@@ -30,19 +30,19 @@ export function epochsSection(
   const rows = listed.map((past) => {
     const { epoch } = past;
     const [id, name] = [`epoch-${epoch}`, html`<b>${epoch}</b>`];
-    if ('fault' in past) return { id, cells: [name, state('bad', 'unreadable'), past.fault] };
+    if ('fault' in past) return { id, cells: [name, badge('bad', 'unreadable'), past.fault] };
     const { unanimous, settled, disputed } = past.totals;
     const links = html`<button class="link" data-does="choose" name="breaks" value="${epoch}" aria-label="Breaks of epoch ${epoch}">Breaks</button>${past.files.includes('report.html') ? fileButton(epoch, 'report.html', 'Report') : ''}`;
     const counts = [past.inputs.length, unanimous, settled, disputed, openKeys(past)].map(grouped);
-    return { id, cells: [name, standing(past, bank), time(past.at), ...counts, links] };
+    return { id, cells: [name, epochBadge(past, bank), time(past.at), ...counts, links] };
   });
   const turn = (word: string, to: number, can: boolean): Html =>
     html`<button data-does="choose" name="from" value="${to > 0 ? (all[to] ?? '') : ''}" aria-disabled="${String(!can)}">${word}</button>`;
-  const pager = html`<div class="actions">${turn('Newer', first - PAGE, first > 0)}${turn('Older', first + PAGE, first + PAGE < all.length)}<span class="soft">${first + 1} to ${first + listed.length} of ${grouped(all.length)}</span></div>`;
-  return html`${table('Sealed epochs and their keys', ['Epoch', 'State', 'Written', ['Banks'], ['Unanimous'], ['Settled'], ['Disputed'], ['Open'], 'Show'], rows)}${all.length > PAGE ? pager : ''}`;
+  const pager = html`<div class="actions">${turn('Newer', first - EPOCHS_PER_PAGE, first > 0)}${turn('Older', first + EPOCHS_PER_PAGE, first + EPOCHS_PER_PAGE < all.length)}<span class="soft">${first + 1} to ${first + listed.length} of ${grouped(all.length)}</span></div>`;
+  return html`${table('Sealed epochs and their keys', ['Epoch', 'State', 'Written', ['Banks'], ['Unanimous'], ['Settled'], ['Disputed'], ['Open'], 'Show'], rows)}${all.length > EPOCHS_PER_PAGE ? pager : ''}`;
 }
 
-async function breaksTable(results: Results, past: PastEpoch): Promise<Html> {
+async function breaksTable(results: ResultReader, past: PastEpoch): Promise<Html> {
   if (past.differs)
     return remark(
       'What this bank computed is not what was sealed: compare its rules with those of the others.',
@@ -54,7 +54,7 @@ async function breaksTable(results: Results, past: PastEpoch): Promise<Html> {
     return remark(isAll ? 'No breaks.' : 'The breaks cannot be shown here: see breaks.csv.');
   const lines = rows.map((row) => ({
     cells: [
-      state(row.state === 'unresolved' ? 'bad' : row.state === 'unvouched' ? 'odd' : 'soft', row.state ?? ''),
+      badge(row.state === 'unresolved' ? 'bad' : row.state === 'unvouched' ? 'odd' : 'soft', row.state ?? ''),
       ...[
         row.key_text || row.key,
         row.field || 'whole record',
@@ -73,8 +73,8 @@ async function breaksTable(results: Results, past: PastEpoch): Promise<Html> {
 
 /** The breaks of one epoch, and its files. */
 export async function breaksSection(
-  results: Results,
-  past: PastEpoch | UnreadEpoch | undefined,
+  results: ResultReader,
+  past: PastEpoch | UnreadableEpoch | undefined,
   isChosen: boolean,
   isSensitive: boolean,
 ): Promise<Html> {
@@ -88,7 +88,7 @@ export async function breaksSection(
 }
 
 /** A proven fault; `epoch` is that of a seal with the proof, null where it is known from the log alone. */
-export interface Fault {
+export interface ProvenFault {
   readonly accused: string;
   readonly kind: string;
   readonly epoch: number | null;
@@ -98,10 +98,10 @@ export interface Fault {
 
 /** Each kind of fault of each bank once, from the log and these seals. */
 export function faultsOf(
-  { manifest, tags, evidence = [] }: NodeStatus,
-  seals: readonly (PastEpoch | UnreadEpoch)[],
-): Fault[] {
-  const faults: Fault[] = [
+  { manifest, oprf: tags, evidence = [] }: NodeStatus,
+  seals: readonly (PastEpoch | UnreadableEpoch)[],
+): ProvenFault[] {
+  const faults: ProvenFault[] = [
     ...evidence.map((proof) => ({
       accused: manifest.banks[proof.accused]!.id,
       kind: evidenceName(proof),
@@ -116,7 +116,7 @@ export function faultsOf(
 }
 
 /** Who is proven to have done what, and where the proof is. */
-export function evidenceSection(faults: readonly Fault[]): Html {
+export function evidenceSection(faults: readonly ProvenFault[]): Html {
   if (faults.length === 0)
     return remark('No proof against any bank, in this node’s log or in the seals listed above.');
   const rows = faults.map(({ accused, kind, epoch, file }) => ({

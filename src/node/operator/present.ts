@@ -1,11 +1,11 @@
 import { type Html, html } from '../../report/html/html.js';
 import { byteSize, counted, duration, grouped, perPeriod } from '../../report/text/amount.js';
-import { type Monitor, PHASES, type Phase } from './monitor.js';
-import { COUNTS_LOST, describeWait } from './oprf-status.js';
-import { remark, state, table, time } from './parts.js';
-import type { PastEpoch } from './results.js';
+import { badge, remark, table, time } from './components.js';
+import { type Monitor, PHASES, type ProgressPhase } from './monitor.js';
+import { COUNTS_LOST_ADVICE, describeWait } from './oprf-status.js';
+import type { PastEpoch } from './result-reader.js';
 
-const STEPS: Readonly<Record<Phase, readonly [name: string, meaning: string]>> = {
+const STEPS: Readonly<Record<ProgressPhase, readonly [name: string, meaning: string]>> = {
   asked: ['Ask', 'waiting until enough banks ask'],
   gathering: ['Gather', 'banks read their exports'],
   agreeing: ['Agree', 'banks compare, and vote on the inputs'],
@@ -15,7 +15,7 @@ const STEPS: Readonly<Record<Phase, readonly [name: string, meaning: string]>> =
 };
 
 /** Where the latest epoch stands, in a sentence that changes only with its phase or its leader. */
-export function progressInWords({ progress }: Monitor): string {
+export function describeProgress({ progress }: Monitor): string {
   if (!progress) return 'No epoch has begun since the node started.';
   const view = progress.view > 0 ? `, in view ${progress.view} after a change of leader` : '';
   return `Epoch ${progress.epoch}: ${STEPS[progress.phase][1]}${view}.`;
@@ -42,7 +42,7 @@ export function progressSection(monitor: Monitor): Html {
       : html`<li class="done">${name} done in ${took}</li>`;
   });
   const next = nextAt ? html`The schedule asks next at ${time(nextAt)}.` : 'This node has no schedule.';
-  return html`<p>${progressInWords(monitor)}</p><ol class="steps">${steps}</ol>
+  return html`<p>${describeProgress(monitor)}</p><ol class="steps">${steps}</ol>
 <div class="actions"><button id="ask" class="main" aria-disabled="${String(isUnderWay)}">Ask for an epoch</button><span class="soft">One begins when ${manifest.faults + 1} of the banks ask. ${next}</span></div>`;
 }
 
@@ -52,13 +52,13 @@ export function peersSection(monitor: Monitor, last: PastEpoch | null, faulty: R
   const rows = manifest.banks
     .filter(({ id }) => id !== monitor.bank)
     .map(({ id }) => {
-      const { sent, received, refused, heardAt } = monitor.traffic(id);
+      const { sent, received, refused, lastReceivedAt: heardAt } = monitor.traffic(id);
       return {
         cells: [
-          html`<strong>${id}</strong> ${faulty.has(id) ? state('bad', 'proven faulty') : ''}`,
-          linked.includes(id) ? state('good', 'up') : state('bad', 'down'),
+          html`<strong>${id}</strong> ${faulty.has(id) ? badge('bad', 'proven faulty') : ''}`,
+          linked.includes(id) ? badge('good', 'up') : badge('bad', 'down'),
           heardAt ? time(heardAt) : 'not yet',
-          !last ? '' : last.inputs.includes(id) ? 'included' : state('odd', 'left out'),
+          !last ? '' : last.inputs.includes(id) ? 'included' : badge('odd', 'left out'),
           byteSize(sent),
           byteSize(received),
           grouped(refused),
@@ -72,17 +72,17 @@ export function peersSection(monitor: Monitor, last: PastEpoch | null, faulty: R
 }
 
 /** What this bank buys, and what it has granted to each. */
-export function tagsSection(monitor: Monitor): Html {
+export function oprfSection(monitor: Monitor): Html {
   const {
     manifest: { oprf: guessing },
-    tags,
+    oprf: tags,
   } = monitor.status();
-  if (!guessing || !tags?.standing) return remark('The node is starting.');
-  const { standing, progress, wait, silent } = tags;
+  if (!guessing || !tags?.status) return remark('The node is starting.');
+  const { status: standing, progress, wait, silent } = tags;
   const { meters, backend, threads } = standing;
   const troubles = [
     wait && `This bank takes no part in epochs: ${describeWait(wait)}`,
-    standing.countsLost && `Counts were lost. From then on ${COUNTS_LOST}`,
+    standing.countsLost && `Counts were lost. From then on ${COUNTS_LOST_ADVICE}`,
     meters.length === 0 && 'This bank has no share of the key, and grants nothing',
   ].flatMap((text) => (text ? html`<p class="callout">${text}.</p>` : []));
   const now = progress
@@ -90,9 +90,9 @@ export function tagsSection(monitor: Monitor): Html {
     : `This bank keeps ${counted(standing.kept, 'tag')}, and is buying none.`;
   const rows = meters.map(({ bank, used, drawn, left, total, refused }) => ({
     cells: [
-      html`<strong>${bank}</strong> ${silent.has(bank) ? state('odd', 'did not reply') : ''}`,
+      html`<strong>${bank}</strong> ${silent.has(bank) ? badge('odd', 'did not reply') : ''}`,
       ...[used, drawn].map(grouped),
-      left === 0 ? state('odd', 'none') : grouped(left),
+      left === 0 ? badge('odd', 'none') : grouped(left),
       ...[total, refused].map(grouped),
     ],
   }));
@@ -100,7 +100,7 @@ export function tagsSection(monitor: Monitor): Html {
   return html`<p>${now}</p>${table('Evaluations that this node has granted', ['Granted to', ['Of the budget'], ['Of the allowance'], ['Left now'], ['Under this key'], ['Requests refused']], rows)}${remark(`Key ${guessing.version}. Each bank has a budget of ${grouped(guessing.budget)} evaluations ${perPeriod(guessing.period)}, and an allowance of ${grouped(guessing.allowance)} once. Any of them may be a guess.${how}`)}${troubles}`;
 }
 
-const LEVELS = { info: state('soft', 'note'), warn: state('odd', 'warning'), error: state('bad', 'error') };
+const LEVELS = { info: badge('soft', 'note'), warn: badge('odd', 'warning'), error: badge('bad', 'error') };
 
 /** What the node had to say, newest first. */
 export function noticesSection({ notices }: Monitor): Html {

@@ -10,15 +10,15 @@ import { isConcordatError } from '../../crypto/encoding/error.js';
 import { hasSensitive } from '../../data/schema/redaction.js';
 import { failureLine } from '../../report/terminal/failure.js';
 import { systemReason, usageError } from '../../system/errors.js';
-import { EXPORT_FORMATS, exported } from '../ledger/export.js';
-import { shaped } from '../ledger/folders.js';
+import { EXPORT_FORMATS, exportBreaks } from '../ledger/export.js';
+import { parseJsonAs } from '../ledger/files.js';
 import type { Ledger } from '../ledger/ledger.js';
 import { signedShape } from '../ledger/statements.js';
-import { Access, isForeign, isLoopback } from './access.js';
-import { workView } from './desk.js';
+import { AccessControl, isCrossSite, isLoopback } from './access.js';
+import { breakDialog } from './breaks-panel.js';
 import { metricsText } from './metrics.js';
 import type { Monitor } from './monitor.js';
-import { RESULT_FILES, Results } from './results.js';
+import { RESULT_FILES, ResultReader } from './result-reader.js';
 import { operatorShell } from './shell.js';
 import { operatorView } from './view.js';
 
@@ -49,7 +49,7 @@ export interface OperatorServer {
 }
 
 /** A response, but for the headers that all have. */
-export interface Answer {
+export interface HttpResponse {
   readonly status: number;
   readonly headers: Readonly<Record<string, string>>;
   readonly body: string | Readable;
@@ -58,7 +58,7 @@ export interface Answer {
 const HTML = 'text/html; charset=utf-8';
 const MAX_STATEMENT_BYTES = 2 ** 14;
 const MAX_CONNECTIONS = 128;
-const ALWAYS = {
+const COMMON_HEADERS = {
   'cache-control': 'no-store',
   'content-security-policy': "default-src 'none'; frame-ancestors 'none'",
   'cross-origin-resource-policy': 'same-origin',
@@ -68,24 +68,27 @@ const ALWAYS = {
 /** A report has other banks' texts in it. Beside its own policy it gets an origin of its own, away from the token. */
 const REPORT_POLICY = "sandbox allow-scripts allow-modals; frame-ancestors 'none'";
 
-const json = (status: number, value: unknown, headers = {}): Answer => ({
+const json = (status: number, value: unknown, headers = {}): HttpResponse => ({
   status,
   headers: { 'content-type': 'application/json', ...headers },
   body: `${JSON.stringify(value)}\n`,
 });
 
 /** What a node answers to each request. No body is read but that of `POST /ledger`, after its token. */
-export function operatorRoutes(options: OperatorOptions): (request: IncomingMessage) => Promise<Answer> {
+export function operatorRoutes(
+  options: OperatorOptions,
+): (request: IncomingMessage) => Promise<HttpResponse> {
   const { monitor, ledger } = options;
-  const access = new Access(options.token, monitor.now);
-  const results = new Results(options.results);
+  const access = new AccessControl(options.token, monitor.now);
+  const results = new ResultReader(options.results);
   const shell = operatorShell();
   return async (request) => {
     const { method, url = '', headers, socket } = request;
     const [path = ''] = url.split('?', 1);
     const query = new URLSearchParams(url.slice(path.length));
     const isLocal = isLoopback(socket.remoteAddress);
-    if (isLocal && isForeign(headers)) return json(403, { error: 'Host or Origin is not of this loopback' });
+    if (isLocal && isCrossSite(headers))
+      return json(403, { error: 'Host or Origin is not of this loopback' });
     const keyDigest = /^\/tags\/([\da-f]{64})$/.exec(path)?.[1];
     const methods = keyDigest || path === '/epochs' || path === '/ledger' ? ['POST'] : ['GET', 'HEAD'];
     if (!methods.includes(method ?? ''))
@@ -95,9 +98,10 @@ export function operatorRoutes(options: OperatorOptions): (request: IncomingMess
       const body = metricsText(monitor, await results.latest());
       return { status: 200, headers: { 'content-type': 'text/plain; version=0.0.4; charset=utf-8' }, body };
     }
-    const hasToken = isLocal && access.admits(headers.authorization);
+    const hasToken = isLocal && access.hasToken(headers.authorization);
     if (path === '/health' || path === '/ready') {
-      const reasons = path === '/ready' ? monitor.unready : [monitor.status().failure].filter(Boolean);
+      const reasons =
+        path === '/ready' ? monitor.notReadyReasons : [monitor.status().failure].filter(Boolean);
       // A reason may name a file, or quote a cell that could not be read.
       return reasons.length === 0
         ? json(200, { ok: true })
@@ -110,7 +114,7 @@ export function operatorRoutes(options: OperatorOptions): (request: IncomingMess
         headers: { 'content-type': HTML, 'content-security-policy': shell.policy },
         body: shell.body,
       };
-    if (!hasToken && !access.honours(path, query.get('ticket') ?? ''))
+    if (!hasToken && !access.isTicketValid(path, query.get('ticket') ?? ''))
       return json(
         401,
         { error: 'the token is missing or wrong, or the link has expired' },
@@ -122,7 +126,7 @@ export function operatorRoutes(options: OperatorOptions): (request: IncomingMess
     if (ledger && format) {
       const file = `/ledger.${format}`;
       if (path !== file) return json(200, { url: `${file}?ticket=${access.ticket(file)}` });
-      const body = Readable.from([await exported((await ledger.refresh()).lines(), format)]);
+      const body = Readable.from([await exportBreaks((await ledger.refresh()).breaks(), format)]);
       return {
         status: 200,
         headers: {
@@ -132,7 +136,7 @@ export function operatorRoutes(options: OperatorOptions): (request: IncomingMess
         body,
       };
     }
-    if (ledger && /^\/ledger(\/|$)/.test(path)) return ledgerAnswer(ledger, path, request);
+    if (ledger && /^\/ledger(\/|$)/.test(path)) return ledgerResponse(ledger, path, request);
     if (keyDigest && options.transcript)
       return options.transcript(fromHex(keyDigest)).then(
         (transcript) => json(200, { transcript: toHex(transcript) }),
@@ -157,12 +161,13 @@ export function operatorRoutes(options: OperatorOptions): (request: IncomingMess
 }
 
 /** One break, or a statement about one. The token shows the ledger; only a person's signature changes it. */
-async function ledgerAnswer(ledger: Ledger, path: string, request: IncomingMessage): Promise<Answer> {
+async function ledgerResponse(ledger: Ledger, path: string, request: IncomingMessage): Promise<HttpResponse> {
   try {
-    if (path !== '/ledger') return json(200, workView(await ledger.refresh(), path.slice('/ledger/'.length)));
+    if (path !== '/ledger')
+      return json(200, breakDialog(await ledger.refresh(), path.slice('/ledger/'.length)));
     if (!(Number(request.headers['content-length']) <= MAX_STATEMENT_BYTES))
       return json(413, { error: `a statement has a Content-Length of at most ${MAX_STATEMENT_BYTES}` });
-    const signed = shaped(signedShape, await text(request), 'the request');
+    const signed = parseJsonAs(signedShape, await text(request), 'the request');
     (await ledger.refresh()).append(signed);
     return json(201, { head: ledger.journal.head });
   } catch (error) {
@@ -171,12 +176,12 @@ async function ledgerAnswer(ledger: Ledger, path: string, request: IncomingMessa
   }
 }
 
-async function resultFile(results: Results, epoch: number, name: string): Promise<Answer> {
+async function resultFile(results: ResultReader, epoch: number, name: string): Promise<HttpResponse> {
   const file = await open(results.path(epoch, name)).catch((error) =>
     error.code === 'ENOENT' ? null : Promise.reject(error),
   );
   if (!file) return json(404, { error: `epoch ${epoch} has no ${name}` });
-  const headers: Answer['headers'] =
+  const headers: HttpResponse['headers'] =
     name === 'report.html'
       ? { 'content-type': HTML, 'content-security-policy': REPORT_POLICY }
       : {
@@ -193,14 +198,14 @@ async function resultFile(results: Results, epoch: number, name: string): Promis
 export async function serveOperator(options: OperatorOptions): Promise<OperatorServer> {
   const { host, port, monitor } = options;
   const route = operatorRoutes(options);
-  const failed = (error: unknown): Answer => {
+  const failed = (error: unknown): HttpResponse => {
     monitor.notice('error', `A request over HTTP failed: ${failureLine(error)}`);
     return json(500, { error: 'the node could not answer: see its notices' });
   };
   const limits = { headersTimeout: 10_000, requestTimeout: 10_000, connectionsCheckingInterval: 2000 };
   const server = createServer(limits, async (request, response) => {
     const { status, headers, body } = await route(request).catch(failed);
-    response.writeHead(status, { ...ALWAYS, ...headers });
+    response.writeHead(status, { ...COMMON_HEADERS, ...headers });
     if (typeof body === 'string') response.end(body);
     // The reader has left, or the disk failed: without its last chunk the answer is known to be cut short.
     else await pipeline(body, response).catch(() => body.destroy());

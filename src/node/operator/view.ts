@@ -7,21 +7,29 @@ import { counted, grouped } from '../../report/text/amount.js';
 import { toleranceInWords } from '../../report/text/verdict.js';
 import { systemReason } from '../../system/errors.js';
 import type { Ledger } from '../ledger/ledger.js';
-import { ledgerSection } from './desk.js';
+import { ledgerSection } from './breaks-panel.js';
 import type { Monitor } from './monitor.js';
-import { breaksSection, epochsSection, evidenceSection, faultsOf, openKeys, PAGE } from './past.js';
-import { noticesSection, peersSection, progressInWords, progressSection, tagsSection } from './present.js';
-import type { Results } from './results.js';
+import {
+  breaksSection,
+  EPOCHS_PER_PAGE,
+  epochsSection,
+  evidenceSection,
+  faultsOf,
+  openKeys,
+} from './past.js';
+import { describeProgress, noticesSection, oprfSection, peersSection, progressSection } from './present.js';
+import type { ResultReader } from './result-reader.js';
 
 /** The page at one moment. */
-export interface View {
+export interface OperatorView {
   readonly title: string;
   /** What a screen reader says whenever it changes: it has no clock and no traffic in it. */
   readonly spoken: string;
   readonly markup: string;
 }
 
-const epochIn = (text: string | null): number | null => (/^\d{1,15}$/.test(text ?? '') ? Number(text) : null);
+const parseEpoch = (text: string | null): number | null =>
+  /^\d{1,15}$/.test(text ?? '') ? Number(text) : null;
 
 const tile = (value: string | number, name: string, tone: string | false = false): Html =>
   html`<div class="tile"><dt>${name}</dt><dd class="${tone || ''}">${value}</dd></div>`;
@@ -35,21 +43,23 @@ const section = ({ id, title, content }: Section): Html =>
  */
 export async function operatorView(
   monitor: Monitor,
-  results: Results,
+  results: ResultReader,
   query: URLSearchParams,
   ledger?: Ledger,
-): Promise<View> {
+): Promise<OperatorView> {
   const troubles: string[] = [];
   const all = await results.epochs().catch((error): number[] => {
     troubles.push(`The folder of results cannot be read: ${systemReason(error)}`);
     return [];
   });
-  const [from, chosen] = [epochIn(query.get('from')), epochIn(query.get('breaks'))];
+  const [from, chosen] = [parseEpoch(query.get('from')), parseEpoch(query.get('breaks'))];
   const first = Math.max(
     0,
     all.findIndex((epoch) => epoch <= (from ?? epoch)),
   );
-  const listed = await Promise.all(all.slice(first, first + PAGE).map((epoch) => results.read(epoch)));
+  const listed = await Promise.all(
+    all.slice(first, first + EPOCHS_PER_PAGE).map((epoch) => results.read(epoch)),
+  );
   const newest = first === 0 ? listed[0] : await results.read(all[0]!);
   const last = newest && !('fault' in newest) ? newest : null;
   const breaks = await breaksSection(
@@ -59,7 +69,7 @@ export async function operatorView(
     hasSensitive(monitor.status().manifest.schema),
   );
 
-  const { bank, unready } = monitor;
+  const { bank, notReadyReasons: unready } = monitor;
   const status = monitor.status();
   const { manifest, linked } = status;
   const faults = faultsOf(status, listed);
@@ -67,7 +77,7 @@ export async function operatorView(
   const sections: Section[] = [
     { id: 'now', title: 'Now', content: progressSection(monitor) },
     { id: 'peers', title: 'Peers', content: peersSection(monitor, last, faulty) },
-    ...(manifest.oprf ? [{ id: 'tags', title: 'Tags', content: tagsSection(monitor) }] : []),
+    ...(manifest.oprf ? [{ id: 'tags', title: 'Tags', content: oprfSection(monitor) }] : []),
     { id: 'epochs', title: 'Past epochs', content: epochsSection(listed, all, first, bank) },
     { id: 'breaks', title: 'Breaks', content: breaks },
     ...(ledger ? [{ id: 'ledger', title: 'Ledger', content: await ledgerSection(ledger, query) }] : []),
@@ -99,7 +109,7 @@ ${sections.map(section)}`;
   const proven = faulty.size > 0 ? ` ${counted(faulty.size, 'bank')} proven faulty.` : '';
   return {
     title: `${verdict} · ${printable(bank)} · Concordat`,
-    spoken: `${progressInWords(monitor)} ${verdict}, ${peers} peers linked.${proven}`,
+    spoken: `${describeProgress(monitor)} ${verdict}, ${peers} peers linked.${proven}`,
     markup,
   };
 }

@@ -14,7 +14,7 @@ import type { Shareholders } from '../../protocol/oprf/dkg/resharing-rules.js';
 import type { OprfTerms } from '../../protocol/oprf/terms.js';
 import { jsonText } from '../../report/artifacts.js';
 import { asOutput, inputError } from '../../system/errors.js';
-import { expectGuarded, readJson } from '../../system/input.js';
+import { expectPermissions, readJson } from '../../system/input.js';
 import { SECRET_FILE, writeNewFiles } from '../../system/output.js';
 
 const FORMAT = 'concordat-share';
@@ -32,12 +32,12 @@ export const sharesBeside = (keystore: string): string => join(dirname(keystore)
 export const fileOfBank = (folder: string, bank: string, kind: string): string =>
   join(folder, `${bank.replaceAll(/[%/\\:]/g, encodeURIComponent)}.${kind}.json`);
 
-const sharingName = ({ commitments }: OprfTerms): string =>
+const sharingId = ({ commitments }: OprfTerms): string =>
   toHex(dkgHash('sharing', ...commitments).subarray(0, 16));
 
 /** Each sharing has a file of its own, so that a new share never takes the place of one that is still needed. */
 export const shareFile = (folder: string, terms: OprfTerms, bank: string): string =>
-  fileOfBank(folder, bank, `${sharingName(terms)}.share`);
+  fileOfBank(folder, bank, `${sharingId(terms)}.share`);
 
 /** Where a bank's one-time secret is, from its offer until it has its share. */
 export const oneTimeFile = (folder: string, bank: string): string => fileOfBank(folder, bank, 'one-time');
@@ -60,7 +60,7 @@ export function writeSecret(
   secrets: BankSecrets,
   succeeded?: OprfTerms,
 ): void {
-  const after = succeeded ? sharingName(succeeded) : null;
+  const after = succeeded ? sharingId(succeeded) : null;
   const salt = randomBytes(32);
   const encrypted = toHex(cipherOf(secrets, salt).encrypt(secret));
   asOutput(dirname(path), () => mkdirSync(dirname(path), { recursive: true, mode: 0o700 }));
@@ -70,8 +70,8 @@ export function writeSecret(
 
 /** What {@link writeSecret} wrote. @throws `INPUT_UNREADABLE`, also where others have access to it */
 export function readSecret(path: string, secrets: BankSecrets): Uint8Array {
-  expectGuarded(dirname(path), 'trusted');
-  expectGuarded(path, 'secret');
+  expectPermissions(dirname(path), 'trusted');
+  expectPermissions(path, 'secret');
   const parsed = v.safeParse(shape, readJson(path));
   if (!parsed.success) inputError(path, 'it is damaged, or no file of a share');
   const cipher = cipherOf(secrets, parsed.output.salt);
@@ -137,7 +137,7 @@ export function readShare(
  * @throws `OUTPUT_FAILED`
  */
 export function eraseShare(folder: string, old: OprfTerms, bank: string, inForce: OprfTerms): string[] {
-  const [gone, kept] = [sharingName(old), sharingName(inForce)];
+  const [gone, kept] = [sharingId(old), sharingId(inForce)];
   if (gone === kept || !existsSync(folder)) return [];
   const files = readdirSync(folder).flatMap((file) => {
     const name = /\.([0-9a-f]{32})\.share\.json$/.exec(file)?.[1];
@@ -159,7 +159,7 @@ export function eraseShare(folder: string, old: OprfTerms, bank: string, inForce
 }
 
 /** As {@link readShare}; null where the file is not there, since a bank has to run for the succession that gives it another. */
-export function heldShare(
+export function readShareIfPresent(
   folder: string,
   manifest: Parameters<typeof readShare>[1],
   bank: string,

@@ -9,10 +9,10 @@ import { systemReason, usageError } from '../../system/errors.js';
 import { readJsonText } from '../../system/input.js';
 import { findMember, formatJsonPath } from '../../system/json-position.js';
 import { configSchema, type NodeConfig } from './config-schema.js';
-import type { Era } from './succession.js';
+import type { ConsortiumConfiguration } from './reconfiguration.js';
 
 /** Something wrong, and where. */
-export interface Mistake {
+export interface ConfigProblem {
   readonly file: string;
   readonly line: number;
   readonly column: number;
@@ -22,14 +22,14 @@ export interface Mistake {
 }
 
 /** A mistake as editors find it. */
-export const mistakeLine = ({ file, line, column, member, reason }: Mistake): string =>
+export const formatProblem = ({ file, line, column, member, reason }: ConfigProblem): string =>
   printable(`${file}:${line}:${column}: ${member || 'the file'}: ${reason}`);
 
 /** A JSON file and all that is found wrong with it, so that nobody mends one mistake a run. */
-export class Checked<T extends v.ObjectEntries> {
-  readonly mistakes: Mistake[] = [];
+export class CheckedFile<T extends v.ObjectEntries> {
+  readonly problems: ConfigProblem[] = [];
   /** The members that have the right form, unknown ones within them aside. */
-  readonly sound: Partial<v.InferOutput<v.ObjectSchema<T, undefined>>>;
+  readonly valid: Partial<v.InferOutput<v.ObjectSchema<T, undefined>>>;
   readonly #text: string;
 
   /** @throws `INPUT_UNREADABLE` for what is no JSON */
@@ -42,37 +42,37 @@ export class Checked<T extends v.ObjectEntries> {
     const { issues = [], output } = v.safeParse(schema, json);
     const sound: Record<string, unknown> = typeof output === 'object' ? { ...output } : {};
     for (const { path = [], message, type } of issues) {
-      this.note(formatJsonPath(path.map(({ key }) => key)), message);
+      this.report(formatJsonPath(path.map(({ key }) => key)), message);
       if (type !== 'never') delete sound[String(path[0]?.key)];
     }
-    this.sound = sound as typeof this.sound;
+    this.valid = sound as typeof this.valid;
   }
 
-  note(member: string, reason: string): void {
-    this.mistakes.push({ file: this.file, ...findMember(this.#text, member), member, reason });
+  report(member: string, reason: string): void {
+    this.problems.push({ file: this.file, ...findMember(this.#text, member), member, reason });
   }
 
   /** What `look` gives; what it throws is a mistake of this member. */
-  async at<R>(member: string, look: () => R | Promise<R>): Promise<R | undefined> {
+  async check<R>(member: string, look: () => R | Promise<R>): Promise<R | undefined> {
     try {
       return await look();
     } catch (error) {
-      this.note(member, isConcordatError(error) ? failureLine(error) : systemReason(error));
+      this.report(member, isConcordatError(error) ? failureLine(error) : systemReason(error));
       return undefined;
     }
   }
 
   /** @throws `USAGE_INVALID` with every mistake */
-  whole(): v.InferOutput<v.ObjectSchema<T, undefined>> {
-    if (this.mistakes.length > 0) usageError(this.mistakes.map(mistakeLine).join('; '));
-    return this.sound as v.InferOutput<v.ObjectSchema<T, undefined>>;
+  orThrow(): v.InferOutput<v.ObjectSchema<T, undefined>> {
+    if (this.problems.length > 0) usageError(this.problems.map(formatProblem).join('; '));
+    return this.valid as v.InferOutput<v.ObjectSchema<T, undefined>>;
   }
 }
 
 /** A configuration as far as its form goes, with paths that hold from anywhere. @throws `INPUT_UNREADABLE` */
-export function readConfig(file: string): Checked<typeof configSchema.entries> {
-  const checked = new Checked(file, configSchema);
-  const { sound } = checked;
+export function readConfig(file: string): CheckedFile<typeof configSchema.entries> {
+  const checked = new CheckedFile(file, configSchema);
+  const { valid: sound } = checked;
   const anchor = <K extends string>(
     part: { [key in K]?: string | undefined } | undefined,
     ...keys: K[]
@@ -92,14 +92,19 @@ export function readConfig(file: string): Checked<typeof configSchema.entries> {
 }
 
 /** The store of the manifest that is in force from this epoch on. */
-export const storeOf = (directory: string, first: number): string => join(directory, `from-${first}`);
+export const storeFolder = (directory: string, first: number): string => join(directory, `from-${first}`);
 
 /** The keystore of an era: the last one that came with a successor, else the first. */
-export function keystoreOf({ keys, successors }: Pick<NodeConfig, 'keys' | 'successors'>, era: Era): string {
-  const files = [...era.earlier, era.chain.epoch].map((epoch) => join(successors, `${epoch}.keystore.json`));
+export function keystoreFile(
+  { keys, successors }: Pick<NodeConfig, 'keys' | 'successors'>,
+  era: ConsortiumConfiguration,
+): string {
+  const files = [...era.earlierEpochs, era.chain.epoch].map((epoch) =>
+    join(successors, `${epoch}.keystore.json`),
+  );
   return files.findLast((file) => existsSync(file)) ?? keys.keystore!;
 }
 
 /** Whether the store of the manifest that begins with this epoch has its log. */
 export const hasLog = (directory: string, first: number): boolean =>
-  existsSync(join(storeOf(directory, first), 'log'));
+  existsSync(join(storeFolder(directory, first), 'log'));

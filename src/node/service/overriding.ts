@@ -1,23 +1,23 @@
 import { equalBytes } from '../../crypto/encoding/bytes.js';
 import type { OverrideSet } from '../../protocol/config/register.js';
 import { overrideSetIn } from '../../protocol/proposal/overrides.js';
-import type { Registers } from '../ledger/registers.js';
+import type { OverrideSetStore } from '../ledger/override-sets.js';
 import type { SealedOutput } from '../storage/store.js';
-import { factsOf, type Log } from './logger.js';
+import { errorFields, type NodeLog } from './logger.js';
 
 /** Gives a bank its registers of overrides, keeps those that are sealed, and says when one was passed over. */
-export class Overriding {
+export class OverrideProvider {
   #offered: OverrideSet[] = [];
 
   constructor(
-    private readonly registers: Registers,
-    private readonly log: Log,
+    private readonly store: OverrideSetStore,
+    private readonly log: NodeLog,
   ) {}
 
   /** For the epoch that begins. */
   offers(): OverrideSet[] {
-    this.#offered = this.registers.offered((error) =>
-      this.log.trouble('error', 'overrides unreadable', { code: factsOf(error).code }),
+    this.#offered = this.store.offered((error) =>
+      this.log.alert('error', 'overrides unreadable', { code: errorFields(error).code }),
     );
     return this.#offered;
   }
@@ -32,12 +32,12 @@ export class Overriding {
           epoch <= edition.until &&
           !equalBytes(edition.contents, sealed.contents))
       )
-        this.log.trouble('warn', 'overrides passed over', { epoch, edition: edition.number });
+        this.log.alert('warn', 'overrides passed over', { epoch, edition: edition.number });
     try {
       const register = draft && overrideSetIn(draft);
-      if (register) this.registers.offer(register);
+      if (register) this.store.offer(register);
     } catch (error) {
-      this.log.trouble('error', 'overrides not kept', { epoch, code: factsOf(error).code });
+      this.log.alert('error', 'overrides not kept', { epoch, code: errorFields(error).code });
     }
   }
 }

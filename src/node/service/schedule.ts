@@ -1,7 +1,7 @@
 import { Cron } from 'croner';
 
 /** A served time further ahead of this clock than an hour is taken for the mistake of a clock, and silences no schedule. */
-const MAX_SKEW = 3_600_000;
+const MAX_SKEW_MS = 3_600_000;
 
 /**
  * Which scheduled time is due, by a wall clock that may jump. Times that were missed come to one, the latest; a time that the
@@ -11,7 +11,7 @@ export class Schedule {
   readonly #cron: Cron | null;
   #due = 0;
   #next: number;
-  #looked: number;
+  #lastChecked: number;
 
   /** @param since up to when nothing is owed */
   constructor(
@@ -19,7 +19,7 @@ export class Schedule {
     since: number,
   ) {
     this.#cron = cron === undefined ? null : new Cron(cron, { timezone });
-    this.#looked = since;
+    this.#lastChecked = since;
     this.#next = this.#after(since);
   }
 
@@ -31,14 +31,14 @@ export class Schedule {
   /** The time that this bank asks an epoch for, or 0. */
   due(now: number, served: number): number {
     if (now >= this.#next) this.#due = this.#latest(now);
-    if (now >= this.#next || now < this.#looked) this.#next = this.#after(now);
-    this.#looked = now;
-    if (this.#due > now || (this.#due <= served && served <= now + MAX_SKEW)) this.#due = 0;
+    if (now >= this.#next || now < this.#lastChecked) this.#next = this.#after(now);
+    this.#lastChecked = now;
+    if (this.#due > now || (this.#due <= served && served <= now + MAX_SKEW_MS)) this.#due = 0;
     return this.#due;
   }
 
   /** An epoch takes the records as they are now: what was due is done. */
-  spend(): void {
+  clearDue(): void {
     this.#due = 0;
   }
 

@@ -15,7 +15,7 @@ import { asInput, inputError } from '../../system/errors.js';
 import { readJson } from '../../system/input.js';
 import { expectDirectory, replaceFile } from '../../system/output.js';
 import { readSignatures, signaturesJson, signersBeside } from './result-files.js';
-import type { Topic } from './signature-collector.js';
+import type { SignatureTopic } from './signature-collector.js';
 
 /** The signatures that receipts need, as a node gathers them. */
 export const rootTopic = (
@@ -23,7 +23,7 @@ export const rootTopic = (
   suite: Suite,
   folderOf: (epoch: number) => string,
   sign: (epoch: number) => Promise<Uint8Array>,
-): Topic => ({
+): SignatureTopic => ({
   channel: 'receipts',
   open({ header: { epoch }, root }) {
     const file = signersBeside(folderOf(epoch));
@@ -35,10 +35,10 @@ export const rootTopic = (
       held.set(bank, signature);
     }
     return {
-      held,
-      holds,
+      signatures: held,
+      verify: holds,
       sign: () => sign(epoch),
-      keep() {
+      save() {
         expectDirectory(dirname(file));
         mkdirSync(dirname(file), { recursive: true });
         replaceFile(
@@ -62,7 +62,7 @@ export const postQuantumTopic = (
   scheme: PostQuantumScheme,
   folderOf: (epoch: number) => string,
   sign: (epoch: number) => Promise<Uint8Array>,
-): Topic => ({
+): SignatureTopic => ({
   channel: 'cosignatures',
   open(seal) {
     const what = { manifest, seal, genesisId };
@@ -70,10 +70,10 @@ export const postQuantumTopic = (
     const kept = existsSync(file) ? readJson(file) : cosignaturesDocument(what, new Map());
     const held = asInput(file, () => readCosignatures(manifest, seal, kept, scheme)).signatures;
     return {
-      held,
-      holds: (bank, signature) => scheme.verify(manifest.banks[bank]!.postQuantum!.key, digest, signature),
+      signatures: held,
+      verify: (bank, signature) => scheme.verify(manifest.banks[bank]!.postQuantum!.key, digest, signature),
       sign: () => sign(seal.header.epoch),
-      keep() {
+      save() {
         mkdirSync(dirname(file), { recursive: true });
         replaceFile(file, jsonText(cosignaturesDocument(what, held)));
       },

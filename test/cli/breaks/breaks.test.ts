@@ -1,15 +1,15 @@
 import { cpSync, existsSync, readdirSync, rmSync } from 'node:fs';
 import { readSheet } from 'read-excel-file/node';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import { exported } from '../../../src/node/ledger/export.js';
-import { personOf } from '../../../src/node/ledger/person-keys.js';
-import { signedText } from '../../../src/node/ledger/statements.js';
+import { exportBreaks } from '../../../src/node/ledger/export.js';
+import { loadPersonKey } from '../../../src/node/ledger/person-keys.js';
+import { signStatement } from '../../../src/node/ledger/statements.js';
 import { serveOperator } from '../../../src/node/operator/server.js';
 import { LocalSigner } from '../../../src/node/signer/local-signer.js';
 import { serveSigner } from '../../../src/node/signer/serve.js';
+import { KEYS, MANIFEST, suite, until, World } from '../../node/service/world.js';
 import { build, concordat } from '../built.js';
 import { Folder } from '../folder.js';
-import { KEYS, MANIFEST, suite, until, World } from '../node/world.js';
 import { ledgerAt, worked } from './worked.js';
 
 describe('ten epochs, three teams, 40 breaks', () => {
@@ -73,7 +73,7 @@ describe('ten epochs, three teams, 40 breaks', () => {
   it('say which registers could not be checked', async () => {
     const copy = copyOf('west');
     rmSync(copy.at('results/000003/overrides.json'));
-    expect(JSON.parse((await verified(copy.path)).stdout).withoutRegister).toEqual([3]);
+    expect(JSON.parse((await verified(copy.path)).stdout).withoutOverrideSet).toEqual([3]);
   });
 
   it('keep no promise by losing the epoch in which it was due', async () => {
@@ -88,7 +88,7 @@ describe('ten epochs, three teams, 40 breaks', () => {
   });
 
   it('are exported without a sensitive value or a formula', async () => {
-    const lines = (await ledgerAt(folder.at('o/north/node.json'))).lines();
+    const lines = (await ledgerAt(folder.at('o/north/node.json'))).breaks();
     expect(lines.length).toBe(40);
     expect(lines[0]).toMatchObject({
       key: 'P-139',
@@ -99,8 +99,8 @@ describe('ten epochs, three teams, 40 breaks', () => {
       approver: 'nils',
     });
     lines[0]!.comment = '=A1&"<b>"';
-    const [csv, json] = [String(await exported(lines, 'csv')), String(await exported(lines, 'json'))];
-    const sheet = await readSheet(Buffer.from(await exported(lines, 'xlsx')));
+    const [csv, json] = [String(await exportBreaks(lines, 'csv')), String(await exportBreaks(lines, 'json'))];
+    const sheet = await readSheet(Buffer.from(await exportBreaks(lines, 'xlsx')));
     expect(csv).toContain(`"'=A1&`);
     expect(sheet[1]).toEqual(expect.arrayContaining(['=A1&"<b>"', 9]));
     for (const text of [csv, json, sheet.join()])
@@ -201,24 +201,24 @@ it.each(['keystores', 'signers'])(
     const post = async (body: unknown) =>
       (await fetch(`${server.url}/ledger`, { method: 'POST', headers, body: JSON.stringify(body) })).status;
     const act = {
-      ...ledger.origin(),
+      ...ledger.statementHeader(),
       previous: ledger.journal.head,
       type: 'comment',
       by: 'cy',
       break: own,
-      facts: ledger.line(own).facts,
+      facts: ledger.row(own).facts,
       comment: '<i>',
     };
-    const { pen } = personOf(ledger, world.at('cy.pem'));
+    const { sign: pen } = loadPersonKey(ledger, world.at('cy.pem'));
     for (const bad of [
       null,
-      signedText({ ...act, by: 'bob' }, pen),
-      signedText({ ...act, facts: 'old' }, pen),
+      signStatement({ ...act, by: 'bob' }, pen),
+      signStatement({ ...act, facts: 'old' }, pen),
     ])
       expect(await post(bad)).toBe(409);
     expect([
-      await post(signedText(act, pen)),
-      await post(signedText(act, pen)),
+      await post(signStatement(act, pen)),
+      await post(signStatement(act, pen)),
       await post('x'.repeat(2 ** 14)),
     ]).toEqual([201, 409, 413]);
     for (const path of [`/ledger/${own}`, '/ledger.csv'])
@@ -250,9 +250,9 @@ it.each(['keystores', 'signers'])(
     expect(
       (await run('verify d/results/000001/seal.json --result d/results/000001/reconciled.csv')).stdout,
     ).toMatch(/Overrides +1 in edition 1/);
-    const idle = { type: 'promise', ...ledger.origin(), key: '00'.repeat(32), wrong: null, due: 1 };
+    const idle = { type: 'promise', ...ledger.statementHeader(), key: '00'.repeat(32), wrong: null, due: 1 };
     (await ledger.refresh()).adopt(
-      signedText(idle, (text) => suite.identity.sign(KEYS[0]!.secrets.identity, text)),
+      signStatement(idle, (text) => suite.identity.sign(KEYS[0]!.secrets.identity, text)),
     );
     expect(ledger.promises(idle.key)).toMatchObject([
       { verdict: 'unproven', why: expect.stringContaining('nothing that it had to mend') },

@@ -1,8 +1,8 @@
 import { execFileSync } from 'node:child_process';
 import { loadBls } from '../../../src/crypto/bls/bls-load.js';
 import { readConfig } from '../../../src/node/service/config.js';
-import { ledgerOf } from '../../../src/node/service/results.js';
-import { firstEra, manifestIn } from '../../../src/node/service/succession.js';
+import { genesisConfiguration, readManifestFile } from '../../../src/node/service/reconfiguration.js';
+import { ledgerOf } from '../../../src/node/service/result-writer.js';
 import { defaultSuite } from '../../../src/protocol/signing/default-suite.js';
 import { ROOT } from '../built.js';
 import { Folder } from '../folder.js';
@@ -23,6 +23,6 @@ export function worked() {
 
 /** The ledger of the node of this configuration. */
 export function ledgerAt(file: string) {
-  const config = readConfig(file).whole();
-  return ledgerOf(config, firstEra(manifestIn(config.manifest, suite)), suite).refresh();
+  const config = readConfig(file).orThrow();
+  return ledgerOf(config, genesisConfiguration(readManifestFile(config.manifest, suite)), suite).refresh();
 }

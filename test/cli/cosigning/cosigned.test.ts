@@ -6,7 +6,7 @@ import { BankSecrets, type SecretBytes } from '../../../src/crypto/keys/keys.js'
 import { type PostQuantumName, postQuantumSeed } from '../../../src/crypto/keys/post-quantum.js';
 import { epochRequestCodec } from '../../../src/node/host/signer-requests.js';
 import { loadPostQuantum } from '../../../src/node/post-quantum/schemes.js';
-import { Gathering } from '../../../src/node/service/signature-collector.js';
+import { SealSignatureCollector } from '../../../src/node/service/signature-collector.js';
 import { LocalSigner } from '../../../src/node/signer/local-signer.js';
 import { serveSigner } from '../../../src/node/signer/serve.js';
 import { buildManifestBody, revealShare, signManifest } from '../../../src/protocol/config/joining.js';
@@ -19,9 +19,9 @@ import { readManifest, readSeal, sealDocument } from '../../../src/protocol/seal
 import { resultStatement, type Seal, sealCodec } from '../../../src/protocol/seal/seal.js';
 import { statementDigest } from '../../../src/protocol/signing/statement.js';
 import { codeOf } from '../../code-of.js';
+import { BANKS, KEYS, MANIFEST, newKeys, PASSWORD, suite, until, World } from '../../node/service/world.js';
 import { IS_LONG } from '../../sweep.js';
 import { concordat, refusal } from '../built.js';
-import { BANKS, KEYS, MANIFEST, newKeys, PASSWORD, suite, until, World } from '../node/world.js';
 
 // Restart, rotation, and signers run only in `npm run test:long`. POST_QUANTUM=slh-dsa-128s selects the other scheme.
 const long = it.runIf(IS_LONG);
@@ -224,13 +224,18 @@ describe('co-signatures', () => {
 describe('nodes', { timeout }, () => {
   it('verify one signature of a flooding liar, and wait neither for it nor for their own', async () => {
     const holds = vi.fn((bank: number) => bank !== 1);
-    const sheet = { held: new Map(), holds, sign: () => new Promise<never>(() => {}), keep: vi.fn() };
+    const set = {
+      signatures: new Map(),
+      verify: holds,
+      sign: () => new Promise<never>(() => {}),
+      save: vi.fn(),
+    };
     const onRefused = vi.fn();
     const history = async () => [encode(sealCodec(4), seal)];
     const node = {
       manifest,
       index: 0,
-      first: 0,
+      firstEpoch: 0,
       history,
       linked: () => [1, 2, 3],
       send() {},
@@ -238,14 +243,14 @@ describe('nodes', { timeout }, () => {
       onFailure() {},
       onRefused,
     };
-    const gathering = new Gathering({ channel: 'cosignatures', open: () => sheet }, node);
+    const collector = new SealSignatureCollector({ channel: 'cosignatures', open: () => set }, node);
     const note = Uint8Array.of(...encode(u53, 0), 1, ...encode(bytes(9), Uint8Array.of(7)));
     for (let i = 0; i < 20; i++) {
-      for (const from of [1, 2]) gathering.receive(from, note);
-      await gathering.turn(1);
+      for (const from of [1, 2]) collector.receive(from, note);
+      await collector.tick(1);
     }
-    gathering.receive(3, note.subarray(0, -1));
-    expect([holds.mock.calls.length, [...sheet.held.keys()], sheet.keep.mock.calls.length]).toEqual([
+    collector.receive(3, note.subarray(0, -1));
+    expect([holds.mock.calls.length, [...set.signatures.keys()], set.save.mock.calls.length]).toEqual([
       2,
       [2],
       1,
@@ -272,7 +277,9 @@ describe('nodes', { timeout }, () => {
     for (const step of ['sign', 'install --epoch 1'])
       for (const bank of BANKS) await must(`rotate ${step} ${own(bank)}`);
     await world.said(BANKS, 'manifest changed');
-    await until(() => [...world.nodes.values()].every(({ service }) => service.monitor.unready.length === 0));
+    await until(() =>
+      [...world.nodes.values()].every(({ service }) => service.monitor.notReadyReasons.length === 0),
+    );
     world.request(BANKS);
     await gathered('a', 1);
     const { signatures } = await must(`${VERIFY.replace('000000', '000001')} --successors a/successors`);

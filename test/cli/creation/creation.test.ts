@@ -8,7 +8,7 @@ import { loadBls } from '../../../src/crypto/bls/bls-load.js';
 import { fromHex } from '../../../src/crypto/encoding/bytes.js';
 import { CIRCUIT_DIGEST } from '../../../src/crypto/proofs/circuit-constants.js';
 import { readShare } from '../../../src/node/oprf/share-file.js';
-import { manifestIn } from '../../../src/node/service/succession.js';
+import { readManifestFile } from '../../../src/node/service/reconfiguration.js';
 import type { SettingName } from '../../../src/node/setup/terms.js';
 import type { ManifestBody } from '../../../src/protocol/config/manifest.js';
 import { DEFAULT_PARAMETERS, type ProtocolParameters } from '../../../src/protocol/config/parameters.js';
@@ -104,7 +104,7 @@ describe('a consortium that takes the defaults', () => {
   it('is the same through node init, which shows the notice first and may be stopped after it has signed', async () => {
     writeConsortium({ records: 1000 });
     const said = await init();
-    const created = manifestIn(folder.at('a/manifest.json'), suite);
+    const created = readManifestFile(folder.at('a/manifest.json'), suite);
     expect(folder.json('a/manifest.json')).toMatchObject({
       profile: 'private',
       parameters: { statistics: 'none' },
@@ -115,7 +115,7 @@ describe('a consortium that takes the defaults', () => {
     for (const name of ['node.json', 'manifest.json', 'state'])
       rmSync(folder.at(`a/${name}`), { recursive: true });
     await init(['a']);
-    const again = manifestIn(folder.at('a/manifest.json'), suite);
+    const again = readManifestFile(folder.at('a/manifest.json'), suite);
     expect(again.consortiumId).toEqual(created.consortiumId);
     const secrets = await openKeystore(folder.at('a/a.keystore.json'), { password }, suite.bls);
     expect(readShare(folder.at('a/shares'), again, 'a', secrets)).toHaveLength(32);
@@ -241,7 +241,7 @@ describe('every parameter of a manifest', () => {
   it('can be set in consortium.json, so private goes with proven totals, of which every signer is told', async () => {
     writeConsortium({ ...settings, postQuantum: 'ml-dsa-65' }, BANKS.toReversed());
     const said = await init();
-    const created = manifestIn(folder.at('a/manifest.json'), suite);
+    const created = readManifestFile(folder.at('a/manifest.json'), suite);
     expect(created.body).toMatchObject(expected);
     expect(created.banks.map(({ postQuantum }) => postQuantum?.scheme)).toEqual(Array(4).fill('ml-dsa-65'));
     expect(said.match(/A series of totals reveals a single changed balance exactly/g)).toHaveLength(4);

@@ -9,9 +9,9 @@ import {
   rotationRequest,
 } from '../../../src/protocol/reconfiguration/key-rotation.js';
 import { codeOf } from '../../code-of.js';
+import { BANKS, KEYS, MANIFEST, newKeys, PASSWORD, suite, World } from '../../node/service/world.js';
 import { IS_LONG } from '../../sweep.js';
 import { concordat, ROOT, refusal } from '../built.js';
-import { BANKS, KEYS, MANIFEST, newKeys, PASSWORD, suite, World } from '../node/world.js';
 
 describe('a rotation', () => {
   const { secrets } = newKeys('a');
@@ -95,7 +95,7 @@ describe('the commands of the guide, beside nodes that run', { timeout: 240_000 
     await vi.waitUntil(
       () =>
         monitors.every(
-          ({ status, unready }) =>
+          ({ status, notReadyReasons: unready }) =>
             toHex(status().manifest.consortiumId) === consortiumId && unready.length === 0,
         ),
       90_000,

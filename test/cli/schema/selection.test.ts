@@ -7,7 +7,7 @@ import {
   schemaCodec,
   statementSchema,
 } from '../../../src/data/index.js';
-import { readRecords } from '../../../src/node/service/source.js';
+import { readRecords } from '../../../src/node/service/data-source.js';
 import type { Manifest } from '../../../src/protocol/index.js';
 import { TableLoader } from '../../../src/sources/table/table-loader.js';
 import { concordat, ROOT, refusal } from '../built.js';

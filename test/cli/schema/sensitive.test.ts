@@ -1,11 +1,11 @@
 import { readdirSync, writeFileSync } from 'node:fs';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { Dataset, defineSchema } from '../../../src/data/index.js';
-import { RESULT_FILES } from '../../../src/node/operator/results.js';
+import { RESULT_FILES } from '../../../src/node/operator/result-reader.js';
 import { serveOperator } from '../../../src/node/operator/server.js';
 import { manifestDocument } from '../../../src/protocol/seal/documents.js';
+import { BANKS, founded, KEYS, World } from '../../node/service/world.js';
 import { concordat } from '../built.js';
-import { BANKS, founded, KEYS, World } from '../node/world.js';
 
 /** In every sensitive value, and in the differences between amounts; no hex or base64 has them. */
 const PLANTED = /Qz!|éQz|\.7391|1931-0/;

@@ -5,7 +5,7 @@ import { openKeystore, readOneOf } from '../../../src/cli/files/bank-files.js';
 import { loadBls } from '../../../src/crypto/bls/bls-load.js';
 import { fromHex, toHex } from '../../../src/crypto/encoding/bytes.js';
 import { eraseShare, readShare, shareFile, writeShare } from '../../../src/node/oprf/share-file.js';
-import { manifestIn } from '../../../src/node/service/succession.js';
+import { readManifestFile } from '../../../src/node/service/reconfiguration.js';
 import { dkgOf } from '../../../src/protocol/config/proposal.js';
 import { expectCompatibleSuccessor } from '../../../src/protocol/reconfiguration/reconfiguration.js';
 import { defaultSuite } from '../../../src/protocol/signing/default-suite.js';
@@ -52,7 +52,7 @@ async function all(line: string | undefined, among = banks): Promise<string> {
 }
 
 const secretsOf = (bank: string) => openKeystore(folder.at(`${bank}.keystore.json`), { password }, suite.bls);
-const manifestAt = (file = 'manifest.json') => manifestIn(folder.at(file), suite);
+const manifestAt = (file = 'manifest.json') => readManifestFile(folder.at(file), suite);
 
 /** The version of the key under a successor that nodes would take; it is 1 only with the public key of the founding. */
 function versionOf(file: string): number {

@@ -274,7 +274,11 @@ export const tagHost = [
     campaign: 'tag-host',
     settings: { attack: 'the roll' },
     edits: [
-      { file: 'node/service/roll-call.ts', find: 'Math.min(earnedMs, this.taggingMs)', replace: 'earnedMs' },
+      {
+        file: 'node/service/start-barrier.ts',
+        find: 'Math.min(earnedMs, this.oprfWaitMs)',
+        replace: 'earnedMs',
+      },
     ],
     rings: /^termination:/,
   },
@@ -286,9 +290,9 @@ export const tagHost = [
     settings: { attack: 'the roll' },
     edits: [
       {
-        file: 'node/service/roll-call.ts',
-        find: 'Math.min(earnedMs, this.taggingMs)',
-        replace: '(earnedMs && this.taggingMs)',
+        file: 'node/service/start-barrier.ts',
+        find: 'Math.min(earnedMs, this.oprfWaitMs)',
+        replace: '(earnedMs && this.oprfWaitMs)',
       },
     ],
     rings: /^termination:/,

@@ -285,7 +285,7 @@ export const tagKey = [
     breaks: 'secrecy of the key',
     attack: 'another user of the machine',
     file: 'node/oprf/share-file.ts',
-    find: "expectGuarded(path, 'secret');",
+    find: "expectPermissions(path, 'secret');",
     replace: '',
   },
   {

@@ -119,7 +119,7 @@ export const witnesses = [
     name: 'witness-cosigned-unseen',
     does: 'co-signs a witness that it knows to be false',
     attack: 'an override with a false witness, to be co-signed',
-    file: 'node/ledger/key-witnesses.ts',
+    file: 'node/ledger/oprf-elements.ts',
     find: 'known !== toHex(each.oprfElement)',
     replace: 'false',
   },
@@ -144,7 +144,7 @@ export const witnesses = [
     does: 'judges a promise under another key',
     attack: 'a promise kept by a new key',
     file: 'node/ledger/promises.ts',
-    find: '!haveSameTags(filed.manifest, under)',
+    find: '!haveSameOprfKey(filed.manifest, under)',
     replace: 'false',
   },
 ].map(({ name, does, attack, also = [], ...edit }) => ({

@@ -59,7 +59,7 @@ describe('a node over HTTP', () => {
   it('asks for an epoch by POST alone, and says why not', async () => {
     expect(await status('/epochs', bearer)).toBe(405);
     expect(await bank.ask('/epochs', bearer, 'POST')).toMatchObject({ status: 202, body: '{"epoch":1}\n' });
-    bank.node.status = { hindrance: 'it stops' };
+    bank.node.status = { notReadyReason: 'it stops' };
     expect(await bank.ask('/epochs', bearer, 'POST')).toMatchObject({
       status: 409,
       body: '{"error":"it stops"}\n',

@@ -27,7 +27,7 @@ export async function served() {
     () => node.now,
   );
   const requestEpoch = () => {
-    if (node.status.hindrance) return { refused: node.status.hindrance };
+    if (node.status.notReadyReason) return { refused: node.status.notReadyReason };
     node.asked++;
     return { epoch: 1 };
   };

@@ -10,7 +10,7 @@ import { KeylessNode } from '../../../src/node/host/keyless-node.js';
 import { Node } from '../../../src/node/host/node.js';
 import { MAX_TAG_MESSAGES, TagHost } from '../../../src/node/oprf/tag-host.js';
 import { piecesOf, WitnessFile } from '../../../src/node/oprf/witness-file.js';
-import { Patience } from '../../../src/node/service/roll-call.js';
+import { StragglerTimeout } from '../../../src/node/service/start-barrier.js';
 import { LocalSigner } from '../../../src/node/signer/local-signer.js';
 import { batchId, openOprfMessage, signOprfMessage } from '../../../src/protocol/oprf/messages.js';
 import { verifyOprfTranscript } from '../../../src/protocol/oprf/transcript.js';
@@ -324,7 +324,7 @@ export const ATTACKS: Record<string, (rig: Rig) => Promise<void>> = {
   },
 
   async 'the roll call waits for a bank that tags, and not for ever'() {
-    const [honest, liar] = [new Patience(0, 10, 100), new Patience(0, 10, 100)];
+    const [honest, liar] = [new StragglerTimeout(0, 10, 100), new StragglerTimeout(0, 10, 100)];
     const waits = [honest.isOver(50, 70), honest.isOver(59, 0), honest.isOver(60, 0)];
     same(waits, [false, false, true], 'inclusion: a bank that tags is left behind');
     same(liar.isOver(30, 20), true, 'termination: it waits for a word alone');

@@ -28,8 +28,8 @@ const attacks: Record<string, () => string[]> = await witnessAttacks();
 // biome-ignore lint/suspicious/noExplicitAny: the fixture is untyped JavaScript
 const { suite, schema, secrets, booksOf, under }: any = await taggedWorlds();
 const { manifest, run, tagged, transcript } = under(5n);
-const askNodeForTag = vi.hoisted(() => vi.fn());
-vi.mock('../../../src/node/operator/client.js', () => ({ askNodeForTag }));
+const requestOprfTranscript = vi.hoisted(() => vi.fn());
+vi.mock('../../../src/node/operator/client.js', () => ({ requestOprfTranscript }));
 
 describe('an epoch under tags', () => {
   it.each(Object.keys(attacks))('withstands the attack: %s', (name) => expect(attacks[name]!()).toEqual([]));
@@ -159,12 +159,12 @@ describe('an epoch under tags', () => {
       await issue(folder.at('o'), { key: [key], absent: true, out, ...flags });
       return toldReceipt(manifest, JSON.parse(folder.text('receipt.json')), suite).verdict;
     };
-    askNodeForTag.mockImplementation((_, digest) => transcript(digest));
+    requestOprfTranscript.mockImplementation((_, digest) => transcript(digest));
     expect(await said('1', { node: 'node.json' })).toMatch(/present$/);
     await expect(said('9')).rejects.toThrow('--node');
     for (const flags of [{ node: 'node.json' }, { tag: out }])
       expect(await said('9', flags)).toMatch(/absent$/);
-    expect(askNodeForTag).toHaveBeenCalledOnce();
+    expect(requestOprfTranscript).toHaveBeenCalledOnce();
 
     const tree = JSON.parse(folder.text('o/tree.json'));
     for (const lie of [{ witnesses: undefined }, { witnesses: tree.witnesses.toReversed() }]) {

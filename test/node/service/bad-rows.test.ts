@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { defineSchema } from '../../../src/data/schema/schema-json.js';
 import { manifestDocument } from '../../../src/protocol/seal/documents.js';
-import { concordat } from '../built.js';
+import { concordat } from '../../cli/built.js';
 import { founded, KEYS, World } from './world.js';
 
 let world: World;

@@ -21,17 +21,17 @@ import { asInput, inputError } from '../../system/errors.js';
 import { readJson } from '../../system/input.js';
 import { replaceFile } from '../../system/output.js';
 import type { KeylessNode } from '../host/keyless-node.js';
-import type { Consent, RollCall } from './roll-call.js';
+import type { ReconfigurationConsent, StartBarrier } from './start-barrier.js';
 
 const FORMAT = 'concordat-handover';
 
 /** A manifest, and where its chain begins. */
-export interface Era {
+export interface ConsortiumConfiguration {
   readonly manifest: Manifest;
   readonly chain: ChainState;
   /** First epochs of the manifests before it. */
-  readonly earlier: readonly number[];
-  readonly previous?: Era;
+  readonly earlierEpochs: readonly number[];
+  readonly previous?: ConsortiumConfiguration;
 }
 
 /** The epochs E for which there is an `E.kind.json` among the successors, ascending. */
@@ -44,16 +44,16 @@ export function epochsWith(folder: string, kind: 'manifest' | 'succession'): num
 }
 
 /** A verified manifest. @throws `INPUT_UNREADABLE` */
-export function manifestIn(file: string, suite: Suite): Manifest {
+export function readManifestFile(file: string, suite: Suite): Manifest {
   const json = readJson(file);
   return asInput(file, () => readManifest(json, suite));
 }
 
 /** The era of a founding. */
-export const firstEra = (manifest: Manifest): Era => ({
+export const genesisConfiguration = (manifest: Manifest): ConsortiumConfiguration => ({
   manifest,
   chain: genesisChain(manifest),
-  earlier: [],
+  earlierEpochs: [],
 });
 
 /**
@@ -61,23 +61,33 @@ export const firstEra = (manifest: Manifest): Era => ({
  * so it may have come from anybody.
  * @throws `INPUT_UNREADABLE`
  */
-export function latestEra(known: Era, folder: string, suite: Suite, at = Number.POSITIVE_INFINITY): Era {
+export function latestConfiguration(
+  known: ConsortiumConfiguration,
+  folder: string,
+  suite: Suite,
+  at = Number.POSITIVE_INFINITY,
+): ConsortiumConfiguration {
   const later = epochsWith(folder, 'succession').filter((epoch) => epoch > known.chain.epoch && epoch <= at);
   return later.reduce((era, epoch) => {
-    const file = successionFile(folder, epoch);
-    const next = eraAfter(era, readJson(file), file, suite);
+    const file = reconfigurationFile(folder, epoch);
+    const next = nextConfiguration(era, readJson(file), file, suite);
     if (next.chain.epoch !== epoch) inputError(file, `it is of epoch ${next.chain.epoch}`);
     return next;
   }, known);
 }
 
 /** Where the succession from an epoch on is kept. */
-export const successionFile = (folder: string, epoch: number): string =>
+export const reconfigurationFile = (folder: string, epoch: number): string =>
   join(folder, `${epoch}.succession.json`);
 
 /** The era that the JSON of a succession, of any shape, proves to follow. @throws `INPUT_UNREADABLE`, blaming `file` */
-export function eraAfter(previous: Era, json: unknown, file: string, suite: Suite): Era {
-  const { manifest, chain, earlier } = previous;
+export function nextConfiguration(
+  previous: ConsortiumConfiguration,
+  json: unknown,
+  file: string,
+  suite: Suite,
+): ConsortiumConfiguration {
+  const { manifest, chain, earlierEpochs: earlier } = previous;
   const { format, version, succession, seal: last } = (json ?? {}) as Record<string, unknown>;
   if (format !== FORMAT || version !== 1 || typeof succession !== 'string')
     inputError(file, 'it is not what a node writes when its manifest is succeeded');
@@ -89,31 +99,36 @@ export function eraAfter(previous: Era, json: unknown, file: string, suite: Suit
     const end = { ...chain, epoch, parent: parentOf(epoch - 1, seal.commit.value, seal.root) };
     const lineage = new ConfigurationHistory(manifest, suite, end);
     lineage.reconfigure(decodeReconfiguration(fromHex(succession, 'succession'), suite));
-    return { manifest: lineage.manifest, chain: lineage.chain, earlier: [...earlier, chain.epoch], previous };
+    return {
+      manifest: lineage.manifest,
+      chain: lineage.chain,
+      earlierEpochs: [...earlier, chain.epoch],
+      previous,
+    };
   });
 }
 
 /** One bank's part in a change of manifest. It signs only once a quorum consents: until then its operator can take the file back. */
-export class Handover {
+export class ReconfigurationRound {
   #signature: Uint8Array | null = null;
   #done = false;
   readonly #signed = new Map<number, Uint8Array>();
-  readonly #tried = new WeakSet<Consent>();
+  readonly #checked = new WeakSet<ReconfigurationConsent>();
 
   constructor(
-    private readonly inForce: Manifest,
+    private readonly current: Manifest,
     readonly successor: Manifest,
     readonly epoch: number,
     private readonly suite: Suite,
   ) {}
 
-  get consent(): Consent {
+  get consent(): ReconfigurationConsent {
     return { successor: this.successor.consortiumId, signature: this.#signature, done: this.#done };
   }
 
   /** The banks that consent to the same. */
-  among({ calls }: RollCall): [number, Consent][] {
-    return [...calls].flatMap(([bank, { epoch, consent }]): [number, Consent][] =>
+  matchingConsents({ statuses: calls }: StartBarrier): [number, ReconfigurationConsent][] {
+    return [...calls].flatMap(([bank, { epoch, consent }]): [number, ReconfigurationConsent][] =>
       epoch === this.epoch && consent && equalBytes(consent.successor, this.successor.consortiumId)
         ? [[bank, consent]]
         : [],
@@ -122,18 +137,18 @@ export class Handover {
 
   /** Signs, collects and writes the succession, as far as the calls allow. @throws as the bank, or `OUTPUT_FAILED` */
   async advance(
-    roll: RollCall,
+    roll: StartBarrier,
     node: Pick<KeylessNode, 'succeed' | 'history'>,
     folder: string,
   ): Promise<void> {
-    const { inForce, successor, epoch, suite } = this;
-    const consents = this.among(roll);
+    const { current: inForce, successor, epoch, suite } = this;
+    const consents = this.matchingConsents(roll);
     if (consents.length >= inForce.quorum)
       this.#signature ??= (await node.succeed(successor, epoch)).signature;
     const digest = statementDigest(inForce.consortiumId, reconfigurationStatement(epoch, successor));
     for (const [bank, consent] of consents) {
-      if (!consent.signature || this.#signed.has(bank) || this.#tried.has(consent)) continue;
-      this.#tried.add(consent);
+      if (!consent.signature || this.#signed.has(bank) || this.#checked.has(consent)) continue;
+      this.#checked.add(consent);
       if (suite.identity.verify(inForce.banks[bank]!.identity, digest, consent.signature))
         this.#signed.set(bank, consent.signature);
     }
@@ -145,7 +160,10 @@ export class Handover {
     const [last] = (await node.history(epoch - 1)) ?? [];
     if (!last) return; // it came here by a checkpoint, and gets the document from the others
     const seal = sealDocument(inForce, decode(sealedEpochCodec(inForce.size), last).seal);
-    replaceFile(successionFile(folder, epoch), jsonText({ format: FORMAT, version: 1, succession, seal }));
+    replaceFile(
+      reconfigurationFile(folder, epoch),
+      jsonText({ format: FORMAT, version: 1, succession, seal }),
+    );
     this.#done = true;
   }
 }

@@ -18,10 +18,10 @@ export const RESULT_FILES = [
 
 const MAX_SEAL_BYTES = 64 * 2 ** 20;
 /** Most epochs whose summaries stay in memory. */
-const REMEMBERED = 100;
+const MAX_CACHED_EPOCHS = 100;
 /** So much of the head of `breaks.csv` is read, in bytes, and so many rows of it are given. */
-const BREAKS_BYTES = 2 ** 17;
-const BREAKS_ROWS = 50;
+const MAX_BREAKS_BYTES = 2 ** 17;
+const MAX_BREAKS_ROWS = 50;
 
 const whole = v.pipe(v.number(), v.safeInteger());
 const sealSummary = v.object({
@@ -50,7 +50,7 @@ export interface PastEpoch extends v.InferOutput<typeof sealSummary> {
 }
 
 /** A folder that cannot be read, and why. */
-export interface UnreadEpoch {
+export interface UnreadableEpoch {
   readonly epoch: number;
   readonly fault: string;
 }
@@ -58,8 +58,8 @@ export interface UnreadEpoch {
 const folderOf = (epoch: number): string => String(epoch).padStart(6, '0');
 
 /** Reads a node's folder of results, which has a folder for each epoch. */
-export class Results {
-  readonly #known = new Map<number, PastEpoch>();
+export class ResultReader {
+  readonly #cache = new Map<number, PastEpoch>();
 
   constructor(private readonly directory: string) {}
 
@@ -80,12 +80,12 @@ export class Results {
   }
 
   /** Never rejects. */
-  async read(epoch: number): Promise<PastEpoch | UnreadEpoch> {
+  async read(epoch: number): Promise<PastEpoch | UnreadableEpoch> {
     try {
       const file = this.path(epoch, 'seal.json');
       const [{ mtime: at, size }, names] = await Promise.all([stat(file), readdir(this.path(epoch))]);
       const files = RESULT_FILES.filter((name) => names.includes(name));
-      const known = this.#known.get(epoch);
+      const known = this.#cache.get(epoch);
       if (known?.at.getTime() === at.getTime()) return { ...known, files };
       if (size > MAX_SEAL_BYTES) return { epoch, fault: 'seal.json is too large to be shown' };
       const told = names.includes('epoch.json')
@@ -99,8 +99,8 @@ export class Results {
         files,
         differs,
       };
-      if (this.#known.size >= REMEMBERED) this.#known.clear();
-      this.#known.set(epoch, past);
+      if (this.#cache.size >= MAX_CACHED_EPOCHS) this.#cache.clear();
+      this.#cache.set(epoch, past);
       return past;
     } catch (error) {
       const isMalformed = error instanceof SyntaxError || v.isValiError(error);
@@ -116,18 +116,18 @@ export class Results {
     const lines: (readonly string[])[] = [];
     let isAll = false;
     try {
-      const bytes = await buffer(createReadStream(this.path(epoch, 'breaks.csv'), { end: BREAKS_BYTES }));
+      const bytes = await buffer(createReadStream(this.path(epoch, 'breaks.csv'), { end: MAX_BREAKS_BYTES }));
       const whole = bytes.subarray(0, bytes.lastIndexOf('\n') + 1);
-      for (const { cells } of parseCsv(whole.toString())) if (lines.push(cells) > BREAKS_ROWS + 1) break;
-      isAll = bytes.length <= BREAKS_BYTES && whole.length === bytes.length && lines.length > 0;
+      for (const { cells } of parseCsv(whole.toString())) if (lines.push(cells) > MAX_BREAKS_ROWS + 1) break;
+      isAll = bytes.length <= MAX_BREAKS_BYTES && whole.length === bytes.length && lines.length > 0;
     } catch {
       // Cut within a quoted cell, or unreadable: the rows before stand, and are not called all.
     }
     const [head = [], ...rest] = lines;
     const rows = rest
-      .slice(0, BREAKS_ROWS)
+      .slice(0, MAX_BREAKS_ROWS)
       .map((cells) => Object.fromEntries(head.map((name, i) => [name, cells[i]])));
-    return { rows, isAll: isAll && rest.length <= BREAKS_ROWS };
+    return { rows, isAll: isAll && rest.length <= MAX_BREAKS_ROWS };
   }
 
   /** The newest epoch; null where there is none that can be read. */

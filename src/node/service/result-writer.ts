@@ -9,16 +9,16 @@ import { inputError, outputError, systemReason } from '../../system/errors.js';
 import { readJson } from '../../system/input.js';
 import { replaceDirectory, replaceFile, temporaryBeside } from '../../system/output.js';
 import { Ledger } from '../ledger/ledger.js';
-import { ledgerFiles } from '../ledger/sightings.js';
+import { ledgerFiles } from '../ledger/observations.js';
 import type { NodeConfig } from './config-schema.js';
-import { type Era, latestEra } from './succession.js';
+import { type ConsortiumConfiguration, latestConfiguration } from './reconfiguration.js';
 
 /** The folder of an epoch. */
-export const folderOf = (results: string, epoch: number): string =>
+export const epochFolder = (results: string, epoch: number): string =>
   join(results, String(epoch).padStart(6, '0'));
 
 /** What a node knows of an epoch that it began. */
-export interface Taking {
+export interface EpochInfo {
   /** The scheduled time that it was for, by ISO 8601. */
   readonly scheduled: string | null;
   readonly records: number;
@@ -31,11 +31,11 @@ export interface Taking {
 }
 
 /** `complete` with rows; `seal-only` where the bank was away or late; `differs` where it computed what was not sealed. */
-export const stateOf = ({ outcome, seal }: BankResult['sealed']) =>
+export const resultState = ({ outcome, seal }: BankResult['sealed']) =>
   outcome === null ? 'seal-only' : equalBytes(outcome.root, seal.root) ? 'complete' : 'differs';
 
 /** What a node remembers besides its store. Nothing that it signs depends on it. */
-export interface Progress {
+export interface NodeProgress {
   /** The first epoch that has had no folder. */
   published: number;
   /** The scheduled time last served, and up to when this node owes none; milliseconds since 1970. */
@@ -44,21 +44,21 @@ export interface Progress {
 }
 
 /** @throws `INPUT_UNREADABLE` */
-export function readProgress(directory: string): Progress {
+export function readProgress(directory: string): NodeProgress {
   const file = join(directory, 'progress.json');
   if (!existsSync(file)) return { published: 0, served: 0, since: Date.now() };
-  const { published, served, since } = (readJson(file) ?? {}) as Progress;
+  const { published, served, since } = (readJson(file) ?? {}) as NodeProgress;
   if (![published, served, since].every((each) => Number.isSafeInteger(each) && each >= 0))
     inputError(file, 'it is not what a node writes; it may be removed');
   return { published, served, since };
 }
 
 /** Sealed epochs on their way into folders, in order. A folder appears whole by one rename, and is never changed. */
-export class Results {
-  readonly progress: Progress;
+export class ResultWriter {
+  readonly progress: NodeProgress;
   #isSwept = false;
   #prunedAt = 0;
-  readonly #waiting = new Map<number, BankResult & { readonly taking: Taking | null }>();
+  readonly #pending = new Map<number, BankResult & { readonly taking: EpochInfo | null }>();
 
   constructor(
     private readonly config: Pick<NodeConfig, 'results' | 'directory' | 'unmaskedBreaks' | 'keepResults'>,
@@ -67,14 +67,14 @@ export class Results {
   }
 
   /** Epochs that have no folder yet. */
-  get waiting(): number[] {
-    return [...this.#waiting.keys()].sort((a, b) => a - b);
+  get pending(): number[] {
+    return [...this.#pending.keys()].sort((a, b) => a - b);
   }
 
-  add(result: BankResult, taking: Taking | null): void {
+  add(result: BankResult, taking: EpochInfo | null): void {
     const { epoch } = result.sealed;
-    if (epoch >= this.progress.published && !this.#waiting.get(epoch)?.sealed.outcome)
-      this.#waiting.set(epoch, { ...result, taking });
+    if (epoch >= this.progress.published && !this.#pending.get(epoch)?.sealed.outcome)
+      this.#pending.set(epoch, { ...result, taking });
   }
 
   /** Removes what a process left that was killed while it wrote, and what was pruned. */
@@ -89,15 +89,15 @@ export class Results {
 
   /** Writes all that waits. @throws `OUTPUT_FAILED`; the rest goes on waiting */
   flush(onWritten: (epoch: number, folder: string) => void): void {
-    for (const epoch of this.waiting) {
+    for (const epoch of this.pending) {
       if (!this.#isSwept) this.#sweep();
       this.#isSwept = true;
-      const result = this.#waiting.get(epoch)!;
+      const result = this.#pending.get(epoch)!;
       const { manifest, bank, sealed, taking } = result;
-      const folder = folderOf(this.config.results, epoch);
+      const folder = epochFolder(this.config.results, epoch);
       const seal = sealDocument(manifest, sealed.seal);
       if (!existsSync(folder)) {
-        const state = stateOf(sealed);
+        const state = resultState(sealed);
         const files: ReturnType<typeof outcomeFiles> =
           state === 'complete'
             ? outcomeFiles(result, { unmaskedBreaks: this.config.unmaskedBreaks, advice: true })
@@ -109,7 +109,7 @@ export class Results {
         inputError(folder, 'it has the result of another consortium; move it away');
       this.progress.published = epoch + 1;
       this.save();
-      this.#waiting.delete(epoch);
+      this.#pending.delete(epoch);
       onWritten(epoch, folder);
     }
   }
@@ -135,11 +135,11 @@ export class Results {
         // Signatures for receipts serve nothing without their folder, and may have come after it went.
         for (const name of readdirSync(results)) {
           const epoch = Number(/^(\d{6,})\.signers\.json$/.exec(name)?.[1]);
-          if (epoch < published && !existsSync(folderOf(results, epoch))) rmSync(join(results, name));
+          if (epoch < published && !existsSync(epochFolder(results, epoch))) rmSync(join(results, name));
         }
         this.#prunedAt = published;
       } else {
-        const folder = folderOf(results, oldest);
+        const folder = epochFolder(results, oldest);
         renameSync(folder, temporaryBeside(folder));
         onRemoved(oldest);
         this.#sweep();
@@ -156,10 +156,10 @@ export class Results {
 }
 
 /** The ledger over a node's results, which follows changes of the manifest. */
-export function ledgerOf(config: NodeConfig, known: Era, suite: Suite): Ledger {
+export function ledgerOf(config: NodeConfig, known: ConsortiumConfiguration, suite: Suite): Ledger {
   let latest = known;
   const manifestAt = (epoch: number) => {
-    latest = latestEra(latest, config.successors, suite);
+    latest = latestConfiguration(latest, config.successors, suite);
     let era = latest;
     while (era.previous && era.chain.epoch > epoch) era = era.previous;
     return era.manifest;

@@ -5,19 +5,19 @@ import { run } from '../../../src/cli/program.js';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { encode } from '../../../src/crypto/encoding/encoding.js';
 import { epochRequestCodec } from '../../../src/node/host/signer-requests.js';
-import { mistakeLine } from '../../../src/node/service/config.js';
+import { formatProblem } from '../../../src/node/service/config.js';
 import { configSchema } from '../../../src/node/service/config-schema.js';
-import { keepForwarded } from '../../../src/node/service/forwarding.js';
-import { inspect, type Scope } from '../../../src/node/service/inspect.js';
+import { storeForwarded } from '../../../src/node/service/forwarding.js';
+import { type InspectOptions, inspectNode } from '../../../src/node/service/inspect.js';
 import * as logger from '../../../src/node/service/logger.js';
-import { Results } from '../../../src/node/service/results.js';
-import { eraAfter, firstEra } from '../../../src/node/service/succession.js';
+import { genesisConfiguration, nextConfiguration } from '../../../src/node/service/reconfiguration.js';
+import { ResultWriter } from '../../../src/node/service/result-writer.js';
 import { LocalSigner } from '../../../src/node/signer/local-signer.js';
 import { serveSigner } from '../../../src/node/signer/serve.js';
 import { nodeFileSystem } from '../../../src/node/storage/file-system.js';
 import { manifestDocument } from '../../../src/protocol/seal/documents.js';
+import { concordat } from '../../cli/built.js';
 import { blocksOf, textOf } from '../../package/documents.js';
-import { concordat } from '../built.js';
 import {
   BANKS,
   founded,
@@ -44,8 +44,8 @@ afterEach(async ({ task }) => {
   if (task.result?.state === 'fail') console.log(logged);
   expect(logged).not.toMatch(new RegExp(`confidential|${PASSWORD}|"evidence"|"forgotten"|INTERNAL`));
 });
-const mistakesOf = async (bank: string, scope: Scope = {}) =>
-  (await inspect(world.at(`${bank}/node.json`), scope)).mistakes.map(mistakeLine).join('\n');
+const mistakesOf = async (bank: string, scope: InspectOptions = {}) =>
+  (await inspectNode(world.at(`${bank}/node.json`), scope)).mistakes.map(formatProblem).join('\n');
 const ALL = { epochs: { gatherMs: 600_000 } };
 const COMPLETE = BANKS.map(() => 'complete');
 
@@ -120,7 +120,7 @@ describe('nodes in service', () => {
     world.write('a/results', 'in the way');
     isFull = false;
     await world.said('a', 'results not written');
-    expect(monitor.unready).toContain('results not written');
+    expect(monitor.notReadyReasons).toContain('results not written');
     rmSync(world.at('a/results'));
     expect(await world.sealed('abcd', 0)).toEqual(COMPLETE);
     expect(world.text('a/results/000000/reconciled.csv')).toBe('k,v\n1,confidential\n');
@@ -176,9 +176,9 @@ describe('nodes in service', () => {
     const good = world.json('d/successors/1.succession.json');
     const unsigned = `${good.succession!.slice(0, -64)}${'0'.repeat(64)}`;
     for (const bad of [null, [], { ...good, seal }, { ...good, seal: 1 }, { ...good, succession: unsigned }])
-      expect(() => eraAfter(firstEra(MANIFEST), bad, 'sent', suite)).toThrow(/^sent: /);
+      expect(() => nextConfiguration(genesisConfiguration(MANIFEST), bad, 'sent', suite)).toThrow(/^sent: /);
     const padded = Buffer.from(JSON.stringify({ ...good, note: 'of a liar' }));
-    keepForwarded(firstEra(MANIFEST), padded, world.at('kept'), suite);
+    storeForwarded(genesisConfiguration(MANIFEST), padded, world.at('kept'), suite);
     expect(world.json('kept/1.succession.json')).toEqual(good);
 
     // d has signed under the successor, and gets no clean log for it: neither when that store is gone,
@@ -197,7 +197,7 @@ describe('nodes in service', () => {
     world.write('d/successors/1.succession.json', good);
     await world.said('d', 'in service', lost);
     const { monitor } = world.nodes.get('d')!.service;
-    await until(() => monitor.status().hindrance !== 'it is starting');
+    await until(() => monitor.status().notReadyReason !== 'it is starting');
     expect(monitor.status()).toMatchObject({ epoch: 1, hindrance: expect.stringMatching(/lost its log/) });
   });
 
@@ -209,7 +209,9 @@ describe('nodes in service', () => {
     const clock = vi.spyOn(Date, 'now').mockImplementation(() => now() + 7_200_000);
     await world.said('ab', 'records unreadable');
     clock.mockRestore();
-    await until(() => [...world.nodes.values()].every(({ service }) => !service.monitor.status().hindrance));
+    await until(() =>
+      [...world.nodes.values()].every(({ service }) => !service.monitor.status().notReadyReason),
+    );
     for (const bank of 'abc') world.write(`${bank}/data.csv`, 'k,v\n1,later\n');
     await world.start('c', { log: 'new' });
     await world.sealed('abc', 0);
@@ -256,7 +258,7 @@ describe('results', () => {
     for (const name of ['000001', '000002']) world.write(`results/${name}.signers.json`, {});
     world.write('progress.json', { published: 8, served: 0, since: 0 });
     const pruned = (keepResults?: number): number[] => {
-      const results = new Results({
+      const results = new ResultWriter({
         results: world.at('results'),
         directory: world.path,
         unmaskedBreaks: false,

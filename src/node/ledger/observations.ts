@@ -11,14 +11,14 @@ import { jsonText } from '../../report/artifacts.js';
 import { nameBreak } from '../../report/model/named-break.js';
 import { Redactor } from '../../report/model/redaction.js';
 import type { SealedOutput } from '../storage/store.js';
-import { registerDocument } from './registers.js';
+import { overrideSetDocument } from './override-sets.js';
 
 /** SHA-256 of a text, hexadecimal. */
-export const digestOf = (text: string): string => createHash('sha256').update(text).digest('hex');
+export const sha256Hex = (text: string): string => createHash('sha256').update(text).digest('hex');
 export const hex32 = v.pipe(v.string(), v.regex(/^[\da-f]{64}$/));
-export const whole = v.pipe(v.number(), v.safeInteger(), v.minValue(0));
+export const naturalNumber = v.pipe(v.number(), v.safeInteger(), v.minValue(0));
 
-const sighting = v.object({
+const observationShape = v.object({
   /** Texts are masked, but guesses can be tested against these digests: nothing shows them. */
   secret: v.object({
     identity: hex32,
@@ -32,19 +32,19 @@ const sighting = v.object({
   /** The field, or `(record)` or `(existence)`. */
   field: v.string(),
   class: v.picklist(['unresolved', 'unvouched', 'divergent']),
-  override: v.nullable(whole),
+  override: v.nullable(naturalNumber),
   sides: v.array(v.object({ banks: v.array(v.string()), holds: v.string(), value: v.nullable(v.string()) })),
 });
 
 /** `sightings.json`. `unnamed` counts breaks whose key this bank may not know: their ids change with each epoch. */
-export const sightingsShape = v.object({
+export const observationsShape = v.object({
   version: v.literal(1),
-  unnamed: whole,
-  breaks: v.array(sighting),
+  unnamed: naturalNumber,
+  breaks: v.array(observationShape),
 });
 
 /** A break in one epoch. */
-export type Sighting = v.InferOutput<typeof sighting>;
+export type BreakObservation = v.InferOutput<typeof observationShape>;
 
 /** What the ledger needs in the folder of an epoch. As confidential as reconciled.csv, and never served. */
 export function ledgerFiles(
@@ -59,13 +59,13 @@ export function ledgerFiles(
       jsonText({ version: 1, canonical: toHex(encode(draftCodec(manifest.size), draft)) }),
     );
     const register = overrideSetIn(draft);
-    if (register) files.set('overrides.json', jsonText(registerDocument(manifest, register)));
+    if (register) files.set('overrides.json', jsonText(overrideSetDocument(manifest, register)));
   }
   if (!outcome || toHex(outcome.root) !== toHex(seal.root)) return files;
   const { schema } = manifest;
   const decided = new Set(manifest.oprf && outcome.explanations.map((each) => toHex(each.keyDigest)));
   const masking = new Redactor(schema);
-  const breaks = outcome.breaks.flatMap((found): Sighting[] => {
+  const breaks = outcome.breaks.flatMap((found): BreakObservation[] => {
     const plain = nameBreak(schema, found, () => undefined);
     const shown = masking.redact(plain);
     // After masking, so that keys are numbered as in breaks.csv.
@@ -82,8 +82,8 @@ export function ledgerFiles(
     return [
       {
         secret: {
-          identity: digestOf(JSON.stringify([plain.keyText, field])),
-          facts: digestOf(JSON.stringify(facts)),
+          identity: sha256Hex(JSON.stringify([plain.keyText, field])),
+          facts: sha256Hex(JSON.stringify(facts)),
           key: toHex(found.entry.keyDigest),
           own: own ? toHex(own.digest) : null,
           ...(witness && { opening: [toHex(keyDigest(schema, vouched.values)), toHex(witness)] }),

@@ -5,11 +5,11 @@ import { loadBls } from '../../../src/crypto/bls/bls-load.js';
 import { createBankKeystore } from '../../../src/crypto/keys/bank-keystore.js';
 import { deriveSecrets, generateMnemonic } from '../../../src/crypto/keys/keys.js';
 import { defineSchema } from '../../../src/data/schema/schema-json.js';
-import { mistakeLine } from '../../../src/node/service/config.js';
-import { inspect } from '../../../src/node/service/inspect.js';
-import { Log } from '../../../src/node/service/logger.js';
-import { folderOf } from '../../../src/node/service/results.js';
-import { type RunOptions, Service } from '../../../src/node/service/service.js';
+import { formatProblem } from '../../../src/node/service/config.js';
+import { inspectNode } from '../../../src/node/service/inspect.js';
+import { NodeLog } from '../../../src/node/service/logger.js';
+import { epochFolder } from '../../../src/node/service/result-writer.js';
+import { NodeService, type ServiceOptions } from '../../../src/node/service/service.js';
 import {
   assembleManifest,
   buildManifestBody,
@@ -23,8 +23,8 @@ import { DEFAULT_PARAMETERS } from '../../../src/protocol/config/parameters.js';
 import { Random } from '../../../src/protocol/local/random.js';
 import { manifestDocument } from '../../../src/protocol/seal/documents.js';
 import { defaultSuite } from '../../../src/protocol/signing/default-suite.js';
+import { Folder } from '../../cli/folder.js';
 import { reservePort } from '../../ports.js';
-import { Folder } from '../folder.js';
 
 export const BANKS = ['a', 'b', 'c', 'd'];
 export const PASSWORD = 'correct horse battery';
@@ -81,7 +81,7 @@ export const until = (holds: () => unknown) => vi.waitUntil(holds, { timeout: 60
 /** Four nodes in this process, on real files and TLS. */
 export class World extends Folder {
   readonly lines: Record<string, unknown>[] = [];
-  readonly nodes = new Map<string, { service: Service; ended: Promise<boolean> }>();
+  readonly nodes = new Map<string, { service: NodeService; ended: Promise<boolean> }>();
   onLine = (_line: Record<string, unknown>): void => {};
 
   async configure(changes: object = {}): Promise<void> {
@@ -110,18 +110,18 @@ export class World extends Folder {
     chmodSync(this.write(name, content), 0o600);
   }
 
-  async start(banks: Iterable<string>, options: RunOptions = {}): Promise<void> {
+  async start(banks: Iterable<string>, options: ServiceOptions = {}): Promise<void> {
     const from = this.lines.length;
     for (const bank of banks) {
-      const { setup, mistakes } = await inspect(this.at(`${bank}/node.json`), options);
-      if (!setup) throw new Error(mistakes.map(mistakeLine).join('\n'));
+      const { setup, mistakes } = await inspectNode(this.at(`${bank}/node.json`), options);
+      if (!setup) throw new Error(mistakes.map(formatProblem).join('\n'));
       const write = (line: string): void => {
         this.lines.push(JSON.parse(line));
         this.onLine(this.lines.at(-1)!);
       };
-      const service = new Service(
+      const service = new NodeService(
         setup,
-        new Log(pino({ level: 'debug', base: { bank } }, { write })),
+        new NodeLog(pino({ level: 'debug', base: { bank } }, { write })),
         options,
       );
       this.nodes.set(bank, { service, ended: service.run() });
@@ -143,7 +143,7 @@ export class World extends Folder {
 
   /** The states of the epoch's folders, once these banks have them with one root. */
   async sealed(banks: Iterable<string>, epoch: number): Promise<string[]> {
-    const folders = [...banks].map((bank) => folderOf(`${bank}/results`, epoch));
+    const folders = [...banks].map((bank) => epochFolder(`${bank}/results`, epoch));
     await until(() => folders.every((folder) => existsSync(this.at(folder))));
     if (new Set(folders.map((folder) => this.json(`${folder}/seal.json`).resultRoot)).size !== 1)
       throw new Error('roots differ');

@@ -11,14 +11,13 @@ import { KeylessNode } from '../host/keyless-node.js';
 import { Node } from '../host/node.js';
 import { signStoredRoot } from '../host/stored-root.js';
 import type { Transport } from '../host/transport.js';
-import { Registers } from '../ledger/registers.js';
+import { OverrideSetStore } from '../ledger/override-sets.js';
 import { libp2pTransport, loadLibp2p } from '../libp2p/transport.js';
 import type { TagEvent, TagOptions } from '../oprf/contract.js';
 import { Cosigner } from '../post-quantum/cosigner.js';
 import { checkedScheme } from '../post-quantum/schemes.js';
 import { connectSigner } from '../signer/connect.js';
-import type { LogState } from '../storage/store.js';
-import { BankStore, type StoreOptions } from '../storage/store.js';
+import { BankStore, type LogState, type StoreOptions } from '../storage/store.js';
 import {
   LINK_REFUSALS,
   type LinkEvent,
@@ -26,30 +25,30 @@ import {
   type PeerTransport,
 } from '../transport/contract.js';
 import { tlsTransport } from '../transport/tls.js';
-import { hasLog, storeOf } from './config.js';
+import { hasLog, storeFolder } from './config.js';
 import type { NodeConfig } from './config-schema.js';
-import { MAX_SUCCESSION_BYTES, openForwarding } from './forwarding.js';
-import { factsOf } from './logger.js';
-import { Overriding } from './overriding.js';
-import type { Engine, Setup, Surroundings } from './parts.js';
-import { folderOf, readProgress } from './results.js';
-import { type Gatherer, Gathering } from './signature-collector.js';
+import { MAX_RECONFIGURATION_BYTES, openForwarding } from './forwarding.js';
+import { errorFields } from './logger.js';
+import { OverrideProvider } from './overriding.js';
+import type { ConsortiumConfiguration } from './reconfiguration.js';
+import { epochFolder, readProgress } from './result-writer.js';
+import type { Session } from './session.js';
+import { type CollectorHost, SealSignatureCollector } from './signature-collector.js';
 import { postQuantumTopic, rootTopic } from './signature-topics.js';
-import type { Era } from './succession.js';
-import type { Term } from './term.js';
+import type { ConnectedBank, NodeSetup, SessionDependencies } from './types.js';
 
 /** Ups and downs of one link that are told in ten seconds. */
-const FLAPS = 8;
+const MAX_LOGGED_FLAPS = 8;
 
 /** Each manifest has a signer of its own: that of a successor listens at the first one's socket with `-E` behind. */
-export const socketOf = (socket: string, { chain }: Era): string =>
+export const signerSocket = (socket: string, { chain }: ConsortiumConfiguration): string =>
   chain.epoch === 0 ? socket : `${socket}-${chain.epoch}`;
 
-const foundingOf = ({ previous, manifest }: Era): Uint8Array =>
-  previous ? foundingOf(previous) : manifest.consortiumId;
+const genesisIdOf = ({ previous, manifest }: ConsortiumConfiguration): Uint8Array =>
+  previous ? genesisIdOf(previous) : manifest.consortiumId;
 
 /** What makes links of a kind. @throws `LINK_PACKAGES` */
-export async function loadLinks(
+export async function loadTransport(
   kind: NodeConfig['transport'],
 ): Promise<(options: LinkOptions) => PeerTransport> {
   if (kind === 'tls') return tlsTransport;
@@ -58,21 +57,21 @@ export async function loadLinks(
 }
 
 /** Opens store or signer, and links. @throws what they do, and leaves nothing open then */
-export async function openEngine(
-  setup: Setup,
-  term: Term,
-  around: Surroundings,
+export async function openConnectedBank(
+  setup: NodeSetup,
+  term: Session,
+  around: SessionDependencies,
   told: LogState | undefined,
-): Promise<Engine> {
+): Promise<ConnectedBank> {
   const { config, monitor } = around;
   const { bank, listen, keys, keepEpochs } = config;
-  const { manifest, chain } = term.era;
-  const makeLinks = await loadLinks(config.transport);
+  const { manifest, chain } = term.consortium;
+  const makeLinks = await loadTransport(config.transport);
   const scheme = await checkedScheme(manifest.banks);
-  const gatherings: Gathering[] = [];
+  const gatherings: SealSignatureCollector[] = [];
   const identity = keys.signer
-    ? await connectSigner(socketOf(keys.signer, term.era))
-    : await setup.keyring.of(term.era);
+    ? await connectSigner(signerSocket(keys.signer, term.consortium))
+    : await setup.keyring.secretsOf(term.consortium);
   const peers = Object.fromEntries(Object.entries(config.peers).filter(([id]) => manifest.indexOf(id) >= 0));
   try {
     const links = makeLinks({
@@ -81,7 +80,7 @@ export async function openEngine(
       identity,
       peers,
       listen,
-      onEvent: (event) => onLink(event, term, around),
+      onEvent: (event) => onLinkEvent(event, term, around),
     });
     const transport: Transport = {
       start: (receive) =>
@@ -90,10 +89,10 @@ export async function openEngine(
           const { channel, message } = decodeFrame(bytes);
           const gathering = gatherings.find(({ topic }) => topic.channel === channel);
           if (gathering) gathering.receive(from, message);
-          else if (channel === 'start-barrier') term.onCall(from, message);
+          else if (channel === 'start-barrier') term.onBarrierStatus(from, message);
           // The node serves the remaining channels, or reports that it does not.
           else if (channel !== 'succession') receive(from, bytes);
-          else if (message.length <= MAX_SUCCESSION_BYTES) term.forwarded.set(from, message);
+          else if (message.length <= MAX_RECONFIGURATION_BYTES) term.forwarded.set(from, message);
           else term.onOutput({ type: 'refused', from, code: 'SUCCESSION_TOO_LONG' });
         }),
       send(to, bytes) {
@@ -104,24 +103,24 @@ export async function openEngine(
     };
     const linked = () => links.status().peers.flatMap(({ state, index }) => (state === 'up' ? [index] : []));
     const history = (epoch: number): Promise<Uint8Array[] | null> => node.history(epoch);
-    const gatherer: Gatherer = {
-      ...{ manifest, index: manifest.indexOf(bank), first: chain.epoch },
+    const gatherer: CollectorHost = {
+      ...{ manifest, index: manifest.indexOf(bank), firstEpoch: chain.epoch },
       ...{ history, linked, send: transport.send, wake: around.wake },
       onRefused: (from, code) => term.onOutput({ type: 'refused', from, code }),
-      onFailure: (error) => around.log.trouble('error', 'seal not co-signed', factsOf(error)),
+      onFailure: (error) => around.log.alert('error', 'seal not co-signed', errorFields(error)),
     };
     const cosigner = 'endorse' in identity ? null : new Cosigner(manifest, bank, identity, history);
     if (scheme) {
-      const founding = foundingOf(term.era);
+      const founding = genesisIdOf(term.consortium);
       const sign = (epoch: number) =>
         node instanceof Node ? cosigner!.sign(epoch, founding) : node.cosign(epoch);
       const topic = postQuantumTopic(
         { manifest, genesisId: founding },
         scheme,
-        (epoch) => folderOf(config.results, epoch),
+        (epoch) => epochFolder(config.results, epoch),
         sign,
       );
-      gatherings.push(new Gathering(topic, gatherer));
+      gatherings.push(new SealSignatureCollector(topic, gatherer));
     }
     const signRoot = (epoch: number): Promise<Uint8Array> =>
       'endorse' in identity
@@ -131,9 +130,9 @@ export async function openEngine(
             { manifest, index: gatherer.index, secrets: identity, suite: setup.suite },
             epoch,
           );
-    const roots = rootTopic(manifest, setup.suite, (epoch) => folderOf(config.results, epoch), signRoot);
-    gatherings.push(new Gathering(roots, gatherer));
-    const overrides = new Overriding(new Registers(config, manifest, setup.suite), around.log);
+    const roots = rootTopic(manifest, setup.suite, (epoch) => epochFolder(config.results, epoch), signRoot);
+    gatherings.push(new SealSignatureCollector(roots, gatherer));
+    const overrides = new OverrideProvider(new OverrideSetStore(config, manifest, setup.suite), around.log);
     const common = {
       manifest,
       transport,
@@ -143,15 +142,15 @@ export async function openEngine(
       },
       onFailure: around.fail,
     };
-    const log = told ?? (keys.signer ? 'existing' : await logStateOf(config, term.era));
-    const store = { bank, directory: storeOf(config.directory, chain.epoch), chain, log, keepEpochs };
+    const log = told ?? (keys.signer ? 'existing' : await logStateOf(config, term.consortium));
+    const store = { bank, directory: storeFolder(config.directory, chain.epoch), chain, log, keepEpochs };
     if (!keys.signer)
-      await passPublished({ ...store, manifest }, around.results.progress.published, setup.suite);
+      await advancePastPublished({ ...store, manifest }, around.results.progress.published, setup.suite);
     const onTags = (event: TagEvent): void =>
-      event.type === 'refused' ? term.onOutput(event) : term.tags!.hear(event);
+      event.type === 'refused' ? term.onOutput(event) : term.oprf!.onEvent(event);
     const tags =
       manifest.oprf && !keys.signer
-        ? { ...(await tagOptionsOf(setup, term.era, around)), onEvent: onTags }
+        ? { ...(await oprfOptionsOf(setup, term.consortium, around)), onEvent: onTags }
         : undefined;
     const node =
       'endorse' in identity
@@ -164,26 +163,26 @@ export async function openEngine(
             secrets: identity,
             tags,
           }).finally(() => tags?.share?.fill(0));
-    const { previous } = term.era;
+    const { previous } = term.consortium;
     let old: PeerTransport | undefined;
     try {
       if (previous && !keys.signer && previous.manifest.indexOf(bank) >= 0)
-        old = await openForwarding(links, term.era, await setup.keyring.of(previous), config);
+        old = await openForwarding(links, term.consortium, await setup.keyring.secretsOf(previous), config);
     } catch (error) {
-      around.log.say('info', 'succession not forwarded', factsOf(error));
+      around.log.write('info', 'succession not forwarded', errorFields(error));
     }
-    setup.keyring.erase(term.era);
+    setup.keyring.erase(term.consortium);
     const endForwarding = async (): Promise<void> => {
       const ending = old?.stop();
       old = undefined;
       await ending;
     };
     return {
-      gatherings,
+      collectors: gatherings,
       tags: node.tags,
-      endForwarding,
+      stopForwarding: endForwarding,
       linked,
-      call(bytes) {
+      announce(bytes) {
         for (const to of linked()) transport.send(to, encodeFrame('start-barrier', bytes));
       },
       status: async () => (node instanceof Node ? node : node.status()),
@@ -200,23 +199,23 @@ export async function openEngine(
   }
 }
 
-async function tagOptionsOf(
-  { keyring }: Setup,
-  era: Era,
-  { config, log }: Surroundings,
+async function oprfOptionsOf(
+  { keyring }: NodeSetup,
+  era: ConsortiumConfiguration,
+  { config, log }: SessionDependencies,
 ): Promise<TagOptions> {
   const before = era.previous?.manifest;
   return {
-    share: await keyring.shareOf(era, (reason) => log.trouble('error', 'no tags served', { reason })),
+    share: await keyring.shareOf(era, (reason) => log.alert('error', 'no tags served', { reason })),
     directory: join(config.directory, 'tags'),
     isFirstShare:
       !before || before.indexOf(config.bank) < 0 || before.oprf?.version !== era.manifest.oprf!.version,
-    threads: config.tagThreads,
+    threads: config.oprfThreads,
   };
 }
 
 /** Whether what lies beside the stores shows that the bank has been in an epoch of this era. @throws `INPUT_UNREADABLE` */
-export function hasBegun(directory: string, { manifest, chain }: Era): boolean {
+export function hasJoinedEpoch(directory: string, { manifest, chain }: ConsortiumConfiguration): boolean {
   const records = join(directory, 'records');
   return (
     readProgress(directory).published > chain.epoch ||
@@ -228,12 +227,12 @@ export function hasBegun(directory: string, { manifest, chain }: Era): boolean {
  * What the store of an era is to find, where the operator has not said. A successor's log is new only beside a predecessor's
  * that knows all that the bank has signed: one that replaced a lost disk cannot say that the bank never went over.
  */
-async function logStateOf({ directory, bank }: NodeConfig, era: Era): Promise<LogState> {
+async function logStateOf({ directory, bank }: NodeConfig, era: ConsortiumConfiguration): Promise<LogState> {
   let before = era.previous;
   while (before && !hasLog(directory, before.chain.epoch)) before = before.previous;
-  if (!before || hasLog(directory, era.chain.epoch) || hasBegun(directory, era)) return 'existing';
+  if (!before || hasLog(directory, era.chain.epoch) || hasJoinedEpoch(directory, era)) return 'existing';
   const { manifest, chain } = before;
-  const store = await BankStore.open({ directory: storeOf(directory, chain.epoch), manifest, bank });
+  const store = await BankStore.open({ directory: storeFolder(directory, chain.epoch), manifest, bank });
   await store.close();
   const codec = logEntryCodec(manifest.size);
   let isLost = false;
@@ -248,7 +247,7 @@ async function logStateOf({ directory, bank }: NodeConfig, era: Era): Promise<Lo
  * Does for a process that was killed what `Node.close` does: moves the log past a sealed epoch whose folder is written. Else the
  * bank would wait for that epoch's rows again, in vain where the others went down with it.
  */
-async function passPublished(options: StoreOptions, published: number, suite: Suite): Promise<void> {
+async function advancePastPublished(options: StoreOptions, published: number, suite: Suite): Promise<void> {
   if (options.log === 'new' || options.log === 'lost') return;
   const { manifest } = options;
   const store = await BankStore.open(options);
@@ -265,23 +264,23 @@ async function passPublished(options: StoreOptions, published: number, suite: Su
   }
 }
 
-function onLink(event: LinkEvent, term: Term, { log, monitor }: Surroundings): void {
+function onLinkEvent(event: LinkEvent, term: Session, { log, monitor }: SessionDependencies): void {
   const peer = event.bank;
   if (event.type === 'up') {
-    log.seldom('info', 'link up', { peer, address: event.address }, FLAPS);
-    term.repeat();
+    log.throttled('info', 'link up', { peer, address: event.address }, MAX_LOGGED_FLAPS);
+    term.announceAgain();
   } else if (event.type === 'down') {
-    log.seldom('warn', 'link down', { peer, code: event.reason }, FLAPS);
+    log.throttled('warn', 'link down', { peer, code: event.reason }, MAX_LOGGED_FLAPS);
     monitor.notice('info', `The link to ${peer} went down (${event.reason}).`);
   } else {
     const { reason: code, address, count } = event;
-    if (code === 'queue-full') term.repeat();
+    if (code === 'queue-full') term.announceAgain();
     monitor.linkRefused(code, count);
     monitor.notice(
       code === 'unreachable' ? 'info' : 'warn',
       `No link with ${peer ?? 'an unknown caller'} (${code}): ${LINK_REFUSALS[code]}.`,
     );
     // The transport has gathered repeats already.
-    log.say('warn', 'link refused', { peer, address, count, code, reason: LINK_REFUSALS[code] });
+    log.write('warn', 'link refused', { peer, address, count, code, reason: LINK_REFUSALS[code] });
   }
 }

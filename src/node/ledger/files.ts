@@ -18,7 +18,11 @@ export function pathsIn(folder: string, pattern: RegExp): string[] {
 export const epochFolders = (results: string): string[] => pathsIn(results, /^\d{6,15}$/);
 
 /** JSON of a shape. What is wrong is named by its place, and not quoted. @throws `INPUT_UNREADABLE` */
-export function shaped<S extends v.GenericSchema>(shape: S, text: string, source: string): v.InferOutput<S> {
+export function parseJsonAs<S extends v.GenericSchema>(
+  shape: S,
+  text: string,
+  source: string,
+): v.InferOutput<S> {
   const parsed = v.safeParse(v.pipe(v.string(), v.parseJson(), shape), text, { abortEarly: true });
   return parsed.success
     ? parsed.output
@@ -26,5 +30,5 @@ export function shaped<S extends v.GenericSchema>(shape: S, text: string, source
 }
 
 /** The same of a file. */
-export const readShaped = <S extends v.GenericSchema>(shape: S, file: string): v.InferOutput<S> =>
-  shaped(shape, new TextDecoder().decode(readInput(file)), file);
+export const readJsonAs = <S extends v.GenericSchema>(shape: S, file: string): v.InferOutput<S> =>
+  parseJsonAs(shape, new TextDecoder().decode(readInput(file)), file);

@@ -1,14 +1,14 @@
 import { describe, expect, it } from 'vitest';
-import {
-  type Call,
-  decodeCall,
-  encodeCall,
-  RollCall,
-  type Stage,
-} from '../../../src/node/service/roll-call.js';
 import { Schedule } from '../../../src/node/service/schedule.js';
+import {
+  type BarrierStage,
+  type BarrierStatus,
+  decodeBarrierStatus,
+  encodeBarrierStatus,
+  StartBarrier,
+} from '../../../src/node/service/start-barrier.js';
 
-const call = (stage: Stage, more: Partial<Call> = {}): Call => ({
+const call = (stage: BarrierStage, more: Partial<BarrierStatus> = {}): BarrierStatus => ({
   epoch: 5,
   stage,
   due: 0,
@@ -24,9 +24,9 @@ const LIES = [
   ),
 ];
 
-function heard(calls: readonly (Call | null)[], follow: number[] = []): RollCall {
-  const roll = new RollCall({ size: 4, faults: 1, quorum: 3 }, follow);
-  for (const [bank, each] of calls.entries()) if (each) roll.calls.set(bank, each);
+function heard(calls: readonly (BarrierStatus | null)[], follow: number[] = []): StartBarrier {
+  const roll = new StartBarrier({ size: 4, faults: 1, quorum: 3 }, follow);
+  for (const [bank, each] of calls.entries()) if (each) roll.statuses.set(bank, each);
   return roll;
 }
 
@@ -34,20 +34,16 @@ describe('the roll call, whatever one of four says', () => {
   it('brings about no epoch, time or haste', () => {
     for (const lie of LIES) {
       const roll = heard([call('idle'), call('idle'), call('idle'), lie], [0]);
-      expect([roll.isWanted(5), roll.isLed(5), roll.epoch, roll.served, roll.due(5)]).toEqual([
-        false,
-        false,
-        5,
-        0,
-        0,
-      ]);
-      expect(heard([call('ready'), call('ready'), call('asks'), lie]).isGathered(5)).toBe(false);
+      expect([roll.isWanted(5), roll.isRequestedByFollowed(5), roll.epoch, roll.served, roll.due(5)]).toEqual(
+        [false, false, 5, 0, 0],
+      );
+      expect(heard([call('ready'), call('ready'), call('asks'), lie]).isWaitOver(5)).toBe(false);
     }
   });
 
   it('is not held up', () => {
     for (const lie of LIES) {
-      expect(heard([call('asks'), null, null, lie], [0]).isLed(5)).toBe(true);
+      expect(heard([call('asks'), null, null, lie], [0]).isRequestedByFollowed(5)).toBe(true);
       expect(heard([call('asks'), call('asks'), call('idle'), lie]).isWanted(5)).toBe(true);
       expect(heard([call('ready'), call('ready'), call('ready'), lie]).hasQuorum(5)).toBe(true);
       expect(heard([call('go'), call('go'), call('go'), lie]).mayBegin(5)).toBe(true);
@@ -58,16 +54,16 @@ describe('the roll call, whatever one of four says', () => {
     for (let i = 0; i < 64; i++) {
       const honest = [0, 2, 4].map((shift) => call(STAGES[(i >> shift) & 3]!));
       if (LIES.some((lie) => heard([...honest, lie]).mayBegin(5)))
-        expect(heard(honest).isGathered(5)).toBe(true);
+        expect(heard(honest).isWaitOver(5)).toBe(true);
     }
   });
 
   it('takes no call that is cut short or goes on', () => {
-    const bytes = encodeCall(call('go'));
-    expect(decodeCall(bytes)).toEqual(call('go'));
+    const bytes = encodeBarrierStatus(call('go'));
+    expect(decodeBarrierStatus(bytes)).toEqual(call('go'));
     for (let length = 0; length < bytes.length; length++)
-      expect(decodeCall(bytes.subarray(0, length))).toBeNull();
-    expect(decodeCall(Uint8Array.of(...bytes, 0))).toBeNull();
+      expect(decodeBarrierStatus(bytes.subarray(0, length))).toBeNull();
+    expect(decodeBarrierStatus(Uint8Array.of(...bytes, 0))).toBeNull();
   });
 });
 
@@ -78,7 +74,7 @@ describe('a schedule', () => {
   it('asks from its time on, until an epoch begins', () => {
     const schedule = minutely();
     expect([-1, 0, 5].map((by) => schedule.due(T + by, 0))).toEqual([0, T, T]);
-    schedule.spend();
+    schedule.clearDue();
     expect(schedule.due(T + 6, 0)).toBe(0);
   });
 
@@ -110,7 +106,7 @@ describe('a schedule', () => {
       let asked = 0;
       for (let minute = 0; minute < 300; minute += 5) {
         if (schedule.due(from + minute * MINUTE, 0) > 0) asked++;
-        schedule.spend();
+        schedule.clearDue();
       }
       expect(asked).toBe(1);
     },

@@ -4,19 +4,19 @@ import { encode } from '../../../src/crypto/encoding/encoding.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
 import { Node } from '../../../src/node/host/node.js';
 import { type Clock, nodeClock } from '../../../src/node/host/transport.js';
-import { askNodeForTag } from '../../../src/node/operator/client.js';
+import { requestOprfTranscript } from '../../../src/node/operator/client.js';
 import { metricsText } from '../../../src/node/operator/metrics.js';
-import { TagDesk } from '../../../src/node/operator/oprf-status.js';
+import { OprfStatusTracker } from '../../../src/node/operator/oprf-status.js';
 import { faultsOf } from '../../../src/node/operator/past.js';
-import { tagsSection } from '../../../src/node/operator/present.js';
+import { oprfSection } from '../../../src/node/operator/present.js';
 import { serveOperator } from '../../../src/node/operator/server.js';
 import type { NodeTags } from '../../../src/node/oprf/contract.js';
 import { writeShare } from '../../../src/node/oprf/share-file.js';
 import { TagHost } from '../../../src/node/oprf/tag-host.js';
-import { inspect } from '../../../src/node/service/inspect.js';
-import type { Engine, Surroundings } from '../../../src/node/service/parts.js';
-import { Patience, RollCall } from '../../../src/node/service/roll-call.js';
-import { Term } from '../../../src/node/service/term.js';
+import { inspectNode } from '../../../src/node/service/inspect.js';
+import { Session } from '../../../src/node/service/session.js';
+import { StartBarrier, StragglerTimeout } from '../../../src/node/service/start-barrier.js';
+import type { ConnectedBank, SessionDependencies } from '../../../src/node/service/types.js';
 import { genesisChain } from '../../../src/protocol/config/chain.js';
 import { type Consortium, createConsortium, keysFrom } from '../../../src/protocol/local/consortium.js';
 import { Random } from '../../../src/protocol/local/random.js';
@@ -25,7 +25,7 @@ import { batchId, signOprfMessage } from '../../../src/protocol/oprf/messages.js
 import { verifyOprfTranscript } from '../../../src/protocol/oprf/transcript.js';
 import { manifestDocument } from '../../../src/protocol/seal/documents.js';
 import { gracePeriodOf } from '../../../src/protocol/sync/epoch-sync.js';
-import { concordat } from '../built.js';
+import { concordat } from '../../cli/built.js';
 import { BANKS, KEYS, MANIFEST, suite, until, World } from './world.js';
 
 const keys = KEYS.map(({ secrets }) => keysFrom(suite.bls, secrets));
@@ -57,19 +57,19 @@ function install({ manifest, shares, secrets }: Consortium, file: string): void 
   }
 }
 
-const desk = (tagAhead?: 'always') =>
-  new TagDesk(manifest, {
-    config: { results: world.path, epochs: { tagAhead } },
-    log: { say() {}, seldom() {}, trouble() {} },
+const tracker = (oprfPrefetch?: 'always') =>
+  new OprfStatusTracker(manifest, {
+    config: { results: world.path, epochs: { oprfPrefetch } },
+    log: { write() {}, throttled() {}, alert() {} },
     wake() {},
     fail() {},
   });
 
 describe('nodes under the private profile', () => {
   it('tag ahead, wait for one that tags, and take a new key without a stop', async () => {
-    await world.configure({ tagThreads: 0, epochs: { gatherMs: 0, evaluationMs: 900_000 } });
+    await world.configure({ oprfThreads: 0, epochs: { gatherMs: 0, evaluationMs: 900_000 } });
     world.write('a/manifest.json', manifestDocument(manifest));
-    const { mistakes } = await inspect(world.at('a/node.json'), { log: 'new', thorough: true });
+    const { mistakes } = await inspectNode(world.at('a/node.json'), { log: 'new', thorough: true });
     expect(mistakes.map(({ reason }) => reason)).toEqual([
       expect.stringContaining('share of the key of tags is not there'),
     ]);
@@ -88,9 +88,11 @@ describe('nodes under the private profile', () => {
     // Three evaluations are left, which one record more takes.
     world.write('a/data.csv', 'k,v\n1,confidential\n2,x\n');
     // All tag until all know that; bank a until the others, a quorum with no time to spare, have decided whether to wait.
-    const rolls = vi.spyOn(RollCall.prototype, 'isWanted').mock.contexts as RollCall[];
-    const waits = vi.spyOn(Patience.prototype, 'isOver').mock;
-    const known = until(() => new Set(rolls.filter((roll) => roll.at(0, 'tagging').length === 4)).size === 4);
+    const rolls = vi.spyOn(StartBarrier.prototype, 'isWanted').mock.contexts as StartBarrier[];
+    const waits = vi.spyOn(StragglerTimeout.prototype, 'isOver').mock;
+    const known = until(
+      () => new Set(rolls.filter((roll) => roll.reached(0, 'tagging').length === 4)).size === 4,
+    );
     const decided = until(() => new Set(waits.contexts).size >= 3).then(() =>
       waits.results.some(({ value }) => value),
     );
@@ -128,12 +130,14 @@ describe('nodes under the private profile', () => {
     });
     const digest = new Uint8Array(32);
     world.secret('token', 'b2'.repeat(32));
-    await expect(askNodeForTag(config, digest)).rejects.toThrow('token is missing or wrong');
+    await expect(requestOprfTranscript(config, digest)).rejects.toThrow('token is missing or wrong');
     world.secret('token', token);
-    expect(verifyOprfTranscript(second.manifest, await askNodeForTag(config, digest)).input).toEqual(digest);
+    expect(verifyOprfTranscript(second.manifest, await requestOprfTranscript(config, digest)).input).toEqual(
+      digest,
+    );
     await server.close();
     await until(() => metricsText(monitor, null).includes('concordat_tag_evaluations_total{client="b"} 4\n'));
-    expect(tagsSection(monitor).markup).toContain('keeps 2 tags');
+    expect(oprfSection(monitor).markup).toContain('keeps 2 tags');
     expect(JSON.stringify(world.lines)).not.toMatch(/confidential|"evidence"|counts of tags|INTERNAL/);
   });
 
@@ -151,7 +155,7 @@ describe('nodes under the private profile', () => {
       const clock: Clock = { after: (delay, ring) => nodeClock.after(cut.get(delay) ?? delay, ring) };
       const { open } = Node;
       vi.spyOn(Node, 'open').mockImplementation((options) => open({ ...options, clock }));
-      await world.configure({ tagThreads: 0, epochs: { gatherMs: 0 } });
+      await world.configure({ oprfThreads: 0, epochs: { gatherMs: 0 } });
       install(first, 'manifest.json');
       for (const bank of BANKS)
         world.write(`${bank}/data.csv`, short.includes(bank) ? 'k,v\n1,x\n2,x\n3,x\n4,x\n' : 'k,v\n1,x\n');
@@ -164,25 +168,25 @@ describe('nodes under the private profile', () => {
     const monitorOf = (bank: string) => world.nodes.get(bank)!.service.monitor;
 
     it('all on one day say what they wait for, and seal after the renewal', async () => {
-      const stages = vi.spyOn(RollCall.prototype, 'isWanted').mock.contexts as RollCall[];
+      const stages = vi.spyOn(StartBarrier.prototype, 'isWanted').mock.contexts as StartBarrier[];
       const nextDay = await startWithShort(BANKS);
       const midnight = new Date(Math.ceil(Date.now() / DAY) * DAY).toJSON();
       world.request(BANKS);
-      await until(() => stages.some((roll) => roll.short(0).length === 4));
+      await until(() => stages.some((roll) => roll.outOfBudget(0).length === 4));
       expect(world.lines.find(({ msg }) => msg === 'tags lacking')).toMatchObject({
         lacking: 2,
         renewsAt: midnight,
         completeAt: midnight,
       });
       const sentence = `it lacks 2 tags; its budget is renewed at ${midnight}, and covers them`;
-      expect(monitorOf('a').status().hindrance).toBe(sentence);
-      expect(tagsSection(monitorOf('a')).markup).toContain(sentence);
+      expect(monitorOf('a').status().notReadyReason).toBe(sentence);
+      expect(oprfSection(monitorOf('a')).markup).toContain(sentence);
       expect(metricsText(monitorOf('a'), null)).toContain('concordat_tag_waiting 1\n');
       expect(world.lines.filter(({ msg }) => msg === 'epoch begun')).toEqual([]);
       nextDay();
       await world.sealed(BANKS, 0);
       expect(world.text('a/results/000000/reconciled.csv')).toBe('k,v\n1,x\n2,x\n3,x\n4,x\n');
-      expect(monitorOf('a').status().hindrance).toBeNull();
+      expect(monitorOf('a').status().notReadyReason).toBeNull();
     });
 
     it('are warned by node check before they start', async () => {
@@ -190,7 +194,7 @@ describe('nodes under the private profile', () => {
       install(first, 'manifest.json');
       const reasonsWith = async (rows: string) => {
         world.write('a/data.csv', `k,v\n${rows}`);
-        const { mistakes } = await inspect(world.at('a/node.json'), { log: 'new', thorough: true });
+        const { mistakes } = await inspectNode(world.at('a/node.json'), { log: 'new', thorough: true });
         return mistakes.map(({ reason }) => reason);
       };
       expect(await reasonsWith('1,x\n2,x\n')).toEqual([]);
@@ -221,7 +225,7 @@ describe('nodes under the private profile', () => {
       nextDay();
       await world.said(['a'], 'tagged');
       // The others wait for all now, however slow the machine is.
-      vi.spyOn(Patience.prototype, 'isOver').mockReturnValue(false);
+      vi.spyOn(StragglerTimeout.prototype, 'isOver').mockReturnValue(false);
       world.request(BANKS);
       await world.sealed(BANKS, 1);
       expect(inputs(1)).toEqual(BANKS);
@@ -229,7 +233,7 @@ describe('nodes under the private profile', () => {
   });
 
   it('take an override from the commands, which say who could not check its witness', async () => {
-    await world.configure({ tagThreads: 0, epochs: { gatherMs: 600_000 } });
+    await world.configure({ oprfThreads: 0, epochs: { gatherMs: 600_000 } });
     install(first, 'manifest.json');
     for (const bank of BANKS)
       world.write(`${bank}/data.csv`, `k,v\n1,${bank}\n${bank === 'a' ? '2,x\n' : ''}`);
@@ -267,9 +271,9 @@ describe('nodes under the private profile', () => {
     const buy = vi.fn(() => new Promise(() => {}));
     const tags = { buy, standing: async () => ({ isFirst: false, meters: [] }) } as unknown as NodeTags;
     const read = async () => ({ dataset: Dataset.fromRecords(manifest.schema, []), isCurrent: () => true });
-    for (const [times, each] of [desk(), desk('always')].entries()) {
-      await each.look(tags);
-      await each.tagAhead(tags, 1, read);
+    for (const [times, each] of [tracker(), tracker('always')].entries()) {
+      await each.poll(tags);
+      await each.prefetch(tags, 1, read);
       expect(buy).toHaveBeenCalledTimes(times);
     }
   });
@@ -281,8 +285,12 @@ describe('nodes under the private profile', () => {
       { manifest, secrets: first.secrets[3]!, identity: suite.identity },
       { type: 'answer', ...heading, evaluated: blinded, proof: new Uint8Array(64) },
     );
-    desk().hear({ type: 'evidence', server: 3, evidence: encode(oprfEvidenceCodec, { blinded, answer }) });
-    const [fault] = faultsOf({ manifest, epoch: 0, linked: [], tags: desk() }, []);
+    tracker().onEvent({
+      type: 'evidence',
+      server: 3,
+      evidence: encode(oprfEvidenceCodec, { blinded, answer }),
+    });
+    const [fault] = faultsOf({ manifest, epoch: 0, linked: [], oprf: tracker() }, []);
     const verify = (under: typeof manifest) =>
       concordat(
         world.path,
@@ -303,14 +311,14 @@ describe('the way to an epoch under tags', () => {
     const at = { now: 0, due: 1, granted: 5000, countsLost: false };
     vi.spyOn(performance, 'now').mockImplementation(() => at.now);
     const data = { source: world.write('data.csv', 'k,v\n1,x\n') };
-    const term = new Term({ manifest, chain: genesisChain(manifest), earlier: [] }, {
+    const term = new Session({ manifest, chain: genesisChain(manifest), earlierEpochs: [] }, {
       config: { bank: 'a', data, directory: world.path, results: world.path, epochs: { follow: [] } },
-      log: { say() {}, seldom() {}, trouble() {} },
+      log: { write() {}, throttled() {}, alert() {} },
       monitor: { phase() {}, output() {}, notice() {} },
       results: { progress: { served: 0 } },
       schedule: { due: () => at.due },
       wake() {},
-    } as unknown as Surroundings);
+    } as unknown as SessionDependencies);
     const buy = vi.fn(async () => ({ end: 'done' }));
     const standing = async () => ({
       ...at,
@@ -320,9 +328,9 @@ describe('the way to an epoch under tags', () => {
     const stageAt = async (now: number) => {
       at.now = now;
       for (const [i, stage] of (['ready', 'ready', 'tagging'] as const).entries())
-        term.roll.calls.set(i + 1, { epoch: term.epoch, stage, due: 0, served: 0, consent: null });
-      for (let turn = 0; turn < 2; turn++) await term.turn(engine as unknown as Engine, true);
-      return term.roll.calls.get(0)!.stage;
+        term.barrier.statuses.set(i + 1, { epoch: term.epoch, stage, due: 0, served: 0, consent: null });
+      for (let turn = 0; turn < 2; turn++) await term.tick(engine as unknown as ConnectedBank, true);
+      return term.barrier.statuses.get(0)!.stage;
     };
     return { at, term, buy, stageAt };
   }
@@ -340,7 +348,7 @@ describe('the way to an epoch under tags', () => {
       term.onOutput({
         type: 'skipped',
         since: 0,
-        chain: { ...term.era.chain, epoch: term.epoch + 1 },
+        chain: { ...term.consortium.chain, epoch: term.epoch + 1 },
       } as never);
     };
     await waits(2500, 2000 + 60_240);

@@ -2,13 +2,13 @@ import { type Html, type HtmlValue, html } from '../../report/html/html.js';
 import { type ColumnHead, dataTable } from '../../report/html/table.js';
 
 /** A row; by its id the page knows it again when others have come before it. */
-export interface Row {
+export interface PageRow {
   readonly id?: string;
   readonly cells: readonly HtmlValue[];
 }
 
 /** A table whose rows become cards on a narrow screen. */
-export function table(caption: string, heads: readonly ColumnHead[], rows: readonly Row[]): Html {
+export function table(caption: string, heads: readonly ColumnHead[], rows: readonly PageRow[]): Html {
   const cell = (head: ColumnHead, value: HtmlValue = ''): Html =>
     html`<td data-title="${String(head)}" class="${typeof head === 'string' ? '' : 'number'}">${value === '' ? '' : html`<div>${value}</div>`}</td>`;
   const lines = rows.map(
@@ -25,7 +25,7 @@ export const time = (at: Date): Html =>
 const MARKS = { good: '●', odd: '▲', bad: '■', soft: '○' };
 
 /** A state by word, shape and colour. */
-export const state = (tone: keyof typeof MARKS, word: string): Html =>
+export const badge = (tone: keyof typeof MARKS, word: string): Html =>
   html`<b class="${tone}"><span class="mark" aria-hidden="true">${MARKS[tone]}</span>${word}</b>`;
 
 /** A remark, or what stands where there is nothing. */

@@ -2,33 +2,33 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { fromHex, toHex } from '../../crypto/encoding/bytes.js';
 import { type Override, readOverride } from '../../data/outcome/override.js';
-import { readShaped } from './folders.js';
+import { readJsonAs } from './files.js';
 import type { Ledger } from './ledger.js';
-import { haveSameTags } from './promises.js';
-import { sightingsShape } from './sightings.js';
-import { refused } from './statements.js';
+import { observationsShape } from './observations.js';
+import { haveSameOprfKey } from './promises.js';
+import { ledgerError } from './statements.js';
 
 type Proposed = Omit<Override, 'number'>;
 type Epochs = Pick<Ledger, 'epochs' | 'manifest'>;
 
 /** Finds the witness (hex) of an override's key among the last breaks that this bank saw under the tags in force. */
-function witnessesIn({ epochs, manifest }: Epochs): (override: Proposed) => string | undefined {
+function knownElements({ epochs, manifest }: Epochs): (override: Proposed) => string | undefined {
   const file = [...epochs.values()]
-    .filter((each) => haveSameTags(each.manifest, manifest))
+    .filter((each) => haveSameOprfKey(each.manifest, manifest))
     .map(({ folder }) => join(folder, 'sightings.json'))
     .findLast((each) => existsSync(each));
-  const breaks = file ? readShaped(sightingsShape, file).breaks : [];
+  const breaks = file ? readJsonAs(observationsShape, file).breaks : [];
   const known = new Map(breaks.flatMap(({ secret }) => (secret.opening ? [secret.opening] : [])));
   return ({ oprfElement: _, ...plain }) =>
     known.get(toHex(readOverride(manifest.schema, { ...plain, number: 0 }).keyDigest));
 }
 
 /** An override with the witness of its key, under the private profile. @throws `LEDGER_REFUSED`, `VALUE_INVALID` */
-export function withWitness(ledger: Epochs, override: Proposed): Proposed {
+export function withOprfElement(ledger: Epochs, override: Proposed): Proposed {
   if (!ledger.manifest.oprf) return override;
   const witness =
-    witnessesIn(ledger)(override) ??
-    refused('the profile is private: a bank proposes overrides only for keys that its last breaks name');
+    knownElements(ledger)(override) ??
+    ledgerError('the profile is private: a bank proposes overrides only for keys that its last breaks name');
   return { ...override, oprfElement: fromHex(witness) };
 }
 
@@ -36,13 +36,13 @@ export function withWitness(ledger: Epochs, override: Proposed): Proposed {
  * Under a false witness an override would find no row. Returns the numbers of those that this bank cannot check.
  * @throws `LEDGER_REFUSED` where it knows another one
  */
-export function expectTrueWitnesses(ledger: Epochs, overrides: readonly Override[]): number[] {
+export function checkOprfElements(ledger: Epochs, overrides: readonly Override[]): number[] {
   if (!ledger.manifest.oprf) return [];
-  const find = witnessesIn(ledger);
+  const find = knownElements(ledger);
   for (const each of overrides) {
     const known = find(each);
     if (known && each.oprfElement && known !== toHex(each.oprfElement))
-      refused(`override ${each.number} has a false witness of its key`);
+      ledgerError(`override ${each.number} has a false witness of its key`);
   }
   return overrides.filter((each) => !find(each)).map(({ number }) => number);
 }

@@ -18,10 +18,10 @@ import type { Suite } from '../../protocol/signing/suite.js';
 import { jsonText } from '../../report/artifacts.js';
 import { asInput, inputError } from '../../system/errors.js';
 import { replaceFile } from '../../system/output.js';
-import { epochFolders, pathsIn, readShaped } from './folders.js';
+import { epochFolders, pathsIn, readJsonAs } from './files.js';
 
 /** A register as people are shown it, sensitive fields masked. */
-export function registerSummary(
+export function overrideSetSummary(
   { schema, banks }: Manifest,
   { version: edition, overrides }: OverrideSet,
   unmasked = false,
@@ -42,24 +42,24 @@ export function registerSummary(
 }
 
 /** The file of a register, which goes from bank to bank. Nothing is masked: who signs must see what. */
-export const registerDocument = (manifest: Manifest, register: OverrideSet) => ({
+export const overrideSetDocument = (manifest: Manifest, register: OverrideSet) => ({
   format: 'concordat-overrides',
   version: 1,
   consortiumId: toHex(manifest.consortiumId),
-  ...registerSummary(manifest, register, true),
+  ...overrideSetSummary(manifest, register, true),
   canonical: toHex(encode(overrideSetCodec, register)),
 });
 
 /** Where a bank has its results and its ledger. */
-export interface Places {
+export interface LedgerFolders {
   readonly results: string;
   readonly ledger: string;
 }
 
 /** A bank's registers of overrides under one manifest: those in its results, and those that wait for a seal. */
-export class Registers {
+export class OverrideSetStore {
   constructor(
-    private readonly places: Places,
+    private readonly folders: LedgerFolders,
     private readonly manifest: Manifest,
     private readonly suite: Suite,
   ) {}
@@ -67,11 +67,11 @@ export class Registers {
   /** A register whose signatures hold, however few they are. @throws `INPUT_UNREADABLE` */
   read(file: string): OverrideSet {
     const { manifest, suite } = this;
-    const json = readShaped(v.looseObject({ canonical: v.string() }), file);
+    const json = readJsonAs(v.looseObject({ canonical: v.string() }), file);
     const register = asInput(file, () =>
       checkOverrideSet(manifest, decode(overrideSetCodec, fromHex(json.canonical))),
     );
-    if (!matchesJson(json, registerDocument(manifest, register)))
+    if (!matchesJson(json, overrideSetDocument(manifest, register)))
       inputError(file, 'it is of another manifest, or what it shows is not what its bytes say');
     if (!isCertified(manifest, suite, register.version, 0)) inputError(file, 'a signature does not verify');
     return register;
@@ -81,7 +81,7 @@ export class Registers {
   offer(register: OverrideSet): boolean {
     if (!isCertified(this.manifest, this.suite, register.version)) return false;
     mkdirSync(this.#folder, { recursive: true, mode: 0o750 });
-    replaceFile(this.#fileOf(register.version), jsonText(registerDocument(this.manifest, register)));
+    replaceFile(this.#fileOf(register.version), jsonText(overrideSetDocument(this.manifest, register)));
     return true;
   }
 
@@ -102,9 +102,9 @@ export class Registers {
 
   /** The one that was sealed last; null before the first. @throws `INPUT_UNREADABLE`, also where this bank lacks it */
   last(): OverrideSet | null {
-    for (const folder of epochFolders(this.places.results).reverse()) {
+    for (const folder of epochFolders(this.folders.results).reverse()) {
       const file = join(folder, 'seal.json');
-      const json = readShaped(v.looseObject({ consortiumId: v.string() }), file);
+      const json = readJsonAs(v.looseObject({ consortiumId: v.string() }), file);
       if (json.consortiumId !== toHex(this.manifest.consortiumId)) break;
       const edition = asInput(file, () => readSeal(json, this.manifest)).header.overrides;
       if (!edition) continue;
@@ -120,7 +120,7 @@ export class Registers {
   }
 
   get #folder(): string {
-    return join(this.places.ledger, 'overrides', toHex(this.manifest.consortiumId).slice(0, 16));
+    return join(this.folders.ledger, 'overrides', toHex(this.manifest.consortiumId).slice(0, 16));
   }
 
   #fileOf(edition: OverrideSetVersion): string {
@@ -137,7 +137,7 @@ export const overrideText = ({
   values,
   exists,
   reason,
-}: ReturnType<typeof registerSummary>['overrides'][number]): string =>
+}: ReturnType<typeof overrideSetSummary>['overrides'][number]): string =>
   `${number}: ${Object.entries(values)
     .map(([name, value]) => `${name} = ${JSON.stringify(value)}`)
     .join(', ')}${exists ? '' : ' does not exist'} (${reason})`;

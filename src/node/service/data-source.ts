@@ -3,14 +3,14 @@ import type { Dataset } from '../../data/records/dataset.js';
 import { daysFromCivil, formatDay } from '../../data/schema/date.js';
 import type { Manifest } from '../../protocol/config/manifest.js';
 import { expectProvable } from '../../protocol/statistics/rows.js';
-import { selected, tableFiles } from '../../sources/bank-tables.js';
+import { applySelection, tableFiles } from '../../sources/bank-tables.js';
 import { isUrl, locate } from '../../sources/locate.js';
 import { inputError } from '../../system/errors.js';
-import { readFiles, tablesOf } from '../datasets/tables.js';
+import { collectTables, readTableFiles } from '../datasets/tables.js';
 import type { NodeConfig } from './config-schema.js';
 
 /** A bank's records for an epoch, and what is to be said of how they were read. */
-export interface Reading {
+export interface EpochRecords {
   readonly dataset: Dataset;
   readonly notices: readonly string[];
   /** Rows that were left out. */
@@ -20,12 +20,12 @@ export interface Reading {
 }
 
 /** When an epoch is. */
-interface Occasion {
+interface ReadContext {
   readonly epochs?: { readonly timezone: string } | undefined;
   /** Its scheduled time in milliseconds since 1970, which a bank that is late shares with the others; 0 for none. */
   readonly due?: number;
   /** The folder that keeps digests for the next epoch; a check has none, and writes nothing. */
-  readonly books?: string;
+  readonly cacheFolder?: string;
 }
 
 function dayBefore(time: number, timeZone: string | undefined, days: number): string {
@@ -40,11 +40,11 @@ function dayBefore(time: number, timeZone: string | undefined, days: number): st
  * @throws what the reader does; `INPUT_UNREADABLE` for an export that is too old, or changed while it was read
  */
 export async function readRecords(
-  { data, bank, epochs, due, books }: Pick<NodeConfig, 'data' | 'bank'> & Occasion,
+  { data, bank, epochs, due, cacheFolder: books }: Pick<NodeConfig, 'data' | 'bank'> & ReadContext,
   manifest: Manifest,
   epoch: number,
   onBadRow?: (row: { file: string; line: number; column: string | null; reason: string }) => void,
-): Promise<Reading> {
+): Promise<EpochRecords> {
   const { schema } = manifest;
   const asOf =
     typeof data.asOf === 'number' ? dayBefore(due || Date.now(), epochs?.timezone, data.asOf) : data.asOf;
@@ -56,9 +56,12 @@ export async function readRecords(
   const isOld = (): boolean =>
     before !== undefined && Date.now() - before > 1000 * (data.maxAgeSeconds ?? Number.POSITIVE_INFINITY);
   if (isOld()) inputError(file, `it is older than ${data.maxAgeSeconds} seconds`);
-  const readings = await readFiles(
+  const readings = await readTableFiles(
     schema,
-    selected(tableFiles([file], [bank], { file, schema, dialects: {} }), schema, { asOf, where: data.where }),
+    applySelection(tableFiles([file], [bank], { file, schema, dialects: {} }), schema, {
+      asOf,
+      where: data.where,
+    }),
     () => {},
     books,
   );
@@ -66,7 +69,7 @@ export async function readRecords(
   for (const row of readings[0]!.table?.badRows ?? []) onBadRow?.(row);
   const skipping = { skipBadRows: data.skipBadRows, setting: 'data.skipBadRows', isTooMany: () => false };
   const check = onBadRow ? null : '`concordat node check`';
-  const { datasets, notices, badRows } = tablesOf(schema, readings, skipping, check);
+  const { datasets, notices, badRows } = collectTables(schema, readings, skipping, check);
   const { dataset } = datasets[0]!;
   expectProvable(manifest, dataset);
   const isCurrent = (): boolean =>
