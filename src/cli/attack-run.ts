@@ -57,7 +57,7 @@ interface Played {
 const TURN_MS = 25;
 
 /** The simulator's driver of a Byzantine bank, with real links and timers. It joins the epochs that the others ask for. */
-export class Bout {
+export class AttackRun {
   readonly #manifest: Manifest;
   readonly #links: PeerTransport;
   readonly #roll: StartBarrier;

@@ -1,13 +1,16 @@
+import { Option } from 'commander';
 import type { Bls } from '../crypto/bls/bls.js';
 import { isConcordatError } from '../crypto/encoding/error.js';
 import { createBankKeystore } from '../crypto/keys/bank-keystore.js';
 import { type BankSecrets, deriveSecrets, generateMnemonic } from '../crypto/keys/keys.js';
-import { DEFAULT_KEYSTORE_COST } from '../crypto/keys/keystore.js';
+import { DEFAULT_KEYSTORE_COST, MAX_OPENING_COST, MIN_KEYSTORE_COST } from '../crypto/keys/keystore.js';
+import { type UnlockOptions, unlockKeystore } from '../node/keys/keystore.js';
 import { jsonText } from '../report/artifacts.js';
 import { inputError, usageError } from '../system/errors.js';
 import { expectNew } from '../system/output.js';
+import { wholeNumber } from './options.js';
 import { progressOn } from './progress.js';
-import { readMnemonic, readPassword } from './terminal/secret-input.js';
+import { keystoreTerminal, readMnemonic, readPassword } from './secret-input.js';
 
 const random = (length: number): Uint8Array => crypto.getRandomValues(new Uint8Array(length));
 
@@ -79,3 +82,14 @@ ${rows.join('\n')}
 
 `);
 }
+
+/** `--max-kdf-cost`, without which a file that costs more than the standard's keystores is not opened. */
+export const maxKdfCostOption = (): Option =>
+  new Option(
+    '--max-kdf-cost <n>',
+    `open a keystore that takes up to 2^n steps (default: ${DEFAULT_KEYSTORE_COST})`,
+  ).argParser(wholeNumber(MIN_KEYSTORE_COST, MAX_OPENING_COST));
+
+/** Like {@link unlockKeystore}, on the terminal of this process. */
+export const openKeystore = (file: string, flags: UnlockOptions, bls: Bls): Promise<BankSecrets> =>
+  unlockKeystore(file, flags, bls, keystoreTerminal);

@@ -1,7 +1,9 @@
 import { InvalidArgumentError, Option } from 'commander';
 import { parseDay } from '../data/schema/date.js';
 import { PROFILES, STATISTICS_MODES } from '../protocol/config/parameters.js';
+import type { ProofsMode } from '../protocol/config/proof-terms.js';
 import { PROOFS_MODES } from '../protocol/config/proof-terms.js';
+import type { ProofOptions } from '../sim/run/proof-options.js';
 import { CONDITION_FORM, parseCondition } from '../sources/dialects/condition.js';
 
 /** The choices of `--protocol`. */
@@ -166,14 +168,14 @@ export const profileOption = (defaultProfile = 'shared'): Option =>
   ).argParser(oneOf(PROFILES));
 
 /** `--oprf-budget`, of the same. */
-export const tagBudgetOption = (): Option =>
+export const oprfBudgetOption = (): Option =>
   new Option(
     '--oprf-budget <n>',
     'evaluations that each bank grants each in a period; a record takes two (default: what changes take, 16 at least)',
   ).argParser(wholeNumber(1, 2 ** 32 - 1));
 
 /** `--oprf-allowance`, of the same. */
-export const tagAllowanceOption = (): Option =>
+export const oprfAllowanceOption = (): Option =>
   new Option('--oprf-allowance <n>', 'more of them, once (default: what the largest book takes)').argParser(
     wholeNumber(0, 2 ** 32 - 1),
   );
@@ -224,3 +226,14 @@ export const newKeyOption = (): Option =>
 /** `--succeeds`. */
 export const succeedsOption = (): Option =>
   new Option('--succeeds <file>', 'the manifest in force, whose profile and key of tags are handed on');
+
+/** What `--proofs` means for a simulation or a rehearsal: real proofs, under development keys. @throws `ZK_PACKAGE_MISSING` */
+export async function dryRunProofs(
+  proofs: ProofsMode | undefined,
+  show: (text: string) => void,
+): Promise<ProofOptions> {
+  if (proofs !== 'required') return {};
+  show('preparing the circuit');
+  const { openProver } = await import('../zk/index.js');
+  return { proofs, prover: await openProver({ keys: 'development' }) };
+}

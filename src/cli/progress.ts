@@ -17,7 +17,7 @@ type Show = (text: string | null) => void;
 let elsewhere: Show | null = null;
 
 /** From here on this thread has no terminal: `show` takes its progress to the one that has. */
-export function showProgressBy(show: Show): void {
+export function redirectProgress(show: Show): void {
   elsewhere = show;
 }
 

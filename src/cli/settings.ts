@@ -67,18 +67,18 @@ export const SETTINGS = {
     2 ** 18,
   ),
   disclosureRateLimit: { option: rateLimitOption, member: whole(0, MAX_U32) },
-  tagBudget: number(
-    '--tag-budget <n>',
+  oprfBudget: number(
+    '--oprf-budget <n>',
     'OPRF evaluations that each bank grants each bank in a period; a new record takes two (default: records / 20, at least 16)',
     1,
   ),
-  tagAllowance: number(
-    '--tag-allowance <n>',
+  oprfAllowance: number(
+    '--oprf-allowance <n>',
     'further evaluations, granted once for each OPRF key, to tag a whole dataset (default: 2.1 × records)',
     0,
   ),
-  tagPeriod: number(
-    '--tag-period <seconds>',
+  oprfPeriod: number(
+    '--oprf-period <seconds>',
     `time after which the OPRF budget is renewed (default: ${DEFAULT_BUDGET_PERIOD}, one day)`,
     1,
     MAX_PERIOD_SECONDS,

@@ -13,7 +13,7 @@ import { decodeScalar, encodeScalar, Scalars } from '../../src/crypto/oprf/ristr
 import { nobleRistretto } from '../../src/crypto/oprf/ristretto-noble.js';
 import { defineSchema } from '../../src/data/schema/schema-json.js';
 import { eraseShare, writeShare } from '../../src/node/oprf/share-file.js';
-import { KeyFolder } from '../../src/node/setup/share-folder.js';
+import { ShareFolder } from '../../src/node/setup/share-folder.js';
 import { proposeManifest, revealShare, setupKeys, signManifest } from '../../src/protocol/config/joining.js';
 import { DEFAULT_PARAMETERS } from '../../src/protocol/config/parameters.js';
 import { Dkg } from '../../src/protocol/oprf/dkg/dkg.js';
@@ -169,7 +169,7 @@ export async function keyAttacks() {
   const onDisk = (attack) => () => {
     const folder = mkdtempSync(join(tmpdir(), 'concordat-'));
     try {
-      const own = new KeyFolder(folder, 'a', four[0].secrets);
+      const own = new ShareFolder(folder, 'a', four[0].secrets);
       const offers = founding().generation.plan.offers.with(0, own.offer(null));
       const deal = (generation) =>
         own.dealing(generation, (mine) => generation.deal(0, mine, four[0].secrets));

@@ -1,6 +1,6 @@
 import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
-import { openKeystore } from '../../src/cli/files/bank-files.js';
+import { openKeystore } from '../../src/cli/keystore.js';
 import { loadBls } from '../../src/crypto/bls/bls-load.js';
 import { fromHex, toHex } from '../../src/crypto/encoding/bytes.js';
 import { identity } from '../../src/crypto/keys/identity.js';

@@ -26,7 +26,7 @@ export class Member {
   #orders = 0;
   #restart;
 
-  /** @param liar the arguments of `concordat spar`; none for an honest bank */
+  /** @param liar the arguments of `concordat attack`; none for an honest bank */
   constructor(stage, index, place, liar) {
     const id = `bank-${index}`;
     Object.assign(this, { stage, index, id, place, liar, folder: join(stage.root, id) });

@@ -276,7 +276,7 @@ export class Stage {
       );
     }
     for (const liar of liars) {
-      liar.report = json(join(liar.folder, 'spar.json'));
+      liar.report = json(join(liar.folder, 'attack.json'));
       const { epochs, acted, proven } = liar.report;
       this.note(`${liar.id} sparred: ${JSON.stringify({ epochs: epochs.length, acted, proven })}`);
     }

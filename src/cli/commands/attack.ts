@@ -11,17 +11,17 @@ import { createTrackedAdversary } from '../../sim/adversaries/strategy/observed.
 import { usageError } from '../../system/errors.js';
 import { expectFile, replaceFile } from '../../system/output.js';
 import { STOP_SIGNALS } from '../../system/signals.js';
-import { Bout } from '../attack-run.js';
+import { AttackRun } from '../attack-run.js';
 import { wholeNumber } from '../options.js';
-import { sayBeside } from '../output.js';
-import { keystoreTerminal } from '../terminal/secret-input.js';
+import { linePrinter } from '../output.js';
+import { keystoreTerminal } from '../secret-input.js';
 
 const HELP = `
 Runs in the place of that bank's node, with its keys. What it signs stays
 evidence against the bank, and some strategies make others disclose records.
 \`concordat simulate --help\` lists the strategies.`;
 
-/** `concordat spar`: a hostile member of one's own staging consortium. */
+/** `concordat attack`: a hostile member of one's own staging consortium. */
 export function define(command: Command): void {
   command
     .argument('<strategy...>', 'of the simulator; several act together')
@@ -32,13 +32,13 @@ export function define(command: Command): void {
     .option('--seed <n>', 'decides its choices', wholeNumber(0), 1)
     .option('--accomplices <bank...>', 'other members that spar, with the same seed')
     .option('--trigger <json>', 'when it attacks, as in a scenario of the campaign')
-    .option('--report <file>', 'where the report goes', 'spar.json')
+    .option('--report <file>', 'where the report goes', 'attack.json')
     .option('--json', 'print the report too')
     .addHelpText('after', HELP)
     .action(async (strategies, flags) => spar(strategies, flags));
 }
 
-interface SparFlags {
+interface AttackFlags {
   readonly config: string;
   readonly staging?: string;
   readonly epochs?: number;
@@ -68,11 +68,11 @@ const triggerSchema = v.pipe(
   ]),
 );
 
-/** `concordat spar`. The exit code is 1 when the others did not hold, or sealed no epoch against it. */
-export async function spar(strategies: readonly string[], flags: SparFlags): Promise<void> {
+/** `concordat attack`. The exit code is 1 when the others did not hold, or sealed no epoch against it. */
+export async function spar(strategies: readonly string[], flags: AttackFlags): Promise<void> {
   const trigger = v.safeParse(triggerSchema, flags.trigger ?? '{"kind":"always"}');
   if (!trigger.success) usageError(`--trigger: ${trigger.issues[0].message}`);
-  const say = sayBeside(flags);
+  const say = linePrinter(flags);
   const acted = new Set<string>();
   const adversary = createTrackedAdversary({ strategies, trigger: trigger.output }, acted);
   expectFile(flags.report);
@@ -101,7 +101,7 @@ export async function spar(strategies: readonly string[], flags: SparFlags): Pro
     for (const [signal] of STOP_SIGNALS) process.on(signal, stop);
     const { seed, epochs = Infinity, patience = 2 * manifest.parameters.delta } = flags;
     const plan = { adversary, accomplices, seed, epochs, patienceMs: 1000 * patience, say };
-    const bout = new Bout(
+    const bout = new AttackRun(
       setup,
       await setup.keyring.secretsOf(setup.consortium),
       await loadTransport(transport),
@@ -110,7 +110,7 @@ export async function spar(strategies: readonly string[], flags: SparFlags): Pro
     const found = await bout.run(stopping.signal);
     const held = found.violations.length === 0 && found.epochs.length > 0;
     const report = {
-      format: 'concordat-spar',
+      format: 'concordat-attack',
       version: 1,
       consortiumId,
       bank,

@@ -38,8 +38,9 @@ import { drawTable } from '../../report/terminal/table.js';
 import { usageError } from '../../system/errors.js';
 import { expectPermissions, readJson } from '../../system/input.js';
 import { replaceFile, SECRET_FILE, writeNewFiles } from '../../system/output.js';
-import { maxKdfCostOption, openKeystore, toldAsJson } from '../files/bank-files.js';
+import { maxKdfCostOption, openKeystore } from '../keystore.js';
 import { choice, wholeNumber } from '../options.js';
+import { withJsonFailure } from '../output.js';
 
 /** `concordat breaks`: the breaks of all epochs in a node's results. The node may run meanwhile. */
 export function define(command: Command): void {
@@ -51,7 +52,7 @@ export function define(command: Command): void {
     return subcommand.action(async () => {
       const flags = subcommand.opts<BreaksFlags>();
 
-      await toldAsJson(flags.json, () => ACTIONS[name](flags, subcommand.args));
+      await withJsonFailure(flags.json, () => ACTIONS[name](flags, subcommand.args));
     });
   };
   const add: typeof bare = (...what) =>

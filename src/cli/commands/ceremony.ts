@@ -4,6 +4,7 @@ import { loadBls } from '../../crypto/bls/bls-load.js';
 import { toHex } from '../../crypto/encoding/bytes.js';
 import { identity } from '../../crypto/keys/identity.js';
 import { expectKeystore, type UnlockOptions } from '../../node/keys/keystore.js';
+import { readSetupFile } from '../../node/setup/bank-files.js';
 import { jsonText } from '../../report/artifacts.js';
 import { paintFor } from '../../report/terminal/paint.js';
 import { label } from '../../report/text/summary.js';
@@ -15,15 +16,16 @@ import {
   verifyCeremony,
 } from '../../zk/ceremony/ceremony.js';
 import type { CeremonyOptions } from '../../zk/ceremony/ceremony-options.js';
-import { maxKdfCostOption, openKeystore, readOneOf, toldAsJson } from '../files/bank-files.js';
+import { maxKdfCostOption, openKeystore } from '../keystore.js';
+import { withJsonFailure } from '../output.js';
 import { progressOn } from '../progress.js';
-import { PASSWORD_HELP } from '../terminal/secret-input.js';
+import { PASSWORD_HELP } from '../secret-input.js';
 
 interface Flags {
   readonly json?: boolean;
 }
 
-const banksOf = (files: readonly string[]) => files.map((file) => readOneOf(file, ['keys']).keys);
+const banksOf = (files: readonly string[]) => files.map((file) => readSetupFile(file, ['keys']).keys);
 
 /** `concordat ceremony`: the keys of proofs, made by the banks in turn. */
 export function define(command: Command): void {
@@ -81,7 +83,7 @@ async function run(
   const onSignal = (name: NodeJS.Signals) => stop.abort(name);
   process.once('SIGINT', onSignal).once('SIGTERM', onSignal);
   try {
-    await toldAsJson(json, async () => {
+    await withJsonFailure(json, async () => {
       const status = await action({ folder, progress: progress.show, signal: stop.signal }).finally(
         progress.clear,
       );

@@ -10,14 +10,14 @@ import { jsonText } from '../../report/artifacts.js';
 import type { Paint } from '../../report/terminal/paint.js';
 import { paintFor } from '../../report/terminal/paint.js';
 import { counted } from '../../report/text/amount.js';
-import { page, termsFacts } from '../../report/text/decision.js';
+import { decisionFacts, page } from '../../report/text/decision.js';
+import { DRY_RUN_FACT } from '../../report/text/seal.js';
 import { DECISION_ADVERSARIES, type DecisionAdversary } from '../../sim/decisions/adversaries.js';
 import type { SimulatedDecision, SimulatedVoter } from '../../sim/decisions/simulate-decision.js';
 import { NETWORK_PRESETS, type NetworkPreset } from '../../sim/network/presets.js';
 import { usageError } from '../../system/errors.js';
 import { expectDirectory, writeDirectory } from '../../system/output.js';
 import { type Assignment, assignments, choice, names, oneOf, wholeNumber } from '../options.js';
-import { REHEARSAL_FACT } from '../output.js';
 import { progressOn } from '../progress.js';
 
 const OPINIONS = [...DECISION_CHOICES, 'absent'] as const;
@@ -218,7 +218,7 @@ export function decisionLines(
   paint: Paint,
 ): string[] {
   const { manifest, result, attempts, violations } = ran;
-  const facts = termsFacts(manifest, result.terms, result);
+  const facts = decisionFacts(manifest, result.terms, result);
   facts.push(['Attempts', attempts.join(', then ')]);
   for (const { id, adversary, vote, reason, faulty, outcome } of perBank(ran, banks)) {
     const said = faulty
@@ -231,7 +231,7 @@ export function decisionLines(
   }
   for (const violation of violations) facts.push(['Violated', violation]);
   if (!result.certificate) facts.push(['Next', 'nothing is final; one more --votes makes another attempt']);
-  facts.push(REHEARSAL_FACT);
+  facts.push(DRY_RUN_FACT);
   if (out !== undefined) facts.push(['Written', `decision.json and manifest.json in ${out}`]);
   const told = `${result.outcome}: ${MEANINGS[result.outcome]}`;
   if (violations.length > 0) return page(paint.red('✘ a guarantee was violated'), facts, paint);

@@ -12,8 +12,8 @@ import {
 import type { UnlockOptions } from '../../node/keys/keystore.js';
 import { sharesBeside } from '../../node/oprf/share-file.js';
 import { loadPostQuantum } from '../../node/post-quantum/schemes.js';
-import { readPredecessor } from '../../node/setup/manifest-file.js';
-import { KeyFolder } from '../../node/setup/share-folder.js';
+import { bankFiles, readPredecessor } from '../../node/setup/bank-files.js';
+import { ShareFolder } from '../../node/setup/share-folder.js';
 import { chosenProfile } from '../../node/setup/terms.js';
 import { type SetupKeys, setupKeys } from '../../protocol/config/joining.js';
 import { keysDocument, readSetupDocument } from '../../protocol/config/joining-documents.js';
@@ -25,11 +25,10 @@ import { paintFor } from '../../report/terminal/paint.js';
 import { label } from '../../report/text/summary.js';
 import { usageError } from '../../system/errors.js';
 import { expectNew, PUBLIC_FILE, SECRET_FILE, writeNewFiles } from '../../system/output.js';
-import { bankFiles, maxKdfCostOption, openKeystore } from '../files/bank-files.js';
-import { expectName, newKeystore, showMnemonic } from '../keystore.js';
+import { expectName, maxKdfCostOption, newKeystore, openKeystore, showMnemonic } from '../keystore.js';
 import { lostShareOption, oneOf, sharesOption, succeedsOption, wholeNumber } from '../options.js';
+import { PASSWORD_HELP } from '../secret-input.js';
 import { SETTINGS } from '../settings.js';
-import { PASSWORD_HELP } from '../terminal/secret-input.js';
 
 interface KeygenFlags extends UnlockOptions {
   readonly profile?: Profile;
@@ -123,7 +122,7 @@ async function run(flags: KeygenFlags): Promise<void> {
   const made = flags.keystore === undefined ? await newKeystore(files.keystore, flags, bls) : null;
   const secrets = made?.secrets ?? (await openKeystore(files.keystore, flags, bls));
 
-  const shares = new KeyFolder(flags.shares ?? sharesBeside(keystore), id, secrets);
+  const shares = new ShareFolder(flags.shares ?? sharesBeside(keystore), id, secrets);
   const offer = profile === 'private' && { keyOffer: shares.offer(predecessor, flags.lostShare) };
   const keys = keysDocument({ ...publicOf(bls, secrets, id, scheme), ...offer });
   // What is published is read as the others will read it, before anything of it is written.

@@ -4,8 +4,8 @@ import type { Bls } from '../../crypto/bls/bls.js';
 import { loadBls } from '../../crypto/bls/bls-load.js';
 import { toHex } from '../../crypto/encoding/bytes.js';
 import { checkedScheme } from '../../node/post-quantum/schemes.js';
-import { complaining } from '../../node/setup/complaint.js';
-import { expectNoOther, readPredecessor } from '../../node/setup/manifest-file.js';
+import { expectNoOtherManifest, readPredecessor, readSetupFiles } from '../../node/setup/bank-files.js';
+import { withComplaintFile } from '../../node/setup/complaint.js';
 import { banksOfOtherProfile, proofTerms, proposedTerms, type Settings } from '../../node/setup/terms.js';
 import {
   assembleManifest,
@@ -29,8 +29,8 @@ import { label } from '../../report/text/summary.js';
 import { readSchema } from '../../sources/schema-file.js';
 import { usageError } from '../../system/errors.js';
 import { expectFile, writeFile } from '../../system/output.js';
-import { readDocuments, toldAsJson } from '../files/bank-files.js';
 import { newKeyOption, succeedsOption } from '../options.js';
+import { withJsonFailure } from '../output.js';
 import { progressOn } from '../progress.js';
 import { asOption, SETTINGS } from '../settings.js';
 
@@ -65,7 +65,7 @@ export function define(command: Command): void {
     .option('--json', 'print what was made as JSON')
     .addHelpText('after', HELP)
     .action((files: readonly string[], flags: ManifestFlags) =>
-      toldAsJson(flags.json, () => run(files, flags)),
+      withJsonFailure(flags.json, () => run(files, flags)),
     );
 }
 
@@ -74,14 +74,14 @@ async function run(files: readonly string[], flags: ManifestFlags): Promise<void
   const progress = progressOn(process.stderr);
   progress.show('checking what the banks sent');
   try {
-    await complaining(dirname(flags.out), () => make(files, flags));
+    await withComplaintFile(dirname(flags.out), () => make(files, flags));
   } finally {
     progress.clear();
   }
 }
 
 async function make(files: readonly string[], flags: ManifestFlags): Promise<void> {
-  const documents = readDocuments(files);
+  const documents = readSetupFiles(files);
   const suite = defaultSuite(await loadBls());
   const proposal = await proposalOf(documents, flags, suite.bls);
   await checkedScheme(proposal.banks);
@@ -184,7 +184,7 @@ function writeProposal(proposal: ManifestProposal, { out, json }: ManifestFlags)
 
 function writeManifest(manifest: Manifest, { out, json }: ManifestFlags): void {
   const text = jsonText(manifestDocument(manifest));
-  expectNoOther(out, text);
+  expectNoOtherManifest(out, text);
   writeFile(out, text);
   const consortiumId = toHex(manifest.consortiumId);
   const paint = paintFor(process.stdout, process.env);

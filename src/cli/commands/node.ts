@@ -28,7 +28,8 @@ import { errorFields, NodeLog, openLogger } from '../../node/service/logger.js';
 import { ledgerOf } from '../../node/service/result-writer.js';
 import { Schedule } from '../../node/service/schedule.js';
 import { NodeService, type ServiceOptions } from '../../node/service/service.js';
-import { complaining } from '../../node/setup/complaint.js';
+import { bankFiles, writeOnce } from '../../node/setup/bank-files.js';
+import { withComplaintFile } from '../../node/setup/complaint.js';
 import { found, OTHER } from '../../node/setup/exchange.js';
 import { proposedTerms } from '../../node/setup/terms.js';
 import { BankStore } from '../../node/storage/store.js';
@@ -46,11 +47,10 @@ import { usageError } from '../../system/errors.js';
 import { expectPermissions } from '../../system/input.js';
 import { expectDirectory, SECRET_FILE, writeNewFiles } from '../../system/output.js';
 import { deferSignals, STOP_SIGNALS, stoppedAfterWriting } from '../../system/signals.js';
-import { bankFiles, openKeystore, writeOnce } from '../files/bank-files.js';
-import { expectName, newKeystore, showMnemonic } from '../keystore.js';
+import { expectName, newKeystore, openKeystore, showMnemonic } from '../keystore.js';
 import { wholeNumber } from '../options.js';
+import { keystoreTerminal, PASSWORD_HELP } from '../secret-input.js';
 import { asMember, settingMembers } from '../settings.js';
-import { keystoreTerminal, PASSWORD_HELP } from '../terminal/secret-input.js';
 
 const HELP = `
 Without a command it runs the node: concordat node --config node.json
@@ -63,7 +63,7 @@ the id that it prints with every other bank before you start the node.
 
 The profile is private, which needs "records", the number of records of the
 largest bank, unless consortium.json says "profile": "shared". That file takes
-every setting of \`concordat manifest\`: --tag-budget is "tagBudget", and so on.
+every setting of \`concordat manifest\`: --oprf-budget is "oprfBudget", and so on.
 ${PASSWORD_HELP}`;
 
 /** `concordat node`: a bank as a service. */
@@ -244,7 +244,7 @@ export async function initNode(file: string, flags: InitFlags): Promise<void> {
     writeNewFiles([{ path: files.keystore, text: made.text, mode: SECRET_FILE }]);
     showMnemonic(made.mnemonic);
   }
-  const manifest = await complaining(exchange, () =>
+  const manifest = await withComplaintFile(exchange, () =>
     found({ agreed, settings, scheme }, { bank, ids, files, exchange }, secrets, suite),
   ).finally(() => secrets.erase());
 

@@ -22,11 +22,11 @@ import {
 import { defaultSuite } from '../../protocol/signing/default-suite.js';
 import { jsonText } from '../../report/artifacts.js';
 import { printable } from '../../report/terminal/printable.js';
-import { toldReceipt } from '../../report/text/receipt.js';
+import { asVerification } from '../../report/text/not-verified.js';
+import { describeReceipt } from '../../report/text/receipt.js';
 import { usageError } from '../../system/errors.js';
 import { readJson } from '../../system/input.js';
 import { expectFile, expectNoInput, writeFile } from '../../system/output.js';
-import { attributed } from '../files/not-verified.js';
 
 const repeated = (value: string, earlier: readonly string[] = []): string[] => [...earlier, value];
 
@@ -41,7 +41,7 @@ export function define(command: Command): void {
       '--node <config>',
       'under the private profile: this running node buys the tag of a key without a row',
     )
-    .option('--tag <receipt>', 'take that tag from an earlier receipt of the key instead')
+    .option('--oprf-from <receipt>', 'take that tag from an earlier receipt of the key instead')
     .option('--signers <file>', 'the signers.json of another bank; may be repeated', repeated)
     .option('--out <file>', 'where the receipt is written', 'receipt.json')
     .option('--json', 'print what it says as JSON')
@@ -54,7 +54,7 @@ export interface ReceiptFlags {
   readonly manifest?: string;
   readonly absent?: boolean;
   readonly node?: string;
-  readonly tag?: string;
+  readonly oprfFrom?: string;
   readonly signers?: readonly string[];
   readonly out: string;
   readonly json?: boolean;
@@ -80,16 +80,16 @@ export async function issue(folder: string, flags: ReceiptFlags): Promise<void> 
   );
   const [sealJson, manifestJson] = [readJson(sealFile), readJson(manifestFile)];
   const suite = defaultSuite(await loadBls());
-  const manifest = attributed(manifestFile, () => readManifest(manifestJson, suite));
-  const seal = attributed(sealFile, () => readSeal(sealJson, manifest));
+  const manifest = asVerification(manifestFile, () => readManifest(manifestJson, suite));
+  const seal = asVerification(sealFile, () => readSeal(sealJson, manifest));
   const signatures = signerFiles.flatMap((file) => readSignatures(manifest, file));
-  const result = attributed(table, readResult(manifest.schema, table));
-  const issuer = attributed(
+  const result = asVerification(table, readResult(manifest.schema, table));
+  const issuer = asVerification(
     folder,
     () => new ReceiptIssuer({ manifest, seal, ...result }, signatures, suite),
   );
-  const receipt = await receiptFor(issuer, flags, flags.tag ? transcriptIn(flags.tag) : undefined);
-  const { json } = toldReceipt(manifest, receipt, suite);
+  const receipt = await receiptFor(issuer, flags, flags.oprfFrom ? transcriptIn(flags.oprfFrom) : undefined);
+  const { json } = describeReceipt(manifest, receipt, suite);
   writeFile(out, jsonText(receipt));
   const shows = {
     present: 'It shows all values of that row, and nothing of other rows.',
@@ -109,8 +109,8 @@ export async function issue(folder: string, flags: ReceiptFlags): Promise<void> 
 
 function transcriptIn(file: string): Uint8Array {
   const json = readJson(file);
-  const { transcript } = attributed(file, () => readReceipt(json));
-  return fromHex(transcript ?? usageError(`--tag: ${file} has no transcript of a tag`));
+  const { transcript } = asVerification(file, () => readReceipt(json));
+  return fromHex(transcript ?? usageError(`--oprf-from: ${file} has no transcript of a tag`));
 }
 
 async function receiptFor(
@@ -125,7 +125,8 @@ async function receiptFor(
     if (!isConcordatError(error)) throw error;
     const { digest } = error.detail as ReceiptError;
     if (digest) {
-      if (!node) usageError(`${error.message}: --node buys one, --tag takes that of an earlier receipt`);
+      if (!node)
+        usageError(`${error.message}: --node buys one, --oprf-from takes that of an earlier receipt`);
 
       return receiptFor(issuer, flags, await requestOprfTranscript(node, digest));
     }

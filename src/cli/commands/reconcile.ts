@@ -5,7 +5,7 @@ import { listedNames } from '../../data/resolve/bank-names.js';
 import { type ReconcileOutcome, reconcile } from '../../index.js';
 import { collectTables, readTableFiles, tablesVisibleTo } from '../../node/datasets/tables.js';
 import { SIGNERS_FILE, signaturesJson, TREE_FILE, treeJson } from '../../node/service/result-files.js';
-import { expectNoFounding } from '../../node/setup/manifest-file.js';
+import { expectNoRealManifest } from '../../node/setup/bank-files.js';
 import type { StatisticsMode } from '../../protocol/config/parameters.js';
 import type { ProofsMode } from '../../protocol/config/proof-terms.js';
 import type { ProfileOptions } from '../../protocol/local/options.js';
@@ -37,7 +37,6 @@ import { readSchemaFile, type SchemaFile } from '../../sources/schema-file.js';
 import { outputError, usageError } from '../../system/errors.js';
 import { expectDirectory, expectNoInput, type OutputFiles, writeDirectory } from '../../system/output.js';
 import { ADVERSARIES_HELP } from '../adversaries-help.js';
-import { rehearsedProofs } from '../files/proof-keys.js';
 import {
   type Assignment,
   asOfOption,
@@ -46,6 +45,9 @@ import {
   choice,
   commandLine,
   compressOption,
+  dryRunProofs,
+  oprfAllowanceOption,
+  oprfBudgetOption,
   profileOption,
   proofsOption,
   rateLimitOption,
@@ -53,8 +55,6 @@ import {
   shareLimit,
   someOf,
   statisticsOption,
-  tagAllowanceOption,
-  tagBudgetOption,
   whereOption,
   wholeNumber,
 } from '../options.js';
@@ -107,8 +107,8 @@ export function define(command: Command): void {
     .addOption(statisticsOption())
     .addOption(proofsOption())
     .addOption(profileOption())
-    .addOption(tagBudgetOption())
-    .addOption(tagAllowanceOption())
+    .addOption(oprfBudgetOption())
+    .addOption(oprfAllowanceOption())
     .addOption(rateLimitOption())
     .addOption(compressOption())
     .option('--adversary <bank=name>', 'make a bank lie; may be repeated', assignments)
@@ -150,7 +150,7 @@ async function run(bankFiles: readonly string[], flags: ReconcileFlags): Promise
   const banks = bankNames(bankFiles);
   expectEnough(banks, flags);
   expectDirectory(flags.out);
-  expectNoFounding(flags.out);
+  expectNoRealManifest(flags.out);
   expectNoInput(flags.out, WRITTEN, [
     flags.schema,
     ...bankFiles.map((name) => tryLocate(name)?.from ?? name),
@@ -183,7 +183,7 @@ async function run(bankFiles: readonly string[], flags: ReconcileFlags): Promise
       ...(flags.faults === undefined ? {} : { faults: flags.faults }),
       ...(flags.statistics === undefined ? {} : { statistics: flags.statistics }),
       ...(flags.disclosureRateLimit === undefined ? {} : { disclosureRateLimit: flags.disclosureRateLimit }),
-      ...(await rehearsedProofs(flags.proofs, progress.show)),
+      ...(await dryRunProofs(flags.proofs, progress.show)),
       ...(flags.profile && { profile: flags.profile }),
       ...(flags.oprfBudget && { oprfBudget: flags.oprfBudget }),
       ...(flags.oprfAllowance === undefined ? {} : { oprfAllowance: flags.oprfAllowance }),
@@ -198,7 +198,7 @@ async function run(bankFiles: readonly string[], flags: ReconcileFlags): Promise
       : new Map();
     progress.show('writing the result');
     if (files.size > 0) {
-      expectNoFounding(flags.out);
+      expectNoRealManifest(flags.out);
       writeDirectory(flags.out, files);
     }
     const names = [...files.keys()].map((name) => join(flags.out, name));

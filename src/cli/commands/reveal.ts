@@ -5,7 +5,8 @@ import { equalBytes, toHex } from '../../crypto/encoding/bytes.js';
 import { expectKeystore, type UnlockOptions } from '../../node/keys/keystore.js';
 import { sharesBeside } from '../../node/oprf/share-file.js';
 import { checkedScheme } from '../../node/post-quantum/schemes.js';
-import { KeyFolder } from '../../node/setup/share-folder.js';
+import { bankFiles, expectWrittenBy, readSetupFile, writeOnce } from '../../node/setup/bank-files.js';
+import { ShareFolder } from '../../node/setup/share-folder.js';
 import { proposeManifest, revealShare } from '../../protocol/config/joining.js';
 import { revealDocument } from '../../protocol/config/joining-documents.js';
 import { privacyNotice } from '../../protocol/config/profile.js';
@@ -16,17 +17,10 @@ import { paintFor } from '../../report/terminal/paint.js';
 import { consortiumLines, privacyLines } from '../../report/text/consortium-lines.js';
 import { label } from '../../report/text/summary.js';
 import { outputError } from '../../system/errors.js';
-import {
-  bankFiles,
-  expectEarlier,
-  maxKdfCostOption,
-  openKeystore,
-  readOneOf,
-  toldAsJson,
-  writeOnce,
-} from '../files/bank-files.js';
+import { maxKdfCostOption, openKeystore } from '../keystore.js';
 import { sharesOption } from '../options.js';
-import { PASSWORD_HELP } from '../terminal/secret-input.js';
+import { withJsonFailure } from '../output.js';
+import { PASSWORD_HELP } from '../secret-input.js';
 
 interface RevealFlags extends UnlockOptions {
   readonly keystore: string;
@@ -53,24 +47,27 @@ export function define(command: Command): void {
     .addOption(maxKdfCostOption())
     .option('--json', 'print what was done as JSON')
     .addHelpText('after', HELP)
-    .action((file: string, flags: RevealFlags) => toldAsJson(flags.json, () => run(file, flags)));
+    .action((file: string, flags: RevealFlags) => withJsonFailure(flags.json, () => run(file, flags)));
 }
 
 async function run(proposalFile: string, flags: RevealFlags): Promise<void> {
   const files = bankFiles(flags.keystore);
   expectKeystore(files.keystore);
-  expectEarlier(files.keys, 'keygen');
-  const { keys } = readOneOf(files.keys, ['keys']);
+  expectWrittenBy(files.keys, 'keygen');
+  const { keys } = readSetupFile(files.keys, ['keys']);
   const bls = await loadBls();
-  const proposal = proposeManifest(readOneOf(proposalFile, ['proposal']).proposal, bls);
+  const proposal = proposeManifest(readSetupFile(proposalFile, ['proposal']).proposal, bls);
   await checkedScheme(proposal.banks);
   const digest = proposalDigest(proposal);
-  if (existsSync(files.reveal) && !equalBytes(readOneOf(files.reveal, ['reveal']).reveal.proposal, digest))
+  if (
+    existsSync(files.reveal) &&
+    !equalBytes(readSetupFile(files.reveal, ['reveal']).reveal.proposal, digest)
+  )
     outputError(files.reveal, REVEALED_OTHER);
   const secrets = await openKeystore(flags.keystore, flags, bls);
   const open = (contribution?: DkgContribution) => revealShare(proposal, keys, bls, secrets, contribution);
   const generation = dkgOf(proposal);
-  const shares = new KeyFolder(flags.shares ?? sharesBeside(flags.keystore), keys.id, secrets);
+  const shares = new ShareFolder(flags.shares ?? sharesBeside(flags.keystore), keys.id, secrets);
   const reveal = generation ? shares.dealing(generation, open) : open();
   writeOnce(files.reveal, revealDocument(reveal), REVEALED_OTHER);
 

@@ -14,8 +14,9 @@ import {
   latestConfiguration,
   readManifestFile,
 } from '../../node/service/reconfiguration.js';
-import { complaining } from '../../node/setup/complaint.js';
-import { KeyFolder } from '../../node/setup/share-folder.js';
+import { readSetupFile, writeOnce } from '../../node/setup/bank-files.js';
+import { withComplaintFile } from '../../node/setup/complaint.js';
+import { ShareFolder } from '../../node/setup/share-folder.js';
 import { assembleManifest, signManifest } from '../../protocol/config/joining.js';
 import { inHex, signatureDocument } from '../../protocol/config/joining-documents.js';
 import type { BankEntry, ManifestBody } from '../../protocol/config/manifest.js';
@@ -36,10 +37,10 @@ import { label } from '../../report/text/summary.js';
 import { inputError, outputError, systemReason, usageError } from '../../system/errors.js';
 import { readJson } from '../../system/input.js';
 import { PUBLIC_FILE, SECRET_FILE, writeNewFiles } from '../../system/output.js';
-import { maxKdfCostOption, openKeystore, readOneOf, toldAsJson, writeOnce } from '../files/bank-files.js';
+import { maxKdfCostOption, openKeystore } from '../keystore.js';
 import { bankName, lostShareOption, newKeyOption, wholeNumber } from '../options.js';
-import { sayBeside } from '../output.js';
-import { PASSWORD_HELP, readPassword } from '../terminal/secret-input.js';
+import { linePrinter, withJsonFailure } from '../output.js';
+import { PASSWORD_HELP, readPassword } from '../secret-input.js';
 
 /** `concordat rotate`: a successor of the manifest in which one bank has other keys. */
 export function define(command: Command): void {
@@ -63,7 +64,7 @@ export function define(command: Command): void {
       .option('--json', 'print what was done as JSON')
       .addHelpText('after', PASSWORD_HELP)
       .action((folder, flags) =>
-        toldAsJson(flags.json, async () =>
+        withJsonFailure(flags.json, async () =>
           ({ start, approve, refresh, deal, sign, install })[name](folder, flags),
         ),
       );
@@ -184,7 +185,7 @@ export async function deal(folder: string, flags: Flags): Promise<void> {
     approvals(folder, rotation).generation ?? usageError(`there is nothing to deal: ${NO_KEY}`);
   const file = await withKeys(flags.keystore, flags, suite, (secrets) => {
     const own = ownEntry(rotation, secrets, suite);
-    const dealing = new KeyFolder(flags.shares, own.id, secrets).dealing(generation, (contribution) =>
+    const dealing = new ShareFolder(flags.shares, own.id, secrets).dealing(generation, (contribution) =>
       generation.deal(rotation.banks.indexOf(own), contribution, secrets),
     );
     const path = fileOfBank(folder, own.id, 'dealing');
@@ -202,12 +203,12 @@ export async function deal(folder: string, flags: Flags): Promise<void> {
 /** Signs the successor. The bank's own approval is checked among all, so it signs for no request that it has not approved. */
 export async function sign(folder: string, flags: Flags): Promise<void> {
   const { suite, rotation } = await requested(folder, flags);
-  const signature = await complaining(folder, () => {
+  const signature = await withComplaintFile(folder, () => {
     const { body, sharing } = approved(folder, rotation);
     showPrivacyNotice(body);
     return withKeys(flags.keystore, flags, suite, (secrets) => {
       const own = ownEntry(body, secrets, suite);
-      const shares = new KeyFolder(flags.shares, own.id, secrets);
+      const shares = new ShareFolder(flags.shares, own.id, secrets);
       const share = sharing && shares.receive(body, sharing, dkgPredecessorOf(rotation.inForce));
       return signManifest(body, { ...own, proposal: rotation.fingerprint }, secrets, suite, share);
     });
@@ -230,7 +231,7 @@ export async function install(folder: string, flags: Flags & { epoch: number }):
     usageError(`--epoch must be later than ${chain.epoch}, from which the present manifest is in force`);
   const { body } = approved(folder, rotation);
   const signatures = filesOfAll(folder, rotation, 'signature').map(
-    (file) => readOneOf(file, ['signature']).signature,
+    (file) => readSetupFile(file, ['signature']).signature,
   );
   const successor = assembleManifest(body, signatures, suite);
   const { id } = await withKeys(keystore, flags, suite, (secrets) => {
@@ -262,7 +263,7 @@ export async function erase(flags: Omit<Flags, 'keystore'> & { bank: string }): 
   if (!era.previous?.manifest.oprf)
     inputError(successors, 'it has no succession of a manifest with a key of tags: no share is old yet');
   const files = eraseFormerShares(shares, bank, era);
-  const say = sayBeside(flags);
+  const say = linePrinter(flags);
   if (flags.json) process.stdout.write(jsonText({ bank, erased: files }));
   for (const file of files) say(`erased: ${file}`);
   if (files.length === 0) say(`${shares} has no share of ${bank} from before epoch ${era.chain.epoch}`);
@@ -323,7 +324,7 @@ function writeApproval(
     );
   const withoutShare = flags.lostShare || rotation.keyVersion !== predecessor?.guessing.version;
   const offer = predecessor && {
-    keyOffer: new KeyFolder(flags.shares, id, secrets).offer(predecessor, withoutShare),
+    keyOffer: new ShareFolder(flags.shares, id, secrets).offer(predecessor, withoutShare),
   };
   writeOnce(file, documentOf('approval', { proof: rotation.approve(secrets), ...offer }), OTHER);
   return file;

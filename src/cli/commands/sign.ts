@@ -4,8 +4,10 @@ import { loadBls } from '../../crypto/bls/bls-load.js';
 import { toHex } from '../../crypto/encoding/bytes.js';
 import { expectKeystore, type UnlockOptions } from '../../node/keys/keystore.js';
 import { sharesBeside } from '../../node/oprf/share-file.js';
-import { complaining } from '../../node/setup/complaint.js';
-import { KeyFolder } from '../../node/setup/share-folder.js';
+import { bankFiles, expectWrittenBy, readSetupFile, writeOnce } from '../../node/setup/bank-files.js';
+import { expectCeremony } from '../../node/setup/ceremony-keys.js';
+import { withComplaintFile } from '../../node/setup/complaint.js';
+import { ShareFolder } from '../../node/setup/share-folder.js';
 import { buildManifestBody, proposeManifest, signManifest } from '../../protocol/config/joining.js';
 import { signatureDocument } from '../../protocol/config/joining-documents.js';
 import { keySharingOf } from '../../protocol/config/proposal.js';
@@ -15,18 +17,10 @@ import { paintFor } from '../../report/terminal/paint.js';
 import { consortiumLines, showPrivacyNotice } from '../../report/text/consortium-lines.js';
 import { label } from '../../report/text/summary.js';
 import { usageError } from '../../system/errors.js';
-import {
-  bankFiles,
-  expectEarlier,
-  maxKdfCostOption,
-  openKeystore,
-  readOneOf,
-  toldAsJson,
-  writeOnce,
-} from '../files/bank-files.js';
-import { expectCeremony } from '../files/proof-keys.js';
+import { maxKdfCostOption, openKeystore } from '../keystore.js';
 import { sharesOption } from '../options.js';
-import { PASSWORD_HELP } from '../terminal/secret-input.js';
+import { withJsonFailure } from '../output.js';
+import { PASSWORD_HELP } from '../secret-input.js';
 
 interface SignFlags extends UnlockOptions {
   readonly keystore: string;
@@ -47,17 +41,17 @@ export function define(command: Command): void {
     .option('--json', 'print what was done as JSON')
     .addHelpText('after', PASSWORD_HELP)
     .action((files: readonly string[], flags: SignFlags) =>
-      toldAsJson(flags.json, () => complaining(dirname(flags.keystore), () => run(files, flags))),
+      withJsonFailure(flags.json, () => withComplaintFile(dirname(flags.keystore), () => run(files, flags))),
     );
 }
 
 async function run(given: readonly string[], flags: SignFlags): Promise<void> {
   const files = bankFiles(flags.keystore);
   expectKeystore(files.keystore);
-  expectEarlier(files.reveal, 'reveal');
+  expectWrittenBy(files.reveal, 'reveal');
   // From the bank's own copy, not from what was sent around: it signs only what it opened its share for.
-  const { reveal: own } = readOneOf(files.reveal, ['reveal']);
-  const documents = given.map((file) => readOneOf(file, ['proposal', 'reveal']));
+  const { reveal: own } = readSetupFile(files.reveal, ['reveal']);
+  const documents = given.map((file) => readSetupFile(file, ['proposal', 'reveal']));
   const proposals = documents.flatMap((each) => (each.kind === 'proposal' ? [each.proposal] : []));
   const [proposed] = proposals;
   if (proposed === undefined || proposals.length > 1) usageError('one proposal is needed, and reveals');
@@ -69,7 +63,7 @@ async function run(given: readonly string[], flags: SignFlags): Promise<void> {
   showPrivacyNotice(proposal);
   const secrets = await openKeystore(flags.keystore, flags, suite.bls);
   const sharing = keySharingOf(proposal, [own, ...reveals]);
-  const shares = new KeyFolder(flags.shares ?? sharesBeside(flags.keystore), own.id, secrets);
+  const shares = new ShareFolder(flags.shares ?? sharesBeside(flags.keystore), own.id, secrets);
   const share = sharing ? shares.receive(body, sharing, proposal.oprf?.predecessor) : undefined;
   const signature = signManifest(body, own, secrets, suite, share);
   writeOnce(files.signature, signatureDocument(signature), 'it is for another manifest; move it away');

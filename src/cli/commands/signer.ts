@@ -22,10 +22,10 @@ import { inputError, usageError } from '../../system/errors.js';
 import { expectPermissions, readJson } from '../../system/input.js';
 import { expectNew, SECRET_FILE, writeNewFiles } from '../../system/output.js';
 import { STOP_SIGNALS } from '../../system/signals.js';
-import { maxKdfCostOption, openKeystore } from '../files/bank-files.js';
+import { maxKdfCostOption, openKeystore } from '../keystore.js';
 import { wholeNumber } from '../options.js';
-import { sayBeside } from '../output.js';
-import { PASSWORD_HELP, readPassword } from '../terminal/secret-input.js';
+import { linePrinter } from '../output.js';
+import { PASSWORD_HELP, readPassword } from '../secret-input.js';
 
 const withKeys = (command: Command): Command =>
   command
@@ -60,7 +60,7 @@ export function define(command: Command): void {
         .default(1000)
         .conflicts('services'),
     )
-    .option('--tags <folder>', 'counts and tags; one folder for all manifests')
+    .option('--oprf <folder>', 'counts and tags; one folder for all manifests')
     .option('--shares <folder>', 'of the key of tags (default: beside the keys)')
     .option('--first-share', 'the bank has had no share of this key before')
     .option('--no-first-share', 'it has, and missing counts are lost')
@@ -94,7 +94,7 @@ interface RunFlags extends KeyFlags {
   readonly record: 'existing' | 'new' | 'lost';
   readonly services?: string;
   readonly keepEpochs: number;
-  readonly tags?: string;
+  readonly oprf?: string;
   readonly shares?: string;
   readonly firstShare?: boolean;
 }
@@ -113,7 +113,7 @@ export async function enrol(flags: KeyFlags): Promise<void> {
       secrets.erase();
     }
   });
-  sayBeside(flags)(`written: ${path}; keep the keystore, which still has every key, off this machine`);
+  linePrinter(flags)(`written: ${path}; keep the keystore, which still has every key, off this machine`);
   if (flags.json) process.stdout.write(jsonText({ version: 1, written: path }));
 }
 
@@ -137,7 +137,7 @@ async function serve(
   keys: { secrets: BankSecrets; suite: Suite },
 ): Promise<void> {
   const { bank, directory, record, socket } = flags;
-  const say = sayBeside(flags);
+  const say = linePrinter(flags);
   let end: (failure: unknown) => void = () => {};
   const ended = new Promise((resolve) => {
     end = resolve;
@@ -179,10 +179,10 @@ async function serve(
 }
 
 function tagsOf(flags: RunFlags, manifest: Manifest, secrets: BankSecrets): TagOptions {
-  const { bank, tags: directory, shares = sharesBeside(flags.keystore ?? flags.wrapped!) } = flags;
-  if (!directory) usageError('this manifest has the private profile: --tags is needed');
+  const { bank, oprf: directory, shares = sharesBeside(flags.keystore ?? flags.wrapped!) } = flags;
+  if (!directory) usageError('this manifest has the private profile: --oprf is needed');
   expectPermissions(directory, 'secret');
-  const say = sayBeside(flags);
+  const say = linePrinter(flags);
   const share = readShareIfPresent(shares, manifest, bank, secrets, (reason) =>
     say(`no tags served: ${reason}`),
   );

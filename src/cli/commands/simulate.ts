@@ -17,20 +17,20 @@ import { MAX_LATENCY_MS, NETWORK_PRESETS, type NetworkPreset } from '../../sim/n
 import { usageError } from '../../system/errors.js';
 import { expectFile, writeFile } from '../../system/output.js';
 import { ADVERSARIES_HELP } from '../adversaries-help.js';
-import { rehearsedProofs } from '../files/proof-keys.js';
 import {
   choice,
   commandLine,
   compressOption,
   decimalNumber,
+  dryRunProofs,
   names,
+  oprfAllowanceOption,
+  oprfBudgetOption,
   PROTOCOLS,
   profileOption,
   proofsOption,
   rateLimitOption,
   statisticsOption,
-  tagAllowanceOption,
-  tagBudgetOption,
   wholeNumber,
 } from '../options.js';
 import { progressOn } from '../progress.js';
@@ -98,8 +98,8 @@ export function define(command: Command): void {
     .addOption(statisticsOption())
     .addOption(proofsOption())
     .addOption(profileOption())
-    .addOption(tagBudgetOption())
-    .addOption(tagAllowanceOption())
+    .addOption(oprfBudgetOption())
+    .addOption(oprfAllowanceOption())
     .addOption(rateLimitOption())
     .addOption(choice('--protocol <name>', 'protocol to run', PROTOCOLS).default('concordat'))
     .addOption(compressOption())
@@ -124,7 +124,7 @@ async function run(flags: SimulateFlags): Promise<void> {
   let details: OutcomeDetails | null = null;
   const report = await simulate({
     ...libraryOptions(flags),
-    ...(await rehearsedProofs(flags.proofs, progress.show)),
+    ...(await dryRunProofs(flags.proofs, progress.show)),
     onProgress: progress.show,
     onDetails: (found) => {
       details = found;

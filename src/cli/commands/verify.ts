@@ -1,13 +1,21 @@
-import { statSync } from 'node:fs';
+import { existsSync, statSync } from 'node:fs';
+import { dirname } from 'node:path';
 import { type Command, Option } from 'commander';
+import * as v from 'valibot';
 import { loadBls } from '../../crypto/bls/bls-load.js';
 import { toHex } from '../../crypto/encoding/bytes.js';
 import { ConcordatError, isConcordatError } from '../../crypto/encoding/error.js';
 import { checkOprfEvidence } from '../../node/oprf/evidence-file.js';
+import { loadPostQuantum } from '../../node/post-quantum/schemes.js';
 import type { ConsortiumConfiguration } from '../../node/service/reconfiguration.js';
 import { readResult } from '../../node/service/result-files.js';
-import { COMPLAINT_FORMAT, toldComplaint } from '../../node/setup/complaint.js';
+import { cosignaturesBeside } from '../../node/service/signature-topics.js';
+import { COMPLAINT_FORMAT, complaintShape, trustedBanksOf } from '../../node/setup/complaint.js';
 import type { Manifest } from '../../protocol/config/manifest.js';
+import { schemeOf } from '../../protocol/config/post-quantum-keys.js';
+import { Dkg } from '../../protocol/oprf/dkg/dkg.js';
+import { DEALING_FAULTS, dkgError } from '../../protocol/oprf/dkg/messages.js';
+import { checkCosignatures } from '../../protocol/seal/cosignatures.js';
 import { readManifest, readSeal } from '../../protocol/seal/documents.js';
 import { checkPartitions } from '../../protocol/seal/partitions.js';
 import { sealedTree } from '../../protocol/seal/receipts/issuer.js';
@@ -21,16 +29,15 @@ import { printable } from '../../report/terminal/printable.js';
 import { counted } from '../../report/text/amount.js';
 import { auditFacts, auditLines } from '../../report/text/audit-lines.js';
 import { verifiedDecisionLines } from '../../report/text/decision.js';
-import { toldReceipt } from '../../report/text/receipt.js';
-import { asJson, lines, wholeJson, wholeLines } from '../../report/text/seal.js';
+import { asVerification } from '../../report/text/not-verified.js';
+import { describeReceipt } from '../../report/text/receipt.js';
+import { asJson, lines, partitionsJson, partitionsLines } from '../../report/text/seal.js';
 import { label } from '../../report/text/summary.js';
 import { evidenceInWords } from '../../report/text/verdict.js';
 import { readSchema } from '../../sources/schema-file.js';
 import { type InputOutputError, inputError, usageError } from '../../system/errors.js';
 import { readJson } from '../../system/input.js';
-import { attributed } from '../files/not-verified.js';
 import { progressOn } from '../progress.js';
-import { type CosignedFlags, expectClassical, verifyCosigned } from './verify-post-quantum.js';
 
 interface VerifyFlags extends CosignedFlags {
   readonly manifest: string;
@@ -38,7 +45,7 @@ interface VerifyFlags extends CosignedFlags {
   readonly decision?: boolean;
   readonly allowWeakRule?: boolean;
   readonly audit?: boolean;
-  readonly tagEvidence?: boolean;
+  readonly oprfEvidence?: boolean;
   readonly complaint?: boolean;
   readonly partitions?: boolean;
   readonly receipt?: boolean;
@@ -76,7 +83,7 @@ export function define(command: Command): void {
       ).conflicts('successors cosignatures receipt result schema partitions decision audit'.split(' ')),
     )
     .addOption(
-      new Option('--tag-evidence', 'the file is a node’s proof of a false answer about tags').conflicts(
+      new Option('--oprf-evidence', 'the file is a node’s proof of a false answer about tags').conflicts(
         'decision audit partitions receipt result successors'.split(' '),
       ),
     )
@@ -117,26 +124,26 @@ async function run(sealFile: string, flags: VerifyFlags): Promise<void> {
       process.stdout.write(toldComplaint(sealFile, flags, suite));
       return;
     }
-    const given = attributed(flags.manifest, () => readManifest(manifestJson, suite));
+    const given = asVerification(flags.manifest, () => readManifest(manifestJson, suite));
     const era = flags.successors === undefined ? null : await eraOf(sealJson, given, flags.successors, suite);
     const manifest = era?.manifest ?? given;
     const lineage = era && {
       founding: toHex(given.consortiumId),
       successions: [...era.earlierEpochs, era.chain.epoch].slice(1),
     };
-    if (flags.decision || flags.partitions || flags.audit || flags.receipt || flags.tagEvidence)
+    if (flags.decision || flags.partitions || flags.audit || flags.receipt || flags.oprfEvidence)
       // Also the one that was given: a forged successor would have no post-quantum keys.
       for (const each of [given, manifest]) expectClassical(each, flags);
     if (flags.schema !== undefined) expectSchema(manifest, flags.schema);
-    if (flags.tagEvidence) {
-      const fault = attributed(sealFile, () => checkOprfEvidence(manifest, sealJson));
+    if (flags.oprfEvidence) {
+      const fault = asVerification(sealFile, () => checkOprfEvidence(manifest, sealJson));
       const line = `Proven: ${fault.accused} ${evidenceInWords(fault.kind)}.`;
       progress.clear();
       process.stdout.write(flags.json ? jsonText({ valid: true, ...fault }) : `${printable(line)}\n`);
       return;
     }
     if (flags.decision) {
-      const decision = attributed(sealFile, () => verifyDecision(manifest, sealJson, flags));
+      const decision = asVerification(sealFile, () => verifyDecision(manifest, sealJson, flags));
       const told = verifiedDecisionLines(manifest, decision, paintFor(process.stdout, process.env));
       progress.clear();
       process.stdout.write(flags.json ? jsonText({ valid: true, ...decision }) : `${told.join('\n')}\n\n`);
@@ -144,7 +151,9 @@ async function run(sealFile: string, flags: VerifyFlags): Promise<void> {
     }
     const paint = paintFor(process.stdout, process.env);
     if (flags.receipt) {
-      const { json, verdict, facts } = attributed(sealFile, () => toldReceipt(manifest, sealJson, suite));
+      const { json, verdict, facts } = asVerification(sealFile, () =>
+        describeReceipt(manifest, sealJson, suite),
+      );
       const told = facts.flatMap(([name, text]) => label(name, text, paint));
       progress.clear();
       process.stdout.write(
@@ -155,12 +164,12 @@ async function run(sealFile: string, flags: VerifyFlags): Promise<void> {
       return;
     }
     if (flags.partitions) {
-      const whole = attributed(sealFile, () => checkPartitions(manifest, sealJson, suite));
+      const whole = asVerification(sealFile, () => checkPartitions(manifest, sealJson, suite));
       progress.clear();
       process.stdout.write(
         flags.json
-          ? jsonText(wholeJson(manifest, whole))
-          : `${wholeLines(manifest, whole, paint).join('\n')}\n\n`,
+          ? jsonText(partitionsJson(manifest, whole))
+          : `${partitionsLines(manifest, whole, paint).join('\n')}\n\n`,
       );
       return;
     }
@@ -168,7 +177,7 @@ async function run(sealFile: string, flags: VerifyFlags): Promise<void> {
       const { verifyAuditDocument } = await import('../../replication/setup.js');
       const audit = auditFacts(
         manifest,
-        attributed(sealFile, () => {
+        asVerification(sealFile, () => {
           const verified = verifyAuditDocument(sealJson, manifest, suite);
           // Else one bank could have any log pass, by calling it one of Raft.
           if (!verified.certified && !flags.trustExporter)
@@ -183,16 +192,16 @@ async function run(sealFile: string, flags: VerifyFlags): Promise<void> {
       process.stdout.write(flags.json ? jsonText(audit) : `${auditLines(audit, paint).join('\n')}\n\n`);
       return;
     }
-    const seal = attributed(sealFile, () => checkSeal(manifest, readSeal(sealJson, manifest), suite));
+    const seal = asVerification(sealFile, () => checkSeal(manifest, readSeal(sealJson, manifest), suite));
     const held = await verifyCosigned(
       { given, manifest, seal: readSeal(sealJson, manifest), sealFile },
       flags,
-      attributed,
+      asVerification,
     );
     const result =
       flags.result === undefined
         ? null
-        : sealedTable(manifest, readSeal(sealJson, manifest), flags.result, flags.tree);
+        : verifySealedTable(manifest, readSeal(sealJson, manifest), flags.result, flags.tree);
     const table = result
       ? label('Table', `${result.file} is the sealed result: ${counted(result.rows, 'row')}`, paint)
       : [];
@@ -230,27 +239,108 @@ async function eraOf(
   if (!statSync(folder, { throwIfNoEntry: false })?.isDirectory())
     inputError(folder, 'there is no such folder');
   const { epoch } = (seal ?? {}) as { epoch?: unknown };
-  return attributed(folder, () =>
+  return asVerification(folder, () =>
     latestConfiguration(genesisConfiguration(founding), folder, suite, typeof epoch === 'number' ? epoch : 0),
   );
 }
 
 function expectSchema(manifest: Manifest, file: string): void {
   const { digest } = readSchema(file);
-  attributed(file, () => {
+  asVerification(file, () => {
     if (toHex(digest) !== toHex(manifest.schema.digest))
       throw new ConcordatError({ code: 'SCHEMA_NOT_OF_MANIFEST' }, 'the manifest has another schema');
   });
 }
 
 /** Proves that a file is the result of a seal that was checked. @throws `NOT_VERIFIED`, `INPUT_UNREADABLE` */
-export function sealedTable(
+export function verifySealedTable(
   manifest: Manifest,
   seal: Seal,
   file: string,
   treeFile?: string,
 ): { file: string; rows: number; undecidedKeys: number } {
-  const result = attributed(file, readResult(manifest.schema, file, treeFile));
-  attributed(file, () => sealedTree({ manifest, seal, ...result }));
+  const result = asVerification(file, readResult(manifest.schema, file, treeFile));
+  asVerification(file, () => sealedTree({ manifest, seal, ...result }));
   return { file, rows: result.rows.length, undecidedKeys: result.tree.undecided.length };
+}
+
+/** What `verify` is told of co-signatures. */
+export interface CosignedFlags {
+  readonly cosignatures?: string;
+  readonly classicalOnly?: boolean;
+}
+
+/** Which signatures of a seal hold, for programs and for people. */
+export interface Held {
+  readonly json: object;
+  readonly facts: [string, string][];
+}
+
+/**
+ * Checks the co-signatures of a seal whose classical signatures hold. Whether any are wanted the manifests say, never seal or file.
+ * @param given the manifest that is trusted: `manifest`, or its founding
+ * @param attributed blames a file for what is refused
+ */
+export async function verifyCosigned(
+  { given, manifest, seal, sealFile }: { given: Manifest; manifest: Manifest; seal: Seal; sealFile: string },
+  flags: CosignedFlags,
+  asVerification: <T>(file: string, check: () => T) => T,
+): Promise<Held> {
+  if (flags.classicalOnly && flags.cosignatures !== undefined)
+    usageError('--classical-only and --cosignatures exclude each other');
+  const name = schemeOf(given.banks) ?? schemeOf(manifest.banks);
+  if (!name && flags.cosignatures === undefined) return { json: {}, facts: [] };
+  const told = (postQuantum: object, words: string): Held => ({
+    json: { signatures: { classical: { holds: true }, postQuantum } },
+    facts: [['Signatures', `BLS12-381 and Ed25519 hold; ${words}`]],
+  });
+  if (flags.classicalOnly) return told({ scheme: name, holds: null }, `${name} was NOT checked`);
+  const file = flags.cosignatures ?? cosignaturesBeside(dirname(sealFile));
+  if (!name || !existsSync(file))
+    return asVerification(sealFile, () => {
+      const lack = name
+        ? `the manifest wants ${name} too and there is no ${file}: see --cosignatures`
+        : 'the manifest has no post-quantum keys';
+      throw new ConcordatError(
+        { code: 'COSIGNATURES_MISSING' },
+        `its classical signatures hold, but ${lack}`,
+      );
+    });
+  const [scheme, document] = [await loadPostQuantum(name), readJson(file)];
+  const found = asVerification(file, () =>
+    checkCosignatures(manifest, seal, document, scheme, given === manifest ? undefined : given),
+  );
+  return told(
+    { ...found, holds: true },
+    `${name} holds, by ${found.signers.join(', ')} (${found.wanted} wanted)`,
+  );
+}
+
+/** For what has classical signatures only: under a manifest that promises more, it passes only for who knows that. */
+export function expectClassical(manifest: Manifest, { classicalOnly, cosignatures }: CosignedFlags): void {
+  if (cosignatures !== undefined) usageError('--cosignatures goes with a seal');
+  if (schemeOf(manifest.banks) && !classicalOnly)
+    usageError('the manifest has post-quantum keys, which sign single seals alone: say --classical-only');
+}
+
+/** What `concordat verify --complaint` prints. @throws `NOT_VERIFIED` where nobody is convicted */
+export function toldComplaint(
+  file: string,
+  flags: { readonly manifest: string; readonly json?: boolean },
+  suite: Suite,
+): string {
+  const [trusted, parsed] = [readJson(flags.manifest), v.safeParse(complaintShape, readJson(file))];
+  const banks = asVerification(flags.manifest, () => trustedBanksOf(trusted, suite));
+  const { accused, fault, context } = asVerification(file, () =>
+    parsed.success
+      ? Dkg.verifyEvidence(parsed.output.evidence, banks, suite.identity)
+      : dkgError({ code: 'OPRF_KEY_EVIDENCE_INVALID' }, 'it is no complaint about a dealing'),
+  );
+  if (flags.json) return jsonText({ valid: true, accused, fault, context: toHex(context) });
+  const paint = paintFor(process.stdout, process.env);
+  const lines = [
+    ...label('Proven', `${accused} ${DEALING_FAULTS[fault]}`, paint),
+    ...label('Dealt for', toHex(context), paint),
+  ];
+  return `\n  ${paint.bold('✔ the complaint is valid')}\n\n${lines.join('\n')}\n\n`;
 }

@@ -1,7 +1,6 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { type BankFiles, bankFiles, readOneOf, writeOnce } from '../../cli/files/bank-files.js';
 import { isConcordatError } from '../../crypto/encoding/error.js';
 import type { BankSecrets } from '../../crypto/keys/keys.js';
 import type { PostQuantumScheme } from '../../crypto/keys/post-quantum.js';
@@ -28,7 +27,8 @@ import { failureLine } from '../../report/terminal/failure.js';
 import { printable } from '../../report/terminal/printable.js';
 import { inputError, usageError } from '../../system/errors.js';
 import { sharesBeside } from '../oprf/share-file.js';
-import { KeyFolder } from './share-folder.js';
+import { type BankFiles, bankFiles, readSetupFile, writeOnce } from './bank-files.js';
+import { ShareFolder } from './share-folder.js';
 import { banksOfOtherProfile, type ProposedTerms, proofTerms, type Settings } from './terms.js';
 
 interface Exchange {
@@ -53,8 +53,8 @@ export async function found(
 ): Promise<Manifest> {
   const { bls } = suite;
   const { bank, files } = among;
-  const shares = new KeyFolder(sharesBeside(files.keystore), bank, secrets);
-  const earlier = existsSync(files.keys) ? readOneOf(files.keys, ['keys']).keys : null;
+  const shares = new ShareFolder(sharesBeside(files.keystore), bank, secrets);
+  const earlier = existsSync(files.keys) ? readSetupFile(files.keys, ['keys']).keys : null;
   const keys = setupKeys(
     bls,
     secrets,
@@ -82,7 +82,8 @@ export async function found(
   const generation = dkgOf(proposal);
   const open = (contribution?: DkgContribution) => revealShare(proposal, own, bls, secrets, contribution);
   // A dealing cannot be made again once its one-time secret is erased. That it is for this proposal is checked with all others.
-  const dealt = generation && existsSync(files.reveal) ? readOneOf(files.reveal, ['reveal']).reveal : null;
+  const dealt =
+    generation && existsSync(files.reveal) ? readSetupFile(files.reveal, ['reveal']).reveal : null;
   const opened = dealt ?? (generation ? shares.dealing(generation, open) : open());
   const reveals = [opened, ...(await round(among, 'reveal', revealDocument(opened), ({ reveal }) => reveal))];
   const body = buildManifestBody(proposal, reveals);
@@ -106,7 +107,7 @@ async function round<K extends 'keys' | 'reveal' | 'signature', T extends { read
     const missing: string[] = [];
     for (const id of ids.filter((each) => !taken.has(each))) {
       try {
-        const read = take(readOneOf(fileOf(id), [kind]));
+        const read = take(readSetupFile(fileOf(id), [kind]));
         if (read.id !== id) inputError(fileOf(id), `it is of ${read.id}`);
         taken.set(id, read);
       } catch (error) {

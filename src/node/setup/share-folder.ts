@@ -1,6 +1,5 @@
 import { randomBytes } from 'node:crypto';
 import { existsSync } from 'node:fs';
-import { writeOnce } from '../../cli/files/bank-files.js';
 import { toHex } from '../../crypto/encoding/bytes.js';
 import { encode } from '../../crypto/encoding/encoding.js';
 import { unlessRefused } from '../../crypto/encoding/error.js';
@@ -23,9 +22,10 @@ import {
   writeSecret,
   writeShare,
 } from '../oprf/share-file.js';
+import { writeOnce } from './bank-files.js';
 
 /** One bank's side of a generation, in its folder of shares. It takes part in one at a time. All methods throw `InputOutputError`. */
-export class KeyFolder {
+export class ShareFolder {
   readonly #oneTime: string;
   /** Names the plan for which the one-time secret has dealt. */
   readonly #dealt: string;

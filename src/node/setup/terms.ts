@@ -1,7 +1,6 @@
 // Turns the settings of `concordat manifest` or of consortium.json into the terms of a proposal, and explains what is wrong
 // with them in the user's own spelling.
 
-import { ceremonyKeys } from '../../cli/files/proof-keys.js';
 import { isConcordatError } from '../../crypto/encoding/error.js';
 import { listedNames } from '../../data/resolve/bank-names.js';
 import { labelProblem } from '../../data/schema/field-check.js';
@@ -33,6 +32,7 @@ import type { Role } from '../../protocol/config/roles.js';
 import type { OprfLimits } from '../../protocol/oprf/terms.js';
 import { inputError, usageError } from '../../system/errors.js';
 import { readJson } from '../../system/input.js';
+import { ceremonyKeys } from './ceremony-keys.js';
 
 /** The settings with which a consortium is created. `concordat manifest --help` describes each. */
 export interface Settings {
@@ -44,9 +44,9 @@ export interface Settings {
   readonly statistics?: StatisticsMode | undefined;
   readonly maxDifferences?: number | undefined;
   readonly disclosureRateLimit?: number | undefined;
-  readonly tagBudget?: number | undefined;
-  readonly tagAllowance?: number | undefined;
-  readonly tagPeriod?: number | undefined;
+  readonly oprfBudget?: number | undefined;
+  readonly oprfAllowance?: number | undefined;
+  readonly oprfPeriod?: number | undefined;
   readonly proofs?: ProofsMode | undefined;
   readonly ceremony?: string | undefined;
   readonly provingTime?: number | undefined;
@@ -140,24 +140,24 @@ function parametersOf(
 
 /** A limit that is given wins over one derived from `records`, and that wins over the limit of the manifest in force. */
 function oprfLimits(
-  { records, tagBudget, tagAllowance, tagPeriod }: Settings,
+  { records, oprfBudget, oprfAllowance, oprfPeriod }: Settings,
   profile: Profile,
   { predecessor, spell }: Context,
 ): OprfLimits | undefined {
   if (profile === 'shared') {
-    if ((tagBudget ?? tagAllowance ?? tagPeriod) === undefined) return undefined;
+    if ((oprfBudget ?? oprfAllowance ?? oprfPeriod) === undefined) return undefined;
     usageError(
-      `${spell('tagBudget')}, ${spell('tagAllowance')} and ${spell('tagPeriod')} go with ${spell('profile', 'private')}`,
+      `${spell('oprfBudget')}, ${spell('oprfAllowance')} and ${spell('oprfPeriod')} go with ${spell('profile', 'private')}`,
     );
   }
   const defaults = records === undefined ? predecessor?.oprf : oprfLimitsFor(records);
-  const budget = tagBudget ?? defaults?.budget;
-  const allowance = tagAllowance ?? defaults?.allowance;
+  const budget = oprfBudget ?? defaults?.budget;
+  const allowance = oprfAllowance ?? defaults?.allowance;
   if (budget === undefined || allowance === undefined)
     usageError(
       `the private profile needs ${spell('records')}, the number of records of the largest bank, to derive its OPRF budget; if every member may see all records, choose ${spell('profile', 'shared')}`,
     );
-  return { budget, allowance, period: tagPeriod ?? predecessor?.oprf?.period };
+  return { budget, allowance, period: oprfPeriod ?? predecessor?.oprf?.period };
 }
 
 function expectProofSettings(

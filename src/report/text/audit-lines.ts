@@ -1,9 +1,9 @@
-import { REHEARSAL_FACT } from '../../cli/output.js';
 import { toHex } from '../../crypto/encoding/bytes.js';
 import type { Manifest } from '../../protocol/config/manifest.js';
 import type { VerifiedAudit } from '../../replication/operations/audit-export.js';
 import type { Paint } from '../terminal/paint.js';
 import { grouped } from './amount.js';
+import { DRY_RUN_FACT } from './seal.js';
 import { label } from './summary.js';
 
 /** What `concordat verify --json` prints of an audit log. */
@@ -52,7 +52,7 @@ export function auditLines(audit: ReturnType<typeof auditFacts>, paint: Paint): 
     ['Follows', audit.whole ? 'nothing: it begins with the first record' : audit.previous],
     ['Head', audit.head],
   ];
-  if (audit.rehearsal) facts.unshift(REHEARSAL_FACT);
+  if (audit.rehearsal) facts.unshift(DRY_RUN_FACT);
   const verdict =
     reservations.length === 0
       ? paint.green('✔ the audit log is valid')

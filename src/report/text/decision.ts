@@ -1,13 +1,13 @@
-import { REHEARSAL_FACT } from '../../cli/output.js';
 import type { Manifest } from '../../protocol/config/manifest.js';
 import type { VerifiedDecision } from '../../replication/decisions/document.js';
 import type { DecisionGuarantee } from '../../replication/decisions/rules.js';
 import type { DecisionTerms } from '../../replication/decisions/terms.js';
 import type { Paint } from '../terminal/paint.js';
 import { counted } from './amount.js';
+import { DRY_RUN_FACT } from './seal.js';
 import { label } from './summary.js';
 
-export function termsFacts(
+export function decisionFacts(
   { size, faults }: Manifest,
   terms: DecisionTerms,
   { maxByzantine: liars, maxAbsent: absent, byzantineSafe }: DecisionGuarantee,
@@ -42,11 +42,11 @@ export function verifiedDecisionLines(
   paint: Paint,
 ): string[] {
   const { outcome, signers, faulty } = decision;
-  const facts = termsFacts(manifest, decision, decision);
+  const facts = decisionFacts(manifest, decision, decision);
   for (const [i, { bank, reason }] of signers.entries())
     facts.push([i === 0 ? 'Signed by' : '', reason ? `${bank}: ${reason}` : bank]);
   facts.push(['Evidence', faulty.map((bank) => `${bank} changed its vote`).join('; ') || 'none']);
-  if (decision.dryRun) facts.push(REHEARSAL_FACT);
+  if (decision.dryRun) facts.push(DRY_RUN_FACT);
   const told = outcome
     ? `the certificate is valid: ${outcome} in attempt ${decision.attempt}`
     : 'the evidence is valid; no outcome is certified';

@@ -1,13 +1,13 @@
-import { REHEARSAL_FACT } from '../../cli/output.js';
 import { listedNames } from '../../data/resolve/bank-names.js';
 import { REDACTED } from '../../data/schema/redaction.js';
 import type { Manifest } from '../../protocol/config/manifest.js';
 import { checkReceipt } from '../../protocol/seal/receipts/check-receipt.js';
 import type { Suite } from '../../protocol/signing/suite.js';
 import { neutralise } from '../csv-text.js';
+import { DRY_RUN_FACT } from './seal.js';
 
 /** Checks a receipt, and says it for programs and for people, without sensitive values. @throws as `checkReceipt` */
-export function toldReceipt(
+export function describeReceipt(
   manifest: Manifest,
   document: unknown,
   suite: Suite,
@@ -40,7 +40,7 @@ export function toldReceipt(
       'Overrides',
       `made ${verified.absentByOverride} of this epoch’s keys absent; this may be one`,
     ]);
-  if (verified.dryRun) facts.unshift(REHEARSAL_FACT);
+  if (verified.dryRun) facts.unshift(DRY_RUN_FACT);
   const told = claim.state === 'present' ? { ...claim, row: Object.fromEntries(cells) } : claim;
   return {
     json: { valid: true, ...verified, key, claim: told },

@@ -30,7 +30,7 @@ const overrideFacts = ({ overrides }: VerifiedSeal, where = ''): [string, string
       ]
     : [];
 
-export function wholeJson(manifest: Manifest, { seals, ...whole }: VerifiedPartitions): object {
+export function partitionsJson(manifest: Manifest, { seals, ...whole }: VerifiedPartitions): object {
   const partitions = partitionBodies(manifest).map((body, i) => ({
     ...asJson(manifest, seals[i]!),
     consortiumId: toHex(manifestDigest(body)),
@@ -39,7 +39,7 @@ export function wholeJson(manifest: Manifest, { seals, ...whole }: VerifiedParti
   return { valid: true, consortium: manifest.body.name, ...whole, partitions };
 }
 
-export function wholeLines(manifest: Manifest, whole: VerifiedPartitions, paint: Paint): string[] {
+export function partitionsLines(manifest: Manifest, whole: VerifiedPartitions, paint: Paint): string[] {
   const accused = whole.seals.flatMap((seal, i) =>
     accusations(manifest, seal).map(
       ({ accused, kind }) => `${accused} ${evidenceInWords(kind)} (partition ${i})`,
@@ -149,3 +149,9 @@ function verdictLines(
     ...facts.flatMap(([name, text]) => label(name, text, paint)),
   ];
 }
+
+/** The fact that stands with whatever was verified under the manifest of a rehearsal. */
+export const DRY_RUN_FACT: [string, string] = [
+  'Rehearsal',
+  'one process made the keys of all banks: it proves nothing to others',
+];

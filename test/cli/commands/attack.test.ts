@@ -5,7 +5,7 @@ import { manifestDocument } from '../../../src/protocol/seal/documents.js';
 import { consortium } from '../../protocol/fixtures/network.js';
 import { concordat } from '../built.js';
 
-const cwd = mkdtempSync(`${tmpdir()}/concordat-spar-`);
+const cwd = mkdtempSync(`${tmpdir()}/concordat-attack-`);
 afterAll(() => rmSync(cwd, { recursive: true }));
 
 it('nobody spars without naming the consortium as one for tests, without keys, or by what is no strategy', async () => {

@@ -1,6 +1,6 @@
 import { existsSync, readdirSync, rmSync, statSync } from 'node:fs';
 import { afterEach, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest';
-import { askHidden, type HiddenInput } from '../../../src/cli/terminal/secret-input.js';
+import { askHidden, type HiddenInput } from '../../../src/cli/secret-input.js';
 import { nobleBls } from '../../../src/crypto/bls/bls-noble.js';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { deriveSecrets, generateMnemonic, publicKeys } from '../../../src/crypto/keys/keys.js';

@@ -19,7 +19,7 @@ import {
   proposes,
   schema,
   withConsortium,
-} from './joining-fixture.js';
+} from './setup-fixture.js';
 
 const suite = defaultSuite(nobleBls);
 const joins = (pieces: readonly string[] = [...all('reveal'), ...all('signature')], ...more: string[]) =>

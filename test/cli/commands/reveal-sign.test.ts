@@ -16,7 +16,7 @@ import {
   password,
   proposes,
   withConsortium,
-} from './joining-fixture.js';
+} from './setup-fixture.js';
 
 const reveals = (bank: string, proposal = 'manifest.proposal.json') =>
   concordat('reveal', '--keystore', folder.at(`${bank}.keystore.json`), folder.at(proposal));

@@ -1,12 +1,12 @@
 import { existsSync, rmSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
-import { readOneOf } from '../../../src/cli/files/bank-files.js';
 import { bytes, encode, u53 } from '../../../src/crypto/encoding/encoding.js';
 import { BankSecrets, type SecretBytes } from '../../../src/crypto/keys/keys.js';
 import { type PostQuantumName, postQuantumSeed } from '../../../src/crypto/keys/post-quantum.js';
 import { epochRequestCodec } from '../../../src/node/host/signer-requests.js';
 import { loadPostQuantum } from '../../../src/node/post-quantum/schemes.js';
 import { SealSignatureCollector } from '../../../src/node/service/signature-collector.js';
+import { readSetupFile } from '../../../src/node/setup/bank-files.js';
 import { LocalSigner } from '../../../src/node/signer/local-signer.js';
 import { serveSigner } from '../../../src/node/signer/serve.js';
 import { buildManifestBody, revealShare, signManifest } from '../../../src/protocol/config/joining.js';
@@ -58,11 +58,11 @@ beforeAll(async () => {
   }
   await must(`manifest --profile shared --schema schema.json --delta 5000 ${all('pub')}`);
   // Bank a by the commands; the others without opening their keystores again.
-  const { proposal } = readOneOf(world.at('manifest.proposal.json'), ['proposal']);
+  const { proposal } = readSetupFile(world.at('manifest.proposal.json'), ['proposal']);
   const reveals = BANKS.map((bank, i) =>
     revealShare(
       proposal,
-      readOneOf(world.at(`${bank}.pub.json`), ['keys']).keys,
+      readSetupFile(world.at(`${bank}.pub.json`), ['keys']).keys,
       suite.bls,
       KEYS[i]!.secrets,
     ),

@@ -262,7 +262,7 @@ describe('nodes under the private profile', () => {
     install(first, 'manifest.json');
     chmodSync(world.at('a/state'), 0o755);
     const flags =
-      '--manifest manifest.json --bank a --keystore keystore.json --password-file ../password --directory signer --no-anchor --socket s --tags state';
+      '--manifest manifest.json --bank a --keystore keystore.json --password-file ../password --directory signer --no-anchor --socket s --oprf state';
     const { stderr } = await concordat(world.at('a'), 'signer', 'run', ...flags.split(' '));
     expect(stderr).toContain('state: its mode is 755');
   });
@@ -295,7 +295,7 @@ describe('nodes under the private profile', () => {
       concordat(
         world.path,
         'verify',
-        '--tag-evidence',
+        '--oprf-evidence',
         fault!.file!,
         '--manifest',
         world.write('m.json', manifestDocument(under)),

@@ -1,6 +1,6 @@
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { issue } from '../../../src/cli/commands/receipt.js';
-import { sealedTable } from '../../../src/cli/commands/verify.js';
+import { verifySealedTable } from '../../../src/cli/commands/verify.js';
 import { fromHex } from '../../../src/crypto/encoding/bytes.js';
 import { signaturesJson } from '../../../src/node/service/result-files.js';
 import { dealSlices } from '../../../src/protocol/dispersal/avid-dealer.js';
@@ -16,7 +16,7 @@ import { manifestDocument } from '../../../src/protocol/seal/documents.js';
 import { signRoot } from '../../../src/protocol/seal/receipts/cose.js';
 import { reconcile } from '../../../src/reconcile.js';
 import { writeOutcome } from '../../../src/report/outcome-files.js';
-import { toldReceipt } from '../../../src/report/text/receipt.js';
+import { describeReceipt } from '../../../src/report/text/receipt.js';
 import { oprfFacts } from '../../../src/report/text/tag-words.js';
 import { simulate } from '../../../src/sim/run/simulate.js';
 import { Folder } from '../../cli/folder.js';
@@ -151,18 +151,18 @@ describe('an epoch under tags', () => {
       (bank) => signRoot(manifest, seal, bank, secrets[bank], suite) ?? [],
     );
     folder.write('o/signers.json', signaturesJson(manifest.banks, signatures));
-    const verified = () => sealedTable(manifest, seal, folder.at('o/reconciled.csv'));
+    const verified = () => verifySealedTable(manifest, seal, folder.at('o/reconciled.csv'));
     expect(verified().rows).toBe(4);
 
     const out = folder.at('receipt.json');
     const said = async (key: string, flags = {}) => {
       await issue(folder.at('o'), { key: [key], absent: true, out, ...flags });
-      return toldReceipt(manifest, JSON.parse(folder.text('receipt.json')), suite).verdict;
+      return describeReceipt(manifest, JSON.parse(folder.text('receipt.json')), suite).verdict;
     };
     requestOprfTranscript.mockImplementation((_, digest) => transcript(digest));
     expect(await said('1', { node: 'node.json' })).toMatch(/present$/);
     await expect(said('9')).rejects.toThrow('--node');
-    for (const flags of [{ node: 'node.json' }, { tag: out }])
+    for (const flags of [{ node: 'node.json' }, { oprfFrom: out }])
       expect(await said('9', flags)).toMatch(/absent$/);
     expect(requestOprfTranscript).toHaveBeenCalledOnce();
 

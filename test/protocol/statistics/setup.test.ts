@@ -1,8 +1,8 @@
 import { expect, it, vi } from 'vitest';
-import { ceremonyKeys, expectCeremony } from '../../../src/cli/files/proof-keys.js';
 import { CIRCUIT_DIGEST } from '../../../src/crypto/proofs/circuit-constants.js';
 import { developmentKey } from '../../../src/crypto/proofs/development-key.js';
 import { VerificationKey } from '../../../src/crypto/proofs/groth16.js';
+import { ceremonyKeys, expectCeremony } from '../../../src/node/setup/ceremony-keys.js';
 import { proposeManifest } from '../../../src/protocol/config/joining.js';
 import { proposalDocument, readSetupDocument } from '../../../src/protocol/config/joining-documents.js';
 import { developmentTerms } from '../../../src/protocol/config/proof-terms.js';

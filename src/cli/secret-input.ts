@@ -1,15 +1,15 @@
 import { StringDecoder } from 'node:string_decoder';
-import { ConcordatError } from '../../crypto/encoding/error.js';
-import { passwordLength } from '../../crypto/keys/keystore.js';
+import { ConcordatError } from '../crypto/encoding/error.js';
+import { passwordLength } from '../crypto/keys/keystore.js';
 import {
   findPassword,
   type KeystoreTerminal,
   MAX_SECRET_BYTES,
   PASSWORD_VARIABLE,
-} from '../../node/keys/keystore.js';
-import { type InputOutputError, inputError, usageError } from '../../system/errors.js';
-import { readText } from '../../system/input.js';
-import { progressOn } from '../progress.js';
+} from '../node/keys/keystore.js';
+import { type InputOutputError, inputError, usageError } from '../system/errors.js';
+import { readText } from '../system/input.js';
+import { progressOn } from './progress.js';
 
 /** Fewest characters of a new password (NIST SP 800-63B §3.1.1.2). */
 const MIN_PASSWORD = 8;

@@ -3,8 +3,8 @@ import { closeSync, existsSync, mkdtempSync, openSync, readdirSync, rmSync, writ
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { build, ROOT, refusal, spawned } from '../built.js';
-import { writeConsortium } from '../small-consortium.js';
+import { build, ROOT, refusal, spawned } from './built.js';
+import { writeConsortium } from './small-consortium.js';
 
 let cwd: string;
 let files: string[];

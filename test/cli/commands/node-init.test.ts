@@ -1,7 +1,7 @@
 import { expect, it, vi } from 'vitest';
 import { run } from '../../../src/cli/program.js';
-import { password, schema } from '../commands/joining-fixture.js';
 import { Folder } from '../folder.js';
+import { password, schema } from './setup-fixture.js';
 
 it('node init names every file to be sent, also to the bank that is last in a round', async ({
   onTestFinished,

@@ -1,17 +1,18 @@
 import { chmodSync, existsSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest';
-import { openKeystore, readOneOf } from '../../../src/cli/files/bank-files.js';
+import { openKeystore } from '../../../src/cli/keystore.js';
 import { loadBls } from '../../../src/crypto/bls/bls-load.js';
 import { fromHex, toHex } from '../../../src/crypto/encoding/bytes.js';
 import { eraseShare, readShare, shareFile, writeShare } from '../../../src/node/oprf/share-file.js';
 import { readManifestFile } from '../../../src/node/service/reconfiguration.js';
+import { readSetupFile } from '../../../src/node/setup/bank-files.js';
 import { dkgOf } from '../../../src/protocol/config/proposal.js';
 import { expectCompatibleSuccessor } from '../../../src/protocol/reconfiguration/reconfiguration.js';
 import { defaultSuite } from '../../../src/protocol/signing/default-suite.js';
 import { concordat, ROOT, refusal } from '../built.js';
-import { banks, password, schema } from '../commands/joining-fixture.js';
 import { Folder } from '../folder.js';
+import { banks, password, schema } from './setup-fixture.js';
 
 const suite = defaultSuite(await loadBls());
 const guide = readFileSync(join(ROOT, 'docs/guides/tag-key.md'), 'utf8');
@@ -109,14 +110,17 @@ describe('the founding of the guide', () => {
   it.each([
     ['manifest --schema schema.json --profile shared *.pub.json', 'bank-d made keys for private'],
     ['manifest --schema schema.json *.pub.json', 'needs --records'],
-    ['manifest --schema schema.json --tag-budget 5 *.pub.json', 'needs --records'],
-    ['manifest --schema schema.json --profile shared --tag-budget 5 *.pub.json', 'go with --profile private'],
+    ['manifest --schema schema.json --oprf-budget 5 *.pub.json', 'needs --records'],
+    [
+      'manifest --schema schema.json --profile shared --oprf-budget 5 *.pub.json',
+      'go with --profile private',
+    ],
     [
       'manifest --schema schema.json --succeeds manifest.json --faults 0 *.pub.json',
       'a successor of a private',
     ],
     ['manifest --schema schema.json --new-key *.pub.json', 'goes with --succeeds'],
-    ['manifest --tag-budget 5 manifest.proposal.json', 'fixed in the proposal'],
+    ['manifest --oprf-budget 5 manifest.proposal.json', 'fixed in the proposal'],
     ['keygen --id x --profile shared --succeeds manifest.json', 'and so are its successors'],
     ['keygen --id x --lost-share', 'goes with --succeeds'],
     [FOUNDING[2], 'signed already'],
@@ -167,7 +171,7 @@ describe('the founding of the guide', () => {
     expect(refusal(await run(FOUNDING[3]), 1)).toContain('no dealing that bank-d signed');
     expect(named('complaint.json')).toEqual([]);
 
-    const generation = dkgOf(readOneOf(folder.at('manifest.proposal.json'), ['proposal']).proposal)!;
+    const generation = dkgOf(readSetupFile(folder.at('manifest.proposal.json'), ['proposal']).proposal)!;
     dealing.set(
       suite.identity.sign((await secretsOf('bank-d')).identity, generation.dealingDigest(3, body)),
       body.length,

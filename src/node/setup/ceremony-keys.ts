@@ -1,20 +1,8 @@
 import { progressOn } from '../../cli/progress.js';
 import { equalBytes, fromHex } from '../../crypto/encoding/bytes.js';
-import type { ProofsMode, ProofTerms } from '../../protocol/config/proof-terms.js';
+import type { ProofTerms } from '../../protocol/config/proof-terms.js';
 import { type ManifestProposal, type ProposedBank, proposalDigest } from '../../protocol/config/proposal.js';
-import type { ProofOptions } from '../../sim/run/proof-options.js';
 import { usageError } from '../../system/errors.js';
-
-/** What `--proofs` means for a simulation or a rehearsal: real proofs, under development keys. @throws `ZK_PACKAGE_MISSING` */
-export async function rehearsedProofs(
-  proofs: ProofsMode | undefined,
-  show: (text: string) => void,
-): Promise<ProofOptions> {
-  if (proofs !== 'required') return {};
-  show('preparing the circuit');
-  const { openProver } = await import('../../zk/index.js');
-  return { proofs, prover: await openProver({ keys: 'development' }) };
-}
 
 /** What a manifest says of its keys. */
 type ProofKeys = Omit<ProofTerms, 'provingTime' | 'maxRows'>;

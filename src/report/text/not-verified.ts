@@ -1,11 +1,10 @@
 import type { EncodingError } from '../../crypto/encoding/encoding.js';
 import { ConcordatError, isConcordatError } from '../../crypto/encoding/error.js';
-import { counted, grouped } from '../../report/text/amount.js';
-import type { InputOutputError } from '../../system/errors.js';
-import { formatPosition } from '../../system/errors.js';
+import { formatPosition, type InputOutputError } from '../../system/errors.js';
+import { counted, grouped } from './amount.js';
 
 /** Why the canonical bytes of a document were refused, for a reader; null for an error of another kind. */
-export function encodingInWords({ detail }: ConcordatError): string | null {
+export function describeEncodingError({ detail }: ConcordatError): string | null {
   if (!Object.hasOwn(WORDS, detail.code)) return null;
   const fault = detail as EncodingError;
   return `"canonical" ${(WORDS[fault.code] as (fault: EncodingError) => string)(fault)}`;
@@ -26,12 +25,12 @@ const WORDS: {
 };
 
 /** What `check` gives; what it refuses is blamed on `file`, since its own errors do not know where bytes came from. */
-export function attributed<T>(file: string, check: () => T): T {
+export function asVerification<T>(file: string, check: () => T): T {
   try {
     return check();
   } catch (error) {
     if (!isConcordatError(error)) throw error;
-    const reason = `it does not verify: ${encodingInWords(error) ?? error.message}`;
+    const reason = `it does not verify: ${describeEncodingError(error) ?? error.message}`;
     throw new ConcordatError<InputOutputError>(
       { code: 'NOT_VERIFIED', file, cause: error.code, reason },
       `${formatPosition(file, null, null)}: ${reason}`,

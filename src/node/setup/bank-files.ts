@@ -1,23 +1,18 @@
-import { existsSync } from 'node:fs';
-import { resolve } from 'node:path';
-import { Option } from 'commander';
-import { wholeNumber } from '../../cli/options.js';
+import { existsSync, readFileSync } from 'node:fs';
+import { join, resolve } from 'node:path';
 import type { Bls } from '../../crypto/bls/bls.js';
-import { isConcordatError } from '../../crypto/encoding/error.js';
-import type { BankSecrets } from '../../crypto/keys/keys.js';
-import { DEFAULT_KEYSTORE_COST, MAX_OPENING_COST, MIN_KEYSTORE_COST } from '../../crypto/keys/keystore.js';
-import { type UnlockOptions, unlockKeystore } from '../../node/keys/keystore.js';
 import {
   readSetupDocument,
   SETUP_FORMATS,
   type SetupDocument,
 } from '../../protocol/config/joining-documents.js';
+import type { Manifest } from '../../protocol/config/manifest.js';
+import { readManifest } from '../../protocol/seal/documents.js';
+import { defaultSuite } from '../../protocol/signing/default-suite.js';
 import { jsonText } from '../../report/artifacts.js';
-import { exitCodeOf } from '../../report/terminal/failure.js';
 import { asInput, inputError, outputError, usageError } from '../../system/errors.js';
 import { readInput, readJson } from '../../system/input.js';
 import { PUBLIC_FILE, writeNewFiles } from '../../system/output.js';
-import { keystoreTerminal } from '../terminal/secret-input.js';
 
 /** The files of one bank, all beside its keystore: what it published is at hand when it goes on. */
 export interface BankFiles {
@@ -48,7 +43,7 @@ function readDocument(file: string): SetupDocument {
 }
 
 /** A document of one of these kinds. */
-export function readOneOf<const K extends SetupDocument['kind']>(
+export function readSetupFile<const K extends SetupDocument['kind']>(
   file: string,
   kinds: readonly K[],
 ): Extract<SetupDocument, { kind: K }> {
@@ -57,17 +52,6 @@ export function readOneOf<const K extends SetupDocument['kind']>(
     inputError(file, `"format" is not ${kinds.map((kind) => SETUP_FORMATS[kind]).join(' or ')}`);
   return document as Extract<SetupDocument, { kind: K }>;
 }
-
-/** `--max-kdf-cost`, without which a file that costs more than the standard's keystores is not opened. */
-export const maxKdfCostOption = (): Option =>
-  new Option(
-    '--max-kdf-cost <n>',
-    `open a keystore that takes up to 2^n steps (default: ${DEFAULT_KEYSTORE_COST})`,
-  ).argParser(wholeNumber(MIN_KEYSTORE_COST, MAX_OPENING_COST));
-
-/** Like {@link unlockKeystore}, on the terminal of this process. */
-export const openKeystore = (file: string, flags: UnlockOptions, bls: Bls): Promise<BankSecrets> =>
-  unlockKeystore(file, flags, bls, keystoreTerminal);
 
 /**
  * Writes a document that must never change once it is out; the same again is no fault.
@@ -85,7 +69,7 @@ export function writeOnce(path: string, document: object, conflict: string): voi
  * @throws {@link InputOutputError} `USAGE_INVALID` for a file that is given twice, or two of one bank that are of one kind;
  * `INPUT_UNREADABLE`
  */
-export function readDocuments(files: readonly string[]): SetupDocument[] {
+export function readSetupFiles(files: readonly string[]): SetupDocument[] {
   const fileOf = new Map<string, string>();
   for (const file of files) {
     const path = resolve(file);
@@ -117,17 +101,45 @@ function bankOf(document: SetupDocument): string | null {
 }
 
 /** Refuses to go on without a file that an earlier command wrote beside the keystore. */
-export function expectEarlier(path: string, command: string): void {
+export function expectWrittenBy(path: string, command: string): void {
   if (!existsSync(path)) usageError(`${path} is not there: it is written by \`concordat ${command}\``);
 }
 
-/** Runs a command; with `--json` what does not verify is told on stdout too. */
-export async function toldAsJson(isJson: boolean | undefined, command: () => Promise<void>): Promise<void> {
+/**
+ * Refuses an output directory in which `manifest.json` is anything but the manifest of a rehearsal. That of a founding cannot
+ * be made again, since its banks open their shares of the seed once; neither is any other file of that name ours to replace.
+ * Asked before a run, and again before its files are written.
+ *
+ * @throws {@link InputOutputError} `OUTPUT_FAILED`
+ */
+export function expectNoRealManifest(directory: string): void {
+  const path = join(directory, 'manifest.json');
+  if (existsSync(path) && !isRehearsal(path))
+    outputError(path, 'it is not the manifest of a rehearsal, and is not overwritten; choose another --out');
+}
+
+/**
+ * Refuses to write a manifest over that of another founding; over itself, or a rehearsal's, it may be written.
+ * @throws {@link InputOutputError} `OUTPUT_FAILED`
+ */
+export function expectNoOtherManifest(path: string, text: string): void {
+  if (existsSync(path) && readFileSync(path, 'utf8') !== text && !isRehearsal(path))
+    outputError(path, 'it is another file than this manifest, and is not overwritten; choose another --out');
+}
+
+/** What the document says of itself will do: this guards against a slip, and not against who altered it. */
+function isRehearsal(path: string): boolean {
   try {
-    await command();
-  } catch (error) {
-    if (isJson && isConcordatError(error) && exitCodeOf(error) === 1)
-      process.stdout.write(jsonText({ valid: false, code: error.code, reason: error.message }));
-    throw error;
+    const { format, rehearsal } = JSON.parse(readFileSync(path, 'utf8')) as Record<string, unknown>;
+    return format === 'concordat-manifest' && rehearsal === true;
+  } catch {
+    return false;
   }
+}
+
+/** Reads the manifest that `--succeeds` names, if the option is given. @throws `INPUT_UNREADABLE` */
+export function readPredecessor(file: string | undefined, bls: Bls): Manifest | undefined {
+  if (file === undefined) return undefined;
+  const json = readJson(file);
+  return asInput(file, () => readManifest(json, defaultSuite(bls)));
 }

@@ -1,28 +1,29 @@
 import { existsSync, rmSync } from 'node:fs';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest';
-import { openKeystore, readOneOf } from '../../../src/cli/files/bank-files.js';
-import { ceremonyKeys } from '../../../src/cli/files/proof-keys.js';
-import { run } from '../../../src/cli/program.js';
-import { asOption, SETTINGS } from '../../../src/cli/settings.js';
-import { loadBls } from '../../../src/crypto/bls/bls-load.js';
-import { fromHex } from '../../../src/crypto/encoding/bytes.js';
-import { CIRCUIT_DIGEST } from '../../../src/crypto/proofs/circuit-constants.js';
-import { readShare } from '../../../src/node/oprf/share-file.js';
-import { readManifestFile } from '../../../src/node/service/reconfiguration.js';
-import type { SettingName } from '../../../src/node/setup/terms.js';
-import type { ManifestBody } from '../../../src/protocol/config/manifest.js';
-import { DEFAULT_PARAMETERS, type ProtocolParameters } from '../../../src/protocol/config/parameters.js';
-import { privacyNotice } from '../../../src/protocol/config/profile.js';
-import type { ProofTerms } from '../../../src/protocol/config/proof-terms.js';
-import type { OprfLimits } from '../../../src/protocol/oprf/terms.js';
-import { defaultSuite } from '../../../src/protocol/signing/default-suite.js';
-import { otherKey } from '../../protocol/statistics/proving-fixture.js';
-import { concordat, refusal } from '../built.js';
-import { password } from '../commands/joining-fixture.js';
-import { Folder } from '../folder.js';
+import { openKeystore } from '../../src/cli/keystore.js';
+import { run } from '../../src/cli/program.js';
+import { asOption, SETTINGS } from '../../src/cli/settings.js';
+import { loadBls } from '../../src/crypto/bls/bls-load.js';
+import { fromHex } from '../../src/crypto/encoding/bytes.js';
+import { CIRCUIT_DIGEST } from '../../src/crypto/proofs/circuit-constants.js';
+import { readShare } from '../../src/node/oprf/share-file.js';
+import { readManifestFile } from '../../src/node/service/reconfiguration.js';
+import { readSetupFile } from '../../src/node/setup/bank-files.js';
+import { ceremonyKeys } from '../../src/node/setup/ceremony-keys.js';
+import type { SettingName } from '../../src/node/setup/terms.js';
+import type { ManifestBody } from '../../src/protocol/config/manifest.js';
+import { DEFAULT_PARAMETERS, type ProtocolParameters } from '../../src/protocol/config/parameters.js';
+import { privacyNotice } from '../../src/protocol/config/profile.js';
+import type { ProofTerms } from '../../src/protocol/config/proof-terms.js';
+import type { OprfLimits } from '../../src/protocol/oprf/terms.js';
+import { defaultSuite } from '../../src/protocol/signing/default-suite.js';
+import { otherKey } from '../protocol/statistics/proving-fixture.js';
+import { concordat, refusal } from './built.js';
+import { password } from './commands/setup-fixture.js';
+import { Folder } from './folder.js';
 
 // A real ceremony takes minutes; test/zk has it.
-vi.mock('../../../src/cli/files/proof-keys.js', async (original) => ({
+vi.mock('../../src/node/setup/ceremony-keys.js', async (original) => ({
   ...(await original<object>()),
   ceremonyKeys: vi.fn(),
 }));
@@ -63,7 +64,7 @@ afterAll(() => {
 
 const manifest = (...args: string[]) =>
   concordat(folder.path, 'manifest', '--schema', 'schema.json', ...args);
-const proposal = () => readOneOf(folder.at('manifest.proposal.json'), ['proposal']).proposal;
+const proposal = () => readSetupFile(folder.at('manifest.proposal.json'), ['proposal']).proposal;
 
 function writeConsortium(settings: object, banks = BANKS): void {
   const addresses = Object.fromEntries(banks.map((bank, i) => [bank, `127.0.0.1:${i + 1}`]));
@@ -131,7 +132,7 @@ describe('creation never falls back to shared', () => {
     ['with no records', { records: 0 }, BANKS, /records.*must be a whole number from 1/],
     [
       'with a budget under shared',
-      { profile: 'shared', tagBudget: 9 },
+      { profile: 'shared', oprfBudget: 9 },
       BANKS,
       /go with "profile": "private"/,
     ],
@@ -188,9 +189,9 @@ describe('every parameter of a manifest', () => {
     statistics: 'aggregate',
     maxDifferences: 999,
     disclosureRateLimit: 7,
-    tagBudget: 11,
-    tagAllowance: 12,
-    tagPeriod: 13,
+    oprfBudget: 11,
+    oprfAllowance: 12,
+    oprfPeriod: 13,
     proofs: 'required',
     ceremony: 'ceremony',
     provingTime: 14,
