@@ -1,13 +1,21 @@
-import { concatBytes, equalBytes, eraseBytes, uint64 } from '../../crypto/encoding/bytes.js';
+/**
+ * Dispersal: every dealer spreads its versions of disputed keys over all banks before consensus, so that they
+ * can be opened afterwards even if the dealer stops, and not earlier.
+ *
+ * The scheme follows asynchronous verifiable information dispersal (AVID; Cachin and Tessaro, "Asynchronous
+ * Verifiable Information Dispersal", SRDS 2005): Reed-Solomon fragments under a Merkle root, any q − f of
+ * which rebuild the payload. It departs from the paper in three ways. The payload is encrypted, and its key
+ * is shared with Feldman's verifiable secret sharing (VSS). There are no echo and ready rounds: banks attest
+ * which slices they hold, and consensus fixes the list. The encoding is checked at reconstruction, by
+ * encoding the payload again.
+ *
+ * This file deals. `slice-store.ts` receives and checks slices, and `slice-reconstructor.ts` releases and
+ * opens them.
+ */
+
+import { equalBytes, eraseBytes } from '../../crypto/encoding/bytes.js';
 import { encode } from '../../crypto/encoding/encoding.js';
 import { ConcordatError } from '../../crypto/encoding/error.js';
-import { WIDE_LENGTH } from '../../crypto/groups/babyjubjub.js';
-import { keyedHash } from '../../crypto/hashes/hash.js';
-import {
-  pedersen,
-  deal as shareOut,
-  type VerifiableSharing,
-} from '../../crypto/sharing/verifiable-sharing.js';
 import { deal } from '../../crypto/slices/slices.js';
 import { oprfElementBytes } from '../../data/oprf/wire-record.js';
 import { longestRecord } from '../../data/records/record.js';
@@ -15,6 +23,7 @@ import type { Manifest } from '../config/manifest.js';
 import { MAX_PAYLOAD } from '../config/payload-size.js';
 import type { Commitment } from '../proposal/commitment.js';
 import type { Slot } from '../signing/slot.js';
+import { shareStatistics } from '../statistics/vss.js';
 import type { OwnData, RecordOpenings } from './own-data.js';
 import { dispersalShape } from './slice-check.js';
 import {
@@ -27,52 +36,53 @@ import {
 } from './slice-header.js';
 import { encodePadded, payloadCodec } from './slice-payload.js';
 
-/** Why a bank does not deal. To deal all the same would prove it faulty. */
+/** The reasons why a bank refuses to deal. Dealing anyway would prove it faulty. */
 export type DealerError =
-  /** Its records or statistics are not those of this Commitment. */
+  /** The bank's records or statistics do not match the given commitment. */
   | { readonly code: 'DEALER_OTHER_COMMITMENT' }
-  /** What it would open takes more bytes than a payload has. */
+  /** The records to open do not fit into one payload. */
   | { readonly code: 'DEALER_PAYLOAD_TOO_LONG'; readonly limit: number; readonly got: number };
 
-/** What one bank deals under one draft. */
+/** The arguments of {@link dealSlices}. */
 export interface DealSlicesOptions {
   readonly manifest: Manifest;
   readonly own: OwnData;
-  /** The bank's own, of this epoch. */
+  /** The bank's own commitment of this epoch. */
   readonly commitment: Commitment;
-  /** Digest of the draft, 32 bytes. */
+  /** The digest of the draft, 32 bytes. */
   readonly draft: Uint8Array;
   readonly slot: Slot;
-  /** The view's key, 32 bytes. */
+  /** The sketch key of the view, 32 bytes. */
   readonly key: Uint8Array;
-  /** Key ids, 8 bytes each, of the versions that it has to open, in row order. */
+  /** The key ids (8 bytes each) of the versions that the bank must open, in row order. */
   readonly ids: readonly Uint8Array[];
-  /** Where proofs are required, the digest of its commitments to the rows that the table names, 32 bytes. */
+  /** The `namedRowsDigest` of the bank (32 bytes), if the manifest requires proofs. */
   readonly namedRows?: Uint8Array | null;
 }
 
-/** What was dealt. */
+/** The result of {@link dealSlices}. */
 export interface DealtSlices {
   readonly header: SlicesHeader;
-  /** `slicesRoot` of the header, 32 bytes. */
+  /** The `slicesRoot` of the header, 32 bytes. */
   readonly root: Uint8Array;
-  /** What the header claims: items made from the bank's own records. */
+  /** The versions that the header claims, computed from the bank's own records. */
   readonly claims: Claims;
-  /** For each bank, in order, what its envelope holds. Secret. */
+  /** The contents of each bank's envelope, by bank index. Secret. */
   readonly fragments: readonly AvidFragment[];
 }
 
 /**
- * Deals a bank's versions of disputed keys, and its statistics as the consortium's mode has it, to all banks. What comes
- * out passes `acceptSlices` and `checkEnvelope`, and opens, everywhere.
+ * Disperses a bank's versions of disputed keys to all banks, along with its statistics as the statistics mode
+ * requires. The result passes `acceptSlices` and `checkEnvelope` at every bank, and can be opened.
  *
- * Deterministic in its arguments and the bank's vault: a bank that restarts deals the same bytes, so its one signature for
- * the slot still holds. All randomness is a pseudo-random function of the place, the draft and the Commitment, under the
- * vault; the statistics have their own, so that nothing which opens the payload says anything of them. Where statistics
- * are dealt again under another draft, their polynomials are others: f shares of each still tell nothing.
+ * The function is deterministic in its arguments and the bank's vault, so a bank that restarts deals the same
+ * bytes and its one signature for the slot stays valid. All randomness is a keyed pseudo-random function of
+ * the slot, the draft and the commitment. The statistics use separate randomness, so opening the payload
+ * reveals nothing about them. Under another draft they are shared with other polynomials, so f shares of each
+ * sharing still reveal nothing.
  *
- * @throws {@link DealerError}; `OWN_DATA_NO_RECORD` for an id that the bank does not hold; `DealingError`
- * `DEALING_BAD_SHAPE` among more than 256 banks.
+ * @throws {@link DealerError}; `OWN_DATA_NO_RECORD` for an id that the bank does not hold;
+ * `DEALING_BAD_SHAPE` with more than 256 banks.
  */
 export function dealSlices({
   manifest,
@@ -89,7 +99,7 @@ export function dealSlices({
   if (!equalBytes(own.dataRoot(), commitment.dataRoot) || !equalBytes(statistics, commitment.statistics))
     throw new ConcordatError<DealerError>(
       { code: 'DEALER_OTHER_COMMITMENT' },
-      'the Commitment is not to these records',
+      'the commitment does not match these records',
     );
   const openings = own.openings(key, ids);
   const claims = { key, items: openings.items };
@@ -127,7 +137,7 @@ function dealPayload(
   if (payload.length > MAX_PAYLOAD)
     throw new ConcordatError<DealerError>(
       { code: 'DEALER_PAYLOAD_TOO_LONG', limit: MAX_PAYLOAD, got: payload.length },
-      `the versions to open take ${payload.length} bytes, and no payload has more than ${MAX_PAYLOAD}`,
+      `the versions to open take ${payload.length} bytes, but a payload holds at most ${MAX_PAYLOAD}`,
     );
   const entropy = own.entropy('payload', context);
   try {
@@ -141,37 +151,11 @@ function dealPayload(
 const PADDING_STEP = 64;
 
 /**
- * The length to which a dealer pads each record under the `private` profile. A bank deals before it can know that the other columns
- * of a draft are true, so a Byzantine leader can have any record dealt, though never opened. The length of the slices must
- * therefore not depend on which records they hold.
+ * Returns the length to which a dealer pads each record under the `private` profile. A bank deals before it
+ * can know that the other columns of a draft are true, so a Byzantine leader can have any record dealt,
+ * though never opened. The length of the slices must therefore not depend on which records they hold.
  */
 function paddedRecordLength(manifest: Manifest, own: OwnData): number {
   const rounded = PADDING_STEP * Math.ceil(own.longestRecord() / PADDING_STEP);
   return Math.min(rounded, longestRecord(manifest.schema)) + oprfElementBytes(manifest);
-}
-
-/** @param commitment to the statistics: coefficients that served for others would tell the difference of the two */
-function shareStatistics(
-  manifest: Manifest,
-  own: OwnData,
-  commitment: Uint8Array,
-  context: Uint8Array,
-): VerifiableSharing {
-  const { values, blinding } = own.statistics('aggregate');
-  const secret = own.entropy('statistics', context);
-  const half = (i: number, part: number) =>
-    keyedHash('dealing-scalars', secret, commitment, uint64(i), Uint8Array.of(part));
-  const coefficients = Array.from({ length: manifest.faults * (values.length + 1) }, (_, i) =>
-    concatBytes(half(i, 0), half(i, 1)).subarray(0, WIDE_LENGTH),
-  );
-  const all = concatBytes(...coefficients);
-  try {
-    return shareOut(pedersen(values.length), [...values, blinding], {
-      threshold: manifest.faults + 1,
-      shares: manifest.size,
-      coefficients: all,
-    });
-  } finally {
-    eraseBytes(secret, all, ...coefficients);
-  }
 }

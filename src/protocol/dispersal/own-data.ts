@@ -20,7 +20,7 @@ import type { StatisticsMode } from '../config/parameters.js';
 import { RecordsDigest } from './records-digest.js';
 import type { OpenedRecord, StatisticsOpening } from './slice-payload.js';
 
-/** Why a record was not opened. `id` is its key id, in hex. */
+/** The error for an attempt to open a record that the bank does not hold. `id` is the key id in hex. */
 export type OwnDataError = { readonly code: 'OWN_DATA_NO_RECORD'; readonly id: string };
 
 function noRecord(id: string): never {
@@ -30,49 +30,53 @@ function noRecord(id: string): never {
   );
 }
 
-/** Records of one bank with the proof that it committed to them. */
+/** Records of one bank, with the proof that it committed to them. */
 export interface RecordOpenings {
   readonly records: readonly OpenedRecord[];
-  /** Their items under the view's key, 24 bytes each, in the same order. */
+  /** The sketch item of each record (24 bytes), in the same order. */
   readonly items: readonly Uint8Array[];
-  /** Multiproof of their leaves, by ascending index. */
+  /** The Merkle multiproof of the records' leaves, by ascending index. */
   readonly proof: readonly Uint8Array[];
 }
 
-/** Where a bank uses its records: all that may differ between two uses of one vault, the records themselves aside. */
+/**
+ * Everything except the records that can differ between two uses of one vault. It separates the derived
+ * secrets.
+ */
 export interface OwnDataScope {
-  /** The manifest's digest, 32 bytes: another consortium, a rehearsal and a successor each have another. */
+  /**
+   * The manifest's digest, 32 bytes. It differs for another consortium, a dry run and a successor manifest.
+   */
   readonly consortiumId: Uint8Array;
   /** The bank's index in that manifest. */
   readonly bank: number;
   readonly epoch: number;
 }
 
-/** The place of a bank under a manifest, in an epoch. */
+/** Returns the scope of a bank in one epoch under a manifest. */
 export function ownDataScope({ consortiumId }: Manifest, bank: number, epoch: number): OwnDataScope {
   return { consortiumId, bank, epoch };
 }
 
 /**
- * One bank's records as one epoch uses them.
+ * A bank's own dataset in one epoch, with the Merkle tree, statistics and secrets that are derived from it.
  *
- * Salts, blindings and the randomness of dealings are derived from one secret, and that from the vault, the place and
- * the records. Two Pedersen commitments under one blinding give the difference of what they hold, which is guessable; so
- * nothing may repeat where anything differs, and the same must come out again where nothing does, as after a restart.
+ * Salts, blindings and the randomness for dispersal come from one secret, which depends on the vault, the
+ * scope and the records. Two Pedersen commitments with the same blinding reveal the difference of their
+ * values, which can be guessed. So no secret may repeat if anything differs, and every secret must repeat if
+ * nothing does, as after a restart.
  */
 export class OwnData implements Erasable {
   readonly #secret: Uint8Array;
   #isErased = false;
   #keyed: KeyedRecords | null = null;
-  /** Made when first asked for. It keeps no leaves: a proof makes those of its bucket again. */
+  /** The data tree, built on first use. It stores no leaves: a proof recomputes those of its bucket. */
   #tree: merkle.MerkleTree | null = null;
   #columns: readonly bigint[] | null = null;
   #common: CommonRecords | null = null;
   #longestRecord: number | null = null;
 
-  /**
-   * @param vault the bank's 32-byte secret for salts and blinding factors; not kept
-   */
+  /** @param vault the bank's 32-byte secret for salts and blinding factors; it is not retained */
   constructor(
     readonly dataset: Dataset,
     vault: Uint8Array,
@@ -82,26 +86,31 @@ export class OwnData implements Erasable {
     this.#secret = keyedHash('epoch-secret', vault, consortiumId, uint64(bank), uint64(epoch), root);
   }
 
-  /** Overwrites the secret. What needs it throws `KEYS_ERASED` from then on: of zeros anybody could compute the same. */
+  /**
+   * Overwrites the secret. Methods that need it then throw `KEYS_ERASED`, because anybody could derive values
+   * from zeros.
+   */
   erase(): void {
     this.#isErased = true;
     eraseBytes(this.#secret);
   }
 
   /**
-   * Merkle root over the records in key-digest order, each leaf under its own 256-bit salt: account numbers and
-   * amounts are guessable, and unsalted leaves in an inclusion proof would confirm a guess.
+   * Returns the Merkle root over the records in key-digest order. Each leaf has its own 256-bit salt, because
+   * account numbers and amounts can be guessed, and an unsalted leaf in an inclusion proof would confirm a
+   * guess.
    */
   dataRoot(): Uint8Array {
     return this.#dataTree().root;
   }
 
   /**
-   * Opens the records with these key ids under a view's key: each with its place and salt, and one proof for all of them
-   * under the data root. Tells nothing of the other records: the nodes of the proof are hashes over salted leaves.
+   * Opens the records with these key ids: each with its index and salt, and one proof for all of them under
+   * the data root. The proof reveals nothing about other records, because its nodes are hashes of salted
+   * leaves.
    *
-   * @param ids 8 bytes each, distinct; the openings are in their order
-   * @throws `OWN_DATA_NO_RECORD` when there is none with that id; `MerkleError` when one is named twice.
+   * @param ids distinct key ids under `sketchKey`, 8 bytes each; the records are returned in this order
+   * @throws `OWN_DATA_NO_RECORD` for an unknown id; `MerkleError` for a repeated one.
    */
   openings(sketchKey: Uint8Array, ids: readonly Uint8Array[]): RecordOpenings {
     const keyed = this.keyed(sketchKey);
@@ -118,14 +127,14 @@ export class OwnData implements Erasable {
     };
   }
 
-  /** The length in bytes of the longest record in the dataset, in canonical form; 0 if the dataset is empty. */
+  /** Returns the length in bytes of the longest record in canonical form, or 0 if the dataset is empty. */
   longestRecord(): number {
     const { store, rows } = this.dataset;
     this.#longestRecord ??= rows.reduce((longest, row) => Math.max(longest, store.bytes(row).length), 0);
     return this.#longestRecord;
   }
 
-  /** What {@link OwnData.statisticsCommitment} commits to: the statistics as scalars, none in mode `none`. Secret. */
+  /** Returns the secret opening of {@link OwnData.statisticsCommitment}. It has no values in mode `none`. */
   statistics(mode: StatisticsMode): StatisticsOpening {
     const half = (part: number) => this.#derive('blinding', utf8(mode), Uint8Array.of(part));
     return {
@@ -134,28 +143,34 @@ export class OwnData implements Erasable {
     };
   }
 
-  /** Pedersen vector commitment to count, sum and sum of squares of every numeric column, 32 bytes. */
+  /**
+   * Returns the Pedersen vector commitment (32 bytes) to the count, sum and sum of squares of every numeric
+   * column.
+   */
   statisticsCommitment(mode: StatisticsMode): Uint8Array {
     const { values, blinding } = this.statistics(mode);
     return pedersen.commit(values, blinding);
   }
 
   /**
-   * 32 secret bytes for what this bank deals, which nobody tells from uniform ones: the same after a restart, others for
-   * other records, another place, purpose or context.
+   * Derives 32 secret pseudo-random bytes. They are the same after a restart, and differ for other records or
+   * another scope, purpose or context.
    */
   entropy(purpose: 'payload' | 'statistics' | 'proof', context: Uint8Array): Uint8Array {
     return this.#derive('slices', utf8(purpose), context);
   }
 
-  /** The records under a view's key. The last view's are kept. */
+  /** Returns the records indexed under a view's sketch key. The last result is cached. */
   keyed(sketchKey: Uint8Array): KeyedRecords {
     const name = toHex(sketchKey);
     if (this.#keyed?.name !== name) this.#keyed = new KeyedRecords(name, sketchKey, this.dataset);
     return this.#keyed;
   }
 
-  /** U and the records under it: everything but the keys whose ids are given. The last ones are kept. */
+  /**
+   * Returns the common records, which are all records except those with the given key ids (hex). The last
+   * result is cached.
+   */
   common(sketchKey: Uint8Array, excluded: ReadonlySet<string>): CommonRecords {
     const keyed = this.keyed(sketchKey);
     if (!this.#common?.matches(keyed, excluded))
@@ -173,7 +188,10 @@ export class OwnData implements Erasable {
     return keyedHash(domain, this.#secret, ...parts);
   }
 
-  /** The salts of so many leaves from a place on: 32 bytes each of one key stream of ChaCha20 (RFC 8439), two to a block. */
+  /**
+   * Returns the salts of `count` leaves, starting at index `from`. Each salt is 32 bytes of one ChaCha20 key
+   * stream (RFC 8439).
+   */
   #salts(from: number, count: number): Uint8Array {
     const key = this.#derive('leaf-salt');
     const skipped = DIGEST * (from % 2);
@@ -192,7 +210,7 @@ export class OwnData implements Erasable {
     return this.#tree;
   }
 
-  /** The `recordLeaf` of so many records from a place on. */
+  /** Returns the `recordLeaf` of `count` records, starting at index `from`. */
   #saltedLeaves(from: number, count: number): Uint8Array {
     const { store, rows } = this.dataset;
     const salts = this.#salts(from, count);
@@ -204,7 +222,7 @@ export class OwnData implements Erasable {
   }
 }
 
-/** What one bank holds outside the conflict table. */
+/** The records that a bank holds outside the conflict table, and their Merkle root. */
 export class CommonRecords {
   readonly root: Uint8Array;
   readonly #rows: Uint32Array;
@@ -219,18 +237,17 @@ export class CommonRecords {
     this.root = recordsRoot(store, this.#rows);
   }
 
-  /** How many records they are. */
   get size(): number {
     return this.#rows.length;
   }
 
-  /** In key-digest order; made objects of when this is first asked for. */
+  /** The records in key-digest order. The objects are created on first use. */
   get entries(): readonly Entry[] {
     this.#entries ??= Array.from(this.#rows, (row) => this.store.entry(row));
     return this.#entries;
   }
 
-  /** Whether they are the records of these without those ids. */
+  /** Returns whether this object was built from the same records and the same excluded ids. */
   matches(keyed: KeyedRecords, excluded: ReadonlySet<string>): boolean {
     if (keyed !== this.keyed || excluded.size !== this.excluded.size) return false;
     for (const id of excluded) if (!this.excluded.has(id)) return false;
@@ -239,28 +256,32 @@ export class CommonRecords {
 }
 
 /**
- * A bank's records under the key of one view, at most one under each key id.
+ * A bank's records indexed under the sketch key of one view, with at most one record for each key id.
  *
- * Ids have 64 bits, and a leader knows its key beforehand: with 2^32 evaluations it finds two keys with one id, which may
- * come to stand in an honest bank's book. The first such record in key-digest order is held, the others stand
- * {@link KeyedRecords.colliding}: in sketches, drafts and amendments of this view the bank is one that lacks them.
+ * Ids have 64 bits and a leader knows its sketch key in advance, so with 2^32 evaluations it can find two
+ * keys with the same id, and both may end up in an honest bank's dataset. Only the first such record in
+ * key-digest order is indexed. The others are {@link KeyedRecords.colliding}: in this view's sketches, drafts
+ * and inclusion requests, the bank acts as if it lacked them.
  */
 export class KeyedRecords {
-  /** Records whose key id is that of a record held. Who has any attests nothing in this view. */
+  /**
+   * The records whose key id equals that of an indexed record. A bank that has any does not attest in this
+   * view.
+   */
   readonly colliding: readonly Entry[];
   readonly sketch: Sketch;
-  /** Digests of all records held, and of books that differ from them. */
+  /** Computes the digest of the indexed records, or of a dataset that differs from them. */
   readonly digest: RecordsDigest;
   readonly key: SketchKey;
   readonly #store: RecordStorage;
-  /** Places in key-digest order of the records held, ascending; null when all are. */
+  /** The dataset index of each indexed record, ascending. Null if no record collides. */
   readonly #indices: Uint32Array | null;
-  /** Rows of the records held. */
+  /** The storage row of each indexed record. */
   readonly #rows: Uint32Array;
   readonly #keyIds: KeyIds;
   #ids: readonly string[] | undefined;
 
-  /** @param name the key in hex, to tell one view's records from another's */
+  /** @param name the sketch key in hex, which identifies the view */
   constructor(
     readonly name: string,
     key: Uint8Array,
@@ -270,11 +291,11 @@ export class KeyedRecords {
     this.#store = store;
     let items = SketchItems.fromStore(this.key, store, rows);
     let keyIds = new KeyIds(items);
-    const aside = new Set(keyIds.repeated);
-    this.colliding = keyIds.repeated.map((place) => store.entry(rows[place]!));
+    const collisions = new Set(keyIds.repeated);
+    this.colliding = keyIds.repeated.map((index) => store.entry(rows[index]!));
     this.#indices =
-      aside.size === 0 ? null : Uint32Array.from(rows.keys()).filter((place) => !aside.has(place));
-    this.#rows = this.#indices?.map((place) => rows[place]!) ?? rows;
+      collisions.size === 0 ? null : Uint32Array.from(rows.keys()).filter((index) => !collisions.has(index));
+    this.#rows = this.#indices?.map((index) => rows[index]!) ?? rows;
     if (this.#indices) {
       items = SketchItems.fromStore(this.key, store, this.#rows);
       keyIds = new KeyIds(items);
@@ -284,42 +305,36 @@ export class KeyedRecords {
     this.digest = new RecordsDigest(items, keyIds);
   }
 
-  /** How many records are held. */
+  /** The number of indexed records. */
   get size(): number {
     return this.#rows.length;
   }
 
-  /** The records held, in key-digest order. */
+  /** The indexed records in key-digest order. */
   get entries(): readonly Entry[] {
     return Array.from(this.#rows, (row) => this.#store.entry(row));
   }
 
-  /** Hex of their key ids, in the same order. */
+  /** The key ids of the indexed records in hex, in the same order. */
   get ids(): readonly string[] {
     this.#ids ??= Array.from(this.#rows, (_, position) => this.#keyIds.at(position));
     return this.#ids;
   }
 
-  /** The rows of the records held whose ids (hex) are not among these. */
+  /** Returns the storage rows of the indexed records whose key ids (hex) are not excluded. */
   rowsWithout(excluded: ReadonlySet<string>): Uint32Array {
-    const rows = this.#positionsWithout(excluded);
-    for (let i = 0; i < rows.length; i++) rows[i] = this.#rows[rows[i]!]!;
-    return rows;
-  }
-
-  #positionsWithout(excluded: Iterable<string>): Uint32Array {
-    const without = new Uint8Array(this.#rows.length);
+    const isExcluded = new Uint8Array(this.#rows.length);
     for (const id of excluded) {
       const position = this.#keyIds.find(id);
-      if (position >= 0) without[position] = 1;
+      if (position >= 0) isExcluded[position] = 1;
     }
-    const positions = new Uint32Array(without.length);
+    const rows = new Uint32Array(isExcluded.length);
     let count = 0;
-    for (let i = 0; i < without.length; i++) if (without[i] === 0) positions[count++] = i;
-    return positions.subarray(0, count);
+    for (let i = 0; i < isExcluded.length; i++) if (isExcluded[i] === 0) rows[count++] = this.#rows[i]!;
+    return rows.subarray(0, count);
   }
 
-  /** The record held with this key id (hex), its place and its keyed version digest, or undefined. */
+  /** Looks up the indexed record with this key id (hex). */
   find(id: string): HeldRecord | undefined {
     const position = this.#keyIds.find(id);
     if (position < 0) return undefined;
@@ -332,11 +347,11 @@ export class KeyedRecords {
   }
 }
 
-/** A record as a view's key finds it. */
+/** A record found by its key id. */
 export interface HeldRecord {
   readonly entry: Entry;
-  /** Its place in key-digest order, from 0. */
+  /** The record's index in the dataset, in key-digest order from 0. */
   readonly index: number;
-  /** Its keyed version digest, 16 bytes. */
+  /** The record's version digest under the sketch key, 16 bytes. */
   readonly version: Uint8Array;
 }

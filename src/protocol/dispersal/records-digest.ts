@@ -3,38 +3,48 @@ import { hash } from '../../crypto/hashes/hash.js';
 import type { KeyIds } from '../../data/sketch/key-ids.js';
 import type { SketchItems } from '../../data/sketch/sketch-items.js';
 
-/** How one bank's records differ from those of the bank that looks: by key id (hex), its version, or null for none. */
+/**
+ * The differences of another bank's records from this bank's: for each key id (hex), its version digest, or
+ * null if it has none.
+ */
 export type VersionDifferences = ReadonlyMap<string, Uint8Array | null>;
 
-/** Records of a bucket, about. */
+/** The target number of records in a bucket. */
 const BUCKET_SIZE = 32;
 
-/** A bank's own records by bucket, as positions among its items, and the digests of buckets that were asked for. */
+/**
+ * This bank's records grouped into buckets, as positions in its sketch items, with the bucket digests
+ * computed so far.
+ */
 interface Buckets {
   readonly positions: readonly number[][];
   readonly digests: (Uint8Array | undefined)[];
 }
 
 /**
- * Digests of all records that a bank holds under a view's key. The leader knows the key: it could put false versions beside
- * true ones so that their sums in every symbol of a sketch are the same, but not so that this is.
+ * Computes a collision-resistant digest of all records that a bank holds under a sketch key. A sketch alone
+ * does not bind them: the leader knows the sketch key, and could choose false versions whose sums equal the
+ * true ones in every symbol.
  *
- * Records are hashed in buckets by id, so that of a book that differs in little from one's own not much is hashed anew: a
- * leader does it for every bank.
+ * Records are hashed in buckets by key id. The leader computes the digest of every bank, and rehashes only
+ * the buckets in which that bank differs from it.
  */
 export class RecordsDigest {
   readonly #bucketsByBits = new Map<number, Buckets>();
 
   /**
-   * @param items this bank's records under the view's key
-   * @param ids their key ids, each once
+   * @param items this bank's records under the sketch key
+   * @param ids their key ids, without duplicates
    */
   constructor(
     private readonly items: SketchItems,
     private readonly ids: KeyIds,
   ) {}
 
-  /** Of a book that differs so from this bank's: how many records it has, and their digest, 32 bytes. */
+  /**
+   * Returns the record count and the digest (32 bytes) of a dataset that has these differences from this
+   * bank's.
+   */
   of(differences: VersionDifferences = new Map()): { readonly records: number; readonly digest: Uint8Array } {
     let records = this.items.size;
     for (const [id, version] of differences)
@@ -77,8 +87,8 @@ export class RecordsDigest {
   }
 }
 
-/** By the first bits of the id: ids are as good as random, but to a leader, who gains nothing by a full bucket. */
-const bucketOf = (beginning: number, bits: number): number => (bits === 0 ? 0 : beginning >>> (32 - bits));
+/** Picks a bucket by the first bits of a key id. Only the leader can bias ids, and it gains nothing from a full bucket. */
+const bucketOf = (prefix: number, bits: number): number => (bits === 0 ? 0 : prefix >>> (32 - bits));
 
 const digestOf = (items: readonly Uint8Array[]): Uint8Array =>
   hash('sketched-records', joinBytes([...items].sort(compareBytes)));

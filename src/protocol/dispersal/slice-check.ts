@@ -1,5 +1,5 @@
 import { equalBytes } from '../../crypto/encoding/bytes.js';
-import { isConcordatError } from '../../crypto/encoding/error.js';
+import { unlessRefused } from '../../crypto/encoding/error.js';
 import type { SharingCommitments } from '../../crypto/sharing/verifiable-sharing.js';
 import type { Dealing, DealingShape, Slice } from '../../crypto/slices/dealing.js';
 import { checkSliceDigest, open } from '../../crypto/slices/slices.js';
@@ -19,27 +19,36 @@ import {
 } from './slice-header.js';
 import { checkPayload, type OpenedPayload, type PayloadFault, payloadLimit } from './slice-payload.js';
 
-/** A header whose shape and points were checked: envelopes are checked and slices opened with it. */
+/**
+ * A slices header whose shape and curve points have been checked. It is needed to check envelopes and to open
+ * slices.
+ */
 export interface AcceptedSlices extends SlicesId {
   readonly manifest: Manifest;
   readonly header: SlicesHeader;
-  /** The dealer's, of the header's epoch. */
+  /** The dealer's commitment for the header's epoch. */
   readonly commitment: SignedCommitment;
   readonly dispersal: Dealing | null;
-  /** In mode `aggregate`, what statistics shares are checked and added up with. */
+  /**
+   * The VSS commitments against which shares of the statistics are checked. Null unless the mode is
+   * `aggregate`.
+   */
   readonly statistics: SharingCommitments | null;
-  /** Where proofs are required, the digest of the dealer's commitments to the rows that the table names. */
+  /** The dealer's `namedRowsDigest`, if the manifest requires proofs. */
   readonly namedRows?: Uint8Array;
 }
 
 /**
- * Why a header is not accepted. No bank that follows the protocol signs such a header beside such a Commitment:
- * - `dispersal-missing`, `dispersal-needless`: a dispersal is there exactly when versions or, in mode `open`, statistics are
- *   opened;
- * - `dispersal-invalid`: of another shape, longer than its claims can be, or with commitments that are no sharing of the right degree;
- * - `statistics-missing`, `statistics-needless`: they are shared in mode `aggregate` and in no other;
- * - `statistics-invalid`: commitments that are no sharing of the right degree;
- * - `other-statistics`: a sharing of something else than the Commitment commits to.
+ * The reasons to reject a slices header. An honest bank never signs such a header along with such a
+ * commitment.
+ * - `dispersal-missing`, `dispersal-needless`: a payload must be dispersed exactly when versions or, in mode
+ * `open`, statistics are opened.
+ * - `dispersal-invalid`: the dispersal has the wrong shape, is too long for its claims, or has invalid key
+ * commitments.
+ * - `statistics-missing`, `statistics-needless`: statistics must be shared in mode `aggregate`, and only
+ * then.
+ * - `statistics-invalid`: the VSS commitments are not those of a sharing of degree f.
+ * - `other-statistics`: the shared values are not those that the dealer committed to.
  */
 export type HeaderFault =
   | 'dispersal-missing'
@@ -50,7 +59,10 @@ export type HeaderFault =
   | 'statistics-invalid'
   | 'other-statistics';
 
-/** Among whom slices are dealt: any q − f of the n fragments rebuild, f + 1 shares give the key. */
+/**
+ * Returns the parameters of a dispersal: any k = q − f of the n slices rebuild the payload, and f + 1 shares
+ * give its key.
+ */
 export const dispersalShape = ({ size, quorum, faults }: Manifest): DealingShape => ({
   n: size,
   k: quorum - faults,
@@ -58,12 +70,13 @@ export const dispersalShape = ({ size, quorum, faults }: Manifest): DealingShape
 });
 
 /**
- * Checks a header against what its receivers know without it.
+ * Checks a slices header against the manifest and the dealer's commitment.
  *
- * The caller has checked both signatures, that header and Commitment are of one bank and epoch, and that draft and claims
- * are those of the draft at hand.
+ * The caller must have verified both signatures, that the header and the commitment are of the same bank and
+ * epoch, and that the header's draft and claims are those of the draft at hand.
  *
- * @returns the faults in a word: with the header, both signatures and the Commitment it proves the dealer faulty
+ * @returns the accepted header, or a fault that proves the dealer faulty together with the signed header and
+ * commitment
  */
 export function acceptSlices(
   manifest: Manifest,
@@ -84,12 +97,12 @@ export function acceptSlices(
   const limit = payloadLimit(manifest, claimsCount(header.claims));
   const acceptedDispersal =
     dispersal &&
-    undefinedOnError(() => suite.dispersal.dealing(dispersal, context, dispersalShape(manifest), limit));
-  if (acceptedDispersal === undefined) return 'dispersal-invalid';
+    unlessRefused(() => suite.dispersal.dealing(dispersal, context, dispersalShape(manifest), limit));
+  if (dispersal && !acceptedDispersal) return 'dispersal-invalid';
   const width = statisticsWidth(manifest.schema);
   const acceptedStatistics =
-    statistics && undefinedOnError(() => suite.dispersal.statistics(manifest.faults + 1, width, statistics));
-  if (acceptedStatistics === undefined) return 'statistics-invalid';
+    statistics && unlessRefused(() => suite.dispersal.statistics(manifest.faults + 1, width, statistics));
+  if (statistics && !acceptedStatistics) return 'statistics-invalid';
   if (acceptedStatistics && !equalBytes(acceptedStatistics.commitment, commitment.statistics))
     return 'other-statistics';
   return {
@@ -105,19 +118,10 @@ export function acceptSlices(
   };
 }
 
-/** What `decode` returns, undefined when it throws a typed error. */
-function undefinedOnError<T>(decode: () => T): T | undefined {
-  try {
-    return decode();
-  } catch (error) {
-    if (isConcordatError(error)) return undefined;
-    throw error;
-  }
-}
-
 /**
- * Whether a header or a share of the statistics has longer lists than any among these banks. Such ones are dropped and prove
- * nothing: a proof that shows them would weigh what its maker likes, and go from bank to bank.
+ * Returns whether a header or a share of the statistics has longer lists than this consortium can need. Such
+ * messages are dropped and are not evidence, because their sender could make the evidence arbitrarily large
+ * and have every bank forward it.
  */
 export function isOverlong(
   { faults, schema, proofs }: Pick<Manifest, 'faults' | 'schema' | 'proofs'>,
@@ -131,12 +135,15 @@ export function isOverlong(
   return points > faults + 1 || (share?.length ?? 0) > statisticsWidth(schema) + 1;
 }
 
-/** What {@link checkEnvelope} finds. The last two, in an envelope that its dealer signed, prove the dealer faulty. */
+/**
+ * The result of {@link checkEnvelope}. A wrong slice or share in a signed envelope proves the dealer faulty.
+ */
 export type EnvelopeVerdict = 'valid' | 'wrong-slice' | 'wrong-share';
 
 /**
- * Checks what an envelope holds for `receiver`: its slice where there is a dispersal and its share where statistics are
- * shared, and nothing else. What a bank must find `valid` before it says that it holds a dealer's slices. Never throws.
+ * Checks that an envelope holds the receiver's slice if a payload was dispersed, its share if statistics were
+ * shared, and nothing else. A bank attests that it holds a dealer's slices only after the verdict `valid`.
+ * Never throws.
  */
 export function checkEnvelope(
   { dispersal, statistics }: AcceptedSlices,
@@ -155,19 +162,22 @@ export function checkEnvelope(
   return shareHolds ? 'valid' : 'wrong-share';
 }
 
-/** What a dealer's slices open to. All but `incomplete`, which says nothing of the dealer, are final. */
+/**
+ * The result of {@link openSlices}. Every verdict is final except `incomplete`, which says nothing about the
+ * dealer.
+ */
 export type SlicesOpening =
   | OpenedPayload
   | { readonly verdict: 'incomplete' | 'not-codeword' | 'not-decryptable' | PayloadFault };
 
 /**
- * Opens a dealer's slices: any slices, of anybody; those that are not of this dispersal are passed over. Where nothing is
- * dealt, nothing is opened, without any slices.
+ * Reconstructs and checks a dealer's payload. Slices that do not belong to the dispersal are ignored. If no
+ * payload was dispersed, the result is empty and needs no slices.
  *
- * All honest banks get one verdict, whichever slices they have (see `open` in crypto/slices.ts): a payload is fixed by the
- * fragment root, and {@link checkPayload} is a function of it and of what the dealer signed.
+ * All honest banks reach the same verdict, whichever slices they have: the fragment root fixes the payload,
+ * and {@link checkPayload} depends only on the payload and on what the dealer signed.
  *
- * @param claims those whose digest is in the header, which the caller has checked
+ * @param claims the claims whose digest is in the header; the caller has checked that
  */
 export function openSlices(
   { manifest, commitment, dispersal }: AcceptedSlices,

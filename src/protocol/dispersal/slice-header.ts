@@ -1,3 +1,5 @@
+/** The header, envelopes and signed statements of a dispersal, with their encodings. */
+
 import { concatBytes, expectBytes, joinBytes, uint64 } from '../../crypto/encoding/bytes.js';
 import {
   type Codec,
@@ -30,83 +32,102 @@ import { maxFaults, quorum } from '../config/quorum.js';
 import { type Slot, slotCodec } from '../signing/slot.js';
 import type { Statement } from '../signing/statement.js';
 
-/** Versions that one bank can open at most: as many as the longest conflict table has rows. */
+/**
+ * The maximum number of versions that one bank can open, which is the maximum number of rows in a conflict
+ * table.
+ */
 export const MAX_CLAIMS = 1 << 19;
 
-/** Most bytes of a fragment anywhere: of a payload that is not divided. */
+/**
+ * The maximum length in bytes of an erasure-coded fragment in any consortium: that of an undivided payload.
+ */
 export const MAX_FRAGMENT: number = fragmentLength(MAX_PAYLOAD + TAG_LENGTH, 1, 1);
 
 /**
- * Most bytes of a fragment among so many banks: a payload is divided by q − f, which is the smallest where they bear the
- * most faults.
+ * Returns the maximum length in bytes of an erasure-coded fragment in a consortium of this size. A payload is
+ * divided into q − f parts, and q − f is smallest when f is largest.
  */
 export function maxFragment(banks: number): number {
   const faults = maxFaults(banks);
   return fragmentLength(MAX_PAYLOAD + TAG_LENGTH, quorum(banks, faults) - faults, banks);
 }
 
-/** Which versions a dealer opens, as the conflict table has them. */
+/** The versions that a dealer opens, as the conflict table lists them. */
 export interface Claims {
-  /** The view's key, 32 bytes: what the items are keyed with. */
+  /** The view's sketch key (32 bytes), under which the items are computed. */
   readonly key: Uint8Array;
-  /** Of each version, in row order, its key id and its version digest: 24 bytes. */
+  /** The key id and version digest (together 24 bytes) of each version, in row order. */
   readonly items: readonly Uint8Array[];
 }
 
-/** What a dealer deals under one draft, as its signature binds it. It is never sent in one piece: see {@link SlicesHeaderPart}. */
+/**
+ * The signed description of what a dealer disperses under one draft. Only a {@link SlicesHeaderPart} of it is
+ * sent.
+ */
 export interface SlicesHeader {
   /** The epoch of the draft. */
   readonly epoch: number;
   /** The slot of the draft. */
   readonly slot: Slot;
-  /** Index of the bank that deals. */
+  /** The index of the dealing bank. */
   readonly dealer: number;
-  /** Digest of the draft it is dealt under, 32 bytes. */
+  /** The digest of the draft, 32 bytes. */
   readonly draft: Uint8Array;
-  /** `claimsDigest` of the versions it opens, 32 bytes. */
+  /** The `claimsDigest` of the versions that the dealer opens, 32 bytes. */
   readonly claims: Uint8Array;
-  /** The dealing of the payload; null when nothing is opened: no version, and no statistics in mode `open`. */
+  /**
+   * The header of the dispersed payload. Null if the dealer opens no version and the statistics mode is not
+   * `open`.
+   */
   readonly dispersal: DealingHeader | null;
   /**
-   * Commitments of the sharing of the dealer's statistics, f + 1 points, and after them, where proofs are required, the digest of
-   * its commitments to the rows that the table names; null unless the mode is `aggregate`.
+   * The f + 1 VSS commitments to the dealer's statistics, followed by its `namedRowsDigest` if proofs are
+   * required. Null unless the statistics mode is `aggregate`.
    */
   readonly statistics: readonly Uint8Array[] | null;
 }
 
-/** What a header adds to what its receiver knows without it, with the dealer's signature over `slicesStatement`. */
+/** The part of a slices header that a receiver cannot derive from the draft, with the dealer's signature. */
 export interface SlicesHeaderPart extends Pick<SlicesHeader, 'dispersal' | 'statistics'> {
-  /** Ed25519, 64 bytes. */
+  /** The dealer's Ed25519 signature over `slicesStatement`, 64 bytes. */
   readonly signature: Uint8Array;
 }
 
-/** What one receiver holds of a dealer's slices. Secret until release. */
+/** One receiver's portion of a dealer's dispersal (AVID). It stays secret until the release. */
 export interface AvidFragment {
-  /** Its slice of the payload, null when none is dealt. */
+  /** The receiver's slice of the payload, or null if no payload is dispersed. */
   readonly slice: Slice | null;
-  /** Its share, at x = receiver + 1, of the statistics and, last, their blinding; null when they are not shared. */
+  /**
+   * The receiver's VSS share (at x = receiver + 1) of the statistics and, last, of their blinding. Null if
+   * they are not shared.
+   */
   readonly share: readonly bigint[] | null;
 }
 
-/** What a dealer sends one receiver, signed over `envelopeStatement`: a wrong share in it proves the dealer faulty. */
+/**
+ * A receiver's {@link AvidFragment}, signed by the dealer, so that a wrong slice or share in it is evidence.
+ */
 export interface Envelope extends AvidFragment {
-  /** Ed25519, 64 bytes. */
+  /** The dealer's Ed25519 signature over `envelopeStatement`, 64 bytes. */
   readonly signature: Uint8Array;
 }
 
-/** What of a parcel is signed: the same without the fragment, which may be long. */
+/**
+ * The signed form of an {@link AvidFragment}, in which a digest replaces the possibly long erasure-coded
+ * bytes.
+ */
 export interface AvidFragmentDigest extends Pick<AvidFragment, 'share'> {
-  /** The slice by its digest; null where no payload is dealt. */
+  /** The digest of the slice, or null if no payload is dispersed. */
   readonly slice: SliceDigest | null;
 }
 
-/** An envelope as a proof shows it. */
+/** An envelope in the short form that evidence uses. */
 export interface EnvelopeDigest extends AvidFragmentDigest {
-  /** Ed25519, 64 bytes. */
+  /** The dealer's Ed25519 signature over `envelopeStatement`, 64 bytes. */
   readonly signature: Uint8Array;
 }
 
-/** A parcel by what is signed of it. */
+/** Returns the signed form of a receiver's fragment. */
 export const digestAvidFragment = ({ slice, share }: AvidFragment): AvidFragmentDigest => ({
   slice: slice && digestSlice(slice),
   share,
@@ -115,7 +136,7 @@ export const digestAvidFragment = ({ slice, share }: AvidFragment): AvidFragment
 const commitments = list(fixed(32, 'commitment'), MAX_BANKS, 'commitments') as Codec<readonly Uint8Array[]>;
 const headerPartFields = { dispersal: nullable(headerCodec), statistics: nullable(commitments) };
 
-/** The canonical form of a header. Any points pass: `acceptSlices` decodes them. */
+/** The canonical encoding of a slices header. It does not validate curve points; `acceptSlices` does. */
 export const slicesHeaderCodec: Codec<SlicesHeader> = struct<SlicesHeader>({
   epoch: u53,
   slot: slotCodec,
@@ -125,13 +146,12 @@ export const slicesHeaderCodec: Codec<SlicesHeader> = struct<SlicesHeader>({
   ...headerPartFields,
 });
 
-/** The wire form of a header's own part. */
 export const slicesHeaderPartCodec: Codec<SlicesHeaderPart> = struct<SlicesHeaderPart>({
   ...headerPartFields,
   signature: fixed(64, 'signature'),
 });
 
-/** The canonical form of a slice in a proof or a log: of a consortium of any size. */
+/** The encoding of a slice in evidence or in the log, for a consortium of any size. */
 export const anySliceCodec: Codec<Slice> = sliceCodecOf(MAX_FRAGMENT);
 
 const fragmentFieldsOf = <S>(slice: Codec<S>) => ({
@@ -140,21 +160,22 @@ const fragmentFieldsOf = <S>(slice: Codec<S>) => ({
 });
 const signature = fixed(64, 'signature');
 
-/** The form a parcel is logged in. */
+/** The encoding of a receiver's fragment in the log. */
 export const avidFragmentCodec: Codec<AvidFragment> = struct<AvidFragment>(fragmentFieldsOf(anySliceCodec));
 
-/** The form a parcel is signed in. */
 const fragmentDigestCodec: Codec<AvidFragmentDigest> = struct<AvidFragmentDigest>(
   fragmentFieldsOf(sliceDigestCodec),
 );
 
-/** The form of an envelope in a proof. */
 export const envelopeDigestCodec: Codec<EnvelopeDigest> = struct<EnvelopeDigest>({
   ...fragmentFieldsOf(sliceDigestCodec),
   signature,
 });
 
-/** The wire forms of what travels among so many banks: no fragment is longer than their longest payload makes it. */
+/**
+ * Returns the wire encodings of slices and envelopes, which limit lengths to what a consortium of this size
+ * can need.
+ */
 export function sliceCodecs(banks: number): {
   readonly slice: Codec<Slice>;
   readonly envelope: Codec<Envelope>;
@@ -163,27 +184,29 @@ export function sliceCodecs(banks: number): {
   return { slice, envelope: struct<Envelope>({ ...fragmentFieldsOf(slice), signature }) };
 }
 
-/** The canonical form of claims. */
 export const claimsCodec: Codec<Claims> = struct<Claims>({
   key: fixed(32, 'key'),
   items: list(fixed(SKETCH_ITEM_LENGTH, 'item'), MAX_CLAIMS, 'items') as Codec<readonly Uint8Array[]>,
 });
 
-/** The claims digest of a dealer that opens no version, whatever the view's key: 32 zeros, which no hash is known to give. */
+/**
+ * The claims digest of a dealer that opens no version, under any sketch key: 32 zeros, for which no preimage
+ * is known.
+ */
 export const NO_CLAIMS: Uint8Array = new Uint8Array(32);
 
-/** Bytes of a claims digest that say how many versions there are. */
+/** The number of leading bytes of a claims digest that hold the count of versions. */
 const COUNT_LENGTH = 3;
 
 /**
- * What stands in a header for the versions that it opens: a dealer that restates its column in it cannot say later that
- * it was asked for others. It begins with their number, so that whoever has the header alone knows how long what is dealt may
- * be; 29 bytes of hash follow, of which no two are found alike in fewer than 2^116 attempts.
+ * Returns the digest of the versions that a header opens. By signing it, a dealer cannot later claim that it
+ * was asked for others. The first 3 bytes are the count, so that the header alone bounds the length of the
+ * payload. The other 29 are a hash, for which a collision takes 2^116 attempts.
  *
- * @param key the view's key, 32 bytes
+ * @param key the view's sketch key, 32 bytes
  * @param items 24 bytes each, in row order
- * @returns 32 bytes, {@link NO_CLAIMS} for no items
- * @throws `BytesError` `BYTES_WRONG_LENGTH`
+ * @returns 32 bytes; {@link NO_CLAIMS} if there are no items
+ * @throws `BYTES_WRONG_LENGTH`
  */
 export function claimsDigest(key: Uint8Array, items: readonly Uint8Array[]): Uint8Array {
   expectBytes(key, 32, 'key');
@@ -193,26 +216,29 @@ export function claimsDigest(key: Uint8Array, items: readonly Uint8Array[]): Uin
   return concatBytes(count, hash('claims', key, joinBytes(items)).subarray(COUNT_LENGTH));
 }
 
-/** How many versions a header opens, by its claims digest. */
+/** Returns the number of versions that a claims digest covers. */
 export const claimsCount = (claims: Uint8Array): number =>
   claims.subarray(0, COUNT_LENGTH).reduce((count, byte) => 256 * count + byte, 0);
 
-/** What acknowledgements, releases and evidence name a dealer's slices by: 32 bytes over the whole header. */
+/**
+ * Returns the hash of a whole header (32 bytes), by which acknowledgements, releases and evidence refer to a
+ * dealer's slices.
+ */
 export function slicesRoot(header: SlicesHeader): Uint8Array {
   return hash('slices', encode(slicesHeaderCodec, header));
 }
 
-/** A header by what is signed of it. */
+/** Identifies a slices header by the values that its dealer signs. */
 export interface SlicesId {
   readonly epoch: number;
   readonly slot: Slot;
-  /** {@link slicesRoot}. */
+  /** The header's {@link slicesRoot}. */
   readonly root: Uint8Array;
 }
 
 /**
- * What a dealer signs, once a slot: two headers of one dealer in one slot are two statements in one place, whatever they
- * differ in.
+ * Returns the statement that a dealer signs once per slot. Any two different headers in one slot are
+ * therefore an equivocation.
  */
 export function slicesStatement(header: SlicesHeader | SlicesId): Statement {
   const { epoch, slot } = header;
@@ -220,11 +246,8 @@ export function slicesStatement(header: SlicesHeader | SlicesId): Statement {
 }
 
 /**
- * What a dealer signs for one receiver.
- *
- * @param root {@link slicesRoot} of the header the parcel belongs to
- * @param receiver index of the bank
- * @param parcel by its digest: who shows that it is wrong need not show the fragment, so that no proof is heavy by it
+ * Returns the statement that a dealer signs for one receiver. It covers the slice only by its digest, which
+ * keeps evidence of a wrong slice small.
  */
 export function envelopeStatement(
   { epoch, slot, root }: SlicesId,
@@ -251,10 +274,10 @@ const contextCodec: Codec<DispersalContext> = struct<DispersalContext>({
 });
 
 /**
- * What ties a dealing to its place: consortium, epoch, slot, dealer, draft, claims, and the data root that the opened
- * records must hang under. Slices of one place are no slices in another.
+ * Returns the bytes that bind a dispersal to its consortium, epoch, slot, dealer, draft, claims and data
+ * root, so that its slices cannot be replayed in another context.
  *
- * @param dataRoot of the dealer's Commitment in the epoch, 32 bytes
+ * @param dataRoot the data root in the dealer's commitment for the epoch, 32 bytes
  */
 export function dispersalContext(
   manifest: Manifest,

@@ -1,3 +1,5 @@
+/** The plaintext of a dispersal: the opened records with their Merkle proof, and its validation. */
+
 import { concatBytes, equalBytes } from '../../crypto/encoding/bytes.js';
 import {
   bytes,
@@ -36,30 +38,33 @@ import {
 import type { Commitment } from '../proposal/commitment.js';
 import type { Claims } from './slice-header.js';
 
-/** One record as its bank opens it. */
+/** A record with the data needed to recompute its leaf in the bank's data tree. */
 export interface OpenedRecord {
-  /** Its place among the bank's records, in key-digest order from 0. */
+  /** The record's index in the bank's dataset, in key-digest order from 0. */
   readonly index: number;
-  /** The salt of its leaf, 32 bytes. */
+  /** The salt of the leaf, 32 bytes. */
   readonly salt: Uint8Array;
-  /** Its canonical bytes; under the private profile its two witnesses follow, which are in no leaf. */
+  /**
+   * The record's canonical bytes. Under the `private` profile its two OPRF elements follow, which are not
+   * part of the leaf.
+   */
   readonly record: Uint8Array;
 }
 
 /** The opening of a bank's commitment to its statistics. */
 export interface StatisticsOpening {
-  /** Count, sum and sum of squares of every numeric column, as scalars. */
+  /** The count, sum and sum of squares of every numeric column, as scalars. */
   readonly values: readonly bigint[];
   readonly blinding: bigint;
 }
 
-/** What is dealt: records with proof that they are of the bank's Commitment. */
+/** The data that a dealer disperses: records, with the proof that its commitment covers them. */
 export interface Payload {
-  /** One for each claim, in the same order. */
+  /** One record for each claim, in the same order. */
   readonly records: readonly OpenedRecord[];
-  /** Multiproof of their leaves, by ascending index, under the bank's data root. */
+  /** The Merkle multiproof of the records' leaves under the bank's data root, by ascending index. */
   readonly proof: readonly Uint8Array[];
-  /** In mode `open` only. */
+  /** The dealer's statistics. Null unless the statistics mode is `open`. */
   readonly statistics: StatisticsOpening | null;
 }
 
@@ -73,7 +78,10 @@ const statisticsCodec = struct<StatisticsOpening>({
   blinding: scalar,
 });
 
-/** The canonical form of a payload of at most so many records; proofs that none of them needs are refused unread. */
+/**
+ * Returns the canonical encoding of a payload of at most `records` records. It rejects a longer proof than
+ * these can need.
+ */
 export function payloadCodec(records: number): Codec<Payload> {
   return struct<Payload>({
     records: list(recordCodec, records, 'records') as Codec<readonly OpenedRecord[]>,
@@ -96,7 +104,7 @@ export function encodePadded(payload: Payload, recordLength: number): Uint8Array
 }
 
 /**
- * Decodes a payload of at most so many records, which zeros may follow.
+ * Decodes a payload of at most `records` records, which may be followed by zeros.
  * @throws `EncodingError`
  */
 export function decodePadded(records: number, padded: Uint8Array): Payload {
@@ -112,48 +120,53 @@ export function decodePadded(records: number, padded: Uint8Array): Payload {
 }
 
 /**
- * Most bytes of a payload with so many records: a longer one has something else in it. What a dealer of one record can make
- * its receivers hold and show one another is so much and no more.
+ * Returns the maximum length in bytes of a payload with this many records. It bounds what a dealer can make
+ * its receivers store and send to each other.
  */
 export function payloadLimit(
-  { schema, statistics, oprf: guessing }: Pick<Manifest, 'schema' | 'oprf' | 'statistics'>,
+  { schema, statistics, oprf }: Pick<Manifest, 'schema' | 'oprf' | 'statistics'>,
   records: number,
 ): number {
-  const each = longestOpening(schema) + oprfElementBytes({ oprf: guessing });
+  const each = longestOpening(schema) + oprfElementBytes({ oprf });
   const opened = statistics === 'open' ? openedStatisticsLength(schema) : 0;
   return Math.min(MAX_PAYLOAD, PAYLOAD_OVERHEAD + records * each + opened);
 }
 
-/** The leaf of a record in its bank's data tree: salted, since records are guessable and a proof shows its neighbours. */
+/**
+ * Returns the leaf of a record in its bank's data tree. It is salted, because records can be guessed and a
+ * proof shows neighbours.
+ */
 export const recordLeaf = ({ salt, record }: Pick<OpenedRecord, 'salt' | 'record'>): Uint8Array =>
   leafHash(concatBytes(salt, record));
 
-/** Why a payload opens nothing. Each proves its dealer faulty; see {@link checkPayload}. */
+/** The ways in which a payload can be invalid. Each proves the dealer faulty; see {@link checkPayload}. */
 export type PayloadFault = 'malformed' | 'not-under-root' | 'false-statistics' | 'contradicts-claims';
 
-/** What a dealer's payload says. */
+/** The contents of a valid payload. */
 export interface OpenedPayload {
   readonly verdict: 'opened';
   /** The opened records, in the order of the claims. */
   readonly entries: readonly Entry[];
-  /** The dealer's statistics, signed, in mode `open`. */
+  /** The dealer's statistics as signed integers. Null unless the statistics mode is `open`. */
   readonly statistics: readonly bigint[] | null;
 }
 
 /**
- * Checks an opened payload against what its dealer signed; the same for everyone, in this order:
- * - `malformed`: the bytes are no payload, or do not hold one record for each claim, or statistics where the mode calls
- *   for none, or not as many as the schema's columns have;
- * - `not-under-root`: the records are not at distinct places under the data root, in a tree of the size that the
- *   Commitment states;
- * - `malformed` again: a record under the root is none of this schema;
- * - `false-statistics`: they do not open the Commitment's;
- * - `contradicts-claims`: other records, or other witnesses, than those that it claimed to hold.
+ * Checks a reconstructed payload against what its dealer signed. Every bank runs the same checks in this
+ * order:
+ * - `malformed`: the bytes do not decode, or the number of records or statistics does not fit the claims,
+ * mode and schema.
+ * - `not-under-root`: the records are not at distinct indices under the data root, in a tree of the committed
+ * size.
+ * - `malformed` again: a record is under the root but does not fit the schema.
+ * - `false-statistics`: the statistics do not open the dealer's commitment.
+ * - `contradicts-claims`: the records or their OPRF elements are not those that the dealer claimed to hold.
  *
- * Never throws, whatever the bytes are. Not guaranteed: that a record is true, or the only one that its bank committed to
- * under its key; nor the size of the tree, since a proof holds for every size that joins the same subtrees.
+ * Never throws. It does not show that a record is true, or that it is the only one that the bank committed to
+ * under its key. Nor does it prove the size of the tree, because a proof is valid for every size that joins
+ * the same subtrees.
  *
- * @param claims those whose digest is in the dealer's header
+ * @param claims the claims whose digest is in the dealer's header
  */
 export function checkPayload(
   manifest: Manifest,
@@ -177,7 +190,7 @@ export function checkPayload(
   return { verdict: 'opened', entries, statistics: statistics && scalarsToStatistics(statistics.values) };
 }
 
-/** Whether the payload has the parts that its claims and the consortium's mode call for. */
+/** Returns whether the payload has exactly the parts that the claims and the statistics mode require. */
 function isComplete({ schema, statistics: mode }: Manifest, { items }: Claims, payload: Payload): boolean {
   const { records, statistics } = payload;
   const width = mode === 'open' ? statisticsWidth(schema) : undefined;
@@ -189,7 +202,7 @@ function isUnderRoot(
   { records: size, dataRoot }: Commitment,
   { records, proof }: Payload,
 ): boolean {
-  // A proof of no records is empty: the codec reads no other.
+  // The codec accepts only an empty proof when there are no records.
   if (records.length === 0) return true;
   const ascending = [...records].sort((a, b) => a.index - b.index);
   const holds = unlessRefused(() => {

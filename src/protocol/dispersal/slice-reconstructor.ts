@@ -1,59 +1,66 @@
 import { equalBytes, toHex } from '../../crypto/encoding/bytes.js';
-import { addShares, SharingCommitments, type VectorShare } from '../../crypto/sharing/verifiable-sharing.js';
+import { addShares } from '../../crypto/sharing/verifiable-sharing.js';
 import type { Slice } from '../../crypto/slices/slices.js';
 import type { ConflictRow } from '../../data/conflict/conflict.js';
 import type { Entry } from '../../data/records/dataset.js';
-import { type OpenedStatistics, scalarsToStatistics } from '../../data/records/statistics.js';
+import type { OpenedStatistics } from '../../data/records/statistics.js';
 import type { QuorumCertificate } from '../consensus/certificate.js';
 import { type EpochContext, verifyAndObserve } from '../context.js';
 import { badSlices } from '../evidence/slice-evidence.js';
 import { claimsOf, commitmentIn, type DecodedDraft } from '../proposal/reading.js';
 import type { AgreedSlices } from '../proposal/value.js';
 import { areProofsDue } from '../statistics/rows.js';
+import { TotalsReconstructor } from '../statistics/vss.js';
 import type { MessageOf } from '../wire/messages.js';
 import { releaseRequestStatement } from '../wire/requests.js';
 import type { SignedDispersal } from '../wire/settling-messages.js';
 import { type AcceptedSlices, acceptSlices, openSlices, type SlicesOpening } from './slice-check.js';
+import type { Claims } from './slice-header.js';
 import { type SlicesHeaderPart, slicesRoot, slicesStatement } from './slice-header.js';
 import { type HeldSlices, headerOf, sliceSize } from './slice-store.js';
 
-/** Runs out when slices that others hold are overdue. */
+/** The timer that fires when slices from other banks are overdue. */
 export const MISSING_TIMER = 'missing';
 
-/** One dealing of W, as far as it is known. */
+/** The progress in reconstructing one agreed dispersal. */
 interface DispersalState {
   readonly dealer: number;
   readonly root: Uint8Array;
   accepted: AcceptedSlices | null;
   part: SlicesHeaderPart | null;
-  /** By holder: what it gave back. */
+  /** The released slices, by the bank that sent them. */
   readonly slices: Map<number, Slice>;
   opening: Exclude<SlicesOpening, { verdict: 'incomplete' }> | null;
 }
 
-/** What is decided, and what this bank holds of it. */
-export interface SliceReconstructorOptions {
+/** The decided value, and the slices that this bank holds under its draft. */
+interface SliceReconstructorOptions {
   readonly decision: QuorumCertificate;
   readonly read: DecodedDraft;
   readonly agreed: AgreedSlices;
-  /** What this bank holds under the draft. */
+  /** The slices that this bank holds, by dealer. */
   readonly held: ReadonlyMap<number, HeldSlices>;
 }
 
 /**
- * From agreed inputs to open versions: every bank gives back what it holds of W, on the commit certificate and not before,
- * and opens what it can. Every pair of W is held by q − f honest banks or more, so every dealing opens, or shows its dealer
- * faulty, and does so alike for everybody: a missing fragment means wait, never absent.
+ * Releases this bank's slices after the decision, and reconstructs the agreed dispersals: the retrieval half
+ * of AVID.
+ *
+ * A bank releases its slices only once it has the commit certificate. At least q − f honest banks hold each
+ * agreed dispersal, so each one either opens or proves its dealer faulty, with the same result at every bank.
+ * A missing slice is therefore a reason to wait, and never means that a record is absent.
  */
 export class SliceReconstructor {
   readonly #dispersals: ReadonlyMap<number, DispersalState>;
-  readonly #shares = new Map<number, VectorShare>();
-  #totals: bigint[] | null = null;
-  /** Banks whose share of the sum was checked. */
-  readonly #checked = new Set<number>();
-  #commitments: SharingCommitments | null = null;
+  readonly #sum: TotalsReconstructor;
+  /** The index of each record in its dealer's payload, by dealer and then by key id (hex). */
+  readonly #payloadIndices = new Map<number, ReadonlyMap<string, number>>();
+  readonly #claims = new Map<number, Claims>();
   #attempt = 0;
-  /** Dealers whose statistics are added up: none where proofs are required and the table was too long for them. */
+  /**
+   * The dealers whose statistics are added up. Empty if proofs are required but the conflict table was too
+   * long to prove.
+   */
   readonly #summed: readonly number[];
 
   constructor(
@@ -61,86 +68,92 @@ export class SliceReconstructor {
     private readonly options: SliceReconstructorOptions,
   ) {
     const { agreed, held, read } = options;
+    this.#sum = new TotalsReconstructor(context);
     this.#summed = context.manifest.proofs && !areProofsDue(context.manifest, read) ? [] : agreed.summed;
     this.#dispersals = new Map(
       agreed.holdings.map(({ dealer, root }) => {
         const mine = held.get(dealer);
-        const fits = mine && equalBytes(mine.accepted.root, root);
-        const accepted = fits ? mine.accepted : null;
-        return [
-          dealer,
-          { dealer, root, accepted, part: fits ? mine.part : null, slices: new Map(), opening: null },
-        ];
+        const isAgreed = mine && equalBytes(mine.accepted.root, root);
+        const accepted = isAgreed ? mine.accepted : null;
+        const part = isAgreed ? mine.part : null;
+        return [dealer, { dealer, root, accepted, part, slices: new Map(), opening: null }];
       }),
     );
   }
 
-  /** Whether everything that is agreed to be opened is open, or proven unopenable. */
+  /**
+   * True once every agreed dispersal is opened or proven invalid, and the totals are known if there are any.
+   */
   get complete(): boolean {
     const opened = [...this.#dispersals.values()].every(({ opening }) => opening !== null);
-    return opened && (this.#summed.length === 0 || this.#totals !== null);
+    return opened && (this.#summed.length === 0 || this.#sum.totals !== null);
   }
 
-  /** Whether the header of every dealing in W is known. */
+  /** True once the header of every agreed dispersal is known. */
   get headersKnown(): boolean {
     return [...this.#dispersals.values()].every(({ accepted }) => accepted !== null);
   }
 
-  /** The headers of W, for those who lack some. */
+  /** The known headers of the agreed dispersals, to send to banks that lack some. */
   get headers(): SignedDispersal[] {
     return [...this.#dispersals.values()].flatMap(({ dealer, part }) => (part ? [{ dealer, part }] : []));
   }
 
   /**
-   * Gives back what this bank holds and sets out to open what it can.
+   * Releases this bank's slices and starts reconstructing.
    *
-   * Every bank needs k slices and is given them by k banks unasked, itself and those before it in a ring: were all of them
-   * sent to all, it would have n/k times what it needs. Those that do not come it asks others for. To the rest of the banks
-   * goes the certificate alone, so that they begin, too.
+   * Every bank needs k slices, and gets them unasked from itself and the k − 1 banks before it in the ring of
+   * indices. Sending all slices to all banks would cost n/k times as much. The other banks get only the
+   * commit certificate, so that they start too.
    */
   begin(): void {
     if (this.#dispersals.size === 0) return;
-    const { manifest, self, sender: courier } = this.context;
+    const { manifest, self, sender } = this.context;
     const whole = this.#releaseMessage();
     const empty = { ...whole, slices: [], share: null };
     for (let bank = 0; bank < manifest.size; bank++)
-      courier.send(bank, this.#distance(self, bank) < this.#threshold ? whole : empty);
+      sender.send(bank, this.#distance(self, bank) < this.#threshold ? whole : empty);
     if (whole.slices.length > 0 || whole.share) this.#reportDisclosures();
     this.#armTimer();
     this.#advance();
   }
 
-  /** How many slices rebuild a dealing: k. */
+  /** The number of slices, k, that rebuild a payload. */
   get #threshold(): number {
     return this.context.manifest.quorum - this.context.manifest.faults;
   }
 
-  /** How far before `to` in the ring `from` stands. */
+  /** Returns the number of steps from `from` forward to `to` in the ring of indices. */
   #distance(from: number, to: number): number {
     const { size } = this.context.manifest;
     return (to - from + size) % size;
   }
 
-  /** What another bank gives back. Returns whether something is open now that was not. */
-  onRelease(from: number, { slices, share }: MessageOf<'release'>): boolean {
+  /** Handles the slices and the share of the sum that a bank releases. */
+  onRelease(from: number, { slices, share }: MessageOf<'release'>): void {
     for (const { dealer, slice } of slices) {
       const dispersal = this.#dispersals.get(dealer);
-      // Everybody gives back its own slice: one of another index would stand in that bank's way.
+      // A bank may release only its own slice. One with another index could displace that bank's valid slice.
       if (!dispersal || dispersal.opening || slice.index !== from || dispersal.slices.has(from)) continue;
       if (this.#canKeep(dispersal, from, slice)) dispersal.slices.set(from, slice);
     }
-    if (share && !this.#shares.has(from) && !this.#checked.has(from))
-      this.#shares.set(from, { x: from + 1, ys: share });
-    return this.#advance();
+    if (share) this.#sum.addShare(from, share);
+    this.#advance();
   }
 
-  /** Whether a slice has the length of the dealing's; while its header is not known, whether there is room for it. */
+  /**
+   * Returns whether a slice has the right length or, while the header is unknown, fits into its sender's
+   * buffer.
+   */
   #canKeep({ accepted }: DispersalState, from: number, slice: Slice): boolean {
     if (!accepted) return sliceSize(slice) <= this.context.bufferSpaceFor(from);
     return slice.fragment.length === accepted.dispersal?.fragmentLength;
   }
 
-  /** Bytes that are kept of what a bank gave back and nobody can check yet. */
+  /**
+   * Returns the bytes of a bank's released slices that cannot be checked yet, because their header is
+   * unknown.
+   */
   bufferedBytes(bank: number): number {
     let total = 0;
     for (const { accepted, slices } of this.#dispersals.values())
@@ -148,25 +161,25 @@ export class SliceReconstructor {
     return total;
   }
 
-  /** Headers of W that this bank did not have. Returns whether something is open now that was not. */
-  onHeaders(dealings: readonly SignedDispersal[]): boolean {
+  /** Handles headers of agreed dispersals that this bank may lack. */
+  onHeaders(headers: readonly SignedDispersal[]): void {
     const { manifest, suite } = this.context;
     const { read } = this.options;
-    for (const { dealer, part } of dealings) {
+    for (const { dealer, part } of headers) {
       const dispersal = this.#dispersals.get(dealer);
       if (!dispersal || dispersal.accepted) continue;
       const header = headerOf(read, dealer, part);
       if (!equalBytes(slicesRoot(header), dispersal.root)) continue;
       if (!verifyAndObserve(this.context, dealer, slicesStatement(header), part.signature)) continue;
       const accepted = acceptSlices(manifest, suite, header, commitmentIn(read, dealer));
-      if (typeof accepted === 'string') continue; // no honest bank attested that it holds such slices
+      if (typeof accepted === 'string') continue; // No honest bank attests to an invalid header.
       dispersal.accepted = accepted;
       dispersal.part = part;
     }
-    return this.#advance();
+    this.#advance();
   }
 
-  /** A bank asks for this bank's slices once more. Returns false when the request is not signed by it. */
+  /** Answers a request for this bank's slices. Returns false if the request's signature is invalid. */
   onMissing(from: number, message: MessageOf<'release-request'>): boolean {
     if (!verifyAndObserve(this.context, from, releaseRequestStatement(message), message.signature))
       return false;
@@ -176,45 +189,48 @@ export class SliceReconstructor {
     return true;
   }
 
-  /** Slices are overdue: asks the next k banks of the ring. */
+  /** Requests the overdue slices from the next k banks in the ring. */
   onTimer(): void {
     if (this.complete) return;
-    const { chain, wal: journal, sender: courier, manifest, self } = this.context;
+    const { chain, wal, sender, manifest, self } = this.context;
     const request = { epoch: chain.epoch, value: this.options.decision.value };
-    const signature = journal.sign(releaseRequestStatement(request));
+    const signature = wal.sign(releaseRequestStatement(request));
     this.#attempt++;
     for (let i = 0; i < this.#threshold; i++) {
       const distance = (this.#attempt * this.#threshold + i) % manifest.size;
       const bank = (self - distance + manifest.size) % manifest.size;
-      if (bank !== self) courier.send(bank, { type: 'release-request', ...request, signature });
+      if (bank !== self) sender.send(bank, { type: 'release-request', ...request, signature });
     }
     this.#armTimer();
   }
 
-  /** The versions of a row that are open, in the order of the row's versions; each by its first dealer that opens. */
+  /**
+   * Returns the record of each version of a row, taken from the first of its dealers whose payload opened, or
+   * null.
+   */
   versions(row: ConflictRow): (Entry | null)[] {
     const { read } = this.options;
     const dealers = read.plan.dealers.get(row);
     return row.digests.map((_, v) => {
-      for (const place of dealers?.[v] ?? []) {
-        const entry = this.#entryOf(read.draft.header.inputs[place]!, row);
+      for (const column of dealers?.[v] ?? []) {
+        const entry = this.#entryOf(read.draft.header.inputs[column]!, row);
         if (entry) return entry;
       }
       return null;
     });
   }
 
-  /** What a dealer of W signed of its commitments to named rows, where proofs are required. */
+  /** Returns the `namedRowsDigest` in a dealer's agreed header, if proofs are required. */
   namedRows(dealer: number): Uint8Array | undefined {
     return this.#dispersals.get(dealer)?.accepted?.namedRows;
   }
 
-  /** What was opened of the banks' statistics; null when nothing was. */
+  /** Returns the opened statistics, or null if none were opened. */
   statistics(): OpenedStatistics | null {
     const { manifest } = this.context;
-    const summed = this.#summed;
+    const { totals } = this.#sum;
     const names = (banks: readonly number[]): string[] => banks.map((bank) => manifest.banks[bank]!.id);
-    if (this.#totals) return { banks: names(summed), totals: this.#totals, each: null };
+    if (totals) return { banks: names(this.#summed), totals, each: null };
     const each = [...this.#dispersals.values()].flatMap(({ dealer, opening }) =>
       opening?.verdict === 'opened' && opening.statistics ? [{ dealer, own: opening.statistics }] : [],
     );
@@ -236,10 +252,7 @@ export class SliceReconstructor {
     return opening.entries[this.#payloadIndices.get(dealer)!.get(toHex(row.id))!] ?? null;
   }
 
-  /** By dealer, then by key id (hex): where a record stands in its payload. */
-  readonly #payloadIndices = new Map<number, ReadonlyMap<string, number>>();
-  readonly #claims = new Map<number, ReturnType<typeof claimsOf>>();
-  #claimsOf(dealer: number) {
+  #claimsOf(dealer: number): Claims {
     const known = this.#claims.get(dealer) ?? claimsOf(this.options.read, dealer);
     this.#claims.set(dealer, known);
     return known;
@@ -247,25 +260,28 @@ export class SliceReconstructor {
 
   #releaseMessage(): MessageOf<'release'> {
     const { decision, held } = this.options;
-    // What a dealer gave this bank under another header than W's is of no use to anybody, and would look like a lie.
+    // A slice under another header than the agreed one is useless to others, and would make this bank look
+    // faulty.
     const given = [...this.#dispersals.values()].flatMap(({ dealer, root }) => {
       const mine = held.get(dealer);
-      return mine && equalBytes(mine.accepted.root, root) ? [{ dealer, parcel: mine.fragment }] : [];
+      return mine && equalBytes(mine.accepted.root, root) ? [{ dealer, fragment: mine.fragment }] : [];
     });
     const parts = this.#summed.flatMap((dealer) => {
-      const share = given.find((each) => each.dealer === dealer)?.parcel.share;
+      const share = given.find((each) => each.dealer === dealer)?.fragment.share;
       return share ? [{ x: this.context.self + 1, ys: share }] : [];
     });
     const whole = parts.length > 0 && parts.length === this.#summed.length;
     return {
       type: 'release',
       certificate: decision,
-      slices: given.flatMap(({ dealer, parcel }) => (parcel.slice ? [{ dealer, slice: parcel.slice }] : [])),
+      slices: given.flatMap(({ dealer, fragment }) =>
+        fragment.slice ? [{ dealer, slice: fragment.slice }] : [],
+      ),
       share: whole ? addShares(parts).ys : null,
     };
   }
 
-  /** This bank's own records in W are open to everybody now. */
+  /** Tells the host that the records which this bank dealt are now disclosed to all banks. */
   #reportDisclosures(): void {
     const { self, own, chain, outbox } = this.context;
     if (!this.#dispersals.has(self)) return;
@@ -276,52 +292,26 @@ export class SliceReconstructor {
     }
   }
 
-  #advance(): boolean {
-    let progressed = false;
-    for (const dispersal of this.#dispersals.values())
-      if (!dispersal.opening && this.#open(dispersal)) progressed = true;
-    if (this.#recoverTotals()) progressed = true;
+  #advance(): void {
+    for (const dispersal of this.#dispersals.values()) if (!dispersal.opening) this.#open(dispersal);
+    const sharings = this.#summed.flatMap(
+      (dealer) => this.#dispersals.get(dealer)?.accepted?.statistics ?? [],
+    );
+    if (sharings.length > 0 && sharings.length === this.#summed.length) this.#sum.recover(sharings);
     if (this.complete) this.context.outbox.timer(MISSING_TIMER, null);
-    return progressed;
   }
 
-  #open(dispersal: DispersalState): boolean {
+  #open(dispersal: DispersalState): void {
     const { accepted, dealer, part } = dispersal;
-    if (!accepted || (accepted.dispersal && dispersal.slices.size < this.#threshold)) return false;
+    if (!accepted || (accepted.dispersal && dispersal.slices.size < this.#threshold)) return;
     const slices = [...dispersal.slices.values()];
     const opening = openSlices(accepted, slices, this.#claimsOf(dealer));
-    if (opening.verdict === 'incomplete') return false;
+    if (opening.verdict === 'incomplete') return;
     dispersal.opening = opening;
     dispersal.slices.clear();
-    if (opening.verdict !== 'opened') {
-      const evidence = badSlices(accepted, part!.signature, this.#claimsOf(dealer), slices);
-      if (evidence) this.context.accuse(evidence);
-    }
-    return true;
-  }
-
-  /**
-   * Adds up the statistics, once f + 1 shares of the sum are here. Every share is checked once, early or late: one that is
-   * none is told of.
-   */
-  #recoverTotals(): boolean {
-    const { manifest, outbox, chain, suite } = this.context;
-    const summed = this.#summed;
-    const parts = summed.flatMap((dealer) => this.#dispersals.get(dealer)?.accepted?.statistics ?? []);
-    if (summed.length === 0 || parts.length < summed.length || this.#shares.size <= manifest.faults)
-      return false;
-    this.#commitments ??= suite.dispersal.sum?.(parts) ?? SharingCommitments.sum(parts);
-    const scalars = this.#totals ? null : this.#commitments.recover([...this.#shares.values()]);
-    for (const [bank, share] of this.#shares) {
-      if (this.#checked.has(bank)) continue;
-      this.#checked.add(bank);
-      if (this.#commitments.verify(share)) continue;
-      this.#shares.delete(bank);
-      outbox.output({ type: 'suspected', epoch: chain.epoch, bank, reason: 'false share of the totals' });
-    }
-    if (!scalars) return false;
-    this.#totals = scalarsToStatistics(scalars.slice(0, -1));
-    return true;
+    if (opening.verdict === 'opened') return;
+    const evidence = badSlices(accepted, part!.signature, this.#claimsOf(dealer), slices);
+    if (evidence) this.context.accuse(evidence);
   }
 
   #armTimer(): void {

@@ -1,12 +1,12 @@
 import { toHex } from '../../crypto/encoding/bytes.js';
 import type { Slice } from '../../crypto/slices/dealing.js';
 import { type EpochContext, verifyAndObserve } from '../context.js';
+import { verifySignedStatement } from '../evidence/signed-statement.js';
 import { badShares } from '../evidence/slice-evidence.js';
 import type { SignedCommitment } from '../proposal/commitment.js';
 import { claimsOf, commitmentIn, type DecodedDraft } from '../proposal/reading.js';
 import type { Holding } from '../proposal/value.js';
 import { LAST_DRAFT_INDEX, lastSlotIndex, slotKey } from '../signing/slot.js';
-import { statementDigest } from '../signing/statement.js';
 import { ProofExchange } from '../statistics/proof-exchange.js';
 import { ownNamedRows } from '../statistics/rows.js';
 import type { MessageOf } from '../wire/messages.js';
@@ -26,7 +26,7 @@ import {
   slicesStatement,
 } from './slice-header.js';
 
-/** A dealer's slices as one bank holds them. */
+/** One dealer's checked header, with this bank's portion of the dispersal. */
 export interface HeldSlices {
   readonly accepted: AcceptedSlices;
   readonly part: SlicesHeaderPart;
@@ -34,25 +34,30 @@ export interface HeldSlices {
 }
 
 /**
- * The slices one bank holds in an epoch. It deals its own, checks what others deal to it, and says which it has. What is
- * wrong and signed becomes evidence at once: nobody has to wait for the release to learn of a bad share.
+ * Deals this bank's slices in an epoch, and checks and stores those that other banks deal to it. A signed
+ * header or envelope that is invalid becomes evidence at once, without waiting for the release.
  */
 export class SliceStore {
-  /** What is dealt under the drafts of the current view that slices are taken for, by slot. */
+  /** The dispersals that are expected under each draft of the current view, by slot. */
   readonly #expected = new Map<string, ExpectedDispersals>();
-  /** By draft (hex), then by dealer. */
+  /** The valid slices, by draft digest (hex) and then by dealer. */
   readonly #held = new Map<string, Map<number, HeldSlices>>();
-  /** Slices that came before their draft, by slot: one message of each dealer, of as many bytes as there is room for. */
+  /**
+   * Slices that arrived before their draft, by slot and dealer. Each dealer's buffer space limits their size.
+   */
   readonly #early = new Map<string, Map<number, SlicesMessage>>();
 
-  /** Where proofs are required, slices are held only with one. */
+  /**
+   * The proofs of statistics. If they are required, slices count as held only once their dealer's proof is
+   * verified.
+   */
   readonly proofs: ProofExchange;
 
   constructor(private readonly context: EpochContext) {
     this.proofs = new ProofExchange(context);
   }
 
-  /** Takes slices under this draft from now on, those first that came before it. */
+  /** Starts accepting slices under this draft, beginning with those that arrived early. */
   expect(read: DecodedDraft): void {
     if (read.dealers.length === 0) return;
     const { slot } = read.draft.header;
@@ -64,18 +69,14 @@ export class SliceStore {
   }
 
   /**
-   * Deals this bank's own slices under a draft that it has checked, to everybody.
-   * @throws `DealerError` when it has too much to open
+   * Deals this bank's slices to all banks, under a draft that it has checked.
+   * @throws `DealerError` if the records to open do not fit into a payload
    */
   deal(read: DecodedDraft, commitment: SignedCommitment): void {
-    const { manifest, self, own, wal: journal, sender: courier, chain } = this.context;
+    const { manifest, self, own, wal, sender, chain } = this.context;
     if (!read.dealers.includes(self)) return;
     const { slot } = read.draft.header;
-    const {
-      header,
-      root,
-      fragments: parcels,
-    } = dealSlices({
+    const { header, root, fragments } = dealSlices({
       manifest,
       own,
       commitment,
@@ -86,34 +87,36 @@ export class SliceStore {
       ids: claimsOf(read, self).items.map((item) => item.subarray(0, 8)),
     });
     const statement = slicesStatement(header);
-    // Dealing begins a slot that another draft had before a crash: then this bank's slices are those it signed for.
-    if (!journal.permits(statement)) return;
+    // Before a crash this bank may have dealt under another draft in the same slot. It must not sign a second
+    // header.
+    if (!wal.permits(statement)) return;
     const { dispersal, statistics } = header;
-    const part = { dispersal, statistics, signature: journal.sign(statement) };
-    for (const [receiver, parcel] of parcels.entries()) {
+    const part = { dispersal, statistics, signature: wal.sign(statement) };
+    for (const [receiver, fragment] of fragments.entries()) {
       const signed = envelopeStatement(
         { epoch: chain.epoch, slot, root },
         receiver,
-        digestAvidFragment(parcel),
+        digestAvidFragment(fragment),
       );
-      const signature = journal.sign(signed);
-      const envelope = { ...parcel, signature };
-      courier.send(receiver, { type: 'slices', epoch: chain.epoch, slot, dispersal: part, envelope });
+      const signature = wal.sign(signed);
+      const envelope = { ...fragment, signature };
+      sender.send(receiver, { type: 'slices', epoch: chain.epoch, slot, dispersal: part, envelope });
     }
   }
 
-  /** A dealer's slices for this bank. Returns a word for why they were refused, or null. */
+  /** Handles a dealer's slices for this bank. Returns the reason for refusing them, or null. */
   onSlices(from: number, message: MessageOf<'slices'>): string | null {
     if (this.#expected.has(slotKey(message.slot))) return this.#take(from, message);
     if (message.slot.index > LAST_DRAFT_INDEX) return 'no-such-slot';
     const early = this.#early.get(slotKey(message.slot)) ?? new Map<number, SlicesMessage>();
-    // Nobody signed anything yet that could be checked: a liar may send one for every slot.
+    // Nothing can be checked without the draft, and a Byzantine bank may send slices for every slot, so the
+    // buffer is bounded.
     if (!early.has(from) && bufferedSizeOf(message) <= this.context.bufferSpaceFor(from))
       this.#early.set(slotKey(message.slot), early.set(from, message));
     return null;
   }
 
-  /** Bytes that are kept of what a bank sent before they can be checked. */
+  /** Returns the bytes of a bank's slices and proofs that are buffered until their draft arrives. */
   bufferedBytes(bank: number): number {
     let total = this.proofs.bufferedBytes(bank);
     for (const early of this.#early.values()) {
@@ -123,66 +126,74 @@ export class SliceStore {
     return total;
   }
 
-  /** The dealers of a draft whose slices this bank lacks. */
+  /** Returns the dealers of a draft whose slices this bank does not hold. */
   missing(read: Pick<DecodedDraft, 'digest' | 'dealers'>): number[] {
     const held = this.held(read.digest);
     return read.dealers.filter((dealer) => !held.has(dealer));
   }
 
-  /** The missing dealers whose slices have not arrived at all. The others have the draft, and only their proof is missing. */
+  /**
+   * Returns the missing dealers whose slices have not arrived at all. The other missing dealers lack only a
+   * verified proof.
+   */
   undelivered(read: Pick<DecodedDraft, 'draft' | 'digest' | 'dealers'>): number[] {
     return this.missing(read).filter((dealer) => !this.proofs.hasDealt(read.draft.header.slot, dealer));
   }
 
-  /** What this bank holds under a draft, by dealer. */
+  /** Returns the slices that this bank holds under a draft, by dealer. */
   held(digest: Uint8Array): ReadonlyMap<number, HeldSlices> {
     return this.#held.get(toHex(digest)) ?? new Map();
   }
 
-  /** What this bank holds under a draft, as it attests it. */
+  /** Returns the list of held slices that this bank attests to, ordered by dealer. */
   holdings(digest: Uint8Array): Holding[] {
     return [...this.held(digest)]
       .map(([dealer, { accepted }]) => ({ dealer, root: accepted.root }))
       .sort((a, b) => a.dealer - b.dealer);
   }
 
-  /** Writes down what this bank attests that it holds: after a restart it must still be able to give it back. */
+  /**
+   * Writes the held slices to the write-ahead log. A bank that attests to them must be able to release them
+   * after a restart.
+   */
   persist(digest: Uint8Array): void {
     const slices = [...this.held(digest)].map(([dealer, { part, fragment }]) => ({
       dealer,
       part,
       fragment,
     }));
-    const { wal: journal, chain } = this.context;
-    if (slices.length > 0)
-      journal.write({ type: 'slices-stored', epoch: chain.epoch, draft: digest, slices });
+    const { wal, chain } = this.context;
+    if (slices.length > 0) wal.write({ type: 'slices-stored', epoch: chain.epoch, draft: digest, slices });
   }
 
-  /** Takes over what a log says that this bank holds under a draft. */
+  /** Restores the slices that {@link SliceStore.persist} logged in an earlier run. */
   restore(read: DecodedDraft, slices: readonly StoredFragment[]): void {
     const { manifest, suite } = this.context;
     const held = new Map<number, HeldSlices>();
-    for (const { dealer, part, fragment: parcel } of slices) {
+    for (const { dealer, part, fragment } of slices) {
       const header = headerOf(read, dealer, part);
       const accepted = acceptSlices(manifest, suite, header, commitmentIn(read, dealer));
-      if (typeof accepted !== 'string') held.set(dealer, { accepted, part, fragment: parcel });
+      if (typeof accepted !== 'string') held.set(dealer, { accepted, part, fragment });
     }
     this.#held.set(toHex(read.digest), held);
   }
 
-  /** The headers under a draft that this bank can show others. */
+  /** Returns the signed headers that this bank holds under a draft. */
   headers(digest: Uint8Array): SignedDispersal[] {
     return [...this.held(digest)].map(([dealer, { part }]) => ({ dealer, part }));
   }
 
-  /** The view is over: takes no slices of it any more. */
+  /** Stops accepting slices of the current view. */
   close(): void {
     this.#expected.clear();
     this.#early.clear();
     this.proofs.close();
   }
 
-  /** A new view: takes no slices of earlier ones any more, and keeps those of the drafts for which `kept` says so. */
+  /**
+   * Stops accepting slices of the current view, and drops those of every draft whose digest (hex) `kept`
+   * rejects.
+   */
   prune(kept: (digest: string) => boolean): void {
     this.close();
     for (const digest of this.#held.keys()) if (!kept(digest)) this.#held.delete(digest);
@@ -199,7 +210,8 @@ export class SliceStore {
     const { dispersal, statistics } = part;
     const header = { epoch: chain.epoch, slot, dealer: from, draft, claims, dispersal, statistics };
     const root = slicesRoot(header);
-    // Signed for another draft of this slot, perhaps: then the leader proposed two, and their notices will show it.
+    // The header may be signed for another draft in this slot. Then the leader equivocated, which proposal
+    // notices will expose.
     if (!verifyAndObserve(this.context, from, slicesStatement(header), part.signature))
       return 'slices-unsigned';
     if (held.has(from)) return null;
@@ -209,11 +221,10 @@ export class SliceStore {
       return accepted;
     }
     const { slice, share, signature } = envelope;
-    const parcel = digestAvidFragment(envelope);
-    const statement = envelopeStatement({ epoch: header.epoch, slot, root }, self, parcel);
-    const digest = statementDigest(manifest.consortiumId, statement);
-    if (!suite.identity.verify(manifest.banks[from]!.identity, digest, signature)) return 'envelope-unsigned';
-    const verdict = checkEnvelope(accepted, self, parcel);
+    const fragment = digestAvidFragment(envelope);
+    const statement = envelopeStatement({ epoch: header.epoch, slot, root }, self, fragment);
+    if (!verifySignedStatement(manifest, suite, from, { statement, signature })) return 'envelope-unsigned';
+    const verdict = checkEnvelope(accepted, self, fragment);
     if (verdict !== 'valid') {
       const delivery = { receiver: self, envelope };
       this.context.accuse(badShares({ header, signature: part.signature }, commitment, delivery));
@@ -224,21 +235,24 @@ export class SliceStore {
   }
 }
 
-/** Bytes of slices as they are kept: those of their parts that can have any number. */
+/** Returns the bytes that a buffered message counts for: its variable-length parts plus a fixed overhead. */
 function bufferedSizeOf({ dispersal: { dispersal, statistics }, envelope }: SlicesMessage): number {
   const { slice, share } = envelope;
   const points = (dispersal?.keyCommitments.length ?? 0) + (statistics?.length ?? 0) + (share?.length ?? 0);
   return sliceSize(slice) + 32 * points + MESSAGE_OVERHEAD;
 }
 
-/** What slices count for besides: their place in memory. */
+/** The bytes charged for the memory of a buffered message, in addition to its contents. */
 const MESSAGE_OVERHEAD = 1 << 9;
 
-/** Bytes of a slice as it is kept. */
+/** Returns the bytes that a stored slice takes. */
 export const sliceSize = (slice: Slice | null): number =>
   slice ? slice.fragment.length + 32 * slice.proof.length : 0;
 
-/** What the dealers of a draft have to deal, without its table, which may be ten times as large. */
+/**
+ * The dispersals that a draft calls for. The conflict table is not retained, because it can be ten times as
+ * large.
+ */
 interface ExpectedDispersals {
   /** The draft's digest. */
   readonly draft: Uint8Array;
@@ -256,7 +270,7 @@ function expectedUnder(read: DecodedDraft): ExpectedDispersals {
   return { draft: read.digest, dealers: new Map(dealers) };
 }
 
-/** A dealer's whole header: what it sends of it, and what follows from the draft. */
+/** Rebuilds a dealer's whole header from the part that it sent and from the draft. */
 export function headerOf(read: DecodedDraft, dealer: number, part: SlicesHeaderPart): SlicesHeader {
   const { epoch, slot } = read.draft.header;
   const { key, items } = claimsOf(read, dealer);
@@ -264,13 +278,16 @@ export function headerOf(read: DecodedDraft, dealer: number, part: SlicesHeaderP
   return { epoch, slot, dealer, draft: read.digest, claims: claimsDigest(key, items), dispersal, statistics };
 }
 
-/** Notes the header that another bank shows of a dealer in this view. Returns a word for why it was refused, or null. */
+/**
+ * Passes a dealer's signed `slices` statement, relayed by another bank, to the equivocation detector. Returns
+ * the reason for refusing it, or null.
+ */
 export function observeDealerStatement(
   context: EpochContext,
   view: number,
-  { bank, signed: testimony }: MessageOf<'signed-statement'>,
+  { bank, signed }: MessageOf<'signed-statement'>,
 ): string | null {
-  const { statement, signature } = testimony;
+  const { statement, signature } = signed;
   if (bank >= context.manifest.size || statement.epoch !== context.chain.epoch) return null;
   if (statement.type !== 'slices' || statement.slot?.view !== view) return null;
   if (statement.slot.index > lastSlotIndex(context.manifest.faults)) return null;

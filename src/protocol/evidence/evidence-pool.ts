@@ -129,11 +129,11 @@ export class EvidencePool {
    * bytes that telling everybody would take from each.
    */
   #gossip(from: number, evidence: Evidence): void {
-    const { manifest, self, sender: courier } = this.context;
+    const { manifest, self, sender } = this.context;
     const n = manifest.banks.length;
     for (let step = 1; step <= Math.min(manifest.faults + 1, n - 1); step++) {
       const next = (self + step) % n;
-      if (next !== from && next !== evidence.accused) courier.send(next, { type: 'evidence', evidence });
+      if (next !== from && next !== evidence.accused) sender.send(next, { type: 'evidence', evidence });
     }
   }
 

@@ -17,44 +17,54 @@ import type { MessageOf } from '../wire/messages.js';
 import { commonSketchRequestStatement } from '../wire/requests.js';
 import { requestRecords } from './record-exchange.js';
 
-/** Runs out when what was asked for to catch up is overdue. */
+/** The timer that fires when requested symbols or records are overdue. */
 export const CATCH_UP_TIMER = 'catch-up';
-/** Runs out when one bank has been asked for long enough, whatever it has answered. */
+/** The timer that limits the total time spent on one holder, whatever it answers. */
 export const HOLDER_TIMER = 'catch-up-holder';
 /**
- * How often one bank is asked for symbols: as the estimate says, four times as many as that, and all that
- * there may be. An honest one needs 2 Δ each time, and 2 Δ for the records: less than {@link HOLDER_TIMEOUT_DELTAS}.
+ * The maximum number of symbol requests to one holder. An honest holder needs 2Δ for each and 2Δ for the
+ * records, which is less than {@link HOLDER_TIMEOUT_DELTAS}.
  */
 const MAX_ROUNDS = 4;
-/** Further turns through all inputs where too few answered, after pauses of 4 Δ, 8 Δ and so on: 1,020 Δ in all. */
+/**
+ * The maximum number of extra passes over all inputs when too few answered. The pauses are 4Δ, 8Δ and so on:
+ * 1,020Δ in total.
+ */
 const MAX_PAUSES = 8;
-/** Δ that one bank is asked for, at most. It must have answered anything at all after a third of it. */
+/**
+ * The maximum time spent on one holder, in units of Δ. Each single request must be answered within a third of
+ * it.
+ */
 export const HOLDER_TIMEOUT_DELTAS = 12;
 
 /**
- * The records under U. An input of the agreed draft has them. A bank that was left out compares its own with them, by the
- * sketch that any input can make of them, fetches those it lacks, drops those that are not among them, and checks the root:
- * it can believe any one bank, since U is agreed.
+ * Gives a bank that the decided draft excludes the common records, which every input holds, and serves them
+ * to such banks.
  *
- * Its first symbols are in the draft that left it out. If these do not list all, it asks for more, and is given no more than the
- * list of all records takes: who asks has shown nothing, and may lack nothing.
+ * The excluded bank compares its records with an input's by a rateless sketch, fetches those that it lacks,
+ * drops the extra ones and checks the result against the agreed common root. Because of that check it can use
+ * any single input.
+ *
+ * The first symbols come with the draft. If they do not decode, the bank requests more. A holder sends the
+ * plain list of items instead when that is shorter, because a requester proves nothing and may not lack
+ * anything.
  */
 export class CommonRecordsSync {
   #entries: readonly Entry[] | null = null;
   #sketch: Sketch | null = null;
-  /** The bank that is compared with, and what of its sketch is here. */
+  /** The input that this bank currently compares with. */
   #holder = -1;
   #decoder: SketchDecoder | null = null;
-  /** Symbols that were asked for last. */
+  /** The number of symbols in the last request. */
   #requestedSymbols = 0;
-  /** How often the holder was asked for symbols. */
+  /** The number of symbol requests sent to the current holder. */
   #rounds = 0;
-  /** Records under U that this bank lacks: item (hex) by key id (hex). */
+  /** The common records that this bank lacks: the sketch item (hex) by key id (hex). */
   readonly #missing = new Map<string, string>();
   #extra: ReadonlySet<string> = new Set();
   readonly #fetched: Entry[] = [];
   #attempt = 0;
-  /** Inputs whose answers were of no use, and how often this bank paused because they were f or fewer. */
+  /** The inputs that answered, but with something useless. */
   readonly #unhelpful = new Set<number>();
   #pauses = 0;
   #gaveUp = false;
@@ -73,17 +83,17 @@ export class CommonRecordsSync {
       this.#entries = common.entries;
   }
 
-  /** The records under U in key-digest order; null while this bank does not have them. */
+  /** The common records in key-digest order, or null while this bank does not have them. */
   get entries(): readonly Entry[] | null {
     return this.#entries;
   }
 
-  /** Whether nobody could help this bank: it stays behind. */
+  /** True if no input could help, so that this bank ends the epoch without a result. */
   get gaveUp(): boolean {
     return this.#gaveUp;
   }
 
-  /** Begins to catch up, or begins again with another bank. */
+  /** Starts to catch up, or starts again with the next input after a timeout or a useless answer. */
   begin(): void {
     if (this.#entries || this.#gaveUp) return;
     const { inputs } = this.read.draft.header;
@@ -100,58 +110,58 @@ export class CommonRecordsSync {
     this.#extra = new Set();
     this.#rounds = 0;
     this.context.outbox.timer(HOLDER_TIMER, HOLDER_TIMEOUT_DELTAS * manifest.parameters.delta);
-    // Inputs have checked them: of a draft that is not thin there are none. In vain once, they are not believed again.
+    // Only a partial draft carries symbols, and the inputs have checked them. They are used only in the first
+    // pass over the inputs.
     if (this.#attempt <= inputs.length) this.#decoder.add(this.#draftSymbols());
     if (this.#decoder.complete) this.#onDifference(this.#decoder.localOnly, this.#decoder.remoteOnly);
     else this.#requestSymbols(this.#nextSymbolCount());
   }
 
   /**
-   * Symbols of the common sketch came. Returns whether this bank has caught up by them. A holder gives all it was asked for,
-   * and is asked for more a few times only: one that gave a symbol at a time, none, or ones that decode to nothing just in
-   * time would be listened to for as long as others are still there to help.
+   * Handles symbols from the current holder. A holder must send all requested symbols, and gets only a few requests. Otherwise it could
+   * send one symbol at a time, or symbols that never decode, until the other banks have moved on.
    */
-  onCommon(from: number, message: MessageOf<'common-sketch'>): boolean {
+  onCommon(from: number, message: MessageOf<'common-sketch'>): void {
     const decoder = this.#decoder;
-    if (this.#entries || from !== this.#holder || !decoder || decoder.complete) return false;
-    if (message.from !== decoder.received || this.#missing.size > 0) return false;
+    if (this.#entries || from !== this.#holder || !decoder || decoder.complete) return;
+    if (message.from !== decoder.received || this.#missing.size > 0) return;
     try {
-      if (message.listed) return this.#onList(message.symbols);
+      if (message.listed) {
+        this.#onList(message.symbols);
+        return;
+      }
       decoder.add(message.symbols);
     } catch (error) {
       if (!isConcordatError(error)) throw error;
       this.#tryNextHolder();
-      return false;
+      return;
     }
     if (decoder.received !== message.from + this.#requestedSymbols) this.#tryNextHolder();
-    else if (decoder.complete) return this.#onDifference(decoder.localOnly, decoder.remoteOnly);
+    else if (decoder.complete) this.#onDifference(decoder.localOnly, decoder.remoteOnly);
     else if (this.#nextSymbolCount() > 0 && this.#rounds < MAX_ROUNDS)
       this.#requestSymbols(this.#nextSymbolCount());
     else this.#tryNextHolder();
-    return false;
   }
 
-  /** All records under U by their items. */
-  #onList(bytes: Uint8Array): boolean {
+  /** Handles a list of the items of all common records, sent in place of symbols. */
+  #onList(bytes: Uint8Array): void {
     const own = this.#sketch!.items;
     const theirs = SketchItems.fromList(own.key, bytes, this.read.draft.header.commonRecords);
-    if (theirs) return this.#onDifference(own.without(theirs), theirs.without(own));
-    this.#tryNextHolder();
-    return false;
+    if (theirs) this.#onDifference(own.without(theirs), theirs.without(own));
+    else this.#tryNextHolder();
   }
 
-  /** It is known what this bank has beyond the records under U, and what it lacks. Returns whether it has caught up. */
-  #onDifference(extra: readonly Uint8Array[], missing: readonly Uint8Array[]): boolean {
+  /** Continues once it is known which items this bank has in addition to the common records, and which it lacks. */
+  #onDifference(extra: readonly Uint8Array[], missing: readonly Uint8Array[]): void {
     this.#extra = new Set(extra.map((item) => toHex(item.subarray(0, 8))));
     for (const item of missing) this.#missing.set(toHex(item.subarray(0, 8)), toHex(item));
-    if (this.#missing.size === 0) return this.#finish();
-    this.#requestRecords();
-    return false;
+    if (this.#missing.size === 0) this.#finish();
+    else this.#requestRecords();
   }
 
-  /** Records came. Returns whether this bank has caught up by them. */
-  onRecords({ records }: MessageOf<'records'>): boolean {
-    if (this.#entries || this.#missing.size === 0) return false;
+  /** Stores the fetched records that match a missing item. */
+  onRecords({ records }: MessageOf<'records'>): void {
+    if (this.#entries || this.#missing.size === 0) return;
     const { key } = this.context.own.keyed(this.read.newView.sketchKey);
     for (const { id, record } of records) {
       const wanted = this.#missing.get(toHex(id));
@@ -160,20 +170,15 @@ export class CommonRecordsSync {
       this.#missing.delete(toHex(id));
       this.#fetched.push(entry);
     }
-    return this.#missing.size === 0 && this.#finish();
-  }
-
-  /** What was asked for did not come in time: asks the next bank. */
-  onTimer(): void {
-    this.begin();
+    if (this.#missing.size === 0) this.#finish();
   }
 
   /**
-   * A bank that was left out wants to compare. Answered by inputs only, who are sure to hold U. Returns false when the
-   * request is not signed by it.
+   * Answers an excluded bank's request for symbols. Only inputs answer, because only they are sure to hold
+   * the common records. Returns false if the request's signature is invalid.
    */
   onCompare(bank: number, message: MessageOf<'common-sketch-request'>): boolean {
-    const { self, sender: courier, chain } = this.context;
+    const { self, sender, chain } = this.context;
     const { inputs } = this.read.draft.header;
     if (!inputs.includes(self) || inputs.includes(bank) || !equalBytes(message.value, this.value))
       return true;
@@ -186,11 +191,12 @@ export class CommonRecordsSync {
     const whole = SKETCH_ITEM_LENGTH * size;
     const listed = whole < MIN_SYMBOL_LENGTH * count;
     const amount = listed ? whole : MIN_SYMBOL_LENGTH * count;
-    // An estimate is hardly ever wrong twice: what comes before the list has as many bytes at most.
+    // The burst covers the list plus as many bytes of symbols before it, which suffices because an estimate
+    // is rarely wrong twice.
     const cost = { to: bank, resource: `common/${chain.epoch}`, amount, burst: 2 * whole, refill: whole };
     if (!this.context.rateLimiter.take(cost)) return true;
     const symbols = listed ? this.#sketch.items.list() : this.#sketch.symbols(from, count);
-    courier.send(bank, {
+    sender.send(bank, {
       type: 'common-sketch',
       epoch: chain.epoch,
       value: this.value,
@@ -201,13 +207,16 @@ export class CommonRecordsSync {
     return true;
   }
 
-  /** The bank that was asked has answered, and that did not help. */
+  /** Moves on after a useless answer from the current holder. */
   #tryNextHolder(): void {
     this.#unhelpful.add(this.#holder);
     this.begin();
   }
 
-  /** All were asked. If an honest one has answered, nobody can help; else the network may have lost what they said. */
+  /**
+   * Runs after a pass over all inputs. Gives up if an honest one answered. Otherwise pauses, because answers
+   * may have been lost.
+   */
   #pause(): void {
     const { manifest, outbox } = this.context;
     this.#gaveUp = this.#unhelpful.size > manifest.faults || this.#pauses === MAX_PAUSES;
@@ -216,22 +225,24 @@ export class CommonRecordsSync {
     outbox.timer(CATCH_UP_TIMER, 4 * 2 ** this.#pauses++ * manifest.parameters.delta);
   }
 
-  /** The symbols that came with the draft, up to as many as this bank would request first. */
+  /** Returns the symbols that came with the draft, up to as many as this bank would request first. */
   #draftSymbols(): Uint8Array {
     const symbols = decodeSymbols(this.read.draft.symbols, FIRST_SYMBOLS, null);
     return encodeSymbols(symbols, 0, Math.min(symbols.length, this.context.initialSymbols));
   }
 
-  /** How many symbols to ask for after those that are here. */
+  /**
+   * Returns how many more symbols to request: as the estimate suggests, growing with each round, and finally
+   * all that are allowed.
+   */
   #nextSymbolCount(): number {
     const { received } = this.#decoder!;
     if (this.#attempt > this.read.draft.header.inputs.length) return this.#maxSymbols() - received;
     if (received === 0) return this.context.initialSymbols;
     const growth = this.#rounds <= 1 ? 2 : 4;
     const wanted = Math.max(symbolsFor(this.#decoder!.estimate(), received), growth * received);
-    return (
-      (this.#rounds === MAX_ROUNDS - 1 ? this.#maxSymbols() : Math.min(wanted, this.#maxSymbols())) - received
-    );
+    const total = this.#rounds === MAX_ROUNDS - 1 ? this.#maxSymbols() : Math.min(wanted, this.#maxSymbols());
+    return total - received;
   }
 
   #maxSymbols(): number {
@@ -239,12 +250,12 @@ export class CommonRecordsSync {
   }
 
   #requestSymbols(count: number): void {
-    const { chain, wal: journal, sender: courier, outbox, manifest } = this.context;
+    const { chain, wal, sender, outbox, manifest } = this.context;
     this.#requestedSymbols = count;
     this.#rounds++;
     const request = { epoch: chain.epoch, value: this.value, from: this.#decoder!.received, count };
-    const signature = journal.sign(commonSketchRequestStatement(request));
-    courier.send(this.#holder, { type: 'common-sketch-request', ...request, signature });
+    const signature = wal.sign(commonSketchRequestStatement(request));
+    sender.send(this.#holder, { type: 'common-sketch-request', ...request, signature });
     outbox.timer(CATCH_UP_TIMER, 4 * manifest.parameters.delta);
   }
 
@@ -255,8 +266,8 @@ export class CommonRecordsSync {
     outbox.timer(CATCH_UP_TIMER, 4 * manifest.parameters.delta);
   }
 
-  /** Own records under U and fetched ones, if their root is U; else begins again with another bank. */
-  #finish(): boolean {
+  /** Combines own and fetched records, and accepts them if they have the agreed common root. Otherwise tries the next holder. */
+  #finish(): void {
     const { own, outbox } = this.context;
     const keyed = own.keyed(this.read.newView.sketchKey);
     const mine = keyed.entries.filter((_, i) => {
@@ -268,10 +279,9 @@ export class CommonRecordsSync {
     const { header, saltProof } = this.read.draft;
     if (!equalBytes(saltedRoot(draftSalt(saltProof), root), header.commonRoot)) {
       this.#tryNextHolder();
-      return false;
+      return;
     }
     this.#entries = entries;
     for (const timer of [CATCH_UP_TIMER, HOLDER_TIMER]) outbox.timer(timer, null);
-    return true;
   }
 }

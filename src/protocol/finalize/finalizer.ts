@@ -1,4 +1,16 @@
+/**
+ * Finalization: everything between the commit certificate and the end of an epoch. It is our own
+ * construction.
+ *
+ * 1. The bank collects the data behind the decided draft: the disputed versions (`SliceReconstructor`), the
+ * winning versions of settled keys (`RecordExchange`) and, if the draft excludes it, the common records
+ * (`CommonRecordsSync`).
+ * 2. Its host computes the result from that data.
+ * 3. The executors sign the result, and 2f + 1 equal votes form the seal (`SealBuilder`).
+ */
+
 import { toHex } from '../../crypto/encoding/bytes.js';
+import { unlessRefused } from '../../crypto/encoding/error.js';
 import type { ConflictRow } from '../../data/conflict/conflict.js';
 import type { Outcome } from '../../data/outcome/outcome.js';
 import type { ReconcileRequest } from '../../data/outcome/request.js';
@@ -15,8 +27,8 @@ import { oprfResultSalt, type ProposalContents, resultSalt } from '../proposal/d
 import { verifyDraftProofs } from '../proposal/opening.js';
 import { type DecodedDraft, decodeDraft, overridesUnder } from '../proposal/reading.js';
 import type { AgreedSlices } from '../proposal/value.js';
-import { resultStatement, type Seal } from '../seal/seal.js';
-import { chainAfter } from '../seal/sealed-epoch.js';
+import { checkSeal, resultStatement, type Seal } from '../seal/seal.js';
+import { chainAfter, chainMismatch } from '../seal/sealed-epoch.js';
 import { invariant } from '../signing/invariant.js';
 import { proofStatuses } from '../statistics/proof-check.js';
 import { WANT_TIMER } from '../sync/draft-fetcher.js';
@@ -24,16 +36,15 @@ import type { MessageOf } from '../wire/messages.js';
 import type { ProofStatus } from '../wire/proof-messages.js';
 import type { SignedDispersal } from '../wire/settling-messages.js';
 import { CATCH_UP_TIMER, CommonRecordsSync, HOLDER_TIMER } from './common-records-sync.js';
-import { EarlyRecords } from './early-records.js';
 import { FETCH_TIMER, RecordExchange } from './record-exchange.js';
 import { COLLECTOR_TIMER, requestSeal, SealBuilder } from './seal-builder.js';
 
-/** Messages that {@link Finalizer.handle} takes. */
-export type FinalizerMessage = MessageOf<
+/** The messages that {@link Finalizer.handle} takes. */
+type FinalizerMessage = MessageOf<
   'fetch' | 'records' | 'release' | 'release-request' | 'common-sketch-request' | 'common-sketch'
 >;
 
-/** What is agreed, and what of its data is here. */
+/** The decided draft, with the components that collect its data. */
 interface Decided {
   readonly read: DecodedDraft;
   readonly agreed: AgreedSlices;
@@ -42,7 +53,7 @@ interface Decided {
   readonly catchUp: CommonRecordsSync;
 }
 
-/** All timers that may run in an epoch's last step. */
+/** The timers that may still run when an epoch ends. */
 const TIMERS = [
   FETCH_TIMER,
   MISSING_TIMER,
@@ -53,21 +64,33 @@ const TIMERS = [
   ...CONSENSUS_TIMERS,
 ];
 
-/** From agreed inputs to the end of the epoch: common records, missing records, open versions, the result, the seal. */
+/**
+ * The bytes charged for the memory of a buffered message and of each record in it, in addition to the
+ * records' own bytes.
+ */
+const BUFFER_OVERHEAD = 1 << 9;
+
+/** Takes one epoch of one bank from the decision to the sealed result. */
 export class Finalizer {
   readonly #sealBuilder: SealBuilder;
-  readonly #early = new EarlyRecords();
+  /** Records from holders that decided before this bank did. They cannot be checked until the decided draft arrives. */
+  readonly #earlyRecords: MessageOf<'records'>[] = [];
+  /** The bytes in `#earlyRecords`, by sender. */
+  readonly #earlyBytes = new Map<number, number>();
   #decided: Decided | null = null;
   #reconciling = false;
   #outcome: Outcome | null = null;
-  /** Of the result that the host was asked for: see `ResultClaim`. */
+  /** The `ResultClaim.unopened` of the result that the host is computing. */
   #unopened: readonly number[] = [];
   #seal: Seal | null = null;
   #finished = false;
   #proofs: readonly ProofStatus[] | null = null;
-  /** Executors that this bank sent its seal to before their vote came: that vote is no request for it. */
+  /**
+   * Executors whose vote had not arrived when this bank sent them its seal. Their next vote does not trigger
+   * another copy.
+   */
   #lateVoters = new Set<number>();
-  /** Made once: it is asked for at every step. */
+  /** The cached result of {@link Finalizer.next}, which is called at every step. */
   #next: ChainState | null = null;
 
   constructor(
@@ -88,30 +111,29 @@ export class Finalizer {
     return this.#decided ? 'finalizing' : 'decided';
   }
 
-  /** Whether the host was asked for the result and has not given it. */
+  /** True while the host has been asked for the result and has not returned it. */
   get computing(): boolean {
     return this.#reconciling && this.#outcome === null;
   }
 
-  /** The draft that was agreed, once it is here. */
+  /** The decided draft, once it has arrived. */
   get read(): DecodedDraft | undefined {
     return this.#decided?.read;
   }
 
-  /** Whether everything that is agreed is known by name: the draft, W, and the headers of W. */
+  /** True once the decided draft and the headers of all its agreed dispersals are known. */
   get headersKnown(): boolean {
     return this.#decided?.reconstructor.headersKnown ?? false;
   }
 
-  /** The headers of W that this bank can show others. */
+  /** The known headers of the agreed dispersals. */
   get headers(): readonly SignedDispersal[] {
     return this.#decided?.reconstructor.headers ?? [];
   }
 
   /**
-   * The inputs are agreed and everything behind the value is here: get what is missing of the data.
-   * @param slices what this bank holds under the draft
-   * @returns the agreed draft when this begins, null when it had begun before
+   * Starts collecting the data, once the value is decided and its draft has arrived.
+   * @returns the decoded draft, or null if finalization had already started
    */
   begin(
     decision: QuorumCertificate,
@@ -119,9 +141,9 @@ export class Finalizer {
     slices: SliceStore,
   ): DecodedDraft | null {
     if (this.#decided) return null;
-    const opened = verifyDraftProofs(this.context, draft);
-    const read = opened && decodeDraft(this.context, draft, opened);
-    if (!read) return null; // not of a value that attesters prepared
+    const newView = verifyDraftProofs(this.context, draft);
+    const read = newView && decodeDraft(this.context, draft, newView);
+    if (!read) return null; // Impossible for a value that a quorum attested to.
     const held = slices.held(read.digest);
     this.#decided = {
       read,
@@ -132,7 +154,7 @@ export class Finalizer {
     };
     const { exchange, reconstructor, catchUp } = this.#decided;
     reconstructor.begin();
-    for (const message of this.#early.take()) exchange.onRecords(message);
+    for (const message of this.#earlyRecords.splice(0)) exchange.onRecords(message);
     exchange.begin();
     catchUp.begin();
     if (!this.#seal) this.#sealBuilder.begin(decision, { header: draft.header, agreed });
@@ -140,35 +162,47 @@ export class Finalizer {
     return read;
   }
 
-  /** A timer of this part ran out. */
+  /** Handles a timer of one of the components. */
   onTimer(id: string): void {
     if (id === COLLECTOR_TIMER) this.#sealBuilder.onTimer();
     else if (id === FETCH_TIMER) this.#decided?.exchange.request();
     else if (id === MISSING_TIMER) this.#decided?.reconstructor.onTimer();
     else if (id === CATCH_UP_TIMER || id === HOLDER_TIMER) {
-      this.#decided?.catchUp.onTimer();
+      this.#decided?.catchUp.begin();
       this.#advance();
     }
   }
 
-  /** A bank is in the next epoch already, so it has this one's seal: asks for it, and again if the answer seems lost. */
+  /**
+   * Requests the seal from a bank that is already in the next epoch. The rate limiter spaces out repeated
+   * requests.
+   */
   onPeerAhead(bank: number): void {
-    const { rateLimiter: rations, chain } = this.context;
-    if (!this.#seal && rations.take({ to: bank, resource: `asked/${chain.epoch}`, burst: 1 }))
+    const { rateLimiter, chain } = this.context;
+    if (!this.#seal && rateLimiter.take({ to: bank, resource: `asked/${chain.epoch}`, burst: 1 }))
       requestSeal(this.context, bank);
   }
 
-  /** Bytes that are kept of what a bank sent before they can be checked. */
+  /** Returns the bytes from a bank that are buffered because they cannot be checked yet. */
   bufferedBytes(bank: number): number {
-    return this.#decided?.reconstructor.bufferedBytes(bank) ?? this.#early.bytesOf(bank);
+    return this.#decided?.reconstructor.bufferedBytes(bank) ?? this.#earlyBytes.get(bank) ?? 0;
   }
 
-  /** Keeps records that arrive before the decided draft, as far as their sender has space left. */
+  /**
+   * Buffers records that arrive before the decided draft, if their sender has buffer space left. Dropped ones
+   * are fetched later.
+   */
   bufferRecords(from: number, message: MessageOf<'records'>): void {
-    this.#early.keep(from, message, this.context.bufferSpaceFor(from));
+    const size = message.records.reduce(
+      (sum, { record }) => sum + record.length + BUFFER_OVERHEAD,
+      BUFFER_OVERHEAD,
+    );
+    if (size > this.context.bufferSpaceFor(from)) return;
+    this.#earlyRecords.push(message);
+    this.#earlyBytes.set(from, (this.#earlyBytes.get(from) ?? 0) + size);
   }
 
-  /** Handles a message about the data of the decided draft. Returns a word for why it was refused, or null. */
+  /** Handles a message about the data of the decided draft. Returns the reason for refusing it, or null. */
   handle(from: number, message: FinalizerMessage): string | null {
     invariant(
       this.#decided !== null,
@@ -197,13 +231,13 @@ export class Finalizer {
     return null;
   }
 
-  /** Headers of W came with a copy of the draft. */
-  onHeaders(dealings: readonly SignedDispersal[]): void {
-    this.#decided?.reconstructor.onHeaders(dealings);
+  /** Handles the headers of agreed dispersals that came with a copy of the draft. */
+  onHeaders(headers: readonly SignedDispersal[]): void {
+    this.#decided?.reconstructor.onHeaders(headers);
     this.#advance();
   }
 
-  /** The host computed the result. */
+  /** Handles the result that the host has computed. */
   onReconciled(outcome: Outcome): void {
     if (!this.#reconciling || this.#outcome) return;
     this.#outcome = outcome;
@@ -212,7 +246,7 @@ export class Finalizer {
     this.#advance();
   }
 
-  /** An executor voted for a result. */
+  /** Handles an executor's vote for a result. If the seal is already known, it answers with the seal. */
   onResult(from: number, message: MessageOf<'result'>): void {
     if (this.#seal) {
       if (!this.#lateVoters.delete(from)) this.sendSeal(from);
@@ -224,17 +258,18 @@ export class Finalizer {
     this.#advance();
   }
 
-  /** The seal that such a message stands for, unchecked; null if this bank has not voted. */
+  /** Expands a compact seal, without verifying it. Returns null if this bank has not voted. */
   completeSeal(message: MessageOf<'compact-seal'>): Seal | null {
     return this.#sealBuilder.completeSeal(message);
   }
 
-  /** Whether a seal that came in is this epoch's, in this chain. */
+  /** Returns whether a seal is valid and belongs to this epoch of this chain. */
   isValidSeal(seal: Seal): boolean {
-    return this.#sealBuilder.isValidSeal(seal);
+    const { manifest, suite, chain } = this.context;
+    return !chainMismatch(chain, seal) && unlessRefused(() => checkSeal(manifest, seal, suite)) !== null;
   }
 
-  /** Takes a seal that {@link isValidSeal} let through, or that this bank made itself. */
+  /** Stores a seal that passed {@link isValidSeal} or that this bank assembled. */
   adoptSeal(seal: Seal): void {
     invariant(seal.header.epoch === this.context.chain.epoch, 'an epoch ends with its own seal');
     this.#seal = seal;
@@ -242,14 +277,17 @@ export class Finalizer {
     this.#finish();
   }
 
-  /** Shows a bank the seal, if it is here: a seal may have megabytes, and what it answers has next to nothing. */
+  /**
+   * Sends the seal to a bank, if it is known. This is rate-limited, because a seal is much larger than a
+   * request for it.
+   */
   sendSeal(to: number): void {
-    const { rateLimiter: rations, sender: courier, chain } = this.context;
-    if (this.#seal && rations.take({ to, resource: `seal/${chain.epoch}` }))
-      courier.send(to, { type: 'seal', seal: this.#seal });
+    const { rateLimiter, sender, chain } = this.context;
+    if (this.#seal && rateLimiter.take({ to, resource: `seal/${chain.epoch}` }))
+      sender.send(to, { type: 'seal', seal: this.#seal });
   }
 
-  /** The state of the next epoch; null until {@link finished}. */
+  /** Returns the chain state of the next epoch, or null until this epoch is finished. */
   next(): ChainState | null {
     if (!this.#finished || !this.#seal || !this.#decided) return null;
     const { output } = this.#decided.read.newView;
@@ -257,7 +295,7 @@ export class Finalizer {
     return this.#next;
   }
 
-  /** Moves on with whatever is complete by now. */
+  /** Takes every step whose inputs are complete. */
   #advance(): void {
     const { outbox, chain } = this.context;
     if (!this.#decided || this.#finished) return;
@@ -267,7 +305,7 @@ export class Finalizer {
       this.#unopened = request.unopened;
       outbox.output({ type: 'reconcile', epoch: chain.epoch, request });
     }
-    // Who lacks the data cannot compute the result; it may still sign what f + 1 banks signed.
+    // A bank without the data cannot compute the result, but it may sign one that f + 1 executors signed.
     if (!this.#decided.catchUp.entries) this.#sealBuilder.endorse();
     const seal = this.#seal ? null : this.#sealBuilder.assemble();
     if (seal) {
@@ -277,7 +315,7 @@ export class Finalizer {
     } else this.#finish();
   }
 
-  /** What the result is computed from; null while some of it is missing. */
+  /** Returns the host's input for computing the result, or null while some data is missing. */
   #reconcileRequest({
     agreed,
     read,
@@ -289,7 +327,7 @@ export class Finalizer {
     if (!common || !exchange.complete || !reconstructor.complete) return null;
     const { manifest, own, self } = this.context;
     const keyed = own.keyed(read.newView.sketchKey);
-    const place = read.draft.header.inputs.indexOf(self);
+    const column = read.draft.header.inputs.indexOf(self);
     const versions = new Map<ConflictRow, (Entry | null)[]>();
     const local = new Map<ConflictRow, Entry>();
     for (const row of read.table.rows) {
@@ -297,13 +335,17 @@ export class Finalizer {
         row,
         reconstructor.versions(row).map((dealt, v) => dealt ?? exchange.record(row, v + 1)),
       );
-      invariant(versions.get(row)!.length === row.digests.length, 'every version of a row is told of');
+      invariant(
+        versions.get(row)!.length === row.digests.length,
+        'there is one entry for every version of a row',
+      );
       const mine = keyed.find(toHex(row.id));
       if (mine) local.set(row, mine.entry);
     }
     this.#proofs =
       manifest.proofs && proofStatuses(manifest, read, versions, (bank) => reconstructor.namedRows(bank));
-    // Nobody is taken out of a sum that is open: the difference of two sums would be its figures.
+    // The totals are dropped entirely. Opening a second sum without the unproven bank would reveal that
+    // bank's statistics.
     const hasUnprovenSummand = this.#proofs?.some(
       ({ bank, state }) => state !== 'proven' && agreed.summed.includes(bank),
     );
@@ -319,7 +361,7 @@ export class Finalizer {
       statistics: hasUnprovenSummand ? null : reconstructor.statistics(),
       ...overridesUnder(this.context, read),
       local,
-      self: place < 0 ? null : place,
+      self: column < 0 ? null : column,
       salt: manifest.oprf
         ? oprfResultSalt(read.draft.saltProof, common, versions.values())
         : resultSalt(read.draft.saltProof),
@@ -327,14 +369,17 @@ export class Finalizer {
     };
   }
 
-  /** Ends the epoch when there is a seal, its draft, and the result unless this bank cannot have the data for it. */
+  /**
+   * Ends the epoch once the seal, the draft and the result are here. A bank that gave up on the data ends
+   * without a result.
+   */
   #finish(): void {
     if (this.#finished || !this.#seal || !this.#decided) return;
     if (!this.#outcome && !this.#decided.catchUp.gaveUp) return;
     this.#finished = true;
-    const { outbox, wal: journal, chain } = this.context;
+    const { outbox, wal, chain } = this.context;
     for (const timer of TIMERS) outbox.timer(timer, null);
-    journal.write({ type: 'sealed', epoch: chain.epoch });
+    wal.write({ type: 'sealed', epoch: chain.epoch });
     outbox.output({
       type: 'sealed',
       epoch: chain.epoch,
@@ -348,14 +393,14 @@ export class Finalizer {
   }
 }
 
-/** For each input, how many versions it was to open and nobody could. */
+/** Counts, for each input, the versions that it should have opened and that no dealer opened. */
 function unopenedBy(
   { draft, plan }: DecodedDraft,
   versions: ReadonlyMap<ConflictRow, readonly (Entry | null)[]>,
 ): number[] {
   const counts = draft.header.inputs.map(() => 0);
   for (const [row, dealers] of plan.dealers)
-    for (const [v, places] of dealers.entries())
-      if (!versions.get(row)?.[v]) for (const place of places) counts[place]!++;
+    for (const [v, columns] of dealers.entries())
+      if (!versions.get(row)?.[v]) for (const column of columns) counts[column]!++;
   return counts;
 }

@@ -7,34 +7,38 @@ import type { DecodedDraft } from '../proposal/reading.js';
 import type { MessageOf } from '../wire/messages.js';
 import { fetchStatement, MAX_FETCH } from '../wire/requests.js';
 
-/** Runs out when records are overdue. */
+/** The timer that fires when records are overdue. */
 export const FETCH_TIMER = 'fetch';
-/** Raw record bytes in one answer, at most. */
+/** A response is cut into another message once its records exceed this many bytes. */
 const MAX_RESPONSE_BYTES = 1 << 20;
 
-/** The winning version of a settled row, which goes as a raw record to those who lack it. */
+/** The winning version of a settled row, which is sent as a plain record to the banks that lack it. */
 interface SettledVersion {
   readonly row: ConflictRow;
-  /** Its number in the row, from 1. */
+  /** The version's number in the row, from 1. */
   readonly version: number;
-  /** The banks that hand it out, ascending: more than f. */
+  /** The banks that serve the record, ascending. There are more than f. */
   readonly servers: readonly number[];
 }
 
 /**
- * From agreed inputs to data. An input that lacks the winning version of a settled key is sent it unasked by one holder, and
- * fetches it from the others when it does not come; a bank that was left out fetches at once. A bank hands out its own such
- * records to those who lack them, and to nobody else.
+ * Exchanges the winning records of settled keys after the decision. One holder pushes each record to an input
+ * that lacks it, and the input fetches it from other holders if it does not arrive. A bank that the draft
+ * excludes fetches at once. A bank serves a record only to banks that the conflict table does not list as its
+ * holders.
  */
 export class RecordExchange {
-  /** By key id and version digest (hex), with the holders that have had their turn since all had. */
+  /**
+   * The records that this bank lacks, by key id and version digest (hex), each with the holders tried in the
+   * current pass.
+   */
   readonly #missing = new Map<string, SettledVersion & { readonly asked: Set<number> }>();
-  /** By key id and version digest (hex). */
+  /** The records that this bank has, by key id and version digest (hex). */
   readonly #known = new Map<string, Entry>();
-  /** What this bank hands out, by key id (hex). */
+  /** The records that this bank serves, by key id (hex). */
   readonly #served = new Map<string, SettledVersion & { readonly entry: Entry }>();
   #attempt = 0;
-  /** By bank, all records that it may ask of this one. */
+  /** The cached list of all records that each bank may request from this one. */
   readonly #entitlements = new Map<number, readonly Entry[]>();
 
   constructor(
@@ -54,30 +58,33 @@ export class RecordExchange {
     }
   }
 
-  /** Whether every record that is handed out is here. */
+  /** True once this bank has the winning record of every settled row that is not closed. */
   get complete(): boolean {
     return this.#missing.size === 0;
   }
 
-  /** The record of a row's version (from 1), where it is handed out and is here. */
+  /** Returns the record of a row's version (from 1), if that is a settled winner that this bank has. */
   record(row: ConflictRow, version: number): Entry | null {
     const digest = row.digests[version - 1];
     return (digest && this.#known.get(toHex(row.id) + toHex(digest))) ?? null;
   }
 
-  /** Sends every input the records that it lacks and that this bank is the first to turn to for, and waits for its own. */
+  /**
+   * Pushes to each input the records that it lacks and for which this bank is its first holder. Then waits
+   * for this bank's own.
+   */
   begin(): void {
-    const { self, wal: journal, chain } = this.context;
+    const { self, wal, chain } = this.context;
     const served = [...this.#served.values()];
-    for (const [place, to] of this.read.draft.header.inputs.entries()) {
-      const lacked = served.filter(({ row, version }) => row.column[place] !== version);
+    for (const [column, to] of this.read.draft.header.inputs.entries()) {
+      const lacked = served.filter(({ row, version }) => row.column[column] !== version);
       const mine = lacked.filter(({ servers }) => nextAfter(to, servers) === self);
       for (let i = 0; i < mine.length; i += MAX_FETCH) {
         const part = mine.slice(i, i + MAX_FETCH);
         const entries = part.map(({ entry }) => entry);
         if (!this.#chargeRateLimit(to, part.length, entries)) break;
         const ids = part.map(({ row }) => row.id);
-        journal.write({ type: 'pushed', to, epoch: chain.epoch, value: this.value, ids });
+        wal.write({ type: 'pushed', to, epoch: chain.epoch, value: this.value, ids });
         this.#send(to, entries);
       }
     }
@@ -85,8 +92,8 @@ export class RecordExchange {
   }
 
   /**
-   * Turns, for each record that is missing, to a holder that has not had its turn: f holders that say nothing cost f waits,
-   * wherever they stand among the inputs. An input does not ask the first one, which sends unasked.
+   * Requests each missing record from a holder that has not been tried yet, so that f silent holders cost at
+   * most f timeouts. An input sends no request to its first holder, which pushes the record.
    */
   request(): void {
     if (this.complete) return;
@@ -104,31 +111,30 @@ export class RecordExchange {
       if (!byHolder.has(holder)) byHolder.set(holder, []);
       byHolder.get(holder)!.push(row.id);
     }
-    const isSentUnasked = this.#attempt === 0 && this.read.draft.header.inputs.includes(self);
-    if (!isSentUnasked)
+    const isPushed = this.#attempt === 0 && this.read.draft.header.inputs.includes(self);
+    if (!isPushed)
       for (const [holder, ids] of byHolder) requestRecords(this.context, holder, this.value, ids);
     this.#attempt++;
-    // One of f + 1 holders answers when Δ holds; the waits grow when all of these were asked in vain.
+    // One of f + 1 holders answers if Δ holds. The timeout grows only after that many were tried in vain.
     outbox.timer(FETCH_TIMER, manifest.parameters.delta * Math.max(3, 2 + this.#attempt - manifest.faults));
   }
 
-  /** Answers a bank that lacks records. Returns false when the request is not signed by it. */
+  /** Answers a request for records. Returns false if the request's signature is invalid. */
   onFetch(from: number, message: MessageOf<'fetch'>): boolean {
     if (!verifyAndObserve(this.context, from, fetchStatement(message), message.signature)) return false;
     if (!equalBytes(message.value, this.value)) return true;
     const entitled = message.ids.flatMap((id) => this.#recordFor(from, toHex(id)) ?? []);
     if (entitled.length === 0) return true;
     if (!this.#chargeRateLimit(from, message.ids.length, entitled)) return true;
-    // The signed request is why these records leave the bank: in the log before they do.
+    // The signed request justifies the disclosure, so it is logged before the records leave the bank.
     const { value, ids, signature } = message;
     this.context.wal.write({ type: 'disclosed', to: from, epoch: message.epoch, value, ids, signature });
     this.#send(from, entitled);
     return true;
   }
 
-  /** Takes records, asked for or not; each must be a version that is wanted. Returns whether it was news. */
-  onRecords(message: MessageOf<'records'>): boolean {
-    let news = false;
+  /** Stores the pushed or fetched records that match a missing version. */
+  onRecords(message: MessageOf<'records'>): void {
     for (const { id, record } of message.records) {
       const entry =
         !this.complete && this.read.rows.has(toHex(id)) && decodeWireRecord(this.context.manifest, record);
@@ -136,19 +142,17 @@ export class RecordExchange {
       const item = toHex(this.#keyed.key.item(entry.keyDigest, entry.digest));
       if (!this.#missing.delete(item)) continue;
       this.#known.set(item, entry);
-      news = true;
+      if (this.complete) this.context.outbox.timer(FETCH_TIMER, null);
     }
-    if (news && this.complete) this.context.outbox.timer(FETCH_TIMER, null);
-    return news;
   }
 
   get #keyed() {
     return this.context.own.keyed(this.read.newView.sketchKey);
   }
 
-  /** @param entries {@link MAX_FETCH} at most */
+  /** Sends at most {@link MAX_FETCH} records to a bank, and reports each disclosure to the host. */
   #send(to: number, entries: readonly Entry[]): void {
-    const { sender: courier, outbox, chain } = this.context;
+    const { sender, outbox, chain } = this.context;
     let records: { id: Uint8Array; record: Uint8Array }[] = [];
     let size = 0;
     for (const [i, entry] of entries.entries()) {
@@ -158,38 +162,38 @@ export class RecordExchange {
       size += bytes.length;
       outbox.output({ type: 'disclosed', epoch: chain.epoch, to, keyDigest });
       if (size <= MAX_RESPONSE_BYTES && i < entries.length - 1) continue;
-      courier.send(to, { type: 'records', epoch: chain.epoch, records });
+      sender.send(to, { type: 'records', epoch: chain.epoch, records });
       records = [];
       size = 0;
     }
   }
 
   /**
-   * This bank's record under a key id, if `from` may have it: one that this bank hands out and that it lacks; of a bank that was
-   * left out also any record under U, which all inputs hold.
+   * Returns this bank's record with a key id, if `from` is entitled to it. A bank is entitled to a served
+   * record that it lacks. A bank that the draft excludes is also entitled to the common records.
    */
   #recordFor(from: number, id: string): Entry | undefined {
     const { inputs } = this.read.draft.header;
     if (!inputs.includes(this.context.self)) return undefined;
-    const place = inputs.indexOf(from);
-    if (!this.read.rows.has(id)) return place < 0 ? this.#keyed.find(id)?.entry : undefined;
+    const column = inputs.indexOf(from);
+    if (!this.read.rows.has(id)) return column < 0 ? this.#keyed.find(id)?.entry : undefined;
     const served = this.#served.get(id);
-    return served && served.row.column[place] !== served.version ? served.entry : undefined;
+    return served && served.row.column[column] !== served.version ? served.entry : undefined;
   }
 
   /**
-   * Whether a bank has not asked too often: it gets all that there is for it once, since it turns to every other holder before it
-   * comes back. Its request goes into the log, with all ids that it names, so these count as well, be there records of them or
-   * not.
+   * Charges a response to a bank's rate limit, and returns whether it may be sent. The burst covers the
+   * bank's whole entitlement once, because it tries every other holder before it asks again. Every requested
+   * id counts too, even one without a record, because the whole request is logged.
    */
   #chargeRateLimit(from: number, ids: number, entitled: readonly Entry[]): boolean {
-    const { rateLimiter: rations, chain } = this.context;
+    const { rateLimiter, chain } = this.context;
     const due = this.#entitlementOf(from);
     const asked = { amount: ids, burst: MAX_FETCH + due.length, refill: due.length };
     const given = { amount: sizeOf(entitled), burst: sizeOf(due), refill: sizeOf(due) };
     return (
-      rations.take({ to: from, resource: `keys/${chain.epoch}`, ...asked }) &&
-      rations.take({ to: from, resource: `records/${chain.epoch}`, ...given })
+      rateLimiter.take({ to: from, resource: `keys/${chain.epoch}`, ...asked }) &&
+      rateLimiter.take({ to: from, resource: `records/${chain.epoch}`, ...given })
     );
   }
 
@@ -206,22 +210,22 @@ export class RecordExchange {
 }
 
 const sizeOf = (entries: readonly Entry[]): number =>
-  entries.reduce(
-    (sum, { bytes, oprfElements: witnesses }) => sum + bytes.length + (witnesses?.length ?? 0),
-    0,
-  );
+  entries.reduce((sum, { bytes, oprfElements }) => sum + bytes.length + (oprfElements?.length ?? 0), 0);
 
-/** Of holders, ascending, the next after a bank in the ring of indices: few messages, and no holder serves everybody. */
+/**
+ * Returns the first of the ascending `holders` after `bank` in the ring of indices. This spreads the load
+ * with few messages.
+ */
 const nextAfter = (bank: number, holders: readonly number[]): number | undefined =>
   holders.find((holder) => holder > bank) ?? holders[0];
 
-/** The winners of settled rows, each with the banks that hand it out. */
+/** Returns the winning version of each settled row, with the banks that serve it. */
 function settledVersionsOf({ table, plan, draft }: DecodedDraft): SettledVersion[] {
   const { inputs } = draft.header;
-  const banksAt = (places: readonly number[]): number[] => places.map((place) => inputs[place]!);
+  const banksAt = (columns: readonly number[]): number[] => columns.map((column) => inputs[column]!);
   return table.rows.flatMap((row) => {
     const version = row.classification.winner;
-    // A closed row has no digest: nobody asks for it, and nobody hands it out.
+    // A closed row has no digest, and its record is neither requested nor served.
     if (!version || !row.digests[version - 1]) return [];
     const serving = plan.servers.get(row);
     const servers = serving ? banksAt(serving) : inputs.filter((_, i) => row.column[i] === version);
@@ -229,15 +233,15 @@ function settledVersionsOf({ table, plan, draft }: DecodedDraft): SettledVersion
   });
 }
 
-/** Asks one holder for the raw records under these key ids, in as many requests as it takes. */
+/** Requests the records with these key ids from one holder, in as many messages as needed. */
 export function requestRecords(
-  { chain, wal: journal, sender: courier }: EpochContext,
+  { chain, wal, sender }: EpochContext,
   holder: number,
   value: Uint8Array,
   ids: readonly Uint8Array[],
 ): void {
   for (let i = 0; i < ids.length; i += MAX_FETCH) {
     const fetch = { epoch: chain.epoch, value, ids: ids.slice(i, i + MAX_FETCH) };
-    courier.send(holder, { type: 'fetch', ...fetch, signature: journal.sign(fetchStatement(fetch)) });
+    sender.send(holder, { type: 'fetch', ...fetch, signature: wal.sign(fetchStatement(fetch)) });
   }
 }

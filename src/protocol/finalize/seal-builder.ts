@@ -1,7 +1,6 @@
 import { SignatureCollector } from '../../crypto/bls/bls-certificate.js';
 import { equalBytes, toHex } from '../../crypto/encoding/bytes.js';
 import { encode } from '../../crypto/encoding/encoding.js';
-import { isConcordatError } from '../../crypto/encoding/error.js';
 import { totalsCodec } from '../../data/outcome/outcome.js';
 import type { QuorumCertificate } from '../consensus/certificate.js';
 import type { EpochContext } from '../context.js';
@@ -9,24 +8,16 @@ import type { Evidence } from '../evidence/evidence.js';
 import { evidenceForSeal } from '../evidence/evidence.js';
 import type { DraftHeader } from '../proposal/draft.js';
 import type { AgreedSlices } from '../proposal/value.js';
-import {
-  checkSeal,
-  executorsOf,
-  type ResultClaim,
-  resultStatement,
-  type Seal,
-  unopenedCodec,
-} from '../seal/seal.js';
-import { chainMismatch } from '../seal/sealed-epoch.js';
+import { executorsOf, type ResultClaim, resultStatement, type Seal, unopenedCodec } from '../seal/seal.js';
 import { statementDigest } from '../signing/statement.js';
 import type { MessageOf } from '../wire/messages.js';
 import { wantStatement } from '../wire/requests.js';
 
-/** Runs out when the current collector of result votes has not sealed. */
+/** The timer that fires when the current collector has not produced a seal in time. */
 export const COLLECTOR_TIMER = 'collector';
 
-/** What the agreed value is made of. */
-export interface AgreedDraft {
+/** The two parts of the agreed value. */
+interface AgreedDraft {
   readonly header: DraftHeader;
   readonly agreed: AgreedSlices;
 }
@@ -37,15 +28,17 @@ interface Tally {
 }
 
 /**
- * The last step of an epoch: executors sign the result, a collector aggregates 2f + 1 equal votes into the seal.
- * Collectors rotate, starting with the leader whose draft was agreed, until somebody seals; banks that have no vote to
- * send ask them for the seal instead, or a collector could keep it from them.
+ * Runs the last step of an epoch: the executors sign the result, and a collector aggregates 2f + 1 equal
+ * votes into the seal. The first collector is the leader of the deciding view, and collectors rotate until
+ * one seals. A bank without a vote asks each collector for the seal, because a Byzantine collector could
+ * withhold it.
  *
- * An executor that was left out of the inputs may lack the data. It signs what f + 1 executors signed, one of them
- * honest: otherwise a leader that leaves out f honest banks and then withholds f votes would leave fewer than 2f + 1.
+ * An executor that the draft excludes may lack the data. It signs a result that f + 1 executors signed, of
+ * which one is honest. Otherwise a leader that excludes f honest banks and then withholds f votes would leave
+ * fewer than 2f + 1.
  */
 export class SealBuilder {
-  /** One vote of each bank; whose votes count is known once the draft is. */
+  /** The first vote of each bank. Which banks are executors is known only once the draft is. */
   readonly #votes = new Map<number, MessageOf<'result'>>();
   readonly #tallies = new Map<string, Tally>();
   #decided: (AgreedDraft & { readonly decision: QuorumCertificate }) | null = null;
@@ -58,7 +51,7 @@ export class SealBuilder {
     private readonly evidence: () => readonly Evidence[],
   ) {}
 
-  /** The inputs are agreed and their draft is here. */
+  /** Starts counting votes, once the value is decided and its draft has arrived. */
   begin(decision: QuorumCertificate, { header, agreed }: AgreedDraft): void {
     const { manifest } = this.context;
     this.#decided = { decision, header, agreed };
@@ -68,19 +61,19 @@ export class SealBuilder {
     this.#armTimer();
   }
 
-  /** Signs the result this bank computed, if it is an executor, and sends it to the collector. */
+  /** Signs the result that this bank computed, if it is an executor, and sends it to the collector. */
   vote(result: Omit<ResultClaim, 'value'>): void {
     if (this.#decided) this.#sign({ value: this.#decided.decision.value, ...result });
   }
 
-  /** Signs, without having computed it, a result that f + 1 executors have signed. */
+  /** Signs a result that f + 1 executors have signed, without having computed it. */
   endorse(): void {
     if (this.#ownVote || !this.#executors.includes(this.context.self)) return;
     for (const { claim, votes } of this.#tallies.values())
       if (votes.aggregate(this.context.manifest.faults + 1)) this.#sign(claim);
   }
 
-  /** The collector did not seal: turn to the next one. */
+  /** Turns to the next collector. */
   onTimer(): void {
     this.#attempt++;
     if (this.#ownVote) this.#send(this.#ownVote);
@@ -88,19 +81,19 @@ export class SealBuilder {
     this.#armTimer();
   }
 
-  /** Takes a bank's vote, the first one only. Whoever it reaches collects. */
+  /** Records a bank's first vote. Any bank that receives votes acts as a collector. */
   onResult(from: number, message: MessageOf<'result'>): void {
     if (this.#votes.has(from)) return;
     this.#votes.set(from, message);
     if (this.#decided) this.#count(from, message);
   }
 
-  /** Executors whose vote has not come. */
+  /** The executors whose vote has not arrived. */
   get missingVoters(): number[] {
     return this.#executors.filter((bank) => !this.#votes.has(bank));
   }
 
-  /** The seal, if 2f + 1 executors agree on a result of the decided value. */
+  /** Returns the seal if 2f + 1 executors have voted for the same result, and null otherwise. */
   assemble(): Seal | null {
     const { manifest } = this.context;
     if (!this.#decided) return null;
@@ -123,21 +116,27 @@ export class SealBuilder {
     return null;
   }
 
-  /** Tells all of a seal that this bank made; its signers only what they do not know. */
+  /**
+   * Sends a seal that this bank assembled to all banks. Its signers get the compact form, unless it contains
+   * evidence.
+   */
   announce(seal: Seal): void {
-    const { manifest, sender: courier, self } = this.context;
+    const { manifest, sender, self } = this.context;
     const { commit: certificate, executors, signature, evidence } = seal;
     for (let bank = 0; bank < manifest.size; bank++) {
-      const knows = evidence.length === 0 && executors.includes(bank);
+      const isCompact = evidence.length === 0 && executors.includes(bank);
       if (bank !== self)
-        courier.send(
+        sender.send(
           bank,
-          knows ? { type: 'compact-seal', certificate, executors, signature } : { type: 'seal', seal },
+          isCompact ? { type: 'compact-seal', certificate, executors, signature } : { type: 'seal', seal },
         );
     }
   }
 
-  /** The seal of the result that this bank voted for, unchecked. Null without a vote, as after a restart: then it asks in its time. */
+  /**
+   * Expands a compact seal from this bank's own vote, without verifying it. Returns null if there is no vote,
+   * as after a restart. The bank then requests the full seal when its timer fires.
+   */
   completeSeal({ certificate: commit, executors, signature }: MessageOf<'compact-seal'>): Seal | null {
     if (!this.#decided || !this.#ownVote) return null;
     const { consortiumId } = this.context.manifest;
@@ -157,19 +156,6 @@ export class SealBuilder {
     };
   }
 
-  /** Whether a seal that came in is this epoch's, in this chain. */
-  isValidSeal(seal: Seal): boolean {
-    const { manifest, suite, chain } = this.context;
-    if (chainMismatch(chain, seal)) return false;
-    try {
-      checkSeal(manifest, seal, suite);
-      return true;
-    } catch (error) {
-      if (isConcordatError(error)) return false;
-      throw error;
-    }
-  }
-
   #count(from: number, message: MessageOf<'result'>): void {
     const { manifest, suite, chain } = this.context;
     if (!this.#executors.includes(from) || !equalBytes(message.value, this.#decided!.decision.value)) return;
@@ -186,19 +172,22 @@ export class SealBuilder {
   }
 
   #sign(claim: ResultClaim): void {
-    const { chain, self, wal: journal } = this.context;
+    const { chain, self, wal } = this.context;
     const statement = resultStatement(chain.epoch, claim);
-    if (this.#ownVote || !this.#executors.includes(self) || !journal.permits(statement)) return;
-    this.#ownVote = { type: 'result', epoch: chain.epoch, ...claim, signature: journal.signVote(statement) };
+    if (this.#ownVote || !this.#executors.includes(self) || !wal.permits(statement)) return;
+    this.#ownVote = { type: 'result', epoch: chain.epoch, ...claim, signature: wal.signVote(statement) };
     this.#send(this.#ownVote);
     this.#armTimer();
   }
 
-  /** To the collector, and to executors that may be unable to compute the result themselves. */
+  /**
+   * Sends the vote to the collector, and to the executors that may be unable to compute the result
+   * themselves.
+   */
   #send(vote: MessageOf<'result'>): void {
     const { inputs } = this.#decided!.header;
-    const leftOut = this.#executors.filter((bank) => !inputs.includes(bank));
-    for (const bank of new Set([this.#collector, ...leftOut])) this.context.sender.send(bank, vote);
+    const excluded = this.#executors.filter((bank) => !inputs.includes(bank));
+    for (const bank of new Set([this.#collector, ...excluded])) this.context.sender.send(bank, vote);
   }
 
   get #collector(): number {
@@ -211,8 +200,8 @@ export class SealBuilder {
   }
 }
 
-/** Asks a bank for the seal of this epoch; one that has it answers with it. */
-export function requestSeal({ chain, wal: journal, sender: courier }: EpochContext, bank: number): void {
+/** Requests the seal of this epoch from a bank. */
+export function requestSeal({ chain, wal, sender }: EpochContext, bank: number): void {
   const want = { epoch: chain.epoch, value: null };
-  courier.send(bank, { type: 'want', ...want, signature: journal.sign(wantStatement(want)) });
+  sender.send(bank, { type: 'want', ...want, signature: wal.sign(wantStatement(want)) });
 }

@@ -28,17 +28,23 @@ import {
   rowsHeldBy,
 } from './rows.js';
 
-/** What an input knows of its own accord when it checks proofs under a draft. */
+/**
+ * The values, computed from a bank's own records, against which it checks other dealers' proofs under one
+ * draft.
+ */
 export interface ProofCheckContext {
   readonly read: DecodedDraft;
   readonly own: OwnData;
-  /** The statistics of the records under U, as scalars. */
+  /** The statistics of the common records, as scalars. */
   readonly common: readonly bigint[];
-  /** Its own version and row commitment, where the table names that version. */
+  /** This bank's version and row commitment for each of its named rows (see {@link HeldRow.named}). */
   readonly named: ReadonlyMap<ConflictRow, { readonly version: number; readonly commitment: Uint8Array }>;
 }
 
-/** Takes time by the rows of the table: the figures under U are this bank's own less those of its other records. */
+/**
+ * Builds the context for checking proofs. The time depends only on the size of the conflict table, because
+ * the statistics of the common records are the bank's own statistics minus those of its other records.
+ */
 export function proofCheckContextOf(own: OwnData, read: DecodedDraft, self: number): ProofCheckContext {
   const { schema } = own.dataset;
   const rows = ownRows(own, read, self);
@@ -58,14 +64,20 @@ export function proofCheckContextOf(own: OwnData, read: DecodedDraft, self: numb
   };
 }
 
-/** What no honest dealer sends, and what only a bank that holds the records can tell. */
+/**
+ * The faults that {@link checkProof} finds. An honest dealer has none, but only a bank that holds the records
+ * can detect them.
+ */
 export type ProofFault =
   | 'a malformed proof'
   | 'a proof of too few rows'
   | 'a false row commitment'
   | 'statistics that are not those of its records';
 
-/** Checks all of a dealer's proof but the pairings, and returns the claims that are left to verify. Never throws on the bytes. */
+/**
+ * Checks everything in a dealer's proof except the pairings, and returns the claims that the host must
+ * verify. Never throws.
+ */
 export function checkProof(
   manifest: Manifest,
   { read, own, common, named }: ProofCheckContext,
@@ -91,9 +103,9 @@ export function checkProof(
 }
 
 /**
- * What a host answers to `verify`: the place of a claim that does not hold, or null. One batch where all do; else halves, which
- * together have no more claims than the whole.
- * @param secret 32 bytes that provers do not know
+ * Answers a `verify` request: returns the index of an invalid claim, or null if all are valid. It verifies
+ * all claims in one batch. If that fails it bisects, which verifies at most as many claims again.
+ * @param secret 32 bytes that the provers do not know
  */
 export function findFalseClaim(
   verifier: Verifier,
@@ -101,7 +113,8 @@ export function findFalseClaim(
   secret: Uint8Array,
 ): number | null {
   if (verifier.verifyBatch(claims, secret)) return null;
-  let [from, to] = [0, claims.length];
+  let from = 0;
+  let to = claims.length;
   while (to - from > 1) {
     const middle = (from + to) >> 1;
     if (verifier.verifyBatch(claims.slice(from, middle), secret)) from = middle;
@@ -111,9 +124,9 @@ export function findFalseClaim(
 }
 
 /**
- * Holds what the dealers of W signed of their named rows against the records, now that all banks have these. It follows from what
- * is agreed and opened, so every executor comes to the same.
- * @param signed the digest in a dealer's header; undefined unless it is in W
+ * Compares the digest of named rows that each dealer signed with the records, which all banks have after the
+ * release. The result depends only on agreed and opened data, so it is the same at every executor.
+ * @param signed returns the digest in a dealer's agreed header, or undefined if its slices were not agreed
  */
 export function proofStatuses(
   manifest: Manifest,
@@ -133,7 +146,7 @@ export function proofStatuses(
     if (!signedDigest) return 'unproven';
     const entries = named.flatMap(({ row, version }) => versions.get(row)?.[version - 1] ?? []);
     if (entries.length < named.length) return 'unopened-rows';
-    // A liar's record may have a number that no row commitment holds.
+    // A Byzantine bank's record may contain a number that is too large for a row commitment.
     const digest = unlessRefused(() => namedRowsDigest(entries.map(commitmentOf)));
     return digest && equalBytes(digest, signedDigest) ? 'proven' : 'false-rows';
   };

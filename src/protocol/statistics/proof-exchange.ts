@@ -21,10 +21,10 @@ import type { ProofAnswer, ProofMessage } from '../wire/proof-messages.js';
 import { checkProof, type ProofCheckContext, type ProofFault, proofCheckContextOf } from './proof-check.js';
 import { areProofsDue, namedRowsDigest, ownRows, proofSubjectOf } from './rows.js';
 
-/** Provings in one epoch and one life of a bank, at most: two drafts in each view until Δ doubles no more. */
-export const maxProofAttempts = (faults: number): number => 2 * (faults + 11);
+/** The maximum number of times that a bank proves in one epoch, until it restarts: two drafts per view until Δ stops doubling. */
+const maxProofAttempts = (faults: number): number => 2 * (faults + 11);
 
-/** The message of a proof that is well formed, each of its claims signed. */
+/** Builds the message for a well-formed proof, and signs each of its claims. */
 export function proofMessage(
   subject: Subject,
   { draft: { header }, digest }: DecodedDraft,
@@ -42,32 +42,42 @@ export function proofMessage(
   };
 }
 
-/** The proofs under one draft. */
+/** The state of all proofs under one draft. */
 interface Round extends ProofCheckContext {
-  /** Dealers that have had their one try. */
+  /** The dealers that have sent a proof. Each has one attempt per draft. */
   readonly received: Set<number>;
-  /** By dealer whose proof holds: the digest of its named rows. */
+  /** The digest of the named rows of each dealer whose proof is valid. */
   readonly proven: Map<number, Uint8Array>;
-  /** By dealer whose slices are in order: the digest in its header, and what takes them. */
+  /**
+   * The dealers whose slices are valid, each with the digest in its header and the callback that stores its
+   * slices.
+   */
   readonly waiting: Map<number, { readonly namedRows: Uint8Array; readonly hold: () => void }>;
 }
 
 /**
- * The proofs of one bank in one epoch: its own, and those of the dealers whose slices it is to hold. Nothing of it is logged. What a
- * bank has vouched for was verified before; and after a restart it proves again, since no two claims contradict each other.
+ * Produces this bank's proof of statistics, and checks the proofs of the dealers whose slices it receives.
+ * The host runs the Groth16 prover and verifier. Linking these proofs to the Pedersen commitments is our own
+ * construction; see docs/protocol.md.
+ *
+ * Nothing here is logged. Slices that a bank has attested to were verified before, and after a restart it can
+ * simply prove again, because two claims never count as an equivocation.
  */
 export class ProofExchange {
-  /** Of the current view, by slot; null where no proofs are due. */
+  /** The rounds of the current view, by slot. A round is null if its draft needs no proofs. */
   readonly #rounds = new Map<string, Round | null>();
-  /** Proofs that came before their draft, by slot and dealer. */
+  /** Proofs that arrived before their draft, by slot and dealer. */
   readonly #early = new Map<string, Map<number, ProofMessage>>();
-  /** What the host was asked for. A job is named by its contents, so that no answer fits another. */
+  /**
+   * The callbacks of the jobs that the host is running. A job's id is a hash of its contents, so an answer
+   * cannot match another job.
+   */
   readonly #jobs = new Map<string, (answer: ProofAnswer) => void>();
   #attempts = 0;
 
   constructor(private readonly context: EpochContext) {}
 
-  /** A draft that this bank has checked and is an input of: proves, and takes the proofs of others. */
+  /** Starts proving, and accepting proofs, under a draft that this bank has checked and is an input of. */
   begin(read: DecodedDraft): void {
     const { manifest, own, self } = this.context;
     const name = slotKey(read.draft.header.slot);
@@ -86,7 +96,10 @@ export class ProofExchange {
     this.#early.delete(name);
   }
 
-  /** Calls `hold` once these slices have a true proof of the rows that their header names; at once where none is due. */
+  /**
+   * Calls `hold` once the dealer has a valid proof of the rows that its header names, or at once if no proof
+   * is needed.
+   */
   whenProven({ slot, header: { dealer }, namedRows }: AcceptedSlices, hold: () => void): void {
     const round = this.#rounds.get(slotKey(slot));
     if (!round) hold();
@@ -96,12 +109,15 @@ export class ProofExchange {
     }
   }
 
-  /** Whether valid slices of a dealer have arrived under a draft that requires proofs, with or without its proof. */
+  /**
+   * Returns whether valid slices of a dealer have arrived under a draft that requires proofs, with or without
+   * its proof.
+   */
   hasDealt(slot: Slot, dealer: number): boolean {
     return this.#rounds.get(slotKey(slot))?.waiting.has(dealer) ?? false;
   }
 
-  /** A dealer's proof, of the current view. Returns a word for why it was refused, or null. */
+  /** Handles a dealer's proof in the current view. Returns the reason for refusing it, or null. */
   onMessage(from: number, message: ProofMessage): string | null {
     if (!this.context.manifest.proofs) return 'proof-unasked';
     if (message.slot.index > LAST_DRAFT_INDEX) return 'no-such-slot';
@@ -122,29 +138,33 @@ export class ProofExchange {
     return fault && 'proof-invalid';
   }
 
-  /** The host did what it was asked. @throws `ArgumentError` for an answer of another shape than was asked for */
+  /**
+   * Handles the host's answer to a `prove` or `verify` request.
+   * @throws `ArgumentError` if the answer does not fit the request
+   */
   onAnswer(answer: ProofAnswer): void {
-    const then = this.#jobs.get(answer.job);
+    const callback = this.#jobs.get(answer.job);
     this.#jobs.delete(answer.job);
-    then?.(answer);
+    callback?.(answer);
   }
 
-  /** Bytes that are kept of what a bank sent before they can be checked. */
+  /** Returns the bytes of a bank's proofs that are buffered until their draft arrives. */
   bufferedBytes(bank: number): number {
     return [...this.#early.values()].reduce((total, early) => total + bufferedSizeOf(early.get(bank)), 0);
   }
 
-  /** The view is over. */
+  /** Drops all state of the current view. */
   close(): void {
     for (const kept of [this.#rounds, this.#early, this.#jobs]) kept.clear();
   }
 
   #prove(round: Round): void {
-    const { manifest, own, self, outbox, wal: journal, sender: courier } = this.context;
+    const { manifest, own, self, outbox, wal, sender } = this.context;
     const { read } = round;
     const { epoch, slot, inputs } = read.draft.header;
-    if (journal.isMuted(epoch)) return;
-    // Records that stand aside are in its statistics, and neither under U nor in a row: there is no true proof.
+    if (wal.isMuted(epoch)) return;
+    // Records with colliding ids are in the statistics, but neither among the common records nor in a row, so
+    // no valid proof exists.
     const hasCollisions = own.keyed(read.newView.sketchKey).colliding.length > 0;
     if (hasCollisions || ++this.#attempts > maxProofAttempts(manifest.faults)) {
       outbox.output({
@@ -160,8 +180,8 @@ export class ProofExchange {
     const { committed, witnesses } = prepareStatistics(subject, ownRows(own, read, self), blinding, secret);
     eraseBytes(secret);
     const publish = (proofs: readonly Uint8Array[]): void => {
-      const message = proofMessage(subject, read, { ...committed, proofs }, (each) => journal.sign(each));
-      for (const bank of inputs) if (bank !== self) courier.send(bank, message);
+      const message = proofMessage(subject, read, { ...committed, proofs }, (each) => wal.sign(each));
+      for (const bank of inputs) if (bank !== self) sender.send(bank, message);
       this.#accept(
         round,
         self,
@@ -194,7 +214,7 @@ export class ProofExchange {
       const at = answer.type === 'verified' ? answer.falseClaim : -1;
       if (at === null) this.#accept(round, dealer, namedRows);
       else {
-        const claim = claims[at] ?? wrongType('falseClaim', 'the place of a claim, or null');
+        const claim = claims[at] ?? wrongType('falseClaim', 'the index of a claim, or null');
         this.context.accuse({
           kind: 'false-proof',
           accused: dealer,
@@ -213,9 +233,13 @@ export class ProofExchange {
     this.#match(round, dealer);
   }
 
-  /** What is held against the records after release is the header, so it has to name the rows that were proven. */
+  /**
+   * Stores a dealer's slices once its header names the rows that it proved. Only the header is checked
+   * against the records later.
+   */
   #match({ proven, waiting }: Round, dealer: number): void {
-    const [rows, slices] = [proven.get(dealer), waiting.get(dealer)];
+    const rows = proven.get(dealer);
+    const slices = waiting.get(dealer);
     if (!rows || !slices) return;
     if (equalBytes(rows, slices.namedRows)) slices.hold();
     else this.#suspect(dealer, 'a false row commitment');

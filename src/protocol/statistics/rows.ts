@@ -14,40 +14,50 @@ import { provenColumns } from '../config/proof-terms.js';
 import type { OwnData } from '../dispersal/own-data.js';
 import type { DecodedDraft } from '../proposal/reading.js';
 
-/** A row of the table in which an input holds a record. */
+/** A row of the conflict table in which a given input bank holds a record. */
 export interface HeldRow {
   readonly row: ConflictRow;
-  /** The number of its version, from 1. */
+  /** The number of the bank's version, from 1. */
   readonly version: number;
-  /** Whether the table shows that version's digest: then all banks get the record after agreement. */
+  /**
+   * True if the table shows the digest of that version. All banks get the record of such a named row after
+   * the decision.
+   */
   readonly named: boolean;
 }
 
-/** The rows that an input proves, in the table's order. */
+/** Returns the rows that an input bank must prove, in table order. */
 export function rowsHeldBy({ draft, table }: DecodedDraft, bank: number): HeldRow[] {
-  const place = draft.header.inputs.indexOf(bank);
+  const column = draft.header.inputs.indexOf(bank);
   return table.rows.flatMap((row) => {
-    const version = row.column[place];
+    const version = row.column[column];
     return version ? [{ row, version, named: Boolean(row.digests[version - 1]) }] : [];
   });
 }
 
 /**
- * Whether proofs are made under a draft. A liar can lengthen everybody's list of rows by lacking records: beyond `maxRows` that
- * costs the totals, and must not make honest dealers late.
+ * Returns whether proofs are made under a draft. A Byzantine bank can add rows for everybody by claiming to
+ * lack records. Beyond `maxRows` nobody proves and the epoch has no totals, so that the attack cannot make
+ * honest dealers late.
  */
 export const areProofsDue = ({ proofs }: Manifest, read: DecodedDraft): boolean =>
   proofs !== null &&
   read.draft.header.inputs.every((bank) => rowsHeldBy(read, bank).length <= proofs.maxRows);
 
-/** Whether the host of some input has to prove under a draft. Without rows a proof is made and checked at once, within Δ. */
+/**
+ * Returns whether the host of some input must run the prover. A proof without rows is made and checked at
+ * once, within Δ.
+ */
 export const requiresProving = (manifest: Manifest, read: DecodedDraft): boolean =>
   areProofsDue(manifest, read) && read.draft.header.inputs.some((bank) => rowsHeldBy(read, bank).length > 0);
 
 /**
- * What a dealer's proof is about. The draft's digest covers epoch, slot, table, and its Commitment with the data root. Checking
- * the proof confirms a guess of the figures under U: so under tags it takes their unsalted root too, which only holders have.
- * @param own the records of any input
+ * Returns the subject of a dealer's proof. The draft's digest binds the epoch, slot, conflict table and the
+ * dealer's commitment.
+ *
+ * Checking a proof confirms a guess of the statistics of the common records. Under the `private` profile the
+ * subject therefore includes their unsalted root, which only their holders know.
+ * @param own the records of any input bank
  */
 export function proofSubjectOf(
   manifest: Manifest,
@@ -62,36 +72,42 @@ export function proofSubjectOf(
   };
 }
 
-/** The values of a record's numeric columns. */
+/** Returns the values of a record's numeric columns. */
 export const numbersOf = (schema: Schema, { values }: Entry): (bigint | null)[] =>
   statisticsFields(schema).map((field) => values[schema.fields.indexOf(field)] as bigint | null);
 
 /**
- * A record as every holder commits to it. The salt is of the record's own digest, not of the one in the table, with which any bank
- * could guess the amounts apart from the other fields; and of the view's key, which readers of a seal lack.
+ * Returns the salt and values with which every holder commits to the record of a named row.
+ *
+ * The salt depends on the record's full digest. With the digest in the table, any bank could guess the
+ * amounts separately from the other fields. It also depends on the sketch key, which readers of a seal do not
+ * have.
  */
 export const namedRow = (schema: Schema, read: DecodedDraft, entry: Entry): Row => ({
   salt: hash('proving', utf8('salt'), read.newView.sketchKey, read.digest, entry.digest),
   values: numbersOf(schema, entry),
 });
 
-/** This bank's rows under a draft that it has checked. Secret. */
+/** Returns this bank's rows, with their secret values and salts, under a draft that it has checked. */
 export function ownRows(own: OwnData, read: DecodedDraft, self: number): (HeldRow & Row)[] {
   const { schema } = own.dataset;
   const keyed = own.keyed(read.newView.sketchKey);
   return rowsHeldBy(read, self).flatMap((held) => {
     const entry = keyed.find(toHex(held.row.id))?.entry;
-    if (!entry) return []; // not under a draft whose column of this bank is true
+    if (!entry) return []; // Impossible if the draft's column for this bank is correct.
     const { salt, values } = namedRow(schema, read, entry);
     return { ...held, values, salt: held.named ? salt : own.entropy('proof', salt) };
   });
 }
 
-/** What a header of slices says of a dealer's commitments to named rows, 32 bytes. */
+/**
+ * Returns the digest (32 bytes) of a dealer's commitments to its named rows, which goes into its slices
+ * header.
+ */
 export const namedRowsDigest = (commitments: readonly Uint8Array[]): Uint8Array =>
   hash('proving', utf8('named'), joinBytes(commitments));
 
-/** {@link namedRowsDigest} of this bank; null where the manifest requires no proofs. */
+/** Returns this bank's {@link namedRowsDigest}, or null if the manifest requires no proofs. */
 export function ownNamedRows(
   manifest: Manifest,
   own: OwnData,
@@ -103,16 +119,19 @@ export function ownNamedRows(
   return namedRowsDigest(rows.filter(({ named }) => named).map(rowCommitment));
 }
 
-/** @throws `VALUE_INVALID` where proofs are required and a number has more than 64 bits: what cannot be proven must not count. */
+/**
+ * Checks that every number in a dataset can be proven, if proofs are required.
+ * @throws `VALUE_INVALID` for a number of more than 64 bits
+ */
 export function expectProvable({ proofs, schema }: Manifest, dataset: Dataset): void {
   if (!proofs) return;
   const fields = statisticsFields(schema);
-  const places = fields.map((field) => schema.fields.indexOf(field));
-  forEachNumber(dataset, places, (which, value) => {
+  const indices = fields.map((field) => schema.fields.indexOf(field));
+  forEachNumber(dataset, indices, (which, value) => {
     if (!isValue(value))
       valueError(
         fields[which]!.name,
-        'has a value beyond 64 bits, which cannot be proven; with a min and a max in the schema its row is named',
+        'has a value beyond 64 bits, which cannot be proven; set a min and a max in the schema to find its row',
       );
   });
 }

@@ -150,13 +150,13 @@ export class Wanting {
       this.#wanted = null;
       return;
     }
-    const { chain, sender: courier, wal: journal, outbox, manifest, self } = this.context;
+    const { chain, sender, wal, outbox, manifest, self } = this.context;
     const signers = this.#wanted.signers.filter((bank) => bank !== self);
     const want = { epoch: chain.epoch, value: this.#wanted.value };
-    const signature = journal.sign(wantStatement(want));
+    const signature = wal.sign(wantStatement(want));
     const count = Math.min(this.#next, signers.length - this.#asked);
     for (let i = 0; i < count; i++)
-      courier.send(signers[this.#turn++ % signers.length]!, { type: 'want', ...want, signature });
+      sender.send(signers[this.#turn++ % signers.length]!, { type: 'want', ...want, signature });
     this.#asked += count;
     this.#next *= FAN_OUT_GROWTH;
     if (this.#asked === signers.length) this.#restart();

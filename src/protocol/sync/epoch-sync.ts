@@ -129,23 +129,23 @@ export class EpochSync {
 
   /** Somebody asks for sealed epochs; the host has them. */
   onHistoryRequest(from: number, { epoch, incarnation }: MessageOf<'history-request'>): void {
-    const { wal: journal, outbox } = this.context;
+    const { wal, outbox } = this.context;
     // What a bank without its log knows is not all that it knew: others may not count it as an answer.
-    if (journal.abstains(this.host.nextChain().epoch) || !this.#history.admitRequest(from, epoch)) return;
+    if (wal.abstains(this.host.nextChain().epoch) || !this.#history.admitRequest(from, epoch)) return;
     outbox.output({ type: 'history-request', request: { to: from, epoch, incarnation } });
   }
 
   /** Passes the host's answer on to the bank that asked. */
   respond(input: Extract<Input, { type: 'history-response' | 'pruned' }>): void {
     const { to, epoch, incarnation } = input.request;
-    const { sender: courier } = this.context;
+    const { sender } = this.context;
     this.#history.onServed(
       to,
       epoch,
       input.type === 'pruned' ? input.offer.first - epoch : input.epochs.length,
     );
-    if (input.type === 'pruned') courier.send(to, { type: 'pruned', epoch, incarnation, ...input.offer });
-    else courier.send(to, { type: 'history-response', epoch, incarnation, epochs: input.epochs });
+    if (input.type === 'pruned') sender.send(to, { type: 'pruned', epoch, incarnation, ...input.offer });
+    else sender.send(to, { type: 'history-response', epoch, incarnation, epochs: input.epochs });
   }
 
   /** Checkpoints, in the place of what this bank asked for. @throws `HistorySyncError` */
@@ -165,11 +165,11 @@ export class EpochSync {
    * @throws what `HistorySync.onHistory` does
    */
   onHistory(from: number, message: MessageOf<'history-response'>): void {
-    const { wal: journal } = this.context;
+    const { wal } = this.context;
     const synced = this.#history.onHistory(from, message);
     const { length } = synced.epochs;
     // Where the epoch after is proven as well, nobody needs this bank in this one.
-    const adopted = length > 1 || (length === 1 && journal.hasAmnesia);
+    const adopted = length > 1 || (length === 1 && wal.hasAmnesia);
     if (adopted && this.#adopt(synced)) return; // all others are asked anew
     if (!adopted && length === 1) {
       const known = this.#sealedAheadOf(synced.epochs[0]!.seal.header.epoch) !== null;
@@ -179,7 +179,7 @@ export class EpochSync {
       this.onPeerAhead();
     }
     this.#history.proceed(from, adopted);
-    if (journal.hasAmnesia && this.#history.complete) this.#recover();
+    if (wal.hasAmnesia && this.#history.complete) this.#recover();
   }
 
   /**
@@ -188,19 +188,19 @@ export class EpochSync {
    * @returns whether that is so
    */
   #adopt(synced: SyncedEpochs): boolean {
-    const { wal: journal, outbox, incarnation } = this.context;
+    const { wal, outbox, incarnation } = this.context;
     // Looked at first: what was signed in epochs that are over is forgotten.
     const foreign = incarnation && synced.epochs.find(({ seal }) => this.#hasUnloggedSignature(seal));
     this.host.adopt(synced);
-    if (!foreign || journal.hasAmnesia) return false;
+    if (!foreign || wal.hasAmnesia) return false;
     outbox.output({ type: 'amnesia', epoch: foreign.seal.header.epoch });
     this.enterAmnesia();
     return true;
   }
 
   #hasUnloggedSignature({ header: { epoch }, commit, executors }: Seal): boolean {
-    const { wal: journal, self } = this.context;
-    return (commit.signers.includes(self) || executors.includes(self)) && journal.isUnsigned(epoch);
+    const { wal, self } = this.context;
+    return (commit.signers.includes(self) || executors.includes(self)) && wal.isUnsigned(epoch);
   }
 
   /**
@@ -209,11 +209,11 @@ export class EpochSync {
    * a succession that it signed then is of no later epoch than {@link MAX_RECONFIGURATION_LEAD} after p.
    */
   #recover(): void {
-    const { wal: journal, outbox } = this.context;
+    const { wal, outbox } = this.context;
     const { epoch } = this.host.nextChain();
     const through = epoch + 1 + MAX_RECONFIGURATION_LEAD;
     this.#history.end();
-    journal.write({ type: 'abstained', through });
+    wal.write({ type: 'abstained', through });
     outbox.output({ type: 'recovered', epoch, through });
   }
 

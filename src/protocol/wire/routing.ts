@@ -45,7 +45,7 @@ export type RoutingPhase = (typeof ROUTING_PHASES)[number];
  * One cell of the table. A buffered message waits in one of three stores, each with its own bound:
  * - `messages`: the last message of each sender and type (`EarlyMessages`).
  * - `proposals`: the same, with more space, but only for the leaders of the current and the next view (`EarlyMessages`).
- * - `records`: any number of messages of a sender, until the decided draft is here (`EarlyRecords`).
+ * - `records`: any number of messages of a sender, until the decided draft is here (`Finalizer.bufferRecords`).
  */
 export type Route =
   | { readonly action: 'handle' }
